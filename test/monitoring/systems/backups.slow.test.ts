@@ -20,7 +20,7 @@ const STORAGES = [
 
 function watched(settings: Partial<SystemSettings> = {}) {
   const system = backupsSystem;
-  const memory = structuredClone(system.blank);
+  const memory = structuredClone(system.initialMemory);
   const world: Scene['world'] = {
     cluster: 'off',
     guests: {},
@@ -35,8 +35,12 @@ function watched(settings: Partial<SystemSettings> = {}) {
     limits: { ...DEFAULT_LIMITS, systems: { ...DEFAULT_LIMITS.systems, ...settings } },
   };
   const see = (endpoint: string, answer: object) =>
-    system.see(memory, { cluster: 'off', via: 'pve1', at: NOW, endpoint, status: 200, ...answer }, { at: NOW, world });
-  const judged = (days = 0) => system.judge(memory, { at: NOW + days * DAY, world })!;
+    system.record(
+      memory,
+      { cluster: 'off', via: 'pve1', at: NOW, endpoint, status: 200, ...answer },
+      { at: NOW, world },
+    );
+  const judged = (days = 0) => system.assess(memory, { at: NOW + days * DAY, world })!;
   see('/storage', { data: STORAGES });
   return { see, judged, missing: (days = 0) => judged(days).advice!.map(({ key }) => key.replace('backups/', '')) };
 }

@@ -69,7 +69,7 @@ class Cluster {
     for (let n = 0; n < minutes; n += 1) {
       this.at += 60;
       this.#sees('/cluster/resources', [nodeRow(this.at - this.bootedAt), ...this.rows]);
-      for (const { endpoint } of system.asks(this.memory.own, this)) this.#sees(endpoint, this.answers[endpoint]);
+      for (const { endpoint } of system.queries(this.memory.own, this)) this.#sees(endpoint, this.answers[endpoint]);
       news.push(...detector.pass!(this.memory, this.at, this.world).news);
       // As if the bot had been started again.
       this.memory = JSON.parse(JSON.stringify(this.memory));
@@ -331,7 +331,7 @@ describe('services and clocks', () => {
     const cluster = new Cluster();
     cluster.withAgent = [];
     cluster.lives(2);
-    expect(Math.min(...system.asks(cluster.memory.own, cluster).map(({ every }) => every))).toBe(900);
+    expect(Math.min(...system.queries(cluster.memory.own, cluster).map(({ every }) => every))).toBe(900);
   });
 });
 

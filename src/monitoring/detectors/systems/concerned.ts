@@ -1,15 +1,15 @@
 import type { Trouble } from './system.ts';
 
 /**
- * One key can hold several things, such as the legs of a bond. Its trouble also ends when the broken one is merely
- * gone from the list, so only a look at each of them proves that it was mended.
+ * One key can cover several things, such as the legs of a bond. Its trouble also ends when the broken one is merely
+ * gone from the list, so only a check of each of them proves that it was fixed.
  */
 
 /** By key, every thing that its trouble has been about since it began. */
 export type Concerned = Readonly<Record<string, readonly string[]>>;
 
 export interface Concerning extends Trouble {
-  /** What must be seen well again for it to be resolved. By default these are its nodes. */
+  /** What must be seen healthy again for it to be resolved. By default these are its nodes. */
   readonly about?: readonly string[];
 }
 

@@ -1,206 +1,231 @@
+import type { Json } from '../../../core/json.ts';
 import type { Detector, News } from '../../../core/news.ts';
 import { weight } from '../../../core/severity.ts';
 import type { SystemReport, SystemTrouble } from '../../../core/systems.ts';
+import { MINUTE } from '../../../core/time-units.ts';
 import { guestNames } from '../guest-names.ts';
 import { stepped } from '../step.ts';
 import { reportParts } from './of-guest.ts';
 import type { Judged, Scene, System, Trouble } from './system.ts';
 
-/** What a system finds wrong becomes news: after it has lasted, once, and again when it is over. */
+/**
+ * Turns what a system finds wrong into news: once the trouble has lasted long enough, when it changes, and when it is
+ * resolved.
+ */
 
 export interface SystemMemory {
+  /** What the system itself remembers. */
   readonly own: object;
-  /** By key. */
-  readonly open: Record<string, Open>;
-  /** None: an answer came since. */
+  /** The troubles of the last assessment, by key. */
+  readonly open: Record<string, OpenTrouble>;
+  /** When it was last assessed. It is unset when an answer has come since. */
   judgedAt?: number;
   report?: SystemReport;
 }
 
-interface Open {
+interface OpenTrouble {
   readonly since: number;
+  /** A node that is away or starting explains the trouble until then. */
   excusedUntil?: number;
-  told?: Told;
+  /** What was last posted about it. */
+  told?: PostedTrouble;
 }
 
 /** Earlier versions kept neither the next step nor the parts. */
-type Told = Pick<Trouble, 'title' | 'severity' | 'over' | 'subject' | 'parts' | 'guest' | 'kinds'> & {
+type PostedTrouble = Pick<Trouble, 'title' | 'severity' | 'over' | 'subject' | 'parts' | 'guest' | 'kinds'> & {
   readonly next?: string;
   readonly node?: string;
 };
 
-type Untold = Omit<News, 'cluster'>;
+type NewsWithoutCluster = Omit<News, 'cluster'>;
+
+/** A longer wait has a reason of its own, such as a night that must pass, so `systemSeconds` does not shorten it. */
+const LONGEST_SHORT_WAIT = 5 * MINUTE;
+
+/** How long a node that is back may take to start what runs on it. */
+const NODE_START_TIME = 5 * MINUTE;
 
 export const memoryName = ({ title }: System): string => `system ${title}`;
 
 export const detectorOf = (system: System): Detector<SystemMemory> => ({
   name: memoryName(system),
-  blank: { own: system.blank, open: {} },
+  blank: { own: system.initialMemory, open: {} },
   frozen: system.frozen,
-  wants: system.wants,
+  wants: system.readsEndpoint,
   see(memory, observation, world) {
-    system.see(memory.own, observation, { at: observation.at, world });
+    system.record(memory.own, observation, { at: observation.at, world });
     memory.judgedAt = undefined;
     return { memory, news: [] };
   },
   pass: (before, at, world) =>
     stepped(before, world, (memory) => {
-      if (memory.judgedAt !== undefined && Math.abs(at - memory.judgedAt) < 60) return [];
+      if (memory.judgedAt !== undefined && Math.abs(at - memory.judgedAt) < MINUTE) return [];
       memory.judgedAt = at;
-      return judged(system, memory, { at, world });
+      return assessSystem(system, memory, { at, world });
     }),
 });
 
+/** Whether `systems.ignore` in the config names this key or its first parts. */
 export function isIgnored(key: string, { world }: Scene): boolean {
-  return world.limits.systems.ignore.some((one) => `${key}/`.toLowerCase().startsWith(`${one}/`.toLowerCase()));
+  const path = `${key}/`.toLowerCase();
+  return world.limits.systems.ignore.some((ignored) => path.startsWith(`${ignored}/`.toLowerCase()));
 }
 
-function judged(system: System, memory: SystemMemory, scene: Scene): Untold[] {
-  const isOff = isIgnored(system.system, scene);
-  const found = isOff ? undefined : system.judge(memory.own, scene);
-  const troubles = (found?.troubles ?? [])
-    .filter(({ key }) => !isIgnored(key, scene))
+function assessSystem(system: System, memory: SystemMemory, context: Scene): NewsWithoutCluster[] {
+  const assessment = isIgnored(system.system, context) ? undefined : system.assess(memory.own, context);
+  const troubles = (assessment?.troubles ?? [])
+    .filter(({ key }) => !isIgnored(key, context))
     .sort((a, b) => weight(b.severity) - weight(a.severity));
-  const news = troubles.flatMap((trouble) => ripened(system, memory, hurried(trouble, scene), scene.at));
-  const standing = new Set(troubles.map(({ key }) => key));
-  for (const [key, open] of Object.entries(memory.open)) {
-    if (standing.has(key)) continue;
-    delete memory.open[key];
-    if (open.told) news.push(endOf(system, key, open.told, open.since, found, scene));
+
+  const news: NewsWithoutCluster[] = [];
+  const reported: SystemTrouble[] = [];
+  for (const trouble of troubles) {
+    const open = trackTrouble(memory, trouble, context.at);
+    reported.push(reportedFormOf(trouble, open));
+    if (!isDue(trouble, open, context)) continue;
+    news.push(troubleNews(system, trouble, open, context.at));
+    open.told = postedFormOf(trouble);
   }
-  memory.report =
-    found &&
-    reportOf(
-      system,
-      found,
-      troubles.map((one) => shown(one, memory.open[one.key]!)),
-      scene,
-    );
-  return [...news, ...(found?.news ?? [])];
+
+  const currentKeys = new Set(troubles.map(({ key }) => key));
+  for (const [key, open] of Object.entries(memory.open)) {
+    if (currentKeys.has(key)) continue;
+    delete memory.open[key];
+    if (open.told) news.push(endNews(system, key, open.told, open.since, assessment, context));
+  }
+  memory.report = assessment && buildReport(system, assessment, reported, context);
+  return [...news, ...(assessment?.news ?? [])];
 }
 
 /** An end without proof of health says so, and is never shown as resolved. */
-function endOf(
+function endNews(
   system: System,
   key: string,
-  told: Told,
+  posted: PostedTrouble,
   since: number,
-  found: Judged | undefined,
-  scene: Scene,
-): Untold {
-  const { subject, node, guest, over, kinds = system.kinds } = told;
-  const isOff = isIgnored(system.system, scene) || isIgnored(key, scene);
-  const isWell = !isOff && found?.isWell(key) === true;
-  const words = found?.ended?.[key] ?? (isWell ? over : subject);
+  assessment: Judged | undefined,
+  context: Scene,
+): NewsWithoutCluster {
+  const { subject, node, guest, over, kinds = system.kinds } = posted;
+  const isOff = isIgnored(system.system, context) || isIgnored(key, context);
+  const isResolved = !isOff && assessment?.isHealthy(key) === true;
+  const text = assessment?.ended?.[key] ?? (isResolved ? over : subject);
+  const unseen = isResolved ? undefined : true;
   return {
     kind: kinds.ok,
     severity: 'info',
     phase: 'ends',
     incident: key,
-    ...(isWell ? {} : { unseen: true }),
-    ...(node ? { node } : {}),
-    ...(guest ? { guest } : {}),
-    at: scene.at,
+    ...withoutUndefined({ unseen, node, guest } as const),
+    at: context.at,
     startedAt: since,
-    endedAt: scene.at,
-    text: isOff ? `${subject} is ignored in the config` : words,
+    endedAt: context.at,
+    text: isOff ? `${subject} is ignored in the config` : text,
     facts: { system: system.system, subject },
   };
 }
 
-const isAsTold = (told: Told, { title, severity, next, parts = [] }: Trouble): boolean =>
-  told.title === title &&
-  told.severity === severity &&
-  (told.next ?? next) === next &&
-  (told.parts ?? parts).join() === parts.join();
+const isUnchanged = (posted: PostedTrouble, { title, severity, next, parts = [] }: Trouble): boolean =>
+  posted.title === title &&
+  posted.severity === severity &&
+  (posted.next ?? next) === next &&
+  (posted.parts ?? parts).join() === parts.join();
 
-/** Seconds. What waits for longer has a reason of its own, such as a night that must pass. */
-const PASSING = 300;
-
-function hurried(trouble: Trouble, { world }: Scene): Trouble {
-  const { after } = trouble;
-  const { systemSeconds = PASSING } = world.limits;
-  return after === 'shown' || after > PASSING ? trouble : { ...trouble, after: Math.min(after, systemSeconds) };
+function waitOf(after: number, { world }: Scene): number {
+  if (after > LONGEST_SHORT_WAIT) return after;
+  const { systemSeconds = LONGEST_SHORT_WAIT } = world.limits;
+  return Math.min(after, systemSeconds);
 }
 
-/** Seconds that a node which is back has to start what runs on it. */
-const STARTING = 300;
-
-function ripened(system: System, memory: SystemMemory, trouble: Trouble, at: number): Untold[] {
-  const { key, severity, title, over, subject, after, seenAt, nature, guests, commands = [], nodes = [] } = trouble;
-  memory.open[key] ??= { since: Math.min(trouble.since ?? seenAt, seenAt) };
-  // After the clock was set back, it would wait for hours.
-  if (memory.open[key].since > at) memory.open[key] = { ...memory.open[key], since: at };
-  const open = memory.open[key];
-  const { told, since } = open;
-  if (trouble.excusedFor) open.excusedUntil = Math.min(at + STARTING, since + trouble.excusedFor);
-  if (after === 'shown') return [];
-  const waits = seenAt - since < after || (after >= PASSING && seenAt < (open.excusedUntil ?? 0));
-  if (told ? isAsTold(told, trouble) : waits) return [];
-  const where = nodes.length === 1 && !trouble.isWider ? { node: nodes[0]! } : {};
-  const { next, parts, cause, explainedBy, offers, picture, guest, kinds } = trouble;
-  open.told = { title, severity, over, subject, next, parts, guest, kinds, ...where };
-  const suffering = guests?.all.length ? [`${guests.says}: ${guestNames(guests.all, 8)}`] : [];
-  const lines = [title, ...trouble.means, ...suffering, `Next: ${next}`, ...commands];
-  return [
-    {
-      kind: (kinds ?? system.kinds).bad,
-      severity,
-      phase: told ? 'goes-on' : 'opens',
-      incident: key,
-      ...where,
-      ...(guests?.all.length ? { guests: guests.all.map(named) } : {}),
-      ...(nodes.length > 0 && !('node' in where) ? { nodes } : {}),
-      ...withoutUndefined({ guest, parts, cause, explainedBy, offers, picture }),
-      at,
-      startedAt: since,
-      // A name with a line break must not become a line of ours.
-      text: lines.map((line) => line.replace(/[\r\n]+/g, ' ')).join('\n'),
-      facts: {
-        ...trouble.facts,
-        system: system.system,
-        subject,
-        ...(nature ? { nature } : {}),
-        ...(commands.length > 0 ? { commands: [...commands] } : {}),
-      },
-    },
-  ];
+function trackTrouble(memory: SystemMemory, trouble: Trouble, at: number): OpenTrouble {
+  const { key, seenAt, excusedFor } = trouble;
+  let open = memory.open[key] ?? { since: Math.min(trouble.since ?? seenAt, seenAt) };
+  // After the clock was set back, the trouble would wait for hours.
+  if (open.since > at) open = { ...open, since: at };
+  if (excusedFor) open.excusedUntil = Math.min(at + NODE_START_TIME, open.since + excusedFor);
+  memory.open[key] = open;
+  return open;
 }
 
-const withoutUndefined = <T extends object>(all: T): Partial<T> =>
-  Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined)) as Partial<T>;
+/** Whether the trouble is to be posted now: it has lasted long enough, or has changed since it was posted. */
+function isDue(trouble: Trouble, open: OpenTrouble, context: Scene): boolean {
+  const { after, seenAt } = trouble;
+  if (after === 'shown') return false;
+  if (open.told) return !isUnchanged(open.told, trouble);
+  const wait = waitOf(after, context);
+  const isTooYoung = seenAt - open.since < wait;
+  const isExcused = wait >= LONGEST_SHORT_WAIT && seenAt < (open.excusedUntil ?? 0);
+  return !isTooYoung && !isExcused;
+}
 
-const named = ({ vmid, name }: NonNullable<News['guest']>) => ({ vmid, ...(name ? { name } : {}) });
+/** The one node that the trouble is about, if it is about nothing else. */
+function soleNodeOf({ nodes = [], isWider }: Trouble): string | undefined {
+  if (nodes.length === 1 && !isWider) return nodes[0];
+  return undefined;
+}
 
-function shown(
-  { key, severity, title, means, next, commands, nodes, guest, guests }: Trouble,
-  { since }: Open,
-): SystemTrouble {
+function postedFormOf(trouble: Trouble): PostedTrouble {
+  const { title, severity, over, subject, next, parts, guest, kinds } = trouble;
+  return { title, severity, over, subject, next, parts, guest, kinds, node: soleNodeOf(trouble) };
+}
+
+function troubleNews(system: System, trouble: Trouble, open: OpenTrouble, at: number): NewsWithoutCluster {
+  const { key, severity, subject, nature, commands = [], kinds = system.kinds } = trouble;
+  const { guest, parts, cause, explainedBy, offers, picture } = trouble;
+  const node = soleNodeOf(trouble);
+  const nodes = node === undefined && trouble.nodes?.length ? trouble.nodes : undefined;
+  const guests = trouble.guests?.all.length ? trouble.guests.all.map(vmidAndName) : undefined;
+  const facts: Record<string, Json> = { ...trouble.facts, system: system.system, subject };
+  if (nature) facts['nature'] = nature;
+  if (commands.length > 0) facts['commands'] = [...commands];
   return {
-    key,
+    kind: kinds.bad,
     severity,
-    title,
-    means,
-    next,
-    commands,
-    nodes,
-    since,
-    guest,
-    guests: guests && { ...guests, all: guests.all.map(named) },
+    phase: open.told ? 'goes-on' : 'opens',
+    incident: key,
+    ...withoutUndefined({ node, guests, nodes, guest, parts, cause, explainedBy, offers, picture }),
+    at,
+    startedAt: open.since,
+    text: troubleText(trouble),
+    facts,
   };
 }
 
-function reportOf({ system, title }: System, found: Judged, troubles: SystemTrouble[], scene: Scene): SystemReport {
-  const { state, seenAt, commands, copies, advice = [] } = found;
+function troubleText({ title, means, guests, next, commands = [] }: Trouble): string {
+  const lines = [title, ...means];
+  if (guests?.all.length) lines.push(`${guests.says}: ${guestNames(guests.all, 8)}`);
+  lines.push(`Next: ${next}`, ...commands);
+  // A name with a line break must not become a line of ours.
+  return lines.map((line) => line.replace(/[\r\n]+/g, ' ')).join('\n');
+}
+
+const withoutUndefined = <T extends object>(fields: T): Partial<T> =>
+  Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as Partial<T>;
+
+const vmidAndName = ({ vmid, name }: NonNullable<News['guest']>) => (name ? { vmid, name } : { vmid });
+
+function reportedFormOf(trouble: Trouble, { since }: OpenTrouble): SystemTrouble {
+  const { key, severity, title, means, next, commands, nodes, guest } = trouble;
+  const guests = trouble.guests && { ...trouble.guests, all: trouble.guests.all.map(vmidAndName) };
+  return { key, severity, title, means, next, commands, nodes, since, guest, guests };
+}
+
+function buildReport(
+  { system, title }: System,
+  assessment: Judged,
+  troubles: SystemTrouble[],
+  context: Scene,
+): SystemReport {
+  const { state, seenAt, commands, copies, advice = [] } = assessment;
   return {
-    ...reportParts(found),
-    ...(commands ? { commands } : {}),
-    ...(copies ? { copies } : {}),
+    ...reportParts(assessment),
+    commands,
+    copies,
     state,
     seenAt,
     system,
     title,
     troubles,
-    advice: advice.filter(({ key }) => !isIgnored(key, scene)),
+    advice: advice.filter(({ key }) => !isIgnored(key, context)),
   };
 }

@@ -1,8 +1,10 @@
 import type { Notification } from '../notification-text.ts';
 
-/** Mail of smartd, which watches disks, as Proxmox forwards it. Its severity is always `unknown` (PVE 9.2). */
+/**
+ * Reads the mail of smartd, which watches disks, as Proxmox forwards it. Its severity is always `unknown` (PVE 9.2).
+ */
 
-/** `/dev/disk/by-id/ata-WDC_WD4003-part1` as people find it on the disk. */
+/** Shortens a path such as `/dev/disk/by-id/ata-WDC_WD4003-part1` to the name of the whole disk. */
 export const diskName = (path: string): string =>
   path
     .replace(/^.*\//, '')
@@ -15,7 +17,7 @@ export const driveCause = (node: string, serialOrDevice: string): string => `dri
 export interface DiskMail {
   readonly node: string;
   readonly disk: string;
-  /** `8 unreadable sectors`. */
+  /** What is wrong: `8 unreadable sectors`. */
   readonly what: string;
   /** Model and serial number. */
   readonly model?: string;
@@ -28,23 +30,29 @@ export interface DiskMail {
 }
 
 export function readDiskMail({ type, title, message, hostname }: Notification): DiskMail | undefined {
-  const [, problem, host] = /\bSMART error \((\w+)\) detected on host: (\S+)/.exec(title) ?? [];
-  const [, path, marks = '', said] = /^Device: (\/dev\/[^\s,]+)([^,\n]*), *(.+)$/m.exec(message) ?? [];
-  if (type !== 'system-mail' || !problem || problem === 'EmailTest' || !path || !said) return undefined;
+  const [, problem, host = ''] = /\bSMART error \((\w+)\) detected on host: (\S+)/.exec(title) ?? [];
+  const [, path, marks = '', complaint] = /^Device: (\/dev\/[^\s,]+)([^,\n]*), *(.+)$/m.exec(message) ?? [];
+  if (type !== 'system-mail' || !problem || problem === 'EmailTest' || !path || !complaint) return undefined;
   // All disks behind a RAID controller have its path: `/dev/bus/0 [megaraid_disk_05] [SAT]`.
-  const behind = /\[(\w+_disk_\w+)\]/.exec(marks)?.[1];
-  const disk = behind ? `${path} ${behind}` : path;
-  const node = hostname ?? host!.split('.')[0]!;
-  const sectors = /^(\d+) (Currently unreadable|Offline uncorrectable|Total pending)/i.exec(said)?.[1];
+  const raidSlot = /\[(\w+_disk_\w+)\]/.exec(marks)?.[1];
   const [, name, serial] = /^Device info:\s*\n([^,\n]+)(?:, *S\/N:([^,\s]+))?/m.exec(message) ?? [];
+  let model = name?.trim();
+  if (model !== undefined && serial) model += `, serial ${serial}`;
   return {
-    node,
-    disk,
-    what: sectors ? `${sectors} unreadable sector${sectors === '1' ? '' : 's'}` : said.trim(),
-    ...(serial ? { serial } : {}),
+    node: hostname ?? host.replace(/\..*/, ''),
+    disk: raidSlot ? `${path} ${raidSlot}` : path,
+    what: describeComplaint(complaint),
+    serial,
     isHot: problem === 'Temperature',
     isFailing: problem === 'FailedHealthCheck',
     isGone: problem === 'FailedOpenDevice',
-    ...(name ? { model: `${name.trim()}${serial ? `, serial ${serial}` : ''}` } : {}),
+    model,
   };
+}
+
+function describeComplaint(complaint: string): string {
+  const sectors = /^(\d+) (Currently unreadable|Offline uncorrectable|Total pending)/i.exec(complaint)?.[1];
+  if (!sectors) return complaint.trim();
+  if (sectors === '1') return '1 unreadable sector';
+  return `${sectors} unreadable sectors`;
 }

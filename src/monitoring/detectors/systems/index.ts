@@ -17,7 +17,7 @@ import type { Ask, Scene, System } from './system.ts';
 import { vpnSystem } from './vpn/index.ts';
 import { webSystem } from './web/index.ts';
 
-/** In the order in which they are judged: what carries others comes before them. */
+/** The systems are assessed in this order: one that carries others comes before them. */
 const systems: readonly System[] = [
   networkSystem,
   vpnSystem,
@@ -36,17 +36,19 @@ const systems: readonly System[] = [
   webSystem,
 ];
 
-type Parts = Readonly<Record<string, object>>;
+/** The memories of all detectors, by name. */
+type DetectorMemories = Readonly<Record<string, object>>;
 
-const memoryOf = (parts: Parts, system: System) => parts[memoryName(system)] as SystemMemory | undefined;
+const memoryOf = (memories: DetectorMemories, system: System) =>
+  memories[memoryName(system)] as SystemMemory | undefined;
 
 export const systemDetectors = systems.map(detectorOf);
 
-/** Of those that were found. `parts`: the watchers' memories by name. */
-export const systemReports = (parts: Parts): SystemReport[] =>
-  systems.flatMap((system) => memoryOf(parts, system)?.report ?? []);
+/** The reports of the systems that were found in this cluster. */
+export const systemReports = (memories: DetectorMemories): SystemReport[] =>
+  systems.flatMap((system) => memoryOf(memories, system)?.report ?? []);
 
-export const systemAsks = (parts: Parts, scene: Scene): Ask[] =>
+export const systemAsks = (memories: DetectorMemories, context: Scene): Ask[] =>
   systems
-    .filter(({ system }) => !isIgnored(system, scene))
-    .flatMap((system) => system.asks(memoryOf(parts, system)?.own ?? system.blank, scene));
+    .filter(({ system }) => !isIgnored(system, context))
+    .flatMap((system) => system.queries(memoryOf(memories, system)?.own ?? system.initialMemory, context));

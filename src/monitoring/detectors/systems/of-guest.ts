@@ -1,18 +1,18 @@
 import type { GuestMarks, SystemReport } from '../../../core/systems.ts';
 
-/** A line or row of a report that only those get who may see its guest. */
-interface OfGuest<T> {
+/** A line or row of a report that is shown only to people who may see its guest. */
+interface GuestEntry<T> {
   readonly vmid: number;
   readonly says: T;
 }
 
-export type Marked<T> = T | OfGuest<T>;
+export type Marked<T> = T | GuestEntry<T>;
 
-/** Without a guest it is everybody's. */
+/** An entry without a guest is shown to everybody. */
 export const ofGuest = <T>(vmid: number | undefined, says: T): Marked<T> =>
   vmid === undefined ? says : { vmid, says };
 
-/** The parts of a report in which single entries can be marked with {@link ofGuest}. */
+/** The parts of a report in which single entries can be marked with {@link markForGuest}. */
 export interface MarkedParts {
   readonly lines?: readonly Marked<string>[];
   readonly unknown?: readonly Marked<string>[];
@@ -22,33 +22,35 @@ export interface MarkedParts {
 
 type Entry = string | readonly string[];
 
-const isOfGuest = <T extends Entry>(entry: Marked<T>): entry is OfGuest<T> =>
+const isGuestEntry = <T extends Entry>(entry: Marked<T>): entry is GuestEntry<T> =>
   typeof entry === 'object' && 'vmid' in entry;
 
-export const unmarked = <T extends Entry>(entry: Marked<T>): T => (isOfGuest(entry) ? entry.says : entry);
+export const unmarked = <T extends Entry>(entry: Marked<T>): T => (isGuestEntry(entry) ? entry.says : entry);
 
-/** Rows of a report’s table. */
-const MOST = 40;
+const MAX_TABLE_ROWS = 40;
 
-/** The texts as everything shows them, and beside them whose they are. */
+/** Splits marked entries into their plain texts and, beside them, the guests that they belong to. */
 export function reportParts(parts: MarkedParts): Pick<SystemReport, keyof MarkedParts | 'marks'> {
   const { lines, unknown, recovery, table } = parts;
-  const rows = table?.rows.slice(0, MOST) ?? [];
-  const left = (table?.rows.length ?? 0) - MOST;
-  const more = table && left > 0 ? [table.columns.map((_, column) => (column === 0 ? `… ${left} more` : ''))] : [];
+  const rows = table?.rows.slice(0, MAX_TABLE_ROWS);
+  const lists: Record<string, readonly Marked<Entry>[] | undefined> = { lines, unknown, recovery, rows };
   const marks: Record<string, GuestMarks> = {};
-  for (const [name, entries = []] of Object.entries<readonly Marked<Entry>[] | undefined>({
-    lines,
-    unknown,
-    recovery,
-    rows,
-  }))
-    if (entries.some(isOfGuest)) marks[name] = entries.map((entry) => (isOfGuest(entry) ? entry.vmid : null));
+  for (const [name, entries] of Object.entries(lists)) {
+    if (entries?.some(isGuestEntry)) marks[name] = entries.map((entry) => (isGuestEntry(entry) ? entry.vmid : null));
+  }
   return {
-    ...(lines ? { lines: lines.map(unmarked) } : {}),
-    ...(unknown ? { unknown: unknown.map(unmarked) } : {}),
-    ...(recovery ? { recovery: recovery.map(unmarked) } : {}),
-    table: table && { columns: table.columns, rows: [...rows.map(unmarked), ...more] },
-    ...(Object.keys(marks).length > 0 ? { marks } : {}),
+    lines: lines?.map(unmarked),
+    unknown: unknown?.map(unmarked),
+    recovery: recovery?.map(unmarked),
+    table: table && shortenTable(table),
+    marks: Object.keys(marks).length > 0 ? marks : undefined,
   };
+}
+
+function shortenTable(table: NonNullable<MarkedParts['table']>): SystemReport['table'] {
+  const { columns } = table;
+  const rows = table.rows.slice(0, MAX_TABLE_ROWS).map(unmarked);
+  const leftOut = table.rows.length - rows.length;
+  if (leftOut > 0) rows.push(columns.map((_, column) => (column === 0 ? `… ${leftOut} more` : '')));
+  return { columns, rows };
 }

@@ -3,9 +3,11 @@ import type { Observation } from '../../../core/news.ts';
 import { someOf } from '../guest-names.ts';
 import type { Ask, Scene } from './system.ts';
 
-/** What each node last answered to one question of the verb `system.facts`. */
+/** Keeps what each node last answered to one question of the verb `system.facts`. */
 
-/** As the status of an observation. refused: the node's program is too old, or may not. */
+/**
+ * The status that an observation gets for each kind of answer. `refused`: the node's program is too old, or may not.
+ */
 export const ANSWERED = { ok: 200, absent: 404, refused: 403, failed: 500, hangs: 504, unreachable: 0 } as const;
 
 export const nodeEndpoint = (node: string, question: string): string => `ssh:${node}/${question}`;
@@ -14,18 +16,26 @@ export function nodeQuestion(endpoint: string): { readonly node: string; readonl
   const [, node, question] = /^ssh:([A-Za-z0-9][\w.-]*)\/([a-z]+)$/.exec(endpoint) ?? [];
   return node && question ? { node, question } : undefined;
 }
+/** The node of an endpoint that is known to be a question to a node's program. */
+export function askedNodeOf(endpoint: string): string {
+  const question = nodeQuestion(endpoint);
+  if (!question) throw new Error(`${endpoint} is no question to a node`);
+  return question.node;
+}
+
+export const UNKNOWN_FORM = 'its answer has a form that Bascule does not know';
 
 export interface Reading<T> {
-  /** The last answer that could be read; none where the node has no such thing. */
+  /** The last answer that could be read. There is none where the node has no such thing. */
   readonly good?: { readonly at: number; readonly facts: T };
-  /** What came after it. */
+  /** The failures since that answer. */
   readonly failed?: { readonly since: number; readonly at: number; readonly status: number; readonly why: string };
 }
 
 /** By node. */
 export type Readings<T> = Record<string, Reading<T>>;
 
-/** Half an answer is none: `schema` must hold for all of it. */
+/** An answer counts only if `schema` holds for all of it. */
 export function nextReading<T>(
   before: Reading<T> | undefined,
   schema: z.ZodType<T>,
@@ -33,19 +43,21 @@ export function nextReading<T>(
 ): Reading<T> {
   const facts = status === 200 ? schema.safeParse(data).data : undefined;
   if (facts !== undefined) return { good: { at, facts } };
-  const why = error?.slice(0, 200) ?? 'its answer has a form that Bascule does not know';
+  const why = error?.slice(0, 200) ?? UNKNOWN_FORM;
   return { ...before, failed: { since: before?.failed?.since ?? at, at, status, why } };
 }
 
-/** Of a node's program, which may say that it has no such thing. Returns the facts where they could be read. */
-export function keep<T>(readings: Readings<T>, schema: z.ZodType<T>, seen: Observation): T | undefined {
-  const { node } = nodeQuestion(seen.endpoint)!;
-  const reading = seen.status === ANSWERED.absent ? {} : nextReading(readings[node], schema, seen);
+/**
+ * Records the answer of a node's program, which may say that it has no such thing. Returns the facts if they were read.
+ */
+export function keep<T>(readings: Readings<T>, schema: z.ZodType<T>, observation: Observation): T | undefined {
+  const node = askedNodeOf(observation.endpoint);
+  const reading = observation.status === ANSWERED.absent ? {} : nextReading(readings[node], schema, observation);
   readings[node] = reading;
   return reading.failed ? undefined : reading.good?.facts;
 }
 
-/** Of every node that is there; seldom of those that have no such thing, or refuse. */
+/** Every node that is online is asked, but only seldom if it has no such thing or refuses. */
 export function askNodes(
   question: string,
   readings: Readings<unknown>,
@@ -53,39 +65,44 @@ export function askNodes(
   every = world.limits.pace.systems,
 ): Ask[] {
   const { nodes, limits } = world;
+  const seldom = Math.max(every, limits.pace.health);
   return limits.withAgent
     .filter((node) => nodes[node]?.online)
-    .map((node) => {
-      const known = readings[node];
-      const isIdle = known && (known.failed ? known.failed.status === ANSWERED.refused : !known.good);
-      return { endpoint: nodeEndpoint(node, question), every: isIdle ? Math.max(every, limits.pace.health) : every };
-    });
+    .map((node) => ({
+      endpoint: nodeEndpoint(node, question),
+      every: isAbsentOrRefused(readings[node]) ? seldom : every,
+    }));
 }
 
-/** A node that has left the cluster takes its troubles along. */
-function ofMembers<T>(readings: Readings<T>, { world: { nodes } }: Scene): [string, Reading<T>][] {
+function isAbsentOrRefused(reading: Reading<unknown> | undefined): boolean {
+  if (!reading) return false;
+  if (reading.failed) return reading.failed.status === ANSWERED.refused;
+  return !reading.good;
+}
+
+/** A node that has left the cluster takes its troubles along. While no node is known, all readings count. */
+function readingsOfMembers<T>(readings: Readings<T>, { world: { nodes } }: Scene): [string, Reading<T>][] {
   const all = Object.entries(readings).sort(([a], [b]) => (a < b ? -1 : 1));
   const members = all.filter(([node]) => nodes[node]);
-  return members.length > 0 || all.length === 0 || Object.keys(nodes).length > 0 ? members : all;
+  if (members.length > 0 || all.length === 0) return members;
+  return Object.keys(nodes).length > 0 ? members : all;
 }
 
 /** The last good answer of each node, however old. */
-export function lastGood<T>(readings: Readings<T>, scene: Scene): { node: string; at: number; facts: T }[] {
-  return ofMembers(readings, scene).flatMap(([node, { good }]) => (good ? [{ node, ...good }] : []));
+export function lastGood<T>(readings: Readings<T>, context: Scene): { node: string; at: number; facts: T }[] {
+  return readingsOfMembers(readings, context).flatMap(([node, { good }]) => (good ? [{ node, ...good }] : []));
 }
 
-/** `Bonds of ovh2, ovh3: it hangs`, a line for each reason. */
-export function unread(what: string, readings: Readings<unknown>, scene: Scene): string[] {
-  const whyOf = ([node, { good, failed }]: [string, Reading<unknown>]) =>
-    good && scene.world.nodes[node]?.online === false ? 'the node is unreachable' : failed?.why;
-  return [...Map.groupBy(ofMembers(readings, scene), whyOf)].flatMap(([why, of]) =>
-    why === undefined
-      ? []
-      : [
-          `${what} of ${someOf(
-            of.map(([node]) => node),
-            3,
-          )}: ${why}`,
-        ],
-  );
+/** Says what could not be read, with a line for each reason: `Bonds of ovh2, ovh3: it hangs`. */
+export function unread(label: string, readings: Readings<unknown>, context: Scene): string[] {
+  const byReason = Map.groupBy(readingsOfMembers(readings, context), ([node, { good, failed }]) => {
+    if (good && context.world.nodes[node]?.online === false) return 'the node is unreachable';
+    return failed?.why;
+  });
+  const lines: string[] = [];
+  for (const [reason, group] of byReason) {
+    const nodes = group.map(([node]) => node);
+    if (reason !== undefined) lines.push(`${label} of ${someOf(nodes, 3)}: ${reason}`);
+  }
+  return lines;
 }

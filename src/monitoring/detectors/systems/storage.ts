@@ -1,7 +1,8 @@
 import { z } from 'zod';
-import type { Detector, DetectorWorld, News, Severity, Step } from '../../../core/news.ts';
+import type { Detector, DetectorWorld, News, Observation, Severity, Step } from '../../../core/news.ts';
 import { maybe, num } from '../../../core/pve/answers/fields.ts';
 import { sentence, size } from '../../../core/text/format.ts';
+import { MINUTE } from '../../../core/time-units.ts';
 import { name, pathOf, rows, text } from '../read.ts';
 import { listsAll, onlineNodes, type StorageRow, storageGroups, storageRows } from '../resources.ts';
 import { stepped } from '../step.ts';
@@ -10,119 +11,137 @@ import { isToldAsShare } from './shares/trouble.ts';
 import { storageKey } from './space/memory.ts';
 import { storageGone } from './space/words.ts';
 
-/** Storages that are away, and back again. How full they are is judged in `space`, under the same alert. */
+/** Detects storages that are away, and back again. How full they are is assessed in `space`, under the same alert. */
 
 export interface StorageMemory {
-  /** By key, the severity that an earlier version told. `space` takes these over, or they end here. */
+  /** By key, the severity that an earlier version posted. `space` takes these over, or they end here. */
   full: Record<string, Severity>;
   /** Keys with an open alert that the last list did not have. */
   missed?: string[];
-  /** By key, by node: since when it is away, and how often that was seen. */
+  /** By key and node: since when the storage is away, and in how many polls (`looks`). */
   away: Record<string, Record<string, { since: number; looks: number }>>;
-  /** By key, the nodes told. */
+  /** By key, the nodes that its alert has named. */
   offline: Record<string, string[]>;
   /** By key: when it was last away, and came back. */
   absences?: Record<string, Absence>;
 }
 
-/** Seconds and looks before a storage that is not available counts as offline: a mount may take its time. */
-const AWAY = 180;
-const LOOKS = 3;
+/** The answer that is being read. `online` has the nodes as that answer reports them. */
+interface Poll {
+  readonly at: number;
+  readonly world: DetectorWorld;
+  readonly online: Readonly<Record<string, boolean>>;
+}
+
+/** A mount may take its time, so a storage counts as offline only after this long and this many polls. */
+const OFFLINE_AFTER = 3 * MINUTE;
+const OFFLINE_AFTER_POLLS = 3;
+
+const PBS_USAGE = '/status/datastore-usage';
 
 export const storageDetector: Detector<StorageMemory> = {
   name: 'storage',
   blank: { full: {}, away: {}, offline: {} },
-  wants: (endpoint) => ['/cluster/resources', '/status/datastore-usage'].includes(pathOf(endpoint)),
-  see(before, { status, data, at, endpoint, via, error }, world): Step<StorageMemory> {
-    const pbs = pathOf(endpoint) === '/status/datastore-usage';
-    const read = status === 200 && Array.isArray(data);
-    if (!read && !pbs) return { memory: before, news: [] };
-    return stepped(before, world, (memory) => {
-      const server = pbs
-        ? serverAnswers(memory, via, read ? undefined : { status, error }, { at, world, online: {} })
-        : [];
-      if (!read) return server;
-      const listed = storageGroups(pbs ? datastores(data, via) : storageRows(data));
-      const look = { at, world, online: onlineNodes(data) };
-      const news = pbs ? [...server, ...brokenDatastores(memory, data, via, look)] : [];
-      for (const [key, group] of listed) {
-        if (key in memory.full) news.push(...toldEarlier(memory, key, group, look));
-        if (!pbs) news.push(...availability(memory, key, group, look));
-      }
-      const isOfThisList = (key: string) =>
-        pbs ? key.startsWith(`${via}/`) : !key.startsWith('pbs:') || world.limits.systems.hasPbs === false;
-      const isWhole = pbs || (data.length > 0 && listsAll(endpoint, 'storage'));
-      return isWhole ? [...news, ...unlisted(memory, isOfThisList, listed, look)] : news;
-    });
+  wants: (endpoint) => ['/cluster/resources', PBS_USAGE].includes(pathOf(endpoint)),
+  see(before, observation, world): Step<StorageMemory> {
+    const { status, data, at, endpoint } = observation;
+    if (pathOf(endpoint) === PBS_USAGE)
+      return stepped(before, world, (memory) => readBackupServer(memory, observation, world));
+    if (status !== 200 || !Array.isArray(data)) return { memory: before, news: [] };
+    const poll = { at, world, online: onlineNodes(data) };
+    const isWhole = data.length > 0 && listsAll(endpoint, 'storage');
+    return stepped(before, world, (memory) => readResources(memory, data, isWhole, poll));
   },
 };
 
-/** `parts`: the watchers' memories by name. */
-export const isToldAsOffline = (parts: Readonly<Record<string, object>>, key: string): boolean =>
-  (parts[storageDetector.name] as StorageMemory | undefined)?.offline[key] !== undefined;
+function readResources(memory: StorageMemory, data: unknown, isWhole: boolean, poll: Poll): NewsWithoutCluster[] {
+  const listed = storageGroups(storageRows(data));
+  const news: NewsWithoutCluster[] = [];
+  for (const [key, group] of listed) {
+    if (key in memory.full) news.push(...endAlertOfEarlierVersion(memory, key, group, poll));
+    news.push(...checkAvailability(memory, key, group, poll));
+  }
+  const isOfThisList = (key: string) => !key.startsWith('pbs:') || poll.world.limits.systems.hasPbs === false;
+  if (isWhole) news.push(...endUnlisted(memory, isOfThisList, listed, poll));
+  return news;
+}
 
-type Untold = Omit<News, 'cluster'>;
+function readBackupServer(memory: StorageMemory, observation: Observation, world: DetectorWorld): NewsWithoutCluster[] {
+  const { status, data, at, via, error } = observation;
+  const poll = { at, world, online: {} };
+  if (status !== 200 || !Array.isArray(data)) return checkBackupServer(memory, via, { status, error }, poll);
 
-const isFull = (memory: StorageMemory, key: string, { world }: Look): boolean =>
+  const listed = storageGroups(datastoreRows(data, via));
+  const news = [...checkBackupServer(memory, via, undefined, poll), ...checkDatastores(memory, data, via, poll)];
+  for (const [key, group] of listed) {
+    if (key in memory.full) news.push(...endAlertOfEarlierVersion(memory, key, group, poll));
+  }
+  return [...news, ...endUnlisted(memory, (key) => key.startsWith(`${via}/`), listed, poll)];
+}
+
+/** `memories` are those of all detectors, by name. */
+export const isToldAsOffline = (memories: Readonly<Record<string, object>>, key: string): boolean =>
+  (memories[storageDetector.name] as StorageMemory | undefined)?.offline[key] !== undefined;
+
+type NewsWithoutCluster = Omit<News, 'cluster'>;
+
+const isFull = (memory: StorageMemory, key: string, { world }: Poll): boolean =>
   key in memory.full || world.storageAlert(key).isFull;
 
 /** The end of an absence. Where the storage is also full, its card goes on and says that again. */
-function absenceEnds(
+function endAbsence(
   memory: StorageMemory,
   key: string,
   end: Pick<News, 'text' | 'facts' | 'node' | 'unseen'>,
-  look: Look,
-): Untold {
+  poll: Poll,
+): NewsWithoutCluster {
   delete memory.offline[key];
-  const { unseen: _, ...said } = end;
-  const common = { kind: 'storage-ok', severity: 'info', incident: `storage/${key}`, at: look.at } as const;
-  if (!isFull(memory, key, look)) return { ...common, ...end, phase: 'ends' };
-  const troubles = look.world.systems.flatMap((report) => report.troubles);
+  const { unseen: _, ...openEnd } = end;
+  const common = { kind: 'storage-ok', severity: 'info', incident: `storage/${key}`, at: poll.at } as const;
+  if (!isFull(memory, key, poll)) return { ...common, ...end, phase: 'ends' };
+  const troubles = poll.world.systems.flatMap((report) => report.troubles);
   const full = troubles.find((trouble) => trouble.key === storageKey(key));
-  if (!full) return { ...common, ...said, phase: 'goes-on' };
+  if (!full) return { ...common, ...openEnd, phase: 'goes-on' };
   const text = [full.title, ...full.means, `Next: ${full.next}`].join('\n');
-  return { ...common, ...said, kind: 'storage-full', severity: full.severity, phase: 'goes-on', text };
+  return { ...common, ...openEnd, kind: 'storage-full', severity: full.severity, phase: 'goes-on', text };
 }
 
 /** Proxmox lists no storage that is disabled. One list without it is not enough: pvestatd may be restarting. */
-function unlisted(
+function endUnlisted(
   memory: StorageMemory,
   isOfThisList: (key: string) => boolean,
   listed: ReadonlyMap<string, unknown>,
-  { at, world }: Look,
-): Untold[] {
+  { at, world }: Poll,
+): NewsWithoutCluster[] {
   const before = memory.missed ?? [];
   const open = Object.keys({ ...memory.full, ...memory.offline, ...memory.away });
   const missing = open.filter((key) => isOfThisList(key) && !listed.has(key));
   memory.missed = [...before.filter((key) => !isOfThisList(key)), ...missing.filter((key) => !before.includes(key))];
-  return missing
-    .filter((key) => before.includes(key))
-    .flatMap((key): Untold[] => {
-      const wasTold = key in memory.full || key in memory.offline;
-      for (const byKey of [memory.full, memory.offline, memory.away]) delete byKey[key];
-      if (!wasTold || world.storageAlert(key).isFull) return [];
-      const facts = { storage: key.split('/').at(-1)! };
-      const text = storageGone(key);
-      return [
-        {
-          kind: 'storage-ok',
-          severity: 'info',
-          phase: 'ends',
-          unseen: true,
-          incident: `storage/${key}`,
-          at,
-          text,
-          facts,
-        },
-      ];
+  const news: NewsWithoutCluster[] = [];
+  for (const key of missing) {
+    if (!before.includes(key)) continue;
+    const wasPosted = key in memory.full || key in memory.offline;
+    for (const byKey of [memory.full, memory.offline, memory.away]) delete byKey[key];
+    if (!wasPosted || world.storageAlert(key).isFull) continue;
+    news.push({
+      kind: 'storage-ok',
+      severity: 'info',
+      phase: 'ends',
+      unseen: true,
+      incident: `storage/${key}`,
+      at,
+      text: storageGone(key),
+      facts: { storage: key.slice(key.lastIndexOf('/') + 1) },
     });
+  }
+  return news;
 }
 
-const usage = z.object({ store: name, used: maybe(num), total: maybe(num) });
+const datastoreUsage = z.object({ store: name, used: maybe(num), total: maybe(num) });
 
-/** A PBS tells its datastores in its own words. */
-function datastores(data: unknown, via: string): StorageRow[] {
-  return rows(usage, data).map(({ store, used, total }) => ({
+/** Turns the datastores of a PBS into rows like those of Proxmox's storages. */
+function datastoreRows(data: unknown, via: string): StorageRow[] {
+  return rows(datastoreUsage, data).map(({ store, used, total }) => ({
     type: 'storage',
     storage: `${via}/${store}`,
     node: via,
@@ -135,47 +154,55 @@ function datastores(data: unknown, via: string): StorageRow[] {
   }));
 }
 
-interface Trouble {
+interface ServerFailure {
   readonly status: number;
   readonly error: string | undefined;
 }
 
-/** A backup server of the config is judged as a storage is, so that one which sleeps by day is told once. */
-function serverAnswers(memory: StorageMemory, via: string, trouble: Trouble | undefined, look: Look) {
+/** A backup server of the config is assessed as a storage is, so that one which sleeps by day is posted once. */
+function checkBackupServer(
+  memory: StorageMemory,
+  via: string,
+  failure: ServerFailure | undefined,
+  poll: Poll,
+): NewsWithoutCluster[] {
   const server = via.replace(/^pbs:/, '');
-  const row = { type: 'storage', storage: via, node: via, shared: true, content: 'backup' } as const;
-  const found = availability(memory, via, [{ ...row, status: trouble ? 'unknown' : 'available' }], look);
-  return found.map((news) => {
-    const isRefused = trouble?.status === 401 || trouble?.status === 403;
-    const text = !trouble
-      ? `Backup server ${server} answers again`
-      : [
-          `Backup server ${isRefused ? 'REFUSES the token of Bascule' : 'does NOT ANSWER'}: ${server}`,
-          ...(trouble.error ? [sentence(trouble.error.slice(0, 200))] : []),
-          'Until it answers, no alert about its jobs and datastores is posted.',
-          isRefused
-            ? `Next: check pbs.${server}.token in the config, and its role Audit on /.`
-            : `Next: check power and network of ${server}.`,
-        ].join('\n');
-    return { ...news, text, facts: { server } };
-  });
+  const status = failure ? 'unknown' : 'available';
+  const row = { type: 'storage', storage: via, node: via, shared: true, content: 'backup', status } as const;
+  return checkAvailability(memory, via, [row], poll).map((news) => ({
+    ...news,
+    text: describeServer(server, failure),
+    facts: { server },
+  }));
 }
 
-const unusable = z.object({ store: name, total: maybe(num), error: maybe(text) });
-/** Somebody switched it off for a while (PBS 3.2: `offline maintenance mode`). */
-const ON_PURPOSE = /maintenance mode/i;
+function describeServer(server: string, failure: ServerFailure | undefined): string {
+  if (!failure) return `Backup server ${server} answers again`;
+  const isRefused = failure.status === 401 || failure.status === 403;
+  const problem = isRefused ? 'REFUSES the token of Bascule' : 'does NOT ANSWER';
+  const lines = [`Backup server ${problem}: ${server}`];
+  if (failure.error) lines.push(sentence(failure.error.slice(0, 200)));
+  lines.push('Until it answers, no alert about its jobs and datastores is posted.');
+  if (isRefused) lines.push(`Next: check pbs.${server}.token in the config, and its role Audit on /.`);
+  else lines.push(`Next: check power and network of ${server}.`);
+  return lines.join('\n');
+}
+
+const datastoreState = z.object({ store: name, total: maybe(num), error: maybe(text) });
+/** Somebody switched the datastore off for a while (PBS 3.2: `offline maintenance mode`). */
+const MAINTENANCE_MODE = /maintenance mode/i;
 
 /** A datastore that the server cannot open has no sizes, but the reason (PBS 3.2). */
-function brokenDatastores(memory: StorageMemory, data: unknown, via: string, look: Look): Untold[] {
-  const { at } = look;
+function checkDatastores(memory: StorageMemory, data: unknown, via: string, poll: Poll): NewsWithoutCluster[] {
+  const { at } = poll;
   const server = via.replace(/^pbs:/, '');
-  return rows(unusable, data).flatMap(({ store, total, error }): Untold[] => {
+  return rows(datastoreState, data).flatMap(({ store, total, error }): NewsWithoutCluster[] => {
     const key = `${via}/${store}`;
-    const isKnown = key in memory.offline;
+    const wasPosted = key in memory.offline;
     const common = { incident: `storage/${key}`, at };
     const facts = { storage: store, server, shared: true };
-    if (error && !ON_PURPOSE.test(error)) {
-      if (isKnown) return [];
+    if (error && !MAINTENANCE_MODE.test(error)) {
+      if (wasPosted) return [];
       memory.offline[key] = [via];
       const lines = [
         `Datastore NOT AVAILABLE: ${store} on ${server}`,
@@ -183,7 +210,7 @@ function brokenDatastores(memory: StorageMemory, data: unknown, via: string, loo
         'Backups to it fail, and nothing can be restored from it.',
         `Next: check on ${server} that its disk or share is mounted.`,
       ];
-      const phase = isFull(memory, key, look) ? 'goes-on' : 'opens';
+      const phase = isFull(memory, key, poll) ? 'goes-on' : 'opens';
       return [
         {
           kind: 'storage-offline',
@@ -195,18 +222,27 @@ function brokenDatastores(memory: StorageMemory, data: unknown, via: string, loo
         },
       ];
     }
-    if (!isKnown || error || !total) return [];
-    return [absenceEnds(memory, key, { text: `Datastore ${store} on ${server} is available again`, facts }, look)];
+    if (!wasPosted || error || !total) return [];
+    return [endAbsence(memory, key, { text: `Datastore ${store} on ${server} is available again`, facts }, poll)];
   });
 }
 
-/** Where it is, as people say it. */
-function placeName(row: StorageRow): string {
-  return row.shared ? row.storage : `${row.storage} on ${row.node}`;
+/** Names a storage as people do: a local one with its node. */
+function storageName(row: StorageRow): string {
+  if (row.shared) return row.storage;
+  return `${row.storage} on ${row.node}`;
 }
 
-/** An alert that was open at the upgrade ends here, unless `space` has told of it since. */
-function toldEarlier(memory: StorageMemory, key: string, group: readonly StorageRow[], { at, world }: Look): Untold[] {
+/** News about a local storage names its node; that about a shared one has no such key. */
+const nodeFieldOf = (row: StorageRow): Pick<News, 'node'> => (row.shared ? {} : { node: row.node });
+
+/** An alert that was open at the upgrade ends here, unless `space` has posted about it since. */
+function endAlertOfEarlierVersion(
+  memory: StorageMemory,
+  key: string,
+  group: readonly StorageRow[],
+  { at, world }: Poll,
+): NewsWithoutCluster[] {
   const row = group.find(
     ({ status, disk, maxdisk = 0 }) => status === 'available' && disk !== undefined && maxdisk > 0,
   );
@@ -221,81 +257,97 @@ function toldEarlier(memory: StorageMemory, key: string, group: readonly Storage
       severity: 'info',
       phase: 'ends',
       incident: `storage/${key}`,
-      ...(row.shared ? {} : { node: row.node }),
+      ...nodeFieldOf(row),
       at,
-      text: `Storage ${placeName(row)} has space again: ${size(disk)} of ${size(maxdisk)} used`,
+      text: `Storage ${storageName(row)} has space again: ${size(disk)} of ${size(maxdisk)} used`,
       facts: { storage: row.storage, shared: row.shared },
     },
   ];
 }
 
-interface Look {
-  readonly at: number;
-  readonly world: DetectorWorld;
-  readonly online: Readonly<Record<string, boolean>>;
+function isNodeHealthy(node: string, { world, online }: Poll): boolean {
+  return online[node] !== false && world.nodes[node]?.online !== false && !(node in world.trouble);
 }
 
-/** `unknown` is what a dead node's storages say, too: only nodes that are well can miss a storage. */
-function availability(memory: StorageMemory, key: string, group: readonly StorageRow[], look: Look): Untold[] {
+/** The storages of an unreachable node say `unknown` too, so only healthy nodes can miss a storage. */
+function checkAvailability(
+  memory: StorageMemory,
+  key: string,
+  group: readonly StorageRow[],
+  poll: Poll,
+): NewsWithoutCluster[] {
   if (!memory.away[key] && !memory.offline[key] && group.every(({ status }) => status === 'available')) return [];
-  const { at, world, online } = look;
-  if (!memory.offline[key] && isToldAsShare(group[0]!.storage, world)) {
+  const { at, world } = poll;
+  const [row] = group;
+  if (!row) throw new Error(`storage ${key} has no row`);
+  const postedNodes = memory.offline[key];
+  if (!postedNodes && isToldAsShare(row.storage, world)) {
     delete memory.away[key];
     return [];
   }
-  const well = ({ node }: StorageRow) =>
-    online[node] !== false && world.nodes[node]?.online !== false && !(node in world.trouble);
-  const seen = group.filter(well);
-  const before = memory.away[key] ?? {};
-  const since = Math.min(...Object.values(before).map((one) => one.since));
-  const away: StorageMemory['away'][string] = {};
-  for (const { node, status } of seen)
-    if (status !== 'available')
-      away[node] = { since: before[node]?.since ?? at, looks: (before[node]?.looks ?? 0) + 1 };
-  if (Object.keys(away).length > 0) memory.away[key] = away;
-  else delete memory.away[key];
-  const gone = Object.entries(away).filter(([, { since, looks }]) => at - since >= AWAY && looks >= LOOKS);
-  const nodes = gone.map(([node]) => node).sort();
-  const told = memory.offline[key];
-  const absence = memory.absences?.[key];
-  if (seen.length > 0 && Object.keys(away).length === 0 && at - since >= AWAY)
-    memory.absences = { ...memory.absences, [key]: { from: since, to: at } };
-  // Told once, it is no news that it is switched off at the same hour again, until it does not come back as it did.
-  if (!told && absence && gone.length > 0 && isHabit(absence, since, at)) return [];
-  const row = group[0]!;
-  const common = { incident: `storage/${key}`, ...(row.shared ? {} : { node: row.node }), at };
-  if (nodes.some((node) => !told?.includes(node))) {
-    memory.offline[key] = [...new Set([...(told ?? []), ...nodes])].sort();
-    const everywhere = seen.length > 0 && nodes.length === seen.length;
-    const where = row.shared ? (everywhere ? ' on every node' : ` on ${nodes.join(', ')}`) : '';
+
+  const witnesses = group.filter(({ node }) => isNodeHealthy(node, poll));
+  const awaySince = Math.min(...Object.values(memory.away[key] ?? {}).map(({ since }) => since));
+  const away = Object.entries(trackAbsence(memory, key, witnesses, at));
+  const isBack = witnesses.length > 0 && away.length === 0;
+  const offline = away.filter(([, { since, looks }]) => at - since >= OFFLINE_AFTER && looks >= OFFLINE_AFTER_POLLS);
+  const lastAbsence = memory.absences?.[key];
+  if (isBack && at - awaySince >= OFFLINE_AFTER)
+    memory.absences = { ...memory.absences, [key]: { from: awaySince, to: at } };
+  // A storage that is switched off at the same hour again is no news, until it fails to come back as it did before.
+  if (!postedNodes && lastAbsence && offline.length > 0 && isHabit(lastAbsence, awaySince, at)) return [];
+
+  const nodes = offline.map(([node]) => node).sort();
+  if (nodes.some((node) => !postedNodes?.includes(node))) {
+    memory.offline[key] = [...new Set([...(postedNodes ?? []), ...nodes])].sort();
+    const everywhere = witnesses.length > 0 && nodes.length === witnesses.length;
     return [
       {
         kind: 'storage-offline',
         severity: everywhere ? 'error' : 'warning',
-        phase: told || isFull(memory, key, look) ? 'goes-on' : 'opens',
+        phase: postedNodes || isFull(memory, key, poll) ? 'goes-on' : 'opens',
         parts: nodes,
-        startedAt: Math.min(...gone.map(([, { since }]) => since)),
-        text: [
-          `Storage NOT AVAILABLE: ${placeName(row)}${where}`,
-          'Guests and backups on it cannot be used there.',
-          row.shared ? 'Next: check its server and the network to it.' : `Next: check its disks on ${row.node}.`,
-        ].join('\n'),
+        startedAt: Math.min(...offline.map(([, { since }]) => since)),
+        text: describeOffline(row, nodes, everywhere),
         facts: { storage: row.storage, shared: row.shared, nodes, everywhere },
-        ...common,
+        incident: `storage/${key}`,
+        ...nodeFieldOf(row),
+        at,
       },
     ];
   }
-  // A node that missed it and has gone away since says nothing of the storage.
-  const isOutOfSight = group.some((one) => told?.includes(one.node) && !well(one));
-  if (!told || seen.length === 0 || Object.keys(away).length > 0 || isOutOfSight) return [];
-  const dropped = told.filter((node) => !group.some((one) => one.node === node));
-  const end =
-    dropped.length > 0
-      ? {
-          text: `storage ${row.storage} on ${dropped.join(', ')}, where it is no longer enabled`,
-          unseen: true as const,
-        }
-      : { text: `Storage ${placeName(row)} is available again` };
-  const facts = { storage: row.storage, shared: row.shared, nodes: told };
-  return [absenceEnds(memory, key, { ...end, ...(row.shared ? {} : { node: row.node }), facts }, look)];
+
+  // A node that missed the storage and has gone away since says nothing about it.
+  const isOutOfSight = group.some(({ node }) => postedNodes?.includes(node) && !isNodeHealthy(node, poll));
+  if (!postedNodes || !isBack || isOutOfSight) return [];
+  const dropped = postedNodes.filter((posted) => !group.some(({ node }) => node === posted));
+  const facts = { storage: row.storage, shared: row.shared, nodes: postedNodes };
+  return [endAbsence(memory, key, { ...describeReturn(row, dropped), ...nodeFieldOf(row), facts }, poll)];
+}
+
+/** Notes which of the nodes miss the storage in this poll, and returns them. */
+function trackAbsence(memory: StorageMemory, key: string, witnesses: readonly StorageRow[], at: number) {
+  const before = memory.away[key] ?? {};
+  const away: StorageMemory['away'][string] = {};
+  for (const { node, status } of witnesses) {
+    if (status === 'available') continue;
+    const { since, looks: polls } = before[node] ?? { since: at, looks: 0 };
+    away[node] = { since, looks: polls + 1 };
+  }
+  if (Object.keys(away).length > 0) memory.away[key] = away;
+  else delete memory.away[key];
+  return away;
+}
+
+function describeOffline(row: StorageRow, nodes: readonly string[], everywhere: boolean): string {
+  let title = `Storage NOT AVAILABLE: ${storageName(row)}`;
+  if (row.shared) title += everywhere ? ' on every node' : ` on ${nodes.join(', ')}`;
+  const next = row.shared ? 'check its server and the network to it.' : `check its disks on ${row.node}.`;
+  return [title, 'Guests and backups on it cannot be used there.', `Next: ${next}`].join('\n');
+}
+
+/** `dropped` are the nodes that missed the storage and no longer list it, which is no proof that it works. */
+function describeReturn(row: StorageRow, dropped: readonly string[]): Pick<News, 'text' | 'unseen'> {
+  if (dropped.length === 0) return { text: `Storage ${storageName(row)} is available again` };
+  return { text: `storage ${row.storage} on ${dropped.join(', ')}, where it is no longer enabled`, unseen: true };
 }

@@ -2,76 +2,90 @@ import type { DetectorWorld, News, NewsKind, Observation } from '../../../core/n
 import type { NodeQuestions, SystemName, SystemReport, SystemTrouble } from '../../../core/systems.ts';
 import type { MarkedParts } from './of-guest.ts';
 
-/** One of the systems that guests stand on: what to ask, what to keep of the answers, and what they mean. No clock, no wire. */
+/**
+ * One of the systems that guests stand on: what to ask, what to keep of the answers, and what they mean. It reads no
+ * clock and makes no call. To add one, fill this interface in a folder of its own and list it in `index.ts`.
+ */
 export interface System<M extends object = object> {
   readonly system: SystemName;
-  /** Also the name of its memory. */
+  /** The title of its report. Its memory is stored under this name too. */
   readonly title: string;
+  /** The kinds of news that open and end its alerts. */
   readonly kinds: { readonly bad: NewsKind; readonly ok: NewsKind };
-  readonly blank: M;
-  /** Besides what monitoring asks anyway (`endpoints.ts`). Called at every look, also with hundreds of nodes. */
-  asks(memory: M, scene: Scene): readonly Ask[];
-  wants(endpoint: string): boolean;
-  /** Sees also what a node without quorum answers. */
+  readonly initialMemory: M;
+  /** What it needs besides what monitoring asks anyway. This is called at every poll, also with hundreds of nodes. */
+  queries(memory: M, context: Scene): readonly Ask[];
+  readsEndpoint(endpoint: string): boolean;
+  /** It also gets the answers of a node without quorum. */
   readonly frozen?: boolean;
   /** Changes `memory` in place. An answer that fails or cannot be read leaves the last good one there. */
-  see(memory: M, observation: Observation, scene: Scene): void;
-  /** After a look that brought answers, and each minute. Undefined: there is none here, or no more. */
-  judge(memory: M, scene: Scene): Judged | undefined;
+  record(memory: M, observation: Observation, context: Scene): void;
+  /**
+   * Runs after a poll that brought answers, and each minute. It returns undefined where the cluster has no such system.
+   */
+  assess(memory: M, context: Scene): Judged | undefined;
 }
 
 export interface Scene {
-  /** Epoch seconds. */
+  /** The present, in epoch seconds. */
   readonly at: number;
   readonly world: DetectorWorld;
 }
 
-/** Due `every` seconds after it was last asked; at once if it was not among those of the look before. */
+/** A query is due `every` seconds after it was last sent, and at once if the poll before did not list it. */
 export interface Ask {
   readonly endpoint: string;
   readonly every: number;
-  /** Of a question to the program on a node. */
+  /** The arguments of a question to the program on a node. */
   readonly fields?: NodeQuestions[string];
 }
 
 export interface Judged
   extends Omit<SystemReport, 'system' | 'title' | 'troubles' | 'marks' | keyof MarkedParts>,
     MarkedParts {
-  /** One that is no longer among them ends. It is told again when its title, severity, next step or parts change. */
+  /**
+   * A trouble ends when it is no longer listed. It is posted again when its title, severity, next step or parts change.
+   */
   readonly troubles: readonly Trouble[];
   /**
-   * Whether an answer shows that the very thing of this key is there and well. Only then is its alert resolved.
+   * Whether an answer shows that the very thing of this key is there and healthy. Only then is its alert resolved.
    * Otherwise it ends as no longer seen. To keep an alert open while answers fail, keep it among `troubles`.
    */
-  isWell(key: string): boolean;
-  /** By key, other words for the end than `over` or "no longer seen": the thing was removed, or mended in part. */
+  isHealthy(key: string): boolean;
+  /** By key, other words for the end than `over` or "no longer seen": the thing was removed, or fixed in part. */
   readonly ended?: Readonly<Record<string, string>>;
-  /** What only happens, and is posted as it is. */
+  /** Events that have no lasting state. They are posted as they are. */
   readonly news?: readonly Omit<News, 'cluster'>[];
 }
 
 export interface Trouble
   extends Omit<SystemTrouble, 'since'>,
     Pick<News, 'parts' | 'cause' | 'explainedBy' | 'offers' | 'picture'> {
-  /** It is given where they are not those of the system. */
+  /** The kinds of its news, where they are not those of the system. */
   readonly kinds?: System['kinds'];
-  /** Where the system itself knows it; else it is when it was first seen. */
+  /** When it began, if the system knows that. By default it is when it was first seen. */
   readonly since?: number;
-  /** Of the answer that shows it: one that only grows old ripens no alert. */
+  /**
+   * The time of the answer that shows it. The wait is counted up to this, so an old answer alone never raises an alert.
+   */
   readonly seenAt: number;
-  /** Seconds that it must last before it is posted. `shown`: another alert tells of it, or of its cause. */
+  /**
+   * How long it must last before it is posted. With `shown` it only appears in the report, since another alert covers
+   * it or its cause.
+   */
   readonly after: number | 'shown';
-  /** A node that is away explains it: it waits up to so many seconds in all, for that node and its start. */
+  /** A node that is away explains it, so it waits up to this long in all for that node to come back and start. */
   readonly excusedFor?: number;
-  /** It is about more than its `nodes`, so that a silence of one of them must not hide it. */
+  /** It is about more than its `nodes`, so a silence of one of them must not hide it. */
   readonly isWider?: boolean;
-  /** In a few words, for a card of many: `bond0 on ovh1`. */
+  /** What it is about in a few words, for a card that lists many: `bond0 on ovh1`. */
   readonly subject: string;
-  /** The title of its end. */
+  /** The title of the card once it is resolved. */
   readonly over: string;
   /**
-   * wire: a dead switch or line can do that, and what begins with it shares its card. data: they stand still or are lost,
-   * which has a card of its own, and so a key of its own. Else it shares one with its kind.
+   * `wire`: a failed switch or line can cause it, so it shares a card with what began at the same time. `data`: data
+   * cannot be used or is lost, which gets a card of its own and so needs a key of its own. Any other trouble shares a
+   * card with those of its kind.
    */
   readonly nature?: 'wire' | 'data';
   readonly facts?: News['facts'];

@@ -1,6 +1,6 @@
 import type { Trouble } from './system.ts';
 
-/** Keeps the alert of `key` open beside the worse one that it became: its end would be posted as resolved. */
+/** Keeps the alert of `key` open beside the worse one that it became, since its end would be posted as resolved. */
 export const worsened = (key: string, { subject, next, nodes, seenAt, over }: Trouble): Trouble => ({
   key,
   severity: 'notice',

@@ -2,30 +2,30 @@ import type { Notification } from '../notification-text.ts';
 import { diskName } from './disk-mail.ts';
 
 /**
- * Mail of ZED, the daemon that watches ZFS, as Proxmox forwards it. Titles and labels of its scripts in OpenZFS 2.1 to 2.4:
- * `ZFS device fault for pool P on H`, `ZFS checksum error for P on H`, `ZFS scrub_finish event for P on H`.
+ * A mail of ZED, the daemon that watches ZFS, as Proxmox forwards it. Its scripts in OpenZFS 2.1 to 2.4 write these
+ * titles: `ZFS device fault for pool P on H`, `ZFS checksum error for P on H`, `ZFS scrub_finish event for P on H`.
  */
 export interface ZedMail {
   readonly node: string;
-  /** A number such as 0x0600B76D0B2E72DB where ZED does not know the name. */
+  /** It is a number such as 0x0600B76D0B2E72DB where ZED does not know the name. */
   readonly pool: string;
-  /** Its class: statechange, data, checksum, io, scrub_finish and others. */
+  /** The class of the event: statechange, data, checksum, io, scrub_finish and others. */
   readonly about: string;
-  /** As the pool calls it. Empty where the mail names none. */
+  /** The disk as the pool calls it. It is empty where the mail names none. */
   readonly disk: string;
   /** The name that stays with the disk, where the pool calls it by another. */
   readonly id?: string;
-  /** Of the class `data`: the disk was not there to be read (ENXIO), which says nothing of what is on it. */
+  /** In the class `data`: the disk was not there to be read (ENXIO), which says nothing about what is on it. */
   readonly isUnreachable: boolean;
-  /** Of the disk: FAULTED, DEGRADED, REMOVED or UNAVAIL. */
+  /** The state of the disk: FAULTED, DEGRADED, REMOVED or UNAVAIL. */
   readonly state: string;
-  /** What `zpool status` says below it; only of the classes that end in `event`. */
+  /** The output of `zpool status`, which only the mails with `event` in their title include. */
   readonly pools?: PoolStatus;
 }
 
 export interface PoolStatus {
   readonly health: string;
-  /** `No known data errors`. */
+  /** The text after `errors:`, such as `No known data errors`. */
   readonly errors: string;
   readonly scan: string;
   /** The tree of disks, in the form in which Proxmox hands it on. */
@@ -44,64 +44,66 @@ interface Vdev {
 
 export function readZedMail({ type, title, message, hostname }: Notification): ZedMail | undefined {
   if (type !== 'system-mail') return undefined;
-  const fault = /\bZFS device fault for pool (\S+)(?: on (\S+))?/.exec(title);
-  const other = /\bZFS (\S+) (?:error|event) for (\S+)(?: on (\S+))?/.exec(title);
-  if (!fault && !other) return undefined;
-  const [, titled, on] = fault ?? other!.slice(1);
-  const value = (name: string) => new RegExp(`^ *${name}: *(\\S+)`, 'm').exec(message)?.[1];
-  const node = (hostname ?? value('host') ?? on)?.split('.')[0];
-  const pool = value('pool') ?? titled;
+  const fault = /\bZFS device fault for pool (?<pool>\S+)(?: on (?<host>\S+))?/.exec(title)?.groups;
+  const event = /\bZFS (?<eventClass>\S+) (?:error|event) for (?<pool>\S+)(?: on (?<host>\S+))?/.exec(title)?.groups;
+  const inTitle = fault ?? event;
+  if (!inTitle) return undefined;
+  const field = (name: string) => new RegExp(`^ *${name}: *(\\S+)`, 'm').exec(message)?.[1];
+  const node = (hostname ?? field('host') ?? inTitle['host'])?.split('.')[0];
+  const pool = field('pool') ?? inTitle['pool'];
   if (!node || !pool) return undefined;
-  const status = other ? readPoolStatus(message) : undefined;
-  const disk = diskName(value('vpath') ?? value('devid') ?? '');
-  const id = diskName(value('devid') ?? disk);
+  const disk = diskName(field('vpath') ?? field('devid') ?? '');
+  const id = diskName(field('devid') ?? disk);
   return {
     node,
     pool,
-    about: fault ? 'statechange' : other![1]!,
+    // The title of a device fault names no class.
+    about: inTitle['eventClass'] ?? 'statechange',
     disk,
-    ...(id === disk ? {} : { id }),
-    isUnreachable: value('error') === '6',
-    state: fault ? (value('state') ?? 'FAULTED') : '',
-    ...(status ? { pools: status } : {}),
+    id: id === disk ? undefined : id,
+    isUnreachable: field('error') === '6',
+    state: fault ? (field('state') ?? 'FAULTED') : '',
+    pools: event && readPoolStatus(message),
   };
 }
 
-/** The words of `zpool status`. */
+/** Reads the output of `zpool status` in a mail. */
 function readPoolStatus(message: string): PoolStatus | undefined {
   const health = /^ *state: *([A-Z]+)/m.exec(message)?.[1];
   if (!health || !/^ *pool: /m.test(message)) return undefined;
   const scan = /^ *scan: *(.*(?:\n\t.*)*)/m.exec(message)?.[1] ?? '';
-  const [, table = ''] = message.split(/^[ \t]*NAME +STATE.*$/m);
+  const [, belowHeader = ''] = message.split(/^[ \t]*NAME +STATE.*$/m);
+  const [table = ''] = belowHeader.split(/^errors:/m);
   return {
     health,
     errors: /^errors: *(.+)/m.exec(message)?.[1] ?? '',
     scan: scan.replaceAll('\n\t', ' '),
-    children: treeOf(table.split(/^errors:/m)[0]!),
+    children: parseVdevTree(table),
   };
 }
 
 /** Rows are nested by their indentation. No real pool is deeper than this. */
-const DEEPEST = 8;
+const MAX_DEPTH = 8;
 
-function treeOf(table: string): Vdev[] {
+function parseVdevTree(table: string): Vdev[] {
   const top: Vdev[] = [];
-  let above: { readonly indent: number; readonly vdev: Vdev }[] = [];
+  let ancestors: { readonly indent: number; readonly vdev: Vdev }[] = [];
   for (const line of table.split('\n')) {
     const [name, state, ...rest] = line.trim().split(/\s+/);
     if (!name) continue;
-    const [read = 0, write = 0, cksum = 0] = rest.slice(0, 3).map(counterOf);
+    const [read = 0, write = 0, cksum = 0] = rest.slice(0, 3).map(parseCounter);
     const vdev = { name, state, read, write, cksum, msg: rest.slice(3).join(' '), children: [] };
     const indent = line.search(/\S/);
-    above = above.filter((row) => row.indent < indent).slice(0, DEEPEST);
-    (above.at(-1)?.vdev.children ?? top).push(vdev);
-    above.push({ indent, vdev });
+    ancestors = ancestors.filter((row) => row.indent < indent).slice(0, MAX_DEPTH);
+    (ancestors.at(-1)?.vdev.children ?? top).push(vdev);
+    ancestors.push({ indent, vdev });
   }
   return top;
 }
 
-/** `17`, or `1.2K`. */
-function counterOf(said: string): number {
-  const [, number, unit = ''] = /^(\d+(?:\.\d+)?)([KMG])?$/.exec(said) ?? [];
-  return number ? Math.round(Number(number) * 1000 ** ['', 'K', 'M', 'G'].indexOf(unit)) : 0;
+/** Reads `17` or `1.2K`. */
+function parseCounter(text: string): number {
+  const [, number, unit = ''] = /^(\d+(?:\.\d+)?)([KMG])?$/.exec(text) ?? [];
+  if (number) return Math.round(Number(number) * 1000 ** ['', 'K', 'M', 'G'].indexOf(unit));
+  return 0;
 }

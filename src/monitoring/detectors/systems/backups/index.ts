@@ -1,10 +1,11 @@
 import { BACKUPS_PACE } from '../../../../core/system-paces.ts';
 import type { SystemAdvice } from '../../../../core/systems.ts';
 import { span } from '../../../../core/text/format.ts';
+import { DAY } from '../../../../core/time-units.ts';
 import { someOf } from '../../guest-names.ts';
 import { isIgnored } from '../detector.ts';
 import type { Reading } from '../readings.ts';
-import type { Judged, Scene, System } from '../system.ts';
+import type { Ask, Judged, Scene, System } from '../system.ts';
 import {
   ARCHIVES,
   type BackupsMemory,
@@ -17,14 +18,17 @@ import {
 } from './memory.ts';
 import { type Need, needsOf, TOO_OLD } from './needs.ts';
 
-/** Backups of what Proxmox does not back up. One that is not found may be made in a way the bot cannot see: advice, never an alert. */
+/**
+ * Looks for backups of what Proxmox does not back up. One that is not found may be made in a way that the bot cannot
+ * see, so it leads to advice and never to an alert.
+ */
 
-/** Seconds that something may be without, before the daily report says so. */
-const GRACE = 86_400;
+/** How long something may lack a backup before the daily report says so. */
+const GRACE = DAY;
 
-/** In the order of the table. */
+/** The table lists its rows in this order. `stated` means that the config says where the backup is. */
 const STATES = ['missing', 'unknown', 'stated', 'found'] as const;
-type Rated = Need & { readonly state: (typeof STATES)[number]; readonly where?: string };
+type RatedNeed = Need & { readonly state: (typeof STATES)[number]; readonly where?: string };
 
 const hasCeph = ({ world }: Scene): boolean => world.systems.some(({ title }) => title === 'Ceph');
 
@@ -32,110 +36,130 @@ export const backupsSystem: System<BackupsMemory> = {
   system: 'backups',
   title: 'Other backups',
   kinds: { bad: 'system-backup-missing', ok: 'system-backup-ok' },
-  blank: { guest: {}, missing: {} },
-  asks(memory, scene) {
-    const { pace, systems } = scene.world.limits;
-    const ask = (endpoint: string, last?: Reading<unknown>) => ({
-      endpoint,
-      every: last?.good && !last.failed ? BACKUPS_PACE : pace.health,
-    });
-    const { nodes } = scene.world;
-    const node = Object.keys(nodes).find((one) => nodes[one]!.online);
-    if (node === undefined) return [];
-    return [
-      ask(STORAGES, memory.storages),
-      ...(hasCeph(scene) ? [ask(`/nodes/${node}/ceph/pool`, memory.pools)] : []),
-      ...(systems.hasPbs ? [ask(HOST_BACKUPS, unreadPlaces(memory).length > 0 ? undefined : memory.hosts)] : []),
-      ...(systems.hasStore ? [ask(STORE_BACKUP)] : []),
-    ];
-  },
-  wants: (endpoint) => sourceOf(endpoint) !== undefined || ARCHIVES.test(endpoint),
-  see: remember,
-  judge(memory, scene) {
-    forgetRemoved(memory, scene);
-    const seenAt = (memory.storages?.good ?? memory.storages?.failed)?.at;
-    if (seenAt === undefined) return undefined;
-    const all = needsOf(memory, scene)
-      .filter(({ name }) => !isIgnored(`backups/${name}`, scene))
-      .map((need) => rated(need, scene));
-    const missing = all.filter(({ state }) => state === 'missing');
-    const unknown = [...unknownOf(memory), ...unreadPlaces(memory).map((why) => `Host backups: ${why}`)];
-    const isKnown = !memory.storages?.failed && !memory.pools?.failed && all.every(({ state }) => state !== 'unknown');
-    const rows = STATES.flatMap((state) => all.filter((one) => one.state === state));
-    return {
-      state: stateOf(missing, isKnown),
-      seenAt,
-      troubles: [],
-      isWell: () => false,
-      unknown,
-      lines: ['Backup jobs of Proxmox save only guests. These need a backup of their own.'],
-      table: { columns: ['What', 'Last backup'], rows: rows.map((one) => [one.what, ageOf(one, scene.at)]) },
-      advice: missing.map((one) => adviceOf(one, scene.at)),
-      commands: [...new Set(missing.flatMap(({ command }) => command ?? []))],
-      recovery: all.map(({ what, where }) => `Backup of ${what}: ${where ?? 'none known'}.`),
-      news: noted(memory, all, scene.at),
-    };
-  },
+  initialMemory: { guest: {}, missing: {} },
+  queries,
+  readsEndpoint: (endpoint) => sourceOf(endpoint) !== undefined || ARCHIVES.test(endpoint),
+  record: remember,
+  assess,
 };
 
-function stateOf(missing: readonly Rated[], isKnown: boolean): string {
+function queries(memory: BackupsMemory, context: Scene): Ask[] {
+  const { nodes, limits } = context.world;
+  const { pace, systems } = limits;
+  const node = Object.entries(nodes).find(([, { online }]) => online)?.[0];
+  if (node === undefined) return [];
+
+  const due: Ask[] = [];
+  const add = (endpoint: string, last?: Reading<unknown>) => {
+    const wasRead = last?.good && !last.failed;
+    due.push({ endpoint, every: wasRead ? BACKUPS_PACE : pace.health });
+  };
+  add(STORAGES, memory.storages);
+  if (hasCeph(context)) add(`/nodes/${node}/ceph/pool`, memory.pools);
+  if (systems.hasPbs) add(HOST_BACKUPS, unreadPlaces(memory).length > 0 ? undefined : memory.hosts);
+  if (systems.hasStore) add(STORE_BACKUP);
+  return due;
+}
+
+function assess(memory: BackupsMemory, context: Scene): Judged | undefined {
+  forgetRemoved(memory, context);
+  const seenAt = (memory.storages?.good ?? memory.storages?.failed)?.at;
+  if (seenAt === undefined) return undefined;
+  const needs = needsOf(memory, context)
+    .filter(({ name }) => !isIgnored(`backups/${name}`, context))
+    .map((need) => rateNeed(need, context));
+  const missing = needs.filter(({ state }) => state === 'missing');
+  const unknown = [...unreadLines(memory), ...unreadPlaces(memory).map((why) => `Host backups: ${why}`)];
+  const isKnown = !memory.storages?.failed && !memory.pools?.failed && needs.every(({ state }) => state !== 'unknown');
+  const sorted = STATES.flatMap((state) => needs.filter((need) => need.state === state));
+  return {
+    state: summarizeState(missing, isKnown),
+    seenAt,
+    troubles: [],
+    isHealthy: () => false,
+    unknown,
+    lines: ['Backup jobs of Proxmox save only guests. These need a backup of their own.'],
+    table: { columns: ['What', 'Last backup'], rows: sorted.map((need) => [need.what, describeAge(need, context.at)]) },
+    advice: missing.map((need) => adviseBackup(need, context.at)),
+    commands: [...new Set(missing.flatMap(({ command }) => command ?? []))],
+    recovery: needs.map(({ what, where }) => `Backup of ${what}: ${where ?? 'none known'}.`),
+    news: noteMissingBackups(memory, needs, context.at),
+  };
+}
+
+function summarizeState(missing: readonly RatedNeed[], isKnown: boolean): string {
   const names = missing.map(({ what, lacking = what }) => lacking);
   if (names.length > 0) return `none found of ${someOf(names, 2)}`;
   return isKnown ? 'OK' : 'partly unknown';
 }
 
-function forgetRemoved(memory: BackupsMemory, scene: Scene): void {
-  const { hasKubernetes, hasPbs, hasStore } = scene.world.limits.systems;
-  if (hasKubernetes === false || isIgnored('kubernetes', scene)) delete memory.etcd;
+function forgetRemoved(memory: BackupsMemory, context: Scene): void {
+  const { hasKubernetes, hasPbs, hasStore } = context.world.limits.systems;
+  if (hasKubernetes === false || isIgnored('kubernetes', context)) delete memory.etcd;
   if (hasPbs === false) delete memory.hosts;
   if (hasStore === false) delete memory.store;
-  if (memory.pools && !hasCeph(scene)) delete memory.pools;
+  if (memory.pools && !hasCeph(context)) delete memory.pools;
 }
 
-function rated(need: Need, { at, world }: Scene): Rated {
+function rateNeed(need: Need, { at, world }: Scene): RatedNeed {
   const { name, last, tooOld = TOO_OLD, isUnread } = need;
   if (last && at - last.at < tooOld) return { ...need, state: 'found', where: last.where };
   const elsewhere = world.limits.systems.backups?.elsewhere ?? {};
-  const stated = elsewhere[name] ?? elsewhere[name.split('/')[0]!];
+  const [group = name] = name.split('/');
+  const stated = elsewhere[name] ?? elsewhere[group];
   if (stated) return { ...need, state: 'stated', where: stated };
   return { ...need, state: isUnread ? 'unknown' : 'missing', where: last?.where };
 }
 
-function ageOf({ state, last }: Rated, at: number): string {
+function describeAge({ state, last }: RatedNeed, at: number): string {
   if (state === 'stated') return 'elsewhere, not checked';
   if (state === 'unknown') return 'unknown';
-  return last ? `${span(Math.max(0, at - last.at))} ago` : 'not found';
+  if (last) return `${span(Math.max(0, at - last.at))} ago`;
+  return 'not found';
 }
 
-const adviceOf = ({ name, what, lacking = what, last, risk, how }: Rated, at: number): SystemAdvice => ({
-  key: `backups/${name}`,
-  says: `No backup found${last ? ` for ${span(at - last.at)}` : ''}: ${lacking}. ${risk}`,
-  next: name.startsWith('key/')
-    ? `${how}. Then add “${name}: WHERE” to systems.backups.elsewhere in the config.`
-    : `${how}. If you have a backup, add “${name}: WHERE” to systems.backups.elsewhere in the config.`,
-});
+function adviseBackup({ name, what, lacking = what, last, risk, how }: RatedNeed, at: number): SystemAdvice {
+  const forHowLong = last ? ` for ${span(at - last.at)}` : '';
+  const when = name.startsWith('key/') ? 'Then' : 'If you have a backup,';
+  return {
+    key: `backups/${name}`,
+    says: `No backup found${forHowLong}: ${lacking}. ${risk}`,
+    next: `${how}. ${when} add “${name}: WHERE” to systems.backups.elsewhere in the config.`,
+  };
+}
 
-const unknownOf = ({ storages, pools, hosts, etcd, store }: BackupsMemory): string[] =>
-  Object.entries({
+function unreadLines({ storages, pools, hosts, etcd, store }: BackupsMemory): string[] {
+  const readings = {
     Storages: storages,
     'Ceph pools': pools,
     'Host backups': hosts,
     'Snapshots of etcd': etcd,
     Store: store,
-  }).flatMap(([what, reading]) => (reading?.failed ? [`${what}: ${reading.failed.why}`] : []));
+  };
+  const lines: string[] = [];
+  for (const [label, reading] of Object.entries(readings)) {
+    if (reading?.failed) lines.push(`${label}: ${reading.failed.why}`);
+  }
+  return lines;
+}
 
-/** One line of the daily report; again only for what had a backup in between. */
-function noted(memory: BackupsMemory, all: readonly Rated[], at: number): Judged['news'] {
+/** The daily report names a missing backup once, and again only if there was a backup in between. */
+function noteMissingBackups(memory: BackupsMemory, needs: readonly RatedNeed[], at: number): Judged['news'] {
   const before = memory.missing;
-  memory.missing = Object.fromEntries(
-    all
-      .filter(({ state, name }) => state === 'missing' || (state === 'unknown' && before[name]))
-      .map(({ name }) => [name, before[name] ?? { since: at }]),
-  );
-  const untold = all.filter(({ state, name }) => state === 'missing' && !memory.missing[name]!.isTold);
-  if (!untold.some(({ name }) => at - memory.missing[name]!.since >= GRACE)) return [];
-  for (const { name } of untold) memory.missing[name]!.isTold = true;
-  const names = untold.map(({ what, lacking }) => (lacking ?? what).replace(/\s+/g, ' '));
+  memory.missing = {};
+  const unreported: { need: RatedNeed; entry: BackupsMemory['missing'][string] }[] = [];
+  for (const need of needs) {
+    const isMissing = need.state === 'missing';
+    const mayStillBeMissing = need.state === 'unknown' && before[need.name];
+    if (!isMissing && !mayStillBeMissing) continue;
+    const entry = before[need.name] ?? { since: at };
+    memory.missing[need.name] = entry;
+    if (isMissing && !entry.isTold) unreported.push({ need, entry });
+  }
+  if (!unreported.some(({ entry }) => at - entry.since >= GRACE)) return [];
+
+  for (const { entry } of unreported) entry.isTold = true;
+  const names = unreported.map(({ need }) => (need.lacking ?? need.what).replace(/\s+/g, ' '));
   return [
     {
       kind: 'system-backup-missing',
@@ -145,7 +169,7 @@ function noted(memory: BackupsMemory, all: readonly Rated[], at: number): Judged
       at,
       startedAt: at,
       text: `No recent backup found: ${someOf(names, 6)}. Next: {root}system show backups`,
-      facts: { system: 'backups', missing: untold.map(({ name }) => name) },
+      facts: { system: 'backups', missing: unreported.map(({ need }) => need.name) },
     },
   ];
 }

@@ -1,3 +1,4 @@
+import { DAY } from '../../../../core/time-units.ts';
 import { someOf } from '../../guest-names.ts';
 import { SNAPSHOT_TOO_OLD } from '../kubernetes/control-plane.ts';
 import type { Scene } from '../system.ts';
@@ -5,40 +6,46 @@ import { type BackupsMemory, type HostBackup, unreadPlaces } from './memory.ts';
 
 /** One thing that Proxmox does not back up. */
 export interface Need {
-  /** As `systems.backups.elsewhere` names it. */
+  /** Its key in the setting `systems.backups.elsewhere`. */
   readonly name: string;
+  /** What people call it. */
   readonly what: string;
-  /** `what`, where only a part of it lacks a backup. */
+  /** It replaces `what` where only a part lacks a backup. */
   readonly lacking?: string;
+  /** Why a backup matters, as a sentence. */
   readonly risk: string;
+  /** How to get one, as the start of a next step. */
   readonly how: string;
-  /** To schedule. */
+  /** The command that people can schedule. */
   readonly command?: string;
   readonly last?: { readonly at: number; readonly where: string };
-  /** Seconds, where not {@link TOO_OLD}. */
+  /** The age at which a backup no longer counts; by default {@link BACKUP_NEED_MAX_AGE}. */
   readonly tooOld?: number;
-  /** Where one would be seen has not answered. */
+  /** The place that would show a backup has not answered. */
   readonly isUnread?: boolean;
 }
 
-/** Seconds: a weekly job is enough. */
-export const TOO_OLD = 8 * 86_400;
+/** A weekly job is enough. */
+export const TOO_OLD = 8 * DAY;
 
-export function needsOf(memory: BackupsMemory, scene: Scene): Need[] {
+export function needsOf(memory: BackupsMemory, context: Scene): Need[] {
   const hasGaps = memory.hosts?.failed !== undefined || unreadPlaces(memory).length > 0;
-  const isUnread = memory.hosts ? hasGaps : scene.world.limits.systems.hasPbs;
-  const hosts = (memory.hosts?.good?.facts ?? []).filter((one) => 'id' in one).sort((a, b) => b.at - a.at);
-  const onPbs = [...ofNodes(hosts, scene), ...ofPools(memory, hosts)].map((need) => ({ ...need, isUnread }));
-  return [...ofKeys(memory), ...ofEtcd(memory), ...onPbs, ...ofStore(memory, scene)];
+  const isUnread = memory.hosts ? hasGaps : context.world.limits.systems.hasPbs;
+  const hosts = (memory.hosts?.good?.facts ?? []).filter((entry) => 'id' in entry).sort((a, b) => b.at - a.at);
+  const onPbs = [...nodeNeeds(hosts, context), ...cephPoolNeeds(memory, hosts)].map((need) => ({ ...need, isUnread }));
+  return [...encryptionKeyNeeds(memory), ...etcdNeeds(memory), ...onPbs, ...storeNeeds(memory, context)];
 }
 
-/** An auditor sees only the names of archives. /etc/pve is a mount that one of /etc leaves out; one of / has its database. */
+/**
+ * An auditor sees only the names of archives. /etc/pve is a mount, so an archive of /etc leaves it out, while an
+ * archive of / has its database.
+ */
 const HOLDS_ETC = /^(?:.*[-_])?(?:etc|root|rootfs)\.m?pxar/;
 const HOLDS_PVE = /^(?:.*[-_])?(?:(?:etc)?pve|pve-?cluster|root|rootfs)\.m?pxar/;
 
-const HOST_BACKUP = 'proxmox-backup-client backup etc.pxar:/etc pve.pxar:/etc/pve';
+const HOST_BACKUP_COMMAND = 'proxmox-backup-client backup etc.pxar:/etc pve.pxar:/etc/pve';
 
-function ofNodes(hosts: readonly HostBackup[], { at, world }: Scene): Need[] {
+function nodeNeeds(hosts: readonly HostBackup[], { at, world }: Scene): Need[] {
   const nodes = Object.keys(world.nodes).sort();
   if (nodes.length === 0) return [];
   const byNode = Map.groupBy(hosts, ({ id }) => id.split('.')[0]);
@@ -47,41 +54,41 @@ function ofNodes(hosts: readonly HostBackup[], { at, world }: Scene): Need[] {
   const oldestFirst = (holds: RegExp) =>
     nodes.map((node) => ({ node, last: newest(node, holds) })).sort((a, b) => (a.last?.at ?? 0) - (b.last?.at ?? 0));
   const etc = oldestFirst(HOLDS_ETC);
-  const without = etc.filter(({ last }) => !last || at - last.at >= TOO_OLD).map(({ node }) => node);
+  const nodesWithoutBackup = etc.filter(({ last }) => !last || at - last.at >= TOO_OLD).map(({ node }) => node);
   return [
     {
       name: 'etc-pve',
       what: '/etc/pve',
       risk: 'It holds the storages, users, firewall and jobs of the cluster.',
       how: 'schedule a host backup on one node',
-      command: HOST_BACKUP,
-      last: oldestFirst(HOLDS_PVE).at(-1)!.last,
+      command: HOST_BACKUP_COMMAND,
+      last: oldestFirst(HOLDS_PVE).at(-1)?.last,
     },
     {
       name: 'etc',
       what: '/etc of the nodes',
-      lacking: without.length < nodes.length ? `/etc of ${someOf(without, 3)}` : undefined,
+      lacking: nodesWithoutBackup.length < nodes.length ? `/etc of ${someOf(nodesWithoutBackup, 3)}` : undefined,
       risk: 'A reinstalled node needs its network and storage settings.',
       how: 'schedule a host backup on each node',
-      command: HOST_BACKUP,
-      last: etc[0]!.last,
+      command: HOST_BACKUP_COMMAND,
+      last: etc[0]?.last,
     },
   ];
 }
 
-/** What Ceph keeps for itself, or about the data in another pool. */
+/** These pools hold what Ceph keeps for itself, or about the data in another pool. */
 const BOOKKEEPING = /^\.|^device_health_metrics$|[._-]meta(data)?$|\.rgw\.(log|control|otp|buckets\.(index|non-ec))$/;
-/** Bytes: a pool with nothing in it still has a few objects. */
-const EMPTY = 1024 * 1024;
+/** A pool with nothing in it still has a few objects. */
+const EMPTY_POOL_BYTES = 1024 * 1024;
 
-/** Disks of guests are saved with their guests. */
-function ofPools({ pools, storages }: BackupsMemory, hosts: readonly HostBackup[]): Need[] {
+/** Pools with the disks of guests are left out: those are saved with their guests. */
+function cephPoolNeeds({ pools, storages }: BackupsMemory, hosts: readonly HostBackup[]): Need[] {
   if (!pools?.good || !storages?.good) return [];
-  const ofGuests = new Set(storages.good.facts.flatMap((storage) => storage.pools));
+  const guestPools = new Set(storages.good.facts.flatMap((storage) => storage.pools));
   return pools.good.facts
     .filter(
-      ({ pool_name: pool, bytes_used = EMPTY }) =>
-        !ofGuests.has(pool) && !BOOKKEEPING.test(pool) && bytes_used >= EMPTY,
+      ({ pool_name: pool, bytes_used = EMPTY_POOL_BYTES }) =>
+        !guestPools.has(pool) && !BOOKKEEPING.test(pool) && bytes_used >= EMPTY_POOL_BYTES,
     )
     .map(({ pool_name: pool }) => ({
       name: `ceph/${pool}`,
@@ -92,7 +99,7 @@ function ofPools({ pools, storages }: BackupsMemory, hosts: readonly HostBackup[
     }));
 }
 
-const ofKeys = ({ storages }: BackupsMemory): Need[] =>
+const encryptionKeyNeeds = ({ storages }: BackupsMemory): Need[] =>
   (storages?.good?.facts ?? [])
     .filter(({ isEncrypted }) => isEncrypted)
     .map(({ id }) => ({
@@ -102,7 +109,7 @@ const ofKeys = ({ storages }: BackupsMemory): Need[] =>
       how: `copy /etc/pve/priv/storage/${id}.enc to a place outside the cluster`,
     }));
 
-function ofEtcd({ etcd }: BackupsMemory): Need[] {
+function etcdNeeds({ etcd }: BackupsMemory): Need[] {
   if (!etcd) return [];
   const { newest, by = 'Kubernetes' } = etcd.good?.facts ?? {};
   return [
@@ -118,14 +125,14 @@ function ofEtcd({ etcd }: BackupsMemory): Need[] {
   ];
 }
 
-function ofStore({ store, guest }: BackupsMemory, { world }: Scene): Need[] {
+function storeNeeds({ store, guest }: BackupsMemory, { world }: Scene): Need[] {
   if (!store) return [];
   const newest = store.good?.facts.newest;
   const found = Object.values(guest)
     .filter(({ vmid }) => vmid === world.limits.systems.backups?.storeGuest)
-    .map(({ at }) => ({ at, where: 'the backup of its guest' }))
-    .concat(newest === undefined ? [] : [{ at: newest, where: 'the file of bascule backup' }]);
-  const where = [...new Set(found.map((one) => one.where))].join(', or ');
+    .map(({ at }) => ({ at, where: 'the backup of its guest' }));
+  if (newest !== undefined) found.push({ at: newest, where: 'the file of bascule backup' });
+  const where = [...new Set(found.map((backup) => backup.where))].join(', or ');
   return [
     {
       name: 'store',

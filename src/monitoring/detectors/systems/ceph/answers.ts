@@ -3,31 +3,34 @@ import { type CephCheck, CephStatusAnswer } from '../../../../core/pve/answers/c
 import { maybe, num } from '../../../../core/pve/answers/fields.ts';
 import { name, text } from '../../read.ts';
 
-/** What is kept of Ceph's status, as Proxmox or `ceph -s` gives it, and of its tree of disks. */
+/** Reads Ceph's status, as Proxmox or `ceph -s` gives it, and its tree of disks. What these return is stored. */
 
 export type Status = NonNullable<ReturnType<typeof readStatus>>;
 
 export function readStatus(data: unknown) {
-  const read = CephStatusAnswer.safeParse(data).data;
-  if (!read) return undefined;
-  const { health, osdmap, pgmap, quorum_names: quorum = [], monmap, mgrmap, fsmap } = read;
+  const answer = CephStatusAnswer.safeParse(data).data;
+  if (!answer) return undefined;
+  const { health, osdmap, pgmap, quorum_names: quorum = [], monmap, mgrmap, fsmap } = answer;
   if (!health?.status || !osdmap || !pgmap.pgs_by_state) return undefined;
-  const all = Object.entries(health.checks).sort(([a], [b]) => (a < b ? -1 : 1));
+  const checks = Object.entries(health.checks).sort(([a], [b]) => (a < b ? -1 : 1));
   const monitors = monmap?.mons?.map(({ name }) => name) ?? quorum;
   return {
-    id: read.fsid,
+    id: answer.fsid,
     health: health.status,
-    checks: all.filter(([, { muted }]) => !muted).map(([code, one]) => readCheck(code, one)),
-    muted: all.filter(([, { muted }]) => muted).map(([code]) => code),
+    checks: checks.filter(([, { muted }]) => !muted).map(([code, check]) => readCheck(code, check)),
+    muted: checks.filter(([, { muted }]) => muted).map(([code]) => code),
     // The count of this check is that of its letters (Ceph 16.2).
     flags: /^(\S+) flag/.exec(health.checks['OSDMAP_FLAGS']?.summary?.message ?? '')?.[1]?.split(',') ?? [],
     osds: { total: osdmap.num_osds, up: osdmap.num_up_osds, in: osdmap.num_in_osds },
-    groups: pgmap.pgs_by_state.map(({ state_name, count }) => ({ are: groupsAre(state_name), count })),
+    /** The placement groups, counted by their state in plain words (`are`). */
+    groups: pgmap.pgs_by_state.map(({ state_name, count }) => ({ are: plainGroupState(state_name), count })),
     monitors: { names: monitors, quorum, total: monmap?.num_mons ?? monitors.length },
     manager: mgrmap && { active: mgrmap.available, spares: mgrmap.standbys?.length ?? mgrmap.num_standbys },
     files: fsmap && { ranks: fsmap.by_rank.map(({ status }) => status), spares: fsmap['up:standby'] },
     space: { used: pgmap.bytes_used, total: pgmap.bytes_total },
+    /** How many objects lack a copy. */
     toCopy: pgmap.degraded_objects ?? 0,
+    /** How many objects are copied each second. */
     rate: pgmap.recovering_objects_per_sec ?? 0,
   };
 }
@@ -40,8 +43,8 @@ function readCheck(code: string, { severity, summary, detail = [] }: CephCheck) 
   return { code, isError: severity === 'HEALTH_ERR', says: summary?.message?.slice(0, 200) ?? code, disks };
 }
 
-/** The first that fits says it: `stale+active+clean` serves nobody. */
-const STATES = [
+/** The first pattern that fits names the state: a group that is `stale+active+clean` serves nobody. */
+const GROUP_STATES = [
   [/\b(peered|incomplete|down|stale|inactive)\b/, 'NOT usable'],
   [/unknown/, 'not reported'],
   [/^(?!.*\bactive\b)/, 'starting'],
@@ -52,10 +55,11 @@ const STATES = [
   [/recover|backfill|remapped/, 'moving'],
 ] as const;
 
-const groupsAre = (state: string) => STATES.find(([pattern]) => pattern.test(state))?.[1] ?? ('OK' as const);
+const plainGroupState = (state: string) =>
+  GROUP_STATES.find(([pattern]) => pattern.test(state))?.[1] ?? ('OK' as const);
 
-export const groupsThatAre = ({ groups }: Status, ...states: ReturnType<typeof groupsAre>[]): number =>
-  groups.reduce((sum, { are, count }) => sum + (states.includes(are) ? count : 0), 0);
+export const groupsThatAre = ({ groups }: Status, ...states: ReturnType<typeof plainGroupState>[]): number =>
+  groups.filter(({ are }) => states.includes(are)).reduce((sum, { count }) => sum + count, 0);
 
 export const checkOf = ({ checks }: Status, wanted: string) => checks.find(({ code }) => code === wanted);
 
@@ -63,9 +67,11 @@ export interface Disk {
   readonly name: string;
   readonly host: string;
   readonly up: boolean;
-  /** A fraction. */
+  /** How full it is, as a fraction. */
   readonly used?: number;
+  /** The version of Ceph that it runs. */
   readonly runs?: string;
+  /** The version of Ceph that is installed on its host. */
   readonly installed?: string;
 }
 
@@ -83,15 +89,15 @@ const branch = z.object({
 type Branch = z.output<typeof branch>;
 const tree = z.object({ root: branch });
 
-/** Of `/nodes/N/ceph/osd`. A host may hang below several roots. */
+/** Reads `/nodes/N/ceph/osd`. A host may hang below several roots, so each disk is kept once. */
 export function readDisks(data: unknown): Disk[] | undefined {
   const root = tree.safeParse(data).data?.root;
   return root && [...new Map(disksBelow(root).map((disk) => [disk.name, disk])).values()];
 }
 
-function disksBelow(one: Branch, host?: Branch): Disk[] {
-  const { type, name, status, percent_used: percent, ceph_version_short: runs, children = [] } = one;
-  if (type !== 'osd') return children.flatMap((child) => disksBelow(child, type === 'host' ? one : host));
+function disksBelow(item: Branch, host?: Branch): Disk[] {
+  const { type, name, status, percent_used: percent, ceph_version_short: runs, children = [] } = item;
+  if (type !== 'osd') return children.flatMap((child) => disksBelow(child, type === 'host' ? item : host));
   if (!name || !host?.name) return [];
   const used = percent === undefined ? undefined : percent / 100;
   return [{ name, host: host.name, up: status === 'up', used, runs, installed: host.version }];

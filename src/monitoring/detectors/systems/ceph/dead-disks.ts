@@ -1,9 +1,11 @@
 import { checkOf, type Disk, type Status } from './answers.ts';
 
-/** Ceph names a disk that is down only until it marks it out, after ten minutes. From then on only the counts tell. */
+/**
+ * Ceph names a disk that is down only until it marks it out, after ten minutes. From then on only the counts show it.
+ */
 
 export interface DeadDisk {
-  /** It stays the same, also when the name of the disk is learned later. */
+  /** Its name among the parts of the alert. That stays the same when the name of the disk is learned later. */
   readonly part: string;
   readonly name?: string | undefined;
   readonly host?: string | undefined;
@@ -16,57 +18,68 @@ export interface DeadDisks {
   readonly retired: number;
 }
 
-const downOf = ({ osds }: Status): number => osds.total - osds.up;
+const countDown = ({ osds }: Status): number => osds.total - osds.up;
 
-/** How many are down and not yet out. */
-function warnedOf(status: Status): number {
+/** How many disks are down and not yet out. */
+function countWarned(status: Status): number {
   const check = checkOf(status, 'OSD_DOWN');
   if (!check) return 0;
-  return Number(/^(\d+) osds? down/.exec(check.says)?.[1]) || check.disks.length || downOf(status);
+  return Number(/^(\d+) osds? down/.exec(check.says)?.[1]) || check.disks.length || countDown(status);
 }
 
-function retiredAfter(before: number, last: Status | undefined, status: Status): number {
-  const emptied = last ? Math.max(0, last.osds.up - last.osds.in) : 0;
-  const stopped = last ? Math.max(0, downOf(status) - downOf(last)) : 0;
-  return Math.max(0, Math.min(before + Math.min(emptied, stopped), downOf(status) - warnedOf(status)));
+function countRetired(before: number, last: Status | undefined, status: Status): number {
+  let retired = before;
+  if (last) {
+    const emptied = Math.max(0, last.osds.up - last.osds.in);
+    const stopped = Math.max(0, countDown(status) - countDown(last));
+    retired += Math.min(emptied, stopped);
+  }
+  return Math.max(0, Math.min(retired, countDown(status) - countWarned(status)));
 }
 
-/** `last`: the status before this one. `tree`: only one that is as new as the status. */
+/** `last` is the status before this one. A `tree` is given only if it is as new as the status. */
 export function deadAfter(
   before: DeadDisks | undefined,
   last: Status | undefined,
   status: Status,
   tree: readonly Disk[] = [],
 ): DeadDisks {
-  const retired = retiredAfter(before?.retired ?? 0, last, status);
+  const retired = countRetired(before?.retired ?? 0, last, status);
   if (status.muted.includes('OSD_DOWN')) return { all: [], retired };
   const warned = (checkOf(status, 'OSD_DOWN')?.disks ?? []).map(({ disk, host }) => ({
     name: disk,
     host,
     isOut: false,
   }));
-  const count = Math.max(downOf(status) - retired, warnedOf(status));
+  const count = Math.max(countDown(status) - retired, countWarned(status));
   const listed = tree.filter(({ up }) => !up);
-  const areAllOut = warnedOf(status) <= warned.length;
-  const others = listed.filter(({ name }) => !warned.some((one) => one.name === name));
+  const areAllOut = countWarned(status) <= warned.length;
+  const others = listed.filter(({ name }) => !warned.some((other) => other.name === name));
   const out = listed.length === count ? others.map(({ name, host }) => ({ name, host, isOut: areAllOut })) : [];
-  return { all: matched(before?.all ?? [], [...warned, ...out], count, areAllOut), retired };
+  return { all: matchWithEarlier(before?.all ?? [], [...warned, ...out], count, areAllOut), retired };
 }
 
-type Named = Omit<DeadDisk, 'part'> & { readonly name: string };
+type NamedDisk = Omit<DeadDisk, 'part'> & { readonly name: string };
 
-/** The `named` ones, and up to `count` those that were down before. */
-function matched(before: readonly DeadDisk[], named: readonly Named[], count: number, isOut: boolean): DeadDisk[] {
+/** Lists the `named` disks, and fills up to `count` with those that were down before, then with nameless ones. */
+function matchWithEarlier(
+  before: readonly DeadDisk[],
+  named: readonly NamedDisk[],
+  count: number,
+  isOut: boolean,
+): DeadDisk[] {
   const room = Math.max(0, count - named.length);
-  const earlier = new Map(before.map((one) => [one.name, one]));
-  const rest = before.filter(({ name }) => !named.some((one) => one.name === name));
-  const known = named.map((disk): DeadDisk => {
+  const earlier = new Map(before.map((other) => [other.name, other]));
+  const rest = before.filter(({ name }) => !named.some((other) => other.name === name));
+  const identified = named.map((disk): DeadDisk => {
     const same = earlier.get(disk.name);
     if (same) return { ...disk, part: same.part, host: disk.host ?? same.host };
-    const nameless = rest.length > room ? rest.findIndex(({ name }) => name === undefined) : -1;
-    return { ...disk, part: nameless < 0 ? disk.name : rest.splice(nameless, 1)[0]!.part };
+    const namelessIndex = rest.findIndex(({ name }) => name === undefined);
+    if (rest.length <= room || namelessIndex < 0) return { ...disk, part: disk.name };
+    const [nameless] = rest.splice(namelessIndex, 1);
+    return { ...disk, part: nameless!.part };
   });
-  const all = [...known, ...stillDown(rest, room).map((disk) => ({ ...disk, isOut: disk.isOut || isOut }))];
+  const all = [...identified, ...stillDown(rest, room).map((disk) => ({ ...disk, isOut: disk.isOut || isOut }))];
   for (let number = 1; all.length < count; number++)
     if (!all.some(({ part }) => part === `disk ${number}`)) all.push({ part: `disk ${number}`, isOut });
   return all;
@@ -76,5 +89,6 @@ function matched(before: readonly DeadDisk[], named: readonly Named[], count: nu
 function stillDown(disks: readonly DeadDisk[], count: number): readonly DeadDisk[] {
   if (disks.length <= count) return disks;
   const out = disks.filter(({ isOut }) => isOut);
-  return out.length === count ? out : disks.slice(0, count).map(({ part, isOut }) => ({ part, isOut }));
+  if (out.length === count) return out;
+  return disks.slice(0, count).map(({ part, isOut }) => ({ part, isOut }));
 }

@@ -1,24 +1,28 @@
 import { count } from '../../../../core/text/format.ts';
+import { MINUTE } from '../../../../core/time-units.ts';
 import { someOf } from '../../guest-names.ts';
 import { checkOf, type Disk, groupsThatAre, type Status } from './answers.ts';
 import type { DeadDisk } from './dead-disks.ts';
 import { machineOf, type Place } from './place.ts';
 
-/** Ceph's checks in plain words, the gravest first. Its own verdict misleads: unusable data can be a mere HEALTH_WARN. */
+/**
+ * Puts Ceph's checks into plain words, the gravest first. Its own verdict misleads: unusable data can be a mere
+ * HEALTH_WARN.
+ */
 
 export interface Finding {
-  /** For a title and `system list`: no figure that changes by the minute. */
+  /** It goes into a title and `system list`, so it holds no figure that changes by the minute. */
   readonly state: string;
   readonly means: string;
   readonly next: string;
   readonly command?: string;
-  /** Seconds; as Ceph's own alert rules wait. */
+  /** How long it must last before it is posted. The waits are those of Ceph's own alert rules. */
   readonly after: number;
-  /** Each new one notifies. */
+  /** People are notified of each new part. */
   readonly parts: readonly string[];
-  /** The checks of Ceph that tell of it. */
+  /** The checks of Ceph that report it. */
   readonly codes: readonly string[];
-  /** Of Proxmox. */
+  /** The nodes of Proxmox that it is about. */
   readonly nodes?: readonly string[];
   /** Disks or monitors are down. */
   readonly isDown?: true;
@@ -26,51 +30,46 @@ export interface Finding {
   readonly isStarting?: true;
   /** Its next step is to bring back what is down. */
   readonly needsNodes?: true;
-  /** A dead switch does that too. */
+  /** A failed switch can cause it too. */
   readonly wire?: true;
 }
 
 type Check = Status['checks'][number];
 
-const SPACE = 'ceph osd df';
-/** Seconds that a disk may take to restart. */
-export const DISK_WAIT = 300;
+const DISK_USAGE_COMMAND = 'ceph osd df';
+/** How long a disk may take to restart. */
+export const DISK_WAIT = 5 * MINUTE;
 
 /** The pages of Proxmox show only the Ceph that it runs. */
-const onPage = ({ isExternal }: Place, page: string): string => (isExternal ? '' : ` in Proxmox, ${page}`);
+const pointToPage = ({ isExternal }: Place, page: string): string => (isExternal ? '' : ` in Proxmox, ${page}`);
 
-function named({ disks, says }: Check, tree: readonly Disk[]): string {
+function nameDisksOfCheck({ disks, says }: Check, tree: readonly Disk[]): string {
   const hosts = new Map(tree.map(({ name, host }) => [name, host]));
   const names = disks.map(({ disk, host = hosts.get(disk) }) => (host ? `${disk} on ${host}` : disk));
   return names.length > 0 ? someOf(names, 4) : says;
 }
 
-/** Why guests cannot read or write. */
+/** Lists the reasons why guests cannot read or write. */
 export function standstills(status: Status, tree: readonly Disk[], place: Place): Finding[] {
-  const [disk, pool, files] = ['OSD_FULL', 'POOL_FULL', 'MDS_ALL_DOWN'].map((code) => checkOf(status, code));
-  const full = disk ?? pool;
-  return [
-    unusable(status, place),
-    full && {
-      state: `${disk ? 'disk' : 'pool'} FULL, writes stop`,
-      means: `Guests hang when they write to a full pool. Full: ${named(full, tree)}.`,
-      next: disk
-        ? 'add a disk, or delete what is not needed. Do not reboot guests that hang.'
-        : 'raise the quota of the pool, or delete what is not needed.',
-      command: disk ? SPACE : 'ceph df detail',
-      parts: ['full'],
-      codes: [full.code],
-      after: 0,
-    },
-    files && {
+  const findings: Finding[] = [];
+  const unusableData = unusableDataFinding(status, place);
+  if (unusableData) findings.push(unusableData);
+
+  const fullCheck = checkOf(status, 'OSD_FULL') ?? checkOf(status, 'POOL_FULL');
+  if (fullCheck) findings.push(fullFinding(fullCheck, tree));
+
+  if (checkOf(status, 'MDS_ALL_DOWN')) {
+    findings.push({
       state: 'CephFS is DOWN',
       means: 'No metadata server is active: files on CephFS cannot be read or written.',
-      next: `start a metadata server${onPage(place, 'Node → Ceph → CephFS')}.`,
+      next: `start a metadata server${pointToPage(place, 'Node → Ceph → CephFS')}.`,
       parts: ['CephFS'],
-      codes: [files.code],
+      codes: ['MDS_ALL_DOWN'],
       after: 0,
-    },
-    status.flags.some((flag) => flag.startsWith('pause')) && {
+    });
+  }
+  if (status.flags.some((flag) => flag.startsWith('pause'))) {
+    findings.push({
       state: 'PAUSED, no reads or writes',
       means: 'Somebody set the flag pause. Guests with disks on Ceph hang.',
       next: 'if the work is done, unset it.',
@@ -78,14 +77,30 @@ export function standstills(status: Status, tree: readonly Disk[], place: Place)
       parts: ['pause'],
       codes: [],
       after: 0,
-    },
-  ].flatMap((one) => one || []);
+    });
+  }
+  return findings;
 }
 
-function unusable(status: Status, place: Place): Finding | undefined {
+function fullFinding(check: Check, tree: readonly Disk[]): Finding {
+  const common = {
+    means: `Guests hang when they write to a full pool. Full: ${nameDisksOfCheck(check, tree)}.`,
+    parts: ['full'],
+    codes: [check.code],
+    after: 0,
+  };
+  if (check.code === 'OSD_FULL') {
+    const next = 'add a disk, or delete what is not needed. Do not reboot guests that hang.';
+    return { ...common, state: 'disk FULL, writes stop', next, command: DISK_USAGE_COMMAND };
+  }
+  const next = 'raise the quota of the pool, or delete what is not needed.';
+  return { ...common, state: 'pool FULL, writes stop', next, command: 'ceph df detail' };
+}
+
+function unusableDataFinding(status: Status, place: Place): Finding | undefined {
   const isStuck = groupsThatAre(status, 'NOT usable') > 0;
-  const isSaid = checkOf(status, 'PG_AVAILABILITY') !== undefined;
-  if (!isStuck && !isSaid) return undefined;
+  const hasCheck = checkOf(status, 'PG_AVAILABILITY') !== undefined;
+  if (!isStuck && !hasCheck) return undefined;
   return {
     state: 'some data CANNOT be used',
     means: 'Guests hang when they read or write that data.',
@@ -94,7 +109,7 @@ function unusable(status: Status, place: Place): Finding | undefined {
     codes: ['PG_AVAILABILITY'],
     needsNodes: true,
     // One sign alone also shows for a moment when a disk or a manager restarts.
-    after: isStuck && isSaid ? 0 : 100,
+    after: isStuck && hasCheck ? 0 : 100,
   };
 }
 
@@ -111,24 +126,28 @@ export function loss(status: Status): Finding | undefined {
   };
 }
 
-function downText(disks: readonly DeadDisk[]): string {
-  const names = disks.flatMap(({ name, host }) => (name ? `${name}${host ? ` on ${host}` : ''}` : []));
+function nameDownDisks(disks: readonly DeadDisk[]): string {
+  const names: string[] = [];
+  for (const { name, host } of disks) {
+    if (name) names.push(host ? `${name} on ${host}` : name);
+  }
   const nameless = disks.length - names.length;
-  return someOf([...names, ...(nameless > 0 ? [count(nameless, names.length > 0 ? 'other disk' : 'disk')] : [])], 4);
+  if (nameless > 0) names.push(count(nameless, names.length > 0 ? 'other disk' : 'disk'));
+  return someOf(names, 4);
 }
 
 export function disksDown(disks: readonly DeadDisk[], { osds, flags }: Status, place: Place): Finding {
   const out = disks.filter(({ isOut }) => isOut).length;
   const which = disks.length === 1 ? 'it' : `${out} of them`;
-  const means = [
-    `Down: ${downText(disks)}.`,
-    ...(out > 0 ? [`Ceph has marked ${which} out, and no longer warns of that.`] : []),
-    ...(out < disks.length && flags.includes('noout') ? ['noout is set, so Ceph makes no new copies.'] : []),
-  ];
+  const means = [`Down: ${nameDownDisks(disks)}.`];
+  if (out > 0) means.push(`Ceph has marked ${which} out, and no longer warns of that.`);
+  if (out < disks.length && flags.includes('noout')) means.push('noout is set, so Ceph makes no new copies.');
+  let state = `${disks.length} of ${count(osds.total, 'disk')} DOWN`;
+  if (out === disks.length) state += ' and out';
   return {
-    state: `${disks.length} of ${count(osds.total, 'disk')} DOWN${out === disks.length ? ' and out' : ''}`,
+    state,
     means: means.join(' '),
-    next: `start or replace the disk${onPage(place, 'Node → Ceph → OSD')}. Stop no other ${machineOf(place)} now.`,
+    next: `start or replace the disk${pointToPage(place, 'Node → Ceph → OSD')}. Stop no other ${machineOf(place)} now.`,
     command: 'ceph osd tree down',
     after: DISK_WAIT,
     parts: disks.map(({ part }) => part),
@@ -140,25 +159,27 @@ export function disksDown(disks: readonly DeadDisk[], { osds, flags }: Status, p
 }
 
 /** A finding of one check. Its part is its state, unless it has others. */
-type Worded = Omit<Finding, 'parts' | 'codes'> & Partial<Pick<Finding, 'parts'>>;
+type CheckFinding = Omit<Finding, 'parts' | 'codes'> & Partial<Pick<Finding, 'parts'>>;
 
-interface Context {
+interface CephFacts {
   readonly status: Status;
   readonly tree: readonly Disk[];
   readonly place: Place;
 }
 
-function monitorsDown(_: Check, { status, place }: Context): Worded {
+function monitorsDownFinding(_: Check, { status, place }: CephFacts): CheckFinding {
   const { names, quorum, total } = status.monitors;
   const away = names.filter((name) => !quorum.includes(name));
   const spare = quorum.length - Math.floor(total / 2) - 1;
-  const margin =
-    spare > 0 ? `Ceph can lose ${count(spare, 'more monitor')}.` : 'If one more monitor fails, Ceph stops.';
+  const means: string[] = [];
+  if (away.length > 0) means.push(`Monitor down: ${someOf(away, 3)}.`);
+  if (spare > 0) means.push(`Ceph can lose ${count(spare, 'more monitor')}.`);
+  else means.push('If one more monitor fails, Ceph stops.');
   return {
     state: `${total - quorum.length} of ${count(total, 'monitor')} DOWN`,
-    means: `${away.length > 0 ? `Monitor down: ${someOf(away, 3)}. ` : ''}${margin}`,
-    next: `start the monitor${onPage(place, 'Node → Ceph → Monitor')}.`,
-    after: 300,
+    means: means.join(' '),
+    next: `start the monitor${pointToPage(place, 'Node → Ceph → Monitor')}.`,
+    after: 5 * MINUTE,
     // They are counted, since Ceph's own status does not name those that are down.
     parts: Array.from({ length: Math.max(1, total - quorum.length) }, (_, number) => `monitor ${number + 1}`),
     nodes: place.isExternal ? [] : away,
@@ -167,8 +188,8 @@ function monitorsDown(_: Check, { status, place }: Context): Worded {
   };
 }
 
-const KNOWN: readonly (readonly [RegExp, (check: Check, context: Context) => Worded])[] = [
-  [/^MON_DOWN$/, monitorsDown],
+const KNOWN_CHECKS: readonly (readonly [RegExp, (check: Check, facts: CephFacts) => CheckFinding])[] = [
+  [/^MON_DOWN$/, monitorsDownFinding],
   [
     /^(PG_DAMAGED|OSD_SCRUB_ERRORS)$/,
     () => ({
@@ -182,29 +203,32 @@ const KNOWN: readonly (readonly [RegExp, (check: Check, context: Context) => Wor
     /^(OSD|POOL|PG)_(NEAR|BACKFILL|RECOVERY)_?FULL$/,
     (check, { tree }) => ({
       state: 'nearly full',
-      means: `Nearly full: ${named(check, tree)}. Writes stop as soon as one disk is full.`,
+      means: `Nearly full: ${nameDisksOfCheck(check, tree)}. Writes stop as soon as one disk is full.`,
       next: 'add a disk, or delete what is not needed.',
-      command: SPACE,
+      command: DISK_USAGE_COMMAND,
       after: 0,
     }),
   ],
   [
     /^(SLOW_OPS|REQUEST_(SLOW|STUCK)|MDS_SLOW_\w+|OSD_SLOW_PING_\w+)$/,
-    ({ says }, { place }) => ({
-      state: 'slow requests',
-      means: `Guests may be slow or hang. Ceph says: ${says}`,
-      next: `check the disks that Ceph names, and ${place.isExternal ? 'its network.' : 'the storage network: {root}system show network'}`,
-      after: 100,
-      wire: true,
-    }),
+    ({ says }, { place }) => {
+      const network = place.isExternal ? 'its network.' : 'the storage network: {root}system show network';
+      return {
+        state: 'slow requests',
+        means: `Guests may be slow or hang. Ceph says: ${says}`,
+        next: `check the disks that Ceph names, and ${network}`,
+        after: 100,
+        wire: true,
+      };
+    },
   ],
   [
     /^MGR_DOWN$/,
     (_, { place }) => ({
       state: 'no manager',
       means: 'Guests do not need a manager, but without one the figures of Ceph are out of date.',
-      next: `start a manager${onPage(place, 'Node → Ceph → Monitor')}.`,
-      after: 300,
+      next: `start a manager${pointToPage(place, 'Node → Ceph → Monitor')}.`,
+      after: 5 * MINUTE,
     }),
   ],
   [
@@ -213,29 +237,30 @@ const KNOWN: readonly (readonly [RegExp, (check: Check, context: Context) => Wor
       state: 'copies are missing',
       means: 'Another failure could stop guests.',
       next: `stop no ${machineOf(place)} until all copies are back. Progress: {root}system show ceph`,
-      after: 900,
+      after: 15 * MINUTE,
     }),
   ],
 ];
 
-/** Dead disks, standstills, losses, flags and advice say these. */
-const ELSEWHERE =
+/** These checks are reported as disks that are down, as blocked or lost data, as flags or as advice. */
+const REPORTED_ELSEWHERE =
   /^(OSD_DOWN|PG_AVAILABILITY|(OSD|POOL)_FULL|MDS_ALL_DOWN|OBJECT_UNFOUND|OSD(MAP)?_FLAGS|OSD_UPGRADE_FINISHED|DAEMON_OLD_VERSION)$/;
-const OF_DISKS_DOWN = /^(PG_DEGRADED|OSD_[A-Z]+_DOWN)$/;
+const CAUSED_BY_DOWN_DISKS = /^(PG_DEGRADED|OSD_[A-Z]+_DOWN)$/;
 
-/** What is wrong while guests go on. A check that Bascule does not know is shown in Ceph's words. */
+/** Lists what is wrong while guests go on. A check that Bascule does not know is shown in Ceph's words. */
 export function weaknesses(status: Status, tree: readonly Disk[], place: Place, isDown: boolean): Finding[] {
-  const checks = status.checks.filter(({ code }) => !ELSEWHERE.test(code) && !(isDown && OF_DISKS_DOWN.test(code)));
-  const known = KNOWN.flatMap(([codes, finding]) => {
+  const checks = status.checks.filter(
+    ({ code }) => !REPORTED_ELSEWHERE.test(code) && !(isDown && CAUSED_BY_DOWN_DISKS.test(code)),
+  );
+  const known = KNOWN_CHECKS.flatMap(([codes, describe]) => {
     const matching = checks.filter(({ code }) => codes.test(code));
     if (!matching[0]) return [];
-    const worded = finding(matching[0], { status, tree, place });
-    return [{ parts: [worded.state], ...worded, codes: matching.map(({ code }) => code) }];
+    const described = describe(matching[0], { status, tree, place });
+    return [{ parts: [described.state], ...described, codes: matching.map(({ code }) => code) }];
   });
+  let others: Omit<Check, 'disks'>[] = checks.filter(({ code }) => !KNOWN_CHECKS.some(([codes]) => codes.test(code)));
   const isUnexplained = status.health !== 'HEALTH_OK' && status.checks.length + status.muted.length === 0;
-  const others = isUnexplained
-    ? [{ code: status.health, says: status.health, isError: status.health === 'HEALTH_ERR' }]
-    : checks.filter(({ code }) => !KNOWN.some(([codes]) => codes.test(code)));
+  if (isUnexplained) others = [{ code: status.health, says: status.health, isError: status.health === 'HEALTH_ERR' }];
   return [
     ...known,
     ...others.map(({ code, says, isError }) => ({
@@ -244,7 +269,7 @@ export function weaknesses(status: Status, tree: readonly Disk[], place: Place, 
       next: place.isExternal ? 'read the details of this check.' : 'check it in Proxmox, Datacenter → Ceph.',
       parts: [code],
       codes: [code],
-      after: isError ? 0 : 900,
+      after: isError ? 0 : 15 * MINUTE,
     })),
   ];
 }

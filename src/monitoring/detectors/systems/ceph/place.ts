@@ -1,8 +1,8 @@
 /** Which Ceph a card is about. */
 export interface Place {
-  /** Of its warnings, and the first part of its other keys. */
+  /** The key of its warnings, which is also the first part of its other keys. */
   readonly key: string;
-  /** It begins a sentence. */
+  /** Its name, fit to begin a sentence. */
   readonly name: string;
   /** It runs on other machines: neither the pages of Proxmox, nor its nodes, nor the bot's commands help there. */
   readonly isExternal: boolean;

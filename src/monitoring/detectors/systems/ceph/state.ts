@@ -1,30 +1,32 @@
 import { LONGEST_NOOUT } from '../../../../core/ceph.ts';
+import { HOUR } from '../../../../core/time-units.ts';
 import type { Concerned } from '../concerned.ts';
 import { checkOf, type Disk, groupsThatAre, type Status } from './answers.ts';
 import { type DeadDisks, deadAfter } from './dead-disks.ts';
 import type { Waits } from './waits.ts';
 
-/** What is kept of one Ceph from status to status, whoever runs it. */
+/** Describes what is kept of one Ceph from status to status, whoever runs it. */
 
 /** The last status that could be read. */
 export interface Good {
   at: number;
   status: Status;
-  /** Objects copied a second, over some minutes. */
+  /** How many objects are copied each second, averaged over some minutes. */
   rate: number;
+  /** No status was read before this one. */
   isFirst: boolean;
-  /** Flags are set, and no disk was down. */
+  /** Since when flags are set while no disk was down. */
   idleFlagsSince?: number | undefined;
-  /** Earlier versions did not keep them. */
+  /** The disks that are down. Earlier versions did not keep them. */
   dead?: DeadDisks;
 }
 
-/** What its alerts were about when they were last judged. */
+/** What its alerts were about when they were last assessed. */
 export interface Course {
   waits?: Waits;
   /** By node that is away or has only just come back: when it was last seen away. */
   awayAt?: Record<string, number>;
-  /** Codes of checks. */
+  /** By key, the codes of the checks that the alert has been about. */
   concerned?: Concerned;
   /** How many disks and monitors it had at most while some were down. */
   had?: { readonly disks: number; readonly monitors: number };
@@ -32,28 +34,30 @@ export interface Course {
   areDisksApart?: boolean;
 }
 
-/** Seconds: later than the end of any `ceph noout`. */
-export const FORGOTTEN = LONGEST_NOOUT + 3600;
+/** Flags count as forgotten after this long, which is later than the end of any `ceph noout`. */
+export const FORGOTTEN = LONGEST_NOOUT + HOUR;
 
-/** `tree`: only one that is as new as the status. */
-export function goodAfter(good: Good | undefined, status: Status, at: number, tree?: readonly Disk[]): Good {
-  // A manager that restarts knows nothing for a while, and groups that start serve nobody yet. Neither mends anything.
+/** A `tree` is given only if it is as new as the status. */
+export function goodAfter(previous: Good | undefined, status: Status, at: number, tree?: readonly Disk[]): Good {
+  // A manager that restarts knows nothing for a while, and groups that start serve nobody yet. Neither fixes anything.
   const worst = (['NOT usable', 'with objects MISSING'] as const).find(
-    (are) => good && groupsThatAre(good.status, are),
+    (are) => previous && groupsThatAre(previous.status, are),
   );
   for (const group of status.groups) if (worst && ['not reported', 'starting'].includes(group.are)) group.are = worst;
   return {
     at,
     status,
-    rate: good?.rate && status.toCopy > 0 ? good.rate * 0.8 + status.rate * 0.2 : status.rate,
-    isFirst: !good,
-    idleFlagsSince: idleFlags(good?.idleFlagsSince, status, at),
-    dead: deadAfter(good?.dead, good?.status, status, tree),
+    rate: previous?.rate && status.toCopy > 0 ? previous.rate * 0.8 + status.rate * 0.2 : status.rate,
+    isFirst: !previous,
+    idleFlagsSince: trackIdleFlags(previous?.idleFlagsSince, status, at),
+    dead: deadAfter(previous?.dead, previous?.status, status, tree),
   };
 }
 
-/** A disk that is down means work, unless the flags were forgotten before. */
-function idleFlags(since: number | undefined, status: Status, at: number): number | undefined {
+/** A disk that is down means that somebody is at work, unless the flags were forgotten before. */
+function trackIdleFlags(since: number | undefined, status: Status, at: number): number | undefined {
   if (!checkOf(status, 'OSDMAP_FLAGS') && !checkOf(status, 'OSD_FLAGS')) return undefined;
-  return since === undefined || (checkOf(status, 'OSD_DOWN') && at - since < FORGOTTEN) ? at : since;
+  if (since === undefined) return at;
+  const isAtWork = checkOf(status, 'OSD_DOWN') && at - since < FORGOTTEN;
+  return isAtWork ? at : since;
 }

@@ -1,3 +1,4 @@
+import { MINUTE } from '../../../../core/time-units.ts';
 import { someOf } from '../../guest-names.ts';
 import type { Concerning } from '../concerned.ts';
 import type { Scene } from '../system.ts';
@@ -8,10 +9,11 @@ import { DISK_WAIT, disksDown, type Finding, loss, standstills, weaknesses } fro
 import { OWN, type Place } from './place.ts';
 import { dataNow } from './report.ts';
 import { type Course, FORGOTTEN, type Good } from './state.ts';
-import { areAway, awayAfter, counting, REBOOT, type Waiting, waitsAfter } from './waits.ts';
+import { areAway, awayAfter, counting, REBOOT, type Waiting, waitOfPart, waitsAfter } from './waits.ts';
 
 /** Findings become alerts: one for all that only weakens Ceph, and one each for what stops or loses data. */
 
+/** A trouble with the words that `system list` shows for it. */
 export type Stated = Concerning & { readonly state: string };
 
 export interface Seen {
@@ -26,63 +28,78 @@ export interface Silence {
   readonly why: string;
 }
 
-/** Seconds without an answer: an election of monitors is shorter. */
-const SILENCE = 50;
-/** Seconds from which on a warning has nothing to do with a disk that fails. */
-const STANDING = 900;
+/** Ceph counts as silent after this many seconds without an answer. An election of monitors is shorter. */
+const SILENT_AFTER = 50;
+/** A warning that is this much older has nothing to do with a disk that fails. */
+const UNRELATED_AFTER = 15 * MINUTE;
 
 export function factsOf(status: Status) {
   const usable = standstills(status, [], OWN).length === 0 && !loss(status);
   return { status: status.health, checks: status.checks.map(({ code }) => code), osds: { ...status.osds }, usable };
 }
 
-/** The gravest first. `silent` are those of {@link silence}. It notes in `course` what waits. */
-export function troublesOf(seen: Seen, silent: readonly Stated[], course: Course, scene: Scene): Stated[] {
-  const { place, good, tree } = seen;
+/**
+ * Lists the troubles, the gravest first, and notes in `history` what waits. `silent` come from {@link
+ * cephSilenceTroubles}.
+ */
+export function troublesOf(snapshot: Seen, silent: readonly Stated[], history: Course, context: Scene): Stated[] {
+  const { place, good, tree } = snapshot;
   const { key, name } = place;
-  const [still, lost] = [standstills(good.status, tree, place), loss(good.status)];
-  const weak = weakByKey(seen, course, scene);
-  const causes = weak.flatMap(([, findings]) => findings).filter(({ isDown }) => isDown);
-  const grave = [
-    ...silent,
-    ...(lost ? [ofData(`${key}/lost`, `${name} reports no missing objects any more`, [lost], causes, seen)] : []),
-    ...(still.length > 0
-      ? [ofData(`${key}/data`, `${name} reads and writes all data again`, still, causes, seen)]
-      : []),
-  ];
-  const warnings = weak.flatMap(([of, findings]) =>
-    findings.length > 0 ? health(of, findings, grave.length > 0, seen, scene) : outgrown(of, grave, scene),
-  );
-  return [...grave, ...warnings, ...flagsLeft(seen)];
+  const blocked = standstills(good.status, tree, place);
+  const lost = loss(good.status);
+  const findingsByKey = warningFindingsByKey(snapshot, history, context);
+  const causes = findingsByKey.flatMap(([, findings]) => findings).filter(({ isDown }) => isDown);
+
+  const grave = [...silent];
+  if (lost)
+    grave.push(dataTrouble(`${key}/lost`, `${name} reports no missing objects any more`, [lost], causes, snapshot));
+  if (blocked.length > 0)
+    grave.push(dataTrouble(`${key}/data`, `${name} reads and writes all data again`, blocked, causes, snapshot));
+
+  const warnings = findingsByKey.flatMap(([alertKey, findings]) => {
+    if (findings.length === 0) return keepOutgrownOpen(alertKey, grave, context);
+    return warningTrouble(alertKey, findings, grave.length > 0, snapshot, context);
+  });
+  return [...grave, ...warnings, ...forgottenFlagTroubles(snapshot)];
 }
 
 /** The findings of each of the two alerts for warnings. */
-function weakByKey({ place, good, tree }: Seen, course: Course, scene: Scene): [string, Finding[]][] {
+function warningFindingsByKey({ place, good, tree }: Seen, history: Course, context: Scene): [string, Finding[]][] {
   const { status, at } = good;
-  const dead = (good.dead ?? deadAfter(undefined, undefined, status)).all.map((disk) => ({
+  const downDisks = (good.dead ?? deadAfter(undefined, undefined, status)).all.map((disk) => ({
     ...disk,
     after: DISK_WAIT,
     nodes: disk.host && !place.isExternal ? [disk.host] : [],
   }));
-  const others = weaknesses(status, tree, place, dead.length > 0).map((one) => ({ ...one, part: one.parts[0]! }));
-  const waits = waitsAfter(course.waits, [...dead, ...others], at, scene);
-  course.waits = waits;
-  course.awayAt = awayAfter(course.awayAt, at, scene);
-  const firstOf = (all: readonly Waiting[]) => Math.min(...all.map(({ part }) => waits[part]!.since));
-  if (dead.length === 0) delete course.areDisksApart;
-  else course.areDisksApart ??= firstOf(dead) - firstOf(others) >= STANDING;
-  const findingsOf = (disks: typeof dead, checks: typeof others): Finding[] => {
+  // Every finding of a check has at least one part.
+  const others = weaknesses(status, tree, place, downDisks.length > 0).map((check) => ({
+    ...check,
+    part: check.parts[0]!,
+  }));
+  const waits = waitsAfter(history.waits, [...downDisks, ...others], at, context);
+  history.waits = waits;
+  history.awayAt = awayAfter(history.awayAt, at, context);
+  const earliestStart = (items: readonly Waiting[]) =>
+    Math.min(...items.map(({ part }) => waitOfPart(waits, part).since));
+  if (downDisks.length === 0) delete history.areDisksApart;
+  else history.areDisksApart ??= earliestStart(downDisks) - earliestStart(others) >= UNRELATED_AFTER;
+  const findingsOf = (disks: typeof downDisks, checks: typeof others): Finding[] => {
     const parts = new Set(counting<Waiting>([...disks, ...checks], waits, at).map(({ part }) => part));
     const down = disks.filter(({ part }) => parts.has(part));
-    const all = [
-      ...(down.length > 0 ? [disksDown(down, status, place)] : []),
-      ...checks.filter(({ part }) => parts.has(part)),
-    ];
-    return all.map((finding) => withAbsentNodes(finding, course, scene));
+    const findings: Finding[] = checks.filter(({ part }) => parts.has(part));
+    if (down.length > 0) findings.unshift(disksDown(down, status, place));
+    return findings.map((finding) => withAbsentNodes(finding, history, context));
   };
+  const disksKey = `${place.key}/disks`;
+  if (history.areDisksApart) {
+    return [
+      [disksKey, findingsOf(downDisks, [])],
+      [place.key, findingsOf([], others)],
+    ];
+  }
   return [
-    [`${place.key}/disks`, course.areDisksApart ? findingsOf(dead, []) : []],
-    [place.key, findingsOf(course.areDisksApart ? [] : dead, others)],
+    [disksKey, []],
+    [place.key, findingsOf(downDisks, others)],
   ];
 }
 
@@ -93,78 +110,104 @@ function withAbsentNodes(finding: Finding, { awayAt = {} }: Course, { world }: S
   if (!away && there?.every((node) => node in awayAt))
     return { ...finding, isStarting: true, next: `wait a few minutes: Ceph is starting on ${someOf(there, 3)}.` };
   if (!away) return finding;
-  const first = `bring back ${someOf(away, 3)}, which ${away.length > 1 ? 'are' : 'is'} unreachable.`;
-  return { ...finding, next: `${first} ${there ? `On ${someOf(there, 3)}, ${next}` : 'Stop no other node now.'}` };
+  const verb = away.length > 1 ? 'are' : 'is';
+  const then = there ? `On ${someOf(there, 3)}, ${next}` : 'Stop no other node now.';
+  return { ...finding, next: `bring back ${someOf(away, 3)}, which ${verb} unreachable. ${then}` };
 }
 
-function outgrown(key: string, [worse]: readonly Stated[], { world }: Scene): Stated[] {
-  const stood = worse && world.systems.some(({ troubles }) => troubles.some((one) => one.key === key));
-  return stood ? [{ ...worsened(key, worse), state: worse.state, about: [] }] : [];
+/** A warning that has turned into something graver stays open beside it. */
+function keepOutgrownOpen(key: string, [worse]: readonly Stated[], { world }: Scene): Stated[] {
+  const wasOpen = worse && world.systems.some(({ troubles }) => troubles.some((trouble) => trouble.key === key));
+  if (!wasOpen) return [];
+  return [{ ...worsened(key, worse), state: worse.state, about: [] }];
 }
 
-function worded(findings: readonly Finding[], { place, good: { at, status, isFirst } }: Seen) {
-  const { state, next, command = 'ceph health detail' } = findings[0]!;
+function commonFields(findings: readonly Finding[], { place, good: { at, status, isFirst } }: Seen) {
+  const [gravest] = findings;
+  if (!gravest) throw new Error('an alert about Ceph needs a finding');
+  const { state, next, command = 'ceph health detail' } = gravest;
   const states = findings.slice(0, 2).map(({ state }) => state);
+  let title = `${place.name}: ${states.join(', ')}`;
+  if (findings.length > 2) title += ` and ${findings.length - 2} more`;
   return {
     state,
     subject: place.name,
-    title: `${place.name}: ${states.join(', ')}${findings.length > 2 ? ` and ${findings.length - 2} more` : ''}`,
+    title,
     next,
     commands: [command],
     parts: findings.flatMap(({ parts }) => parts),
     about: findings.flatMap(({ codes }) => codes),
     seenAt: at,
-    // Of what the very first answer shows nobody knows how long it has lasted.
+    // Nobody knows how long something has lasted that the very first answer shows.
     after: isFirst ? 0 : Math.min(...findings.map(({ after }) => after)),
     facts: factsOf(status),
   };
 }
 
-const meanings = (findings: readonly Finding[]): string[] => findings.slice(0, 5).map(({ means }) => means);
+const meaningsOf = (findings: readonly Finding[]): string[] => findings.slice(0, 5).map(({ means }) => means);
 const nodesOf = (findings: readonly Finding[]): string[] => [...new Set(findings.flatMap(({ nodes = [] }) => nodes))];
 
-function ofData(
+function dataTrouble(
   key: string,
   over: string,
   findings: readonly Finding[],
   causes: readonly Finding[],
-  seen: Seen,
+  snapshot: Seen,
 ): Stated {
-  return {
-    ...worded(findings, seen),
+  const trouble: Stated = {
+    ...commonFields(findings, snapshot),
     key,
     over,
-    means: meanings([...findings, ...causes]),
-    // Its next step is to bring back these nodes, which another alert may forbid.
-    ...(findings[0]!.needsNodes && { nodes: nodesOf(causes), isWider: true }),
+    means: meaningsOf([...findings, ...causes]),
     severity: 'critical',
     nature: 'data',
   };
+  if (!findings[0]?.needsNodes) return trouble;
+  // Its next step is to bring back these nodes, which another alert may forbid.
+  return { ...trouble, nodes: nodesOf(causes), isWider: true };
 }
 
-function health(key: string, findings: readonly Finding[], isWorse: boolean, seen: Seen, scene: Scene): Stated {
-  const { place, good } = seen;
-  const isOfDisks = key !== place.key;
-  return {
-    ...worded(findings, seen),
+function warningTrouble(
+  key: string,
+  findings: readonly Finding[],
+  isWorse: boolean,
+  snapshot: Seen,
+  context: Scene,
+): Stated {
+  const { place, good } = snapshot;
+  const common = commonFields(findings, snapshot);
+  const means = meaningsOf(findings);
+  if (!isWorse) means.unshift(dataNow(good.status));
+  const areNodesAway = findings.every(({ nodes }) => areAway(nodes, context));
+  const mayBeWire = findings.every(({ wire }) => wire) && !place.isExternal;
+  const isOnlyShown = isWorse || findings.every(({ isStarting }) => isStarting);
+  const trouble: Stated = {
+    ...common,
     key,
-    ...(isOfDisks && { subject: `Disks of ${place.name}` }),
-    severity: good.status.health === 'HEALTH_ERR' && !isOfDisks ? 'error' : 'warning',
-    means: [...(isWorse ? [] : [dataNow(good.status)]), ...meanings(findings)],
-    over: isOfDisks ? `${place.name} has its disks again` : `${place.name} is OK again`,
+    severity: good.status.health === 'HEALTH_ERR' ? 'error' : 'warning',
+    means,
+    over: `${place.name} is OK again`,
     nodes: nodesOf(findings),
     isWider: findings.some(({ nodes }) => !nodes),
-    ...(findings.every(({ nodes }) => areAway(nodes, scene)) && { excusedFor: REBOOT }),
-    ...(findings.every(({ wire }) => wire) && !place.isExternal && { nature: 'wire' }),
-    ...((isWorse || findings.every(({ isStarting }) => isStarting)) && { after: 'shown' }),
+    excusedFor: areNodesAway ? REBOOT : undefined,
+    nature: mayBeWire ? 'wire' : undefined,
+    after: isOnlyShown ? 'shown' : common.after,
+  };
+  if (key === place.key) return trouble;
+  return {
+    ...trouble,
+    subject: `Disks of ${place.name}`,
+    severity: 'warning',
+    over: `${place.name} has its disks again`,
   };
 }
 
 export function silence({ key, name, isExternal }: Place, { since, at, why }: Silence): Stated[] {
-  if (at - since < SILENCE) return [];
-  const cause = isExternal
-    ? 'Its monitors have no quorum, or the way to them is cut.'
-    : 'Its monitors probably have no quorum.';
+  if (at - since < SILENT_AFTER) return [];
+  let cause = 'Its monitors probably have no quorum.';
+  if (isExternal) cause = 'Its monitors have no quorum, or the way to them is cut.';
+  const commands = ['ceph -s --connect-timeout 10'];
+  if (!isExternal) commands.push("systemctl status 'ceph-mon@*'");
   return [
     {
       key: `${key}/monitors`,
@@ -175,7 +218,7 @@ export function silence({ key, name, isExternal }: Place, { since, at, why }: Si
       title: `${name} does NOT ANSWER`,
       means: [`${cause} Then guests with disks on Ceph hang, or soon will.`, `Last error: ${why}`],
       next: 'check the storage network, and start the monitors: more than half must run.',
-      commands: ['ceph -s --connect-timeout 10', ...(isExternal ? [] : ["systemctl status 'ceph-mon@*'"])],
+      commands,
       over: `${name} answers again`,
       since,
       seenAt: at,
@@ -186,34 +229,29 @@ export function silence({ key, name, isExternal }: Place, { since, at, why }: Si
 }
 
 /** While somebody may be at work a flag is no trouble at all, only a line. */
-function flagsLeft({ place, good: { status, at, idleFlagsSince: since } }: Seen): Stated[] {
+function forgottenFlagTroubles({ place, good: { status, at, idleFlagsSince: since } }: Seen): Stated[] {
   if (since === undefined || at - since < FORGOTTEN) return [];
   const flags = checkOf(status, 'OSDMAP_FLAGS') ? status.flags : [];
-  const isNoout = flags.join() === 'noout';
-  const botCanUnset = isNoout && !place.isExternal;
-  return [
-    {
-      key: `${place.key}/flags`,
-      state: isNoout ? 'noout still set' : 'flags still set',
-      subject: `Flags of ${place.name}`,
-      severity: 'warning',
-      title: `${place.name}: ${flags.join(', ') || 'flags of single disks'} set for more than a day`,
-      means: [
-        isNoout
-          ? 'If a disk fails, Ceph makes no new copies of its data.'
-          : 'They can keep Ceph from checking data or making new copies.',
-      ],
-      next: botCanUnset
-        ? 'if the maintenance is done: {root}ceph unset'
-        : 'if the maintenance is done, remove the flags.',
-      commands: botCanUnset ? [] : ['ceph health detail'],
-      parts: flags,
-      about: ['OSDMAP_FLAGS', 'OSD_FLAGS'],
-      over: `${place.name} has no flags left set`,
-      since,
-      seenAt: at,
-      after: 0,
-      facts: factsOf(status),
-    },
-  ];
+  const trouble: Stated = {
+    key: `${place.key}/flags`,
+    state: 'flags still set',
+    subject: `Flags of ${place.name}`,
+    severity: 'warning',
+    title: `${place.name}: ${flags.join(', ') || 'flags of single disks'} set for more than a day`,
+    means: ['They can keep Ceph from checking data or making new copies.'],
+    next: 'if the maintenance is done, remove the flags.',
+    commands: ['ceph health detail'],
+    parts: flags,
+    about: ['OSDMAP_FLAGS', 'OSD_FLAGS'],
+    over: `${place.name} has no flags left set`,
+    since,
+    seenAt: at,
+    after: 0,
+    facts: factsOf(status),
+  };
+  if (flags.join() !== 'noout') return [trouble];
+  const means = ['If a disk fails, Ceph makes no new copies of its data.'];
+  const noout = { ...trouble, state: 'noout still set', means };
+  if (place.isExternal) return [noout];
+  return [{ ...noout, next: 'if the maintenance is done: {root}ceph unset', commands: [] }];
 }

@@ -1,3 +1,4 @@
+import { MINUTE } from '../../../../core/time-units.ts';
 import type { Scene } from '../system.ts';
 
 /**
@@ -7,7 +8,7 @@ import type { Scene } from '../system.ts';
 
 export interface Waiting {
   readonly part: string;
-  /** Seconds that it must last. */
+  /** How long it must last. */
   readonly after: number;
   readonly nodes?: readonly string[] | undefined;
 }
@@ -15,45 +16,59 @@ export interface Waiting {
 /** By part: since when it is there, and from when on it counts. */
 export type Waits = Record<string, { readonly since: number; due: number }>;
 
-/** Seconds that a server may take to reboot. */
-export const REBOOT = 900;
-/** Seconds that a node which is back has to start what runs on it. */
-const STARTING = 300;
+/** How long a server may take to reboot. */
+export const REBOOT = 15 * MINUTE;
+/** How long a node that is back may take to start what runs on it. */
+const NODE_START_TIME = 5 * MINUTE;
 
 export const areAway = (nodes: readonly string[] | undefined, { world }: Scene): boolean =>
   nodes !== undefined && nodes.length > 0 && nodes.every((node) => world.nodes[node]?.online === false);
 
-/** `at`: of the status that shows them. Of what the very first one shows, nobody knows how long it has lasted. */
-export function waitsAfter(before: Waits | undefined, all: readonly Waiting[], at: number, scene: Scene): Waits {
-  const { systemSeconds = STARTING } = scene.world.limits;
+export function waitOfPart(waits: Waits, part: string): Waits[string] {
+  const wait = waits[part];
+  if (!wait) throw new Error(`no wait was noted for ${part}`);
+  return wait;
+}
+
+/**
+ * `at` is the time of the status. What the very first status shows is due at once: nobody knows how long it has lasted.
+ */
+export function waitsAfter(before: Waits | undefined, items: readonly Waiting[], at: number, context: Scene): Waits {
+  const { systemSeconds = NODE_START_TIME } = context.world.limits;
   const waits: Waits = {};
-  for (const { part, after, nodes } of all) {
-    const patience = after > STARTING ? after : Math.min(after, systemSeconds);
+  for (const { part, after, nodes } of items) {
+    const patience = after > NODE_START_TIME ? after : Math.min(after, systemSeconds);
     const { since, due } = before?.[part] ?? { since: at, due: before ? at + patience : at };
-    const isExcused = due > at && areAway(nodes, scene);
-    waits[part] = { since, due: isExcused ? Math.max(due, Math.min(at + STARTING, since + REBOOT)) : due };
+    const isExcused = due > at && areAway(nodes, context);
+    waits[part] = { since, due: isExcused ? Math.max(due, Math.min(at + NODE_START_TIME, since + REBOOT)) : due };
   }
   return waits;
 }
 
-/** Those that count. What began with one of them counts with it, and while none does, the alert as a whole waits. */
-export function counting<T extends Waiting>(all: readonly T[], waits: Waits, at: number): readonly T[] {
-  const due = all.map(({ part }) => waits[part]!).filter((wait) => wait.due <= at);
-  const latest = Math.max(...due.map((wait) => wait.due));
-  return due.length === 0 ? all : all.filter(({ part }) => waits[part]!.since <= latest);
+/**
+ * Picks the items whose wait is over, and those that began with one of them. While no wait is over it returns all,
+ * since then the alert as a whole waits.
+ */
+export function counting<T extends Waiting>(items: readonly T[], waits: Waits, at: number): readonly T[] {
+  const passed = items.map(({ part }) => waitOfPart(waits, part).due).filter((due) => due <= at);
+  if (passed.length === 0) return items;
+  const latest = Math.max(...passed);
+  return items.filter(({ part }) => waitOfPart(waits, part).since <= latest);
 }
 
-/** By node that is away, or has only just come back: when it was last seen away. `at` is that of the status. */
+/**
+ * Notes when each node that is away, or has only just come back, was last seen away. `at` is the time of the status.
+ */
 export function awayAfter(
   before: Record<string, number> | undefined,
   at: number,
-  scene: Scene,
+  context: Scene,
 ): Record<string, number> {
-  const { limits, nodes } = scene.world;
-  const patience = Math.min(STARTING, limits.systemSeconds ?? STARTING);
-  const away = Object.keys(nodes).filter((node) => areAway([node], scene));
+  const { limits, nodes } = context.world;
+  const patience = Math.min(NODE_START_TIME, limits.systemSeconds ?? NODE_START_TIME);
+  const away = Object.keys(nodes).filter((node) => areAway([node], context));
   return Object.fromEntries([
     ...Object.entries(before ?? {}).filter(([, awayAt]) => Math.abs(at - awayAt) < patience),
-    ...away.map((node) => [node, scene.at]),
+    ...away.map((node) => [node, context.at]),
   ]);
 }

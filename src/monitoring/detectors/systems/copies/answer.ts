@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-/** What a machine answers to the question `copies`. Times: epoch seconds. */
+/** Describes what a machine answers to the question `copies`. Times are epoch seconds. */
 
 const name = z.string().min(1).max(400);
 
@@ -9,11 +9,15 @@ export interface Snapshot {
   readonly at: number;
 }
 
-/** `GUID@TIME GUID@TIME`, the newest first. The node program writes and reads one text much faster than a list. */
+/**
+ * A series is `GUID@TIME GUID@TIME`, the newest first. The node program writes and reads one text much faster than a
+ * list.
+ */
 const series = z
   .string()
   .regex(/^(\d{1,20}@\d{1,11}( |$))*$/)
   .transform((text): Snapshot[] =>
+    // Both groups of the pattern take part in every match.
     [...text.matchAll(/(\d+)@(\d+)/g)].map(([, guid, at]) => ({ guid: guid!, at: Number(at) })),
   );
 
@@ -21,9 +25,9 @@ const dataset = z.object({
   name,
   /** Its own guid, which is another one when it was destroyed and made again. */
   id: name,
-  /** By the name of its snapshots without the digits. */
+  /** Its snapshots, by their name without the digits. */
   series: z.record(z.string(), series),
-  /** The rest is told only of what a guest uses. This is the guid of its newest snapshot. */
+  /** The rest is reported only for what a guest uses. This is the guid of its newest snapshot. */
   newest: name.optional(),
   /** Nothing was written since that snapshot. */
   unchanged: z.boolean().optional(),
@@ -40,7 +44,7 @@ const disk = z.object({
 });
 
 export const copiesAnswer = z.object({
-  /** The guests that this machine may tell of. */
+  /** The ranges of guests that this machine may report on. */
   vmids: z.array(z.tuple([z.number(), z.number()])),
   /** Pools that cannot be read. */
   suspended: z.array(name),
@@ -52,4 +56,4 @@ export type Answer = z.output<typeof copiesAnswer>;
 export type ToldDataset = z.output<typeof dataset>;
 export type ToldDisk = z.output<typeof disk>;
 
-export const poolOf = (dataset: string): string => dataset.split('/')[0]!;
+export const poolOf = (dataset: string): string => dataset.replace(/\/.*/s, '');

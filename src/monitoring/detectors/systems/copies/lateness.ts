@@ -1,19 +1,20 @@
-import { DAY } from '../../../../core/time-units.ts';
+import { DAY, MINUTE } from '../../../../core/time-units.ts';
 import { type Absence, isHabit } from '../habit.ts';
 import type { Disk, Link } from './memory.ts';
 import type { Beat } from './rhythm.ts';
 import { patience, renewalOf } from './rhythm.ts';
 
-/** Whether snapshots and copies come on time, as of the last look at them. Seconds. */
+/** Says whether snapshots and copies come on time, as of the last answer about them. Times and lengths are seconds. */
 
 export interface Timing {
-  /** missed: its turn has passed, which is no alert by itself. */
+  /** `missed` means that its turn has passed, which is no alert by itself. */
   readonly state: 'on-time' | 'missed' | 'late';
   /** The moment of the data that it holds. */
   readonly at: number;
   readonly seenAt: number;
+  /** It is late after this time. */
   readonly until: number;
-  /** It is left out where it is only assumed. */
+  /** How often it is renewed. This is left out where it is only assumed. */
   readonly every?: number;
   /** Whether anybody expects it to be renewed. */
   readonly isExpected: boolean;
@@ -31,7 +32,7 @@ export interface Circumstances {
 /** What is overdue for longer, and was never seen to come regularly, was made once or given up. */
 export const GIVEN_UP = 14 * DAY;
 /** A job may take this long to begin and to end. */
-const SLACK = 1800;
+const SLACK = 30 * MINUTE;
 
 interface Turn {
   readonly at: number;
@@ -42,36 +43,44 @@ interface Turn {
   readonly pause?: Absence;
 }
 
-function timed({ at, from, every, seenAt, pause }: Turn, { away, isOpen }: Circumstances, until: number) {
+function rateTurn({ at, from, every, seenAt, pause }: Turn, { away, isOpen }: Circumstances, until: number) {
   // A machine that is back gets one turn, but no more time than it has lost.
-  const excused = isOpen ? [] : away.map(({ from: left, to }) => Math.min(to + every, until + to - left) + SLACK);
+  const excusedUntil = isOpen ? [] : away.map(({ from: left, to }) => Math.min(to + every, until + to - left) + SLACK);
   const isUsual = !isOpen && pause !== undefined && isHabit(pause, at, seenAt);
   if (isUsual)
     return { state: 'on-time', at, seenAt, until: Math.max(until, at + pause.to - pause.from + SLACK) } as const;
-  if (seenAt > until && excused.every((end) => seenAt > end)) return { state: 'late', at, seenAt, until } as const;
+  if (seenAt > until && excusedUntil.every((end) => seenAt > end)) return { state: 'late', at, seenAt, until } as const;
   return { state: seenAt > from + every + SLACK ? 'missed' : 'on-time', at, seenAt, until } as const;
 }
 
-export function snapshotTiming({ seenAt, unchangedAt = 0 }: Disk, beat: Beat, around: Circumstances): Timing {
-  const { newest, every, pause } = beat;
+export function snapshotTiming(
+  { seenAt, unchangedAt = 0 }: Disk,
+  schedule: Beat,
+  circumstances: Circumstances,
+): Timing {
+  const { newest, every, pause } = schedule;
   const at = Math.max(newest, unchangedAt);
-  const allowed = Math.max(patience(every), around.tooOld ?? 0);
+  const allowed = Math.max(patience(every), circumstances.tooOld ?? 0);
   const turn = { at, from: at + allowed - patience(every), every, seenAt, pause };
   return {
-    ...timed(turn, around, at + allowed),
+    ...rateTurn(turn, circumstances, at + allowed),
     every,
-    isExpected: around.isOpen || seenAt - newest - allowed < GIVEN_UP,
+    isExpected: circumstances.isOpen || seenAt - newest - allowed < GIVEN_UP,
   };
 }
 
-export function copyTiming(link: Link, around: Circumstances): Timing {
+export function copyTiming(link: Link, circumstances: Circumstances): Timing {
   const { shared, sameAt = 0, movedAt, since, seenAt, gaps, pause, hasPast } = link;
   const at = Math.max(shared.at, sameAt);
   const { every, isKnown } = renewalOf(gaps);
-  const rhythm = isKnown ? { every } : {};
-  const { tooOld } = around;
+  const rhythm = { every: isKnown ? every : undefined };
+  const { tooOld } = circumstances;
   if (tooOld !== undefined)
-    return { ...timed({ at, from: at + tooOld, every, seenAt }, around, at + tooOld), ...rhythm, isExpected: true };
+    return {
+      ...rateTurn({ at, from: at + tooOld, every, seenAt }, circumstances, at + tooOld),
+      ...rhythm,
+      isExpected: true,
+    };
   // A snapshot of the night may be copied in the evening, so the wait begins when it arrived.
   const from = Math.max(Math.min(movedAt, shared.at + Math.max(DAY, every)), sameAt);
   const until = from + patience(every);
@@ -79,7 +88,7 @@ export function copyTiming(link: Link, around: Circumstances): Timing {
   const isRegular = isKnown && movedAt - since >= DAY;
   const mayBeRegular = (hasPast || gaps.length >= 2) && seenAt - until < GIVEN_UP;
   return {
-    ...timed({ at, from, every, seenAt, pause }, around, until),
+    ...rateTurn({ at, from, every, seenAt, pause }, circumstances, until),
     ...rhythm,
     isExpected: isRegular || mayBeRegular,
   };

@@ -1,22 +1,22 @@
-import { DAY } from '../../../../core/time-units.ts';
+import { DAY, MINUTE } from '../../../../core/time-units.ts';
 import type { Snapshot } from './answer.ts';
 import type { CopiesMemory, Disk, Held, Link } from './memory.ts';
 import { GAPS_KEPT, pauseOf, renewalOf } from './rhythm.ts';
 
-/** Which data set is a copy of which disk: they share a snapshot, whose guid `zfs send` carries along. */
+/** Works out which data set is a copy of which disk: they share a snapshot, whose guid `zfs send` carries along. */
 
-interface Found {
+interface HeldSnapshot {
   readonly host: string;
   readonly dataset: string;
   readonly snapshot: Snapshot;
 }
 
-/** Seconds within which all machines have answered the same round of questions. */
-const ROUND = 300;
+/** Within this time all machines have answered the same round of questions. */
+const ROUND = 5 * MINUTE;
 
 /** Compares the answers that came since it was last called. */
 export function relink(memory: CopiesMemory, at: number): void {
-  const byGuid = memory.isFresh ? indexOf(memory) : undefined;
+  const byGuid = memory.isFresh ? indexByGuid(memory) : undefined;
   delete memory.isFresh;
   for (const { node, disks } of Object.values(memory.guests))
     for (const disk of disks) {
@@ -26,7 +26,7 @@ export function relink(memory: CopiesMemory, at: number): void {
     }
 }
 
-function indexOf({ hosts }: CopiesMemory): ReadonlyMap<string, readonly Found[]> {
+function indexByGuid({ hosts }: CopiesMemory): ReadonlyMap<string, readonly HeldSnapshot[]> {
   const all = Object.entries(hosts).flatMap(([host, { good }]) =>
     Object.entries(good?.facts.datasets ?? {}).flatMap(([dataset, { snapshots }]) =>
       snapshots.map((snapshot) => ({ host, dataset, snapshot })),
@@ -35,9 +35,9 @@ function indexOf({ hosts }: CopiesMemory): ReadonlyMap<string, readonly Found[]>
   return Map.groupBy(all, ({ snapshot }) => snapshot.guid);
 }
 
-const placeOf = ({ host, dataset }: Pick<Link, 'host' | 'dataset'>): string => `${host}:${dataset}`;
+const locationOf = ({ host, dataset }: Pick<Link, 'host' | 'dataset'>): string => `${host}:${dataset}`;
 
-function linksOf(disk: Disk, node: string, byGuid: ReturnType<typeof indexOf>, { hosts }: CopiesMemory): Link[] {
+function linksOf(disk: Disk, node: string, byGuid: ReturnType<typeof indexByGuid>, { hosts }: CopiesMemory): Link[] {
   const found = [...disk.guids, ...(disk.older?.split(' ') ?? [])]
     .flatMap((guid) => byGuid.get(guid) ?? [])
     .filter(({ host, dataset }) => host !== node || dataset !== disk.dataset)
@@ -47,38 +47,39 @@ function linksOf(disk: Disk, node: string, byGuid: ReturnType<typeof indexOf>, {
         a.snapshot.at - b.snapshot.at ||
         Number(a.snapshot.guid === disk.newest) - Number(b.snapshot.guid === disk.newest),
     );
-  const newest = new Map(found.map((one) => [placeOf(one), one]));
-  const known = new Map(disk.links.map((link) => [placeOf(link), link]));
-  return [...new Map<string, Pick<Link, 'host' | 'dataset'>>([...known, ...newest])].flatMap(
-    ([place, { host, dataset }]) => {
+  const newest = new Map(found.map((match) => [locationOf(match), match]));
+  const earlier = new Map(disk.links.map((link) => [locationOf(link), link]));
+  return [...new Map<string, Pick<Link, 'host' | 'dataset'>>([...earlier, ...newest])].flatMap(
+    ([location, { host, dataset }]) => {
       const held = hosts[host]?.good?.facts.datasets[dataset];
       if (!held) return [];
-      const shared = newest.get(place)?.snapshot;
-      const before = known.get(place);
-      if (before?.id === held.id && (shared || !disk.isUnproven)) return [followed(before, shared, disk, held)];
-      return shared ? [begun({ host, dataset }, shared, disk, held)] : [];
+      const shared = newest.get(location)?.snapshot;
+      const before = earlier.get(location);
+      if (before?.id === held.id && (shared || !disk.isUnproven)) return [followLink(before, shared, disk, held)];
+      if (!shared) return [];
+      return [beginLink({ host, dataset }, shared, disk, held)];
     },
   );
 }
 
-function begun(place: Pick<Link, 'host' | 'dataset'>, shared: Snapshot, disk: Disk, held: Held): Link {
+function beginLink(location: Pick<Link, 'host' | 'dataset'>, shared: Snapshot, disk: Disk, held: Held): Link {
   const seenAt = Math.min(disk.seenAt, held.seenAt);
-  // One that turns up with old snapshots was not sent just now: its pool was away.
+  // A copy that turns up with old snapshots was not sent just now: its pool was away.
   const hasPast = held.looksScheduled && (!held.isNew || seenAt - shared.at > DAY);
-  const link = { ...place, id: held.id, shared, since: seenAt, movedAt: seenAt, seenAt, gaps: [], hasPast };
-  return withSameness(link, disk);
+  const link = { ...location, id: held.id, shared, since: seenAt, movedAt: seenAt, seenAt, gaps: [], hasPast };
+  return noteIfUnchanged(link, disk);
 }
 
-function followed(before: Link, found: Snapshot | undefined, disk: Disk, held: Held): Link {
+function followLink(before: Link, found: Snapshot | undefined, disk: Disk, held: Held): Link {
   const link = { ...before, seenAt: Math.min(disk.seenAt, held.seenAt) };
   const { shared, gaps } = before;
   const [last] = held.snapshots.toSorted((a, b) => b.at - a.at);
   // It was rolled back, so what was learned of it no longer holds.
   if (last && last.at < shared.at)
     return { ...link, shared: found ?? last, sameAt: undefined, gaps: [], hasPast: held.looksScheduled };
-  if (!found || found.at < shared.at) return withSameness(link, disk);
-  if (found.at === shared.at) return withSameness({ ...link, shared: found }, disk);
-  return withSameness(
+  if (!found || found.at < shared.at) return noteIfUnchanged(link, disk);
+  if (found.at === shared.at) return noteIfUnchanged({ ...link, shared: found }, disk);
+  return noteIfUnchanged(
     {
       ...link,
       shared: found,
@@ -91,6 +92,7 @@ function followed(before: Link, found: Snapshot | undefined, disk: Disk, held: H
 }
 
 /** The copy of a disk to which nothing is written does not grow old. */
-function withSameness(link: Link, { newest, unchangedAt, seenAt }: Disk): Link {
-  return link.shared.guid === newest && unchangedAt === seenAt ? { ...link, sameAt: seenAt } : link;
+function noteIfUnchanged(link: Link, { newest, unchangedAt, seenAt }: Disk): Link {
+  if (link.shared.guid === newest && unchangedAt === seenAt) return { ...link, sameAt: seenAt };
+  return link;
 }

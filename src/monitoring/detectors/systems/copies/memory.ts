@@ -1,18 +1,18 @@
 import type { Observation } from '../../../../core/news.ts';
 import type { Absence } from '../habit.ts';
-import { ANSWERED, nextReading, nodeQuestion, type Reading } from '../readings.ts';
+import { ANSWERED, askedNodeOf, nextReading, nodeQuestion, type Reading } from '../readings.ts';
 import type { Scene } from '../system.ts';
 import { type Answer, copiesAnswer, poolOf, type Snapshot, type ToldDataset, type ToldDisk } from './answer.ts';
 import { type Beat, beatOf, looksScheduled } from './rhythm.ts';
 
-/** What is kept of the machines' answers. Times: epoch seconds. */
+/** Keeps the answers of the machines. Times are epoch seconds. */
 
 /** A data set that may be a copy of something. */
 export interface Held {
   readonly id: string;
   readonly snapshots: readonly Snapshot[];
   readonly looksScheduled: boolean;
-  /** It was not there at the first look. */
+  /** It was not there in the first answer. */
   readonly isNew: boolean;
   readonly seenAt: number;
 }
@@ -34,14 +34,17 @@ export interface Link {
   readonly id: string;
   /** The newest snapshot that both had. */
   readonly shared: Snapshot;
-  /** When it was found, when it was last found renewed, and when both sides were last read. */
+  /** When it was found. */
   readonly since: number;
+  /** When it was last found renewed. */
   readonly movedAt: number;
+  /** When both sides were last read. */
   readonly seenAt: number;
   /** The last time that it lacked nothing of the disk. */
   readonly sameAt?: number;
   /** Seconds between its renewals, the oldest first. */
   readonly gaps: readonly number[];
+  /** The last time that it was not renewed for too long. */
   readonly pause?: Absence;
   /** It may have been renewed regularly before monitoring began. */
   readonly hasPast: boolean;
@@ -51,8 +54,9 @@ export interface Disk extends ToldDisk, Pick<ToldDataset, 'newest'> {
   readonly id?: string;
   readonly seenAt: number;
   readonly guids: readonly string[];
-  /** It is dropped when the other machines have answered, since it is long. */
+  /** The guids of more snapshots. They are dropped when the other machines have answered, since the text is long. */
   older?: string;
+  /** The schedule of its snapshots. */
   readonly beat?: Beat;
   /** The last time that nothing was written since its newest snapshot. */
   readonly unchangedAt?: number;
@@ -73,7 +77,7 @@ export interface CopiesMemory {
 
 export const QUESTION = 'copies';
 
-export const wants = (endpoint: string): boolean => nodeQuestion(endpoint)?.question === QUESTION;
+export const readsEndpoint = (endpoint: string): boolean => nodeQuestion(endpoint)?.question === QUESTION;
 
 /** Without a config, a machine is outside if the cluster does not list it. */
 export function isOutside(host: string, { world: { limits, nodes } }: Scene): boolean {
@@ -83,58 +87,65 @@ export function isOutside(host: string, { world: { limits, nodes } }: Scene): bo
 
 const NO_ZFS: Answer = { vmids: [[100, 999_999_999]], suspended: [], guests: [], datasets: [] };
 
-export function see(memory: CopiesMemory, observation: Observation, scene: Scene): void {
-  const { node } = nodeQuestion(observation.endpoint)!;
+function readAnswer(before: Host | undefined, observation: Observation): Reading<Answer> {
+  if (observation.status === ANSWERED.absent) return { good: { at: observation.at, facts: NO_ZFS } };
+  return nextReading({ failed: before?.failed }, copiesAnswer, observation);
+}
+
+export function record(memory: CopiesMemory, observation: Observation, context: Scene): void {
+  const node = askedNodeOf(observation.endpoint);
   const { at, status } = observation;
   const before = memory.hosts[node];
-  const { good, failed } =
-    status === ANSWERED.absent
-      ? { good: { facts: NO_ZFS }, failed: undefined }
-      : nextReading({ failed: before?.failed }, copiesAnswer, observation);
+  const { good, failed } = readAnswer(before, observation);
   if (!good) {
-    const away = status === ANSWERED.unreachable ? { from: failed!.since, to: at } : before?.away;
+    const away = failed && status === ANSWERED.unreachable ? { from: failed.since, to: at } : before?.away;
     memory.hosts[node] = { ...before, failed, away };
     return;
   }
   const { vmids, suspended } = good.facts;
-  const datasets = heldOf(good.facts, before, at);
+  const datasets = heldDatasetsOf(good.facts, before, at);
   memory.hosts[node] = { good: { at, facts: { vmids, suspended, datasets } }, away: before?.away };
   // A machine outside may be a Proxmox of its own, whose guests have the same numbers.
-  if (!isOutside(node, scene)) seeGuests(memory, node, good.facts, scene);
+  if (!isOutside(node, context)) recordGuests(memory, node, good.facts, context);
   memory.isFresh = true;
 }
 
 /** A guest's own volume is nobody's copy, whatever it was made from. A bind mount may be one. */
-function heldOf({ datasets, guests, suspended }: Answer, host: Host | undefined, at: number): Record<string, Held> {
+function heldDatasetsOf(
+  { datasets, guests, suspended }: Answer,
+  host: Host | undefined,
+  at: number,
+): Record<string, Held> {
   const before = new Map(Object.entries(host?.good?.facts.datasets ?? {}));
   const disks = guests.flatMap((guest) => guest.disks);
   const volumes = new Set(disks.filter(({ source }) => !source.startsWith('/')).map(({ dataset }) => dataset));
-  const read = datasets
+  const current = datasets
     .filter(({ name, series }) => !volumes.has(name) && Object.keys(series).length > 0)
-    .map((told): [string, Held] => [
-      told.name,
+    .map((reported): [string, Held] => [
+      reported.name,
       {
-        id: told.id,
-        snapshots: Object.values(told.series).flatMap((snapshots) => snapshots.slice(0, 2)),
-        looksScheduled: looksScheduled(told),
-        isNew: before.get(told.name)?.isNew ?? host?.good !== undefined,
+        id: reported.id,
+        snapshots: Object.values(reported.series).flatMap((snapshots) => snapshots.slice(0, 2)),
+        looksScheduled: looksScheduled(reported),
+        isNew: before.get(reported.name)?.isNew ?? host?.good !== undefined,
         seenAt: at,
       },
     ]);
-  return Object.fromEntries([...[...before].filter(([name]) => suspended.includes(poolOf(name))), ...read]);
+  return Object.fromEntries([...[...before].filter(([name]) => suspended.includes(poolOf(name))), ...current]);
 }
 
-function seeGuests(memory: CopiesMemory, node: string, answer: Answer, { at, world }: Scene): void {
+function recordGuests(memory: CopiesMemory, node: string, answer: Answer, { at, world }: Scene): void {
   const datasets = new Map(answer.datasets.map((dataset) => [dataset.name, dataset]));
   const kept = new Set<number>();
-  for (const { vmid, disks: told } of answer.guests) {
-    const disks = told.map((disk) => {
+  for (const { vmid, disks: reported } of answer.guests) {
+    const disks = reported.map((disk) => {
       const before = memory.guests[vmid]?.disks.find(({ key }) => key === disk.key);
       const isUnread = disk.dataset !== undefined && answer.suspended.includes(poolOf(disk.dataset));
       // The mount of a suspended pool may be gone too, so that its path seems to lie on another data set.
-      const wasThere = before?.dataset !== undefined && answer.suspended.includes(poolOf(before.dataset));
-      if (wasThere && before.source === disk.source) return before;
-      return diskOf(disk, isUnread ? undefined : datasets.get(disk.dataset ?? ''), before, at);
+      const wasOnSuspendedPool = before?.dataset !== undefined && answer.suspended.includes(poolOf(before.dataset));
+      if (wasOnSuspendedPool && before.source === disk.source) return before;
+      const dataset = isUnread ? undefined : datasets.get(disk.dataset ?? '');
+      return trackDisk(disk, dataset, before, at);
     });
     const isUnread = ({ dataset = '' }: Disk) => answer.suspended.includes(poolOf(dataset));
     if (!disks.some((disk) => disk.guids.length + disk.links.length > 0 || disk.excluded || isUnread(disk))) continue;
@@ -143,17 +154,18 @@ function seeGuests(memory: CopiesMemory, node: string, answer: Answer, { at, wor
   }
   for (const [key, guest] of Object.entries(memory.guests)) {
     const vmid = Number(key);
-    // Of one that has moved, the rhythm is kept until its new node has answered.
+    // The rhythm of a guest that has moved is kept until its new node has answered.
     const home = world.guests[vmid]?.node ?? guest.node;
     if (home === node && !kept.has(vmid)) delete memory.guests[vmid];
   }
 }
 
-function diskOf(told: ToldDisk, dataset: ToldDataset | undefined, before: Disk | undefined, at: number): Disk {
-  if (!dataset) return { ...told, seenAt: at, guids: [], links: [] };
+function trackDisk(reported: ToldDisk, dataset: ToldDataset | undefined, before: Disk | undefined, at: number): Disk {
+  if (!dataset) return { ...reported, seenAt: at, guids: [], links: [] };
   const { id, newest, older, series, unchanged } = dataset;
+  const isUnproven = before !== undefined && (before.id !== id || before.isUnproven);
   return {
-    ...told,
+    ...reported,
     id,
     newest,
     older,
@@ -161,19 +173,19 @@ function diskOf(told: ToldDisk, dataset: ToldDataset | undefined, before: Disk |
     guids: Object.values(series).flatMap((snapshots) => snapshots.map(({ guid }) => guid)),
     beat: beatOf(dataset, before?.beat),
     unchangedAt: unchanged ? at : before?.unchangedAt,
-    ...(before && (before.id !== id || before.isUnproven) ? { isUnproven: true } : {}),
+    isUnproven: isUnproven || undefined,
     links: before?.links ?? [],
   };
 }
 
 /** Forgets machines that have left the cluster or the config, and guests that were destroyed. Notes who is away. */
-export function tidy(memory: CopiesMemory, scene: Scene): void {
-  const { at, world } = scene;
+export function tidy(memory: CopiesMemory, context: Scene): void {
+  const { at, world } = context;
   const { limits, nodes, guests } = world;
   const asked = limits.copyHosts && new Set([...limits.withAgent, ...Object.keys(limits.copyHosts)]);
   const hasNodes = Object.keys(nodes).length > 0;
   for (const [name, host] of Object.entries(memory.hosts)) {
-    const hasLeft = hasNodes && !nodes[name] && !isOutside(name, scene);
+    const hasLeft = hasNodes && !nodes[name] && !isOutside(name, context);
     if (hasLeft || asked?.has(name) === false) {
       delete memory.hosts[name];
       memory.isFresh = true;

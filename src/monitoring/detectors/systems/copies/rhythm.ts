@@ -1,13 +1,13 @@
-import { DAY } from '../../../../core/time-units.ts';
+import { DAY, MINUTE } from '../../../../core/time-units.ts';
 import type { Absence } from '../habit.ts';
 import type { Snapshot, ToldDataset } from './answer.ts';
 
-/** How often snapshots are made and copies renewed, from their own past. Seconds. */
+/** Learns from their own past how often snapshots are made and copies renewed. Times and lengths are seconds. */
 
-/** So long nothing new need come: 3 h where it comes hourly, and 37 h 30 min where it comes daily. */
-export const patience = (every: number): number => 1.5 * every + 5400;
+/** For this long nothing new need come: 3 h where it comes hourly, and 37 h 30 min where it comes daily. */
+export const patience = (every: number): number => 1.5 * every + 90 * MINUTE;
 
-/** The snapshots that a program makes of one disk. */
+/** The schedule by which a program makes snapshots of one disk. */
 export interface Beat {
   readonly series: string;
   readonly every: number;
@@ -18,37 +18,47 @@ export interface Beat {
 }
 
 /** Syncoid makes one for each run, and deletes the one before. */
-const isOfSync = (series: string): boolean => series.startsWith('syncoid_');
+const isSyncoidSeries = (series: string): boolean => series.startsWith('syncoid_');
 
 /** Months differ by this much, and sanoid's timer comes some minutes late on a busy pool. */
-const isAbout = (gap: number, every: number): boolean => Math.abs(gap - every) <= Math.max(0.12 * every, 60);
+const isAbout = (gap: number, every: number): boolean => Math.abs(gap - every) <= Math.max(0.12 * every, MINUTE);
 
 /** Nobody schedules snapshots closer than this; people who try something out do. */
-const SHORTEST = 240;
+const SHORTEST_INTERVAL = 4 * MINUTE;
 /** So many gaps of one length are no chance. */
-const GAPS = 3;
+const MIN_GAPS = 3;
 
-function everyOf(snapshots: readonly Snapshot[]): number | undefined {
-  const gaps = snapshots.slice(1).map(({ at }, n) => snapshots[n]!.at - at);
-  const middle = gaps.toSorted((a, b) => a - b)[gaps.length >> 1] ?? 0;
-  return gaps.length >= GAPS && middle >= SHORTEST && gaps.every((gap) => isAbout(gap, middle)) ? middle : undefined;
+function regularIntervalOf(snapshots: readonly Snapshot[]): number | undefined {
+  const gaps = snapshots.slice(1).map(({ at }, index) => snapshots[index]!.at - at);
+  const median = gaps.toSorted((a, b) => a - b)[Math.floor(gaps.length / 2)] ?? 0;
+  if (gaps.length >= MIN_GAPS && median >= SHORTEST_INTERVAL && gaps.every((gap) => isAbout(gap, median)))
+    return median;
+  return undefined;
 }
 
 /** Whether a program, and not a person, seems to have filled this copy. */
 export const looksScheduled = ({ series }: ToldDataset): boolean =>
-  Object.entries(series).some(([name, snapshots]) => isOfSync(name) || everyOf(snapshots) !== undefined);
+  Object.entries(series).some(
+    ([name, snapshots]) => isSyncoidSeries(name) || regularIntervalOf(snapshots) !== undefined,
+  );
 
-/** It is that of the fastest series, unless a slower one has outlived it: then somebody changed the schedule or the program. */
+/**
+ * The schedule is that of the fastest series, unless a slower one has outlived it: then somebody changed the schedule
+ * or the program.
+ */
 export function beatOf({ series }: ToldDataset, before: Beat | undefined): Beat | undefined {
-  const all = Object.entries(series).flatMap(([name, snapshots]): Beat[] => {
+  const schedules = Object.entries(series).flatMap(([name, snapshots]): Beat[] => {
     // After a pause its gaps are uneven for a while.
-    const every = everyOf(snapshots) ?? (before?.series === name ? before.every : undefined);
-    return every && snapshots[0] && !isOfSync(name) ? [{ series: name, every, newest: snapshots[0].at }] : [];
+    const every = regularIntervalOf(snapshots) ?? (before?.series === name ? before.every : undefined);
+    if (every && snapshots[0] && !isSyncoidSeries(name)) return [{ series: name, every, newest: snapshots[0].at }];
+    return [];
   });
-  const last = Math.max(...all.map(({ newest }) => newest));
-  const [beat] = all.filter(({ newest, every }) => last <= newest + patience(every)).sort((a, b) => a.every - b.every);
-  if (!beat || beat.series !== before?.series) return beat;
-  return { ...beat, pause: pauseOf(before.newest, beat.newest, before.every) ?? before.pause };
+  const last = Math.max(...schedules.map(({ newest }) => newest));
+  const [schedule] = schedules
+    .filter(({ newest, every }) => last <= newest + patience(every))
+    .sort((a, b) => a.every - b.every);
+  if (!schedule || schedule.series !== before?.series) return schedule;
+  return { ...schedule, pause: pauseOf(before.newest, schedule.newest, before.every) ?? before.pause };
 }
 
 export const pauseOf = (from: number, to: number, every: number): Absence | undefined =>
@@ -58,11 +68,11 @@ export const pauseOf = (from: number, to: number, every: number): Absence | unde
 export const GAPS_KEPT = 6;
 
 /**
- * A copy gets all snapshots at once, so only watching it tells how often that happens. The longest gap may have been an
- * outage. Until there are enough of them, it is taken to be renewed daily at best.
+ * A copy gets all snapshots at once, so only monitoring it shows how often that happens. The longest gap may have been
+ * an outage. Until there are enough of them, it is taken to be renewed daily at best.
  */
 export function renewalOf(gaps: readonly number[]): { readonly every: number; readonly isKnown: boolean } {
-  if (gaps.length < GAPS) return { every: Math.max(DAY, ...gaps), isKnown: false };
-  const every = gaps.toSorted((a, b) => b - a)[1]!;
-  return { every, isKnown: gaps.filter((gap) => gap >= every / 2 && gap <= every * 2).length >= GAPS };
+  const [, every] = gaps.toSorted((a, b) => b - a);
+  if (every === undefined || gaps.length < MIN_GAPS) return { every: Math.max(DAY, ...gaps), isKnown: false };
+  return { every, isKnown: gaps.filter((gap) => gap >= every / 2 && gap <= every * 2).length >= MIN_GAPS };
 }

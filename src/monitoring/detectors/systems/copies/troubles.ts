@@ -1,98 +1,111 @@
 import { count, span } from '../../../../core/text/format.ts';
-import { DAY, HOUR } from '../../../../core/time-units.ts';
+import { DAY, HOUR, MINUTE } from '../../../../core/time-units.ts';
 import { someOf } from '../../guest-names.ts';
 import type { Judged, Scene, Trouble } from '../system.ts';
 import { GIVEN_UP, type Timing } from './lateness.ts';
 import { type CopiesMemory, isOutside } from './memory.ts';
 import { copiesKey, snapshotsKey, type WatchedGuest } from './watched.ts';
 
-/** One job makes the snapshots of a node, and one the copies on a machine. So each is one trouble, for all its guests. */
+/**
+ * One job makes the snapshots of a node, and one the copies on a machine. So each is one trouble, for all its guests.
+ */
 
-interface Member extends Timing {
-  readonly of: WatchedGuest;
-  readonly what: 'copies' | 'snapshots';
+/** The snapshots of one disk, or one copy of it. */
+interface Renewal extends Timing {
+  readonly owner: WatchedGuest;
+  readonly kind: 'copies' | 'snapshots';
   /** Where they are missed. */
   readonly host: string;
   readonly unknown?: string;
 }
 
-const keyOf = ({ what, host }: Member): string => (what === 'copies' ? copiesKey(host) : snapshotsKey(host));
+const keyOf = ({ kind, host }: Renewal): string => (kind === 'copies' ? copiesKey(host) : snapshotsKey(host));
 const unreadKey = (host: string): string => `copies/unread/${host}`;
-const vmidOf = ({ of }: Member): number => of.guest.vmid;
-const guestsOf = (members: readonly Member[]) => [...new Set(members.map(({ of }) => of.guest))];
+const vmidOf = ({ owner }: Renewal): number => owner.guest.vmid;
+const guestsOf = (renewals: readonly Renewal[]) => [...new Set(renewals.map(({ owner }) => owner.guest))];
 
-const membersOf = (of: WatchedGuest): Member[] =>
-  of.disks.flatMap(({ snapshots, copies }): Member[] => [
-    ...(snapshots ? [{ ...snapshots, of, what: 'snapshots', host: of.node } as const] : []),
-    ...copies.map((copy) => ({ ...copy, of, what: 'copies', host: copy.link.host }) as const),
-  ]);
+function renewalsOf(owner: WatchedGuest): Renewal[] {
+  const renewals: Renewal[] = [];
+  for (const { snapshots, copies } of owner.disks) {
+    if (snapshots) renewals.push({ ...snapshots, owner, kind: 'snapshots', host: owner.node });
+    for (const copy of copies) renewals.push({ ...copy, owner, kind: 'copies', host: copy.link.host });
+  }
+  return renewals;
+}
 
-const counts = ({ isExpected, of }: Member): boolean => isExpected && of.ignoredBy === undefined;
+const canAlert = ({ isExpected, owner }: Renewal): boolean => isExpected && owner.ignoredBy === undefined;
 
-/** Notes in `memory` whose troubles they are. */
+/** It also notes in `memory` which guests each trouble is about. */
 export function troublesOf(
   guests: readonly WatchedGuest[],
   memory: CopiesMemory,
-  scene: Scene,
-): Required<Pick<Judged, 'troubles' | 'isWell' | 'ended'>> {
-  const groups = Map.groupBy(guests.flatMap(membersOf), keyOf);
+  context: Scene,
+): Required<Pick<Judged, 'troubles' | 'isHealthy' | 'ended'>> {
+  const groups = Map.groupBy(guests.flatMap(renewalsOf), keyOf);
   const before = memory.stalled;
   const stalled: Record<string, number[]> = {};
   const troubles: Trouble[] = [];
-  for (const [key, members] of groups) {
+  for (const [key, renewals] of groups) {
     // Those that have only missed their turn so far would each notify again within the hour.
-    const behind = members.filter((one) => counts(one) && one.state !== 'on-time');
-    if (behind.some((one) => one.state === 'late' || before[key]?.includes(vmidOf(one)))) {
+    const behind = renewals.filter((renewal) => canAlert(renewal) && renewal.state !== 'on-time');
+    if (behind.some((renewal) => renewal.state === 'late' || before[key]?.includes(vmidOf(renewal)))) {
       stalled[key] = [...new Set(behind.map(vmidOf))];
-      troubles.push(stalledTrouble(key, behind, members, scene));
-    } else troubles.push(...unreadTrouble(members, memory, scene));
+      troubles.push(stalledTrouble(key, behind, renewals, context));
+    } else troubles.push(...unreadTrouble(renewals, memory, context));
   }
   memory.stalled = stalled;
-  const ended = Object.fromEntries(
-    Object.entries(before).flatMap(([key, vmids]) => {
-      const why = stalled[key] ? undefined : whyUnproven(vmids, groups.get(key) ?? []);
-      return why ? [[key, `${subjectOf(key)}, which ${why}`]] : [];
-    }),
-  );
+  const ended: Record<string, string> = {};
+  for (const [key, vmids] of Object.entries(before)) {
+    if (stalled[key]) continue;
+    const why = whyUnproven(vmids, groups.get(key) ?? []);
+    if (why) ended[key] = `${subjectOf(key)}, which ${why}`;
+  }
   const readAgain = Object.keys(memory.hosts).filter((host) =>
     groups.get(copiesKey(host))?.every(({ unknown }) => unknown === undefined),
   );
-  const isWell = (key: string) => (before[key] ? !ended[key] : readAgain.map(unreadKey).includes(key));
-  return { troubles, isWell, ended };
+  const isHealthy = (key: string) => {
+    if (before[key]) return !ended[key];
+    return readAgain.map(unreadKey).includes(key);
+  };
+  return { troubles, isHealthy, ended };
 }
 
 function subjectOf(key: string): string {
-  const host = key.split('/').at(-1)!;
-  return key === copiesKey(host) ? `stalled copies to ${host}` : `stalled snapshots on ${host}`;
+  const host = key.slice(key.lastIndexOf('/') + 1);
+  if (key === copiesKey(host)) return `stalled copies to ${host}`;
+  return `stalled snapshots on ${host}`;
 }
 
-/** Why the end of a trouble of these guests is no proof that they are well. */
-function whyUnproven(vmids: readonly number[], members: readonly Member[]): string | undefined {
-  const own = members.filter((one) => vmids.includes(vmidOf(one)));
-  const left = own.find(({ state }) => state !== 'on-time');
-  if (left?.of.ignoredBy) return `the tag ${left.of.ignoredBy} excepts`;
-  if (left) return `were not renewed for ${span(GIVEN_UP)}, and now count as made once`;
-  return new Set(own.map(vmidOf)).size < vmids.length ? 'were removed, or whose guests were' : undefined;
+/** Says why the end of a trouble of these guests is no proof that they are healthy. */
+function whyUnproven(vmids: readonly number[], renewals: readonly Renewal[]): string | undefined {
+  const own = renewals.filter((renewal) => vmids.includes(vmidOf(renewal)));
+  const notOnTime = own.find(({ state }) => state !== 'on-time');
+  if (notOnTime?.owner.ignoredBy) return `the tag ${notOnTime.owner.ignoredBy} excepts`;
+  if (notOnTime) return `were not renewed for ${span(GIVEN_UP)}, and now count as made once`;
+  if (new Set(own.map(vmidOf)).size < vmids.length) return 'were removed, or whose guests were';
+  return undefined;
 }
 
-/** The title should change seldom. */
-function roughly(seconds: number): string {
-  const step = seconds >= DAY ? DAY : ([12, 6, 3, 2, 1].map((n) => n * HOUR).find((one) => one <= seconds) ?? 600);
+const ROUNDING_STEPS = [DAY, 12 * HOUR, 6 * HOUR, 3 * HOUR, 2 * HOUR, HOUR];
+
+/** The age is rounded down coarsely, since the title should change seldom. */
+function roughAge(seconds: number): string {
+  const step = ROUNDING_STEPS.find((length) => length <= seconds) ?? 10 * MINUTE;
   return span(seconds - (seconds % step));
 }
 
-function usually(members: readonly Member[]): string[] {
-  const [fastest] = members.flatMap(({ every }) => every ?? []).sort((a, b) => a - b);
+function usualIntervalLines(renewals: readonly Renewal[]): string[] {
+  const [fastest] = renewals.flatMap(({ every }) => every ?? []).sort((a, b) => a - b);
   if (fastest === undefined) return [];
-  const step = fastest > 0.9 * HOUR ? HOUR : 300;
+  const step = fastest > 0.9 * HOUR ? HOUR : 5 * MINUTE;
   return [`They came about every ${span(Math.max(step, Math.round(fastest / step) * step))}.`];
 }
 
-function stalledTrouble(key: string, behind: readonly Member[], all: readonly Member[], scene: Scene): Trouble {
-  const { what, host } = behind[0]!;
+function stalledTrouble(key: string, behind: readonly Renewal[], all: readonly Renewal[], context: Scene): Trouble {
   const guests = guestsOf(behind);
-  const oldest = behind.reduce((one, other) => (other.at < one.at ? other : one));
-  const how = `${count(guests.length, 'guest')}, for over ${roughly(oldest.seenAt - oldest.at)}`;
+  const oldest = behind.reduce((renewal, other) => (other.at < renewal.at ? other : renewal));
+  const { kind, host } = oldest;
+  const extent = `${count(guests.length, 'guest')}, for over ${roughAge(oldest.seenAt - oldest.at)}`;
   const common = {
     key,
     cause: key,
@@ -101,15 +114,15 @@ function stalledTrouble(key: string, behind: readonly Member[], all: readonly Me
     seenAt: oldest.seenAt,
     after: 0,
   } as const;
-  if (what === 'snapshots') {
-    const isCopied = behind.some(({ of }) => of.disks.some(({ copies }) => copies.length > 0));
+  const means = usualIntervalLines(behind);
+  if (kind === 'snapshots') {
+    const isCopied = behind.some(({ owner }) => owner.disks.some(({ copies }) => copies.length > 0));
+    if (isCopied) means.push('What was written since is in none of them, and reaches no copy that is made from them.');
+    else means.push('What was written since is in none of them.');
     return {
       ...common,
-      title: `Snapshots STALLED on ${host}: ${how}`,
-      means: [
-        ...usually(behind),
-        `What was written since is in none of them${isCopied ? ', and reaches no copy that is made from them' : ''}.`,
-      ],
+      title: `Snapshots STALLED on ${host}: ${extent}`,
+      means,
       guests: { says: 'No new snapshots', all: guests },
       next: `check the job that makes them, such as sanoid, and the free space on ${host}.`,
       nodes: [host],
@@ -117,47 +130,49 @@ function stalledTrouble(key: string, behind: readonly Member[], all: readonly Me
       over: `Snapshots on ${host} are made again`,
     };
   }
-  const sources = [...new Set(behind.map(({ of }) => of.node))].sort();
-  const arriving = guestsOf(all.filter((one) => counts(one) && one.every && !guests.includes(one.of.guest))).length;
+  const sources = [...new Set(behind.map(({ owner }) => owner.node))].sort();
+  const arriving = guestsOf(
+    all.filter((renewal) => canAlert(renewal) && renewal.every && !guests.includes(renewal.owner.guest)),
+  ).length;
+  means.push(`What was written on ${someOf(sources, 3)} since is not on ${host}.`);
+  if (arriving > 0) means.push(`Copies of ${count(arriving, 'other guest')} to ${host} are not late.`);
   return {
     ...common,
-    title: `Copies STALLED to ${host}: ${how}`,
-    means: [
-      ...usually(behind),
-      `What was written on ${someOf(sources, 3)} since is not on ${host}.`,
-      ...(arriving > 0 ? [`Copies of ${count(arriving, 'other guest')} to ${host} are not late.`] : []),
-    ],
+    title: `Copies STALLED to ${host}: ${extent}`,
+    means,
     guests: { says: 'Old copies', all: guests },
     next: `check the job that sends them, such as syncoid, and the free space on ${host}.`,
-    nodes: isOutside(host, scene) ? sources : [host, ...sources],
+    nodes: isOutside(host, context) ? sources : [host, ...sources],
     isWider: true,
     subject: `copies to ${host}`,
     over: `Copies to ${host} arrive again`,
   };
 }
 
-/** A node that is away has an alert of its own. Nothing else watches a machine outside the cluster. */
-function unreadTrouble(members: readonly Member[], memory: CopiesMemory, scene: Scene): Trouble[] {
-  const { host } = members[0]!;
-  if (!isOutside(host, scene)) return [];
-  const overdue = members.filter((one) => counts(one) && one.unknown !== undefined && scene.at > one.until);
-  const why = overdue[0]?.unknown;
-  if (why === undefined) return [];
-  const { failed, good } = memory.hosts[host]!;
+/** A node that is away has an alert of its own. Nothing else monitors a machine outside the cluster. */
+function unreadTrouble(renewals: readonly Renewal[], memory: CopiesMemory, context: Scene): Trouble[] {
+  const overdue = renewals.filter(
+    (renewal) => canAlert(renewal) && renewal.unknown !== undefined && context.at > renewal.until,
+  );
+  const [first] = overdue;
+  if (first?.unknown === undefined || !isOutside(first.host, context)) return [];
+  const { host, unknown: why } = first;
+  const { failed, good } = memory.hosts[host] ?? {};
+  const lastAnswer = failed ?? good;
+  if (!lastAnswer) throw new Error(`${host} holds copies and was never asked`);
+  const means = ['New copies were due there. Whether they came is not known.'];
+  if (failed) means.unshift(`Reason: ${failed.why}`);
   return [
     {
       key: unreadKey(host),
       severity: 'warning',
       title: `Copies UNKNOWN: ${why}`,
-      means: [
-        ...(failed ? [`Reason: ${failed.why}`] : []),
-        'New copies were due there. Whether they came is not known.',
-      ],
+      means,
       guests: { says: 'Copied there', all: guestsOf(overdue) },
       next: `check that ${host} runs, its pools, and the bot’s SSH access to it.`,
-      seenAt: failed?.at ?? good!.at,
+      seenAt: lastAnswer.at,
       // It may only be restarting.
-      after: 300,
+      after: 5 * MINUTE,
       subject: `copies on ${host}`,
       over: `Copies on ${host} can be read again`,
     },

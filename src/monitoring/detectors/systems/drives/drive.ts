@@ -1,7 +1,10 @@
+import { DAY } from '../../../../core/time-units.ts';
 import type { Counter, Counters, ListedDrive, Smart } from './smart.ts';
 import { nextWear, type Wear } from './wear.ts';
 
-/** One drive over the days. It is known by its serial number, since `sdb` may be another after the next boot. */
+/**
+ * Follows one drive over the days. It is known by its serial number, since `sdb` may be another after the next boot.
+ */
 
 export interface Drive {
   readonly id: string;
@@ -9,9 +12,11 @@ export interface Drive {
   readonly serial?: string;
   readonly model?: string;
   readonly spins?: boolean;
-  /** Epoch seconds: when it was first listed, last asked for its SMART values, and last gave some. */
+  /** When it was first listed, in epoch seconds. */
   readonly listedAt: number;
+  /** When it was last asked for its SMART values. */
   askedAt?: number;
+  /** When it last gave some. */
   readAt?: number;
   /** Why the last question about its values got no answer. */
   unread?: string;
@@ -22,9 +27,9 @@ export interface Drive {
 }
 
 export interface Growth {
-  /** Of the counters that grew, what they were before. */
+  /** What the counters that grew were before. */
   readonly from: Counters;
-  /** In how many readings, the last of them `at`. */
+  /** In how many readings they grew. The last of those was `at`. */
   readonly times: number;
   readonly at: number;
 }
@@ -32,18 +37,19 @@ export interface Growth {
 /** Days without a new error after which a drive counts as steady. */
 export const STEADY_DAYS = 30;
 
-/** Cheap USB cases give all their drives one serial number. */
-export function idsOf(listed: readonly ListedDrive[]): string[] {
-  const ids = listed.map(({ serial, wwn }) => serial ?? wwn);
-  return listed.map(({ devpath }, n) => {
-    const id = ids[n];
-    const device = devpath.replace('/dev/', '');
-    if (id === undefined) return device;
-    return ids.indexOf(id) === n ? id : `${id}-${device}`;
+/** Pairs each drive with its id. Cheap USB cases give all their drives one serial number. */
+export function withDriveIds(listed: readonly ListedDrive[]): (ListedDrive & { readonly id: string })[] {
+  const hardwareIds = listed.map(({ serial, wwn }) => serial ?? wwn);
+  return listed.map((drive, index) => {
+    const hardwareId = hardwareIds[index];
+    const device = drive.devpath.replace('/dev/', '');
+    if (hardwareId === undefined) return { ...drive, id: device };
+    const isFirst = hardwareIds.indexOf(hardwareId) === index;
+    return { ...drive, id: isFirst ? hardwareId : `${hardwareId}-${device}` };
   });
 }
 
-/** What a drive no longer says stays as it was: an answer that is missing is no good one. */
+/** What a drive no longer says stays as it was: a missing value is no good one. */
 export function takeIn(drive: Drive, { health, wear, counters = {} }: Smart, at: number): void {
   const hasCounters = Object.keys(counters).length > 0;
   if (health === undefined && wear === undefined && !hasCounters) return;
@@ -56,11 +62,12 @@ export function takeIn(drive: Drive, { health, wear, counters = {} }: Smart, at:
 }
 
 function nextGrowth({ counters: before = {}, growth }: Drive, now: Counters, at: number): Growth | undefined {
-  // Pending sectors come and go, and are judged by how many there are.
-  const grown = (Object.keys(now) as Counter[]).filter(
-    (one) => one !== 'pending' && now[one]! > (before[one] ?? now[one]!),
-  );
-  if (grown.length === 0) return growth && at - growth.at < STEADY_DAYS * 86_400 ? growth : undefined;
-  const from = Object.fromEntries(grown.map((counter) => [counter, before[counter]]));
+  const from: Counters = {};
+  for (const [counter, value] of Object.entries(now) as [Counter, number][]) {
+    const earlier = before[counter];
+    // Pending sectors come and go, and are assessed by how many there are.
+    if (counter !== 'pending' && earlier !== undefined && value > earlier) from[counter] = earlier;
+  }
+  if (Object.keys(from).length === 0) return growth && at - growth.at < STEADY_DAYS * DAY ? growth : undefined;
   return { from: { ...from, ...growth?.from }, times: (growth?.times ?? 0) + 1, at };
 }

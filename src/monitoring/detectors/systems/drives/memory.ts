@@ -3,12 +3,12 @@ import type { Observation } from '../../../../core/news.ts';
 import { name, pathOf, rows } from '../../read.ts';
 import { nodeQuestion } from '../readings.ts';
 import type { Scene } from '../system.ts';
-import { type Drive, idsOf, takeIn } from './drive.ts';
+import { type Drive, takeIn, withDriveIds } from './drive.ts';
 import { listedDrive, readSmart } from './smart.ts';
 import { type Activity, seeActivity, wantsForActivity } from './stall-signs.ts';
 import { driveKey, subjectOf, troubleOf } from './trouble.ts';
 
-/** What is kept of each node's drives. Times are epoch seconds. */
+/** Keeps what is known of each node's drives. Times are epoch seconds. */
 
 export interface DrivesMemory {
   readonly nodes: Record<string, NodeDrives>;
@@ -29,67 +29,85 @@ export interface NodeDrives {
 
 export const ASLEEP = 'asleep';
 
-const DISKS = /^\/nodes\/([^/]+)\/disks\/(list|smart)$/;
+const DISKS_PATH = /^\/nodes\/([^/]+)\/disks\/(list|smart)$/;
 
-export const wants = (endpoint: string): boolean =>
-  DISKS.test(pathOf(endpoint)) || nodeQuestion(endpoint)?.question === ASLEEP || wantsForActivity(endpoint);
+export const readsEndpoint = (endpoint: string): boolean =>
+  DISKS_PATH.test(pathOf(endpoint)) || nodeQuestion(endpoint)?.question === ASLEEP || wantsForActivity(endpoint);
 
-export function see(memory: DrivesMemory, seen: Observation, scene: Scene): void {
-  const asked = nodeQuestion(seen.endpoint);
-  const [, node = asked?.node, what = asked?.question] = DISKS.exec(pathOf(seen.endpoint)) ?? [];
-  if (!node || (asked && what !== ASLEEP)) {
-    seeActivity(memory.activity, seen, scene);
+export function record(memory: DrivesMemory, observation: Observation, context: Scene): void {
+  const asked = nodeQuestion(observation.endpoint);
+  const [, node = asked?.node, topic = asked?.question] = DISKS_PATH.exec(pathOf(observation.endpoint)) ?? [];
+  if (!node || (asked && topic !== ASLEEP)) {
+    seeActivity(memory.activity, observation, context);
     return;
   }
   memory.nodes[node] ??= { drives: [] };
-  if (what === 'list') seeList(memory, node, seen, scene);
-  else if (what === 'smart') seeSmart(memory.nodes[node], seen);
-  else memory.nodes[node].asleep = { at: seen.at, devices: sleepers.safeParse(seen.data).data?.asleep ?? [] };
+  if (topic === 'list') recordList(memory, node, memory.nodes[node], observation, context);
+  else if (topic === 'smart') recordSmart(memory.nodes[node], observation);
+  else
+    memory.nodes[node].asleep = {
+      at: observation.at,
+      devices: asleepAnswer.safeParse(observation.data).data?.asleep ?? [],
+    };
 }
 
-const sleepers = z.object({ asleep: z.array(name) });
+const asleepAnswer = z.object({ asleep: z.array(name) });
 
-const whyOf = ({ error }: Observation): string => error?.slice(0, 200) ?? 'no answer that could be read';
+const whyUnread = ({ error }: Observation): string => error?.slice(0, 200) ?? 'no answer that could be read';
 
-function seeList(memory: DrivesMemory, node: string, seen: Observation, scene: Scene): void {
-  const { endpoint, status, data, at } = seen;
-  const known = memory.nodes[node]!;
+function recordList(
+  memory: DrivesMemory,
+  node: string,
+  nodeDrives: NodeDrives,
+  observation: Observation,
+  context: Scene,
+): void {
+  const { endpoint, status, data, at } = observation;
   // A list of one type leaves out drives that are there.
   if (/[?&]type=/.test(endpoint)) return;
   const all = status === 200 ? rows(listedDrive, data) : [];
   const isWhole = status === 200 && Array.isArray(data) && data.length === all.length;
-  known.unread = isWhole ? undefined : whyOf(seen);
-  const listed = all.filter(({ parent }) => parent === undefined);
-  const ids = idsOf(listed);
-  const drives = listed.map(({ devpath: device, serial, model, type, smart }, n) => {
-    const id = ids[n]!;
+  nodeDrives.unread = isWhole ? undefined : whyUnread(observation);
+  const listed = withDriveIds(all.filter(({ parent }) => parent === undefined));
+  const ids = listed.map(({ id }) => id);
+  const drives = listed.map(({ id, devpath: device, serial, model, type, smart }) => {
     const spins = type === 'ssd' || type === 'nvme' ? undefined : true;
-    const drive = { listedAt: at, ...known.drives.find((one) => one.id === id), id, device, serial, model, spins };
+    const drive = {
+      listedAt: at,
+      ...nodeDrives.drives.find((other) => other.id === id),
+      id,
+      device,
+      serial,
+      model,
+      spins,
+    };
     takeIn(drive, smart, at);
     return drive;
   });
-  const missing = known.drives.filter(({ id }) => !ids.includes(id));
-  known.drives = isWhole ? drives : [...drives, ...missing];
+  const missing = nodeDrives.drives.filter(({ id }) => !ids.includes(id));
+  nodeDrives.drives = isWhole ? drives : [...drives, ...missing];
   if (!isWhole) return;
-  known.listedAt = at;
-  for (const drive of missing.filter((one) => troubleOf(node, one, scene))) {
+  nodeDrives.listedAt = at;
+  for (const drive of missing.filter((other) => troubleOf(node, other, context))) {
     const successor = drives.find(({ device, listedAt }) => device === drive.device && listedAt === at);
-    const fate = successor ? `was replaced by ${successor.serial ?? 'another'}` : 'was removed or has died';
+    let fate = 'was removed or has died';
+    if (successor) fate = `was replaced by ${successor.serial ?? 'another'}`;
     memory.gone[driveKey(node, drive)] = `${subjectOf(node, drive)}, which ${fate}`;
   }
 }
 
-function seeSmart(known: NodeDrives, seen: Observation): void {
-  const [, query] = seen.endpoint.split('?');
-  const device = new URLSearchParams(query).get('disk') ?? (known.drives.length === 1 && known.drives[0]?.device);
+function recordSmart(nodeDrives: NodeDrives, observation: Observation): void {
+  const [, query] = observation.endpoint.split('?');
+  const device =
+    new URLSearchParams(query).get('disk') ?? (nodeDrives.drives.length === 1 && nodeDrives.drives[0]?.device);
   if (!device) return;
   // A recording may hold the values of a drive without the list.
-  if (known.listedAt === undefined && !known.drives.some((one) => one.device === device))
-    known.drives.push({ id: device.replace('/dev/', ''), device, listedAt: seen.at });
-  const drive = known.drives.find((one) => one.device === device);
+  if (nodeDrives.listedAt === undefined && !nodeDrives.drives.some((other) => other.device === device))
+    nodeDrives.drives.push({ id: device.replace('/dev/', ''), device, listedAt: observation.at });
+  const drive = nodeDrives.drives.find((other) => other.device === device);
   if (!drive) return;
-  const smart = seen.status === 200 ? readSmart(seen.data) : undefined;
-  drive.askedAt = seen.at;
-  drive.unread = smart ? undefined : whyOf(seen);
-  if (smart) takeIn(drive, smart, seen.at);
+  const smart = observation.status === 200 ? readSmart(observation.data) : undefined;
+  drive.askedAt = observation.at;
+  drive.unread = smart ? undefined : whyUnread(observation);
+  if (smart) takeIn(drive, smart, observation.at);
 }

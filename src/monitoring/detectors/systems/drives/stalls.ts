@@ -1,24 +1,27 @@
+import { MINUTE } from '../../../../core/time-units.ts';
 import { someOf } from '../../guest-names.ts';
 import type { Scene, Trouble } from '../system.ts';
 import type { Activity, Lasting } from './stall-signs.ts';
 
 /** A node whose drives hang has one alert, however many signs there are of it. */
 
-/** Seconds. A pool under heavy load needs a minute or two for a transaction group, but not five. */
-const STUCK_FOR = 300;
+/** A pool under heavy load needs a minute or two for a transaction group, but not five. */
+const STUCK_FOR = 5 * MINUTE;
 
 export const stallKey = (node: string): string => `storage/stalls/${node}`;
 
-type Words = Pick<Trouble, 'severity' | 'title' | 'means' | 'after' | 'parts'> & { readonly lasting: Lasting };
+type StallSign = Pick<Trouble, 'severity' | 'title' | 'means' | 'after' | 'parts'> & { readonly lasting: Lasting };
 
-const lasts = ({ since, at }: Lasting): number => at - since;
-const longest = (all: readonly Lasting[]): Lasting | undefined => all.toSorted((a, b) => lasts(b) - lasts(a))[0];
+const lengthOf = ({ since, at }: Lasting): number => at - since;
+const longest = (all: readonly Lasting[]): Lasting | undefined => all.toSorted((a, b) => lengthOf(b) - lengthOf(a))[0];
 
-function stuck(node: string, { syncing = {} }: Activity): Words | undefined {
+function stuckPoolSign(node: string, { syncing = {} }: Activity): StallSign | undefined {
   const lasting = longest(Object.values(syncing));
-  if (!lasting || lasts(lasting) === 0) return undefined;
-  // A pool that was only busy at the last two looks is not named beside one that has stood for long.
-  const pools = Object.keys(syncing).filter((pool) => lasts(syncing[pool]!) >= Math.min(lasts(lasting), STUCK_FOR));
+  if (!lasting || lengthOf(lasting) === 0) return undefined;
+  // A pool that was only busy at the last two polls is not named beside one that has stood for long.
+  const pools = Object.entries(syncing)
+    .filter(([, period]) => lengthOf(period) >= Math.min(lengthOf(lasting), STUCK_FOR))
+    .map(([pool]) => pool);
   return {
     severity: 'critical',
     title: `ZFS pool STALLS: ${someOf(pools, 3)} on ${node}`,
@@ -29,13 +32,15 @@ function stuck(node: string, { syncing = {} }: Activity): Words | undefined {
   };
 }
 
-function unanswered(node: string, { unanswered: all = {}, isSilent }: Activity): Words | undefined {
+function unansweredSign(node: string, { unanswered: all = {}, isSilent }: Activity): StallSign | undefined {
   const lasting = longest(Object.values(all));
-  if (!lasting || lasts(lasting) === 0) return undefined;
+  if (!lasting || lengthOf(lasting) === 0) return undefined;
   const pools = Object.keys(all).filter(Boolean);
+  let title = `ZFS does NOT ANSWER on ${node}`;
+  if (pools.length > 0) title += `: ${someOf(pools, 3)}`;
   return {
     severity: 'error',
-    title: `ZFS does NOT ANSWER on ${node}${pools.length > 0 ? `: ${someOf(pools, 3)}` : ''}`,
+    title,
     means: ['Questions about its pools run out of time. A disk may hang, and with it the guests on that pool.'],
     // Where the whole node answers nothing, its pools are not known to be the cause.
     after: isSilent ? 'shown' : STUCK_FOR,
@@ -43,19 +48,19 @@ function unanswered(node: string, { unanswered: all = {}, isSilent }: Activity):
   };
 }
 
-function pressed(node: string, { pressure }: Activity, scene: Scene): Words | undefined {
+function pressureSign(node: string, { pressure }: Activity, context: Scene): StallSign | undefined {
   if (!pressure) return undefined;
   const share = `about ${Math.round(pressure.percent / 10) * 10} % of the time`;
+  let symptom = `All its work stands still ${share} (IO pressure).`;
+  if (pressure.isIowait) symptom = `Its processors wait ${share} (IO delay).`;
   return {
     severity: 'warning',
     title: `Disks are SLOW on ${node}: it waits for them`,
     means: [
-      pressure.isIowait
-        ? `Its processors wait ${share} (IO delay).`
-        : `All its work stands still ${share} (IO pressure).`,
+      symptom,
       'No backup, scrub or move was seen when it began. A drive may hang, or a guest may read or write too much.',
     ],
-    after: waitsForOthers(node, scene) ? 'shown' : 0,
+    after: waitsForOthers(node, context) ? 'shown' : 0,
     lasting: pressure,
   };
 }
@@ -67,21 +72,24 @@ function waitsForOthers(node: string, { world }: Scene): boolean {
     .some(({ troubles }) => troubles.some(({ nodes, severity }) => nodes?.includes(node) && severity !== 'warning'));
 }
 
-export function stallOf(node: string, activity: Activity, scene: Scene): Trouble | undefined {
-  const signs = [stuck(node, activity), unanswered(node, activity), pressed(node, activity, scene)].filter(
-    (sign) => sign !== undefined,
-  );
-  const wait = Math.min(STUCK_FOR, scene.world.limits.systemSeconds ?? STUCK_FOR);
+export function stallOf(node: string, activity: Activity, context: Scene): Trouble | undefined {
+  const signs = [
+    stuckPoolSign(node, activity),
+    unansweredSign(node, activity),
+    pressureSign(node, activity, context),
+  ].filter((sign) => sign !== undefined);
+  const wait = Math.min(STUCK_FOR, context.world.limits.systemSeconds ?? STUCK_FOR);
   // A sign that has not lasted must neither open the alert nor raise one that is open.
-  const sign = signs.find(({ after, lasting }) => after !== 'shown' && lasts(lasting) >= Math.min(after, wait));
-  const shown = sign ?? signs.find(({ lasting }) => lasts(lasting) >= wait);
+  const sign = signs.find(({ after, lasting }) => after !== 'shown' && lengthOf(lasting) >= Math.min(after, wait));
+  const shown = sign ?? signs.find(({ lasting }) => lengthOf(lasting) >= wait);
   if (!shown) return undefined;
   const { lasting, ...words } = shown;
-  const isExplained = !sign || Boolean(activity.suspended?.length) || scene.world.nodes[node]?.online === false;
+  const isExplained = !sign || Boolean(activity.suspended?.length) || context.world.nodes[node]?.online === false;
+  const command = activity.hasPools === false ? 'iostat -x 5' : 'zpool iostat -vl 5';
   return {
     ...words,
     key: stallKey(node),
-    next: `find the slow drive on ${node}: read dmesg, and run ${activity.hasPools === false ? 'iostat -x 5' : 'zpool iostat -vl 5'}.`,
+    next: `find the slow drive on ${node}: read dmesg, and run ${command}.`,
     nodes: [node],
     since: lasting.since,
     seenAt: lasting.at,

@@ -1,31 +1,33 @@
+import type { Json } from '../../../../core/json.ts';
 import type { Severity } from '../../../../core/news.ts';
 import { count } from '../../../../core/text/format.ts';
+import { MINUTE } from '../../../../core/time-units.ts';
 import { driveCause } from '../disk-mail.ts';
 import type { Scene, Trouble } from '../system.ts';
 import { type Drive, STEADY_DAYS } from './drive.ts';
 import { type Counter, isPassed } from './smart.ts';
 import { daysLeft, lifeLeft } from './wear.ts';
 
-/** What is wrong with a drive. It has one alert, whose title is the gravest of its faults. */
+/** Says what is wrong with a drive. It has one alert, whose title is the gravest of its faults. */
 
 interface Fault {
   readonly part: string;
   /** The marks that it has passed. The alert notifies again at each new one. */
   readonly marks?: readonly string[];
   readonly severity: Severity;
-  /** In the title, before and after the name of the drive. */
+  /** The title has this before the name of the drive, and `figure` after it. */
   readonly word: string;
   readonly figure?: string;
   readonly says: string;
   readonly next: string;
-  /** Seconds that it must last. */
+  /** How long it must last before it is posted. */
   readonly after?: number;
 }
 
-/** The words of the card that smartd's mail opens, so that one drive asks for one thing. */
-const REPLACE = 'check its backups, then replace it.';
+/** These are the words of the card that smartd's mail opens, so that one drive asks for one thing. */
+const REPLACE_STEP = 'check its backups, then replace it.';
 
-const NOUNS: Readonly<Record<Counter, string>> = {
+const COUNTER_NOUNS: Readonly<Record<Counter, string>> = {
   pending: 'unreadable sector',
   reallocated: 'reallocated sector',
   uncorrectable: 'uncorrectable error',
@@ -36,22 +38,19 @@ const NOUNS: Readonly<Record<Counter, string>> = {
 const marksOf = (counter: Counter, errors: number): string[] =>
   [10, 100, 1000, 10_000, 100_000].filter((mark) => errors >= mark).map((mark) => `${counter} ${mark}`);
 
-function failing({ health }: Drive): Fault | undefined {
+function healthFault({ health }: Drive): Fault | undefined {
   if (health === undefined || isPassed(health)) return undefined;
+  const common = { part: 'health', next: REPLACE_STEP };
   // A SAS drive warns so of heat, or of a self-test that failed.
-  const isWarning = /^WARNING/i.test(health);
-  return {
-    part: 'health',
-    severity: isWarning ? 'error' : 'critical',
-    word: isWarning ? 'WARNS' : 'FAILING',
-    says: `Its SMART health is ${health}${isWarning ? '.' : ': it may stop at any time.'}`,
-    next: REPLACE,
-  };
+  if (/^WARNING/i.test(health))
+    return { ...common, severity: 'error', word: 'WARNS', says: `Its SMART health is ${health}.` };
+  const says = `Its SMART health is ${health}: it may stop at any time.`;
+  return { ...common, severity: 'critical', word: 'FAILING', says };
 }
 
-function unreadable({ counters: { pending = 0 } = {} }: Drive): Fault | undefined {
+function pendingSectorsFault({ counters: { pending = 0 } = {} }: Drive): Fault | undefined {
   if (pending === 0) return undefined;
-  const figure = count(pending, NOUNS.pending);
+  const figure = count(pending, COUNTER_NOUNS.pending);
   const says = `It has ${figure} (pending), and may fail soon.`;
   return {
     part: 'pending',
@@ -60,20 +59,20 @@ function unreadable({ counters: { pending = 0 } = {} }: Drive): Fault | undefine
     word: 'ERRORS',
     figure,
     says,
-    next: REPLACE,
+    next: REPLACE_STEP,
   };
 }
 
 /** From so many new errors on, one reading is enough to advise a new drive. */
-const MANY = 10;
+const MANY_NEW_ERRORS = 10;
 
-function growing({ device, counters = {}, growth }: Drive): Fault | undefined {
+function growingErrorsFault({ device, counters = {}, growth }: Drive): Fault | undefined {
   if (!growth) return undefined;
   const grown = (Object.entries(growth.from) as [Counter, number][]).map(([counter, from]) => {
     const now = counters[counter] ?? from;
-    return { more: now - from, figure: count(now, NOUNS[counter]), from, marks: marksOf(counter, now) };
+    return { more: now - from, figure: count(now, COUNTER_NOUNS[counter]), from, marks: marksOf(counter, now) };
   });
-  const isDying = growth.times > 1 || grown.some(({ more }) => more >= MANY);
+  const isDying = growth.times > 1 || grown.some(({ more }) => more >= MANY_NEW_ERRORS);
   return {
     part: 'errors',
     marks: grown.flatMap(({ marks }) => marks),
@@ -81,20 +80,20 @@ function growing({ device, counters = {}, growth }: Drive): Fault | undefined {
     word: 'errors GROW',
     figure: grown[0]?.figure,
     says: `It counts ${grown.map(({ figure, from }) => `${figure} (before: ${from})`).join(', ')}.`,
-    next: isDying ? REPLACE : `test it with smartctl -t long ${device}, and have a new one ready.`,
+    next: isDying ? REPLACE_STEP : `test it with smartctl -t long ${device}, and have a new one ready.`,
   };
 }
 
-/** Percent of life from which on a worn drive is urgent. */
+/** With this percentage of life left, a worn drive is urgent. */
 const NEARLY_NONE = 3;
 /** A new drive that counts the other way stands as low as this. A second reading may show it rise. */
 const LOOKS_NEW = 5;
-const SECOND_READING = 1800;
-/** Days of life left below which they are told in weeks, and in days. */
-const WEEKS = 90;
-const DAYS = 14;
+const SECOND_READING = 30 * MINUTE;
+/** Below so many days, the life left is given in weeks, and in days. */
+const IN_WEEKS_BELOW = 90;
+const IN_DAYS_BELOW = 14;
 
-function worn({ device, wear, readAt = 0 }: Drive, { world }: Scene): Fault | undefined {
+function wearFault({ device, wear, readAt = 0 }: Drive, { world }: Scene): Fault | undefined {
   if (!wear) return undefined;
   const life = lifeLeft(wear);
   const isLow = life <= world.limits.driveWorn;
@@ -110,21 +109,28 @@ function worn({ device, wear, readAt = 0 }: Drive, { world }: Scene): Fault | un
       after: life <= LOOKS_NEW ? SECOND_READING : 0,
     };
   const days = daysLeft(wear, readAt);
-  const pace = days === undefined || life === 0 ? '' : ` At this pace it is used up in ${roughly(days)}.`;
+  let says = 'A worn SSD may fail or stop taking writes.';
+  if (days !== undefined && life !== 0) says += ` At this pace it is used up in ${roughTimeLeft(days)}.`;
   const isUrgent = life <= NEARLY_NONE;
+  let next = 'order a new drive.';
+  if (isUrgent) next = REPLACE_STEP;
+  else if (!isLow) next = 'order a new drive, and find out what writes so much.';
   return {
     ...common,
-    marks: [WEEKS, DAYS].filter((mark) => days !== undefined && days < mark).map((mark) => `${mark} days left`),
+    marks: [IN_WEEKS_BELOW, IN_DAYS_BELOW]
+      .filter((mark) => days !== undefined && days < mark)
+      .map((mark) => `${mark} days left`),
     severity: isUrgent ? 'error' : 'warning',
     word: isLow ? 'WORN' : 'wears FAST',
-    says: `A worn SSD may fail or stop taking writes.${pace}`,
-    next: isUrgent ? REPLACE : `order a new drive${isLow ? '' : ', and find out what writes so much'}.`,
+    says,
+    next,
   };
 }
 
-function roughly(days: number): string {
-  if (days < DAYS) return `about ${count(Math.max(Math.round(days), 1), 'day')}`;
-  return days < WEEKS ? `about ${Math.round(days / 7)} weeks` : `about ${Math.round(days / 30)} months`;
+function roughTimeLeft(days: number): string {
+  if (days < IN_DAYS_BELOW) return `about ${count(Math.max(Math.round(days), 1), 'day')}`;
+  if (days < IN_WEEKS_BELOW) return `about ${Math.round(days / 7)} weeks`;
+  return `about ${Math.round(days / 30)} months`;
 }
 
 export const driveKey = (node: string, { id }: Pick<Drive, 'id'>): string => `storage/drives/${node}/${id}`;
@@ -133,8 +139,8 @@ export const subjectOf = (node: string, { serial, device }: Drive): string => `d
 
 const GRAVEST_FIRST: readonly Severity[] = ['critical', 'error', 'warning'];
 
-export function troubleOf(node: string, drive: Drive, scene: Scene): Trouble | undefined {
-  const faults = [failing(drive), unreadable(drive), growing(drive), worn(drive, scene)]
+export function troubleOf(node: string, drive: Drive, context: Scene): Trouble | undefined {
+  const faults = [healthFault(drive), pendingSectorsFault(drive), growingErrorsFault(drive), wearFault(drive, context)]
     .filter((fault) => fault !== undefined)
     .sort((a, b) => GRAVEST_FIRST.indexOf(a.severity) - GRAVEST_FIRST.indexOf(b.severity));
   const [gravest, ...others] = faults;
@@ -142,12 +148,20 @@ export function troubleOf(node: string, drive: Drive, scene: Scene): Trouble | u
   const { device, serial, model, readAt = drive.listedAt } = drive;
   const { severity, word, figure, says, next } = gravest;
   const label = [model?.replaceAll('_', ' '), serial ? `serial ${serial}` : 'serial number unknown'];
-  const also = others.map((one) => (/^(wear|pace)$/.test(one.part) ? `It reports ${one.figure ?? 'wear'}.` : one.says));
+  const otherLines = others.map((fault) => {
+    if (/^(wear|pace)$/.test(fault.part)) return `It reports ${fault.figure ?? 'wear'}.`;
+    return fault.says;
+  });
+  let title = `Drive ${word} on ${node}: ${device}`;
+  if (figure) title += `, ${figure}`;
+  const facts: Record<string, Json> = { disk: device };
+  if (serial) facts['serial'] = serial;
+  if (model) facts['model'] = model;
   return {
     key: driveKey(node, drive),
     severity,
-    title: `Drive ${word} on ${node}: ${device}${figure ? `, ${figure}` : ''}`,
-    means: [says, ...also, `Drive: ${label.filter(Boolean).join(', ')}.`],
+    title,
+    means: [says, ...otherLines, `Drive: ${label.filter(Boolean).join(', ')}.`],
     next,
     nodes: [node],
     parts: faults.flatMap(({ part, marks = [] }) => [part, ...marks]),
@@ -155,14 +169,15 @@ export function troubleOf(node: string, drive: Drive, scene: Scene): Trouble | u
     seenAt: readAt,
     after: gravest.after ?? 0,
     subject: subjectOf(node, drive),
-    over: `Drive ${serial ?? device} on ${node} ${wellAgain(gravest)}`,
-    facts: { disk: device, ...(serial && { serial }), ...(model && { model }) },
+    over: `Drive ${serial ?? device} on ${node} ${describeRecovery(gravest)}`,
+    facts,
   };
 }
 
-function wellAgain({ part }: Fault): string {
+function describeRecovery({ part }: Fault): string {
   if (part === 'health') return 'passes its SMART check again';
   if (part === 'pending') return 'has no unreadable sectors any more';
   if (part === 'errors') return `has had no new errors for ${STEADY_DAYS} days`;
-  return part === 'pace' ? 'wears slowly again' : 'has more life left than it seemed';
+  if (part === 'pace') return 'wears slowly again';
+  return 'has more life left than it seemed';
 }

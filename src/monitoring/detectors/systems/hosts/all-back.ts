@@ -1,12 +1,14 @@
 import type { News } from '../../../../core/news.ts';
 import type { SystemName, SystemTrouble } from '../../../../core/systems.ts';
 import { count } from '../../../../core/text/format.ts';
+import { MINUTE } from '../../../../core/time-units.ts';
 import { someOf } from '../../guest-names.ts';
 import type { Trouble } from '../system.ts';
 import { type Away, guestKey, type Reboot, shouldRun, storageKey } from './reboots.ts';
 
-/** The one message after a reboot: all is back, or what is not. */
+/** Words the one message after a reboot: all is back, or what is not. */
 
+/** A trouble of any system that concerns a node. */
 export type Standing = Pick<SystemTrouble, 'key' | 'title' | 'next' | 'since' | 'commands' | 'nodes'> & {
   readonly system: SystemName;
 };
@@ -22,8 +24,8 @@ export interface Checked {
   readonly inMaintenance: boolean;
 }
 
-/** Each needs those before it. */
-const ORDER = {
+/** What must be back, with its word on the card. Each needs those before it. */
+const START_ORDER = {
   network: 'network',
   vpn: 'VPN',
   san: 'SAN',
@@ -33,11 +35,14 @@ const ORDER = {
   kubernetes: 'Kubernetes',
   nodes: 'services',
 };
-const LINES = 8;
+const MAX_LINES = 8;
 
-export const isChecked = (system: SystemName): boolean => system in ORDER;
+/** A node stops its services while it is still listed, so what began this long before it left belongs to the reboot. */
+const GOING_DOWN = 3 * MINUTE;
 
-const wordOf = ({ was }: Reboot): string => was ?? 'restart';
+export const isChecked = (system: SystemName): boolean => system in START_ORDER;
+
+const eventWord = ({ was }: Reboot): string => was ?? 'restart';
 
 type Missing = Pick<Standing, 'key' | 'title' | 'next' | 'commands'> & { readonly part: string };
 
@@ -51,106 +56,108 @@ export const storagesAway = (node: string, away: Away = {}): Standing[] =>
   }));
 
 export function missingOf(reboot: Reboot, { node, troubles }: Checked): Missing[] {
-  const down = downOf(reboot).length;
-  const guests = {
-    system: 'guests',
-    key: 'guests',
-    title: 'Guests that should run are DOWN',
-    next: `read why in the task list of ${node} in Proxmox, then start ${down === 1 ? 'it' : 'them'}.`,
-  };
-  const all = [
-    // Ceph has one trouble for all its warnings, which is as old as the oldest.
-    ...troubles.filter(
-      ({ since, key, nodes }) =>
-        since >= reboot.leftAt - GOING_DOWN || (/^ceph(\/disks)?$/.test(key) && nodes?.includes(node)),
-    ),
-    ...(down > 0 ? [guests] : []),
-  ]
-    // What breaks later has an alert of its own.
-    .filter(({ key }) => reboot.missed?.includes(key) ?? true);
-  return Object.entries(ORDER).flatMap(([of, part]) =>
-    all
-      .filter(({ system }) => system === of)
-      .map((one) => ({ ...one, part: one.key === `nodes/${node}/clock` ? 'clock' : part })),
+  // Ceph has one trouble for all its warnings, which is as old as the oldest.
+  const candidates: (Omit<Missing, 'part'> & { readonly system: string })[] = troubles.filter(
+    ({ since, key, nodes }) =>
+      since >= reboot.leftAt - GOING_DOWN || (/^ceph(\/disks)?$/.test(key) && nodes?.includes(node)),
+  );
+  const down = guestsDown(reboot).length;
+  if (down > 0) {
+    const pronoun = down === 1 ? 'it' : 'them';
+    candidates.push({
+      system: 'guests',
+      key: 'guests',
+      title: 'Guests that should run are DOWN',
+      next: `read why in the task list of ${node} in Proxmox, then start ${pronoun}.`,
+    });
+  }
+  // What breaks later has an alert of its own.
+  const missing = candidates.filter(({ key }) => reboot.missed?.includes(key) ?? true);
+  return Object.entries(START_ORDER).flatMap(([system, part]) =>
+    missing
+      .filter((item) => item.system === system)
+      .map((item) => ({ ...item, part: item.key === `nodes/${node}/clock` ? 'clock' : part })),
   );
 }
 
-/** Seconds: a node stops its services while it is still listed. */
-const GOING_DOWN = 180;
+const guestsDown = (reboot: Reboot) => reboot.waiting.filter((guest) => shouldRun(reboot, guest));
 
-const downOf = (reboot: Reboot) => reboot.waiting.filter((guest) => shouldRun(reboot, guest));
-
-/** What no alert of another system will tell the end of. */
+/** Lists the keys of what is missing and whose end no alert of another system will report. */
 export function toBeProven(reboot: Reboot, node: string, missing: readonly Missing[]): string[] {
   const keys = missing.map(({ key }) => key);
-  return [
-    ...keys.filter((key) => key.startsWith(`nodes/${node}/`) || key.startsWith(storageKey(node, ''))),
-    ...(keys.includes('guests') ? downOf(reboot).map(({ vmid }) => guestKey(vmid)) : []),
-  ];
+  const own = keys.filter((key) => key.startsWith(`nodes/${node}/`) || key.startsWith(storageKey(node, '')));
+  if (!keys.includes('guests')) return own;
+  return [...own, ...guestsDown(reboot).map(({ vmid }) => guestKey(vmid))];
+}
+
+function describePart(part: string, howMany: number, reboot: Reboot): string {
+  if (part === 'guests') return count(guestsDown(reboot).length, 'guest');
+  if (part === 'services') return count(howMany, 'service');
+  return howMany > 1 ? `${part} (${howMany})` : part;
 }
 
 export function notBack(reboot: Reboot, checked: Checked, missing: readonly Missing[]): Trouble {
   const { node } = checked;
-  const parts = [...Map.groupBy(missing, ({ part }) => part)].map(([part, { length }]) =>
-    part === 'guests'
-      ? count(downOf(reboot).length, 'guest')
-      : part === 'services'
-        ? count(length, 'service')
-        : length > 1
-          ? `${part} (${length})`
-          : part,
-  );
+  const [first] = missing;
+  if (!first) throw new Error(`nothing is missing on ${node}`);
+  const byPart = Map.groupBy(missing, ({ part }) => part);
+  const parts = [...byPart].map(([part, items]) => describePart(part, items.length, reboot));
+  let means = [first.title];
+  if (missing.length > 1) means = missing.slice(0, MAX_LINES).map(({ title }, index) => `${index + 1}. ${title}`);
+  if (missing.length > MAX_LINES) means.push(`and ${missing.length - MAX_LINES} more`);
+  means.push(...unknownLines(reboot, checked));
+  if (checked.inMaintenance) means.push('It is still in maintenance mode.');
   return {
     key: `nodes/${node}/reboot`,
     severity: 'warning',
-    title: `NOT back after the ${wordOf(reboot)} of ${node}: ${parts.join(', ')}`,
-    means: [
-      ...missing.slice(0, LINES).map(({ title }, n) => (missing.length > 1 ? `${n + 1}. ${title}` : title)),
-      ...(missing.length > LINES ? [`and ${missing.length - LINES} more`] : []),
-      ...unknownOf(reboot, checked),
-      ...(checked.inMaintenance ? ['It is still in maintenance mode.'] : []),
-    ],
-    next: missing[0]!.next,
-    commands: missing[0]!.commands,
+    title: `NOT back after the ${eventWord(reboot)} of ${node}: ${parts.join(', ')}`,
+    means,
+    next: first.next,
+    commands: first.commands,
     nodes: [node],
-    guests: { says: 'Not started', all: downOf(reboot) },
+    guests: { says: 'Not started', all: guestsDown(reboot) },
     since: reboot.backAt,
     seenAt: reboot.seenAt,
     after: 0,
     parts: missing.map(({ key }) => key),
-    subject: `${wordOf(reboot)} of ${node}`,
-    over: `What was missing after the ${wordOf(reboot)} of ${node} is back`,
+    subject: `${eventWord(reboot)} of ${node}`,
+    over: `What was missing after the ${eventWord(reboot)} of ${node} is back`,
     facts: { missing: parts },
   };
 }
 
-function unknownOf(reboot: Reboot, { unknown }: Checked): string[] {
-  const { length } = reboot.waiting.filter((guest) => shouldRun(reboot, guest) === undefined);
-  return [...unknown, ...(length > 0 ? [`whether ${count(length, 'stopped guest')} should run`] : [])].map(
-    (what) => `UNKNOWN: ${what}`,
-  );
+function unknownLines(reboot: Reboot, { unknown }: Checked): string[] {
+  const items = [...unknown];
+  const undecided = reboot.waiting.filter((guest) => shouldRun(reboot, guest) === undefined).length;
+  if (undecided > 0) items.push(`whether ${count(undecided, 'stopped guest')} should run`);
+  return items.map((item) => `UNKNOWN: ${item}`);
 }
 
-/** No alert, as nothing is known to be wrong; but only what was seen is called back. */
+function allBackTitle(reboot: Reboot, { node, hasAgent, inMaintenance }: Checked, hasUnknown: boolean): string {
+  const event = eventWord(reboot);
+  if (hasUnknown) return `${node} is up after its ${event}, but NOT all could be checked`;
+  if (inMaintenance) return `${node} is up after its ${event}, but still in maintenance mode`;
+  if (!hasAgent) return `All back after the ${event} of ${node}, as far as the API shows`;
+  return `All back after the ${event} of ${node}`;
+}
+
+/** This is no alert, since nothing is known to be wrong. But it says "back" only of what was seen. */
 export function allBack(reboot: Reboot, checked: Checked, at: number): Omit<News, 'cluster'> {
   const { node, troubles, hasAgent, inMaintenance } = checked;
-  const unknown = unknownOf(reboot, checked);
-  const old = troubles.filter(({ system }) => isChecked(system)).map(({ title }) => title);
-  const off = reboot.waiting.filter((guest) => shouldRun(reboot, guest) === false).length;
-  const but = unknown.length > 0 ? 'NOT all could be checked' : inMaintenance ? 'still in maintenance mode' : undefined;
-  const lines = [
-    but
-      ? `${node} is up after its ${wordOf(reboot)}, but ${but}`
-      : `All back after the ${wordOf(reboot)} of ${node}${hasAgent ? '' : ', as far as the API shows'}`,
-    ...(unknown.length > 0
-      ? unknown
-      : [`Checked: ${hasAgent ? 'network, storages, guests, services' : 'storages, guests, services of Proxmox'}.`]),
-    ...(hasAgent ? [] : ['Its network, clock and other services need SSH access to be checked.']),
-    ...(off > 0 ? [`Stopped, and not set to start: ${count(off, 'guest')}.`] : []),
-    ...(old.length > 0 ? [`As before the ${wordOf(reboot)}: ${someOf(old, 2)}`] : []),
-    ...(unknown.length > 0 ? ['Next: check that before you reboot another node: {root}system list'] : []),
-    ...(inMaintenance ? [`Next: end its maintenance mode: {root}node return node:${node}`] : []),
-  ];
+  const unknown = unknownLines(reboot, checked);
+  const hasUnknown = unknown.length > 0;
+  const oldTroubles = troubles.filter(({ system }) => isChecked(system)).map(({ title }) => title);
+  const leftOff = reboot.waiting.filter((guest) => shouldRun(reboot, guest) === false).length;
+
+  const lines = [allBackTitle(reboot, checked, hasUnknown)];
+  if (hasUnknown) lines.push(...unknown);
+  else if (hasAgent) lines.push('Checked: network, storages, guests, services.');
+  else lines.push('Checked: storages, guests, services of Proxmox.');
+  if (!hasAgent) lines.push('Its network, clock and other services need SSH access to be checked.');
+  if (leftOff > 0) lines.push(`Stopped, and not set to start: ${count(leftOff, 'guest')}.`);
+  if (oldTroubles.length > 0) lines.push(`As before the ${eventWord(reboot)}: ${someOf(oldTroubles, 2)}`);
+  if (hasUnknown) lines.push('Next: check that before you reboot another node: {root}system list');
+  if (inMaintenance) lines.push(`Next: end its maintenance mode: {root}node return node:${node}`);
   return {
     kind: 'host-back',
     severity: 'info',
@@ -160,6 +167,6 @@ export function allBack(reboot: Reboot, checked: Checked, at: number): Omit<News
     at,
     startedAt: reboot.backAt,
     text: lines.map((line) => line.replace(/[\r\n]+/g, ' ')).join('\n'),
-    facts: { allBack: but === undefined, overSsh: hasAgent },
+    facts: { allBack: !hasUnknown && !inMaintenance, overSsh: hasAgent },
   };
 }

@@ -1,9 +1,10 @@
 import { z } from 'zod';
 import { duration } from '../../../../core/text/format.ts';
+import { MINUTE, toMs } from '../../../../core/time-units.ts';
 import type { Reading } from '../readings.ts';
 import type { Trouble } from '../system.ts';
 
-/** The clock of a node as its chrony sees it: the API knows whole seconds only. */
+/** Reads the clock of a node as its chrony sees it, since the API knows whole seconds only. */
 
 export const clockSchema = z.union([
   z.object({ state: z.literal('synchronised'), offset: z.number() }),
@@ -11,37 +12,42 @@ export const clockSchema = z.union([
 ]);
 export type NodeClock = z.output<typeof clockSchema>;
 
-/** Seconds: what Ceph's monitors bear, and for how long chrony may try. */
-const OFF = 0.05;
-const OFF_FOR = 600;
+/** This offset, in seconds, is what Ceph's monitors bear. */
+const MAX_OFFSET = 0.05;
+/** How long chrony may try before the clock is posted as wrong. */
+const SYNC_TIME = 10 * MINUTE;
 
-export const isRight = (clock: NodeClock): boolean => clock.state === 'synchronised' && Math.abs(clock.offset) <= OFF;
+export const isRight = (clock: NodeClock): boolean =>
+  clock.state === 'synchronised' && Math.abs(clock.offset) <= MAX_OFFSET;
 
 export function clockWords(clock: NodeClock): string {
   if (clock.state !== 'synchronised') return clock.state === 'stopped' ? 'chrony is silent' : 'no time server';
-  const off = Math.abs(clock.offset);
-  return isRight(clock) ? 'OK' : `${off < 2 ? `${Math.round(off * 1000)} ms` : duration(off)} off`;
+  if (isRight(clock)) return 'OK';
+  const offset = Math.abs(clock.offset);
+  if (offset < 2) return `${Math.round(toMs(offset))} ms off`;
+  return `${duration(offset)} off`;
 }
 
 export function clockTroubles(node: string, { good }: Reading<NodeClock> = {}): Trouble[] {
   if (!good || isRight(good.facts)) return [];
   const { state } = good.facts;
-  const how = {
+  const explanations = {
     synchronised: `It is ${clockWords(good.facts)}.`,
     unsynchronised: 'Chrony has no time server that it can use.',
     stopped: 'Chrony does not answer.',
   };
+  const problem = state === 'synchronised' ? 'WRONG' : 'NOT synchronised';
   return [
     {
       key: `nodes/${node}/clock`,
       severity: 'warning',
-      title: `Clock ${state === 'synchronised' ? 'WRONG' : 'NOT synchronised'} on ${node}`,
-      means: [`${how[state]} Ceph, logins and schedules need clocks that agree.`],
+      title: `Clock ${problem} on ${node}`,
+      means: [`${explanations[state]} Ceph, logins and schedules need clocks that agree.`],
       next: `check that chrony runs on ${node} and reaches its time servers (UDP port 123).`,
       commands: [state === 'stopped' ? 'systemctl status chrony' : 'chronyc -n sources'],
       nodes: [node],
       seenAt: good.at,
-      after: OFF_FOR,
+      after: SYNC_TIME,
       subject: `clock of ${node}`,
       over: `The clock of ${node} is right again`,
     },

@@ -21,69 +21,38 @@ import { FRESH, GRACE, type Reboot } from './reboots.ts';
 import { isRefused, isUnitWell, knowsAllUnits, serviceTroubles, unitsOf } from './services.ts';
 import { judgeVersions } from './versions.ts';
 
-/** The nodes themselves: their troubles and their report. */
+/** Builds the troubles of the nodes themselves, and their report. */
 
-export function judge(memory: HostsMemory, scene: Scene): Judged | undefined {
-  const { nodes: members } = scene.world;
+export function assess(memory: HostsMemory, context: Scene): Judged | undefined {
+  const { nodes: members } = context.world;
   const nodes = Object.keys(members).sort();
   if (nodes.length === 0) return undefined;
-  const ended = forgetGone(memory, scene);
-  const ofOthers = othersByNode(scene);
-  // A corosync link or the health of Ceph is every node's. Its flags are set for the reboot on purpose.
-  const ofAll = (ofOthers.get(NO_NODE) ?? []).filter(
-    ({ system, key }) => system === 'network' || (system === 'ceph' && !/^ceph\/(flags|external)\b/.test(key)),
-  );
-  const before = scene.world.systems.find(({ system }) => system === 'nodes')?.troubles;
-  const began = new Map(before?.map(({ key, since }) => [key, since]));
-  const news: Omit<News, 'cluster'>[] = [];
-  const back = new Set<string>();
-  const troubles = nodes.flatMap((node) => {
-    const others = ofOthers.get(node) ?? [];
-    const own = ownTroubles(memory, node, others, began).filter(({ key }) => !isIgnored(key, scene));
-    const reboot = memory.reboots[node];
-    if (!reboot) return own;
-    const standing = [
-      ...ofAll,
-      ...others,
-      ...storagesAway(node, memory.up[node]?.away),
-      ...own.map((one) => ({ ...one, system: 'nodes' as const, since: began.get(one.key) ?? one.seenAt })),
-    ];
-    news.push(...afterReboot(memory, reboot, checkedOf(memory, node, standing, scene), scene));
-    if (!memory.reboots[node]) {
-      if (reboot.unproven?.some((key) => !isOwnWell(memory, key)))
-        ended[`nodes/${node}/reboot`] = `what was missing on ${node}: some of it was removed, or is to stay off`;
-      else back.add(`nodes/${node}/reboot`);
-      return own;
-    }
-    const isOnItsCard = ({ key }: Trouble) => reboot.missed?.includes(key) ?? true;
-    return [
-      ...(reboot.trouble ? [reboot.trouble] : []),
-      ...own.map((one): Trouble => (isOnItsCard(one) ? { ...one, after: 'shown' } : one)),
-    ];
-  });
-  const troubled = new Set(troubles.flatMap((one) => one.nodes ?? []));
-  const away = nodes.filter((node) => !members[node]!.online);
-  const isWell = (node: string) => members[node]!.online && !troubled.has(node);
-  const states = [
-    [away.length, 'UNREACHABLE'],
-    [troubled.size, 'with PROBLEMS'],
-    [Object.keys(memory.reboots).length, 'just started'],
-  ] as const;
-  const [many, how] = states.find(([some]) => some > 0) ?? [];
+  const gone = forgetGone(memory, context);
+  const { troubles, news, back, ended } = followNodes(memory, nodes, context);
+  const troubled = new Set(troubles.flatMap((trouble) => trouble.nodes ?? []));
+  const isOnline = (node: string) => members[node]?.online === true;
+  const away = nodes.filter((node) => !isOnline(node));
+  const isFine = (node: string) => isOnline(node) && !troubled.has(node);
+  const unknown = unknownLines(memory, nodes, context);
+  if (away.length > 0) {
+    troubles.unshift(unreachableTrouble(away, context));
+    unknown.unshift(`${someOf(away, 3)}: unreachable`);
+  }
   return {
-    ...judgeVersions(memory, scene),
-    state: many ? `${many} of ${nodes.length} ${how ?? 'not OK'}` : `${count(nodes.length, 'node')} online`,
-    seenAt: Math.min(scene.at, ...nodes.flatMap((node) => (members[node]!.online && memory.up[node]?.at) || [])),
-    troubles: away.length > 0 ? [unreachable(away, scene), ...troubles] : troubles,
-    ended,
-    isWell: (key) => back.has(key) || isOwnWell(memory, key),
+    ...judgeVersions(memory, context),
+    state: summarizeState(nodes.length, away.length, troubled.size, Object.keys(memory.reboots).length),
+    seenAt: Math.min(context.at, ...nodes.filter(isOnline).flatMap((node) => memory.up[node]?.at || [])),
+    troubles,
+    ended: { ...gone, ...ended },
+    isHealthy: (key) => back.has(key) || isServiceOrClockHealthy(memory, key),
     news,
-    unknown: [...(away.length > 0 ? [`${someOf(away, 3)}: unreachable`] : []), ...unknownOf(memory, nodes, scene)],
+    unknown,
     table: {
       columns: ['Node', 'Services', 'Clock'],
-      rows: [...nodes.filter((node) => !isWell(node)), ...nodes.filter(isWell)].map((node) =>
-        members[node]!.online ? rowOf(memory, node) : [node, 'unknown', 'unknown'],
-      ),
+      rows: [...nodes.filter((node) => !isFine(node)), ...nodes.filter(isFine)].map((node) => {
+        if (isOnline(node)) return rowOf(memory, node);
+        return [node, 'unknown', 'unknown'];
+      }),
     },
     recovery: [
       'After a node has started, check in this order: quorum, network, storages, Ceph, guests. A reboot does not end maintenance mode.',
@@ -91,8 +60,66 @@ export function judge(memory: HostsMemory, scene: Scene): Judged | undefined {
   };
 }
 
-/** Only shown: each node has its own alert. */
-const unreachable = (away: readonly string[], { at }: Scene): Trouble => ({
+function summarizeState(total: number, away: number, troubled: number, started: number): string {
+  if (away > 0) return `${away} of ${total} UNREACHABLE`;
+  if (troubled > 0) return `${troubled} of ${total} with PROBLEMS`;
+  if (started > 0) return `${started} of ${total} just started`;
+  return `${count(total, 'node')} online`;
+}
+
+/** Collects the troubles of each node, and follows its reboot. `back` has the keys of reboots that ended with proof. */
+function followNodes(memory: HostsMemory, nodes: readonly string[], context: Scene) {
+  const otherTroubles = otherTroublesByNode(context);
+  // A corosync link or the health of Ceph is every node's. Its flags are set for the reboot on purpose.
+  const clusterWide = (otherTroubles.get(NO_NODE) ?? []).filter(
+    ({ system, key }) => system === 'network' || (system === 'ceph' && !/^ceph\/(flags|external)\b/.test(key)),
+  );
+  const before = context.world.systems.find(({ system }) => system === 'nodes')?.troubles;
+  const began = new Map(before?.map(({ key, since }) => [key, since]));
+  const troubles: Trouble[] = [];
+  const news: Omit<News, 'cluster'>[] = [];
+  const back = new Set<string>();
+  const ended: Record<string, string> = {};
+  for (const node of nodes) {
+    const others = otherTroubles.get(node) ?? [];
+    const own = ownTroubles(memory, node, others, began).filter(({ key }) => !isIgnored(key, context));
+    const reboot = memory.reboots[node];
+    if (!reboot) {
+      troubles.push(...own);
+      continue;
+    }
+
+    const nodeTroubles = [
+      ...clusterWide,
+      ...others,
+      ...storagesAway(node, memory.up[node]?.away),
+      ...own.map((trouble) => ({
+        ...trouble,
+        system: 'nodes' as const,
+        since: began.get(trouble.key) ?? trouble.seenAt,
+      })),
+    ];
+    news.push(...followReboot(memory, reboot, checkNode(memory, node, reboot, nodeTroubles, context), context));
+    const isOver = !memory.reboots[node];
+    if (isOver) {
+      if (reboot.unproven?.some((key) => !isServiceOrClockHealthy(memory, key)))
+        ended[`nodes/${node}/reboot`] = `what was missing on ${node}: some of it was removed, or is to stay off`;
+      else back.add(`nodes/${node}/reboot`);
+      troubles.push(...own);
+      continue;
+    }
+
+    if (reboot.trouble) troubles.push(reboot.trouble);
+    for (const trouble of own) {
+      const isOnRebootCard = reboot.missed?.includes(trouble.key) ?? true;
+      troubles.push(isOnRebootCard ? { ...trouble, after: 'shown' } : trouble);
+    }
+  }
+  return { troubles, news, back, ended };
+}
+
+/** This trouble is only shown, since each node has its own alert. */
+const unreachableTrouble = (away: readonly string[], { at }: Scene): Trouble => ({
   key: NODES_UNREACHABLE,
   severity: 'error',
   title: `UNREACHABLE: ${someOf(away, 3)}`,
@@ -114,27 +141,30 @@ const ownTroubles = (
   ...clockTroubles(node, memory.clocks[node]),
 ];
 
-/** Of the key of a service or a clock. */
-function isOwnWell(memory: HostsMemory, key: string): boolean {
-  const [system, node = '', what, unit] = key.split('/');
+/** `key` is that of a service or a clock. */
+function isServiceOrClockHealthy(memory: HostsMemory, key: string): boolean {
+  const [system, node = '', topic, unit] = key.split('/');
   if (system !== 'nodes') return false;
   const clock = memory.clocks[node]?.good?.facts;
-  if (what === 'clock') return clock !== undefined && isRight(clock);
+  if (topic === 'clock') return clock !== undefined && isRight(clock);
   return unit !== undefined && isUnitWell(memory, node, unit);
 }
 
 const NO_NODE = '';
 
-function othersByNode({ world }: Scene): Map<string, Standing[]> {
-  const all = world.systems
-    .filter(({ system }) => system !== 'nodes')
-    .flatMap(({ system, troubles }) =>
-      troubles.flatMap((one) => (one.nodes?.length ? one.nodes : [NO_NODE]).map((node) => ({ ...one, system, node }))),
-    );
+function otherTroublesByNode({ world }: Scene): Map<string, Standing[]> {
+  const all: (Standing & { readonly node: string })[] = [];
+  for (const { system, troubles } of world.systems) {
+    if (system === 'nodes') continue;
+    for (const trouble of troubles) {
+      const nodes = trouble.nodes?.length ? trouble.nodes : [NO_NODE];
+      for (const node of nodes) all.push({ ...trouble, system, node });
+    }
+  }
   return Map.groupBy(all, ({ node }) => node);
 }
 
-/** Of nodes that left the cluster, lost their SSH access or their chrony. Returns why their troubles are over. */
+/** Forgets nodes that left the cluster, or lost their SSH access or their chrony. It returns why their troubles end. */
 function forgetGone(memory: HostsMemory, { world: { nodes, systems, limits } }: Scene): Record<string, string> {
   const { up, reboots, units, apiUnits, apiMended = {}, clocks, versions, pins } = memory;
   for (const byNode of [up, reboots, units, apiUnits, apiMended, clocks, versions, pins])
@@ -149,44 +179,53 @@ function forgetGone(memory: HostsMemory, { world: { nodes, systems, limits } }: 
     }
   const ended: Record<string, string> = {};
   for (const { key } of systems.find(({ system }) => system === 'nodes')?.troubles ?? []) {
-    const [, node = '', what, unit] = key.split('/');
+    const [, node = '', topic, unit] = key.split('/');
     if (!nodes[node]) ended[key] = `${node} is no longer a member of the cluster`;
-    else if (what === 'clock' && !clocks[node]?.good) ended[key] = `The clock of ${node} is no longer checked`;
+    else if (topic === 'clock' && !clocks[node]?.good) ended[key] = `The clock of ${node} is no longer checked`;
     else if (unit && !isUnitWell(memory, node, unit))
       ended[key] = `${unit} on ${node}: the API does not list it as running`;
   }
   return ended;
 }
 
-function checkedOf(memory: HostsMemory, node: string, troubles: Standing[], { world }: Scene): Checked {
-  const { backAt } = memory.reboots[node]!;
+function checkNode(
+  memory: HostsMemory,
+  node: string,
+  { backAt }: Reboot,
+  troubles: Standing[],
+  { world }: Scene,
+): Checked {
   const hasAgent = memory.units[node] !== undefined && !isRefused(memory.units[node]);
-  const stale = (what: string, reading: Reading<unknown> | undefined) =>
-    (reading?.good?.at ?? 0) > backAt && !reading?.failed
-      ? []
-      : [`${what}: ${reading?.failed?.why ?? 'no answer since its start'}`];
-  const clock = memory.clocks[node];
-  const ofOthers = world.systems.flatMap(({ system, unknown = [] }) =>
-    system !== 'nodes' && isChecked(system) ? unknown : [],
-  );
-  const unknown = [
-    ...stale('Services', (hasAgent ? memory.units : memory.apiUnits)[node]),
-    ...(hasAgent && (clock?.good || clock?.failed) ? stale('Clock', clock) : []),
-    ...(hasAgent ? ofOthers.filter((line) => line.split(/[^\w-]+/).includes(node)) : []),
-  ];
+  const unknown: string[] = [];
+  const noteIfStale = (label: string, reading: Reading<unknown> | undefined) => {
+    const isFresh = (reading?.good?.at ?? 0) > backAt && !reading?.failed;
+    if (!isFresh) unknown.push(`${label}: ${reading?.failed?.why ?? 'no answer since its start'}`);
+  };
+  if (hasAgent) {
+    noteIfStale('Services', memory.units[node]);
+    const clock = memory.clocks[node];
+    if (clock?.good || clock?.failed) noteIfStale('Clock', clock);
+    const otherReports = world.systems.filter(({ system }) => system !== 'nodes' && isChecked(system));
+    const otherLines = otherReports.flatMap((report) => report.unknown ?? []);
+    unknown.push(...otherLines.filter((line) => line.split(/[^\w-]+/).includes(node)));
+  } else {
+    noteIfStale('Services', memory.apiUnits[node]);
+  }
   return { node, troubles, unknown, hasAgent, inMaintenance: world.nodes[node]?.state === 'node-maintenance' };
 }
 
-function afterReboot(memory: HostsMemory, reboot: Reboot, checked: Checked, scene: Scene): Omit<News, 'cluster'>[] {
+function followReboot(memory: HostsMemory, reboot: Reboot, checked: Checked, context: Scene): Omit<News, 'cluster'>[] {
   const { node, unknown } = checked;
-  const isWanted = !isIgnored(`nodes/${node}/reboot`, scene);
-  // Of a node that is away again its own alert tells. An answer that is late gets a little more time.
-  const due = reboot.backAt + GRACE + (unknown.length > 0 ? FRESH : 0);
-  if (isWanted && (!scene.world.nodes[node]?.online || reboot.seenAt < due)) return [];
+  const isWanted = !isIgnored(`nodes/${node}/reboot`, context);
+  // A node that is away again has its own alert. An answer that is late gets a little more time.
+  let due = reboot.backAt + GRACE;
+  if (unknown.length > 0) due += FRESH;
+  if (isWanted && (!context.world.nodes[node]?.online || reboot.seenAt < due)) return [];
   const missing = isWanted ? missingOf(reboot, checked) : [];
   if (missing.length === 0) {
     delete memory.reboots[node];
-    return isWanted && !reboot.trouble ? [allBack(reboot, checked, scene.at)] : [];
+    if (isWanted && !reboot.trouble) return [allBack(reboot, checked, context.at)];
+    return [];
   }
   reboot.missed = missing.map(({ key }) => key);
   reboot.unproven = [...new Set([...(reboot.unproven ?? []), ...toBeProven(reboot, node, missing)])];
@@ -194,33 +233,42 @@ function afterReboot(memory: HostsMemory, reboot: Reboot, checked: Checked, scen
   return [];
 }
 
-function unknownOf(memory: HostsMemory, nodes: readonly string[], scene: Scene): string[] {
+function unknownLines(memory: HostsMemory, nodes: readonly string[], context: Scene): string[] {
   const { units, apiUnits, clocks, versions } = memory;
-  const asked = new Set(scene.world.limits.withAgent);
-  const without = nodes.filter((node) => !asked.has(node) && !units[node]);
+  const asked = new Set(context.world.limits.withAgent);
+  const withoutSsh = nodes.filter((node) => !asked.has(node) && !units[node]);
   const noChrony = nodes.filter((node) => clocks[node] && !clocks[node].good && !clocks[node].failed);
-  const lines = (what: string, readings: Record<string, Reading<unknown>>, which = (_: string) => true) => {
-    const failed = nodes.filter((node) => readings[node]?.failed && scene.world.nodes[node]!.online && which(node));
-    return unread(what, Object.fromEntries(failed.map((node) => [node, readings[node]!])), scene);
+  const failures = (label: string, readings: Record<string, Reading<unknown>>, counts = (_node: string) => true) => {
+    const failed = Object.entries(readings).filter(
+      ([node, reading]) => reading.failed && context.world.nodes[node]?.online && counts(node),
+    );
+    return unread(label, Object.fromEntries(failed), context);
   };
   const isAlike = (node: string) => units[node]?.failed?.why === clocks[node]?.failed?.why;
-  return [
-    ...(without.length > 0 ? [`Clock, network and most services of ${someOf(without, 3)}: no SSH access`] : []),
-    ...lines('Clock and services', units, isAlike),
-    ...lines('Services', units, (node) => !isAlike(node)),
-    ...lines('Clock', clocks, (node) => !isAlike(node)),
-    ...(noChrony.length > 0 ? [`Clock of ${someOf(noChrony, 3)}: chrony is not installed`] : []),
-    ...lines('Proxmox services', apiUnits, (node) => !knowsAllUnits(memory, node)),
-    ...lines('Versions', versions),
-  ];
+
+  const lines: string[] = [];
+  if (withoutSsh.length > 0) lines.push(`Clock, network and most services of ${someOf(withoutSsh, 3)}: no SSH access`);
+  lines.push(
+    ...failures('Clock and services', units, isAlike),
+    ...failures('Services', units, (node) => !isAlike(node)),
+    ...failures('Clock', clocks, (node) => !isAlike(node)),
+  );
+  if (noChrony.length > 0) lines.push(`Clock of ${someOf(noChrony, 3)}: chrony is not installed`);
+  lines.push(
+    ...failures('Proxmox services', apiUnits, (node) => !knowsAllUnits(memory, node)),
+    ...failures('Versions', versions),
+  );
+  return lines;
 }
 
 function rowOf(memory: HostsMemory, node: string): string[] {
-  const now = <T>(reading?: Reading<T>) => (reading?.failed ? undefined : reading?.good?.facts);
-  const [failed, clock] = [now(unitsOf(memory, node)), now(memory.clocks[node])];
-  return [
-    node,
-    !failed ? 'unknown' : failed.length > 0 ? `${failed.length} FAILED` : 'OK',
-    clock ? clockWords(clock) : 'unknown',
-  ];
+  const currentFacts = <T>(reading?: Reading<T>) => (reading?.failed ? undefined : reading?.good?.facts);
+  const clock = currentFacts(memory.clocks[node]);
+  return [node, describeUnits(currentFacts(unitsOf(memory, node))), clock ? clockWords(clock) : 'unknown'];
+}
+
+function describeUnits(failedUnits: readonly string[] | undefined): string {
+  if (!failedUnits) return 'unknown';
+  if (failedUnits.length > 0) return `${failedUnits.length} FAILED`;
+  return 'OK';
 }

@@ -8,4 +8,12 @@ export interface HostsMemory extends RebootsMemory, ServicesMemory, VersionsMemo
   readonly clocks: Readings<NodeClock>;
 }
 
-export const blank: HostsMemory = { up: {}, reboots: {}, units: {}, apiUnits: {}, clocks: {}, versions: {}, pins: {} };
+export const initialMemory: HostsMemory = {
+  up: {},
+  reboots: {},
+  units: {},
+  apiUnits: {},
+  clocks: {},
+  versions: {},
+  pins: {},
+};

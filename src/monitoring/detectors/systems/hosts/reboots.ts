@@ -1,19 +1,20 @@
 import type { Observation } from '../../../../core/news.ts';
 import { GuestConfigAnswer, startsAtBoot } from '../../../../core/pve/answers/guest-config.ts';
+import { HOUR, MINUTE } from '../../../../core/time-units.ts';
 import { once } from '../../read.ts';
 import { GUEST_CONFIG, type GuestRow, guestRows, nodeRows, storageRows } from '../../resources.ts';
 import type { Ask, Scene, Trouble } from '../system.ts';
 
-/** Which nodes have just booted, and what `/cluster/resources` says of them since. Times: epoch seconds. */
+/** Keeps which nodes have just booted, and what `/cluster/resources` says of them since. Times are epoch seconds. */
 
 export interface RebootsMemory {
-  /** By node. */
-  readonly up: Record<string, Up>;
+  /** By node, how it was last seen online. */
+  readonly up: Record<string, LastOnline>;
   /** By node, until all is back. */
   readonly reboots: Record<string, Reboot>;
 }
 
-interface Up {
+interface LastOnline {
   readonly at: number;
   readonly uptime: number;
   readonly away: Away;
@@ -25,25 +26,29 @@ interface Up {
 export type Away = Readonly<Record<string, number>>;
 
 export interface Reboot {
-  /** Last seen before it, first seen after it, and last seen. */
+  /** When the node was last seen before it. */
   readonly leftAt: number;
+  /** When the node was first seen after it. */
   readonly backAt: number;
+  /** When the node was last seen. */
   seenAt: number;
-  /** Not seen running since: one that ran and stopped is no matter of the reboot. */
+  /** The guests that were not seen running since. One that ran and stopped is no matter of the reboot. */
   waiting: Pick<GuestRow, 'vmid' | 'type' | 'name' | 'hastate'>[];
-  /** By vmid. */
+  /** By vmid, whether the guest is set to start at boot. */
   readonly onboot: Record<number, boolean>;
-  /** Keys of what was missing when time was up. */
+  /** The keys of what was missing when time was up. */
   missed?: string[];
-  /** Keys of the guests, storages, services and clock that were missing, and that no answer has shown well since. */
+  /**
+   * The keys of the guests, storages, services and clock that were missing, and that no answer has shown healthy since.
+   */
   unproven?: string[];
   /** What it is called. Without it, nobody saw how the node went. */
   readonly was?: 'reboot' | 'outage';
   trouble?: Trouble;
 }
 
-/** A power cut is no reboot: only a node that said goodbye had one. */
-const WAS: Readonly<Record<string, Reboot['was']>> = {
+/** A power cut is no reboot: only a node that announced its end had one. */
+const EVENT_BY_ALERT_KIND: Readonly<Record<string, Reboot['was']>> = {
   'node-reboot': 'reboot',
   'node-shutdown': 'reboot',
   'node-lost': 'outage',
@@ -52,16 +57,17 @@ const WAS: Readonly<Record<string, Reboot['was']>> = {
 export const guestKey = (vmid: number): string => `guest/${vmid}`;
 export const storageKey = (node: string, storage: string): string => `storage/${node}/${storage}`;
 
-/** Seconds that a node has for all to come up; and so long before their end it is asked. */
-export const GRACE = 300;
-export const FRESH = 120;
-/** Seconds by which what two nodes know of a third may differ. */
-const LAG = 60;
+/** How long a node has for everything to come up. */
+export const GRACE = 5 * MINUTE;
+/** The node is asked from this long before that time is up. */
+export const FRESH = 2 * MINUTE;
+/** What two nodes know of a third may differ by this much. */
+const LAG = MINUTE;
 /** A reboot that the bot slept through is no news. */
-const LONG_AGO = 3600;
+const LONG_AGO = HOUR;
 
 export function seeResources({ up, reboots }: RebootsMemory, { data, at }: Observation, { world }: Scene): void {
-  const back: string[] = [];
+  const back = new Map<string, Reboot>();
   const storages = Map.groupBy(
     storageRows(data).filter(({ status }) => status !== 'available'),
     ({ node }) => node,
@@ -74,20 +80,19 @@ export function seeResources({ up, reboots }: RebootsMemory, { data, at }: Obser
     up[node] = { at, uptime, away: Object.fromEntries(away) };
     if (before && uptime < Math.min(before.uptime, at - before.at + LAG, LONG_AGO)) {
       const { leftAt = before.at, unproven, trouble } = reboots[node] ?? {};
-      const was = WAS[before.leftAs ?? ''];
+      const was = EVENT_BY_ALERT_KIND[before.leftAs ?? ''];
       reboots[node] = { leftAt, backAt: at, seenAt: at, waiting: [], onboot: {}, unproven, was, trouble };
     }
-    if (reboots[node]) back.push(node);
+    if (reboots[node]) back.set(node, reboots[node]);
   }
-  if (back.length === 0) return;
+  if (back.size === 0) return;
   const guests = Map.groupBy(guestRows(data), ({ node }) => node);
-  for (const node of back) {
-    const reboot = reboots[node]!;
+  for (const [node, reboot] of back) {
     const waited = new Set(reboot.waiting.map(({ vmid }) => vmid));
     reboot.seenAt = at;
     if (reboot.unproven?.length) {
-      const well = wellKeys(data);
-      reboot.unproven = reboot.unproven.filter((key) => !well.has(key));
+      const healthy = healthyKeys(data);
+      reboot.unproven = reboot.unproven.filter((key) => !healthy.has(key));
     }
     reboot.waiting = (guests.get(node) ?? [])
       .filter(({ status, template }) => !template && /^(stopped|unknown)$/.test(status))
@@ -98,7 +103,7 @@ export function seeResources({ up, reboots }: RebootsMemory, { data, at }: Obser
 }
 
 /** A guest that was destroyed, or a storage that was removed, is no longer missing, and not back either. */
-const wellKeys = once((data) => {
+const healthyKeys = once((data) => {
   const guests = guestRows(data).filter(({ status }) => status === 'running');
   const storages = storageRows(data).filter(({ status }) => status === 'available');
   return new Set([
@@ -119,18 +124,19 @@ export function seeGuestConfig(
   if (onboot !== undefined) reboot.onboot[Number(GUEST_CONFIG.exec(endpoint)?.[2])] = onboot;
 }
 
-/** Undefined: nobody knows. HA does not go by “Start at boot”. */
+/** Returns undefined where nobody knows. HA does not go by “Start at boot”. */
 export function shouldRun({ onboot }: Reboot, { vmid, hastate }: Reboot['waiting'][number]): boolean | undefined {
-  return hastate && hastate !== 'ignored' ? !/^(stopped|disabled|request_stop)$/.test(hastate) : onboot[vmid];
+  if (!hastate || hastate === 'ignored') return onboot[vmid];
+  return !/^(stopped|disabled|request_stop)$/.test(hastate);
 }
 
 export const isNearlyDue = ({ backAt }: Reboot, at: number): boolean => at >= backAt + GRACE - FRESH;
 
-/** Again now and then: somebody may decide that a guest stays off. */
+/** The configs are read again now and then, since somebody may decide that a guest stays off. */
 export const guestAsks = (node: string, reboot: Reboot): Ask[] =>
   reboot.waiting
     .filter((guest) => shouldRun(reboot, guest) === undefined || reboot.onboot[guest.vmid])
     .map(({ type, vmid }) => ({
       endpoint: `/nodes/${node}/${type}/${vmid}/config`,
-      every: reboot.missed ? GRACE : 60,
+      every: reboot.missed ? GRACE : MINUTE,
     }));

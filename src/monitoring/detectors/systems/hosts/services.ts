@@ -1,72 +1,92 @@
 import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
 import type { SystemName, SystemTrouble } from '../../../../core/systems.ts';
+import { MINUTE } from '../../../../core/time-units.ts';
 import { name } from '../../read.ts';
 import { ANSWERED, keep, nodeEndpoint, type Reading, type Readings } from '../readings.ts';
 import type { Trouble } from '../system.ts';
 
-/** Units of systemd that have failed: all of them over SSH, and some twenty that Proxmox needs through the API. */
+/**
+ * Finds units of systemd that have failed: all of them over SSH, and some twenty that Proxmox needs through the API.
+ */
 
 export interface ServicesMemory {
+  /** The failed units, as the node names them. */
   readonly units: Readings<string[]>;
+  /** The failed units, as the API names them. */
   readonly apiUnits: Readings<string[]>;
-  /** By node, those that the API listed as failed, and lists as running now. */
+  /** By node, the units that the API listed as failed, and lists as running now. */
   apiMended?: Record<string, string[]>;
 }
 
 /** Guests have alerts of their own, which not everybody may see; a scope is a VM or somebody's login. */
-const OF_OTHERS = /^(pve-container(-debug)?|lxc)@|\.scope$/;
+const UNITS_OF_GUESTS_AND_LOGINS = /^(pve-container(-debug)?|lxc)@|\.scope$/;
 
 export const unitsSchema = z
   .object({ failed: z.array(name) })
-  .transform(({ failed }) => failed.filter((unit) => !OF_OTHERS.test(unit)));
+  .transform(({ failed }) => failed.filter((unit) => !UNITS_OF_GUESTS_AND_LOGINS.test(unit)));
 
-/** One that is not installed, masked or disabled is `dead`, which is no fault (PVE 8.4). */
+/** A unit that is not installed, masked or disabled is `dead`, which is no fault (PVE 8.4). */
 const apiUnitsIn = (states: RegExp) =>
   z
     .array(z.object({ name, state: z.string(), 'active-state': z.string().optional() }))
     .min(1)
-    .transform((all) =>
-      all.filter((one) => states.test(one['active-state'] ?? one.state)).map((one) => `${one.name}.service`),
+    .transform((units) =>
+      units.filter((unit) => states.test(unit['active-state'] ?? unit.state)).map((unit) => `${unit.name}.service`),
     );
 const apiFailed = apiUnitsIn(/^failed$/);
 const apiRunning = apiUnitsIn(/^(active|running|exited)$/);
 
-export function seeApiUnits(memory: ServicesMemory, node: string, seen: Observation): void {
+export function seeApiUnits(memory: ServicesMemory, node: string, observation: Observation): void {
   const earlier = [...(memory.apiUnits[node]?.good?.facts ?? []), ...(memory.apiMended?.[node] ?? [])];
-  keepOfApi(memory.apiUnits, apiFailed, node, seen);
-  const running = earlier.length > 0 && seen.status === 200 ? apiRunning.safeParse(seen.data).data : undefined;
+  keepOfApi(memory.apiUnits, apiFailed, node, observation);
+  if (earlier.length === 0 || observation.status !== 200) return;
+  const running = apiRunning.safeParse(observation.data).data;
   if (running) memory.apiMended = { ...memory.apiMended, [node]: running.filter((unit) => earlier.includes(unit)) };
 }
 
 /** An answer of the API about one node is kept like one of the node itself. */
-export function keepOfApi<T>(readings: Readings<T>, schema: z.ZodType<T>, node: string, seen: Observation): void {
-  const error = seen.status === 200 ? {} : { error: seen.error ?? `Proxmox answered HTTP ${seen.status}` };
-  keep(readings, schema, { ...seen, ...error, endpoint: nodeEndpoint(node, 'api') });
+export function keepOfApi<T>(
+  readings: Readings<T>,
+  schema: z.ZodType<T>,
+  node: string,
+  observation: Observation,
+): void {
+  let { error } = observation;
+  if (observation.status !== 200) error ??= `Proxmox answered HTTP ${observation.status}`;
+  keep(readings, schema, { ...observation, error, endpoint: nodeEndpoint(node, 'api') });
 }
 
 export const isRefused = (reading: Reading<unknown> | undefined): boolean =>
   reading?.failed?.status === ANSWERED.refused;
 
-/** While SSH is only out of order its last answer stands: the API would call well what it does not know. */
+/** While SSH is only out of order its last answer stands: the API would call healthy what it does not know. */
 export const knowsAllUnits = ({ units }: ServicesMemory, node: string): boolean =>
   units[node]?.good !== undefined && !isRefused(units[node]);
 
-export const unitsOf = (memory: ServicesMemory, node: string): Reading<string[]> | undefined =>
-  (knowsAllUnits(memory, node) ? memory.units : memory.apiUnits)[node];
+export function unitsOf(memory: ServicesMemory, node: string): Reading<string[]> | undefined {
+  if (knowsAllUnits(memory, node)) return memory.units[node];
+  return memory.apiUnits[node];
+}
 
 const shortName = (unit: string): string => unit.replace(/\.service$/, '');
 
-/** Of one that had failed. The node names all that have; the API knows only some, so it must list this one as running. */
+/**
+ * Whether a unit that had failed is fixed. The node names all failed units; the API knows only some, so it must list
+ * this one as running.
+ */
 export function isUnitWell(memory: ServicesMemory, node: string, short: string): boolean {
   const isAmong = (units: readonly string[] = []) => units.some((unit) => shortName(unit) === short);
-  return knowsAllUnits(memory, node) ? !isAmong(memory.units[node]!.good!.facts) : isAmong(memory.apiMended?.[node]);
+  const lastAnswer = memory.units[node]?.good;
+  if (lastAnswer && knowsAllUnits(memory, node)) return !isAmong(lastAnswer.facts);
+  return isAmong(memory.apiMended?.[node]);
 }
 
-/** Seconds: systemd or an upgrade starts most of them again before. */
-const FAILED_FOR = 300;
+/** Before this time is up, systemd or an upgrade starts most failed units again. */
+const FAILED_FOR = 5 * MINUTE;
 
-const MEANS: readonly (readonly [RegExp, string, SystemName?])[] = [
+/** What the failure of a unit means, and the system whose alert may explain it. */
+const MEANINGS: readonly (readonly [RegExp, string, SystemName?])[] = [
   [/^pvestatd\./, 'Guests run on, but Proxmox no longer knows how they and the storages of this node are.'],
   [/^pvescheduler\./, 'No backup job and no replication starts on this node.'],
   [/^(pve-ha-lrm|watchdog-mux)\./, 'HA cannot start or move guests on this node.'],
@@ -79,42 +99,51 @@ const MEANS: readonly (readonly [RegExp, string, SystemName?])[] = [
   [/\.mount$/, 'What it mounts may be missing.', 'storage'],
 ];
 
-/** Of a directory storage that Proxmox has made on a disk. */
+/** Names the unit of a directory storage that Proxmox has made on a disk. */
 const mountUnit = (storage: string) => `mnt-pve-${storage.replaceAll('-', '\\x2d')}.mount`;
 
-/** Seconds by which the alert of a system may be older than a failed service that it explains. */
-const TOGETHER = 900;
+/** The alert of a system may be this much older than a failed service that it explains. */
+const RELATED_WITHIN = 15 * MINUTE;
 
-type Other = Pick<SystemTrouble, 'key' | 'since'> & { readonly system: SystemName };
+type OtherTrouble = Pick<SystemTrouble, 'key' | 'since'> & { readonly system: SystemName };
 
-/** A warning that has stood for days explains nothing new. Ceph has one alert for all, which is as old as its oldest part. */
-function explains({ system, key, since }: Other, of: SystemName | undefined, failedSince: number): boolean {
-  if (system !== of || (system === 'storage' && !key.startsWith('storage/share'))) return false;
-  return system === 'ceph' || since >= failedSince - TOGETHER;
+/**
+ * A warning that has stood for days explains nothing new. Ceph has one alert for all, which is as old as its oldest
+ * part.
+ */
+function explains(
+  { system, key, since }: OtherTrouble,
+  unitSystem: SystemName | undefined,
+  failedSince: number,
+): boolean {
+  if (system !== unitSystem || (system === 'storage' && !key.startsWith('storage/share'))) return false;
+  return system === 'ceph' || since >= failedSince - RELATED_WITHIN;
 }
 
-/** `others` and `away` are the troubles and storages of this node, whose alerts may say it better. `began` is by key. */
+/**
+ * `others` and `away` are the troubles and storages of this node, whose alerts may say it better. `began` is by key.
+ */
 export function serviceTroubles(
   memory: ServicesMemory,
   node: string,
-  others: readonly Other[],
+  others: readonly OtherTrouble[],
   away: readonly string[],
   began: ReadonlyMap<string, number>,
 ): Trouble[] {
   const { at = 0, facts = [] } = unitsOf(memory, node)?.good ?? {};
   return facts.map((unit) => {
-    const [, means, system] = MEANS.find(([units]) => units.test(unit)) ?? [];
+    const [, means, system] = MEANINGS.find(([units]) => units.test(unit)) ?? [];
     const short = shortName(unit);
     const key = `nodes/${node}/service/${short}`;
     const isExplained = others.some((other) => explains(other, system, began.get(key) ?? at));
-    const typed = /^\w[\w@.:-]*$/.test(unit) ? unit : `-- '${unit.replaceAll("'", "'\\''")}'`;
+    const argument = /^\w[\w@.:-]*$/.test(unit) ? unit : `-- '${unit.replaceAll("'", "'\\''")}'`;
     return {
       key,
       severity: 'warning',
       title: `Service FAILED: ${short} on ${node}`,
       means: [means ?? 'It ended with an error and does not run now.'],
       next: `read on ${node} why it failed, fix that, then start it again.`,
-      commands: [`systemctl status ${typed}`],
+      commands: [`systemctl status ${argument}`],
       nodes: [node],
       seenAt: at,
       after: isExplained || away.map(mountUnit).includes(unit) ? 'shown' : FAILED_FOR,

@@ -1,74 +1,95 @@
 import { span } from '../../../../core/text/format.ts';
-import { DAY } from '../../../../core/time-units.ts';
+import { DAY, MINUTE } from '../../../../core/time-units.ts';
 import { someOf } from '../../guest-names.ts';
 import type { Scene, Trouble } from '../system.ts';
 import { type KubernetesMemory, PATIENCE } from './memory.ts';
 
-/** Seconds: an API server that is upgraded is back by then. */
-const RESTART = 300;
+/** An API server that is upgraded is back by then. */
+const API_RESTART_TIME = 5 * MINUTE;
 export const SNAPSHOT_TOO_OLD = 2 * DAY;
 
-export const controlTroubles = (memory: KubernetesMemory, scene: Scene): Trouble[] =>
-  [unseen(memory), unready(memory), certificate(memory, scene), snapshot(memory, scene)].flatMap((one) => one ?? []);
+export const controlTroubles = (memory: KubernetesMemory, context: Scene): Trouble[] =>
+  [
+    unreadTrouble(memory),
+    notReadyTrouble(memory),
+    certificateTrouble(memory, context),
+    snapshotTrouble(memory, context),
+  ].flatMap((trouble) => trouble ?? []);
 
-function unseen({ health, pods }: KubernetesMemory): Trouble | undefined {
+function unreadTrouble({ health, pods }: KubernetesMemory): Trouble | undefined {
   // A proxy may hide /readyz and pass on the rest. An API that says what it lacks has an alert of its own.
   const failed = pods?.failed;
   if (!failed || (!health?.failed && health?.good?.facts.failing.length)) return undefined;
-  const isRefused = failed.status === 401 || failed.status === 403;
-  const isSilent = !isRefused && health?.failed !== undefined;
-  return {
+  const trouble: Trouble = {
     key: 'kubernetes/unread',
-    severity: isSilent ? 'error' : 'warning',
-    title: isRefused ? 'Kubernetes REFUSES the token of Bascule' : 'Kubernetes CANNOT be read',
+    severity: 'warning',
+    title: 'Kubernetes CANNOT be read',
     means: ['Its pods may run as before, but no alert about them is posted.', failed.why],
-    next: isRefused
-      ? 'run bascule doctor, and renew the token or its rights.'
-      : 'check its control plane, and the network between Bascule and its API.',
+    next: 'check its control plane, and the network between Bascule and its API.',
     subject: 'reading Kubernetes',
     over: 'Kubernetes answers again',
     seenAt: failed.at,
-    after: isSilent ? RESTART : PATIENCE,
-    ...(isSilent ? { nature: 'wire' } : {}),
+    after: PATIENCE,
   };
+  const isRefused = failed.status === 401 || failed.status === 403;
+  if (isRefused) {
+    const next = 'run bascule doctor, and renew the token or its rights.';
+    return { ...trouble, title: 'Kubernetes REFUSES the token of Bascule', next };
+  }
+  const isSilent = health?.failed !== undefined;
+  if (isSilent) return { ...trouble, severity: 'error', after: API_RESTART_TIME, nature: 'wire' };
+  return trouble;
 }
 
-function unready({ health }: KubernetesMemory): Trouble | undefined {
+function notReadyTrouble({ health }: KubernetesMemory): Trouble | undefined {
   if (!health?.good?.facts.failing.length) return undefined;
   const { failing } = health.good.facts;
-  const isEtcd = failing.some((check) => check.startsWith('etcd'));
-  return {
+  const trouble: Trouble = {
     key: 'kubernetes/api',
-    severity: isEtcd ? 'critical' : 'error',
-    title: isEtcd ? 'Kubernetes API DOWN: etcd does not answer' : 'Kubernetes API NOT READY',
+    severity: 'error',
+    title: 'Kubernetes API NOT READY',
     means: ['Running pods go on, but failed ones may not be replaced.', `Failed checks: ${someOf(failing, 3)}.`],
-    next: isEtcd ? 'check that more than half of the etcd members run.' : 'read the log of kube-apiserver.',
+    next: 'read the log of kube-apiserver.',
     subject: 'Kubernetes API',
     over: 'Kubernetes API is ready again',
     seenAt: health.good.at,
-    after: isEtcd ? 120 : RESTART,
+    after: API_RESTART_TIME,
     nature: 'data',
+  };
+  if (!failing.some((check) => check.startsWith('etcd'))) return trouble;
+  return {
+    ...trouble,
+    severity: 'critical',
+    title: 'Kubernetes API DOWN: etcd does not answer',
+    next: 'check that more than half of the etcd members run.',
+    after: 2 * MINUTE,
   };
 }
 
-function certificate({ certificate: seen }: KubernetesMemory, { at, world }: Scene): Trouble | undefined {
-  if (!seen || seen.ends - at > world.limits.certificate) return undefined;
-  const left = seen.ends - at;
+function describeExpiry(left: number): string {
+  if (left <= 0) return 'EXPIRED';
+  return left > DAY ? 'EXPIRES soon' : 'EXPIRES within a day';
+}
+
+function certificateTrouble({ certificate: served }: KubernetesMemory, { at, world }: Scene): Trouble | undefined {
+  if (!served || served.ends - at > world.limits.certificate) return undefined;
+  const left = served.ends - at;
+  const when = left > 0 ? `In ${span(left)}` : 'Now';
   return {
     key: 'kubernetes/certificate',
     severity: left > DAY ? 'warning' : 'error',
-    title: `Kubernetes certificate ${left <= 0 ? 'EXPIRED' : `EXPIRES ${left > DAY ? 'soon' : 'within a day'}`}`,
-    means: [`${left > 0 ? `In ${span(left)}` : 'Now'} nodes and kubectl can no longer connect to its API.`],
+    title: `Kubernetes certificate ${describeExpiry(left)}`,
+    means: [`${when} nodes and kubectl can no longer connect to its API.`],
     next: 'renew the certificates on each control plane node.',
     subject: 'Kubernetes certificate',
     over: 'Kubernetes certificate was renewed',
-    seenAt: seen.at,
+    seenAt: served.at,
     after: 0,
   };
 }
 
-/** That there never was one is among the missing backups. */
-function snapshot({ snapshots }: KubernetesMemory, { world }: Scene): Trouble | undefined {
+/** A cluster that never had a snapshot is listed among the missing backups instead. */
+function snapshotTrouble({ snapshots }: KubernetesMemory, { world }: Scene): Trouble | undefined {
   if (!snapshots?.good || world.limits.systems.backups?.elsewhere['etcd']) return undefined;
   const { at, facts } = snapshots.good;
   if (facts.newest === undefined || at - facts.newest < SNAPSHOT_TOO_OLD) return undefined;

@@ -2,19 +2,19 @@ import { SNAPSHOT_TOO_OLD } from './control-plane.ts';
 import type { KubernetesMemory } from './memory.ts';
 import { isServed } from './pods.ts';
 
-/** Whether a trouble that is no longer found was mended. What is gone or out of sight was not. */
+/** Says whether a trouble that is no longer found was fixed. What is gone or out of sight was not. */
 
-function partsOf(key: string): { readonly kind: string; readonly name: string } {
+function parseKey(key: string): { readonly kind: string; readonly name: string } {
   const [, kind = '', ...name] = key.split('/');
   return { kind, name: name.join('/') };
 }
 
-const nodeOf = ({ nodes }: KubernetesMemory, name: string) => nodes?.good?.facts.find((one) => one.name === name);
+const findNode = ({ nodes }: KubernetesMemory, name: string) => nodes?.good?.facts.find((node) => node.name === name);
 
-export function isWell(memory: KubernetesMemory, key: string): boolean {
+export function isKubernetesHealthy(memory: KubernetesMemory, key: string): boolean {
   const { health, pods, volumes, snapshots, certificate } = memory;
-  const { kind, name } = partsOf(key);
-  const isReady = () => nodeOf(memory, name)?.ready === 'True';
+  const { kind, name } = parseKey(key);
+  const isReady = () => findNode(memory, name)?.ready === 'True';
   switch (kind) {
     case 'unread':
       return pods?.good !== undefined && !pods.failed;
@@ -34,25 +34,28 @@ export function isWell(memory: KubernetesMemory, key: string): boolean {
   }
 }
 
-/** By key, the words after “No longer seen”. */
+/** Gives for each key the words after “No longer seen”. */
 export function unprovenEnds(memory: KubernetesMemory): Record<string, string> {
-  const ends = memory.keys.flatMap((key) => {
-    const why = isWell(memory, key) ? undefined : whyGone(memory, key);
-    return why === undefined ? [] : [[key, why]];
-  });
-  return Object.fromEntries(ends);
+  const ends: Record<string, string> = {};
+  for (const key of memory.keys) {
+    if (isKubernetesHealthy(memory, key)) continue;
+    const why = whyGone(memory, key);
+    if (why !== undefined) ends[key] = why;
+  }
+  return ends;
 }
 
 function whyGone(memory: KubernetesMemory, key: string): string | undefined {
-  const { kind, name } = partsOf(key);
+  const { kind, name } = parseKey(key);
   if (kind === 'snapshot') return 'Kubernetes etcd snapshots are no longer monitored';
   if (kind === 'unread') return 'Kubernetes still cannot be read: its API answers, but is not ready';
-  if (kind === 'node')
-    return `Kubernetes node ${name} was ${nodeOf(memory, name) ? 'cordoned, and is still not ready' : 'removed'}`;
+  if (kind === 'node') {
+    const fate = findNode(memory, name) ? 'cordoned, and is still not ready' : 'removed';
+    return `Kubernetes node ${name} was ${fate}`;
+  }
   if (kind !== 'pods') return undefined;
   const [namespace = ''] = name.split('/');
   const isHidden = memory.pods?.good?.facts.namespaces?.includes(namespace) === false;
-  return isHidden
-    ? `Kubernetes pods in ${namespace} are no longer monitored`
-    : `pods of ${name}: those that failed are gone, and none is ready`;
+  if (isHidden) return `Kubernetes pods in ${namespace} are no longer monitored`;
+  return `pods of ${name}: those that failed are gone, and none is ready`;
 }

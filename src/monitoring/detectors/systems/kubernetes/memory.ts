@@ -7,19 +7,20 @@ import {
   kubernetesTopic,
 } from '../../../../core/kubernetes.ts';
 import type { Observation } from '../../../../core/news.ts';
+import { MINUTE } from '../../../../core/time-units.ts';
 import { nextReading, type Reading } from '../readings.ts';
 
-/** Seconds. Kubernetes mends much by itself: its own alert rules wait as long. */
-export const PATIENCE = 900;
-/** Seconds that any pod may take to start. */
-export const START = 300;
+/** Kubernetes fixes much by itself, and its own alert rules wait as long. */
+export const PATIENCE = 15 * MINUTE;
+/** How long any pod may take to start. */
+export const START = 5 * MINUTE;
 
 export type KubernetesMemory = { [T in KubernetesTopic]?: Reading<KubernetesFacts[T]> } & {
   /** By pod. */
   failing: Record<string, Failing>;
-  /** The first end that was shown lately: behind one address each server has its own. */
+  /** The earliest end of a certificate that was served lately: behind one address each server has its own. */
   certificate?: { readonly ends: number; readonly at: number };
-  /** Of the troubles when it was last judged. */
+  /** The keys of the troubles of the last assessment. */
   keys: string[];
 };
 
@@ -32,50 +33,62 @@ export interface Failing {
   excusedAt?: number;
 }
 
-export function remember(memory: KubernetesMemory, seen: Observation): void {
-  const topic = kubernetesTopic(seen.endpoint)!;
+export function remember(memory: KubernetesMemory, observation: Observation): void {
+  const topic = kubernetesTopic(observation.endpoint);
+  if (!topic) throw new Error(`${observation.endpoint} is no question to Kubernetes`);
   const before = memory.pods?.good?.facts;
-  const reading = nextReading<unknown>(memory[topic], kubernetesFacts[topic], seen);
+  const reading = nextReading<unknown>(memory[topic], kubernetesFacts[topic], observation);
   Object.assign(memory, { [topic]: reading });
   if (reading.failed) return;
-  if (topic === 'pods') followPods(memory, before, seen.at);
-  if (topic === 'health') followCertificate(memory, seen.at);
+  if (topic === 'pods' && memory.pods?.good) followPods(memory, before, memory.pods.good.facts, observation.at);
+  if (topic === 'health') followCertificate(memory, observation.at);
 }
 
-/** A container in a crash loop runs between its crashes, so that only its count tells. */
-function followPods(memory: KubernetesMemory, before: KubernetesFacts['pods'] | undefined, at: number): void {
+/** A container in a crash loop runs between its crashes, so only its count of restarts shows it. */
+function followPods(
+  memory: KubernetesMemory,
+  before: KubernetesFacts['pods'] | undefined,
+  now: KubernetesFacts['pods'],
+  at: number,
+): void {
   const counts = new Map(before?.notable.map(({ name, restarts }) => [name, restarts]));
-  const staying = memory.pods!.good!.facts.notable.filter(({ isLeaving }) => !isLeaving);
+  const staying = now.notable.filter(({ isLeaving }) => !isLeaving);
   const inherited = replacedPods(memory, before?.notable ?? [], staying);
   const failing = new Map<string, Failing>();
   for (const pod of staying) {
     const { name, workload, restarts } = pod;
     const isDown = !isServing(pod);
     const last = memory.failing[name];
-    const known = last && (isDown || at - last.at < PATIENCE) ? last : undefined;
-    const more = before ? Math.max(0, restarts - (counts.get(name) ?? 0)) : 0;
-    const since = known?.since ?? (isDown ? inherited.get(workload) : undefined) ?? at;
-    if (isDown || more > 0) failing.set(name, { ...known, since, at, restarts: (known?.restarts ?? 0) + more });
-    else if (known?.restarts) failing.set(name, known);
+    const earlier = last && (isDown || at - last.at < PATIENCE) ? last : undefined;
+    const newRestarts = before ? Math.max(0, restarts - (counts.get(name) ?? 0)) : 0;
+    const predecessorSince = isDown ? inherited.get(workload) : undefined;
+    const since = earlier?.since ?? predecessorSince ?? at;
+    if (isDown || newRestarts > 0)
+      failing.set(name, { ...earlier, since, at, restarts: (earlier?.restarts ?? 0) + newRestarts });
+    else if (earlier?.restarts) failing.set(name, earlier);
   }
   memory.failing = Object.fromEntries(failing);
 }
 
-/** By workload, since when a pod had failed that is gone now. Deleting it mends nothing until its successor is ready. */
+/**
+ * Says by workload since when a pod had failed that is gone now. Deleting it fixes nothing until its successor is
+ * ready.
+ */
 function replacedPods({ failing }: KubernetesMemory, before: readonly KubernetesPod[], now: readonly KubernetesPod[]) {
   const names = new Set(now.map(({ name }) => name));
-  const gone = before.flatMap(({ name, workload }) => {
-    const seen = failing[name];
-    const hadLasted = seen && seen.excusedAt === undefined && seen.at - seen.since >= START;
-    return hadLasted && !names.has(name) ? [[workload, seen.since] as const] : [];
-  });
-  return new Map(gone);
+  const sinceByWorkload = new Map<string, number>();
+  for (const { name, workload } of before) {
+    const failure = failing[name];
+    const hadLasted = failure && failure.excusedAt === undefined && failure.at - failure.since >= START;
+    if (hadLasted && !names.has(name)) sinceByWorkload.set(workload, failure.since);
+  }
+  return sinceByWorkload;
 }
 
 function followCertificate(memory: KubernetesMemory, at: number): void {
-  const ends = memory.health!.good!.facts.certificateEnds;
-  const known = memory.certificate;
-  if (ends !== undefined && (!known || ends <= known.ends || at - known.at >= PATIENCE))
+  const ends = memory.health?.good?.facts.certificateEnds;
+  const earlier = memory.certificate;
+  if (ends !== undefined && (!earlier || ends <= earlier.ends || at - earlier.at >= PATIENCE))
     memory.certificate = { ends, at };
 }
 

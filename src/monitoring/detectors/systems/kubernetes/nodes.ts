@@ -1,5 +1,6 @@
 import type { DetectorWorld } from '../../../../core/news.ts';
 import { count } from '../../../../core/text/format.ts';
+import { MINUTE } from '../../../../core/time-units.ts';
 import { someOf } from '../../guest-names.ts';
 import type { Scene, Trouble } from '../system.ts';
 import { type KubernetesMemory, notReady, PATIENCE } from './memory.ts';
@@ -9,45 +10,54 @@ function guestFinder(world: DetectorWorld) {
   return (name: string) => guests.get(name) ?? guests.get(name.split('.')[0]) ?? [];
 }
 
-/** The Proxmox nodes that are away, and that this node is or runs on: another alert may say that they must stay off. */
-function awayBelow(
+/**
+ * Lists the Proxmox nodes that are away, and that this Kubernetes node is or runs on. Another alert may say that they
+ * must stay off.
+ */
+function awayHostsOf(
   name: string,
   guests: readonly { node: string }[],
   world: DetectorWorld,
 ): Pick<Trouble, 'nodes' | 'isWider'> {
-  const below = new Set([name.split('.')[0]!, ...guests.map(({ node }) => node)]);
+  const [shortName = name] = name.split('.');
+  const below = new Set([shortName, ...guests.map(({ node }) => node)]);
   const nodes = [...below].filter((node) => world.nodes[node]?.online === false);
   return nodes.length > 0 ? { nodes, isWider: true } : {};
 }
 
 export function nodeTroubles(memory: KubernetesMemory, { world }: Scene): Trouble[] {
-  const bad = notReady(memory).filter(({ cordoned }) => !cordoned);
-  if (bad.length === 0) return [];
-  const pods = new Map(memory.pods?.good?.facts.perNode);
+  const answer = memory.nodes?.good;
+  const unready = notReady(memory).filter(({ cordoned }) => !cordoned);
+  if (!answer || unready.length === 0) return [];
+  const podCounts = new Map(memory.pods?.good?.facts.perNode);
   const guestsOf = guestFinder(world);
-  const isOnDeadNode = (name: string) =>
-    guestsOf(name).length > 0 && guestsOf(name).every(({ node }) => world.nodes[node]?.online === false);
-  return bad.map(({ name, ready, since, why }) => ({
-    key: `kubernetes/node/${name}`,
-    severity: 'warning',
-    title: `Kubernetes node NOT READY: ${name}`,
-    means: [
-      ready === 'Unknown' ? 'It does not report to Kubernetes. It may still run.' : (why ?? 'It takes no new pods.'),
-      ...(pods.has(name) ? [`${count(pods.get(name)!, 'pod')} on it may not be reachable.`] : []),
-    ],
-    guests: { says: 'Guest of that name', all: guestsOf(name) },
-    next: `check that ${name} runs, then its kubelet.`,
-    subject: `Kubernetes node ${name}`,
-    over: `Kubernetes node ${name} is ready again`,
-    since,
-    seenAt: memory.nodes!.good!.at,
-    after: PATIENCE,
-    ...awayBelow(name, guestsOf(name), world),
-    ...(isOnDeadNode(name) && { excusedFor: Number.POSITIVE_INFINITY }),
-  }));
+  return unready.map(({ name, ready, since, why }) => {
+    const guests = guestsOf(name);
+    const isHostAway = guests.length > 0 && guests.every(({ node }) => world.nodes[node]?.online === false);
+    const means: string[] = [];
+    if (ready === 'Unknown') means.push('It does not report to Kubernetes. It may still run.');
+    else means.push(why ?? 'It takes no new pods.');
+    const pods = podCounts.get(name);
+    if (pods !== undefined) means.push(`${count(pods, 'pod')} on it may not be reachable.`);
+    return {
+      key: `kubernetes/node/${name}`,
+      severity: 'warning',
+      title: `Kubernetes node NOT READY: ${name}`,
+      means,
+      guests: { says: 'Guest of that name', all: guests },
+      next: `check that ${name} runs, then its kubelet.`,
+      subject: `Kubernetes node ${name}`,
+      over: `Kubernetes node ${name} is ready again`,
+      since,
+      seenAt: answer.at,
+      after: PATIENCE,
+      ...awayHostsOf(name, guests, world),
+      excusedFor: isHostAway ? Number.POSITIVE_INFINITY : undefined,
+    };
+  });
 }
 
-const LACKS: Readonly<Record<string, string>> = {
+const LACKING_BY_PRESSURE: Readonly<Record<string, string>> = {
   DiskPressure: 'disk space',
   MemoryPressure: 'memory',
   PIDPressure: 'process ids',
@@ -56,9 +66,11 @@ const LACKS: Readonly<Record<string, string>> = {
 
 /** A node is called ready also while it evicts its pods. */
 export function pressureTroubles({ nodes }: KubernetesMemory): Trouble[] {
-  return (nodes?.good?.facts ?? []).flatMap(({ name, ready, pressures = [] }): Trouble[] => {
+  const answer = nodes?.good;
+  if (!answer) return [];
+  return answer.facts.flatMap(({ name, ready, pressures = [] }): Trouble[] => {
     if (pressures.length === 0) return [];
-    const lacks = pressures.map((pressure) => LACKS[pressure] ?? pressure).join(' and ');
+    const lacks = pressures.map((pressure) => LACKING_BY_PRESSURE[pressure] ?? pressure).join(' and ');
     return [
       {
         key: `kubernetes/pressure/${name}`,
@@ -69,29 +81,35 @@ export function pressureTroubles({ nodes }: KubernetesMemory): Trouble[] {
         parts: pressures,
         subject: `resources of Kubernetes node ${name}`,
         over: `Kubernetes node ${name} lacks nothing any more`,
-        seenAt: nodes!.good!.at,
+        seenAt: answer.at,
         after: ready === 'True' ? PATIENCE : 'shown',
       },
     ];
   });
 }
 
-/** Those that a pod needs: it waits elsewhere, or cannot end on that node, as one of a StatefulSet must before its successor starts. */
+/**
+ * Lists the volumes on nodes that are not ready which a pod needs: it waits elsewhere, or cannot end on that node, as
+ * one of a StatefulSet must before its successor starts.
+ */
 export function stuckVolumes(memory: KubernetesMemory): { claim: string; node: string }[] {
-  const bad = new Set(notReady(memory).map(({ name }) => name));
+  const unready = new Set(notReady(memory).map(({ name }) => name));
   const uses = memory.pods?.good?.facts.notable.flatMap((pod) => pod.claims.map((claim) => ({ claim, pod }))) ?? [];
   const users = Map.groupBy(uses, ({ claim }) => claim);
   return (memory.volumes?.good?.facts ?? []).filter(
     ({ claim, node }) =>
-      bad.has(node) && users.get(claim)?.some(({ pod }) => (pod.node === node ? pod.isLeaving : pod.waits)),
+      unready.has(node) && users.get(claim)?.some(({ pod }) => (pod.node === node ? pod.isLeaving : pod.waits)),
   );
 }
 
-/** Seconds. Kubernetes itself detaches by force after 6 minutes, where it may. */
-const DETACHED = 600;
+/** Kubernetes itself detaches by force after 6 minutes, where it may. */
+const STUCK_AFTER = 10 * MINUTE;
 
-export const volumeTroubles = (memory: KubernetesMemory, { world }: Scene): Trouble[] =>
-  [...Map.groupBy(stuckVolumes(memory), ({ node }) => node)].map(([node, stuck]) => {
+export function volumeTroubles(memory: KubernetesMemory, { world }: Scene): Trouble[] {
+  const { volumes, pods, nodes } = memory;
+  if (!volumes?.good || !pods?.good || !nodes?.good) return [];
+  const seenAt = Math.min(volumes.good.at, pods.good.at, nodes.good.at);
+  return [...Map.groupBy(stuckVolumes(memory), ({ node }) => node)].map(([node, stuck]) => {
     const claims = stuck.map(({ claim }) => claim);
     return {
       key: `kubernetes/volumes/${node}`,
@@ -102,12 +120,13 @@ export const volumeTroubles = (memory: KubernetesMemory, { world }: Scene): Trou
         `Do not force them off while ${node} may still run: that damages their data.`,
       ],
       next: `bring ${node} back.`,
-      ...awayBelow(node, guestFinder(world)(node), world),
+      ...awayHostsOf(node, guestFinder(world)(node), world),
       parts: claims.toSorted(),
       subject: `volumes on ${node}`,
       over: `No Kubernetes volume is stuck on ${node} any more`,
-      seenAt: Math.min(memory.volumes!.good!.at, memory.pods!.good!.at, memory.nodes!.good!.at),
-      after: DETACHED,
+      seenAt,
+      after: STUCK_AFTER,
       nature: 'data',
     };
   });
+}

@@ -1,5 +1,6 @@
 import type { Table } from '../../../../core/card.ts';
 import { count } from '../../../../core/text/format.ts';
+import { MINUTE } from '../../../../core/time-units.ts';
 import { someOf } from '../../guest-names.ts';
 import type { Concerned } from '../concerned.ts';
 import { lastGood } from '../readings.ts';
@@ -7,17 +8,17 @@ import type { Scene } from '../system.ts';
 import { eachCardOnce } from './card-names.ts';
 import { type Fact, type Findings, type NetworkMemory, nodesOf } from './memory.ts';
 
-/** Whether each bond has all its legs, and a switch that agrees. */
+/** Checks whether each bond has all its legs, and a switch that agrees. */
 
 type Bond = Fact<'bonds'> & { readonly node: string; readonly at: number; readonly isOvs: boolean };
 
-export const bondsOf = (memory: NetworkMemory, scene: Scene): Bond[] =>
+export const bondsOf = (memory: NetworkMemory, context: Scene): Bond[] =>
   [memory.bonds, memory.ovsbonds].flatMap((readings) =>
-    lastGood(readings, scene).flatMap(({ facts, ...seen }) =>
+    lastGood(readings, context).flatMap(({ facts, ...source }) =>
       facts.map((bond) => ({
         ...bond,
-        ...seen,
-        legs: eachCardOnce(bond.legs, memory.cards?.[seen.node]),
+        ...source,
+        legs: eachCardOnce(bond.legs, memory.cards?.[source.node]),
         isOvs: readings === memory.ovsbonds,
       })),
     ),
@@ -26,37 +27,37 @@ export const bondsOf = (memory: NetworkMemory, scene: Scene): Bond[] =>
 const bondKey = (node: string, name: string): string => `network/${node}/${name}`;
 
 const legsIn = ({ legs }: Bond, state: string) => legs.filter((leg) => leg.state === state).map(({ name }) => name);
-const isWell = (bond: Bond) => bond.carries && legsIn(bond, 'up').length === bond.legs.length;
+const isWhole = (bond: Bond) => bond.carries && legsIn(bond, 'up').length === bond.legs.length;
 
 export function judgeBonds(bonds: readonly Bond[], concerned: Concerned): Findings {
-  const built = Map.groupBy(
-    bonds,
-    ({ name, mode, lacp, legs }) =>
-      `${name} (${mode}${lacp ? ', LACP' : ''}; ${legs.map((leg) => leg.name).join(', ')})`,
-  );
-  const unwell = bonds.filter((bond) => !isWell(bond));
-  const isOneNode = nodesOf(unwell).length === 1;
-  const whole = bonds.filter((bond) => isWell(bond) && !bond.unsensed);
+  const byLayout = Map.groupBy(bonds, ({ name, mode, lacp, legs }) => {
+    const setup = lacp ? `${mode}, LACP` : mode;
+    return `${name} (${setup}; ${legs.map((leg) => leg.name).join(', ')})`;
+  });
+  const impaired = bonds.filter((bond) => !isWhole(bond));
+  const isOneNode = nodesOf(impaired).length === 1;
+  const whole = bonds.filter((bond) => isWhole(bond) && !bond.unsensed);
   const unsensed = bonds.filter((bond) => bond.unsensed);
   return {
     proves: (key, legs) =>
-      whole.some((bond) => bondKey(bond.node, bond.name) === key && lacking(bond, legs).length === 0),
-    ended: Object.fromEntries(whole.flatMap((bond) => shrunk(bond, concerned))),
+      whole.some((bond) => bondKey(bond.node, bond.name) === key && legsNotUp(bond, legs).length === 0),
+    ended: Object.fromEntries(whole.flatMap((bond) => endsByRemovedLegs(bond, concerned))),
     unknown: unsensed.map(({ name, node }) => `Legs of ${name} on ${node}: the bond does not check them (miimon 0)`),
-    troubles: unwell.map((bond) => ({ ...troubleOf(bond), facts: { local: isOneNode && bond.carries } })),
+    troubles: impaired.map((bond) => ({ ...bondTrouble(bond), facts: { local: isOneNode && bond.carries } })),
     lines: bonds.length > 0 ? [`Bonds with all legs: ${whole.length} of ${bonds.length}.`] : [],
-    advice: bonds.flatMap(adviceOf),
-    recovery: [...built].map(([how, same]) => `Bond ${how} on ${someOf(nodesOf(same), 6)}.`),
+    advice: bonds.flatMap(bondAdvice),
+    recovery: [...byLayout].map(([layout, group]) => `Bond ${layout} on ${someOf(nodesOf(group), 6)}.`),
   };
 }
 
-const lacking = (bond: Bond, legs: readonly string[]) => legs.filter((leg) => !legsIn(bond, 'up').includes(leg));
+const legsNotUp = (bond: Bond, legs: readonly string[]) => legs.filter((leg) => !legsIn(bond, 'up').includes(leg));
 
 /** A bond also has all its legs when the dead one was taken out of it. */
-function shrunk(bond: Bond, concerned: Concerned): [string, string][] {
+function endsByRemovedLegs(bond: Bond, concerned: Concerned): [string, string][] {
   const key = bondKey(bond.node, bond.name);
-  const gone = lacking(bond, concerned[key] ?? []);
-  return gone.length > 0 ? [[key, `${gone.join(', ')} in ${bond.name} on ${bond.node}; its other legs work`]] : [];
+  const gone = legsNotUp(bond, concerned[key] ?? []);
+  if (gone.length === 0) return [];
+  return [[key, `${gone.join(', ')} in ${bond.name} on ${bond.node}; its other legs work`]];
 }
 
 const isOnStandby = ({ legs }: Bond) => legs.every(({ state, standby }) => state === 'up' || standby);
@@ -64,55 +65,65 @@ const isOnStandby = ({ legs }: Bond) => legs.every(({ state, standby }) => state
 function briefOf(bond: Bond): string {
   if (!bond.carries) return 'Bond DOWN';
   if (legsIn(bond, 'down').length > 0) return 'Bond leg DOWN';
-  return isOnStandby(bond) ? 'LACP leg on STANDBY' : 'LACP NOT agreed';
+  if (isOnStandby(bond)) return 'LACP leg on STANDBY';
+  return 'LACP NOT agreed';
 }
 
-function troubleOf(bond: Bond): Findings['troubles'][number] {
+function bondTrouble(bond: Bond): Findings['troubles'][number] {
   const { node, name, carries } = bond;
   const subject = `${name} on ${node}`;
   const down = legsIn(bond, 'down').join(', ');
   const brief = briefOf(bond);
-  const bad = bond.legs.filter(({ state }) => state !== 'up');
+  const faulty = bond.legs.filter(({ state }) => state !== 'up');
+  const badLegs = down || legsIn(bond, 'refused').join(', ');
+  const means = [meaningOf(bond)];
+  if (down && !carries) means.push(`No link: ${down}.`);
+  means.push(...refusedLegLines(bond));
+  let next = `check that the switch has the ports of ${name} in one active LACP group.`;
+  if (down) next = `check the cable and the switch port of ${down}.`;
+  if (down && bond.unwatched) next += ' Then set bond-miimon 100.';
   return {
     key: bondKey(node, name),
     severity: carries ? 'warning' : 'critical',
     brief,
-    title: carries ? `${brief}: ${down || legsIn(bond, 'refused').join(', ')} of ${subject}` : `${brief}: ${subject}`,
-    means: [meaningOf(bond), ...(down && !carries ? [`No link: ${down}.`] : []), ...outsideGroup(bond)],
-    next: down
-      ? `check the cable and the switch port of ${down}.${bond.unwatched ? ' Then set bond-miimon 100.' : ''}`
-      : `check that the switch has the ports of ${name} in one active LACP group.`,
-    commands: [lookAt(bond)],
+    title: carries ? `${brief}: ${badLegs} of ${subject}` : `${brief}: ${subject}`,
+    means,
+    next,
+    commands: [inspectionCommand(bond)],
     nodes: [node],
-    parts: bad.map((leg) => `${leg.name} ${leg.state}`),
-    about: bad.map((leg) => leg.name),
+    parts: faulty.map((leg) => `${leg.name} ${leg.state}`),
+    about: faulty.map((leg) => leg.name),
     seenAt: bond.at,
-    after: carries ? 300 : 30,
+    after: carries ? 5 * MINUTE : 30,
     subject,
     over: `${subject} has all its legs again`,
     nature: 'wire',
   };
 }
 
-function lookAt({ isOvs, unwatched }: Bond): string {
+function inspectionCommand({ isOvs, unwatched }: Bond): string {
   if (isOvs) return 'ovs-appctl bond/show';
-  return unwatched ? 'ip -br link' : 'cat /proc/net/bonding/*';
+  if (unwatched) return 'ip -br link';
+  return 'cat /proc/net/bonding/*';
 }
 
 function meaningOf(bond: Bond): string {
   const up = legsIn(bond, 'up').length;
   const blind = 'It does not check its links (miimon 0), so it goes on using a dead leg.';
-  if (!bond.carries)
-    return `Guests and storage that use this bond have no network.${bond.unwatched ? ` ${blind}` : ''}`;
+  if (!bond.carries) {
+    const outage = 'Guests and storage that use this bond have no network.';
+    return bond.unwatched ? `${outage} ${blind}` : outage;
+  }
   if (bond.unwatched && bond.mode !== 'active-backup') return `Traffic may be lost. ${blind}`;
   if (up === 0) return 'The node sends over one leg without LACP. The switch may drop that traffic.';
   const works = `Traffic still flows over ${up} of ${count(bond.legs.length, 'leg')}.`;
   const isLast = up === 1 && legsIn(bond, 'refused').length === 0;
-  return isLast ? `${works} If that one fails too, the bond is down.` : works;
+  if (isLast) return `${works} If that one fails too, the bond is down.`;
+  return works;
 }
 
-/** What it means that legs with a link carry nothing. */
-function outsideGroup(bond: Bond): string[] {
+/** Says what it means that legs with a link carry nothing. */
+function refusedLegLines(bond: Bond): string[] {
   const refused = bond.legs.filter(({ state }) => state === 'refused');
   const hasGroup = bond.carries && legsIn(bond, 'up').length > 0;
   return [...Map.groupBy(refused, ({ standby }) => standby)].map(([standby, legs]) => {
@@ -124,7 +135,7 @@ function outsideGroup(bond: Bond): string[] {
   });
 }
 
-function adviceOf({ node, name, mode, lacp, legs, unwatched }: Bond) {
+function bondAdvice({ node, name, mode, lacp, legs, unwatched }: Bond) {
   const key = bondKey(node, name);
   if (unwatched && legs.length > 1) {
     const says = `${name} on ${node} does not check its links: it goes on using a dead leg.`;
@@ -140,20 +151,18 @@ function adviceOf({ node, name, mode, lacp, legs, unwatched }: Bond) {
 export const bondTable = (bonds: readonly Bond[]): Table => ({
   columns: ['Node', 'Bond', 'Legs', 'State'],
   rows: bonds
-    .toSorted((a, b) => Number(isWell(a)) - Number(isWell(b)))
-    .map((bond) => [
-      bond.node,
-      bond.name,
-      `${bond.unsensed ? '?' : legsIn(bond, 'up').length} of ${bond.legs.length}`,
-      stateOf(bond),
-    ]),
+    .toSorted((a, b) => Number(isWhole(a)) - Number(isWhole(b)))
+    .map((bond) => {
+      const up = bond.unsensed ? '?' : legsIn(bond, 'up').length;
+      return [bond.node, bond.name, `${up} of ${bond.legs.length}`, stateWord(bond)];
+    }),
 });
 
-/** A phone shows it without its heading. */
-function stateOf(bond: Bond): string {
+/** The word must stand by itself, since a phone shows it without its heading. */
+function stateWord(bond: Bond): string {
   if (!bond.carries) return 'DOWN';
   if (legsIn(bond, 'down').length > 0) return 'leg DOWN';
-  if (!isWell(bond)) return briefOf(bond);
+  if (!isWhole(bond)) return briefOf(bond);
   if (bond.unsensed) return 'UNKNOWN, miimon 0';
   return bond.lacp ? 'OK, LACP' : 'OK, no LACP';
 }

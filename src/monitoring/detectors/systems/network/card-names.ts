@@ -5,8 +5,8 @@ import type { Ask, Scene } from '../system.ts';
 import type { Fact, NetworkMemory } from './memory.ts';
 
 /**
- * Proxmox VE 9 may call a card by an alternative name. A node program before 1.4.0 then lists it twice: as the kernel
- * has it, and as a leg that is missing. The API knows which names belong together.
+ * Proxmox VE 9 may call a network card by an alternative name. A node program before 1.4.0 then lists it twice: as the
+ * kernel has it, and as a leg that is missing. The API knows which names belong together.
  */
 
 type Leg = Fact<'bonds'>['legs'][number];
@@ -28,13 +28,18 @@ export function seeCards(memory: NetworkMemory, { endpoint, data }: Observation)
     altnames ? [[iface, ...altnames]] : [],
   );
   // A call that failed, or a list of bridges only, says nothing of the cards.
-  if (cards.length > 0) memory.cards = { ...memory.cards, [CARD_LIST.exec(pathOf(endpoint))![1]!]: cards };
+  if (cards.length === 0) return;
+  const [, node] = CARD_LIST.exec(pathOf(endpoint)) ?? [];
+  if (!node) throw new Error(`${endpoint} lists no network cards`);
+  memory.cards = { ...memory.cards, [node]: cards };
 }
 
 export function eachCardOnce(legs: Leg[], cards: readonly (readonly string[])[] = []): Leg[] {
   const byCard = Map.groupBy(legs, (leg) => cards.find((names) => names.includes(leg.name)) ?? leg);
-  // Of two dead ones the kernel's name is kept, which the leg has again when it is mended. The config's comes first.
+  // If both are down, the kernel's name is kept, which the leg has again when it is fixed. The config's name is the
+  // first.
   const isOfConfig = (leg: Leg) => cards.some(([first]) => first === leg.name);
+  // No group of groupBy is empty.
   return [...byCard.values()].map(
     (same) => same.find(({ state }) => state !== 'down') ?? same.find((leg) => !isOfConfig(leg)) ?? same[0]!,
   );

@@ -1,52 +1,57 @@
+import { MINUTE } from '../../../../core/time-units.ts';
 import { someOf } from '../../guest-names.ts';
 import { lastGood } from '../readings.ts';
 import type { Scene } from '../system.ts';
 import { type Findings, type NetworkMemory, newest, nodesOf } from './memory.ts';
 
-/** The latency of each corosync link. Its cuts are only shown: `corosync-links.ts` posts them. */
+/** Checks the latency of each corosync link. Its cuts are only shown: `corosync-links.ts` posts them. */
 
-/** Milliseconds: what Proxmox asks for, and where it expects trouble (pvecm.adoc). */
-const WANTED = 5;
-const SLOW = 10;
-const FAST_AGAIN = 8;
+/** These are what Proxmox asks for, and where it expects trouble (pvecm.adoc). */
+const WANTED_MS = 5;
+const SLOW_MS = 10;
+const FAST_AGAIN_MS = 8;
+const MICROSECONDS_PER_MS = 1000;
 
-export function judgeCorosync(memory: NetworkMemory, scene: Scene): Findings[] {
-  const { nodes } = scene.world;
-  const all = lastGood(memory.corosync, scene)
+export function judgeCorosync(memory: NetworkMemory, context: Scene): Findings[] {
+  const { nodes } = context.world;
+  const allEnds = lastGood(memory.corosync, context)
     .filter(({ node }) => nodes[node]?.online !== false)
-    .flatMap(({ facts, ...seen }) => facts.map((one) => ({ ...one, ...seen, ms: (one.microseconds ?? 0) / 1000 })));
-  const away = Object.keys(nodes).filter((node) => !nodes[node]!.online);
-  const allSlow = all.filter(({ link, ms }) => ms > (memory.slow.includes(link) ? FAST_AGAIN : SLOW));
+    .flatMap(({ facts, ...source }) =>
+      facts.map((end) => ({ ...end, ...source, ms: (end.microseconds ?? 0) / MICROSECONDS_PER_MS })),
+    );
+  const away = Object.keys(nodes).filter((node) => nodes[node]?.online === false);
+  const allSlow = allEnds.filter(({ link, ms }) => ms > (memory.slow.includes(link) ? FAST_AGAIN_MS : SLOW_MS));
   memory.slow = [...new Set(allSlow.map(({ link }) => link))];
-  return [...Map.groupBy(all, ({ link }) => link)].map(([link, ends]) => {
+  return [...Map.groupBy(allEnds, ({ link }) => link)].map(([link, ends]) => {
     const subject = `Corosync link ${link}`;
     const key = `network/corosync/${link}`;
     const worst = ends.reduce((a, b) => (b.ms > a.ms ? b : a));
-    const takes = `up to ${worst.ms.toFixed(1)} ms`;
+    const latency = `up to ${worst.ms.toFixed(1)} ms`;
     const slow = allSlow.filter((end) => end.link === link);
     const cut = ends.filter((end) => end.cut > 0);
     const alone = cut.filter(({ microseconds }) => microseconds === null);
-    const isSlow = {
+    const cutNodes = nodesOf(alone.length > 0 ? alone : cut);
+    const slowTrouble = {
       key: `${key}/slow`,
       severity: 'warning',
       brief: `${subject} SLOW`,
-      title: `${subject} SLOW: over ${SLOW} ms`,
+      title: `${subject} SLOW: over ${SLOW_MS} ms`,
       means: [
-        `It takes ${takes} from ${worst.node}; Proxmox needs under ${WANTED} ms.`,
+        `It takes ${latency} from ${worst.node}; Proxmox needs under ${WANTED_MS} ms.`,
         'Nodes may lose quorum, and those with active HA guests then reset.',
       ],
       next: 'check whether backups, migrations or storage use this link.',
       nodes: nodesOf(slow),
       seenAt: newest(slow),
-      after: 600,
+      after: 10 * MINUTE,
       subject,
       over: `${subject} is no longer slow`,
     } as const;
-    const isCut = {
+    const cutTrouble = {
       key: `${key}/cut`,
       severity: 'warning',
       brief: `${subject} DOWN`,
-      title: `${subject} DOWN at ${someOf(nodesOf(alone.length > 0 ? alone : cut), 3)}`,
+      title: `${subject} DOWN at ${someOf(cutNodes, 3)}`,
       means: ['The cluster still works over another link.'],
       next: `repair link ${link} before that one fails too.`,
       seenAt: newest(cut),
@@ -56,17 +61,21 @@ export function judgeCorosync(memory: NetworkMemory, scene: Scene): Findings[] {
     } as const;
     const advice = {
       key: `${key}/latency`,
-      says: `${subject} takes more than the ${WANTED} ms that Proxmox needs.`,
+      says: `${subject} takes more than the ${WANTED_MS} ms that Proxmox needs.`,
       next: 'give corosync a network of its own.',
     };
     // A node reports its slowest peer, so the link looks fast as soon as that peer is gone.
-    const unseen = someOf([...away, ...nodesOf(alone.length > 0 ? alone : cut)], 3);
+    const unseen = someOf([...away, ...cutNodes], 3);
+    const troubles: Findings['troubles'][number][] = [];
+    if (cut.length > 0) troubles.push(cutTrouble);
+    if (slow.length > 0) troubles.push(slowTrouble);
     return {
-      proves: (ending, about) => ending === isSlow.key && !unseen && about.every((one) => nodesOf(ends).includes(one)),
-      ended: unseen ? { [isSlow.key]: `${subject} at ${unseen}; it is not slow elsewhere` } : {},
-      troubles: [...(cut.length > 0 ? [isCut] : []), ...(slow.length > 0 ? [isSlow] : [])],
-      lines: alone.length < ends.length ? [`${subject}: ${takes}.`] : [],
-      advice: worst.ms > WANTED ? [advice] : [],
+      proves: (ending, about) =>
+        ending === slowTrouble.key && !unseen && about.every((node) => nodesOf(ends).includes(node)),
+      ended: unseen ? { [slowTrouble.key]: `${subject} at ${unseen}; it is not slow elsewhere` } : {},
+      troubles,
+      lines: alone.length < ends.length ? [`${subject}: ${latency}.`] : [],
+      advice: worst.ms > WANTED_MS ? [advice] : [],
     };
   });
 }

@@ -15,7 +15,7 @@ import { ANSWERS, type NetworkMemory, type Question } from './memory.ts';
 import { judgeMustAnswer } from './must-answer.ts';
 import { judgeSites, siteTargets } from './sites.ts';
 
-const STATUS = '/cluster/status';
+const CLUSTER_STATUS = '/cluster/status';
 const ipAddress = z.union([z.ipv4(), z.ipv6()]);
 
 const TOPICS: Readonly<Record<Question, string>> = {
@@ -26,82 +26,84 @@ const TOPICS: Readonly<Record<Question, string>> = {
   corosync: 'Corosync latency',
 };
 
-function askPings(memory: NetworkMemory, scene: Scene): Ask[] {
-  const { nodes, limits } = scene.world;
-  const frames = frameTargets(memory, scene);
-  const sites = siteTargets(memory, scene);
-  const paces = new Map(askNodes('pings', memory.pings, scene).map(({ endpoint, every }) => [endpoint, every]));
+function pingQueries(memory: NetworkMemory, context: Scene): Ask[] {
+  const { nodes, limits } = context.world;
+  const frames = frameTargets(memory, context);
+  const sites = siteTargets(memory, context);
+  const paces = new Map(askNodes('pings', memory.pings, context).map(({ endpoint, every }) => [endpoint, every]));
   return limits.withAgent.flatMap((node) => {
-    const known = memory.pings[node]?.good;
-    if (!nodes[node]?.online && !(known && sites.has(node))) return [];
+    const lastAnswer = memory.pings[node]?.good;
+    if (!nodes[node]?.online && !(lastAnswer && sites.has(node))) return [];
     const plain = new Set([...Object.values(limits.systems.mustAnswer), ...(sites.get(node) ?? [])]);
     const to = [...[...plain].map((address) => ({ address })), ...(frames.get(node) ?? [])];
     const endpoint = nodeEndpoint(node, 'pings');
     // A last, empty question takes away results that nothing would renew.
-    return to.length > 0 || known?.facts.length
-      ? [{ endpoint, every: paces.get(endpoint) ?? limits.pace.systems, fields: { to } }]
-      : [];
+    if (to.length === 0 && !lastAnswer?.facts.length) return [];
+    return [{ endpoint, every: paces.get(endpoint) ?? limits.pace.systems, fields: { to } }];
   });
 }
 
-function see(memory: NetworkMemory, seen: Observation): void {
-  if (seen.endpoint === STATUS) {
-    for (const { name, ip } of memberRows(seen.data)) if (ip && ipAddress.safeParse(ip).success) memory.ips[name] = ip;
+function record(memory: NetworkMemory, observation: Observation): void {
+  if (observation.endpoint === CLUSTER_STATUS) {
+    for (const { name, ip } of memberRows(observation.data))
+      if (ip && ipAddress.safeParse(ip).success) memory.ips[name] = ip;
     return;
   }
-  if (isCardList(seen.endpoint)) {
-    seeCards(memory, seen);
+  if (isCardList(observation.endpoint)) {
+    seeCards(memory, observation);
     return;
   }
-  const { node, question } = nodeQuestion(seen.endpoint) as { node: string; question: Question };
-  keep<unknown>(memory[question], ANSWERS[question], seen);
+  const { node, question } = nodeQuestion(observation.endpoint) as { node: string; question: Question };
+  keep<unknown>(memory[question], ANSWERS[question], observation);
   if (question !== 'pings') return;
   for (const { address, result } of memory.pings[node]?.good?.facts ?? [])
     if (result === 'ok' || result === 'small') memory.answered[`${node} ${address}`] = true;
 }
 
-function judge(memory: NetworkMemory, scene: Scene): Judged | undefined {
-  const bonds = bondsOf(memory, scene);
-  const frames = judgeFrames(memory, scene);
-  const addresses = judgeMustAnswer(memory, scene);
-  const found = [
-    judgeSites(memory, scene),
+function assess(memory: NetworkMemory, context: Scene): Judged | undefined {
+  const bonds = bondsOf(memory, context);
+  const frames = judgeFrames(memory, context);
+  const addresses = judgeMustAnswer(memory, context);
+  const findings = [
+    judgeSites(memory, context),
     judgeBonds(bonds, memory.concerned ?? {}),
     ...frames,
     ...addresses,
-    ...judgeCorosync(memory, scene),
+    ...judgeCorosync(memory, context),
   ];
-  const troubles = found.flatMap((part) => part.troubles).filter(({ key }) => !isIgnored(key, scene));
+  const troubles = findings.flatMap((part) => part.troubles).filter(({ key }) => !isIgnored(key, context));
   const { concerned = {} } = memory;
   memory.concerned = concernedAfter(concerned, troubles);
-  const lines = found.flatMap((part) => part.lines);
-  const unknown = found.flatMap((part) => part.unknown ?? []);
+  const lines = findings.flatMap((part) => part.lines);
+  const unknown = findings.flatMap((part) => part.unknown ?? []);
   const questions = Object.keys(TOPICS) as Question[];
   // A node that cannot be asked at all shows no network; a program that fails on it does.
-  const fails = questions.some((one) =>
-    Object.values(memory[one]).some(({ failed }) => failed && failed.status >= 500),
+  const hasFailingProgram = questions.some((question) =>
+    Object.values(memory[question]).some(({ failed }) => failed && failed.status >= 500),
   );
-  if (troubles.length + lines.length + unknown.length === 0 && !fails) return undefined;
-  unknown.push(...questions.flatMap((one) => unread(TOPICS[one], memory[one], scene)));
+  if (troubles.length + lines.length + unknown.length === 0 && !hasFailingProgram) return undefined;
+  unknown.push(...questions.flatMap((question) => unread(TOPICS[question], memory[question], context)));
   const worst = troubles.find(({ severity }) => severity === 'critical') ?? troubles[0];
-  const well = bonds.length > 0 ? `OK, ${count(bonds.length, 'bond')}` : 'OK';
-  const calm = unknown.length === 0 ? well : `${lines.length > 0 ? 'partly ' : ''}UNKNOWN`;
+  let state = 'OK';
+  if (worst) state = troubles.length > 1 ? `${worst.brief}, ${troubles.length - 1} more` : worst.brief;
+  else if (unknown.length > 0) state = lines.length > 0 ? 'partly UNKNOWN' : 'UNKNOWN';
+  else if (bonds.length > 0) state = `OK, ${count(bonds.length, 'bond')}`;
   const answers = [
     ...bonds,
-    ...lastGood(memory.corosync, scene),
-    ...lastGood(memory.pings, scene).filter(({ facts }) => facts.length > 0),
+    ...lastGood(memory.corosync, context),
+    ...lastGood(memory.pings, context).filter(({ facts }) => facts.length > 0),
   ];
   return {
-    state: worst ? `${worst.brief}${troubles.length > 1 ? `, ${troubles.length - 1} more` : ''}` : calm,
-    seenAt: answers.reduce((oldest, { at }) => Math.min(oldest, at), scene.at),
+    state,
+    seenAt: answers.reduce((oldest, { at }) => Math.min(oldest, at), context.at),
     troubles,
-    isWell: (key) => found.some((part) => part.proves?.(key, concerned[key] ?? [])),
-    ended: Object.fromEntries(found.flatMap(({ ended = {} }) => Object.entries(ended))),
+    isHealthy: (key) => findings.some((part) => part.proves?.(key, concerned[key] ?? [])),
+    ended: Object.fromEntries(findings.flatMap(({ ended = {} }) => Object.entries(ended))),
     lines,
     unknown,
-    ...(bonds.length > 0 ? { table: bondTable(bonds) } : {}),
-    advice: found.flatMap((part) => part.advice ?? []),
-    recovery: found.flatMap((part) => part.recovery ?? []),
+    table: bonds.length > 0 ? bondTable(bonds) : undefined,
+    advice: findings.flatMap((part) => part.advice ?? []),
+    recovery: findings.flatMap((part) => part.recovery ?? []),
   };
 }
 
@@ -109,7 +111,7 @@ export const networkSystem: System<NetworkMemory> = {
   system: 'network',
   title: 'Network',
   kinds: { bad: 'network-trouble', ok: 'network-ok' },
-  blank: {
+  initialMemory: {
     bonds: {},
     ovsbonds: {},
     addresses: {},
@@ -121,19 +123,21 @@ export const networkSystem: System<NetworkMemory> = {
     siteCut: false,
   },
   frozen: true,
-  asks(memory, scene) {
-    const seldom = unhurried(scene.world.limits.pace);
+  queries(memory, context) {
+    const seldom = unhurried(context.world.limits.pace);
     return [
-      ...askNodes('bonds', memory.bonds, scene),
-      ...askNodes('ovsbonds', memory.ovsbonds, scene),
-      ...askNodes('addresses', memory.addresses, scene, seldom),
-      ...askNodes('corosync', memory.corosync, scene, seldom),
-      ...askPings(memory, scene),
-      ...askCards(memory, scene),
+      ...askNodes('bonds', memory.bonds, context),
+      ...askNodes('ovsbonds', memory.ovsbonds, context),
+      ...askNodes('addresses', memory.addresses, context, seldom),
+      ...askNodes('corosync', memory.corosync, context, seldom),
+      ...pingQueries(memory, context),
+      ...askCards(memory, context),
     ];
   },
-  wants: (endpoint) =>
-    endpoint === STATUS || isCardList(endpoint) || Object.hasOwn(ANSWERS, nodeQuestion(endpoint)?.question ?? ''),
-  see,
-  judge,
+  readsEndpoint: (endpoint) =>
+    endpoint === CLUSTER_STATUS ||
+    isCardList(endpoint) ||
+    Object.hasOwn(ANSWERS, nodeQuestion(endpoint)?.question ?? ''),
+  record,
+  assess,
 };

@@ -13,29 +13,29 @@ const bonds = z.array(
     carries: z.boolean(),
     /** It has neither `miimon` nor ARP checks, so it goes on using a dead leg. Programs before 1.4.0 do not say. */
     unwatched: z.boolean().optional(),
-    /** Nothing else told the program whether its legs have a link. */
+    /** Nothing else showed the program whether its legs have a link. */
     unsensed: z.boolean().optional(),
     legs: z.array(
       z.object({
         name: z.string(),
-        /** refused: it has a link, but is not in the active LACP group. */
+        /** `refused` means that it has a link, but is not in the active LACP group. */
         state: z.enum(['up', 'down', 'refused']),
-        /** Of a refused leg: it has agreed on another group, which takes over. Programs before 1.4.0 do not say. */
+        /** A refused leg has agreed on another group, which takes over. Programs before 1.4.0 do not say. */
         standby: z.boolean().optional(),
       }),
     ),
   }),
 );
 
-/** By question (adapters/ssh/agent/parts/53-network.pl). */
+/** The form of the answer to each question (adapters/ssh/agent/parts/53-network.pl). */
 export const ANSWERS = {
   bonds,
   ovsbonds: bonds,
-  /** `servers`: of iSCSI, NFS and CIFS in that network. */
+  /** `servers` are those of iSCSI, NFS and CIFS in that network. */
   addresses: z.array(
     z.object({ device: z.string(), address: ip, network: z.string(), mtu: z.int(), servers: z.array(ip) }),
   ),
-  /** small: only small frames pass. own: too large for the node's own device or route. */
+  /** `small`: only small frames pass. `own`: the frame is too large for the node's own device or route. */
   pings: z.array(
     z.object({
       address: ip,
@@ -44,7 +44,7 @@ export const ANSWERS = {
       result: z.enum(['ok', 'small', 'own', 'silent']),
     }),
   ),
-  /** `microseconds`: to the slowest peer. `cut`: peers that only another link reaches. */
+  /** `microseconds` is the latency to the slowest peer. `cut` counts the peers that only another link reaches. */
   corosync: z.array(z.object({ link: z.int(), cut: z.int(), microseconds: z.number().nullable() })),
 };
 
@@ -57,12 +57,15 @@ export type Target =
 export type NetworkMemory = { readonly [Q in Question]: Readings<Fact<Q>[]> } & {
   /** By node: its address in the cluster. */
   readonly ips: Record<string, string>;
-  /** By `node address`: it has answered a ping. One that never has may be behind a firewall, or on a bridge of its own. */
+  /**
+   * By `node address`: it has answered a ping. One that never has may be behind a firewall, or on a bridge of its own.
+   */
   readonly answered: Record<string, true>;
-  /** By storage network: the addresses that its trouble did not reach when it was last judged. */
+  /** By storage network: the addresses that its trouble did not reach at the last assessment. */
   unreached?: Record<string, string[]>;
-  /** By node, the names of each card that has several. Only asked of a node that misses a leg. */
+  /** By node, the names of each network card that has several. Only a node that misses a leg is asked for them. */
   cards?: Record<string, string[][]>;
+  /** By key, what the alert has been about. */
   concerned?: Concerned;
   /** Corosync links that were slow and are not yet fast again. */
   slow: number[];
@@ -74,9 +77,9 @@ export type NetworkMemory = { readonly [Q in Question]: Readings<Fact<Q>[]> } & 
 export interface Findings {
   /** Whether the trouble of that key was one of this part, and all that it was `about` is seen to work. */
   proves?(key: string, about: readonly string[]): boolean;
-  /** By key, what went out of sight and was not seen mended. */
+  /** By key, what went out of sight and was not seen fixed. */
   readonly ended?: Readonly<Record<string, string>>;
-  /** `brief`: for `system list`. */
+  /** `brief` is what `system list` shows. */
   readonly troubles: readonly (Concerning & { readonly brief: string })[];
   readonly lines: readonly string[];
   readonly unknown?: readonly string[];
@@ -84,9 +87,9 @@ export interface Findings {
   readonly recovery?: readonly string[];
 }
 
-export const newest = (all: readonly { readonly at: number }[]): number =>
-  all.reduce((most, { at }) => Math.max(most, at), 0);
+export const newest = (items: readonly { readonly at: number }[]): number =>
+  items.reduce((latest, { at }) => Math.max(latest, at), 0);
 
-export const nodesOf = (all: readonly { readonly node: string }[]): string[] => [
-  ...new Set(all.map(({ node }) => node)),
+export const nodesOf = (items: readonly { readonly node: string }[]): string[] => [
+  ...new Set(items.map(({ node }) => node)),
 ];

@@ -1,19 +1,20 @@
 import { count } from '../../../../core/text/format.ts';
+import { MINUTE } from '../../../../core/time-units.ts';
 import { someOf } from '../../guest-names.ts';
 import { lastGood } from '../readings.ts';
 import type { Scene } from '../system.ts';
 import { type Findings, type NetworkMemory, newest, nodesOf } from './memory.ts';
 
-/** The addresses of `systems.mustAnswer`: one trouble for each, however many nodes miss it. */
-export function judgeMustAnswer(memory: NetworkMemory, scene: Scene): Findings[] {
-  const { nodes, limits } = scene.world;
-  const answers = lastGood(memory.pings, scene);
+/** Checks the addresses of `systems.mustAnswer`. Each is one trouble, however many nodes miss it. */
+export function judgeMustAnswer(memory: NetworkMemory, context: Scene): Findings[] {
+  const { nodes, limits } = context.world;
+  const answers = lastGood(memory.pings, context);
   return Object.entries(limits.systems.mustAnswer).map(([name, address]) => {
     const subject = `${name} (${address})`;
-    const all = answers.flatMap(({ facts, ...seen }) =>
-      facts.filter((one) => one.address === address && !one.from).map(({ result }) => ({ ...seen, result })),
+    const pings = answers.flatMap(({ facts, ...source }) =>
+      facts.filter((ping) => ping.address === address && !ping.from).map(({ result }) => ({ ...source, result })),
     );
-    const asked = all.filter(({ node, result }) => result !== 'ok' || nodes[node]?.online !== false);
+    const asked = pings.filter(({ node, result }) => result !== 'ok' || nodes[node]?.online !== false);
     const recovery = [`${subject} must answer before the nodes start.`];
     if (asked.length === 0)
       return {
@@ -23,23 +24,27 @@ export function judgeMustAnswer(memory: NetworkMemory, scene: Scene): Findings[]
         recovery,
       };
     const silent = asked.filter(({ result }) => result !== 'ok');
-    const isAll = silent.length === asked.length;
-    const who = someOf(nodesOf(silent), 4);
-    const trouble = {
+
+    const silentNodes = someOf(nodesOf(silent), 4);
+    let trouble: Findings['troubles'][number] = {
       key: `network/address/${name}`,
-      severity: isAll ? 'error' : 'warning',
+      severity: 'warning',
       brief: 'Address UNREACHABLE',
       title: `Address UNREACHABLE: ${subject}`,
-      means: [isAll ? 'No node gets an answer to ping.' : `No answer to ping from ${who}. The other nodes reach it.`],
-      next: isAll ? `check power and network of ${name}.` : `check the network of ${who}.`,
+      means: [`No answer to ping from ${silentNodes}. The other nodes reach it.`],
+      next: `check the network of ${silentNodes}.`,
       nodes: nodesOf(silent),
       parts: nodesOf(silent),
       seenAt: newest(silent),
-      after: 120,
+      after: 2 * MINUTE,
       subject,
       over: `${subject} answers again`,
       nature: 'wire',
-    } as const;
+    };
+    if (silent.length === asked.length) {
+      const means = ['No node gets an answer to ping.'];
+      trouble = { ...trouble, severity: 'error', means, next: `check power and network of ${name}.` };
+    }
     const lines = [`${subject} answers ${asked.length - silent.length} of ${count(asked.length, 'node')}.`];
     return {
       troubles: silent.length > 0 ? [trouble] : [],

@@ -6,43 +6,47 @@ import { neighbours } from './frames.ts';
 import { type Findings, type NetworkMemory, newest } from './memory.ts';
 
 /**
- * A provider's port stays up when the far site is gone, and to the cluster a cut looks like dead nodes. It is the link if
- * both sides still answer the bot, and neither the other.
+ * A provider's port stays up when the far site is gone, and to the cluster a cut looks like dead nodes. It is the link
+ * if both sides still answer the bot, and neither the other.
  */
 
 interface Side extends Site {
-  /** Two of its nodes ping and are pinged; those that the cluster has lost, where it has lost all. */
+  /** The two of its nodes that ping and are pinged. They are online ones, unless the cluster has lost all. */
   readonly speakers: readonly string[];
 }
 
 function sidesOf({ ips }: NetworkMemory, { world: { nodes, limits } }: Scene): Side[] {
   const withAgent = new Set(limits.withAgent);
   return limits.sites.flatMap((site) => {
-    const known = site.nodes.filter((node) => ips[node] && nodes[node] && withAgent.has(node));
-    const online = known.filter((node) => nodes[node]!.online);
-    return known.length > 0 ? [{ ...site, speakers: (online.length > 0 ? online : known).slice(0, 2) }] : [];
+    const askable = site.nodes.filter((node) => ips[node] && nodes[node] && withAgent.has(node));
+    if (askable.length === 0) return [];
+    const online = askable.filter((node) => nodes[node]?.online);
+    const candidates = online.length > 0 ? online : askable;
+    return [{ ...site, speakers: candidates.slice(0, 2) }];
   });
 }
 
-/** By node, addresses. */
-export function siteTargets(memory: NetworkMemory, scene: Scene): Map<string, string[]> {
-  const sides = sidesOf(memory, scene);
+/** Lists by node the addresses at other sites that it pings. */
+export function siteTargets(memory: NetworkMemory, context: Scene): Map<string, string[]> {
+  const sides = sidesOf(memory, context);
   return new Map(
-    sides.flatMap(({ speakers }, place) => {
-      const far = neighbours(sides, place).flatMap((side) => side.speakers.map((node) => memory.ips[node]!));
-      return far.length > 0 ? speakers.map((node) => [node, far] as const) : [];
+    sides.flatMap(({ speakers }, index) => {
+      const far = neighbours(sides, index).flatMap((side) => side.speakers.flatMap((node) => memory.ips[node] ?? []));
+      if (far.length === 0) return [];
+      return speakers.map((node) => [node, far] as const);
     }),
   );
 }
 
-function pingsOf(memory: NetworkMemory, from: Side, to: Side) {
+function pingsBetween(memory: NetworkMemory, from: Side, to: Side) {
   const far = new Set(to.nodes.map((node) => memory.ips[node]));
   return from.speakers.flatMap((node) => {
     const { good, failed } = memory.pings[node] ?? {};
-    return (good?.facts ?? [])
-      .filter((one) => far.has(one.address) && !one.from)
+    if (!good) return [];
+    return good.facts
+      .filter((ping) => far.has(ping.address) && !ping.from)
       .map(({ address, result }) => ({
-        at: good!.at,
+        at: good.at,
         isCurrent: !failed,
         passes: result === 'ok',
         hasPassed: memory.answered[`${node} ${address}`],
@@ -51,13 +55,13 @@ function pingsOf(memory: NetworkMemory, from: Side, to: Side) {
   });
 }
 
-function linkOf(memory: NetworkMemory, one: Side, other: Side, { world: { nodes } }: Scene) {
-  const ways = [pingsOf(memory, one, other), pingsOf(memory, other, one)];
+function assessLink(memory: NetworkMemory, near: Side, other: Side, { world: { nodes } }: Scene) {
+  const ways = [pingsBetween(memory, near, other), pingsBetween(memory, other, near)];
   const pings = ways.flat();
-  const lost = [...one.nodes, ...other.nodes].filter((node) => nodes[node]?.online === false);
+  const lost = [...near.nodes, ...other.nodes].filter((node) => nodes[node]?.online === false);
   const works = pings.some(({ passes }) => passes);
   return {
-    name: `${one.name}–${other.name}`,
+    name: `${near.name}–${other.name}`,
     lost,
     works,
     isSilent: pings.length > 0 && !works && (lost.length > 0 || pings.some(({ hasPassed }) => hasPassed)),
@@ -66,10 +70,11 @@ function linkOf(memory: NetworkMemory, one: Side, other: Side, { world: { nodes 
   };
 }
 
-export function judgeSites(memory: NetworkMemory, scene: Scene): Findings {
-  const sides = sidesOf(memory, scene);
+export function judgeSites(memory: NetworkMemory, context: Scene): Findings {
+  const sides = sidesOf(memory, context);
   const starts = sides.length > 2 ? sides : sides.slice(0, -1);
-  const links = starts.map((side, place) => linkOf(memory, side, sides[(place + 1) % sides.length]!, scene));
+  // The remainder is an index of `sides`.
+  const links = starts.map((side, index) => assessLink(memory, side, sides[(index + 1) % sides.length]!, context));
   const silent = links.filter(({ isSilent }) => isSilent);
   const cut = silent.filter(({ bothRun }) => bothRun);
   // What is not proved does not count towards the wait: the nodes of a site that boots do not answer at once.
@@ -97,16 +102,18 @@ export function judgeSites(memory: NetworkMemory, scene: Scene): Findings {
   } as const;
   return {
     troubles: memory.siteCut ? [trouble] : [],
-    proves: (key, about) => key === SITE_LINK_CUT && working.length > 0 && about.every((one) => working.includes(one)),
+    proves: (key, about) =>
+      key === SITE_LINK_CUT && working.length > 0 && about.every((name) => working.includes(name)),
     lines: links
       .filter(({ works }) => works)
-      .map(
-        ({ name, lost }) =>
-          `Site link ${name} works${lost.length > 0 ? `: it is not why the cluster lost ${someOf(lost, 3)}` : ''}.`,
-      ),
+      .map(({ name, lost }) => {
+        if (lost.length === 0) return `Site link ${name} works.`;
+        return `Site link ${name} works: it is not why the cluster lost ${someOf(lost, 3)}.`;
+      }),
     unknown: links.flatMap(({ name, at, works, isSilent, bothRun }) => {
       if (works || at === 0 || (isSilent && bothRun)) return [];
-      return `Site link ${name}: ${isSilent ? 'one side answers nobody, so the link or its nodes may be down' : 'no ping was ever answered'}`;
+      if (isSilent) return `Site link ${name}: one side answers nobody, so the link or its nodes may be down`;
+      return `Site link ${name}: no ping was ever answered`;
     }),
   };
 }

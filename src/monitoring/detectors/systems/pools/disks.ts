@@ -4,37 +4,38 @@ import { name, rows, text } from '../../read.ts';
 import { diskName } from '../disk-mail.ts';
 import { isResilvering } from './status.ts';
 
-/** The disks of a pool, from the tree of `zpool status`: what each is for, and how it is. */
+/** Reads the disks of a pool from the tree of `zpool status`: what each is for, and how it is. */
 
 export type Role = 'data' | 'log' | 'cache' | 'spare';
 
 export interface PoolDisk {
   readonly path: string;
   readonly state: string;
-  /** Not known of a disk that only a mail has named. */
+  /** It is unknown for a disk that only a mail has named. */
   readonly role?: Role;
-  /** Of one that ZFS knows by its number alone: where it was. */
+  /** The former path of a disk that ZFS knows by its number alone. */
   readonly was?: string;
   /** The name that stays with it, where a mail gave one beside its path. */
   readonly id?: string;
   readonly hasErrors?: boolean;
-  readonly counted?: Counted;
+  /** Its error counters, if any is above zero. */
+  readonly counted?: ErrorCounts;
   /** The sum of its errors when they were first seen. */
   readonly countedFirst?: number;
   /** A spare or a new disk stands beside it. */
   readonly relief?: 'spare' | 'replacing';
-  /** That one holds all its data by now. */
+  /** That spare or new disk holds all its data by now. */
   readonly isRelieved?: boolean;
 }
 
-interface Counted {
+interface ErrorCounts {
   readonly read: number;
   readonly write: number;
   readonly checksum: number;
 }
 
 /** Proxmox reads `1.2K` as 1.2, so a fraction means thousands at least. */
-const counter = num.transform((said) => (Number.isInteger(said) ? said : Math.round(said * 1000))).catch(0);
+const counter = num.transform((value) => (Number.isInteger(value) ? value : Math.round(value * 1000))).catch(0);
 const vdev = z.object({
   name,
   state: maybe(text),
@@ -47,18 +48,19 @@ const vdev = z.object({
 type Vdev = z.output<typeof vdev>;
 
 /** The other headings, `special` and `dedup`, hold data that exists nowhere else. */
-const HEADINGS = new Map<string, Role>([
+const ROLE_BY_HEADING = new Map<string, Role>([
   ['logs', 'log'],
   ['cache', 'cache'],
   ['spares', 'spare'],
 ]);
 
-/** The disks, not the mirrors they are in. */
+/** Lists the disks, not the mirrors that they are in. */
 export function disksIn(children: unknown, scan: string): PoolDisk[] {
   const isCopying = isResilvering(scan);
   return rows(vdev, children).flatMap((top) => {
     // A pool may be called `cache`, but then it has a state.
-    const role = (top.state ? undefined : HEADINGS.get(top.name)) ?? 'data';
+    if (top.state) return leavesOf(top, 'data', isCopying);
+    const role = ROLE_BY_HEADING.get(top.name) ?? 'data';
     return leavesOf(top, role, isCopying);
   });
 }
@@ -70,13 +72,16 @@ function leavesOf(parent: Vdev, role: Role, isCopying: boolean): PoolDisk[] {
   const [old, ...others] = below;
   if (!relief || !old) return below;
   const isRelieved = !isCopying && others.some(({ state }) => state === 'ONLINE');
-  return [{ ...old, relief: old.relief ?? relief, ...(isRelieved && { isRelieved }) }, ...others];
+  const relieved = { ...old, relief: old.relief ?? relief };
+  if (isRelieved) relieved.isRelieved = true;
+  return [relieved, ...others];
 }
 
 function diskOf({ name: path, msg, read, write, cksum }: Vdev, state: string, role: Role): PoolDisk {
   const was = /^was (\/.+?)(\/old)?$/.exec(msg)?.[1];
-  const errors = read + write + cksum > 0 && { hasErrors: true, counted: { read, write, checksum: cksum } };
-  return { path, state, role, ...(was && { was }), ...errors };
+  const disk = { path, state, role, was };
+  if (read + write + cksum > 0) return { ...disk, hasErrors: true, counted: { read, write, checksum: cksum } };
+  return disk;
 }
 
 export const nameOf = ({ path, was }: PoolDisk): string => diskName(was ?? path);
@@ -92,20 +97,21 @@ export const isBesidePool = ({ role }: PoolDisk): boolean => role === 'cache' ||
 export const widthOf = (disks: readonly PoolDisk[]): number =>
   disks.filter(({ role, relief }) => role === 'data' && !relief).length;
 
-const sumOf = ({ counted }: PoolDisk): number => (counted ? counted.read + counted.write + counted.checksum : 0);
+const errorSumOf = ({ counted }: PoolDisk): number => (counted ? counted.read + counted.write + counted.checksum : 0);
 
 /** So many more errors are no accident of one bad block. */
-const GROWTH = 5;
+const SIGNIFICANT_GROWTH = 5;
 
-export const hasGrown = (disk: PoolDisk): boolean => sumOf(disk) >= (disk.countedFirst ?? sumOf(disk)) + GROWTH;
+export const hasGrown = (disk: PoolDisk): boolean =>
+  errorSumOf(disk) >= (disk.countedFirst ?? errorSumOf(disk)) + SIGNIFICANT_GROWTH;
 
-/** Those that are not well, each with the errors that it had at first. */
+/** Picks the disks that are not healthy, each with the errors that it had at first. */
 export function unwellOf(disks: readonly PoolDisk[], before: readonly PoolDisk[]): PoolDisk[] {
   return disks
     .filter((disk) => isOut(disk) || disk.hasErrors || disk.relief === 'spare')
     .map((disk) => {
-      const earlier = before.find((one) => nameOf(one) === nameOf(disk));
-      const countedFirst = disk.counted && Math.min(earlier?.countedFirst ?? sumOf(disk), sumOf(disk));
+      const earlier = before.find((other) => nameOf(other) === nameOf(disk));
+      const countedFirst = disk.counted && Math.min(earlier?.countedFirst ?? errorSumOf(disk), errorSumOf(disk));
       return { ...disk, id: earlier?.id, countedFirst };
     });
 }

@@ -5,19 +5,19 @@ import { hasFailed, hasGrown, isOffline, isOut, nameOf, type PoolDisk } from './
 import { type Labels, labelOf } from './labels.ts';
 import { isResilvering } from './status.ts';
 
-/** What the state of a pool means and asks for, in the same words for its alert and for `system show`. */
+/** Says what the state of a pool means and asks for, in the same words for its alert and for `system show`. */
 
 export interface PoolState {
   readonly node: string;
   readonly name: string;
   readonly health: string;
   readonly scan: string;
-  /** Only those that are not well. */
+  /** The disks that are not healthy. */
   readonly disks: readonly PoolDisk[];
 }
 
 export interface Finding {
-  /** For a row of a table. */
+  /** The state in a word or two, for a row of a table. */
   readonly word: string;
   readonly kind: NewsKind;
   readonly severity: Severity;
@@ -28,13 +28,13 @@ export interface Finding {
 
 const LESS_PROTECTED = 'The pool works, but is less protected if another disk fails.';
 export const WAIT = 'wait for the resilver, and pull no other disk until it ends.';
-/** Mail, list and tree tell of one failure in turn. Their next steps begin alike, so that people are notified once. */
-const CHECK = 'check cable and SMART values';
-const REPLACE = `${CHECK}, and replace what is broken.`;
+/** Mail, list and tree report one failure in turn. Their next steps begin alike, so that people are notified once. */
+const CHECK_HARDWARE = 'check cable and SMART values';
+const CHECK_AND_REPLACE = `${CHECK_HARDWARE}, and replace what is broken.`;
 
 const shownName = (disk: PoolDisk): string => disk.id ?? nameOf(disk);
 const namesOf = (disks: readonly PoolDisk[]): string => someOf([...new Set(disks.map(shownName))], 3) || 'one disk';
-const inPool = ({ name, node }: PoolState, disks: readonly PoolDisk[]) =>
+const nameDisksInPool = ({ name, node }: PoolState, disks: readonly PoolDisk[]) =>
   `${namesOf(disks)} in pool ${name} on ${node}`;
 
 export const isUsable = (health: string): boolean => health === 'ONLINE' || health === 'DEGRADED';
@@ -45,25 +45,30 @@ const holdsData = ({ role = 'data' }: PoolDisk): boolean => role === 'data';
 export const isUnexplained = ({ health, disks }: PoolState): boolean =>
   health === 'DEGRADED' && !disks.some((disk) => isOut(disk) && (holdsData(disk) || disk.role === 'log'));
 
-/** The gravest thing about the pool and its disks. Damaged data is a finding of its own. */
+type SomeDisks = readonly [PoolDisk, ...PoolDisk[]];
+const hasAny = (disks: readonly PoolDisk[]): disks is SomeDisks => disks.length > 0;
+
+/** Finds the gravest thing about the pool and its disks. Damaged data is a finding of its own. */
 export function findingOf(pool: PoolState): Finding | undefined {
   const { health, disks } = pool;
-  if (!isUsable(health)) return unusable(pool);
-  if (isUnexplained(pool)) return unexplained(pool);
+  if (!isUsable(health)) return unusableFinding(pool);
+  if (isUnexplained(pool)) return unexplainedFinding(pool);
   const missing = disks.filter((disk) => holdsData(disk) && isOut(disk) && !disk.isRelieved);
-  if (missing.some(hasFailed)) return failed(pool, missing.filter(hasFailed));
+  const broken = missing.filter(hasFailed);
+  if (hasAny(broken)) return failedDiskFinding(pool, broken);
   const erring = disks.filter((disk) => disk.hasErrors && !isOut(disk));
-  if (erring.some(hasGrown)) return withErrors(pool, erring);
-  if (missing.length > 0) return offline(pool, missing);
+  if (erring.some(hasGrown)) return diskErrorsFinding(pool, erring);
+  if (hasAny(missing)) return offlineDiskFinding(pool, missing);
   const relieved = disks.filter((disk) => holdsData(disk) && isOut(disk));
-  if (relieved.length > 0) return takenOver(pool, relieved);
-  const helpers = disks.filter(isOut);
-  if (helpers.length > 0) return helperIsOut(pool, helpers);
-  if (erring.length > 0) return withErrors(pool, erring);
-  return disks.length > 0 ? takenOver(pool, disks) : undefined;
+  if (hasAny(relieved)) return takenOverFinding(pool, relieved);
+  const auxiliary = disks.filter(isOut);
+  if (auxiliary.length > 0) return auxiliaryDiskFinding(pool, auxiliary);
+  if (erring.length > 0) return diskErrorsFinding(pool, erring);
+  if (!hasAny(disks)) return undefined;
+  return takenOverFinding(pool, disks);
 }
 
-function unusable({ name, node, health }: PoolState): Finding {
+function unusableFinding({ name, node, health }: PoolState): Finding {
   const common = {
     word: health,
     kind: 'zfs-degraded',
@@ -79,144 +84,152 @@ function unusable({ name, node, health }: PoolState): Finding {
   };
 }
 
-function unexplained({ name, node, scan }: PoolState): Finding {
+function unexplainedFinding({ name, node, scan }: PoolState): Finding {
   return {
     word: 'DEGRADED',
     kind: 'zfs-degraded',
     severity: 'error',
     title: `ZFS pool DEGRADED: ${name} on ${node}`,
     says: 'The pool works, but one of its disks does not.',
-    next: isResilvering(scan) ? WAIT : `${CHECK} of the disk that zpool status ${name} names on ${node}.`,
+    next: isResilvering(scan) ? WAIT : `${CHECK_HARDWARE} of the disk that zpool status ${name} names on ${node}.`,
   };
 }
 
-function failed(pool: PoolState, disks: readonly PoolDisk[]): Finding {
+function failedDiskFinding(pool: PoolState, disks: SomeDisks): Finding {
   const { name, node, health, scan } = pool;
   const isRoleKnown = disks.some(({ role }) => role !== undefined);
+  let title = `ZFS disk ${disks.at(-1)!.state}: ${nameDisksInPool(pool, disks)}`;
+  if (health === 'DEGRADED') title = `ZFS pool DEGRADED: ${name} on ${node}, ${namesOf(disks)} failed`;
   return {
     word: 'DEGRADED',
     kind: 'zfs-degraded',
     severity: 'error',
-    title:
-      health === 'DEGRADED'
-        ? `ZFS pool DEGRADED: ${name} on ${node}, ${namesOf(disks)} failed`
-        : `ZFS disk ${disks.at(-1)!.state}: ${inPool(pool, disks)}`,
+    title,
     says: isRoleKnown ? LESS_PROTECTED : 'Unless it is a cache, log or spare disk, the pool is less protected now.',
-    next: isResilvering(scan) ? WAIT : REPLACE,
+    next: isResilvering(scan) ? WAIT : CHECK_AND_REPLACE,
   };
 }
 
-const backOnline = ({ name, node }: PoolState, { path }: PoolDisk) =>
+const backOnlineStep = ({ name, node }: PoolState, { path }: PoolDisk) =>
   `when the work on it is done, run zpool online ${name} ${path} on ${node}.`;
 
-function offline(pool: PoolState, disks: readonly PoolDisk[]): Finding {
+function offlineDiskFinding(pool: PoolState, disks: SomeDisks): Finding {
   return {
     word: 'disk OFFLINE',
     kind: 'zfs-degraded',
     severity: 'warning',
-    title: `ZFS disk taken OFFLINE: ${inPool(pool, disks)}`,
+    title: `ZFS disk taken OFFLINE: ${nameDisksInPool(pool, disks)}`,
     says: `Somebody took it offline. ${LESS_PROTECTED}`,
-    next: isResilvering(pool.scan) ? WAIT : backOnline(pool, disks[0]!),
+    next: isResilvering(pool.scan) ? WAIT : backOnlineStep(pool, disks[0]),
   };
 }
 
-function takenOver(pool: PoolState, disks: readonly PoolDisk[]): Finding {
+function takenOverFinding(pool: PoolState, disks: SomeDisks): Finding {
   const { name, node, health, scan } = pool;
-  const { relief, isRelieved, path } = disks[0]!;
+  const { relief, isRelieved, path } = disks[0];
   const common = { kind: 'zfs-degraded', severity: 'warning' } as const;
-  const called = health === 'DEGRADED' ? ' ZFS calls it DEGRADED until the old disk has left it.' : '';
-  const says = isRelieved ? `The pool has all its copies.${called}` : 'The pool works.';
+  let says = isRelieved ? 'The pool has all its copies.' : 'The pool works.';
+  if (isRelieved && health === 'DEGRADED') says += ' ZFS calls it DEGRADED until the old disk has left it.';
   if (relief === 'replacing')
     return {
       ...common,
       word: 'disk replaced',
-      title: `ZFS disk REPLACED: ${inPool(pool, disks)}`,
+      title: `ZFS disk REPLACED: ${nameDisksInPool(pool, disks)}`,
       says,
       next: `if zpool status ${name} on ${node} still lists the old disk, run zpool detach ${name} ${path}.`,
     };
+  const replaceOrKeep = `replace the old disk, or keep the spare in its place: zpool detach ${name} ${path} on ${node}.`;
   return {
     ...common,
     word: 'spare IN USE',
-    title: `ZFS spare has taken over from ${inPool(pool, disks)}`,
+    title: `ZFS spare has taken over from ${nameDisksInPool(pool, disks)}`,
     says,
-    next: isResilvering(scan)
-      ? WAIT
-      : `replace the old disk, or keep the spare in its place: zpool detach ${name} ${path} on ${node}.`,
+    next: isResilvering(scan) ? WAIT : replaceOrKeep,
   };
 }
 
-/** The gravest first. */
-const WITHOUT = [
+/** What it means to lose a disk that holds no data, the gravest first. */
+const MEANING_BY_ROLE = [
   ['log', 'The data disks are not affected. Synchronous writes may be slower.'],
   ['spare', 'No data is at risk, but this spare cannot take over when a disk fails.'],
   ['cache', 'No data is at risk: a cache holds only copies. Reads may be slower.'],
 ] as const;
 
-function helperIsOut(pool: PoolState, out: readonly PoolDisk[]): Finding {
-  const [role, says] = WITHOUT.find(([one]) => out.some((disk) => disk.role === one))!;
-  const disks = out.filter((disk) => disk.role === role);
-  const { state } = disks.find(hasFailed) ?? disks[0]!;
-  return {
-    word: `${role} ${state}`,
-    kind: 'zfs-degraded',
-    severity: 'warning',
-    title: `ZFS ${role} disk ${state}: ${inPool(pool, disks)}`,
-    says,
-    next: out.every(isOffline) ? backOnline(pool, disks[0]!) : REPLACE,
-  };
+function auxiliaryDiskFinding(pool: PoolState, out: readonly PoolDisk[]): Finding {
+  for (const [role, says] of MEANING_BY_ROLE) {
+    const disks = out.filter((disk) => disk.role === role);
+    if (!hasAny(disks)) continue;
+    const { state } = disks.find(hasFailed) ?? disks[0];
+    return {
+      word: `${role} ${state}`,
+      kind: 'zfs-degraded',
+      severity: 'warning',
+      title: `ZFS ${role} disk ${state}: ${nameDisksInPool(pool, disks)}`,
+      says,
+      next: out.every(isOffline) ? backOnlineStep(pool, disks[0]) : CHECK_AND_REPLACE,
+    };
+  }
+  throw new Error(`no log, spare or cache disk of pool ${pool.name} is out`);
 }
 
-function withErrors({ name, node }: PoolState, disks: readonly PoolDisk[]): Finding {
-  const isGrowing = disks.some(hasGrown);
+function diskErrorsFinding({ name, node }: PoolState, disks: readonly PoolDisk[]): Finding {
   const where = `on ${node}: ${namesOf(disks)} in ZFS pool ${name}`;
-  return {
+  const common = {
     word: 'with ERRORS',
     kind: 'drive-trouble',
-    severity: isGrowing ? 'error' : 'warning',
-    title: isGrowing ? `Disk errors GROW ${where}` : `Disk ERRORS ${where}`,
     says: 'The pool works, but a disk or its cable may be failing.',
-    next: isGrowing
-      ? 'replace the disk, unless its cable is the cause.'
-      : `${CHECK}. If they are fine, run zpool clear ${name} on ${node}.`,
-  };
+  } as const;
+  if (disks.some(hasGrown)) {
+    const next = 'replace the disk, unless its cable is the cause.';
+    return { ...common, severity: 'error', title: `Disk errors GROW ${where}`, next };
+  }
+  const next = `${CHECK_HARDWARE}. If they are fine, run zpool clear ${name} on ${node}.`;
+  return { ...common, severity: 'warning', title: `Disk ERRORS ${where}`, next };
 }
 
-/** `errors`: undefined where a mail did not count them. */
+/** `errors` is 0 or undefined where a mail did not count them. */
 export function damageOf({ name, node }: Pick<PoolState, 'name' | 'node'>, errors: number | undefined): Finding {
+  let title = `ZFS data DAMAGED: ${name} on ${node}`;
+  if (errors) title += `, ${count(errors, 'error')}`;
   return {
     word: 'DAMAGED',
     kind: 'zfs-degraded',
     severity: 'critical',
-    title: `ZFS data DAMAGED: ${name} on ${node}${errors ? `, ${count(errors, 'error')}` : ''}`,
+    title,
     says: 'Files or disks on it are broken. Backups and replication of their guests fail until that is mended.',
     next: `run zpool status -v ${name} on ${node}, restore what it names from an older backup, and scrub the pool.`,
   };
 }
 
-/** What is wrong with a disk, by a name that changes only when something else is. */
+/** Names a disk among the parts of an alert. The name changes only when something else is wrong with the disk. */
 export function partOf(disk: PoolDisk): string {
   if (hasFailed(disk)) return nameOf(disk);
-  return `${nameOf(disk)} ${isOffline(disk) ? 'offline' : 'errors'}`;
+  if (isOffline(disk)) return `${nameOf(disk)} offline`;
+  return `${nameOf(disk)} errors`;
 }
 
-function conditionOf(disk: PoolDisk): string {
+function describeCondition(disk: PoolDisk): string {
   if (isOut(disk)) return `is ${disk.state}`;
   const kinds = Object.entries(disk.counted ?? {}).filter(([, errors]) => errors > 0);
-  const said = kinds.map(([kind, errors]) => count(errors, `${kind} error`)).join(', ');
-  const spare = disk.relief === 'spare' ? [disk.isRelieved ? 'a spare has taken over' : 'a spare is taking over'] : [];
-  return [disk.hasErrors ? `has ${said || 'errors'}` : 'is ONLINE', ...spare].join(', and ');
+  const counts = kinds.map(([kind, errors]) => count(errors, `${kind} error`)).join(', ');
+  const condition = disk.hasErrors ? `has ${counts || 'errors'}` : 'is ONLINE';
+  if (disk.relief !== 'spare') return condition;
+  if (disk.isRelieved) return `${condition}, and a spare has taken over`;
+  return `${condition}, and a spare is taking over`;
 }
 
-const MOST_LINES = 6;
+const MAX_LINES = 6;
 
-/** A line for each disk that is not well, unless the title says as much. */
+/** Gives a line for each disk that is not healthy, unless the title says as much. */
 export function diskLines({ node, disks }: PoolState, labels: Labels, at: number): string[] {
   const lines = disks.flatMap((disk) => {
     const label = labelOf(labels[node], disk, at);
     if (disks.length === 1 && !label && !disk.counted) return [];
-    const what = disk.role && disk.role !== 'data' ? `${disk.role} disk` : 'disk';
-    return `${sentence(what)} ${shownName(disk)} ${conditionOf(disk)}${label ? `: ${label}` : ''}.`;
+    const noun = disk.role && disk.role !== 'data' ? `${disk.role} disk` : 'disk';
+    const line = `${sentence(noun)} ${shownName(disk)} ${describeCondition(disk)}`;
+    return label ? `${line}: ${label}.` : `${line}.`;
   });
-  const more = lines.length - MOST_LINES;
-  return more > 0 ? [...lines.slice(0, MOST_LINES), `… and ${more} more.`] : lines;
+  const more = lines.length - MAX_LINES;
+  if (more > 0) return [...lines.slice(0, MAX_LINES), `… and ${more} more.`];
+  return lines;
 }

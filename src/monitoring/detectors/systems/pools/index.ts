@@ -5,58 +5,72 @@ import { DAY } from '../../../../core/time-units.ts';
 import { someOf } from '../../guest-names.ts';
 import { lastGood, nodeEndpoint, unread } from '../readings.ts';
 import type { Ask, Judged, Scene, System } from '../system.ts';
-import { type Pool, type PoolsMemory, see, wants } from './memory.ts';
+import { type Pool, type PoolsMemory, readsEndpoint, record } from './memory.ts';
 import { progressOf } from './status.ts';
 import { keyOf, type PlacedPool, troublesOf, wordOf } from './trouble.ts';
 
-/** ZFS pools, from what monitoring asks Proxmox anyway. Only the bays need SSH. */
+/** Reports on ZFS pools, from what monitoring asks Proxmox anyway. Only the bays need SSH. */
 
-/** Days: Debian scrubs on the second Sunday of each month, so at most 35 apart, and a scrub may take some. */
-const OVERDUE = 45;
+/** Debian scrubs on the second Sunday of each month, so at most 35 days apart, and a scrub may take some more. */
+const SCRUB_OVERDUE_DAYS = 45;
 
-const isBad = (pool: PlacedPool) => wordOf(pool) !== 'ONLINE';
-const named = ({ name, node }: PlacedPool) => `${name} on ${node}`;
+const isUnhealthy = (pool: PlacedPool) => wordOf(pool) !== 'ONLINE';
+const nameWithNode = ({ name, node }: PlacedPool) => `${name} on ${node}`;
 
-function asks(memory: PoolsMemory, { world: { nodes, limits } }: Scene): Ask[] {
+function queries(memory: PoolsMemory, { world: { nodes, limits } }: Scene): Ask[] {
   const withAgent = new Set(limits.withAgent);
   return Object.entries(memory.nodes).flatMap(([node, { good }]) => {
     if (!good?.facts.length || !nodes[node]?.online) return [];
-    const bad = good.facts.filter((pool) => isBad({ ...pool, node, at: good.at }));
-    const every = bad.length > 0 ? unhurried(limits.pace) : limits.pace.slow;
-    return [
-      ...(withAgent.has(node) ? [nodeEndpoint(node, 'disks')] : []),
-      ...(withAgent.has(node) && !memory.unlabelled[node] ? [] : [`/nodes/${node}/disks/list?skipsmart=1`]),
-      ...bad.map(({ name }) => `/nodes/${node}/disks/zfs/${encodeURIComponent(name)}`),
-    ].map((endpoint) => ({ endpoint, every }));
+    const unhealthy = good.facts.filter((pool) => isUnhealthy({ ...pool, node, at: good.at }));
+    const every = unhealthy.length > 0 ? unhurried(limits.pace) : limits.pace.slow;
+    const endpoints: string[] = [];
+    if (withAgent.has(node)) endpoints.push(nodeEndpoint(node, 'disks'));
+    if (!withAgent.has(node) || memory.unlabelled[node]) endpoints.push(`/nodes/${node}/disks/list?skipsmart=1`);
+    for (const { name } of unhealthy) endpoints.push(`/nodes/${node}/disks/zfs/${encodeURIComponent(name)}`);
+    return endpoints.map((endpoint) => ({ endpoint, every }));
   });
 }
 
-function judge(memory: PoolsMemory, scene: Scene): Judged | undefined {
-  const all = lastGood(memory.nodes, scene).flatMap(({ node, at, facts }) => facts.map((it) => ({ ...it, node, at })));
+function summarizeState(
+  all: readonly PlacedPool[],
+  unhealthy: readonly PlacedPool[],
+  isPartlyUnknown: boolean,
+): string {
+  const [word, otherWord] = new Set(unhealthy.map(wordOf));
+  if (otherWord) return `${unhealthy.length} of ${all.length} NOT OK`;
+  if (word) return `${unhealthy.length} of ${all.length} ${word}`;
+  if (isPartlyUnknown) return 'partly unknown';
+  return `OK, ${count(all.length, 'pool')}`;
+}
+
+function assess(memory: PoolsMemory, context: Scene): Judged | undefined {
+  const all = lastGood(memory.nodes, context).flatMap(({ node, at, facts }) =>
+    facts.map((pool) => ({ ...pool, node, at })),
+  );
   if (all.length === 0) return undefined;
-  const bad = all.filter(isBad);
-  const well = all.filter((pool) => !isBad(pool));
-  const silent = all.filter(({ isUnread }) => isUnread).map(named);
-  const unknown = [
-    ...unread('Pools', memory.nodes, scene),
-    ...(silent.length > 0 ? [`Disks and scrub of ${someOf(silent, 3)}: no answer that could be read`] : []),
-  ];
-  const words = new Set(bad.map(wordOf));
-  const calm = unknown.length > 0 ? 'partly unknown' : `OK, ${count(all.length, 'pool')}`;
+  const unhealthy = all.filter(isUnhealthy);
+  const healthy = all.filter((pool) => !isUnhealthy(pool));
+  const silent = all.filter(({ isUnread }) => isUnread).map(nameWithNode);
+  const unknown = unread('Pools', memory.nodes, context);
+  if (silent.length > 0) unknown.push(`Disks and scrub of ${someOf(silent, 3)}: no answer that could be read`);
   return {
-    state: bad[0] ? `${bad.length} of ${all.length} ${words.size === 1 ? wordOf(bad[0]) : 'NOT OK'}` : calm,
+    state: summarizeState(all, unhealthy, unknown.length > 0),
     seenAt: Math.min(...all.map(({ at }) => at)),
-    troubles: bad.flatMap((pool) => troublesOf(pool, memory.labels, scene.at)),
-    isWell: (key) => well.some((pool) => keyOf(pool) === key),
+    troubles: unhealthy.flatMap((pool) => troublesOf(pool, memory.labels, context.at)),
+    isHealthy: (key) => healthy.some((pool) => keyOf(pool) === key),
     unknown,
-    lines: [...bad, ...well].flatMap(scrubLines).slice(0, 6),
+    lines: [...unhealthy, ...healthy].flatMap(scrubLines).slice(0, 6),
     table: {
       columns: ['Pool', 'State', 'Last scrub'],
-      rows: [...bad, ...well].map((pool) => [`${pool.node} ${pool.name}`, wordOf(pool), lastScrub(pool, scene.at)]),
+      rows: [...unhealthy, ...healthy].map((pool) => [
+        `${pool.node} ${pool.name}`,
+        wordOf(pool),
+        describeLastScrub(pool, context.at),
+      ]),
     },
-    advice: unscrubbed(all, scene.at),
+    advice: scrubAdvice(all, context.at),
     recovery: [
-      `ZFS pools: ${someOf(all.map(named), 8)}.`,
+      `ZFS pools: ${someOf(all.map(nameWithNode), 8)}.`,
       'After an outage: check zpool status -x on each node. Replace one disk at a time, found by its serial number.',
     ],
   };
@@ -66,42 +80,50 @@ const isNeverScrubbed = ({ status }: Pool) => status !== undefined && /^(none re
 const isPaused = ({ status }: Pool) => status?.scan.startsWith('scrub paused') === true;
 const isClean = ({ status }: Pool) => status?.scrub?.errors === 0 && /^0B?$/.test(status.scrub.repaired);
 
-function lastScrub(pool: Pool, now: number): string {
+function describeLastScrub(pool: Pool, now: number): string {
   const scrub = pool.status?.scrub;
   if (isNeverScrubbed(pool) && !scrub) return 'never';
   if (!scrub) return /^scrub (paused|canceled)/.exec(pool.status?.scan ?? '')?.[1] ?? 'unknown';
   const days = Math.floor((now - scrub.at) / DAY);
-  return `${days < 1 ? '<1' : days} d ago, ${isClean(pool) ? 'OK' : 'ERRORS'}`;
+  const age = days < 1 ? '<1' : days;
+  const result = isClean(pool) ? 'OK' : 'ERRORS';
+  return `${age} d ago, ${result}`;
 }
 
 function scrubLines(pool: PlacedPool): string[] {
   const { scan = '', scrub } = pool.status ?? {};
-  const running = !isBad(pool) && progressOf(scan);
-  if (running) return [`Pool ${named(pool)}. ${running}`];
-  if (isPaused(pool)) return [`The scrub of ${named(pool)} is paused.`];
+  const running = !isUnhealthy(pool) && progressOf(scan);
+  if (running) return [`Pool ${nameWithNode(pool)}. ${running}`];
+  if (isPaused(pool)) return [`The scrub of ${nameWithNode(pool)} is paused.`];
   if (!scrub || isClean(pool)) return [];
-  return [`The last scrub of ${named(pool)} repaired ${scrub.repaired}, and left ${count(scrub.errors, 'error')}.`];
+  return [
+    `The last scrub of ${nameWithNode(pool)} repaired ${scrub.repaired}, and left ${count(scrub.errors, 'error')}.`,
+  ];
 }
 
-function unscrubbed(pools: readonly PlacedPool[], now: number): SystemAdvice[] {
-  const isOverdue = ({ status }: Pool) => now - (status?.scrub?.at ?? status?.unscrubbedSince ?? now) > OVERDUE * DAY;
+function scrubAdvice(pools: readonly PlacedPool[], now: number): SystemAdvice[] {
+  const isOverdue = ({ status }: Pool) =>
+    now - (status?.scrub?.at ?? status?.unscrubbedSince ?? now) > SCRUB_OVERDUE_DAYS * DAY;
   return pools
     .filter(({ health, status }) => health === 'ONLINE' && !progressOf(status?.scan ?? ''))
     .filter((pool) => isNeverScrubbed(pool) || isOverdue(pool))
-    .map((pool) => ({
-      key: `storage/zfs/${pool.node}/${pool.name}/scrub`,
-      says: `ZFS pool ${named(pool)} had no scrub in the last ${OVERDUE} days: damaged data would go unnoticed.`,
-      next: `run zpool scrub ${pool.name} on ${pool.node}${isPaused(pool) ? ', which goes on with the paused one' : ''}.`,
-    }));
+    .map((pool) => {
+      const resumes = isPaused(pool) ? ', which goes on with the paused one' : '';
+      return {
+        key: `storage/zfs/${pool.node}/${pool.name}/scrub`,
+        says: `ZFS pool ${nameWithNode(pool)} had no scrub in the last ${SCRUB_OVERDUE_DAYS} days: damaged data would go unnoticed.`,
+        next: `run zpool scrub ${pool.name} on ${pool.node}${resumes}.`,
+      };
+    });
 }
 
 export const poolsSystem: System<PoolsMemory> = {
   system: 'storage',
   title: 'ZFS',
   kinds: { bad: 'zfs-degraded', ok: 'zfs-ok' },
-  blank: { nodes: {}, labels: {}, unlabelled: {} },
-  asks,
-  wants,
-  see,
-  judge,
+  initialMemory: { nodes: {}, labels: {}, unlabelled: {} },
+  queries,
+  readsEndpoint,
+  record,
+  assess,
 };

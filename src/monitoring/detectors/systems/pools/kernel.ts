@@ -3,7 +3,7 @@ import { maybe, num } from '../../../../core/pve/answers/fields.ts';
 import { name } from '../../read.ts';
 import { nodeQuestion } from '../readings.ts';
 
-/** The pools as the node's kernel shows them, which it does even while `zpool` hangs. */
+/** Describes the pools as the node's kernel shows them, which it does even while `zpool` hangs. */
 
 export const KERNEL_POOLS = 'txgs';
 

@@ -1,12 +1,16 @@
 import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
 import { maybe } from '../../../../core/pve/answers/fields.ts';
+import { MINUTE } from '../../../../core/time-units.ts';
 import { name, pathOf } from '../../read.ts';
 import { diskName } from '../disk-mail.ts';
 import { nodeQuestion } from '../readings.ts';
 import { nameOf, type PoolDisk } from './disks.ts';
 
-/** Serial number and bay of each disk. Somebody pulls the disk that a card names: better none than a wrong one. */
+/**
+ * Keeps the serial number and bay of each disk. Somebody pulls the disk that a card names, so no label is better than a
+ * wrong one.
+ */
 
 const label = z.object({
   /** Names that stay with the disk. */
@@ -21,53 +25,60 @@ type Label = z.output<typeof label>;
 /** By node. */
 export type Labels = Record<string, { readonly at: number; readonly disks: readonly Label[] }>;
 
-const ofAgent = z.object({ disks: z.array(label) }).transform(({ disks }) => disks);
-const known = maybe(name.refine((said) => said !== 'unknown'));
-const ofApi = z.array(
-  z.object({ devpath: name, by_id_link: known, wwn: known, serial: known }).transform(
-    ({ devpath, by_id_link, wwn, serial }): Label => ({
-      ids: [
-        ...(by_id_link ? [diskName(by_id_link)] : []),
-        ...(wwn ? [`${wwn.startsWith('0x') ? 'wwn' : 'nvme'}-${wwn}`] : []),
-      ],
-      places: [diskName(devpath)],
-      // Of a SAS disk Proxmox gives the world wide name as its serial number.
-      serial: serial === wwn?.replace(/^0x/, '') ? undefined : serial,
+const agentAnswer = z.object({ disks: z.array(label) }).transform(({ disks }) => disks);
+const nameIfKnown = maybe(name.refine((value) => value !== 'unknown'));
+const apiAnswer = z.array(
+  z
+    .object({ devpath: name, by_id_link: nameIfKnown, wwn: nameIfKnown, serial: nameIfKnown })
+    .transform((disk): Label => {
+      const { devpath, by_id_link, wwn, serial } = disk;
+      const ids: string[] = [];
+      if (by_id_link) ids.push(diskName(by_id_link));
+      if (wwn) ids.push(wwn.startsWith('0x') ? `wwn-${wwn}` : `nvme-${wwn}`);
+      // For a SAS disk Proxmox gives the world wide name as its serial number.
+      const isWwn = serial === wwn?.replace(/^0x/, '');
+      return { ids, places: [diskName(devpath)], serial: isWwn ? undefined : serial };
     }),
-  ),
 );
 
-/** A dead disk is in no list, just when its label is needed: so many of them are remembered for a node. */
-const MOST_GONE = 8;
-/** Seconds for which a place is believed to hold the same disk. */
-const FRESH = 600;
+/** A dead disk is in no list just when its label is needed, so this many are remembered for each node. */
+const MAX_GONE_DISKS = 8;
+/** For this long a name such as `sdb` is believed to mean the same disk. */
+const DEVICE_NAME_TRUSTED_FOR = 10 * MINUTE;
 
 /** The node whose disks this endpoint lists. */
 export function labelledNode(endpoint: string): string | undefined {
   const asked = nodeQuestion(endpoint);
-  return asked?.question === 'disks' ? asked.node : /^\/nodes\/([^/]+)\/disks\/list$/.exec(pathOf(endpoint))?.[1];
+  if (asked?.question === 'disks') return asked.node;
+  return /^\/nodes\/([^/]+)\/disks\/list$/.exec(pathOf(endpoint))?.[1];
 }
 
 export function seeLabels(labels: Labels, { endpoint, status, data, at }: Observation): void {
-  const node = labelledNode(endpoint)!;
-  const now = status === 200 ? (nodeQuestion(endpoint) ? ofAgent : ofApi).safeParse(data).data : undefined;
-  if (!now) return;
-  const ids = new Set(now.flatMap((disk) => disk.ids));
+  const node = labelledNode(endpoint);
+  if (!node) throw new Error(`${endpoint} lists no disks`);
+  if (status !== 200) return;
+  const schema = nodeQuestion(endpoint) ? agentAnswer : apiAnswer;
+  const listed = schema.safeParse(data).data;
+  if (!listed) return;
+  const ids = new Set(listed.flatMap((disk) => disk.ids));
   const gone = (labels[node]?.disks ?? [])
     .filter((disk) => disk.ids.length > 0 && !disk.ids.some((id) => ids.has(id)))
     // Its bay may hold the new disk by now.
-    .map((disk) => ({ ...disk, places: [], bay: now.some(({ bay }) => bay === disk.bay) ? undefined : disk.bay }));
-  labels[node] = { at, disks: [...now, ...gone.slice(0, MOST_GONE)] };
+    .map((disk) => ({ ...disk, places: [], bay: listed.some(({ bay }) => bay === disk.bay) ? undefined : disk.bay }));
+  labels[node] = { at, disks: [...listed, ...gone.slice(0, MAX_GONE_DISKS)] };
 }
 
-/** `serial ZC11A2B3, bay 4`; undefined where neither is known. */
+/** Returns `serial ZC11A2B3, bay 4`, or undefined where neither is known. */
 export function labelOf(labels: Labels[string] | undefined, disk: PoolDisk, at: number) {
   if (!labels) return undefined;
   const { state, was } = disk;
-  const called = nameOf(disk);
-  const isInPlace = !was && !/REMOVED|UNAVAIL/.test(state) && at - labels.at <= FRESH;
+  const nameInPool = nameOf(disk);
+  const isInPlace = !was && !/REMOVED|UNAVAIL/.test(state) && at - labels.at <= DEVICE_NAME_TRUSTED_FOR;
   const { serial, bay } =
-    labels.disks.find(({ ids, places }) => ids.includes(called) || (isInPlace && places.includes(called))) ?? {};
-  const place = bay && (/slot|bay/i.test(bay) ? bay : `bay ${bay}`);
-  return [serial && `serial ${serial}`, place].filter(Boolean).join(', ') || undefined;
+    labels.disks.find(({ ids, places }) => ids.includes(nameInPool) || (isInPlace && places.includes(nameInPool))) ??
+    {};
+  const words: string[] = [];
+  if (serial) words.push(`serial ${serial}`);
+  if (bay) words.push(/slot|bay/i.test(bay) ? bay : `bay ${bay}`);
+  return words.join(', ') || undefined;
 }

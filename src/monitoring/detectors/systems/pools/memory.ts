@@ -6,21 +6,23 @@ import { disksIn, type PoolDisk, unwellOf } from './disks.ts';
 import { type Labels, labelledNode, seeLabels } from './labels.ts';
 import { errorsIn, hasNoZfs, LIST, POOL, type Scrub, scrubIn, timeIn } from './status.ts';
 
-/** What is kept of each node's pools. */
+/** Keeps what is known of each node's pools. */
 
 export interface Pool {
   readonly name: string;
   health: string;
   status?: {
     readonly scan: string;
+    /** The number of data errors. */
     readonly damaged: number;
-    /** Only those that are not well. */
+    /** The disks that are not healthy. */
     readonly disks: readonly PoolDisk[];
     /** ZFS forgets the last scrub when the next one, or a resilver, begins. */
     readonly scrub?: Scrub;
     /** Where no scrub is known: none has finished since this time, or ZFS would name it. */
     readonly unscrubbedSince?: number;
   };
+  /** The last answer about its status could not be read. */
   isUnread?: boolean;
 }
 
@@ -31,56 +33,58 @@ export interface PoolsMemory {
   readonly unlabelled: Record<string, true>;
 }
 
-const list = z.array(z.object({ name, health: name }));
-const detail = z.object({
+const poolList = z.array(z.object({ name, health: name }));
+const poolDetail = z.object({
   state: name,
   scan: text.default(''),
   errors: text.default(''),
   children: z.array(z.unknown()),
 });
 
-export const wants = (endpoint: string): boolean =>
+export const readsEndpoint = (endpoint: string): boolean =>
   LIST.test(endpoint) || POOL.test(endpoint) || labelledNode(endpoint) !== undefined;
 
-export function see(memory: PoolsMemory, seen: Observation): void {
-  const [, node, called] = LIST.exec(seen.endpoint) ?? POOL.exec(seen.endpoint) ?? [];
-  if (!node) seeDisks(memory, seen);
-  else if (!called) seeList(memory, node, seen);
+export function record(memory: PoolsMemory, observation: Observation): void {
+  const [, node, encodedName] = LIST.exec(observation.endpoint) ?? POOL.exec(observation.endpoint) ?? [];
+  if (!node) recordDisks(memory, observation);
+  else if (!encodedName) recordList(memory, node, observation);
   else {
-    const pool = memory.nodes[node]?.good?.facts.find((one) => encodeURIComponent(one.name) === called);
-    if (pool) seeStatus(pool, seen);
+    const pool = memory.nodes[node]?.good?.facts.find((listed) => encodeURIComponent(listed.name) === encodedName);
+    if (pool) recordStatus(pool, observation);
   }
 }
 
-function seeDisks(memory: PoolsMemory, seen: Observation): void {
-  seeLabels(memory.labels, seen);
-  const node = nodeQuestion(seen.endpoint)?.node;
-  if (node && seen.status === 200) delete memory.unlabelled[node];
+function recordDisks(memory: PoolsMemory, observation: Observation): void {
+  seeLabels(memory.labels, observation);
+  const node = nodeQuestion(observation.endpoint)?.node;
+  if (node && observation.status === 200) delete memory.unlabelled[node];
   else if (node) memory.unlabelled[node] = true;
 }
 
-function seeList({ nodes }: PoolsMemory, node: string, seen: Observation): void {
+function recordList({ nodes }: PoolsMemory, node: string, observation: Observation): void {
   const endpoint = nodeEndpoint(node, 'pools');
   if (!nodeQuestion(endpoint)) return;
   const before = nodes[node]?.good?.facts ?? [];
-  const answer = hasNoZfs(seen.error) ? { status: 200, data: [] } : {};
-  for (const pool of keep<Pool[]>(nodes, list, { ...seen, ...answer, endpoint }) ?? [])
-    pool.status = before.find((one) => one.name === pool.name)?.status;
+  const answer = hasNoZfs(observation.error) ? { ...observation, status: 200, data: [] } : observation;
+  const pools = keep<Pool[]>(nodes, poolList, { ...answer, endpoint }) ?? [];
+  for (const pool of pools) pool.status = before.find(({ name }) => name === pool.name)?.status;
 }
 
-function seeStatus(pool: Pool, { status, data }: Observation): void {
-  const read = status === 200 ? detail.safeParse(data).data : undefined;
-  pool.isUnread = !read;
-  if (!read) return;
-  const scan = read.scan.slice(0, 300);
+function recordStatus(pool: Pool, { status, data }: Observation): void {
+  const parsed = status === 200 ? poolDetail.safeParse(data).data : undefined;
+  pool.isUnread = !parsed;
+  if (!parsed) return;
+  const scan = parsed.scan.slice(0, 300);
   const before = pool.status;
-  const scrub = (scan === before?.scan ? undefined : scrubIn(scan)) ?? before?.scrub;
-  pool.health = read.state;
+  const newScrub = scan === before?.scan ? undefined : scrubIn(scan);
+  const scrub = newScrub ?? before?.scrub;
+  // What a suspended pool cannot read it counts as data errors.
+  const errors = parsed.state === 'SUSPENDED' ? undefined : errorsIn(parsed.errors);
+  pool.health = parsed.state;
   pool.status = {
     scan,
-    // What a suspended pool cannot read it counts as data errors.
-    damaged: (read.state === 'SUSPENDED' ? undefined : errorsIn(read.errors)) ?? before?.damaged ?? 0,
-    disks: unwellOf(disksIn(read.children, scan), before?.disks ?? []),
+    damaged: errors ?? before?.damaged ?? 0,
+    disks: unwellOf(disksIn(parsed.children, scan), before?.disks ?? []),
     scrub,
     unscrubbedSince: scrub ? undefined : (before?.unscrubbedSince ?? timeIn(scan)),
   };

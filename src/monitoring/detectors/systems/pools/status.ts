@@ -1,16 +1,18 @@
 import { DateTime } from 'luxon';
 import { span } from '../../../../core/text/format.ts';
+import { DAY, HOUR, MINUTE } from '../../../../core/time-units.ts';
 
-/** The words of `zpool status`, of which Proxmox hands on the text after `scan:` in one line. */
+/** Reads the words of `zpool status`. Proxmox hands on the text after `scan:` in one line. */
 
 export const LIST = /^\/nodes\/([^/]+)\/disks\/zfs$/;
 export const POOL = /^\/nodes\/([^/]+)\/disks\/zfs\/([^/]+)$/;
 
-/** Undefined: it does not say. */
-export function errorsIn(said: string): number | undefined {
-  if (/^No known data errors/i.test(said)) return 0;
-  const counted = /^(\d+) data errors?/i.exec(said)?.[1];
-  return counted ? Number(counted) : /^Permanent errors/i.test(said) ? 1 : undefined;
+/** Returns undefined if the text does not say. */
+export function errorsIn(text: string): number | undefined {
+  if (/^No known data errors/i.test(text)) return 0;
+  const counted = /^(\d+) data errors?/i.exec(text)?.[1];
+  if (counted) return Number(counted);
+  return /^Permanent errors/i.test(text) ? 1 : undefined;
 }
 
 export interface Scrub {
@@ -31,7 +33,8 @@ export function timeIn(scan: string): number | undefined {
 export function scrubIn(scan: string): Scrub | undefined {
   const [, repaired, errors] = /^scrub repaired (\S+) in .{1,30} with (\d+) errors on /.exec(scan) ?? [];
   const at = timeIn(scan);
-  return repaired && at !== undefined ? { at, repaired, errors: Number(errors) } : undefined;
+  if (repaired && at !== undefined) return { at, repaired, errors: Number(errors) };
+  return undefined;
 }
 
 /** A list of pools that fails with these words is one without pools. */
@@ -43,14 +46,17 @@ export const isResilvering = (scan: string): boolean => /^resilver (\(\S+\) )?in
 
 export function secondsLeft(scan: string): number | undefined {
   const [found, days = 0, hours, minutes, seconds] = /, (?:(\d+) days? )?(\d+):(\d\d):(\d\d) to go/.exec(scan) ?? [];
-  return found ? ((Number(days) * 24 + Number(hours)) * 60 + Number(minutes)) * 60 + Number(seconds) : undefined;
+  if (!found) return undefined;
+  return Number(days) * DAY + Number(hours) * HOUR + Number(minutes) * MINUTE + Number(seconds);
 }
 
-/** `Resilver: 41 % done, about 2 h 5 min left.`; undefined while nothing runs. */
+/** Returns `Resilver: 41 % done, about 2 h 5 min left.`, or undefined while nothing runs. */
 export function progressOf(scan: string): string | undefined {
   if (!isResilvering(scan) && !isScrubbing(scan)) return undefined;
   const done = / (\d+)\.\d+% done/.exec(scan)?.[1];
   const left = secondsLeft(scan);
   const time = left === undefined ? 'time left unknown' : `about ${span(left)} left`;
-  return `${isResilvering(scan) ? 'Resilver' : 'Scrub'}: ${done ? `${done} % done, ` : ''}${time}.`;
+  const activity = isResilvering(scan) ? 'Resilver' : 'Scrub';
+  if (!done) return `${activity}: ${time}.`;
+  return `${activity}: ${done} % done, ${time}.`;
 }

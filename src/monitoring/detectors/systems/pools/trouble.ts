@@ -4,7 +4,9 @@ import type { Labels } from './labels.ts';
 import type { Pool } from './memory.ts';
 import { isResilvering, progressOf } from './status.ts';
 
-/** What is wrong with a pool, to be shown: its alerts are posted by `../zfs/`, which reads ZED's mails too. */
+/**
+ * Says what is wrong with a pool, only to be shown. Its alerts are posted by `../zfs/`, which reads ZED's mails too.
+ */
 
 export type PlacedPool = Pool & { readonly node: string; readonly at: number };
 
@@ -14,7 +16,7 @@ function stateOf({ node, name, health, status }: PlacedPool): PoolState {
   return { node, name, health, scan: status?.scan ?? '', disks: status?.disks ?? [] };
 }
 
-function resilvering({ name, node }: PoolState): Finding {
+function resilverFinding({ name, node }: PoolState): Finding {
   return {
     word: 'resilvering',
     kind: 'zfs-degraded',
@@ -25,27 +27,29 @@ function resilvering({ name, node }: PoolState): Finding {
   };
 }
 
-function gravestOf(pool: PlacedPool): Finding | undefined {
+function gravestFinding(pool: PlacedPool): Finding | undefined {
   const state = stateOf(pool);
   if (pool.status?.damaged && isUsable(pool.health)) return damageOf(pool, pool.status.damaged);
-  return findingOf(state) ?? (isResilvering(state.scan) ? resilvering(state) : undefined);
+  return findingOf(state) ?? (isResilvering(state.scan) ? resilverFinding(state) : undefined);
 }
 
-export const wordOf = (pool: PlacedPool): string => gravestOf(pool)?.word ?? 'ONLINE';
+export const wordOf = (pool: PlacedPool): string => gravestFinding(pool)?.word ?? 'ONLINE';
 
 export function troublesOf(pool: PlacedPool, labels: Labels, now: number): Trouble[] {
-  const finding = gravestOf(pool);
+  const finding = gravestFinding(pool);
   if (!finding) return [];
   const { severity, title, says, next } = finding;
   const state = stateOf(pool);
   const progress = progressOf(state.scan);
+  const means = [says, ...diskLines(state, labels, now)];
+  if (progress) means.push(progress);
   const subject = `ZFS pool ${pool.name} on ${pool.node}`;
   return [
     {
       key: keyOf(pool),
       severity,
       title,
-      means: [says, ...diskLines(state, labels, now), ...(progress ? [progress] : [])],
+      means,
       next,
       nodes: [pool.node],
       seenAt: pool.at,

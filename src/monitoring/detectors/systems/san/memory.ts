@@ -1,12 +1,13 @@
 import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
 import { num } from '../../../../core/pve/answers/fields.ts';
+import { WEEK } from '../../../../core/time-units.ts';
 import { name, pathOf, text } from '../../read.ts';
 import { storageRows } from '../../resources.ts';
 import type { Concerned } from '../concerned.ts';
-import { keep, nodeEndpoint, nodeQuestion, type Readings } from '../readings.ts';
+import { askedNodeOf, keep, nodeEndpoint, nodeQuestion, type Readings } from '../readings.ts';
 
-/** What the nodes say of their SAN, and what they had before: a path that the kernel removed is in no list. */
+/** Keeps what the nodes say of their SAN, and what they had before: a path that the kernel removed is in no list. */
 
 const path = z
   .object({ dev: text, kernel: z.enum(['active', 'failed', 'undef']), check: text })
@@ -30,15 +31,13 @@ const lvmOfApi = z
   .transform(
     (pools): Lvm => ({
       groups: [],
-      thin: pools.map(({ vg, lv, lv_size, used, metadata_size, metadata_used }) => ({
-        group: vg,
-        name: lv,
-        size: lv_size,
-        health: '-',
+      thin: pools.map(({ vg, lv, lv_size, used, metadata_size, metadata_used }) => {
+        const pool: Lvm['thin'][number] = { group: vg, name: lv, size: lv_size, health: '-' };
         // Proxmox gives zeros for a pool that is not active or has failed. A working one always uses some metadata.
-        ...(metadata_used > 0 && lv_size > 0 && { data: (100 * used) / lv_size }),
-        ...(metadata_used > 0 && metadata_size > 0 && { metadata: (100 * metadata_used) / metadata_size }),
-      })),
+        if (metadata_used > 0 && lv_size > 0) pool.data = (100 * used) / lv_size;
+        if (metadata_used > 0 && metadata_size > 0) pool.metadata = (100 * metadata_used) / metadata_size;
+        return pool;
+      }),
     }),
   );
 
@@ -49,41 +48,42 @@ export interface SanMemory {
   readonly multipath: Readings<Multipath>;
   readonly iscsi: Readings<z.output<typeof iscsi>>;
   readonly lvm: Readings<Lvm>;
-  /** By node; then by the uuid of a volume or group, or by target. */
+  /** The paths that it had, by node and then by the uuid of a volume or group, or by target. */
   readonly had: Record<string, Had>;
   /** By node, its storages on LVM. */
   storages: Record<string, { readonly thin: boolean; readonly size: number }[]>;
-  /** By key, how grave a filling was when last judged. */
+  /** By key, how grave a filling was at the last assessment. */
   levels: Record<string, 'warning' | 'critical'>;
-  /** By key, the subjects of the troubles then. */
+  /** By key, the subjects of the troubles of the last assessment. */
   standing: Record<string, string>;
+  /** By key, what the alert has been about. */
   concerned?: Concerned;
-  /** Nodes of which a missing path or volume was forgotten since then. */
+  /** The nodes of which a missing path or volume was forgotten since the last assessment. */
   forgetful: string[];
 }
 
-/** Seconds after which what is gone without a trace counts as removed on purpose. */
-export const FORGOTTEN = 7 * 86_400;
+/** What is gone without a trace for this long counts as removed on purpose. */
+export const FORGOTTEN = WEEK;
 
-const THIN = /^\/nodes\/([A-Za-z0-9][\w.-]*)\/disks\/lvmthin$/;
+const THIN_POOLS_PATH = /^\/nodes\/([A-Za-z0-9][\w.-]*)\/disks\/lvmthin$/;
 
-export const wants = (endpoint: string): boolean =>
+export const readsEndpoint = (endpoint: string): boolean =>
   pathOf(endpoint) === '/cluster/resources' ||
-  THIN.test(pathOf(endpoint)) ||
+  THIN_POOLS_PATH.test(pathOf(endpoint)) ||
   ['multipath', 'iscsi', 'lvm'].includes(nodeQuestion(endpoint)?.question ?? '');
 
-export function see(memory: SanMemory, seen: Observation): void {
-  const { node, question } = nodeQuestion(seen.endpoint) ?? {};
-  const ofApi = THIN.exec(pathOf(seen.endpoint))?.[1];
-  if (node) remember(memory, node, waysIn(memory, question, seen), seen.at);
-  else if (ofApi) keepLvm(memory, lvmOfApi, { ...seen, endpoint: nodeEndpoint(ofApi, 'lvm') });
-  else seeStorages(memory, seen.data);
+export function record(memory: SanMemory, observation: Observation): void {
+  const { node, question } = nodeQuestion(observation.endpoint) ?? {};
+  const apiNode = THIN_POOLS_PATH.exec(pathOf(observation.endpoint))?.[1];
+  if (node) trackWayCounts(memory, node, recordAndCountWays(memory, question, observation), observation.at);
+  else if (apiNode) recordLvm(memory, lvmOfApi, { ...observation, endpoint: nodeEndpoint(apiNode, 'lvm') });
+  else recordStorages(memory, observation.data);
 }
 
 /** A repair begins by deactivating the pool, and LVM then no longer says that it has failed. */
-function keepLvm(memory: SanMemory, schema: z.ZodType<Lvm>, seen: Observation): Lvm | undefined {
-  const before = memory.lvm[nodeQuestion(seen.endpoint)!.node]?.good?.facts.thin ?? [];
-  const facts = keep(memory.lvm, schema, seen);
+function recordLvm(memory: SanMemory, schema: z.ZodType<Lvm>, observation: Observation): Lvm | undefined {
+  const before = memory.lvm[askedNodeOf(observation.endpoint)]?.good?.facts.thin ?? [];
+  const facts = keep(memory.lvm, schema, observation);
   for (const pool of facts?.thin ?? []) {
     if (pool.data !== undefined || pool.health !== '-') continue;
     pool.health = before.find(({ group, name }) => group === pool.group && name === pool.name)?.health ?? '-';
@@ -91,27 +91,32 @@ function keepLvm(memory: SanMemory, schema: z.ZodType<Lvm>, seen: Observation): 
   return facts;
 }
 
-function waysIn(memory: SanMemory, question: string | undefined, seen: Observation): [string, number][] {
-  if (question === 'lvm') return keepLvm(memory, lvm, seen)?.groups.map(({ uuid }) => [uuid, 1]) ?? [];
+/** Records the answer, and returns how many ways lead to each volume, group or target in it. */
+function recordAndCountWays(
+  memory: SanMemory,
+  question: string | undefined,
+  observation: Observation,
+): [string, number][] {
+  if (question === 'lvm') return recordLvm(memory, lvm, observation)?.groups.map(({ uuid }) => [uuid, 1]) ?? [];
   if (question === 'multipath')
-    return keep(memory.multipath, multipath, seen)?.maps.map(({ uuid, paths }) => [uuid, paths.length]) ?? [];
-  const targets = Map.groupBy(keep(memory.iscsi, iscsi, seen)?.sessions ?? [], ({ target }) => target);
+    return keep(memory.multipath, multipath, observation)?.maps.map(({ uuid, paths }) => [uuid, paths.length]) ?? [];
+  const targets = Map.groupBy(keep(memory.iscsi, iscsi, observation)?.sessions ?? [], ({ target }) => target);
   return [...targets].map(([target, sessions]) => [target, sessions.length]);
 }
 
-function remember(memory: SanMemory, node: string, now: readonly [string, number][], at: number): void {
-  const had = new Map(Object.entries(memory.had[node] ?? {}).filter(([, one]) => at - one.at < FORGOTTEN));
+function trackWayCounts(memory: SanMemory, node: string, now: readonly [string, number][], at: number): void {
+  const had = new Map(Object.entries(memory.had[node] ?? {}).filter(([, entry]) => at - entry.at < FORGOTTEN));
   if (had.size < Object.keys(memory.had[node] ?? {}).length) memory.forgetful.push(node);
   for (const [id, ways] of now) if (ways >= (had.get(id)?.ways ?? 0)) had.set(id, { ways, at });
   if (had.size > 0) memory.had[node] = Object.fromEntries(had);
   else delete memory.had[node];
 }
 
-function seeStorages(memory: SanMemory, data: unknown): void {
-  const all = storageRows(data);
-  if (all.length === 0) return;
+function recordStorages(memory: SanMemory, data: unknown): void {
+  const storages = storageRows(data);
+  if (storages.length === 0) return;
   memory.storages = {};
-  for (const { node, plugintype, maxdisk = 0 } of all) {
+  for (const { node, plugintype, maxdisk = 0 } of storages) {
     if (!plugintype?.startsWith('lvm')) continue;
     memory.storages[node] ??= [];
     memory.storages[node].push({ thin: plugintype === 'lvmthin', size: maxdisk });

@@ -1,22 +1,28 @@
 import { count } from '../../../../core/text/format.ts';
+import { MINUTE } from '../../../../core/time-units.ts';
 import { someOf } from '../../guest-names.ts';
 import type { Concerning } from '../concerned.ts';
 import { lastGood } from '../readings.ts';
 import type { Scene } from '../system.ts';
 import type { SanMemory } from './memory.ts';
 
-/** The ways from each node to its SAN. One cable carries a path of every volume, so a node has one trouble for all. */
+/**
+ * Checks the ways from each node to its SAN. One cable carries a path of every volume, so a node has one trouble for
+ * all.
+ */
 
-/** Seconds that a switch may take to reboot. */
-export const REBOOT = 300;
+/** How long a switch may take to reboot. */
+export const REBOOT = 5 * MINUTE;
 
 /** A volume with its paths, or an iSCSI target with its sessions. */
 export interface Reach {
   readonly name: string;
+  /** How many ways work, and `of` how many. */
   readonly up: number;
   readonly of: number;
-  /** Devices or portals. */
+  /** The devices or portals that have failed. */
   readonly failed: readonly string[];
+  /** Multipath holds reads and writes back while there is no path. */
   readonly queues?: boolean;
 }
 
@@ -27,21 +33,21 @@ export interface NodePaths {
   readonly targets: readonly Reach[];
 }
 
-export function pathsOf(memory: SanMemory, scene: Scene): NodePaths[] {
+export function pathsOf(memory: SanMemory, context: Scene): NodePaths[] {
   const all = new Map<string, NodePaths>();
   const reach = (node: string, id: string, ways: readonly { dev: string; up: boolean }[]) => ({
     up: ways.filter(({ up }) => up).length,
     of: Math.max(ways.length, memory.had[node]?.[id]?.ways ?? 0),
     failed: ways.filter(({ up }) => !up).map(({ dev }) => dev),
   });
-  for (const { node, at, facts } of lastGood(memory.iscsi, scene)) {
+  for (const { node, at, facts } of lastGood(memory.iscsi, context)) {
     const targets = [...Map.groupBy(facts.sessions, ({ target }) => target)].map(([name, sessions]) => {
       const ways = sessions.map(({ portal, state }) => ({ dev: portal, up: state === 'LOGGED_IN' }));
       return { name, ...reach(node, name, ways) };
     });
     if (targets.length > 0) all.set(node, { node, at, targets, volumes: [] });
   }
-  for (const { node, at, facts } of lastGood(memory.multipath, scene)) {
+  for (const { node, at, facts } of lastGood(memory.multipath, context)) {
     const volumes = facts.maps.map(({ name, uuid, queueing, paths }) => ({
       name,
       queues: /^(on|\d+ )/.test(queueing),
@@ -58,35 +64,37 @@ export function pathTroubles(paths: NodePaths, memory: SanMemory): Concerning[] 
   const { node, volumes, targets } = paths;
   const sessions = { ...paths, at: memory.iscsi[node]?.good?.at ?? paths.at };
   // Many arrays have a target for each port: below multipath, a lost target is only a lost path.
-  const asOne = { name: ALL_TARGETS, up: sum(targets, 'up'), of: sum(targets, 'of'), failed: [] };
-  const reached = volumes.length > 0 && targets.length > 0 ? [asOne] : targets;
+  const allTargets = { name: ALL_TARGETS, up: sum(targets, 'up'), of: sum(targets, 'of'), failed: [] };
+  const reached = volumes.length > 0 && targets.length > 0 ? [allTargets] : targets;
   return [
-    ...[...cutOff(paths, volumes, 'path'), ...cutOff(sessions, reached, 'session')].slice(0, 1),
-    ...[...weakened(paths, volumes, 'path'), ...weakened(sessions, reached, 'session')].slice(0, 1),
+    ...[...cutOffTroubles(paths, volumes, 'path'), ...cutOffTroubles(sessions, reached, 'session')].slice(0, 1),
+    ...[...lostPathTroubles(paths, volumes, 'path'), ...lostPathTroubles(sessions, reached, 'session')].slice(0, 1),
   ];
 }
 
-export const sum = (all: readonly Reach[], what: 'up' | 'of'): number => all.reduce((n, one) => n + one[what], 0);
+export const sum = (all: readonly Reach[], field: 'up' | 'of'): number =>
+  all.reduce((total, reach) => total + reach[field], 0);
 
 type Way = 'path' | 'session';
 
-const LOOK = { path: 'multipath -ll', session: 'iscsiadm -m session -P 1' };
-const few = (names: readonly string[]) => someOf([...new Set(names)], 3);
+const INSPECTION_COMMANDS = { path: 'multipath -ll', session: 'iscsiadm -m session -P 1' };
+const listFew = (names: readonly string[]) => someOf([...new Set(names)], 3);
 
-function whatFailed({ targets }: NodePaths, lost: readonly Reach[]): string[] {
+function failureLines({ targets }: NodePaths, lost: readonly Reach[]): string[] {
   const portals = targets.flatMap(({ failed }) => failed);
   const devices = lost.flatMap(({ failed }) => failed);
-  if (portals.length > 0) return [`No iSCSI session with ${few(portals)}.`];
-  return devices.length > 0 ? [`Failed: ${few(devices)}.`] : [];
+  if (portals.length > 0) return [`No iSCSI session with ${listFew(portals)}.`];
+  if (devices.length === 0) return [];
+  return [`Failed: ${listFew(devices)}.`];
 }
 
-/** The volumes or targets that must be listed again before it counts as mended. */
-function namesOf({ targets }: NodePaths, lost: readonly Reach[]): string[] {
+/** Names the volumes or targets that must be listed again before it counts as fixed. */
+function affectedNames({ targets }: NodePaths, lost: readonly Reach[]): string[] {
   const ailing = lost[0]?.name === ALL_TARGETS ? targets.filter(({ up, of }) => up < of) : lost;
   return ailing.map(({ name }) => name);
 }
 
-function cutOff(paths: NodePaths, all: readonly Reach[], way: Way): Concerning[] {
+function cutOffTroubles(paths: NodePaths, all: readonly Reach[], way: Way): Concerning[] {
   const { node, at } = paths;
   const lost = all.filter(({ up }) => up === 0);
   if (lost.length === 0) return [];
@@ -96,13 +104,13 @@ function cutOff(paths: NodePaths, all: readonly Reach[], way: Way): Concerning[]
       key: `san/${node}/cut-off`,
       severity: 'critical',
       nature: 'data',
-      title: `SAN CUT OFF: ${node} has no ${way} to ${few(lost.map(({ name }) => name))}`,
-      means: [`Guests on ${node} with disks there ${fate}.`, ...whatFailed(paths, lost)],
+      title: `SAN CUT OFF: ${node} has no ${way} to ${listFew(lost.map(({ name }) => name))}`,
+      means: [`Guests on ${node} with disks there ${fate}.`, ...failureLines(paths, lost)],
       next: `check the SAN, its switches and the cables of ${node}.`,
-      commands: [LOOK[way]],
+      commands: [INSPECTION_COMMANDS[way]],
       nodes: [node],
       parts: lost.map(({ name }) => name),
-      about: namesOf(paths, lost),
+      about: affectedNames(paths, lost),
       seenAt: at,
       // A session logs in again by itself within seconds.
       after: way === 'path' ? 0 : 30,
@@ -112,25 +120,26 @@ function cutOff(paths: NodePaths, all: readonly Reach[], way: Way): Concerning[]
   ];
 }
 
-function weakened(paths: NodePaths, all: readonly Reach[], way: Way): Concerning[] {
+function lostPathTroubles(paths: NodePaths, all: readonly Reach[], way: Way): Concerning[] {
   const { node, at } = paths;
   const lost = all.filter(({ up, of }) => up > 0 && up < of).sort((a, b) => a.up - b.up);
   if (!lost[0]) return [];
   const { up, of } = lost[0];
-  const left = `${node} still reaches ${few(lost.map(({ name }) => name))} by ${count(up, way)}.`;
+  let meaning = `${node} still reaches ${listFew(lost.map(({ name }) => name))} by ${count(up, way)}.`;
+  if (up === 1) meaning += ' If that fails too, guests with disks there stop.';
   return [
     {
       key: `san/${node}/paths`,
       severity: 'warning',
       nature: 'wire',
       title: `SAN ${way}s DOWN: ${of - up} of ${of} on ${node}`,
-      means: [up === 1 ? `${left} If that fails too, guests with disks there stop.` : left, ...whatFailed(paths, lost)],
+      means: [meaning, ...failureLines(paths, lost)],
       next: `check cable, switch and SAN port of the failed ${way}. Reboot no other switch until then.`,
-      commands: [LOOK[way]],
+      commands: [INSPECTION_COMMANDS[way]],
       nodes: [node],
       // Paths are counted, since their devices get other names at each boot.
-      parts: Array.from({ length: of - up }, (_, place) => `lost path ${place + 1}`),
-      about: namesOf(paths, lost),
+      parts: Array.from({ length: of - up }, (_, index) => `lost path ${index + 1}`),
+      about: affectedNames(paths, lost),
       seenAt: at,
       after: REBOOT,
       subject: `SAN paths of ${node}`,

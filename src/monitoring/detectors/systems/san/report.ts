@@ -5,67 +5,88 @@ import type { Judged, Trouble } from '../system.ts';
 import { type NodePaths, type Reach, sum } from './paths.ts';
 import { type Group, groupKey, type ThinPool, usedOf } from './space.ts';
 
-/** The SAN as people are shown it. */
+/** Words what `system show san` says. */
 
-interface Found {
+interface SanLayout {
   readonly paths: readonly NodePaths[];
   readonly groups: readonly Group[];
   readonly pools: readonly ThinPool[];
 }
 
 const waysOf = ({ volumes, targets }: NodePaths) => (volumes.length > 0 ? volumes : targets);
-const lost = (all: readonly Reach[]) => sum(all, 'of') - sum(all, 'up');
-const ofAll = (all: readonly Reach[]) => (all.length > 0 ? `${sum(all, 'up')} of ${sum(all, 'of')}` : '-');
-const fill = ({ data = 0, metadata = 0 }: ThinPool) => Math.max(data, metadata);
-const figure = (used: number | undefined) => (used === undefined ? 'unknown' : `${Math.floor(used)} %`);
-const fullest = (lines: string[]) => [...lines.slice(0, 4), ...(lines[4] ? [`… ${lines.length - 4} less full`] : [])];
+const countLost = (all: readonly Reach[]) => sum(all, 'of') - sum(all, 'up');
+function describeWays(all: readonly Reach[]) {
+  if (all.length > 0) return `${sum(all, 'up')} of ${sum(all, 'of')}`;
+  return '-';
+}
+const fillPercent = ({ data = 0, metadata = 0 }: ThinPool) => Math.max(data, metadata);
+const describePercent = (used: number | undefined) => (used === undefined ? 'unknown' : `${Math.floor(used)} %`);
 
-export function stateOf({ paths, pools, groups }: Found, troubles: readonly Trouble[], isKnown: boolean): string {
+function keepFullest(lines: readonly string[]): string[] {
+  const shown = lines.slice(0, 4);
+  if (lines.length > 4) shown.push(`… ${lines.length - 4} less full`);
+  return shown;
+}
+
+export function stateOf({ paths, pools, groups }: SanLayout, troubles: readonly Trouble[], isKnown: boolean): string {
   const ways = paths.flatMap(waysOf);
   const worst = troubles.find(({ severity }) => severity !== 'warning');
-  if (!worst && lost(ways) > 0) return `${lost(ways)} of ${sum(ways, 'of')} paths DOWN`;
+  if (!worst && countLost(ways) > 0) return `${countLost(ways)} of ${sum(ways, 'of')} paths DOWN`;
   const title = (worst ?? troubles[0])?.title;
   if (title) return title.replace(/^SAN |( on |:).*/g, '');
   if (!isKnown) return 'partly unknown';
   if (ways.length > 0) return `OK, ${count(sum(ways, 'of'), 'path')}`;
-  return `OK, ${pools.length > 0 ? count(pools.length, 'thin pool') : count(groups.length, 'volume group')}`;
+  if (pools.length > 0) return `OK, ${count(pools.length, 'thin pool')}`;
+  return `OK, ${count(groups.length, 'volume group')}`;
 }
 
-export function described({ paths, groups, pools }: Found): Pick<Judged, 'lines' | 'table' | 'advice' | 'recovery'> {
-  const ofGroups = groups
+export function described({
+  paths,
+  groups,
+  pools,
+}: SanLayout): Pick<Judged, 'lines' | 'table' | 'advice' | 'recovery'> {
+  const groupLines = groups
     .toSorted((a, b) => usedOf(b) - usedOf(a))
-    .map((one) => `Volume group ${one.name} on ${someOf(one.nodes, 3)}: ${size(one.free)} of ${size(one.size)} free`);
-  const ofPools = pools
-    .toSorted((a, b) => fill(b) - fill(a))
     .map(
-      (it) =>
-        `Thin pool ${it.group}/${it.name} on ${it.node}: data ${figure(it.data)}, metadata ${figure(it.metadata)}`,
+      (group) =>
+        `Volume group ${group.name} on ${someOf(group.nodes, 3)}: ${size(group.free)} of ${size(group.size)} free`,
+    );
+  const poolLines = pools
+    .toSorted((a, b) => fillPercent(b) - fillPercent(a))
+    .map(
+      (pool) =>
+        `Thin pool ${pool.group}/${pool.name} on ${pool.node}: data ${describePercent(pool.data)}, metadata ${describePercent(pool.metadata)}`,
     );
   const rows = paths
-    .toSorted((a, b) => lost(waysOf(b)) - lost(waysOf(a)))
-    .map(({ node, volumes, targets }) => [node, String(volumes.length || '-'), ofAll(volumes), ofAll(targets)]);
+    .toSorted((a, b) => countLost(waysOf(b)) - countLost(waysOf(a)))
+    .map(({ node, volumes, targets }) => [
+      node,
+      String(volumes.length || '-'),
+      describeWays(volumes),
+      describeWays(targets),
+    ]);
   const names = [...new Set(paths.flatMap(waysOf).map(({ name }) => name))].sort();
   const recovery = [
     `SAN storage of ${count(paths.length, 'node')}: ${someOf(names, 6)}.`,
     'After an outage: start the switches and the SAN before the nodes, and check all paths before guests start.',
   ];
-  return {
-    lines: [...fullest(ofGroups), ...fullest(ofPools)],
-    advice: [...singlePath(paths), ...groups.flatMap(autoactivation)],
-    ...(paths.length > 0 && { table: { columns: ['Node', 'Volumes', 'Paths', 'Sessions'], rows }, recovery }),
-  };
+  const lines = [...keepFullest(groupLines), ...keepFullest(poolLines)];
+  const advice = [...singlePathAdvice(paths), ...groups.flatMap(autoactivationAdvice)];
+  if (paths.length === 0) return { lines, advice };
+  return { lines, advice, table: { columns: ['Node', 'Volumes', 'Paths', 'Sessions'], rows }, recovery };
 }
 
-function singlePath(paths: readonly NodePaths[]): SystemAdvice[] {
-  const nodes = paths.filter((one) => waysOf(one).some(({ of }) => of === 1)).map(({ node }) => node);
+function singlePathAdvice(paths: readonly NodePaths[]): SystemAdvice[] {
+  const nodes = paths.filter((ofNode) => waysOf(ofNode).some(({ of }) => of === 1)).map(({ node }) => node);
+  if (nodes.length === 0) return [];
   const says = `Only one path leads to the SAN from ${someOf(nodes, 3)}: a switch reboot can stop guests.`;
-  const next = 'add a second path over another switch, with multipath.';
-  return nodes.length > 0 ? [{ key: 'san/single-path', says, next }] : [];
+  return [{ key: 'san/single-path', says, next: 'add a second path over another switch, with multipath.' }];
 }
 
-function autoactivation(group: Group): SystemAdvice[] {
+function autoactivationAdvice(group: Group): SystemAdvice[] {
   const { name, nodes, autoactivated } = group;
+  if (nodes.length <= 1 || autoactivated <= 0) return [];
   const says = `Every node activates ${count(autoactivated, 'guest disk')} of the shared group ${name} at boot: creating or moving guests can fail.`;
   const next = 'run lvchange --setautoactivation n for each of them.';
-  return nodes.length > 1 && autoactivated > 0 ? [{ key: `${groupKey(group)}/autoactivation`, says, next }] : [];
+  return [{ key: `${groupKey(group)}/autoactivation`, says, next }];
 }

@@ -5,39 +5,45 @@ import type { Scene, Trouble } from '../system.ts';
 import type { Lvm, SanMemory } from './memory.ts';
 import { REBOOT } from './paths.ts';
 
-/** Volume groups and thin pools before they fill. What the alert about full storages covers is only shown here. */
+/**
+ * Checks volume groups and thin pools before they fill. What the alert about full storages covers is only shown here.
+ */
 
-/** Percent; LVM's own monitor warns from 80 on, too. */
-const FROM = { warning: 80, critical: 95 } as const;
+/** These are percentages. LVM's own monitor warns from 80 on, too. */
+const FULL_FROM = { warning: 80, critical: 95 } as const;
 
-type Seen<T> = T & { readonly node: string; readonly at: number; readonly isStorage: boolean };
-export type ThinPool = Seen<Lvm['thin'][number]>;
-export type Group = Seen<Lvm['groups'][number]> & { readonly nodes: string[]; readonly partial: string[] };
+type OnNode<T> = T & { readonly node: string; readonly at: number; readonly isStorage: boolean };
+export type ThinPool = OnNode<Lvm['thin'][number]>;
+export type Group = OnNode<Lvm['groups'][number]> & { readonly nodes: string[]; readonly partial: string[] };
 
-export function spaceOf(memory: SanMemory, scene: Scene): { groups: Group[]; pools: ThinPool[] } {
-  const answers = lastGood(memory.lvm, scene);
+export function spaceOf(memory: SanMemory, context: Scene): { groups: Group[]; pools: ThinPool[] } {
+  const answers = lastGood(memory.lvm, context);
   // The list of storages does not name their groups or pools, but has their sizes to the byte.
-  const seen = <T extends { size: number }>(thin: boolean, pick: (facts: Lvm) => T[]): Seen<T>[] =>
+  const collect = <T extends { size: number }>(thin: boolean, pick: (facts: Lvm) => T[]): OnNode<T>[] =>
     answers.flatMap(({ node, at, facts }) =>
-      pick(facts).map((one) => {
-        const isStorage = (memory.storages[node] ?? []).some((it) => it.thin === thin && it.size === one.size);
-        return { ...one, node, at, isStorage };
+      pick(facts).map((item) => {
+        const storages = memory.storages[node] ?? [];
+        const isStorage = storages.some((storage) => storage.thin === thin && storage.size === item.size);
+        return { ...item, node, at, isStorage };
       }),
     );
-  const views = seen(false, (facts) => facts.groups);
-  const groups = [...Map.groupBy(views, ({ uuid }) => uuid).values()].map((same) => ({
-    ...same.reduce((a, b) => (b.at > a.at ? b : a)),
-    isStorage: same.some(({ isStorage }) => isStorage),
-    nodes: same.map(({ node }) => node),
-    partial: same.filter(({ missing }) => missing > 0).map(({ node }) => node),
+  const views = collect(false, (facts) => facts.groups);
+  const groups = [...Map.groupBy(views, ({ uuid }) => uuid).values()].map((sameGroup) => ({
+    ...sameGroup.reduce((a, b) => (b.at > a.at ? b : a)),
+    isStorage: sameGroup.some(({ isStorage }) => isStorage),
+    nodes: sameGroup.map(({ node }) => node),
+    partial: sameGroup.filter(({ missing }) => missing > 0).map(({ node }) => node),
   }));
   return {
     // The installer gives nearly all of a node's own group away: that one is full by design.
     groups: groups.filter(
-      (one) =>
-        one.nodes.length > 1 || one.isStorage || one.partial.length > 0 || memory.standing[`${groupKey(one)}/disks`],
+      (group) =>
+        group.nodes.length > 1 ||
+        group.isStorage ||
+        group.partial.length > 0 ||
+        memory.standing[`${groupKey(group)}/disks`],
     ),
-    pools: seen(true, (facts) => facts.thin),
+    pools: collect(true, (facts) => facts.thin),
   };
 }
 
@@ -46,36 +52,37 @@ export const usedOf = ({ size: total, free }: Group): number => (total > 0 ? 100
 export const poolKey = ({ node, group, name }: ThinPool): string => `san/${node}/thin/${group}/${name}`;
 export const poolName = ({ node, group, name }: ThinPool): string => `${group}/${name} on ${node}`;
 
-/** One that is not active, or has failed, has no figures. */
+/** A pool that is not active, or has failed, has no figures. */
 export const isActive = ({ data }: ThinPool): boolean => data !== undefined;
 
-type LevelOf = (key: string, used: number) => keyof typeof FROM | undefined;
+type LevelOf = (key: string, used: number) => keyof typeof FULL_FROM | undefined;
 
 export function spaceTroubles(space: ReturnType<typeof spaceOf>, memory: SanMemory, { world }: Scene): Trouble[] {
   const before = memory.levels;
   memory.levels = {};
   const levelOf: LevelOf = (key, used) => {
-    const level = (['critical', 'warning'] as const).find((one) => {
-      const wasReached = before[key] === one || before[key] === 'critical';
-      return used >= FROM[one] - (wasReached ? 100 * world.limits.hysteresis : 0);
+    const level = (['critical', 'warning'] as const).find((candidate) => {
+      const wasReached = before[key] === candidate || before[key] === 'critical';
+      const slack = wasReached ? 100 * world.limits.hysteresis : 0;
+      return used >= FULL_FROM[candidate] - slack;
     });
     if (level) memory.levels[key] = level;
     return level;
   };
   return [
-    ...space.groups.flatMap((group) => [...incomplete(group), ...groupFilling(group, levelOf)]),
+    ...space.groups.flatMap((group) => [...incompleteGroupTroubles(group), ...fullGroupTroubles(group, levelOf)]),
     ...space.pools.flatMap((pool) => [
-      ...stopped(pool),
-      ...poolFilling(pool, 'data', levelOf),
-      ...poolFilling(pool, 'metadata', levelOf),
+      ...stoppedPoolTroubles(pool),
+      ...fullPoolTroubles(pool, 'data', levelOf),
+      ...fullPoolTroubles(pool, 'metadata', levelOf),
     ]),
   ];
 }
 
-/** Each node has a group called pve. */
+/** The key holds the uuid, since each node has a group called pve. */
 export const groupKey = ({ name, uuid }: Group): string => `san/group/${name}-${uuid.slice(0, 6)}`;
 
-function incomplete(group: Group): Trouble[] {
+function incompleteGroupTroubles(group: Group): Trouble[] {
   const { name, partial, at } = group;
   if (partial.length === 0) return [];
   return [
@@ -99,15 +106,16 @@ function incomplete(group: Group): Trouble[] {
   ];
 }
 
-function groupFilling(group: Group, levelOf: LevelOf): Trouble[] {
+function fullGroupTroubles(group: Group, levelOf: LevelOf): Trouble[] {
   const { name, nodes, free, at, isStorage } = group;
   const key = `${groupKey(group)}/space`;
   if (!(isStorage || nodes.length > 1) || !levelOf(key, usedOf(group))) return [];
+  const where = nodes.length === 1 ? `${name} on ${group.node}` : name;
   return [
     {
       key,
       severity: 'warning',
-      title: `Volume group nearly FULL: ${name}${nodes.length === 1 ? ` on ${nodes[0]!}` : ''}`,
+      title: `Volume group nearly FULL: ${where}`,
       means: [`${size(free)} of ${size(group.size)} are free. Guests keep running; new or larger disks may not fit.`],
       next: 'remove unused disks, or add a volume to the group.',
       nodes,
@@ -119,24 +127,24 @@ function groupFilling(group: Group, levelOf: LevelOf): Trouble[] {
   ];
 }
 
-/** By the ninth letter of `lv_attr` (lvs(8)). */
-const STOPPED: Readonly<Record<string, string>> = {
+/** What the ninth letter of `lv_attr` means (lvs(8)). */
+const STOPPED_MEANINGS: Readonly<Record<string, string>> = {
   D: 'It has no space left for data.',
   M: 'Its metadata is read-only.',
   F: 'It has failed.',
 };
 
-function stopped(one: ThinPool): Trouble[] {
-  const { node, health, at } = one;
-  if (!Object.hasOwn(STOPPED, health)) return [];
-  const pool = poolName(one);
+function stoppedPoolTroubles(thinPool: ThinPool): Trouble[] {
+  const { node, health, at } = thinPool;
+  if (!Object.hasOwn(STOPPED_MEANINGS, health)) return [];
+  const pool = poolName(thinPool);
   return [
     {
-      key: `${poolKey(one)}/stopped`,
+      key: `${poolKey(thinPool)}/stopped`,
       severity: 'critical',
       nature: 'data',
       title: `Thin pool STOPPED: ${pool}`,
-      means: [`${STOPPED[health] ?? 'It has stopped.'} Guests on it cannot write new data.`],
+      means: [`${STOPPED_MEANINGS[health] ?? 'It has stopped.'} Guests on it cannot write new data.`],
       next: health === 'D' ? 'make it larger with lvextend.' : 'stop its guests, then repair it as man lvmthin says.',
       commands: ['lvs -a'],
       nodes: [node],
@@ -148,25 +156,25 @@ function stopped(one: ThinPool): Trouble[] {
   ];
 }
 
-function poolFilling(one: ThinPool, part: 'data' | 'metadata', levelOf: LevelOf): Trouble[] {
-  const { node, at, health, isStorage, [part]: used = 0 } = one;
-  const key = `${poolKey(one)}/${part}`;
+function fullPoolTroubles(thinPool: ThinPool, part: 'data' | 'metadata', levelOf: LevelOf): Trouble[] {
+  const { node, at, health, isStorage, [part]: used = 0 } = thinPool;
+  const key = `${poolKey(thinPool)}/${part}`;
   const severity = levelOf(key, used);
   if (!severity) return [];
-  const pool = poolName(one);
+  const pool = poolName(thinPool);
   const isData = part === 'data';
+  const caveat = isData ? '' : ', even if Proxmox shows free space';
+  const command = isData ? 'lvextend' : 'lvextend --poolmetadatasize';
   return [
     {
       key,
       severity,
       title: `Thin pool ${part} nearly FULL: ${pool}`,
-      means: [
-        `${Math.floor(used)} % used. At 100 % its guests cannot write${isData ? '' : ', even if Proxmox shows free space'}.`,
-      ],
-      next: `delete old snapshots, or make it larger with lvextend${isData ? '' : ' --poolmetadatasize'}.`,
+      means: [`${Math.floor(used)} % used. At 100 % its guests cannot write${caveat}.`],
+      next: `delete old snapshots, or make it larger with ${command}.`,
       nodes: [node],
       seenAt: at,
-      after: (isData && isStorage) || Object.hasOwn(STOPPED, health) ? 'shown' : 0,
+      after: (isData && isStorage) || Object.hasOwn(STOPPED_MEANINGS, health) ? 'shown' : 0,
       subject: `Thin pool ${pool}`,
       over: `Thin pool ${pool}: its ${part} is no longer nearly full`,
       facts: { percent: used },

@@ -5,48 +5,54 @@ import type { Scene } from '../system.ts';
 import type { SanMemory } from './memory.ts';
 import { REBOOT } from './paths.ts';
 
-/** A node that sees fewer volumes, or volume groups, than the others. They are compared by uuid: names differ. */
+/**
+ * Finds a node that sees fewer volumes, or volume groups, than the others. They are compared by uuid, since names
+ * differ.
+ */
 
-interface View {
+interface NodeView {
   readonly node: string;
   readonly at: number;
   readonly sees: readonly { readonly uuid: string; readonly name: string }[];
 }
 
-const byUuid = (views: readonly View[]) =>
+const byUuid = (views: readonly NodeView[]) =>
   Map.groupBy(
     views.flatMap(({ sees }) => sees),
     ({ uuid }) => uuid,
   );
 
 /**
- * A node should see what it saw before and others still do, and what most nodes on the same SAN see. Nodes are on the same
- * SAN if the most widely seen of their volumes is the same; what only one node sees, such as its boot disk, is its own.
+ * A node should see what it saw before and others still do, and what most nodes on the same SAN see. Nodes are on the
+ * same SAN if the most widely seen of their volumes is the same; what only one node sees, such as its boot disk, is its
+ * own.
  */
-function missing(views: readonly View[], { had }: SanMemory, { world: { nodes } }: Scene) {
-  const witnesses = (some: readonly View[]) => some.filter(({ node }) => nodes[node]?.online !== false);
+function findMissing(views: readonly NodeView[], { had }: SanMemory, { world: { nodes } }: Scene) {
+  const witnesses = (candidates: readonly NodeView[]) => candidates.filter(({ node }) => nodes[node]?.online !== false);
   const seen = byUuid(witnesses(views));
-  const reach = (uuid: string) => seen.get(uuid)?.length ?? 0;
-  const sanOf = ({ sees }: View) =>
-    sees.map(({ uuid }) => uuid).sort((a, b) => reach(b) - reach(a) || (a < b ? -1 : 1))[0];
+  const countSightings = (uuid: string) => seen.get(uuid)?.length ?? 0;
+  const sanOf = ({ sees }: NodeView) =>
+    sees.map(({ uuid }) => uuid).sort((a, b) => countSightings(b) - countSightings(a) || (a < b ? -1 : 1))[0];
   return [...Map.groupBy(views, sanOf).values()].flatMap((peers) => {
-    const usual = [...byUuid(witnesses(peers))].flatMap(([uuid, by]) => (by.length > peers.length / 2 ? uuid : []));
+    const usual = [...byUuid(witnesses(peers))]
+      .filter(([, sightings]) => sightings.length > peers.length / 2)
+      .map(([uuid]) => uuid);
     return peers.flatMap(({ node, at, sees }) => {
       const lacks = new Set([...usual, ...Object.keys(had[node] ?? {})]);
       for (const { uuid } of sees) lacks.delete(uuid);
       const uuids = [...lacks].filter((uuid) => seen.has(uuid));
-      const names = uuids.map((uuid) => seen.get(uuid)![0]!.name).sort();
+      const names = uuids.flatMap((uuid) => seen.get(uuid)?.[0]?.name ?? []).sort();
       return names.length > 0 ? [{ node, at, names, uuids }] : [];
     });
   });
 }
 
-export function volumeTroubles(memory: SanMemory, scene: Scene, cutOff: ReadonlySet<string>): Concerning[] {
-  const volumes = lastGood(memory.multipath, scene).map(({ facts, ...view }) => ({ ...view, sees: facts.maps }));
-  const groups = lastGood(memory.lvm, scene).map(({ facts, ...view }) => ({ ...view, sees: facts.groups }));
-  // Of a node that misses both, the volume is the cause.
-  const found = [...missing(groups, memory, scene), ...missing(volumes, memory, scene)];
-  return [...new Map(found.map((one) => [one.node, one])).values()].map(({ node, at, names, uuids }) => ({
+export function volumeTroubles(memory: SanMemory, context: Scene, cutOff: ReadonlySet<string>): Concerning[] {
+  const volumes = lastGood(memory.multipath, context).map(({ facts, ...view }) => ({ ...view, sees: facts.maps }));
+  const groups = lastGood(memory.lvm, context).map(({ facts, ...view }) => ({ ...view, sees: facts.groups }));
+  // If a node misses both, the volume is the cause.
+  const gaps = [...findMissing(groups, memory, context), ...findMissing(volumes, memory, context)];
+  return [...new Map(gaps.map((gap) => [gap.node, gap])).values()].map(({ node, at, names, uuids }) => ({
     key: `san/${node}/volumes`,
     severity: 'warning',
     title: `SAN volume MISSING on ${node}: ${someOf(names, 3)}`,

@@ -8,34 +8,36 @@ import { isFault } from './unit-state.ts';
 import { unitTroubles } from './unit-troubles.ts';
 import { forgetUnseen, seeUnits, seeUptimes, type UnitsMemory, unitAsks } from './units.ts';
 
-/** What goes wrong inside containers: services that the config names, and processes killed for lack of memory. */
+/**
+ * Monitors what goes wrong inside containers: services that the config names, and processes killed for lack of memory.
+ */
 
-type ServicesMemory = UnitsMemory & KillsMemory;
+type GuestServicesMemory = UnitsMemory & KillsMemory;
 
 const QUESTIONS = ['ctunits', 'oomkills'];
 
-export const servicesSystem: System<ServicesMemory> = {
+export const servicesSystem: System<GuestServicesMemory> = {
   system: 'services',
   title: 'Services',
   kinds: { bad: 'guest-service-failed', ok: 'guest-service-ok' },
-  blank: { asked: {}, containers: {}, counted: {}, shortages: {}, mended: {} },
-  asks: (memory, scene) => [...unitAsks(memory, scene), ...askNodes('oomkills', memory.counted, scene)],
-  wants: (endpoint) =>
+  initialMemory: { asked: {}, containers: {}, counted: {}, shortages: {}, mended: {} },
+  queries: (memory, context) => [...unitAsks(memory, context), ...askNodes('oomkills', memory.counted, context)],
+  readsEndpoint: (endpoint) =>
     pathOf(endpoint) === '/cluster/resources' || QUESTIONS.includes(nodeQuestion(endpoint)?.question ?? ''),
-  see(memory, seen, scene) {
-    const question = nodeQuestion(seen.endpoint)?.question;
-    if (question === 'ctunits') seeUnits(memory, seen, scene);
-    else if (question === 'oomkills') seeKills(memory, seen, scene);
-    else if (seen.status === 200) seeUptimes(memory, seen);
+  record(memory, observation, context) {
+    const question = nodeQuestion(observation.endpoint)?.question;
+    if (question === 'ctunits') seeUnits(memory, observation, context);
+    else if (question === 'oomkills') seeKills(memory, observation, context);
+    else if (observation.status === 200) seeUptimes(memory, observation);
   },
-  judge,
+  assess,
 };
 
-function judge(memory: ServicesMemory, scene: Scene): Judged | undefined {
-  const { mended } = memory;
+function assess(memory: GuestServicesMemory, context: Scene): Judged | undefined {
+  const { mended: resolved } = memory;
   memory.mended = {};
-  const ended = { ...forgetUnseen(memory, scene), ...forgetShortages(memory, scene), ...mended };
-  const report = reportOf(memory, scene);
+  const ended = { ...forgetUnseen(memory, context), ...forgetShortages(memory, context), ...resolved };
+  const report = reportOf(memory, context);
   if (!report && Object.keys(ended).length === 0) return undefined;
   const runs = (key: string) => {
     const [, vmid = '', name = ''] = key.split('/');
@@ -43,9 +45,9 @@ function judge(memory: ServicesMemory, scene: Scene): Judged | undefined {
     return unit !== undefined && !isFault(unit.state);
   };
   return {
-    ...(report ?? { state: 'none is monitored', seenAt: scene.at }),
-    troubles: [...unitTroubles(memory, scene), ...killTroubles(memory, scene)],
+    ...(report ?? { state: 'none is monitored', seenAt: context.at }),
+    troubles: [...unitTroubles(memory, context), ...killTroubles(memory, context)],
     ended,
-    isWell: (key) => key in mended || runs(key),
+    isHealthy: (key) => key in resolved || runs(key),
   };
 }

@@ -4,29 +4,40 @@ import type { Scene, Trouble } from '../system.ts';
 import type { KillsMemory, Shortage } from './kills.ts';
 import { containerOf } from './named.ts';
 
-/** The alert of a container or node in which processes were killed. It blames only the memory that did run out. */
+/**
+ * Words the alert of a container or node in which processes were killed. It blames only the memory that did run out.
+ */
 
 const MIB = 1024 ** 2;
 
-export function killTroubles({ shortages }: KillsMemory, scene: Scene): Trouble[] {
+export function killTroubles({ shortages }: KillsMemory, context: Scene): Trouble[] {
   return Object.entries(shortages).map(([key, shortage]) => {
-    const { vmid, since, lastAt } = shortage;
+    const { since, lastAt } = shortage;
+
     return {
       key,
       since,
       seenAt: lastAt,
       after: 0,
       commands: ["journalctl -k --no-pager -g 'Killed process' -n 10"],
-      ...(vmid === undefined ? ofNode(shortage) : ofContainer(vmid, shortage, scene)),
+      ...describeShortage(shortage, context),
     };
   });
 }
 
-type Said = Omit<Trouble, 'key' | 'seenAt' | 'after'>;
+type ShortageWords = Omit<Trouble, 'key' | 'seenAt' | 'after'>;
 
-const killed = ({ kills }: Shortage): string => `The kernel killed ${kills === 1 ? 'a process' : `${kills} processes`}`;
+function describeShortage(shortage: Shortage, context: Scene): ShortageWords {
+  if (shortage.vmid === undefined) return describeNodeShortage(shortage);
+  return describeContainerShortage(shortage.vmid, shortage, context);
+}
 
-const shortNode = (node: string) => ({
+function describeKills({ kills }: Shortage): string {
+  if (kills === 1) return 'The kernel killed a process';
+  return `The kernel killed ${kills} processes`;
+}
+
+const nodeShortageFields = (node: string) => ({
   next: `move guests away from ${node}, or give them less memory.`,
   nodes: [node],
   cause: `memory/${node}`,
@@ -34,32 +45,34 @@ const shortNode = (node: string) => ({
 
 const FIND_SERVICE = 'find the service in the kernel’s log, and raise its own limit.';
 
-function ofNode(shortage: Shortage): Said {
-  const { node, of, hasHitVm } = shortage;
+function describeNodeShortage(shortage: Shortage): ShortageWords {
+  const { node, of: exhausted, hasHitVm } = shortage;
   const common = {
     kinds: { bad: 'host-trouble', ok: 'host-ok' },
     severity: hasHitVm ? 'error' : 'warning',
     subject: `memory of ${node}`,
     over: `No process on ${node} is killed any more`,
   } as const;
-  if (of === 'service')
+  if (exhausted === 'service')
     return {
       ...common,
       title: `OUT OF MEMORY: a service on ${node}`,
-      means: [`${killed(shortage)} of a service that reached a limit of its own.`],
+      means: [`${describeKills(shortage)} of a service that reached a limit of its own.`],
       next: FIND_SERVICE,
       nodes: [node],
     };
+  let title = `OUT OF MEMORY: node ${node}`;
+  if (hasHitVm) title += ', a VM was killed';
   return {
     ...common,
-    title: `OUT OF MEMORY: node ${node}${hasHitVm ? ', a VM was killed' : ''}`,
-    means: [`${killed(shortage)} on the node, since its memory ran out.`],
-    ...shortNode(node),
+    title,
+    means: [`${describeKills(shortage)} on the node, since its memory ran out.`],
+    ...nodeShortageFields(node),
   };
 }
 
-function ofContainer(vmid: number, shortage: Shortage, { world }: Scene): Said {
-  const { node, of, limit } = shortage;
+function describeContainerShortage(vmid: number, shortage: Shortage, { world }: Scene): ShortageWords {
+  const { node, of: exhausted, limit } = shortage;
   const guest = containerOf(vmid, world);
   const name = guestName(guest);
   const common = {
@@ -69,33 +82,38 @@ function ofContainer(vmid: number, shortage: Shortage, { world }: Scene): Said {
     subject: `memory of ${name}`,
     over: `No process in ${name} is killed any more`,
   } as const;
-  if (of === 'node')
+  if (exhausted === 'node')
     return {
       ...common,
       title: `OUT OF MEMORY: node ${node}, processes killed in ${name}`,
-      means: [`${killed(shortage)} in the container. It was below its own limit: more memory for it would not help.`],
-      ...shortNode(node),
+      means: [
+        `${describeKills(shortage)} in the container. It was below its own limit: more memory for it would not help.`,
+      ],
+      ...nodeShortageFields(node),
     };
-  const where = `The log of ${node} names what was killed.`;
-  if (of === 'service' || limit === undefined)
+  const logHint = `The log of ${node} names what was killed.`;
+  if (exhausted === 'service' || limit === undefined)
     return {
       ...common,
       title: `OUT OF MEMORY: a service in ${name}`,
-      means: [`${killed(shortage)} at a limit inside the container, such as that of systemd or Docker.`, where],
+      means: [
+        `${describeKills(shortage)} at a limit inside the container, such as that of systemd or Docker.`,
+        logHint,
+      ],
       next: FIND_SERVICE,
     };
-  const twice = Math.ceil((2 * limit) / MIB);
+  const doubledMib = Math.ceil((2 * limit) / MIB);
   return {
     ...common,
     title: `OUT OF MEMORY: ${name}`,
-    means: [`${killed(shortage)} in it, since it reached its limit of ${size(limit)}.`, where],
+    means: [`${describeKills(shortage)} in it, since it reached its limit of ${size(limit)}.`, logHint],
     next: 'give it more memory, or find what uses so much.',
     offers: [
       {
-        label: `Raise memory of ${vmid} to ${mebibytes(twice)}`,
+        label: `Raise memory of ${vmid} to ${mebibytes(doubledMib)}`,
         style: 'primary',
         command: 'ct resize',
-        options: { vmid: String(vmid), memory: String(twice) },
+        options: { vmid: String(vmid), memory: String(doubledMib) },
       },
     ],
   };

@@ -1,15 +1,21 @@
 import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
 import { size } from '../../../../core/text/format.ts';
+import { HOUR } from '../../../../core/time-units.ts';
 import { ignoringTag } from '../../by-tag.ts';
 import { guestName } from '../../guest-names.ts';
-import { ANSWERED, keep, nodeQuestion, type Readings } from '../readings.ts';
+import { ANSWERED, askedNodeOf, keep, type Readings } from '../readings.ts';
 import type { Scene } from '../system.ts';
 import { containerOf, isRemoved } from './named.ts';
 
-/** Processes that the kernel killed for lack of memory, by the counters of the cgroups. Times: epoch seconds. */
+/**
+ * Counts the processes that the kernel killed for lack of memory, by the counters of the cgroups. Times are epoch
+ * seconds.
+ */
 
-/** `atLimit` counts how often a limit of this cgroup, or of one below it, was reached. A node that runs out counts none. */
+/**
+ * `atLimit` counts how often a limit of this cgroup, or of one below it, was reached. A node that runs out counts none.
+ */
 const counters = z.object({ kills: z.number(), atLimit: z.number() });
 type Counters = z.output<typeof counters>;
 
@@ -35,55 +41,63 @@ export interface KillsMemory {
   readonly counted: Readings<Answer>;
   /** By the key of the trouble. */
   readonly shortages: Record<string, Shortage>;
-  /** By key, the titles of the ends that an answer has proved since it was last judged. */
+  /** By key, the titles of the ends that an answer has proved since the last assessment. */
   mended: Record<string, string>;
 }
 
-/** It lasts from the first kill until there was none for a day, so that a job which dies each night is told once. */
+/**
+ * A shortage lasts from the first kill until there was none for a day, so that a job which dies each night is posted
+ * once.
+ */
 export interface Shortage {
   node: string;
-  /** Undefined: the victim was a process of the node itself, or a VM. */
+  /** It is undefined where the victim was a process of the node itself, or a VM. */
   readonly vmid?: number;
   /** Whose memory ran out: that of the container, that of one service with a limit of its own, or that of the node. */
   readonly of: 'container' | 'service' | 'node';
   readonly kills: number;
   readonly hasHitVm?: boolean;
-  /** Of the container at the last kill, in bytes. */
+  /** The limit of the container at the last kill, in bytes. */
   readonly limit?: number;
   readonly since: number;
   readonly lastAt: number;
 }
 
-const CALM = 25 * 3600;
-const NONE = { kills: 0, atLimit: 0, atOwnLimit: 0 };
+const RESOLVED_AFTER = 25 * HOUR;
+const ZERO_COUNTERS = { kills: 0, atLimit: 0, atOwnLimit: 0 };
 
-export const shortageKey = (of: number | string): string => `services/memory/${of}`;
+export const shortageKey = (vmidOrNode: number | string): string => `services/memory/${vmidOrNode}`;
 
-export function seeKills(memory: KillsMemory, seen: Observation, scene: Scene): void {
-  const { node } = nodeQuestion(seen.endpoint)!;
+export function seeKills(memory: KillsMemory, observation: Observation, context: Scene): void {
+  const node = askedNodeOf(observation.endpoint);
   const last = memory.counted[node]?.good?.facts;
-  const now = keep(memory.counted, answerSchema, seen);
+  const now = keep(memory.counted, answerSchema, observation);
   if (!now) return;
   const containers = now.containers.filter(({ kills, atLimit }) => kills > 0 || atLimit > 0);
-  memory.counted[node] = { good: { at: seen.at, facts: { ...now, containers } } };
-  // At the first look nobody knows how old the kills are.
+  memory.counted[node] = { good: { at: observation.at, facts: { ...now, containers } } };
+  // At the first answer nobody knows how old the kills are.
   if (!last) return;
-  const before = last.boot === now.boot ? last : { boot: now.boot, own: NONE, vms: NONE, containers: [] };
-  seeNode(memory, node, before, now, scene);
-  for (const one of now.containers) {
-    const same = before.containers.find(({ vmid, cgroup }) => vmid === one.vmid && cgroup === one.cgroup);
-    seeContainer(memory, node, same ?? NONE, one, scene);
+  const before =
+    last.boot === now.boot ? last : { boot: now.boot, own: ZERO_COUNTERS, vms: ZERO_COUNTERS, containers: [] };
+  recordNodeKills(memory, node, before, now, context);
+  for (const container of now.containers) {
+    const earlier = before.containers.find(
+      ({ vmid, cgroup }) => vmid === container.vmid && cgroup === container.cgroup,
+    );
+    recordContainerKills(memory, node, earlier ?? ZERO_COUNTERS, container, context);
   }
 }
 
-const grown = (before: Counters, now: Counters): number => Math.max(0, now.kills - before.kills);
+const newKills = (before: Counters, now: Counters): number => Math.max(0, now.kills - before.kills);
 
-function seeNode(memory: KillsMemory, node: string, before: Answer, now: Answer, { at }: Scene): void {
+function recordNodeKills(memory: KillsMemory, node: string, before: Answer, now: Answer, { at }: Scene): void {
   const key = shortageKey(node);
   const open = memory.shortages[key];
-  const [own, vms] = [grown(before.own, now.own), grown(before.vms, now.vms)];
+  const own = newKills(before.own, now.own);
+  const vms = newKills(before.vms, now.vms);
   if (own + vms === 0) {
-    if (open && at - open.lastAt >= CALM) mend(memory, key, `No process on ${node} was killed for a day`);
+    if (open && at - open.lastAt >= RESOLVED_AFTER)
+      resolveShortage(memory, key, `No process on ${node} was killed for a day`);
     return;
   }
   memory.shortages[key] = {
@@ -96,12 +110,18 @@ function seeNode(memory: KillsMemory, node: string, before: Answer, now: Answer,
   };
 }
 
-function seeContainer(memory: KillsMemory, node: string, before: typeof NONE, now: ContainerCounters, scene: Scene) {
-  const { at, world } = scene;
+function recordContainerKills(
+  memory: KillsMemory,
+  node: string,
+  before: typeof ZERO_COUNTERS,
+  now: ContainerCounters,
+  context: Scene,
+) {
+  const { at, world } = context;
   const { vmid, limit } = now;
   const key = shortageKey(vmid);
   const open = memory.shortages[key];
-  const kills = grown(before, now);
+  const kills = newKills(before, now);
   if (kills > 0) {
     memory.shortages[key] = {
       node,
@@ -117,47 +137,51 @@ function seeContainer(memory: KillsMemory, node: string, before: typeof NONE, no
   if (!open) return;
   open.node = node;
   const name = guestName(containerOf(vmid, world));
-  const hasMore = open.of === 'container' && limit !== null && limit > (open.limit ?? limit);
-  if (hasMore) mend(memory, key, `${name} has ${size(limit)} of memory now, and no process was killed since`);
-  else if (at - open.lastAt >= CALM) mend(memory, key, `No process in ${name} was killed for a day`);
+  const hasMoreMemory = open.of === 'container' && limit !== null && limit > (open.limit ?? limit);
+  if (hasMoreMemory)
+    resolveShortage(memory, key, `${name} has ${size(limit)} of memory now, and no process was killed since`);
+  else if (at - open.lastAt >= RESOLVED_AFTER)
+    resolveShortage(memory, key, `No process in ${name} was killed for a day`);
 }
 
-function whoseMemory(before: typeof NONE, now: ContainerCounters): Shortage['of'] {
+function whoseMemory(before: typeof ZERO_COUNTERS, now: ContainerCounters): Shortage['of'] {
   if (now.atOwnLimit > before.atOwnLimit) return 'container';
   return now.atLimit > before.atLimit ? 'service' : 'node';
 }
 
-function mend({ shortages, mended }: KillsMemory, key: string, title: string): void {
+function resolveShortage({ shortages, mended: resolved }: KillsMemory, key: string, title: string): void {
   delete shortages[key];
-  mended[key] = title;
+  resolved[key] = title;
 }
 
 /** Forgets the shortages of which no end will be seen. It returns why, by the keys of their troubles. */
-export function forgetShortages(memory: KillsMemory, scene: Scene): Record<string, string> {
-  const { world } = scene;
+export function forgetShortages(memory: KillsMemory, context: Scene): Record<string, string> {
+  const { world } = context;
   const ended: Record<string, string> = {};
   for (const [key, shortage] of Object.entries(memory.shortages)) {
-    const why = whyUnseen(memory, shortage, scene);
+    const why = whyUnseen(memory, shortage, context);
     if (why === undefined) continue;
     const { vmid, node } = shortage;
-    ended[key] = `memory of ${vmid === undefined ? node : guestName(containerOf(vmid, world))}: ${why}`;
+    const subject = vmid === undefined ? node : guestName(containerOf(vmid, world));
+    ended[key] = `memory of ${subject}: ${why}`;
     delete memory.shortages[key];
   }
-  for (const node in memory.counted) if (hasLeft(node, scene)) delete memory.counted[node];
+  for (const node in memory.counted) if (hasLeft(node, context)) delete memory.counted[node];
   return ended;
 }
 
 const hasLeft = (node: string, { world: { nodes } }: Scene): boolean => !nodes[node] && Object.keys(nodes).length > 0;
 
-function whyUnseen({ counted }: KillsMemory, { vmid, node, lastAt }: Shortage, scene: Scene): string | undefined {
-  const { at, world } = scene;
+function whyUnseen({ counted }: KillsMemory, { vmid, node, lastAt }: Shortage, context: Scene): string | undefined {
+  const { at, world } = context;
   if (vmid !== undefined && isRemoved(vmid, world)) return 'the container was removed';
   const tag = vmid === undefined ? undefined : ignoringTag('memory', vmid, world);
   if (tag) return `the container has the tag ${tag}`;
-  if (hasLeft(node, scene)) return `${node} is no longer a member of the cluster`;
-  if (at - lastAt < CALM) return undefined;
+  if (hasLeft(node, context)) return `${node} is no longer a member of the cluster`;
+  if (at - lastAt < RESOLVED_AFTER) return undefined;
   const { good, failed } = counted[node] ?? {};
-  if (good && good.at - lastAt >= CALM) return `it no longer runs on ${node}`;
+  if (good && good.at - lastAt >= RESOLVED_AFTER) return `it no longer runs on ${node}`;
   const isAsked = good && world.limits.withAgent.includes(node) && failed?.status !== ANSWERED.refused;
-  return isAsked ? undefined : `${node} no longer counts what is killed`;
+  if (isAsked) return undefined;
+  return `${node} no longer counts what is killed`;
 }

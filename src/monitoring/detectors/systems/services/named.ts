@@ -4,17 +4,17 @@ import { ignoringTag } from '../../by-tag.ts';
 import { guestName } from '../../guest-names.ts';
 import { type Marked, ofGuest } from '../of-guest.ts';
 
-/** Which services the config names. All others fail all the time in containers, and mean nothing. */
+/** Picks the services that the config names. All others fail all the time in containers, and mean nothing. */
 
 export type Guest = DetectorWorld['guests'][number];
 
-const isCalled = ({ vmid, name }: Guest, called: number | string): boolean =>
-  called === name || String(called) === String(vmid);
+const isCalled = ({ vmid, name }: Guest, nameOrVmid: number | string): boolean =>
+  nameOrVmid === name || String(nameOrVmid) === String(vmid);
 
-const hasTag = (guest: Guest, tag: string): boolean => guest.tags.some((one) => one.toLowerCase() === tag);
+const hasTag = (guest: Guest, tag: string): boolean => guest.tags.some((own) => own.toLowerCase() === tag);
 
 const covers = ({ guests, tags }: ServiceRule, guest: Guest): boolean =>
-  guests.some((called) => isCalled(guest, called)) || tags.some((tag) => hasTag(guest, tag));
+  guests.some((nameOrVmid) => isCalled(guest, nameOrVmid)) || tags.some((tag) => hasTag(guest, tag));
 
 export function unitsNamedFor(guest: Guest, world: DetectorWorld): string[] {
   if (guest.type !== 'lxc') return [];
@@ -34,24 +34,26 @@ export function namedContainers(world: DetectorWorld): { guest: Guest; units: st
 /** A misspelt name or tag would leave a service unmonitored without a word. */
 export function unmatchedNames(world: DetectorWorld): Marked<string>[] {
   const rules = world.limits.systems.services ?? [];
-  const all = rules.length > 0 ? Object.values(world.guests) : [];
+  if (rules.length === 0) return [];
+  const all = Object.values(world.guests);
   if (all.length === 0) return [];
-  const ofGuests = [...new Set(rules.flatMap(({ guests }) => guests))].flatMap((called) => {
-    const found = all.filter((guest) => isCalled(guest, called));
-    if (found.length === 0) return [`systems.services names the guest ${called}, and there is none`];
+  const guestLines = [...new Set(rules.flatMap(({ guests }) => guests))].flatMap((nameOrVmid) => {
+    const found = all.filter((guest) => isCalled(guest, nameOrVmid));
+    if (found.length === 0) return [`systems.services names the guest ${nameOrVmid}, and there is none`];
     const vms = found.filter(({ type }) => type !== 'lxc');
     return vms.map((vm) => ofGuest(vm.vmid, `${guestName(vm)} is a VM: services are read only in containers`));
   });
-  const ofTags = [...new Set(rules.flatMap(({ tags }) => tags))]
+  const tagLines = [...new Set(rules.flatMap(({ tags }) => tags))]
     .filter((tag) => !all.some((guest) => guest.type === 'lxc' && hasTag(guest, tag)))
     .map((tag) => `systems.services names the tag ${tag}, and no container has it`);
-  return [...ofGuests, ...ofTags];
+  return [...guestLines, ...tagLines];
 }
 
 /** Of a guest that the cluster has not listed yet, only the number is known. */
 export function containerOf(vmid: number, { guests }: DetectorWorld) {
   const name = guests[vmid]?.name;
-  return { vmid, type: 'lxc' as const, ...(name ? { name } : {}) };
+  const container = { vmid, type: 'lxc' as const };
+  return name ? { ...container, name } : container;
 }
 
 export function isRemoved(vmid: number, { guests }: DetectorWorld): boolean {

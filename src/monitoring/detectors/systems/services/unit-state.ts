@@ -1,11 +1,12 @@
 import { z } from 'zod';
 import { UNIT_NAME } from '../../../../core/services.ts';
+import { MINUTE } from '../../../../core/time-units.ts';
 
-/** What the properties of a unit mean, from one answer to the next. Times: epoch seconds. */
+/** Says what the properties of a unit mean, from one answer to the next. Times are epoch seconds. */
 
 const word = z.string().regex(/^[a-z0-9-]{1,24}$/);
 
-/** LoadState, ActiveState, SubState, Result, Type, RemainAfterExit and NRestarts of `systemctl show`. */
+/** These are LoadState, ActiveState, SubState, Result, Type, RemainAfterExit and NRestarts of `systemctl show`. */
 export const unitFacts = z.object({
   name: z.string().regex(UNIT_NAME),
   load: word,
@@ -18,7 +19,7 @@ export const unitFacts = z.object({
 });
 type UnitFacts = z.output<typeof unitFacts>;
 
-/** done: a job that ended well, and is not meant to keep running. stuck: it is starting or stopping. */
+/** `done`: a job that ended successfully, and is not meant to keep running. `stuck`: it is starting or stopping. */
 export type UnitState = 'running' | 'done' | Fault;
 export type Fault = 'failed' | 'looping' | 'stopped' | 'masked' | 'missing' | 'stuck';
 
@@ -26,35 +27,38 @@ export interface Unit {
   readonly at: number;
   readonly state: UnitState;
   readonly result?: string;
-  /** As systemd counts them. It begins anew when somebody starts the unit, and with the container. */
+  /**
+   * The restarts as systemd counts them. The count begins anew when somebody starts the unit, and with the container.
+   */
   readonly restarts: number;
-  /** When the last few were seen. */
+  /** When the last few restarts were seen. */
   readonly restartedAt: readonly number[];
 }
 
 export const isFault = (state: UnitState): state is Fault => state !== 'running' && state !== 'done';
 
 /** So many restarts within so many seconds are a loop. It is over when there was none for as long. */
-export const LOOP = { restarts: 3, seconds: 900 };
+export const LOOP = { restarts: 3, seconds: 15 * MINUTE };
 
 export function nextUnit(before: Unit | undefined, facts: UnitFacts, at: number): Unit {
   const { restarts = 0, result } = facts;
   const isRecent = (time: number) => time <= at && at - time < LOOP.seconds;
-  const more = before && isRecent(before.at) ? Math.max(0, restarts - before.restarts) : 0;
+  const newRestarts = before && isRecent(before.at) ? Math.max(0, restarts - before.restarts) : 0;
   const restartedAt = [
     ...(before?.restartedAt.filter(isRecent) ?? []),
-    ...Array<number>(Math.min(more, LOOP.restarts)).fill(at),
+    ...Array<number>(Math.min(newRestarts, LOOP.restarts)).fill(at),
   ].slice(-LOOP.restarts);
-  const loops = restartedAt.length >= (before?.state === 'looping' ? 1 : LOOP.restarts);
-  return { at, state: stateOf(facts, loops, before?.state), result, restarts, restartedAt };
+  const restartsForLoop = before?.state === 'looping' ? 1 : LOOP.restarts;
+  const isLooping = restartedAt.length >= restartsForLoop;
+  return { at, state: classifyUnit(facts, isLooping, before?.state), result, restarts, restartedAt };
 }
 
-function stateOf(facts: UnitFacts, loops: boolean, before: UnitState | undefined): UnitState {
+function classifyUnit(facts: UnitFacts, isLooping: boolean, before: UnitState | undefined): UnitState {
   const { load, active, sub } = facts;
   if (active === 'inactive') return inactiveState(facts);
   if (active === 'failed') return load === 'not-found' ? 'missing' : 'failed';
-  // Between its crashes it runs, so that only the count tells.
-  if (loops) return 'looping';
+  // Between its crashes it runs, so only the count shows the loop.
+  if (isLooping) return 'looping';
   if (/^(active|reloading|refreshing)$/.test(active)) return 'running';
   if (sub?.startsWith('auto-restart')) return 'failed';
   // Another try proves nothing yet.
@@ -66,5 +70,6 @@ function inactiveState({ load, type, remains, result }: UnitFacts): UnitState {
   if (load === 'not-found') return 'missing';
   if (load === 'masked') return 'masked';
   if (load !== 'loaded') return 'failed';
-  return type === 'oneshot' && remains === 'no' && result === 'success' ? 'done' : 'stopped';
+  if (type === 'oneshot' && remains === 'no' && result === 'success') return 'done';
+  return 'stopped';
 }

@@ -1,33 +1,34 @@
 import { span } from '../../../../core/text/format.ts';
+import { MINUTE } from '../../../../core/time-units.ts';
 import { guestName } from '../../guest-names.ts';
 import type { Scene, Trouble } from '../system.ts';
 import { containerOf } from './named.ts';
 import { type Fault, isFault, LOOP, type Unit } from './unit-state.ts';
 import { type UnitsMemory, unitKey } from './units.ts';
 
-/** The alert of a service that the config names. */
+/** Words the alert of a service that the config names. */
 
-interface Words {
-  /** For the title and the table. */
+interface FaultWords {
+  /** The state, for the title and the table. */
   readonly is: string;
   readonly means: string;
   readonly next: string;
-  /** What comes before the name of the unit in a line to type. */
-  readonly look: string;
-  /** Seconds. */
+  /** The command that shows more, without the name of the unit. */
+  readonly command: string;
+  /** How long it must last before it is posted. */
   readonly after: number;
 }
 
-/** Seconds: an upgrade or a deployment has started it again by then. */
-const RESTART = 120;
+/** An upgrade or a deployment has started the service again by then. */
+const RESTART_TIME = 2 * MINUTE;
 const READ_LOG = {
   next: 'read in its log why, fix that, then start it again.',
-  look: 'journalctl -n 30 --no-pager -u',
+  command: 'journalctl -n 30 --no-pager -u',
 };
-const STATUS = 'systemctl --no-pager status';
+const STATUS_COMMAND = 'systemctl --no-pager status';
 
-export const FAULTS: Readonly<Record<Fault, Words>> = {
-  failed: { is: 'FAILED', means: 'It does not run.', ...READ_LOG, after: RESTART },
+export const FAULTS: Readonly<Record<Fault, FaultWords>> = {
+  failed: { is: 'FAILED', means: 'It does not run.', ...READ_LOG, after: RESTART_TIME },
   looping: {
     is: 'RESTARTS in a loop',
     means: `systemd started it again at least ${LOOP.restarts} times within ${span(LOOP.seconds)}.`,
@@ -38,33 +39,33 @@ export const FAULTS: Readonly<Record<Fault, Words>> = {
     is: 'STOPPED',
     means: 'It does not run, and systemd reports no error.',
     next: 'start it, unless somebody stopped it on purpose.',
-    look: STATUS,
-    after: RESTART,
+    command: STATUS_COMMAND,
+    after: RESTART_TIME,
   },
   masked: {
     is: 'MASKED',
     means: 'It does not run, and cannot be started until it is unmasked.',
     next: 'unmask and start it, or take it out of systems.services in the config.',
-    look: STATUS,
-    after: RESTART,
+    command: STATUS_COMMAND,
+    after: RESTART_TIME,
   },
   missing: {
     is: 'NOT FOUND',
     means: 'The container has no unit of this name.',
     next: 'correct the name in systems.services of the config, or install the service.',
-    look: 'systemctl --no-pager list-unit-files',
-    after: RESTART,
+    command: 'systemctl --no-pager list-unit-files',
+    after: RESTART_TIME,
   },
   stuck: {
     is: 'STUCK',
     means: 'It does not finish starting or stopping.',
     next: 'read in its log what it waits for.',
-    look: READ_LOG.look,
-    after: 600,
+    command: READ_LOG.command,
+    after: 10 * MINUTE,
   },
 };
 
-/** By the Result of systemd. */
+/** What each Result of systemd means. */
 const RESULTS = new Map([
   ['exit-code', 'It last ended with an error.'],
   ['signal', 'It was last ended by a signal.'],
@@ -75,30 +76,31 @@ const RESULTS = new Map([
   ['start-limit-hit', 'systemd gave up after too many starts.'],
 ]);
 
-export function unitTroubles({ containers }: UnitsMemory, scene: Scene): Trouble[] {
+export function unitTroubles({ containers }: UnitsMemory, context: Scene): Trouble[] {
   return Object.entries(containers).flatMap(([vmid, { node, units }]) =>
-    Object.entries(units).flatMap(([name, unit]) => troubleOf(Number(vmid), node, name, unit, scene) ?? []),
+    Object.entries(units).flatMap(([name, unit]) => unitTrouble(Number(vmid), node, name, unit, context) ?? []),
   );
 }
 
-function troubleOf(vmid: number, node: string, name: string, unit: Unit, { world }: Scene): Trouble | undefined {
+function unitTrouble(vmid: number, node: string, name: string, unit: Unit, { world }: Scene): Trouble | undefined {
   if (!isFault(unit.state)) return undefined;
-  const { is, means, next, look, after } = FAULTS[unit.state];
+  const { is, means, next, command, after } = FAULTS[unit.state];
   const guest = containerOf(vmid, world);
   const subject = `${name} in ${guestName(guest)}`;
   const isMissing = unit.state === 'missing';
   const result = RESULTS.get(unit.result ?? '');
+  const argument = isMissing ? `'${name.slice(0, 3)}*'` : name;
   return {
     key: unitKey(vmid, name),
     severity: isMissing ? 'warning' : 'error',
     title: `Service ${is}: ${subject}`,
     means: [result ? `${means} ${result}` : means, `The container runs on ${node}.`],
     next,
-    commands: [`pct exec ${vmid} -- ${look} ${isMissing ? `'${name.slice(0, 3)}*'` : name}`],
+    commands: [`pct exec ${vmid} -- ${command} ${argument}`],
     guest,
     seenAt: unit.at,
     after,
     subject,
-    over: `${subject} ${isMissing ? 'is there and runs' : 'runs again'}`,
+    over: isMissing ? `${subject} is there and runs` : `${subject} runs again`,
   };
 }

@@ -1,15 +1,16 @@
 import { z } from 'zod';
 import type { DetectorWorld, Observation } from '../../../../core/news.ts';
 import { MOST_CONTAINERS, MOST_UNITS } from '../../../../core/services.ts';
+import { MINUTE } from '../../../../core/time-units.ts';
 import { ignoringTag } from '../../by-tag.ts';
 import { guestName } from '../../guest-names.ts';
 import { guestRows } from '../../resources.ts';
-import { ANSWERED, nextReading, nodeEndpoint, nodeQuestion, type Readings } from '../readings.ts';
+import { ANSWERED, askedNodeOf, nextReading, nodeEndpoint, type Readings } from '../readings.ts';
 import type { Ask, Scene } from '../system.ts';
 import { containerOf, type Guest, isRemoved, namedContainers, unitsNamedFor } from './named.ts';
 import { isFault, nextUnit, type Unit, unitFacts } from './unit-state.ts';
 
-/** What is asked and remembered of the services in containers. Times: epoch seconds. */
+/** Asks about the services in containers, and remembers the answers. Times are epoch seconds. */
 
 export interface UnitsMemory {
   /** Whether each node answers. What it says is kept by container, since those move. */
@@ -38,15 +39,15 @@ const answerSchema = z.object({
   ),
 });
 
-/** Seconds that a container has to start its services, and to come back when it is rebooted. */
-const STARTING = 180;
+/** How long a container may take to start its services, and to come back when it is rebooted. */
+const CONTAINER_START_TIME = 3 * MINUTE;
 
 export const unitKey = (vmid: number | string, unit: string): string => `services/${vmid}/${unit}`;
 
 const isMoving = ({ lock, hastate }: Guest): boolean =>
   lock === 'migrate' || /^(migrate|relocate)$/.test(hastate ?? '');
 
-/** Under the lock of a backup it may run for hours, so that is no reason to look away. */
+/** Under the lock of a backup a container may run for hours, so it is asked then too. */
 export const isAskable = (guest: Guest): boolean => guest.status === 'running' && !isMoving(guest);
 
 export function unitAsks({ asked }: UnitsMemory, { world }: Scene): Ask[] {
@@ -65,66 +66,72 @@ export function unitAsks({ asked }: UnitsMemory, { world }: Scene): Ask[] {
     }));
 }
 
-export function seeUnits({ asked, containers }: UnitsMemory, seen: Observation, { at, world }: Scene): void {
-  const { node } = nodeQuestion(seen.endpoint)!;
-  const { good, failed } = nextReading(undefined, answerSchema, seen);
-  asked[node] = good ? { good: { at, facts: true } } : { ...asked[node], failed };
+export function seeUnits({ asked, containers }: UnitsMemory, observation: Observation, { at, world }: Scene): void {
+  const node = askedNodeOf(observation.endpoint);
+  const { good, failed } = nextReading(undefined, answerSchema, observation);
+  if (good) asked[node] = { good: { at, facts: true } };
+  else asked[node] = { ...asked[node], failed };
   for (const answer of good?.facts.containers ?? []) {
     const guest = world.guests[answer.vmid];
     // It was stopped, frozen or moved while the question was on its way.
     if (answer.state === 'absent' || (guest && (guest.node !== node || !isAskable(guest)))) continue;
-    containers[answer.vmid] ??= { node, units: {} };
-    const container = containers[answer.vmid]!;
+    const container = containers[answer.vmid] ?? { node, units: {} };
+    containers[answer.vmid] = container;
     container.node = node;
-    container.why = answer.state === 'ok' ? undefined : answer.why.slice(0, 200);
-    if (answer.state === 'ok') seeContainer(container, answer.facts, at);
+    if (answer.state === 'ok') container.why = undefined;
+    else container.why = answer.why.slice(0, 200);
+    if (answer.state === 'ok') recordUnits(container, answer.facts, at);
   }
 }
 
-function seeContainer({ units, startedAt }: Container, all: readonly z.output<typeof unitFacts>[], at: number): void {
-  const isStarting = startedAt !== undefined && at >= startedAt && at - startedAt < STARTING;
+function recordUnits({ units, startedAt }: Container, all: readonly z.output<typeof unitFacts>[], at: number): void {
+  const isStarting = startedAt !== undefined && at >= startedAt && at - startedAt < CONTAINER_START_TIME;
   for (const facts of all) {
-    const unit = nextUnit(Object.hasOwn(units, facts.name) ? units[facts.name] : undefined, facts, at);
+    const before = Object.hasOwn(units, facts.name) ? units[facts.name] : undefined;
+    const unit = nextUnit(before, facts, at);
     if (!isStarting || !isFault(unit.state)) units[facts.name] = unit;
   }
 }
 
-/** A reboot between two looks shows only in the uptime. */
+/** A reboot between two polls shows only in the uptime. */
 export function seeUptimes({ containers }: UnitsMemory, { data, at }: Observation): void {
   if (Object.keys(containers).length === 0) return;
   for (const { vmid, status, uptime } of guestRows(data)) {
     const container = containers[vmid];
     if (!container) continue;
-    container.stoppedAt = status === 'stopped' ? (container.stoppedAt ?? at) : undefined;
-    container.startedAt = uptime && uptime < STARTING ? at - uptime : undefined;
+    if (status === 'stopped') container.stoppedAt ??= at;
+    else container.stoppedAt = undefined;
+    if (uptime && uptime < CONTAINER_START_TIME) container.startedAt = at - uptime;
+    else container.startedAt = undefined;
   }
 }
 
 /** Forgets the services that are no longer to be seen. It returns why, by the keys of their troubles. */
-export function forgetUnseen({ asked, containers }: UnitsMemory, scene: Scene): Record<string, string> {
-  const { world } = scene;
+export function forgetUnseen({ asked, containers }: UnitsMemory, context: Scene): Record<string, string> {
+  const { world } = context;
   const ended: Record<string, string> = {};
   for (const [id, container] of Object.entries(containers)) {
     const vmid = Number(id);
-    const named = namedFor(vmid, container, world);
-    const ofAll = whyUnseen(vmid, container, scene);
+    const configured = unitsToMonitor(vmid, container, world);
+    const whyContainerUnseen = whyUnseen(vmid, container, context);
     for (const unit of Object.keys(container.units)) {
-      const why = ofAll ?? (named.includes(unit) ? undefined : 'the config no longer names it');
-      if (why === undefined) continue;
+      if (whyContainerUnseen === undefined && configured.includes(unit)) continue;
+      const why = whyContainerUnseen ?? 'the config no longer names it';
       ended[unitKey(vmid, unit)] = `${unit} in ${guestName(containerOf(vmid, world))}: ${why}`;
       delete container.units[unit];
     }
-    if (ofAll !== undefined || named.length === 0) delete containers[id];
+    if (whyContainerUnseen !== undefined || configured.length === 0) delete containers[id];
   }
   const used = new Set(namedContainers(world).map(({ guest }) => guest.node));
   for (const node in asked) if (world.limits.systems.services && !used.has(node)) delete asked[node];
   return ended;
 }
 
-/** A replay without a config judges what its recording holds. */
-function namedFor(vmid: number, { units }: Container, world: DetectorWorld): string[] {
+/** A replay without a config assesses what its recording holds. */
+function unitsToMonitor(vmid: number, { units }: Container, world: DetectorWorld): string[] {
   const guest = world.guests[vmid];
-  return guest && world.limits.systems.services ? unitsNamedFor(guest, world) : Object.keys(units);
+  if (guest && world.limits.systems.services) return unitsNamedFor(guest, world);
+  return Object.keys(units);
 }
 
 function whyUnseen(vmid: number, { stoppedAt }: Container, { at, world }: Scene): string | undefined {
@@ -132,6 +139,6 @@ function whyUnseen(vmid: number, { stoppedAt }: Container, { at, world }: Scene)
   if (!guest) return isRemoved(vmid, world) ? 'the container was removed' : undefined;
   const tag = ignoringTag('services', vmid, world);
   if (tag) return `the container has the tag ${tag}`;
-  const isOff = stoppedAt !== undefined && at - stoppedAt >= STARTING && !isMoving(guest);
+  const isOff = stoppedAt !== undefined && at - stoppedAt >= CONTAINER_START_TIME && !isMoving(guest);
   return isOff ? 'the container is stopped' : undefined;
 }

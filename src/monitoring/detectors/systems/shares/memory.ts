@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
+import { MINUTE } from '../../../../core/time-units.ts';
 import { type BackupJob, readJobs } from '../../backups/jobs.ts';
 import { name, pathOf, text } from '../../read.ts';
 import { storageRows } from '../../resources.ts';
@@ -8,7 +9,7 @@ import type { Absence } from '../habit.ts';
 import { keep, lastGood, nodeQuestion, type Readings } from '../readings.ts';
 import type { Scene } from '../system.ts';
 
-/** Each share as its nodes see it: by their own answer where there is one, else by what Proxmox lists. */
+/** Keeps each share as its nodes see it: by their own answer where there is one, else by what Proxmox lists. */
 
 const mount = z.object({
   path: name,
@@ -26,10 +27,14 @@ export type Mount = z.output<typeof mount>;
 
 export interface SharesMemory {
   readonly nodes: Readings<z.output<typeof answer>>;
+  /** The shares that Proxmox lists, each with the nodes on which it is available and those on which it is not. */
   listed: { readonly storage: string; readonly ok: string[]; readonly away: string[] }[];
   listedAt: number;
   jobs: BackupJob[];
-  /** By key, the shares in trouble when last judged. `isOffline`: `../storage.ts` was first to tell of it. */
+  /**
+   * By key, the shares that were in trouble at the last assessment. `hadNoDisks`: its alert began while no running
+   * guest had a disk on it. `isOffline`: the detector of storages that are away reported it first.
+   */
   troubled: Record<
     string,
     { readonly name: string; readonly since: number; hadNoDisks?: boolean; isOffline?: boolean }
@@ -43,67 +48,76 @@ export interface View {
   readonly node: string;
   readonly at: number;
   readonly isOk: boolean;
-  /** None: only Proxmox tells of it. */
+  /** It is undefined where only Proxmox reports on it. */
   readonly mount?: Mount;
 }
 
 export interface Share {
-  /** Of its storage; its path where it is none. */
+  /** The name of its storage, or its path where it is no storage. */
   readonly name: string;
   readonly source?: string;
   readonly storages: readonly string[];
   readonly views: readonly View[];
 }
 
-export const wants = (endpoint: string): boolean =>
+export const readsEndpoint = (endpoint: string): boolean =>
   ['/cluster/resources', '/cluster/backup'].includes(pathOf(endpoint)) || nodeQuestion(endpoint)?.question === 'shares';
 
-export function see(memory: SharesMemory, seen: Observation): void {
-  const { endpoint, data, status, at } = seen;
-  if (nodeQuestion(endpoint)) keep(memory.nodes, answer, seen);
-  else if (status !== 200 || !Array.isArray(data)) return;
-  else if (pathOf(endpoint) === '/cluster/backup') memory.jobs = readJobs(data).filter(({ enabled }) => enabled);
-  else if (storageRows(data).length > 0) {
-    const shares = storageRows(data).filter(({ plugintype }) => plugintype === 'nfs' || plugintype === 'cifs');
-    memory.listedAt = at;
-    memory.listed = [...Map.groupBy(shares, ({ storage }) => storage)].map(([storage, rows]) => ({
-      storage,
-      ok: rows.filter((row) => row.status === 'available').map(({ node }) => node),
-      away: rows.filter((row) => row.status !== 'available').map(({ node }) => node),
-    }));
+export function record(memory: SharesMemory, observation: Observation): void {
+  const { endpoint, data, status, at } = observation;
+  if (nodeQuestion(endpoint)) {
+    keep(memory.nodes, answer, observation);
+    return;
   }
+  if (status !== 200 || !Array.isArray(data)) return;
+  if (pathOf(endpoint) === '/cluster/backup') {
+    memory.jobs = readJobs(data).filter(({ enabled }) => enabled);
+    return;
+  }
+  if (storageRows(data).length === 0) return;
+  const shares = storageRows(data).filter(({ plugintype }) => plugintype === 'nfs' || plugintype === 'cifs');
+  memory.listedAt = at;
+  memory.listed = [...Map.groupBy(shares, ({ storage }) => storage)].map(([storage, rows]) => ({
+    storage,
+    ok: rows.filter((row) => row.status === 'available').map(({ node }) => node),
+    away: rows.filter((row) => row.status !== 'available').map(({ node }) => node),
+  }));
 }
 
-const nameOf = ({ path, storages }: Mount) => /^\/mnt\/pve\/([^/]+)$/.exec(path)?.[1] ?? storages[0] ?? path;
+const shareNameOf = ({ path, storages }: Mount) => /^\/mnt\/pve\/([^/]+)$/.exec(path)?.[1] ?? storages[0] ?? path;
 
-export function sharesOf(memory: SharesMemory, scene: Scene): Share[] {
-  const { nodes, trouble } = scene.world;
+export function sharesOf(memory: SharesMemory, context: Scene): Share[] {
+  const { nodes, trouble } = context.world;
   const isUp = (node: string) => nodes[node]?.online !== false && !(node in trouble);
-  const all = new Map<string, Map<string, View>>();
-  const viewsOf = (share: string) => all.get(share) ?? all.set(share, new Map()).get(share)!;
+  const viewsByShare = new Map<string, Map<string, View>>();
+  const viewsOf = (share: string) => {
+    const views = viewsByShare.get(share) ?? new Map<string, View>();
+    viewsByShare.set(share, views);
+    return views;
+  };
   for (const { storage, ok, away } of memory.listed) {
     const views = viewsOf(storage);
     for (const node of ok.filter(isUp)) views.set(node, { node, at: memory.listedAt, isOk: true });
     for (const node of away.filter(isUp)) views.set(node, { node, at: memory.listedAt, isOk: false });
   }
-  for (const { node, at, facts } of lastGood(memory.nodes, scene)) {
+  for (const { node, at, facts } of lastGood(memory.nodes, context)) {
     const isOld = !isUp(node) || memory.nodes[node]?.failed !== undefined;
-    for (const one of facts.mounts) {
-      const views = viewsOf(nameOf(one));
-      const isOk = one.state === 'ok';
+    for (const mounted of facts.mounts) {
+      const views = viewsOf(shareNameOf(mounted));
+      const isOk = mounted.state === 'ok';
       // Proxmox knows better than an old answer, but only once its own figures are newer than that.
       const listed = views.get(node);
       const isOutdated = isOld && (isOk || (listed?.isOk && listed.at - at > LISTED_FOR));
       const confirmedAt = isOld && listed?.isOk === false ? listed.at : at;
-      if (!isOutdated) views.set(node, { node, at: confirmedAt, isOk, mount: one });
+      if (!isOutdated) views.set(node, { node, at: confirmedAt, isOk, mount: mounted });
     }
   }
-  return [...all.keys()].sort().map((share) => {
+  return [...viewsByShare.keys()].sort().map((share) => {
     const views = [...viewsOf(share).values()].sort((a, b) => (a.node < b.node ? -1 : 1));
     const storages = [...new Set(views.flatMap((view) => view.mount?.storages ?? share))];
     return { name: share, source: views.find((view) => view.mount)?.mount?.source, storages, views };
   });
 }
 
-/** Seconds that Proxmox goes on listing a dead storage as available, and a minute. */
-const LISTED_FOR = 360;
+/** Proxmox goes on listing a dead storage as available for five minutes. One more is added. */
+const LISTED_FOR = 6 * MINUTE;

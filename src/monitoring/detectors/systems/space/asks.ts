@@ -8,28 +8,30 @@ import type { Gauge } from './gauge.ts';
 import { fillOf } from './history.ts';
 import type { Answer, GuestSpace, SpaceMemory } from './memory.ts';
 
-/** What is asked besides the lists that monitoring reads anyway. */
+/** Decides what is asked besides the lists that monitoring reads anyway. */
 
 export const DEFINITIONS = '/storage?type=zfspool';
 
 type Guest = DetectorWorld['guests'][number];
 
-export function asks(memory: SpaceMemory, scene: Scene): Ask[] {
-  const { pace } = scene.world.limits;
-  const hasPools = Object.values(memory.pools).some((pools) => Object.keys(pools).length > 1);
+export function queries(memory: SpaceMemory, context: Scene): Ask[] {
+  const { pace } = context.world.limits;
+  const hasSeveralPools = Object.values(memory.pools).some((pools) => Object.keys(pools).length > 1);
+  const due: Ask[] = [];
+  // With one pool on each node it is clear where a storage lies.
+  if (hasSeveralPools) due.push({ endpoint: DEFINITIONS, every: 4 * pace.health });
   return [
-    // With one pool on each node it is clear where a storage lies.
-    ...(hasPools ? [{ endpoint: DEFINITIONS, every: 4 * pace.health }] : []),
-    ...fullPools(memory, scene),
-    ...ofGuests(memory, scene),
-    ...ofHolders(memory, scene),
+    ...due,
+    ...fullPoolQueries(memory, context),
+    ...guestQueries(memory, context),
+    ...holderQueries(memory, context),
   ];
 }
 
 const isAlarmed = ({ alarm }: Gauge): boolean => alarm !== undefined;
 
-/** Who has just made room should not wait a quarter of an hour for the end of the alert. */
-function fullPools({ pools }: SpaceMemory, { at, world }: Scene): Ask[] {
+/** Somebody who has just made room should not wait a quarter of an hour for the end of the alert. */
+function fullPoolQueries({ pools }: SpaceMemory, { at, world }: Scene): Ask[] {
   const { pace } = world.limits;
   return Object.entries(pools).flatMap(([node, all]) => {
     const since = Math.max(...Object.values(all).map(({ alarm }) => alarm?.since ?? 0));
@@ -42,43 +44,45 @@ function fullPools({ pools }: SpaceMemory, { at, world }: Scene): Ask[] {
 const VMS_BY_API = 2;
 const VMS_BY_NODE = 6;
 
-function ofGuests(memory: SpaceMemory, scene: Scene): Ask[] {
-  const { at, world } = scene;
+function guestQueries(memory: SpaceMemory, context: Scene): Ask[] {
+  const { at, world } = context;
   const { nodes, limits } = world;
   const withAgent = new Set(limits.withAgent);
-  const [byApi, byNode]: [Guest[], Guest[]] = [[], []];
+  const byApi: Guest[] = [];
+  const byNode: Guest[] = [];
   const containersEvery = new Map<string, number>();
   for (const guest of Object.values(world.guests)) {
     const { vmid, node, type, status, lock } = guest;
     if (status !== 'running' || !nodes[node]?.online || (type === 'lxc' && !withAgent.has(node))) continue;
     if (ignoringTag('space', vmid, world)) continue;
-    const known = memory.guests[vmid];
+    const space = memory.guests[vmid];
     if (type === 'lxc') {
-      const isUrgent = Object.values(known?.disks ?? {}).some((disk) => disk.alarm && disk.path);
-      if (isUrgent || !containersEvery.has(node))
-        containersEvery.set(node, isUrgent ? urgently(world) : limits.pace.health);
+      const isUrgent = Object.values(space?.disks ?? {}).some((disk) => disk.alarm && disk.path);
+      if (isUrgent) containersEvery.set(node, urgentPace(world));
+      else if (!containersEvery.has(node)) containersEvery.set(node, limits.pace.health);
       continue;
     }
     // During a backup the file systems may be frozen, and the agent is needed to thaw them.
     if (lock) continue;
-    const isDue = (last: Answer | undefined) => !last || Math.abs(at - last.at) >= pauseAfter(last, known!, world);
-    if (isDue(known?.byApi)) byApi.push(guest);
-    if (known?.byApi?.state === 'refused' && withAgent.has(node) && isDue(known.byNode)) byNode.push(guest);
+    const isDue = (last: Answer | undefined) =>
+      !space || !last || Math.abs(at - last.at) >= pauseAfter(last, space, world);
+    if (isDue(space?.byApi)) byApi.push(guest);
+    if (space?.byApi?.state === 'refused' && withAgent.has(node) && isDue(space.byNode)) byNode.push(guest);
   }
-  const longestWaiting = (due: Guest[], way: 'byApi' | 'byNode', most: number) => {
-    const askedAt = ({ vmid }: Guest) => memory.guests[vmid]?.[way]?.at ?? 0;
+  const longestWaiting = (due: Guest[], route: 'byApi' | 'byNode', most: number) => {
+    const askedAt = ({ vmid }: Guest) => memory.guests[vmid]?.[route]?.at ?? 0;
     const sorted = due.sort((a, b) => askedAt(a) - askedAt(b));
     return [...Map.groupBy(sorted, ({ node }) => node)].map(([node, all]) => ({ node, some: all.slice(0, most) }));
   };
   const every = limits.pace.systems;
   return [
-    ...longestWaiting(byApi, 'byApi', VMS_BY_API).flatMap(({ node, some }) =>
-      some.map(({ vmid }) => ({ endpoint: `/nodes/${node}/qemu/${vmid}/agent/get-fsinfo`, every })),
+    ...longestWaiting(byApi, 'byApi', VMS_BY_API).flatMap(({ node, some: batch }) =>
+      batch.map(({ vmid }) => ({ endpoint: `/nodes/${node}/qemu/${vmid}/agent/get-fsinfo`, every })),
     ),
-    ...longestWaiting(byNode, 'byNode', VMS_BY_NODE).map(({ node, some }) => ({
+    ...longestWaiting(byNode, 'byNode', VMS_BY_NODE).map(({ node, some: batch }) => ({
       endpoint: nodeEndpoint(node, 'filesystems'),
       every,
-      fields: { vmids: some.map(({ vmid }) => vmid) },
+      fields: { vmids: batch.map(({ vmid }) => vmid) },
     })),
     ...[...containersEvery].map(([node, seconds]) => ({
       endpoint: nodeEndpoint(node, 'volumes'),
@@ -87,32 +91,33 @@ function ofGuests(memory: SpaceMemory, scene: Scene): Ask[] {
   ];
 }
 
-const urgently = ({ limits: { pace } }: DetectorWorld): number => Math.min(unhurried(pace), pace.health);
+const urgentPace = ({ limits: { pace } }: DetectorWorld): number => Math.min(unhurried(pace), pace.health);
 
-/** Seconds until a VM is asked again. One that has much room and does not grow can wait for longer. */
+/** How long it is until a VM is asked again. One that has much room and does not grow can wait for longer. */
 function pauseAfter({ state, at }: Answer, { disks }: GuestSpace, world: DetectorWorld): number {
   const { health } = world.limits.pace;
   const all = Object.values(disks);
   if (state === 'refused') return 24 * health;
   if (all.length === 0) return 4 * health;
   if (state !== 'ok') return health;
-  if (all.some(isAlarmed)) return urgently(world);
+  if (all.some(isAlarmed)) return urgentPace(world);
+  // A gauge has at least one sample.
   const isCalm = (disk: Gauge) => fillOf(disk) < 0.5 && at - disk.past.at(-1)![0] > 3 * HOUR;
   return all.every(isCalm) ? 4 * health : health;
 }
 
-const CONTAINERS = 4;
-/** Seconds after its card has changed for which it is worth asking. */
-const FRESH = HOUR;
+const MAX_CONTAINERS_MEASURED = 4;
+/** It is worth asking for this long after a card has changed. */
+const WORTH_ASKING_FOR = HOUR;
 
 /** Measuring folders reads many of them, so it is done when a card is written and not again and again. */
-function ofHolders({ guests, roots, pools, storages, holders }: SpaceMemory, { at, world }: Scene): Ask[] {
+function holderQueries({ guests, roots, pools, storages, holders }: SpaceMemory, { at, world }: Scene): Ask[] {
   const withAgent = new Set(world.limits.withAgent);
   if (withAgent.size === 0) return [];
   const wanted = new Map<string, { vmids: number[]; root?: true }>();
   const want = (node: string | undefined, { alarm }: Gauge) => {
     if (!alarm || !node || !withAgent.has(node) || !world.nodes[node]?.online) return undefined;
-    if (at - alarm.said.at > FRESH || (holders[node]?.at ?? 0) >= alarm.said.at) return undefined;
+    if (at - alarm.said.at > WORTH_ASKING_FOR || (holders[node]?.at ?? 0) >= alarm.said.at) return undefined;
     if (!wanted.has(node)) wanted.set(node, { vmids: [] });
     return wanted.get(node);
   };
@@ -123,15 +128,15 @@ function ofHolders({ guests, roots, pools, storages, holders }: SpaceMemory, { a
     if (fields) fields.root = true;
   }
   for (const [key, { disks }] of Object.entries(guests))
-    for (const id in disks) {
-      const guest = disks[id]!.alarm && world.guests[Number(key)];
+    for (const disk of Object.values(disks)) {
+      const guest = disk.alarm && world.guests[Number(key)];
       if (guest?.type !== 'lxc') continue;
-      const vmids = want(guest.node, disks[id]!)?.vmids;
+      const vmids = want(guest.node, disk)?.vmids;
       if (vmids && !vmids.includes(guest.vmid)) vmids.push(guest.vmid);
     }
   return [...wanted].map(([node, { vmids, root = false }]) => ({
     endpoint: nodeEndpoint(node, 'holders'),
     every: world.limits.pace.systems,
-    fields: { vmids: vmids.slice(0, CONTAINERS), root },
+    fields: { vmids: vmids.slice(0, MAX_CONTAINERS_MEASURED), root },
   }));
 }

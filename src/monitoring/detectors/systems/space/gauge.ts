@@ -1,8 +1,8 @@
 import type { Severity } from '../../../../core/news.ts';
-import { DAY, HOUR } from '../../../../core/time-units.ts';
+import { DAY, HOUR, MINUTE } from '../../../../core/time-units.ts';
 import { type Forecast, fillOf, forecastOf, type History, type Level, pastWith, type TrendName } from './history.ts';
 
-/** One thing that can fill up: how full it is, and whether that is worth an alert. */
+/** A gauge measures one thing that can fill up: how full it is, and whether that is worth an alert. */
 
 export interface Gauge extends History {
   readonly alarm?: Alarm;
@@ -13,7 +13,7 @@ export interface Gauge extends History {
 
 export interface Alarm {
   readonly since: number;
-  /** Which of the steps it has reached. It is {@link BELOW} where only its pace is wrong. */
+  /** Which of the steps it has reached. It is {@link BELOW_LIMIT} where only its pace is wrong. */
   readonly step: number;
   /** When it was last that full. */
   readonly stepAt: number;
@@ -30,6 +30,12 @@ interface EarlierAlarm {
   readonly step: number;
   /** It ended because the growth did, and not because room was made. */
   readonly hasSlowed?: boolean;
+}
+
+/** Returns the alarm of a gauge that is known to have one. */
+export function requireAlarm({ alarm }: Gauge): Alarm {
+  if (!alarm) throw new Error('a gauge that counts as full has no alarm');
+  return alarm;
 }
 
 export const BELOW = -1;
@@ -52,7 +58,7 @@ export const DISK_STEPS: Steps = [
 ];
 
 export interface Rule {
-  /** Fractions, as in the limits of monitoring. */
+  /** This and `hysteresis` are fractions, as in the limits of monitoring. */
   readonly limit: number;
   readonly hysteresis: number;
   readonly steps: Steps;
@@ -64,8 +70,8 @@ export const isFull = (level: Level): boolean => fillOf(level) >= 0.9945;
 
 export function measured(before: Gauge | undefined, now: Level, rule: Rule): Gauge {
   const history = { at: now.at, used: now.used, total: now.total, past: pastWith(before, now) };
-  const alarm = alarmOf(history, before?.alarm, rule);
-  const ended = before?.alarm && !alarm ? endOf(before.alarm, now) : undefined;
+  const alarm = nextAlarm(history, before?.alarm, rule);
+  const ended = before?.alarm && !alarm ? endAlarm(before.alarm, now) : undefined;
   const earlier = ended ?? before?.earlier;
   const shrankAt = before && now.total < 0.995 * before.total ? now.at : before?.shrankAt;
   const gauge: { -readonly [K in keyof Gauge]: Gauge[K] } = history;
@@ -75,12 +81,12 @@ export function measured(before: Gauge | undefined, now: Level, rule: Rule): Gau
   return gauge;
 }
 
-function endOf({ since, step, said }: Alarm, now: Level): EarlierAlarm {
-  const hasSlowed = step === BELOW && fillOf(now) > fillOf(said) - 0.01;
+function endAlarm({ since, step, said: postedLevel }: Alarm, now: Level): EarlierAlarm {
+  const hasSlowed = step === BELOW && fillOf(now) > fillOf(postedLevel) - 0.01;
   return { from: since, to: now.at, step, hasSlowed };
 }
 
-/** It was told once that this disk is as full at this hour, and was cleaned up afterwards. */
+/** Whether this disk was posted as just as full at this hour before, and was cleaned up afterwards. */
 export function isAsEveryDay({ alarm, earlier, at }: Gauge): boolean {
   if (!alarm || !earlier || alarm.severity === 'critical' || alarm.forecast) return false;
   const { from, to, step } = earlier;
@@ -89,38 +95,44 @@ export function isAsEveryDay({ alarm, earlier, at }: Gauge): boolean {
   return isSameHours && alarm.step <= step;
 }
 
-/** Seconds before it is full from which a forecast is an error. */
+/** A forecast is an error when the disk is full within this time. */
 const SOON = 2 * HOUR;
 
-function alarmOf(history: History, before: Alarm | undefined, rule: Rule): Alarm | undefined {
+function nextAlarm(history: History, before: Alarm | undefined, rule: Rule): Alarm | undefined {
   const { at, used, total } = history;
   const forecast = isFull(history) ? undefined : forecastOf(history, rule.trends, before?.forecast?.trend);
-  const { step, stepAt } = stepOf(history, before, rule);
+  const { step, stepAt } = nextStep(history, before, rule);
   if (step === BELOW && !forecast) return undefined;
-  if (before?.step === step && isAsSaid(before, history, forecast)) return { ...before, stepAt };
+  if (before?.step === step && isCardCurrent(before, history, forecast)) return { ...before, stepAt };
   const byFill = rule.steps[step]?.[1] ?? 'warning';
   const isSoon = forecast !== undefined && forecast.left <= SOON;
   const severity = isSoon && byFill === 'warning' ? 'error' : byFill;
   return { since: before?.since ?? at, step, stepAt, severity, said: { at, used, total }, forecast };
 }
 
-/** A step is left only after a day and a night below it, so that what goes up and down is told once. */
-function stepOf(now: Level, before: Alarm | undefined, { limit, hysteresis, steps }: Rule) {
-  // Rounded, since 0.9 + 0.05 is a little more than 0.95.
+/** A step is left only after a day and a night below it, so that what goes up and down is posted once. */
+function nextStep(now: Level, before: Alarm | undefined, { limit, hysteresis, steps }: Rule) {
+  // The tiny addition rounds, since 0.9 + 0.05 is a little more than 0.95.
   const fill = fillOf(now) + 1e-9;
   const step = steps.findLastIndex(([part]) => fill >= limit + part * (1 - limit));
   if (!before || step >= before.step || fill < limit - hysteresis) return { step, stepAt: now.at };
   const isCritical = before.severity === 'critical';
-  if (now.at - before.stepAt < (isCritical ? HOUR / 4 : 26 * HOUR)) return before;
+  const holdTime = isCritical ? 15 * MINUTE : 26 * HOUR;
+  if (now.at - before.stepAt < holdTime) return before;
   return { step: isCritical ? before.step - 1 : Math.max(step, 0), stepAt: now.at };
 }
 
-function isAsSaid({ said, forecast: told }: Alarm, now: Level, forecast: Forecast | undefined): boolean {
-  if (isFull(now) && !isFull(said)) return false;
-  if (told && forecast) {
-    const isNowSoon = forecast.left <= SOON && told.left > SOON;
-    return !isNowSoon && Math.abs(forecast.left - told.left) < Math.max(told.left / 3, HOUR);
+/** Whether the numbers on the card are still close enough. */
+function isCardCurrent(
+  { said: postedLevel, forecast: postedForecast }: Alarm,
+  now: Level,
+  forecast: Forecast | undefined,
+): boolean {
+  if (isFull(now) && !isFull(postedLevel)) return false;
+  if (postedForecast && forecast) {
+    const isNowSoon = forecast.left <= SOON && postedForecast.left > SOON;
+    return !isNowSoon && Math.abs(forecast.left - postedForecast.left) < Math.max(postedForecast.left / 3, HOUR);
   }
-  if (told || forecast) return false;
-  return now.at - said.at < HOUR || Math.abs(fillOf(now) - fillOf(said)) < 0.02;
+  if (postedForecast || forecast) return false;
+  return now.at - postedLevel.at < HOUR || Math.abs(fillOf(now) - fillOf(postedLevel)) < 0.02;
 }

@@ -2,7 +2,7 @@ import type { Readings } from '../readings.ts';
 import type { Gauge } from './gauge.ts';
 import type { Holders } from './holders.ts';
 
-/** What is kept of everything that can fill up. */
+/** Describes what is kept of everything that can fill up. */
 
 export interface StorageGauge extends Gauge {
   readonly storage: string;
@@ -35,7 +35,7 @@ export interface GuestSpace {
   readonly disks: Record<string, DiskGauge>;
   /** By disk of a container, as the program on its node says: its storage, and the bytes that only root may use. */
   volumes?: Record<string, { readonly storage: string; readonly reserved: number }>;
-  /** They are not measured. A program from before 1.5.0 does not say. */
+  /** It has bind mounts, which are not measured. A program from before 1.5.0 does not say. */
   hasBindMounts?: true;
   /** What came of the last question to the agent of a VM, through Proxmox and through the program on its node. */
   byApi?: Answer;
@@ -62,7 +62,7 @@ export interface SpaceMemory {
   seenAt?: number;
 }
 
-export const blank: SpaceMemory = {
+export const initialMemory: SpaceMemory = {
   storages: {},
   pools: {},
   roots: {},
@@ -76,7 +76,7 @@ export const blank: SpaceMemory = {
 export const storageKey = (id: string): string => `space/storage/${id}`;
 export const poolKey = (node: string, pool: string): string => `space/pool/${node}/${pool}`;
 export const rootKey = (node: string): string => `space/root/${node}`;
-export const diskKey = (vmid: number | string, disk: string): string => `space/guest/${vmid}/${disk}`;
+export const diskKey = (vmid: number | string, diskId: string): string => `space/guest/${vmid}/${diskId}`;
 
 export function guestSpace(memory: SpaceMemory, vmid: number): GuestSpace {
   memory.guests[vmid] ??= { disks: {} };

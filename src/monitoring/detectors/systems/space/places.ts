@@ -3,13 +3,14 @@ import type { Gauge } from './gauge.ts';
 import { fillOf, freeOf, type Level } from './history.ts';
 import { poolKey, rootKey, type SpaceMemory, type StorageGauge, storageKey } from './memory.ts';
 
-/** Which storages, pools and root disks share their space, and so share one card. */
+/** Works out which storages, pools and root disks share their space, and so share one card. */
 
 export type Member = { readonly key: string; readonly name: string; readonly node?: string | undefined } & (
   | { readonly is: 'storage'; readonly gauge: StorageGauge }
   | { readonly is: 'pool' | 'root'; readonly gauge: Gauge }
 );
 
+/** The members that draw on the same free space. */
 export type Place = readonly Member[];
 
 export function membersOf({ storages, pools, roots }: SpaceMemory): Member[] {
@@ -35,22 +36,23 @@ export const leewayOf = (level: Level): number => Math.max(freeOf(level) / 20, M
 export const haveSameFree = (a: Level, b: Level): boolean => Math.abs(freeOf(a) - freeOf(b)) <= leewayOf(b);
 
 /** What the installer of Proxmox calls them. */
-const INSTALLED = { pool: 'rpool', zfs: 'local-zfs', folder: 'local' };
+const INSTALLER_NAMES = { pool: 'rpool', zfs: 'local-zfs', folder: 'local' };
 
-/** The places of one node. */
+/** Groups the members of one node by the space that they share. */
 export function placesOf(members: readonly Member[], poolOf: SpaceMemory['poolOf']): Place[] {
   const pools = members.filter(({ is }) => is === 'pool');
-  const poolNamed = (called: string | undefined) => pools.find(({ name }) => name === called);
+  const poolNamed = (poolName: string | undefined) => pools.find(({ name }) => name === poolName);
   const poolUnder = ({ name }: Member): Member | undefined => {
     if (Object.hasOwn(poolOf, name)) return poolNamed(poolOf[name]);
-    return pools.length === 1 ? pools[0] : poolNamed(name === INSTALLED.zfs ? INSTALLED.pool : name);
+    if (pools.length === 1) return pools[0];
+    return poolNamed(name === INSTALLER_NAMES.zfs ? INSTALLER_NAMES.pool : name);
   };
   const root = members.find(({ is }) => is === 'root');
-  const rpool = poolNamed(INSTALLED.pool);
+  const rpool = poolNamed(INSTALLER_NAMES.pool);
   const isRootOnZfs =
     root &&
     rpool &&
-    members.some((one) => isZfs(one) && poolUnder(one) === rpool && haveSameFree(root.gauge, one.gauge));
+    members.some((member) => isZfs(member) && poolUnder(member) === rpool && haveSameFree(root.gauge, member.gauge));
   const baseOf = (member: Member): Member => {
     if (isZfs(member)) return poolUnder(member) ?? member;
     if (!root || (member !== root && !liesOnRoot(member, root.gauge))) return member;
@@ -63,16 +65,16 @@ export function placesOf(members: readonly Member[], poolOf: SpaceMemory['poolOf
 function liesOnRoot(member: Member, root: Gauge): boolean {
   if (member.is !== 'storage' || !['dir', 'btrfs'].includes(member.gauge.type)) return false;
   const signs = [
-    member.name === INSTALLED.folder,
+    member.name === INSTALLER_NAMES.folder,
     haveSameFree(member.gauge, root),
     Math.abs(member.gauge.total - root.total) <= root.total / 1000,
   ];
   return signs.filter(Boolean).length >= 2;
 }
 
-const graveness = ({ alarm }: Gauge): number => (alarm ? 1 + weight(alarm.severity) : 0);
+const alarmWeight = ({ alarm }: Gauge): number => (alarm ? 1 + weight(alarm.severity) : 0);
 
-/** Among equals it goes by the numbers on the card, which do not change with every look. */
+/** Among equals it goes by the numbers on the card, which do not change with every poll. */
 export const worstFirst = (a: { readonly gauge: Gauge }, b: { readonly gauge: Gauge }): number =>
-  graveness(b.gauge) - graveness(a.gauge) ||
+  alarmWeight(b.gauge) - alarmWeight(a.gauge) ||
   fillOf(b.gauge.alarm?.said ?? b.gauge) - fillOf(a.gauge.alarm?.said ?? a.gauge);

@@ -10,9 +10,9 @@ import type { Answer, GuestSpace, SpaceMemory } from './memory.ts';
 import { type Member, worstFirst } from './places.ts';
 import { percentOf } from './words.ts';
 
-/** For `system show space`: the fullest first, and what cannot be seen. */
+/** Words what `system show space` says: the fullest first, and what cannot be seen. */
 
-const ROWS = 40;
+const MAX_ROWS = 40;
 
 interface Row {
   readonly gauge: Gauge;
@@ -27,52 +27,54 @@ function memberName({ is, name, node }: Member): string {
 
 export function tableOf(members: readonly Member[], memory: SpaceMemory, { world }: Scene): MarkedParts['table'] {
   let rows: Row[] = [];
-  let least = 0;
-  // Sorting ten thousand disks at every look would hold everything else up.
+  let lowestFillShown = 0;
+  // Sorting ten thousand disks at every poll would hold everything else up.
   const add = (gauge: Gauge, name: () => string, vmid?: number) => {
     rows.push({ gauge, name, vmid });
-    if (rows.length < 2 * ROWS) return;
-    rows = rows.sort(worstFirst).slice(0, ROWS);
-    least = Math.min(...rows.map((row) => fillOf(row.gauge)));
+    if (rows.length < 2 * MAX_ROWS) return;
+    rows = rows.sort(worstFirst).slice(0, MAX_ROWS);
+    lowestFillShown = Math.min(...rows.map((row) => fillOf(row.gauge)));
   };
-  const mayShow = (gauge: Gauge) => gauge.alarm !== undefined || fillOf(gauge) > least || rows.length < ROWS;
+  const mayShow = (gauge: Gauge) =>
+    gauge.alarm !== undefined || fillOf(gauge) > lowestFillShown || rows.length < MAX_ROWS;
   for (const member of members) if (mayShow(member.gauge)) add(member.gauge, () => memberName(member));
-  for (const key in memory.guests) {
-    const { disks } = memory.guests[key]!;
+  for (const [key, { disks }] of Object.entries(memory.guests)) {
     const vmid = Number(key);
-    for (const id in disks)
-      if (mayShow(disks[id]!)) add(disks[id]!, () => nameOf(diskOf(vmid, id, memory, world)), vmid);
+    for (const [id, gauge] of Object.entries(disks))
+      if (mayShow(gauge)) add(gauge, () => nameOf(diskOf(vmid, id, memory, world)), vmid);
   }
   return {
     columns: ['Disk', 'Full', 'Free'],
     rows: rows
       .sort(worstFirst)
-      .slice(0, ROWS)
+      .slice(0, MAX_ROWS)
       .map(({ gauge, name, vmid }) => ofGuest(vmid, [name(), percentOf(gauge), size(freeOf(gauge))])),
   };
 }
 
-const stateOfAgent = ({ byApi, byNode }: GuestSpace): Answer['state'] | undefined =>
-  byApi?.state === 'refused' ? (byNode ?? byApi).state : byApi?.state;
+function stateOfAgent({ byApi, byNode }: GuestSpace): Answer['state'] | undefined {
+  if (byApi?.state === 'refused') return (byNode ?? byApi).state;
+  return byApi?.state;
+}
 
-const NAMED = 5;
+const MAX_NAMED = 5;
 
 /** A VM that never had an agent is no news. One whose agent has fallen silent is unknown. */
-export function gapsOf(memory: SpaceMemory, scene: Scene): Pick<MarkedParts, 'lines' | 'unknown'> {
-  const { guests, limits } = scene.world;
-  const [silent, without]: [Marked<string>[], Marked<string>[]] = [[], []];
+export function gapsOf(memory: SpaceMemory, context: Scene): Pick<MarkedParts, 'lines' | 'unknown'> {
+  const { guests, limits } = context.world;
+  const silent: Marked<string>[] = [];
+  const withoutAgent: Marked<string>[] = [];
   let isRefused = false;
-  for (const key in memory.guests) {
-    const known = memory.guests[key]!;
-    const state = stateOfAgent(known);
+  for (const [key, space] of Object.entries(memory.guests)) {
+    const state = stateOfAgent(space);
     const guest = guests[Number(key)];
     if (state === undefined || state === 'ok' || guest?.status !== 'running') continue;
     isRefused ||= state === 'refused';
-    const wasSeen = Object.keys(known.disks).length > 0;
-    if (wasSeen && silent.length < NAMED)
+    const wasSeen = Object.keys(space.disks).length > 0;
+    if (wasSeen && silent.length < MAX_NAMED)
       silent.push(ofGuest(guest.vmid, `Disks of ${guestName(guest)}: its guest agent does not answer`));
-    if (!wasSeen && state !== 'refused' && without.length < NAMED)
-      without.push(
+    if (!wasSeen && state !== 'refused' && withoutAgent.length < MAX_NAMED)
+      withoutAgent.push(
         ofGuest(guest.vmid, `Not seen: the disks of ${guestName(guest)}, which has no guest agent running.`),
       );
   }
@@ -80,24 +82,19 @@ export function gapsOf(memory: SpaceMemory, scene: Scene): Pick<MarkedParts, 'li
     failed?.status === ANSWERED.refused ? 'tooOld' : 'others',
   );
   const away = Object.values(memory.storages).filter(({ isAway, at }) => isAway && at < (memory.seenAt ?? at));
-  return {
-    unknown: [
-      ...(away.length > 0 ? [`${count(away.length, 'storage')}, such as ${away[0]!.storage}: not available`] : []),
-      ...unread('Mount points of containers', Object.fromEntries(others), scene),
-      ...silent,
-    ],
-    lines: [
-      ...(limits.withAgent.length === 0
-        ? ['Not seen: mount points of containers. That needs SSH access to the nodes.']
-        : []),
-      ...unread('Not seen: mount points of containers', Object.fromEntries(tooOld), scene),
-      ...(Object.values(memory.guests).some((guest) => guest.hasBindMounts)
-        ? ['Not measured: bind mounts of containers. They count for the pool or disk that they lie on.']
-        : []),
-      ...(isRefused ? [NO_RIGHT] : []),
-      ...without,
-    ],
-  };
+
+  const unknown: Marked<string>[] = [];
+  if (away[0]) unknown.push(`${count(away.length, 'storage')}, such as ${away[0].storage}: not available`);
+  unknown.push(...unread('Mount points of containers', Object.fromEntries(others), context), ...silent);
+
+  const lines: Marked<string>[] = [];
+  if (limits.withAgent.length === 0)
+    lines.push('Not seen: mount points of containers. That needs SSH access to the nodes.');
+  lines.push(...unread('Not seen: mount points of containers', Object.fromEntries(tooOld), context));
+  if (Object.values(memory.guests).some((guest) => guest.hasBindMounts))
+    lines.push('Not measured: bind mounts of containers. They count for the pool or disk that they lie on.');
+  if (isRefused) lines.push(NO_RIGHT);
+  return { unknown, lines: [...lines, ...withoutAgent] };
 }
 
 const NO_RIGHT =

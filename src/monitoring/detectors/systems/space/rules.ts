@@ -2,22 +2,23 @@ import type { DetectorWorld } from '../../../../core/news.ts';
 import { settingByTag } from '../../by-tag.ts';
 import { DISK_STEPS, type Rule, STORAGE_STEPS } from './gauge.ts';
 
-/** When each kind of thing counts as full. */
+/** Says when each kind of thing counts as full. */
 
-const USUAL = ['fast', 'hours', 'days'] as const;
+const USUAL_TRENDS = ['fast', 'hours', 'days'] as const;
 /** A storage for backups grows for hours every night. */
-const OF_BACKUPS = ['night', 'days'] as const;
+const BACKUP_TRENDS = ['night', 'days'] as const;
 
 export const storageRule = ({ limits }: DetectorWorld, hasBackups: boolean): Rule => ({
   limit: limits.storageFull,
   hysteresis: limits.hysteresis,
   steps: STORAGE_STEPS,
-  trends: hasBackups ? OF_BACKUPS : USUAL,
+  trends: hasBackups ? BACKUP_TRENDS : USUAL_TRENDS,
 });
 
 /** Without a guest it is the rule for the root disk of a node. */
 export function diskRule(world: DetectorWorld, vmid?: number): Rule {
   const { diskFull, hysteresis } = world.limits;
   const percent = vmid === undefined ? undefined : settingByTag('diskFull', vmid, world);
-  return { limit: percent === undefined ? diskFull : percent / 100, hysteresis, steps: DISK_STEPS, trends: USUAL };
+  const limit = percent === undefined ? diskFull : percent / 100;
+  return { limit, hysteresis, steps: DISK_STEPS, trends: USUAL_TRENDS };
 }

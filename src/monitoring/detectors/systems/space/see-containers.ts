@@ -3,7 +3,7 @@ import type { Observation } from '../../../../core/news.ts';
 import { HOUR } from '../../../../core/time-units.ts';
 import { ignoringTag } from '../../by-tag.ts';
 import { guestRows } from '../../resources.ts';
-import { keep, nextReading, nodeQuestion } from '../readings.ts';
+import { askedNodeOf, keep, nextReading } from '../readings.ts';
 import type { Scene } from '../system.ts';
 import { measured } from './gauge.ts';
 import { fillOf } from './history.ts';
@@ -11,19 +11,19 @@ import { guestSpace, type SpaceMemory } from './memory.ts';
 import { diskRule } from './rules.ts';
 import { levelOf } from './see-storages.ts';
 
-/** The disks of containers: the root disk from Proxmox, and the others from the program on the node. */
+/** Records the disks of containers: the root disk from Proxmox, and the others from the program on the node. */
 
 /** With more guests than this, a root disk is remembered only once it is a quarter full. */
-const MANY = 500;
+const MANY_GUESTS = 500;
 const WORTH_KEEPING = 0.25;
 
 export function seeRootDisks(memory: SpaceMemory, { data }: Observation, { at, world }: Scene): void {
-  const all = guestRows(data);
-  for (const { vmid, type, status, disk, maxdisk = 0 } of all) {
+  const guests = guestRows(data);
+  for (const { vmid, type, status, disk, maxdisk = 0 } of guests) {
     if (type !== 'lxc' || status !== 'running') continue;
-    const known = memory.guests[vmid];
-    const level = levelOf(at, disk, maxdisk - (known?.volumes?.['rootfs']?.reserved ?? 0));
-    if (!level || (!known?.disks['rootfs'] && all.length > MANY && fillOf(level) < WORTH_KEEPING)) continue;
+    const space = memory.guests[vmid];
+    const level = levelOf(at, disk, maxdisk - (space?.volumes?.['rootfs']?.reserved ?? 0));
+    if (!level || (!space?.disks['rootfs'] && guests.length > MANY_GUESTS && fillOf(level) < WORTH_KEEPING)) continue;
     if (ignoringTag('space', vmid, world)) continue;
     const { disks } = guestSpace(memory, vmid);
     disks['rootfs'] = measured(disks['rootfs'], level, diskRule(world, vmid));
@@ -31,15 +31,15 @@ export function seeRootDisks(memory: SpaceMemory, { data }: Observation, { at, w
 }
 
 /** A guest that is stopped for a shorter time is restarted, backed up or moved, and its disk is as full afterwards. */
-const STOPPED = HOUR;
+const FORGOTTEN_AFTER = HOUR;
 
 export function forgetGuests(memory: SpaceMemory, { at, world }: Scene): void {
-  for (const key of Object.keys(memory.guests)) {
+  for (const [key, space] of Object.entries(memory.guests)) {
     const vmid = Number(key);
-    const [guest, known] = [world.guests[vmid], memory.guests[vmid]!];
-    if (guest?.status === 'stopped') known.stoppedAt ??= at;
-    else if (known.stoppedAt) known.stoppedAt = undefined;
-    const isOff = at - (known.stoppedAt ?? at) >= STOPPED;
+    const guest = world.guests[vmid];
+    if (guest?.status === 'stopped') space.stoppedAt ??= at;
+    else if (space.stoppedAt) space.stoppedAt = undefined;
+    const isOff = at - (space.stoppedAt ?? at) >= FORGOTTEN_AFTER;
     if (!guest || isOff || ignoringTag('space', vmid, world)) delete memory.guests[vmid];
   }
 }
@@ -58,25 +58,27 @@ const volumes = z.object({
   containers: z.array(z.object({ vmid: z.int(), disks: z.array(volume).optional(), binds: z.boolean().optional() })),
 });
 
-export function seeVolumes(memory: SpaceMemory, seen: Observation, { at, world }: Scene): void {
+export function seeVolumes(memory: SpaceMemory, observation: Observation, { at, world }: Scene): void {
   keep(
     memory.volumes,
     volumes.transform(() => true as const),
-    seen,
+    observation,
   );
-  const { node } = nodeQuestion(seen.endpoint)!;
-  for (const { vmid, disks: listed, binds } of nextReading(undefined, volumes, seen).good?.facts.containers ?? []) {
+  const node = askedNodeOf(observation.endpoint);
+  for (const { vmid, disks: listed, binds } of nextReading(undefined, volumes, observation).good?.facts.containers ??
+    []) {
     const isMoved = (world.guests[vmid]?.node ?? node) !== node;
     if (!listed || isMoved || ignoringTag('space', vmid, world)) continue;
-    const known = guestSpace(memory, vmid);
-    known.volumes = Object.fromEntries(listed.map(({ volume, storage, reserved }) => [volume, { storage, reserved }]));
-    if (binds) known.hasBindMounts = true;
-    else delete known.hasBindMounts;
-    for (const disk of Object.keys(known.disks))
-      if (disk !== 'rootfs' && !known.volumes[disk]) delete known.disks[disk];
+    const space = guestSpace(memory, vmid);
+    space.volumes = Object.fromEntries(listed.map(({ volume, storage, reserved }) => [volume, { storage, reserved }]));
+    if (binds) space.hasBindMounts = true;
+    else delete space.hasBindMounts;
+    for (const disk of Object.keys(space.disks))
+      if (disk !== 'rootfs' && !space.volumes[disk]) delete space.disks[disk];
     for (const { volume, path, used, free } of listed) {
-      const level = volume === 'rootfs' ? undefined : levelOf(at, used, used + free);
-      if (level) known.disks[volume] = { ...measured(known.disks[volume], level, diskRule(world, vmid)), path, volume };
+      if (volume === 'rootfs') continue;
+      const level = levelOf(at, used, used + free);
+      if (level) space.disks[volume] = { ...measured(space.disks[volume], level, diskRule(world, vmid)), path, volume };
     }
   }
 }

@@ -10,32 +10,33 @@ import type { Level } from './history.ts';
 import type { SpaceMemory } from './memory.ts';
 import { diskRule, storageRule } from './rules.ts';
 
-/** Storages, datastores, ZFS pools and the root disks of nodes, from the answers of Proxmox. */
+/** Records storages, datastores, ZFS pools and the root disks of nodes from the answers of Proxmox. */
 
 /** Proxmox says 0 where it does not know. */
 export function levelOf(at: number, used: number | undefined, total: number | undefined): Level | undefined {
-  return used && total && used > 0 && total > 0 ? { at, used: Math.min(used, total), total } : undefined;
+  if (!used || !total || used < 0 || total < 0) return undefined;
+  return { at, used: Math.min(used, total), total };
 }
 
-const isOfServer = (id: string): boolean => id.startsWith('pbs:');
+const isOnBackupServer = (id: string): boolean => id.startsWith('pbs:');
 
-export function seeStorages(memory: SpaceMemory, { data, endpoint }: Observation, scene: Scene): void {
+export function seeStorages(memory: SpaceMemory, { data, endpoint }: Observation, context: Scene): void {
   const listed = storageGroups(storageRows(data));
   const online = onlineNodes(data);
   for (const [id, group] of listed) {
     const row = group.find(({ status, maxdisk = 0 }) => status === 'available' && maxdisk > 0);
-    if (row) seeStorage(memory, id, row, scene);
-    const known = memory.storages[id];
-    if (!known) continue;
-    delete known.isMissed;
-    known.isAway = group.some(({ node, status }) => status !== 'available' && online[node] !== false) || undefined;
+    if (row) recordStorage(memory, id, row, context);
+    const gauge = memory.storages[id];
+    if (!gauge) continue;
+    delete gauge.isMissed;
+    gauge.isAway = group.some(({ node, status }) => status !== 'available' && online[node] !== false) || undefined;
   }
   if (!listsAll(endpoint, 'storage')) return;
-  const hasServers = scene.world.limits.systems.hasPbs !== false;
-  forgetUnlisted(memory, (id) => listed.has(id) || (isOfServer(id) && hasServers));
+  const hasServers = context.world.limits.systems.hasPbs !== false;
+  forgetUnlisted(memory, (id) => listed.has(id) || (isOnBackupServer(id) && hasServers));
 }
 
-function seeStorage(memory: SpaceMemory, id: string, row: StorageRow, { at, world }: Scene): void {
+function recordStorage(memory: SpaceMemory, id: string, row: StorageRow, { at, world }: Scene): void {
   const { storage, node, shared, plugintype = '', content, disk, maxdisk } = row;
   // A storage that says it is available may really be empty.
   if (disk === undefined || disk < 0 || !maxdisk) return;
@@ -55,11 +56,12 @@ function forgetUnlisted({ storages }: SpaceMemory, isListed: (id: string) => boo
 
 const datastore = z.object({ store: name, used: maybe(num), total: maybe(num), error: maybe(name) });
 
-export function seeDatastores(memory: SpaceMemory, { data, via }: Observation, scene: Scene): void {
-  const listed = new Map(rows(datastore, data).map((one) => [`${via}/${one.store}`, one]));
+export function seeDatastores(memory: SpaceMemory, { data, via }: Observation, context: Scene): void {
+  const listed = new Map(rows(datastore, data).map((row) => [`${via}/${row.store}`, row]));
   for (const [id, { used, total = 0, error }] of listed) {
     const row = { type: 'storage', storage: id, node: via, status: 'available', shared: true } as const;
-    if (!error && total > 0) seeStorage(memory, id, { ...row, content: 'backup', disk: used, maxdisk: total }, scene);
+    if (!error && total > 0)
+      recordStorage(memory, id, { ...row, content: 'backup', disk: used, maxdisk: total }, context);
     delete memory.storages[id]?.isMissed;
   }
   forgetUnlisted(memory, (id) => listed.has(id) || !id.startsWith(`${via}/`));
@@ -69,7 +71,8 @@ export function seeRoots(memory: SpaceMemory, { data, endpoint }: Observation, {
   const listed = nodeRows(data);
   const rule = diskRule(world);
   for (const { node, status, disk, maxdisk } of listed) {
-    const level = status === 'online' ? levelOf(at, disk, maxdisk) : undefined;
+    if (status !== 'online') continue;
+    const level = levelOf(at, disk, maxdisk);
     if (level) memory.roots[node] = measured(memory.roots[node], level, rule);
   }
   if (listed.length === 0 || !listsAll(endpoint, 'node')) return;
@@ -84,17 +87,17 @@ const pool = z.object({ name: name.regex(/^[A-Za-z][\w.: -]*$/), size: maybe(num
 export function seePools(memory: SpaceMemory, node: string, data: readonly unknown[], { at, world }: Scene): void {
   const before = new Map(Object.entries(memory.pools[node] ?? {}));
   const listed = rows(pool, data);
-  const now = new Map(listed.length < data.length ? before : []);
-  for (const { name: called, alloc, size } of listed) {
+  const gauges = new Map(listed.length < data.length ? before : []);
+  for (const { name: poolName, alloc, size } of listed) {
     const level = levelOf(at, alloc, size);
-    const gauge = level ? measured(before.get(called), level, storageRule(world, false)) : before.get(called);
-    if (gauge) now.set(called, gauge);
+    const gauge = level ? measured(before.get(poolName), level, storageRule(world, false)) : before.get(poolName);
+    if (gauge) gauges.set(poolName, gauge);
   }
-  memory.pools[node] = Object.fromEntries(now);
+  memory.pools[node] = Object.fromEntries(gauges);
 }
 
 export function seeDefinitions(memory: SpaceMemory, data: unknown): void {
   memory.poolOf = {};
   for (const { storage, type, pool: dataset } of rows(StorageConfigRow, data))
-    if (type === 'zfspool' && dataset) memory.poolOf[storage] = dataset.split('/')[0]!;
+    if (type === 'zfspool' && dataset) memory.poolOf[storage] = dataset.replace(/\/.*/s, '');
 }

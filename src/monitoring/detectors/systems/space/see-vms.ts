@@ -3,14 +3,16 @@ import type { Observation } from '../../../../core/news.ts';
 import { maybe, num, orElse } from '../../../../core/pve/answers/fields.ts';
 import { ignoringTag } from '../../by-tag.ts';
 import { name, rows, text } from '../../read.ts';
-import { ANSWERED, nodeQuestion } from '../readings.ts';
+import { ANSWERED, askedNodeOf } from '../readings.ts';
 import type { Scene } from '../system.ts';
 import { measured } from './gauge.ts';
 import { type Answer, guestSpace, type SpaceMemory } from './memory.ts';
 import { diskRule } from './rules.ts';
 import { levelOf } from './see-storages.ts';
 
-/** The file systems of VMs, as their guest agents tell them. Root in the VM can make its agent say anything. */
+/**
+ * Records the file systems of VMs, as their guest agents report them. Root in the VM can make its agent say anything.
+ */
 
 export const AGENT = /^\/nodes\/[^/]+\/qemu\/(\d+)\/agent\/get-fsinfo$/;
 
@@ -30,33 +32,37 @@ const NO_DISK =
 /** Windows also lists its recovery partitions, which are full by design and have no drive letter. */
 const MOUNTED = /^(\/|[A-Za-z]:)/;
 
-const MOST_READ = 1000;
-const MOST_KEPT = 16;
+const MAX_READ = 1000;
+const MAX_KEPT = 16;
 const LONGEST_PATH = 80;
 
-/** One for each device, under the shortest of its paths. The data sets of a ZFS pool share their free space. */
+/**
+ * Gives one entry for each device, under the shortest of its paths. The data sets of a ZFS pool share their free space.
+ */
 function devicesOf(listed: readonly FileSystem[]) {
   const disks = listed
     .filter(({ type, mountpoint }) => !NO_DISK.test(type) && MOUNTED.test(mountpoint))
     .sort((a, b) => a.mountpoint.length - b.mountpoint.length || (a.mountpoint < b.mountpoint ? -1 : 1));
-  const deviceOf = (one: FileSystem) => (one.type === 'zfs' ? one.name.split('/')[0] : one.name) || one.mountpoint;
-  return [...Map.groupBy(disks, deviceOf).values()].slice(0, MOST_KEPT).map((mounts) => {
-    const { mountpoint, disk = [], 'used-bytes': own = 0, 'total-bytes': total = 0 } = mounts[0]!;
-    const dataSets = new Map(mounts.map((one) => [one.name, one['used-bytes'] ?? 0]));
-    const used = dataSets.size > 1 ? [...dataSets.values()].reduce((sum, one) => sum + one) : own;
+  const deviceOf = (mount: FileSystem) =>
+    (mount.type === 'zfs' ? mount.name.split('/')[0] : mount.name) || mount.mountpoint;
+  return [...Map.groupBy(disks, deviceOf).values()].slice(0, MAX_KEPT).map((mounts) => {
+    // No group of groupBy is empty.
+    const { mountpoint, disk = [], 'used-bytes': ownUsed = 0, 'total-bytes': total = 0 } = mounts[0]!;
+    const dataSets = new Map(mounts.map((mount) => [mount.name, mount['used-bytes'] ?? 0]));
+    const used = dataSets.size > 1 ? [...dataSets.values()].reduce((sum, bytes) => sum + bytes) : ownUsed;
     return {
       path: mountpoint.replace(/\p{C}/gu, '?').slice(0, LONGEST_PATH),
       // QEMU makes the serial number of a SCSI disk from its name in the config.
       volume: disk.length === 1 ? /drive-(scsi\d{1,2})$/.exec(disk[0]!.serial ?? '')?.[1] : undefined,
       used,
-      total: total > 0 ? used + total - own : 0,
+      total: total > 0 ? used + total - ownUsed : 0,
     };
   });
 }
 
 /** Returns whether the answer could be read. What is listed without sizes keeps those that it had. */
-function seeFileSystems(memory: SpaceMemory, vmid: number, result: unknown, { at, world }: Scene): boolean {
-  const devices = devicesOf(rows(fileSystem, Array.isArray(result) ? result.slice(0, MOST_READ) : []));
+function recordFileSystems(memory: SpaceMemory, vmid: number, result: unknown, { at, world }: Scene): boolean {
+  const devices = devicesOf(rows(fileSystem, Array.isArray(result) ? result.slice(0, MAX_READ) : []));
   if (!devices.some(({ used, total }) => levelOf(at, used, total))) return false;
   const { disks } = guestSpace(memory, vmid);
   for (const key of Object.keys(disks)) if (!devices.some(({ path }) => key === `fs:${path}`)) delete disks[key];
@@ -71,36 +77,37 @@ export function seeAgent(
   memory: SpaceMemory,
   vmid: number,
   { status, data, error = '' }: Observation,
-  scene: Scene,
+  context: Scene,
 ): void {
-  if (ignoringTag('space', vmid, scene.world)) return;
+  if (ignoringTag('space', vmid, context.world)) return;
   const result = status === 200 ? (data as { result?: unknown } | null | undefined)?.result : undefined;
-  const state = seeFileSystems(memory, vmid, result, scene) ? 'ok' : failureOf(status, error);
-  guestSpace(memory, vmid).byApi = { at: scene.at, state };
+  const state = recordFileSystems(memory, vmid, result, context) ? 'ok' : failureOf(status, error);
+  guestSpace(memory, vmid).byApi = { at: context.at, state };
 }
 
 function failureOf(status: number, error: string): Answer['state'] {
   if (status === 403) return 'refused';
-  return /no qemu guest agent configured/i.test(error) ? 'none' : 'silent';
+  if (/no qemu guest agent configured/i.test(error)) return 'none';
+  return 'silent';
 }
 
-const throughNode = z.object({
+const nodeAnswer = z.object({
   vms: z.array(
     z.object({ vmid: z.int(), state: z.enum(['ok', 'none', 'silent', 'refused']), result: z.unknown().optional() }),
   ),
 });
 
-export function seeAgentsOfNode(memory: SpaceMemory, seen: Observation, scene: Scene): void {
-  const { at, world } = scene;
-  const answer = seen.status === 200 ? throughNode.safeParse(seen.data).data : undefined;
+export function seeAgentsOfNode(memory: SpaceMemory, observation: Observation, context: Scene): void {
+  const { at, world } = context;
+  const answer = observation.status === 200 ? nodeAnswer.safeParse(observation.data).data : undefined;
   for (const { vmid, state, result } of answer?.vms ?? []) {
     if (ignoringTag('space', vmid, world)) continue;
-    const isUnread = state === 'ok' && !seeFileSystems(memory, vmid, result, scene);
+    const isUnread = state === 'ok' && !recordFileSystems(memory, vmid, result, context);
     guestSpace(memory, vmid).byNode = { at, state: isUnread ? 'silent' : state };
   }
   if (answer) return;
-  const { node } = nodeQuestion(seen.endpoint)!;
-  const state = seen.status === ANSWERED.refused ? 'refused' : 'silent';
-  for (const [vmid, known] of Object.entries(memory.guests))
-    if (known.byApi?.state === 'refused' && world.guests[Number(vmid)]?.node === node) known.byNode = { at, state };
+  const node = askedNodeOf(observation.endpoint);
+  const state = observation.status === ANSWERED.refused ? 'refused' : 'silent';
+  for (const [vmid, space] of Object.entries(memory.guests))
+    if (space.byApi?.state === 'refused' && world.guests[Number(vmid)]?.node === node) space.byNode = { at, state };
 }

@@ -1,9 +1,9 @@
 import type { Scene, Trouble } from '../system.ts';
-import { type Gauge, isAsEveryDay } from './gauge.ts';
+import { type Gauge, isAsEveryDay, requireAlarm } from './gauge.ts';
 import type { SpaceMemory } from './memory.ts';
 
-/** Seconds that a card waits for the node to say what takes the space. */
-const FOR_HOLDERS = 25;
+/** A card waits this many seconds for the node to say what takes the space. */
+const WAIT_FOR_HOLDERS = 25;
 
 /** `node` is the one that can say what takes the space of these gauges. */
 export function whenToPost(
@@ -14,6 +14,7 @@ export function whenToPost(
 ): Trouble['after'] {
   if (full.every(isAsEveryDay)) return 'shown';
   if (node === undefined || !world.limits.withAgent.includes(node)) return 0;
-  const since = Math.min(...full.map(({ alarm }) => alarm!.since));
-  return (holders[node]?.at ?? 0) >= since ? 0 : FOR_HOLDERS;
+  const since = Math.min(...full.map((gauge) => requireAlarm(gauge).since));
+  if ((holders[node]?.at ?? 0) >= since) return 0;
+  return WAIT_FOR_HOLDERS;
 }

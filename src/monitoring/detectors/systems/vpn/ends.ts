@@ -3,7 +3,7 @@ import { lastGood } from '../readings.ts';
 import type { Scene } from '../system.ts';
 import { type Peer, PROGRAMS, type Program, type Tunnel, type VpnMemory } from './memory.ts';
 
-/** Who is at the far end of each tunnel: a node, another site, or somebody who comes and goes. */
+/** Works out who is at the far end of each tunnel: a node, another site, or somebody who comes and goes. */
 
 export interface NodeTunnel extends Tunnel {
   readonly key: string;
@@ -12,53 +12,59 @@ export interface NodeTunnel extends Tunnel {
   readonly at: number;
 }
 
+/** One peer of one tunnel, as the node of that tunnel sees it. */
 export interface End {
   readonly tunnel: NodeTunnel;
   readonly peer: Peer;
   readonly name: string;
   /** The node at the far end. */
   readonly to: string | undefined;
-  /** The nodes among those that it tries. */
+  /** The nodes among the hosts that it tries. */
   readonly tries: readonly string[];
 }
 
-export const answersOf = (memory: VpnMemory, scene: Scene) =>
+export const answersOf = (memory: VpnMemory, context: Scene) =>
   (Object.keys(PROGRAMS) as Program[]).flatMap((program) =>
-    lastGood(memory[program], scene).map((one) => ({ ...one, program })),
+    lastGood(memory[program], context).map((answer) => ({ ...answer, program })),
   );
 
 type Answers = ReturnType<typeof answersOf>;
 
-export const tunnelsOf = (answers: Answers, scene: Scene): NodeTunnel[] =>
+export const tunnelsOf = (answers: Answers, context: Scene): NodeTunnel[] =>
   answers
-    .flatMap(({ facts, ...seen }) =>
-      facts.tunnels.map((one) => ({ ...one, ...seen, key: `vpn/${seen.node}/${one.name}` })),
+    .flatMap(({ facts, ...source }) =>
+      facts.tunnels.map((tunnel) => ({ ...tunnel, ...source, key: `vpn/${source.node}/${tunnel.name}` })),
     )
-    .filter(({ key }) => !isIgnored(key, scene));
+    .filter(({ key }) => !isIgnored(key, context));
 
-/** Notes in each peer which node it is: a tunnel that is down no longer says. */
+/** It also notes in each peer which node it is, since a tunnel that is down no longer says. */
 export function endsOf(tunnels: readonly NodeTunnel[], answers: Answers, memory: VpnMemory, { world }: Scene): End[] {
   const names = new Map(Object.entries(world.limits.systems.peers));
   const members = new Set([...Object.keys(world.nodes), ...answers.map(({ node }) => node)]);
   const owners = ownersOf(answers);
-  const nodeOf = (id = '') => [owners.get(id), names.get(id), id.split('.')[0]].find((one) => one && members.has(one));
+  const nodeOf = (id = '') =>
+    [owners.get(id), names.get(id), id.split('.')[0]].find((node) => node && members.has(node));
   const withClient = new Set(tunnels.filter(({ role }) => role === 'client').map(({ node }) => node));
   const hasNoClient = (node: string) => memory.openvpn[node] && !memory.openvpn[node].failed && !withClient.has(node);
   return tunnels.flatMap((tunnel) =>
     tunnel.peers.flatMap((peer) => {
       const { id, address, hosts = [], down } = peer;
-      const found = hosts.length > 1 ? nodeOf(address) : (nodeOf(id) ?? nodeOf(address));
-      peer.node = found ?? (peer.state === 'up' && hosts.length > 1 ? undefined : peer.node);
+      const triesSeveral = hosts.length > 1;
+      const found = triesSeveral ? nodeOf(address) : (nodeOf(id) ?? nodeOf(address));
+      if (found !== undefined || (peer.state === 'up' && triesSeveral)) peer.node = found;
       const to = peer.node;
-      if (to && (to === tunnel.node || !members.has(to) || (down && tunnel.role === 'server' && hasNoClient(to))))
-        return [];
-      const name = to ?? names.get(id) ?? (tunnel.program === 'wireguard' ? (address ?? id.slice(0, 8)) : id);
+      if (to) {
+        const isFormerClient = down && tunnel.role === 'server' && hasNoClient(to);
+        if (to === tunnel.node || !members.has(to) || isFormerClient) return [];
+      }
+      const ownName = tunnel.program === 'wireguard' ? (address ?? id.slice(0, 8)) : id;
+      const name = to ?? names.get(id) ?? ownName;
       return { tunnel, peer, name, to, tries: hosts.flatMap((host) => nodeOf(host) ?? []) };
     }),
   );
 }
 
-/** An address that several nodes have names none. */
+/** Maps each key and address to its node. An address that several nodes have names none. */
 function ownersOf(answers: Answers): Map<string, string | undefined> {
   const owners = new Map<string, string | undefined>();
   for (const { node, facts } of answers)

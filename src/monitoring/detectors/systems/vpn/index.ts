@@ -1,4 +1,5 @@
 import type { Table } from '../../../../core/card.ts';
+import type { SystemAdvice } from '../../../../core/systems.ts';
 import { count, span } from '../../../../core/text/format.ts';
 import { someOf } from '../../guest-names.ts';
 import { concernedAfter } from '../concerned.ts';
@@ -12,130 +13,132 @@ import { areConnected, deadTrouble, meshKey, meshTrouble, peerTrouble, type VpnT
 
 const programs = Object.keys(PROGRAMS) as Program[];
 
-function judge(memory: VpnMemory, scene: Scene): Judged | undefined {
-  const answers = answersOf(memory, scene);
-  const tunnels = tunnelsOf(answers, scene);
+function assess(memory: VpnMemory, context: Scene): Judged | undefined {
+  const answers = answersOf(memory, context);
+  const tunnels = tunnelsOf(answers, context);
   // A node that cannot be asked at all shows no VPN; a program that fails on it does.
-  const fails = programs.some((one) => Object.values(memory[one]).some(({ failed }) => failed && failed.status >= 500));
+  const hasFailingProgram = programs.some((program) =>
+    Object.values(memory[program]).some(({ failed }) => failed && failed.status >= 500),
+  );
   const { concerned = {} } = memory;
   memory.concerned = {};
-  if (tunnels.length === 0 && !fails) return undefined;
-  for (const [node, { online }] of Object.entries(scene.world.nodes)) if (!online) memory.awayAt[node] = scene.at;
-  const ends = endsOf(tunnels, answers, memory, scene);
+  if (tunnels.length === 0 && !hasFailingProgram) return undefined;
+  for (const [node, { online }] of Object.entries(context.world.nodes)) if (!online) memory.awayAt[node] = context.at;
+  const ends = endsOf(tunnels, answers, memory, context);
   const meshes = meshesOf(ends);
   const outside = ends.filter((end) => isOutside(end) && end.peer.fixed);
-  const troubles = troublesOf(tunnels, meshes, outside, memory, scene).filter(({ key }) => !isIgnored(key, scene));
-  const unknown = [
-    ...programs.flatMap((one) => unread(PROGRAMS[one], memory[one], scene)),
-    ...[...Map.groupBy(tunnels, (one) => one.unread)].flatMap(([why, same]) => (why ? `${named(same)}: ${why}` : [])),
-  ];
+  const troubles = vpnTroubles(tunnels, meshes, outside, memory, context).filter(({ key }) => !isIgnored(key, context));
+  const unknown = programs.flatMap((program) => unread(PROGRAMS[program], memory[program], context));
+  for (const [why, group] of Map.groupBy(tunnels, (tunnel) => tunnel.unread)) {
+    if (why) unknown.push(`${nameTunnels(group)}: ${why}`);
+  }
   const shown = [
     ...meshes.flatMap((mesh) => [...mesh.broken, ...mesh.ends.filter(({ to, peer }) => to && !peer.down)]),
     ...outside,
   ];
-  const table = tableOf(shown, scene);
+  const table = vpnTable(shown, context);
   const visitors = ends.filter((end) => isOutside(end) && !end.peer.fixed && end.peer.state === 'up').length;
-  const calm =
-    unknown.length === 0
-      ? `OK on ${count(new Set(tunnels.map(({ node }) => node)).size, 'node')}`
-      : `${ends.length > 0 ? 'partly ' : ''}UNKNOWN`;
+  const lines = meshes.filter(({ parts }) => parts.length === 1).map(({ nodes }) => `Connected: ${someOf(nodes, 6)}.`);
+  if (visitors > 0) lines.push(`Also connected, and free to leave: ${count(visitors, 'client')}.`);
   memory.concerned = concernedAfter(concerned, troubles);
   return {
-    state: troubles[0]?.brief ?? calm,
-    seenAt: tunnels.reduce((oldest, { at }) => Math.min(oldest, at), scene.at),
+    state: troubles[0]?.brief ?? stateWithoutTrouble(tunnels, ends, unknown),
+    seenAt: tunnels.reduce((oldest, { at }) => Math.min(oldest, at), context.at),
     troubles,
-    isWell(key) {
+    isHealthy(key) {
       if (tunnels.some((tunnel) => tunnel.key === key && tunnel.runs)) return true;
-      const mesh = meshes.find((one) => meshKey(one) === key);
+      const mesh = meshes.find((mesh) => meshKey(mesh) === key);
       return areConnected(concerned[key] ?? [], mesh?.ends ?? ends.filter(({ name }) => key === `vpn/peer/${name}`));
     },
     unknown,
-    lines: [
-      ...meshes.filter(({ parts }) => parts.length === 1).map(({ nodes }) => `Connected: ${someOf(nodes, 6)}.`),
-      ...(visitors > 0 ? [`Also connected, and free to leave: ${count(visitors, 'client')}.`] : []),
-    ],
-    ...(table.rows.length > 0 ? { table } : {}),
-    advice: adviceOf(ends),
-    recovery: recoveryOf(tunnels),
+    lines,
+    table: table.rows.length > 0 ? table : undefined,
+    advice: vpnAdvice(ends),
+    recovery: vpnRecoveryLines(tunnels),
   };
 }
 
-const named = (tunnels: readonly NodeTunnel[]) =>
-  someOf(
-    tunnels.map(({ name, node }) => `${name} on ${node}`),
-    3,
-  );
+function stateWithoutTrouble(tunnels: readonly NodeTunnel[], ends: readonly End[], unknown: readonly string[]): string {
+  if (unknown.length > 0) return ends.length > 0 ? 'partly UNKNOWN' : 'UNKNOWN';
+  const nodes = new Set(tunnels.map(({ node }) => node));
+  return `OK on ${count(nodes.size, 'node')}`;
+}
 
-function troublesOf(
+function nameTunnels(tunnels: readonly NodeTunnel[]): string {
+  const names = tunnels.map(({ name, node }) => `${name} on ${node}`);
+  return someOf(names, 3);
+}
+
+function vpnTroubles(
   tunnels: readonly NodeTunnel[],
   meshes: readonly Mesh[],
   outside: readonly End[],
   memory: VpnMemory,
-  scene: Scene,
+  context: Scene,
 ): VpnTrouble[] {
-  const cuts = meshes.map((mesh) => ({ mesh, trouble: meshTrouble(mesh, memory, scene) }));
-  const posted = cuts.filter(({ trouble }) => trouble && trouble.after !== 'shown' && !isIgnored(trouble.key, scene));
+  const cuts = meshes.map((mesh) => ({ mesh, trouble: meshTrouble(mesh, memory, context) }));
+  const posted = cuts.filter(({ trouble }) => trouble && trouble.after !== 'shown' && !isIgnored(trouble.key, context));
   const causes = new Set(posted.flatMap(({ mesh }) => mesh.broken.map(({ tunnel }) => tunnel)));
-  const behind = Map.groupBy(outside, ({ tunnel }) => tunnel);
+  const endsByTunnel = Map.groupBy(outside, ({ tunnel }) => tunnel);
   return [
     ...cuts.flatMap(({ trouble }) => trouble ?? []),
     ...tunnels
       .filter(({ runs }) => !runs)
-      .map((one) => deadTrouble(one, behind.get(one)?.map(({ name }) => name) ?? [], causes.has(one))),
+      .map((tunnel) =>
+        deadTrouble(tunnel, endsByTunnel.get(tunnel)?.map(({ name }) => name) ?? [], causes.has(tunnel)),
+      ),
     ...[...Map.groupBy(outside, ({ name }) => name)].flatMap(([name, ends]) => peerTrouble(name, ends) ?? []),
   ];
 }
 
-function tableOf(ends: readonly End[], { at }: Scene): Table {
+function vpnTable(ends: readonly End[], { at }: Scene): Table {
   const links = [...Map.groupBy(ends, pairName)].map(([name, both]) => ({
     name,
     down: both.find(({ peer }) => peer.down)?.peer.down,
-    calm: both.some(({ peer }) => peer.state === 'up') ? 'up' : 'idle',
+    state: both.some(({ peer }) => peer.state === 'up') ? 'up' : 'idle',
   }));
   return {
     columns: ['Tunnel', 'State'],
     rows: links
       .sort((a, b) => Number(!a.down) - Number(!b.down))
-      .map(({ name, down, calm }) => [name, down ? `DOWN ${span(at - down.since)}` : calm]),
+      .map(({ name, down, state }) => [name, down ? `DOWN ${span(at - down.since)}` : state]),
   };
 }
 
-function adviceOf(ends: readonly End[]) {
+const KEEPALIVE_STEPS: Readonly<Record<Program, string>> = {
+  wireguard: 'set PersistentKeepalive = 25 for its peers.',
+  openvpn: 'give it keepalive and a management socket.',
+};
+
+function vpnAdvice(ends: readonly End[]): SystemAdvice[] {
   const proved = new Set(ends.filter(({ peer }) => peer.state !== 'idle').map(pairName));
   const idle = ends.filter((end) => (end.to || end.peer.fixed) && !proved.has(pairName(end)));
-  return [...Map.groupBy(new Set(idle.map(({ tunnel }) => tunnel)), ({ program }) => program)].map(
-    ([program, same]) => ({
-      key: `vpn/idle/${program}`,
-      says: `A cut may go unnoticed: ${PROGRAMS[program]} ${named(same)}.`,
-      next:
-        program === 'wireguard'
-          ? 'set PersistentKeepalive = 25 for its peers.'
-          : 'give it keepalive and a management socket.',
-    }),
-  );
+  const idleTunnels = new Set(idle.map(({ tunnel }) => tunnel));
+  return [...Map.groupBy(idleTunnels, ({ program }) => program)].map(([program, group]) => ({
+    key: `vpn/idle/${program}`,
+    says: `A cut may go unnoticed: ${PROGRAMS[program]} ${nameTunnels(group)}.`,
+    next: KEEPALIVE_STEPS[program],
+  }));
 }
 
-function recoveryOf(tunnels: readonly NodeTunnel[]): string[] {
+function vpnRecoveryLines(tunnels: readonly NodeTunnel[]): string[] {
+  const lines: string[] = [];
+  for (const [unit, group] of Map.groupBy(tunnels, ({ unit }) => unit)) {
+    const nodes = group.map(({ node }) => node);
+    lines.push(`Start ${unit} on ${someOf(nodes, 6)} before what uses the VPN.`);
+  }
   const hasSpare = tunnels.some(({ peers }) => peers.some(({ hosts = [] }) => hosts.length > 1));
-  return [
-    ...[...Map.groupBy(tunnels, ({ unit }) => unit)].map(
-      ([unit, same]) =>
-        `Start ${unit} on ${someOf(
-          same.map(({ node }) => node),
-          6,
-        )} before what uses the VPN.`,
-    ),
-    ...(hasSpare ? ['When the first OpenVPN server is back, restart the clients: they stay with the spare one.'] : []),
-  ];
+  if (hasSpare) lines.push('When the first OpenVPN server is back, restart the clients: they stay with the spare one.');
+  return lines;
 }
 
 export const vpnSystem: System<VpnMemory> = {
   system: 'vpn',
   title: 'VPN',
   kinds: { bad: 'vpn-trouble', ok: 'vpn-ok' },
-  blank: { openvpn: {}, wireguard: {}, awayAt: {}, splitAt: {} },
-  asks: (memory, scene) => programs.flatMap((one) => askNodes(one, memory[one], scene)),
-  wants: (endpoint) => Object.hasOwn(PROGRAMS, nodeQuestion(endpoint)?.question ?? ''),
-  see: seeTunnels,
-  judge,
+  initialMemory: { openvpn: {}, wireguard: {}, awayAt: {}, splitAt: {} },
+  queries: (memory, context) => programs.flatMap((program) => askNodes(program, memory[program], context)),
+  readsEndpoint: (endpoint) => Object.hasOwn(PROGRAMS, nodeQuestion(endpoint)?.question ?? ''),
+  record: seeTunnels,
+  assess,
 };

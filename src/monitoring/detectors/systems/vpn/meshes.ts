@@ -1,30 +1,31 @@
+import { MINUTE } from '../../../../core/time-units.ts';
 import { type End, isOutside } from './ends.ts';
 
-/** Which nodes belong together, and which of them still reach each other, directly or through others. */
+/** Works out which nodes belong together, and which of them still reach each other, directly or through others. */
 
 type Pair = readonly [string, string];
 
 export interface Mesh {
   readonly nodes: readonly string[];
-  /** The largest first; one, while nobody is cut off. */
+  /** The groups of nodes that reach each other, the largest first. There is one while nobody is cut off. */
   readonly parts: readonly (readonly string[])[];
   /** The ends that show what is wrong. */
   readonly broken: readonly End[];
   readonly ends: readonly End[];
 }
 
-/** Seconds by which one end's answer may be older than the other's, and still count. */
-const OUTDATED = 180;
+/** The answer of one end still counts if it is at most this much older than that of the other. */
+const MAX_ANSWER_LAG = 3 * MINUTE;
 
-/** By node, all that it is joined with. */
-function joined(pairs: readonly Pair[]): Map<string, string[]> {
+/** Maps each node to the group of all that it is joined with. Nodes of one group share the same array. */
+function joinIntoGroups(pairs: readonly Pair[]): Map<string, string[]> {
   const groups = new Map<string, string[]>();
-  for (const pair of pairs) {
-    for (const node of pair) if (!groups.has(node)) groups.set(node, [node]);
-    const [large, small] = pair.map((node) => groups.get(node)!).sort((a, b) => b.length - a.length) as [
-      string[],
-      string[],
-    ];
+  for (const [left, right] of pairs) {
+    let large = groups.get(left) ?? [left];
+    groups.set(left, large);
+    let small = groups.get(right) ?? [right];
+    groups.set(right, small);
+    if (large.length < small.length) [large, small] = [small, large];
     if (large === small) continue;
     large.push(...small);
     for (const node of small) groups.set(node, large);
@@ -36,40 +37,41 @@ function joined(pairs: readonly Pair[]): Map<string, string[]> {
 export const pairName = ({ tunnel: { node }, name }: End): string =>
   node < name ? `${node}–${name}` : `${name}–${node}`;
 
-function current(ends: readonly End[]): End[] {
+function withoutOutdated<T extends End>(ends: readonly T[]): T[] {
   const seenAt = ({ peer, tunnel }: End) => peer.down?.at ?? tunnel.at;
   const newest = Math.max(...ends.filter(({ peer }) => peer.state !== 'idle').map(seenAt));
-  return ends.filter((end) => newest - seenAt(end) <= OUTDATED);
+  return ends.filter((end) => newest - seenAt(end) <= MAX_ANSWER_LAG);
 }
 
 /** One side that says no is enough: a server lists a client for minutes after it is gone. */
-function works(ends: readonly End[]): boolean {
+function isLinkWorking(ends: readonly End[]): boolean {
   const sides = [...Map.groupBy(ends, ({ tunnel }) => tunnel.node).values()];
   return sides.every((side) => side.some(({ peer }) => !peer.down));
 }
 
 export function meshesOf(all: readonly End[]): Mesh[] {
   const ends = all.filter((end) => !isOutside(end));
-  const links = [
-    ...Map.groupBy(
-      ends.filter(({ to }) => to),
-      pairName,
-    ).values(),
-  ].map(current);
-  const parts = joined(links.filter(works).map(([end]) => [end!.tunnel.node, end!.to!]));
+  const toNodes = ends.filter((end): end is End & { to: string } => Boolean(end.to));
+  const links = [...Map.groupBy(toNodes, pairName).values()].map(withoutOutdated);
+  const working = links.filter(isLinkWorking).flatMap((link) => link.slice(0, 1));
+  const parts = joinIntoGroups(working.map(({ tunnel, to }) => [tunnel.node, to]));
   // A client that is connected, and nobody says to whom, proves nothing.
-  const telling = ends.filter(({ to, peer, tunnel }) => to || peer.down || parts.has(tunnel.node));
-  const meshes = joined(
-    telling.flatMap(({ tunnel, to, tries }) => [...tries, ...(to ? [to] : [])].map((far): Pair => [tunnel.node, far])),
+  const informative = ends.filter(({ to, peer, tunnel }) => to || peer.down || parts.has(tunnel.node));
+  const meshes = joinIntoGroups(
+    informative.flatMap(({ tunnel, to, tries }) => {
+      const farNodes = to ? [...tries, to] : tries;
+      return farNodes.map((far): Pair => [tunnel.node, far]);
+    }),
   );
-  const counted = new Set(links.flat());
+  const counted = new Set<End>(links.flat());
   // A client that has left one server for another is not broken.
   const hasMoved = ({ tunnel, to }: End) =>
-    tunnel.role === 'server' && parts.has(to!) && parts.get(to!) === parts.get(tunnel.node);
-  return [...Map.groupBy(telling, ({ tunnel }) => meshes.get(tunnel.node)!)].map(([nodes, own]) => ({
+    tunnel.role === 'server' && to !== undefined && parts.has(to) && parts.get(to) === parts.get(tunnel.node);
+  // Each of these ends has just been joined into a mesh.
+  return [...Map.groupBy(informative, ({ tunnel }) => meshes.get(tunnel.node)!)].map(([nodes, meshEnds]) => ({
     nodes,
     parts: [...new Set(nodes.map((node) => parts.get(node) ?? [node]))].sort((a, b) => b.length - a.length),
-    broken: own.filter((end) => end.peer.down && (!end.to || counted.has(end)) && !hasMoved(end)),
-    ends: own,
+    broken: meshEnds.filter((end) => end.peer.down && (!end.to || counted.has(end)) && !hasMoved(end)),
+    ends: meshEnds,
   }));
 }

@@ -1,4 +1,5 @@
 import { span } from '../../../../core/text/format.ts';
+import { MINUTE } from '../../../../core/time-units.ts';
 import { someOf } from '../../guest-names.ts';
 import type { Concerning } from '../concerned.ts';
 import type { Scene } from '../system.ts';
@@ -6,54 +7,64 @@ import type { End, NodeTunnel } from './ends.ts';
 import { LARGE, PROGRAMS, type VpnMemory } from './memory.ts';
 import { type Mesh, pairName } from './meshes.ts';
 
-/** `brief`: for `system list`. */
+/** `brief` is what `system list` shows for it. */
 export type VpnTrouble = Concerning & { readonly brief: string };
 
-/** Seconds: a server keeps a lost client for four minutes, and clients try the next server meanwhile. */
-const PATIENCE = 300;
+/** A server keeps a lost client for four minutes, and clients try the next server meanwhile. */
+const RECONNECT_TIME = 5 * MINUTE;
 
 const distinct = (names: readonly string[]) => [...new Set(names)];
 const latest = (times: readonly number[]) => times.reduce((a, b) => Math.max(a, b));
 const earliest = (times: readonly number[]) => times.reduce((a, b) => Math.min(a, b));
-const called = ({ program, name, node }: NodeTunnel) => `${PROGRAMS[program]} ${name} on ${node}`;
-const quoted = (word: string) => (/^[\w@.-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
-const lookAt = ({ program, runs, unit }: NodeTunnel) =>
-  program === 'wireguard' && runs ? 'wg show' : `journalctl -n 30 -u ${quoted(unit)}`;
+const nameTunnel = ({ program, name, node }: NodeTunnel) => `${PROGRAMS[program]} ${name} on ${node}`;
+function quoteForShell(word: string) {
+  if (/^[\w@.-]+$/.test(word)) return word;
+  return `'${word.replaceAll("'", "'\\''")}'`;
+}
+function inspectionCommand({ program, runs, unit }: NodeTunnel) {
+  if (program === 'wireguard' && runs) return 'wg show';
+  return `journalctl -n 30 -u ${quoteForShell(unit)}`;
+}
 
 /** A tunnel is down since its first end said so; a cut began when its last tunnel went. */
-function timesOf(broken: readonly End[]) {
+function outageTimes(broken: readonly End[]) {
+  const outagesOf = (ends: readonly End[]) => ends.flatMap(({ peer }) => peer.down ?? []);
   const links = [...Map.groupBy(broken, pairName).values()];
   return {
-    since: latest(links.map((ends) => earliest(ends.map(({ peer }) => peer.down!.since)))),
-    seenAt: latest(broken.map(({ peer }) => peer.down!.at)),
+    since: latest(links.map((ends) => earliest(outagesOf(ends).map(({ since }) => since)))),
+    seenAt: latest(outagesOf(broken).map(({ at }) => at)),
   };
 }
 
 export const meshKey = ({ nodes }: Mesh): string => `vpn/between/${nodes[0] ?? ''}`;
 
-/** One trouble, however many ends see it. */
-export function meshTrouble(mesh: Mesh, memory: VpnMemory, scene: Scene): VpnTrouble | undefined {
+/** A mesh has one trouble, however many ends see it. */
+export function meshTrouble(mesh: Mesh, memory: VpnMemory, context: Scene): VpnTrouble | undefined {
   const { nodes, parts, broken, ends } = mesh;
   const key = meshKey(mesh);
   const isSplit = parts.length > 1;
   if (!isSplit && broken.length === 0) return undefined;
-  if (isSplit) memory.splitAt[key] = scene.at;
-  const isRecent = (at?: number) => at !== undefined && scene.at - at < PATIENCE;
+  if (isSplit) memory.splitAt[key] = context.at;
+  const isRecent = (at?: number) => at !== undefined && context.at - at < RECONNECT_TIME;
   // A node that is gone has an alert of its own; after a cut the tunnels come back one by one.
-  const living = parts.filter((part) => part.some((node) => !isRecent(memory.awayAt[node])));
-  const isExplained = isSplit ? living.length < 2 : isRecent(memory.splitAt[key]);
-  const times = broken.length > 0 ? timesOf(broken) : { seenAt: latest(ends.map(({ tunnel }) => tunnel.at)) };
-  const dead = broken.find(({ tunnel }) => !tunnel.runs)?.tunnel;
-  const said = isSplit ? split(mesh, scene) : detour(broken);
+  const partsWithNodeOnline = parts.filter((part) => part.some((node) => !isRecent(memory.awayAt[node])));
+  const isExplained = isSplit ? partsWithNodeOnline.length < 2 : isRecent(memory.splitAt[key]);
+  const times = broken.length > 0 ? outageTimes(broken) : { seenAt: latest(ends.map(({ tunnel }) => tunnel.at)) };
+  const stopped = broken.find(({ tunnel }) => !tunnel.runs)?.tunnel;
+  const toInspect = stopped ?? (broken[0] ?? ends[0])?.tunnel;
+  if (!toInspect) throw new Error(`${key} has no tunnel`);
+  const words = isSplit ? describeSplit(mesh, context) : describeDetour(broken);
+  const means: string[] = [...words.means];
+  if (stopped) means.push(`${nameTunnel(stopped)} does not run.`);
   return {
-    ...said,
+    ...words,
     ...times,
     key,
     about: [...nodes, ...lastingPairs(mesh)],
-    means: [...said.means, ...(dead ? [`${called(dead)} does not run.`] : []), ...silence(times)],
-    next: dead ? `read the log of ${called(dead)}, then start it.` : said.next,
-    commands: [lookAt(dead ?? (broken[0] ?? ends[0]!).tunnel)],
-    after: isExplained ? 'shown' : PATIENCE,
+    means: [...means, ...silenceLines(times)],
+    next: stopped ? `read the log of ${nameTunnel(stopped)}, then start it.` : words.next,
+    commands: [inspectionCommand(toInspect)],
+    after: isExplained ? 'shown' : RECONNECT_TIME,
     subject: `VPN of ${someOf(nodes, 3)}`,
     over: `VPN connects ${someOf(nodes, 3)} again`,
     nature: 'wire',
@@ -62,62 +73,63 @@ export function meshTrouble(mesh: Mesh, memory: VpnMemory, scene: Scene): VpnTro
 
 /** A client of OpenVPN may come back to another server, and of a large mesh only some pairs are kept. */
 function lastingPairs({ nodes, broken }: Mesh): string[] {
-  return nodes.length > LARGE ? [] : broken.filter(({ tunnel }) => tunnel.program === 'wireguard').map(pairName);
+  if (nodes.length > LARGE) return [];
+  return broken.filter(({ tunnel }) => tunnel.program === 'wireguard').map(pairName);
 }
 
 /** Whether each of these nodes and pairs is at a tunnel that is proved to work. */
 export function areConnected(about: readonly string[], ends: readonly End[]): boolean {
   const up = ends.filter(({ peer }) => peer.state === 'up');
   const connected = new Set(up.flatMap((end) => [end.tunnel.node, end.name, pairName(end)]));
-  return up.length > 0 && about.every((one) => connected.has(one));
+  return up.length > 0 && about.every((name) => connected.has(name));
 }
 
-const silence = ({ since, seenAt }: { since?: number; seenAt: number }) =>
-  since !== undefined && seenAt - since >= 60 ? [`No contact for ${span(seenAt - since)}.`] : [];
+function silenceLines({ since, seenAt }: { since?: number; seenAt: number }): string[] {
+  if (since === undefined || seenAt - since < MINUTE) return [];
+  return [`No contact for ${span(seenAt - since)}.`];
+}
 
-function split({ parts, ends }: Mesh, { world }: Scene) {
+function describeSplit({ parts, ends }: Mesh, { world }: Scene) {
   const nameOf = (part: readonly string[]) =>
     world.limits.sites.find(
       ({ nodes }) => part.length > 1 && nodes.length === part.length && nodes.toSorted().join() === part.join(),
     )?.name ?? someOf(part, 3);
-  const main = parts[0]!;
-  const rest = parts.slice(1).flat();
+  const [main, ...others] = parts;
+  if (!main) throw new Error('a split VPN has no parts');
+  const rest = others.flat();
   const clients = ends.filter(({ tunnel }) => tunnel.role === 'client');
   const isSettled = clients.some(({ tries }) => tries.length > 1) && clients.every(({ peer }) => peer.state === 'up');
   const isAlone = rest.length === 1;
-  const away = someOf(
-    parts.flat().filter((node) => world.nodes[node]?.online === false),
-    3,
-  );
-  const check = away ? `check power and network of ${away}.` : `check the line and the firewall of ${nameOf(rest)}.`;
+  const offline = parts.flat().filter((node) => world.nodes[node]?.online === false);
+  const away = someOf(offline, 3);
+
+  const means = ['Nothing that uses the VPN gets from one side to the other.'];
+  if (away) means.push(`The cluster does not reach ${away} either.`);
+  else means.push('Storage, backups and Kubernetes that need it may stand still.');
+  if (!isAlone) {
+    const sides = parts.map((part) => `(${someOf(part, 4)})`);
+    means.push(`Sides: ${someOf(sides, 4)}.`);
+  }
+  if (isSettled)
+    means.push('Every client is connected. One that has moved to a spare server does not come back by itself.');
+
+  let next = `check the line and the firewall of ${nameOf(rest)}.`;
+  if (away) next = `check power and network of ${away}.`;
+  else if (isSettled) next = 'when the first server runs, restart the OpenVPN clients.';
+
+  const event = isAlone ? 'CUT' : 'SPLIT';
   return {
     severity: 'critical',
     brief: isAlone ? '1 node CUT OFF' : `SPLIT in ${parts.length} parts`,
-    title: `VPN ${isAlone ? 'CUT' : 'SPLIT'}: ${nameOf(rest)} cannot reach ${nameOf(main)}`,
-    means: [
-      'Nothing that uses the VPN gets from one side to the other.',
-      away
-        ? `The cluster does not reach ${away} either.`
-        : 'Storage, backups and Kubernetes that need it may stand still.',
-      ...(isAlone
-        ? []
-        : [
-            `Sides: ${someOf(
-              parts.map((part) => `(${someOf(part, 4)})`),
-              4,
-            )}.`,
-          ]),
-      ...(isSettled
-        ? ['Every client is connected. One that has moved to a spare server does not come back by itself.']
-        : []),
-    ],
-    next: isSettled && !away ? 'when the first server runs, restart the OpenVPN clients.' : check,
+    title: `VPN ${event}: ${nameOf(rest)} cannot reach ${nameOf(main)}`,
+    means,
+    next,
     nodes: rest,
     parts: rest,
   } as const;
 }
 
-function detour(broken: readonly End[]) {
+function describeDetour(broken: readonly End[]) {
   const pairs = distinct(broken.map(pairName)).sort();
   return {
     severity: 'warning',
@@ -130,51 +142,51 @@ function detour(broken: readonly End[]) {
   } as const;
 }
 
-/** Of all the ends that lead to one peer outside the cluster. */
+/** `ends` are all those that lead to one peer outside the cluster. */
 export function peerTrouble(name: string, ends: readonly End[]): VpnTrouble | undefined {
   const isReached = ends.some(({ peer }) => peer.state === 'up');
   const broken = ends.filter(({ peer, tunnel }) => peer.down && !(isReached && tunnel.role === 'server'));
-  if (broken.length === 0) return undefined;
+  const [first] = broken;
+  if (!first) return undefined;
   const nodes = distinct(broken.map(({ tunnel }) => tunnel.node));
-  const times = timesOf(broken);
+  const times = outageTimes(broken);
+  let meaning = `${someOf(nodes, 4)} cannot reach it, or what is behind it.`;
+  if (isReached) meaning += ' Other tunnels to it work.';
   return {
     ...times,
     key: `vpn/peer/${name}`,
     severity: isReached ? 'warning' : 'error',
     brief: 'Peer UNREACHABLE',
     title: `VPN peer UNREACHABLE: ${name}`,
-    means: [
-      `${someOf(nodes, 4)} cannot reach it, or what is behind it.${isReached ? ' Other tunnels to it work.' : ''}`,
-      ...silence(times),
-    ],
+    means: [meaning, ...silenceLines(times)],
     next: `check that ${name} runs, then the line to it.`,
-    commands: [lookAt(broken[0]!.tunnel)],
+    commands: [inspectionCommand(first.tunnel)],
     nodes,
     parts: nodes,
-    // Who calls in may come back to another node.
+    // A peer that calls in may come back to another node.
     about: broken.filter(({ tunnel }) => tunnel.role !== 'server').map(({ tunnel }) => tunnel.node),
-    after: broken.some(({ tunnel }) => tunnel.runs) ? PATIENCE : 'shown',
+    after: broken.some(({ tunnel }) => tunnel.runs) ? RECONNECT_TIME : 'shown',
     subject: `VPN peer ${name}`,
     over: `VPN peer ${name} is connected again`,
     nature: 'wire',
   };
 }
 
-export function deadTrouble(tunnel: NodeTunnel, cutOff: readonly string[], isToldAsCause: boolean): VpnTrouble {
-  const subject = called(tunnel);
+export function deadTrouble(tunnel: NodeTunnel, cutOff: readonly string[], isPostedAsCause: boolean): VpnTrouble {
+  const subject = nameTunnel(tunnel);
+  let meaning = 'Nobody can connect through it.';
+  if (cutOff.length > 0) meaning = `Not reached from ${tunnel.node}: ${someOf(cutOff, 4)}.`;
   return {
     key: tunnel.key,
     severity: cutOff.length > 0 ? 'error' : 'warning',
     brief: `${PROGRAMS[tunnel.program]} STOPPED`,
     title: `VPN STOPPED: ${subject}`,
-    means: [
-      cutOff.length > 0 ? `Not reached from ${tunnel.node}: ${someOf(cutOff, 4)}.` : 'Nobody can connect through it.',
-    ],
+    means: [meaning],
     next: 'read its log, then start it. If it is no longer needed, remove its config.',
-    commands: [lookAt(tunnel)],
+    commands: [inspectionCommand(tunnel)],
     nodes: [tunnel.node],
     seenAt: tunnel.at,
-    after: isToldAsCause ? 'shown' : PATIENCE,
+    after: isPostedAsCause ? 'shown' : RECONNECT_TIME,
     subject,
     over: `${subject} runs again`,
   };

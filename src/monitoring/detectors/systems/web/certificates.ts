@@ -6,83 +6,102 @@ import { type Certificate, isOfProxy, type Site, type WebMemory } from './memory
 import { inProxy, onItsNode } from './proxy.ts';
 import type { ProxyStanding, Standing } from './standing.ts';
 
-/** Certificates near their end, as they are served. One that many sites share is one trouble. */
+/** Finds certificates near their end, as they are served. One that many sites share is one trouble. */
 
-/** One that lives for days only is always near its end. Once it was seen renewed, only its last quarter counts. */
-function limitOf({ starts, ends, isRenewal }: Certificate, { world }: Scene): number {
-  return isRenewal ? Math.min(world.limits.certificate, (ends - starts) / 4) : world.limits.certificate;
+type WithCertificate = Standing & { readonly site: { readonly certificate: Certificate } };
+
+/**
+ * A certificate that lives for days only is always near its end. Once it was seen renewed, only its last quarter
+ * counts.
+ */
+function warningTimeOf({ starts, ends, isRenewal }: Certificate, { world }: Scene): number {
+  if (isRenewal) return Math.min(world.limits.certificate, (ends - starts) / 4);
+  return world.limits.certificate;
 }
 
-export const isEnding = (certificate: Certificate, scene: Scene): boolean =>
-  certificate.ends - certificate.at <= limitOf(certificate, scene);
+export const isEnding = (certificate: Certificate, context: Scene): boolean =>
+  certificate.ends - certificate.at <= warningTimeOf(certificate, context);
 
 /** Whether nginx would serve a later certificate if it read its files again. */
 export const isNotReloaded = ({ certificate, fileEnds = 0 }: Site): boolean =>
   certificate !== undefined && fileEnds > Math.max(certificate.ends, certificate.at);
 
 export function certificateFindings(
-  all: readonly Standing[],
+  sites: readonly Standing[],
   proxy: ProxyStanding | undefined,
   { posted }: WebMemory,
-  scene: Scene,
+  context: Scene,
 ): Finding[] {
-  const ending = all.filter(
-    ({ site, excuse }) => site.certificate && excuse?.sort !== 'off' && isEnding(site.certificate, scene),
-  );
-  const postedKeys = Object.keys(posted).filter((key) => key.startsWith(CERTIFICATES));
-  const same = Map.groupBy(ending, ({ site: { certificate } }) => `${certificate!.starts}/${certificate!.ends}`);
-  const byKey = new Map<string, Standing[]>();
-  for (const group of same.values()) {
-    const known = postedKeys.find((key) => group.some(({ site }) => posted[key]!.includes(site.id)));
-    const key = known ?? `${CERTIFICATES}${group[0]!.site.name}`;
+  const ending = sites.filter((standing): standing is WithCertificate => {
+    const { site, excuse } = standing;
+    return site.certificate !== undefined && excuse?.sort !== 'off' && isEnding(site.certificate, context);
+  });
+  const postedAlerts = Object.entries(posted).filter(([key]) => key.startsWith(CERTIFICATES));
+  const byCertificate = Map.groupBy(ending, ({ site: { certificate } }) => `${certificate.starts}/${certificate.ends}`);
+  const byKey = new Map<string, WithCertificate[]>();
+  for (const group of byCertificate.values()) {
+    const [postedKey] = postedAlerts.find(([, ids]) => group.some(({ site }) => ids.includes(site.id))) ?? [];
+    // No group of groupBy is empty.
+    const key = postedKey ?? `${CERTIFICATES}${group[0]!.site.name}`;
     byKey.set(key, [...(byKey.get(key) ?? []), ...group]);
   }
   return [...byKey].map(([key, group]) => ({
-    trouble: troubleOf(key, group, proxy, scene),
+    trouble: certificateTrouble(key, group, proxy, context),
     ids: group.map(({ site }) => site.id),
   }));
 }
 
-function troubleOf(key: string, group: readonly Standing[], proxy: ProxyStanding | undefined, scene: Scene): Trouble {
+function certificateTrouble(
+  key: string,
+  group: readonly WithCertificate[],
+  proxy: ProxyStanding | undefined,
+  context: Scene,
+): Trouble {
   // The first to end decides, and of equal ones that of the proxy, whose file is known.
-  const { site, guest } = group.toSorted(
+  const [first] = group.toSorted(
     (a, b) =>
-      a.site.certificate!.ends - b.site.certificate!.ends || Number(isOfProxy(b.site)) - Number(isOfProxy(a.site)),
-  )[0]!;
-  const certificate = site.certificate!;
+      a.site.certificate.ends - b.site.certificate.ends || Number(isOfProxy(b.site)) - Number(isOfProxy(a.site)),
+  );
+  if (!first) throw new Error(`${key} has no site`);
+  const { site, guest } = first;
+  const { certificate } = site;
   const { ends, at } = certificate;
-  const names = [...new Set(group.map((one) => one.site.name))];
-  const some = someOf(names, 2);
-  const isExpired = ends <= at;
-  const { means, ...advice } = proxy && isOfProxy(site) ? inNginx(site, proxy) : elsewhere(site, guest);
+  const names = [...new Set(group.map(({ site }) => site.name))];
+  const shortList = someOf(names, 2);
+  const advice = proxy && isOfProxy(site) ? adviceForProxy(site, proxy) : adviceForAddress(site, guest);
+
+  let title = `Certificate expires on ${endDay(ends)}: ${shortList}`;
+  let consequence = 'From then on, browsers refuse the site.';
+  if (ends <= at) {
+    title = `Certificate EXPIRED: ${shortList}`;
+    consequence = `It ended on ${endDay(ends)}. Browsers refuse the site.`;
+  }
+  const means = [consequence, ...advice.means];
+  if (names.length > 3) means.push(`Sites: ${someOf(names, 12)}`);
   return {
     ...advice,
     key,
     kinds: { bad: 'certificate-expiring', ok: 'certificate-ok' },
-    severity: certificateSeverity(ends - at, limitOf(certificate, scene)),
-    title: isExpired ? `Certificate EXPIRED: ${some}` : `Certificate expires on ${endDay(ends)}: ${some}`,
-    means: [
-      isExpired ? `It ended on ${endDay(ends)}. Browsers refuse the site.` : 'From then on, browsers refuse the site.',
-      ...means,
-      ...(names.length > 3 ? [`Sites: ${someOf(names, 12)}`] : []),
-    ],
+    severity: certificateSeverity(ends - at, warningTimeOf(certificate, context)),
+    title,
+    means,
     parts: names,
     seenAt: at,
     after: 0,
-    subject: `the certificate of ${some}`,
-    over: `A renewed certificate is served for ${some}`,
+    subject: `the certificate of ${shortList}`,
+    over: `A renewed certificate is served for ${shortList}`,
     facts: { sites: names, notAfter: ends },
   };
 }
 
 type Advice = Pick<Trouble, 'means' | 'next' | 'commands' | 'guest' | 'nodes' | 'cause'>;
 
-function inNginx(site: Site, proxy: ProxyStanding): Advice {
+function adviceForProxy(site: Site, proxy: ProxyStanding): Advice {
   const about = { guest: proxy.guest, nodes: proxy.node === undefined ? [] : [proxy.node] };
-  if (isNotReloaded(site))
+  if (site.fileEnds !== undefined && isNotReloaded(site))
     return {
       ...about,
-      means: [`Its file is renewed, until ${endDay(site.fileEnds!)}, but nginx still serves the old one.`],
+      means: [`Its file is renewed, until ${endDay(site.fileEnds)}, but nginx still serves the old one.`],
       next: `reload nginx. Run ${onItsNode(proxy)}:`,
       commands: [inProxy(proxy, 'nginx -s reload')],
       cause: 'web/reload',
@@ -95,7 +114,7 @@ function inNginx(site: Site, proxy: ProxyStanding): Advice {
   };
 }
 
-const elsewhere = ({ name, address = name }: Site, guest: Standing['guest']): Advice => ({
+const adviceForAddress = ({ name, address = name }: Site, guest: Standing['guest']): Advice => ({
   means: [`It is served at ${address}.`],
   next: 'renew it, then reload the program that serves it.',
   guest,

@@ -5,7 +5,7 @@ import type { Scene, Trouble } from '../system.ts';
 import type { Site } from './memory.ts';
 import type { Standing } from './standing.ts';
 
-/** Whether proxy, network or guest fails, as far as the answers show it. */
+/** Says whether the proxy, the network or the guest fails, as far as the answers show it. */
 
 type Diagnosis = Pick<Trouble, 'means' | 'next' | 'offers' | 'nodes'>;
 
@@ -19,8 +19,9 @@ const FAILURES: Readonly<Record<NonNullable<Site['failure']>, string>> = {
 };
 
 export function symptom({ name, address, status = 0, failure }: Site, isOneOfMany: boolean): string {
-  const who = address ?? (isOneOfMany ? name : 'It');
-  return `${who} ${failure ? FAILURES[failure] : `answers with error ${status}`}.`;
+  const subject = address ?? (isOneOfMany ? name : 'It');
+  if (failure) return `${subject} ${FAILURES[failure]}.`;
+  return `${subject} answers with error ${status}.`;
 }
 
 export const isLocal = ({ upstream }: Site): boolean => /^(127\.|::1$)/.test(upstream?.address ?? '');
@@ -32,39 +33,37 @@ export const startOffer = ({ vmid, type }: GuestName): Offer => ({
   options: { vmid: String(vmid) },
 });
 
-export function diagnosis(one: Standing, { world }: Scene): Diagnosis {
-  const { site, guest, excuse } = one;
-  const now = guest && world.guests[guest.vmid];
-  if (guest && now?.status === 'stopped' && !excuse)
+export function diagnosis(standing: Standing, { world }: Scene): Diagnosis {
+  const { site, guest, excuse } = standing;
+  const listed = guest && world.guests[guest.vmid];
+  if (guest && listed?.status === 'stopped' && !excuse)
     return {
       means: [
-        `Behind it is ${guestName(guest)} on ${now.node}. That guest is stopped, and no task in Proxmox did that.`,
+        `Behind it is ${guestName(guest)} on ${listed.node}. That guest is stopped, and no task in Proxmox did that.`,
       ],
       next: `check the log of ${guestName(guest)} in Proxmox, then start it.`,
       offers: [startOffer(guest)],
-      nodes: [now.node],
+      nodes: [listed.node],
     };
-  const runs =
-    guest && now?.status === 'running' ? [`Behind it is ${guestName(guest)}, which runs on ${now.node}.`] : [];
-  const { means, next } = site.address === undefined ? throughProxy(one) : fromOutside(one);
-  return { means: [...runs, ...means], next, nodes: now ? [now.node] : [] };
+  const { means, next } = site.address === undefined ? diagnoseProxySite(standing) : diagnoseAddress(standing);
+  const lines = [...means];
+  if (guest && listed?.status === 'running')
+    lines.unshift(`Behind it is ${guestName(guest)}, which runs on ${listed.node}.`);
+  return { means: lines, next, nodes: listed ? [listed.node] : [] };
 }
 
-function throughProxy({ site, guest }: Standing): Diagnosis {
+function diagnoseProxySite({ site, guest }: Standing): Diagnosis {
   const { upstream, failure } = site;
   if (failure === 'refused')
     return {
       means: ['The fault is in the proxy: nginx runs, but does not listen on the port of this site.'],
       next: 'reload nginx in the proxy, and read /var/log/nginx/error.log there.',
     };
-  if (!upstream?.reach)
-    return {
-      means: [
-        ...(upstream ? [`nginx passes it to ${upstream.address}, port ${upstream.port}.`] : []),
-        'Whether the proxy or what is behind it fails is unknown.',
-      ],
-      next: 'read /var/log/nginx/error.log in the proxy.',
-    };
+  if (!upstream?.reach) {
+    const means = ['Whether the proxy or what is behind it fails is unknown.'];
+    if (upstream) means.unshift(`nginx passes it to ${upstream.address}, port ${upstream.port}.`);
+    return { means, next: 'read /var/log/nginx/error.log in the proxy.' };
+  }
   const { address, port, reach } = upstream;
   const machine = isLocal(site) ? 'the proxy itself' : address;
   const behind = guest ? guestName(guest) : machine;
@@ -72,15 +71,16 @@ function throughProxy({ site, guest }: Standing): Diagnosis {
   if (reach === 'open')
     return { means: [`nginx runs, and port ${port} of ${behind} takes connections. No good answer follows.`], next };
   if (reach === 'refused') return { means: [`nginx runs, but ${behind} refuses connections on port ${port}.`], next };
-  const missed = `nginx runs, but gets no connection to ${address}, port ${port}.`;
-  if (guest) return { means: [missed], next: `check the network and the firewall between the proxy and ${behind}.` };
+  const noConnection = `nginx runs, but gets no connection to ${address}, port ${port}.`;
+  if (guest)
+    return { means: [noConnection], next: `check the network and the firewall between the proxy and ${behind}.` };
   return {
-    means: [missed, 'Whether that machine or the network fails is unknown.'],
+    means: [noConnection, 'Whether that machine or the network fails is unknown.'],
     next: `check that ${address} runs, then the network between the proxy and it.`,
   };
 }
 
-function fromOutside({ site, twin, guest }: Standing): Diagnosis {
+function diagnoseAddress({ site, twin, guest }: Standing): Diagnosis {
   if (twin?.at !== undefined && !twin.failing && site.failure)
     return {
       means: ['Inside the proxy the site answers, so the way from the bot to the proxy fails.'],

@@ -5,7 +5,7 @@ import { diagnosis, isLocal, symptom } from './diagnosis.ts';
 import { isOfProxy, type WebMemory } from './memory.ts';
 import type { ProxyStanding, Standing } from './standing.ts';
 
-/** Sites that are down: one trouble for all those of one machine. */
+/** Finds the sites that are down. All those of one machine are one trouble. */
 
 /** A trouble with the ids of its sites. */
 export interface Finding {
@@ -16,83 +16,96 @@ export interface Finding {
 export const PROXY_NETWORK = 'web/upstreams';
 export const CERTIFICATES = 'web/certificate/';
 
+/** One or more sites that fail. */
+type DownSites = readonly [Standing, ...Standing[]];
+
 const isUnreachable = ({ site }: Standing): boolean => site.upstream?.reach === 'unreachable';
 
 export function downFindings(
-  all: readonly Standing[],
+  sites: readonly Standing[],
   proxy: ProxyStanding | undefined,
   { posted }: WebMemory,
-  scene: Scene,
+  context: Scene,
 ): Finding[] {
-  const postedUnder = new Map(
-    Object.entries(posted).flatMap(([key, ids]) => (key.startsWith(CERTIFICATES) ? [] : ids.map((id) => [id, key]))),
-  );
-  const isCutOff = isProxyCutOff(all, scene);
-  const keyOf = (one: Standing): string | undefined => {
-    const { site, twin, excuse, isDue } = one;
+  const postedUnder = new Map<string, string>();
+  for (const [key, ids] of Object.entries(posted)) {
+    if (key.startsWith(CERTIFICATES)) continue;
+    for (const id of ids) postedUnder.set(id, key);
+  }
+  const isCutOff = isProxyCutOff(sites, context);
+  const keyOf = (standing: Standing): string | undefined => {
+    const { site, twin, excuse, isDue } = standing;
     if (!site.failing || excuse?.sort === 'off') return undefined;
-    const known = postedUnder.get(site.id);
-    if (known !== undefined && (known !== PROXY_NETWORK || isUnreachable(one))) return known;
+    const postedKey = postedUnder.get(site.id);
+    if (postedKey !== undefined && (postedKey !== PROXY_NETWORK || isUnreachable(standing))) return postedKey;
     if (!isDue || twin?.failing) return undefined;
-    if (isCutOff && isUnreachable(one)) return PROXY_NETWORK;
-    return site.upstream && !isLocal(site) ? `web/behind/${site.upstream.address}` : `web/${site.id}`;
+    if (isCutOff && isUnreachable(standing)) return PROXY_NETWORK;
+    if (site.upstream && !isLocal(site)) return `web/behind/${site.upstream.address}`;
+    return `web/${site.id}`;
   };
-  const addresses = all.filter(({ site }) => !isOfProxy(site));
-  const isAllDark = addresses.length > 2 && addresses.every(({ site }) => site.failure !== undefined);
-  return [...Map.groupBy(all, keyOf)].flatMap(([key, down]) => {
-    if (key === undefined) return [];
-    const trouble = key === PROXY_NETWORK ? cutOff(down, proxy) : ofMachine(key, down, scene);
-    const isOneOfAll = isAllDark && !isOfProxy(down[0]!.site);
-    return [{ trouble: isOneOfAll ? asOneOfAll(trouble) : trouble, ids: down.map(({ site }) => site.id) }];
+  const addresses = sites.filter(({ site }) => !isOfProxy(site));
+  const doesNoAddressAnswer = addresses.length > 2 && addresses.every(({ site }) => site.failure !== undefined);
+  return [...Map.groupBy(sites, keyOf)].flatMap(([key, [first, ...others]]) => {
+    if (key === undefined || !first) return [];
+    const down: DownSites = [first, ...others];
+    let trouble = key === PROXY_NETWORK ? proxyCutOffTrouble(down, proxy) : machineTrouble(key, down, context);
+    if (doesNoAddressAnswer && !isOfProxy(first.site)) trouble = withBotNetworkHint(trouble);
+    return [{ trouble, ids: down.map(({ site }) => site.id) }];
   });
 }
 
-/** It reaches none of the machines behind it, and at least two of them should answer. */
-function isProxyCutOff(all: readonly Standing[], { world }: Scene): boolean {
-  const remote = all.filter(({ site }) => site.upstream && !isLocal(site) && site.at !== undefined);
+/** The proxy reaches none of the machines behind it, and at least two of them should answer. */
+function isProxyCutOff(sites: readonly Standing[], { world }: Scene): boolean {
+  const remote = sites.filter(({ site }) => site.upstream && !isLocal(site) && site.at !== undefined);
   // A login or a redirect may come from nginx itself.
-  const isReached = ({ site }: Standing) =>
-    site.failing ? /^(open|refused)$/.test(site.upstream?.reach ?? '') : (site.status ?? 0) < 300;
+  const isReached = ({ site }: Standing) => {
+    if (site.failing) return /^(open|refused)$/.test(site.upstream?.reach ?? '');
+    return (site.status ?? 0) < 300;
+  };
   const missed = remote.filter(
-    (one) => isUnreachable(one) && !one.excuse && world.guests[one.guest?.vmid ?? 0]?.status !== 'stopped',
+    (standing) =>
+      isUnreachable(standing) && !standing.excuse && world.guests[standing.guest?.vmid ?? 0]?.status !== 'stopped',
   );
   return !remote.some(isReached) && new Set(missed.map(({ site }) => site.upstream?.address)).size > 1;
 }
 
-/** What every trouble of sites that are down has. While all of them are excused or starting, nothing new is said. */
-function common(key: string, down: readonly Standing[]) {
+/**
+ * These fields are the same for every trouble of sites that are down. While all are excused or starting, nothing new is
+ * posted.
+ */
+function commonFields(key: string, down: DownSites) {
   const names = down.map(({ site }) => site.name);
-  const some = someOf(names, 2);
+  const shortList = someOf(names, 2);
+  const verb = names.length === 1 ? 'answers' : 'answer';
   return {
     key,
     severity: 'error',
-    since: Math.min(...down.map(({ site }) => site.failing!.since)),
-    seenAt: Math.max(...down.map(({ site }) => site.at!)),
+    since: Math.min(...down.flatMap(({ site }) => site.failing?.since ?? [])),
+    seenAt: Math.max(...down.flatMap(({ site }) => site.at ?? [])),
     after: down.some(({ isDue }) => isDue) ? 0 : 'shown',
     parts: names,
-    subject: some,
-    over: `${some} ${names.length === 1 ? 'answers' : 'answer'} again`,
+    subject: shortList,
+    over: `${shortList} ${verb} again`,
     facts: { sites: names },
   } as const;
 }
 
-function ofMachine(key: string, down: readonly Standing[], scene: Scene): Trouble {
-  const first = down[0]!;
+function machineTrouble(key: string, down: DownSites, context: Scene): Trouble {
+  const [first] = down;
   const { site, guest } = first;
-  const base = common(key, down);
-  const { means, ...advice } = diagnosis(first, scene);
-  const one = site.address?.includes('://') === false ? 'Port' : 'Site';
-  return {
-    ...base,
-    ...advice,
-    title: `${down.length === 1 ? one : count(down.length, 'site')} DOWN: ${base.subject}`,
-    means: [symptom(site, down.length > 1), ...means, ...(down.length > 3 ? [`Sites: ${someOf(base.parts, 12)}`] : [])],
-    ...(guest ? { guest, cause: `guest/${guest.vmid}`, explainedBy: [`guest/${guest.vmid}`] } : {}),
-  };
+  const base = commonFields(key, down);
+  const advice = diagnosis(first, context);
+  let noun = site.address?.includes('://') === false ? 'Port' : 'Site';
+  if (down.length > 1) noun = count(down.length, 'site');
+  const means = [symptom(site, down.length > 1), ...advice.means];
+  if (down.length > 3) means.push(`Sites: ${someOf(base.parts, 12)}`);
+  const trouble = { ...base, ...advice, title: `${noun} DOWN: ${base.subject}`, means };
+  if (!guest) return trouble;
+  return { ...trouble, guest, cause: `guest/${guest.vmid}`, explainedBy: [`guest/${guest.vmid}`] };
 }
 
-function cutOff(down: readonly Standing[], proxy: ProxyStanding | undefined): Trouble {
-  const base = common(PROXY_NETWORK, down);
+function proxyCutOffTrouble(down: DownSites, proxy: ProxyStanding | undefined): Trouble {
+  const base = commonFields(PROXY_NETWORK, down);
   return {
     ...base,
     severity: 'critical',
@@ -109,7 +122,7 @@ function cutOff(down: readonly Standing[], proxy: ProxyStanding | undefined): Tr
   };
 }
 
-const asOneOfAll = (trouble: Trouble): Trouble => ({
+const withBotNetworkHint = (trouble: Trouble): Trouble => ({
   ...trouble,
   means: [...trouble.means, 'No address of the config answers: the network of the bot itself may be at fault.'],
   cause: 'web/addresses',

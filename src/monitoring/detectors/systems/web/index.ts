@@ -11,41 +11,52 @@ import { proxyTroubles } from './proxy.ts';
 import { reportOf } from './report.ts';
 import { proxyStanding, standings } from './standing.ts';
 
-/** The sites of the reverse proxy and the addresses of the config: whether they answer, and when their certificates end. */
+/**
+ * Checks whether the sites of the reverse proxy and the addresses of the config answer, and when their certificates
+ * end.
+ */
 export const webSystem: System<WebMemory> = {
   system: 'web',
   title: 'Web sites',
   kinds: { bad: 'site-down', ok: 'site-ok' },
-  blank: { sites: {}, posted: {}, onNodeCards: {} },
-  asks(memory, scene) {
-    const { systems, pace } = scene.world.limits;
+  initialMemory: { sites: {}, posted: {}, onNodeCards: {} },
+  queries(memory, context) {
+    const { systems, pace } = context.world.limits;
     const addresses = systems.web?.addresses ?? [];
     return [
-      ...askProxy(memory, scene),
+      ...proxyQueries(memory, context),
       ...addresses.map((name) => ({ endpoint: addressEndpoint(name), every: pace.systems })),
     ];
   },
-  wants: (endpoint) => addressName(endpoint) !== undefined || nodeQuestion(endpoint)?.question === SITES_QUESTION,
-  see: remember,
-  judge(memory, scene) {
-    followConfig(memory, scene);
-    const proxy = proxyStanding(memory, scene);
-    const all = standings(memory, proxy, scene);
+  readsEndpoint: (endpoint) =>
+    addressName(endpoint) !== undefined || nodeQuestion(endpoint)?.question === SITES_QUESTION,
+  record: remember,
+  assess(memory, context) {
+    followConfig(memory, context);
+    const proxy = proxyStanding(memory, context);
+    const sites = standings(memory, proxy, context);
     const findings = [
-      ...proxyTroubles(proxy, all, memory, scene).map((trouble) => ({ trouble, ids: [] })),
-      ...downFindings(all, proxy, memory, scene),
-      ...certificateFindings(all, proxy, memory, scene),
+      ...proxyTroubles(proxy, sites, memory, context).map((trouble) => ({ trouble, ids: [] })),
+      ...downFindings(sites, proxy, memory, context),
+      ...certificateFindings(sites, proxy, memory, context),
     ];
     const troubles = findings.map(({ trouble }) => trouble);
-    const ends = endsOf(memory.posted, all, proxy, scene);
+    const ends = endsOf(memory.posted, sites, proxy, context);
     memory.posted = Object.fromEntries(findings.map(({ trouble, ids }) => [trouble.key, [...ids]]));
-    if (!proxy && all.length === 0) return undefined;
-    return { ...reportOf(all, proxy, troubles, scene), ...ends, troubles, news: nodeNotes(all, proxy, memory, scene) };
+    if (!proxy && sites.length === 0) return undefined;
+    return {
+      ...reportOf(sites, proxy, troubles, context),
+      ...ends,
+      troubles,
+      news: nodeNotes(sites, proxy, memory, context),
+    };
   },
 };
 
-/** One question for all its sites. Finding the guests reads every config of the cluster, so that is asked for seldom. */
-function askProxy({ proxy, sites }: WebMemory, { at, world }: Scene): Ask[] {
+/**
+ * One question covers all its sites. Finding the guests reads every config of the cluster, so that is asked for seldom.
+ */
+function proxyQueries({ proxy, sites }: WebMemory, { at, world }: Scene): Ask[] {
   const { systems, pace, withAgent } = world.limits;
   const guest = world.guests[systems.web?.proxy ?? 0];
   if (!guest || guest.status === 'stopped' || ignoringTag('web', guest.vmid, world)) return [];

@@ -23,7 +23,7 @@ export interface WebMemory {
 
 export interface ProxyMemory {
   readonly vmid: number;
-  /** Of its last answer. */
+  /** The time of its last answer. */
   at?: number;
   /** Why the last question got no answer. */
   unread?: { readonly why: string; readonly status: number };
@@ -35,13 +35,15 @@ export interface ProxyMemory {
   stoppedSince?: number;
   /** When its container was last seen stopped, or on a node that is away. */
   awayAt?: number;
+  /** When something last excused it. */
   excusedAt?: number;
+  /** The sites that the node's program did not check, with the reason. */
   skipped?: ProxyAnswer['skipped'];
   /** When the guests behind the upstreams were last looked for. */
   guestsAt?: number;
 }
 
-/** Answers in a row that were bad. */
+/** A row of answers that were bad. */
 export interface Failing {
   readonly since: number;
   readonly count: number;
@@ -50,22 +52,23 @@ export interface Failing {
 export interface Site extends Pick<ProxySite, 'upstream' | 'fileEnds' | 'status' | 'failure'> {
   readonly id: string;
   readonly name: string;
-  /** Only those of the config have one. */
+  /** Only the addresses of the config have one. */
   address?: string;
-  /** Of its last answer. */
+  /** The time of its last answer. */
   at?: number;
   failing?: Failing;
   /** The last status with which it counted as up. */
   usualStatus?: number;
   certificate?: Certificate;
+  /** Why the bot does not trust its certificate, as an error code of TLS. */
   untrusted?: string;
   /** The guests that have its address. It is undefined until they were looked for. */
   owners?: readonly number[];
-  /** The one that was last seen behind it, which may have been removed since. */
+  /** The guest that was last seen behind it, which may have been removed since. */
   guest?: GuestName;
   /** When its guest was last seen stopped. */
   stoppedAt?: number;
-  /** When its guest was last moved, backed up or on a lost node. */
+  /** When its guest was last moved, backed up or on an unreachable node. */
   excusedAt?: number;
 }
 
@@ -83,30 +86,30 @@ export const isOfProxy = ({ id }: Site): boolean => id.startsWith('site/');
 export const sitesOf = ({ sites }: WebMemory): Site[] =>
   Object.values(sites).sort((a, b) => (a.name < b.name ? -1 : 1));
 
-const failedAgain = (before: Failing | undefined, at: number): Failing => ({
+const countFailure = (before: Failing | undefined, at: number): Failing => ({
   since: before?.since ?? at,
   count: (before?.count ?? 0) + 1,
 });
 
-export function remember(memory: WebMemory, seen: Observation): void {
-  const name = addressName(seen.endpoint);
-  if (name === undefined) seeProxy(memory, seen);
-  else seeAddress(memory, name, seen);
+export function remember(memory: WebMemory, observation: Observation): void {
+  const name = addressName(observation.endpoint);
+  if (name === undefined) recordProxy(memory, observation);
+  else recordAddress(memory, name, observation);
 }
 
-function seeAddress(memory: WebMemory, name: string, seen: Observation): void {
-  const answer = nextReading(undefined, addressAnswer, seen).good?.facts;
+function recordAddress(memory: WebMemory, name: string, observation: Observation): void {
+  const answer = nextReading(undefined, addressAnswer, observation).good?.facts;
   if (!answer) return;
-  const site = siteNamed(memory, 'address', name);
+  const site = findOrAddSite(memory, 'address', name);
   if (site.address !== answer.address) site.certificate = undefined;
   if (site.guest?.vmid !== answer.guest) site.guest = undefined;
   site.address = answer.address;
   site.owners = answer.guest === undefined ? [] : [answer.guest];
   if (answer.certificate) site.untrusted = answer.untrusted;
-  seeVisit(site, answer, seen.at);
+  recordVisit(site, answer, observation.at);
 }
 
-function siteNamed({ sites }: WebMemory, sort: 'site' | 'address', name: string): Site {
+function findOrAddSite({ sites }: WebMemory, sort: 'site' | 'address', name: string): Site {
   const id = `${sort}/${name}`;
   sites[id] ??= { id, name };
   return sites[id];
@@ -114,9 +117,9 @@ function siteNamed({ sites }: WebMemory, sort: 'site' | 'address', name: string)
 
 export const wasAsked = ({ status, failure }: Visit): boolean => status !== undefined || failure !== undefined;
 
-function seeProxy(memory: WebMemory, seen: Observation): void {
-  const { at } = seen;
-  const { good, failed } = nextReading(undefined, proxyAnswer, seen);
+function recordProxy(memory: WebMemory, observation: Observation): void {
+  const { at } = observation;
+  const { good, failed } = nextReading(undefined, proxyAnswer, observation);
   if (!good) {
     if (memory.proxy && failed) memory.proxy.unread = { why: failed.why, status: failed.status };
     return;
@@ -126,41 +129,45 @@ function seeProxy(memory: WebMemory, seen: Observation): void {
   const { proxy } = memory;
   proxy.at = at;
   proxy.unread = undefined;
-  proxy.invalid = answer.valid ? undefined : failedAgain(proxy.invalid, at);
-  proxy.dead = isDead(answer) ? { ...failedAgain(proxy.dead, at), runs: answer.runs } : undefined;
+  if (answer.valid) proxy.invalid = undefined;
+  else proxy.invalid = countFailure(proxy.invalid, at);
+  if (isNginxDown(answer)) proxy.dead = { ...countFailure(proxy.dead, at), runs: answer.runs };
+  else proxy.dead = undefined;
   if (!answer.valid) return;
   proxy.skipped = answer.skipped;
   if (answer.guests) proxy.guestsAt = at;
   const listed = new Set(answer.sites.map(({ name }) => name));
   for (const site of Object.values(memory.sites))
     if (isOfProxy(site) && !listed.has(site.name)) delete memory.sites[site.id];
-  for (const one of answer.sites) {
-    const site = siteNamed(memory, 'site', one.name);
-    // A dead proxy says nothing of what is behind it.
-    const isVisited = wasAsked(one) && !proxy.dead;
-    if (isVisited) seeVisit(site, one, at);
-    if (isVisited) site.fileEnds = one.fileEnds;
-    if (isVisited || !site.upstream) seeUpstream(site, one);
-    if (!one.tls) site.certificate = undefined;
-    if (answer.guests) seeOwners(site, answer.guests);
+  for (const answered of answer.sites) {
+    const site = findOrAddSite(memory, 'site', answered.name);
+    // A proxy that is down says nothing about what is behind it.
+    const isVisited = wasAsked(answered) && !proxy.dead;
+    if (isVisited) {
+      recordVisit(site, answered, at);
+      site.fileEnds = answered.fileEnds;
+    }
+    if (isVisited || !site.upstream) recordUpstream(site, answered);
+    if (!answered.tls) site.certificate = undefined;
+    if (answer.guests) recordOwners(site, answer.guests);
   }
 }
 
 /** Over plain http, silence may as well come from a guest. A TLS handshake needs nginx alone. */
-function isDead({ runs, sites }: ProxyAnswer): boolean {
+function isNginxDown({ runs, sites }: ProxyAnswer): boolean {
   const asked = sites.filter(wasAsked);
   if (asked.some(({ status, certificate }) => status !== undefined || certificate !== undefined)) return false;
   if (!runs) return true;
   return asked.length > 0 && (asked.every(({ failure }) => failure === 'refused') || asked.some(({ tls }) => tls));
 }
 
-function seeUpstream(site: Site, { upstream }: ProxySite): void {
+function recordUpstream(site: Site, { upstream }: ProxySite): void {
   if (site.upstream?.address !== upstream?.address) Object.assign(site, { owners: undefined, guest: undefined });
   site.upstream = upstream;
 }
 
 /** A guest that is down or removed no longer has its address, and is still the one that the site waits for. */
-function seeOwners(site: Site, guests: NonNullable<ProxyAnswer['guests']>): void {
+function recordOwners(site: Site, guests: NonNullable<ProxyAnswer['guests']>): void {
   const found = new Map(Object.entries(guests)).get(site.upstream?.address ?? '') ?? [];
   if (found.length === 0 && site.failing && site.owners) return;
   site.owners = found;
@@ -180,15 +187,16 @@ function isDown(site: Site, visit: Visit): boolean {
   return site.failing !== undefined && status >= 500 && status !== site.usualStatus;
 }
 
-function seeVisit(site: Site, visit: Visit, at: number): void {
+function recordVisit(site: Site, visit: Visit, at: number): void {
   const { status, failure, certificate } = visit;
-  site.failing = isDown(site, visit) ? failedAgain(site.failing, at) : undefined;
+  if (isDown(site, visit)) site.failing = countFailure(site.failing, at);
+  else site.failing = undefined;
   Object.assign(site, { at, status, failure });
   if (!site.failing) site.usualStatus = status;
   if (!certificate) return;
   const before = site.certificate;
-  const isRenewal =
-    before?.ends === certificate.ends ? before.isRenewal : certificate.ends > (before?.ends ?? Infinity);
+  let isRenewal = before !== undefined && certificate.ends > before.ends;
+  if (before?.ends === certificate.ends) isRenewal = before.isRenewal;
   site.certificate = { ...certificate, at, isRenewal };
 }
 
@@ -199,6 +207,8 @@ export function followConfig(memory: WebMemory, { world }: Scene): void {
   const isSameProxy = memory.proxy?.vmid === settings.proxy;
   if (!isSameProxy) memory.proxy = settings.proxy === undefined ? undefined : { vmid: settings.proxy };
   const named = new Set(settings.addresses);
-  for (const site of Object.values(memory.sites))
-    if (isOfProxy(site) ? !isSameProxy : !named.has(site.name)) delete memory.sites[site.id];
+  for (const site of Object.values(memory.sites)) {
+    const isStillNamed = isOfProxy(site) ? isSameProxy : named.has(site.name);
+    if (!isStillNamed) delete memory.sites[site.id];
+  }
 }

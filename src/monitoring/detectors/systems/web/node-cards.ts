@@ -9,20 +9,25 @@ import type { ProxyStanding, Standing } from './standing.ts';
 type Note = Omit<News, 'cluster'>;
 
 export function nodeNotes(
-  all: readonly Standing[],
+  sites: readonly Standing[],
   proxy: ProxyStanding | undefined,
   { onNodeCards }: WebMemory,
   { world, at }: Scene,
 ): Note[] {
   const notes: Note[] = [];
-  const tell = (guest: GuestName, names: readonly string[], away: string | undefined, says: string) => {
-    const known = onNodeCards[guest.vmid];
-    const node = away ?? known?.node;
-    if (node === undefined || !(node in world.trouble) || String(names) === String(known?.names ?? [])) return;
+  const note = (guest: GuestName, names: readonly string[], awayNode: string | undefined, heading: string) => {
+    const onCard = onNodeCards[guest.vmid];
+    const node = awayNode ?? onCard?.node;
+    if (node === undefined || !(node in world.trouble) || String(names) === String(onCard?.names ?? [])) return;
     const about = { incident: `node/${node}`, severity: 'info', phase: 'note', guest, node, at } as const;
     if (names.length > 0) {
       onNodeCards[guest.vmid] = { node, names };
-      notes.push({ ...about, kind: 'site-down', text: `${says}: ${someOf(names, 8)}`, facts: { sites: [...names] } });
+      notes.push({
+        ...about,
+        kind: 'site-down',
+        text: `${heading}: ${someOf(names, 8)}`,
+        facts: { sites: [...names] },
+      });
       return;
     }
     delete onNodeCards[guest.vmid];
@@ -30,25 +35,21 @@ export function nodeNotes(
   };
   for (const [vmid, { node }] of Object.entries(onNodeCards))
     if (!(node in world.trouble)) delete onNodeCards[Number(vmid)];
-  for (const [vmid, own] of Map.groupBy(all, ({ guest }) => guest?.vmid)) {
-    if (vmid === undefined || vmid === proxy?.guest.vmid) continue;
-    const { guest, excuse } = own.find((one) => one.excuse?.sort === 'node') ?? own[0]!;
-    const down = own.filter(({ site, twin }) => site.failing && !twin?.failing).map(({ site }) => site.name);
-    tell(
-      guest!,
-      down,
-      excuse?.sort === 'node' ? excuse.node : undefined,
-      `Sites of ${guestName(guest!)} that are down`,
-    );
+  for (const [vmid, sitesOfGuest] of Map.groupBy(sites, ({ guest }) => guest?.vmid)) {
+    const { guest, excuse } = sitesOfGuest.find(({ excuse }) => excuse?.sort === 'node') ?? sitesOfGuest[0] ?? {};
+    if (!guest || vmid === proxy?.guest.vmid) continue;
+    const down = sitesOfGuest.filter(({ site, twin }) => site.failing && !twin?.failing).map(({ site }) => site.name);
+    const awayNode = excuse?.sort === 'node' ? excuse.node : undefined;
+    note(guest, down, awayNode, `Sites of ${guestName(guest)} that are down`);
   }
   if (!proxy) return notes;
   const { guest, excuse, memory } = proxy;
-  const away = excuse?.sort === 'node' ? excuse.node : undefined;
+  const awayNode = excuse?.sort === 'node' ? excuse.node : undefined;
   // It is not asked while its node is away, so only an answer from its new node shows that it is back.
-  const isServing = away === undefined && !memory.dead && (memory.at ?? 0) > (memory.awayAt ?? 0);
-  const names = all
+  const isServing = awayNode === undefined && !memory.dead && (memory.at ?? 0) > (memory.awayAt ?? 0);
+  const names = sites
     .filter(({ site }) => isOfProxy(site) || (site.guest?.vmid === guest.vmid && site.failing))
     .map(({ site }) => site.name);
-  tell(guest, isServing ? [] : names, away, `Sites that need the proxy ${guestName(guest)}`);
+  note(guest, isServing ? [] : names, awayNode, `Sites that need the proxy ${guestName(guest)}`);
   return notes;
 }

@@ -1,3 +1,4 @@
+import { MINUTE } from '../../../../core/time-units.ts';
 import { guestName, someOf } from '../../guest-names.ts';
 import type { Scene, Trouble } from '../system.ts';
 import { startOffer } from './diagnosis.ts';
@@ -5,50 +6,48 @@ import { hasCrashed, hasLasted, hasStarted } from './excuses.ts';
 import { isOfProxy, type WebMemory } from './memory.ts';
 import type { ProxyStanding, Standing } from './standing.ts';
 
-/** Troubles of the proxy itself. A dead one is one trouble, however many sites it has. */
+/** Finds the troubles of the proxy itself. A proxy that is down is one trouble, however many sites it has. */
 
 export const PROXY_DOWN = 'web/proxy';
 export const PROXY_CONFIG = 'web/nginx-config';
 
-/** Seconds: somebody may be editing the files. */
-const EDITING = 900;
+/** A refused configuration is posted only after this long, since somebody may be editing the files. */
+const EDITING_TIME = 15 * MINUTE;
 
-/** A line for root on the node of the proxy. */
+/** Wraps a command so that root can run it on the node of the proxy. */
 export const inProxy = ({ guest }: ProxyStanding, line: string): string => `pct exec ${guest.vmid} -- ${line}`;
 
 export const onItsNode = ({ node }: ProxyStanding): string => `on ${node ?? 'the node of the proxy'}`;
 
 export function proxyTroubles(
   proxy: ProxyStanding | undefined,
-  all: readonly Standing[],
+  sites: readonly Standing[],
   { posted }: WebMemory,
-  scene: Scene,
+  context: Scene,
 ): Trouble[] {
   if (!proxy || proxy.excuse?.sort === 'off') return [];
   const { memory, excuse, guest, node } = proxy;
-  const { dead, invalid, stoppedSince, excusedAt, at = scene.at } = memory;
+  const { dead, invalid, stoppedSince, at = context.at } = memory;
   const isStopped = stoppedSince !== undefined;
   // A container that is stopped is not asked.
-  const seenAt = isStopped ? scene.at : at;
-  const isRipe = isStopped
-    ? hasCrashed(guest, scene) && hasStarted(excusedAt, seenAt, scene)
-    : hasLasted(dead, at, Math.max(excusedAt ?? 0, memory.awayAt ?? 0), scene);
-  const isDue = !excuse && isRipe;
+  const seenAt = isStopped ? context.at : at;
+  const isDue = !excuse && hasBeenDownLongEnough(proxy, context);
   // After a start, only an answer shows that nginx is back.
   const isUnproven = isStopped || dead !== undefined || at <= (memory.awayAt ?? 0);
   const isDown = isDue || (PROXY_DOWN in posted && isUnproven);
-  const isInvalid = invalid && (PROXY_CONFIG in posted || (!dead && at - invalid.since >= EDITING));
-  const about = { guest, nodes: node === undefined ? [] : [node], seenAt };
+  const isInvalid = invalid && (PROXY_CONFIG in posted || (!dead && at - invalid.since >= EDITING_TIME));
+  const common = { guest, nodes: node === undefined ? [] : [node], seenAt };
   const name = guestName(guest);
-  const names = all.filter(({ site }) => isOfProxy(site)).map(({ site }) => site.name);
+  const names = sites.filter(({ site }) => isOfProxy(site)).map(({ site }) => site.name);
   const { means, ...advice } = whyDown(proxy);
+  const sitesLines = names.length > 0 ? [`Sites: ${someOf(names, 8)}`] : [];
   const down: Trouble = {
-    ...about,
+    ...common,
     ...advice,
     key: PROXY_DOWN,
     severity: 'critical',
     title: `Proxy DOWN: ${name}, with all its sites`,
-    means: [...means, ...(names.length > 0 ? [`Sites: ${someOf(names, 8)}`] : [])],
+    means: [...means, ...sitesLines],
     since: stoppedSince ?? dead?.since,
     after: isDue ? 0 : 'shown',
     cause: `guest/${guest.vmid}`,
@@ -57,7 +56,7 @@ export function proxyTroubles(
     over: `Proxy ${name} answers again`,
   };
   const refusing: Trouble = {
-    ...about,
+    ...common,
     key: PROXY_CONFIG,
     severity: 'warning',
     title: `nginx REFUSES its configuration: proxy ${name}`,
@@ -69,7 +68,16 @@ export function proxyTroubles(
     subject: `the configuration of nginx in ${name}`,
     over: `nginx in ${name} accepts its configuration again`,
   };
-  return [...(isDown ? [down] : []), ...(isInvalid ? [refusing] : [])];
+  const troubles: Trouble[] = [];
+  if (isDown) troubles.push(down);
+  if (isInvalid) troubles.push(refusing);
+  return troubles;
+}
+
+function hasBeenDownLongEnough({ guest, memory }: ProxyStanding, context: Scene): boolean {
+  const { dead, stoppedSince, excusedAt, awayAt = 0, at = context.at } = memory;
+  if (stoppedSince !== undefined) return hasCrashed(guest, context) && hasStarted(excusedAt, context.at, context);
+  return hasLasted(dead, at, Math.max(excusedAt ?? 0, awayAt), context);
 }
 
 function whyDown(proxy: ProxyStanding): Pick<Trouble, 'means' | 'next' | 'commands' | 'offers'> {
@@ -84,5 +92,6 @@ function whyDown(proxy: ProxyStanding): Pick<Trouble, 'means' | 'next' | 'comman
   const next = `test the configuration of nginx, then restart it. Run ${onItsNode(proxy)}:`;
   if (!dead) return { means: ['nginx has not answered since its container was away.'], next, commands };
   if (dead.runs) return { means: ['nginx runs, but answers for none of its sites.'], next, commands };
-  return { means: [`nginx does not run${invalid ? ', and refuses its configuration' : ''}.`], next, commands };
+  if (invalid) return { means: ['nginx does not run, and refuses its configuration.'], next, commands };
+  return { means: ['nginx does not run.'], next, commands };
 }

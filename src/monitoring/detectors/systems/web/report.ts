@@ -10,52 +10,59 @@ import { isOfProxy } from './memory.ts';
 import { inProxy, onItsNode, PROXY_DOWN } from './proxy.ts';
 import type { ProxyStanding, Standing } from './standing.ts';
 
-/** What `system show web` says. */
+/** Words what `system show web` says. */
 
 type Report = Pick<Judged, 'state' | 'seenAt' | 'lines' | 'unknown' | 'table' | 'advice'>;
 
 export function reportOf(
-  all: readonly Standing[],
+  sites: readonly Standing[],
   proxy: ProxyStanding | undefined,
   troubles: readonly Trouble[],
-  scene: Scene,
+  context: Scene,
 ): Report {
-  const unread = proxy && whyUnread(proxy, scene);
+  const unread = proxy && whyUnread(proxy, context);
   const isUnknown = ({ site }: Standing) =>
     site.at === undefined || (isOfProxy(site) && (unread !== undefined || proxy?.isOut === true));
-  const wordOf = (one: Standing) => (isUnknown(one) ? (one.excuse?.state ?? 'UNKNOWN') : answerWord(one));
-  const rank = ({ site }: Standing) => (site.failing ? 0 : (site.certificate?.ends ?? Number.MAX_SAFE_INTEGER));
-  const rows = all
+  const wordOf = (standing: Standing) => {
+    if (isUnknown(standing)) return standing.excuse?.state ?? 'UNKNOWN';
+    return answerWord(standing);
+  };
+  const rank = ({ site }: Standing) => {
+    if (site.failing) return 0;
+    return site.certificate?.ends ?? Number.MAX_SAFE_INTEGER;
+  };
+  const rows = sites
     .toSorted((a, b) => rank(a) - rank(b))
-    .map((one) =>
-      ofGuest(ownerOf(one, proxy), [
-        one.site.name,
-        wordOf(one),
-        one.guest ? guestName(one.guest) : '',
-        one.site.certificate ? endDay(one.site.certificate.ends) : '',
+    .map((standing) =>
+      ofGuest(ownerOf(standing, proxy), [
+        standing.site.name,
+        wordOf(standing),
+        standing.guest ? guestName(standing.guest) : '',
+        standing.site.certificate ? endDay(standing.site.certificate.ends) : '',
       ]),
     );
-  const unasked = all.filter(({ site }) => site.at === undefined && !unread && !proxy?.isOut);
-  const unknown = [
-    ...(unread ? [`Sites of the proxy: ${unread}`] : []),
-    ...(unasked.length > 0 ? [`Not asked yet, for lack of time or of openssl in the proxy: ${namesOf(unasked)}`] : []),
-  ];
-  const times = all.filter(({ excuse }) => !excuse).flatMap(({ site }) => site.at ?? []);
+  const unasked = sites.filter(({ site }) => site.at === undefined && !unread && !proxy?.isOut);
+  const unknown: string[] = [];
+  if (unread) unknown.push(`Sites of the proxy: ${unread}`);
+  if (unasked.length > 0)
+    unknown.push(`Not asked yet, for lack of time or of openssl in the proxy: ${namesOf(unasked)}`);
+  const lines = untrustedLines(sites);
+  if (proxy) lines.push(...skippedLines(proxy));
+  const times = sites.filter(({ excuse }) => !excuse).flatMap(({ site }) => site.at ?? []);
   return {
-    state: stateOf(all, troubles, unknown.length > 0),
-    seenAt: Math.min(scene.at, ...times),
+    state: summarizeState(sites, troubles, unknown.length > 0),
+    seenAt: Math.min(context.at, ...times),
     unknown: unknown.map((line) => ofGuest(proxy?.guest.vmid, line)),
-    lines: [...untrustedLines(all), ...(proxy ? skippedLines(proxy) : [])],
+    lines,
     table: { columns: ['Site', 'Answer', 'Guest', 'Certificate ends'], rows },
-    advice: proxy ? adviceOf(all, proxy, scene) : [],
+    advice: proxy ? reloadAdvice(sites, proxy, context) : [],
   };
 }
 
-const namesOf = (some: readonly Standing[]): string =>
-  someOf(
-    some.map(({ site }) => site.name),
-    4,
-  );
+function namesOf(sites: readonly Standing[]): string {
+  const names = sites.map(({ site }) => site.name);
+  return someOf(names, 4);
+}
 
 /** A site whose guest is unknown belongs to the proxy that serves it. */
 const ownerOf = ({ site, guest }: Standing, proxy: ProxyStanding | undefined): number | undefined =>
@@ -76,24 +83,26 @@ function whyUnread({ memory, node, excuse, isOut }: ProxyStanding, { world }: Sc
   if (!world.limits.systems.web) return undefined;
   if (node === undefined) return 'the cluster does not list the container of house.proxy';
   if (!world.limits.withAgent.includes(node)) return `that needs SSH access to ${node}. Or name them in systems.web`;
-  return memory.at === undefined ? 'they were not asked yet' : undefined;
+  if (memory.at === undefined) return 'they were not asked yet';
+  return undefined;
 }
 
-function stateOf(all: readonly Standing[], troubles: readonly Trouble[], hasUnknown: boolean): string {
+function summarizeState(sites: readonly Standing[], troubles: readonly Trouble[], hasUnknown: boolean): string {
   if (troubles.some(({ key }) => key === PROXY_DOWN)) return 'proxy DOWN';
-  const down = all.filter(({ site, excuse }) => site.failing && excuse?.sort !== 'off').length;
-  if (down > 0) return `${down} of ${all.length} DOWN`;
+  const down = sites.filter(({ site, excuse }) => site.failing && excuse?.sort !== 'off').length;
+  if (down > 0) return `${down} of ${sites.length} DOWN`;
   const ending = troubles.filter(({ key }) => key.startsWith(CERTIFICATES));
   if (ending.some(({ severity }) => severity === 'critical')) return 'certificate EXPIRED';
   if (ending.length > 0) return 'certificate EXPIRES';
-  if (all.some(({ excuse }) => excuse?.state === 'proxy down')) return 'proxy does NOT ANSWER';
-  if (hasUnknown) return all.some(({ site }) => !isOfProxy(site)) ? 'partly UNKNOWN' : 'UNKNOWN, cannot be read';
-  const up = all.filter(({ site }) => !site.failing).length;
-  return up === all.length ? `OK, ${up} up` : `OK, ${up} up, ${all.length - up} off`;
+  if (sites.some(({ excuse }) => excuse?.state === 'proxy down')) return 'proxy does NOT ANSWER';
+  if (hasUnknown) return sites.some(({ site }) => !isOfProxy(site)) ? 'partly UNKNOWN' : 'UNKNOWN, cannot be read';
+  const up = sites.filter(({ site }) => !site.failing).length;
+  if (up === sites.length) return `OK, ${up} up`;
+  return `OK, ${up} up, ${sites.length - up} off`;
 }
 
-function untrustedLines(all: readonly Standing[]): Marked<string>[] {
-  return all.flatMap(({ site: { name, certificate, untrusted }, guest }) => {
+function untrustedLines(sites: readonly Standing[]): Marked<string>[] {
+  return sites.flatMap(({ site: { name, certificate, untrusted }, guest }) => {
     if (!certificate || !untrusted || untrusted === 'CERT_HAS_EXPIRED') return [];
     return [
       ofGuest(guest?.vmid, `The bot does not trust the certificate of ${name} (${untrusted}). That is no alert.`),
@@ -101,7 +110,7 @@ function untrustedLines(all: readonly Standing[]): Marked<string>[] {
   });
 }
 
-const SKIPPED = {
+const WHY_SKIPPED = {
   pattern: 'since the name is a pattern',
   listen: 'since nginx takes no plain request for it at an address of the proxy',
   closes: 'since nginx is told to close the connection',
@@ -110,13 +119,15 @@ const SKIPPED = {
 function skippedLines({ memory, guest }: ProxyStanding): Marked<string>[] {
   return [...Map.groupBy(memory.skipped ?? [], ({ why }) => why)].map(([why, sites]) => {
     const names = sites.map(({ name }) => name);
-    return ofGuest(guest.vmid, `Not checked, ${SKIPPED[why]}: ${someOf(names, 4)}`);
+    return ofGuest(guest.vmid, `Not checked, ${WHY_SKIPPED[why]}: ${someOf(names, 4)}`);
   });
 }
 
 /** A renewal that nginx has missed is worth knowing weeks before it becomes an alert. */
-function adviceOf(all: readonly Standing[], proxy: ProxyStanding, scene: Scene): SystemAdvice[] {
-  const missed = all.filter(({ site }) => isNotReloaded(site) && !isEnding(site.certificate!, scene));
+function reloadAdvice(sites: readonly Standing[], proxy: ProxyStanding, context: Scene): SystemAdvice[] {
+  const missed = sites.filter(
+    ({ site }) => site.certificate && isNotReloaded(site) && !isEnding(site.certificate, context),
+  );
   if (missed.length === 0) return [];
   return [
     {

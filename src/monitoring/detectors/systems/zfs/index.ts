@@ -1,4 +1,5 @@
 import type { Detector, DetectorWorld, Observation } from '../../../../core/news.ts';
+import { DAY, MINUTE } from '../../../../core/time-units.ts';
 import { isWebhook, readNotification } from '../../notification-text.ts';
 import { pathOf } from '../../read.ts';
 import { stepped } from '../../step.ts';
@@ -6,14 +7,14 @@ import { isOut } from '../pools/disks.ts';
 import { isOfKernel } from '../pools/kernel.ts';
 import { labelledNode, seeLabels } from '../pools/labels.ts';
 import { hasNoZfs, LIST, POOL } from '../pools/status.ts';
-import { nodeQuestion } from '../readings.ts';
+import { askedNodeOf } from '../readings.ts';
 import { readZedMail } from '../zed-mail.ts';
 import { mailed } from './mails.ts';
 import { type Kept, kept, split, type Untold, type ZfsMemory } from './memory.ts';
 import { lostSightOf } from './news.ts';
 import { detailed, listed, shownByKernel, takenAsOnline } from './polls.ts';
 
-/** The alerts about ZFS pools: their health, the disks that fail in them, and data that is damaged. */
+/** Posts the alerts about ZFS pools: their health, the disks that fail in them, and data that is damaged. */
 
 export const zfsDetector: Detector<ZfsMemory> = {
   name: 'zfs',
@@ -25,43 +26,47 @@ export const zfsDetector: Detector<ZfsMemory> = {
     isOfKernel(endpoint) ||
     labelledNode(endpoint) !== undefined,
   see: (before, observation, world) =>
-    stepped(kept(before), world, (memory) => seen(memory, observation).map((one) => ({ ...one, at: observation.at }))),
+    stepped(kept(before), world, (memory) =>
+      readObservation(memory, observation).map((news) => ({ ...news, at: observation.at })),
+    ),
   pass: (before, at, world) =>
-    stepped(kept(before), world, (memory) => passed(memory, at, world).map((one) => ({ ...one, at }))),
+    stepped(kept(before), world, (memory) => checkDeadlines(memory, at, world).map((news) => ({ ...news, at }))),
 };
 
-/** The state of each pool in full, once after each list or mail. */
+/** The full status of each pool is read once after each list or mail. */
 export const poolsToAsk = ({ ask = [] }: ZfsMemory): string[] =>
   ask.map(split).map(({ node, name }) => `/nodes/${node}/disks/zfs/${encodeURIComponent(name)}`);
 
-function seen(memory: Kept, observation: Observation): Untold[] {
+function readObservation(memory: Kept, observation: Observation): Untold[] {
   const { endpoint, status, data, error, at } = observation;
   if (labelledNode(endpoint)) {
     seeLabels(memory.labels, observation);
     return [];
   }
-  if (isOfKernel(endpoint)) return shownByKernel(memory, nodeQuestion(endpoint)!.node, data, at);
+  if (isOfKernel(endpoint)) return shownByKernel(memory, askedNodeOf(endpoint), data, at);
   if (isWebhook(endpoint)) {
     const notification = readNotification(data);
     const mail = notification && readZedMail(notification);
     return mail ? mailed(memory, mail, at) : [];
   }
-  const [, node = '', pool] = POOL.exec(pathOf(endpoint)) ?? LIST.exec(pathOf(endpoint))!;
+  const [, node, pool] = POOL.exec(pathOf(endpoint)) ?? LIST.exec(pathOf(endpoint)) ?? [];
+  if (!node) throw new Error(`${endpoint} is not about the pools of a node`);
   if (pool) {
     const key = `${node}/${decodeURIComponent(pool)}`;
-    memory.ask = memory.ask.filter((one) => one !== key);
-    return status === 200 ? detailed(memory, key, data, at) : [];
+    memory.ask = memory.ask.filter((asked) => asked !== key);
+    if (status !== 200) return [];
+    return detailed(memory, key, data, at);
   }
   if (hasNoZfs(error)) return listed(memory, node, [], at);
   return status === 200 ? listed(memory, node, data, at) : [];
 }
 
-/** Seconds that the tree of a pool is awaited after the list has called it ONLINE. */
-const TREE_WAIT = 120;
-/** Seconds after which errors are forgotten that were mailed by a host which cannot be asked. */
-const MAIL_QUIET = 2 * 86_400;
+/** How long the tree of a pool is awaited after the list has called it ONLINE. */
+const TREE_WAIT = 2 * MINUTE;
+/** Errors that were mailed by a host which cannot be asked are forgotten after this long. */
+const MAIL_QUIET = 2 * DAY;
 
-function passed(memory: Kept, at: number, { nodes }: DetectorWorld): Untold[] {
+function checkDeadlines(memory: Kept, at: number, { nodes }: DetectorWorld): Untold[] {
   return Object.keys({ ...memory.unwell, ...memory.damaged }).flatMap((key) => {
     const { node } = split(key);
     const isPolled = node in memory.pools;
@@ -71,7 +76,8 @@ function passed(memory: Kept, at: number, { nodes }: DetectorWorld): Untold[] {
     if (!pool) return [];
     if (at - (pool.onlineAt ?? at) >= TREE_WAIT) return takenAsOnline(memory, key, at);
     const isQuiet = pool.disks.every((disk) => !isOut(disk) && at - (disk.mailedAt ?? at) >= MAIL_QUIET);
-    const isOver = !isPolled && isQuiet && pool.health === 'ONLINE' && !(key in memory.damaged);
-    return isOver ? lostSightOf(memory, key, 'of which ZED has not written for 2 days') : [];
+    const isForgotten = !isPolled && isQuiet && pool.health === 'ONLINE' && !(key in memory.damaged);
+    if (!isForgotten) return [];
+    return lostSightOf(memory, key, 'of which ZED has not written for 2 days');
   });
 }

@@ -2,18 +2,18 @@ import type { News } from '../../../../core/news.ts';
 import type { PoolDisk, Role } from '../pools/disks.ts';
 import type { Labels } from '../pools/labels.ts';
 
-/** What is kept for the alerts about pools. Keys are `node/pool`, times epoch seconds. */
+/** Describes what is kept for the alerts about pools. Keys are `node/pool`, and times are epoch seconds. */
 
 export interface ZfsMemory {
-  /** Only pools that are not well. */
+  /** The pools that are not healthy. */
   unwell?: Record<string, UnwellPool>;
-  /** By name, what the disks are for that hold no data. A mail does not say it. */
+  /** By key and disk name, the role of each disk that holds no data. A mail does not say it. */
   roles?: Record<string, Record<string, Role>>;
-  /** The number of data errors that was posted; 0 where only a mail told of them. */
+  /** The number of data errors that was posted. It is 0 where only a mail reported them. */
   damaged?: Record<string, number>;
   /** By node, the pools it listed. */
   pools?: Record<string, string[]>;
-  /** Pools whose state in full is to be read. */
+  /** The pools whose full status is to be read. */
   ask?: string[];
   labels?: Labels;
 }
@@ -24,40 +24,43 @@ export interface UnwellPool {
   disks: MailedDisk[];
   /** How many data disks it had when its tree was last read. */
   width?: number;
-  /** The list said ONLINE then, and the tree is awaited. */
+  /** When the list called it ONLINE. Since then its tree is awaited. */
   onlineAt?: number;
+  /** What was last posted about it. */
   told?: Told;
 }
 
-/** `mailedAt`: a mail said so then, and no poll has confirmed it. */
+/** `mailedAt` is when a mail reported the disk, as long as no poll has confirmed it. */
 export type MailedDisk = PoolDisk & { readonly mailedAt?: number };
 
 export interface Told {
-  /** Severity, title, next step and parts: it is posted again when one of them changes. */
+  /** Severity, title, next step and parts in one text. The alert is posted again when that changes. */
   readonly gist: string;
   readonly health?: string;
   /** Labels of disks and the time of a resilver, each of which is posted once. */
   readonly details: readonly string[];
-  /** No disk was named yet. */
+  /** The alert names no disk yet. */
   readonly isNameless?: boolean;
-  /** How often that has happened. */
+  /** How often the alert was posted without the name of a disk. */
   readonly unnamed?: number;
   /** The parts that turned out to be behind such an alert, and so are nothing new. */
   readonly meant?: readonly string[];
   readonly wasDegraded?: boolean;
 }
 
+/** The memory with every field present. */
 export type Kept = Required<ZfsMemory>;
 export type Untold = Omit<News, 'cluster' | 'at'>;
 
 /** How earlier versions kept the pools whose alert is open. */
-interface Earlier {
+interface EarlierMemory {
   readonly bad?: Record<string, string>;
   readonly disks?: Record<string, string[]>;
   readonly mailed?: Record<string, number>;
 }
 
-export function kept(before: ZfsMemory & Earlier): Kept {
+/** Fills in missing fields, and takes over what earlier versions kept. */
+export function kept(before: ZfsMemory & EarlierMemory): Kept {
   const { unwell = {}, roles = {}, damaged = {}, pools = {}, ask = [], labels = {} } = before;
   for (const [key, health] of Object.entries(before.bad ?? {})) {
     const mailedAt = before.mailed?.[key];
@@ -70,11 +73,13 @@ export function kept(before: ZfsMemory & Earlier): Kept {
 }
 
 export function split(key: string): { readonly node: string; readonly name: string } {
-  const at = key.indexOf('/');
-  return { node: key.slice(0, at), name: key.slice(at + 1) };
+  const slash = key.indexOf('/');
+  return { node: key.slice(0, slash), name: key.slice(slash + 1) };
 }
 
-/** `posted` forgets it again if nothing is wrong with it. */
+/**
+ * Returns the entry of a pool, and adds one if there is none. `updatePoolAlert` forgets it again if nothing is wrong.
+ */
 export function poolOf({ unwell }: Kept, key: string): UnwellPool {
   unwell[key] ??= { health: 'ONLINE', scan: '', disks: [] };
   return unwell[key];

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { maybe } from '../../../../core/pve/answers/fields.ts';
+import { HOUR } from '../../../../core/time-units.ts';
 import { name, rows, text } from '../../read.ts';
 import { disksIn, isBesidePool, isOut, nameOf, type PoolDisk, unwellOf, widthOf } from '../pools/disks.ts';
 import { isUnexplained, isUsable } from '../pools/findings.ts';
@@ -8,12 +9,13 @@ import { errorsIn } from '../pools/status.ts';
 import { askAbout, isNumbered, type Kept, type MailedDisk, poolOf, split, type Untold } from './memory.ts';
 import { damage, lostSightOf, posted } from './news.ts';
 
-/** What the list of a node's pools and the tree of each pool say. */
+/** Reads the list of a node's pools, and the tree of each pool. */
 
-/** Seconds for which a mail about a disk counts more than polls that find nothing. */
-const MAIL_HOLDS = 3600;
+/** For this long a mail about a disk counts more than polls that find nothing. */
+const MAIL_HOLDS = HOUR;
 
-const isHeld = ({ mailedAt }: MailedDisk, at: number): boolean => mailedAt !== undefined && at - mailedAt < MAIL_HOLDS;
+const isRecentlyMailed = ({ mailedAt }: MailedDisk, at: number): boolean =>
+  mailedAt !== undefined && at - mailedAt < MAIL_HOLDS;
 
 const poolRow = z.object({ name, health: name });
 
@@ -22,23 +24,30 @@ export function listed(memory: Kept, node: string, data: unknown, at: number): U
   const isWhole = Array.isArray(data) && data.length === pools.length;
   const before = memory.pools[node] ?? [];
   const names = pools.map((pool) => pool.name);
-  memory.pools[node] = isWhole ? names : [...new Set([...before, ...names])];
+  if (isWhole) memory.pools[node] = names;
+  else memory.pools[node] = [...new Set([...before, ...names])];
   for (const pool of names) askAbout(memory, `${node}/${pool}`);
   const news = pools.flatMap((pool) => healthIs(memory, `${node}/${pool.name}`, pool.health, at));
   if (!isWhole) return news;
   for (const pool of before) if (!names.includes(pool)) delete memory.roles[`${node}/${pool}`];
-  return [...news, ...unlisted(memory, node, pools, at)];
+  return [...news, ...endUnlistedPools(memory, node, pools, at)];
 }
 
 /** Nothing else would end the alerts of a pool that is gone. */
-function unlisted(memory: Kept, node: string, pools: readonly z.output<typeof poolRow>[], at: number): Untold[] {
+function endUnlistedPools(
+  memory: Kept,
+  node: string,
+  pools: readonly z.output<typeof poolRow>[],
+  at: number,
+): Untold[] {
   return Object.keys({ ...memory.unwell, ...memory.damaged }).flatMap((key) => {
-    const { node: of, name: called } = split(key);
-    const isMailed = memory.unwell[key]?.disks.some((disk) => isHeld(disk, at));
-    if (of !== node || isMailed || pools.some((pool) => pool.name === called)) return [];
-    if (!isNumbered(called)) return lostSightOf(memory, key, 'which was destroyed, exported or not imported');
+    const { node: poolNode, name: poolName } = split(key);
+    const isMailed = memory.unwell[key]?.disks.some((disk) => isRecentlyMailed(disk, at));
+    if (poolNode !== node || isMailed || pools.some((pool) => pool.name === poolName)) return [];
+    if (!isNumbered(poolName)) return lostSightOf(memory, key, 'which was destroyed, exported or not imported');
     const areOnline = pools.every(({ health }) => health === 'ONLINE');
-    return areOnline ? lostSightOf(memory, key, 'where no pool is degraded') : [];
+    if (!areOnline) return [];
+    return lostSightOf(memory, key, 'where no pool is degraded');
   });
 }
 
@@ -47,17 +56,18 @@ export function shownByKernel(memory: Kept, node: string, data: unknown, at: num
   return (kernelPools.safeParse(data).data?.pools ?? []).flatMap(({ name: pool, health }) => {
     const key = `${node}/${pool}`;
     if (health === (memory.unwell[key]?.health ?? 'ONLINE')) return [];
-    // It has further words for a pool that is being imported or exported.
+    // The kernel has further words for a pool that is being imported or exported.
     if (isUsable(health) || health === 'SUSPENDED') askAbout(memory, key);
-    return health === 'SUSPENDED' ? healthIs(memory, key, health, at) : [];
+    if (health !== 'SUSPENDED') return [];
+    return healthIs(memory, key, health, at);
   });
 }
 
-/** One word for the whole pool, which says nothing of its cache, its spares or its counters. */
+/** The health is one word for the whole pool, which says nothing about its cache, its spares or its counters. */
 export function healthIs(memory: Kept, key: string, health: string, at: number): Untold[] {
-  const known = memory.unwell[key];
-  if (known && health !== 'ONLINE') delete known.onlineAt;
-  if (health === (known?.health ?? 'ONLINE')) return [];
+  const tracked = memory.unwell[key];
+  if (tracked && health !== 'ONLINE') delete tracked.onlineAt;
+  if (health === (tracked?.health ?? 'ONLINE')) return [];
   const pool = poolOf(memory, key);
   if (health === 'ONLINE') {
     if (pool.width === undefined) return takenAsOnline(memory, key, at);
@@ -72,7 +82,7 @@ export function healthIs(memory: Kept, key: string, health: string, at: number):
   return [...posted(memory, key, at), ...damage(memory, key, undefined, at)];
 }
 
-/** Where the tree cannot be read, the word of the list counts for the disks that it speaks of. */
+/** Where the tree cannot be read, the list's ONLINE counts for the disks that the pool's health depends on. */
 export function takenAsOnline(memory: Kept, key: string, at: number): Untold[] {
   const pool = poolOf(memory, key);
   const wasUsable = isUsable(pool.health);
@@ -82,18 +92,18 @@ export function takenAsOnline(memory: Kept, key: string, at: number): Untold[] {
   return posted(memory, key, at);
 }
 
-const detail = z.object({
+const poolDetail = z.object({
   state: maybe(name),
   errors: text.catch(''),
   scan: text.catch(''),
   children: z.unknown().optional(),
 });
 
-/** `isMailed`: ZED sent it, so it is newer than what ZED said before. */
+/** `isMailed` means that ZED sent this status, so it is newer than what ZED said before. */
 export function detailed(memory: Kept, key: string, data: unknown, at: number, isMailed = false): Untold[] {
-  const read = detail.safeParse(data).data;
-  if (!read) return [];
-  const { state, errors, scan, children } = read;
+  const parsed = poolDetail.safeParse(data).data;
+  if (!parsed) return [];
+  const { state, errors, scan, children } = parsed;
   const disks = disksIn(children, scan);
   if (disks.length === 0) {
     const news = state ? healthIs(memory, key, state, at) : [];
@@ -101,23 +111,24 @@ export function detailed(memory: Kept, key: string, data: unknown, at: number, i
   }
   const pool = poolOf(memory, key);
   const health = state ?? (pool.onlineAt === undefined ? pool.health : 'ONLINE');
-  const unwell = unwellOf(disks, pool.disks);
+  const unhealthy = unwellOf(disks, pool.disks);
   // No poll will ever confirm the mail of a host that is no node.
   const mailedAt = isMailed && !(split(key).node in memory.pools) ? at : undefined;
   memory.roles[key] = rolesOf(disks);
-  const isUnconfirmed = (disk: MailedDisk) => isHeld(disk, at) && !unwell.some((one) => nameOf(one) === nameOf(disk));
-  const held = isMailed || health !== 'ONLINE' ? [] : pool.disks.filter(isUnconfirmed);
+  const isUnconfirmed = (disk: MailedDisk) =>
+    isRecentlyMailed(disk, at) && !unhealthy.some((polled) => nameOf(polled) === nameOf(disk));
+  const unconfirmed = isMailed || health !== 'ONLINE' ? [] : pool.disks.filter(isUnconfirmed);
   const width = widthOf(disks);
   const hasShrunk = width < (pool.width ?? 0);
-  const now = [...unwell.map((disk) => ({ ...disk, mailedAt })), ...held];
-  memory.unwell[key] = { health, scan: scan.slice(0, 300), disks: now, width, told: pool.told };
-  const ofData = damage(memory, key, errorsIn(errors), at);
-  return [...posted(memory, key, at, hasShrunk), ...ofData];
+  const current = [...unhealthy.map((disk) => ({ ...disk, mailedAt })), ...unconfirmed];
+  memory.unwell[key] = { health, scan: scan.slice(0, 300), disks: current, width, told: pool.told };
+  const damageNews = damage(memory, key, errorsIn(errors), at);
+  return [...posted(memory, key, at, hasShrunk), ...damageNews];
 }
 
 /** A disk with several partitions counts for the gravest of their roles. */
 function rolesOf(disks: readonly PoolDisk[]): Kept['roles'][string] {
   const holdData = new Set(disks.filter(({ role }) => role === 'data').map(nameOf));
   const others = disks.filter((disk) => !holdData.has(nameOf(disk))).toReversed();
-  return Object.fromEntries(others.map((disk) => [nameOf(disk), disk.role!]));
+  return Object.fromEntries(others.flatMap((disk) => (disk.role ? [[nameOf(disk), disk.role]] : [])));
 }

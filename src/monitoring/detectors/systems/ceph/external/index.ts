@@ -5,110 +5,120 @@ import { type CephJudged, judgeCeph } from '../judge.ts';
 import type { Place } from '../place.ts';
 import { silence } from '../troubles.ts';
 import {
-  asks,
   type Cluster,
   clusterOf,
   type ExternalMemory,
   isFresh,
-  see,
+  queries,
+  readsEndpoint,
+  record,
   type View,
-  wants,
   witnesses,
 } from './memory.ts';
 
-/** Every Ceph that storages use and Proxmox does not run, as a node reads it with the key of such a storage. */
+/** Covers every Ceph that storages use and Proxmox does not run. A node reads it with the key of such a storage. */
 export const externalCephSystem: System<ExternalMemory> = {
   system: 'ceph',
   title: 'External Ceph',
   kinds: { bad: 'ceph-health', ok: 'ceph-ok' },
-  blank: { onCeph: [], configured: [], storages: [], clusters: {}, unasked: {} },
+  initialMemory: { onCeph: [], configured: [], storages: [], clusters: {}, unasked: {} },
   frozen: true,
-  asks,
-  wants,
-  see,
-  judge,
+  queries,
+  readsEndpoint,
+  record,
+  assess,
 };
 
-const placeOf = (storage: string): Place => ({
+const identityOf = (storage: string): Place => ({
   key: `ceph/external/${storage}`,
   name: `External Ceph “${storage}”`,
   isExternal: true,
 });
 
-function judge(memory: ExternalMemory, scene: Scene): Judged | undefined {
-  const known = Object.entries(memory.clusters)
+function assess(memory: ExternalMemory, context: Scene): Judged | undefined {
+  const assessed = Object.entries(memory.clusters)
     .filter(([, { good }]) => good?.status.id === undefined || good.status.id !== memory.ownId)
-    .map(([called, cluster]) => ({ called, ...judgeCluster(placeOf(called), cluster, memory, scene) }));
+    .map(([called, cluster]) => ({ called, ...assessCluster(identityOf(called), cluster, memory, context) }));
   const unread = memory.storages
     .filter(({ id }) => !clusterOf(memory, id))
     .map((storage) => ({
       called: storage.id,
-      ...neverRead(whyUnasked(witnesses(storage, memory, scene), memory, scene), scene),
+      ...unreadAssessment(whyUnasked(witnesses(storage, memory, context), memory, context), context),
     }));
-  const all = [...known, ...unread].filter(({ called }) => !isIgnored(placeOf(called).key, scene));
-  if (all.length === 0) return undefined;
-  const ofEach = (pick: (one: CephJudged) => readonly string[] | undefined) =>
-    all.flatMap((one) => (pick(one) ?? []).map((line) => (all.length > 1 ? `${one.called}: ${line}` : line)));
+  const all = [...assessed, ...unread].filter(({ called }) => !isIgnored(identityOf(called).key, context));
+  const [first] = all;
+  if (!first) return undefined;
+  const linesOfAll = (pick: (assessment: CephJudged) => readonly string[] | undefined) =>
+    all.flatMap((assessment) => {
+      const prefix = all.length > 1 ? `${assessment.called}: ` : '';
+      return (pick(assessment) ?? []).map((line) => prefix + line);
+    });
   const worst =
     all.find(({ troubles }) => troubles.some(({ severity }) => severity === 'critical')) ??
     all.find(({ troubles }) => troubles.length > 0) ??
     all.find(({ state }) => state === 'unknown') ??
-    all[0]!;
+    first;
   return {
     state: worst.state,
     seenAt: Math.min(...all.map(({ seenAt }) => seenAt)),
     troubles: all.flatMap(({ troubles }) => troubles),
-    isWell: (key) => all.some(({ called, isWell }) => `${key}/`.startsWith(`${placeOf(called).key}/`) && isWell?.(key)),
+    isHealthy: (key) =>
+      all.some(({ called, isHealthy }) => `${key}/`.startsWith(`${identityOf(called).key}/`) && isHealthy?.(key)),
     ended: Object.assign({}, ...all.map(({ ended }) => ended)),
-    unknown: ofEach(({ unknown }) => unknown),
-    lines: ofEach(({ lines }) => lines),
+    unknown: linesOfAll(({ unknown }) => unknown),
+    lines: linesOfAll(({ lines }) => lines),
     advice: all.flatMap(({ advice = [] }) => advice),
     recovery: [...new Set(all.flatMap(({ recovery = [] }) => recovery))],
   };
 }
 
-const neverRead = (why: string, { at }: Scene): CephJudged => ({
+const unreadAssessment = (why: string, { at }: Scene): CephJudged => ({
   state: 'unknown',
   seenAt: at,
   troubles: [],
-  isWell: () => false,
+  isHealthy: () => false,
   unknown: [`State of Ceph: ${why}`],
 });
 
-function judgeCluster(place: Place, cluster: Cluster, memory: ExternalMemory, scene: Scene): CephJudged {
+function assessCluster(ceph: Place, cluster: Cluster, memory: ExternalMemory, context: Scene): CephJudged {
   const { good, silent, storages, course } = cluster;
   const newest = Math.max(...Object.values(cluster.views).map(({ at }) => at));
-  const views = Object.entries(cluster.views).filter(([, view]) => isFresh(view, newest, scene));
-  const unheard = views.filter(([, { state }]) => state === 'silent').map(([node]) => node);
-  const why = whyNoStatus(views, memory, scene);
-  const troubles = silent ? silence(place, { ...silent, why: `no answer to ${someOf(unheard, 3)}` }) : [];
-  const judged = good
-    ? judgeCeph({ place, good, tree: [] }, why ? { why, silent: troubles } : undefined, course, scene)
-    : { ...neverRead(why ?? 'not read yet', scene), troubles, ...(troubles[0] && { state: troubles[0].state }) };
-  const used = `Storages on it: ${someOf(storages, 6)}.`;
-  const where = `${used} Type commands on a machine of that Ceph.`;
-  const isCutOff = unheard.length > 0 && why === undefined;
+  const views = Object.entries(cluster.views).filter(([, view]) => isFresh(view, newest, context));
+  const silentNodes = views.filter(([, { state }]) => state === 'silent').map(([node]) => node);
+  const why = whyNoStatus(views, memory, context);
+  const troubles = silent ? silence(ceph, { ...silent, why: `no answer to ${someOf(silentNodes, 3)}` }) : [];
+  let assessment: CephJudged;
+  if (good) {
+    const unanswered = why ? { why, silent: troubles } : undefined;
+    assessment = judgeCeph({ place: ceph, good, tree: [] }, unanswered, course, context);
+  } else {
+    const unread = unreadAssessment(why ?? 'not read yet', context);
+    assessment = { ...unread, troubles, state: troubles[0]?.state ?? unread.state };
+  }
+
+  const storagesLine = `Storages on it: ${someOf(storages, 6)}.`;
+  const hint = `${storagesLine} Type commands on a machine of that Ceph.`;
+  const lines = [...(assessment.lines ?? [])];
+  if (assessment.troubles.length === 0) lines.unshift(storagesLine);
+  const unknown = [...(assessment.unknown ?? [])];
+  const isCutOff = silentNodes.length > 0 && why === undefined;
+  if (isCutOff) unknown.push(`Whether ${someOf(silentNodes, 3)} can use it: only other nodes get an answer`);
   return {
-    ...judged,
-    troubles: judged.troubles.map((trouble) => ({ ...trouble, means: [...trouble.means, where] })),
-    lines: [...(judged.troubles.length > 0 ? [] : [used]), ...(judged.lines ?? [])],
-    unknown: [
-      ...(judged.unknown ?? []),
-      ...(isCutOff ? [`Whether ${someOf(unheard, 3)} can use it: only other nodes get an answer`] : []),
-    ],
+    ...assessment,
+    troubles: assessment.troubles.map((trouble) => ({ ...trouble, means: [...trouble.means, hint] })),
+    lines,
+    unknown,
   };
 }
 
-/** Undefined: the newest answers hold a status. */
-function whyNoStatus(views: readonly [string, View][], memory: ExternalMemory, scene: Scene): string | undefined {
+/** Returns undefined if the newest answers hold a status. */
+function whyNoStatus(views: readonly [string, View][], memory: ExternalMemory, context: Scene): string | undefined {
   const answering = views.filter(([node]) => !memory.unasked[node]).sort(([, a], [, b]) => b.at - a.at);
   if (answering.some(([, { state }]) => state === 'ok')) return undefined;
-  if (!answering[0])
-    return whyUnasked(
-      views.map(([node]) => node),
-      memory,
-      scene,
-    );
+  if (!answering[0]) {
+    const nodes = views.map(([node]) => node);
+    return whyUnasked(nodes, memory, context);
+  }
   const [node, { state, why, user = 'admin' }] = answering[0];
   if (state === 'silent') return `${node} gets no answer from its monitors`;
   if (state === 'rejected') return `it rejects the key of client.${user}. Give the storage a valid key`;
@@ -120,6 +130,8 @@ function whyNoStatus(views: readonly [string, View][], memory: ExternalMemory, s
 function whyUnasked(nodes: readonly string[], { unasked }: ExternalMemory, { world }: Scene): string {
   if (nodes.length === 0 && world.limits.withAgent.length === 0) return 'reading it needs SSH access to a node';
   if (nodes.length === 0) return 'no node that has its storage can be asked over SSH';
-  const node = nodes.find((one) => unasked[one]);
-  return node ? `${node}: ${unasked[node]!.why}` : 'not read yet';
+  for (const node of nodes) {
+    if (unasked[node]) return `${node}: ${unasked[node].why}`;
+  }
+  return 'not read yet';
 }

@@ -4,24 +4,24 @@ import { maybe } from '../../../../../core/pve/answers/fields.ts';
 import { StorageConfigRow } from '../../../../../core/pve/answers/storage.ts';
 import { name, pathOf, rows, text } from '../../../read.ts';
 import { storageRows } from '../../../resources.ts';
-import { ANSWERED, nodeEndpoint, nodeQuestion } from '../../readings.ts';
+import { ANSWERED, nodeEndpoint, nodeQuestion, UNKNOWN_FORM } from '../../readings.ts';
 import type { Ask, Scene } from '../../system.ts';
 import { readStatus } from '../answers.ts';
 import { isStatus } from '../memory.ts';
 import { type Course, type Good, goodAfter } from '../state.ts';
 
-/** Which storages are on a Ceph that Proxmox does not run, which nodes to ask about it, and what they said. */
+/** Keeps which storages are on a Ceph that Proxmox does not run, which nodes to ask about it, and what they said. */
 
 export interface ExternalMemory {
   /** The ids of all storages on any Ceph, as the list of resources has them. */
   onCeph: string[];
-  /** The same by the config of the storages, when that was last read. */
+  /** The same ids by the config of the storages, when that was last read. */
   configured: string[];
-  /** Those with monitors of their own. `nodes`: only these have it. */
+  /** The storages that have monitors of their own. Where `nodes` is set, only those nodes have the storage. */
   storages: { readonly id: string; readonly nodes?: string[] | undefined }[];
-  /** Of the Ceph that Proxmox runs: a storage may name its monitors too. */
+  /** The id of the Ceph that Proxmox runs, since a storage may name its monitors too. */
   ownId?: string | undefined;
-  /** By the storage that it was first found by. */
+  /** Each Ceph is kept under the storage that it was first found by. */
   readonly clusters: Record<string, Cluster>;
   /** By node, why its program gave no answer at all. */
   readonly unasked: Record<string, { readonly isRefused: boolean; readonly why: string }>;
@@ -31,13 +31,14 @@ export interface Cluster {
   storages: string[];
   /** By node, its last answer. */
   readonly views: Record<string, View>;
+  /** The last status that could be read. */
   good?: Good;
   /** From when to when no node got an answer. */
   silent?: { readonly since: number; readonly at: number };
   readonly course: Course;
 }
 
-/** denied: the key may not read the status. rejected: Ceph does not know the key. */
+/** `denied`: the key may not read the status. `rejected`: Ceph does not know the key. */
 const STATES = ['ok', 'silent', 'denied', 'rejected', 'failed'] as const;
 
 export interface View {
@@ -52,9 +53,9 @@ export const CEPH_QUESTION = 'ceph';
 export const STORAGES = '/storage';
 const RESOURCES = '/cluster/resources';
 /** So many nodes are tried for one storage, each only while those before it get no status. */
-const WITNESSES = 3;
+const MAX_NODES_ASKED = 3;
 
-/** Of adapters/ssh/agent/parts/53-cephstatus.pl: one for each list of monitors. */
+/** The answer of adapters/ssh/agent/parts/53-cephstatus.pl has one entry for each list of monitors. */
 export const cephAnswer = z.array(
   z.object({
     storages: z.array(name).min(1),
@@ -65,7 +66,7 @@ export const cephAnswer = z.array(
   }),
 );
 
-export const wants = (endpoint: string): boolean =>
+export const readsEndpoint = (endpoint: string): boolean =>
   nodeQuestion(endpoint)?.question === CEPH_QUESTION ||
   [STORAGES, RESOURCES].includes(pathOf(endpoint)) ||
   isStatus(endpoint);
@@ -73,10 +74,10 @@ export const wants = (endpoint: string): boolean =>
 export const clusterOf = ({ clusters }: ExternalMemory, storage: string): Cluster | undefined =>
   Object.values(clusters).find(({ storages }) => storages.includes(storage));
 
-export function asks(memory: ExternalMemory, scene: Scene): Ask[] {
-  const { systems, health } = scene.world.limits.pace;
+export function queries(memory: ExternalMemory, context: Scene): Ask[] {
+  const { systems, health } = context.world.limits.pace;
   if (memory.onCeph.length + memory.storages.length === 0) return [];
-  const nodes = new Set(memory.storages.flatMap((storage) => witnesses(storage, memory, scene)));
+  const nodes = new Set(memory.storages.flatMap((storage) => witnesses(storage, memory, context)));
   return [
     { endpoint: STORAGES, every: memory.onCeph.join() === memory.configured.join() ? health : systems },
     ...[...nodes].map((node) => ({
@@ -99,22 +100,25 @@ export function witnesses(
     asked.push(node);
     // All nodes have the same key, so another one would be turned away too.
     const isInVain = memory.unasked[node] || views[node]?.state === 'silent' || views[node]?.state === 'failed';
-    if (!isInVain || asked.length === WITNESSES) break;
+    if (!isInVain || asked.length === MAX_NODES_ASKED) break;
   }
   return asked;
 }
 
-export function see(memory: ExternalMemory, seen: Observation, scene: Scene): void {
-  const { endpoint, status, data } = seen;
+export function record(memory: ExternalMemory, observation: Observation, context: Scene): void {
+  const { endpoint, status, data } = observation;
   const node = nodeQuestion(endpoint)?.node;
-  if (node) seeNode(memory, node, seen, scene);
-  else if (status !== 200) return;
-  else if (isStatus(endpoint)) memory.ownId = readStatus(data)?.id ?? memory.ownId;
-  else if (pathOf(endpoint) === RESOURCES) seeResources(memory, data);
-  else if (Array.isArray(data) && !endpoint.includes('type=')) seeConfig(memory, data);
+  if (node) {
+    recordNodeAnswer(memory, node, observation, context);
+    return;
+  }
+  if (status !== 200) return;
+  if (isStatus(endpoint)) memory.ownId = readStatus(data)?.id ?? memory.ownId;
+  else if (pathOf(endpoint) === RESOURCES) recordResources(memory, data);
+  else if (Array.isArray(data) && !endpoint.includes('type=')) recordStorageConfig(memory, data);
 }
 
-function seeResources(memory: ExternalMemory, data: unknown): void {
+function recordResources(memory: ExternalMemory, data: unknown): void {
   const all = storageRows(data);
   const onCeph = all.filter(({ plugintype }) => plugintype === 'rbd' || plugintype === 'cephfs');
   if (all.length > 0) memory.onCeph = [...new Set(onCeph.map(({ storage }) => storage))].sort();
@@ -123,64 +127,71 @@ function seeResources(memory: ExternalMemory, data: unknown): void {
 const enabledOnCeph = (data: unknown) =>
   rows(StorageConfigRow, data).filter(({ type, disable }) => (type === 'rbd' || type === 'cephfs') && !disable);
 
-/** Those in the config of the storages that have monitors of their own. */
+/** Picks from the config of the storages those that have monitors of their own. */
 export const externalStorages = (data: unknown): ExternalMemory['storages'] =>
   enabledOnCeph(data)
     .filter(({ monhost }) => monhost)
     .map(({ storage, nodes }) => ({ id: storage, nodes: nodes?.split(',') }));
 
-function seeConfig(memory: ExternalMemory, data: unknown): void {
+function recordStorageConfig(memory: ExternalMemory, data: unknown): void {
   const external = externalStorages(data);
-  const gone = memory.storages.filter(({ id }) => !external.some((one) => one.id === id)).map(({ id }) => id);
+  const gone = memory.storages
+    .filter(({ id }) => !external.some((candidate) => candidate.id === id))
+    .map(({ id }) => id);
   memory.configured = enabledOnCeph(data)
     .map(({ storage }) => storage)
     .sort();
   memory.storages = external;
-  for (const [called, cluster] of Object.entries(memory.clusters)) {
+  for (const [clusterName, cluster] of Object.entries(memory.clusters)) {
     cluster.storages = cluster.storages.filter((id) => !gone.includes(id));
-    if (cluster.storages.length === 0) delete memory.clusters[called];
+    if (cluster.storages.length === 0) delete memory.clusters[clusterName];
   }
 }
 
-function seeNode(memory: ExternalMemory, node: string, { status, data, error, at }: Observation, scene: Scene): void {
-  const said = status === ANSWERED.absent ? [] : cephAnswer.safeParse(data).data;
-  if (!said) {
-    const why = error?.slice(0, 200) ?? 'its answer has a form that Bascule does not know';
-    memory.unasked[node] = { isRefused: status === ANSWERED.refused, why };
+function recordNodeAnswer(
+  memory: ExternalMemory,
+  node: string,
+  { status, data, error, at }: Observation,
+  context: Scene,
+): void {
+  const answers = status === ANSWERED.absent ? [] : cephAnswer.safeParse(data).data;
+  if (!answers) {
+    memory.unasked[node] = { isRefused: status === ANSWERED.refused, why: error?.slice(0, 200) ?? UNKNOWN_FORM };
     return;
   }
   delete memory.unasked[node];
-  const told = new Set<Cluster>();
+  const updated = new Set<Cluster>();
   // Of two lists of monitors that lead to one Ceph, the one that answers counts.
-  for (const one of said.toSorted((a, b) => Number(b.state === 'ok') - Number(a.state === 'ok'))) {
-    const read = one.state === 'ok' ? readStatus(one.status) : undefined;
-    const cluster = clusterFor(memory, one.storages, read?.id);
-    if (told.has(cluster)) continue;
-    told.add(cluster);
-    const isUnread = one.state === 'ok' && !read;
-    const view = isUnread
-      ? ({ state: 'failed', why: 'its status has a form that Bascule does not know' } as const)
-      : one;
-    cluster.views[node] = { at, state: view.state, why: view.why, user: one.user };
-    if (read) cluster.good = goodAfter(cluster.good, read, at);
-    noteSilence(cluster, cluster.views[node], scene);
+  for (const answer of answers.toSorted((a, b) => Number(b.state === 'ok') - Number(a.state === 'ok'))) {
+    const cephStatus = answer.state === 'ok' ? readStatus(answer.status) : undefined;
+    const cluster = findOrMergeCluster(memory, answer.storages, cephStatus?.id);
+    if (updated.has(cluster)) continue;
+    updated.add(cluster);
+    let view: View = { at, state: answer.state, why: answer.why, user: answer.user };
+    if (answer.state === 'ok' && !cephStatus)
+      view = { ...view, state: 'failed', why: 'its status has a form that Bascule does not know' };
+    cluster.views[node] = view;
+    if (cephStatus) cluster.good = goodAfter(cluster.good, cephStatus, at);
+    noteSilence(cluster, view, context);
   }
-  for (const [called, cluster] of Object.entries(memory.clusters)) {
-    if (told.has(cluster) || !cluster.views[node]) continue;
+  for (const [clusterName, cluster] of Object.entries(memory.clusters)) {
+    if (updated.has(cluster) || !cluster.views[node]) continue;
     delete cluster.views[node];
-    if (!Object.values(cluster.views).some((view) => isFresh(view, at, scene))) delete memory.clusters[called];
+    if (!Object.values(cluster.views).some((view) => isFresh(view, at, context))) delete memory.clusters[clusterName];
   }
 }
 
 /** Storages that turn out to be on one Ceph become one cluster. */
-function clusterFor(memory: ExternalMemory, storages: readonly string[], id: string | undefined): Cluster {
+function findOrMergeCluster(memory: ExternalMemory, storages: readonly string[], id: string | undefined): Cluster {
   const same = Object.entries(memory.clusters).filter(
-    ([, one]) => one.storages.some((storage) => storages.includes(storage)) || (id && one.good?.status.id === id),
+    ([, candidate]) =>
+      candidate.storages.some((storage) => storages.includes(storage)) || (id && candidate.good?.status.id === id),
   );
-  const [called, cluster] = same[0] ?? [storages[0]!, { storages: [], views: {}, course: {} }];
+  // The schema of the answer demands at least one storage.
+  const [clusterName, cluster] = same[0] ?? [storages[0]!, { storages: [], views: {}, course: {} }];
   for (const [other] of same.slice(1)) delete memory.clusters[other];
-  cluster.storages = [...new Set([...same.flatMap(([, one]) => one.storages), ...storages])].sort();
-  memory.clusters[called] = cluster;
+  cluster.storages = [...new Set([...same.flatMap(([, candidate]) => candidate.storages), ...storages])].sort();
+  memory.clusters[clusterName] = cluster;
   return cluster;
 }
 
@@ -188,9 +199,12 @@ function clusterFor(memory: ExternalMemory, storages: readonly string[], id: str
 export const isFresh = (view: View, at: number, { world }: Scene): boolean =>
   at - view.at < 2.5 * world.limits.pace.systems;
 
-/** One node that gets no answer while another does has a trouble of its own, which Proxmox tells as a storage that is away. */
-function noteSilence(cluster: Cluster, { state, at }: View, scene: Scene): void {
-  const isHeard = Object.values(cluster.views).some((view) => view.state === 'ok' && isFresh(view, at, scene));
+/**
+ * If one node gets no answer while another does, that is its own trouble, which Proxmox reports as a storage that is
+ * away.
+ */
+function noteSilence(cluster: Cluster, { state, at }: View, context: Scene): void {
+  const isHeard = Object.values(cluster.views).some((view) => view.state === 'ok' && isFresh(view, at, context));
   if (state === 'silent' && !isHeard) cluster.silent = { since: cluster.silent?.since ?? at, at };
   else if (state !== 'silent' && state !== 'failed') delete cluster.silent;
 }
