@@ -2,7 +2,7 @@ import { finalNews } from '../../src/cli/replay.ts';
 import type { News, Observation } from '../../src/core/news.ts';
 import { blankMemory, type DetectorMemory, watch } from '../../src/monitoring/detectors/index.ts';
 
-/** A small three-node cluster as its API tells it, poll by poll. Rules and times of pve-ha-manager 5.2: docs/proxmox-behaviour.md. */
+/** A small three-node cluster as its API tells it, poll by poll. Rules and times of pve-ha-manager 5.2: docs/internals/proxmox-behaviour.md. */
 
 export const T0 = 1_795_000_000;
 

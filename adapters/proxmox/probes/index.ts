@@ -26,7 +26,7 @@ import { templateThere } from './template.ts';
 
 /**
  * A probe finds out what became of a call, and checks only once. Right after a lost answer nothing may be visible yet,
- * for any length of time (docs/proxmox-behaviour.md). So `absent` is no proof, and the caller repeats or gives up.
+ * for any length of time (docs/internals/proxmox-behaviour.md). So `absent` is no proof, and the caller repeats or gives up.
  * A probe never throws for what Proxmox or the network does: it answers `unknown` then.
  */
 export async function probe(client: Asker, clock: Clock, wanted: Probe, trace: Trace): Promise<ProbeAnswer> {

@@ -113,7 +113,7 @@ export const needs =
 export const audit = needs(() => '/', 'Sys.Audit');
 export const onGuest = (...privs: string[]) => needs((params) => `/vms/${params.vmid}`, ...privs);
 
-/** Writes need quorum. The error depends on what was written (docs/proxmox-behaviour.md, Quorum). */
+/** Writes need quorum. The error depends on what was written (docs/internals/proxmox-behaviour.md, Quorum). */
 export function needQuorum(call: Call, complaint = 'cluster not ready - no quorum?'): void {
   if (!call.world.quorate(call.node.name)) throw broken(complaint);
 }

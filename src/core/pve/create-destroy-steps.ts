@@ -4,7 +4,7 @@ import { type GuestRef, guestLabel } from './guest-label.ts';
 
 /**
  * These steps create and destroy a container.
- * Which repeats are safe was measured on PVE 8.4: see “When an answer is lost” in docs/proxmox-behaviour.md.
+ * Which repeats are safe was measured on PVE 8.4: see “When an answer is lost” in docs/internals/proxmox-behaviour.md.
  */
 
 /**

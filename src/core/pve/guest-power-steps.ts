@@ -5,7 +5,7 @@ import { type GuestRef, guestLabel } from './guest-label.ts';
 
 /**
  * These steps start, stop and reboot a guest.
- * Which repeats are safe was measured on PVE 8.4: see “When an answer is lost” in docs/proxmox-behaviour.md.
+ * Which repeats are safe was measured on PVE 8.4: see “When an answer is lost” in docs/internals/proxmox-behaviour.md.
  */
 
 function powerCall({ node, type, vmid }: GuestRef, verb: string, params: Call['params'] = {}): Call {

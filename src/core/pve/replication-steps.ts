@@ -5,7 +5,7 @@ import { apiPath } from './api-path.ts';
 
 /**
  * These steps add, change, run and remove replication jobs.
- * Which repeats are safe was measured on PVE 8.4: see “When an answer is lost” in docs/proxmox-behaviour.md.
+ * Which repeats are safe was measured on PVE 8.4: see “When an answer is lost” in docs/internals/proxmox-behaviour.md.
  */
 
 /** Adds a replication job. Proxmox refuses a second one with its id, and its comment holds the run's marker. */

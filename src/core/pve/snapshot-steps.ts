@@ -4,7 +4,7 @@ import { type GuestRef, guestLabel, guestTool } from './guest-label.ts';
 
 /**
  * These steps make, delete and roll back snapshots.
- * Which repeats are safe was measured on PVE 8.4: see “When an answer is lost” in docs/proxmox-behaviour.md.
+ * Which repeats are safe was measured on PVE 8.4: see “When an answer is lost” in docs/internals/proxmox-behaviour.md.
  */
 
 const snapshotPath = ({ node, type, vmid }: GuestRef, ...rest: readonly string[]): string =>

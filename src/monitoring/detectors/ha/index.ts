@@ -23,7 +23,7 @@ import { GROUPS, seeGroups, sidOf } from './failback.ts';
 import { guestOf, type HaMemory, type NodeMemory, type Saying } from './memory.ts';
 import { reviewAllDisks, seeDisks, seeNoVolume, seeServices, seeTasks } from './services.ts';
 
-/** Nodes and HA: which node lives, which guest went where and why. Times and states of HA: docs/proxmox-behaviour.md. */
+/** Nodes and HA: which node lives, which guest went where and why. Times and states of HA: docs/internals/proxmox-behaviour.md. */
 
 const paths = [
   '/cluster/status',
