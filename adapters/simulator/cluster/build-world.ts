@@ -1,12 +1,14 @@
 import { randomUUID } from 'node:crypto';
+import { DAY, HOUR, MINUTE, toMs } from '../../../src/core/time-units.ts';
 import { macAddress, networkText } from '../api/lxc-create.ts';
 import { builtInRoles } from '../api/roles.ts';
-import type { ClusterState, Guest, NodeState, ReplicationJob, Storage, Volume } from './state.ts';
+import { seconds } from './clock.ts';
+import type { ClusterState, Guest, HaService, NodeState, ReplicationJob, Storage, Volume } from './state.ts';
 import type { Clock, GuestSpec, NodeSpec, Pve, TokenSpec, UserSpec, WorldSpec } from './types.ts';
 import { World } from './world.ts';
 
-const gib = 1024 ** 3;
-const startComplaint = { lxc: 'lxc_start_main: 279 No container config specified', qemu: 'kvm: -id: invalid option' };
+const GIB = 1024 ** 3;
+const START_ERRORS = { lxc: 'lxc_start_main: 279 No container config specified', qemu: 'kvm: -id: invalid option' };
 
 const byId = <T extends { id: string }>(items: T[]): Map<string, T> => new Map(items.map((item) => [item.id, item]));
 
@@ -16,7 +18,7 @@ export function buildWorld(spec: WorldSpec, pve: Pve, clock: Clock): World {
   const storages: Storage[] = spec.storages.map((each) => ({
     ...each,
     shared: each.shared ?? false,
-    total: each.total ?? 500 * gib,
+    total: each.total ?? 500 * GIB,
     used: each.used ?? 0,
     path: each.path ?? (each.type === 'dir' || each.type === 'nfs' ? `/mnt/pve/${each.id}` : undefined),
   }));
@@ -54,7 +56,8 @@ function seedReplication(
   const source = guest && nodes.get(guest.node);
   if (!guest || !source) return;
   job.source = source.name;
-  const lastSync = Math.floor(clock.now() / 300_000) * 300 - 300;
+  const interval = 5 * MINUTE;
+  const lastSync = Math.floor(seconds(clock) / interval) * interval - interval;
   source.replication.set(job.id, {
     lastSync,
     lastTry: lastSync,
@@ -73,18 +76,20 @@ function seedReplication(
 function seedHa(state: ClusterState, nodes: Map<string, NodeState>, clock: Clock): void {
   const { manager, resources } = state.ha;
   if (resources.size === 0) return;
-  const timestamp = Math.floor(clock.now() / 1000);
+  const timestamp = seconds(clock);
   manager.master = [...nodes.keys()][0];
   manager.timestamp = timestamp;
   for (const resource of resources.values()) {
     const guest = state.guests.get(Number(resource.sid.split(':')[1]));
-    if (guest)
-      manager.services[resource.sid] = {
-        node: guest.node,
-        state: guest.running ? 'started' : 'stopped',
-        uid: randomUUID().slice(0, 22),
-        ...(guest.running && { running: 1 }),
-      };
+
+    if (!guest) continue;
+    const service: HaService = {
+      node: guest.node,
+      state: guest.running ? 'started' : 'stopped',
+      uid: randomUUID().slice(0, 22),
+    };
+    if (guest.running) service.running = 1;
+    manager.services[resource.sid] = service;
   }
   for (const name of nodes.keys()) {
     const active = Object.values(manager.services).some((service) => service.node === name);
@@ -101,10 +106,10 @@ function buildNode(spec: NodeSpec, index: number, clock: Clock): NodeState {
     ip: spec.ip ?? `10.0.0.${nodeid}`,
     votes: spec.votes ?? 1,
     cores: spec.cores ?? 16,
-    memory: spec.memory ?? 64 * gib,
+    memory: spec.memory ?? 64 * GIB,
     bridges: spec.bridges ?? [{ iface: 'vmbr0', cidr: `10.1.0.${nodeid}/24` }],
     powered: true,
-    bootedAt: clock.now() - (3 + index) * 86_400_000,
+    bootedAt: clock.now() - toMs((3 + index) * DAY),
     side: 0,
     replication: new Map(),
     strays: new Set(),
@@ -113,7 +118,7 @@ function buildNode(spec: NodeSpec, index: number, clock: Clock): NodeState {
 
 function buildState(spec: WorldSpec, pve: Pve, storages: Storage[]): ClusterState {
   const builtIn = [...builtInRoles(pve)].map(([id, privs]) => [id, { privs, special: true }] as const);
-  const own = (spec.roles ?? []).map((role) => [role.id, { privs: role.privs, special: false }] as const);
+  const customRoles = (spec.roles ?? []).map((role) => [role.id, { privs: role.privs, special: false }] as const);
   const users = [{ userid: 'root@pam' }, ...(spec.users ?? [])];
   return {
     guests: new Map(),
@@ -129,7 +134,7 @@ function buildState(spec: WorldSpec, pve: Pve, storages: Storage[]): ClusterStat
       users.map((user: UserSpec) => [user.userid, { ...user, enable: user.enable ?? true, expire: user.expire ?? 0 }]),
     ),
     tokens: byId((spec.tokens ?? []).map(buildToken)),
-    roles: new Map<string, { privs: string[]; special: boolean }>([...builtIn, ...own]),
+    roles: new Map<string, { privs: string[]; special: boolean }>([...builtIn, ...customRoles]),
     acl: (spec.acl ?? []).map((each) => ({ ...each, propagate: each.propagate ?? true })),
     storages: byId(storages),
     vnets: byId(spec.vnets ?? []),
@@ -147,11 +152,19 @@ function buildState(spec: WorldSpec, pve: Pve, storages: Storage[]): ClusterStat
   };
 }
 
-/** What is a rule in 9 is a group in 8, which its members name. */
+/** A rule of Proxmox 9 is a group in Proxmox 8, where each member names its group. */
 const groupOf = (sid: string, { haRules = [] }: WorldSpec): string | undefined =>
   haRules.find(({ resources }) => resources.split(',').includes(sid))?.name;
 
 function buildHa(spec: WorldSpec, pve: Pve): ClusterState['ha'] {
+  const rules: ClusterState['ha']['rules'] = new Map();
+  const groups: ClusterState['ha']['groups'] = new Map();
+  for (const [index, rule] of (spec.haRules ?? []).entries()) {
+    const { name, nodes, resources } = rule;
+    const strict = rule.strict ? 1 : 0;
+    if (pve === '8.4') groups.set(name, { group: name, nodes, restricted: strict });
+    else rules.set(name, { rule: name, type: 'node-affinity', nodes, resources, strict, order: index + 1 });
+  }
   return {
     resources: new Map(
       (spec.ha ?? []).map((each) => [
@@ -168,29 +181,8 @@ function buildHa(spec: WorldSpec, pve: Pve): ClusterState['ha'] {
         },
       ]),
     ),
-    rules: new Map(
-      pve === '8.4'
-        ? []
-        : (spec.haRules ?? []).map((each, index) => [
-            each.name,
-            {
-              rule: each.name,
-              type: 'node-affinity' as const,
-              nodes: each.nodes,
-              resources: each.resources,
-              strict: each.strict ? 1 : 0,
-              order: index + 1,
-            },
-          ]),
-    ),
-    groups: new Map(
-      pve === '9.2'
-        ? []
-        : (spec.haRules ?? []).map((each) => [
-            each.name,
-            { group: each.name, nodes: each.nodes, restricted: each.strict ? 1 : 0 },
-          ]),
-    ),
+    rules,
+    groups,
     manager: { nodeStatus: {}, unknownSince: {}, services: {}, requests: {}, orders: [], lrm: {} },
   };
 }
@@ -217,7 +209,7 @@ function templateVolumes(
   const shared = storages.find((each) => each.id === storage)?.shared;
   const kind = (['iso', 'snippets'] as const).find((each) => template.volid.includes(`:${each}/`)) ?? 'vztmpl';
   const format = { iso: 'iso', snippets: 'snippet', vztmpl: template.volid.endsWith('.gz') ? 'tgz' : 'tzst' }[kind];
-  const one: Volume = {
+  const volume: Volume = {
     volid: template.volid,
     storage,
     content: kind,
@@ -226,7 +218,8 @@ function templateVolumes(
     used: template.size ?? 47_734_379,
     ctime: 1_795_220_634,
   };
-  return shared ? [one] : (template.nodes ?? nodes).map((node) => ({ ...one, node }));
+  if (shared) return [volume];
+  return (template.nodes ?? nodes).map((node) => ({ ...volume, node }));
 }
 
 function buildGuest(spec: GuestSpec, storages: Storage[], volumes: Volume[], clock: Clock): Guest {
@@ -247,63 +240,61 @@ function buildGuest(spec: GuestSpec, storages: Storage[], volumes: Volume[], clo
     lock: spec.lock,
     running,
     pid: running ? 2000 + spec.vmid : undefined,
-    startedAt: running ? clock.now() - 3_600_000 * (1 + (spec.vmid % 40)) : undefined,
+    startedAt: running ? clock.now() - toMs((1 + (spec.vmid % 40)) * HOUR) : undefined,
     snapshots: [],
     template: spec.template ?? false,
-    startFails: spec.startFails ? startComplaint[kind] : undefined,
+    startFails: spec.startFails ? START_ERRORS[kind] : undefined,
   };
 }
 
 function rootVolume(spec: GuestSpec, kind: Guest['kind'], storage: Storage): Volume {
   const size = spec.disk ?? 8;
   const zfs = storage.type === 'zfspool';
-  const name = kind === 'lxc' && zfs ? `subvol-${spec.vmid}-disk-0` : `vm-${spec.vmid}-disk-0`;
-  const volid =
-    zfs || storage.type === 'rbd' || storage.type === 'lvmthin'
-      ? `${storage.id}:${name}`
-      : `${storage.id}:${spec.vmid}/${name}.raw`;
+  const isSubvolume = kind === 'lxc' && zfs;
+  const name = `${isSubvolume ? 'subvol' : 'vm'}-${spec.vmid}-disk-0`;
+  const isFile = !zfs && storage.type !== 'rbd' && storage.type !== 'lvmthin';
+  const volid = isFile ? `${storage.id}:${spec.vmid}/${name}.raw` : `${storage.id}:${name}`;
   return {
     volid,
     storage: storage.id,
     node: storage.shared ? undefined : spec.node,
     vmid: spec.vmid,
     content: kind === 'lxc' ? 'rootdir' : 'images',
-    format: kind === 'lxc' && zfs ? 'subvol' : 'raw',
-    size: size * gib,
-    used: Math.min(size, 2) * gib,
+    format: isSubvolume ? 'subvol' : 'raw',
+    size: size * GIB,
+    used: Math.min(size, 2) * GIB,
     ctime: 1_795_000_000,
   };
 }
 
 function guestConfig(spec: GuestSpec, kind: Guest['kind'], root: Volume, clock: Clock): Guest['config'] {
-  const disk = `${root.volid},size=${root.size / gib}G`;
+  const disk = `${root.volid},size=${root.size / GIB}G`;
   const mac = macAddress();
-  const common = {
-    ...(spec.tags !== undefined && { tags: spec.tags }),
-    ...(spec.protection && { protection: 1 }),
-    ...(spec.onboot && { onboot: 1 }),
+  const common: Guest['config'] = {};
+  if (spec.tags !== undefined) common.tags = spec.tags;
+  if (spec.protection) common.protection = 1;
+  if (spec.onboot) common.onboot = 1;
+  if (kind === 'lxc')
+    return {
+      arch: 'amd64',
+      ...common,
+      hostname: spec.name,
+      memory: 1024,
+      swap: 256,
+      ostype: 'debian',
+      unprivileged: 1,
+      rootfs: disk,
+      net0: networkText(`name=eth0,bridge=vmbr0,ip=10.1.0.${spec.vmid}/24,gw=10.1.0.254`, mac),
+    };
+  return {
+    boot: 'order=scsi0;net0',
+    ...common,
+    name: spec.name,
+    memory: '4096',
+    net0: `virtio=${mac},bridge=vmbr0`,
+    scsi0: disk,
+    meta: `creation-qemu=10.0.2,ctime=${seconds(clock)}`,
+    smbios1: `uuid=${randomUUID()}`,
+    vmgenid: randomUUID(),
   };
-  return kind === 'lxc'
-    ? {
-        arch: 'amd64',
-        ...common,
-        hostname: spec.name,
-        memory: 1024,
-        swap: 256,
-        ostype: 'debian',
-        unprivileged: 1,
-        rootfs: disk,
-        net0: networkText(`name=eth0,bridge=vmbr0,ip=10.1.0.${spec.vmid}/24,gw=10.1.0.254`, mac),
-      }
-    : {
-        boot: 'order=scsi0;net0',
-        ...common,
-        name: spec.name,
-        memory: '4096',
-        net0: `virtio=${mac},bridge=vmbr0`,
-        scsi0: disk,
-        meta: `creation-qemu=10.0.2,ctime=${Math.floor(clock.now() / 1000)}`,
-        smbios1: `uuid=${randomUUID()}`,
-        vmgenid: randomUUID(),
-      };
 }

@@ -1,3 +1,4 @@
+import { toSeconds } from '../../../src/core/time-units.ts';
 import type { Clock } from './types.ts';
 
 export const realClock: Clock = {
@@ -45,4 +46,4 @@ export class HandClock implements Clock {
 }
 
 /** Whole seconds since the epoch, as Proxmox writes times. */
-export const seconds = (clock: Clock): number => Math.floor(clock.now() / 1000);
+export const seconds = (clock: Clock): number => Math.floor(toSeconds(clock.now()));

@@ -1,10 +1,10 @@
 import type { GuestSpec, WorldSpec } from './types.ts';
 
-const gib = 1024 ** 3;
+const GIB = 1024 ** 3;
 const nodes = ['ovh1', 'ovh2', 'ovh3', 'ovh4'];
 
-const reader = ['Sys.Audit', 'VM.Audit', 'Datastore.Audit', 'Pool.Audit', 'SDN.Audit'];
-const guestWork = [
+const READ_PRIVILEGES = ['Sys.Audit', 'VM.Audit', 'Datastore.Audit', 'Pool.Audit', 'SDN.Audit'];
+const GUEST_PRIVILEGES = [
   'VM.Allocate',
   'VM.Audit',
   'VM.Backup',
@@ -19,6 +19,8 @@ const guestWork = [
 export function basculeRights(pve: '8.4' | '9.2'): Pick<WorldSpec, 'users' | 'roles' | 'tokens' | 'acl'> {
   const replicate = pve === '9.2' ? ['VM.Replicate'] : [];
   const agents = pve === '9.2' ? ['VM.GuestAgent.Audit'] : [];
+  const storagePrivileges = ['Datastore.AllocateSpace', 'Datastore.AllocateTemplate', 'Datastore.Audit'];
+  if (pve === '8.4') storagePrivileges.push('Datastore.Allocate');
   const grants = [
     { path: '/', role: 'BasculeRead' },
     { path: '/vms', role: 'BasculeOperate' },
@@ -32,16 +34,11 @@ export function basculeRights(pve: '8.4' | '9.2'): Pick<WorldSpec, 'users' | 'ro
       { userid: 'nobody@pve', comment: 'Has no rights' },
     ],
     roles: [
-      { id: 'BasculeRead', privs: [...reader, ...agents] },
-      { id: 'BasculeOperate', privs: [...guestWork, ...replicate, ...agents] },
+      { id: 'BasculeRead', privs: [...READ_PRIVILEGES, ...agents] },
+      { id: 'BasculeOperate', privs: [...GUEST_PRIVILEGES, ...replicate, ...agents] },
       {
         id: 'BasculeStorage',
-        privs: [
-          'Datastore.AllocateSpace',
-          'Datastore.AllocateTemplate',
-          'Datastore.Audit',
-          ...(pve === '8.4' ? ['Datastore.Allocate'] : []),
-        ],
+        privs: storagePrivileges,
       },
       { id: 'BasculeNodes', privs: ['Sys.Audit', 'Sys.PowerMgmt'] },
       { id: 'BasculeNetwork', privs: ['SDN.Use', 'SDN.Audit'] },
@@ -67,24 +64,24 @@ export function basculeRights(pve: '8.4' | '9.2'): Pick<WorldSpec, 'users' | 'ro
 /** The cluster of the demo: four nodes, eight containers, two machines, some protected, replicated and under HA. */
 export const demoWorld = (pve: '8.4' | '9.2'): WorldSpec => ({
   cluster: 'off',
-  nodes: nodes.map((name, index) => ({ name, cores: 16, memory: (index < 2 ? 128 : 64) * gib })),
+  nodes: nodes.map((name, index) => ({ name, cores: 16, memory: (index < 2 ? 128 : 64) * GIB })),
   storages: [
     {
       id: 'local',
       type: 'dir',
       content: ['vztmpl', 'iso', 'backup'],
       path: '/var/lib/vz',
-      total: 94 * gib,
-      used: 12 * gib,
+      total: 94 * GIB,
+      used: 12 * GIB,
     },
-    { id: 'local-zfs', type: 'zfspool', content: ['images', 'rootdir'], total: 900 * gib, used: 40 * gib },
+    { id: 'local-zfs', type: 'zfspool', content: ['images', 'rootdir'], total: 900 * GIB, used: 40 * GIB },
     {
       id: 'backups',
       type: 'nfs',
       content: ['backup'],
       shared: true,
-      total: 8000 * gib,
-      used: 2900 * gib,
+      total: 8000 * GIB,
+      used: 2900 * GIB,
       place: { server: '10.0.0.9', export: '/export/backups', path: '/mnt/pve/backups' },
     },
   ],

@@ -71,7 +71,7 @@ interface Armed<Match, Fault> {
 export class Faults {
   readonly #requests: Armed<RequestMatch, RequestFault>[] = [];
   readonly #tasks: Armed<TaskMatch, TaskFault>[] = [];
-  readonly #shell: Armed<SshMatch, SshFault>[] = [];
+  readonly #sshCalls: Armed<SshMatch, SshFault>[] = [];
 
   onRequest(match: RequestMatch, fault: RequestFault): void {
     this.#requests.push({ match, fault, left: match.times ?? 1 });
@@ -82,34 +82,34 @@ export class Faults {
   }
 
   onSsh(match: SshMatch, fault: SshFault): void {
-    this.#shell.push({ match, fault, left: match.times ?? 1 });
+    this.#sshCalls.push({ match, fault, left: match.times ?? 1 });
   }
 
   clear(): void {
-    this.#shell.length = 0;
+    this.#sshCalls.length = 0;
     this.#requests.length = 0;
     this.#tasks.length = 0;
   }
 
   takeRequest(method: string, path: string, node: string): RequestFault | undefined {
-    return take(this.#requests, (match) => {
-      const pathFits =
+    return takeFault(this.#requests, (match) => {
+      const pathMatches =
         match.path === undefined ||
         (typeof match.path === 'string' ? path.startsWith(match.path) : match.path.test(path));
-      return pathFits && (match.method ?? method) === method && (match.node ?? node) === node;
+      return pathMatches && (match.method ?? method) === method && (match.node ?? node) === node;
     });
   }
 
   /** `verb` and `mode` are empty when the request could not be read. */
   takeSsh(node: string, verb: string, mode: string): SshFault | undefined {
-    return take(
-      this.#shell,
+    return takeFault(
+      this.#sshCalls,
       (match) => (match.node ?? node) === node && (match.verb ?? verb) === verb && (match.mode ?? mode) === mode,
     );
   }
 
   takeTask(task: Task): TaskFault | undefined {
-    return take(
+    return takeFault(
       this.#tasks,
       (match) =>
         (match.type ?? task.type) === task.type &&
@@ -119,8 +119,8 @@ export class Faults {
   }
 }
 
-function take<Match, Fault>(armed: Armed<Match, Fault>[], fits: (match: Match) => boolean): Fault | undefined {
-  const index = armed.findIndex((each) => fits(each.match));
+function takeFault<Match, Fault>(armed: Armed<Match, Fault>[], matches: (match: Match) => boolean): Fault | undefined {
+  const index = armed.findIndex((candidate) => matches(candidate.match));
   const found = armed[index];
   if (!found) return undefined;
   found.left -= 1;

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { MINUTE, toMs } from '../../../src/core/time-units.ts';
 import { startGuest, stopGuest } from '../api/power.ts';
 import { fencingNotice } from '../notifications/fencing.ts';
 import { seconds } from './clock.ts';
@@ -15,14 +16,14 @@ import { haltGuest, sidOf, type World } from './world.ts';
  * is gone for 60 s, waits for its agent lock to run out (120 s), and starts its guests where they may run.
  */
 
-const fenceDelayMs = 60_000;
-const lockLifetimeMs = 120_000;
-const watchdogMs = 60_000;
-const bootMs = 60_000;
+const FENCE_DELAY_MS = toMs(MINUTE);
+const LOCK_LIFETIME_MS = toMs(2 * MINUTE);
+const WATCHDOG_MS = toMs(MINUTE);
+const BOOT_MS = toMs(MINUTE);
 export const crmRoundMs = 10_000;
 
-/** Locks that recovery takes away; others stay and block the start. */
-const staleLocks = [
+/** Recovery removes these locks. Others stay, and block the start. */
+const STALE_LOCKS = [
   'backup',
   'mounted',
   'migrate',
@@ -45,7 +46,7 @@ export class HaManager {
   readonly #failures = new Map<string, number>();
   readonly #cutOffSince = new Map<string, number>();
   readonly #toBoot = new Set<string>();
-  readonly #resetAt = new Map<string, number>();
+  readonly #bootAt = new Map<string, number>();
   readonly #fenced = new Set<string>();
 
   constructor(world: World, tasks: Tasks, effects: Effects, speed: number) {
@@ -56,14 +57,14 @@ export class HaManager {
     world.onPowerUp.push((node) => {
       this.#toBoot.add(node.name);
       this.#cutOffSince.delete(node.name);
-      this.#resetAt.delete(node.name);
+      this.#bootAt.delete(node.name);
     });
   }
 
   /** One round of the CRM and of every LRM. */
   round(): void {
     this.#bootGuests();
-    this.#watchdogs();
+    this.#runWatchdogs();
     const quorate = this.#quorateNodes();
     if (quorate.length === 0) return;
     this.#manage(quorate);
@@ -76,10 +77,10 @@ export class HaManager {
   }
 
   /** A cut-off node whose LRM is active resets itself, and boots again if the power stays. */
-  #watchdogs(): void {
+  #runWatchdogs(): void {
     const now = this.#world.clock.now();
     for (const node of this.#world.nodes.values()) {
-      const bootAt = this.#resetAt.get(node.name);
+      const bootAt = this.#bootAt.get(node.name);
       if (bootAt !== undefined && now >= bootAt && !node.powered) this.#world.plug(node.name);
       if (!node.powered || this.#world.quorate(node.name) || !this.#hasServices(node.name)) {
         this.#cutOffSince.delete(node.name);
@@ -87,15 +88,15 @@ export class HaManager {
       }
       const since = this.#cutOffSince.get(node.name) ?? now;
       this.#cutOffSince.set(node.name, since);
-      if (now - since < watchdogMs / this.#speed) continue;
+      if (now - since < WATCHDOG_MS / this.#speed) continue;
       this.#world.unplug(node.name);
-      this.#resetAt.set(node.name, now + bootMs / this.#speed);
+      this.#bootAt.set(node.name, now + BOOT_MS / this.#speed);
     }
   }
 
   #hasServices(node: string): boolean {
-    const known = this.#world.viewFrom(node).ha.manager.services;
-    return Object.values(known).some((service) => service.node === node && service.state !== 'stopped');
+    const services = this.#world.viewFrom(node).ha.manager.services;
+    return Object.values(services).some((service) => service.node === node && service.state !== 'stopped');
   }
 
   /** Guests with onboot that HA does not manage start with their node, once it is quorate. */
@@ -112,66 +113,69 @@ export class HaManager {
     const { manager, resources } = state.ha;
     if (resources.size === 0 && Object.keys(manager.services).length === 0) return;
     const now = seconds(clock);
-    if (!this.#masterAlive(quorate, now)) return;
+    if (!this.#ensureMaster(quorate, now)) return;
     manager.timestamp = now;
     takeOrders(this.#world);
-    this.#watchNodes(quorate);
+    this.#updateNodeStatus(quorate);
     for (const sid of Object.keys(manager.services)) if (!resources.has(sid)) delete manager.services[sid];
-    for (const resource of resources.values()) this.#service(resource);
+    for (const resource of resources.values()) this.#manageResource(resource);
     for (const node of quorate) {
       const active = Object.values(manager.services).some((service) => service.node === node.name);
       const mode = node.lrmMode ?? 'active';
-      const lrm = mode === 'maintenance' ? mode : active ? 'active' : 'wait_for_agent_lock';
+      let lrm = active ? 'active' : 'wait_for_agent_lock';
+      if (mode === 'maintenance') lrm = mode;
       manager.lrm[node.name] = { state: lrm, mode, timestamp: now };
     }
   }
 
   /** A lost master is only replaced when its lock has run out. */
-  #masterAlive(quorate: NodeState[], now: number): boolean {
+  #ensureMaster(quorate: NodeState[], now: number): boolean {
     const { manager } = this.#world.state.ha;
     if (manager.master !== undefined && quorate.some((node) => node.name === manager.master)) return true;
-    const idle = (now - (manager.timestamp ?? 0)) * 1000;
-    if (manager.master !== undefined && idle < lockLifetimeMs / this.#speed) return false;
+    const idleMs = toMs(now - (manager.timestamp ?? 0));
+    if (manager.master !== undefined && idleMs < LOCK_LIFETIME_MS / this.#speed) return false;
     manager.master = quorate[0]?.name;
     return true;
   }
 
-  #watchNodes(quorate: NodeState[]): void {
+  #updateNodeStatus(quorate: NodeState[]): void {
     const { manager } = this.#world.state.ha;
     const now = this.#world.clock.now();
     for (const name of this.#world.nodes.keys()) {
-      const serving = Object.values(manager.services).some(({ node, state }) => node === name && state !== 'freeze');
+      const hasServices = Object.values(manager.services).some(
+        ({ node, state }) => node === name && state !== 'freeze',
+      );
       if (quorate.some((node) => node.name === name)) {
-        // Once it is to be fenced it is, although it is there again (PVE::HA::NodeStatus).
-        if (serving && manager.nodeStatus[name] === 'fence') continue;
+        // Once fencing has begun it goes on, even if the node is back (PVE::HA::NodeStatus).
+        if (hasServices && manager.nodeStatus[name] === 'fence') continue;
         manager.nodeStatus[name] = this.#world.node(name).lrmMode === 'maintenance' ? 'maintenance' : 'online';
         delete manager.unknownSince[name];
         continue;
       }
-      // One that went off in maintenance stays so, and nobody fences it.
+      // A node that was switched off in maintenance keeps that status, and is not fenced.
       if (manager.nodeStatus[name] === undefined || manager.nodeStatus[name] === 'maintenance') continue;
       manager.unknownSince[name] ??= now;
       if (manager.nodeStatus[name] === 'online') manager.nodeStatus[name] = 'unknown';
-      const away = now - manager.unknownSince[name];
-      if (serving && away >= fenceDelayMs / this.#speed) this.#fence(name);
-      else if (!serving && manager.nodeStatus[name] === 'fence') manager.nodeStatus[name] = 'unknown';
+      const awayMs = now - manager.unknownSince[name];
+      if (hasServices && awayMs >= FENCE_DELAY_MS / this.#speed) this.#fence(name);
+      else if (!hasServices && manager.nodeStatus[name] === 'fence') manager.nodeStatus[name] = 'unknown';
     }
   }
 
-  /** Two notices for each node: when fencing begins, and when its lock is had. */
+  /** Each fenced node causes two notifications: when fencing begins, and when the manager has got its lock. */
   #fence(node: string): void {
     const { manager } = this.#world.state.ha;
     if (manager.nodeStatus[node] === 'fence') return;
-    this.#notice(node, false);
+    this.#notifyFencing(node, false);
     manager.nodeStatus[node] = 'fence';
     this.#fenced.delete(node);
   }
 
-  #notice(node: string, done: boolean): void {
-    for (const tell of this.#world.onNotice) tell(fencingNotice(this.#world, node, done));
+  #notifyFencing(node: string, done: boolean): void {
+    for (const send of this.#world.onNotice) send(fencingNotice(this.#world, node, done));
   }
 
-  #service(resource: HaResource): void {
+  #manageResource(resource: HaResource): void {
     const { state } = this.#world;
     const vmid = Number(resource.sid.split(':')[1]);
     const guest = state.guests.get(vmid);
@@ -181,12 +185,12 @@ export class HaManager {
     }
     let service = state.ha.manager.services[resource.sid];
     if (!service) {
-      service = { node: guest.node, state: this.#wants(resource) ? 'request_start' : 'request_stop', uid: uid() };
+      service = { node: guest.node, state: this.#shouldRun(resource) ? 'request_start' : 'request_stop', uid: uid() };
       state.ha.manager.services[resource.sid] = service;
     }
     const nodeStatus = state.ha.manager.nodeStatus[service.node];
     const mode = this.#world.node(service.node).lrmMode;
-    // Whoever reboots keeps its guests; whoever shuts down has them stopped, and HA takes them elsewhere.
+    // A node that reboots keeps its guests. One that shuts down stops them, and HA recovers them elsewhere.
     if (mode === 'restart') service.state = 'freeze';
     else if (service.state === 'freeze') service.state = 'started';
     if (mode === 'maintenance') this.#evacuate(resource, service, guest);
@@ -198,15 +202,16 @@ export class HaManager {
   #evacuate(resource: HaResource, service: HaService, guest: Guest): void {
     const { node, wanted } = service;
     if (this.#busy.has(resource.sid) || !this.#world.node(node).powered) return;
-    if (!this.#wants(resource)) this.#reconcile(resource, service, guest);
-    const target = wanted ?? (this.#wants(resource) ? this.#placeFor(resource, node) : undefined);
+    if (!this.#shouldRun(resource)) this.#reconcile(resource, service, guest);
+    let target = wanted;
+    if (this.#shouldRun(resource)) target ??= this.#chooseNode(resource, node);
     if (target === undefined || this.#busy.has(resource.sid)) return;
     delete service.wanted;
-    if (this.#wants(resource)) service.maintenance_node = node;
+    if (this.#shouldRun(resource)) service.maintenance_node = node;
     this.#move(guest, service, target, wanted === undefined ? 'by-itself' : 'asked');
   }
 
-  #wants(resource: HaResource): boolean {
+  #shouldRun(resource: HaResource): boolean {
     return resource.state === undefined || resource.state === 'started' || resource.state === 'enabled';
   }
 
@@ -221,8 +226,8 @@ export class HaManager {
       this.#move(guest, service, wanted, 'asked');
       return;
     }
-    if (this.#wants(resource)) {
-      const home = resource.failback === 0 ? undefined : this.#home(resource, service);
+    if (this.#shouldRun(resource)) {
+      const home = resource.failback === 0 ? undefined : this.#failbackNode(resource, service);
       if (home !== undefined && guest.running) {
         delete service.maintenance_node;
         this.#move(guest, service, home, 'by-itself');
@@ -230,7 +235,7 @@ export class HaManager {
       }
       service.state = 'started';
       if (guest.running) service.running = 1;
-      else this.#power(guest, 'start', 'task started by HA resource agent', service, resource);
+      else this.#startOrStop(guest, 'start', 'task started by HA resource agent', service, resource);
       return;
     }
     if (!guest.running) {
@@ -238,18 +243,23 @@ export class HaManager {
       delete service.running;
     } else {
       service.state = 'request_stop';
-      this.#power(guest, 'stop', 'task started by HA resource agent', service, resource);
+      this.#startOrStop(guest, 'stop', 'task started by HA resource agent', service, resource);
     }
   }
 
-  /** A node that it prefers to the one it is on, and that is there again. */
-  #home(resource: HaResource, { node, maintenance_node: left }: HaService): string | undefined {
+  /** Finds an online node that the resource prefers to its current one. */
+  #failbackNode(
+    resource: HaResource,
+    { node, maintenance_node: nodeBeforeMaintenance }: HaService,
+  ): string | undefined {
     const { nodes } = allowedNodes(this.#world, resource);
-    const here = nodes.get(node) ?? -1;
+    const currentPriority = nodes.get(node) ?? -1;
     const { nodeStatus } = this.#world.state.ha.manager;
-    if (left !== undefined && nodeStatus[left] === 'online') return left;
+    if (nodeBeforeMaintenance !== undefined && nodeStatus[nodeBeforeMaintenance] === 'online')
+      return nodeBeforeMaintenance;
     const better = [...nodes].filter(
-      ([name, priority]) => priority > here && nodeStatus[name] === 'online' && !this.#world.node(name).lrmMode,
+      ([name, priority]) =>
+        priority > currentPriority && nodeStatus[name] === 'online' && !this.#world.node(name).lrmMode,
     );
     return better.sort(([, a], [, b]) => b - a)[0]?.[0];
   }
@@ -275,20 +285,23 @@ export class HaManager {
     const end = () => {
       const resource = this.#world.state.ha.resources.get(sid);
       this.#busy.delete(sid);
-      Object.assign(service, { node: guest.node, state: resource && this.#wants(resource) ? 'started' : 'stopped' });
+      Object.assign(service, {
+        node: guest.node,
+        state: resource && this.#shouldRun(resource) ? 'started' : 'stopped',
+      });
       delete service.target;
     };
-    const how = { target, online: !isContainer && guest.running, withLocalDisks: true };
+    const options = { target, online: !isContainer && guest.running, withLocalDisks: true };
     const copy = () =>
-      task(isContainer ? 'vzmigrate' : 'qmigrate', (run) => migrateGuest(context, guest, how, run), end);
+      task(isContainer ? 'vzmigrate' : 'qmigrate', (run) => migrateGuest(context, guest, options, run), end);
     const copyIfOff = () => (guest.running ? end() : copy());
     if (isContainer && guest.running)
       task('vzshutdown', (run) => stopGuest(context, guest, run, 'shutdown'), copyIfOff);
     else copy();
   }
 
-  /** The real start or stop, as root@pam. */
-  #power(guest: Guest, verb: 'start' | 'stop', line: string, service?: HaService, resource?: HaResource): void {
+  /** Starts or stops the guest in a task of root@pam. */
+  #startOrStop(guest: Guest, verb: 'start' | 'stop', line: string, service?: HaService, resource?: HaResource): void {
     const sid = sidOf(guest);
     this.#busy.add(sid);
     const type = `${guest.kind === 'lxc' ? 'vz' : 'qm'}${verb}`;
@@ -305,7 +318,7 @@ export class HaManager {
           delete service.running;
         }
       } catch (error) {
-        if (service && resource) this.#failed(service, resource, sid);
+        if (service && resource) this.#recordFailure(service, resource, sid);
         throw error;
       } finally {
         this.#busy.delete(sid);
@@ -317,31 +330,31 @@ export class HaManager {
     }
   }
 
-  #failed(service: HaService, resource: HaResource, sid: string): void {
+  #recordFailure(service: HaService, resource: HaResource, sid: string): void {
     const failures = (this.#failures.get(sid) ?? 0) + 1;
     this.#failures.set(sid, failures);
     service.failedNodes = [...new Set([...(service.failedNodes ?? []), service.node])];
     if (failures > (resource.max_restart ?? 1)) service.state = 'error';
   }
 
-  /** Only the configuration moves; nobody looks whether the new node has the disks. */
+  /** Only the configuration moves: HA does not check that the new node has the disks. */
   #recover(resource: HaResource, service: HaService, guest: Guest): void {
     const { manager } = this.#world.state.ha;
     service.state = 'fence';
     this.#busy.delete(resource.sid);
-    const away = this.#world.clock.now() - (manager.unknownSince[service.node] ?? 0);
+    const awayMs = this.#world.clock.now() - (manager.unknownSince[service.node] ?? 0);
     // A node that shut down in order has given its lock back.
-    if (away < lockLifetimeMs / this.#speed && !this.#world.node(service.node).lrmMode) return;
+    if (awayMs < LOCK_LIFETIME_MS / this.#speed && !this.#world.node(service.node).lrmMode) return;
     if (!this.#fenced.has(service.node)) {
       this.#fenced.add(service.node);
-      this.#notice(service.node, true);
+      this.#notifyFencing(service.node, true);
     }
     service.state = 'recovery';
-    const target = this.#placeFor(resource, service.node);
+    const target = this.#chooseNode(resource, service.node);
     if (!target) return;
     guest.node = target;
     haltGuest(guest);
-    if (guest.lock !== undefined && staleLocks.includes(guest.lock)) guest.lock = undefined;
+    if (guest.lock !== undefined && STALE_LOCKS.includes(guest.lock)) guest.lock = undefined;
     this.#effects.add({
       kind: 'ha.recover',
       id: resource.sid,
@@ -349,19 +362,19 @@ export class HaManager {
       by: 'root@pam',
       at: this.#world.clock.now(),
     });
-    Object.assign(service, { node: target, state: this.#wants(resource) ? 'started' : 'request_stop', uid: uid() });
+    Object.assign(service, { node: target, state: this.#shouldRun(resource) ? 'started' : 'request_stop', uid: uid() });
     delete service.running;
   }
 
-  /** Highest priority first, then the node with the fewest services, then the name. */
-  #placeFor(resource: HaResource, lost: string): string | undefined {
+  /** The highest priority wins, then the node with the fewest services, then the first by name. */
+  #chooseNode(resource: HaResource, excludedNode: string): string | undefined {
     const { state } = this.#world;
     const priorities = allowedNodes(this.#world, resource);
     const load = (name: string) =>
       Object.values(state.ha.manager.services).filter((service) => service.node === name).length;
     return this.#quorateNodes()
       .map((node) => node.name)
-      .filter((name) => name !== lost && !this.#world.node(name).lrmMode)
+      .filter((name) => name !== excludedNode && !this.#world.node(name).lrmMode)
       .filter((name) => !priorities.strict || priorities.nodes.has(name))
       .sort(
         (a, b) =>
@@ -374,15 +387,15 @@ export class HaManager {
 function allowedNodes(world: World, resource: HaResource): { nodes: Map<string, number>; strict: boolean } {
   const { rules, groups } = world.state.ha;
   const rule = [...rules.values()].find(
-    (each) => each.type === 'node-affinity' && !each.disable && each.resources.split(',').includes(resource.sid),
+    (entry) => entry.type === 'node-affinity' && !entry.disable && entry.resources.split(',').includes(resource.sid),
   );
   const group = resource.group === undefined ? undefined : groups.get(resource.group);
   const text = rule?.nodes ?? group?.nodes ?? '';
   const nodes = text
     .split(',')
     .filter(Boolean)
-    .map((each): [string, number] => {
-      const [name = '', priority = '0'] = each.split(':');
+    .map((entry): [string, number] => {
+      const [name = '', priority = '0'] = entry.split(':');
       return [name, Number(priority)];
     });
   return { nodes: new Map(nodes), strict: Boolean(rule ? rule.strict : group?.restricted) };

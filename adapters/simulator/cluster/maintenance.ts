@@ -1,6 +1,6 @@
 import type { World } from './world.ts';
 
-/** Orders to go into maintenance: the manager takes them up, and each node does what is asked of it (measured on PVE 9.2). */
+/** The HA manager takes up the queued maintenance orders, and each node follows them (measured on PVE 9.2). */
 export function takeOrders({ nodes, state }: World): void {
   const { orders, requests } = state.ha.manager;
   for (const { node: name, maintenance } of orders.splice(0)) {

@@ -1,26 +1,29 @@
 import type { Guest } from './state.ts';
 
 /** Settings that a running guest takes up at once; others wait for its next start (pve-container 6.1, qemu-server 9.2, source). */
-const AT_ONCE = {
+const LIVE_SETTINGS = {
   lxc: /^(cores|cpulimit|cpuunits|description|hookscript|hostname|lock|memory|onboot|protection|startup|swap|tags|(net|mp|dev)\d+)$/,
   qemu: /^(balloon|description|hookscript|name|onboot|protection|startup|tags)$/,
 };
 
 /** A VM with hotplug for it takes more memory at once; more cores never, only `vcpus`. */
-function atOnce({ kind, config }: Guest, key: string): boolean {
-  return AT_ONCE[kind].test(key) || (key === 'memory' && /memory/.test(String(config.hotplug ?? '')));
+function appliesAtOnce({ kind, config }: Guest, key: string): boolean {
+  return LIVE_SETTINGS[kind].test(key) || (key === 'memory' && /memory/.test(String(config.hotplug ?? '')));
 }
 
-/** `null` takes the setting away. */
+/** Changes a setting now, or makes it pending. `null` removes the setting. */
 export function setConfig(guest: Guest, key: string, value: string | number | null): void {
   const { [key]: _before, ...others } = guest.pending ?? {};
-  const waits = guest.running && !atOnce(guest, key) && String(value ?? '') !== String(guest.config[key] ?? '');
-  guest.pending = waits ? { ...others, [key]: value } : others;
+  const isPending =
+    guest.running && !appliesAtOnce(guest, key) && String(value ?? '') !== String(guest.config[key] ?? '');
+  guest.pending = isPending ? { ...others, [key]: value } : others;
   if (Object.keys(guest.pending).length === 0) delete guest.pending;
-  if (!waits) assign(guest, key, value);
+  if (!isPending) assign(guest, key, value);
 }
 
-/** What a start does, and a reboot that is asked for outside; one inside does not. */
+/**
+ * A start applies the pending settings, and so does a reboot through Proxmox. A reboot from inside the guest does not.
+ */
 export function takeUpPending(guest: Guest): void {
   for (const [key, value] of Object.entries(guest.pending ?? {})) assign(guest, key, value);
   delete guest.pending;

@@ -19,19 +19,19 @@ export class Access {
     this.#clock = clock;
   }
 
-  /** From an Authorization header; undefined when it proves nothing. */
+  /** Finds the caller of an Authorization header; undefined when the header proves nothing. */
   login(state: ClusterState, header: string): Caller | undefined {
     const match = /^PVEAPIToken=([^\s:/!]+@[A-Za-z][A-Za-z0-9.\-_]+)!([A-Za-z][A-Za-z0-9.\-_]+)=(.+)$/.exec(header);
     if (!match) return undefined;
     const [, user = '', tokenid = '', secret = ''] = match;
     const token = state.tokens.get(`${user}!${tokenid}`);
-    if (!token || !sameText(token.secret, secret) || !this.#alive(token.expire)) return undefined;
+    if (!token || !sameText(token.secret, secret) || !this.#isUnexpired(token.expire)) return undefined;
     const owner = state.users.get(user);
-    if (!owner?.enable || !this.#alive(owner.expire)) return undefined;
+    if (!owner?.enable || !this.#isUnexpired(owner.expire)) return undefined;
     return { full: token.id, user, tokenid };
   }
 
-  #alive(expire: number): boolean {
+  #isUnexpired(expire: number): boolean {
     return expire === 0 || expire > seconds(this.#clock);
   }
 
@@ -39,15 +39,17 @@ export class Access {
     return this.privileges(state, caller, path).has(priv);
   }
 
-  /** Privilege to whether it propagates. */
+  /** Maps each privilege of the caller at that path to whether it propagates. */
   privileges(state: ClusterState, caller: Caller, path: string): Map<string, boolean> {
     const token = caller.tokenid === undefined ? undefined : state.tokens.get(caller.full);
-    const owner = this.#of(state, caller.user, path);
+    const owner = this.#privilegesOf(state, caller.user, path);
     if (!token?.privsep) return owner;
-    const own = this.#of(state, caller.full, path);
-    return new Map(
-      [...own].filter(([priv]) => owner.has(priv)).map(([priv, propagate]) => [priv, propagate && owner.get(priv)!]),
-    );
+    const common = new Map<string, boolean>();
+    for (const [priv, propagate] of this.#privilegesOf(state, caller.full, path)) {
+      const ownerPropagates = owner.get(priv);
+      if (ownerPropagates !== undefined) common.set(priv, propagate && ownerPropagates);
+    }
+    return common;
   }
 
   /** Every path the caller can do something at: path to privileges. */
@@ -61,13 +63,14 @@ export class Access {
     return new Map(found.filter(([, privs]) => privs.size > 0));
   }
 
-  #of(state: ClusterState, ugid: string, path: string): Map<string, boolean> {
-    const out = new Map<string, boolean>();
+  #privilegesOf(state: ClusterState, ugid: string, path: string): Map<string, boolean> {
+    const privileges = new Map<string, boolean>();
     const roles = ugid === 'root@pam' ? new Map([['Administrator', true]]) : this.#roles(state, ugid, path);
     for (const [role, propagate] of roles) {
-      for (const priv of state.roles.get(role)?.privs ?? []) out.set(priv, (out.get(priv) ?? false) || propagate);
+      for (const priv of state.roles.get(role)?.privs ?? [])
+        privileges.set(priv, (privileges.get(priv) ?? false) || propagate);
     }
-    return out;
+    return privileges;
   }
 
   /** A guest in a pool has the pool's roles besides its own. */
@@ -84,11 +87,11 @@ export class Access {
 
 /** The deepest path with a usable entry decides; entries above count only when they propagate. */
 function rolesAt(acl: Acl[], ugid: string, path: string): Map<string, boolean> {
-  const mine = acl.filter((entry) => entry.ugid === ugid);
+  const ownEntries = acl.filter((entry) => entry.ugid === ugid);
   let roles = new Map<string, boolean>();
   for (const prefix of prefixes(path)) {
-    const here = mine.filter((entry) => entry.path === prefix && (prefix === path || entry.propagate));
-    if (here.length > 0) roles = new Map(here.map((entry) => [entry.role, entry.propagate]));
+    const entries = ownEntries.filter((entry) => entry.path === prefix && (prefix === path || entry.propagate));
+    if (entries.length > 0) roles = new Map(entries.map((entry) => [entry.role, entry.propagate]));
   }
   return roles.has('NoAccess') ? new Map([['NoAccess', true]]) : roles;
 }

@@ -22,30 +22,30 @@ export function sideOf(nodes: Iterable<NodeState>, name: string): NodeState[] {
   return all.filter((node) => node.powered && node.side === asking.side);
 }
 
-const sum = (nodes: NodeState[]) => nodes.reduce((total, node) => total + node.votes, 0);
+const sumVotes = (nodes: NodeState[]) => nodes.reduce((total, node) => total + node.votes, 0);
 
 /** The QDevice votes for one side only: the larger one, on a tie the one with the lowest node id (ffsplit). */
 function qdeviceSide(nodes: NodeState[]): number | undefined {
   const sides = new Map<number, NodeState[]>();
   for (const node of nodes.filter((each) => each.powered))
     sides.set(node.side, [...(sides.get(node.side) ?? []), node]);
-  const lowest = (side: NodeState[]) => Math.min(...side.map((node) => node.nodeid));
-  return [...sides].sort(([, a], [, b]) => b.length - a.length || lowest(a) - lowest(b))[0]?.[0];
+  const lowestNodeId = (side: NodeState[]) => Math.min(...side.map((node) => node.nodeid));
+  return [...sides].sort(([, a], [, b]) => b.length - a.length || lowestNodeId(a) - lowestNodeId(b))[0]?.[0];
 }
 
-/** `told`: the expected votes that somebody set with `pvecm expected`. */
+/** `expectedOverride` is the expected votes that somebody set with `pvecm expected`. */
 export function countVotes(
   nodes: Iterable<NodeState>,
   name: string,
   qdevice: Qdevice | undefined,
-  told?: number,
+  expectedOverride?: number,
 ): Votes {
   const all = [...nodes];
   const side = sideOf(all, name);
-  const external = qdevice ? (qdevice.votes ?? 1) : 0;
-  const expected = told ?? sum(all) + external;
+  const qdeviceVotes = qdevice ? (qdevice.votes ?? 1) : 0;
+  const expected = expectedOverride ?? sumVotes(all) + qdeviceVotes;
   const votedFor = qdevice?.connected ? qdeviceSide(all) : undefined;
-  const present = sum(side) + (side.length > 0 && side[0]?.side === votedFor ? external : 0);
+  const present = sumVotes(side) + (side.length > 0 && side[0]?.side === votedFor ? qdeviceVotes : 0);
   const needed = Math.floor(expected / 2) + 1;
   return { expected, present, needed, quorate: present >= needed };
 }

@@ -10,7 +10,7 @@ export interface ReplicationRun {
   /** Epoch seconds. */
   started: number;
   volumes: string[];
-  say: (line: string) => void;
+  log: (line: string) => void;
 }
 
 const snapshotName = (job: ReplicationJob, at: number): string => `__replicate_${job.id}_${at}__`;
@@ -29,15 +29,15 @@ function commonSnapshot(
   if (source.made !== copy.made) return undefined;
   if (state.lastSync > 0 && !state.lostBase) return snapshotName(job, state.lastSync);
   const sent = copy.sent ?? source.sent;
-  const both = guest.snapshots.filter(({ snaptime }) => sent === undefined || snaptime <= sent);
-  const own = both.find(({ name }) => name === guest.parent) ?? both.at(-1);
-  if (own) return own.name;
+  const sentSnapshots = guest.snapshots.filter(({ snaptime }) => sent === undefined || snaptime <= sent);
+  const newest = sentSnapshots.find(({ name }) => name === guest.parent) ?? sentSnapshots.at(-1);
+  if (newest) return newest.name;
   return state.lostBase || sent === undefined ? undefined : snapshotName(job, sent);
 }
 
-/** Throws Proxmox's complaint; then nothing was sent. */
+/** Sends the guest's volumes to the job's target, or throws Proxmox's error. */
 export function sendVolumes(world: World, job: ReplicationJob, run: ReplicationRun): void {
-  const { guest, node, volumes, say, started } = run;
+  const { guest, node, volumes, log, started } = run;
   prepareTarget(world, job, node, `${volumes.join(' ')} --last_sync ${run.state.lastSync}${parentOption(guest)}`);
   for (const volid of volumes) {
     const storage = world.state.storages.get(volid.split(':')[0] ?? '');
@@ -46,30 +46,30 @@ export function sendVolumes(world: World, job: ReplicationJob, run: ReplicationR
   }
   const pairs = volumes.map((volid) => ({
     volid,
-    source: world.volumes.find((each) => each.volid === volid && each.node === node.name) as Volume,
-    copy: world.volumes.find((each) => each.volid === volid && each.node === job.target),
+    source: world.volumes.find((volume) => volume.volid === volid && volume.node === node.name) as Volume,
+    copy: world.volumes.find((volume) => volume.volid === volid && volume.node === job.target),
   }));
   const bases = new Map(
     pairs.flatMap(({ volid, source, copy }) => (copy ? [[volid, commonSnapshot(job, run, source, copy)]] : [])),
   );
-  const stray = [...bases].flatMap(([volid, base]) => (base === undefined ? [volid] : []));
-  if (stray.length > 0)
+  const withoutBase = [...bases].flatMap(([volid, base]) => (base === undefined ? [volid] : []));
+  if (withoutBase.length > 0)
     throw new Error(
-      `No common base snapshot on volume(s) ${stray.join(',')}\nPlease remove the problematic volume(s) from the replication target or delete and re-create the whole job ${job.id}`,
+      `No common base snapshot on volume(s) ${withoutBase.join(',')}\nPlease remove the problematic volume(s) from the replication target or delete and re-create the whole job ${job.id}`,
     );
   const snapshot = snapshotName(job, started);
   const frozen = guest.kind === 'lxc' && guest.running;
-  if (frozen) say('freeze guest filesystem');
-  for (const volid of volumes) say(`create snapshot '${snapshot}' on ${volid}`);
-  if (frozen) say('thaw guest filesystem');
-  say(`using secure transmission, rate limit: ${job.rate === undefined ? 'none' : `${job.rate} MByte/s`}`);
+  if (frozen) log('freeze guest filesystem');
+  for (const volid of volumes) log(`create snapshot '${snapshot}' on ${volid}`);
+  if (frozen) log('thaw guest filesystem');
+  log(`using secure transmission, rate limit: ${job.rate === undefined ? 'none' : `${job.rate} MByte/s`}`);
   for (const { volid, source, copy } of pairs) {
     const base = bases.get(volid);
-    say(base ? `incremental sync '${volid}' (${base} => ${snapshot})` : `full sync '${volid}' (${snapshot})`);
-    mustFit(world, job, { volid, snapshot, base, bytes: copy ? source.used - copy.used : source.used, say });
+    log(base ? `incremental sync '${volid}' (${base} => ${snapshot})` : `full sync '${volid}' (${snapshot})`);
+    assertStreamFits(world, job, { volid, snapshot, base, bytes: copy ? source.used - copy.used : source.used, log });
     if (copy) Object.assign(copy, { used: source.used, size: source.size, sent: started });
     else world.volumes.push({ ...source, node: job.target, sent: started });
-    say(`successfully imported '${volid}'`);
+    log(`successfully imported '${volid}'`);
   }
 }
 
@@ -78,29 +78,33 @@ interface Stream {
   readonly snapshot: string;
   readonly base: string | undefined;
   readonly bytes: number;
-  readonly say: (line: string) => void;
+  readonly log: (line: string) => void;
 }
 
 /** A stream needs some room however little has changed. Its reason is only in the log; the error repeats the command (PVE 9.2). */
-function mustFit(world: World, { target }: ReplicationJob, { volid, snapshot, base, bytes, say }: Stream): void {
+function assertStreamFits(
+  world: World,
+  { target }: ReplicationJob,
+  { volid, snapshot, base, bytes, log }: Stream,
+): void {
   const storage = world.state.storages.get(volid.split(':')[0] ?? '');
   if (!storage || storage.total - world.used(target, storage) >= Math.max(1, bytes)) return;
-  say(`cannot receive ${base ? 'incremental' : 'new filesystem'} stream: out of space`);
-  say(`command 'zfs recv -F -- rpool/data/${volid.split(':')[1]}' failed: exit code 1`);
-  say(`delete previous replication snapshot '${snapshot}' on ${volid}`);
-  const since = base ? ` -base ${base}` : '';
-  const how = `${volid} zfs - -with-snapshots 1 -snapshot ${snapshot}`;
+  log(`cannot receive ${base ? 'incremental' : 'new filesystem'} stream: out of space`);
+  log(`command 'zfs recv -F -- rpool/data/${volid.split(':')[1]}' failed: exit code 1`);
+  log(`delete previous replication snapshot '${snapshot}' on ${volid}`);
+  const baseOption = base ? ` -base ${base}` : '';
+  const exportArgs = `${volid} zfs - -with-snapshots 1 -snapshot ${snapshot}`;
   const ssh = `/usr/bin/ssh -e none -o 'BatchMode=yes' -o 'HostKeyAlias=${target}' root@${world.node(target).ip}`;
   throw new Error(
-    `command 'set -o pipefail && pvesm export ${how}${since} | ${ssh} -- pvesm import ${how} -allow-rename 0${since}' failed: exit code 1`,
+    `command 'set -o pipefail && pvesm export ${exportArgs}${baseOption} | ${ssh} -- pvesm import ${exportArgs} -allow-rename 0${baseOption}' failed: exit code 1`,
   );
 }
 
-/** The first thing that a run asks of the target, by ssh. */
-export function prepareTarget(world: World, job: ReplicationJob, node: NodeState, what: string): void {
+/** A run first contacts its target by SSH. This throws Proxmox's error when the target is unreachable. */
+export function prepareTarget(world: World, job: ReplicationJob, node: NodeState, args: string): void {
   if (world.reaches(node.name, job.target)) return;
   const ip = world.nodes.get(job.target)?.ip;
   throw new Error(
-    `command '/usr/bin/ssh -e none -o 'BatchMode=yes' -o 'HostKeyAlias=${job.target}' -o 'UserKnownHostsFile=/etc/pve/nodes/${job.target}/ssh_known_hosts' -o 'GlobalKnownHostsFile=none' root@${ip} -- pvesr prepare-local-job ${job.id} ${what}' failed: exit code 255`,
+    `command '/usr/bin/ssh -e none -o 'BatchMode=yes' -o 'HostKeyAlias=${job.target}' -o 'UserKnownHostsFile=/etc/pve/nodes/${job.target}/ssh_known_hosts' -o 'GlobalKnownHostsFile=none' root@${ip} -- pvesr prepare-local-job ${job.id} ${args}' failed: exit code 255`,
   );
 }

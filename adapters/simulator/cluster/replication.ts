@@ -1,8 +1,9 @@
+import { MINUTE, toMs, toSeconds } from '../../../src/core/time-units.ts';
 import { seconds } from './clock.ts';
 import { prepareTarget, sendVolumes } from './replication-run.ts';
 import { nextRun, parseSchedule } from './schedule.ts';
 import type { ClusterState, Guest, NodeState, ReplicationJob, ReplicationState } from './state.ts';
-import type { World } from './world.ts';
+import { kindLabel, type World } from './world.ts';
 import { localTime } from './zone.ts';
 
 /** The replication scheduler of every node. Jobs run without task, as in Proxmox. */
@@ -16,7 +17,7 @@ const blankState = (): ReplicationState => ({ lastSync: 0, lastTry: 0, lastNode:
 
 export const stateOn = (node: NodeState, id: string): ReplicationState => node.replication.get(id) ?? blankState();
 
-const disk = /^(rootfs|mp\d+|scsi\d+|virtio\d+|sata\d+|ide\d+|efidisk0|tpmstate0|vmstate|unused\d+)$/;
+const DISK_KEY = /^(rootfs|mp\d+|scsi\d+|virtio\d+|sata\d+|ide\d+|efidisk0|tpmstate0|vmstate|unused\d+)$/;
 
 /**
  * Volumes that would be sent, those of snapshots and unused ones too; throws Proxmox's complaint for one that cannot
@@ -24,15 +25,15 @@ const disk = /^(rootfs|mp\d+|scsi\d+|virtio\d+|sata\d+|ide\d+|efidisk0|tpmstate0
  */
 export function replicatable(world: World, state: ClusterState, guest: Guest): string[] {
   const configs = [guest.config, ...guest.snapshots.map(({ config }) => config)];
-  const disks = configs.flatMap((config) => Object.entries(config).filter(([key]) => disk.test(key)));
+  const disks = configs.flatMap((config) => Object.entries(config).filter(([key]) => DISK_KEY.test(key)));
   const volumes = new Set<string>();
   for (const [, value] of disks) {
     const [volid = '', ...rest] = String(value).split(',');
     if (rest.includes('replicate=0') || rest.includes('media=cdrom')) continue;
-    if (volid.startsWith('/')) throw new Error(unsendable(guest, volid));
+    if (volid.startsWith('/')) throw new Error(unreplicablePathError(guest, volid));
     const storage = state.storages.get(volid.split(':')[0] ?? '');
     if (storage?.shared) continue;
-    const volume = world.volumes.find((each) => each.volid === volid && each.node === guest.node);
+    const volume = world.volumes.find((candidate) => candidate.volid === volid && candidate.node === guest.node);
     if (volume && volume.vmid !== guest.vmid) continue;
     if (storage?.type !== 'zfspool') throw new Error(`missing replicate feature on volume '${volid}'`);
     if (volume) volumes.add(volid);
@@ -40,24 +41,29 @@ export function replicatable(world: World, state: ClusterState, guest: Guest): s
   return [...volumes].sort();
 }
 
-const unsendable = ({ kind }: Guest, path: string): string =>
-  kind === 'qemu'
-    ? `unable to replicate local file/device '${path}'`
-    : `unable to replicate mountpoint type '${path.startsWith('/dev/') ? 'device' : 'bind'}'`;
+function unreplicablePathError({ kind }: Guest, path: string): string {
+  if (kind === 'qemu') return `unable to replicate local file/device '${path}'`;
+  const type = path.startsWith('/dev/') ? 'device' : 'bind';
+  return `unable to replicate mountpoint type '${type}'`;
+}
 
-/** After a guest moved to its replica, the job turns round: the old source becomes the target. */
+/** After a guest has moved to its replica, the job reverses its direction: the old source becomes the target. */
 export function settle(job: ReplicationJob, guest: Guest): void {
   if (job.source === guest.node) return;
   if (job.target === guest.node && job.source !== undefined) job.target = job.source;
   job.source = guest.node;
 }
 
-/** Epoch seconds; 1 while marked for removal, 0 when failing and the target is away. */
+/**
+ * Returns the next run in epoch seconds: 1 while the job is marked for removal, 0 when it fails and its target is
+ * unreachable.
+ */
 export function nextSync(job: ReplicationJob, state: ReplicationState, targetOnline: boolean, zone = 'UTC'): number {
   if (job.removeJob) return 1;
   if (state.failCount > 0) {
     if (!targetOnline) return 0;
-    return state.lastTry + (state.failCount <= 3 ? 300 * state.failCount : 1800);
+    if (state.failCount > 3) return state.lastTry + 30 * MINUTE;
+    return state.lastTry + state.failCount * 5 * MINUTE;
   }
   const schedule = parseSchedule(job.schedule ?? '*/15');
   return schedule ? nextRun(schedule, state.lastTry, zone) : 0;
@@ -76,7 +82,7 @@ export class ReplicationScheduler {
   /** What each node's scheduler does at a full minute. */
   round(): void {
     const { nodes, state } = this.#world;
-    this.#forget();
+    this.#forgetMovedJobs();
     for (const job of [...state.jobs.values()]) {
       const guest = state.guests.get(job.guest);
       // It waits until the guest is there again, as after a restore that broke off.
@@ -90,7 +96,7 @@ export class ReplicationScheduler {
   }
 
   /** A node remembers only jobs of guests that are on it. */
-  #forget(): void {
+  #forgetMovedJobs(): void {
     const { nodes, state } = this.#world;
     for (const node of nodes.values()) {
       if (!node.powered || !this.#world.quorate(node.name)) continue;
@@ -101,7 +107,7 @@ export class ReplicationScheduler {
     }
   }
 
-  /** With the target away neither the copy nor the job goes, and each minute is one more failure. */
+  /** While the target is unreachable both the copy and the job stay, and each minute adds one failure. */
   #remove(job: ReplicationJob, guest: Guest, node: NodeState): void {
     const state = stateOn(node, job.id);
     if (job.removeJob === 'full') {
@@ -110,8 +116,8 @@ export class ReplicationScheduler {
         prepareTarget(this.#world, job, node, `--scan ${[...new Set(storages)].join(',')} --last_sync 1 --force`);
       } catch (error) {
         node.replication.set(job.id, state);
-        this.#begin(job, guest, state)(`start job removal - mode 'full'`);
-        this.#failed(job, node, state, seconds(this.#world.clock), (error as Error).message);
+        this.#startLog(job, guest, state)(`start job removal - mode 'full'`);
+        this.#recordFailure(job, node, state, seconds(this.#world.clock), (error as Error).message);
         return;
       }
       for (const volume of [...this.#world.volumes]) {
@@ -142,13 +148,13 @@ export class ReplicationScheduler {
 
   #finish(job: ReplicationJob, guest: Guest, node: NodeState, state: ReplicationState, started: number): void {
     const world = this.#world;
-    const say = this.#begin(job, guest, state);
+    const log = this.#startLog(job, guest, state);
     try {
       const volumes = replicatable(world, world.state, guest);
-      say(`volumes => ${volumes.join(',')}`);
-      sendVolumes(this.#world, job, { guest, node, state, started, volumes, say });
+      log(`volumes => ${volumes.join(',')}`);
+      sendVolumes(this.#world, job, { guest, node, state, started, volumes, log });
       for (const volid of volumes)
-        for (const told of world.onReplicated) told(job.id, volid, node.name, job.target, started);
+        for (const listener of world.onReplicated) listener(job.id, volid, node.name, job.target, started);
       Object.assign(state, {
         lastSync: started,
         lastTry: started,
@@ -157,51 +163,51 @@ export class ReplicationScheduler {
         lostBase: undefined,
         lastNode: node.name,
       });
-      say('end replication job');
+      log('end replication job');
     } catch (error) {
-      this.#failed(job, node, state, started, (error as Error).message);
+      this.#recordFailure(job, node, state, started, (error as Error).message);
     }
   }
 
-  #begin(job: ReplicationJob, guest: Guest, state: ReplicationState): (line: string) => void {
+  #startLog(job: ReplicationJob, guest: Guest, state: ReplicationState): (line: string) => void {
     const world = this.#world;
-    state.duration = Math.max(0.05, (world.clock.now() - (state.runningSince ?? world.clock.now())) / 1000);
+    state.duration = Math.max(0.05, toSeconds(world.clock.now() - (state.runningSince ?? world.clock.now())));
     state.runningSince = undefined;
     state.log = [];
-    const say = (line: string) => state.log.push(`${localTime(world)} ${job.id}: ${line}`);
-    say('start replication job');
-    say(`guest => ${guest.kind === 'lxc' ? 'CT' : 'VM'} ${guest.vmid}, running => ${guest.running ? 1 : 0}`);
-    return say;
+    const log = (line: string) => state.log.push(`${localTime(world)} ${job.id}: ${line}`);
+    log('start replication job');
+    log(`guest => ${kindLabel(guest)} ${guest.vmid}, running => ${guest.running ? 1 : 0}`);
+    return log;
   }
 
-  #failed(job: ReplicationJob, node: NodeState, state: ReplicationState, started: number, error: string): void {
+  #recordFailure(job: ReplicationJob, node: NodeState, state: ReplicationState, started: number, error: string): void {
     Object.assign(state, { lastTry: started, failCount: state.failCount + 1, error });
     // Only the first line of several has the time.
     state.log.push(...`${localTime(this.#world)} ${job.id}: end replication job with error: ${error}`.split('\n'));
     this.#notify(job, node, state);
   }
 
-  /** At the first, second and third failure, then hardly ever; never when it works again (PVE 9.2). */
+  /** Proxmox notifies at the first three failures, then at every 48th, and never when the job works again (PVE 9.2). */
   #notify(job: ReplicationJob, node: NodeState, { failCount, lastSync, error }: ReplicationState): void {
     if (failCount > 3 && failCount % 48 !== 0) return;
-    const message = [
+    const lines = [
       `Replication job '${job.id}' with target '${job.target}' and schedule '${job.schedule ?? '*/15'}' failed!`,
       '',
-      `Last successful sync: ${localTime(this.#world, lastSync * 1000)}`,
+      `Last successful sync: ${localTime(this.#world, toMs(lastSync))}`,
       'Next sync try: ERROR',
       `Failure count: ${failCount}`,
       '',
-      ...(failCount === 3
-        ? ['Note: The system  will now reduce the frequency of error reports, as the job', 'appears to be stuck.']
-        : []),
-      'Error:',
-      error ?? '',
-      '',
-      '',
-    ].join('\n');
+    ];
+    if (failCount === 3)
+      lines.push(
+        'Note: The system  will now reduce the frequency of error reports, as the job',
+        'appears to be stuck.',
+      );
+    lines.push('Error:', error ?? '', '', '');
+    const message = lines.join('\n');
     const fields = { 'job-id': job.id, hostname: node.name };
-    for (const tell of this.#world.onNotice)
-      tell({ type: 'replication', severity: 'error', title: `Replication Job: '${job.id}' failed `, message, fields });
+    for (const send of this.#world.onNotice)
+      send({ type: 'replication', severity: 'error', title: `Replication Job: '${job.id}' failed `, message, fields });
   }
 
   stop(): void {

@@ -1,3 +1,4 @@
+import { DAY, HOUR, MINUTE, toMs, toSeconds } from '../../../src/core/time-units.ts';
 import { offsetOf } from './zone.ts';
 
 /**
@@ -12,8 +13,8 @@ export interface Schedule {
   utc: boolean;
 }
 
-const dayNames = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'];
-const named: Record<string, string> = {
+const DAY_NAMES = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'];
+const NAMED_SCHEDULES: Record<string, string> = {
   minutely: '*:*',
   hourly: '*:00',
   daily: '00:00',
@@ -27,32 +28,35 @@ const named: Record<string, string> = {
 };
 
 function parseField(text: string, min: number, max: number): Set<number> | undefined {
-  const out = new Set<number>();
+  const values = new Set<number>();
   for (const part of text.split(',')) {
     const match = /^(?:(\*)|(\d+)(?:\.\.(\d+))?)?(?:\/(\d+))?$/.exec(part);
     if (!match || part === '') return undefined;
-    const step = match[4] === undefined ? undefined : Number(match[4]);
-    const start = match[2] === undefined ? min : Number(match[2]);
-    const end = match[3] !== undefined ? Number(match[3]) : match[2] === undefined || step !== undefined ? max : start;
+    const [, , firstText, lastText, stepText] = match;
+    const step = stepText === undefined ? undefined : Number(stepText);
+    const start = Number(firstText ?? min);
+    const isSingleValue = firstText !== undefined && step === undefined;
+    const defaultEnd = isSingleValue ? start : max;
+    const end = Number(lastText ?? defaultEnd);
     if (start < min || end > max || start > end || step === 0) return undefined;
-    for (let value = start; value <= end; value += step ?? 1) out.add(value);
+    for (let value = start; value <= end; value += step ?? 1) values.add(value);
   }
-  return out;
+  return values;
 }
 
 function parseWeekdays(text: string): Set<number> | undefined {
-  const out = new Set<number>();
+  const values = new Set<number>();
   for (const part of text.toLowerCase().split(',')) {
-    const ends = part.split('..').map((name) => (/^[a-z]{3,}$/.test(name) ? dayNames.indexOf(name.slice(0, 3)) : -1));
+    const ends = part.split('..').map((name) => (/^[a-z]{3,}$/.test(name) ? DAY_NAMES.indexOf(name.slice(0, 3)) : -1));
     if (ends.length > 2 || ends.includes(-1)) return undefined;
     const from = ends[0] as number;
     const to = ends[1] ?? from;
     for (let day = from; ; day = (day + 1) % 7) {
-      out.add(day);
+      values.add(day);
       if (day === to) break;
     }
   }
-  return out;
+  return values;
 }
 
 function parseDate(text: string): Schedule['date'] | undefined {
@@ -66,8 +70,8 @@ function parseDate(text: string): Schedule['date'] | undefined {
 }
 
 export function parseSchedule(text: string): Schedule | undefined {
-  const words = (named[text.trim().toLowerCase()] ?? text).trim().split(/\s+/);
-  const schedule: Schedule = { hours: parseField('*', 0, 23)!, minutes: new Set([0]), utc: false };
+  const words = (NAMED_SCHEDULES[text.trim().toLowerCase()] ?? text).trim().split(/\s+/);
+  const schedule: Schedule = { hours: new Set(Array(24).keys()), minutes: new Set([0]), utc: false };
   if (words.at(-1)?.toUpperCase() === 'UTC') {
     schedule.utc = true;
     words.pop();
@@ -101,23 +105,24 @@ export function parseSchedule(text: string): Schedule | undefined {
  * (proxmox-time 2.1 with glibc).
  */
 export function nextRun(schedule: Schedule, after: number, zone = 'UTC'): number {
-  let at = Math.floor(after / 60) * 60 + 60;
-  const end = after + 5 * 366 * 86400;
+  let at = Math.floor(after / MINUTE) * MINUTE + MINUTE;
+  const end = after + 5 * 366 * DAY;
   const { weekdays, date, hours, minutes, utc } = schedule;
   while (at < end) {
-    const offset = utc ? 0 : offsetOf(zone, at * 1000) / 1000;
-    const time = new Date((at + offset) * 1000);
-    const isSecond = !utc && offsetOf(zone, (at - 3600) * 1000) / 1000 > offset;
-    const dayFits =
+    const offset = utc ? 0 : toSeconds(offsetOf(zone, toMs(at)));
+    const time = new Date(toMs(at + offset));
+    const isRepeatedHour = !utc && toSeconds(offsetOf(zone, toMs(at - HOUR))) > offset;
+    const dayMatches =
       (!weekdays || weekdays.has(time.getUTCDay())) &&
       (!date ||
         (date.day.has(time.getUTCDate()) &&
           date.month.has(time.getUTCMonth() + 1) &&
           (!date.year || date.year.has(time.getUTCFullYear()))));
     // Where clocks change, a whole day may be longer or shorter: the last hours are taken one by one.
-    if (!dayFits && time.getUTCHours() < 20) at += 3600 * (20 - time.getUTCHours()) - 60 * time.getUTCMinutes();
-    else if (!dayFits || isSecond || !hours.has(time.getUTCHours())) at += 3600 - 60 * time.getUTCMinutes();
-    else if (!minutes.has(time.getUTCMinutes())) at += 60;
+    if (!dayMatches && time.getUTCHours() < 20) at += HOUR * (20 - time.getUTCHours()) - MINUTE * time.getUTCMinutes();
+    else if (!dayMatches || isRepeatedHour || !hours.has(time.getUTCHours()))
+      at += HOUR - MINUTE * time.getUTCMinutes();
+    else if (!minutes.has(time.getUTCMinutes())) at += MINUTE;
     else return at;
   }
   return 0;

@@ -1,6 +1,9 @@
 import type { MappingSpec, VnetSpec } from './types.ts';
 
-/** What a world is made of at run time. Plain data: a node that loses quorum keeps a copy of it, frozen. */
+/**
+ * These types are the simulated cluster at run time. They are plain data, because a node that loses quorum keeps a
+ * frozen copy.
+ */
 
 export interface Snapshot {
   name: string;
@@ -9,7 +12,7 @@ export interface Snapshot {
   parent?: string;
   /** `prepare` while being made, `delete` while being deleted, and for good when that was cut off. */
   snapstate?: string;
-  /** Holds the memory too. */
+  /** The snapshot includes the VM's memory. */
   vmstate?: boolean;
   config: Record<string, string | number>;
 }
@@ -20,7 +23,7 @@ export interface Guest {
   node: string;
   /** Keys as in the configuration file, without `lock` and `digest`. Its raw lines are one text, under `lxc`. */
   config: Record<string, string | number>;
-  /** Settings that wait for its next start; null: one that then goes. */
+  /** Settings that wait for the guest's next start. A null removes the setting then. */
   pending?: Record<string, string | number | null>;
   lock?: string;
   running: boolean;
@@ -29,7 +32,7 @@ export interface Guest {
   startedAt?: number;
   /** Oldest first. */
   snapshots: Snapshot[];
-  /** The snapshot it has gone on from. */
+  /** The snapshot from which the guest's current state descends. */
   parent?: string;
   /** Snapshots of its disks that were made with zfs on the node, which no API shows. Epoch seconds. */
   onDisk?: { name: string; at: number }[];
@@ -101,7 +104,10 @@ export interface HaService {
   maintenance_node?: string | undefined;
 }
 
-/** Of a node that reboots, that is switched off, and of either where `shutdown_policy` is `migrate`. */
+/**
+ * `restart` is a node that reboots, `shutdown` one that is switched off, and `maintenance` either where
+ * `shutdown_policy` is `migrate`.
+ */
 export type LrmMode = 'restart' | 'shutdown' | 'maintenance';
 
 export interface HaManager {
@@ -112,11 +118,11 @@ export interface HaManager {
   /** When each node was last seen by the manager, epoch milliseconds. */
   unknownSince: Record<string, number>;
   services: Record<string, HaService>;
-  /** What was asked of nodes; empty, and still there, once that is over. */
+  /** The requests to each node. An entry stays, empty, once its request has ended. */
   requests: Record<string, { maintenance?: 1 }>;
-  /** Not yet taken up by the manager (/etc/pve/ha/crm_commands). */
+  /** Orders that the manager has not yet taken up (/etc/pve/ha/crm_commands). */
   orders: { node: string; maintenance: boolean }[];
-  /** Node to the last write of its LRM. */
+  /** By node, what its LRM wrote last. */
   lrm: Record<string, { state: string; mode: string; timestamp: number }>;
 }
 
@@ -160,7 +166,7 @@ export interface Storage {
   total: number;
   used: number;
   path?: string;
-  /** Of ZFS: the data set that holds its volumes, where that is not named as the storage is. */
+  /** The ZFS data set that holds its volumes, if that is not named like the storage. */
   pool?: string;
   /** Where its server is: `server`, `export` … */
   place?: Readonly<Record<string, string>>;
@@ -168,7 +174,7 @@ export interface Storage {
   keep?: string;
   /** It does not answer: its content cannot be read, and nothing is written to it. */
   offline?: boolean;
-  /** Epoch milliseconds. Its last numbers are shown for five minutes more. */
+  /** When it went offline, in epoch milliseconds. Its last numbers are shown for five more minutes. */
   offlineSince?: number;
 }
 
@@ -224,18 +230,18 @@ export interface Volume {
   /** Bytes. */
   size: number;
   used: number;
-  /** Of `used`: bytes that several snapshots hold together, so that they count for none of them. */
+  /** The bytes of `used` that several snapshots hold together, so that they count for none of them. */
   sharedBySnapshots?: number;
   /** Its data set is not mounted on the node. */
   unmounted?: boolean;
   ctime: number;
   notes?: string;
   protected?: boolean;
-  /** Which disk it is, whatever its name: copies share it. Missing: made before the world began. */
+  /** Identifies the disk whatever its name, and copies share it. It is missing on disks older than the simulation. */
   made?: string;
-  /** Of a replica: when it was last sent here, in epoch seconds. */
+  /** When a replica was last sent here, in epoch seconds. */
   sent?: number;
-  /** Of a backup: the guest's configuration then; without it, as it is now. */
+  /** The guest's configuration in a backup. Without it the current one is used. */
   config?: string;
 }
 
@@ -262,7 +268,7 @@ export interface NodeState {
   memory: number;
   bridges: { iface: string; cidr?: string }[];
   powered: boolean;
-  /** While it shuts down or reboots in order: what its LRM says. */
+  /** What its LRM reports while the node shuts down or reboots cleanly. */
   lrmMode?: LrmMode | undefined;
   /** Health of ZFS pools that are not ONLINE. */
   pools?: Map<string, string>;
@@ -272,7 +278,7 @@ export interface NodeState {
   besides?: Map<string, number>;
   /** By pool: disks that ZFS has given up. */
   faulted?: Map<string, string>;
-  /** By pool: errors in its data that no copy could mend. */
+  /** By pool, the number of data errors that no copy could repair. */
   damaged?: Map<string, number>;
   /** Epoch seconds. */
   certificateEnds?: number;

@@ -7,7 +7,7 @@ import type { World } from './world.ts';
 export interface TaskRun {
   readonly upid: string;
   log(line: string): void;
-  /** A warning: the task ends `WARNINGS: n`. */
+  /** Logs a warning, so that the task ends `WARNINGS: n`. */
   warn(line: string): void;
   /**
    * Lets `share` of a task's usual time pass. `stage` names the point, so that a test can kill the task there.
@@ -18,7 +18,7 @@ export interface TaskRun {
 
 export type TaskWork = (run: TaskRun) => Promise<void>;
 
-interface Running {
+interface TaskControls {
   interrupt: (error: Error) => void;
   kill: () => void;
 }
@@ -30,15 +30,15 @@ const rootCaller: Caller = { full: 'root@pam', user: 'root@pam' };
 export class Tasks {
   readonly #world: World;
   readonly #faults: Faults;
-  readonly #ms: number;
+  readonly #usualMs: number;
   readonly #byNode = new Map<string, Task[]>();
-  readonly #running = new Map<string, Running>();
+  readonly #running = new Map<string, TaskControls>();
   #pid = 1200;
 
   constructor(world: World, faults: Faults, ms: number) {
     this.#world = world;
     this.#faults = faults;
-    this.#ms = ms;
+    this.#usualMs = ms;
     world.onPowerLoss.push((node) => {
       for (const task of this.of(node.name)) if (task.status === 'running') this.kill(task.upid);
     });
@@ -79,14 +79,14 @@ export class Tasks {
       status: 'running',
     };
     this.#byNode.set(spec.node, [task, ...this.of(spec.node)]);
-    void this.#drive(task, work).then(ended);
+    void this.#runToEnd(task, work).then(ended);
     return upid;
   }
 
-  async #drive(task: Task, work: TaskWork): Promise<void> {
+  async #runToEnd(task: Task, work: TaskWork): Promise<void> {
     const fault = this.#faults.takeTask(task);
     let warnings = 0;
-    const controls: Running = { interrupt: () => {}, kill: () => {} };
+    const controls: TaskControls = { interrupt: () => {}, kill: () => {} };
     this.#running.set(task.upid, controls);
     const run: TaskRun = {
       upid: task.upid,
@@ -98,9 +98,9 @@ export class Tasks {
       pass: (share, stage) => this.#pass(task, controls, share, stage, fault),
     };
     controls.kill = () => this.#end(task, 'unexpected status');
-    const delayed = fault?.delayMs;
+    const delayMs = fault?.delayMs;
     try {
-      if (delayed !== undefined) await this.#sleep(task, controls, delayed);
+      if (delayMs !== undefined) await this.#sleep(task, controls, delayMs);
       if (fault?.fail !== undefined && !fault.stage) throw new Error(fault.fail);
       await work(run);
       for (const line of fault?.warnings ?? []) run.warn(line);
@@ -110,17 +110,23 @@ export class Tasks {
     }
   }
 
-  #pass(task: Task, controls: Running, share: number, stage: string | undefined, fault?: TaskFault): Promise<void> {
-    const here = fault && (fault.stage === undefined || fault.stage === stage);
-    if (here && fault.kill) {
+  #pass(
+    task: Task,
+    controls: TaskControls,
+    share: number,
+    stage: string | undefined,
+    fault?: TaskFault,
+  ): Promise<void> {
+    const isFaultStage = fault && (fault.stage === undefined || fault.stage === stage);
+    if (isFaultStage && fault.kill) {
       this.kill(task.upid);
       return new Promise(() => {});
     }
-    if (here && fault.fail !== undefined) return Promise.reject(new Error(fault.fail));
-    return this.#sleep(task, controls, share * this.#ms);
+    if (isFaultStage && fault.fail !== undefined) return Promise.reject(new Error(fault.fail));
+    return this.#sleep(task, controls, share * this.#usualMs);
   }
 
-  #sleep(task: Task, controls: Running, ms: number): Promise<void> {
+  #sleep(task: Task, controls: TaskControls, ms: number): Promise<void> {
     return new Promise((resolve, reject) => {
       const cancel = this.#world.clock.after(ms, () => {
         if (task.status === 'running') resolve();
@@ -143,16 +149,16 @@ export class Tasks {
     task.exitstatus = exitstatus;
     this.#running.delete(task.upid);
     if (exitstatus === 'unexpected status') return;
-    const good = exitstatus === 'OK' || exitstatus.startsWith('WARNINGS: ');
-    task.log.push(good ? `TASK ${exitstatus}` : `TASK ERROR: ${exitstatus}`);
+    const succeeded = exitstatus === 'OK' || exitstatus.startsWith('WARNINGS: ');
+    task.log.push(succeeded ? `TASK ${exitstatus}` : `TASK ERROR: ${exitstatus}`);
   }
 
-  /** SIGKILL: nothing is cleaned up, the status is `unexpected status`. */
+  /** Acts like SIGKILL: nothing is cleaned up, and the status is `unexpected status`. */
   kill(upid: string): void {
     this.#running.get(upid)?.kill();
   }
 
-  /** What DELETE /nodes/N/tasks/UPID does: the work gets an error and cleans up. */
+  /** Acts like DELETE /nodes/N/tasks/UPID: the work gets an error and cleans up. */
   interrupt(upid: string): void {
     this.#running.get(upid)?.interrupt(new Error('received interrupt'));
   }

@@ -1,4 +1,4 @@
-/** What a world can be made of. Everything is plain data, so that a test can write its own world down. */
+/** These types describe a cluster to simulate. They are plain data, so that a test can write its own. */
 
 export type Pve = '8.4' | '9.2';
 
@@ -52,7 +52,7 @@ export interface StorageSpec {
   /** Bytes in use before any volume of the world. */
   used?: number;
   path?: string;
-  /** Of ZFS: the data set that holds its volumes, where that is not named as the storage is. */
+  /** The ZFS data set that holds its volumes, if that is not named like the storage. */
   pool?: string;
   /** Where its server is: `server`, `export` … */
   place?: Readonly<Record<string, string>>;
@@ -74,7 +74,7 @@ export interface GuestSpec {
   running?: boolean;
   /** Configuration keys as Proxmox names them; they win over what is derived from the rest. */
   config?: Record<string, string | number>;
-  /** Settings that wait for its next start; null: one that then goes. */
+  /** Settings that wait for the guest's next start. A null removes the setting then. */
   pending?: Record<string, string | number | null>;
   storage?: string;
   /** GiB of the first disk. */
@@ -109,7 +109,7 @@ export interface HaSpec {
   failback?: boolean;
 }
 
-/** 9.2: a rule; 8.4: served as the group of the same nodes. */
+/** Proxmox 9.2 serves this as a rule, and 8.4 as a group of the same nodes. */
 export interface HaRuleSpec {
   name: string;
   /** `ovh2:2,ovh3:1` */
@@ -167,7 +167,7 @@ export interface BackupJobSpec {
 }
 
 export interface WorldSpec {
-  /** Undefined: a stand-alone host without cluster. */
+  /** The cluster's name; undefined for a stand-alone host. */
   cluster?: string;
   nodes: NodeSpec[];
   storages: StorageSpec[];
@@ -193,7 +193,7 @@ export interface WorldSpec {
 
 /** Who calls: `root@pam!rt` acts as `root@pam`. */
 export interface Caller {
-  /** With the token, as in UPIDs. */
+  /** The user with the token's name, as UPIDs have it. */
   full: string;
   user: string;
   tokenid?: string;

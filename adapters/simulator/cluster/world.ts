@@ -18,27 +18,35 @@ export class World {
   readonly nodes: Map<string, NodeState>;
   readonly volumes: Volume[];
   readonly nextIdFrom: number;
-  /** Of every node's clock. */
+  /** The time zone of every node. */
   readonly zone: string;
   qdevice: Qdevice | undefined;
-  /** Told when a node loses its power, when it comes back, and when the reachability of any node changed. */
+  /**
+   * These are called when a node loses its power, when it comes back, and when the reachability of any node changes.
+   */
   readonly onPowerLoss: NodeLoss[] = [];
   readonly onPowerUp: NodeLoss[] = [];
   readonly onReachability: (() => void)[] = [];
-  /** Told when a node is to shut down or reboot in order. */
+  /** These are called when a node is asked to shut down or reboot cleanly. */
   readonly onPowerCommand: ((node: NodeState, command: 'reboot' | 'shutdown') => void)[] = [];
-  /** What a node would send to its notification targets. */
+  /** These get what a node would send to its notification targets. */
   readonly onNotice: ((notice: Notice) => void)[] = [];
-  /** Ceph's own words, when there is a Ceph. */
+  /** Ceph's own answers, if the cluster has Ceph. */
   ceph?: object;
   cephPools?: readonly object[];
   cephMap?: string;
-  /** Told when a guest went back to a snapshot, and when a volume was sent to another node (epoch seconds). */
+  /** These are called when a guest was rolled back to a snapshot. */
   readonly onRollback: ((guest: Guest, snapshot: string) => void)[] = [];
-  #expected: number | undefined;
-  /** `ovh2/1`: corosync links that are unplugged. */
+  #expectedVotes: number | undefined;
+  /** The unplugged corosync links, such as `ovh2/1`. */
   readonly cutLinks = new Set<string>();
-  readonly onReplicated: ((job: string, volid: string, source: string, target: string, at: number) => void)[] = [];
+  /** These are called when a volume was sent to another node; `at` is in epoch seconds. */ readonly onReplicated: ((
+    job: string,
+    volid: string,
+    source: string,
+    target: string,
+    at: number,
+  ) => void)[] = [];
 
   constructor(
     parts: Pick<World, 'pve' | 'clock' | 'cluster' | 'state' | 'nodes' | 'volumes' | 'nextIdFrom' | 'zone' | 'qdevice'>,
@@ -65,12 +73,12 @@ export class World {
   }
 
   votes(name: string): Votes {
-    return countVotes(this.nodes.values(), name, this.qdevice, this.#expected);
+    return countVotes(this.nodes.values(), name, this.qdevice, this.#expectedVotes);
   }
 
-  /** `pvecm expected`, until more votes than that are there again. */
+  /** Acts like `pvecm expected`, which holds until more votes than that are present again. */
   expect(votes: number): void {
-    this.#expected = votes;
+    this.#expectedVotes = votes;
     this.recount();
   }
 
@@ -93,7 +101,7 @@ export class World {
   unplug(name: string): void {
     const node = this.node(name);
     if (!node.powered) return;
-    this.#remember(node);
+    this.#recordLastSeen(node);
     node.powered = false;
     for (const guest of this.state.guests.values()) if (guest.node === name) haltGuest(guest);
     node.strays.clear();
@@ -110,14 +118,14 @@ export class World {
     node.lost = undefined;
     node.bootedAt = this.clock.now();
     this.recount();
-    for (const up of this.onPowerUp) up(node);
+    for (const listener of this.onPowerUp) listener(node);
   }
 
   /** Splits the network: nodes of different groups do not see each other. Nodes not named form one more group. */
   partition(groups: string[][]): void {
     for (const node of this.nodes.values()) {
       node.side = groups.findIndex((group) => group.includes(node.name));
-      this.#remember(node);
+      this.#recordLastSeen(node);
     }
     this.recount();
   }
@@ -130,7 +138,7 @@ export class World {
     this.recount();
   }
 
-  /** Only its configuration goes to another node: what still runs on the old one runs on, seen by nobody. */
+  /** Moves only the guest's configuration. If it runs on the old node, it keeps running there unseen. */
   reassign(guest: Guest, to: string): void {
     const from = this.node(guest.node);
     if (guest.running && from.powered) from.strays.add(guest.vmid);
@@ -152,7 +160,7 @@ export class World {
   /** Bytes in use on that node's view of a storage. */
   used(node: string, storage: Storage): number {
     const volumes = this.volumesOn(node, storage.id).reduce((total, volume) => total + volume.used, 0);
-    return Math.min(storage.total, storage.used + volumes + (this.#filled.get(placeOf(node, storage)) ?? 0));
+    return Math.min(storage.total, storage.used + volumes + (this.#filled.get(storageKey(node, storage)) ?? 0));
   }
 
   readonly #filled = new Map<string, number>();
@@ -161,15 +169,15 @@ export class World {
   fill(node: string, storageId: string, free = 0): void {
     const storage = this.state.storages.get(storageId);
     if (!storage) throw new Error(`this world has no storage ${storageId}`);
-    this.#filled.delete(placeOf(node, storage));
-    this.#filled.set(placeOf(node, storage), Math.max(0, storage.total - free - this.used(node, storage)));
+    this.#filled.delete(storageKey(node, storage));
+    this.#filled.set(storageKey(node, storage), Math.max(0, storage.total - free - this.used(node, storage)));
   }
 
   /** Takes away what {@link fill} has added. */
   drain(node: string, storageId: string): void {
     const storage = this.state.storages.get(storageId);
     if (!storage) throw new Error(`this world has no storage ${storageId}`);
-    this.#filled.delete(placeOf(node, storage));
+    this.#filled.delete(storageKey(node, storage));
   }
 
   dropVolume(volid: string, node?: string): void {
@@ -181,8 +189,8 @@ export class World {
     }
   }
 
-  /** What the others saw last of a node that they are about to lose. */
-  #remember(node: NodeState): void {
+  /** Records what the other nodes last saw of a node that they are about to lose. */
+  #recordLastSeen(node: NodeState): void {
     if (node.lost) return;
     const running = [...this.state.guests.values()].filter((guest) => guest.node === node.name && guest.running);
     node.lost = { at: this.clock.now(), running: new Map(running.map((guest) => [guest.vmid, guest.startedAt ?? 0])) };
@@ -190,17 +198,17 @@ export class World {
 
   /** A node that lost quorum keeps what it knew; one that has it again forgets that copy. */
   recount(): void {
-    const most = Math.max(...[...this.nodes.keys()].map((name) => this.votes(name).present));
-    if (this.#expected !== undefined && most > this.#expected) this.#expected = most;
+    const mostVotes = Math.max(...[...this.nodes.keys()].map((name) => this.votes(name).present));
+    if (this.#expectedVotes !== undefined && mostVotes > this.#expectedVotes) this.#expectedVotes = mostVotes;
     for (const node of this.nodes.values()) {
       if (!node.powered || this.quorate(node.name)) node.frozen = undefined;
       else node.frozen ??= structuredClone(this.state);
     }
-    for (const changed of this.onReachability) changed();
+    for (const listener of this.onReachability) listener();
   }
 }
 
-const placeOf = (node: string, { id, shared }: Storage): string => (shared ? id : `${node}/${id}`);
+const storageKey = (node: string, { id, shared }: Storage): string => (shared ? id : `${node}/${id}`);
 
 export function haltGuest(guest: Guest): void {
   guest.running = false;
@@ -213,19 +221,20 @@ export function digestOf(content: unknown): string {
   return createHash('sha1').update(JSON.stringify(content)).digest('hex');
 }
 
-export const guestDigest = (guest: Guest): string =>
-  digestOf([
-    Object.entries(guest.config).sort(([a], [b]) => (a < b ? -1 : 1)),
-    guest.lock,
-    guest.snapshots.map((each) => each.name),
-    ...(guest.pending ? [guest.pending] : []),
-  ]);
+export function guestDigest(guest: Guest): string {
+  const settings = Object.entries(guest.config).sort(([a], [b]) => (a < b ? -1 : 1));
+  const content: unknown[] = [settings, guest.lock, guest.snapshots.map(({ name }) => name)];
+  if (guest.pending) content.push(guest.pending);
+  return digestOf(content);
+}
 
-export const guestName = (guest: Guest): string =>
-  String(
-    guest.config[guest.kind === 'lxc' ? 'hostname' : 'name'] ??
-      (guest.kind === 'lxc' ? `CT${guest.vmid}` : `VM ${guest.vmid}`),
-  );
+export function guestName({ kind, config, vmid }: Guest): string {
+  if (kind === 'lxc') return String(config.hostname ?? `CT${vmid}`);
+  return String(config.name ?? `VM ${vmid}`);
+}
+
+/** Proxmox's logs and errors call a guest `CT` or `VM`. */
+export const kindLabel = ({ kind }: Guest): string => (kind === 'lxc' ? 'CT' : 'VM');
 
 /** `ct:103` */
 export const sidOf = (guest: Pick<Guest, 'kind' | 'vmid'>): string =>

@@ -1,19 +1,20 @@
+import { HOUR, MINUTE, toMs } from '../../../src/core/time-units.ts';
 import type { World } from './world.ts';
 
-/** The nodes' own time. Zones differ from UTC by whole quarters of an hour, and clocks change on one. */
-const QUARTER = 900_000;
+/** Offsets are cached by quarter of an hour: zones differ from UTC by whole quarters, and clocks change on one. */
+const QUARTER_HOUR_MS = toMs(15 * MINUTE);
 const offsets = new Map<string, number>();
 
 /** Milliseconds that clocks there are ahead of UTC at that moment. */
 export function offsetOf(zone: string, at: number): number {
   if (zone === 'UTC') return 0;
-  const quarter = Math.floor(at / QUARTER) * QUARTER;
+  const quarter = Math.floor(at / QUARTER_HOUR_MS) * QUARTER_HOUR_MS;
   const key = `${zone} ${quarter}`;
-  const known = offsets.get(key);
-  if (known !== undefined) return known;
+  const cached = offsets.get(key);
+  if (cached !== undefined) return cached;
   const text = new Intl.DateTimeFormat('en-US', { timeZone: zone, timeZoneName: 'longOffset' }).format(quarter);
   const [, sign, hours = '0', minutes = '0'] = /GMT(?:([+-])(\d\d):(\d\d))?$/.exec(text) ?? [];
-  const offset = (Number(hours) * 60 + Number(minutes)) * 60_000 * (sign === '-' ? -1 : 1);
+  const offset = toMs(Number(hours) * HOUR + Number(minutes) * MINUTE) * (sign === '-' ? -1 : 1);
   offsets.set(key, offset);
   return offset;
 }
