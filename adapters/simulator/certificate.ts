@@ -1,4 +1,5 @@
 import { generateKeyPairSync, type KeyObject, randomBytes, sign, X509Certificate } from 'node:crypto';
+import { DAY, toMs } from '../../src/core/time-units.ts';
 
 export interface Certificate {
   key: string;
@@ -22,7 +23,7 @@ const bits = (content: Uint8Array) => der(0x03, Buffer.from([0]), content);
 const octets = (content: Uint8Array) => der(0x04, content);
 
 /** Years have two digits until 2049, and four from then on (RFC 5280, 4.1.2.5). */
-function time(at: number): Buffer {
+function derTime(at: number): Buffer {
   const digits = new Date(at).toISOString().replace(/[-:T]|\.\d+/g, '');
   return at < Date.UTC(2050, 0) ? der(0x17, Buffer.from(digits.slice(2))) : der(0x18, Buffer.from(digits));
 }
@@ -40,36 +41,41 @@ interface Signer {
   readonly key: KeyObject;
 }
 
-interface Wanted {
+interface CertificateRequest {
   readonly commonName: string;
   readonly extensions: readonly Uint8Array[];
   readonly days: number;
-  /** Default: itself. */
+  /** Without a signer the certificate is self-signed. */
   readonly signer?: Signer;
 }
 
-/** Begins a day ago, as Proxmox's do. */
-function issue({ commonName: common, extensions, days, signer }: Wanted): Certificate & { readonly own: Signer } {
+/** The certificate is valid from a day ago, as Proxmox's are. */
+function issueCertificate({
+  commonName: subject,
+  extensions,
+  days,
+  signer,
+}: CertificateRequest): Certificate & { readonly asSigner: Signer } {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  const name = sequence(attribute(commonName, common), attribute(organization, 'Proxmox VE Simulator'));
-  const own = { name, key: privateKey };
+  const name = sequence(attribute(commonName, subject), attribute(organization, 'Proxmox VE Simulator'));
+  const asSigner = { name, key: privateKey };
   const serial = randomBytes(12);
-  serial[0] = (serial[0]! & 0x7f) | 0x01;
+  serial[0] = (serial.readUInt8(0) & 0x7f) | 0x01;
   // A test may have moved `Date`, while TLS goes on judging by the machine's time: it is good at both.
-  const nows = [Date.now(), performance.timeOrigin + performance.now()];
+  const currentTimes = [Date.now(), performance.timeOrigin + performance.now()];
   const body = sequence(
     der(0xa0, der(0x02, Buffer.from([2]))),
     der(0x02, serial),
     ecdsaWithSha256,
-    (signer ?? own).name,
-    sequence(time(Math.min(...nows) - 86_400_000), time(Math.max(...nows) + days * 86_400_000)),
+    (signer ?? asSigner).name,
+    sequence(derTime(Math.min(...currentTimes) - toMs(DAY)), derTime(Math.max(...currentTimes) + toMs(days * DAY))),
     name,
     publicKey.export({ type: 'spki', format: 'der' }),
     der(0xa3, sequence(...extensions)),
   );
-  const signature = sign('sha256', body, (signer ?? own).key);
-  const whole = sequence(body, ecdsaWithSha256, bits(signature));
-  const cert = `-----BEGIN CERTIFICATE-----\n${whole
+  const signature = sign('sha256', body, (signer ?? asSigner).key);
+  const signed = sequence(body, ecdsaWithSha256, bits(signature));
+  const cert = `-----BEGIN CERTIFICATE-----\n${signed
     .toString('base64')
     .replace(/(.{64})/g, '$1\n')
     .trimEnd()}\n-----END CERTIFICATE-----\n`;
@@ -77,7 +83,7 @@ function issue({ commonName: common, extensions, days, signer }: Wanted): Certif
     key: privateKey.export({ type: 'pkcs8', format: 'pem' }) as string,
     cert,
     fingerprint: new X509Certificate(cert).fingerprint256,
-    own,
+    asSigner,
   };
 }
 
@@ -87,23 +93,23 @@ export function makeCertificate(names: string[], addresses: string[], signer?: S
     ...names.map((value) => der(0x82, Buffer.from(value))),
     ...addresses.map((value) => der(0x87, Buffer.from(value.split('.').map(Number)))),
   );
-  const { key, cert, fingerprint } = issue({
+  const { key, cert, fingerprint } = issueCertificate({
     commonName: names[0] ?? 'pve',
     days: 730,
     extensions: [
       sequence(oid(subjectAltName), octets(alternatives)),
       sequence(oid(basicConstraints), octets(sequence())),
     ],
-    ...(signer && { signer }),
+    signer,
   });
   return { key, cert, fingerprint };
 }
 
 /** The cluster's own authority, and the certificate of its nodes, which all share one here. */
 export class Certificates {
-  /** PEM, as `/etc/pve/pve-root-ca.pem`. */
+  /** The authority's certificate in PEM, as in `/etc/pve/pve-root-ca.pem`. */
   readonly authority: string;
-  /** What the nodes show now. */
+  /** The certificate that the nodes present now. */
   node: Certificate;
   readonly #signer: Signer;
   readonly #names: string[];
@@ -111,12 +117,16 @@ export class Certificates {
 
   constructor(names: string[], addresses: string[]) {
     const isAuthority = sequence(oid(basicConstraints), octets(sequence(der(0x01, Buffer.from([0xff])))));
-    const { cert, own } = issue({ commonName: 'Proxmox Virtual Environment', days: 3650, extensions: [isAuthority] });
+    const { cert, asSigner } = issueCertificate({
+      commonName: 'Proxmox Virtual Environment',
+      days: 3650,
+      extensions: [isAuthority],
+    });
     this.authority = cert;
-    this.#signer = own;
+    this.#signer = asSigner;
     this.#names = names;
     this.#addresses = addresses;
-    this.node = makeCertificate(names, addresses, own);
+    this.node = makeCertificate(names, addresses, asSigner);
   }
 
   renew(): void {

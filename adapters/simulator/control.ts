@@ -15,16 +15,16 @@ export interface Control {
 type Body = Record<string, unknown>;
 type Action = (simulator: Simulator, body: Body) => unknown;
 
-const str = (body: Body, key: string): string => {
+const requireText = (body: Body, key: string): string => {
   const value = body[key];
   if (typeof value !== 'string') throw new TypeError(`${key} must be text`);
   return value;
 };
 
-const dark = (body: Body) => (body.how === 'hang' ? 'hang' : 'refuse');
+const outageMode = (body: Body) => (body.how === 'hang' ? 'hang' : 'refuse');
 
 /** Paths come as text; `/…/` is read as a regular expression. */
-function match(body: Body): Body {
+function readMatch(body: Body): Body {
   const found = { ...((body.match ?? {}) as Body) };
   const path = found.path;
   if (typeof path === 'string' && path.length > 2 && path.endsWith('/') && path.startsWith('/^'))
@@ -32,7 +32,7 @@ function match(body: Body): Body {
   return found;
 }
 
-const looks: Record<string, (simulator: Simulator) => unknown> = {
+const queries: Record<string, (simulator: Simulator) => unknown> = {
   '/requests': (simulator) => simulator.requests,
   '/effects': (simulator) => simulator.effects.all,
   '/guests': (simulator) => [...simulator.world.state.guests.values()],
@@ -55,39 +55,42 @@ const looks: Record<string, (simulator: Simulator) => unknown> = {
   '/troubles': (simulator) => troubles.map(({ id, label, isWell }) => ({ id, label, well: isWell(simulator) })),
 };
 
-function trouble(simulator: Simulator, body: Body): void {
-  const found = troubles.find(({ id }) => id === str(body, 'id'));
+function switchTrouble(simulator: Simulator, body: Body): void {
+  const found = troubles.find(({ id }) => id === requireText(body, 'id'));
   if (!found) throw new TypeError(`no such trouble; there are ${troubles.map(({ id }) => id).join(', ')}`);
   if (body.well === true) found.end(simulator);
   else found.begin(simulator);
 }
 
-const acts: Record<string, Action> = {
-  '/unplug': (simulator, body) => simulator.unplug(str(body, 'node'), dark(body)),
-  '/plug': (simulator, body) => simulator.plug(str(body, 'node')),
-  '/silence': (simulator, body) => simulator.silence(str(body, 'node'), dark(body)),
-  '/unsilence': (simulator, body) => simulator.unsilence(str(body, 'node')),
+const actions: Record<string, Action> = {
+  '/unplug': (simulator, body) => simulator.unplug(requireText(body, 'node'), outageMode(body)),
+  '/plug': (simulator, body) => simulator.plug(requireText(body, 'node')),
+  '/silence': (simulator, body) => simulator.silence(requireText(body, 'node'), outageMode(body)),
+  '/unsilence': (simulator, body) => simulator.unsilence(requireText(body, 'node')),
   '/partition': (simulator, body) => simulator.partition(...(body.groups as string[][])),
   '/heal': (simulator) => simulator.heal(),
-  '/link': (simulator, body) => simulator.switchLink(str(body, 'node'), body.link === 1 ? 1 : 0, body.on === true),
+  '/link': (simulator, body) =>
+    simulator.switchLink(requireText(body, 'node'), body.link === 1 ? 1 : 0, body.on === true),
   '/fault/request': (simulator, body) =>
-    simulator.onRequest(match(body), body.fault as Parameters<Simulator['onRequest']>[1]),
-  '/fault/task': (simulator, body) => simulator.onTask(match(body), body.fault as Parameters<Simulator['onTask']>[1]),
+    simulator.onRequest(readMatch(body), body.fault as Parameters<Simulator['onRequest']>[1]),
+  '/fault/task': (simulator, body) =>
+    simulator.onTask(readMatch(body), body.fault as Parameters<Simulator['onTask']>[1]),
   '/fault/clear': (simulator) => simulator.faults.clear(),
-  '/kill-task': (simulator, body) => simulator.killTask(str(body, 'upid')),
+  '/kill-task': (simulator, body) => simulator.killTask(requireText(body, 'upid')),
   '/fill-storage': (simulator, body) =>
-    simulator.fillStorage(str(body, 'node'), str(body, 'storage'), Number(body.free ?? 0)),
-  '/drain-storage': (simulator, body) => simulator.world.drain(str(body, 'node'), str(body, 'storage')),
-  '/trouble': trouble,
-  '/drop-template': (simulator, body) => simulator.dropTemplate(str(body, 'volid'), body.node as string | undefined),
-  '/expire-token': (simulator, body) => simulator.expireToken(str(body, 'id')),
-  '/withdraw-token': (simulator, body) => simulator.withdrawToken(str(body, 'id')),
-  '/revoke': (simulator, body) => simulator.revoke(str(body, 'ugid'), str(body, 'path')),
+    simulator.fillStorage(requireText(body, 'node'), requireText(body, 'storage'), Number(body.free ?? 0)),
+  '/drain-storage': (simulator, body) => simulator.world.drain(requireText(body, 'node'), requireText(body, 'storage')),
+  '/trouble': switchTrouble,
+  '/drop-template': (simulator, body) =>
+    simulator.dropTemplate(requireText(body, 'volid'), body.node as string | undefined),
+  '/expire-token': (simulator, body) => simulator.expireToken(requireText(body, 'id')),
+  '/withdraw-token': (simulator, body) => simulator.withdrawToken(requireText(body, 'id')),
+  '/revoke': (simulator, body) => simulator.revoke(requireText(body, 'ugid'), requireText(body, 'path')),
   '/ha-round': (simulator) => simulator.haRound(),
   '/replication-round': (simulator) => simulator.replicationRound(),
 };
 
-async function bodyOf(request: IncomingMessage): Promise<Body> {
+async function readBody(request: IncomingMessage): Promise<Body> {
   let text = '';
   for await (const chunk of request) text += String(chunk);
   return text === '' ? {} : (JSON.parse(text) as Body);
@@ -95,16 +98,20 @@ async function bodyOf(request: IncomingMessage): Promise<Body> {
 
 async function answer(simulator: Simulator, request: IncomingMessage): Promise<{ status: number; body: unknown }> {
   const path = new URL(request.url ?? '/', 'http://control').pathname;
-  const look = request.method === 'GET' && Object.hasOwn(looks, path) ? looks[path] : undefined;
-  if (look) return { status: 200, body: look(simulator) };
-  const act = request.method === 'POST' && Object.hasOwn(acts, path) ? acts[path] : undefined;
-  if (!act)
+  const query = request.method === 'GET' && Object.hasOwn(queries, path) ? queries[path] : undefined;
+  if (query) return { status: 200, body: query(simulator) };
+  const action = request.method === 'POST' && Object.hasOwn(actions, path) ? actions[path] : undefined;
+  if (!action)
     return {
       status: 404,
-      body: { error: `no such control: ${request.method} ${path}`, looks: Object.keys(looks), acts: Object.keys(acts) },
+      body: {
+        error: `no such control: ${request.method} ${path}`,
+        looks: Object.keys(queries),
+        acts: Object.keys(actions),
+      },
     };
   try {
-    await act(simulator, await bodyOf(request));
+    await action(simulator, await readBody(request));
     return { status: 200, body: { done: true } };
   } catch (error) {
     return { status: 400, body: { error: (error as Error).message } };
@@ -112,14 +119,19 @@ async function answer(simulator: Simulator, request: IncomingMessage): Promise<{
 }
 
 /** Maps and sets are written as objects and lists. */
-const plain = (_key: string, value: unknown) =>
-  value instanceof Map ? Object.fromEntries(value) : value instanceof Set ? [...value] : value;
+function serializeCollections(_key: string, value: unknown): unknown {
+  if (value instanceof Map) return Object.fromEntries(value);
+  if (value instanceof Set) return [...value];
+  return value;
+}
 
 export async function startControl(simulator: Simulator): Promise<Control> {
   const server: Server = createServer((request: IncomingMessage, response: ServerResponse) => {
     answer(simulator, request).then(
       ({ status, body }) =>
-        response.writeHead(status, { 'Content-Type': 'application/json' }).end(JSON.stringify(body, plain)),
+        response
+          .writeHead(status, { 'Content-Type': 'application/json' })
+          .end(JSON.stringify(body, serializeCollections)),
       (error: unknown) => response.writeHead(500).end(String(error)),
     );
   });

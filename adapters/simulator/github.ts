@@ -10,7 +10,7 @@ import { newSshKey } from './ssh-server.ts';
 export interface SimulatedGithub {
   /** For `github.apiUrl` in the config; the pages are beside it. */
   readonly apiUrl: string;
-  /** Paths asked so far, with what was answered. */
+  /** The paths requested so far, each with the status of its answer. */
   readonly asked: { readonly path: string; readonly status: number }[];
   /** While true everything answers 503. */
   down: boolean;
@@ -36,61 +36,63 @@ interface Account {
 const weakKey =
   'ssh-rsa AAAAB3NzaC1yc2EAAAADAQABAAAAgQC9sr2YvUKH+QqeqACvWCIVtuviC1DCT5qrshE4xmWHcnS40ptsavyG8n+emNCZD0vfAXPOEFybVIkgfRIk61+RWzVDp8rcCtgoP7t1bBT0hvlbvnYx+aNdGiKjy2xIicwOE98ev3WUbF7ApB8cOqRjEh5byPyl9f9VGXzUCnmnzw==';
 
-const api = '/api/v3';
-const firstId = 583_000;
-const noSuch = { message: 'Not Found', documentation_url: 'https://docs.github.com/rest', status: '404' };
+const API_PATH = '/api/v3';
+const FIRST_ACCOUNT_ID = 583_000;
+const NOT_FOUND = { message: 'Not Found', documentation_url: 'https://docs.github.com/rest', status: '404' };
 
-interface Answer {
+interface GithubAnswer {
   readonly status: number;
   readonly headers?: Readonly<Record<string, string>>;
   readonly text?: string;
 }
 
-const json = (status: number, body: unknown, headers = {}): Answer => ({
+const jsonAnswer = (status: number, body: unknown, headers = {}): GithubAnswer => ({
   status,
   headers: { 'content-type': 'application/json; charset=utf-8', ...headers },
   text: JSON.stringify(body),
 });
 
-const plain = (status: number, text: string): Answer => ({
+const textAnswer = (status: number, text: string): GithubAnswer => ({
   status,
   headers: { 'content-type': 'text/plain; charset=utf-8' },
   text,
 });
 
-/** As GitHub prints a public key: type and base64, no comment. */
+/** Shortens a public key to what GitHub prints: type and base64, without the comment. */
 export const bare = (line: string): string => line.trim().split(' ').slice(0, 2).join(' ');
 
-/** By login in lower case. */
+/** Accounts are kept by their login in lower case. */
 type Accounts = Map<string, Account>;
 
 /** alice has two keys, oscar one, nina one and a weak one. */
 export async function startGithub(host = '127.0.0.1'): Promise<SimulatedGithub> {
   const accounts: Accounts = new Map();
   const asked: SimulatedGithub['asked'] = [];
-  const add = (login: string, keys: readonly string[], secret?: string) =>
-    accounts.set(login.toLowerCase(), { id: firstId + accounts.size, login, keys, private: secret });
+  const addAccount = (login: string, keys: readonly string[], secret?: string) =>
+    accounts.set(login.toLowerCase(), { id: FIRST_ACCOUNT_ID + accounts.size, login, keys, private: secret });
   for (const [login, more] of [
     ['alice', [bare(newSshKey().public)]],
     ['oscar', []],
     ['nina', [weakKey]],
   ] as const) {
     const key = newSshKey();
-    add(login, [bare(key.public), ...more], key.private);
+    addAccount(login, [bare(key.public), ...more], key.private);
   }
 
-  const find = (login: string): Account => {
+  const requireAccount = (login: string): Account => {
     const account = accounts.get(login.toLowerCase());
     if (!account) throw new Error(`the simulated GitHub has no account ${login}`);
     return account;
   };
 
-  const answer = (request: IncomingMessage): Answer => {
+  const answer = (request: IncomingMessage): GithubAnswer => {
     const url = new URL(request.url ?? '/', 'http://github');
-    if (github.down) return plain(503, 'Unicorn!');
-    if (request.method !== 'GET') return json(404, noSuch);
-    const known = request.headers['if-none-match'];
-    return url.pathname.startsWith(`${api}/`) ? users(accounts, url, known) : pages(accounts, url.pathname);
+    if (github.down) return textAnswer(503, 'Unicorn!');
+    if (request.method !== 'GET') return jsonAnswer(404, NOT_FOUND);
+    const clientEtag = request.headers['if-none-match'];
+    return url.pathname.startsWith(`${API_PATH}/`)
+      ? answerApi(accounts, url, clientEtag)
+      : answerPage(accounts, url.pathname);
   };
 
   const server = createServer((request, response) => {
@@ -101,20 +103,20 @@ export async function startGithub(host = '127.0.0.1'): Promise<SimulatedGithub> 
   await new Promise<void>((resolve) => server.listen(0, host, resolve));
 
   const github: SimulatedGithub = {
-    apiUrl: `http://${host}:${(server.address() as AddressInfo).port}${api}`,
+    apiUrl: `http://${host}:${(server.address() as AddressInfo).port}${API_PATH}`,
     asked,
     down: false,
     get logins() {
       return [...accounts.values()].map(({ login }) => login);
     },
-    keys: (login) => find(login).keys,
+    keys: (login) => requireAccount(login).keys,
     setKeys(login, lines) {
       const account = accounts.get(login.toLowerCase());
       if (account) account.keys = lines.map(bare);
-      else add(login, lines.map(bare));
+      else addAccount(login, lines.map(bare));
     },
     privateKey(login) {
-      const { private: secret } = find(login);
+      const { private: secret } = requireAccount(login);
       if (secret === undefined) throw new Error(`the private key of ${login} is not here`);
       return secret;
     },
@@ -130,34 +132,38 @@ export async function startGithub(host = '127.0.0.1'): Promise<SimulatedGithub> 
   return github;
 }
 
-/** The API: somebody by login or id, and their keys page by page. */
-function users(accounts: Accounts, url: URL, known: string | undefined): Answer {
+/** Serves the API: a user by login or id, and their keys page by page. */
+function answerApi(accounts: Accounts, url: URL, clientEtag: string | undefined): GithubAnswer {
   const [, kind, name = '', keys] = /^\/api\/v3\/(users?)\/([\w-]+)(\/keys)?$/.exec(url.pathname) ?? [];
   const account =
     kind === 'user' ? [...accounts.values()].find(({ id }) => String(id) === name) : accounts.get(name.toLowerCase());
-  if (!account) return json(404, noSuch);
+  if (!account) return jsonAnswer(404, NOT_FOUND);
   const { id, login } = account;
-  if (!keys) return tagged({ login, id, type: 'User', site_admin: false }, known);
+  if (!keys) return answerWithEtag({ login, id, type: 'User', site_admin: false }, clientEtag);
   const size = Math.min(Number(url.searchParams.get('per_page') ?? 30), 100);
   const page = Number(url.searchParams.get('page') ?? 1);
   const rows = account.keys.slice((page - 1) * size, page * size).map((key, n) => ({ id: page * 1000 + n, key }));
-  const next = page * size < account.keys.length;
+  const hasNextPage = page * size < account.keys.length;
   const link = `<${url.origin}${url.pathname}?per_page=${size}&page=${page + 1}>; rel="next"`;
-  return tagged(rows, known, next ? { link } : {});
+  return answerWithEtag(rows, clientEtag, hasNextPage ? { link } : {});
 }
 
-/** What anybody's browser gets: LOGIN.keys and LOGIN.png. */
-function pages(accounts: Accounts, path: string): Answer {
+/** Serves the public pages LOGIN.keys and LOGIN.png. */
+function answerPage(accounts: Accounts, path: string): GithubAnswer {
   const [, login = '', ending] = /^\/([\w-]+)\.(keys|png)$/.exec(path) ?? [];
   const account = accounts.get(login.toLowerCase());
-  if (!account) return plain(404, 'Not Found');
-  if (ending === 'keys') return plain(200, account.keys.map((key) => `${key}\n`).join(''));
+  if (!account) return textAnswer(404, 'Not Found');
+  if (ending === 'keys') return textAnswer(200, account.keys.map((key) => `${key}\n`).join(''));
   return { status: 302, headers: { location: `https://avatars.githubusercontent.com/u/${account.id}?v=4` } };
 }
 
-/** An answer with its ETag, or 304 when the asker has it already. */
-function tagged(body: unknown, known: string | undefined, more: Readonly<Record<string, string>> = {}): Answer {
+/** Answers with an ETag, or with 304 when the client already has this version. */
+function answerWithEtag(
+  body: unknown,
+  clientEtag: string | undefined,
+  more: Readonly<Record<string, string>> = {},
+): GithubAnswer {
   const etag = `W/"${createHash('sha256').update(JSON.stringify(body)).digest('hex')}"`;
-  if (known === etag) return { status: 304, headers: { etag, ...more } };
-  return json(200, body, { etag, ...more });
+  if (clientEtag === etag) return { status: 304, headers: { etag, ...more } };
+  return jsonAnswer(200, body, { etag, ...more });
 }

@@ -73,7 +73,7 @@ export interface SimulatorOptions {
   host?: string;
   /** Each node has an address of its own in 127.0.0.0/8 and the same port, as in a real cluster, which also names them. */
   ownAddresses?: boolean;
-  /** Default: the demo world. */
+  /** The cluster to simulate; by default the demo world. */
   world?: WorldSpec;
   /** How long a usual task takes. Default 400. */
   taskMs?: number;
@@ -95,11 +95,11 @@ export interface SimulatorOptions {
   pbs?: boolean;
   /** The containers have a past: snapshots that no API shows, and accounts that somebody made by hand. */
   past?: boolean;
-  /** Ceph, bonds, tunnels, a share and a SAN, all healthy. */
+  /** Adds Ceph, bonds, tunnels, a share, a SAN, web sites and syncoid, all healthy. */
   systems?: boolean;
 }
 
-/** Everything that is served, for both versions. */
+/** Lists every API route that the simulator serves, for both versions of Proxmox. */
 export const routes = (certificates?: Certificates): Route[] => [
   ...clusterRoutes,
   ...accessRoutes,
@@ -144,8 +144,8 @@ export async function startSimulator(options: SimulatorOptions): Promise<Simulat
   const tasks = new Tasks(world, faults, taskMs);
   const sim = new Simulation({ world, tasks, access: new Access(clock), faults, effects, disks });
   const names = [...world.nodes.keys()];
-  const addressOf = (index: number) => (options.ownAddresses ? `127.0.0.${11 + index}` : undefined);
-  const addresses = ['127.0.0.1', host, ...names.map((_, index) => addressOf(index) ?? host)];
+  const ownAddressAt = (index: number) => (options.ownAddresses ? `127.0.0.${11 + index}` : undefined);
+  const addresses = ['127.0.0.1', host, ...names.map((_, index) => ownAddressAt(index) ?? host)];
   const certificates = new Certificates(
     [...names, 'localhost'],
     [...new Set(addresses)].filter((address) => /^\d+(\.\d+){3}$/.test(address)),
@@ -155,11 +155,11 @@ export async function startSimulator(options: SimulatorOptions): Promise<Simulat
   const listeners = new Map<string, Listener>();
   let port = options.port ?? 0;
   for (const [index, name] of names.entries()) {
-    const own = addressOf(index);
-    if (own) world.node(name).ip = own;
+    const ownAddress = ownAddressAt(index);
+    if (ownAddress) world.node(name).ip = ownAddress;
     const listener = new Listener(name, sim, router, {
-      host: own ?? host,
-      port: index === 0 || own ? port : 0,
+      host: ownAddress ?? host,
+      port: index === 0 || ownAddress ? port : 0,
       certificate: certificates.node,
       seen: requests,
       authDelayMs: options.authDelayMs ?? 0,
@@ -182,9 +182,9 @@ export async function startSimulator(options: SimulatorOptions): Promise<Simulat
   });
 }
 
-/** Loaded only when wanted: its library is as large as all of the rest. */
+/** SSH is loaded only on request, because its library is as large as all of the rest. */
 async function openSsh(sim: Simulation, host: string, options: SshOptions): Promise<SshSide> {
-  const side = new (await import('./ssh-nodes.ts')).SshSide(sim, host, options);
-  await side.listen();
-  return side;
+  const sshNodes = new (await import('./ssh-nodes.ts')).SshSide(sim, host, options);
+  await sshNodes.listen();
+  return sshNodes;
 }

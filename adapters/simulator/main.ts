@@ -13,7 +13,7 @@ const usage = `npm run simulator -- [--pve 8.4|9.2] [--port 0] [--host 127.0.0.1
   --json     print one line of JSON instead of text
   --control  also open a plain HTTP port on loopback for tests: see README.md`;
 
-function settings() {
+function readOptions() {
   const { values } = parseArgs({
     options: {
       pve: { type: 'string', default: '9.2' },
@@ -27,16 +27,22 @@ function settings() {
       help: { type: 'boolean', default: false },
     },
   });
-  const number = (name: 'port' | 'task-ms' | 'speed') => {
+  const readNumber = (name: 'port' | 'task-ms' | 'speed') => {
     const value = Number(values[name]);
     if (!Number.isFinite(value) || value < 0) throw new Error(`--${name} must be a number of 0 or more`);
     return value;
   };
   if (values.pve !== '8.4' && values.pve !== '9.2') throw new Error('--pve must be 8.4 or 9.2');
-  return { ...values, pve: values.pve as Pve, port: number('port'), taskMs: number('task-ms'), speed: number('speed') };
+  return {
+    ...values,
+    pve: values.pve as Pve,
+    port: readNumber('port'),
+    taskMs: readNumber('task-ms'),
+    speed: readNumber('speed'),
+  };
 }
 
-function describe(simulator: Simulator): string {
+function describeSimulator(simulator: Simulator): string {
   const first = simulator.nodes[0] as string;
   const nodes = simulator.nodes.map((node) => `  ${node}  ${simulator.url(node)}`);
   const tokens = Object.values(simulator.tokens).map((token) => `  PVEAPIToken=${token}`);
@@ -53,7 +59,7 @@ function describe(simulator: Simulator): string {
 }
 
 async function main(): Promise<void> {
-  const options = settings();
+  const options = readOptions();
   if (options.help) {
     console.log(usage);
     return;
@@ -73,7 +79,7 @@ async function main(): Promise<void> {
       }),
     );
   } else {
-    console.log(describe(simulator));
+    console.log(describeSimulator(simulator));
     if (control) console.log(`Control (for tests): ${control.url}`);
   }
   const stop = () => {

@@ -1,20 +1,20 @@
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 
-/** A listening port that can go dark (refuse or hang) and come back on the same number. */
+/** A TCP port that can stop answering (refuse or hang) and come back on the same number. */
 export class Door {
   readonly #host: string;
-  readonly #served: (socket: Socket) => void;
+  readonly #onConnection: (socket: Socket) => void;
   readonly #sockets = new Set<Socket>();
   #tcp: Server | undefined;
   #hanging = false;
-  #turn: Promise<void> = Promise.resolve();
+  #lastSwitch: Promise<void> = Promise.resolve();
   #port: number;
 
-  /** Port 0 takes any free one, once. `served` gets every connection while the door is open. */
-  constructor(host: string, port: number, served: (socket: Socket) => void) {
+  /** Port 0 takes any free port and then keeps it. `onConnection` gets every connection while the port answers. */
+  constructor(host: string, port: number, onConnection: (socket: Socket) => void) {
     this.#host = host;
     this.#port = port;
-    this.#served = served;
+    this.#onConnection = onConnection;
   }
 
   get host(): string {
@@ -25,17 +25,17 @@ export class Door {
     return this.#port;
   }
 
-  /** Going dark and coming back happen one after the other. */
-  #inTurn(work: () => Promise<void>): Promise<void> {
-    const done = this.#turn.then(work);
-    this.#turn = done.catch(() => {});
+  /** Stopping and resuming are queued, so that they never overlap. */
+  #enqueue(work: () => Promise<void>): Promise<void> {
+    const done = this.#lastSwitch.then(work);
+    this.#lastSwitch = done.catch(() => {});
     return done;
   }
 
   async listen(): Promise<void> {
     if (this.#tcp) return;
     this.#hanging = false;
-    const tcp = createServer({ noDelay: true }, (socket) => this.#connected(socket));
+    const tcp = createServer({ noDelay: true }, (socket) => this.#accept(socket));
     this.#tcp = tcp;
     await new Promise<void>((resolve, reject) => {
       tcp.once('error', reject);
@@ -44,24 +44,24 @@ export class Door {
     this.#port = (tcp.address() as AddressInfo).port;
   }
 
-  #connected(socket: Socket): void {
+  #accept(socket: Socket): void {
     this.#sockets.add(socket);
     socket.on('close', () => this.#sockets.delete(socket));
     socket.on('error', () => socket.destroy());
-    if (!this.#hanging) this.#served(socket);
+    if (!this.#hanging) this.#onConnection(socket);
   }
 
-  /** Ends every connection without a word. */
+  /** Drops every connection without closing it properly. */
   cut(): void {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  /** No more answers: connections are refused, or accepted and never served. */
+  /** Stops answering: connections are refused, or accepted and never served. */
   goDark(how: 'refuse' | 'hang'): Promise<void> {
-    return this.#inTurn(() => this.#dark(how));
+    return this.#enqueue(() => this.#stopAnswering(how));
   }
 
-  async #dark(how: 'refuse' | 'hang'): Promise<void> {
+  async #stopAnswering(how: 'refuse' | 'hang'): Promise<void> {
     this.#hanging = how === 'hang';
     this.cut();
     const tcp = this.#tcp;
@@ -71,10 +71,10 @@ export class Door {
   }
 
   comeBack(): Promise<void> {
-    return this.#inTurn(() => this.#back());
+    return this.#enqueue(() => this.#resumeAnswering());
   }
 
-  async #back(): Promise<void> {
+  async #resumeAnswering(): Promise<void> {
     if (this.#hanging) this.cut();
     this.#hanging = false;
     await this.listen();

@@ -14,12 +14,12 @@ export interface SeenRequest {
   /** The node whose listener was asked. */
   entry: string;
   method: string;
-  /** Without `/api2/json` and the query. */
+  /** The path without `/api2/json` and without the query. */
   path: string;
   params: Record<string, string>;
   /** `bascule@pve!operate`, never the secret. */
   token?: string;
-  /** Missing while it is being worked on, or when it was never answered. */
+  /** The status is missing while the request runs, and when it was never answered. */
   status?: number;
 }
 
@@ -34,7 +34,7 @@ export interface ListenerSettings {
   seen: SeenRequest[];
 }
 
-const bodyLimit = 512 * 1024;
+const MAX_BODY_BYTES = 512 * 1024;
 
 /** The HTTPS listener of one node. It can go dark (refuse or hang) and come back on the same port. */
 export class Listener {
@@ -43,7 +43,7 @@ export class Listener {
   readonly #router: Router;
   readonly #settings: ListenerSettings;
   readonly #https: HttpsServer;
-  readonly #door: Door;
+  readonly #port: Door;
 
   constructor(node: string, sim: Simulation, router: Router, settings: ListenerSettings) {
     this.node = node;
@@ -60,29 +60,29 @@ export class Listener {
       },
     );
     this.#https.on('tlsClientError', (_error, socket) => socket.destroy());
-    this.#door = new Door(settings.host, settings.port, (socket) => this.#https.emit('connection', socket));
+    this.#port = new Door(settings.host, settings.port, (socket) => this.#https.emit('connection', socket));
   }
 
   get url(): string {
-    return `https://${this.#settings.host}:${this.#door.port}`;
+    return `https://${this.#settings.host}:${this.#port.port}`;
   }
 
   listen(): Promise<void> {
-    return this.#door.listen();
+    return this.#port.listen();
   }
 
-  /** From the next connection on. */
+  /** Presents this certificate from the next connection on. */
   show({ key, cert }: Certificate): void {
     this.#https.setSecureContext({ key, cert });
   }
 
-  /** No more answers: connections are refused, or accepted and never served. */
+  /** Stops answering: connections are refused, or accepted and never served. */
   goDark(how: 'refuse' | 'hang'): Promise<void> {
-    return this.#door.goDark(how);
+    return this.#port.goDark(how);
   }
 
   comeBack(): Promise<void> {
-    return this.#door.comeBack();
+    return this.#port.comeBack();
   }
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -95,9 +95,9 @@ export class Listener {
       method,
       path,
       params: {},
-      token: tokenOf(request),
+      token: tokenIdOf(request),
     };
-    const refused = refuseShape(request, url);
+    const refused = findHttpError(request, url);
     if (refused) {
       this.#settings.seen.push(seen);
       this.#send(response, seen, errorAnswer(refused));
@@ -113,14 +113,14 @@ export class Listener {
     seen.params = params;
     this.#settings.seen.push(seen);
     const fault = this.#sim.faults.takeRequest(method, path, this.node);
-    const answer = await this.#work(request, method, path, params, fault);
+    const answer = await this.#execute(request, method, path, params, fault);
     if (answer === 'silence') return;
     if (answer === 'drop') return void request.socket.destroy();
-    await this.#hold(answer);
+    await this.#delayRefusal(answer);
     this.#send(response, seen, answer);
   }
 
-  async #work(
+  async #execute(
     request: IncomingMessage,
     method: string,
     path: string,
@@ -141,7 +141,7 @@ export class Listener {
     return new Promise((resolve) => this.#sim.world.clock.after(ms, resolve));
   }
 
-  async #hold(answer: Answer): Promise<void> {
+  async #delayRefusal(answer: Answer): Promise<void> {
     if (answer.status === 401 && this.#settings.authDelayMs > 0) await this.#sleep(this.#settings.authDelayMs);
     if (answer.status === 595 && this.#settings.unreachableMs > 0) await this.#sleep(this.#settings.unreachableMs);
   }
@@ -153,29 +153,30 @@ export class Listener {
     const close = answer.status >= 400;
     const text = answer.bytes ?? (answer.body === undefined ? '' : JSON.stringify(answer.body));
     response.shouldKeepAlive = !close;
-    response.writeHead(answer.status, answer.reason, {
+    const headers: Record<string, string | number> = {
       'Cache-Control': 'max-age=0',
       Pragma: 'no-cache',
       Server: 'pve-api-daemon/3.0',
       Connection: close ? 'close' : 'Keep-Alive',
       'Content-Length': Buffer.byteLength(text),
-      ...(answer.body !== undefined && { 'Content-Type': 'application/json;charset=UTF-8' }),
-      ...(answer.bytes && { 'Content-Type': 'application/octet-stream' }),
-    });
+    };
+    if (answer.bytes) headers['Content-Type'] = 'application/octet-stream';
+    else if (answer.body !== undefined) headers['Content-Type'] = 'application/json;charset=UTF-8';
+    response.writeHead(answer.status, answer.reason, headers);
     response.end(seen.method === 'HEAD' ? '' : text);
   }
 
   async close(): Promise<void> {
     this.#https.close();
-    await this.#door.close();
+    await this.#port.close();
   }
 }
 
-const tokenOf = (request: IncomingMessage): string | undefined =>
+const tokenIdOf = (request: IncomingMessage): string | undefined =>
   /^PVEAPIToken=([^=]+)=/.exec(request.headers.authorization ?? '')?.[1];
 
-/** What the HTTP server refuses before looking at the path. */
-function refuseShape(request: IncomingMessage, url: URL): ApiError | undefined {
+/** Finds the errors for which the HTTP server refuses a request before routing it. */
+function findHttpError(request: IncomingMessage, url: URL): ApiError | undefined {
   const method = request.method ?? '';
   if (!['GET', 'POST', 'PUT', 'DELETE'].includes(method))
     return new ApiError(501, `method '${method}' not available`, { bare: true });
@@ -185,12 +186,14 @@ function refuseShape(request: IncomingMessage, url: URL): ApiError | undefined {
   if ((method === 'GET' || method === 'DELETE') && length > 0) {
     return new ApiError(501, `Unexpected content for method '${method}'`, { bare: true });
   }
-  if (length > bodyLimit) return new ApiError(413, 'for data too large', { bare: true });
+  if (length > MAX_BODY_BYTES) return new ApiError(413, 'for data too large', { bare: true });
   if (!url.pathname.startsWith('/api2/')) return new ApiError(404, `no such file '${url.pathname}'`, { bare: true });
   return undefined;
 }
 
-/** Query and body, form or JSON; undefined when the body broke off, for then nothing is executed. */
+/**
+ * Reads the query and the body (form or JSON). It returns undefined when the body broke off; nothing is executed then.
+ */
 async function readParams(request: IncomingMessage, url: URL): Promise<Record<string, string> | ApiError | undefined> {
   const params: Record<string, string> = Object.create(null);
   const add = (name: string, value: string) => {
@@ -209,8 +212,7 @@ async function readParams(request: IncomingMessage, url: URL): Promise<Record<st
     const object = parseObject(body);
     if (!object) return new ApiError(400, 'malformed JSON string', { bare: true });
     for (const [name, value] of Object.entries(object)) {
-      if (value !== null && value !== undefined)
-        add(name, value === true ? '1' : value === false ? '0' : String(value));
+      if (value !== null && value !== undefined) add(name, formValue(value));
     }
   } else {
     for (const [name, value] of new URLSearchParams(body)) add(name, value);
@@ -221,10 +223,14 @@ async function readParams(request: IncomingMessage, url: URL): Promise<Record<st
 function parseObject(text: string): Record<string, unknown> | undefined {
   try {
     const value: unknown = JSON.parse(text);
-    return value !== null && typeof value === 'object' && !Array.isArray(value)
-      ? (value as Record<string, unknown>)
-      : undefined;
+    if (value === null || typeof value !== 'object' || Array.isArray(value)) return undefined;
+    return value as Record<string, unknown>;
   } catch {
     return undefined;
   }
+}
+
+function formValue(value: unknown): string {
+  if (typeof value === 'boolean') return value ? '1' : '0';
+  return String(value);
 }

@@ -7,7 +7,7 @@ import type { Caller } from './cluster/types.ts';
 import type { World } from './cluster/world.ts';
 import type { Disks } from './disks/index.ts';
 
-/** The parts that work together behind the listeners. */
+/** The state and services that the listeners of all nodes share. */
 export class Simulation {
   readonly world: World;
   readonly tasks: Tasks;
@@ -15,7 +15,7 @@ export class Simulation {
   readonly faults: Faults;
   readonly effects: Effects;
   readonly disks: Disks;
-  /** What the others get when they pass a call on to this node although it is there (595 refused, 596 hangs). */
+  /** By node, the error that other nodes get when they proxy a call to it while it is up (595 refused, 596 hangs). */
   readonly proxyTrouble = new Map<string, { status: number; reason: string }>();
 
   constructor(parts: Pick<Simulation, 'world' | 'tasks' | 'access' | 'faults' | 'effects' | 'disks'>) {

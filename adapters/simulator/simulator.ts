@@ -1,5 +1,7 @@
+import { MINUTE, toMs } from '../../src/core/time-units.ts';
 import { BackupScheduler } from './api/backup-jobs.ts';
 import type { Certificates } from './certificate.ts';
+import { seconds } from './cluster/clock.ts';
 import type {
   Effects,
   Faults,
@@ -26,7 +28,7 @@ import type { Simulation } from './simulation.ts';
 import type { SshSide } from './ssh-nodes.ts';
 import type { SeenCall, SshAddress, SshListener } from './ssh-server.ts';
 
-/** A running Proxmox world. */
+/** A running simulated cluster, with the controls through which tests and the demo inspect and break it. */
 export class Simulator {
   readonly pve: Pve;
   readonly world: World;
@@ -42,12 +44,12 @@ export class Simulator {
   readonly #scheduler: ReplicationScheduler;
   /** `round()` starts the backup jobs that have become due; nothing else does. */
   readonly backupJobs: BackupScheduler;
-  readonly #rounds: (() => void)[] = [];
+  readonly #cancelRounds: (() => void)[] = [];
   /** The files of the containers. */
   readonly disks: Disks;
   readonly #ssh: SshSide | undefined;
   readonly #github: SimulatedGithub | undefined;
-  #darkness: 'refuse' | 'hang' = 'refuse';
+  #outageMode: 'refuse' | 'hang' = 'refuse';
 
   constructor(parts: {
     sim: Simulation;
@@ -74,22 +76,27 @@ export class Simulator {
     this.disks = parts.sim.disks;
     this.#ssh = parts.ssh;
     this.#github = parts.github;
-    this.world.onPowerLoss.push((node) => this.#told(this.#goDark(node.name, this.#darkness)));
-    this.world.onPowerUp.push((node) => this.#told(this.#comeBack(node.name)));
-    this.world.onPowerCommand.push((node, command) => this.#told(this.#obey(node, command, parts.taskMs)));
+    this.world.onPowerLoss.push((node) => this.#logFailure(this.#goDark(node.name, this.#outageMode)));
+    this.world.onPowerUp.push((node) => this.#logFailure(this.#comeBack(node.name)));
+    this.world.onPowerCommand.push((node, command) =>
+      this.#logFailure(this.#runPowerCommand(node, command, parts.taskMs)),
+    );
     if (parts.speed > 0) {
       this.#every(crmRoundMs / parts.speed, () => this.#ha.round());
-      this.#every(60_000 / parts.speed, () => this.#scheduler.round());
+      this.#every(toMs(MINUTE) / parts.speed, () => this.#scheduler.round());
     }
   }
 
-  /** Nobody waits for what HA does to a listener; its failure (the port was taken meanwhile) is still said. */
-  #told(work: Promise<void>): void {
+  /**
+   * Nothing awaits a listener's switch when a node loses or regains power, so a failure (the port was taken meanwhile)
+   * is logged.
+   */
+  #logFailure(work: Promise<void>): void {
     work.catch((error: unknown) => console.error('the simulator could not switch a listener:', error));
   }
 
-  /** In maintenance HA's policy for shutdowns does not count. A boot takes as long as five tasks. */
-  async #obey(node: NodeState, command: 'reboot' | 'shutdown', taskMs: number): Promise<void> {
+  /** HA's shutdown policy does not apply to a node in maintenance. A boot takes as long as five tasks. */
+  async #runPowerCommand(node: NodeState, command: 'reboot' | 'shutdown', taskMs: number): Promise<void> {
     const pause = (ms: number) => new Promise<void>((resolve) => this.world.clock.after(ms, resolve));
     await pause(taskMs);
     const mode = command === 'reboot' ? 'restart' : 'shutdown';
@@ -100,35 +107,35 @@ export class Simulator {
   }
 
   #every(ms: number, run: () => void): void {
-    const index = this.#rounds.length;
+    const index = this.#cancelRounds.length;
     const again = () => {
       run();
-      this.#rounds[index] = this.world.clock.after(ms, again);
+      this.#cancelRounds[index] = this.world.clock.after(ms, again);
     };
-    this.#rounds.push(this.world.clock.after(ms, again));
+    this.#cancelRounds.push(this.world.clock.after(ms, again));
   }
 
-  /** One round of HA now. */
+  /** Runs one round of HA now. */
   haRound(): void {
     this.#ha.round();
   }
 
-  /** One round of every node's replication scheduler now. */
+  /** Runs one round of every node's replication scheduler now. */
   replicationRound(): void {
     this.#scheduler.round();
   }
 
-  /** Of the certificate that all nodes show. */
+  /** The fingerprint of the certificate that all nodes present. */
   get fingerprint(): string {
     return this.#certificates.node.fingerprint;
   }
 
-  /** The authority that signs it, PEM. */
+  /** The certificate of the authority that signs the nodes' one, in PEM. */
   get authority(): string {
     return this.#certificates.authority;
   }
 
-  /** As Proxmox does two weeks before the end of a certificate: the same names, another fingerprint. */
+  /** Renews as Proxmox does two weeks before expiry: the names stay, and the fingerprint changes. */
   renewCertificates(): void {
     this.#certificates.renew();
     for (const listener of this.#listeners.values()) listener.show(this.#certificates.node);
@@ -141,7 +148,7 @@ export class Simulator {
 
   /** All base URLs, in the order of the world's nodes. */
   get urls(): string[] {
-    return [...this.#listeners.values()].map((each) => each.url);
+    return [...this.#listeners.values()].map((listener) => listener.url);
   }
 
   get nodes(): string[] {
@@ -176,7 +183,7 @@ export class Simulator {
     await Promise.all([this.#listener(node).comeBack(), this.#ssh?.of(node).comeBack()]);
   }
 
-  #shell(): SshSide {
+  #requireSsh(): SshSide {
     if (!this.#ssh) throw new Error('this simulator was started without ssh');
     return this.#ssh;
   }
@@ -189,24 +196,27 @@ export class Simulator {
 
   /** Where a node's sshd is: host, port, fingerprint of its host key. */
   ssh(node: string): SshAddress {
-    return this.#shell().address(node);
+    return this.#requireSsh().address(node);
   }
 
-  /** The private key that every node lets in, and as whom. */
+  /** The private key with which `sshUser` may log in on every node. */
   get sshKey(): string {
-    return this.#shell().key;
+    return this.#requireSsh().key;
   }
 
   readonly sshUser = 'bascule';
 
   /** Every request over SSH, oldest first. */
   get sshCalls(): SeenCall[] {
-    return this.#shell().calls;
+    return this.#requireSsh().calls;
   }
 
-  /** What the helper on a node is and what it allows: `config`, `sha256`, `helper`, `passwd`, `jumpKeys`, `log`. */
+  /**
+   * The stand-in of bascule-node on a node. Tests use its `config`, `sha256`, `helper`, `passwd`, `jumpKeys` and
+   * `log`.
+   */
   agent(node: string): NodeAgent {
-    return this.#shell().of(node).agent;
+    return this.#requireSsh().of(node).agent;
   }
 
   /** From now on notifications go to that webhook: of backups, of failed replication and of fencing. */
@@ -214,39 +224,39 @@ export class Simulator {
     this.world.onNotice.push((notice) => void this.notify(url, secret, notice));
   }
 
-  /** The Test button of a notification target. */
+  /** Presses the Test button of a notification target. */
   pressTest(target: string): void {
     const message = `This is a test of the notification target '${target}'.\n`;
-    for (const tell of this.world.onNotice)
-      tell({ type: 'test', severity: 'info', title: 'Test notification ', message, fields: {} });
+    for (const send of this.world.onNotice)
+      send({ type: 'test', severity: 'info', title: 'Test notification ', message, fields: {} });
   }
 
-  /** Sends one; the answer's status, 0 for none. */
+  /** Sends one notification, and resolves with the answer's HTTP status, or 0 without an answer. */
   notify(url: string, secret: string, notice: Notice): Promise<number> {
     const { cluster, clock } = this.world;
-    return sendNotice(url, secret, noticeBody(cluster ?? '', notice, Math.floor(clock.now() / 1000)));
+    return sendNotice(url, secret, noticeBody(cluster ?? '', notice, seconds(clock)));
   }
 
-  /** A node's sshd, to break: `changeHostKey`, `refuseSessions`, `cut`. */
+  /** A node's sshd, which tests break with `changeHostKey`, `refuseSessions` and `cut`. */
   sshd(node: string): SshListener {
-    return this.#shell().of(node);
+    return this.#requireSsh().of(node);
   }
 
   /** The folder on this machine with a container's files as they are now, to look at and to change in a test. */
   files(vmid: number): string {
-    return this.disks.root(this.#ct(vmid)).change();
+    return this.disks.root(this.#requireGuest(vmid)).change();
   }
 
-  /** The same of one snapshot of its root. */
+  /** The folder on this machine with the files of one snapshot of a container's root disk. */
   snapshotFiles(vmid: number, name: string): string {
-    const disk = this.disks.root(this.#ct(vmid));
+    const disk = this.disks.root(this.#requireGuest(vmid));
     const snapshot = disk.snapshot(name);
     if (!snapshot) throw new Error(`CT ${vmid} has no snapshot ${name}`);
     snapshot.folder = this.disks.copied(disk.version(snapshot));
     return snapshot.folder;
   }
 
-  #ct(vmid: number): Guest {
+  #requireGuest(vmid: number): Guest {
     const guest = this.world.guest(vmid);
     if (!guest) throw new Error(`this world has no guest ${vmid}`);
     return guest;
@@ -259,7 +269,7 @@ export class Simulator {
 
   /** Pulls a node's plug: guests stop, tasks die, its address refuses connections or (`hang`) never answers. */
   async unplug(node: string, how: 'refuse' | 'hang' = 'refuse'): Promise<void> {
-    this.#darkness = how;
+    this.#outageMode = how;
     this.world.unplug(node);
     await this.#goDark(node, how);
   }
@@ -295,14 +305,12 @@ export class Simulator {
     else this.world.cutLinks.add(key);
   }
 
-  /** The listener goes dark although the node lives (its pveproxy is down or stuck); others get 595 or 596 for it. */
+  /**
+   * The API stops answering although the node runs (its pveproxy is down or stuck). Other nodes get 595 or 596 for it.
+   */
   async silence(node: string, how: 'refuse' | 'hang' = 'refuse'): Promise<void> {
-    this.#sim.proxyTrouble.set(
-      node,
-      how === 'refuse'
-        ? { status: 595, reason: 'Connection refused' }
-        : { status: 596, reason: 'Connection timed out' },
-    );
+    if (how === 'refuse') this.#sim.proxyTrouble.set(node, { status: 595, reason: 'Connection refused' });
+    else this.#sim.proxyTrouble.set(node, { status: 596, reason: 'Connection timed out' });
     await this.#goDark(node, how);
   }
 
@@ -382,11 +390,11 @@ export class Simulator {
   }
 
   async close(): Promise<void> {
-    for (const cancel of this.#rounds) cancel();
+    for (const cancel of this.#cancelRounds) cancel();
     this.#scheduler.stop();
     this.tasks.stop();
     await Promise.all([
-      ...[...this.#listeners.values()].map((each) => each.close()),
+      ...[...this.#listeners.values()].map((listener) => listener.close()),
       this.#ssh?.close(),
       this.#github?.close(),
     ]);

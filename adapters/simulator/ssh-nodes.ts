@@ -5,13 +5,13 @@ import type { Simulation } from './simulation.ts';
 import { fingerprintOf, newSshKey, type SeenCall, type SshAddress, SshListener } from './ssh-server.ts';
 
 export interface SshOptions {
-  /** What `hello` on every node says of its own file, hex; the caller knows the real program, the simulator does not. */
+  /** The checksum (hex) that `hello` reports on every node. Only the caller knows the real program's. */
   readonly programSha256: string;
-  /** What becomes of a post-install script. Default: {@link pretendScript}. */
+  /** Decides how a post-install script ends; by default {@link pretendScript} does. */
   readonly script?: NodeAgent['script'];
 }
 
-/** The account that every node lets in. */
+/** The account that may log in on every node. */
 export const sshUser = 'bascule';
 
 /** SSH to all nodes of a world: one key, one listener each, the stand-in of bascule-node behind it. */
@@ -64,10 +64,10 @@ export class SshSide {
   }
 
   async listen(): Promise<void> {
-    await Promise.all([...this.#listeners.values()].map((each) => each.listen()));
+    await Promise.all([...this.#listeners.values()].map((listener) => listener.listen()));
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.#listeners.values()].map((each) => each.close()));
+    await Promise.all([...this.#listeners.values()].map((listener) => listener.close()));
   }
 }

@@ -13,9 +13,9 @@ export interface SeenCall {
   readonly node: string;
   /** What the client asked to run; the key's forced command is run instead. */
   readonly original: string;
-  /** As it was sent; undefined when it was no JSON object. */
+  /** The request as it was sent; undefined when it was no JSON object. */
   readonly request?: { readonly verb?: string; readonly mode?: string; readonly id?: string; readonly args?: unknown };
-  /** Missing when it was never answered. */
+  /** The exit code; missing when the request was never answered. */
   code?: number;
 }
 
@@ -36,8 +36,8 @@ export function newSshKey(): { readonly private: string; readonly public: string
   }
 }
 
-/** Taken as OpenSSH 9.2 does by default; more is refused with reason 2. */
-const maxSessions = 10;
+/** OpenSSH 9.2 allows this many sessions by default, and refuses more with reason 2. */
+const MAX_SESSIONS = 10;
 
 /**
  * The sshd of one node: one account, one key, and behind it the forced command, whatever was asked for. Nothing but
@@ -49,9 +49,9 @@ export class SshListener {
   readonly #seen: SeenCall[];
   readonly #user: string;
   readonly #authorized: ssh2.ParsedKey;
-  readonly #door: Door;
+  readonly #port: Door;
   #hostKey: string;
-  #refusals = 0;
+  #sessionsToRefuse = 0;
 
   constructor(parts: {
     agent: NodeAgent;
@@ -66,45 +66,45 @@ export class SshListener {
     this.#faults = parts.faults;
     this.#seen = parts.seen;
     this.#user = parts.user;
-    this.#authorized = parse(parts.authorized);
+    this.#authorized = parseKey(parts.authorized);
     this.#hostKey = newSshKey().private;
-    this.#door = new Door(parts.host, 0, (socket) => this.#accept(socket));
+    this.#port = new Door(parts.host, 0, (socket) => this.#accept(socket));
   }
 
   get address(): SshAddress {
-    return { host: this.#door.host, port: this.#door.port, hostKey: fingerprintOf(this.#hostKey) };
+    return { host: this.#port.host, port: this.#port.port, hostKey: fingerprintOf(this.#hostKey) };
   }
 
   listen(): Promise<void> {
-    return this.#door.listen();
+    return this.#port.listen();
   }
 
   goDark(how: 'refuse' | 'hang'): Promise<void> {
-    return this.#door.goDark(how);
+    return this.#port.goDark(how);
   }
 
   comeBack(): Promise<void> {
-    return this.#door.comeBack();
+    return this.#port.comeBack();
   }
 
   close(): Promise<void> {
-    return this.#door.close();
+    return this.#port.close();
   }
 
-  /** As if the machine were another one now: a new host key, and every connection is lost. */
+  /** Acts as if another machine had taken over: the host key is new, and every connection is lost. */
   changeHostKey(): void {
     this.#hostKey = newSshKey().private;
-    this.#door.cut();
+    this.#port.cut();
   }
 
-  /** Ends every connection without a word; the next one is served. */
+  /** Drops every connection; the next one is served. */
   cut(): void {
-    this.#door.cut();
+    this.#port.cut();
   }
 
-  /** The next so many sessions are refused, as sshd does when it has too many. */
+  /** Refuses the next `times` sessions, as sshd does when it has too many. */
   refuseSessions(times: number): void {
-    this.#refusals = times;
+    this.#sessionsToRefuse = times;
   }
 
   /** ssh2 does not tell which socket a client has, and a fault may have to cut it. So each socket gets its own server. */
@@ -114,26 +114,28 @@ export class SshListener {
   }
 
   #connected(client: Connection, socket: Socket): void {
-    let open = 0;
-    client.on('error', () => {}); // clients leave as they like
+    let openSessions = 0;
+    client.on('error', () => {}); // A client may disconnect at any time.
     client.on('authentication', (context) => {
-      const right =
+      const isAuthorized =
         context.method === 'publickey' &&
         context.username === this.#user &&
         context.key.data.equals(this.#authorized.getPublicSSH()) &&
-        (!context.signature || this.#authorized.verify(context.blob!, context.signature, context.hashAlgo) === true);
-      if (right) context.accept();
+        (!context.signature ||
+          (context.blob !== undefined &&
+            this.#authorized.verify(context.blob, context.signature, context.hashAlgo) === true));
+      if (isAuthorized) context.accept();
       else context.reject(['publickey']);
     });
     client.on('session', (accept, reject) => {
-      if (this.#refusals > 0 || open >= maxSessions) {
-        if (this.#refusals > 0) this.#refusals -= 1;
+      if (this.#sessionsToRefuse > 0 || openSessions >= MAX_SESSIONS) {
+        if (this.#sessionsToRefuse > 0) this.#sessionsToRefuse -= 1;
         return void reject();
       }
-      open += 1;
+      openSessions += 1;
       const session = accept();
       session.on('close', () => {
-        open -= 1;
+        openSessions -= 1;
       });
       // Without listeners ssh2 refuses all other requests: pty, shell, subsystem, env, agent, forwarding.
       session.on('exec', (accepted, _rejected, info) => this.#exec(accepted(), info.command, socket));
@@ -150,25 +152,25 @@ export class SshListener {
   async #run(channel: ServerChannel, original: string, input: Buffer, cut: () => void): Promise<void> {
     if (!channel.writable) return; // the client is gone; the real program gets half a request and refuses it
     const { agent } = this;
-    const request = asObject(input);
+    const request = parseRequest(input);
     const { verb = '', mode = 'run' } = request ?? {};
     const seen: SeenCall = { at: agent.world.clock.now(), node: agent.node, original, request };
     this.#seen.push(seen);
     const fault = this.#faults.takeSsh(agent.node, verb, mode);
     if (fault?.kind === 'drop') cut();
     if (fault?.kind === 'drop' || (fault?.kind === 'hang' && !fault.execute)) return;
-    const told = await this.#told(input, request?.id, fault);
+    const answer = await this.#answer(input, request?.id, fault);
     if (fault?.kind === 'lose-answer') cut();
     if (fault?.kind === 'hang' || fault?.kind === 'lose-answer') return;
-    seen.code = told.code;
-    if (told.stderr) channel.stderr.write(told.stderr);
-    if (told.stdout) channel.write(told.stdout);
-    if (told.archive) channel.write(told.archive);
-    channel.exit(told.code);
+    seen.code = answer.code;
+    if (answer.stderr) channel.stderr.write(answer.stderr);
+    if (answer.stdout) channel.write(answer.stdout);
+    if (answer.archive) channel.write(answer.archive);
+    channel.exit(answer.code);
     channel.end();
   }
 
-  async #told(
+  async #answer(
     input: Buffer,
     id: string | undefined,
     fault?: SshFault,
@@ -179,7 +181,7 @@ export class SshListener {
       const code = exits[fault.failure.kind as Kind] ?? exits.internal;
       return { stdout: encode({ v: 1, id, ok: false, error: fault.failure }), code };
     }
-    // The words of sudo 1.9.13.
+    // These messages are those of sudo 1.9.13.
     if (helper === 'missing')
       return { stdout: '', stderr: 'sudo: /usr/local/sbin/bascule-node: command not found\n', code: 1 };
     if (helper === 'no-sudo') return { stdout: '', stderr: 'sudo: a password is required\n', code: 1 };
@@ -187,23 +189,23 @@ export class SshListener {
   }
 }
 
-/** As ssh-keygen -l prints it, of either half of a key. */
+/** Returns the fingerprint of a public or private key, as `ssh-keygen -l` prints it. */
 export function fingerprintOf(key: string): string {
-  const sum = createHash('sha256').update(parse(key).getPublicSSH()).digest('base64');
+  const sum = createHash('sha256').update(parseKey(key).getPublicSSH()).digest('base64');
   return `SHA256:${sum.replace(/=+$/, '')}`;
 }
 
-function parse(key: string): ssh2.ParsedKey {
+function parseKey(key: string): ssh2.ParsedKey {
   const parsed = ssh2.utils.parseKey(key);
   if (parsed instanceof Error) throw parsed;
-  return Array.isArray(parsed) ? parsed[0]! : parsed;
+  return Array.isArray(parsed) ? parsed[0] : parsed;
 }
 
-function asObject(input: Buffer): SeenCall['request'] {
+function parseRequest(input: Buffer): SeenCall['request'] {
   try {
     const value: unknown = JSON.parse(framed(input).text.toString('utf8'));
     return value !== null && typeof value === 'object' && !Array.isArray(value) ? value : undefined;
   } catch {
-    return undefined; // the program itself tells what is wrong with it
+    return undefined; // The node program reports what is wrong with the request.
   }
 }

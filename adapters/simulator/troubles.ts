@@ -1,3 +1,5 @@
+import { MINUTE, toSeconds } from '../../src/core/time-units.ts';
+import { seconds } from './cluster/clock.ts';
 import { stateOn } from './cluster/replication.ts';
 import type { World } from './cluster/world.ts';
 import type { Simulator } from './simulator.ts';
@@ -15,22 +17,22 @@ import { webTroubles } from './troubles/web.ts';
 
 export type { Trouble };
 
-/** What a snapshot that was cut off while it was deleted leaves behind. */
+/** A guest keeps this lock when the deletion of a snapshot was interrupted. */
 const LOCK = 'snapshot-delete';
-const LOCKED = 117;
+const LOCKED_VMID = 117;
 
-/** The job writes at once what it would write at night. */
+/** Runs every enabled backup job now instead of at night. */
 function backUpNow({ backupJobs, world }: Simulator): void {
   for (const job of world.state.backupJobs.values()) if (job.enabled) backupJobs.runOnAll(job);
 }
 
-/** Of a shared storage any node sees the same. */
-function isRoomy({ world }: Simulator, node: string, id: string): boolean {
+/** A shared storage gives the same answer on every node. */
+function hasFreeSpace({ world }: Simulator, node: string, id: string): boolean {
   const storage = world.state.storages.get(id);
   return storage === undefined || world.used(node, storage) < 0.95 * storage.total;
 }
 
-/** As if their time had come. */
+/** Makes all replication jobs to that node due, and runs them. */
 function replicateNow(simulator: Simulator, target: string): void {
   const { nodes, state } = simulator.world;
   for (const job of state.jobs.values()) {
@@ -40,14 +42,14 @@ function replicateNow(simulator: Simulator, target: string): void {
   simulator.replicationRound();
 }
 
-const backups: readonly Trouble[] = [
+const backupTroubles: readonly Trouble[] = [
   {
     id: 'backup-storage',
     group: 'Backups',
     label: 'Backup storage',
     breaks: 'Fill it. The nightly backup runs now, and fails',
     mends: 'Full. Free the space again',
-    isWell: (simulator) => isRoomy(simulator, 'ovh1', 'backups'),
+    isWell: (simulator) => hasFreeSpace(simulator, 'ovh1', 'backups'),
     begin(simulator) {
       simulator.fillStorage('ovh1', 'backups');
       backUpNow(simulator);
@@ -60,28 +62,28 @@ const backups: readonly Trouble[] = [
     label: 'Container 117 wiki',
     breaks: 'Lock it. The nightly backup runs now, without it',
     mends: 'Locked. Unlock it',
-    isWell: ({ world }) => world.guest(LOCKED)?.lock !== LOCK,
+    isWell: ({ world }) => world.guest(LOCKED_VMID)?.lock !== LOCK,
     begin(simulator) {
-      const guest = simulator.world.guest(LOCKED);
-      if (!guest) throw new Error(`this world has no guest ${LOCKED}`);
+      const guest = simulator.world.guest(LOCKED_VMID);
+      if (!guest) throw new Error(`this world has no guest ${LOCKED_VMID}`);
       guest.lock = LOCK;
       backUpNow(simulator);
     },
     end({ world }) {
-      const guest = world.guest(LOCKED);
+      const guest = world.guest(LOCKED_VMID);
       if (guest?.lock === LOCK) guest.lock = undefined;
     },
   },
 ];
 
-const disks: readonly Trouble[] = [
+const diskTroubles: readonly Trouble[] = [
   {
     id: 'replica-space',
     group: 'Disks and certificates',
     label: 'Replication to ovh3',
     breaks: 'Fill the disks of ovh3. The next run fails',
     mends: 'No space on ovh3. Free it again',
-    isWell: (simulator) => isRoomy(simulator, 'ovh3', 'local-zfs'),
+    isWell: (simulator) => hasFreeSpace(simulator, 'ovh3', 'local-zfs'),
     begin(simulator) {
       simulator.fillStorage('ovh3', 'local-zfs');
       replicateNow(simulator, 'ovh3');
@@ -94,7 +96,7 @@ const disks: readonly Trouble[] = [
     label: 'System disk of ovh4',
     breaks: 'Fill it to 97 %',
     mends: 'Almost full. Free the space again',
-    isWell: (simulator) => isRoomy(simulator, 'ovh4', 'local'),
+    isWell: (simulator) => hasFreeSpace(simulator, 'ovh4', 'local'),
     begin(simulator) {
       const { total = 0 } = simulator.world.state.storages.get('local') ?? {};
       simulator.fillStorage('ovh4', 'local', 0.03 * total);
@@ -121,9 +123,10 @@ const disks: readonly Trouble[] = [
     label: 'Certificate of ovh4',
     breaks: 'Let it expire',
     mends: 'Expired. Renew it',
-    isWell: ({ world }) => (world.node('ovh4').certificateEnds ?? Number.POSITIVE_INFINITY) > world.clock.now() / 1000,
+    isWell: ({ world }) =>
+      (world.node('ovh4').certificateEnds ?? Number.POSITIVE_INFINITY) > toSeconds(world.clock.now()),
     begin({ world }) {
-      world.node('ovh4').certificateEnds = Math.floor(world.clock.now() / 1000) - 60;
+      world.node('ovh4').certificateEnds = seconds(world.clock) - MINUTE;
     },
     end({ world }) {
       delete world.node('ovh4').certificateEnds;
@@ -138,14 +141,18 @@ type Cable = keyof typeof CABLES;
 const isConnected = ({ world }: Simulator, cable: Cable): boolean =>
   world.node(CABLES[cable][0]).side === world.node('ovh1').side;
 
-/** Either may be cut while the other is. */
-function connect(simulator: Simulator, cable: Cable, on: boolean): void {
-  const cut = (Object.keys(CABLES) as Cable[]).filter((one) => (one === cable ? !on : !isConnected(simulator, one)));
+/** Each cable can be cut while the other one is cut too. */
+function switchCable(simulator: Simulator, cable: Cable, on: boolean): void {
+  const isCut = (other: Cable): boolean => {
+    if (other === cable) return !on;
+    return !isConnected(simulator, other);
+  };
+  const cut = (Object.keys(CABLES) as Cable[]).filter(isCut);
   if (cut.length === 0) simulator.heal();
-  else simulator.partition(...cut.map((one) => [...CABLES[one]]));
+  else simulator.partition(...cut.map((cutCable) => [...CABLES[cutCable]]));
 }
 
-const network: readonly Trouble[] = [
+const networkTroubles: readonly Trouble[] = [
   {
     id: 'site-link',
     group: 'Network',
@@ -153,8 +160,8 @@ const network: readonly Trouble[] = [
     breaks: 'Cut it: 2 nodes on each side, and no quorum',
     mends: 'Cut. Connect it again',
     isWell: (simulator) => isConnected(simulator, 'site-link'),
-    begin: (simulator) => connect(simulator, 'site-link', false),
-    end: (simulator) => connect(simulator, 'site-link', true),
+    begin: (simulator) => switchCable(simulator, 'site-link', false),
+    end: (simulator) => switchCable(simulator, 'site-link', true),
   },
   {
     id: 'node-network',
@@ -163,8 +170,8 @@ const network: readonly Trouble[] = [
     breaks: 'Cut it off from the others: it still runs',
     mends: 'Cut off. Connect it again',
     isWell: (simulator) => isConnected(simulator, 'node-network'),
-    begin: (simulator) => connect(simulator, 'node-network', false),
-    end: (simulator) => connect(simulator, 'node-network', true),
+    begin: (simulator) => switchCable(simulator, 'node-network', false),
+    end: (simulator) => switchCable(simulator, 'node-network', true),
   },
   {
     id: 'corosync-link',
@@ -179,24 +186,24 @@ const network: readonly Trouble[] = [
 ];
 
 /** A cluster that lacks the system gets it, or there would be nothing to break. */
-function ofSystem(add: (world: World) => void, set: (world: World, isWell: boolean) => void) {
-  const turn =
+function systemSwitches(add: (world: World) => void, set: (world: World, isWell: boolean) => void) {
+  const switchTo =
     (isWell: boolean) =>
     ({ world }: Simulator) => {
       add(world);
       set(world, isWell);
     };
-  return { group: 'What the guests stand on', begin: turn(false), end: turn(true) };
+  return { group: 'What the guests stand on', begin: switchTo(false), end: switchTo(true) };
 }
 
-const systems: readonly Trouble[] = [
+const systemTroubles: readonly Trouble[] = [
   {
     id: 'bond-leg',
     label: 'Bond of ovh1',
     breaks: 'Pull one of its two cables',
     mends: 'Pulled. Plug it in again',
     isWell: ({ world }) => isBondLegUp(world, 'ovh1'),
-    ...ofSystem(addBonds, (world, isWell) => setBondLeg(world, 'ovh1', isWell)),
+    ...systemSwitches(addBonds, (world, isWell) => setBondLeg(world, 'ovh1', isWell)),
   },
   {
     id: 'ceph-disk',
@@ -204,7 +211,7 @@ const systems: readonly Trouble[] = [
     breaks: 'Fill it to 95 %',
     mends: 'Full. Free the space again',
     isWell: ({ world }) => cephDisk(world) === 'ok',
-    ...ofSystem(addCeph, (world, isWell) => setCephDisk(world, isWell ? 'ok' : 'full')),
+    ...systemSwitches(addCeph, (world, isWell) => setCephDisk(world, isWell ? 'ok' : 'full')),
   },
   externalCephDisk,
   {
@@ -213,7 +220,7 @@ const systems: readonly Trouble[] = [
     breaks: 'Cut the tunnel. Quorum does not need it',
     mends: 'Cut. Connect it again',
     isWell: ({ world }) => isTunnelUp(world, 'ovh3'),
-    ...ofSystem(addTunnels, (world, isWell) => setTunnel(world, 'ovh3', isWell)),
+    ...systemSwitches(addTunnels, (world, isWell) => setTunnel(world, 'ovh3', isWell)),
   },
   {
     id: 'share',
@@ -221,18 +228,18 @@ const systems: readonly Trouble[] = [
     breaks: 'Let its server hang',
     mends: 'Hangs. Let it answer again',
     isWell: ({ world }) => !isShareHanging(world),
-    ...ofSystem(addShare, (world, isWell) => setShareHanging(world, !isWell)),
+    ...systemSwitches(addShare, (world, isWell) => setShareHanging(world, !isWell)),
   },
 ];
 
 export const troubles: readonly Trouble[] = [
-  ...backups,
+  ...backupTroubles,
   ...copies,
-  ...disks,
+  ...diskTroubles,
   ...spaceTroubles,
   ...drives,
-  ...network,
-  ...systems,
+  ...networkTroubles,
+  ...systemTroubles,
   ...webTroubles,
   ...serviceTroubles,
 ];

@@ -2,6 +2,8 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { DAY } from '../../../src/core/time-units.ts';
+import { seconds } from '../cluster/clock.ts';
 import type { Guest, Volume } from '../cluster/state.ts';
 import { guestName, type World } from '../cluster/world.ts';
 import { lastChange, type SeedFacts, type SeedPerson, writeDataSeed, writeSeed } from './seed.ts';
@@ -12,11 +14,11 @@ export interface DiskSnapshot {
   readonly name: string;
   /** Epoch seconds. */
   readonly at: number;
-  /** The same on a replica. */
+  /** The snapshot has the same guid on a replica. */
   readonly guid: string;
   /** Who made it: the API, somebody with `zfs snapshot` on the node, or a replication job. */
   readonly by: 'api' | 'zfs' | 'job';
-  /** Its files, once they had to be written or copied. */
+  /** The folder with its files, once they had to be written or copied. */
   folder?: string;
 }
 
@@ -32,7 +34,7 @@ export class Disk {
 
   constructor(volume: Volume, disks: Disks) {
     this.volume = volume;
-    this.name = volume.volid.split(/[:/]/).at(-1)!;
+    this.name = volume.volid.replace(/.*[:/]/s, '');
     this.#disks = disks;
   }
 
@@ -46,29 +48,29 @@ export class Disk {
   }
 
   snapshot(name: string): DiskSnapshot | undefined {
-    return this.#snapshots.find((each) => each.name === name);
+    return this.#snapshots.find((snapshot) => snapshot.name === name);
   }
 
-  /** The folder with the files as they are now; only to look. */
+  /** The folder with the current files. Callers must only read it. */
   live(): string {
     this.#live ??= this.#disks.seeded(this, Number.POSITIVE_INFINITY);
     return this.#live;
   }
 
-  /** The same, for somebody who will change them. */
+  /** The folder with the current files, for a caller that will change them. */
   change(): string {
     const folder = this.live();
     this.#changed = true;
     return folder;
   }
 
-  /** The folder with the files of a snapshot; only to look, since others may be the same folder. */
+  /** The folder with a snapshot's files. Callers must only read it, since snapshots may share a folder. */
   version(snapshot: DiskSnapshot): string {
     snapshot.folder ??= this.#disks.shared(this, snapshot.at);
     return snapshot.folder;
   }
 
-  /** An empty folder beside them. */
+  /** Makes an empty folder beside those of the disks. */
   scratch(): string {
     return this.#disks.newFolder();
   }
@@ -79,16 +81,16 @@ export class Disk {
       .digest()
       .readBigUInt64BE();
     const folder = this.#changed ? this.#disks.copied(this.live()) : undefined;
-    const after = this.#snapshots.findIndex((each) => each.at > at);
+    const after = this.#snapshots.findIndex((snapshot) => snapshot.at > at);
     const made: DiskSnapshot = { name, at, guid: String(guid), by, folder };
     this.#snapshots.splice(after < 0 ? this.#snapshots.length : after, 0, made);
   }
 
-  drop(gone: (snapshot: DiskSnapshot) => boolean): void {
-    this.#snapshots = this.#snapshots.filter((each) => !gone(each));
+  drop(shouldDrop: (snapshot: DiskSnapshot) => boolean): void {
+    this.#snapshots = this.#snapshots.filter((snapshot) => !shouldDrop(snapshot));
   }
 
-  /** Makes the files those of a snapshot, and newer ones of replication go. */
+  /** Rolls the files back to a snapshot, and removes newer replication snapshots. */
   goBack(name: string): void {
     const to = this.snapshot(name);
     if (!to) return;
@@ -96,7 +98,7 @@ export class Disk {
     if (this.#live) rmSync(this.#live, { recursive: true, force: true });
     this.#live = folder;
     this.#changed = true;
-    this.drop((each) => each.by === 'job' && each.at >= to.at);
+    this.drop((snapshot) => snapshot.by === 'job' && snapshot.at >= to.at);
   }
 
   get isChanged(): boolean {
@@ -109,14 +111,14 @@ export class Disk {
     this.#changed = true;
   }
 
-  /** Becomes what another one is, as `zfs receive` does. */
+  /** Takes over the files and snapshots of another disk, as `zfs receive` does. */
   receive(source: Disk): void {
     if (this.#live) rmSync(this.#live, { recursive: true, force: true });
     this.#live = source.#changed ? this.#disks.copied(source.live()) : undefined;
     this.#changed = source.#changed;
-    this.#snapshots = source.#snapshots.map((each) => {
-      const had = this.#snapshots.find((mine) => mine.guid === each.guid);
-      return had ?? { ...each, folder: each.folder && this.#disks.copied(each.folder) };
+    this.#snapshots = source.#snapshots.map((snapshot) => {
+      const existing = this.#snapshots.find((mine) => mine.guid === snapshot.guid);
+      return existing ?? { ...snapshot, folder: snapshot.folder && this.#disks.copied(snapshot.folder) };
     });
   }
 }
@@ -124,38 +126,38 @@ export class Disk {
 /** The files of every volume of a world, in one temporary folder that is made when first needed. */
 export class Disks {
   readonly #world: World;
-  /** Epoch seconds of the world's beginning. */
+  /** When the simulation started, in epoch seconds. */
   readonly #began: number;
   readonly #people: (guest: Guest) => readonly SeedPerson[];
   readonly #disks = new Map<Volume, Disk>();
   /** Volumes of the world as it began: their containers are older than it. */
-  readonly #old: ReadonlySet<Volume>;
+  readonly #initialVolumes: ReadonlySet<Volume>;
   readonly #facts = new Map<number, Omit<SeedFacts, 'at'>>();
   readonly #copies: { node: string; dataset: string; disk: Disk }[] = [];
-  readonly #kept = new Map<Volume, string>();
+  readonly #backedUpFolders = new Map<Volume, string>();
   readonly #archives = new Map<Volume, string>();
   readonly #shared = new Map<string, string>();
   readonly #datasets: { node: string; dataset: string; disk: Disk }[] = [];
   #folder: string | undefined;
   #count = 0;
 
-  /** `people`: accounts made by hand in a container of the world as it began. */
+  /** `people` lists the accounts that were made by hand in a container before the simulation started. */
   constructor(world: World, people: (guest: Guest) => readonly SeedPerson[] = () => []) {
     this.#world = world;
-    this.#began = Math.floor(world.clock.now() / 1000);
+    this.#began = seconds(world.clock);
     this.#people = people;
-    this.#old = new Set(world.volumes);
+    this.#initialVolumes = new Set(world.volumes);
     world.onRollback.push((guest, name) => {
       for (const disk of this.ofGuest(guest)) disk.goBack(name);
     });
-    world.onReplicated.push((job, volid, source, target, at) => this.#replicated(job, volid, source, target, at));
+    world.onReplicated.push((job, volid, source, target, at) => this.#replicate(job, volid, source, target, at));
   }
 
   /** Volumes of a guest number on a node, replicas too, in the order of their names. */
   on(node: string, vmid: number): Disk[] {
     return this.#world.volumes
       .filter((volume) => volume.vmid === vmid && isDisk(volume) && (volume.node ?? node) === node)
-      .map((volume) => this.#disk(volume, node))
+      .map((volume) => this.#diskOf(volume, node))
       .sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
@@ -182,7 +184,7 @@ export class Disks {
   }
 
   datasetsOn(node: string): { dataset: string; disk: Disk }[] {
-    return this.#datasets.filter((each) => each.node === node);
+    return this.#datasets.filter((entry) => entry.node === node);
   }
 
   ofGuest(guest: Guest): Disk[] {
@@ -192,79 +194,85 @@ export class Disks {
   /** The volume of a guest's `rootfs`. Throws for a guest that has none in this world. */
   root(guest: Guest): Disk {
     const volid = String(guest.config.rootfs ?? '').split(',')[0];
-    const disk = this.ofGuest(guest).find((each) => each.volume.volid === volid);
+    const disk = this.ofGuest(guest).find((candidate) => candidate.volume.volid === volid);
     if (!disk) throw new Error(`guest ${guest.vmid} has no rootfs in this world`);
     return disk;
   }
 
-  #disk(volume: Volume, node: string): Disk {
+  #diskOf(volume: Volume, node: string): Disk {
     let disk = this.#disks.get(volume);
     if (!disk) {
       disk = new Disk(volume, this);
       this.#disks.set(volume, disk);
-      this.#history(disk, node);
+      this.#addPastSnapshots(disk, node);
     }
-    this.#update(disk, node);
+    this.#syncSnapshots(disk, node);
     return disk;
   }
 
-  /** Snapshots from before anybody looked: of replicas too, which hold what there was at their last run. */
-  #history(disk: Disk, node: string): void {
+  /** Adds the snapshots from before the disk was first used. A replica holds those that existed at its last run. */
+  #addPastSnapshots(disk: Disk, node: string): void {
     const guest = this.#world.guest(disk.vmid);
     if (!guest) return;
     const source = this.#world.nodes.get(guest.node);
     for (const job of this.#world.state.jobs.values()) {
-      const at = source?.replication.get(job.id);
-      if (job.guest !== guest.vmid || !at || at.lastSync === 0 || at.lostBase) continue;
+      const state = source?.replication.get(job.id);
+      if (job.guest !== guest.vmid || !state || state.lastSync === 0 || state.lostBase) continue;
       if (node !== guest.node && node !== job.target) continue;
-      disk.add(`__replicate_${job.id}_${at.lastSync}__`, at.lastSync, 'job');
+      disk.add(`__replicate_${job.id}_${state.lastSync}__`, state.lastSync, 'job');
       if (node === guest.node) continue;
-      for (const each of known(guest)) if (each.at <= at.lastSync) disk.add(each.name, each.at, each.by);
+      for (const { name, at, by } of guestSnapshots(guest)) if (at <= state.lastSync) disk.add(name, at, by);
     }
   }
 
-  /** What Proxmox and the node's root did since: their snapshots come and go in the state, without a word to us. */
-  #update(disk: Disk, node: string): void {
+  /**
+   * Catches up with the snapshots that Proxmox and the node's root made or deleted, since the state announces neither.
+   */
+  #syncSnapshots(disk: Disk, node: string): void {
     const guest = this.#world.guest(disk.vmid);
-    if (!guest || guest.node !== node || !this.#configured(guest, disk)) return;
-    const wanted = known(guest);
-    disk.drop((each) => each.by !== 'job' && !wanted.some((one) => one.name === each.name && one.at === each.at));
-    for (const each of wanted) if (!disk.snapshot(each.name)) disk.add(each.name, each.at, each.by);
+    if (!guest || guest.node !== node || !this.#isConfigured(guest, disk)) return;
+    const wanted = guestSnapshots(guest);
+    disk.drop(
+      (snapshot) =>
+        snapshot.by !== 'job' &&
+        !wanted.some((current) => current.name === snapshot.name && current.at === snapshot.at),
+    );
+    for (const snapshot of wanted) if (!disk.snapshot(snapshot.name)) disk.add(snapshot.name, snapshot.at, snapshot.by);
   }
 
-  #configured = (guest: Guest, disk: Disk): boolean =>
+  #isConfigured = (guest: Guest, disk: Disk): boolean =>
     Object.values(guest.config).some((value) => String(value).split(',')[0] === disk.volume.volid);
 
-  #replicated(job: string, volid: string, sourceNode: string, targetNode: string, at: number): void {
+  #replicate(job: string, volid: string, sourceNode: string, targetNode: string, at: number): void {
     const find = (node: string) => this.#world.volumes.find((volume) => volume.volid === volid && volume.node === node);
     const [from, to] = [find(sourceNode), find(targetNode)];
     if (!from || !to) return;
-    const [source, target] = [this.#disk(from, sourceNode), this.#disk(to, targetNode)];
-    source.drop((each) => each.name.startsWith(`__replicate_${job}_`));
+    const [source, target] = [this.#diskOf(from, sourceNode), this.#diskOf(to, targetNode)];
+    source.drop((snapshot) => snapshot.name.startsWith(`__replicate_${job}_`));
     source.add(`__replicate_${job}_${at}__`, at, 'job');
     target.receive(source);
   }
 
-  #factsOf(vmid: number, old: boolean, ctime: number): Omit<SeedFacts, 'at'> {
-    const had = old ? this.#facts.get(vmid) : undefined;
-    if (had) return had;
+  #factsOf(vmid: number, isInitial: boolean, ctime: number): Omit<SeedFacts, 'at'> {
+    const existing = isInitial ? this.#facts.get(vmid) : undefined;
+    if (existing) return existing;
     const guest = this.#world.guest(vmid);
     const address = /(?:^|,)ip=([^,/]+)/.exec(String(guest?.config.net0 ?? ''))?.[1] ?? '127.0.1.1';
     const facts = {
       vmid,
       hostname: guest ? guestName(guest) : `CT${vmid}`,
       address,
-      born: old ? this.#began - 60 * 86_400 : ctime,
+      born: isInitial ? this.#began - 60 * DAY : ctime,
       began: this.#began,
-      people: guest && old ? this.#people(guest) : [],
+      people: guest && isInitial ? this.#people(guest) : [],
     };
-    if (old) this.#facts.set(vmid, facts);
+    if (isInitial) this.#facts.set(vmid, facts);
     return facts;
   }
 
   /** A new folder with the untouched files as they were at that moment (epoch seconds). */
   seeded(disk: Disk, at: number): string {
-    const facts = this.#factsOf(disk.vmid, this.#old.has(disk.volume), disk.volume.ctime);
+    const facts = this.#factsOf(disk.vmid, this.#initialVolumes.has(disk.volume), disk.volume.ctime);
     return this.#seed(facts, at, this.#isRoot(disk));
   }
 
@@ -277,9 +285,9 @@ export class Disks {
     return /-disk-0(\.raw)?$/.test(name) && !isMounted;
   }
 
-  /** The same, for nobody to change: files that did not change in between are written once. */
+  /** Like `seeded`, but read-only: moments between which no file changed share one folder. */
   shared(disk: Disk, at: number): string {
-    const facts = this.#factsOf(disk.vmid, this.#old.has(disk.volume), disk.volume.ctime);
+    const facts = this.#factsOf(disk.vmid, this.#initialVolumes.has(disk.volume), disk.volume.ctime);
     const since = lastChange({ ...facts, at: Math.min(at, this.#began) });
     const key = `${disk.vmid} ${disk.volume.volid} ${facts.born} ${since}`;
     let folder = this.#shared.get(key);
@@ -301,13 +309,15 @@ export class Disks {
   /** A backup keeps the root disk's files once somebody has changed them; until then they are the seed. */
   backUp(guest: Guest, backup: Volume): void {
     const volid = String(guest.config.rootfs ?? '').split(',')[0];
-    const volume = this.#world.volumes.find((each) => each.volid === volid && (each.node ?? guest.node) === guest.node);
+    const volume = this.#world.volumes.find(
+      (candidate) => candidate.volid === volid && (candidate.node ?? guest.node) === guest.node,
+    );
     const root = volume && this.#disks.get(volume);
-    if (root?.isChanged) this.#kept.set(backup, this.copied(root.live()));
+    if (root?.isChanged) this.#backedUpFolders.set(backup, this.copied(root.live()));
   }
 
   restore(backup: Volume, guest: Guest): void {
-    const kept = this.#kept.get(backup);
+    const kept = this.#backedUpFolders.get(backup);
     if (kept !== undefined) this.root(guest).fill(kept);
   }
 
@@ -336,12 +346,12 @@ export class Disks {
     return folder;
   }
 
-  /** Where they are; undefined until the first one had to be written. */
+  /** The temporary folder of all disks; undefined until the first one had to be written. */
   get folder(): string | undefined {
     return this.#folder;
   }
 
-  /** Takes all of it away. */
+  /** Deletes the temporary folder. */
   close(): void {
     if (this.#folder) rmSync(this.#folder, { recursive: true, force: true });
     this.#folder = undefined;
@@ -351,11 +361,11 @@ export class Disks {
 const isDisk = ({ content }: Volume): boolean => content === 'rootdir' || content === 'images';
 
 /** Snapshots that are on a guest's disks now. One that is being made or deleted is there already, or still. */
-function known(guest: Guest): { name: string; at: number; by: 'api' | 'zfs' }[] {
+function guestSnapshots(guest: Guest): { name: string; at: number; by: 'api' | 'zfs' }[] {
   return [
     ...guest.snapshots
-      .filter((each) => each.snapstate !== 'prepare')
-      .map((each) => ({ name: each.name, at: each.snaptime, by: 'api' as const })),
-    ...(guest.onDisk ?? []).map((each) => ({ name: each.name, at: each.at, by: 'zfs' as const })),
+      .filter((snapshot) => snapshot.snapstate !== 'prepare')
+      .map((snapshot) => ({ name: snapshot.name, at: snapshot.snaptime, by: 'api' as const })),
+    ...(guest.onDisk ?? []).map((snapshot) => ({ name: snapshot.name, at: snapshot.at, by: 'zfs' as const })),
   ].sort((a, b) => a.at - b.at);
 }

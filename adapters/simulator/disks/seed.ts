@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { lutimesSync, mkdirSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import { DAY, HOUR, toMs } from '../../../src/core/time-units.ts';
 
 /** What a container's first volume holds before anybody touches it: a small Debian with nginx and one application. */
 
@@ -8,7 +9,10 @@ export interface SeedFacts {
   readonly hostname: string;
   /** `10.1.0.103` */
   readonly address: string;
-  /** When the container was made, when the world began, and the moment to show. Epoch seconds. */
+  /**
+   * In epoch seconds: `born` is when the container was made, `began` when the simulation started, `at` the moment to
+   * show.
+   */
   readonly born: number;
   readonly began: number;
   readonly at: number;
@@ -26,18 +30,16 @@ export interface SeedPerson {
 interface Entry {
   readonly path: string;
   readonly mode: number;
-  /** Epoch seconds. */
+  /** The modification time, in epoch seconds. */
   readonly at: number;
   readonly text?: string | Buffer;
   readonly target?: string;
 }
 
-const hour = 3600;
-
 /** Times at which the files changed, oldest first; those before a container was made did not happen. */
-const changes = ({ born, began }: SeedFacts): readonly number[] => [born, began - 26 * hour, began - 3 * hour];
+const changeTimes = ({ born, began }: SeedFacts): readonly number[] => [born, began - 26 * HOUR, began - 3 * HOUR];
 
-const nginx = (connections: number, more = ''): string => `user www-data;
+const nginxConfig = (connections: number, more = ''): string => `user www-data;
 worker_processes auto;
 pid /run/nginx.pid;
 include /etc/nginx/modules-enabled/*.conf;
@@ -55,7 +57,7 @@ ${more}    include /etc/nginx/mime.types;
 }
 `;
 
-const site = (hostname: string): string => `server {
+const siteConfig = (hostname: string): string => `server {
     listen 80 default_server;
     server_name ${hostname};
     root /var/www/html;
@@ -65,30 +67,30 @@ const site = (hostname: string): string => `server {
 }
 `;
 
-const page = (hostname: string, line: string): string =>
+const indexPage = (hostname: string, line: string): string =>
   `<!doctype html>\n<title>${hostname}</title>\n<h1>${hostname}</h1>\n<p>${line}</p>\n`;
 
-/** Not text, and the same for the same name. */
-const noise = (name: string, size: number): Buffer => {
+/** Makes binary content that is the same for the same name. */
+const binaryContent = (name: string, size: number): Buffer => {
   const blocks = Array.from({ length: Math.ceil(size / 32) }, (_, index) =>
     createHash('sha256').update(`${name} ${index}`).digest(),
   );
   return Buffer.concat([Buffer.from([0x89, 0, 0x0a]), ...blocks]).subarray(0, size);
 };
 
-const log = (facts: SeedFacts, until: number): string =>
-  Array.from({ length: Math.min(40, Math.max(1, Math.floor((until - facts.born) / (6 * hour)))) }, (_, index) => {
-    const at = new Date((until - index * 6 * hour) * 1000).toISOString();
+const accessLog = (facts: SeedFacts, until: number): string =>
+  Array.from({ length: Math.min(40, Math.max(1, Math.floor((until - facts.born) / (6 * HOUR)))) }, (_, index) => {
+    const at = new Date(toMs(until - index * 6 * HOUR)).toISOString();
     return `10.1.0.254 - - [${at}] "GET / HTTP/1.1" 200 ${600 + ((index * 37) % 300)}\n`;
   })
     .reverse()
     .join('');
 
-function accounts(facts: SeedFacts): { passwd: string; shadow: string; group: string } {
+function accountFiles(facts: SeedFacts): { passwd: string; shadow: string; group: string } {
   const rows = facts.people.map(({ name, about }, index) => ({ name, about, id: 1000 + index }));
   const system = ['daemon:x:1:1:daemon:/usr/sbin', 'www-data:x:33:33:www-data:/var/www'];
   const admins = facts.people.filter(({ sudo }) => sudo).map(({ name }) => name);
-  const days = Math.floor(facts.born / 86_400);
+  const days = Math.floor(facts.born / DAY);
   return {
     passwd: `root:x:0:0:root:/root:/bin/bash\n${system.map((row) => `${row}:/usr/sbin/nologin\n`).join('')}nobody:x:65534:65534:nobody:/nonexistent:/usr/sbin/nologin\n${rows.map(({ name, about, id }) => `${name}:x:${id}:${id}:${about}:/home/${name}:/bin/bash\n`).join('')}`,
     shadow: ['root', 'daemon', 'www-data', 'nobody', ...rows.map(({ name }) => name)]
@@ -98,32 +100,51 @@ function accounts(facts: SeedFacts): { passwd: string; shadow: string; group: st
   };
 }
 
-const past = (facts: SeedFacts): number[] =>
-  changes(facts).filter((moment) => moment >= facts.born && moment <= Math.max(facts.at, facts.born));
+const pastChangeTimes = (facts: SeedFacts): number[] =>
+  changeTimes(facts).filter((moment) => moment >= facts.born && moment <= Math.max(facts.at, facts.born));
 
-/** When the files became what they were at `at`. */
-export const lastChange = (facts: SeedFacts): number => past(facts).at(-1)!;
+/** Returns the time of the last change up to `facts.at`. */
+export function lastChange(facts: SeedFacts): number {
+  const changedAt = pastChangeTimes(facts).at(-1);
+  if (changedAt === undefined) throw new Error(`the files of CT ${facts.vmid} have no creation time`);
+  return changedAt;
+}
 
-/** Of the container that serves the web sites of the others. */
-function proxyParts(nginx: string): readonly (readonly [path: string, text?: string])[] {
+/** The container that serves the others' web sites also has these files. */
+function proxyEntries(nginxText: string, changedAt: number, born: number): Entry[] {
+  const folder = (path: string): Entry => ({ path, mode: 0o755, at: born });
+  const file = (path: string, text: string): Entry => ({ path, mode: 0o644, at: changedAt, text });
   return [
-    ['etc/nginx/conf.d'],
-    ['etc/letsencrypt'],
-    ['etc/letsencrypt/accounts'],
-    ['etc/letsencrypt/accounts/regr.json', '{}\n'],
-    ['usr/bin/certbot', '#!/usr/bin/python3\n'],
-    [
+    folder('etc/nginx/conf.d'),
+    folder('etc/letsencrypt'),
+    folder('etc/letsencrypt/accounts'),
+    file('etc/letsencrypt/accounts/regr.json', '{}\n'),
+    file('usr/bin/certbot', '#!/usr/bin/python3\n'),
+    file(
       'etc/nginx/nginx.conf',
-      nginx.replace('    include /etc/nginx/sites', '    include /etc/nginx/conf.d/*.conf;\n$&'),
-    ],
+      nginxText.replace('    include /etc/nginx/sites', '    include /etc/nginx/conf.d/*.conf;\n$&'),
+    ),
   ];
+}
+
+/** The last change is a mistake that somebody will want to undo: a time-out of one second, and a deleted file. */
+function nginxConfigAt(revision: number): string {
+  if (revision === 0) return nginxConfig(768);
+  if (revision === 1) return nginxConfig(1024, '    gzip on;\n');
+  return nginxConfig(1024, '    gzip on;\n    proxy_read_timeout 1s;\n');
+}
+
+function envFileAt(revision: number): string {
+  const head = '# settings of the application\nDATABASE_HOST=10.1.0.104\n';
+  if (revision === 0) return `${head}DATABASE_PASSWORD=not-a-real-secret-1\nWORKERS=2\n`;
+  return `${head}DATABASE_PASSWORD=not-a-real-secret-2\nWORKERS=4\n`;
 }
 
 /** The files as they were at `at`. */
 function entries(facts: SeedFacts): Entry[] {
   const { born, hostname, address } = facts;
-  const turns = past(facts);
-  const turn = turns.length - 1;
+  const revisionTimes = pastChangeTimes(facts);
+  const revision = revisionTimes.length - 1;
   const since = lastChange(facts);
   const file = (path: string, text: string | Buffer, when = born, mode = 0o644): Entry => ({
     path,
@@ -133,12 +154,8 @@ function entries(facts: SeedFacts): Entry[] {
   });
   const link = (path: string, target: string): Entry => ({ path, mode: 0o777, at: born, target });
   const folder = (path: string, mode = 0o755): Entry => ({ path, mode, at: born });
-  const { passwd, shadow, group } = accounts(facts);
-  // The last change is a mistake that somebody will want to undo: a time-out of one second, and a file deleted.
-  const conf = [nginx(768), nginx(1024, '    gzip on;\n'), nginx(1024, '    gzip on;\n    proxy_read_timeout 1s;\n')];
-  const env = (turn: number) =>
-    `# settings of the application\nDATABASE_HOST=10.1.0.104\nDATABASE_PASSWORD=${turn === 0 ? 'not-a-real-secret-1' : 'not-a-real-secret-2'}\nWORKERS=${turn === 0 ? 2 : 4}\n`;
-  return [
+  const { passwd, shadow, group } = accountFiles(facts);
+  const all: Entry[] = [
     ...['etc', 'usr', 'usr/bin', 'usr/sbin', 'usr/lib', 'home', 'var', 'var/lib', 'var/log', 'run', 'srv'].map((path) =>
       folder(path),
     ),
@@ -147,7 +164,7 @@ function entries(facts: SeedFacts): Entry[] {
     link('bin', 'usr/bin'),
     link('sbin', 'usr/sbin'),
     link('lib', 'usr/lib'),
-    file('usr/bin/bash', noise('bash', 4096), born, 0o755),
+    file('usr/bin/bash', binaryContent('bash', 4096), born, 0o755),
     file('etc/debian_version', '13.1\n'),
     file('etc/hostname', `${hostname}\n`),
     file('etc/hosts', `127.0.0.1 localhost\n${address} ${hostname}\n`),
@@ -161,35 +178,39 @@ function entries(facts: SeedFacts): Entry[] {
     folder('etc/nginx'),
     folder('etc/nginx/sites-available'),
     folder('etc/nginx/sites-enabled'),
-    ...(hostname === 'proxy'
-      ? proxyParts(conf[turn]!).map(([path, text]) => (text === undefined ? folder(path) : file(path, text, since)))
-      : [file('etc/nginx/nginx.conf', conf[turn]!, since)]),
-    file('etc/nginx/sites-available/default', site(hostname)),
+  ];
+  if (hostname === 'proxy') all.push(...proxyEntries(nginxConfigAt(revision), since, born));
+  else all.push(file('etc/nginx/nginx.conf', nginxConfigAt(revision), since));
+  all.push(
+    file('etc/nginx/sites-available/default', siteConfig(hostname)),
     link('etc/nginx/sites-enabled/default', '/etc/nginx/sites-available/default'),
     folder('var/www'),
     folder('var/www/html'),
-    file('var/www/html/index.html', page(hostname, turn === 0 ? 'It works.' : 'Welcome.'), turns[Math.min(turn, 1)]),
-    file('var/www/html/logo.png', noise('logo', 1500)),
+    file(
+      'var/www/html/index.html',
+      indexPage(hostname, revision === 0 ? 'It works.' : 'Welcome.'),
+      revisionTimes[Math.min(revision, 1)],
+    ),
+    file('var/www/html/logo.png', binaryContent('logo', 1500)),
     folder('var/log/nginx'),
-    file('var/log/nginx/access.log', log(facts, since), since, 0o640),
+    file('var/log/nginx/access.log', accessLog(facts, since), since, 0o640),
     folder('srv/app'),
-    file('srv/app/.env', env(Math.min(turn, 1)), turns[Math.min(turn, 1)], 0o600),
+    file('srv/app/.env', envFileAt(revision), revisionTimes[Math.min(revision, 1)], 0o600),
     file('srv/app/run.sh', '#!/bin/sh\nexec /srv/app/serve --workers "$WORKERS"\n', born, 0o755),
-    ...(turn < 2 ? [file('srv/app/routes.json', '{\n  "api": "/v2",\n  "health": "/healthz"\n}\n')] : []),
-    ...facts.people.flatMap(({ name, keys }) => [
-      folder(`home/${name}`, 0o700),
-      file(`home/${name}/.bashrc`, '# ~/.bashrc\n'),
-      ...(keys.length > 0
-        ? [
-            folder(`home/${name}/.ssh`, 0o700),
-            file(`home/${name}/.ssh/authorized_keys`, `${keys.join('\n')}\n`, born, 0o600),
-          ]
-        : []),
-    ]),
-  ];
+  );
+  if (revision < 2) all.push(file('srv/app/routes.json', '{\n  "api": "/v2",\n  "health": "/healthz"\n}\n'));
+  for (const { name, keys } of facts.people) {
+    all.push(folder(`home/${name}`, 0o700), file(`home/${name}/.bashrc`, '# ~/.bashrc\n'));
+    if (keys.length === 0) continue;
+    all.push(
+      folder(`home/${name}/.ssh`, 0o700),
+      file(`home/${name}/.ssh/authorized_keys`, `${keys.join('\n')}\n`, born, 0o600),
+    );
+  }
+  return all;
 }
 
-/** Writes them into an empty folder. */
+/** Writes the initial files of a root disk into an empty folder. */
 export function writeSeed(root: string, facts: SeedFacts): void {
   const all = entries(facts);
   for (const { path, mode, text, target } of all) {
@@ -197,12 +218,12 @@ export function writeSeed(root: string, facts: SeedFacts): void {
     else if (text !== undefined) writeFileSync(`${root}/${path}`, text, { mode });
     else mkdirSync(`${root}/${path}`, { mode });
   }
-  // Folders last, since making an entry changes the time of its folder.
-  for (const { path, at } of all) (path === '' ? utimesSync : lutimesSync)(`${root}/${path}`, at, at);
+  // Times are set last, since making an entry changes the time of its folder.
+  for (const { path, at } of all) lutimesSync(`${root}/${path}`, at, at);
   utimesSync(root, facts.born, facts.born);
 }
 
-/** A further volume of a container: one folder and one file of its application. */
+/** Writes the initial files of a further volume: one folder and one file of the application. */
 export function writeDataSeed(root: string, facts: SeedFacts): void {
   mkdirSync(`${root}/data`, { mode: 0o755 });
   writeFileSync(`${root}/data/records.csv`, `id,name\n1,${facts.hostname}\n`, { mode: 0o644 });

@@ -15,6 +15,7 @@ import {
   symlinkSync,
   utimesSync,
 } from 'node:fs';
+import { toSeconds } from '../../../src/core/time-units.ts';
 
 /**
  * Real folders that stand for a container's volume. A path inside one is bytes, one character each, without a slash
@@ -28,10 +29,10 @@ export const hostPath = (root: string, relative: string): Buffer =>
 export type Found =
   | { readonly stat: Stats; readonly relative: string }
   | { readonly missing: true }
-  /** It goes through a symbolic link; `real` is where to, when that is inside and there. */
+  /** The path goes through a symbolic link. `real` is where it leads, if that exists inside the volume. */
   | { readonly link: true; readonly real?: string };
 
-const parts = (relative: string): string[] => relative.split('/').filter((part) => part !== '');
+const splitPath = (relative: string): string[] => relative.split('/').filter((part) => part !== '');
 
 export function lstatOf(root: string, relative: string): Stats | undefined {
   try {
@@ -43,9 +44,12 @@ export function lstatOf(root: string, relative: string): Stats | undefined {
   }
 }
 
-/** Looks without following any link, as openat2 with RESOLVE_NO_SYMLINKS does; a link as last part is found itself. */
+/**
+ * Looks a path up without following any link, as openat2 with RESOLVE_NO_SYMLINKS does. A link at its end is returned
+ * itself.
+ */
 export function look(root: string, relative: string): Found {
-  const names = parts(relative);
+  const names = splitPath(relative);
   for (const [index] of names.entries()) {
     const stat = lstatOf(root, names.slice(0, index + 1).join('/'));
     if (!stat) return { missing: true };
@@ -56,28 +60,29 @@ export function look(root: string, relative: string): Found {
   return { stat: lstatSync(root), relative: '' };
 }
 
-/** Where a path leads inside, links followed as a program in the container would; `last`: the last one too. */
-export function resolve(root: string, relative: string, last = false): string | undefined {
-  const left = parts(relative);
-  const done: string[] = [];
-  for (let steps = 0; left.length > 0; steps += 1) {
+/** Resolves a path as a program in the container would. With `followLast` a link at its end is followed too. */
+export function resolve(root: string, relative: string, followLast = false): string | undefined {
+  const remaining = splitPath(relative);
+  const resolved: string[] = [];
+  for (let steps = 0; ; steps += 1) {
+    const part = remaining.shift();
+    if (part === undefined) break;
     if (steps > 200) return undefined;
-    const part = left.shift()!;
     if (part === '.') continue;
     if (part === '..') {
-      done.pop();
+      resolved.pop();
       continue;
     }
-    const here = [...done, part].join('/');
+    const here = [...resolved, part].join('/');
     const stat = lstatOf(root, here);
     if (!stat) return undefined;
-    if (stat.isSymbolicLink() && (left.length > 0 || last)) {
+    if (stat.isSymbolicLink() && (remaining.length > 0 || followLast)) {
       const target = readlinkSync(hostPath(root, here), 'buffer').toString('latin1');
-      if (target.startsWith('/')) done.length = 0;
-      left.unshift(...parts(target));
-    } else done.push(part);
+      if (target.startsWith('/')) resolved.length = 0;
+      remaining.unshift(...splitPath(target));
+    } else resolved.push(part);
   }
-  return done.join('/');
+  return resolved.join('/');
 }
 
 /** Copies with modes, times, links as links, and hard links among themselves; shares blocks where the disk can. */
@@ -86,31 +91,32 @@ export function copyTree(
   from: string,
   toRoot: string,
   to: string,
-  seen = new Map<number, string>(),
+  copiedInodes = new Map<number, string>(),
 ): void {
   const stat = lstatSync(hostPath(fromRoot, from));
   const [source, target] = [hostPath(fromRoot, from), hostPath(toRoot, to)];
   if (stat.isDirectory()) {
     mkdirSync(target, { mode: 0o700 });
-    for (const name of namesIn(fromRoot, from)) copyTree(fromRoot, joined(from, name), toRoot, joined(to, name), seen);
+    for (const name of namesIn(fromRoot, from))
+      copyTree(fromRoot, joined(from, name), toRoot, joined(to, name), copiedInodes);
     chmodSync(target, stat.mode & 0o7777);
-    utimesSync(target, stat.atimeMs / 1000, stat.mtimeMs / 1000);
+    utimesSync(target, toSeconds(stat.atimeMs), toSeconds(stat.mtimeMs));
     return;
   }
-  const twin = stat.nlink > 1 ? seen.get(stat.ino) : undefined;
-  if (twin !== undefined) {
-    linkSync(hostPath(toRoot, twin), target);
+  const firstLink = stat.nlink > 1 ? copiedInodes.get(stat.ino) : undefined;
+  if (firstLink !== undefined) {
+    linkSync(hostPath(toRoot, firstLink), target);
     return;
   }
   if (stat.isSymbolicLink()) {
     symlinkSync(readlinkSync(source, 'buffer'), target);
-    lutimesSync(target, stat.atimeMs / 1000, stat.mtimeMs / 1000);
+    lutimesSync(target, toSeconds(stat.atimeMs), toSeconds(stat.mtimeMs));
   } else if (stat.isFile()) {
     copyFileSync(source, target, constants.COPYFILE_FICLONE | constants.COPYFILE_EXCL);
-    utimesSync(target, stat.atimeMs / 1000, stat.mtimeMs / 1000);
+    utimesSync(target, toSeconds(stat.atimeMs), toSeconds(stat.mtimeMs));
   } else closeSync(openSync(target, 'wx')); // a FIFO, socket or device becomes an empty file
   if (process.getuid?.() === 0) lchownSync(target, stat.uid, stat.gid);
-  if (stat.nlink > 1) seen.set(stat.ino, to);
+  if (stat.nlink > 1) copiedInodes.set(stat.ino, to);
 }
 
 export const joined = (folder: string, name: string): string => (folder === '' ? name : `${folder}/${name}`);

@@ -6,9 +6,9 @@ import type { World } from '../cluster/world.ts';
 export type CephDisk = 'ok' | 'full' | 'down';
 
 interface Ceph {
-  /** None: the cluster has no Ceph. */
+  /** The list is empty if the cluster has no Ceph. */
   hosts: readonly string[];
-  /** How the last of its disks is. */
+  /** The state of its last disk. */
   disk: CephDisk;
   readonly flags: Set<string>;
 }
@@ -28,7 +28,7 @@ export const cephDisk = (world: World): CephDisk => cephOf(world).disk;
 export const monitorsSeen = (world: World, from: string): string[] =>
   cephOf(world).hosts.filter((host) => world.node(host).powered && world.reaches(from, host));
 
-/** What Proxmox says instead of an answer on that node. */
+/** Returns the error that Proxmox gives on that node instead of Ceph's answer, if there is one. */
 export function cephComplaint(world: World, from: string): string | undefined {
   const { hosts } = cephOf(world);
   if (hosts.length === 0) return 'binary not installed: /usr/bin/ceph-mon\n';
@@ -41,11 +41,13 @@ export function cephDisks(world: World, from: string) {
   return hosts
     .flatMap((host) => [host, host])
     .map((host, id, all) => {
-      const own = id === all.length - 1 ? disk : 'ok';
-      return { id, host, state: seen.includes(host) ? own : 'down', used: own === 'full' ? 95.2 : 41 + id };
+      const diskState = id === all.length - 1 ? disk : 'ok';
+      return { id, host, state: seen.includes(host) ? diskState : 'down', used: diskState === 'full' ? 95.2 : 41 + id };
     });
 }
 
 export function setCephFlag(world: World, flag: string, on: boolean): void {
-  cephOf(world).flags[on ? 'add' : 'delete'](flag);
+  const { flags } = cephOf(world);
+  if (on) flags.add(flag);
+  else flags.delete(flag);
 }

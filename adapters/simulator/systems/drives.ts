@@ -7,30 +7,31 @@ import type { Questions } from './question.ts';
 
 export interface DriveState {
   health: 'PASSED' | 'FAILED!';
-  /** Percent. A drive that has it is an SSD. */
+  /** The remaining life in percent. Only an SSD has it. */
   lifeLeft?: number;
   reallocated: number;
   pending: number;
   isAsleep: boolean;
-  /** Of the drive that was put in its place. */
+  /** The serial number of the replacement, once the drive was replaced. */
   serial?: string;
 }
 
 const states = perObject((_: World) => new Map<string, DriveState>());
 
-/** It is changed in place. `dev`: `sda` or `sdb`. */
+/** Callers change the returned state in place. `dev` is `sda` or `sdb`. */
 export function driveOf(world: World, node: string, dev: string): DriveState {
   const key = `${node}/${dev}`;
-  if (!states(world).has(key))
-    states(world).set(key, { health: 'PASSED', reallocated: 0, pending: 0, isAsleep: false });
-  return states(world).get(key)!;
+  const drive = states(world).get(key) ?? { health: 'PASSED', reallocated: 0, pending: 0, isAsleep: false };
+  states(world).set(key, drive);
+  return drive;
 }
 
 /** A new drive with another serial number takes the place of the old one. */
 export function replaceDrive(world: World, node: string, dev: string): void {
-  const old = driveOf(world, node, dev).serial ?? disksOfNode(node).find((disk) => disk.dev === dev)!.serial;
+  const oldSerial = driveOf(world, node, dev).serial ?? disksOfNode(node).find((disk) => disk.dev === dev)?.serial;
+  if (oldSerial === undefined) throw new Error(`${node} has no drive ${dev}`);
   states(world).delete(`${node}/${dev}`);
-  driveOf(world, node, dev).serial = `${old}N`;
+  driveOf(world, node, dev).serial = `${oldSerial}N`;
 }
 
 export const drivesOf = (world: World, node: string) =>
@@ -39,7 +40,7 @@ export const drivesOf = (world: World, node: string) =>
     return { ...disk, serial: state.serial ?? disk.serial, state };
   });
 
-/** As Proxmox does, it wakes the drive. */
+/** Reading SMART data wakes the drive, as it does in Proxmox. */
 export function smartOf(state: DriveState) {
   state.isAsleep = false;
   const row = (id: number, name: string, value: number, raw: number) => ({
@@ -53,13 +54,10 @@ export function smartOf(state: DriveState) {
     fail: '-',
     raw: String(raw),
   });
-  const attributes = [
-    row(5, 'Reallocated_Sector_Ct', 100, state.reallocated),
-    ...(state.lifeLeft === undefined
-      ? []
-      : [row(177, 'Wear_Leveling_Count', state.lifeLeft, 30 * (100 - state.lifeLeft))]),
-    row(197, 'Current_Pending_Sector', 100, state.pending),
-  ];
+  const attributes = [row(5, 'Reallocated_Sector_Ct', 100, state.reallocated)];
+  if (state.lifeLeft !== undefined)
+    attributes.push(row(177, 'Wear_Leveling_Count', state.lifeLeft, 30 * (100 - state.lifeLeft)));
+  attributes.push(row(197, 'Current_Pending_Sector', 100, state.pending));
   return { health: state.health, type: 'ata', attributes };
 }
 
@@ -81,12 +79,13 @@ export const drivesQuestions: Questions = {
       const pools = world
         .storagesOf(node)
         .filter(({ type }) => type === 'zfspool')
-        .map(({ id }) => ({
-          name: id,
-          health: world.node(node).pools?.get(id) ?? 'ONLINE',
-          ...(stalledAt !== undefined && { syncing: Math.floor(stalledAt / 5) }),
-        }));
-      return pools.length > 0 ? { state: 'ok', facts: { pools } } : { state: 'absent', why: 'there is no ZFS pool' };
+        .map(({ id }) => {
+          const pool = { name: id, health: world.node(node).pools?.get(id) ?? 'ONLINE' };
+          if (stalledAt === undefined) return pool;
+          return { ...pool, syncing: Math.floor(stalledAt / 5) };
+        });
+      if (pools.length === 0) return { state: 'absent', why: 'there is no ZFS pool' };
+      return { state: 'ok', facts: { pools } };
     },
   },
 };

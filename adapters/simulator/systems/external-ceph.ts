@@ -4,7 +4,7 @@ import type { Questions } from './question.ts';
 
 /** A Ceph on three rented machines with two disks each, which the storage `rented` uses. */
 
-/** denied: the key of the storage may not read the status. */
+/** `denied` means that the storage's key may not read Ceph's status. */
 export type ExternalCeph = 'ok' | 'disk down' | 'silent' | 'denied';
 
 const STORAGE = 'rented';
@@ -30,7 +30,7 @@ export function setExternalCeph(world: World, is: ExternalCeph): void {
   });
 }
 
-const check = (message: string, ...detail: string[]) => ({
+const healthWarning = (message: string, ...detail: string[]) => ({
   severity: 'HEALTH_WARN',
   muted: false,
   summary: { message },
@@ -39,8 +39,8 @@ const check = (message: string, ...detail: string[]) => ({
 
 function status(isDiskDown: boolean): object {
   const checks = {
-    OSD_DOWN: check('1 osds down', 'osd.5 (root=default,host=ceph3) is down'),
-    PG_DEGRADED: check('Degraded data redundancy: 128 pgs degraded'),
+    OSD_DOWN: healthWarning('1 osds down', 'osd.5 (root=default,host=ceph3) is down'),
+    PG_DEGRADED: healthWarning('Degraded data redundancy: 128 pgs degraded'),
   };
   return {
     fsid: '7d1f6c52-3b0e-4a57-9c11-5e2a8f40b6d3',
@@ -63,9 +63,12 @@ export const externalCephQuestions: Questions = {
     since: '1.4.0',
     answer({ world }) {
       if (!world.state.storages.has(STORAGE)) return { state: 'absent', why: 'no storage is on an external Ceph' };
-      const is = externalCeph(world);
-      const said = is === 'silent' || is === 'denied' ? { state: is } : { state: 'ok', status: status(is !== 'ok') };
-      return { state: 'ok', facts: [{ storages: [STORAGE], user: 'pve', ...said }] };
+      const health = externalCeph(world);
+      const answer =
+        health === 'silent' || health === 'denied'
+          ? { state: health }
+          : { state: 'ok', status: status(health !== 'ok') };
+      return { state: 'ok', facts: [{ storages: [STORAGE], user: 'pve', ...answer }] };
     },
   },
 };

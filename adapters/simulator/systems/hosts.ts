@@ -3,19 +3,20 @@ import type { World } from '../cluster/world.ts';
 import type { Questions } from './question.ts';
 
 export interface Host {
-  /** Units of systemd: `pvestatd.service`. */
+  /** The systemd units that have failed, such as `pvestatd.service`. */
   failed: string[];
-  /** Of its clock, seconds. */
+  /** How far its clock is off, in seconds. */
   offset: number;
 }
 
 const hosts = perObject((_: World) => new Map<string, Host>());
 
-/** Healthy until somebody changes it. */
+/** A host is healthy until a test or the demo changes the returned object. */
 export function hostOf(world: World, node: string): Host {
-  const all = hosts(world);
-  if (!all.has(node)) all.set(node, { failed: [], offset: 0.000_2 });
-  return all.get(node)!;
+  const byNode = hosts(world);
+  const host = byNode.get(node) ?? { failed: [], offset: 0.000_2 };
+  byNode.set(node, host);
+  return host;
 }
 
 export const hostsQuestions: Questions = {

@@ -12,24 +12,27 @@ export function addBonds(world: World): void {
 }
 
 export function setBondLeg(world: World, node: string, up: boolean): void {
-  stateOf(world).pulled[up ? 'delete' : 'add'](world.node(node).name);
+  const { pulled } = stateOf(world);
+  const { name } = world.node(node);
+  if (up) pulled.delete(name);
+  else pulled.add(name);
 }
 
 export const isBondLegUp = (world: World, node: string): boolean => !stateOf(world).pulled.has(node);
 
 const storageAddress = ({ nodeid }: { readonly nodeid: number }) => `172.22.${nodeid >> 8}.${nodeid & 255}`;
 
-function targets(name: string, value: unknown): readonly { readonly address: string }[] {
+function checkPingTargets(name: string, value: unknown): readonly { readonly address: string }[] {
   if (!Array.isArray(value) || value.length > 40) return badInput(`${name} is not a list of at most 40`);
-  return value.map((one) => (isIP(one?.address) ? one : badInput('address is not an IP address')));
+  return value.map((entry) => (isIP(entry?.address) ? entry : badInput('address is not an IP address')));
 }
 
-const whereAdded =
+const networkAnswer =
   (facts: (world: World, node: string, fields: Readonly<Record<string, unknown>>) => unknown): Question['answer'] =>
-  ({ world, node }, fields) =>
-    stateOf(world).added
-      ? { state: 'ok', facts: facts(world, node, fields) }
-      : { state: 'absent', why: 'this cluster has no simulated network' };
+  ({ world, node }, fields) => {
+    if (!stateOf(world).added) return { state: 'absent', why: 'this cluster has no simulated network' };
+    return { state: 'ok', facts: facts(world, node, fields) };
+  };
 
 function corosyncLink(world: World, node: string, link: number) {
   const reached = [...world.nodes.keys()].filter((other) => other !== node && world.reaches(node, other));
@@ -39,7 +42,7 @@ function corosyncLink(world: World, node: string, link: number) {
 
 export const networkQuestions: Questions = {
   bonds: {
-    answer: whereAdded((world, node) => {
+    answer: networkAnswer((world, node) => {
       const legs = [
         { name: 'eno1', state: 'up' },
         { name: 'eno2', state: isBondLegUp(world, node) ? 'up' : 'down' },
@@ -49,16 +52,18 @@ export const networkQuestions: Questions = {
   },
   ovsbonds: { answer: () => ({ state: 'absent', why: 'ovs-vsctl is not installed' }) },
   addresses: {
-    answer: whereAdded((world, node) => [
+    answer: networkAnswer((world, node) => [
       { device: 'bond0', address: storageAddress(world.node(node)), network: '172.22.0.0/16', mtu: 9000, servers: [] },
     ]),
   },
-  corosync: { answer: whereAdded((world, node) => [0, 1].map((link) => corosyncLink(world, node, link))) },
+  corosync: { answer: networkAnswer((world, node) => [0, 1].map((link) => corosyncLink(world, node, link))) },
   pings: {
-    needs: { to: targets },
-    answer: whereAdded((world, node, { to }) =>
-      targets('to', to).map((target) => {
-        const owner = [...world.nodes.values()].find((one) => [one.ip, storageAddress(one)].includes(target.address));
+    needs: { to: checkPingTargets },
+    answer: networkAnswer((world, node, { to }) =>
+      checkPingTargets('to', to).map((target) => {
+        const owner = [...world.nodes.values()].find((entry) =>
+          [entry.ip, storageAddress(entry)].includes(target.address),
+        );
         return { ...target, result: !owner || world.reaches(node, owner.name) ? 'ok' : 'silent' };
       }),
     ),

@@ -13,11 +13,13 @@ export function addSan(world: World): void {
 }
 
 export function setSanPath(world: World, node: string, path: 0 | 1, up: boolean): void {
-  stateOf(world).cut[up ? 'delete' : 'add'](`${node}/${path}`);
+  const { cut } = stateOf(world);
+  if (up) cut.delete(`${node}/${path}`);
+  else cut.add(`${node}/${path}`);
 }
 
-/** `facts` gives none where the question would hang. */
-const question = (facts: (up: boolean[]) => object | undefined): Question => ({
+/** `facts` returns undefined where the real question would hang. */
+const sanQuestion = (facts: (up: boolean[]) => object | undefined): Question => ({
   answer({ world, node }) {
     const { isThere, cut } = stateOf(world);
     if (!isThere) return { state: 'absent', why: 'there is no SAN' };
@@ -26,10 +28,17 @@ const question = (facts: (up: boolean[]) => object | undefined): Question => ({
   },
 });
 
-const group = { name: 'san', uuid: 'Zq3vKe-san', size: 4 * 2 ** 40, free: 2.5 * 2 ** 40, missing: 0, autoactivated: 0 };
+const VOLUME_GROUP = {
+  name: 'san',
+  uuid: 'Zq3vKe-san',
+  size: 4 * 2 ** 40,
+  free: 2.5 * 2 ** 40,
+  missing: 0,
+  autoactivated: 0,
+};
 
 export const sanQuestions: Questions = {
-  multipath: question((up) => {
+  multipath: sanQuestion((up) => {
     const paths = up.map((isUp, path) => ({
       dev: `sd${'cd'[path]}`,
       kernel: isUp ? 'active' : 'failed',
@@ -37,12 +46,12 @@ export const sanQuestions: Questions = {
     }));
     return { maps: [{ name: 'san-vms', uuid: '36001405a1b2c3d4e5f60718293a4b5c6', queueing: 'on', paths }] };
   }),
-  iscsi: question((up) => ({
+  iscsi: sanQuestion((up) => ({
     sessions: PORTALS.map((portal, path) => ({
       target: 'iqn.2020-01.org.example:san',
       portal,
       state: up[path] ? 'LOGGED_IN' : 'FAILED',
     })),
   })),
-  lvm: question((up) => (up.includes(true) ? { groups: [group], thin: [] } : undefined)),
+  lvm: sanQuestion((up) => (up.includes(true) ? { groups: [VOLUME_GROUP], thin: [] } : undefined)),
 };

@@ -10,7 +10,7 @@ import type { Questions } from './question.ts';
 
 /** Services in containers, and what the kernel killed there for lack of memory. */
 
-const UNITS = {
+const UNIT_STATES = {
   running: { load: 'loaded', active: 'active', sub: 'running', result: 'success' },
   looping: { load: 'loaded', active: 'activating', sub: 'auto-restart', result: 'exit-code' },
   failed: { load: 'loaded', active: 'failed', sub: 'failed', result: 'exit-code' },
@@ -20,8 +20,8 @@ const UNITS = {
 
 export interface Inside {
   hasSystemd: boolean;
-  /** By name. One that is not listed runs. */
-  readonly units: Map<string, keyof typeof UNITS>;
+  /** The state of each unit by name. A unit that is not listed is running. */
+  readonly units: Map<string, keyof typeof UNIT_STATES>;
   /** Each kill, with the start of the container that it belongs to and the MiB that this had. */
   readonly kills: { readonly startedAt?: number; readonly memory: number }[];
 }
@@ -35,7 +35,7 @@ export function runOutOfMemory(guest: Guest): void {
   insideOf(guest).kills.push({ startedAt: guest.startedAt, memory: memoryOf(guest) });
 }
 
-interface Asked {
+interface UnitsRequest {
   readonly vmid: number;
   readonly units: readonly string[];
 }
@@ -44,17 +44,18 @@ const unit = field.text(UNIT_NAME, 'the name of a unit');
 
 function someUnits(name: string, value: unknown): string[] {
   const isList = Array.isArray(value) && value.length > 0 && value.length <= MOST_UNITS;
-  return isList ? value.map((one) => unit(name, one)) : badInput(`${name} is not a list of 1 to ${MOST_UNITS}`);
+  if (!isList) return badInput(`${name} is not a list of 1 to ${MOST_UNITS}`);
+  return value.map((entry) => unit(name, entry));
 }
 
 function containers(name: string, value: unknown) {
-  const isObject = (one: unknown) => typeof one === 'object' && one !== null && !Array.isArray(one);
+  const isObject = (entry: unknown) => typeof entry === 'object' && entry !== null && !Array.isArray(entry);
   if (!Array.isArray(value) || value.length > MOST_CONTAINERS || !value.every(isObject))
     return badInput(`${name} is not a list of at most ${MOST_CONTAINERS} objects`);
-  return value.map((one) => field.checkedArgs(name, { vmid: field.vmid, units: someUnits }, {}, one));
+  return value.map((entry) => field.checkedArgs(name, { vmid: field.vmid, units: someUnits }, {}, entry));
 }
 
-function unitsOf({ vmid, units }: Asked, { world, node }: AgentState, config: AgentConfig) {
+function unitsOf({ vmid, units }: UnitsRequest, { world, node }: AgentState, config: AgentConfig) {
   const guest = world.guest(vmid);
   if (!allows(config, vmid)) return { state: 'refused', why: 'it is not among the vmids of /etc/bascule-node.json' };
   if (guest?.kind !== 'lxc' || guest.node !== node) return { state: 'absent', why: 'it is not on this node' };
@@ -64,12 +65,13 @@ function unitsOf({ vmid, units }: Asked, { world, node }: AgentState, config: Ag
   const facts = units.map((name) => {
     const state = inside.units.get(name) ?? 'running';
     const restarts = state === 'looping' ? Math.floor(world.clock.now() / 5000) : 0;
-    return { name, ...UNITS[state], ...(state !== 'missing' && { type: 'simple' }), remains: 'no', restarts };
+    if (state === 'missing') return { name, ...UNIT_STATES[state], remains: 'no', restarts };
+    return { name, ...UNIT_STATES[state], type: 'simple', remains: 'no', restarts };
   });
   return { state: 'ok', facts };
 }
 
-function countersOf(guest: Guest) {
+function oomCounters(guest: Guest) {
   const kills = insideOf(guest).kills.filter(({ startedAt }) => startedAt === guest.startedAt).length;
   const limit = memoryOf(guest) * 1024 ** 2;
   return { vmid: guest.vmid, cgroup: String(guest.startedAt), kills, atLimit: kills, atOwnLimit: kills, limit };
@@ -78,7 +80,7 @@ function countersOf(guest: Guest) {
 const runningOn = ({ state }: World, node: string): Guest[] =>
   [...state.guests.values()].filter((guest) => guest.node === node && guest.kind === 'lxc' && guest.running);
 
-const NONE = { kills: 0, atLimit: 0 };
+const NO_KILLS = { kills: 0, atLimit: 0 };
 
 export const servicesQuestions: Questions = {
   ctunits: {
@@ -87,9 +89,9 @@ export const servicesQuestions: Questions = {
     answer: (agent, fields, config) => ({
       state: 'ok',
       facts: {
-        containers: (fields['containers'] as Asked[]).map((one) => ({
-          vmid: one.vmid,
-          ...unitsOf(one, agent, config),
+        containers: (fields['containers'] as UnitsRequest[]).map((entry) => ({
+          vmid: entry.vmid,
+          ...unitsOf(entry, agent, config),
         })),
       },
     }),
@@ -98,7 +100,7 @@ export const servicesQuestions: Questions = {
     since: '1.4.0',
     answer({ world, node }, _, config) {
       const allowed = runningOn(world, node).filter(({ vmid }) => allows(config, vmid));
-      return { state: 'ok', facts: { boot: node, own: NONE, vms: NONE, containers: allowed.map(countersOf) } };
+      return { state: 'ok', facts: { boot: node, own: NO_KILLS, vms: NO_KILLS, containers: allowed.map(oomCounters) } };
     },
   },
 };

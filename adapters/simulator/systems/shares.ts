@@ -8,7 +8,7 @@ import type { Questions } from './question.ts';
 const stateOf = perObject((_: World): { id?: string; hangs: boolean } => ({ hangs: false }));
 const shareOf = (world: World): Storage | undefined => world.state.storages.get(stateOf(world).id ?? '');
 
-/** The cluster's first NFS storage, or a new one where it has none. */
+/** Uses the cluster's first NFS storage as the share, or adds one if there is none. */
 export function addShare(world: World): void {
   const { storages } = world.state;
   const share = [...storages.values()].find(({ type }) => type === 'nfs') ?? {
@@ -24,7 +24,7 @@ export function addShare(world: World): void {
   stateOf(world).id = share.id;
 }
 
-/** Its server stops answering: to Proxmox, too. */
+/** The share's server stops answering, to Proxmox as well. */
 export function setShareHanging(world: World, hangs: boolean): void {
   const share = shareOf(world);
   if (!share) throw new Error('this cluster has no share');

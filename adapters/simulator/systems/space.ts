@@ -10,7 +10,10 @@ import type { Questions } from './question.ts';
 
 /** How full the disks of guests are inside. Whatever fills them here is a log. */
 
-/** `disk`: its key in the config, such as `rootfs`, `mp0` or `scsi0`. Without bytes it is as it was installed. */
+/**
+ * `disk` is a config key such as `rootfs`, `mp0` or `scsi0`. Without `bytes` the disk is as full as after
+ * installation.
+ */
 export function fillDisk(guest: Guest, disk: string, bytes?: number): void {
   const { [disk]: _, ...others } = guest.filled ?? {};
   guest.filled = bytes === undefined ? others : { ...others, [disk]: bytes };
@@ -60,16 +63,17 @@ const mountFolders = (world: World, guest: Guest) =>
       return { volume, folders: bytes ? [{ name: `${path}/log`, bytes }] : [] };
     });
 
-function vmOf(guest: Guest | undefined) {
+function guestAgentAnswer(guest: Guest | undefined) {
   if (guest && guest.config.agent === undefined) return { state: 'none' };
   const answers = guest?.running && !guest.lock && !guest.isAgentSilent;
-  return answers ? { state: 'ok', result: fileSystemsOf(guest) } : { state: 'silent' };
+  if (!answers) return { state: 'silent' };
+  return { state: 'ok', result: fileSystemsOf(guest) };
 }
 
-const vmids: Check<number[]> = (name, value) =>
-  Array.isArray(value) && value.length <= 8
-    ? value.map((one) => vmid(name, one))
-    : badInput(`${name} is not a list of at most 8 guests`);
+const vmids: Check<number[]> = (name, value) => {
+  if (!Array.isArray(value) || value.length > 8) return badInput(`${name} is not a list of at most 8 guests`);
+  return value.map((entry) => vmid(name, entry));
+};
 
 const guestsOn = (world: World, node: string, kind: Guest['kind']): Guest[] =>
   [...world.state.guests.values()].filter((guest) => guest.node === node && guest.kind === kind);
@@ -79,11 +83,10 @@ export const spaceQuestions: Questions = {
     since: '1.4.0',
     answer({ world, node }, _fields, config) {
       const running = guestsOn(world, node, 'lxc').filter((guest) => guest.running && allows(config, guest.vmid));
-      const containers = running.map((guest) => ({
-        vmid: guest.vmid,
-        disks: disksOf(world, guest),
-        ...(hasBindMount(guest) && { binds: true }),
-      }));
+      const containers = running.map((guest) => {
+        const container = { vmid: guest.vmid, disks: disksOf(world, guest) };
+        return hasBindMount(guest) ? { ...container, binds: true } : container;
+      });
       return { state: 'ok', facts: { containers } };
     },
   },
@@ -91,11 +94,11 @@ export const spaceQuestions: Questions = {
     since: '1.4.0',
     needs: { vmids },
     answer({ world, node }, fields, config) {
-      const here = guestsOn(world, node, 'qemu');
-      const vms = (fields['vmids'] as number[]).map((asked) => ({
-        vmid: asked,
-        ...(allows(config, asked) ? vmOf(here.find((guest) => guest.vmid === asked)) : { state: 'refused' }),
-      }));
+      const localVms = guestsOn(world, node, 'qemu');
+      const vms = (fields['vmids'] as number[]).map((asked) => {
+        if (!allows(config, asked)) return { vmid: asked, state: 'refused' };
+        return { vmid: asked, ...guestAgentAnswer(localVms.find((guest) => guest.vmid === asked)) };
+      });
       return { state: 'ok', facts: { vms } };
     },
   },
@@ -108,11 +111,12 @@ export const spaceQuestions: Questions = {
         .filter(({ type }) => type === 'zfspool')
         .map((storage) => {
           const volumes = world.volumesOn(node, storage.id);
-          const sum = (some: typeof volumes) => some.reduce((bytes, { used }) => bytes + used, 0);
+          const usedBytes = (counted: typeof volumes) => counted.reduce((bytes, { used }) => bytes + used, 0);
           const guests = [...Map.groupBy(volumes, (volume) => volume.vmid ?? 0)]
             .filter(([owner]) => allows(config, owner))
-            .map(([owner, own]) => ({ vmid: owner, bytes: sum(own) }));
-          const rest = world.used(node, storage) - sum(volumes) + (world.node(node).besides?.get(storage.id) ?? 0);
+            .map(([owner, ownVolumes]) => ({ vmid: owner, bytes: usedBytes(ownVolumes) }));
+          const rest =
+            world.used(node, storage) - usedBytes(volumes) + (world.node(node).besides?.get(storage.id) ?? 0);
           const sets = [{ name: `${storage.id}/exports`, bytes: Math.max(0, rest) }];
           return { name: storage.id, snapshots: 0, guests: guests.slice(0, 10), sets };
         });
@@ -121,11 +125,11 @@ export const spaceQuestions: Questions = {
         fields['root'] && local ? [{ name: '/var/log', bytes: Math.max(0, world.used(node, local) - local.used) }] : [];
       const containers = guestsOn(world, node, 'lxc')
         .filter((guest) => (fields['vmids'] as number[]).includes(guest.vmid) && allows(config, guest.vmid))
-        .map((guest) => ({
-          vmid: guest.vmid,
-          folders: [{ name: '/var/log', bytes: Math.max(0, usedOn(guest, 'rootfs') - INSTALLED) }],
-          ...(version >= '1.5.0' ? { mounts: mountFolders(world, guest) } : {}),
-        }));
+        .map((guest) => {
+          const folders = [{ name: '/var/log', bytes: Math.max(0, usedOn(guest, 'rootfs') - INSTALLED) }];
+          if (version < '1.5.0') return { vmid: guest.vmid, folders };
+          return { vmid: guest.vmid, folders, mounts: mountFolders(world, guest) };
+        });
       return { state: 'ok', facts: { pools, root, containers } };
     },
   },

@@ -10,7 +10,7 @@ export function addTunnels(world: World): void {
   stateOf(world).added = true;
 }
 
-/** Of two sites, neither is cut off without the other. */
+/** The node does not matter: there are two sites, and a cut separates both. */
 export function setTunnel(world: World, _node: string, up: boolean): void {
   stateOf(world).cut = !up;
 }

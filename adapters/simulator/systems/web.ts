@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { perObject } from '../../../src/core/per-object.ts';
 import type { NodeAnswer } from '../../../src/core/systems.ts';
+import { DAY, toMs } from '../../../src/core/time-units.ts';
 import type { Guest } from '../cluster/state.ts';
 import type { World } from '../cluster/world.ts';
 import { hostPath, lstatOf } from '../disks/tree.ts';
@@ -10,7 +11,10 @@ import { serverNames } from '../node-agent/nginx.ts';
 import { allows } from '../node-agent/ranges.ts';
 import type { Questions } from './question.ts';
 
-/** The sites of the proxy and what they answer. Nothing is connected to: that follows from the guests behind them. */
+/**
+ * This file simulates the proxy's sites. Nothing is connected to: each answer follows from the state of the guest
+ * behind the site.
+ */
 
 export interface Site {
   readonly name: string;
@@ -28,7 +32,7 @@ interface SiteState {
 }
 
 export const webOf = perObject((_: World) => ({
-  /** Besides those that `proxy add` has written into the container. */
+  /** The sites that exist besides those that `proxy add` has written into the container. */
   byHand: [] as Site[],
   states: new Map<string, SiteState>(),
   nginxRuns: true,
@@ -36,8 +40,9 @@ export const webOf = perObject((_: World) => ({
 
 export function siteState(world: World, name: string): SiteState {
   const { states } = webOf(world);
-  if (!states.has(name)) states.set(name, {});
-  return states.get(name)!;
+  const state = states.get(name) ?? {};
+  states.set(name, state);
+  return state;
 }
 
 /** A site that somebody made by hand, with https, for the container of that number. */
@@ -46,24 +51,23 @@ export function addSite(world: World, name: string, vmid: number): void {
   if (!byHand.some((site) => site.name === name)) byHand.push({ name, address: `10.1.0.${vmid}`, port: 80, tls: true });
 }
 
-/** Those of the demo. */
+/** Adds the sites of the demo. */
 export function addSites(world: World): void {
   addSite(world, 'query.example.org', 102);
   addSite(world, 'nutrition.example.org', 103);
   addSite(world, 'metabase.example.org', 110);
 }
 
-const DAY = 86_400;
-const FOLDER = 'etc/nginx/conf.d';
+const SITES_FOLDER = 'etc/nginx/conf.d';
 
 function publishedSites({ disks }: AgentState, proxy: Guest): Site[] {
   const root = disks.root(proxy).live();
-  if (!lstatOf(root, FOLDER)?.isDirectory()) return [];
-  const files = readdirSync(hostPath(root, FOLDER), { withFileTypes: true });
+  if (!lstatOf(root, SITES_FOLDER)?.isDirectory()) return [];
+  const files = readdirSync(hostPath(root, SITES_FOLDER), { withFileTypes: true });
   return files
     .filter((file) => file.isFile() && file.name.endsWith('.conf'))
     .flatMap((file) => {
-      const text = readFileSync(hostPath(root, `${FOLDER}/${file.name}`), 'latin1');
+      const text = readFileSync(hostPath(root, `${SITES_FOLDER}/${file.name}`), 'latin1');
       const [name] = serverNames(text);
       const [, address, port = 80] = /proxy_pass\s+http:\/\/([\d.]+)(?::(\d+))?/.exec(text) ?? [];
       return name && address ? [{ name, address, port: Number(port), tls: /ssl_certificate\s/.test(text) }] : [];
@@ -73,32 +77,33 @@ function publishedSites({ disks }: AgentState, proxy: Guest): Site[] {
 const guestsAt = ({ state }: World, address: string): Guest[] =>
   [...state.guests.values()].filter(({ config }) => String(config['net0']).includes(`ip=${address}/`));
 
-function visit(agent: AgentState, { name, address, port, tls }: Site): object {
+function siteFacts(agent: AgentState, { name, address, port, tls }: Site): object {
   const { world } = agent;
   const usualEnd = (Math.floor(agent.now() / (30 * DAY)) + 3) * 30 * DAY;
   const { hangs, servedEnds = usualEnd, fileEnds = servedEnds } = siteState(world, name);
-  const iso = (at: number) => new Date(at * 1000).toISOString();
+  const iso = (at: number) => new Date(toMs(at)).toISOString();
   const certificate = { starts: iso(servedEnds - 90 * DAY), ends: iso(servedEnds) };
   const upstream = { address, port, reach: reachOf(agent, address, port) };
-  const site = { name, tls, ...(tls && { fileEnds: iso(fileEnds) }), upstream };
+  const site = tls ? { name, tls, fileEnds: iso(fileEnds), upstream } : { name, tls, upstream };
   if (!webOf(world).nginxRuns) return { ...site, failure: 'refused' };
-  const served = { ...site, ...(tls && { certificate }) };
+  const served = tls ? { ...site, certificate } : site;
   if (upstream.reach !== 'open') return { ...served, status: 502 };
   // The guest is only tried where the site fails.
-  return hangs ? { ...served, failure: 'silent' } : { ...served, status: 200, upstream: { address, port } };
+  if (hangs) return { ...served, failure: 'silent' };
+  return { ...served, status: 200, upstream: { address, port } };
 }
 
 function reachOf({ world, node, outside }: AgentState, address: string, port: number): string {
-  const isNear = (guest: Guest) =>
+  const isReachable = (guest: Guest) =>
     world.node(guest.node).powered && world.node(guest.node).side === world.node(node).side;
-  if (!guestsAt(world, address).some((guest) => guest.running && isNear(guest))) return 'unreachable';
+  if (!guestsAt(world, address).some((guest) => guest.running && isReachable(guest))) return 'unreachable';
   return outside.open(address, port) ? 'open' : 'refused';
 }
 
 function answer(agent: AgentState, fields: Readonly<Record<string, unknown>>, config: AgentConfig): NodeAnswer {
   const { world } = agent;
   const vmid = Number(fields['vmid']);
-  const isAllowed = (one: number) => allows(config, one);
+  const isAllowed = (id: number) => allows(config, id);
   if (!isAllowed(vmid))
     return {
       state: 'failed',
@@ -111,20 +116,18 @@ function answer(agent: AgentState, fields: Readonly<Record<string, unknown>>, co
   const owners = ({ address }: Site) => [
     address,
     guestsAt(world, address)
-      .map((one) => one.vmid)
+      .map((guest) => guest.vmid)
       .filter(isAllowed),
   ];
-  return {
-    state: 'ok',
-    facts: {
-      vmid,
-      valid: true,
-      runs: webOf(world).nginxRuns,
-      sites: sites.map((site) => visit(agent, site)),
-      skipped: [],
-      ...(fields['guests'] ? { guests: Object.fromEntries(sites.map(owners)) } : {}),
-    },
+  const facts: Record<string, unknown> = {
+    vmid,
+    valid: true,
+    runs: webOf(world).nginxRuns,
+    sites: sites.map((site) => siteFacts(agent, site)),
+    skipped: [],
   };
+  if (fields['guests']) facts.guests = Object.fromEntries(sites.map(owners));
+  return { state: 'ok', facts };
 }
 
 export const webQuestions: Questions = {
