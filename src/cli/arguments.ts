@@ -10,35 +10,35 @@ export type Typed =
   | { readonly help: string }
   | { readonly verb: Verb; readonly words: readonly string[]; readonly options: OptionValues };
 
-type Given = Extract<ReturnType<typeof tokensOf>[number], { readonly kind: 'option' }>;
+type OptionToken = Extract<ReturnType<typeof tokenize>[number], { readonly kind: 'option' }>;
 
-/** Every option of every verb; the same name takes the same kind of value everywhere. */
+/** This holds the options of all verbs. An option takes the same kind of value in every verb that has it. */
 const allOptions: ReadonlyMap<string, Option> = new Map(
   [...verbs.values()].flatMap(({ options }) => Object.entries(options)),
 );
 
 /** Reads the command line. Throws Failed for whatever its verb does not take. */
 export function readArguments(argv: readonly string[]): Typed {
-  const tokens = tokensOf(argv);
+  const tokens = tokenize(argv);
   const typed = tokens.flatMap((token) => (token.kind === 'positional' ? [token.value] : []));
-  const given = tokens.filter((token): token is Given => token.kind === 'option');
-  const asks = (...names: readonly string[]) => given.some(({ name }) => names.includes(name));
-  if (asks('version', 'v') || (typed[0] === 'version' && typed.length === 1)) return { help: version() };
-  const asksHelp = typed[0] === 'help' || asks('help', 'h');
-  const said = typed[0] === 'help' ? typed.slice(1) : typed;
-  if (!asksHelp) for (const option of given) refuseUnknown(option);
-  if (said.length === 0 || said[0] === 'help') return { help: allVerbs() };
-  const name = [said.slice(0, 2).join(' '), said[0] ?? ''].find((one) => verbs.has(one));
-  if (asksHelp) return { help: helpFor(name === undefined ? beginningWith(said) : [name]) };
-  if (name === undefined) return refuseVerb(said);
-  const verb = verbs.get(name)!;
-  const words = said.slice(name.split(' ').length);
-  const options = valuesOf(given, name, verb);
-  refuseWords(name, verb, words);
+  const given = tokens.filter((token): token is OptionToken => token.kind === 'option');
+  const hasOption = (...names: readonly string[]) => given.some(({ name }) => names.includes(name));
+  if (hasOption('version', 'v') || (typed[0] === 'version' && typed.length === 1)) return { help: version() };
+  const asksHelp = typed[0] === 'help' || hasOption('help', 'h');
+  const commandWords = typed[0] === 'help' ? typed.slice(1) : typed;
+  if (!asksHelp) for (const option of given) assertOptionExists(option);
+  if (commandWords.length === 0 || commandWords[0] === 'help') return { help: allVerbs() };
+  const name = [commandWords.slice(0, 2).join(' '), commandWords[0] ?? ''].find((candidate) => verbs.has(candidate));
+  if (asksHelp) return { help: helpFor(name === undefined ? verbsStartingWith(commandWords) : [name]) };
+  const verb = name === undefined ? undefined : verbs.get(name);
+  if (name === undefined || !verb) return refuseVerb(commandWords);
+  const words = commandWords.slice(name.split(' ').length);
+  const options = readOptionValues(given, name, verb);
+  assertWordCount(name, verb, words);
   return { verb, words, options };
 }
 
-function tokensOf(argv: readonly string[]) {
+function tokenize(argv: readonly string[]) {
   const options = Object.fromEntries(
     [...allOptions].map(([name, { value }]) => [name, { type: value ? ('string' as const) : ('boolean' as const) }]),
   );
@@ -51,41 +51,47 @@ function tokensOf(argv: readonly string[]) {
   }).tokens;
 }
 
-function valuesOf(given: readonly Given[], name: string, verb: Verb): OptionValues {
+function readOptionValues(given: readonly OptionToken[], name: string, verb: Verb): OptionValues {
   const values: Record<string, string | boolean | string[]> = {
     config: process.env['BASCULE_CONFIG'] || 'bascule.yaml',
   };
   for (const option of given) {
-    const about = Object.entries(verb.options).find(([one]) => one === option.name)?.[1];
-    if (!about) return refuseForeign(option.name, name, verb);
-    const value = typedValue(option, about, name);
+    const definition = Object.entries(verb.options).find(([candidate]) => candidate === option.name)?.[1];
+    if (!definition) return refuseOptionOfOtherVerb(option.name, name, verb);
+    const value = typedValue(option, definition, name);
     const before = values[option.name];
-    if (about.many) values[option.name] = [...(Array.isArray(before) ? before : []), String(value)];
-    // The last one counts, so that a script can add its own to a line that has one.
-    else values[option.name] = value;
+    if (definition.many) {
+      const earlier = Array.isArray(before) ? before : [];
+      values[option.name] = [...earlier, String(value)];
+    } else {
+      // The last one counts, so that a script can add its own to a line that has one.
+      values[option.name] = value;
+    }
   }
   return values as unknown as OptionValues;
 }
 
-function typedValue({ name, value, inlineValue }: Given, about: Option, verb: string): string | true {
-  if (about.value === undefined)
-    return value === undefined ? true : refuse(`--${name} takes no value`, `write only --${name}`);
+function typedValue({ name, value, inlineValue }: OptionToken, definition: Option, verb: string): string | true {
+  if (definition.value === undefined) {
+    if (value !== undefined) refuse(`--${name} takes no value`, `write only --${name}`);
+    return true;
+  }
   // What begins with a dash is the next option: the value of this one was forgotten.
   if (value === undefined || value === '' || (!inlineValue && /^-./.test(value)))
-    return refuse(`--${name} has no value`, `bascule ${verb} ${optionText(name, about)}`);
+    return refuse(`--${name} has no value`, `bascule ${verb} ${optionText(name, definition)}`);
   return value;
 }
 
-function refuseUnknown({ name, rawName }: Given): void {
+function assertOptionExists({ name, rawName }: OptionToken): void {
   if (allOptions.has(name)) return;
-  const near = nearest(name, [...allOptions.keys()]);
+  const suggestion = nearest(name, [...allOptions.keys()]);
   refuse(
-    `there is no option ${rawName}${near ? `, did you mean --${near}?` : ''}`,
+    `there is no option ${rawName}${suggestion ? `, did you mean --${suggestion}?` : ''}`,
     'add --help to the command to see its options',
   );
 }
 
-function refuseForeign(option: string, name: string, { options }: Verb): never {
+function refuseOptionOfOtherVerb(option: string, name: string, { options }: Verb): never {
   const owners = [...verbs].filter(([, verb]) => Object.hasOwn(verb.options, option)).map(([owner]) => owner);
   return refuse(
     `bascule ${name} has no option --${option}; it belongs to bascule ${owners.join(' and bascule ')}`,
@@ -93,57 +99,56 @@ function refuseForeign(option: string, name: string, { options }: Verb): never {
   );
 }
 
-function refuseWords(name: string, { words: expected = '' }: Verb, words: readonly string[]): void {
-  const most = expected === '' ? 0 : expected.includes('…') ? Number.POSITIVE_INFINITY : 1;
-  if (words.length <= most) return;
-  const extra = words.slice(most).join(' ');
-  const isFile = /\.ya?ml$/.test(extra);
-  refuse(
-    `bascule ${name} does not take "${extra}"`,
-    isFile ? `bascule ${name} --config ${extra}` : `bascule ${name} --help shows what it takes`,
-  );
+function maxWordCount({ words = '' }: Verb): number {
+  if (words === '') return 0;
+  return words.includes('…') ? Number.POSITIVE_INFINITY : 1;
+}
+
+function assertWordCount(name: string, verb: Verb, words: readonly string[]): void {
+  const maxWords = maxWordCount(verb);
+  if (words.length <= maxWords) return;
+  const extra = words.slice(maxWords).join(' ');
+  const why = `bascule ${name} does not take "${extra}"`;
+  if (/\.ya?ml$/.test(extra)) refuse(why, `bascule ${name} --config ${extra}`);
+  refuse(why, `bascule ${name} --help shows what it takes`);
 }
 
 /** `setup` stands for all of its verbs. */
-function beginningWith([first = '', ...more]: readonly string[]): readonly string[] {
+function verbsStartingWith([first = '', ...more]: readonly string[]): readonly string[] {
   const names = [...verbs.keys()].filter((name) => name.startsWith(`${first} `));
   return names.length > 0 && more.length === 0 ? names : refuseVerb([first, ...more]);
 }
 
 /** Names the verb that was probably meant: by its second word alone (`check`), or written nearly so. */
-function refuseVerb(said: readonly string[]): never {
+function refuseVerb(commandWords: readonly string[]): never {
   const all = 'bascule --help lists all commands';
-  const [first = '', second] = said;
+  const [first = '', second] = commandWords;
   const names = [...verbs.keys()];
-  const below = names.filter((name) => name.startsWith(`${first} `));
-  if (below.length > 0 && second === undefined) return refuse(`bascule ${first} needs one more word`, listed(below));
-  const typed = said.slice(0, 2).join(' ');
-  if (below.length > 0) {
-    const near = withWord(
-      below,
-      nearest(
-        second ?? '',
-        below.map((name) => name.slice(first.length + 1)),
-      ),
-    );
-    const why = `there is no command "bascule ${typed}"`;
-    return near ? refuse(`${why}, did you mean bascule ${near}?`, all) : refuse(why, listed(below));
+  const subcommands = names.filter((name) => name.startsWith(`${first} `));
+  if (subcommands.length > 0 && second === undefined)
+    return refuse(`bascule ${first} needs one more word`, listCommands(subcommands));
+  const typed = commandWords.slice(0, 2).join(' ');
+  const why = `there is no command "bascule ${typed}"`;
+  if (subcommands.length > 0) {
+    const secondWords = subcommands.map((name) => name.slice(first.length + 1));
+    const suggestion = findNameWithWord(subcommands, nearest(second ?? '', secondWords));
+    if (suggestion) return refuse(`${why}, did you mean bascule ${suggestion}?`, all);
+    return refuse(why, listCommands(subcommands));
   }
-  const near =
+  const suggestion =
     names.find((name) => name.split(' ')[1] === (second ?? first)) ??
     nearest(typed, names) ??
     nearest(first, names) ??
-    withWord(names, nearest(second ?? first, wordsOf(names)));
-  return near
-    ? refuse(`there is no command "bascule ${typed}", did you mean bascule ${near}?`, all)
-    : refuse(`there is no command "bascule ${typed}"`, all);
+    findNameWithWord(names, nearest(second ?? first, splitIntoWords(names)));
+  if (suggestion) return refuse(`${why}, did you mean bascule ${suggestion}?`, all);
+  return refuse(why, all);
 }
 
-const listed = (names: readonly string[]): string => names.map((name) => `bascule ${name}`).join(', or ');
+const listCommands = (names: readonly string[]): string => names.map((name) => `bascule ${name}`).join(', or ');
 
-const wordsOf = (names: readonly string[]): readonly string[] => names.flatMap((name) => name.split(' '));
+const splitIntoWords = (names: readonly string[]): readonly string[] => names.flatMap((name) => name.split(' '));
 
-const withWord = (names: readonly string[], word: string | undefined): string | undefined =>
+const findNameWithWord = (names: readonly string[], word: string | undefined): string | undefined =>
   names.find((name) => word !== undefined && name.split(' ').includes(word));
 
 function refuse(why: string, next: string): never {

@@ -31,7 +31,7 @@ import { print } from './print.ts';
 const keyFile = z.strictObject({
   factor: z.string().optional(),
   audit: z.string().optional(),
-  /** Former keys of the audit, newest first. */
+  /** These are the former keys of the audit, newest first. */
   replaced: z.array(z.string()).default([]),
 });
 
@@ -46,43 +46,43 @@ export async function runRestore(file: string | undefined, options: OptionValues
 export async function backup(
   file: string | undefined,
   config: Pick<Config, 'store' | 'keys'>,
-  tell = print,
+  report = print,
 ): Promise<void> {
-  if (file === undefined) return noFile('Nothing was backed up', 'backup');
+  if (file === undefined) return refuseMissingFileName('Nothing was backed up', 'backup');
   if (existsSync(file))
     return fail('conflict', {
       what: 'Nothing was backed up',
       why: `${file} exists already`,
       next: 'use another file name',
     });
-  const draft = `${file}.part`;
-  const packed = createGzip();
-  // Opened before anything is read, so that a folder that is not there is told at once.
-  const written = pipeline(packed, createWriteStream(draft, { fd: openSync(draft, 'w', 0o600) }));
-  // Whoever writes next hears of it.
+  const partialFile = `${file}.part`;
+  const gzip = createGzip();
+  // The file is opened before anything is read, so that a missing folder is reported at once.
+  const written = pipeline(gzip, createWriteStream(partialFile, { fd: openSync(partialFile, 'w', 0o600) }));
+  // A failure surfaces where `written` is awaited below.
   written.catch(() => undefined);
   try {
     const rows = await dumpStore(config.store, async (line) => {
-      if (!packed.write(`${line}\n`)) await Promise.race([once(packed, 'drain'), written]);
+      if (!gzip.write(`${line}\n`)) await Promise.race([once(gzip, 'drain'), written]);
     });
-    packed.end();
+    gzip.end();
     await written;
-    renameSync(draft, file);
-    tell(`Saved the store to ${file}: ${count(rows, 'row')}.`);
+    renameSync(partialFile, file);
+    report(`Saved the store to ${file}: ${count(rows, 'row')}.`);
   } catch (error) {
-    packed.destroy();
-    rmSync(draft, { force: true });
+    gzip.destroy();
+    rmSync(partialFile, { force: true });
     throw error;
   }
   // An account that may only read makes a good backup all the same.
   await noteBackup(config.store, Date.now()).catch((error: Error) =>
-    tell(`The bot will not know of this backup, since the store cannot be written: ${error.message}`),
+    report(`The bot will not know of this backup, since the store cannot be written: ${error.message}`),
   );
   const keys = keysIn(config.keys);
   if (Object.keys(keys).length === 0) return;
   const replaced = allKeys(config.keys, 'audit').map((key) => key.toString('hex'));
   writeFileSync(`${file}.keys`, `${JSON.stringify({ ...keys, replaced: replaced.slice(1) })}\n`, { mode: 0o600 });
-  tell(
+  report(
     `Saved the keys (${Object.keys(keys).join(' and ')}) to ${file}.keys. Next: store the two files in different places.`,
   );
 }
@@ -90,9 +90,9 @@ export async function backup(
 export async function restore(
   file: string | undefined,
   config: Pick<Config, 'store' | 'keys'>,
-  tell = print,
+  report = print,
 ): Promise<void> {
-  if (file === undefined) return noFile('Nothing was restored', 'restore');
+  if (file === undefined) return refuseMissingFileName('Nothing was restored', 'restore');
   if (!existsSync(file))
     return fail('not-found', {
       what: 'Nothing was restored',
@@ -100,27 +100,27 @@ export async function restore(
       next: 'name a file from bascule backup',
     });
   const { replaced = [], ...keys } = existsSync(`${file}.keys`) ? readKeys(`${file}.keys`) : {};
-  const some = Object.keys(keys).length > 0;
-  // First what can refuse without having changed anything.
+  const hasKeys = Object.keys(keys).length > 0;
+  // The keys come first, because they can be refused before anything has changed.
   putKeys(config.keys, keys);
   putReplaced(config.keys, 'audit', replaced);
-  tell(`Restored the store: ${count(await loadStore(config.store, linesOf(file)), 'row')}.`);
-  tell(
-    some
-      ? `Restored the keys (${Object.keys(keys).join(' and ')}) to ${config.keys}.`
-      : `Keys NOT restored: there is no ${file}.keys. Without them the bot cannot check old audit records and second factors.`,
-  );
-  tell('Requests that were running or waiting at the time of the backup continue when the bot starts.');
+  report(`Restored the store: ${count(await loadStore(config.store, readGzipLines(file)), 'row')}.`);
+  if (hasKeys) report(`Restored the keys (${Object.keys(keys).join(' and ')}) to ${config.keys}.`);
+  else
+    report(
+      `Keys NOT restored: there is no ${file}.keys. Without them the bot cannot check old audit records and second factors.`,
+    );
+  report('Requests that were running or waiting at the time of the backup continue when the bot starts.');
 }
 
-async function* linesOf(file: string): AsyncGenerator<string> {
-  const unpacked = createGunzip().setEncoding('utf8');
+async function* readGzipLines(file: string): AsyncGenerator<string> {
+  const gunzip = createGunzip().setEncoding('utf8');
   createReadStream(file)
-    .on('error', (error) => unpacked.destroy(error))
-    .pipe(unpacked);
+    .on('error', (error) => gunzip.destroy(error))
+    .pipe(gunzip);
   let rest = '';
   try {
-    for await (const text of unpacked as AsyncIterable<string>) {
+    for await (const text of gunzip as AsyncIterable<string>) {
       const lines = `${rest}${text}`.split('\n');
       rest = lines.pop() ?? '';
       yield* lines;
@@ -150,6 +150,6 @@ function readKeys(file: string): z.output<typeof keyFile> {
   }
 }
 
-function noFile(what: string, verb: string): never {
+function refuseMissingFileName(what: string, verb: string): never {
   return fail('bad-input', { what, why: 'no file was named', next: `bascule ${verb} bascule-backup.gz` });
 }

@@ -1,62 +1,67 @@
 import type { ClusterReader } from '../core/cluster.ts';
 import type { Finding } from '../core/finding.ts';
 import { count, span } from '../core/text/format.ts';
+import { toSeconds } from '../core/time-units.ts';
 
-/** Clocks of the nodes and of this machine: times on cards, time limits and codes rely on them. */
+/**
+ * This file compares the clocks of the nodes with this machine's: times on cards, time limits and codes rely on
+ * them.
+ */
 
-/** Milliseconds between two clocks from which on something can go wrong. */
-const APART = 5000;
+/** Two clocks that differ by more than this can make something go wrong. */
+const MAX_DRIFT_MS = 5000;
 /**
  * The watchdog of HA counts by this clock: after a jump forward of more than 60 s it restarts a node that has guests under
  * HA (pve-ha-manager 5.2, source).
  */
-const RESTARTS_NODE = 40_000;
+const RISKY_JUMP_MS = 40_000;
 
 export interface Ahead {
   readonly node: string;
-  /** Less than 0: behind this machine. */
+  /** How far the node is ahead of this machine; negative when it is behind. */
   readonly ms: number;
 }
 
 export async function examineClocks(reader: ClusterReader): Promise<readonly Finding[]> {
-  const up = (await reader.nodes()).filter(({ online }) => online);
-  const ahead = await Promise.all(
-    up.map(async ({ name }): Promise<Ahead> => ({ node: name, ms: await reader.clockAhead(name) })),
+  const onlineNodes = (await reader.nodes()).filter(({ online }) => online);
+  const offsets = await Promise.all(
+    onlineNodes.map(async ({ name }): Promise<Ahead> => ({ node: name, ms: await reader.clockAhead(name) })),
   );
-  return clockFindings(ahead);
+  return clockFindings(offsets);
 }
 
 /** Which clock is wrong is known only where several agree. */
-export function clockFindings(ahead: readonly Ahead[]): readonly Finding[] {
-  const off = ahead.filter(({ ms }) => Math.abs(ms) > APART);
-  if (off.length === 0) {
-    const says = `the clocks of ${count(ahead.length, 'node')} and this machine agree`;
+export function clockFindings(offsets: readonly Ahead[]): readonly Finding[] {
+  const drifting = offsets.filter(({ ms }) => Math.abs(ms) > MAX_DRIFT_MS);
+  if (drifting.length === 0) {
+    const says = `the clocks of ${count(offsets.length, 'node')} and this machine agree`;
     return [{ about: 'clocks', state: 'ok', says }];
   }
-  const all = ahead.map(({ ms }) => ms);
-  const agree = Math.max(...all) - Math.min(...all) <= APART;
-  if (agree && ahead.length > 1)
+  const offsetsMs = offsets.map(({ ms }) => ms);
+  const nodesAgree = Math.max(...offsetsMs) - Math.min(...offsetsMs) <= MAX_DRIFT_MS;
+  const [firstMs] = offsetsMs;
+  if (nodesAgree && offsets.length > 1 && firstMs !== undefined)
     return [
       {
         about: 'clock of this machine',
         state: 'wrong',
-        says: `${apart(-all[0]!)} ${ahead.length === 2 ? 'both' : `all ${ahead.length}`} nodes`,
+        says: `${describeOffset(-firstMs)} ${offsets.length === 2 ? 'both' : `all ${offsets.length}`} nodes`,
         remedy: 'type here as root, or on the machine that this container runs on: timedatectl set-ntp true',
       },
     ];
-  return off.map(({ node, ms }) => ({
+  return drifting.map(({ node, ms }) => ({
     about: `clock of ${node}`,
     state: 'wrong',
-    says: `${apart(ms)} this machine`,
-    remedy: ahead.length === 1 ? ONE_OF_TWO : onNode(node, ms),
+    says: `${describeOffset(ms)} this machine`,
+    remedy: offsets.length === 1 ? REMEDY_FOR_TWO_CLOCKS : remedyOnNode(node, ms),
   }));
 }
 
-const apart = (ms: number): string => `${span(Math.abs(ms) / 1000)} ${ms > 0 ? 'ahead of' : 'behind'}`;
+const describeOffset = (ms: number): string => `${span(toSeconds(Math.abs(ms)))} ${ms > 0 ? 'ahead of' : 'behind'}`;
 
-const ONE_OF_TWO = 'type date -u on both to see which is wrong, and there as root: timedatectl set-ntp true';
+const REMEDY_FOR_TWO_CLOCKS = 'type date -u on both to see which is wrong, and there as root: timedatectl set-ntp true';
 
-const onNode = (node: string, ms: number): string =>
-  ms > -RESTARTS_NODE
-    ? `type on ${node} as root: systemctl restart chrony`
-    : `type on ${node} as root, with HA stopped, or it restarts the node when the clock jumps: systemctl stop pve-ha-lrm pve-ha-crm; systemctl restart chrony; chronyc waitsync; systemctl start pve-ha-crm pve-ha-lrm`;
+function remedyOnNode(node: string, ms: number): string {
+  if (ms > -RISKY_JUMP_MS) return `type on ${node} as root: systemctl restart chrony`;
+  return `type on ${node} as root, with HA stopped, or it restarts the node when the clock jumps: systemctl stop pve-ha-lrm pve-ha-crm; systemctl restart chrony; chronyc waitsync; systemctl start pve-ha-crm pve-ha-lrm`;
+}

@@ -5,6 +5,6 @@ import { print } from './print.ts';
 /** `bascule config schema`: for editors, which then complete settings and mark what is wrong. */
 export function printSchema(): void {
   const schema = z.toJSONSchema(configSchema, { io: 'input', unrepresentable: 'any' });
-  // Marks of our own are for the bot; a strict reader refuses keywords that it does not know.
+  // The `x-` keywords are the bot's own, and a strict reader refuses keywords that it does not know.
   print(JSON.stringify(schema, (key, value) => (key.startsWith('x-') ? undefined : value), 2));
 }

@@ -10,64 +10,74 @@ import { print } from './print.ts';
 /** `bascule config show`: every setting as the bot reads it, for who has just edited the file. */
 export function showConfig({ config: file }: OptionValues): void {
   const read = examineConfig(file, process.env, 'none');
-  print(
-    [
-      `# ${file}, as Bascule reads it. (default): not in the file. Secrets are hidden.`,
-      ...configLines(read),
-      ...(read.remarks.length > 0 ? ['', '# Look at these again:', ...read.remarks.map((says) => `# ${says}`)] : []),
-    ].join('\n'),
-  );
+  const lines = [
+    `# ${file}, as Bascule reads it. (default): not in the file. Secrets are hidden.`,
+    ...configLines(read),
+  ];
+  if (read.remarks.length > 0) lines.push('', '# Look at these again:', ...read.remarks.map((remark) => `# ${remark}`));
+  print(lines.join('\n'));
 }
 
 export function configLines({ config, written }: Pick<ConfigRead, 'config' | 'written'>): readonly string[] {
   const inFile = (written ?? {}) as Readonly<Record<string, unknown>>;
   // At a terminal the store is not read, since its secret may not be at hand.
   const store = inFile['store'] ?? config.store;
-  return block({ ...config, store }, inFile, outline(), '');
+  return blockLines({ ...config, store }, inFile, outline(), '');
 }
 
 /** The settings of one block, each in its line. */
-function block(value: object, written: unknown, settings: readonly Setting[], indent: string): readonly string[] {
-  return Object.entries(value).flatMap(([key, one]) =>
-    one === undefined ? [] : setting(key, one, partOf(written, key), below(settings, key), indent),
+function blockLines(value: object, written: unknown, settings: readonly Setting[], indent: string): readonly string[] {
+  return Object.entries(value).flatMap(([key, item]) =>
+    item === undefined ? [] : settingLines(key, item, childOf(written, key), below(settings, key), indent),
   );
 }
 
-const partOf = (written: unknown, key: string): unknown =>
+const childOf = (written: unknown, key: string): unknown =>
   typeof written === 'object' && written !== null ? (written as Readonly<Record<string, unknown>>)[key] : undefined;
 
-function setting(
+function settingLines(
   key: string,
   value: unknown,
   written: unknown,
   settings: readonly Setting[],
   indent: string,
 ): readonly string[] {
-  const mark = written === undefined ? ' (default)' : '';
-  if (Array.isArray(value) && value.some((one) => typeof one === 'object'))
+  const defaultMark = written === undefined ? ' (default)' : '';
+  if (Array.isArray(value) && value.some((item) => typeof item === 'object'))
     return [
       `${indent}${key}:`,
-      ...value.flatMap((one: object, n) => {
-        const lines = block(one, partOf(written, String(n)), below(settings, String(n)), `${indent}    `);
-        return lines.map((line, at) => (at === 0 ? `${indent}  - ${line.trimStart()}` : line));
+      ...value.flatMap((item: object, index) => {
+        const lines = blockLines(
+          item,
+          childOf(written, String(index)),
+          below(settings, String(index)),
+          `${indent}    `,
+        );
+        return lines.map((line, lineIndex) => (lineIndex === 0 ? `${indent}  - ${line.trimStart()}` : line));
       }),
     ];
   if (Array.isArray(value)) {
-    const each = value.map((one, n) => inWords(one, partOf(written, String(n)), below(settings, String(n))[0]));
-    return [`${indent}${key}: ${each.join(', ') || (settings[0]?.['x-empty'] ?? 'none')}${mark}`];
+    const described = value.map((item, index) =>
+      describeValue(item, childOf(written, String(index)), below(settings, String(index))[0]),
+    );
+    return [`${indent}${key}: ${described.join(', ') || (settings[0]?.['x-empty'] ?? 'none')}${defaultMark}`];
   }
   if (typeof value !== 'object' || value === null)
-    return [`${indent}${key}: ${inWords(value, written, settings[0])}${mark}`];
-  const lines = block(value, written, settings, `${indent}  `);
-  return lines.length > 0 ? [`${indent}${key}:`, ...lines] : [`${indent}${key}: none${mark}`];
+    return [`${indent}${key}: ${describeValue(value, written, settings[0])}${defaultMark}`];
+  const lines = blockLines(value, written, settings, `${indent}  `);
+  return lines.length > 0 ? [`${indent}${key}:`, ...lines] : [`${indent}${key}: none${defaultMark}`];
 }
 
-/** One value with its unit. What came from the environment or a file is named by its source, whatever setting it is. */
-function inWords(value: unknown, written: unknown, about: Setting | undefined): string {
+/**
+ * Shows one value with its unit. A value from the environment or a file is named by its source, whatever the
+ * setting.
+ */
+function describeValue(value: unknown, written: unknown, definition: Setting | undefined): string {
   const sources = typeof written === 'string' ? (written.match(REFERENCE) ?? []) : [];
   if (sources.length > 0) return `${sources.join(' ')} (hidden)`;
-  if (about?.writeOnly) return '(hidden; it stands in the file itself)';
-  const unit = about?.['x-unit'];
-  if (typeof value === 'number') return unit === 's' ? duration(value) : `${value}${unit ? ` ${unit}` : ''}`;
-  return visible(new Masker().mask(String(value)));
+  if (definition?.writeOnly) return '(hidden; it stands in the file itself)';
+  if (typeof value !== 'number') return visible(new Masker().mask(String(value)));
+  const unit = definition?.['x-unit'];
+  if (unit === 's') return duration(value);
+  return unit ? `${value} ${unit}` : String(value);
 }

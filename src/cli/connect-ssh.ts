@@ -6,12 +6,15 @@ import type { Clock } from '../core/clock.ts';
 import type { Log } from '../core/log.ts';
 import type { Ssh, SshConnection } from '../core/nodes.ts';
 
-/** SSH to the nodes of the clusters that have it; connects to nothing yet. `wires` rules what the network may take. */
-export function connectSsh(config: Config, clock: Clock, log: Log, wires: Clock = clock): SshConnection[] {
+/**
+ * Prepares SSH to the nodes of each cluster that has it, without connecting yet. `networkClock` times the
+ * network's timeouts.
+ */
+export function connectSsh(config: Config, clock: Clock, log: Log, networkClock: Clock = clock): SshConnection[] {
   return Object.entries(config.clusters).flatMap(([cluster, { shell }]) => {
     if (!shell) return [];
-    const told = log.child({ cluster });
-    return [connectNodes(cluster, sshOf(shell, wires, told), clock)];
+    const clusterLog = log.child({ cluster });
+    return [connectNodes(cluster, sshOf(shell, networkClock, clusterLog), clock)];
   });
 }
 
@@ -20,9 +23,9 @@ export function sshOf(shell: NonNullable<ClusterConfig['shell']>, clock: Clock, 
   return openSsh({
     nodes: { ...copyHosts, ...nodes },
     user,
-    ...(key === undefined ? {} : { key }),
-    ...(agent === undefined ? {} : { agent }),
-    ...(jump ? { jump } : {}),
+    key,
+    agent,
+    jump,
     sha256: nodeProgramSha256(),
     clock,
     log,

@@ -8,14 +8,19 @@ import { howToCall } from './how-to-call.ts';
 export function demoGuide(simulator: Simulator, store: Pick<Store, 'auditFrom'>): Guide {
   const audit = followAudit(store);
   return {
-    steps: [...failedBackup(simulator), ...newContainer(audit), ...lostFile(audit), ...lostNode(simulator, audit)],
+    steps: [
+      ...failedBackupSteps(simulator),
+      ...newContainerSteps(audit),
+      ...brokenFileSteps(audit),
+      ...failedNodeSteps(simulator, audit),
+    ],
     afterwards: howToCall('init'),
   };
 }
 
 const WIKI = 117;
 
-function failedBackup({ effects, tasks, world }: Simulator): readonly GuideStep[] {
+function failedBackupSteps({ effects, tasks, world }: Simulator): readonly GuideStep[] {
   const failed = `ERROR: Backup of VM ${WIKI} failed`;
   return [
     {
@@ -42,7 +47,7 @@ function failedBackup({ effects, tasks, world }: Simulator): readonly GuideStep[
   ];
 }
 
-function newContainer(audit: Audit): readonly GuideStep[] {
+function newContainerSteps(audit: Audit): readonly GuideStep[] {
   return [
     {
       part: 'A new container',
@@ -62,7 +67,7 @@ function newContainer(audit: Audit): readonly GuideStep[] {
   ];
 }
 
-function lostFile(audit: Audit): readonly GuideStep[] {
+function brokenFileSteps(audit: Audit): readonly GuideStep[] {
   const file = 'vmid:103 path:/etc/nginx/nginx.conf';
   return [
     {
@@ -77,14 +82,14 @@ function lostFile(audit: Audit): readonly GuideStep[] {
       title: 'Restore one, then press Run it',
       about: 'It is saved next to the current file.',
       person: 'alice',
-      // Snapshots on a schedule are named after their time; this one every container of the demo has.
+      // Scheduled snapshots are named after their time, but every container of the demo has this one.
       fill: `file restore ${file} from:manual-by-admin`,
       happened: () => audit.has('done', 'file restore'),
     },
   ];
 }
 
-function lostNode({ world }: Simulator, audit: Audit): readonly GuideStep[] {
+function failedNodeSteps({ world }: Simulator, audit: Audit): readonly GuideStep[] {
   const node = 'ovh2';
   return [
     {
@@ -126,33 +131,33 @@ function lostNode({ world }: Simulator, audit: Audit): readonly GuideStep[] {
 type Fact = 'read' | 'request' | 'done';
 
 interface Audit {
-  /** `option`: it must have been given. */
+  /** With `option`, only a command that was given this option counts. */
   has(fact: Fact, command: string, option?: string): Promise<boolean>;
 }
 
-const PAGE = 200;
+const PAGE_SIZE = 200;
 
 function followAudit(store: Pick<Store, 'auditFrom'>): Audit {
   const facts: { readonly fact: Fact; readonly asked: AuditEntry['body'] }[] = [];
   const requests = new Map<string, AuditEntry['body']>();
-  let seen = 0;
-  const readOn = async () => {
+  let lastSeq = 0;
+  const readNewEntries = async () => {
     for (;;) {
-      const page = await store.auditFrom(seen, PAGE);
+      const page = await store.auditFrom(lastSeq, PAGE_SIZE);
       for (const { seq, id, kind, body } of page) {
-        seen = Math.max(seen, seq);
+        lastSeq = Math.max(lastSeq, seq);
         if (kind === 'request') requests.set(id, body);
         if (kind === 'read' || kind === 'request') facts.push({ fact: kind, asked: body });
         if (kind === 'outcome' && body['state'] === 'done') facts.push({ fact: 'done', asked: requests.get(id) ?? {} });
       }
-      if (page.length < PAGE) return;
+      if (page.length < PAGE_SIZE) return;
     }
   };
   return {
     async has(fact, command, option) {
-      await readOn();
+      await readNewEntries();
       const isGiven = ({ options }: AuditEntry['body']) => option === undefined || Object.hasOwn(options ?? {}, option);
-      return facts.some((one) => one.fact === fact && one.asked['command'] === command && isGiven(one.asked));
+      return facts.some((entry) => entry.fact === fact && entry.asked['command'] === command && isGiven(entry.asked));
     },
   };
 }

@@ -2,33 +2,38 @@ import type { Simulator } from '../../adapters/simulator/index.ts';
 import { troubles } from '../../adapters/simulator/troubles.ts';
 import type { Panel, PanelSwitch } from '../core/chat.ts';
 
-/** Switches beside the chat: what can go wrong in the cluster and on GitHub. All are read from the simulated world. */
+/**
+ * The switches beside the chat break things in the cluster and on GitHub. Their state is read from the simulated
+ * world.
+ */
 export function demoPanel(simulator: Simulator): Panel {
   const { github, world } = simulator;
-  const [kept = '', lost = ''] = github.keys('alice');
-  const nodes = (): PanelSwitch[] =>
+  const [firstKey = '', secondKey = ''] = github.keys('alice');
+  const powerSwitches = (): PanelSwitch[] =>
     simulator.nodes.map((id) => {
       const on = world.node(id).powered;
       return { id, group: 'Power', label: id, on, hint: on ? 'Turn it off' : 'Off. Turn it on again' };
     });
-  const daily = (): PanelSwitch[] =>
+  const troubleSwitches = (): PanelSwitch[] =>
     troubles.map(({ id, group, label, breaks, mends, isWell }) => {
       const on = isWell(simulator);
       return { id, group, label, on, hint: on ? breaks : mends };
     });
-  const key = (): PanelSwitch => {
-    const on = github.keys('alice').includes(lost);
+  const keySwitch = (): PanelSwitch => {
+    const on = github.keys('alice').includes(secondKey);
     const hint = on ? 'Remove it from GitHub' : 'Removed. Add it to GitHub again';
     return { id: 'key', group: 'SSH keys', label: 'Alice’s second key', on, hint };
   };
   return {
     title: 'Break something',
-    switches: async () => [...nodes(), ...daily(), key()],
+    switches: async () => [...powerSwitches(), ...troubleSwitches(), keySwitch()],
     async flip(id, on) {
-      const trouble = troubles.find((one) => one.id === id);
-      if (trouble) (on ? trouble.end : trouble.begin)(simulator);
-      else if (id === 'key') github.setKeys('alice', on ? [kept, lost] : [kept]);
-      else await (on ? simulator.plug(id) : simulator.unplug(id));
+      const trouble = troubles.find((candidate) => candidate.id === id);
+      if (trouble && on) trouble.end(simulator);
+      else if (trouble) trouble.begin(simulator);
+      else if (id === 'key') github.setKeys('alice', on ? [firstKey, secondKey] : [firstKey]);
+      else if (on) await simulator.plug(id);
+      else await simulator.unplug(id);
     },
   };
 }

@@ -20,10 +20,10 @@ import { type OptionValues, portOf, pveOf } from './option-values.ts';
 import { print } from './print.ts';
 import { endNow, untilSignal } from './start.ts';
 
-/** `bascule demo`: `bascule start` uses none of this. */
+/** Runs `bascule demo`. `bascule start` uses nothing of this file. */
 export async function demo(options: OptionValues): Promise<void> {
   const port = portOf(options.port, '--port');
-  const { shells, stop, url } = await startDemo({ ...(port === undefined ? {} : { port }), pve: pveOf(options.pve) });
+  const { shells, stop, url } = await startDemo({ port, pve: pveOf(options.pve) });
   untilSignal(makeLog('warn'), stop);
   print(`Bascule demo: ${url}`);
   print(`A shell on one of its nodes: bash --rcfile ${join(shells, 'ovh3')}`);
@@ -41,7 +41,10 @@ export interface DemoOptions {
   readonly log?: Log;
 }
 
-/** Four people of a small team; ids are those of the web chat. Nina has keys on GitHub too, but her account is not linked yet. */
+/**
+ * The demo has a team of four, with ids of the web chat. Nina has keys on GitHub too, but her account is not
+ * linked yet.
+ */
 const DEMO_PEOPLE = [
   { id: 'alice', name: 'Alice', roles: ['admin'], about: 'admin', github: 'alice' },
   { id: 'oscar', name: 'Oscar', roles: ['operator'], about: 'operator', github: 'oscar' },
@@ -49,7 +52,7 @@ const DEMO_PEOPLE = [
   { id: 'vera', name: 'Vera', roles: ['viewer'], about: 'viewer, can only read' },
 ] as const;
 
-/** The real bot, end to end, against a simulated cluster, with a web chat instead of Slack and Discord. */
+/** Starts the real bot against a simulated cluster, with a web chat instead of Slack and Discord. */
 export async function startDemo(options: DemoOptions = {}) {
   const log = options.log ?? makeLog('warn');
   const simulator = await startDemoCluster(options);
@@ -79,7 +82,8 @@ export async function startDemo(options: DemoOptions = {}) {
     onBroken: (error) => endNow(log, error),
   });
   await bot.start();
-  simulator.notifyTo(`${bot.webhooksUrl!}/hooks/pve/demo`, hookSecret);
+  if (bot.webhooksUrl === undefined) throw new Error('the bot of the demo does not listen for webhooks');
+  simulator.notifyTo(`${bot.webhooksUrl}/hooks/pve/demo`, hookSecret);
   return {
     url: web.url,
     simulator,
@@ -103,7 +107,7 @@ export async function startDemoCluster(options: DemoOptions): Promise<Simulator>
     pve: options.pve ?? '9.2',
     taskMs: options.taskMs ?? 1200,
     unreachableMs: 300,
-    // HA in its own time: how long a node was silent tells a failover from a move.
+    // HA runs in real time, because how long a node was unreachable tells a failover from a move.
     speed: options.speed ?? 1,
     ssh: { programSha256: nodeProgramSha256() },
     github: true,
@@ -111,7 +115,7 @@ export async function startDemoCluster(options: DemoOptions): Promise<Simulator>
     past: true,
     systems: true,
   });
-  // What is due when it begins would count as late for its first minute.
+  // Replication that is due at the start would otherwise count as late for the first minute.
   simulator.replicationRound();
   return simulator;
 }
@@ -128,7 +132,7 @@ export function demoConfig(simulator: Simulator, hookSecret: string): Config {
         channels: ['ops'],
         sites: { Roubaix: ['ovh1', 'ovh2'], Strasbourg: ['ovh3', 'ovh4'] },
         alerts: [{ web: 'ops' }],
-        // Who breaks something here looks at the chat next: nothing waits for its hour.
+        // Somebody who breaks something here looks at the chat next, so all intervals are short.
         watch: {
           hookSecret,
           resources: '10s',
@@ -177,7 +181,7 @@ export function demoConfig(simulator: Simulator, hookSecret: string): Config {
     people: Object.fromEntries(
       DEMO_PEOPLE.map(({ id, name, roles, ...more }) => [
         id,
-        { name, web: id, roles: [...roles], ...('github' in more ? { github: more.github } : {}) },
+        { name, web: id, roles: [...roles], github: 'github' in more ? more.github : undefined },
       ]),
     ),
     store: { file: ':memory:' },

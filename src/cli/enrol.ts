@@ -22,11 +22,11 @@ import { print } from './print.ts';
 export interface Terminal {
   say(text: string): void;
   ask(question: string): Promise<string>;
-  /** Their account on this machine. */
+  /** This is their account on this machine. */
   readonly account: string;
 }
 
-const TRIES = 5;
+const MAX_TRIES = 5;
 
 export async function enrol(names: readonly string[], options: OptionValues): Promise<void> {
   const config = readConfig(options.config, process.env, 'of the store');
@@ -34,16 +34,16 @@ export async function enrol(names: readonly string[], options: OptionValues): Pr
     const factors = openFactors(config);
     try {
       if (options.list) return print((await list(factors)).join('\n'));
-      const person = personOf(names, config);
+      const person = findPersonId(names, config);
       if (options.remove) return print(await remove(factors, person, systemClock, userInfo().username));
-      await atTerminal(factors, person);
+      await enrolAtTerminal(factors, person);
     } finally {
       await factors.close();
     }
   });
 }
 
-async function atTerminal(factors: SecondFactors, person: string): Promise<void> {
+async function enrolAtTerminal(factors: SecondFactors, person: string): Promise<void> {
   if (!process.stdin.isTTY || !process.stdout.isTTY)
     fail('bad-input', {
       what: 'Nobody was enrolled',
@@ -51,10 +51,10 @@ async function atTerminal(factors: SecondFactors, person: string): Promise<void>
       next: 'log in to the machine of the bot and run it there; with Docker: docker exec -it',
     });
   const lines = createInterface({ input: process.stdin, output: process.stdout });
-  const gone = new AbortController();
-  lines.on('close', () => gone.abort());
+  const inputClosed = new AbortController();
+  lines.on('close', () => inputClosed.abort());
   const ask = (question: string) =>
-    lines.question(question, { signal: gone.signal }).catch(() =>
+    lines.question(question, { signal: inputClosed.signal }).catch(() =>
       fail('bad-input', {
         what: `\n${person} was not enrolled`,
         why: 'no code was typed',
@@ -68,14 +68,14 @@ async function atTerminal(factors: SecondFactors, person: string): Promise<void>
   }
 }
 
-function personOf([name, ...more]: readonly string[], config: Config): string {
+function findPersonId([name, ...more]: readonly string[], config: Config): string {
   const found = name === undefined || more.length > 0 ? undefined : new People(config, []).find(name, 'slack');
   if (found) return found.id;
-  const known = Object.keys(config.people).join(', ');
+  const listedPeople = Object.keys(config.people).join(', ');
   return fail('bad-input', {
     what: 'Nobody was enrolled',
     why: name === undefined ? 'no person was named' : `the config has no ${[name, ...more].join(' ')} under people:`,
-    next: `bascule enrol NAME, with ${known ? `one of ${known}` : 'a person you add under people:'}, or with an account such as slack:U0123456789`,
+    next: `bascule enrol NAME, with ${listedPeople ? `one of ${listedPeople}` : 'a person you add under people:'}, or with an account such as slack:U0123456789`,
   });
 }
 
@@ -98,13 +98,13 @@ export async function remove(factors: SecondFactors, person: string, clock: Cloc
 
 /** Shows the secret, and keeps it once a code shows that the phone has it. Throws Failed when none does. */
 export async function meet(factors: SecondFactors, person: string, clock: Clock, terminal: Terminal): Promise<void> {
-  const before = await factors.enrolled(person);
+  const wasEnrolled = await factors.enrolled(person);
   const offered = await factors.offer(person);
   terminal.say(
     [
-      `Second factor for ${person}${before ? ' (the old one works until you type a code of the new one)' : ''}`,
+      `Second factor for ${person}${wasEnrolled ? ' (the old one works until you type a code of the new one)' : ''}`,
       '',
-      // Its own colours: on a light terminal it would be its own negative.
+      // The QR code sets its own colours, because a light terminal would show its negative.
       ...renderUnicodeCompact(offered.link, { border: 2 })
         .split('\n')
         .map((line) => `\u001b[97;40m${line}\u001b[0m`),
@@ -114,24 +114,23 @@ export async function meet(factors: SecondFactors, person: string, clock: Clock,
       '',
     ].join('\n'),
   );
-  for (let tries = 0; tries < TRIES; tries++) {
+  for (let tries = 0; tries < MAX_TRIES; tries++) {
     const code = await terminal.ask('Type the code that the app shows now: ');
-    const kept = await factors.enrol(offered, code, clock.now(), terminal.account);
-    if (kept === 'kept') {
+    const result = await factors.enrol(offered, code, clock.now(), terminal.account);
+    if (result === 'kept') {
       return terminal.say(
         `Done: ${person} has a second factor.\nNext: clear this screen. Whoever sees the key above can make the same codes.\nThis code is used up: for an approval, wait for the next one.`,
       );
     }
-    terminal.say(
-      kept === undefined ? 'Wrong code.' : `${clockText(kept)} Set both clocks from the network, then try again.`,
-    );
+    if (result === undefined) terminal.say('Wrong code.');
+    else terminal.say(`${describeClockDrift(result)} Set both clocks from the network, then try again.`);
   }
   fail('bad-input', {
     what: `${person} was not enrolled`,
-    why: `${TRIES} wrong codes`,
+    why: `${MAX_TRIES} wrong codes`,
     next: 'delete the new entry in the authenticator app, then run this command again',
   });
 }
 
-const clockText = (seconds: number): string =>
+const describeClockDrift = (seconds: number): string =>
   `The clock of the phone is ${Math.abs(seconds)} s ${seconds > 0 ? 'ahead of' : 'behind'} this machine.`;

@@ -11,29 +11,30 @@ import { print } from './print.ts';
 /** Where the bot posts, and what to type there. */
 export async function greeting(config: Config): Promise<string> {
   const clusters = Object.keys(config.clusters);
-  const posts = new Map(clusters.flatMap((name) => places(config, name).map((place) => [placeKey(place), place])));
-  const names = await Promise.all([...posts.values()].map((place) => nameOf(place, config)));
-  const [first] = posts.values();
+  const alertPlaces = new Map(
+    clusters.flatMap((name) => places(config, name).map((place) => [placeKey(place), place])),
+  );
+  const names = await Promise.all([...alertPlaces.values()].map((place) => describeChannel(place, config)));
+  const [first] = alertPlaces.values();
   const [platform = 'discord'] = configuredServices(config);
-  return [
-    '',
-    `Bascule runs and monitors cluster ${clusters.join(', ')}.`,
-    ...(names.length > 0 ? [`It posts in ${names.join(', ')}.`] : []),
-    `Type ${first ? 'there' : 'in the chat'}: ${rootOf(first ?? { platform }, config)}quorum`,
-    '',
-    `Ctrl-C stops it. ${howToKeepRunning()}`,
-    '',
-  ].join('\n');
+  const lines = ['', `Bascule runs and monitors cluster ${clusters.join(', ')}.`];
+  if (names.length > 0) lines.push(`It posts in ${names.join(', ')}.`);
+  const where = first ? 'there' : 'in the chat';
+  lines.push(`Type ${where}: ${rootOf(first ?? { platform }, config)}quorum`);
+  lines.push('', `Ctrl-C stops it. ${howToKeepRunning()}`, '');
+  return lines.join('\n');
 }
 
-/** The same chat, which also prints where its first message went, once somebody knows that the bot runs. */
+/** Wraps a chat so that it prints where its first message went, once the greeting has been printed. */
 export function saysFirstPost(chat: Chat, config: Config, greeted: Promise<void>): Chat {
   let isFirst = true;
   const post: Chat['post'] = async (place, card, ...more) => {
     const posted = await chat.post(place, card, ...more);
     if (isFirst) {
       isFirst = false;
-      void Promise.all([nameOf(place, config), greeted]).then(([name]) => print(`Posted in ${name}: ${card.title}`));
+      void Promise.all([describeChannel(place, config), greeted]).then(([name]) =>
+        print(`Posted in ${name}: ${card.title}`),
+      );
     }
     return posted;
   };
@@ -45,14 +46,14 @@ export function saysFirstPost(chat: Chat, config: Config, greeted: Promise<void>
   });
 }
 
-/** Milliseconds that a name is worth waiting for. */
-const PATIENCE = 5000;
+/** A channel's name is not worth a longer wait. */
+const NAME_TIMEOUT_MS = 5000;
 
 /** `#ops on Slack`; its id where the platform does not say the name. */
-async function nameOf(place: Place, config: Config): Promise<string> {
-  const late = new Promise<undefined>((resolve) => setTimeout(() => resolve(undefined), PATIENCE).unref());
+async function describeChannel(place: Place, config: Config): Promise<string> {
+  const timeout = new Promise<undefined>((resolve) => setTimeout(() => resolve(undefined), NAME_TIMEOUT_MS).unref());
   // Whatever else is wrong with the platform has a line of its own.
-  const name = await Promise.race([channelName(place, config).catch(() => undefined), late]);
+  const name = await Promise.race([channelName(place, config).catch(() => undefined), timeout]);
   return `${name === undefined ? place.channel : `#${name}`} on ${PLATFORMS[place.platform].name}`;
 }
 

@@ -8,25 +8,26 @@ export function howToCall(verb: string, env: NodeJS.ProcessEnv = process.env): s
   if (isInImage(env)) return `docker run -it --rm -v bascule:/data bascule ${verb}`;
   // A checkout runs its sources.
   const isCheckout = existsSync(join(import.meta.dirname, '../main.ts'));
-  // --no: never a package of that name from a registry.
+  // With --no, npx never fetches a package of that name from a registry.
   return isCheckout ? `npm run --silent bascule -- ${verb}` : `npx --no bascule ${verb}`;
 }
 
 /** How the bot goes on without this terminal, in a sentence. */
-export const howToKeepRunning = (env: NodeJS.ProcessEnv = process.env): string =>
-  isInImage(env)
-    ? `To keep it running, stop it here first, then type: ${KEPT}`
-    : 'docs/operations.md shows how to keep it running after you log out.';
+export function howToKeepRunning(env: NodeJS.ProcessEnv = process.env): string {
+  if (isInImage(env)) return `To keep it running, stop it here first, then type: ${DOCKER_RUN_DETACHED}`;
+  return 'docs/operations.md shows how to keep it running after you log out.';
+}
 
 /** The image alone starts the bot with the config in its volume. */
-const KEPT = 'docker run -d --name bascule --restart unless-stopped --read-only -v bascule:/data bascule';
+const DOCKER_RUN_DETACHED =
+  'docker run -d --name bascule --restart unless-stopped --read-only -v bascule:/data bascule';
 
 /** The line that starts the bot once all is set up. */
 export const howToStart = (env: NodeJS.ProcessEnv = process.env): string =>
-  isInImage(env) ? KEPT : howToCall('start', env);
+  isInImage(env) ? DOCKER_RUN_DETACHED : howToCall('start', env);
 
 /** A command that reads one of the bot's files, for the shell where people type `bascule`: the image's are in its volume. */
-export const withFile = (path: string, command: string, env: NodeJS.ProcessEnv = process.env): string =>
-  isInImage(env)
-    ? `docker run --rm -v bascule:/data --entrypoint cat bascule ${path} | ${command}`
-    : `${command} < ${path}`;
+export function withFile(path: string, command: string, env: NodeJS.ProcessEnv = process.env): string {
+  if (isInImage(env)) return `docker run --rm -v bascule:/data --entrypoint cat bascule ${path} | ${command}`;
+  return `${command} < ${path}`;
+}

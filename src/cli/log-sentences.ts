@@ -14,13 +14,13 @@ export function logSentence(line: string): string {
     msg: string;
     config?: string;
   };
-  const at = new Date(time).toTimeString().slice(0, 8);
-  if (level < WARNING) return `${at}  ${msg}`;
-  const more = Object.entries(facts)
+  const timeOfDay = new Date(time).toTimeString().slice(0, 8);
+  if (level < WARNING) return `${timeOfDay}  ${msg}`;
+  const details = Object.entries(facts)
     .flatMap(([name, value]) => (isEvent(value) ? Object.entries(value) : [[name, value] as const]))
     .filter(([name]) => name !== 'level' && name !== 'says')
-    .map(([name, value]) => `${name}: ${plain(value)}`);
-  return `${at}  ${level < ERROR ? 'WARNING' : 'ERROR'}: ${[msg, ...more].join('\n            ')}`;
+    .map(([name, value]) => `${name}: ${describeValue(value)}`);
+  return `${timeOfDay}  ${level < ERROR ? 'WARNING' : 'ERROR'}: ${[msg, ...details].join('\n            ')}`;
 }
 
 /** What a chat adapter reports: its sentence is the message. */
@@ -31,7 +31,7 @@ const WARNING = 40;
 const ERROR = 50;
 
 /** A failure says in two sentences what JSON says in ten fields. */
-function plain(value: unknown): string {
+function describeValue(value: unknown): string {
   const { why, next } = (value ?? {}) as { why?: unknown; next?: unknown };
   if (typeof why === 'string') return typeof next === 'string' ? `${why}. Next: ${next}` : why;
   return typeof value === 'string' ? value : JSON.stringify(value);

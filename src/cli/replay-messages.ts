@@ -11,6 +11,7 @@ import type { News } from '../core/news.ts';
 import type { Store } from '../core/store.ts';
 import { dateTime } from '../core/text/format.ts';
 import { wordsOf } from '../core/text/said.ts';
+import { DAY, MINUTE, toMs } from '../core/time-units.ts';
 import { withoutAge } from '../incidents/card.ts';
 import { Incidents } from '../incidents/incidents.ts';
 import { isDigest, isNote } from '../incidents/kinds.ts';
@@ -26,9 +27,9 @@ import { print } from './print.ts';
 import { finalNews, type Recording, type ReplayOut, readRecordings, replayAsJson, replaySteps } from './replay.ts';
 import { type KnownSilences, readSilences, silenceRemark } from './replay-silences.ts';
 
-/** The messages of a recording, made by the very code that posts them, with a store that lasts as long as that. */
+/** This file makes the messages of a recording with the same code that posts them, on a store in memory. */
 
-interface Shown {
+interface ShownMessage {
   readonly key: string;
   readonly at: number;
   readonly place: Place;
@@ -64,18 +65,21 @@ export async function replayMessages(
 
 /** A recording of a cluster that the config does not name is shown as its first one would be. */
 function settingsFor({ cluster, zone }: Recording, config: Config | undefined): { name: string; config: Config } {
-  const plain = () =>
+  const defaultConfig = () =>
     configSchema.parse({
       clusters: { [cluster]: { urls: ['https://127.0.0.1:8006'], token: 'a@pve!b=c', channels: ['alerts'] } },
     });
-  const given = config ?? plain();
-  const name = cluster in given.clusters ? cluster : Object.keys(given.clusters)[0]!;
-  return { name, config: { ...given, clusters: { [cluster]: { ...given.clusters[name]!, zone } } } };
+  const given = config ?? defaultConfig();
+  const entries = Object.entries(given.clusters);
+  const chosen = entries.find(([name]) => name === cluster) ?? entries[0];
+  if (!chosen) throw new Error('the config has no cluster');
+  const [name, settings] = chosen;
+  return { name, config: { ...given, clusters: { [cluster]: { ...settings, zone } } } };
 }
 
-/** Seconds: reminders, quiet hours and the daily report are looked at so often, and after a long pause once. */
-const TICK = 60;
-const LONG = 2 * 86_400;
+/** Reminders, quiet hours and the daily report are checked at every tick, and only once after a long pause. */
+const TICK_MS = toMs(MINUTE);
+const LONG_PAUSE_MS = toMs(2 * DAY);
 
 async function messagesOf(
   recording: Recording,
@@ -91,10 +95,10 @@ async function messagesOf(
         { shelf: SILENCES, key: silence.id, value: { ...silence, cluster }, run: 'replay', at: 0 },
         [],
       );
-    let now = (observations[0]?.at ?? 0) * 1000;
+    let now = toMs(observations[0]?.at ?? 0);
     let memory: DetectorMemory = blankMemory(cluster);
-    const shown: Shown[] = [];
-    const all: News[] = [];
+    const shown: ShownMessage[] = [];
+    const allNews: News[] = [];
     const marks = (vmid: number) => memory.world.guests[vmid];
     const incidents = new Incidents({
       config,
@@ -114,27 +118,28 @@ async function messagesOf(
     // Monitoring has gone on for long: what the recording shows is new.
     await store.saveSetting(`incidents/${cluster}/baseline`, JSON.stringify({ since: 0, until: 0 }));
     for (const step of replaySteps(recording)) {
-      if (step.at * 1000 - now > LONG * 1000) now = step.at * 1000;
-      for (; now + TICK * 1000 <= step.at * 1000; now += TICK * 1000) await incidents.tick();
-      now = Math.max(now, step.at * 1000);
+      const stepAt = toMs(step.at);
+      if (stepAt - now > LONG_PAUSE_MS) now = stepAt;
+      for (; now + TICK_MS <= stepAt; now += TICK_MS) await incidents.tick();
+      now = Math.max(now, stepAt);
       memory = step.memory;
       if (step.news.length === 0) continue;
-      all.push(...step.news);
+      allNews.push(...step.news);
       await incidents.take(cluster, step.news);
     }
     await incidents.tick();
-    const kept = await store.incidents({ cluster });
+    const storedIncidents = await store.incidents({ cluster });
     return [
-      ...worthShowing(shown).map((one) => textOf(one, zone)),
-      ...finalNews(all).flatMap((news) => unposted(news, kept, shown, config, zone, marks)),
+      ...worthShowing(shown).map((entry) => formatMessage(entry, zone)),
+      ...finalNews(allNews).flatMap((news) => explainUnposted(news, storedIncidents, shown, config, zone, marks)),
     ];
   } finally {
     await store.close();
   }
 }
 
-/** As if the platform had taken it at once. */
-async function show(store: Store, shown: Shown[], message: Omit<Shown, 'edit'>): Promise<void> {
+/** Records a message as if the platform had taken it at once. */
+async function show(store: Store, shown: ShownMessage[], message: Omit<ShownMessage, 'edit'>): Promise<void> {
   const { key, place } = message;
   await store.wish(message);
   const wished = await store.message(key);
@@ -143,56 +148,54 @@ async function show(store: Store, shown: Shown[], message: Omit<Shown, 'edit'>):
   shown.push(message);
 }
 
-/** The first card of each message, those with another title, and how it stood in the end. */
-function worthShowing(shown: readonly Shown[]): readonly (Shown & { readonly edit: boolean })[] {
+/** Keeps the first card of each message, each card with a new title, and the last one. */
+function worthShowing(shown: readonly ShownMessage[]): readonly (ShownMessage & { readonly edit: boolean })[] {
   const titles = new Map<string, string>();
-  return shown.flatMap((one, n) => {
-    const title = withoutAge(one.card.title);
-    const before = titles.get(one.key);
-    const isLast = !shown.slice(n + 1).some(({ key }) => key === one.key);
+  return shown.flatMap((entry, n) => {
+    const title = withoutAge(entry.card.title);
+    const before = titles.get(entry.key);
+    const isLast = !shown.slice(n + 1).some(({ key }) => key === entry.key);
     if (before === title && !isLast) return [];
-    titles.set(one.key, title);
-    return [{ ...one, edit: before !== undefined }];
+    titles.set(entry.key, title);
+    return [{ ...entry, edit: before !== undefined }];
   });
 }
 
-function textOf({ at, place, card, edit }: Shown & { readonly edit: boolean }, zone: string): string {
+function formatMessage({ at, place, card, edit }: ShownMessage & { readonly edit: boolean }, zone: string): string {
   const { title, lines = [], table, code = [], picture, details = [], actions = [] } = card;
-  const how = [...(place.thread ? ['in the thread'] : []), ...(edit ? ['edited'] : [])].join(', ');
-  const below = [
-    ...lines.map(wordsOf),
-    ...code.flatMap((block) => block.split('\n')),
-    ...(picture ? [`Picture: ${picture.alt}`] : []),
-    ...(table ? [table.columns, ...table.rows].map((row) => row.join(' | ')) : []),
-    ...(actions.length > 0 ? [actions.map(({ label }) => `[${label}]`).join(' ')] : []),
-    ...details.map((line) => `▸ ${wordsOf(line)}`),
-  ];
-  const head = `${dateTime(at, zone).slice('2026-'.length)}  ${placeKey(place)}${how ? ` (${how})` : ''}`;
-  return withRoot([head, `    ${title}`, ...below.map((line) => `      ${line}`)].join('\n'), '/pve ');
+  const body = [...lines.map(wordsOf), ...code.flatMap((block) => block.split('\n'))];
+  if (picture) body.push(`Picture: ${picture.alt}`);
+  if (table) body.push(...[table.columns, ...table.rows].map((row) => row.join(' | ')));
+  if (actions.length > 0) body.push(actions.map(({ label }) => `[${label}]`).join(' '));
+  body.push(...details.map((line) => `▸ ${wordsOf(line)}`));
+  const notes: string[] = [];
+  if (place.thread) notes.push('in the thread');
+  if (edit) notes.push('edited');
+  let head = `${dateTime(at, zone).slice('2026-'.length)}  ${placeKey(place)}`;
+  if (notes.length > 0) head += ` (${notes.join(', ')})`;
+  return withRoot([head, `    ${title}`, ...body.map((line) => `      ${line}`)].join('\n'), '/pve ');
 }
 
-/** News of which a channel gets no message, and why. */
-function unposted(
+/** Says which channels get no message about this news, and why. */
+function explainUnposted(
   news: News,
   incidents: readonly Incident[],
-  shown: readonly Shown[],
+  shown: readonly ShownMessage[],
   config: Config,
   zone: string,
   marks: Parameters<typeof whyNotThere>[2],
 ): readonly string[] {
-  const said = `Not posted: ${news.kind}, ${news.text.split('\n')[0]!}`;
+  const [firstLine] = news.text.split('\n');
+  const heading = `Not posted: ${news.kind}, ${firstLine}`;
   if (news.kind === 'host-back' && shown.some(({ card }) => news.text.startsWith(card.title))) return [];
-  const incident = incidents.find((one) => one.news.some((other) => other.incident === news.incident));
-  if (!incident) return [`${said}\n    It is only in the daily report.`];
+  const incident = incidents.find((entry) => entry.news.some((other) => other.incident === news.incident));
+  if (!incident) return [`${heading}\n    It is only in the daily report.`];
   return routesOf(config, news.cluster).flatMap((route) => {
     if (shown.some(({ key }) => key === messageKey(incident.id, route.place))) return [];
     const quiet = heldThere(route, incident.severity, zone, incident.openedAt);
-    const why =
-      isDigest(news) || isNote(news)
-        ? 'it is only in the daily report'
-        : (incident.held ??
-          whyNotThere(route, incident, marks) ??
-          (quiet === undefined ? 'it was over before it could be posted' : 'quiet hours'));
-    return [`${said}\n    ${placeKey(route.place)}: ${why}`];
+    const explain = (why: string) => [`${heading}\n    ${placeKey(route.place)}: ${why}`];
+    if (isDigest(news) || isNote(news)) return explain('it is only in the daily report');
+    const fallback = quiet === undefined ? 'it was over before it could be posted' : 'quiet hours';
+    return explain(incident.held ?? whyNotThere(route, incident, marks) ?? fallback);
   });
 }

@@ -6,7 +6,7 @@ import type { Config } from '../config/schema.ts';
 import { Failed } from '../core/failure.ts';
 import { SILENCES, type Silence, silencesOf, silenceText } from '../core/incident.ts';
 
-/** What people silenced, read beside a bot that runs: nothing is locked or written. */
+/** This file reads what people have silenced. The bot may run beside it, since nothing is locked or written. */
 
 export interface KnownSilences {
   /** Those that hold now, by cluster. */
@@ -15,13 +15,14 @@ export interface KnownSilences {
   readonly why?: string;
 }
 
-/** `store`: throws Failed when its secrets cannot be read. */
+/** `store` may throw Failed when its secrets cannot be read; the silences are then unknown. */
 export async function readSilences(store: () => Config['store'], now: number): Promise<KnownSilences> {
-  const none = (why: string): KnownSilences => ({ of: async () => [], why });
+  const unknownBecause = (why: string): KnownSilences => ({ of: async () => [], why });
   try {
-    const where = store();
-    if ('file' in where && !existsSync(where.file)) return none(`there is no store ${where.file} yet`);
-    const db = 'url' in where ? openPostgres(where.url).db : readSqlite(where.file);
+    const storeConfig = store();
+    if ('file' in storeConfig && !existsSync(storeConfig.file))
+      return unknownBecause(`there is no store ${storeConfig.file} yet`);
+    const db = 'url' in storeConfig ? openPostgres(storeConfig.url).db : readSqlite(storeConfig.file);
     try {
       const entries = await keptRecords(db, SILENCES);
       return { of: (cluster) => silencesOf({ entries: async () => entries }, cluster, now) };
@@ -29,21 +30,18 @@ export async function readSilences(store: () => Config['store'], now: number): P
       await db.destroy();
     }
   } catch (error) {
-    if (error instanceof Failed) return none(error.failure.why);
+    if (error instanceof Failed) return unknownBecause(error.failure.why);
     const { code } = error as NodeJS.ErrnoException;
     if (code === undefined) throw error;
-    return none(`the store does not answer (${code})`);
+    return unknownBecause(`the store does not answer (${code})`);
   }
 }
 
 /** What a replay of that cluster takes for silenced, and what it cannot know. */
 export async function silenceRemark({ of, why }: KnownSilences, cluster: string): Promise<string> {
   const silences = await of(cluster);
-  const said =
-    why !== undefined
-      ? `Silences are not known: ${why}.`
-      : silences.length === 0
-        ? 'Nothing is silenced now.'
-        : `Silenced now, and so in all of this replay: ${silences.map(silenceText).join('; ')}.`;
-  return `${said} What people acknowledged or snoozed does not count here.`;
+  const caveat = 'What people acknowledged or snoozed does not count here.';
+  if (why !== undefined) return `Silences are not known: ${why}. ${caveat}`;
+  if (silences.length === 0) return `Nothing is silenced now. ${caveat}`;
+  return `Silenced now, and so in all of this replay: ${silences.map(silenceText).join('; ')}. ${caveat}`;
 }

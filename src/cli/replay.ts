@@ -19,7 +19,10 @@ export interface Recording {
   /** IANA name; UTC when the recording does not say. */
   readonly zone: string;
   readonly observations: readonly Observation[];
-  /** By one that looks all the time: when it saw nothing there was nothing. Else what lies between is not recorded. */
+  /**
+   * True when the recorder polled all the time, so that a gap means that nothing happened. Otherwise gaps are just
+   * not recorded.
+   */
   readonly polled: boolean;
 }
 
@@ -34,7 +37,7 @@ const meta = z
   .optional()
   .catch(undefined);
 
-const answer = z.looseObject({
+const answerSchema = z.looseObject({
   endpoint: z.string(),
   method: z.string().optional(),
   via: z.string().optional(),
@@ -65,48 +68,49 @@ export function readRecording(text: string, name: string): Recording {
   try {
     json = JSON.parse(text);
   } catch (error) {
-    return unreadable(name, `it is not JSON: ${(error as Error).message}`);
+    return refuseRecording(name, `it is not JSON: ${(error as Error).message}`);
   }
   const read = recording.safeParse(json);
-  if (!read.success) return unreadable(name, 'it has no timeline, requests or request');
+  if (!read.success) return refuseRecording(name, 'it has no timeline, requests or request');
   const { data } = read;
   const cluster = data.meta?.cluster ?? 'replay';
-  const named = data.meta?.tz && IANAZone.isValidZone(data.meta.tz) ? data.meta.tz : undefined;
-  const zone = named ?? 'UTC';
+  const recordedZone = data.meta?.tz && IANAZone.isValidZone(data.meta.tz) ? data.meta.tz : undefined;
+  const zone = recordedZone ?? 'UTC';
   const start = data.meta?.t0 ?? data.meta?.now ?? 0;
   if ('request' in data) {
     const product = data.meta?.product === 'pbs' ? 'pbs' : 'pve';
     const at = data.parsed?.timestamp ?? (start || sentAt(data.request.body));
     const hook = { cluster, at, via: 'webhook', endpoint: `/hooks/${product}/${cluster}`, status: 200 };
-    const told = named === undefined ? {} : { zone: named };
-    return { cluster, zone, observations: [{ ...hook, ...told, data: data.request.body }], polled: false };
+    const zoneField = recordedZone === undefined ? {} : { zone: recordedZone };
+    return { cluster, zone, observations: [{ ...hook, ...zoneField, data: data.request.body }], polled: false };
   }
   const answers = 'timeline' in data ? data.timeline : data.requests;
   const observations: Observation[] = [];
   let at = start;
-  for (const one of rows(answer, answers)) {
-    at = one.at ?? (one.t === undefined ? at : start + one.t);
-    if (one.endpoint.startsWith('ssh ') || (one.method ?? 'GET') !== 'GET') continue;
-    const said = errorOf(one.error) ?? one.reason ?? undefined;
-    observations.push({
+  for (const item of rows(answerSchema, answers)) {
+    at = item.at ?? (item.t === undefined ? at : start + item.t);
+    if (item.endpoint.startsWith('ssh ') || (item.method ?? 'GET') !== 'GET') continue;
+    const error = errorOf(item.error) ?? item.reason;
+    let observation: Observation = {
       cluster,
       at,
-      via: one.via ?? 'replay',
-      endpoint: one.endpoint,
-      status: one.status,
-      ...(isObject(one.body) && 'data' in one.body ? { data: one.body.data } : {}),
-      ...(said ? { error: said } : {}),
-    });
+      via: item.via ?? 'replay',
+      endpoint: item.endpoint,
+      status: item.status,
+    };
+    if (isObject(item.body) && 'data' in item.body) observation = { ...observation, data: item.body.data };
+    if (error) observation = { ...observation, error };
+    observations.push(observation);
   }
   return { cluster, zone, observations, polled: 'timeline' in data };
 }
 
-/** Of a body that is no JSON, the time can mostly be read all the same. */
+/** Even in a body that is not valid JSON, the time can usually be read. */
 function sentAt(body: unknown): number {
   return Number(/"timestamp":\s*(\d{10})\b/.exec(String(body))?.[1] ?? 0);
 }
 
-function unreadable(name: string, why: string): never {
+function refuseRecording(name: string, why: string): never {
   return fail('bad-input', {
     what: `${name} was not replayed`,
     why,
@@ -123,8 +127,8 @@ function errorOf(error: unknown): string | undefined {
   return isObject(error) && typeof error.message === 'string' ? error.message : undefined;
 }
 
-/** Seconds; longer than any watcher waits for more. */
-const PATIENCE = 150;
+/** This many seconds is longer than any detector waits for more. */
+const FINAL_WAIT = 150;
 
 export interface ReplayStep extends Watched {
   /** Epoch seconds. */
@@ -134,7 +138,7 @@ export interface ReplayStep extends Watched {
 /** Everything the bot would say about a recording, in order. */
 export const replay = (recording: Recording): News[] => [...replaySteps(recording)].flatMap(({ news }) => news);
 
-/** The same answer by answer. */
+/** Replays a recording answer by answer. */
 export function* replaySteps({ cluster, observations, polled }: Recording): Generator<ReplayStep> {
   let memory = blankMemory(cluster);
   const take = (seen: Watched, at: number): ReplayStep => {
@@ -145,39 +149,45 @@ export function* replaySteps({ cluster, observations, polled }: Recording): Gene
     yield take(watch(memory, observation), observation.at);
     if (polled) yield take(pass(memory, observation.at), observation.at);
   }
-  // Of single answers the last one holds: nobody is there to say otherwise.
-  const last = new Map(observations.map((one) => [`${one.via} ${one.endpoint}`, one]));
+  // Among single answers the last one stays true, since no later one contradicts it.
+  const last = new Map(observations.map((item) => [`${item.via} ${item.endpoint}`, item]));
   if (!polled)
-    for (const one of last.values())
-      if (/^\/cluster\/(status|config\/qdevice)$/.test(one.endpoint))
-        yield take(watch(memory, { ...one, at: one.at + 30 }), one.at + 30);
+    for (const item of last.values())
+      if (/^\/cluster\/(status|config\/qdevice)$/.test(item.endpoint))
+        yield take(watch(memory, { ...item, at: item.at + 30 }), item.at + 30);
   // What waits for an answer that was not recorded, such as the log of a backup, is posted without it in the end.
   const end = observations.at(-1)?.at;
-  if (polled && end !== undefined) yield take(pass(memory, end + PATIENCE), end + PATIENCE);
+  if (polled && end !== undefined) yield take(pass(memory, end + FINAL_WAIT), end + FINAL_WAIT);
 }
 
-/** Each thing once, in its last state, where it first was said; what turned out to be something else is withdrawn. */
+/**
+ * Keeps each piece of news once, in its last state and at its first position. What turned out to be something
+ * else is dropped.
+ */
 export function finalNews(news: readonly News[]): News[] {
   const last = new Map<string, News>();
-  const times = new Map<string, { count: number; over: boolean }>();
-  for (const one of news) {
-    const time = times.get(one.incident) ?? { count: 0, over: false };
-    times.set(one.incident, time);
-    // A note of what has become an incident since.
-    if (one.phase === 'opens') last.delete(keyOf({ ...one, phase: 'note' }, time.count));
+  const occurrences = new Map<string, { count: number; over: boolean }>();
+  for (const item of news) {
+    const occurrence = occurrences.get(item.incident) ?? { count: 0, over: false };
+    occurrences.set(item.incident, occurrence);
+    // An earlier note is dropped once it has become an incident.
+    if (item.phase === 'opens') last.delete(keyOf({ ...item, phase: 'note' }, occurrence.count));
     // What opens after its end has happened again.
-    if (one.phase === 'opens' && time.over) time.count += 1;
-    if (one.phase === 'opens' || one.phase === 'ends') time.over = one.phase === 'ends';
-    const instead = one.facts?.instead;
+    if (item.phase === 'opens' && occurrence.over) occurrence.count += 1;
+    if (item.phase === 'opens' || item.phase === 'ends') occurrence.over = item.phase === 'ends';
+    const instead = item.facts?.instead;
     if (Array.isArray(instead))
-      for (const kind of instead) last.delete(keyOf({ ...one, kind: kind as News['kind'] }, time.count));
-    last.set(keyOf(one, time.count), one);
+      for (const kind of instead) last.delete(keyOf({ ...item, kind: kind as News['kind'] }, occurrence.count));
+    last.set(keyOf(item, occurrence.count), item);
   }
   return [...last.values()];
 }
 
-function keyOf({ kind, incident, phase, guest, node, jobId, from, to, startedAt, at }: News, time: number): string {
-  const about = [incident, time, kind, guest?.vmid ?? node ?? '', jobId ?? ''];
+function keyOf(
+  { kind, incident, phase, guest, node, jobId, from, to, startedAt, at }: News,
+  occurrence: number,
+): string {
+  const about = [incident, occurrence, kind, guest?.vmid ?? node ?? '', jobId ?? ''];
   // Notes have no end: a guest moves there and back, a job runs every night. Jobs of one node turn to several others.
   if (phase === 'note' || kind === 'replication-direction-switched') about.push(from ?? '', to ?? '');
   if (/^(planned-migration|ha-failback|ha-master-changed)$/.test(kind)) about.push(at ?? '');
@@ -185,14 +195,14 @@ function keyOf({ kind, incident, phase, guest, node, jobId, from, to, startedAt,
   return JSON.stringify(about);
 }
 
-/** What each line has, also where there is nothing to say. */
-const UNSAID = { guest: null, from: null, to: null, node: null, startedAt: null, endedAt: null, dataLoss: null };
+/** Each JSON line has these keys, even when they are null. */
+const NULL_FIELDS = { guest: null, from: null, to: null, node: null, startedAt: null, endedAt: null, dataLoss: null };
 
 /** One JSON line: the facts are at the top level, the news' own words win. */
 export function jsonLine({ facts, ...news }: News): string {
   const { instead: _instead, ...shown } = facts ?? {};
   const said = { ...news, guests: news.guests ?? [] };
-  return JSON.stringify({ ...said, ...UNSAID, ...shown, ...said });
+  return JSON.stringify({ ...said, ...NULL_FIELDS, ...shown, ...said });
 }
 
 export interface ReplayOut {
@@ -203,11 +213,11 @@ export interface ReplayOut {
 /** One line of JSON for each piece of news. The exit code: 0, or 2 when something could not be read. */
 export function replayAsJson(paths: readonly string[], out: ReplayOut): 0 | 2 {
   const { recordings, code } = readRecordings(paths, out);
-  for (const read of recordings) for (const one of finalNews(replay(read))) out.line(jsonLine(one));
+  for (const read of recordings) for (const item of finalNews(replay(read))) out.line(jsonLine(item));
   return code;
 }
 
-/** Files, folders and `-` (stdin); what cannot be read is complained of, and the code is 2. */
+/** Reads files, folders and `-` (stdin). What cannot be read is reported, and makes the exit code 2. */
 export function readRecordings(
   paths: readonly string[],
   out: Pick<ReplayOut, 'complain'>,
@@ -220,19 +230,19 @@ export function readRecordings(
     });
   let code: 0 | 2 = 0;
   const recordings: (Recording & { readonly file: string })[] = [];
-  const tell = (path: string, work: () => void) => {
+  const reportingErrors = (path: string, work: () => void) => {
     try {
       work();
     } catch (error) {
       if (!(error instanceof Failed) && (error as NodeJS.ErrnoException).code === undefined) throw error;
       code = 2;
-      out.complain(describe(path, error));
+      out.complain(describeReadError(path, error));
     }
   };
   for (const path of paths)
-    tell(path, () => {
+    reportingErrors(path, () => {
       for (const file of filesIn(path))
-        tell(file, () => {
+        reportingErrors(file, () => {
           const read = readRecording(file === '-' ? readFileSync(0, 'utf8') : readFileSync(file, 'utf8'), file);
           recordings.push({ ...read, file });
         });
@@ -240,13 +250,13 @@ export function readRecordings(
   return { recordings, code };
 }
 
-function describe(path: string, error: unknown): string {
+function describeReadError(path: string, error: unknown): string {
   if (error instanceof Failed)
     return `${error.failure.what}: ${error.failure.why}. Next: ${withRoot(error.failure.next, '')}`;
   return `${path} was not replayed: ${fileProblem(path, error)}. Next: check the path`;
 }
 
-/** The recordings of a folder and those in it, in the order of their names; what is expected of them is none. */
+/** Lists the recordings in a folder and its subfolders by name. `*.expected.json` files are not recordings. */
 function filesIn(path: string): string[] {
   if (path === '-' || !statSync(path).isDirectory()) return [path];
   return readdirSync(path, { recursive: true, encoding: 'utf8' })

@@ -34,10 +34,10 @@ const cluster: Option = { value: 'NAME', says: 'The cluster, by its name in the 
 const RUN = 'Run the bot';
 const SETUP = 'Set up';
 const POLICY = 'Policies';
-const KEEP = 'Backups and audit';
-const DEVELOP = 'Other';
+const BACKUPS_AND_AUDIT = 'Backups and audit';
+const OTHER = 'Other';
 
-const running: Readonly<Record<string, Verb>> = {
+const runVerbs: Readonly<Record<string, Verb>> = {
   demo: {
     group: RUN,
     says: 'Starts a simulated cluster with a web chat. You need no accounts.',
@@ -110,7 +110,7 @@ const running: Readonly<Record<string, Verb>> = {
   },
 };
 
-const settingUp: Readonly<Record<string, Verb>> = {
+const setupVerbs: Readonly<Record<string, Verb>> = {
   init: {
     group: SETUP,
     says: 'Asks what the bot needs, writes the config, checks it and starts the bot.',
@@ -190,7 +190,7 @@ const settingUp: Readonly<Record<string, Verb>> = {
   },
 };
 
-const policies: Readonly<Record<string, Verb>> = {
+const policyVerbs: Readonly<Record<string, Verb>> = {
   'policy check': {
     group: POLICY,
     says: 'Checks that the policies are valid, and points out those that have no effect.',
@@ -228,9 +228,9 @@ const policies: Readonly<Record<string, Verb>> = {
   },
 };
 
-const keeping: Readonly<Record<string, Verb>> = {
+const backupAndAuditVerbs: Readonly<Record<string, Verb>> = {
   backup: {
-    group: KEEP,
+    group: BACKUPS_AND_AUDIT,
     words: 'FILE',
     says: 'Saves the data of the bot to FILE and its keys to FILE.keys.',
     more: 'The bot can keep running. Store the two files in different places.',
@@ -239,7 +239,7 @@ const keeping: Readonly<Record<string, Verb>> = {
     run: async ([file], options) => (await import('./backup.ts')).runBackup(file, options),
   },
   restore: {
-    group: KEEP,
+    group: BACKUPS_AND_AUDIT,
     words: 'FILE',
     says: 'Loads a backup into an empty store.',
     more: 'Stop the bot first. The store may be of another kind than before: SQLite or PostgreSQL.',
@@ -248,7 +248,7 @@ const keeping: Readonly<Record<string, Verb>> = {
     run: async ([file], options) => (await import('./backup.ts')).runRestore(file, options),
   },
   'audit verify': {
-    group: KEEP,
+    group: BACKUPS_AND_AUDIT,
     says: 'Checks that no audit record was changed, removed or added.',
     more: 'The bot can keep running. The exit code is 1 if something is wrong.',
     options: {
@@ -265,7 +265,7 @@ const keeping: Readonly<Record<string, Verb>> = {
     run: async (_, options) => (await import('./audit/verify.ts')).verifyAudit(options),
   },
   'audit export': {
-    group: KEEP,
+    group: BACKUPS_AND_AUDIT,
     says: 'Prints the audit records, each as one line of JSON.',
     options: {
       config,
@@ -280,7 +280,7 @@ const keeping: Readonly<Record<string, Verb>> = {
     run: async (_, options) => (await import('./audit/export.ts')).exportAudit(options),
   },
   'audit rotate': {
-    group: KEEP,
+    group: BACKUPS_AND_AUDIT,
     says: 'Makes a new key for the seals of the audit.',
     more: 'Stop the bot first.',
     options: { config },
@@ -289,9 +289,9 @@ const keeping: Readonly<Record<string, Verb>> = {
   },
 };
 
-const developing: Readonly<Record<string, Verb>> = {
+const otherVerbs: Readonly<Record<string, Verb>> = {
   replay: {
-    group: DEVELOP,
+    group: OTHER,
     words: 'FILE…',
     says: 'Shows which messages each channel would get for recorded answers of Proxmox, and why it gets no others.',
     more: 'The channels are those of the config, if there is one. A folder stands for all recordings in it, and - for standard input. The exit code is 2 if a file cannot be read.',
@@ -303,5 +303,5 @@ const developing: Readonly<Record<string, Verb>> = {
 
 /** By full name, in the order of the help. */
 export const verbs: ReadonlyMap<string, Verb> = new Map(
-  Object.entries({ ...running, ...settingUp, ...policies, ...keeping, ...developing }),
+  Object.entries({ ...runVerbs, ...setupVerbs, ...policyVerbs, ...backupAndAuditVerbs, ...otherVerbs }),
 );

@@ -13,7 +13,7 @@ import { storeConfig } from './store.ts';
 export async function exportAudit(options: OptionValues): Promise<void> {
   const config = storeConfig(options.config);
   const zone = Object.values(config.clusters)[0]?.zone ?? 'UTC';
-  const moment = (name: 'since' | 'until'): number | undefined => {
+  const readTimeOption = (name: 'since' | 'until'): number | undefined => {
     const text = options[name];
     if (text === undefined) return undefined;
     const read = readMoment(text, zone, systemClock.now());
@@ -25,35 +25,38 @@ export async function exportAudit(options: OptionValues): Promise<void> {
     });
   };
   const { person, action, vmid } = options;
-  const [since = Number.NEGATIVE_INFINITY, until = Number.POSITIVE_INFINITY] = [moment('since'), moment('until')];
-  const wanted = (entry: AuditEntry): boolean => {
-    const under = filedUnder(entry);
+  const [since = Number.NEGATIVE_INFINITY, until = Number.POSITIVE_INFINITY] = [
+    readTimeOption('since'),
+    readTimeOption('until'),
+  ];
+  const isWanted = (entry: AuditEntry): boolean => {
+    const filing = filedUnder(entry);
     return (
       entry.at >= since &&
       entry.at < until &&
       (person === undefined || entry.who === person) &&
-      (action === undefined || under.action === filed(action.replaceAll(' ', '.'))) &&
-      (vmid === undefined || under.guest === filed(vmid))
+      (action === undefined || filing.action === filed(action.replaceAll(' ', '.'))) &&
+      (vmid === undefined || filing.guest === filed(vmid))
     );
   };
   const reader = openAudit(options.file === undefined ? config.store : { file: options.file });
   try {
-    await pipeline(Readable.from(linesOf(reader, wanted)), process.stdout, { end: false });
+    await pipeline(Readable.from(jsonLines(reader, isWanted)), process.stdout, { end: false });
   } catch (error) {
-    // Whoever reads may have had enough (`… | head`).
+    // The reader may close the pipe early, as `… | head` does.
     if ((error as NodeJS.ErrnoException).code !== 'EPIPE') throw error;
   } finally {
     await reader.close();
   }
 }
 
-async function* linesOf(reader: AuditReader, wanted: (entry: AuditEntry) => boolean): AsyncGenerator<string> {
+async function* jsonLines(reader: AuditReader, isWanted: (entry: AuditEntry) => boolean): AsyncGenerator<string> {
   for (let after = 0; ; ) {
     const rows = await reader.page(after);
     const last = rows.at(-1);
     if (!last) return;
     after = last.entry.seq;
-    const lines = rows.filter(({ entry }) => wanted(entry)).map(({ entry }) => `${JSON.stringify(entry)}\n`);
+    const lines = rows.filter(({ entry }) => isWanted(entry)).map(({ entry }) => `${JSON.stringify(entry)}\n`);
     if (lines.length > 0) yield lines.join('');
   }
 }

@@ -17,39 +17,38 @@ export function rotateKey({ config: file }: OptionValues): Promise<void> {
   return asBot(config, 'The key was not replaced', () => rotate(config));
 }
 
-/** Both under the lead: a bot that went on with the old key would look like a forger. */
-export async function rotate(config: Pick<Config, 'store' | 'keys'>, tell = print): Promise<void> {
-  const led = async (work: () => void, sealerOf?: SealerOf): Promise<void> => {
+/**
+ * The key is replaced and first used while holding the lead: a bot that went on with the old key would look like
+ * a forger.
+ */
+export async function rotate(config: Pick<Config, 'store' | 'keys'>, report = print): Promise<void> {
+  const asLeader = async (work: () => void, sealerOf?: SealerOf): Promise<void> => {
     const store = await openStore(config.store, sealerOf).catch((error: unknown) => {
-      throw error instanceof Failed ? error : running((error as Error).message);
+      throw error instanceof Failed ? error : botIsRunning((error as Error).message);
     });
     try {
-      if (!(await store.lead(() => undefined))) throw running('a bot is running on this store');
+      if (!(await store.lead(() => undefined))) throw botIsRunning('a bot is running on this store');
       work();
       await store.beginSealing(systemClock.now());
     } finally {
       await store.close();
     }
   };
-  const lost = !hasKey(config.keys, 'audit');
-  // Without the old key only the lead is looked at: nobody may be sealing.
-  if (lost) await led(() => undefined);
-  else await led(() => void replaceKey(config.keys, 'audit'), auditSealer(config.keys));
+  const isOldKeyMissing = !hasKey(config.keys, 'audit');
+  // Without the old key, this only checks that no bot leads, and so that none is sealing.
+  if (isOldKeyMissing) await asLeader(() => undefined);
+  else await asLeader(() => void replaceKey(config.keys, 'audit'), auditSealer(config.keys));
   const key = sealer(openKey(config.keys, 'audit'));
-  await led(
+  await asLeader(
     () => undefined,
     () => ({ ...key, fresh: true }),
   );
-  tell(
-    `New audit records are sealed with a new key (${key.id}). ${
-      lost
-        ? 'The old key is missing: the seals of old records can no longer be checked.'
-        : `Keep the old keys in ${config.keys}/replaced: they prove the old records.`
-    }`,
-  );
+  let aboutOldKey = `Keep the old keys in ${config.keys}/replaced: they prove the old records.`;
+  if (isOldKeyMissing) aboutOldKey = 'The old key is missing: the seals of old records can no longer be checked.';
+  report(`New audit records are sealed with a new key (${key.id}). ${aboutOldKey}`);
 }
 
-function running(why: string): Failed {
+function botIsRunning(why: string): Failed {
   return new Failed({
     kind: 'conflict',
     what: 'The key was not replaced',

@@ -1,5 +1,5 @@
 import { readConfig } from '../../config/read.ts';
 import type { Config } from '../../config/schema.ts';
 
-/** All of `bascule audit` needs the secrets of the store alone. */
+/** Reads the config with only the secrets of the store, which are all that `bascule audit` needs. */
 export const storeConfig = (file: string): Config => readConfig(file, process.env, 'of the store');

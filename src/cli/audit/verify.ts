@@ -17,19 +17,25 @@ import { storeConfig } from './store.ts';
 export async function verifyAudit(options: OptionValues): Promise<0 | 1> {
   const config = storeConfig(options.config);
   const keys = allKeys(config.keys, 'audit').map(sealer);
-  const { file } = config.audit.anchor;
   const anchors = [
-    ...(options.anchor !== undefined ? readAnchors(options.anchor) : file && existsSync(file) ? readAnchors(file) : []),
+    ...anchorsFromFile(options, config),
     ...(options.head ?? []).map((head) => readHead(head, '--head')),
   ];
-  const named = options.file;
-  const exported = named !== undefined && existsSync(named) && !isStore(named);
+  const givenFile = options.file;
+  const exported = givenFile !== undefined && existsSync(givenFile) && !isSqliteFile(givenFile);
   const verdict = exported
-    ? await verifyExport(named, { keys, anchors })
-    : await verifyStore(config, named, { keys, anchors });
-  const where = named ?? ('file' in config.store ? config.store.file : 'the PostgreSQL store');
+    ? await verifyExport(givenFile, { keys, anchors })
+    : await verifyStore(config, givenFile, { keys, anchors });
+  const where = givenFile ?? ('file' in config.store ? config.store.file : 'the PostgreSQL store');
   print(inWords(where, verdict, keys.length > 0, anchors).join('\n'));
   return verdict.wrongs === 0 ? 0 : 1;
+}
+
+/** A file that was named with `--anchor` must exist. The one in the config may not have been written yet. */
+function anchorsFromFile(options: OptionValues, config: Config): readonly Anchor[] {
+  if (options.anchor !== undefined) return readAnchors(options.anchor);
+  const { file } = config.audit.anchor;
+  return file && existsSync(file) ? readAnchors(file) : [];
 }
 
 type Proofs = { readonly keys: readonly ReturnType<typeof sealer>[]; readonly anchors: readonly Anchor[] };
@@ -60,7 +66,7 @@ function readEntry(text: string, where: string): AuditEntry {
     if (Number.isSafeInteger(seq) && typeof hash === 'string' && typeof seal === 'string')
       return { seq, at, id, kind, who, body, previous, hash, seal };
   } catch {
-    // Said below, without what it holds.
+    // The failure below reports it, without showing what the line holds.
   }
   return fail('bad-input', {
     what: 'The audit was not checked',
@@ -69,65 +75,57 @@ function readEntry(text: string, where: string): AuditEntry {
   });
 }
 
-function isStore(file: string): boolean {
-  const opened = openSync(file, 'r');
+function isSqliteFile(file: string): boolean {
+  const descriptor = openSync(file, 'r');
   try {
-    const begin = Buffer.alloc(15);
-    readSync(opened, begin, 0, 15, 0);
-    return begin.toString('latin1') === 'SQLite format 3';
+    const header = Buffer.alloc(15);
+    readSync(descriptor, header, 0, 15, 0);
+    return header.toString('latin1') === 'SQLite format 3';
   } finally {
-    closeSync(opened);
+    closeSync(descriptor);
   }
 }
 
 export function inWords(
   where: string,
   verdict: Verdict,
-  keyed: boolean,
+  hasKeys: boolean,
   anchors: readonly Anchor[],
 ): readonly string[] {
   const { first, last, records, unknown, unsealed, wrong, wrongs } = verdict;
-  const held = `${count(records, 'record')}${records > 1 ? ` (${first} to ${last})` : ''} in ${where}`;
-  const sealed = keyed && unsealed < records;
-  const result =
-    wrongs > 0
-      ? [
-          `Audit CHANGED or incomplete: ${held}`,
-          ...wrong.map(({ says }) => `  ${says}`),
-          ...(wrongs > wrong.length ? [`  and ${wrongs - wrong.length} more`] : []),
-        ]
-      : [
-          `Audit OK: ${held}`,
-          `Every record has the right hash${sealed ? ', the right seal' : ''} and follows the one before it.`,
-        ];
-  return [
-    ...result,
-    ...(keyed
-      ? []
-      : [
-          'The seals were not checked: the folder keys: has no audit.key. Without seals, whoever can write the store can change records unnoticed.',
-        ]),
-    ...(unknown > 0
-      ? [
-          `${count(unknown, 'record')} ${unknown === 1 ? 'has' : 'have'} a seal that was not checked: its key is missing.`,
-        ]
-      : []),
-    ...(unsealed > 0
-      ? [
-          `${count(unsealed, 'record')} ${unsealed === 1 ? 'has' : 'have'} no seal: written before there was a key.${sealed ? ' The seals of later records protect them.' : ''}`,
-        ]
-      : []),
-    ...tailLines(verdict, anchors),
-  ];
+  const scope = `${count(records, 'record')}${records > 1 ? ` (${first} to ${last})` : ''} in ${where}`;
+  const hasCheckedSeals = hasKeys && unsealed < records;
+  const lines: string[] = [];
+  if (wrongs > 0) {
+    lines.push(`Audit CHANGED or incomplete: ${scope}`, ...wrong.map(({ says }) => `  ${says}`));
+    if (wrongs > wrong.length) lines.push(`  and ${wrongs - wrong.length} more`);
+  } else {
+    const seal = hasCheckedSeals ? ', the right seal' : '';
+    lines.push(`Audit OK: ${scope}`, `Every record has the right hash${seal} and follows the one before it.`);
+  }
+  if (!hasKeys)
+    lines.push(
+      'The seals were not checked: the folder keys: has no audit.key. Without seals, whoever can write the store can change records unnoticed.',
+    );
+  if (unknown > 0) lines.push(`${recordsHave(unknown)} a seal that was not checked: its key is missing.`);
+  if (unsealed > 0) {
+    const protection = hasCheckedSeals ? ' The seals of later records protect them.' : '';
+    lines.push(`${recordsHave(unsealed)} no seal: written before there was a key.${protection}`);
+  }
+  return [...lines, ...tailLines(verdict, anchors)];
 }
 
-/** What is known of the end of the chain, which only an anchor outside the store can prove. */
+function recordsHave(records: number): string {
+  return records === 1 ? '1 record has' : `${records} records have`;
+}
+
+/** Says what is known about the end of the chain, which only an anchor outside the store can prove. */
 function tailLines({ anchored, last }: Verdict, anchors: readonly Anchor[]): readonly string[] {
   const unproved = 'Not proved: that no records are missing at the end.';
-  if (anchored === undefined)
-    return anchors.length > 0
-      ? [`${unproved} No anchor matches.`]
-      : [`${unproved} An older copy of the store looks right too. Set audit.anchor in the config, or add --head.`];
+  if (anchored === undefined) {
+    if (anchors.length > 0) return [`${unproved} No anchor matches.`];
+    return [`${unproved} An older copy of the store looks right too. Set audit.anchor in the config, or add --head.`];
+  }
   const newer = anchored.seq === last ? '' : ` The ${last - anchored.seq} newer records have no anchor.`;
   return [
     `Proved: nothing is missing up to record ${anchored.seq} (${anchored.from}).${newer}`,

@@ -10,19 +10,17 @@ import { withoutAlerts } from '../without-alerts.ts';
 import { type Check, fine, wrong } from './check.ts';
 
 /** Every channel that the config names, of all platforms. */
-function channelsOf(config: Config): readonly string[] {
+function configuredChannels(config: Config): readonly string[] {
   const clusters = Object.values(config.clusters);
   const { chat } = config.audit.anchor;
   const places = clusters.flatMap(({ alerts, approvals }) => [...alerts, ...(approvals.shownIn ?? [])]);
-  return [
-    ...clusters.flatMap((cluster) => cluster.channels),
-    ...[...places, ...(chat ? [chat] : [])].map((place) => alertPlace(place).channel),
-  ];
+  if (chat) places.push(chat);
+  return [...clusters.flatMap((cluster) => cluster.channels), ...places.map((place) => alertPlace(place).channel)];
 }
 
 /** The channels of the config whose ids have the shape of that service. */
 export function channelsOn(service: ChatService, config: Config): readonly string[] {
-  return unique(channelsOf(config).filter((channel) => PLATFORMS[service].channelId.test(channel)));
+  return unique(configuredChannels(config).filter((channel) => PLATFORMS[service].channelId.test(channel)));
 }
 
 /** The groups of that service which give a role or are mentioned. */
@@ -60,7 +58,7 @@ export function chatChecks(config: Config): Check[] {
   const services = configuredServices(config);
   const hasService = services.length > 0;
   const clusters = Object.values(config.clusters);
-  const malformed = unique(channelsOf(config).filter((channel) => !isChannelId(channel)));
+  const malformed = unique(configuredChannels(config).filter((channel) => !isChannelId(channel)));
   const checks: Check[] = malformed.map((channel) => ({
     about: `channel ${channel}`,
     look: async () => [
@@ -74,19 +72,19 @@ export function chatChecks(config: Config): Check[] {
   if (hasService) checks.push({ about: 'alerts', look: async () => withoutAlerts(config) });
   for (const [name, { readonly }] of Object.entries(config.clusters))
     if (hasService && !readonly && !config.readonly && sharedPlaces(config, name).length > 0)
-      checks.push({ about: `${name}: calls`, look: async () => [calls(config, name)] });
+      checks.push({ about: `${name}: calls`, look: async () => [mentionFinding(config, name)] });
   if (hasService && !config.readonly && clusters.some(({ readonly }) => !readonly))
-    checks.push({ about: 'approvals', look: async () => alone(config) });
+    checks.push({ about: 'approvals', look: async () => loneApproverFindings(config) });
   for (const service of services)
     checks.push({ about: `${PLATFORMS[service].name}: bot token`, look: () => SERVICE_EXAMINERS[service](config) });
   return checks;
 }
 
 /** Nobody approves their own request, so one person by themselves waits for ever. Policies of one's own may say otherwise. */
-function alone({ people, policy, roles }: Config): Finding[] {
+function loneApproverFindings({ people, policy, roles }: Config): Finding[] {
   const [only, ...others] = Object.entries(people);
-  const fromChat = Object.values(roles).some((role) => groupsOfRole(role).length > 0);
-  if (!only || others.length > 0 || fromChat || policy.preset === 'solo' || policy.directory) return [];
+  const hasRolesFromGroups = Object.values(roles).some((role) => groupsOfRole(role).length > 0);
+  if (!only || others.length > 0 || hasRolesFromGroups || policy.preset === 'solo' || policy.directory) return [];
   const [id, { name = id }] = only;
   return [
     {
@@ -99,18 +97,18 @@ function alone({ people, policy, roles }: Config): Finding[] {
 }
 
 /** Whoever is on call must be mentioned on a platform that they read. */
-function calls(config: Config, cluster: string): Finding {
+function mentionFinding(config: Config, cluster: string): Finding {
   const about = `${cluster}: calls`;
   const platforms = [...new Set(sharedPlaces(config, cluster).map(({ platform }) => platform))];
-  const answers = 'for an approval or an emergency override';
+  const purpose = 'for an approval or an emergency override';
   const people = new People(config, []);
   const named = config.clusters[cluster]?.approvals.escalateTo ?? [];
-  const isHeard = platforms.some(
+  const isAnyoneMentioned = platforms.some(
     (platform) => onPlatform(named, platform).length + people.holders('operator', platform, []).length > 0,
   );
-  if (isHeard) return fine(about, `somebody is mentioned ${answers}`);
+  if (isAnyoneMentioned) return fine(about, `somebody is mentioned ${purpose}`);
   const remedy = `add operators with these accounts under people:, or set clusters.${cluster}.approvals.escalateTo`;
-  return { about, state: 'warning', says: `nobody on ${platforms.join(' and ')} is mentioned ${answers}`, remedy };
+  return { about, state: 'warning', says: `nobody on ${platforms.join(' and ')} is mentioned ${purpose}`, remedy };
 }
 
 const unique = (ids: readonly string[]): readonly string[] => [...new Set(ids)];

@@ -10,13 +10,13 @@ import { sshOf } from '../connect-ssh.ts';
 
 /** Each check has its own connections, which end with it. */
 
-type Look<T> = (given: T) => Promise<Finding[]>;
+type Examine<T> = (given: T) => Promise<Finding[]>;
 
-/** Of the first cluster of that config. */
-export async function withCluster(config: Config, look: Look<ClusterConnection>): Promise<Finding[]> {
+/** Connects to the first cluster of that config. */
+export async function withCluster(config: Config, examine: Examine<ClusterConnection>): Promise<Finding[]> {
   const [connection] = connectClusters(config, systemClock, makeLog('silent'));
   try {
-    return connection ? await look(connection) : [];
+    return connection ? await examine(connection) : [];
   } finally {
     await connection?.close();
   }
@@ -25,11 +25,11 @@ export async function withCluster(config: Config, look: Look<ClusterConnection>)
 export async function withNodes(
   cluster: string,
   shell: NonNullable<ClusterConfig['shell']>,
-  look: Look<NodeReader>,
+  examine: Examine<NodeReader>,
 ): Promise<Finding[]> {
   const { reader, close } = connectNodes(cluster, sshOf(shell, systemClock, makeLog('silent')), systemClock);
   try {
-    return await look(reader);
+    return await examine(reader);
   } finally {
     await close();
   }

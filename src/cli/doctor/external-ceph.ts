@@ -13,15 +13,18 @@ import {
 import { type Check, fine, warning } from './check.ts';
 import { withCluster, withNodes } from './connections.ts';
 
-/** Whether monitoring can read each Ceph that storages use and Proxmox does not run. Without one there is no line. */
+/**
+ * Checks that monitoring can read each Ceph that a storage uses and Proxmox does not run. Without one there is no
+ * line.
+ */
 export function externalCephChecks(cluster: string, entry: ClusterConfig, config: Config): Check[] {
   if (!entry.watch.enabled) return [];
   const look = () =>
-    withCluster({ ...config, clusters: { [cluster]: entry } }, (connection) => findings(connection, entry));
+    withCluster({ ...config, clusters: { [cluster]: entry } }, (connection) => externalCephFindings(connection, entry));
   return [{ about: `${cluster}: external Ceph`, look }];
 }
 
-async function findings(connection: ClusterConnection, { shell }: ClusterConfig): Promise<Finding[]> {
+async function externalCephFindings(connection: ClusterConnection, { shell }: ClusterConfig): Promise<Finding[]> {
   // A cluster that does not answer lists no storage here, and has a line of its own.
   const storages = externalStorages((await connection.look(STORAGES)).data);
   if (storages.length === 0) return [];
@@ -32,25 +35,30 @@ async function findings(connection: ClusterConnection, { shell }: ClusterConfig)
     const node = nodes.find((name) => online.includes(name) && shell?.nodes[name]);
     if (!shell || node === undefined)
       found.push(warning(about, 'it is not monitored: no node that uses it is reached over SSH', 'bascule init --ssh'));
-    else found.push(...(await withNodes(connection.name, shell, async (all) => [await asked(about, id, node, all)])));
+    else
+      found.push(
+        ...(await withNodes(connection.name, shell, async (nodeReader) => [
+          await cephStatusFinding(about, id, node, nodeReader),
+        ])),
+      );
   }
   return found;
 }
 
-const TROUBLES: Readonly<Record<Exclude<View['state'], 'ok'>, readonly [says: string, remedy: string]>> = {
+const PROBLEMS: Readonly<Record<Exclude<View['state'], 'ok'>, readonly [says: string, remedy: string]>> = {
   silent: ['its monitors do not answer', 'check monhost of the storage, and the network to it'],
   denied: ['the key of the storage may not read its status', "give that Ceph user mon 'profile rbd' or 'allow r'"],
   rejected: ['it does not know the key of the storage', 'check the key in /etc/pve/priv/ceph'],
   failed: ['its status cannot be read', 'check that the program ceph runs on that node'],
 };
 
-async function asked(about: string, storage: string, node: string, nodes: NodeReader): Promise<Finding> {
+async function cephStatusFinding(about: string, storage: string, node: string, nodes: NodeReader): Promise<Finding> {
   try {
     const answer = (await nodes.systemFacts(node, { [CEPH_QUESTION]: {} }))[CEPH_QUESTION];
     const views = answer?.state === 'ok' ? cephAnswer.parse(answer.facts) : [];
     const view = views.find(({ storages }) => storages.includes(storage));
     if (view?.state === 'ok') return fine(about, `${node} can read its status`);
-    const [says, remedy] = TROUBLES[view?.state ?? 'failed'];
+    const [says, remedy] = PROBLEMS[view?.state ?? 'failed'];
     const why = answer?.state === 'ok' ? view?.why : answer?.why;
     return warning(about, `on ${node}, ${says}${why ? `: ${why}` : ''}`, remedy);
   } catch (error) {

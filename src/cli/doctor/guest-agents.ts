@@ -3,21 +3,23 @@ import type { ClusterConfig } from '../../config/schema.ts';
 import type { ClusterReader } from '../../core/cluster.ts';
 import type { Finding } from '../../core/finding.ts';
 
-const RIGHT = 'VM.GuestAgent.Audit';
+const PRIVILEGE = 'VM.GuestAgent.Audit';
 
 /** Where there are VMs, monitoring reads their disks with this right on Proxmox VE 9, or else through the nodes. */
 export async function agentFindings(
   about: string,
   { token, shell, watch }: ClusterConfig,
-  held: ReadonlyMap<string, ReadonlySet<string>>,
+  permissions: ReadonlyMap<string, ReadonlySet<string>>,
   major: number,
   reader: ClusterReader,
 ): Promise<Finding[]> {
   // A role on /vms replaces the one on /. A token for some guests only has nothing on /vms itself.
-  const onSome = [...held].some(([path, privileges]) => path.startsWith('/vms/') && privileges.has(RIGHT));
-  const isHeld = held.get('/vms')?.has(RIGHT) ?? onSome;
+  const isHeldOnSomeGuests = [...permissions].some(
+    ([path, privileges]) => path.startsWith('/vms/') && privileges.has(PRIVILEGE),
+  );
+  const isHeld = permissions.get('/vms')?.has(PRIVILEGE) ?? isHeldOnSomeGuests;
   if (major < 9 || isHeld || shell || !watch.enabled) return [];
   if (!(await reader.guests()).some(({ type }) => type === 'qemu')) return [];
-  const says = `no ${RIGHT} on /vms: no alert comes when a disk in a VM fills`;
-  return [{ about, state: 'warning', says, remedy: grantLine('/vms', [RIGHT], token, held) }];
+  const says = `no ${PRIVILEGE} on /vms: no alert comes when a disk in a VM fills`;
+  return [{ about, state: 'warning', says, remedy: grantLine('/vms', [PRIVILEGE], token, permissions) }];
 }

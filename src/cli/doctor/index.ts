@@ -12,11 +12,13 @@ import type { ClusterReader } from '../../core/cluster.ts';
 import { Failed } from '../../core/failure.ts';
 import type { Finding } from '../../core/finding.ts';
 import { makeLog } from '../../core/log.ts';
+import { DAY, toMs } from '../../core/time-units.ts';
 import { doorsOf, webhooksUrl } from '../../monitoring/webhooks.ts';
 import { checkNames } from '../../schedules/schedules.ts';
 import { examineClocks } from '../clocks.ts';
 import { sshOf } from '../connect-ssh.ts';
 import { certificateOf } from '../init/proxmox-server.ts';
+import { print } from '../print.ts';
 import { missing } from '../start.ts';
 import { chatChecks } from './chats.ts';
 import { type Check, examine, fine, wrong } from './check.ts';
@@ -29,10 +31,8 @@ import { keptChecks } from './store.ts';
 import { vnetFindings } from './vnets.ts';
 import { volumeFindings } from './volumes.ts';
 
-const print = (line: string): void => void process.stdout.write(`${line}\n`);
-
 /** `bascule doctor`: everything the bot relies on, one line each. Resolves false when something is wrong. */
-export async function doctor(file: string, tell: (line: string) => void = print): Promise<boolean> {
+export async function doctor(file: string, report: (line: string) => void = print): Promise<boolean> {
   let read: ConfigRead;
   try {
     read = examineConfig(file);
@@ -41,7 +41,7 @@ export async function doctor(file: string, tell: (line: string) => void = print)
     const { why, next } = error.failure;
     return examine(
       [{ about: 'config', look: async () => why.split('\n').map((says) => wrong('config', says, next)) }],
-      tell,
+      report,
     );
   }
   const { config, remarks } = read;
@@ -53,11 +53,11 @@ export async function doctor(file: string, tell: (line: string) => void = print)
         ...remarks.map((says): Finding => ({ about: 'config', state: 'warning', says })),
       ],
     },
-    { about: 'config', look: async () => whatStartRefuses(config) },
-    { about: 'policies', look: async () => policies(config) },
+    { about: 'config', look: async () => startObstacleFindings(config) },
+    { about: 'policies', look: async () => policyFindings(config) },
     ...keptChecks(config),
     ...Object.entries(config.clusters).flatMap(([name, entry]) => [
-      ...entry.urls.map((url) => addressCheck(name, url, config)),
+      ...entry.urls.map((url) => addressCheck(name, url, entry, config)),
       clusterCheck(name, entry, config),
       ...nodeChecks(name, entry, config),
       ...copyHostChecks(name, entry),
@@ -65,24 +65,24 @@ export async function doctor(file: string, tell: (line: string) => void = print)
       ...externalCephChecks(name, entry, config),
       ...siteChecks(name, entry, config),
     ]),
-    ...Object.keys(config.pbs).map((name) => pbsCheck(name, config)),
+    ...Object.entries(config.pbs).map(([name, server]) => pbsCheck(name, server, config)),
     ...chatChecks(config),
     ...webhookChecks(config),
   ];
-  return examine(checks, tell);
+  return examine(checks, report);
 }
 
-/** Faults of a valid config that still keep the bot from starting. */
-function whatStartRefuses(config: Config): Finding[] {
+/** Lists the faults of a valid config that still keep the bot from starting. */
+function startObstacleFindings(config: Config): Finding[] {
   checkNames(config, automations);
   return missing(config).map(({ why, next }) => wrong('config', why, next));
 }
 
-function policies(config: Config): Finding[] {
+function policyFindings(config: Config): Finding[] {
   const remarks = lintPolicies(policyOptions(config), knownNames(config));
   const { preset, directory } = config.policy;
-  const nobody = Object.keys(config.people).length === 0 && Object.keys(config.roles).length === 0;
-  return [
+  const isNobodyListed = Object.keys(config.people).length === 0 && Object.keys(config.roles).length === 0;
+  const findings = [
     fine('policies', `the policies are valid, preset ${preset}${directory ? ` and ${directory}` : ''}`),
     ...remarks.map(
       ({ file, line, policy, says }): Finding => ({
@@ -92,37 +92,35 @@ function policies(config: Config): Finding[] {
         remedy: `${file}:${line}`,
       }),
     ),
-    ...(nobody
-      ? [
-          {
-            about: 'people',
-            state: 'warning',
-            says: 'nobody is listed, so nobody may use the bot',
-            remedy: 'add yourself under people: with the id that whoami shows in the chat',
-          } as const,
-        ]
-      : []),
   ];
+  if (isNobodyListed)
+    findings.push({
+      about: 'people',
+      state: 'warning',
+      says: 'nobody is listed, so nobody may use the bot',
+      remedy: 'add yourself under people: with the id that whoami shows in the chat',
+    });
+  return findings;
 }
 
-/** Every address by itself: behind a cluster that answers, one node may have been out of reach for months. */
-const addressCheck = (name: string, url: string, config: Config): Check => ({
+/** Each address is checked by itself: in a cluster that answers, one node may have been out of reach for months. */
+const addressCheck = (name: string, url: string, entry: ClusterConfig, config: Config): Check => ({
   about: `${name}: ${url}`,
   look: () =>
-    withView({ ...config, clusters: { [name]: { ...config.clusters[name]!, urls: [url] } } }, async (reader) => [
+    withReader({ ...config, clusters: { [name]: { ...entry, urls: [url] } } }, async (reader) => [
       fine(`${name}: ${url}`, `Proxmox VE ${(await reader.version()).text}, certificate as expected`),
-      ...(await renewals(name, url, config.clusters[name]!)),
+      ...(await renewalFindings(name, url, entry)),
     ]),
 });
 
 /** Proxmox renews a certificate two weeks before its end, and one of ACME 30 days before it (PVE 9.2, source). */
-const SOON = 60 * 24 * 3_600_000;
+const RENEWAL_WARNING_MS = toMs(60 * DAY);
 
 /** A fingerprint in the config is wrong from the next renewal on, and the bot no longer asks that node. */
-async function renewals(name: string, url: string, { ca, fingerprints }: ClusterConfig): Promise<Finding[]> {
+async function renewalFindings(name: string, url: string, { ca, fingerprints }: ClusterConfig): Promise<Finding[]> {
   if (!fingerprints || ca) return [];
   const { until } = await certificateOf(url);
-  if (until - systemClock.now() > SOON) return [];
+  if (until - systemClock.now() > RENEWAL_WARNING_MS) return [];
   return [
     {
       about: `${name}: ${url}`,
@@ -137,58 +135,58 @@ async function renewals(name: string, url: string, { ca, fingerprints }: Cluster
 const clusterCheck = (name: string, entry: ClusterConfig, config: Config): Check => ({
   about: `${name}: API`,
   look: () =>
-    withView({ ...config, clusters: { [name]: entry } }, (reader) => clusterFindings(name, entry, config, reader)),
+    withReader({ ...config, clusters: { [name]: entry } }, (reader) => clusterFindings(name, entry, config, reader)),
 });
 
-const withView = (config: Config, look: (reader: ClusterReader) => Promise<Finding[]>): Promise<Finding[]> =>
+const withReader = (config: Config, look: (reader: ClusterReader) => Promise<Finding[]>): Promise<Finding[]> =>
   withCluster(config, (connection) => look(connection.reader()));
 
 async function clusterFindings(name: string, entry: ClusterConfig, config: Config, reader: ClusterReader) {
-  const [version, members, held] = await Promise.all([reader.version(), reader.membership(), reader.permissions()]);
+  const [version, members, permissions] = await Promise.all([
+    reader.version(),
+    reader.membership(),
+    reader.permissions(),
+  ]);
   const readonly = config.readonly || entry.readonly;
-  const vnets = readonly || held.size === 0 ? [] : await vnetFindings(`${name}: token`, entry.token, reader);
+  const vnets = readonly || permissions.size === 0 ? [] : await vnetFindings(`${name}: token`, entry.token, reader);
   // With a vnet that it may not use, it is not true that the token has the rights for all commands.
-  const ofCommands = rights(name, entry, held, version.major, readonly).filter(
+  const commandFindings = privilegeFindings(name, entry, permissions, version.major, readonly).filter(
     ({ state }) => state !== 'ok' || vnets.length === 0,
   );
-  return [
-    members.quorate
-      ? fine(`${name}: quorum`, `${members.present} of ${members.expected} votes, ${members.needed} needed`)
-      : wrong(
-          `${name}: quorum`,
-          'NO quorum: nothing can be changed',
-          'type quorum in the chat to see which nodes are missing',
-        ),
-    ...ofCommands,
-    ...vnets,
-    ...(held.size === 0 ? [] : await agentFindings(`${name}: token`, entry, held, version.major, reader)),
-    ...(await examineClocks(reader)).map((found) => ({ ...found, about: `${name}: ${found.about}` })),
-  ];
+  const findings = [quorumFinding(name, members), ...commandFindings, ...vnets];
+  if (permissions.size > 0)
+    findings.push(...(await agentFindings(`${name}: token`, entry, permissions, version.major, reader)));
+  for (const finding of await examineClocks(reader)) findings.push({ ...finding, about: `${name}: ${finding.about}` });
+  return findings;
 }
 
-/** A right that is missing may be missing on purpose: a warning, unless the token has none at all. */
-function rights(
+function quorumFinding(cluster: string, members: Awaited<ReturnType<ClusterReader['membership']>>): Finding {
+  const about = `${cluster}: quorum`;
+  if (members.quorate) return fine(about, `${members.present} of ${members.expected} votes, ${members.needed} needed`);
+  return wrong(about, 'NO quorum: nothing can be changed', 'type quorum in the chat to see which nodes are missing');
+}
+
+/** A privilege may be missing on purpose, so that is a warning, unless the token has none at all. */
+function privilegeFindings(
   name: string,
   { house, token }: ClusterConfig,
-  held: ReadonlyMap<string, ReadonlySet<string>>,
+  permissions: ReadonlyMap<string, ReadonlySet<string>>,
   major: number,
   readonly: boolean,
 ): Finding[] {
   const about = `${name}: token`;
-  if (held.size === 0) return [wrong(about, 'it has no rights', 'run what bascule setup pve prints')];
+  if (permissions.size === 0) return [wrong(about, 'it has no rights', 'run what bascule setup pve prints')];
   const wanted = commands.filter((command) => !isOnRequest(command) && (command.risk === 'read' || !readonly));
-  const missing = lacks(held, wanted, major, house.ct.replicateTo.length > 0);
+  const missing = lacks(permissions, wanted, major, house.ct.replicateTo.length > 0);
   if (missing.length === 0)
     return [fine(about, `it has the rights for all ${wanted.length} ${readonly ? 'read-only commands' : 'commands'}`)];
-  return missing.map(({ path, privilege, commands, without = 'will fail or show less' }) => ({
-    about,
-    state: 'warning',
-    says: `no ${privilege} on ${path}: ${commands.join(', ')} ${without}`,
-    // What a reader may lack are the rights to see backups, and those are not to be given on every storage.
-    remedy: readonly
-      ? 'type the lines for backups that bascule setup pve prints'
-      : grantLine(path, [privilege], token, held),
-  }));
+  return missing.map(({ path, privilege, commands, without = 'will fail or show less' }) => {
+    const says = `no ${privilege} on ${path}: ${commands.join(', ')} ${without}`;
+    // A read-only token may lack the rights to see backups, and those must not be given on every storage.
+    if (readonly)
+      return { about, state: 'warning', says, remedy: 'type the lines for backups that bascule setup pve prints' };
+    return { about, state: 'warning', says, remedy: grantLine(path, [privilege], token, permissions) };
+  });
 }
 
 function nodeChecks(cluster: string, entry: ClusterConfig, config: Config): Check[] {
@@ -201,21 +199,21 @@ function nodeChecks(cluster: string, entry: ClusterConfig, config: Config): Chec
   return Object.keys(shell.nodes).map((node) => ({
     about: `node ${node}: login`,
     async look() {
-      const opened = sshOf(shell, systemClock, makeLog('silent'));
+      const ssh = sshOf(shell, systemClock, makeLog('silent'));
       try {
-        const jump = house.ssh.jump?.node === node ? { jump: house.ssh.jump.account } : {};
-        const found = await examineNode(node, opened, { account: shell.user, sudo: house.ssh.sudo, ...jump });
-        const nodes = connectNodes(cluster, opened, systemClock).reader;
-        const alone = { ...config, clusters: { [cluster]: entry } };
-        return [...found, ...(await withView(alone, (reader) => volumeFindings(node, reader, nodes)))];
+        const jump = house.ssh.jump?.node === node ? house.ssh.jump.account : undefined;
+        const found = await examineNode(node, ssh, { account: shell.user, sudo: house.ssh.sudo, jump });
+        const nodes = connectNodes(cluster, ssh, systemClock).reader;
+        const singleClusterConfig = { ...config, clusters: { [cluster]: entry } };
+        return [...found, ...(await withReader(singleClusterConfig, (reader) => volumeFindings(node, reader, nodes)))];
       } finally {
-        await opened.close();
+        await ssh.close();
       }
     },
   }));
 }
 
-/** Such a machine is asked one question, so nothing else of its set-up matters. */
+/** A host for copies is asked only one question, so the rest of its set-up does not matter. */
 function copyHostChecks(cluster: string, { shell }: ClusterConfig): Check[] {
   if (!shell) return [];
   return Object.keys(shell.copyHosts ?? {}).map((host) => ({
@@ -231,26 +229,29 @@ function copyHostChecks(cluster: string, { shell }: ClusterConfig): Check[] {
   }));
 }
 
-const pbsCheck = (name: string, config: Config): Check => ({
+const pbsCheck = (name: string, server: Config['pbs'][string], config: Config): Check => ({
   about: `PBS ${name}`,
   async look() {
-    const [connection] = connectBackupServers({ ...config, pbs: { [name]: config.pbs[name]! } }, systemClock);
+    const [connection] = connectBackupServers({ ...config, pbs: { [name]: server } }, systemClock);
+    if (!connection) throw new Error(`there is no connection to PBS ${name}`);
     try {
-      const broken = (await connection!.look()).find(({ status }) => status !== 200);
-      if (!broken) return [fine(`PBS ${name}`, 'its tasks and datastores can be read')];
-      const says = `${broken.endpoint}: ${broken.error ?? `HTTP ${broken.status}`}`;
-      const remedy =
-        broken.status === 401 || broken.status === 403
-          ? 'give its token the role Audit on /'
-          : 'check its url: and, for its self-signed certificate, fingerprints: or ca:';
+      const failedAnswer = (await connection.look()).find(({ status }) => status !== 200);
+      if (!failedAnswer) return [fine(`PBS ${name}`, 'its tasks and datastores can be read')];
+      const says = `${failedAnswer.endpoint}: ${failedAnswer.error ?? `HTTP ${failedAnswer.status}`}`;
+      if (failedAnswer.status === 401 || failedAnswer.status === 403)
+        return [wrong(`PBS ${name}`, says, 'give its token the role Audit on /')];
+      const remedy = 'check its url: and, for its self-signed certificate, fingerprints: or ca:';
       return [wrong(`PBS ${name}`, says, remedy)];
     } finally {
-      await connection?.close();
+      await connection.close();
     }
   },
 });
 
-/** The way a node's webhook takes, and back. A GET is answered only to who has the secret, and does nothing. */
+/**
+ * Tries the address that a node's webhook goes to. A GET is answered only with the right secret, and changes
+ * nothing.
+ */
 function webhookChecks(config: Config): Check[] {
   const { hooks } = config;
   if (!hooks) return [];

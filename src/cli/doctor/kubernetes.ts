@@ -16,19 +16,19 @@ export function kubernetesChecks(cluster: string, { systems: { kubernetes } }: C
   const about = `${cluster}: Kubernetes`;
   const look = async () => {
     const connection = kubernetesOf(kubernetes);
-    return findings(about, connection).finally(() => connection.close());
+    return kubernetesFindings(about, connection).finally(() => connection.close());
   };
   return [{ about, look }];
 }
 
 /** A token may be narrow on purpose: only one that reads no pods is wrong. */
-async function findings(about: string, connection: KubernetesConnection): Promise<Finding[]> {
+async function kubernetesFindings(about: string, connection: KubernetesConnection): Promise<Finding[]> {
   const pods = await connection.read('pods');
   if (pods.status !== 200)
     return [wrong(about, `pods cannot be read: ${pods.error ?? `HTTP ${pods.status}`}`, remedyOf(pods.status))];
   const { total, namespaces = ['all namespaces'] } = kubernetesFacts.pods.parse(pods.data);
   const found = [fine(about, `${count(total, 'pod')} in ${namespaces.join(', ')}, certificate as expected`)];
-  for (const topic of KUBERNETES_TOPICS.filter((one) => one !== 'pods')) {
+  for (const topic of KUBERNETES_TOPICS.filter((name) => name !== 'pods')) {
     const { status, error } = await connection.read(topic);
     if (status !== 200)
       found.push({

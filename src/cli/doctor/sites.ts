@@ -9,7 +9,10 @@ import { hasFailed, wasAsked } from '../../monitoring/detectors/systems/web/memo
 import { type Check, fine, warning } from './check.ts';
 import { withCluster, withNodes } from './connections.ts';
 
-/** Whether monitoring can ask the sites. One that is down is a warning, since the bot works all the same. */
+/**
+ * Checks that monitoring can ask the sites. A site that is down is only a warning, since the bot works all the
+ * same.
+ */
 export function siteChecks(cluster: string, entry: ClusterConfig, config: Config): Check[] {
   if (!entry.watch.enabled) return [];
   const addresses = Object.entries(entry.systems.web).map(([name, site]): Check => {
@@ -41,13 +44,14 @@ function proxyChecks(cluster: string, entry: ClusterConfig, config: Config): Che
   if (!house.proxy) return [];
   const { vmid } = house.proxy;
   const about = `${cluster}: sites of the proxy`;
-  const unseen = (why: string, remedy: string) => [warning(about, `they are not monitored: ${why}`, remedy)];
+  const notMonitored = (why: string, remedy: string) => [warning(about, `they are not monitored: ${why}`, remedy)];
   const look = () =>
     withCluster({ ...config, clusters: { [cluster]: entry } }, async (connection) => {
       const proxy = (await connection.reader().guests()).find((guest) => guest.vmid === vmid);
-      if (!proxy) return unseen(`the token sees no guest ${vmid}`, 'check house.proxy.vmid');
-      if (proxy.status !== 'running') return unseen(`${vmid} does not run`, 'start it');
-      if (!shell?.nodes[proxy.node]) return unseen(`there is no SSH access to ${proxy.node}`, 'bascule init --ssh');
+      if (!proxy) return notMonitored(`the token sees no guest ${vmid}`, 'check house.proxy.vmid');
+      if (proxy.status !== 'running') return notMonitored(`${vmid} does not run`, 'start it');
+      if (!shell?.nodes[proxy.node])
+        return notMonitored(`there is no SSH access to ${proxy.node}`, 'bascule init --ssh');
       return withNodes(cluster, shell, async (nodes) => [await proxyFinding(about, proxy, nodes)]);
     });
   return [{ about, look }];

@@ -16,18 +16,20 @@ import { groupsOfRole } from '../../core/platforms.ts';
 import type { Need, Resource } from '../../core/policy.ts';
 import { type Check, fine, wrong } from './check.ts';
 
-/** What `bascule doctor` says of all the bot keeps: its store, its keys, second factors and the end of the audit. */
+/** These checks cover all that the bot keeps: its store, its keys, second factors and the audit's anchor. */
 export function keptChecks(config: Config): Check[] {
   return [
     { about: 'store', look: () => examineStore(config.store) },
-    ...(['audit', 'factor'] as const).map((one) => asksStore(`key ${one}`, () => keyCheck(one, config))),
-    asksStore('second factors', () => secondFactors(config)),
-    { about: 'audit anchor', look: async () => anchorFile(config.audit.anchor.file) },
+    ...(['audit', 'factor'] as const).map((purpose) =>
+      storeBackedCheck(`key ${purpose}`, () => keyFindings(purpose, config)),
+    ),
+    storeBackedCheck('second factors', () => secondFactorFindings(config)),
+    { about: 'audit anchor', look: async () => anchorFileFindings(config.audit.anchor.file) },
   ];
 }
 
-/** What is wrong with the store has its own line. */
-const asksStore = (about: string, look: () => Promise<Finding[]>): Check => ({
+/** A store that does not answer makes this check unknown, not failed, because the store has a line of its own. */
+const storeBackedCheck = (about: string, look: () => Promise<Finding[]>): Check => ({
   about,
   look: () =>
     look().catch((error: NodeJS.ErrnoException) => {
@@ -39,7 +41,7 @@ const asksStore = (about: string, look: () => Promise<Finding[]>): Check => ({
 });
 
 /** The bot makes the file, but not its folder. */
-function anchorFile(file: string | undefined): Finding[] {
+function anchorFileFindings(file: string | undefined): Finding[] {
   const about = 'audit anchor';
   if (file === undefined) return [];
   try {
@@ -52,7 +54,7 @@ function anchorFile(file: string | undefined): Finding[] {
 }
 
 /** A key that is missing although something was made with it keeps the bot from starting. */
-async function keyCheck(purpose: Purpose, config: Config): Promise<Finding[]> {
+async function keyFindings(purpose: Purpose, config: Config): Promise<Finding[]> {
   const { keys, store } = config;
   if (purpose === 'audit' && (await isSealed(store))) auditSealer(keys)(true);
   if (purpose === 'factor' && ('url' in store || existsSync(enrolmentsFile(store.file)))) {
@@ -80,36 +82,39 @@ async function isSealed(store: Config['store']): Promise<boolean> {
   }
 }
 
-/** Whether those who must show one have one, before the night they need it. */
-async function secondFactors(config: Config): Promise<Finding[]> {
+/** Checks that people who need a second factor have one, before the night on which they need it. */
+async function secondFactorFindings(config: Config): Promise<Finding[]> {
   const about = 'second factors';
   const remedy = 'bascule enrol PERSON';
-  const { breaking, wanting } = whatAsksForOne(config);
-  if (wanting.length === 0 && !breaking) return [fine(about, 'no command needs one')];
-  const made = 'url' in config.store || existsSync(enrolmentsFile(config.store.file));
-  const factors = made ? openFactors(config) : undefined;
+  const { canOverride, commandNames } = secondFactorUses(config);
+  if (commandNames.length === 0 && !canOverride) return [fine(about, 'no command needs one')];
+  const hasEnrolments = 'url' in config.store || existsSync(enrolmentsFile(config.store.file));
+  const factors = hasEnrolments ? openFactors(config) : undefined;
   const enrolled = await (factors?.list() ?? Promise.resolve([])).finally(() => factors?.close());
   const found: Finding[] = [];
-  if (breaking) {
+  if (canOverride) {
     const says =
       'nobody who may use the emergency override has one. Without it, the override can only start and stop guests';
-    const isReady = enrolled.some(({ person }) => breaking(person));
-    found.push(
-      isReady
-        ? fine(about, 'somebody who may use the emergency override has one')
-        : { about, state: 'warning', says, remedy },
-    );
+    if (enrolled.some(({ person }) => canOverride(person)))
+      found.push(fine(about, 'somebody who may use the emergency override has one'));
+    else found.push({ about, state: 'warning', says, remedy });
   }
-  if (wanting.length > 0) {
+  if (commandNames.length > 0) {
     const { length } = enrolled;
-    const says = `${wanting.join(', ')} need one; ${length === 1 ? '1 person has' : `${length} people have`} one`;
+    const says = `${commandNames.join(', ')} need one; ${length === 1 ? '1 person has' : `${length} people have`} one`;
     found.push(length > 1 ? fine(about, says) : { about, state: 'warning', says, remedy });
   }
   return found;
 }
 
-/** Commands whose approval takes one, and who could use the emergency override with one where that takes it. */
-function whatAsksForOne(config: Config): { wanting: readonly string[]; breaking?: (person: string) => boolean } {
+/**
+ * Lists the commands whose approval takes a second factor. `canOverride` is there only when the emergency
+ * override takes one, and says who may use it.
+ */
+function secondFactorUses(config: Config): {
+  commandNames: readonly string[];
+  canOverride?: (person: string) => boolean;
+} {
   const [cluster = ''] = Object.keys(config.clusters);
   const judge = judgeFor(config);
   const sceneOf = (roles: readonly string[]) => ({
@@ -119,21 +124,27 @@ function whatAsksForOne(config: Config): { wanting: readonly string[]; breaking?
     zone: 'UTC',
     readonly: config.readonly || Object.values(config.clusters).every(({ readonly }) => readonly),
   });
-  const admin = ['admin', 'operator', 'viewer'];
-  const asked = commands.map(({ name, action, risk }) => ({
+  const adminRoles = ['admin', 'operator', 'viewer'];
+  const decisions = commands.map(({ name, action, risk }) => ({
     name,
-    needs: judge.decide(question(sceneOf(admin), action, risk, anyGuest(cluster))).needs,
+    needs: judge.decide(question(sceneOf(adminRoles), action, risk, anyGuest(cluster))).needs,
     request: requestResource({ cluster, id: '', requester: '', command: name, action, risk }),
   }));
-  const needing = (kind: Need['kind']) => asked.filter(({ needs }) => needs.some((need) => need.kind === kind));
-  const breaks = (roles: readonly string[], request: Resource, secondFactor: boolean) =>
+  const needing = (kind: Need['kind']) => decisions.filter(({ needs }) => needs.some((need) => need.kind === kind));
+  const mayOverride = (roles: readonly string[], request: Resource, secondFactor: boolean) =>
     judge.allows(question(sceneOf(roles), 'break-glass', 'control', request, { secondFactor }));
-  const locked = needing('approvals').filter(
-    ({ request }) => breaks(admin, request, true) && !breaks(admin, request, false),
+  const overridableWithFactorOnly = needing('approvals').filter(
+    ({ request }) => mayOverride(adminRoles, request, true) && !mayOverride(adminRoles, request, false),
   );
   // Only the platforms know who is in their groups.
-  const perhaps = Object.entries(config.roles).flatMap(([name, role]) => (groupsOfRole(role).length > 0 ? [name] : []));
-  const breaking = (person: string) =>
-    locked.some(({ request }) => breaks([...(config.people[person]?.roles ?? []), ...perhaps], request, true));
-  return { wanting: needing('second-factor').map(({ name }) => name), ...(locked.length > 0 ? { breaking } : {}) };
+  const rolesFromGroups = Object.entries(config.roles).flatMap(([name, role]) =>
+    groupsOfRole(role).length > 0 ? [name] : [],
+  );
+  const canOverride = (person: string) =>
+    overridableWithFactorOnly.some(({ request }) =>
+      mayOverride([...(config.people[person]?.roles ?? []), ...rolesFromGroups], request, true),
+    );
+  const commandNames = needing('second-factor').map(({ name }) => name);
+  if (overridableWithFactorOnly.length === 0) return { commandNames };
+  return { commandNames, canOverride };
 }

@@ -11,15 +11,15 @@ export async function vnetFindings(about: string, token: string, reader: Cluster
   const [rights, vnets] = await Promise.all([reader.permissions(), attempt(() => reader.vnetZones())]);
   if ('failed' in vnets) return [{ about, state: 'unknown', says: `the vnets of SDN cannot be read: ${vnets.failed}` }];
   const zones = vnets.value;
-  const isBarred = (card: NetworkCard) =>
+  const lacksRight = (card: NetworkCard) =>
     zones.has(card.bridge ?? '') && byRightToUse([card], { rights, zones, listed: [] }).length > 0;
-  if (![...zones.keys()].some((bridge) => isBarred({ name: 'net0', bridge }))) return [];
-  const uses = await fewAtOnce(await reader.guests(), async (guest) => {
+  if (![...zones.keys()].some((bridge) => lacksRight({ name: 'net0', bridge }))) return [];
+  const barredVnetsByGuest = await fewAtOnce(await reader.guests(), async (guest) => {
     const read = await attempt(() => reader.guestConfigured(guest));
-    const barred = 'value' in read ? read.value.networks.filter(isBarred) : [];
+    const barred = 'value' in read ? read.value.networks.filter(lacksRight) : [];
     return [...new Set(barred.flatMap(({ bridge }) => bridge ?? []))];
   });
-  return [...Map.groupBy(uses.flat(), (vnet) => vnet)].map(([vnet, { length }]) => {
+  return [...Map.groupBy(barredVnetsByGuest.flat(), (vnet) => vnet)].map(([vnet, { length }]) => {
     const path = `/sdn/zones/${zones.get(vnet) ?? 'ZONE'}/${vnet}`;
     return {
       about,

@@ -10,14 +10,19 @@ import { fewAtOnce } from '../../core/slices.ts';
 export async function volumeFindings(node: string, reader: ClusterReader, nodes: NodeReader): Promise<Finding[]> {
   const about = `node ${node}: volumes`;
   try {
-    return (await nodes.knowsStorages(node)) ? [] : await ambiguous(about, node, reader, nodes);
+    return (await nodes.knowsStorages(node)) ? [] : await ambiguousVolumeFindings(about, node, reader, nodes);
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
     return [{ about, state: 'unknown', says: error.failure.why, remedy: UPDATE_PROGRAM }];
   }
 }
 
-async function ambiguous(about: string, node: string, reader: ClusterReader, nodes: NodeReader): Promise<Finding[]> {
+async function ambiguousVolumeFindings(
+  about: string,
+  node: string,
+  reader: ClusterReader,
+  nodes: NodeReader,
+): Promise<Finding[]> {
   const [guests, jobs] = await Promise.all([reader.guests(), reader.replicationJobs()]);
   const replicas = new Set(jobs.filter(({ target }) => target === node).map(({ guest }) => guest));
   const containers = guests.filter(

@@ -13,7 +13,7 @@ export interface Named {
 export interface ByName<T extends Named> extends Pick<Question, 'name' | 'asks' | 'help' | 'example' | 'initial'> {
   /** `#` or `@`. */
   readonly sign: string;
-  /** All that may be meant by what was typed. Asked again for each answer, since people add what is missing meanwhile. */
+  /** Finds the candidates for what was typed. It runs for each answer, since people add what is missing meanwhile. */
   find(typed: string): Promise<readonly T[]>;
   /** What to do when nothing has that name. */
   readonly absent: string;
@@ -21,25 +21,25 @@ export interface ByName<T extends Named> extends Pick<Question, 'name' | 'asks' 
   fits?(found: T): Promise<string | undefined>;
 }
 
-const SHOWN = 10;
+const MAX_SHOWN = 10;
 
 /** Asks until exactly one is meant: its whole name, or a part that no other has. */
 export async function byName<T extends Named>(talk: Talk, question: ByName<T>): Promise<T> {
   const { sign, find, absent, fits, ...asked } = question;
   let chosen: T | undefined;
-  const look = async (typed: string): Promise<string | undefined> => {
-    const found = meant(typed, await find(typed));
+  const tryName = async (typed: string): Promise<string | undefined> => {
+    const found = bestMatches(typed, await find(typed));
     const [first] = found;
-    if (!first) return `There is no ${sign}${plain(typed)}. ${absent}`;
+    if (!first) return `There is no ${sign}${withoutSign(typed)}. ${absent}`;
     if (found.length > 1)
-      return `${found.length} have this name or a part of it: ${listed(found, sign)}. Type more of it.`;
+      return `${found.length} have this name or a part of it: ${listNames(found, sign)}. Type more of it.`;
     const problem = await fits?.(first);
     if (problem === undefined) chosen = first;
     return problem;
   };
-  const check = (typed: string) => look(typed).catch(wordsOf);
+  const check = (typed: string) => tryName(typed).catch(wordsOf);
   const typed = await talk.text({ ...asked, check });
-  // What stands for an answer without a person was not checked.
+  // A default that was taken without a terminal has not been checked yet.
   const why = chosen ? '' : await check(typed);
   return (
     chosen ??
@@ -47,19 +47,24 @@ export async function byName<T extends Named>(talk: Talk, question: ByName<T>): 
   );
 }
 
-const plain = (typed: string): string => typed.trim().replace(/^[#@]/, '');
+const withoutSign = (typed: string): string => typed.trim().replace(/^[#@]/, '');
 
-function meant<T extends Named>(typed: string, from: readonly T[]): readonly T[] {
-  const text = plain(typed).toLowerCase();
-  const whole = (of: (one: T) => string | undefined) => from.filter((one) => of(one)?.toLowerCase() === text);
-  for (const same of [whole(({ id }) => id), whole(({ handle }) => handle), whole(({ name }) => name)])
-    if (same.length > 0) return same;
-  return from.filter(({ name, handle = '' }) => `${name}\n${handle}`.toLowerCase().includes(text));
+function bestMatches<T extends Named>(typed: string, candidates: readonly T[]): readonly T[] {
+  const text = withoutSign(typed).toLowerCase();
+  const exactMatches = (fieldOf: (candidate: T) => string | undefined) =>
+    candidates.filter((candidate) => fieldOf(candidate)?.toLowerCase() === text);
+  for (const matches of [
+    exactMatches(({ id }) => id),
+    exactMatches(({ handle }) => handle),
+    exactMatches(({ name }) => name),
+  ])
+    if (matches.length > 0) return matches;
+  return candidates.filter(({ name, handle = '' }) => `${name}\n${handle}`.toLowerCase().includes(text));
 }
 
-function listed(found: readonly Named[], sign: string): string {
+function listNames(found: readonly Named[], sign: string): string {
   const names = found
-    .slice(0, SHOWN)
+    .slice(0, MAX_SHOWN)
     .map(({ name, handle }) => (handle === undefined ? `${sign}${name}` : `${name} (${sign}${handle})`));
-  return `${names.join(', ')}${found.length > SHOWN ? ', …' : ''}`;
+  return `${names.join(', ')}${found.length > MAX_SHOWN ? ', …' : ''}`;
 }

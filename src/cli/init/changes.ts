@@ -15,14 +15,14 @@ export const allowChanges = (file: string): Step => ({
   done: () => false,
   async run(talk, draft) {
     const { name, entry } = await oneOf(talk, file);
-    await newToken(talk, draft, { name, entry, changes: true });
+    await replaceToken(talk, draft, { name, entry, changes: true });
     endReadonly(draft, name);
     draft.save();
     talk.say(`People may now ask for changes on ${name}. Who may, and who approves, is in docs/approvals.md.`);
   },
 });
 
-/** For clusters whose token the config names, and nobody has. */
+/** This step asks for the token of each cluster whose variable the config names and nobody has set. */
 export const missingTokens = (file: string): Step => ({
   name: 'token',
   says: 'Proxmox',
@@ -35,23 +35,23 @@ export const missingTokens = (file: string): Step => ({
       talk.say(
         `\nThe token of cluster ${name} is missing: ${variableAt(draft, path) ?? 'its variable'} is neither in the environment nor in the file beside the config. Paste the token below if you still have it, or make a new one.`,
       );
-      await newToken(talk, draft, { name, entry, changes: !readonly && !entry.readonly });
+      await replaceToken(talk, draft, { name, entry, changes: !readonly && !entry.readonly });
       talk.say(`Connected to cluster ${name}.`);
     }
   },
 });
 
-interface Changing {
+interface TokenRequest {
   readonly name: string;
   readonly entry: ClusterConfig;
   readonly changes: boolean;
 }
 
-/** Has one made for a cluster that the config has, and writes it where that names it. */
-async function newToken(talk: Talk, draft: Draft, { name, entry, changes }: Changing): Promise<void> {
+/** Asks for a new token of a configured cluster, and saves it under the variable that the config names. */
+async function replaceToken(talk: Talk, draft: Draft, { name, entry, changes }: TokenRequest): Promise<void> {
   const trust: Trust = {
-    ...(entry.fingerprints ? { fingerprints: entry.fingerprints } : {}),
-    ...(entry.ca ? { ca: readAuthority(entry.ca) } : {}),
+    fingerprints: entry.fingerprints,
+    ca: entry.ca ? readAuthority(entry.ca) : undefined,
   };
   const url = await firstThatAnswers(entry.urls);
   const replicates = entry.house.ct.replicateTo.length > 0;
@@ -60,14 +60,16 @@ async function newToken(talk: Talk, draft: Draft, { name, entry, changes }: Chan
   draft.set(path, draft.secret(variableAt(draft, path) ?? variableFor(name, draft), token));
 }
 
-/** The cluster that is meant, as the bot reads it. */
+/** Asks which cluster is meant, unless there is only one. */
 export async function oneOf(
   talk: Talk,
   file: string,
 ): Promise<{ readonly name: string; readonly entry: ClusterConfig }> {
   const { clusters } = readConfig(file, process.env, 'none');
   const from = Object.entries(clusters).map(([name, entry]) => ({ value: { name, entry }, label: name }));
-  return from.length === 1 ? from[0]!.value : talk.choose({ name: 'cluster', asks: 'Which cluster?', from });
+  const [first] = from;
+  if (first && from.length === 1) return first.value;
+  return talk.choose({ name: 'cluster', asks: 'Which cluster?', from });
 }
 
 export async function firstThatAnswers(urls: readonly string[]): Promise<string> {

@@ -6,14 +6,14 @@ import { clustersOf } from './proxmox.ts';
 import { SERVICE_SETUPS, serviceOf } from './services.ts';
 import { wake } from './wake.ts';
 
-/** Where people talk to the bot, where it posts alerts, and who is its first admin. */
+/** This step asks where people talk to the bot, where it posts alerts, and who is its first admin. */
 export const chat: Step = {
   name: 'chat',
   says: 'Chat',
-  done: (draft) => isComplete(draft) && lostOn(draft).length === 0,
+  done: (draft) => isComplete(draft) && servicesWithoutTokens(draft).length === 0,
   async run(talk, draft) {
     if (isComplete(draft)) {
-      for (const platform of lostOn(draft)) await SERVICE_SETUPS[platform].askForTokens(talk, draft);
+      for (const platform of servicesWithoutTokens(draft)) await SERVICE_SETUPS[platform].askForTokens(talk, draft);
       return;
     }
     const platform =
@@ -26,21 +26,21 @@ export const chat: Step = {
     const { alert, channel, person } = await SERVICE_SETUPS[platform].setUp(talk, draft, !hasPeople(draft));
     if (person) addPerson(draft, person, 'admin');
     await wake(talk, draft);
-    for (const name of silent(draft)) draft.set(['clusters', name, 'alerts'], [alert]);
+    for (const name of clustersWithoutAlerts(draft)) draft.set(['clusters', name, 'alerts'], [alert]);
     draft.save();
     talk.say(`Alerts go to ${channel}${person ? `, and ${person.name} is an admin of the bot` : ''}.`);
   },
 };
 
 const isComplete = (draft: Draft): boolean =>
-  serviceOf(draft) !== undefined && silent(draft).length === 0 && hasPeople(draft);
+  serviceOf(draft) !== undefined && clustersWithoutAlerts(draft).length === 0 && hasPeople(draft);
 
 /** Platforms that the config names, and whose tokens nobody has. */
-const lostOn = (draft: Draft): readonly ChatService[] =>
+const servicesWithoutTokens = (draft: Draft): readonly ChatService[] =>
   CHAT_SERVICES.filter((platform) => ['botToken', 'appToken'].some((key) => isMissing(draft, [platform, key])));
 
 /** Clusters without a channel for alerts. */
-const silent = (draft: Draft): readonly string[] =>
+const clustersWithoutAlerts = (draft: Draft): readonly string[] =>
   clustersOf(draft)
     .filter(({ entry }) =>
       [entry['alerts'], entry['channels']].every((list) => !Array.isArray(list) || list.length === 0),

@@ -10,13 +10,13 @@ import { isMissing, variableAt } from './missing-secrets.ts';
 import type { Draft, Spoken, Talk } from './parts.ts';
 import { wordsOf } from './proxmox.ts';
 
-/** The bot, its server and its commands there, the channel for alerts and whoever sets this up. */
+/** Sets up the bot, its server and its commands there, the channel for alerts and the first admin. */
 export async function discord(talk: Talk, draft: Draft, asksPerson: boolean): Promise<Spoken> {
   const { token, self, apiUrl } = await discordAccess(talk, draft);
   const bot = newBot(token, apiUrl);
   try {
-    const server = await serverOf(talk, draft, bot, self);
-    draft.set(['discord', 'botToken'], draft.get(['discord', 'botToken']) ?? draft.secret(BOT, token));
+    const server = await chooseServer(talk, draft, bot, self);
+    draft.set(['discord', 'botToken'], draft.get(['discord', 'botToken']) ?? draft.secret(BOT_TOKEN_VARIABLE, token));
     draft.set(['discord', 'guild'], server);
     draft.save();
     const clusters = (draft.get(['clusters']) ?? {}) as Config['clusters'];
@@ -25,15 +25,15 @@ export async function discord(talk: Talk, draft: Draft, asksPerson: boolean): Pr
     talk.say(
       'The commands are registered. At first only administrators of the server see them: Server Settings, Integrations, then the bot, lets others see them too.',
     );
-    return await names(talk, bot, server, asksPerson ? self : undefined);
+    return await askForChannelAndAdmin(talk, bot, server, asksPerson ? self : undefined);
   } finally {
     bot.close();
   }
 }
 
-const BOT = 'DISCORD_BOT_TOKEN';
+const BOT_TOKEN_VARIABLE = 'DISCORD_BOT_TOKEN';
 
-/** The token that is there already, if it still works. */
+/** Takes the configured token if it still works, and else asks for one. */
 export async function discordAccess(
   talk: Talk,
   draft: Draft,
@@ -41,8 +41,8 @@ export async function discordAccess(
   const apiUrl = draft.reveal(draft.get(['discord', 'apiUrl'])) ?? DISCORD_API;
   let self: DiscordSelf | undefined;
   const check = async (typed: string): Promise<string | undefined> => {
-    const other = notABotToken(typed);
-    if (other !== undefined) return other;
+    const problem = notABotToken(typed);
+    if (problem !== undefined) return problem;
     const bot = newBot(typed, apiUrl);
     try {
       self = await bot.self();
@@ -53,8 +53,9 @@ export async function discordAccess(
       bot.close();
     }
   };
-  const known = draft.reveal(draft.get(['discord', 'botToken']) ?? `\${env:${BOT}}`);
-  if (known !== undefined && (await check(known)) === undefined && self) return { token: known, self, apiUrl };
+  const configured = draft.reveal(draft.get(['discord', 'botToken']) ?? `\${env:${BOT_TOKEN_VARIABLE}}`);
+  if (configured !== undefined && (await check(configured)) === undefined && self)
+    return { token: configured, self, apiUrl };
   const token = await talk.secret({
     name: 'discord-bot-token',
     asks: 'Bot token',
@@ -64,16 +65,21 @@ Leave the privileged intents off: the bot reads no messages.`,
     check,
   });
   if (!self) throw new Error('a token was taken without a look at it');
-  draft.secret(variableAt(draft, ['discord', 'botToken']) ?? BOT, token);
+  draft.secret(variableAt(draft, ['discord', 'botToken']) ?? BOT_TOKEN_VARIABLE, token);
   return { token, self, apiUrl };
 }
 
-/** The one that the config names, or the one that the bot is invited to. */
-async function serverOf(talk: Talk, draft: Draft, bot: NewBot, { application, name }: DiscordSelf): Promise<string> {
+/** Takes the server that the config names, or else one that the bot is invited to. */
+async function chooseServer(
+  talk: Talk,
+  draft: Draft,
+  bot: NewBot,
+  { application, name }: DiscordSelf,
+): Promise<string> {
   const invite = inviteUrl(application);
-  const known = draft.reveal(draft.get(['discord', 'guild']));
+  const configured = draft.reveal(draft.get(['discord', 'guild']));
   let servers = await bot.servers();
-  if (known !== undefined && servers.some(({ id }) => id === known)) return known;
+  if (configured !== undefined && servers.some(({ id }) => id === configured)) return configured;
   if (servers.length === 0) {
     await talk.text({
       name: 'discord-invited',
@@ -97,11 +103,18 @@ async function serverOf(talk: Talk, draft: Draft, bot: NewBot, { application, na
       });
   }
   const from = servers.map(({ id, name: label }) => ({ value: id, label }));
-  return from.length === 1 ? from[0]!.value : talk.choose({ name: 'discord-server', asks: 'Which server?', from });
+  const [first] = from;
+  if (first && from.length === 1) return first.value;
+  return talk.choose({ name: 'discord-server', asks: 'Which server?', from });
 }
 
-/** `self`: only when somebody is to become the first admin. */
-async function names(talk: Talk, bot: NewBot, server: string, self: DiscordSelf | undefined): Promise<Spoken> {
+/** `self` is given only when somebody is to become the first admin. */
+async function askForChannelAndAdmin(
+  talk: Talk,
+  bot: NewBot,
+  server: string,
+  self: DiscordSelf | undefined,
+): Promise<Spoken> {
   const channel = await byName(talk, {
     name: 'discord-channel',
     asks: 'Which channel should get the alerts?',
@@ -112,17 +125,17 @@ async function names(talk: Talk, bot: NewBot, server: string, self: DiscordSelf 
     absent: 'Type the name of a text channel of the server.',
     fits: ({ id }) => bot.problemIn(server, id),
   });
-  const named = { alert: { discord: channel.id }, channel: `#${channel.name}` };
-  if (!self) return named;
+  const channelSetup = { alert: { discord: channel.id }, channel: `#${channel.name}` };
+  if (!self) return channelSetup;
   const person = await byName(talk, {
     name: 'discord-person',
     asks: 'What is your name on Discord?',
     help: '\nYou become the first admin of the bot.',
     example: 'alice',
-    ...(self.owner === undefined ? {} : { initial: self.owner }),
+    initial: self.owner,
     sign: '@',
     find: (typed) => bot.members(server, typed.trim().replace(/^@/, '')),
     absent: 'Type the beginning of your name as the server shows it.',
   });
-  return { ...named, person: { ...person, account: 'discord' } };
+  return { ...channelSetup, person: { ...person, account: 'discord' } };
 }

@@ -6,54 +6,56 @@ import { fail } from '../../core/failure.ts';
 import type { Draft } from './parts.ts';
 import { settingAt, withSetting } from './yaml-text.ts';
 
-const MARK = '\uFEFF';
+const BYTE_ORDER_MARK = '\uFEFF';
 
-const NEW = `# The config of Bascule. docs/settings.md explains every setting; bascule init adds more.
+const NEW_CONFIG = `# The config of Bascule. docs/settings.md explains every setting; bascule init adds more.
 `;
 
 /** The config and the secrets' file beside it. A file that was there before is copied once, before its first change. */
 export function openDraft(file: string, env: NodeJS.ProcessEnv, say: (text: string) => void): Draft {
-  const written = existsSync(file) ? textOf(file) : undefined;
-  const mark = written?.startsWith(MARK) ? MARK : '';
+  const written = existsSync(file) ? readUtf8(file) : undefined;
+  const mark = written?.startsWith(BYTE_ORDER_MARK) ? BYTE_ORDER_MARK : '';
   const original = written?.slice(mark.length);
   let saved = original;
-  let text = original ?? NEW;
+  let text = original ?? NEW_CONFIG;
   let isCopied = false;
-  const secrets = envFileOf(file);
+  const secretsFile = envFileOf(file);
   return {
     get: (path) => settingAt(text, path),
     set(path, value) {
       text = withSetting(text, path, value);
     },
     secret(name, value) {
-      writeSecret(secrets, name, value);
+      writeSecret(secretsFile, name, value);
       // What a shell still has from the last time would win over the file.
       env[name] = value;
       return `\${env:${name}}`;
     },
     reveal(setting) {
       if (typeof setting !== 'string') return undefined;
-      const known = existsSync(secrets) ? Object.fromEntries(variablesIn(readFileSync(secrets, 'utf8'))) : {};
+      const variables = existsSync(secretsFile)
+        ? Object.fromEntries(variablesIn(readFileSync(secretsFile, 'utf8')))
+        : {};
       try {
-        return fillSecrets(setting, file.replace(/[^/\\]*$/, '') || '.', { ...known, ...env }, [], false);
+        return fillSecrets(setting, file.replace(/[^/\\]*$/, '') || '.', { ...variables, ...env }, [], false);
       } catch {
-        // A secret that is not at hand: the same as none, and asked for again.
+        // A secret that cannot be read counts as missing, and is asked for again.
         return undefined;
       }
     },
     file(name, content) {
-      const [, stem = name, end = ''] = /^(.+?)(\.\w+)?$/.exec(name) ?? [];
+      const [, stem = name, extension = ''] = /^(.+?)(\.\w+)?$/.exec(name) ?? [];
       for (let n = 1; ; n++) {
-        const free = n === 1 ? name : `${stem}-${n}${end}`;
-        const path = join(dirname(file), free);
+        const candidate = n === 1 ? name : `${stem}-${n}${extension}`;
+        const path = join(dirname(file), candidate);
         if (!existsSync(path)) writeFileSync(path, content, { mode: 0o644 });
         else if (readFileSync(path, 'utf8') !== content) continue;
-        return free;
+        return candidate;
       }
     },
     save() {
       if (text === saved) return;
-      if (original !== undefined && !isCopied) say(`Your config as it was is kept as ${copyOf(file)}.`);
+      if (original !== undefined && !isCopied) say(`Your config as it was is kept as ${saveCopy(file)}.`);
       isCopied = true;
       writeFileSync(file, `${mark}${text}`);
       saved = text;
@@ -61,7 +63,7 @@ export function openDraft(file: string, env: NodeJS.ProcessEnv, say: (text: stri
   };
 }
 
-function textOf(file: string): string {
+function readUtf8(file: string): string {
   const bytes = readFileSync(file);
   const text = bytes.toString('utf8');
   if (Buffer.from(text).equals(bytes) && !text.includes('\0')) return text;
@@ -72,8 +74,8 @@ function textOf(file: string): string {
   });
 }
 
-/** Never over an older copy. */
-function copyOf(file: string): string {
+/** Copies the file, never over an older copy, and returns the name of the copy. */
+function saveCopy(file: string): string {
   for (let n = 1; ; n++) {
     const copy = `${file}.old${n === 1 ? '' : `-${n}`}`;
     if (existsSync(copy)) continue;
@@ -82,16 +84,16 @@ function copyOf(file: string): string {
   }
 }
 
-/** Readable by its owner alone from its first byte on. */
+/** The file is readable by its owner alone from its first byte on. */
 function writeSecret(file: string, name: string, value: string): void {
   if (/[\r\n\0]/.test(value))
     fail('internal', { what: `${name} was not written`, why: 'it has several lines', next: 'report this' });
   const before = existsSync(file) ? readFileSync(file, 'utf8') : '';
   const isNamed = (line: string) => new RegExp(`^\\s*(?:export\\s+)?${name}\\s*=`).test(line);
-  const kept = before.split('\n').filter((line) => !isNamed(line));
-  while (kept.at(-1) === '') kept.pop();
+  const otherLines = before.split('\n').filter((line) => !isNamed(line));
+  while (otherLines.at(-1) === '') otherLines.pop();
   if (existsSync(file)) chmodSync(file, 0o600);
-  writeFileSync(file, `${[...kept, `${name}=${quoted(value)}`].join('\n')}\n`, { mode: 0o600 });
+  writeFileSync(file, `${[...otherLines, `${name}=${quoted(value)}`].join('\n')}\n`, { mode: 0o600 });
 }
 
 /** Both a shell and Docker read the file: what means something to a shell stands in quotes, which the bot takes off. */

@@ -13,29 +13,29 @@ export interface Terminal {
   readonly output: NodeJS.WriteStream;
 }
 
-/** One answer. What is pasted with line breaks is one answer, too. */
-export function readAnswer({ input, output }: Terminal, asks: string, isSecret = false): Promise<string> {
-  const prompt = wrapped(asks, output.columns);
+/** Reads one answer. A paste with line breaks counts as one answer too. */
+export function readAnswer({ input, output }: Terminal, question: string, isSecret = false): Promise<string> {
+  const prompt = wrapped(question, output.columns);
   let isMuted = false;
-  const shown = new Writable({
+  const echo = new Writable({
     write(chunk, _encoding, done) {
       if (isMuted) done();
       else output.write(chunk, () => done());
     },
   });
-  // So that a long answer wraps where the terminal does.
-  Object.defineProperty(shown, 'columns', { get: () => output.columns });
-  const reader = createInterface({ input, output: shown, terminal: true, historySize: 0 });
+  // With the real width, a long answer wraps where the terminal does.
+  Object.defineProperty(echo, 'columns', { get: () => output.columns });
+  const reader = createInterface({ input, output: echo, terminal: true, historySize: 0 });
   reader.setPrompt(lastLine(prompt));
   isMuted = isSecret;
-  // Only now: before, the terminal itself shows what is typed.
+  // The prompt is written only now, because until here the terminal itself echoes what is typed.
   output.write(prompt);
   return new Promise((resolve, reject) => {
     const lines: string[] = [];
-    let waiting: NodeJS.Timeout | undefined;
+    let pasteTimer: NodeJS.Timeout | undefined;
     const end = (finish: () => void) => {
-      clearTimeout(waiting);
-      // Only ours: its own take its ears off the terminal.
+      clearTimeout(pasteTimer);
+      // Only our listener is removed: readline's own ones detach it from the terminal.
       reader.off('close', stop);
       reader.close();
       finish();
@@ -44,9 +44,9 @@ export function readAnswer({ input, output }: Terminal, asks: string, isSecret =
     reader.on('SIGINT', stop).on('close', stop);
     reader.on('line', (line) => {
       lines.push(line);
-      clearTimeout(waiting);
-      waiting = setTimeout(() => {
-        // The last line of a paste without its Enter.
+      clearTimeout(pasteTimer);
+      pasteTimer = setTimeout(() => {
+        // The last line of the paste still waits for its Enter.
         if (reader.line !== '') return;
         end(() => {
           if (isSecret) output.write('(not shown)\n');

@@ -1,6 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import type { Trust } from '../../../adapters/proxmox/tls.ts';
 import type { ClusterConnection } from '../../core/cluster.ts';
+import { ClusterStatusRow } from '../../core/pve/answers/cluster.ts';
+import { rows } from '../../monitoring/detectors/read.ts';
 import { certificateOf, isLoopback } from './proxmox-server.ts';
 
 /** What the first node knows of the cluster. It is asked with the token, over a certificate that was compared. */
@@ -15,28 +17,20 @@ export interface Found {
   readonly without: readonly string[];
 }
 
-interface Row {
-  readonly type?: string;
-  readonly name?: string;
-  readonly ip?: string;
-  readonly online?: number;
-  readonly local?: number;
-}
-
 /** `/nodes/N/certificates/info`: the cluster's authority, and what the node has. */
-interface Shown {
+interface CertificateInfo {
   readonly filename?: string;
   readonly fingerprint?: string;
   readonly pem?: string;
   readonly san?: readonly string[];
 }
 
-/** The addresses at which a node proves to be itself, by what proves it. */
-interface Reached {
+/** These are the addresses at which a node proves its identity, by the kind of proof. */
+interface NodeAddresses {
   readonly node: string;
-  /** An authority that every machine knows. */
+  /** At this address, a public authority has signed the certificate. */
   readonly known?: string;
-  /** The cluster's own authority. */
+  /** At this address, the cluster's own authority has signed it. */
   readonly signed?: string;
   readonly pinned?: { readonly url: string; readonly fingerprint: string };
   readonly problem?: string;
@@ -44,19 +38,23 @@ interface Reached {
 
 /** `trust` is how the first node was known: with fingerprints, a person has compared one. */
 export async function findNodes(connection: ClusterConnection, url: string, trust: Trust): Promise<Found> {
-  const rows = ((await connection.look('/cluster/status')).data ?? []) as readonly Row[];
-  const nodes = rows.filter(({ type }) => type === 'node');
-  const here = nodes.find(({ local }) => Number(local) === 1);
-  const time = here && (await connection.look(`/nodes/${here.name ?? 'localhost'}/time`));
-  const authority = here?.name ? authorityIn(await certificates(connection, here.name)) : undefined;
+  const statusRows = rows(ClusterStatusRow, (await connection.look('/cluster/status')).data);
+  const nodes = statusRows.filter(({ type }) => type === 'node');
+  const localNode = nodes.find(({ local }) => local);
+  const time = localNode && (await connection.look(`/nodes/${localNode.name ?? 'localhost'}/time`));
+  const authority = localNode?.name ? clusterAuthority(await readCertificates(connection, localNode.name)) : undefined;
+  const localUrls = [url];
+  if (localNode?.ip) localUrls.push(withHost(url, localNode.ip));
   const reached = await Promise.all([
-    reach([url, ...(here?.ip ? [beside(url, here.ip)] : [])], here?.name ?? url, authority, trust.fingerprints?.[0]),
-    ...nodes.filter((node) => node !== here).map((node) => otherNode(connection, node, new URL(url), authority)),
+    probeAddresses(localUrls, localNode?.name ?? url, authority, trust.fingerprints?.[0]),
+    ...nodes
+      .filter((node) => node !== localNode)
+      .map((node) => probeOtherNode(connection, node, new URL(url), authority)),
   ]);
   return {
-    name: rows.find(({ type }) => type === 'cluster')?.name ?? here?.name ?? 'home',
+    name: statusRows.find(({ type }) => type === 'cluster')?.name ?? localNode?.name ?? 'home',
     zone: (time?.data as { timezone?: string } | undefined)?.timezone,
-    ...waysTo(reached, authority, trust),
+    ...chooseTrust(reached, authority, trust),
   };
 }
 
@@ -64,59 +62,65 @@ export async function findNodes(connection: ClusterConnection, url: string, trus
  * A fingerprint is another one after each renewal, and the bot would then see nothing: an authority is better, even where
  * it does not know every node.
  */
-function waysTo(reached: readonly Reached[], authority: string | undefined, first: Trust) {
-  const by = (key: 'known' | 'signed') => reached.flatMap((one) => one[key] ?? []);
-  const pinned = first.fingerprints ? reached.flatMap((one) => one.pinned ?? []) : [];
+function chooseTrust(reached: readonly NodeAddresses[], authority: string | undefined, first: Trust) {
+  const urlsBy = (key: 'known' | 'signed') => reached.flatMap((addresses) => addresses[key] ?? []);
+  const pinned = first.fingerprints ? reached.flatMap((addresses) => addresses.pinned ?? []) : [];
   const ways: readonly { readonly urls: readonly string[]; readonly trust: Trust }[] = [
-    { urls: by('known'), trust: {} },
-    { urls: by('signed'), trust: authority === undefined ? {} : { ca: authority } },
+    { urls: urlsBy('known'), trust: {} },
+    { urls: urlsBy('signed'), trust: authority === undefined ? {} : { ca: authority } },
     {
       urls: pinned.map(({ url }) => url),
       trust: { fingerprints: [...new Set(pinned.map(({ fingerprint }) => fingerprint))] },
     },
   ];
   const most = Math.max(...ways.map(({ urls }) => urls.length));
-  if (most === 0) throw new Error(reached.find(({ problem }) => problem)?.problem ?? 'No node shows its certificate.');
-  // Two are enough for when one is down.
-  const way = ways.find(({ urls }) => urls.length >= Math.min(2, most))!;
-  const left = reached.filter(({ known, signed, pinned: pin }) =>
+  // Two addresses are enough for when one node is down.
+  const way = ways.find(({ urls }) => urls.length >= Math.min(2, most));
+  if (most === 0 || !way)
+    throw new Error(reached.find(({ problem }) => problem)?.problem ?? 'No node shows its certificate.');
+  const leftOut = reached.filter(({ known, signed, pinned: pin }) =>
     [known, signed, pin?.url].every((url) => url === undefined || !way.urls.includes(url)),
   );
-  const problems = left.map(
+  const problems = leftOut.map(
     ({ node, problem }) =>
       problem ?? `${node}: its certificate is of another kind than those of the others, so the bot does not ask it.`,
   );
   return { ...way, without: [...new Set(problems)] };
 }
 
-async function otherNode(
+async function probeOtherNode(
   connection: ClusterConnection,
-  { name = 'A node', ip, online }: Row,
+  { name = 'A node', ip, online }: ClusterStatusRow,
   first: URL,
   authority: string | undefined,
-): Promise<Reached> {
-  const without = (problem: string): Reached => ({ node: name, problem });
+): Promise<NodeAddresses> {
+  const without = (problem: string): NodeAddresses => ({ node: name, problem });
   if (!ip) return without(`${name}: the cluster names no address.`);
-  if (Number(online) === 0) return without(`${name} is unreachable now.`);
-  const url = beside(first.origin, ip);
+  if (online === false) return without(`${name} is unreachable now.`);
+  const url = withHost(first.origin, ip);
   // Through a tunnel only the one node is there: the addresses of the others are those of another network.
   if (isLoopback(first.origin) && !isLoopback(url))
     return without(`${first.hostname} leads to one node only, so the bot cannot ask the others when that one is down.`);
-  const shown = certificateIn(await certificates(connection, name));
-  if (!shown?.fingerprint) return without(`${name}: its certificate could not be read.`);
+  const certificate = servedCertificate(await readCertificates(connection, name));
+  if (!certificate?.fingerprint) return without(`${name}: its certificate could not be read.`);
   // Public authorities sign names, and the cluster tells only the address.
-  const names = (shown.san ?? []).filter((san) => /[a-z].*\./i.test(san) && !san.includes('*'));
-  return reach([url, ...names.map((san) => beside(first.origin, san))], name, authority, shown.fingerprint);
+  const names = (certificate.san ?? []).filter((san) => /[a-z].*\./i.test(san) && !san.includes('*'));
+  return probeAddresses(
+    [url, ...names.map((san) => withHost(first.origin, san))],
+    name,
+    authority,
+    certificate.fingerprint,
+  );
 }
 
 /** `expected`: the fingerprint that the node has. Another machine at one of its addresses is not it. */
-async function reach(
+async function probeAddresses(
   urls: readonly string[],
   node: string,
   authority: string | undefined,
   expected: string | undefined,
-): Promise<Reached> {
-  let found: Reached = { node };
+): Promise<NodeAddresses> {
+  let found: NodeAddresses = { node };
   let problem: string | undefined;
   for (const url of urls) {
     try {
@@ -126,12 +130,10 @@ async function reach(
         continue;
       }
       const isSigned = authority !== undefined && (await certificateOf(url, authority)).isKnown;
-      found = {
-        pinned: { url, fingerprint },
-        ...(isKnown && { known: url }),
-        ...(isSigned && { signed: url }),
-        ...found,
-      };
+      // The first address that shows the right certificate stays the pinned one.
+      found = { pinned: { url, fingerprint }, ...found };
+      if (isKnown) found = { ...found, known: url };
+      if (isSigned) found = { ...found, signed: url };
       if (isKnown || isSigned) return found;
     } catch (error) {
       problem ??= `${node}: ${(error as Error).message}`;
@@ -141,23 +143,23 @@ async function reach(
 }
 
 /** The same port on another host. */
-const beside = (url: string, host: string): string =>
+const withHost = (url: string, host: string): string =>
   `https://${host.includes(':') ? `[${host}]` : host}:${new URL(url).port || 443}`;
 
-async function certificates(connection: ClusterConnection, node: string): Promise<readonly Shown[]> {
+async function readCertificates(connection: ClusterConnection, node: string): Promise<readonly CertificateInfo[]> {
   const { data } = await connection.look(`/nodes/${node}/certificates/info`);
-  return Array.isArray(data) ? (data as Shown[]) : [];
+  return Array.isArray(data) ? (data as CertificateInfo[]) : [];
 }
 
 /** A certificate of one's own wins over that of the cluster, as in pveproxy. */
-function certificateIn(list: readonly Shown[]): Shown | undefined {
+function servedCertificate(list: readonly CertificateInfo[]): CertificateInfo | undefined {
   const named = (file: string) => list.find(({ filename }) => filename === file);
-  const shown = named('pveproxy-ssl.pem') ?? named('pve-ssl.pem');
-  return shown && { ...shown, ...(shown.fingerprint && { fingerprint: shown.fingerprint.toUpperCase() }) };
+  const certificate = named('pveproxy-ssl.pem') ?? named('pve-ssl.pem');
+  return certificate && { ...certificate, fingerprint: certificate.fingerprint?.toUpperCase() };
 }
 
-/** It signs the certificates of all nodes, and is good for ten years. */
-function authorityIn(list: readonly Shown[]): string | undefined {
+/** The cluster's authority signs the certificates of all nodes, and is valid for ten years. */
+function clusterAuthority(list: readonly CertificateInfo[]): string | undefined {
   const pem = list.find(({ filename }) => filename === 'pve-root-ca.pem')?.pem;
   if (pem === undefined) return undefined;
   try {

@@ -14,7 +14,10 @@ export interface Question {
   readonly initial?: string;
   /** What is kept of the answer for the next time, when its words alone would not say what was agreed to. */
   readonly remember?: string;
-  /** What is wrong with the answer, in a sentence. Undefined when it is fine. `isFlag`: nobody has just read the question. */
+  /**
+   * Says in a sentence what is wrong with the answer, or resolves undefined. `isFlag` means that the answer was not
+   * typed just now, so nobody has read the question.
+   */
   readonly check: (answer: string, isFlag: boolean) => Promise<string | undefined>;
 }
 
@@ -65,7 +68,7 @@ export interface Spoken {
   readonly alert: Readonly<Partial<Record<ChatService, string>>>;
   /** As people call it: `#ops`. */
   readonly channel: string;
-  /** Whoever sets the bot up, unless the config has people already. */
+  /** The person who sets the bot up; absent when the config has people already. */
   readonly person?: {
     readonly id: string;
     readonly name: string;

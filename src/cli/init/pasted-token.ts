@@ -6,15 +6,15 @@ const SECRET = '([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})';
 /** `user@realm!id=secret`, or what is missing, in a sentence. The last one counts: above it may be older ones. */
 export function readToken(text: string): { readonly token: string } | { readonly problem: string } {
   // A narrow terminal breaks the line anywhere.
-  const whole = text.replaceAll(/\s+/g, '');
-  const line = last(text, `${ID}["']?\\s*[=:]\\s*["']?${SECRET}`) ?? last(whole, `${ID}=${SECRET}`);
-  if (line) return { token: `${line[1]!}=${line[2]!}` };
+  const withoutBlanks = text.replaceAll(/\s+/g, '');
+  const line = lastMatch(text, `${ID}["']?\\s*[=:]\\s*["']?${SECRET}`) ?? lastMatch(withoutBlanks, `${ID}=${SECRET}`);
+  if (line) return { token: line.slice(1, 3).join('=') };
   // The table of `pveum user token add`.
-  const [id, secret] = [last(text, ID)?.[1], last(whole, SECRET)?.[1]];
+  const [id, secret] = [lastMatch(text, ID)?.[1], lastMatch(withoutBlanks, SECRET)?.[1]];
   if (id && secret) return { token: `${id}=${secret}` };
   if (secret) return { problem: 'This is only the secret. Paste the whole line: bascule@pve!…=…' };
   if (id) return { problem: `The secret of ${id} is missing. Paste the whole line that the block has printed last.` };
   return { problem: 'There is no token in this. Paste the line that the block has printed last: bascule@pve!…=…' };
 }
 
-const last = (text: string, form: string) => [...text.matchAll(new RegExp(form, 'gi'))].at(-1);
+const lastMatch = (text: string, pattern: string) => [...text.matchAll(new RegExp(pattern, 'gi'))].at(-1);

@@ -14,17 +14,18 @@ const peopleOf = (draft: Draft): Readonly<Record<string, Readonly<Record<string,
 export const hasPeople = (draft: Draft): boolean =>
   draft.get(['everyone']) !== undefined || Object.keys(peopleOf(draft)).length > 0;
 
-/** An entry of `people:`, under a name that nobody has yet. */
+/** Adds an entry to `people:`, under a name that nobody has yet. */
 export function addPerson(draft: Draft, { account, id, name, handle = name }: Person, role: string): void {
-  const plain = handle
+  const slug = handle
     .toLowerCase()
     .replaceAll(/[^a-z0-9._-]+/g, '-')
     .replace(/^[._-]+/, '')
     .slice(0, 29);
   const taken = peopleOf(draft);
-  const names = [plain || role, ...Object.keys(taken).map((_, n) => `${plain || role}-${n + 2}`)];
-  const own = names.find((one) => !Object.hasOwn(taken, one))!;
-  draft.set(['people', own], { name, [account]: id, roles: [role] });
+  const base = slug || role;
+  let freeName = base;
+  for (let number = 2; Object.hasOwn(taken, freeName); number++) freeName = `${base}-${number}`;
+  draft.set(['people', freeName], { name, [account]: id, roles: [role] });
 }
 
 /** Nobody approves their own request: somebody else must be listed before the first change. */
@@ -33,13 +34,13 @@ export const approver = (isNamed: boolean): Step => ({
   says: 'Approvals',
   done: (draft) => !mayChange(draft) || !isAlone(draft),
   async run(talk, draft) {
-    const works = 'Nobody approves their own request. Do you work alone on this cluster?';
-    if (!isNamed && (await talk.confirm({ name: 'alone', asks: works, initial: false }))) {
+    const question = 'Nobody approves their own request. Do you work alone on this cluster?';
+    if (!isNamed && (await talk.confirm({ name: 'alone', asks: question, initial: false }))) {
       draft.set(['policy', 'preset'], 'solo');
       talk.say('Then you confirm your own changes. For those that can do harm you type the name of the guest.');
       return;
     }
-    const person = await colleague(talk, draft);
+    const person = await askForColleague(talk, draft);
     addPerson(draft, person, 'operator');
     talk.say(`${person.name} may now ask for changes and approve yours.`);
   },
@@ -48,16 +49,22 @@ export const approver = (isNamed: boolean): Step => ({
 const mayChange = (draft: Draft): boolean =>
   draft.get(['readonly']) !== true && clustersOf(draft).some(({ entry }) => entry['readonly'] !== true);
 
-/** As `doctor` warns of it: groups of a platform and policies of one's own may bring others. */
+/** This follows the warning of `doctor`: a platform's groups and a site's own policies may bring other approvers. */
 function isAlone(draft: Draft): boolean {
   const { preset, directory } = (draft.get(['policy']) ?? {}) as { preset?: string; directory?: string };
   const roles = Object.values((draft.get(['roles']) ?? {}) as Record<string, Record<string, unknown> | null>);
-  const fromChat = roles.some((role) => CHAT_SERVICES.some((service) => role?.[PLATFORMS[service].groupsSetting]));
-  return Object.keys(peopleOf(draft)).length === 1 && !fromChat && preset !== 'solo' && directory === undefined;
+  const hasRolesFromGroups = roles.some((role) =>
+    CHAT_SERVICES.some((service) => role?.[PLATFORMS[service].groupsSetting]),
+  );
+  return (
+    Object.keys(peopleOf(draft)).length === 1 && !hasRolesFromGroups && preset !== 'solo' && directory === undefined
+  );
 }
 
-async function colleague(talk: Talk, draft: Draft): Promise<Person> {
-  const known = Object.values(peopleOf(draft)).flatMap((entry) => CHAT_SERVICES.map((service) => entry?.[service]));
+async function askForColleague(talk: Talk, draft: Draft): Promise<Person> {
+  const listedAccounts = Object.values(peopleOf(draft)).flatMap((entry) =>
+    CHAT_SERVICES.map((service) => entry?.[service]),
+  );
   const account = serviceOf(draft) ?? 'discord';
   const { findPeople, showsNamesIn } = SERVICE_SETUPS[account];
   const person = await byName(talk, {
@@ -68,7 +75,8 @@ async function colleague(talk: Talk, draft: Draft): Promise<Person> {
     sign: '@',
     find: (typed) => findPeople(draft, typed),
     absent: `Type the name as ${showsNamesIn} shows it.`,
-    fits: async ({ id, name }) => (known.includes(id) ? `${name} is listed already. Name somebody else.` : undefined),
+    fits: async ({ id, name }) =>
+      listedAccounts.includes(id) ? `${name} is listed already. Name somebody else.` : undefined,
   });
   return { ...person, account };
 }

@@ -1,4 +1,4 @@
-import { connect } from 'node:tls';
+import { type ConnectionOptions, connect } from 'node:tls';
 import { badAddress, baseUrl } from '../../../adapters/proxmox/addresses.ts';
 import { connectorFor, type Trust } from '../../../adapters/proxmox/tls.ts';
 import { Failed } from '../../core/failure.ts';
@@ -6,8 +6,8 @@ import { HttpClient } from '../../core/http.ts';
 
 /** What can be known of a Proxmox server before anybody logs in. */
 
-const PORT = 8006;
-const TIMEOUT = 8_000;
+const PROXMOX_PORT = 8006;
+const TIMEOUT_MS = 8_000;
 
 /** As people write it, or copy it from the browser: with or without `https://`, a port, a path. Throws Failed. */
 export function readAddress(text: string): string {
@@ -17,9 +17,9 @@ export function readAddress(text: string): string {
   // An IPv6 address without brackets.
   const written = host.split(':').length > 2 && !host.startsWith('[') ? `[${host}]` : host;
   const hasPort = /:\d+$/.test(written.replace(/^\[.*\]/, ''));
-  const url = baseUrl(`https://${written}${hasPort ? '' : `:${PORT}`}`);
-  // The usual port of https is left out by URL.
-  return url;
+  // URL leaves out the usual port of https.
+  const withPort = hasPort ? written : `${written}:${PROXMOX_PORT}`;
+  return baseUrl(`https://${withPort}`);
 }
 
 export interface Certificate {
@@ -40,20 +40,17 @@ export function certificateOf(url: string, authority?: string): Promise<Certific
   const host = hostname.replace(/^\[|\]$/g, '');
   return new Promise((resolve, reject) => {
     const isName = !/^[\d.]+$|:/.test(host);
-    const socket = connect({
-      host,
-      port: Number(port || 443),
-      rejectUnauthorized: false,
-      ...(authority === undefined ? {} : { ca: authority }),
-      ...(isName ? { servername: host } : {}),
-    });
+    const options: ConnectionOptions = { host, port: Number(port || 443), rejectUnauthorized: false };
+    if (authority !== undefined) options.ca = authority;
+    if (isName) options.servername = host;
+    const socket = connect(options);
     const end = (finish: () => void) => {
       socket.destroy();
       finish();
     };
-    socket.setTimeout(TIMEOUT, () => end(() => reject(new Error(reasonFor(url, 'ETIMEDOUT')))));
+    socket.setTimeout(TIMEOUT_MS, () => end(() => reject(new Error(describeConnectError(url, 'ETIMEDOUT')))));
     socket.once('error', (error: NodeJS.ErrnoException) =>
-      end(() => reject(new Error(reasonFor(url, error.code ?? error.message)))),
+      end(() => reject(new Error(describeConnectError(url, error.code ?? error.message)))),
     );
     socket.once('secureConnect', () => {
       const { fingerprint256, valid_to } = socket.getPeerCertificate();
@@ -62,25 +59,28 @@ export function certificateOf(url: string, authority?: string): Promise<Certific
   });
 }
 
-function reasonFor(url: string, code: string): string {
-  const { hostname, host } = new URL(url);
-  const at = host.includes(':', host.indexOf(']') + 1) ? host : `${host}:443`;
+function describeConnectError(url: string, code: string): string {
+  const { hostname, host, port } = new URL(url);
+  const hostAndPort = host.includes(':', host.indexOf(']') + 1) ? host : `${host}:443`;
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN')
     return `${hostname} is not known here. Check how it is written, and whether this machine has a network; an IP address works, too.`;
   if (code === 'ECONNREFUSED')
-    return `${at} refuses connections. Check the port: Proxmox uses ${PORT}, a proxy in front of it often 443.`;
+    return `${hostAndPort} refuses connections. Check the port: Proxmox uses ${PROXMOX_PORT}, a proxy in front of it often 443.`;
   if (code === 'ENETUNREACH' || code === 'EHOSTUNREACH')
     return `There is no way from this machine to ${hostname}. Check its network, or the VPN to your nodes.`;
   if (code === 'ETIMEDOUT')
-    return `${at} does not answer. Check that the node is on, and that no firewall keeps this machine from port ${at.split(':').at(-1)!}.`;
+    return `${hostAndPort} does not answer. Check that the node is on, and that no firewall keeps this machine from port ${port || 443}.`;
   if (code === 'EPROTO' || code.startsWith('ERR_SSL'))
-    return `${at} does not speak https. Check the port: Proxmox uses ${PORT}.`;
-  return `${at} did not show a certificate (${code}).`;
+    return `${hostAndPort} does not speak https. Check the port: Proxmox uses ${PROXMOX_PORT}.`;
+  return `${hostAndPort} did not show a certificate (${code}).`;
 }
 
-/** Why this cannot be used as Proxmox VE. The list of realms is open to all, and answered at once. */
+/**
+ * Says why this server cannot be used as Proxmox VE, if so. It asks for the realms, which are open to all and
+ * answered at once.
+ */
 export async function notProxmox(url: string, trust: Trust): Promise<string | undefined> {
-  const http = new HttpClient({ connect: connectorFor(trust, TIMEOUT), silenceTimeoutMs: TIMEOUT });
+  const http = new HttpClient({ connect: connectorFor(trust, TIMEOUT_MS), silenceTimeoutMs: TIMEOUT_MS });
   try {
     const { status, text, header } = await http.get(`${url}/api2/json/access/domains`);
     if (status === 200 && /"realm"/.test(text)) return undefined;
@@ -88,7 +88,7 @@ export async function notProxmox(url: string, trust: Trust): Promise<string | un
       ?.replace(/[^\w./ -]/g, '')
       .slice(0, 40);
     const who = server && !server.startsWith('pve-api') ? `${server} answers there` : 'Something else answers there';
-    return `${url} is not Proxmox VE itself: ${who}, with HTTP ${status}. If it is a proxy, let it pass /api2/ on, or use the address of a node and port ${PORT}.`;
+    return `${url} is not Proxmox VE itself: ${who}, with HTTP ${status}. If it is a proxy, let it pass /api2/ on, or use the address of a node and port ${PROXMOX_PORT}.`;
   } catch (error) {
     if (error instanceof Failed) throw error;
     return `${url} did not answer like Proxmox VE: ${(error as Error).message}.`;
@@ -97,7 +97,7 @@ export async function notProxmox(url: string, trust: Trust): Promise<string | un
   }
 }
 
-/** As `openssl`, the web interface or somebody in a hurry writes it. */
+/** Accepts a fingerprint as `openssl`, the web interface or somebody in a hurry writes it. */
 export const sameFingerprint = (text: string, fingerprint: string): boolean =>
   text
     .replace(/^.*(?:fingerprint|sha-?256)"?\s*[=:]\s*/is, '')

@@ -15,14 +15,14 @@ import type { Draft, Step, Talk } from './parts.ts';
 import { readToken } from './pasted-token.ts';
 import { certificateOf, notProxmox, readAddress, sameFingerprint } from './proxmox-server.ts';
 
-/** The cluster: one address, its certificate, a token, and from there everything else. */
+/** This step asks for one address, its certificate and a token, and learns the rest from the cluster. */
 export const proxmox: Step = {
   name: 'proxmox',
   says: 'Proxmox',
   done: (draft) => clustersOf(draft).some(({ entry }) => entry['token'] !== undefined),
   async run(talk, draft) {
-    const url = await address(talk);
-    const trust = await certificate(talk, url);
+    const url = await askForAddress(talk);
+    const trust = await confirmCertificate(talk, url);
     const changes = await talk.confirm({
       name: 'changes',
       asks: 'May the bot also change things, with approvals in chat? You can allow it later: bascule init --changes',
@@ -32,20 +32,21 @@ export const proxmox: Step = {
     let clocks: readonly Finding[] = [];
     const token = await access(talk, { url, trust, changes }, async (connection) => {
       found = await findNodes(connection, url, trust);
-      // What cannot be seen now is looked at again by doctor, which says why.
+      // Clocks that cannot be read now are checked again by doctor, which says why.
       clocks = await examineClocks(connection.reader()).catch(() => []);
     });
     if (!found) throw new Error('a token was taken without a look at the nodes');
     const name = freeName(found.name, draft);
     const { ca, fingerprints } = found.trust;
-    draft.set(['clusters', name], {
+    const settings: Record<string, unknown> = {
       urls: found.urls,
       token: draft.secret(variableFor(name, draft), token),
-      ...(ca ? { ca: draft.file('pve-root-ca.pem', ca) } : {}),
-      ...(fingerprints ? { fingerprints } : {}),
-      ...(found.zone ? { zone: found.zone } : {}),
-      ...(changes ? {} : { readonly: true }),
-    });
+    };
+    if (ca) settings['ca'] = draft.file('pve-root-ca.pem', ca);
+    if (fingerprints) settings['fingerprints'] = fingerprints;
+    if (found.zone) settings['zone'] = found.zone;
+    if (!changes) settings['readonly'] = true;
+    draft.set(['clusters', name], settings);
     draft.save();
     talk.say(`Connected to cluster ${name} through ${count(found.urls.length, 'node')}.`);
     for (const problem of found.without) talk.say(problem);
@@ -64,7 +65,7 @@ export const clustersOf = (draft: Draft): readonly { name: string; entry: Record
   );
 
 /** Asks until something answers there, and gives its base URL. */
-async function address(talk: Talk): Promise<string> {
+async function askForAddress(talk: Talk): Promise<string> {
   const typed = await talk.text({
     name: 'pve-address',
     asks: 'Address of any Proxmox node',
@@ -83,7 +84,7 @@ async function address(talk: Talk): Promise<string> {
 }
 
 /** No secret goes there before somebody has compared the certificate. */
-async function certificate(talk: Talk, url: string): Promise<Trust> {
+async function confirmCertificate(talk: Talk, url: string): Promise<Trust> {
   const { fingerprint, isKnown } = await certificateOf(url);
   if (!isKnown)
     await talk.text({
@@ -106,9 +107,8 @@ Compare it, so that nobody between here and there can read the token. Type this 
         if (!isFlag && /^y(es)?$/i.test(text)) return undefined;
         if (!isFlag && /^no?$/i.test(text))
           return 'Then another machine answers at this address. Press Ctrl-C, then start again with the right one: bascule init --pve-address ADDRESS';
-        return sameFingerprint(text, fingerprint)
-          ? undefined
-          : `This is not the certificate of ${url}, which has ${fingerprint}. Nothing was sent there.`;
+        if (sameFingerprint(text, fingerprint)) return undefined;
+        return `This is not the certificate of ${url}, which has ${fingerprint}. Nothing was sent there.`;
       },
     });
   return isKnown ? {} : { fingerprints: [fingerprint] };
@@ -121,11 +121,14 @@ export interface Wanted {
   readonly replicates?: boolean;
 }
 
-/** Has the token made and pasted back. `look` sees the cluster with it; what it throws is a reason to ask again. */
+/**
+ * Asks the person to make a token and paste it. `inspect` reads the cluster with it; if it throws, the question
+ * is asked again.
+ */
 export async function access(
   talk: Talk,
   wanted: Wanted,
-  look: (connection: ClusterConnection) => Promise<void> = async () => undefined,
+  inspect: (connection: ClusterConnection) => Promise<void> = async () => undefined,
 ): Promise<string> {
   const { url, trust, changes, replicates = false } = wanted;
   let token: string | undefined;
@@ -148,9 +151,9 @@ ${setupBlock(changes ? commands : [], replicates)}
         clock: systemClock,
       });
       try {
-        const problem = await tooFew(connection, changes, replicates);
+        const problem = await privilegeProblem(connection, changes, replicates);
         if (problem) return problem;
-        await look(connection);
+        await inspect(connection);
         token = read.token;
         return undefined;
       } catch (error) {
@@ -164,20 +167,20 @@ ${setupBlock(changes ? commands : [], replicates)}
   return token;
 }
 
-/** What this token cannot do and should. Rights that are missing on purpose are left to `doctor`. */
-async function tooFew(connection: ClusterConnection, changes: boolean, replicates: boolean) {
+/** Says what this token should be able to do and cannot. Rights that are missing on purpose are left to `doctor`. */
+async function privilegeProblem(connection: ClusterConnection, changes: boolean, replicates: boolean) {
   const reader = connection.reader();
   const { major } = await reader.version();
-  const held = await reader.permissions();
-  if (held.size === 0)
+  const permissions = await reader.permissions();
+  if (permissions.size === 0)
     return 'This token has no rights. Paste the whole block into the root shell again, then its last line.';
-  const isWeak =
-    changes && lacks(held, commands, major, replicates).some(({ privilege }) => privilege === 'VM.PowerMgmt');
-  if (!isWeak) return undefined;
+  const canOnlyRead =
+    changes && lacks(permissions, commands, major, replicates).some(({ privilege }) => privilege === 'VM.PowerMgmt');
+  if (!canOnlyRead) return undefined;
   return 'This token can only read. Paste the line of the block above, which makes a new one.';
 }
 
-/** What went wrong, and what to do: two sentences. */
+/** Says in two sentences what went wrong and what to do. */
 export function wordsOf(error: unknown): string {
   if (!(error instanceof Failed)) return (error as Error).message;
   const { why, next } = error.failure;
@@ -194,7 +197,7 @@ function freeName(name: string, draft: Draft): string {
       .slice(0, 28) || 'home';
   const taken = new Set(clustersOf(draft).map((cluster) => cluster.name));
   const names = [clean, ...Array.from(taken, (_, n) => `${clean}-${n + 2}`)];
-  return names.find((one) => !taken.has(one)) ?? clean;
+  return names.find((candidate) => !taken.has(candidate)) ?? clean;
 }
 
 /** The first cluster has PVE_TOKEN, as in the manual. */

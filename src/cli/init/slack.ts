@@ -9,7 +9,7 @@ import type { Draft, Spoken, Talk } from './parts.ts';
 
 export const SLACK_API = 'https://slack.com/api/';
 
-/** The app, its two tokens, the channel for alerts and whoever sets this up. */
+/** Sets up the app, its two tokens, the channel for alerts and the first admin. */
 export async function slack(talk: Talk, draft: Draft, asksPerson: boolean): Promise<Spoken> {
   const { token, self, apiUrl } = await slackAccess(talk, draft);
   const channel = await byName(talk, {
@@ -20,13 +20,13 @@ export async function slack(talk: Talk, draft: Draft, asksPerson: boolean): Prom
     sign: '#',
     find: () => slackChannels(token, apiUrl),
     absent: `If it is private, type /invite @${self.bot} there, then its name here again.`,
-    fits: async ({ id, name, isMember }) =>
-      isMember || (await joinChannel(token, apiUrl, id))
-        ? undefined
-        : `The bot may not join #${name} by itself. Type /invite @${self.bot} there, then the name here again.`,
+    async fits({ id, name, isMember }) {
+      if (isMember || (await joinChannel(token, apiUrl, id))) return undefined;
+      return `The bot may not join #${name} by itself. Type /invite @${self.bot} there, then the name here again.`;
+    },
   });
-  const named = { alert: { slack: channel.id }, channel: `#${channel.name}` };
-  if (!asksPerson) return named;
+  const channelSetup = { alert: { slack: channel.id }, channel: `#${channel.name}` };
+  if (!asksPerson) return channelSetup;
   const person = await byName(talk, {
     name: 'slack-person',
     asks: 'What is your name in Slack?',
@@ -36,30 +36,33 @@ export async function slack(talk: Talk, draft: Draft, asksPerson: boolean): Prom
     find: () => slackPeople(token, apiUrl),
     absent: 'Type your name as your profile in Slack shows it.',
   });
-  return { ...named, person: { ...person, account: 'slack' } };
+  return { ...channelSetup, person: { ...person, account: 'slack' } };
 }
 
-/** Tokens that work. */
+/** Makes sure that the config has tokens that work. */
 export async function slackAccess(
   talk: Talk,
   draft: Draft,
 ): Promise<{ readonly token: string; readonly self: SlackSelf; readonly apiUrl: string }> {
   const apiUrl = draft.reveal(draft.get(['slack', 'apiUrl'])) ?? SLACK_API;
-  const { token, self } = await tokens(talk, draft, apiUrl);
+  const { token, self } = await obtainTokens(talk, draft, apiUrl);
   talk.say(`Connected to ${self.workspace} as @${self.bot}.`);
   return { token, self, apiUrl };
 }
 
-const APP = 'SLACK_APP_TOKEN';
-const BOT = 'SLACK_BOT_TOKEN';
+const APP_TOKEN_VARIABLE = 'SLACK_APP_TOKEN';
+const BOT_TOKEN_VARIABLE = 'SLACK_BOT_TOKEN';
 
-/** Those that are there already, if they still work; otherwise of a new app. The config gets both at once, or none. */
-async function tokens(talk: Talk, draft: Draft, apiUrl: string): Promise<{ token: string; self: SlackSelf }> {
-  const known = (key: string, name: string) => draft.reveal(draft.get(['slack', key]) ?? `\${env:${name}}`);
-  let appToken = known('appToken', APP);
-  let token = known('botToken', BOT);
+/**
+ * Takes the configured tokens if they still work, and else asks for new ones. The config gets both at once, or
+ * none.
+ */
+async function obtainTokens(talk: Talk, draft: Draft, apiUrl: string): Promise<{ token: string; self: SlackSelf }> {
+  const configured = (key: string, name: string) => draft.reveal(draft.get(['slack', key]) ?? `\${env:${name}}`);
+  let appToken = configured('appToken', APP_TOKEN_VARIABLE);
+  let token = configured('botToken', BOT_TOKEN_VARIABLE);
   if (appToken !== undefined && (await appTokenProblem(appToken, apiUrl)) !== undefined) appToken = undefined;
-  if (appToken === undefined) appToken = await newApp(talk, draft, apiUrl);
+  if (appToken === undefined) appToken = await askForAppToken(talk, draft, apiUrl);
   let self = token === undefined ? undefined : await slackSelf(token, { apiUrl, appToken });
   if (token === undefined || self === undefined || 'problem' in self) {
     const check = async (typed: string) => {
@@ -76,36 +79,46 @@ Press Install, then Allow, and copy the Bot User OAuth Token.
 If the page says Request to Install, an admin of the workspace must approve it first. Send the request and press Ctrl-C here. Once it is approved, type bascule init again: it goes on from here.`,
       check,
     });
-    draft.set(['slack', 'botToken'], draft.secret(variableAt(draft, ['slack', 'botToken']) ?? BOT, token));
-    draft.set(['slack', 'appToken'], draft.secret(variableAt(draft, ['slack', 'appToken']) ?? APP, appToken));
+    draft.set(
+      ['slack', 'botToken'],
+      draft.secret(variableAt(draft, ['slack', 'botToken']) ?? BOT_TOKEN_VARIABLE, token),
+    );
+    draft.set(
+      ['slack', 'appToken'],
+      draft.secret(variableAt(draft, ['slack', 'appToken']) ?? APP_TOKEN_VARIABLE, appToken),
+    );
     draft.save();
   }
   if (self === undefined || 'problem' in self) throw new Error('a token was taken without a look at it');
   return { token, self };
 }
 
+function howToMakeApp(manifest: ReturnType<typeof slackManifest>): string {
+  const link = newAppLink(manifest);
+  if (link !== undefined)
+    return `Make the app: open this link, choose your workspace, press Next, then Create.\n\n${link}`;
+  return `Make the app: open https://api.slack.com/apps?new_app=1, choose From a manifest and your workspace, and paste this:\n\n${JSON.stringify(manifest, null, 2)}`;
+}
+
 /** The secret alone is kept until the other token is there too: a config with one of them would not be valid. */
-async function newApp(talk: Talk, draft: Draft, apiUrl: string): Promise<string> {
+async function askForAppToken(talk: Talk, draft: Draft, apiUrl: string): Promise<string> {
   const clusters = (draft.get(['clusters']) ?? {}) as Config['clusters'];
   const root = draft.reveal(draft.get(['slack', 'command'])) ?? '/pve';
   const manifest = slackManifest(registryOf({ clusters }).menu, root, { socket: true });
-  const link = newAppLink(manifest);
-  const isThere = isMissing(draft, ['slack', 'appToken']);
-  const make = isThere
+  const appExists = isMissing(draft, ['slack', 'appToken']);
+  const firstStep = appExists
     ? 'The tokens of the bot are missing. Open https://api.slack.com/apps and choose its app.'
-    : link === undefined
-      ? `Make the app: open https://api.slack.com/apps?new_app=1, choose From a manifest and your workspace, and paste this:\n\n${JSON.stringify(manifest, null, 2)}`
-      : `Make the app: open this link, choose your workspace, press Next, then Create.\n\n${link}`;
+    : howToMakeApp(manifest);
   const token = await talk.secret({
     name: 'slack-app-token',
     asks: 'App-level token',
     example: 'xapp-…',
     help: `
-${make}
+${firstStep}
 
-Then, on the page of the ${isThere ? '' : 'new '}app, under Basic Information, App-Level Tokens: press Generate Token and Scopes, type any name, add the scope connections:write, press Generate, and copy the token.`,
+Then, on the page of the ${appExists ? '' : 'new '}app, under Basic Information, App-Level Tokens: press Generate Token and Scopes, type any name, add the scope connections:write, press Generate, and copy the token.`,
     check: (typed) => appTokenProblem(typed, apiUrl),
   });
-  draft.secret(variableAt(draft, ['slack', 'appToken']) ?? APP, token);
+  draft.secret(variableAt(draft, ['slack', 'appToken']) ?? APP_TOKEN_VARIABLE, token);
   return token;
 }

@@ -5,12 +5,12 @@ import { systemClock } from '../../core/clock.ts';
 import type { Talk } from './parts.ts';
 import { wordsOf } from './proxmox.ts';
 
-/** Hosts between the bot and the nodes, and between people and their containers. */
+/** This file asks for the jump hosts between the bot and the nodes, and between people and their containers. */
 
 export type JumpHost = NonNullable<NonNullable<ClusterConfig['shell']>['jump']>;
 
 const NONE = 'none';
-const TIMEOUT = 15_000;
+const TIMEOUT_MS = 15_000;
 
 /** `shell.jump` of the config: the host through which the bot logs in to the nodes, tried with its key. */
 export async function jumpHost(talk: Talk, key: string): Promise<JumpHost | undefined> {
@@ -20,9 +20,9 @@ export async function jumpHost(talk: Talk, key: string): Promise<JumpHost | unde
     initial: NONE,
     help: '\nThe bot logs in to the nodes with SSH. If only another host can reach them, name that one.',
     check: async (text) =>
-      text === NONE || readJump(text) ? undefined : 'Write it as USER@HOST, or USER@HOST:PORT, or none.',
+      text === NONE || parseJumpHost(text) ? undefined : 'Write it as USER@HOST, or USER@HOST:PORT, or none.',
   });
-  const jump = readJump(typed);
+  const jump = parseJumpHost(typed);
   if (!jump) return undefined;
   const { user, host, port } = jump;
   const line = await talk.text({
@@ -39,7 +39,7 @@ ${host} must let the bot pass, and do nothing else there. Type this:
         const link = await dial(
           { host, port, hostKeys: [hostKey] },
           { user, key },
-          { clock: systemClock, connect: TIMEOUT, keepalive: TIMEOUT },
+          { clock: systemClock, connect: TIMEOUT_MS, keepalive: TIMEOUT_MS },
         );
         link.drop();
         return undefined;
@@ -48,12 +48,14 @@ ${host} must let the bot pass, and do nothing else there. Type this:
       }
     },
   });
-  return { ...jump, hostKeys: [hostKeyIn(line)!] };
+  const hostKey = hostKeyIn(line);
+  if (hostKey === undefined) throw new Error('an answer without a host key was accepted');
+  return { ...jump, hostKeys: [hostKey] };
 }
 
 export const hostKeyIn = (text: string): string | undefined => /SHA256:[A-Za-z0-9+/]{43}/.exec(text)?.[0];
 
-function readJump(text: string): Omit<JumpHost, 'hostKeys'> | undefined {
+function parseJumpHost(text: string): Omit<JumpHost, 'hostKeys'> | undefined {
   const [, user, host, port = '22'] =
     /^(?:ssh\s+)?([a-z_][a-z0-9_-]{0,31})@([A-Za-z0-9][\w.-]*)(?::(\d{1,5}))?$/.exec(text.trim()) ?? [];
   return user && host ? { user, host, port: Number(port) } : undefined;
@@ -77,7 +79,7 @@ export async function peoplesWay(
   const host = await talk.text({
     name: 'people-jump-address',
     asks: `Address of ${node} for people outside`,
-    initial: addresses.get(node)!,
+    initial: addresses.get(node),
     check: async (text) =>
       /^[A-Za-z0-9][\w.:-]*$/.test(text) ? undefined : 'Write only a name or an IP address, without a user.',
   });

@@ -11,6 +11,8 @@ import type { ClusterConfig } from '../../config/schema.ts';
 import { systemClock } from '../../core/clock.ts';
 import { Failed, fail } from '../../core/failure.ts';
 import { makeLog } from '../../core/log.ts';
+import { ClusterStatusRow } from '../../core/pve/answers/cluster.ts';
+import { rows } from '../../monitoring/detectors/read.ts';
 import { sshOf } from '../connect-ssh.ts';
 import { howToCall, withFile } from '../how-to-call.ts';
 import { oneOf } from './changes.ts';
@@ -20,37 +22,36 @@ import { hostKeyIn, type JumpHost, jumpHost, peoplesWay } from './ssh-ways.ts';
 
 /** `bascule init --ssh`: the account of the bot on the nodes, for what the API of Proxmox cannot do. */
 
-const KEY = 'bascule_ed25519';
-const SCRIPT = 'bascule-node.sh';
+const KEY_FILE = 'bascule_ed25519';
+const SCRIPT_FILE = 'bascule-node.sh';
 
 type Nodes = Readonly<Record<string, { readonly host: string; readonly port: number; readonly hostKeys: [string] }>>;
 
-/** `isBehind`: somebody has named a jump host as an option. */
-export const sshToNodes = (file: string, isBehind: boolean): Step => ({
+/** `isJumpHostNamed` says that `--ssh-jump` was given. */
+export const sshToNodes = (file: string, isJumpHostNamed: boolean): Step => ({
   name: 'ssh',
   says: 'SSH access to the nodes',
   done: () => false,
   async run(talk, draft) {
     const { name, entry } = await oneOf(talk, file);
     const folder = dirname(file);
-    const addresses = await addressesOf(file, name);
-    const key = keyIn(join(folder, KEY));
-    const jump = isBehind || !isNear(entry.urls, addresses) ? await jumpHost(talk, key) : entry.shell?.jump;
-    const way = entry.house.ssh.jump ? undefined : await peoplesWay(talk, addresses);
-    const account = entry.house.ssh.jump?.account ?? (way && JUMP_ACCOUNT);
-    const script = join(folder, SCRIPT);
+    const addresses = await readNodeAddresses(file, name);
+    const key = readOrCreateKey(join(folder, KEY_FILE));
+    const jump =
+      isJumpHostNamed || !reachesNodesDirectly(entry.urls, addresses) ? await jumpHost(talk, key) : entry.shell?.jump;
+    const peopleJump = entry.house.ssh.jump ? undefined : await peoplesWay(talk, addresses);
+    const account = entry.house.ssh.jump?.account ?? (peopleJump && JUMP_ACCOUNT);
+    const script = join(folder, SCRIPT_FILE);
     writeFileSync(script, scriptFor(key, entry, account), { mode: 0o644 });
-    const nodes = await knownNodes(talk, { addresses, entry, jump, key, script });
+    const nodes = await askForHostKeys(talk, { addresses, entry, jump, key, script });
     const written = Object.entries(nodes).map(([node, host]) => [node, withoutUsualPort(host)]);
-    draft.set(['clusters', name, 'shell'], {
-      key: `\${file:${KEY}}`,
-      nodes: Object.fromEntries(written),
-      ...(jump && jump !== entry.shell?.jump ? { jump: withoutUsualPort(jump) } : {}),
-    });
-    if (way) draft.set(['clusters', name, 'house', 'ssh', 'jump'], way);
+    const shell: Record<string, unknown> = { key: `\${file:${KEY_FILE}}`, nodes: Object.fromEntries(written) };
+    if (jump && jump !== entry.shell?.jump) shell['jump'] = withoutUsualPort(jump);
+    draft.set(['clusters', name, 'shell'], shell);
+    if (peopleJump) draft.set(['clusters', name, 'house', 'ssh', 'jump'], peopleJump);
     draft.save();
     talk.say(`The bot can log in to ${Object.keys(nodes).join(', ')}.`);
-    if (way) talk.say(`People log in to containers through ${way.node}: cards show them the whole line.`);
+    if (peopleJump) talk.say(`People log in to containers through ${peopleJump.node}: cards show them the whole line.`);
   },
 });
 
@@ -61,13 +62,13 @@ const withoutUsualPort = <T extends { readonly port: number }>({ port, ...more }
 const JUMP_ACCOUNT = 'bascule-jump';
 
 /** The bot reaches Proxmox at an address of a node, and not through a tunnel or a proxy. */
-const isNear = (urls: readonly string[], addresses: ReadonlyMap<string, string>): boolean =>
+const reachesNodesDirectly = (urls: readonly string[], addresses: ReadonlyMap<string, string>): boolean =>
   urls.some((url) => {
     const host = new URL(url).hostname.replace(/^\[|\]$/g, '');
     return [...addresses].some(([node, address]) => [node, address].includes(host) || host.startsWith(`${node}.`));
   });
 
-interface Known {
+interface NodeSetup {
   readonly addresses: ReadonlyMap<string, string>;
   readonly entry: ClusterConfig;
   readonly jump: JumpHost | undefined;
@@ -75,53 +76,61 @@ interface Known {
   readonly script: string;
 }
 
+function sshJumpOption(jump: JumpHost | undefined): string {
+  if (!jump) return '';
+  const port = jump.port === 22 ? '' : `:${jump.port}`;
+  return `-J ${jump.user}@${jump.host}${port} `;
+}
+
 /** Has the script run on each node, and takes the host keys that it prints. */
-async function knownNodes(talk: Talk, { addresses, entry, jump, key, script }: Known): Promise<Nodes> {
-  const through = jump ? `-J ${jump.user}@${jump.host}${jump.port === 22 ? '' : `:${jump.port}`} ` : '';
-  const lines = [...addresses.values()].map((host) => `  ${withFile(script, `ssh ${through}root@${host} sh`)}`);
+async function askForHostKeys(talk: Talk, { addresses, entry, jump, key, script }: NodeSetup): Promise<Nodes> {
+  const jumpOption = sshJumpOption(jump);
+  const lines = [...addresses.values()].map((host) => `  ${withFile(script, `ssh ${jumpOption}root@${host} sh`)}`);
   let nodes: Nodes = {};
   await talk.text({
     name: 'ssh-host-keys',
     asks: `Paste the lines with SHA256, one for each node (${[...addresses.keys()].join(', ')})`,
     help: `
 The bot gets an account on each node that may run one program and nothing else. The script that makes it is
-${SCRIPT}: read it, then type this here, or run it in your own way as root on each node. It prints the host key of the node.
+${SCRIPT_FILE}: read it, then type this here, or run it in your own way as root on each node. It prints the host key of the node.
 
 ${lines.join('\n')}`,
     check: async (typed, isFlag) => {
       const read = readHostKeys(isFlag && existsSync(typed) ? readFileSync(typed, 'utf8') : typed, addresses);
       if ('problem' in read) return read.problem;
       nodes = read.nodes;
-      return refusals(nodes, { key, jump, entry });
+      return describeLoginProblems(nodes, { key, jump, entry });
     },
   });
   return nodes;
 }
 
-/** By name, as the cluster tells. */
-async function addressesOf(file: string, name: string): Promise<ReadonlyMap<string, string>> {
+/** Asks the cluster for the address of each node, by the node's name. */
+async function readNodeAddresses(file: string, name: string): Promise<ReadonlyMap<string, string>> {
   const config = readConfig(file);
-  const one = { ...config, clusters: { [name]: config.clusters[name]! } };
-  const [connection] = connectClusters(one, systemClock, makeLog('silent'));
+  const entry = config.clusters[name];
+  if (!entry) throw new Error(`the config has no cluster ${name}`);
+  const [connection] = connectClusters({ ...config, clusters: { [name]: entry } }, systemClock, makeLog('silent'));
+  if (!connection) throw new Error(`there is no connection to cluster ${name}`);
   try {
-    const { data, error } = await connection!.look('/cluster/status');
-    const rows = (data ?? []) as { type?: string; name?: string; ip?: string }[];
-    const nodes = rows.flatMap((row) =>
-      row.type === 'node' && row.name ? [[row.name, row.ip ?? row.name] as const] : [],
-    );
-    if (nodes.length > 0) return new Map(nodes);
+    const { data, error } = await connection.look('/cluster/status');
+    const addresses = new Map<string, string>();
+    for (const row of rows(ClusterStatusRow, data)) {
+      if (row.type === 'node' && row.name) addresses.set(row.name, row.ip ?? row.name);
+    }
+    if (addresses.size > 0) return addresses;
     return fail('unavailable', {
       what: 'Nothing was changed',
       why: `cluster ${name} did not name its nodes: ${error ?? 'an empty answer'}`,
       next: 'bascule doctor shows what is wrong',
     });
   } finally {
-    await connection?.close();
+    await connection.close();
   }
 }
 
-/** Made once: a second run must not lock the bot out of the nodes that have the first one. */
-function keyIn(file: string): string {
+/** The key is made only once: a second run must not lock the bot out of the nodes that have the first key. */
+function readOrCreateKey(file: string): string {
   if (!existsSync(file)) writeFileSync(file, newKey(), { mode: 0o600 });
   return readFileSync(file, 'utf8');
 }
@@ -137,8 +146,8 @@ function newKey(): string {
 function scriptFor(key: string, { house, shell }: ClusterConfig, jump: string | undefined): string {
   const { script } = nodeSetup({
     publicKey: publicKeyOf(key),
-    ...(shell ? { account: shell.user } : {}),
-    ...(jump === undefined ? {} : { jump }),
+    account: shell?.user,
+    jump,
     vmids: ['100-999999999'],
     verbs: nodeVerbs(),
     sudo: house.ssh.sudo,
@@ -156,49 +165,50 @@ export function readHostKeys(
 ): { readonly nodes: Nodes } | { readonly problem: string } {
   const lines = text.split('\n').flatMap((line) => {
     const key = hostKeyIn(line);
-    const node = [...addresses.keys()].find((name) => line.trim().split(/[\s.]/, 1)[0] === name);
-    if (!key || !node) return [];
-    const [, host = addresses.get(node)!, port = '22'] = /\s([\w.-]+|\[[0-9a-f:]+\]):(\d{2,5})\s/i.exec(line) ?? [];
+    const firstWord = line.trim().split(/[\s.]/, 1)[0];
+    const match = [...addresses].find(([name]) => name === firstWord);
+    if (!key || !match) return [];
+    const [node, address] = match;
+    const [, host = address, port = '22'] = /\s([\w.-]+|\[[0-9a-f:]+\]):(\d{2,5})\s/i.exec(line) ?? [];
     const hostKeys: [string] = [key];
     return [[node, { host, port: Number(port), hostKeys }] as const];
   });
   const nodes = Object.fromEntries(lines);
   const missing = [...addresses.keys()].filter((name) => !nodes[name]);
   if (lines.length === 0) return { problem: 'There is no line such as "ovh1 256 SHA256:…" in this.' };
-  return missing.length === 0
-    ? { nodes }
-    : { problem: `${missing.join(', ')}: no line yet. Run the script there too, and paste all lines at once.` };
+  if (missing.length === 0) return { nodes };
+  return { problem: `${missing.join(', ')}: no line yet. Run the script there too, and paste all lines at once.` };
 }
 
 /** What keeps the bot from working on the nodes, in sentences; undefined when it can. */
-async function refusals(
+async function describeLoginProblems(
   nodes: Nodes,
-  { entry: { house, shell }, jump, key }: Pick<Known, 'entry' | 'jump' | 'key'>,
+  { entry: { house, shell }, jump, key }: Pick<NodeSetup, 'entry' | 'jump' | 'key'>,
 ): Promise<string | undefined> {
   const account = shell?.user ?? 'bascule';
-  const opened = sshOf({ user: account, nodes, key, agent: undefined, jump }, systemClock, makeLog('silent'));
-  const away: string[] = [];
+  const ssh = sshOf({ user: account, nodes, key, agent: undefined, jump }, systemClock, makeLog('silent'));
+  const unreachable: string[] = [];
   try {
     const found = await Promise.all(
       Object.keys(nodes).map(async (node) => {
         try {
-          const findings = await examineNode(node, opened, { account, sudo: house.ssh.sudo });
+          const findings = await examineNode(node, ssh, { account, sudo: house.ssh.sudo });
           return findings
             .filter(({ state }) => state === 'wrong')
             .map(({ about, says, remedy }) => `${about}: ${says}. Next: ${remedy ?? 'run bascule doctor'}`);
         } catch (error) {
           const isAway = error instanceof Failed && error.failure.kind === 'unavailable';
-          if (isAway) away.push(node);
+          if (isAway) unreachable.push(node);
           return [`${node}: ${wordsOf(error)}`];
         }
       }),
     );
-    if (!jump && away.length === Object.keys(nodes).length)
+    if (!jump && unreachable.length === Object.keys(nodes).length)
       found.push([
         `If only another host can reach them, press Ctrl-C, then type: ${howToCall('init --ssh --ssh-jump USER@HOST')}`,
       ]);
     return found.flat().join('\n') || undefined;
   } finally {
-    await opened.close();
+    await ssh.close();
   }
 }

@@ -12,7 +12,7 @@ export interface TalkOptions {
   readonly say: (text: string) => void;
   /** Secrets of a script, as PVE_TOKEN for the question pve-token. */
   readonly env: NodeJS.ProcessEnv;
-  /** Nobody to ask without it. */
+  /** Without a terminal there is nobody to ask. */
   readonly terminal?: Terminal;
   /** What was answered before somebody stopped, without secrets. */
   readonly answers: Answers;
@@ -20,89 +20,97 @@ export interface TalkOptions {
 
 /** Takes the answers from flags, and asks for the others if somebody is at a terminal. */
 export function openTalk({ flags, say, env, terminal, answers }: TalkOptions): Talk {
-  const given = (name: string): string | boolean | undefined => (flags as Record<string, string | boolean>)[name];
+  const flagValue = (name: string): string | boolean | undefined => (flags as Record<string, string | boolean>)[name];
+
+  /** A script answers with a flag. Without a terminal, a secret may also come from the environment. */
+  function scriptedAnswer(question: Question, flag: string, isSecret: boolean): string | undefined {
+    const value = flagValue(flag);
+    if (typeof value === 'string') return isSecret ? readSecretFile(flag, value) : value.trim();
+    if (isSecret && !terminal) return env[question.name.toUpperCase().replaceAll('-', '_')];
+    return undefined;
+  }
 
   async function answer(question: Question, isSecret: boolean): Promise<string> {
     const flag = isSecret ? `${question.name}-file` : question.name;
-    const found = given(flag);
-    const flagged = typeof found === 'string' ? (isSecret ? contentOf(flag, found) : found.trim()) : fromScript();
-    const wrong = flagged === undefined ? undefined : await question.check(flagged, true);
-    if (flagged !== undefined && wrong === undefined) {
+    const value = flagValue(flag);
+    const fromFlag = scriptedAnswer(question, flag, isSecret);
+    const inputProblem = fromFlag === undefined ? undefined : await question.check(fromFlag, true);
+    if (fromFlag !== undefined && inputProblem === undefined) {
       // Whoever corrects an answer with its flag has it corrected for the next time, too.
-      if (terminal && !isSecret) answers.keep(question.name, question.remember ?? flagged);
-      return flagged;
+      if (terminal && !isSecret) answers.keep(question.name, question.remember ?? fromFlag);
+      return fromFlag;
     }
-    if (!terminal && flagged === undefined && question.initial !== undefined) return question.initial;
-    if (!terminal) return refuse(flag, wrong, question);
-    if (wrong !== undefined) say(`--${flag}: ${wrong}`);
-    const before = isSecret || found !== undefined ? undefined : answers.get(question.name);
-    const changed = before === undefined ? undefined : await question.check(before, true);
-    if (before !== undefined && changed === undefined) {
-      say(`${question.asks}: ${before}, as before`);
-      return before;
+    if (!terminal && fromFlag === undefined && question.initial !== undefined) return question.initial;
+    if (!terminal) return refuse(flag, inputProblem, question);
+    if (inputProblem !== undefined) say(`--${flag}: ${inputProblem}`);
+    const earlier = isSecret || value !== undefined ? undefined : answers.get(question.name);
+    const earlierProblem = earlier === undefined ? undefined : await question.check(earlier, true);
+    if (earlier !== undefined && earlierProblem === undefined) {
+      say(`${question.asks}: ${earlier}, as before`);
+      return earlier;
     }
-    if (changed) say(`You answered ${before ?? 'something else'} before. ${changed}`);
+    if (earlierProblem) say(`You answered ${earlier ?? 'something else'} before. ${earlierProblem}`);
     const typed = await ask(question, isSecret, terminal);
     if (!isSecret) answers.keep(question.name, question.remember ?? typed);
     return typed;
-
-    function fromScript(): string | undefined {
-      return isSecret && !terminal ? env[question.name.toUpperCase().replaceAll('-', '_')] : undefined;
-    }
   }
 
-  async function ask(question: Question, isSecret: boolean, at: Terminal): Promise<string> {
+  async function ask(question: Question, isSecret: boolean, screen: Terminal): Promise<string> {
     const { asks, help, example, initial } = question;
     if (help) say(help);
     const hint = initial === undefined ? example && `for example ${example}` : `Enter for ${initial}`;
     for (;;) {
-      const typed = unquoted(await readAnswer(at, `\n${asks}${hint ? ` (${hint})` : ''}: `, isSecret)) || initial || '';
-      const wrong = typed === '' ? 'Nothing was typed. Ctrl-C stops; what you have answered is kept.' : undefined;
-      const problem = wrong ?? (await question.check(typed, false));
+      const typed =
+        unquoted(await readAnswer(screen, `\n${asks}${hint ? ` (${hint})` : ''}: `, isSecret)) || initial || '';
+      const inputProblem =
+        typed === '' ? 'Nothing was typed. Ctrl-C stops; what you have answered is kept.' : undefined;
+      const problem = inputProblem ?? (await question.check(typed, false));
       if (problem === undefined) return typed;
       say(problem);
     }
   }
 
   async function choose<T>({ name, asks, from, initial }: Choice<T>): Promise<T> {
-    const found = given(name);
-    const flagged = typeof found === 'string' ? picked(found, from) : [];
-    if (flagged.length === 1) return flagged[0]!.value;
-    const usual = from.find(({ value }) => value === initial) ?? (from.length === 1 ? from[0] : undefined);
-    if (!terminal && found === undefined && usual) return usual.value;
-    const problem = found === undefined ? undefined : `there is no ${String(found)}`;
+    const value = flagValue(name);
+    const [fromFlag, ambiguous] = typeof value === 'string' ? matchingChoices(value, from) : [];
+    if (fromFlag && !ambiguous) return fromFlag.value;
+    const preselected = from.find(({ value }) => value === initial) ?? (from.length === 1 ? from[0] : undefined);
+    if (!terminal && value === undefined && preselected) return preselected.value;
+    const problem = value === undefined ? undefined : `there is no ${String(value)}`;
     const example = from[0]?.label ?? 'NAME';
     if (!terminal) return refuse(name, problem, { asks, example });
     if (problem) say(`--${name}: ${problem}`);
-    const before = found === undefined ? from.find(({ label }) => label === answers.get(name)) : undefined;
-    const chosen = before ?? (await pick({ name, asks, from, ...(usual ? { initial: usual.value } : {}) }, terminal));
-    if (before) say(`${asks} ${before.label}, as before`);
+    const earlier = value === undefined ? from.find(({ label }) => label === answers.get(name)) : undefined;
+    const chosen = earlier ?? (await pickFromList({ name, asks, from, initial: preselected?.value }, terminal));
+    if (earlier) say(`${asks} ${earlier.label}, as before`);
     answers.keep(name, chosen.label);
     return chosen.value;
   }
 
-  async function pick<T>({ asks, from, initial }: Choice<T>, at: Terminal): Promise<Choice<T>['from'][number]> {
-    const usual = from.findIndex(({ value }) => value === initial) + 1;
+  async function pickFromList<T>(
+    { asks, from, initial }: Choice<T>,
+    screen: Terminal,
+  ): Promise<Choice<T>['from'][number]> {
+    const preselected = from.findIndex(({ value }) => value === initial) + 1;
     let shown = from;
     for (;;) {
       const width = Math.max(...shown.map(({ label }) => label.length));
-      const rows = shown.slice(0, MOST).map(({ label, hint }) => {
-        const number = String(from.findIndex((one) => one.label === label) + 1).padStart(3);
+      const rows = shown.slice(0, MAX_ROWS).map(({ label, hint }) => {
+        const number = String(from.findIndex((choice) => choice.label === label) + 1).padStart(3);
         return `${number}  ${hint ? `${label.padEnd(width)}  ${hint}` : label}`;
       });
-      say(
-        [
-          '',
-          ...rows,
-          ...(shown.length > MOST ? [`     and ${shown.length - MOST} more: type a part of the name`] : []),
-        ].join('\n'),
-      );
-      const typed = (await readAnswer(at, `${asks} Number or name${usual ? ` (Enter for ${usual})` : ''}: `)).trim();
-      if (typed === '' && usual) return from[usual - 1]!;
-      const found = picked(typed, from);
-      if (found.length === 1) return found[0]!;
-      if (found.length === 0) say(`There is no ${typed || 'answer'} in this list.`);
-      shown = found.length === 0 ? from : found;
+      if (shown.length > MAX_ROWS) rows.push(`     and ${shown.length - MAX_ROWS} more: type a part of the name`);
+      say(['', ...rows].join('\n'));
+      const typed = (
+        await readAnswer(screen, `${asks} Number or name${preselected ? ` (Enter for ${preselected})` : ''}: `)
+      ).trim();
+      const defaultChoice = from[preselected - 1];
+      if (typed === '' && defaultChoice) return defaultChoice;
+      const matches = matchingChoices(typed, from);
+      const [first] = matches;
+      if (first && matches.length === 1) return first;
+      if (matches.length === 0) say(`There is no ${typed || 'answer'} in this list.`);
+      shown = matches.length === 0 ? from : matches;
     }
   }
 
@@ -112,11 +120,11 @@ export function openTalk({ flags, say, env, terminal, answers }: TalkOptions): T
     secret: (question) => answer(question, true),
     choose,
     async confirm({ name, asks, initial }) {
-      const found = given(name);
-      if (found !== undefined) return found === true || /^y/i.test(String(found));
+      const value = flagValue(name);
+      if (value !== undefined) return value === true || /^y/i.test(String(value));
       if (!terminal) return initial;
-      const before = answers.get(name);
-      if (before !== undefined) return before === 'yes';
+      const earlier = answers.get(name);
+      if (earlier !== undefined) return earlier === 'yes';
       for (;;) {
         const typed = (await readAnswer(terminal, `\n${asks} (${initial ? 'Y/n' : 'y/N'}): `)).trim();
         const isYes = typed === '' ? initial : /^y/i.test(typed);
@@ -138,19 +146,23 @@ const unquoted = (text: string): string =>
     .trim();
 
 /** Rows that fit on a screen with the question. */
-const MOST = 15;
+const MAX_ROWS = 15;
 
-/** By its number, its whole name, or a part that no other has. */
-function picked<T>(typed: string, from: Choice<T>['from']): Choice<T>['from'] {
-  const small = typed.trim().toLowerCase().replace(/^[#@]/, '');
-  const byNumber = /^\d{1,4}$/.test(small) ? from[Number(small) - 1] : undefined;
+/** A choice is meant by its number, its whole name, or a part of its name. */
+function matchingChoices<T>(typed: string, from: Choice<T>['from']): Choice<T>['from'] {
+  const needle = typed.trim().toLowerCase().replace(/^[#@]/, '');
+  const byNumber = /^\d{1,4}$/.test(needle) ? from[Number(needle) - 1] : undefined;
   if (byNumber) return [byNumber];
   const nameOf = ({ label }: { label: string }) => label.toLowerCase().replace(/^[#@]/, '');
-  const whole = from.filter((one) => nameOf(one) === small || String(one.value).toLowerCase() === small);
-  return small === '' || whole.length === 1 ? whole : from.filter((one) => nameOf(one).includes(small));
+  const exactMatches = from.filter(
+    (choice) => nameOf(choice) === needle || String(choice.value).toLowerCase() === needle,
+  );
+  return needle === '' || exactMatches.length === 1
+    ? exactMatches
+    : from.filter((choice) => nameOf(choice).includes(needle));
 }
 
-function contentOf(flag: string, file: string): string {
+function readSecretFile(flag: string, file: string): string {
   try {
     return readFileSync(file, 'utf8').trim();
   } catch (error) {
@@ -162,10 +174,16 @@ function contentOf(flag: string, file: string): string {
   }
 }
 
-function refuse(flag: string, wrong: string | undefined, { asks, example }: Pick<Question, 'asks' | 'example'>): never {
+function refuse(
+  flag: string,
+  inputProblem: string | undefined,
+  { asks, example }: Pick<Question, 'asks' | 'example'>,
+): never {
+  const why = inputProblem === undefined ? `--${flag} is missing: ${asks}` : `--${flag}: ${inputProblem}`;
+  const placeholder = flag.endsWith('-file') ? 'FILE' : (example ?? 'VALUE');
   return fail('bad-input', {
     what: 'The set-up is not finished',
-    why: wrong === undefined ? `--${flag} is missing: ${asks}` : `--${flag}: ${wrong}`,
-    next: `add --${flag} ${flag.endsWith('-file') ? 'FILE' : (example ?? 'VALUE')}, or type this at a terminal, which asks: ${howToCall('init')}`,
+    why,
+    next: `add --${flag} ${placeholder}, or type this at a terminal, which asks: ${howToCall('init')}`,
   });
 }

@@ -4,7 +4,7 @@ import { callPager, type Pager } from '../../incidents/pager-call.ts';
 import type { Draft, Talk } from './parts.ts';
 import { isSetUp } from './services.ts';
 
-/** Whether critical alerts should also reach a pager or phone, tried with a test alert. */
+/** Asks whether critical alerts should also reach a pager or phone, and tries the service with a test alert. */
 export async function wake(talk: Talk, draft: Draft): Promise<void> {
   if (draft.get(['pagers']) !== undefined) return;
   const isWanted = await talk.confirm({
@@ -23,27 +23,18 @@ Paste one of these. A test alert goes there at once.
   Gotify     https://your-server/message?token= and the token of an application
   other      an https:// address that takes a POST with JSON`,
     check: async (text) => {
-      const read = readPager(text);
-      if ('problem' in read) return read.problem;
-      const failed = await tryPager(read);
+      const target = readPager(text);
+      if ('problem' in target) return target.problem;
+      const failed = await sendTestAlert(target);
       return (
         failed &&
         `The test alert did not arrive: ${failed}. Check what you pasted, and that this machine may connect there.`
       );
     },
   });
-  const read = readPager(typed);
-  if ('problem' in read) throw new Error('a pager was taken without a look at it');
-  const key = Object.keys(read.fields).find((name) => typeof read.fields[name] === 'string');
-  draft.set(['pagers', 'phone'], {
-    url: key === undefined ? draft.secret('PAGER_URL', read.url) : read.url,
-    ...(Object.keys(read.fields).length > 0 && {
-      fields: {
-        ...read.fields,
-        ...(key === undefined ? {} : { [key]: draft.secret('PAGER_KEY', String(read.fields[key])) }),
-      },
-    }),
-  });
+  const target = readPager(typed);
+  if ('problem' in target) throw new Error('a pager was taken without a look at it');
+  draft.set(['pagers', 'phone'], pagerSettings(draft, target));
   const rang = await talk.confirm({ name: 'pager-rang', asks: 'The test alert was sent. Did it ring?', initial: true });
   const command = asText(draft.get(['slack', 'command']) ?? '/pve');
   const service = CHAT_SERVICES.findLast((name) => isSetUp(draft, name)) ?? 'slack';
@@ -54,15 +45,27 @@ Paste one of these. A test alert goes there at once.
     );
 }
 
-type Called = Pick<Pager, 'url' | 'fields'>;
+type PagerTarget = Pick<Pager, 'url' | 'fields'>;
 
-/** What people have at hand of their service: an address to subscribe to, a key, or a webhook. */
-export function readPager(text: string): Called | { readonly problem: string } {
+/** A field with text, such as a topic or a routing key, is the secret. Without one, the address itself is. */
+function pagerSettings(draft: Draft, { url, fields }: PagerTarget): Record<string, unknown> {
+  const secretField = Object.keys(fields).find((name) => typeof fields[name] === 'string');
+  if (secretField !== undefined) {
+    const secret = draft.secret('PAGER_KEY', String(fields[secretField]));
+    return { url, fields: { ...fields, [secretField]: secret } };
+  }
+  const secretUrl = draft.secret('PAGER_URL', url);
+  if (Object.keys(fields).length === 0) return { url: secretUrl };
+  return { url: secretUrl, fields: { ...fields } };
+}
+
+/** Reads what people have at hand from their service: an address to subscribe to, a key, or a webhook. */
+export function readPager(text: string): PagerTarget | { readonly problem: string } {
   if (/^[0-9a-z]{32}$/i.test(text))
     return { url: 'https://events.pagerduty.com/v2/enqueue', fields: { routing_key: text } };
   const url = URL.canParse(text) ? new URL(text) : undefined;
-  const isOwn = url?.protocol === 'http:' && /^(localhost|127\.\d+\.\d+\.\d+)$/.test(url.hostname);
-  if (!url || (url.protocol !== 'https:' && !isOwn))
+  const isLocalHttp = url?.protocol === 'http:' && /^(localhost|127\.\d+\.\d+\.\d+)$/.test(url.hostname);
+  if (!url || (url.protocol !== 'https:' && !isLocalHttp))
     return { problem: 'This is neither an address that begins with https:// nor an integration key of 32 characters.' };
   const [, topic] = /^\/([\w-]{1,64})$/.exec(url.pathname) ?? [];
   if (topic !== undefined && /(^|\.)ntfy\./.test(url.hostname))
@@ -75,8 +78,8 @@ export function readPager(text: string): Called | { readonly problem: string } {
   };
 }
 
-/** Rings, and is over at once. */
-async function tryPager(pager: Called): Promise<string | undefined> {
+/** Sends a test alert and resolves it at once. Returns why that failed, if it did. */
+async function sendTestAlert(pager: PagerTarget): Promise<string | undefined> {
   const page = {
     id: 'init-test',
     title: 'TEST ALERT of Bascule: nothing is wrong',

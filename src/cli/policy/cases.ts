@@ -10,7 +10,7 @@ import { fail } from '../../core/failure.ts';
 import { configuredServices, type Platform } from '../../core/platforms.ts';
 import { type Judge, needLine, type Resource, type Verdict } from '../../core/policy.ts';
 
-const oneGuest = z.strictObject({
+const guestSchema = z.strictObject({
   vmid: z.int().default(100),
   name: z.string().default(''),
   node: z.string().default(''),
@@ -20,12 +20,12 @@ const oneGuest = z.strictObject({
 });
 
 /** One case of a team's own tests for its policies: a question in their words, and the answer they count on. */
-const oneCase = z.strictObject({
+const caseSchema = z.strictObject({
   says: z.string().min(1).describe('What it shows, as a sentence.'),
   who: z.string().describe('A person of the config, a role, or nobody.'),
   asks: z.string().describe('A command such as ct stop, or an action such as approve.'),
   cluster: z.string().optional(),
-  guest: oneGuest.optional().describe('What it is about; the cluster as a whole without it.'),
+  guest: guestSchema.optional().describe('What it is about; the cluster as a whole without it.'),
   sizes: z
     .strictObject({ cores: z.int().optional(), memoryMiB: z.int().optional(), diskGiB: z.int().optional() })
     .optional()
@@ -36,7 +36,7 @@ const oneCase = z.strictObject({
       by: z.string(),
       asks: z.string(),
       person: z.string().default(''),
-      guests: z.array(oneGuest).default([]),
+      guests: z.array(guestSchema).default([]),
       risk: z.enum(['routine', 'disruptive', 'destructive']).optional(),
     })
     .optional()
@@ -56,7 +56,7 @@ const oneCase = z.strictObject({
   needs: z.array(z.string()).optional().describe('Exactly what is missing, as the card says it.'),
   by: z.string().optional().describe('A policy that must have decided.'),
 });
-type Case = z.output<typeof oneCase>;
+type Case = z.output<typeof caseSchema>;
 
 export interface Tested {
   readonly says: string;
@@ -75,74 +75,77 @@ export interface TestingParts {
 /** Runs the cases of one YAML file. Throws Failed when it is not one, or names what is not there. */
 export function testPolicies(text: string, file: string, parts: TestingParts): readonly Tested[] {
   const document = parseDocument(text, { logLevel: 'error' });
-  const bad = document.errors[0];
-  if (bad) return refuse(file, bad.message.split('\n')[0] ?? 'this is not YAML');
-  const read = z.array(oneCase).min(1).safeParse(document.toJS());
+  const syntaxError = document.errors[0];
+  if (syntaxError) return refuse(file, syntaxError.message.split('\n')[0] ?? 'this is not YAML');
+  const read = z.array(caseSchema).min(1).safeParse(document.toJS());
   if (!read.success) {
     const [issue] = read.error.issues;
     const at = issue?.path.map((part) => (typeof part === 'number' ? `case ${part + 1}` : String(part))).join(', ');
     return refuse(file, `${at ? `${at}: ` : ''}${issue?.message ?? 'it has an unknown form'}`);
   }
-  return read.data.map((one) => {
-    const wrong = against(one, answer(one, file, parts));
-    return { says: one.says, ...(wrong === undefined ? {} : { wrong }) };
+  return read.data.map((testCase) => {
+    const wrong = describeMismatch(testCase, answer(testCase, file, parts));
+    return { says: testCase.says, wrong };
   });
 }
 
-function answer(one: Case, file: string, parts: TestingParts): Verdict {
+function answer(testCase: Case, file: string, parts: TestingParts): Verdict {
   const { config, judge, roles, commands } = parts;
-  const cluster = one.cluster ?? Object.keys(config.clusters)[0] ?? '';
+  const cluster = testCase.cluster ?? Object.keys(config.clusters)[0] ?? '';
   const entry = config.clusters[cluster];
-  if (!entry)
-    return refuse(
-      file,
-      cluster ? `${one.says}: the config has no cluster ${cluster}` : `${one.says}: the config has no cluster`,
-    );
-  const now = DateTime.fromSQL(one.at, { zone: entry.zone });
-  if (!now.isValid) return refuse(file, `${one.says}: ${one.at} is not a time such as 2026-01-06 12:00`);
-  const somebody = (name: string) => {
-    const held = rolesInConfig(config, roles, name) ?? roles.get(name);
-    if (!held && name !== 'nobody')
-      return refuse(file, `${one.says}: ${name} is neither a person of the config nor a role`);
-    return { id: name, roles: held ?? [] };
+  if (!entry && !cluster) return refuse(file, `${testCase.says}: the config has no cluster`);
+  if (!entry) return refuse(file, `${testCase.says}: the config has no cluster ${cluster}`);
+  const now = DateTime.fromSQL(testCase.at, { zone: entry.zone });
+  if (!now.isValid) return refuse(file, `${testCase.says}: ${testCase.at} is not a time such as 2026-01-06 12:00`);
+  const findPerson = (name: string) => {
+    const heldRoles = rolesInConfig(config, roles, name) ?? roles.get(name);
+    if (!heldRoles && name !== 'nobody')
+      return refuse(file, `${testCase.says}: ${name} is neither a person of the config nor a role`);
+    return { id: name, roles: heldRoles ?? [] };
   };
-  const command = commands.find(({ name, action }) => name === one.asks || action === one.asks);
-  const { action, risk } = command ?? { action: one.asks, risk: 'control' };
-  const who = somebody(one.who);
-  const voters = one.approvedBy.map(somebody);
+  const command = commands.find(({ name, action }) => name === testCase.asks || action === testCase.asks);
+  const { action, risk } = command ?? { action: testCase.asks, risk: 'control' };
+  const who = findPerson(testCase.who);
+  const voters = testCase.approvedBy.map(findPerson);
   const approvals: Record<string, number> = {};
   for (const role of voters.flatMap((voter) => voter.roles)) approvals[role] = (approvals[role] ?? 0) + 1;
   const platform: Platform = configuredServices(config)[0] ?? 'web';
   const scene = {
     person: { ...who, name: who.id, accounts: {} },
-    place: { platform, channel: one.channel } as const,
+    place: { platform, channel: testCase.channel } as const,
     now: now.toMillis(),
     zone: entry.zone,
-    readonly: config.readonly || entry.readonly || one.given.includes('readonly'),
+    readonly: config.readonly || entry.readonly || testCase.given.includes('readonly'),
   };
   const given = Object.fromEntries(
-    one.given.filter((name) => name !== 'readonly').map((name) => [name, name === 'reason' ? 'because' : true]),
+    testCase.given.filter((name) => name !== 'readonly').map((name) => [name, name === 'reason' ? 'because' : true]),
   );
-  const asked = question(scene, action, risk, about(one, cluster, commands), {
+  const asked = question(scene, action, risk, resourceOf(testCase, cluster, commands), {
     ...circumstances(scene, risk),
-    riskCodes: one.risks,
-    sizes: one.sizes,
+    riskCodes: testCase.risks,
+    sizes: testCase.sizes,
     approvals,
     approvers: voters.length,
     ...given,
-    ...(one.given.includes('typed') ? { confirmed: true } : {}),
+    ...(testCase.given.includes('typed') ? { confirmed: true } : {}),
   });
-  const actions = effectsOf(one, action).map((name) => {
+  const actions = effectsOf(testCase, action).map((name) => {
     const effect = commands.find((command) => command.name === name)?.action ?? name.replace(' ', '.');
-    const its = judge.riskOf(effect);
-    if (its === 'routine' || its === 'disruptive' || its === 'destructive')
-      return { action: effect, risk: its } as const;
-    return refuse(file, `${one.says}: ${name} is no command that changes something`);
+    const effectRisk = judge.riskOf(effect);
+    if (effectRisk === 'routine' || effectRisk === 'disruptive' || effectRisk === 'destructive')
+      return { action: effect, risk: effectRisk } as const;
+    return refuse(file, `${testCase.says}: ${name} is no command that changes something`);
   });
   if (actions.length === 0) return judge.decide(asked);
-  const guest = { ...(one.guest ?? oneGuest.parse({})), cluster, type: 'lxc', actions, sizes: one.sizes } as const;
+  const guest = {
+    ...(testCase.guest ?? guestSchema.parse({})),
+    cluster,
+    type: 'lxc',
+    actions,
+    sizes: testCase.sizes,
+  } as const;
   const target = { kind: 'guest', id: String(guest.vmid), name: guest.name, vmid: guest.vmid } as const;
-  const plan = { cluster, target, guests: [guest], risks: one.risks.map((code) => ({ code, says: '' })) };
+  const plan = { cluster, target, guests: [guest], risks: testCase.risks.map((code) => ({ code, says: '' })) };
   return judge.decideAll(asked, aspectsOf(plan, { action, risk }, false)).verdict;
 }
 
@@ -158,9 +161,9 @@ const SUCCESSORS: Readonly<Record<string, string>> = {
   'strict.replaces': 'strict.destructive',
 };
 
-function about(one: Case, cluster: string, commands: TestingParts['commands']): Resource {
-  if (one.request) {
-    const { by: requester, asks, person, guests } = one.request;
+function resourceOf(testCase: Case, cluster: string, commands: TestingParts['commands']): Resource {
+  if (testCase.request) {
+    const { by: requester, asks, person, guests } = testCase.request;
     const { action = asks, risk = 'disruptive' } = commands.find(({ name }) => name === asks) ?? {};
     return {
       type: 'Request',
@@ -169,25 +172,27 @@ function about(one: Case, cluster: string, commands: TestingParts['commands']): 
       requester,
       command: asks,
       action,
-      risk: one.request.risk ?? risk,
+      risk: testCase.request.risk ?? risk,
       person,
       guests,
     };
   }
-  if (!one.guest) return { type: 'Cluster', cluster };
-  const { pool, ...guest } = one.guest;
-  return { type: 'Guest', cluster, ...guest, ...(pool === undefined ? {} : { pool }) };
+  if (!testCase.guest) return { type: 'Cluster', cluster };
+  return { type: 'Guest', cluster, ...testCase.guest };
 }
 
-function against(one: Case, { answer, needs, policies, why }: Verdict): string | undefined {
+function describeMismatch(testCase: Case, { answer, needs, policies, why }: Verdict): string | undefined {
   const got = { allowed: 'yes', denied: 'no', needs: 'needs' }[answer];
   const missing = needs.map((need) => needLine(need));
-  const told = `${got}${missing.length > 0 ? ` (${missing.join('; ')})` : why ? ` (${why})` : ''} [${policies.join(', ')}]`;
-  if (got !== one.expect) return `expected ${one.expect}, got ${told}`;
-  if (one.needs && [...one.needs].sort().join('\n') !== [...missing].sort().join('\n'))
-    return `expected to need ${one.needs.join('; ')}, got ${told}`;
-  if (one.by !== undefined && !policies.includes(SUCCESSORS[one.by] ?? one.by))
-    return `expected ${one.by} to decide, got ${told}`;
+  let detail = '';
+  if (missing.length > 0) detail = ` (${missing.join('; ')})`;
+  else if (why) detail = ` (${why})`;
+  const actual = `${got}${detail} [${policies.join(', ')}]`;
+  if (got !== testCase.expect) return `expected ${testCase.expect}, got ${actual}`;
+  if (testCase.needs && [...testCase.needs].sort().join('\n') !== [...missing].sort().join('\n'))
+    return `expected to need ${testCase.needs.join('; ')}, got ${actual}`;
+  if (testCase.by !== undefined && !policies.includes(SUCCESSORS[testCase.by] ?? testCase.by))
+    return `expected ${testCase.by} to decide, got ${actual}`;
   return undefined;
 }
 

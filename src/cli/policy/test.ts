@@ -16,18 +16,20 @@ import { testPolicies } from './cases.ts';
 export async function runPolicyTests(files: readonly string[], options: OptionValues): Promise<0 | 1> {
   const config = readConfig(options.config, process.env, 'none');
   const parts = { config, judge: judgeFor(config), roles: expandRoles(roleTable(config)), commands };
-  const tested = (files.length > 0 ? files : ownTests(config)).flatMap((file) => testPolicies(read(file), file, parts));
-  const failed = tested.filter(({ wrong }) => wrong !== undefined).length;
+  const results = (files.length > 0 ? files : findTestFiles(config)).flatMap((file) =>
+    testPolicies(readTestFile(file), file, parts),
+  );
+  const failed = results.filter(({ wrong }) => wrong !== undefined).length;
   print(
     [
-      ...tested.map(({ says, wrong }) => (wrong === undefined ? `ok     ${says}` : `FAILED ${says}\n       ${wrong}`)),
-      `${tested.length - failed} passed, ${failed} failed`,
+      ...results.map(({ says, wrong }) => (wrong === undefined ? `ok     ${says}` : `FAILED ${says}\n       ${wrong}`)),
+      `${results.length - failed} passed, ${failed} failed`,
     ].join('\n'),
   );
   return failed === 0 ? 0 : 1;
 }
 
-function read(file: string): string {
+function readTestFile(file: string): string {
   try {
     return readFileSync(file, 'utf8');
   } catch (error) {
@@ -39,7 +41,7 @@ function read(file: string): string {
   }
 }
 
-function ownTests({ policy }: Config): readonly string[] {
+function findTestFiles({ policy }: Config): readonly string[] {
   const { directory } = policy;
   const found = directory === undefined ? [] : readdirSync(directory).filter((name) => name.endsWith('.test.yaml'));
   if (directory !== undefined && found.length > 0) return found.sort().map((name) => join(directory, name));

@@ -28,9 +28,9 @@ import { NOT_BEGUN, noBot, watch } from './watch.ts';
 const EXIT_CODES: Readonly<Record<Verdict, number>> = { passed: 0, failed: 1, incomplete: 1, skipped: 2 };
 
 export async function selftest(options: OptionValues): Promise<number> {
-  if (options.demo) return inDemo(options);
+  if (options.demo) return runInDemo(options);
   const config = readConfig(options.config);
-  const wish = wishOf(options, config);
+  const wish = readRequest(options, config);
   if (options['dry-run']) return dryRun(wish, config);
   if (places(config, wish.cluster).length === 0)
     fail('bad-input', {
@@ -48,13 +48,13 @@ export async function selftest(options: OptionValues): Promise<number> {
   }
 }
 
-async function inDemo(options: OptionValues): Promise<number> {
+async function runInDemo(options: OptionValues): Promise<number> {
   const { config, stop, store, url } = await (await import('../demo.ts')).startDemo({
     pve: pveOf(options.pve),
     speed: 5,
   });
   try {
-    const wish = wishOf(options, config);
+    const wish = readRequest(options, config);
     if (options['dry-run']) return await dryRun(wish, config);
     print(`The chat of the demo: ${url}
 As Alice, press Start. Then confirm each request that asks her; some want the container’s number typed.
@@ -65,7 +65,7 @@ As Oscar, approve each request that waits for an approval.`);
   }
 }
 
-function wishOf(options: OptionValues, config: Config): Wish {
+function readRequest(options: OptionValues, config: Config): Wish {
   const { node, storage, template, 'backup-storage': backupStorage } = options;
   const cluster = oneCluster(config, options.cluster, NOT_BEGUN).name;
   const wish = wishSchema.safeParse({ id: newId(), cluster, node, storage, backupStorage, template, at: 0 });
@@ -102,19 +102,19 @@ async function dryRun(wish: Wish, given: Config): Promise<number> {
   }
   const would = site.skips.create ? 'would try nothing.' : 'would do this:';
   const lines = [`A selftest on cluster ${site.cluster} ${would}`, ...planLines(site), 'Nothing was changed.'];
-  sayer(config, site.cluster)(lines.join('\n'));
+  makePrinter(config, site.cluster)(lines.join('\n'));
   return site.skips.create ? EXIT_CODES.skipped : 0;
 }
 
 /** Some of these texts are a node's own, and must not steer the terminal. */
-function sayer(config: Config, cluster: string): (text: string) => void {
+function makePrinter(config: Config, cluster: string): (text: string) => void {
   const root = rootOf(places(config, cluster)[0] ?? { platform: 'slack' }, config);
   return (text) => print(visibleBlock(withRoot(text, root)));
 }
 
 async function run(wish: Wish, line: TerminalLine, config: Config, options: OptionValues): Promise<number> {
-  const say = sayer(config, wish.cluster);
-  const progress = await watch(wish, { line, clock, say, interrupted: onInterrupt(), isDemo: options.demo });
+  const say = makePrinter(config, wish.cluster);
+  const progress = await watch(wish, { line, clock, say, interrupted: listenForInterrupt(), isDemo: options.demo });
   const report = reportOf(progress, config);
   print(`\n${report}\n`);
   if (progress.onlyRemoves && progress.left.length === 0) print('For a new selftest, run this again.');
@@ -128,10 +128,10 @@ async function run(wish: Wish, line: TerminalLine, config: Config, options: Opti
   return EXIT_CODES[verdictOf(progress)];
 }
 
-/** npm passes a Ctrl-C on that has come already, so a second one counts only after a while. Milliseconds. */
-const SAME_PRESS = 1000;
+/** npm forwards a Ctrl-C that has arrived already, so a second one counts only after a while. */
+const SAME_PRESS_MS = 1000;
 
-function onInterrupt(): AbortSignal {
+function listenForInterrupt(): AbortSignal {
   const interrupted = new AbortController();
   let firstAt = 0;
   const interrupt = () => {
@@ -139,7 +139,7 @@ function onInterrupt(): AbortSignal {
       firstAt = clock.now();
       interrupted.abort();
       print('\nInterrupted. What was made is removed now; Ctrl-C again leaves that to the bot and the chat.');
-    } else if (clock.now() - firstAt > SAME_PRESS) process.exit(EXIT_CODES.incomplete);
+    } else if (clock.now() - firstAt > SAME_PRESS_MS) process.exit(EXIT_CODES.incomplete);
   };
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, interrupt);
   return interrupted.signal;

@@ -1,6 +1,7 @@
 import about from '../../../package.json' with { type: 'json' };
 import type { Config } from '../../config/schema.ts';
 import { duration } from '../../core/text/format.ts';
+import { toSeconds } from '../../core/time-units.ts';
 import {
   CAUSES,
   LEFTOVERS,
@@ -32,8 +33,10 @@ export function reportOf(progress: Progress, { policy, store }: Pick<Config, 'po
   const { left, removals, results, site, sponsor } = progress;
   const { facts } = site;
   const rows = [
-    ...STEP_NAMES.flatMap((step) => (results[step] ? [row(STEPS[step], results[step])] : [])),
-    ...removals.map((one) => row(`remove${one.removes ? ` ${one.removes}` : ''}: ${one.order.command}`, one)),
+    ...STEP_NAMES.flatMap((step) => (results[step] ? [resultRow(STEPS[step], results[step])] : [])),
+    ...removals.map((removal) =>
+      resultRow(`remove${removal.removes ? ` ${removal.removes}` : ''}: ${removal.order.command}`, removal),
+    ),
   ];
   return [
     `Bascule selftest ${VERDICTS[verdictOf(progress)]}: ${tally(progress)}`,
@@ -47,23 +50,24 @@ export function reportOf(progress: Progress, { policy, store }: Pick<Config, 'po
     `Store:          ${'url' in store ? 'PostgreSQL' : 'SQLite'}`,
     `Policies:       ${policy.preset}${policy.directory ? ', and the site’s own' : ''}`,
     '',
-    columns(['Step', 'Outcome', 'Approval took', 'Run took', 'Cause']),
+    alignColumns(['Step', 'Outcome', 'Approval took', 'Run took', 'Cause']),
     ...rows,
     '',
     `Still there: ${left.map(({ kind }) => LEFTOVERS[kind]).join('; ') || 'nothing'}`,
   ].join('\n');
 }
 
-function row(step: string, result: Result): string {
+function resultRow(step: string, result: Result): string {
   const { ms, obstacle, waitedMs } = result;
-  const time = (part: number) => (ms === 0 ? '-' : duration(Math.round(Math.max(0, part) / 1000)));
-  const cause = obstacle ? `${CAUSES[obstacle.cause][1]}${obstacle.code ? ` (${obstacle.code})` : ''}` : '';
-  return columns([step, outcomeOf(result), time(waitedMs), time(ms - waitedMs), cause]);
+  const formatDuration = (partMs: number) => (ms === 0 ? '-' : duration(Math.round(toSeconds(Math.max(0, partMs)))));
+  let cause = obstacle ? CAUSES[obstacle.cause][1] : '';
+  if (obstacle?.code) cause += ` (${obstacle.code})`;
+  return alignColumns([step, outcomeOf(result), formatDuration(waitedMs), formatDuration(ms - waitedMs), cause]);
 }
 
 const WIDTHS = [29, 10, 14, 11];
 
-const columns = (cells: readonly string[]): string =>
+const alignColumns = (cells: readonly string[]): string =>
   cells
     .map((cell, n) => cell.padEnd(WIDTHS[n] ?? 0))
     .join(' ')

@@ -13,16 +13,16 @@ export interface Terminal {
   readonly say: (text: string) => void;
   /** Ctrl-C. */
   readonly interrupted: AbortSignal;
-  /** Bot and cluster end with this terminal. */
+  /** In the demo, the bot and its cluster end with this terminal. */
   readonly isDemo?: boolean;
 }
 
 export const NOT_BEGUN = 'The selftest did not begin';
 
-/** Milliseconds between two looks, and after which a bot or another terminal counts as silent. */
-const PACE = 500;
-const BOT_SILENT = 25_000;
-const TERMINAL_SILENT = 3000;
+/** The store is polled at this pace. After the other two times, a bot or another terminal counts as gone. */
+const POLL_MS = 500;
+const BOT_SILENT_MS = 25_000;
+const TERMINAL_SILENT_MS = 3000;
 
 export function noBot(why: string): never {
   return fail('unavailable', {
@@ -36,48 +36,48 @@ export function noBot(why: string): never {
 export async function watch(wish: Omit<Wish, 'at'>, terminal: Terminal): Promise<Progress> {
   const { clock, interrupted, line } = terminal;
   if ((await line.setting('leading')) !== 'yes') noBot('the bot does not run');
-  await beAlone(terminal);
+  await assertNoOtherSelftest(terminal);
   const first = await readProgress(line);
   const screen = new Screen(terminal);
-  let heard = { text: await line.setting(HEARD), at: clock.now() };
+  let lastHeartbeat = { text: await line.setting(HEARD), at: clock.now() };
   for (;;) {
     const stop = interrupted.aborted;
     await line.wish(JSON.stringify({ ...wish, at: clock.now(), stop } satisfies Wish));
     const [progress, text] = [await readProgress(line), await line.setting(HEARD)];
-    if (text !== heard.text) heard = { text, at: clock.now() };
-    const isSilent = clock.now() - heard.at > BOT_SILENT;
+    if (text !== lastHeartbeat.text) lastHeartbeat = { text, at: clock.now() };
+    const isSilent = clock.now() - lastHeartbeat.at > BOT_SILENT_MS;
     if (progress?.id === wish.id) {
       screen.show(progress, isSilent);
       if (progress.phase === 'ended') return line.wish('').then(() => progress);
     } else {
-      if (progress && progress.id !== first?.id) runsAlready();
+      if (progress && progress.id !== first?.id) refuseSecondSelftest();
       if (interrupted.aborted) fail('conflict', { what: NOT_BEGUN, why: 'it was interrupted', next: 'run it again' });
       if (isSilent)
         await line.wish('').then(() => noBot('the bot does not answer: it does not run, or is an older version'));
-      screen.wait(beforeOwn(progress));
+      screen.wait(describeWait(progress));
     }
     // Ctrl-C cuts the wait short, so that the bot hears of it at once.
-    await clock.wait(PACE, stop ? undefined : interrupted);
+    await clock.wait(POLL_MS, stop ? undefined : interrupted);
   }
 }
 
-function beforeOwn(earlier: Progress | undefined): string {
+function describeWait(earlier: Progress | undefined): string {
   if (!earlier || earlier.phase === 'ended') return 'Waiting for the bot to look at the cluster';
   return `An earlier selftest lost its terminal, and removes what it made first. ${earlier.waiting}`;
 }
 
 /** A terminal that was killed has left its wish too, but writes it no more. */
-async function beAlone({ clock, line, say }: Terminal): Promise<void> {
+async function assertNoOtherSelftest({ clock, line, say }: Terminal): Promise<void> {
   const other = readWish(await line.wished());
   if (!other) return;
   say('Waiting to see whether another selftest runs');
-  for (const began = clock.now(); clock.now() - began < TERMINAL_SILENT; await clock.wait(PACE)) {
+  for (const began = clock.now(); clock.now() - began < TERMINAL_SILENT_MS; await clock.wait(POLL_MS)) {
     const now = readWish(await line.wished());
-    if (now && now.at !== other.at) runsAlready();
+    if (now && now.at !== other.at) refuseSecondSelftest();
   }
 }
 
-function runsAlready(): never {
+function refuseSecondSelftest(): never {
   return fail('conflict', {
     what: NOT_BEGUN,
     why: 'another selftest is running',
@@ -106,17 +106,13 @@ class Screen {
     for (const result of results.slice(this.#results)) this.#say(result);
     this.#results = results.length;
     if (progress.phase === 'ended') this.#say(['', ...this.#lastLines(progress)].join('\n'));
-    else
-      this.wait(
-        isBotSilent
-          ? 'Waiting for the bot, which does not answer. Start it: it then goes on from here'
-          : progress.waiting,
-      );
+    else if (isBotSilent) this.wait('Waiting for the bot, which does not answer. Start it: it then goes on from here');
+    else this.wait(progress.waiting);
   }
 
   #lastLines(progress: Progress): readonly string[] {
     if (!this.#isDemo || progress.left.length === 0) return leftLines(progress);
-    const left = progress.left.map((one) => ({ ...one, lines: [] }));
+    const left = progress.left.map((leftover) => ({ ...leftover, lines: [] }));
     return [
       ...leftLines({ ...progress, left }),
       'The demo ends now, and its cluster with it: you need to remove nothing.',

@@ -11,25 +11,25 @@ import { oneCluster } from './cluster.ts';
 /** `bascule setup node`: prints, or with --ansible writes, what makes SSH access to a node. Touches no node. */
 export function setupNode(options: OptionValues): void {
   // Without a file of its own the public key is the other half of the configured one.
-  const needed = options['public-key'] === undefined ? 'all' : 'none';
-  const { name, entry } = oneCluster(readConfig(options.config, process.env, needed), options.cluster);
+  const requiredSecrets = options['public-key'] === undefined ? 'all' : 'none';
+  const { name, entry } = oneCluster(readConfig(options.config, process.env, requiredSecrets), options.cluster);
   const { shell, house } = entry;
-  const made = nodeSetup({
-    publicKey: publicKey(name, shell?.key, options['public-key']),
-    ...(shell ? { account: shell.user } : {}),
-    ...(house.ssh.jump ? { jump: house.ssh.jump.account } : {}),
+  const setup = nodeSetup({
+    publicKey: readPublicKey(name, shell?.key, options['public-key']),
+    account: shell?.user,
+    jump: house.ssh.jump?.account,
     vmids: options.vmids?.split(',') ?? ['100-999999999'],
     verbs: nodeVerbs(),
     sudo: house.ssh.sudo,
-    ...(options.binds ? { binds: options.binds.split(',') } : {}),
-    ...(options.from ? { from: options.from.split(',') } : {}),
+    binds: options.binds?.split(','),
+    from: options.from?.split(','),
   });
-  if (options.script) return void process.stdout.write(made.script);
-  if (options.ansible === undefined) print(setupText(made));
-  else for (const path of writeRole(made, options.ansible)) print(`wrote ${path}`);
+  if (options.script) return void process.stdout.write(setup.script);
+  if (options.ansible === undefined) print(setupText(setup));
+  else for (const path of writeRole(setup, options.ansible)) print(`wrote ${path}`);
 }
 
-function publicKey(cluster: string, key: string | undefined, file: string | undefined): string {
+function readPublicKey(cluster: string, key: string | undefined, file: string | undefined): string {
   if (file !== undefined && existsSync(file)) return readFileSync(file, 'utf8');
   if (file === undefined && key !== undefined) return publicKeyOf(key);
   return fail('bad-input', {

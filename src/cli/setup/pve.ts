@@ -18,13 +18,13 @@ export function setupPve(options: OptionValues): void {
   const reachable = publicUrl !== undefined || !/^(127\.|0\.0\.0\.0$|::1?$|localhost$)/.test(host);
   const major = Number(pveOf(options.pve).split('.')[0]);
   const hasSecret = entry.watch.hookSecret !== undefined;
-  const changes = config.readonly && !options.for ? [] : changing(options.for);
+  const changes = config.readonly && !options.for ? [] : commandsNeedingPrivileges(options.for);
   const replicates = entry.house.ct.replicateTo.length > 0;
   print(pveSetupText({ cluster: name, url, hasSecret, reachable, changes, major, replicates }));
 }
 
-/** Commands with rights of their own: all, or those that were named, also by their noun alone. */
-function changing(named: readonly string[] | undefined): readonly Command[] {
+/** Lists the commands that need privileges of their own: all, or those named in full or by their noun. */
+function commandsNeedingPrivileges(named: readonly string[] | undefined): readonly Command[] {
   const isNamed = (command: Command, word: string) =>
     [command.name, shownName(command)].some((name) => name === word || name.startsWith(`${word} `));
   const unknown = named?.find((word) => !commands.some((command) => isNamed(command, word)));
