@@ -25,7 +25,8 @@ const octets = (content: Uint8Array) => der(0x04, content);
 /** Years have two digits until 2049, and four from then on (RFC 5280, 4.1.2.5). */
 function derTime(at: number): Buffer {
   const digits = new Date(at).toISOString().replace(/[-:T]|\.\d+/g, '');
-  return at < Date.UTC(2050, 0) ? der(0x17, Buffer.from(digits.slice(2))) : der(0x18, Buffer.from(digits));
+  if (at < Date.UTC(2050, 0)) return der(0x17, Buffer.from(digits.slice(2)));
+  return der(0x18, Buffer.from(digits));
 }
 
 const ecdsaWithSha256 = sequence(oid('2a8648ce3d040302'));

@@ -90,9 +90,8 @@ export async function startGithub(host = '127.0.0.1'): Promise<SimulatedGithub> 
     if (github.down) return textAnswer(503, 'Unicorn!');
     if (request.method !== 'GET') return jsonAnswer(404, NOT_FOUND);
     const clientEtag = request.headers['if-none-match'];
-    return url.pathname.startsWith(`${API_PATH}/`)
-      ? answerApi(accounts, url, clientEtag)
-      : answerPage(accounts, url.pathname);
+    if (url.pathname.startsWith(`${API_PATH}/`)) return answerApi(accounts, url, clientEtag);
+    return answerPage(accounts, url.pathname);
   };
 
   const server = createServer((request, response) => {

@@ -204,7 +204,8 @@ function parseKey(key: string): ssh2.ParsedKey {
 function parseRequest(input: Buffer): SeenCall['request'] {
   try {
     const value: unknown = JSON.parse(framed(input).text.toString('utf8'));
-    return value !== null && typeof value === 'object' && !Array.isArray(value) ? value : undefined;
+    if (value === null || typeof value !== 'object' || Array.isArray(value)) return undefined;
+    return value;
   } catch {
     return undefined; // The node program reports what is wrong with the request.
   }

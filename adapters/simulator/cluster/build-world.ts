@@ -4,7 +4,7 @@ import { macAddress, networkText } from '../api/lxc-create.ts';
 import { builtInRoles } from '../api/roles.ts';
 import { seconds } from './clock.ts';
 import type { ClusterState, Guest, HaService, NodeState, ReplicationJob, Storage, Volume } from './state.ts';
-import type { Clock, GuestSpec, NodeSpec, Pve, TokenSpec, UserSpec, WorldSpec } from './types.ts';
+import type { Clock, GuestSpec, NodeSpec, Pve, StorageSpec, TokenSpec, UserSpec, WorldSpec } from './types.ts';
 import { World } from './world.ts';
 
 const GIB = 1024 ** 3;
@@ -20,7 +20,7 @@ export function buildWorld(spec: WorldSpec, pve: Pve, clock: Clock): World {
     shared: each.shared ?? false,
     total: each.total ?? 500 * GIB,
     used: each.used ?? 0,
-    path: each.path ?? (each.type === 'dir' || each.type === 'nfs' ? `/mnt/pve/${each.id}` : undefined),
+    path: each.path ?? defaultPath(each),
   }));
   const volumes: Volume[] = [];
   const state = buildState(spec, pve, storages);
@@ -297,4 +297,9 @@ function guestConfig(spec: GuestSpec, kind: Guest['kind'], root: Volume, clock: 
     smbios1: `uuid=${randomUUID()}`,
     vmgenid: randomUUID(),
   };
+}
+
+function defaultPath({ id, type }: StorageSpec): string | undefined {
+  if (type !== 'dir' && type !== 'nfs') return undefined;
+  return `/mnt/pve/${id}`;
 }

@@ -4,12 +4,13 @@ import { startGuest, stopGuest } from '../api/power.ts';
 import { fencingNotice } from '../notifications/fencing.ts';
 import { seconds } from './clock.ts';
 import type { Effects } from './faults.ts';
+import { allowedNodes } from './ha-rules.ts';
 import { takeOrders } from './maintenance.ts';
 import { migrateGuest } from './migration.ts';
 import { startAll } from './shutdown.ts';
 import type { Guest, HaResource, HaService, NodeState } from './state.ts';
 import type { Tasks, TaskWork } from './tasks.ts';
-import { haltGuest, sidOf, type World } from './world.ts';
+import { guestTaskType, haltGuest, sidOf, type World } from './world.ts';
 
 /**
  * The HA manager, on a faster clock: every time constant of Proxmox is divided by `speed`. It fences a node that
@@ -292,9 +293,11 @@ export class HaManager {
       delete service.target;
     };
     const options = { target, online: !isContainer && guest.running, withLocalDisks: true };
-    const copy = () =>
-      task(isContainer ? 'vzmigrate' : 'qmigrate', (run) => migrateGuest(context, guest, options, run), end);
-    const copyIfOff = () => (guest.running ? end() : copy());
+    const copy = () => task(guestTaskType(guest, 'migrate'), (run) => migrateGuest(context, guest, options, run), end);
+    const copyIfOff = () => {
+      if (guest.running) end();
+      else copy();
+    };
     if (isContainer && guest.running)
       task('vzshutdown', (run) => stopGuest(context, guest, run, 'shutdown'), copyIfOff);
     else copy();
@@ -304,7 +307,7 @@ export class HaManager {
   #startOrStop(guest: Guest, verb: 'start' | 'stop', line: string, service?: HaService, resource?: HaResource): void {
     const sid = sidOf(guest);
     this.#busy.add(sid);
-    const type = `${guest.kind === 'lxc' ? 'vz' : 'qm'}${verb}`;
+    const type = guestTaskType(guest, verb);
     const context = { world: this.#world, tasks: this.#tasks, effects: this.#effects, by: 'root@pam' };
     this.#tasks.start({ node: guest.node, type, id: String(guest.vmid) }, async (run) => {
       run.log(line);
@@ -381,22 +384,4 @@ export class HaManager {
           (priorities.nodes.get(b) ?? -1) - (priorities.nodes.get(a) ?? -1) || load(a) - load(b) || (a < b ? -1 : 1),
       )[0];
   }
-}
-
-/** Where a resource may run, with priorities, from its rule (9) or group (8). */
-function allowedNodes(world: World, resource: HaResource): { nodes: Map<string, number>; strict: boolean } {
-  const { rules, groups } = world.state.ha;
-  const rule = [...rules.values()].find(
-    (entry) => entry.type === 'node-affinity' && !entry.disable && entry.resources.split(',').includes(resource.sid),
-  );
-  const group = resource.group === undefined ? undefined : groups.get(resource.group);
-  const text = rule?.nodes ?? group?.nodes ?? '';
-  const nodes = text
-    .split(',')
-    .filter(Boolean)
-    .map((entry): [string, number] => {
-      const [name = '', priority = '0'] = entry.split(':');
-      return [name, Number(priority)];
-    });
-  return { nodes: new Map(nodes), strict: Boolean(rule ? rule.strict : group?.restricted) };
 }

@@ -6,7 +6,9 @@ import type { World } from './world.ts';
 /** What a guest needs of the node on which it starts (pve-container 6.1 and qemu-server 9.2, source). */
 
 const settingsMatching = ({ config }: Guest, keys: RegExp): [string, string][] =>
-  Object.entries(config).flatMap(([key, value]) => (keys.test(key) ? [[key, String(value)]] : []));
+  Object.entries(config)
+    .filter(([key]) => keys.test(key))
+    .map(([key, value]) => [key, String(value)]);
 
 /** Devices and folders of its node that a VM has. `mapping` is the name under which other nodes may have them too. */
 export function devicesOf(guest: Guest): { key: string; mapping?: string }[] {
@@ -27,7 +29,8 @@ export const unmappedOn = ({ state }: World, guest: Guest, node: string): string
 /** Throws the error that would end the guest's start on that node. A live migration reads no cloud-init file. */
 export function checkNeeds(world: World, guest: Guest, node: string, isLiveMigration = false): void {
   const { bridges, cores } = world.node(node);
-  for (const [, line] of settingsMatching(guest, isLiveMigration ? /^hookscript$/ : /^(hookscript|cicustom)$/)) {
+  const scriptKeys = isLiveMigration ? /^hookscript$/ : /^(hookscript|cicustom)$/;
+  for (const [, line] of settingsMatching(guest, scriptKeys)) {
     const exists = (volid: string) =>
       world.volumes.some((volume) => volume.volid === volid && (volume.node ?? node) === node);
     const missing = line.match(/[\w.-]+:snippets\/[^,]+/g)?.find((volid) => !exists(volid));

@@ -81,7 +81,8 @@ export class Access {
     const pool = vmid && [...state.pools.values()].find((each) => each.vms.includes(Number(vmid)));
     if (!pool) return roles;
     const inherited = rolesAt(state.acl, ugid, `/pool/${pool.id}`);
-    return inherited.has('NoAccess') ? inherited : new Map([...inherited, ...roles]);
+    if (inherited.has('NoAccess')) return inherited;
+    return new Map([...inherited, ...roles]);
   }
 }
 
@@ -93,7 +94,8 @@ function rolesAt(acl: Acl[], ugid: string, path: string): Map<string, boolean> {
     const entries = ownEntries.filter((entry) => entry.path === prefix && (prefix === path || entry.propagate));
     if (entries.length > 0) roles = new Map(entries.map((entry) => [entry.role, entry.propagate]));
   }
-  return roles.has('NoAccess') ? new Map([['NoAccess', true]]) : roles;
+  if (roles.has('NoAccess')) return new Map([['NoAccess', true]]);
+  return roles;
 }
 
 function prefixes(path: string): string[] {

@@ -45,7 +45,8 @@ export function countVotes(
   const qdeviceVotes = qdevice ? (qdevice.votes ?? 1) : 0;
   const expected = expectedOverride ?? sumVotes(all) + qdeviceVotes;
   const votedFor = qdevice?.connected ? qdeviceSide(all) : undefined;
-  const present = sumVotes(side) + (side.length > 0 && side[0]?.side === votedFor ? qdeviceVotes : 0);
+  let present = sumVotes(side);
+  if (side.length > 0 && side[0]?.side === votedFor) present += qdeviceVotes;
   const needed = Math.floor(expected / 2) + 1;
   return { expected, present, needed, quorate: present >= needed };
 }

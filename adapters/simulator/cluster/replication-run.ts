@@ -32,7 +32,8 @@ function commonSnapshot(
   const sentSnapshots = guest.snapshots.filter(({ snaptime }) => sent === undefined || snaptime <= sent);
   const newest = sentSnapshots.find(({ name }) => name === guest.parent) ?? sentSnapshots.at(-1);
   if (newest) return newest.name;
-  return state.lostBase || sent === undefined ? undefined : snapshotName(job, sent);
+  if (state.lostBase || sent === undefined) return undefined;
+  return snapshotName(job, sent);
 }
 
 /** Sends the guest's volumes to the job's target, or throws Proxmox's error. */
@@ -49,10 +50,9 @@ export function sendVolumes(world: World, job: ReplicationJob, run: ReplicationR
     source: world.volumes.find((volume) => volume.volid === volid && volume.node === node.name) as Volume,
     copy: world.volumes.find((volume) => volume.volid === volid && volume.node === job.target),
   }));
-  const bases = new Map(
-    pairs.flatMap(({ volid, source, copy }) => (copy ? [[volid, commonSnapshot(job, run, source, copy)]] : [])),
-  );
-  const withoutBase = [...bases].flatMap(([volid, base]) => (base === undefined ? [volid] : []));
+  const bases = new Map<string, string | undefined>();
+  for (const { volid, source, copy } of pairs) if (copy) bases.set(volid, commonSnapshot(job, run, source, copy));
+  const withoutBase = [...bases.keys()].filter((volid) => bases.get(volid) === undefined);
   if (withoutBase.length > 0)
     throw new Error(
       `No common base snapshot on volume(s) ${withoutBase.join(',')}\nPlease remove the problematic volume(s) from the replication target or delete and re-create the whole job ${job.id}`,
@@ -62,11 +62,14 @@ export function sendVolumes(world: World, job: ReplicationJob, run: ReplicationR
   if (frozen) log('freeze guest filesystem');
   for (const volid of volumes) log(`create snapshot '${snapshot}' on ${volid}`);
   if (frozen) log('thaw guest filesystem');
-  log(`using secure transmission, rate limit: ${job.rate === undefined ? 'none' : `${job.rate} MByte/s`}`);
+  const rateLimit = job.rate === undefined ? 'none' : `${job.rate} MByte/s`;
+  log(`using secure transmission, rate limit: ${rateLimit}`);
   for (const { volid, source, copy } of pairs) {
     const base = bases.get(volid);
-    log(base ? `incremental sync '${volid}' (${base} => ${snapshot})` : `full sync '${volid}' (${snapshot})`);
-    assertStreamFits(world, job, { volid, snapshot, base, bytes: copy ? source.used - copy.used : source.used, log });
+    if (base) log(`incremental sync '${volid}' (${base} => ${snapshot})`);
+    else log(`full sync '${volid}' (${snapshot})`);
+    const bytes = copy ? source.used - copy.used : source.used;
+    assertStreamFits(world, job, { volid, snapshot, base, bytes, log });
     if (copy) Object.assign(copy, { used: source.used, size: source.size, sent: started });
     else world.volumes.push({ ...source, node: job.target, sent: started });
     log(`successfully imported '${volid}'`);

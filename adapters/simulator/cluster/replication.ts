@@ -66,7 +66,8 @@ export function nextSync(job: ReplicationJob, state: ReplicationState, targetOnl
     return state.lastTry + state.failCount * 5 * MINUTE;
   }
   const schedule = parseSchedule(job.schedule ?? '*/15');
-  return schedule ? nextRun(schedule, state.lastTry, zone) : 0;
+  if (!schedule) return 0;
+  return nextRun(schedule, state.lastTry, zone);
 }
 
 export class ReplicationScheduler {
@@ -176,7 +177,7 @@ export class ReplicationScheduler {
     state.log = [];
     const log = (line: string) => state.log.push(`${localTime(world)} ${job.id}: ${line}`);
     log('start replication job');
-    log(`guest => ${kindLabel(guest)} ${guest.vmid}, running => ${guest.running ? 1 : 0}`);
+    log(`guest => ${kindLabel(guest)} ${guest.vmid}, running => ${Number(guest.running)}`);
     return log;
   }
 

@@ -93,9 +93,13 @@ export function parseSchedule(text: string): Schedule | undefined {
   }
   const parts = time.split(':');
   if (parts.length > 3) return undefined;
-  const hours = parts.length > 1 ? parseField(parts[0] as string, 0, 23) : schedule.hours;
-  const minutes = parseField((parts.length > 1 ? parts[1] : parts[0]) as string, 0, 59);
-  if (!hours || !minutes || (parts[2] !== undefined && !parseField(parts[2], 0, 59))) return undefined;
+  // A number group without a colon is minutes, in every hour.
+  if (parts.length === 1) parts.unshift('*');
+  const [hourText = '', minuteText = '', secondText] = parts;
+  const hours = parseField(hourText, 0, 23);
+  const minutes = parseField(minuteText, 0, 59);
+  if (!hours || !minutes) return undefined;
+  if (secondText !== undefined && !parseField(secondText, 0, 59)) return undefined;
   return { ...schedule, hours, minutes };
 }
 

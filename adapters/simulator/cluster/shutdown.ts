@@ -2,7 +2,7 @@ import { startGuest, stopGuest } from '../api/power.ts';
 import type { Effects } from './faults.ts';
 import type { Guest, LrmMode } from './state.ts';
 import type { TaskRun, Tasks } from './tasks.ts';
-import { kindLabel, sidOf, type World } from './world.ts';
+import { guestTaskType, kindLabel, sidOf, type World } from './world.ts';
 
 /** A node that shuts down or reboots cleanly stops its guests first, with the tasks that Proxmox writes (PVE 9.2). */
 
@@ -67,7 +67,7 @@ function runGuestTask(
   work: (run: TaskRun) => Promise<void>,
 ): Promise<void> {
   const ended = Promise.withResolvers<void>();
-  const type = `${guest.kind === 'lxc' ? 'vz' : 'qm'}${verb}`;
+  const type = guestTaskType(guest, verb);
   tasks.start({ node: guest.node, type, id: String(guest.vmid) }, (run) => work(run).finally(ended.resolve));
   return ended.promise;
 }

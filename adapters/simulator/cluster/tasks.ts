@@ -150,7 +150,8 @@ export class Tasks {
     this.#running.delete(task.upid);
     if (exitstatus === 'unexpected status') return;
     const succeeded = exitstatus === 'OK' || exitstatus.startsWith('WARNINGS: ');
-    task.log.push(succeeded ? `TASK ${exitstatus}` : `TASK ERROR: ${exitstatus}`);
+    if (succeeded) task.log.push(`TASK ${exitstatus}`);
+    else task.log.push(`TASK ERROR: ${exitstatus}`);
   }
 
   /** Acts like SIGKILL: nothing is cleaned up, and the status is `unexpected status`. */

@@ -84,7 +84,8 @@ export class World {
 
   /** A stand-alone host is always quorate. */
   quorate(name: string): boolean {
-    return this.cluster === undefined ? this.node(name).powered : this.votes(name).quorate;
+    if (this.cluster === undefined) return this.node(name).powered;
+    return this.votes(name).quorate;
   }
 
   /** Does `from` see `to`? */
@@ -239,3 +240,9 @@ export const kindLabel = ({ kind }: Guest): string => (kind === 'lxc' ? 'CT' : '
 /** `ct:103` */
 export const sidOf = (guest: Pick<Guest, 'kind' | 'vmid'>): string =>
   `${guest.kind === 'lxc' ? 'ct' : 'vm'}:${guest.vmid}`;
+
+/** Names a guest's task as Proxmox does: `vzstart` for a container, `qmstart` for a VM. */
+export function guestTaskType({ kind }: Guest, verb: string): string {
+  const prefix = kind === 'lxc' ? 'vz' : 'qm';
+  return `${prefix}${verb}`;
+}

@@ -32,7 +32,9 @@ export const monitorsSeen = (world: World, from: string): string[] =>
 export function cephComplaint(world: World, from: string): string | undefined {
   const { hosts } = cephOf(world);
   if (hosts.length === 0) return 'binary not installed: /usr/bin/ceph-mon\n';
-  return monitorsSeen(world, from).length * 2 > hosts.length ? undefined : 'got timeout\n';
+  const hasQuorum = monitorsSeen(world, from).length * 2 > hosts.length;
+  if (!hasQuorum) return 'got timeout\n';
+  return undefined;
 }
 
 export function cephDisks(world: World, from: string) {

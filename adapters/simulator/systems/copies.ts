@@ -93,9 +93,9 @@ export const copiesQuestions: Questions = {
       const guests = [...world.state.guests.values()]
         .filter((guest) => guest.node === node && allows(config, guest.vmid))
         .map((guest) => ({ vmid: guest.vmid, disks: disksOf(guest, world) }));
-      const suspended = [...(world.node(node).pools ?? [])].flatMap(([pool, health]) =>
-        health === 'SUSPENDED' ? pool : [],
-      );
+      const suspended = [...(world.node(node).pools ?? [])]
+        .filter(([, health]) => health === 'SUSPENDED')
+        .map(([pool]) => pool);
       const datasets = [...originals, ...received].filter(
         ({ name }) => !suspended.some((pool) => `${name}/`.startsWith(`${pool}/`)),
       );

@@ -69,7 +69,11 @@ export const drivesQuestions: Questions = {
     since: '1.4.0',
     answer: ({ world, node }) => ({
       state: 'ok',
-      facts: { asleep: drivesOf(world, node).flatMap(({ dev, state }) => (state.isAsleep ? `/dev/${dev}` : [])) },
+      facts: {
+        asleep: drivesOf(world, node)
+          .filter(({ state }) => state.isAsleep)
+          .map(({ dev }) => `/dev/${dev}`),
+      },
     }),
   },
   txgs: {

@@ -64,11 +64,9 @@ export const externalCephQuestions: Questions = {
     answer({ world }) {
       if (!world.state.storages.has(STORAGE)) return { state: 'absent', why: 'no storage is on an external Ceph' };
       const health = externalCeph(world);
-      const answer =
-        health === 'silent' || health === 'denied'
-          ? { state: health }
-          : { state: 'ok', status: status(health !== 'ok') };
-      return { state: 'ok', facts: [{ storages: [STORAGE], user: 'pve', ...answer }] };
+      const client = { storages: [STORAGE], user: 'pve' };
+      if (health === 'silent' || health === 'denied') return { state: 'ok', facts: [{ ...client, state: health }] };
+      return { state: 'ok', facts: [{ ...client, state: 'ok', status: status(health !== 'ok') }] };
     },
   },
 };

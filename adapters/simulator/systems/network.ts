@@ -24,7 +24,8 @@ const storageAddress = ({ nodeid }: { readonly nodeid: number }) => `172.22.${no
 
 function checkPingTargets(name: string, value: unknown): readonly { readonly address: string }[] {
   if (!Array.isArray(value) || value.length > 40) return badInput(`${name} is not a list of at most 40`);
-  return value.map((entry) => (isIP(entry?.address) ? entry : badInput('address is not an IP address')));
+  if (!value.every((target) => isIP(target?.address))) return badInput('address is not an IP address');
+  return [...value];
 }
 
 const networkAnswer =

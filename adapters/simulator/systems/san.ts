@@ -24,7 +24,8 @@ const sanQuestion = (facts: (up: boolean[]) => object | undefined): Question => 
     const { isThere, cut } = stateOf(world);
     if (!isThere) return { state: 'absent', why: 'there is no SAN' };
     const found = facts(PORTALS.map((_, path) => !cut.has(`${node}/${path}`)));
-    return found ? { state: 'ok', facts: found } : { state: 'hangs', why: 'no answer within 20 s' };
+    if (!found) return { state: 'hangs', why: 'no answer within 20 s' };
+    return { state: 'ok', facts: found };
   },
 });
 

@@ -42,9 +42,10 @@ export const sharesQuestions: Questions = {
       const share = shareOf(world);
       if (!share || share.nodes?.includes(node) === false) return { state: 'absent', why: 'there is no share' };
       const { id, place, path = `/mnt/pve/${id}` } = share;
-      const guests = world
-        .volumesOn(node, id)
-        .flatMap(({ content, vmid }) => (vmid && content !== 'backup' && world.guest(vmid)?.node === node ? vmid : []));
+      const guests = new Set<number>();
+      for (const { content, vmid } of world.volumesOn(node, id)) {
+        if (vmid && content !== 'backup' && world.guest(vmid)?.node === node) guests.add(vmid);
+      }
       const mount = {
         path,
         source: `${place?.['server'] ?? '10.0.0.9'}:${place?.['export'] ?? `/export/${id}`}`,
@@ -52,7 +53,7 @@ export const sharesQuestions: Questions = {
         soft: false,
         storages: [id],
         unguarded: [],
-        guests: [...new Set(guests)],
+        guests: [...guests],
       };
       return { state: 'ok', facts: { mounts: [mount] } };
     },

@@ -43,7 +43,8 @@ function disksOf(world: World, guest: Guest) {
       const storage = storageOf(guest, volume);
       const path = /,mp=([^,]+)/.exec(String(guest.config[volume]))?.[1] ?? '/';
       const { used, total } = fillOf(world, guest, volume);
-      return storage ? [{ volume, storage, path, used, free: total - used, reserved: 0 }] : [];
+      if (!storage) return [];
+      return [{ volume, storage, path, used, free: total - used, reserved: 0 }];
     });
 }
 
@@ -60,7 +61,8 @@ const mountFolders = (world: World, guest: Guest) =>
     .slice(0, 4)
     .map(({ volume, path }) => {
       const bytes = guest.filled?.[volume];
-      return { volume, folders: bytes ? [{ name: `${path}/log`, bytes }] : [] };
+      if (!bytes) return { volume, folders: [] };
+      return { volume, folders: [{ name: `${path}/log`, bytes }] };
     });
 
 function guestAgentAnswer(guest: Guest | undefined) {
@@ -121,8 +123,9 @@ export const spaceQuestions: Questions = {
           return { name: storage.id, snapshots: 0, guests: guests.slice(0, 10), sets };
         });
       const local = world.state.storages.get('local');
-      const root =
-        fields['root'] && local ? [{ name: '/var/log', bytes: Math.max(0, world.used(node, local) - local.used) }] : [];
+      const root: { name: string; bytes: number }[] = [];
+      if (fields['root'] && local)
+        root.push({ name: '/var/log', bytes: Math.max(0, world.used(node, local) - local.used) });
       const containers = guestsOn(world, node, 'lxc')
         .filter((guest) => (fields['vmids'] as number[]).includes(guest.vmid) && allows(config, guest.vmid))
         .map((guest) => {

@@ -70,7 +70,8 @@ function publishedSites({ disks }: AgentState, proxy: Guest): Site[] {
       const text = readFileSync(hostPath(root, `${SITES_FOLDER}/${file.name}`), 'latin1');
       const [name] = serverNames(text);
       const [, address, port = 80] = /proxy_pass\s+http:\/\/([\d.]+)(?::(\d+))?/.exec(text) ?? [];
-      return name && address ? [{ name, address, port: Number(port), tls: /ssl_certificate\s/.test(text) }] : [];
+      if (!name || !address) return [];
+      return [{ name, address, port: Number(port), tls: /ssl_certificate\s/.test(text) }];
     });
 }
 
