@@ -13,17 +13,17 @@ import type { AuditEntry } from '../../src/core/request.ts';
 import type { NewAudit } from '../../src/core/store.ts';
 import { type Tables, text } from './schema.ts';
 
-/** The audit as rows: appended, found, and read from one end to the other. */
+/** This file appends to the audit, searches it and reads it in order. */
 
 /**
- * Appends to the chain; the head row is updated first, so that two writers queue behind its lock. Each seal vouches for all
- * before it, so an end that is not ours is written down before anything follows it.
+ * Appends to the chain. The head row is updated first, so that two writers queue behind its lock. Each seal vouches for
+ * everything before it, so a head that our key did not seal is recorded as unproven before anything follows it.
  */
 export type Append = (tx: Transaction<Tables>, entries: readonly NewAudit[]) => Promise<void>;
 
 export function appender(sealer?: Sealer): Append {
-  const seal = (what: string): string => sealer?.seal(what) ?? '';
-  let isNew = sealer?.fresh ?? false;
+  const seal = (content: string): string => sealer?.seal(content) ?? '';
+  let isKeyNew = sealer?.fresh ?? false;
   return async (tx, entries) => {
     const [first] = entries;
     if (!first) return;
@@ -33,15 +33,23 @@ export function appender(sealer?: Sealer): Append {
     if (!head) throw new Error('the audit chain has no head row: the store is damaged');
     let seq = Number(head.seq);
     let previous = head.hash;
-    const ours = !sealer || seq === 0 || isSealed({ ...head, seq }, sealer);
-    const vouched = ours || isNew;
-    if (ours && seq > 0) isNew = false;
+    const isHeadOurs = !sealer || seq === 0 || isSealed({ ...head, seq }, sealer);
+    const isHeadTrusted = isHeadOurs || isKeyNew;
+    if (isHeadOurs && seq > 0) isKeyNew = false;
     const unproven = { at: first.at, id: 'bot', kind: UNPROVEN, who: 'bot', body: { end: `${seq}:${previous}` } };
-    for (const one of vouched ? entries : [unproven, ...entries]) {
+    const toAppend = isHeadTrusted ? entries : [unproven, ...entries];
+    for (const newEntry of toAppend) {
       seq += 1;
-      const body = JSON.parse(JSON.stringify(one.body)) as AuditEntry['body'];
-      // Hashed as it will be read back.
-      const entry = { seq, at: one.at, id: text(one.id), kind: text(one.kind), who: text(one.who), previous };
+      const body = JSON.parse(JSON.stringify(newEntry.body)) as AuditEntry['body'];
+      // The entry is hashed in the form in which it will be read back.
+      const entry = {
+        seq,
+        at: newEntry.at,
+        id: text(newEntry.id),
+        kind: text(newEntry.kind),
+        who: text(newEntry.who),
+        previous,
+      };
       const hash = linkHash({ ...entry, body });
       const { action, guest } = filedUnder({ body });
       await tx
@@ -57,14 +65,14 @@ export function appender(sealer?: Sealer): Append {
         .execute();
       previous = hash;
     }
-    const sealed = seal(sealedHead({ seq, hash: previous }));
-    await sql`update audit_head set seq = ${seq}, hash = ${previous}, seal = ${sealed} where one = 1`.execute(tx);
+    const headSeal = seal(sealedHead({ seq, hash: previous }));
+    await sql`update audit_head set seq = ${seq}, hash = ${previous}, seal = ${headSeal} where one = 1`.execute(tx);
   };
 }
 
-/** Whether the chain ends with this key. */
-export const isSealed = (head: Head & { readonly seal: string }, by: Sealer): boolean =>
-  head.seal === by.seal(sealedHead(head));
+/** Says whether the head of the chain was sealed with this key. */
+export const isSealed = (head: Head & { readonly seal: string }, sealer: Sealer): boolean =>
+  head.seal === sealer.seal(sealedHead(head));
 
 /** A store of an older version, as a backup may hold it, has no seals. */
 export function toEntry(row: Omit<Tables['audit'], 'seal'> & { readonly seal?: string }): AuditEntry {
@@ -77,49 +85,46 @@ export async function headOf(db: Kysely<Tables>): Promise<Head & { readonly seal
   return { seq: Number(head.seq), hash: head.hash, seal: head.seal ?? '' };
 }
 
-/** In order of seq. */
 export function auditRows(db: Kysely<Tables>, after: number, limit: number): Promise<Tables['audit'][]> {
   return db.selectFrom('audit').selectAll().where('seq', '>', after).orderBy('seq').limit(limit).execute();
 }
 
-/** Newest first. */
+/** The newest entries come first. */
 export async function searchAudit(db: Kysely<Tables>, filter: AuditFilter): Promise<readonly AuditEntry[]> {
   let query = db
     .selectFrom('audit')
     .selectAll()
-    .where(fits(filter, 'audit'))
+    .where(filterCondition(filter, 'audit'))
     .orderBy('at', 'desc')
     .orderBy('seq', 'desc')
     .limit(filter.limit)
     .offset(filter.skip ?? 0);
   if (filter.onePerId)
     query = query.where(
-      sql<boolean>`not exists (select 1 from audit as newer where newer.id = audit.id and newer.seq > audit.seq and ${fits(filter, 'newer')})`,
+      sql<boolean>`not exists (select 1 from audit as newer where newer.id = audit.id and newer.seq > audit.seq and ${filterCondition(filter, 'newer')})`,
     );
   return (await query.execute()).map(toEntry);
 }
 
-function fits({ who, guests, action, since, until }: AuditFilter, table: 'audit' | 'newer') {
+function filterCondition({ who, guests, action, since, until }: AuditFilter, table: 'audit' | 'newer') {
   const column = (name: keyof Tables['audit']) => sql.ref(`${table}.${name}`);
-  const wanted = [
-    sql`1 = 1`,
-    ...(who === undefined ? [] : [sql`${column('who')} = ${text(who)}`]),
-    ...(guests === undefined ? [] : [sql`${column('guest')} in (${sql.join(guests.map(text))})`]),
-    ...(action === undefined ? [] : [sql`${column('action')} = ${text(action)}`]),
-    ...(since === undefined ? [] : [sql`${column('at')} >= ${since}`]),
-    ...(until === undefined ? [] : [sql`${column('at')} < ${until}`]),
-  ];
-  return sql<boolean>`(${sql.join(wanted, sql` and `)})`;
+  const conditions = [sql`1 = 1`];
+  if (who !== undefined) conditions.push(sql`${column('who')} = ${text(who)}`);
+  if (guests !== undefined) conditions.push(sql`${column('guest')} in (${sql.join(guests.map(text))})`);
+  if (action !== undefined) conditions.push(sql`${column('action')} = ${text(action)}`);
+  if (since !== undefined) conditions.push(sql`${column('at')} >= ${since}`);
+  if (until !== undefined) conditions.push(sql`${column('at')} < ${until}`);
+  return sql<boolean>`(${sql.join(conditions, sql` and `)})`;
 }
 
-/** Whether a row is found by what its record says. */
+/** Says whether the search columns of a row agree with its body. Rows of an older store have no such columns. */
 export function isFiled(row: Tables['audit']): boolean {
   if (row.action === undefined) return true;
   const { action, guest } = filedUnder({ body: JSON.parse(row.body_json) });
   return row.action === (action && text(action)) && row.guest === (guest && text(guest));
 }
 
-/** For the migration that adds the columns. */
+/** Fills the search columns of all rows, for the migration that adds them. */
 export async function fileAll(db: Kysely<Tables>): Promise<void> {
   for (let after = 0; ; ) {
     const rows = await db
@@ -132,8 +137,8 @@ export async function fileAll(db: Kysely<Tables>): Promise<void> {
     for (const { seq, body_json } of rows) {
       const { action, guest } = filedUnder({ body: JSON.parse(body_json) });
       if (action === null && guest === null) continue;
-      const filed = { action: action && text(action), guest: guest && text(guest) };
-      await db.updateTable('audit').set(filed).where('seq', '=', seq).execute();
+      const indexColumns = { action: action && text(action), guest: guest && text(guest) };
+      await db.updateTable('audit').set(indexColumns).where('seq', '=', seq).execute();
     }
     const last = rows.at(-1);
     if (!last) return;

@@ -1,20 +1,13 @@
 import { STORE_BACKED_UP } from '../../src/core/systems.ts';
-import { openPostgres } from './postgres.ts';
-import { openSqlite } from './sqlite.ts';
+import { openDatabase } from './database.ts';
+import type { Where } from './location.ts';
+import { saveSetting } from './settings.ts';
 
-/** Notes in the store when it was backed up, epoch milliseconds. Its format stays as it is: an older bot may be using it. */
-export async function noteBackup(
-  where: { readonly file: string } | { readonly url: string },
-  at: number,
-): Promise<void> {
-  const db = 'url' in where ? openPostgres(where.url).db : openSqlite(where.file);
-  const value = String(at);
+/** Records when the store was backed up, in epoch milliseconds. It does not migrate: an older bot may be using it. */
+export async function noteBackup(location: Where, at: number): Promise<void> {
+  const db = openDatabase(location);
   try {
-    await db
-      .insertInto('settings')
-      .values({ name: STORE_BACKED_UP, value })
-      .onConflict((conflict) => conflict.column('name').doUpdateSet({ value }))
-      .execute();
+    await saveSetting(db, STORE_BACKED_UP, String(at));
   } finally {
     await db.destroy();
   }

@@ -3,51 +3,55 @@ import { type Kysely, sql } from 'kysely';
 import { fail } from '../../src/core/failure.ts';
 import { asText } from '../../src/core/json.ts';
 import type { StoredEnrolment } from '../../src/core/second-factors.ts';
+import { openDatabase } from './database.ts';
 import { enrolmentsFile, openEnrolments } from './enrolments.ts';
+import { type DatabaseKind, databaseKindOf, type Where } from './location.ts';
 import { migrate, schemaVersion } from './migrations.ts';
-import { holdSession, openPostgres } from './postgres.ts';
+import { holdSession } from './postgres.ts';
 import type { Tables } from './schema.ts';
-import { holdFile, openSqlite } from './sqlite.ts';
+import { holdFile } from './sqlite.ts';
 
 /**
- * The whole store as text, one JSON object a line: first what it is, then every row, last how many there were. It is the
- * same for both databases, so a backup of one can be restored into the other, and into a newer Bascule.
+ * A backup is the whole store as text, with one JSON object on each line: a header, every row, and the number of rows.
+ * It is the same for both databases, so a backup of one can be restored into the other, and into a newer Bascule.
  */
-type Where = { readonly file: string } | { readonly url: string };
+
 type Row = Record<string, unknown>;
 
-/** Second factors, which rest apart: in a backup they are with the rest. */
-const APART = 'enrolments';
-/** Who leads now, and who has which cluster, is nobody's past. */
-const LEFT_OUT = ['leader', 'members', 'owners', 'schema_version', APART];
-const PAGE = 5000;
+/** Second factors are stored apart from the other tables, but a backup holds them with the rest. */
+const ENROLMENTS_TABLE = 'enrolments';
+/** Who leads and who owns which cluster is true only for the running bots, so it is not backed up. */
+const SKIPPED_TABLES = ['leader', 'members', 'owners', 'schema_version', ENROLMENTS_TABLE];
+const PAGE_SIZE = 5000;
 /** SQLite takes 32,766 values in one statement. */
-const VALUES = 10_000;
+const MAX_VALUES_PER_INSERT = 10_000;
 
-/** Everything as it is at one moment, also while the bot works. Resolves the number of rows. */
-export async function dumpStore(where: Where, write: (line: string) => Promise<void>): Promise<number> {
-  if ('file' in where && !existsSync(where.file))
+/** Writes a consistent snapshot, also while the bot works. Resolves to the number of rows. */
+export async function dumpStore(location: Where, write: (line: string) => Promise<void>): Promise<number> {
+  if ('file' in location && !existsSync(location.file))
     return fail('not-found', {
       what: 'Nothing was backed up',
-      why: `there is no store ${where.file}`,
+      why: `there is no store ${location.file}`,
       next: 'give the config of the bot with --config',
     });
-  const db = 'url' in where ? openPostgres(where.url).db : openSqlite(where.file);
+  const db = openDatabase(location);
+  const kind = databaseKindOf(location);
   let rows = 0;
   try {
-    const begin = 'url' in where ? db.transaction().setIsolationLevel('repeatable read') : db.transaction();
-    await begin.execute(async (tx) => {
+    let transaction = db.transaction();
+    if (kind === 'postgres') transaction = transaction.setIsolationLevel('repeatable read');
+    await transaction.execute(async (tx) => {
       await write(JSON.stringify({ bascule: 'store', schema: await schemaVersion(tx) }));
-      for (const table of await tablesOf(tx, 'url' in where)) {
+      for (const table of await listTables(tx, kind)) {
         for (let page = 0; ; page += 1) {
-          const found = await pageOf(tx, table, page, 'url' in where);
-          for (const row of found) await write(JSON.stringify({ table, row }));
-          rows += found.length;
-          if (found.length < PAGE) break;
+          const pageRows = await readPage(tx, table, page, kind);
+          for (const row of pageRows) await write(JSON.stringify({ table, row }));
+          rows += pageRows.length;
+          if (pageRows.length < PAGE_SIZE) break;
         }
       }
-      for (const row of await enrolmentsOf(where)) {
-        await write(JSON.stringify({ table: APART, row }));
+      for (const row of await readEnrolments(location)) {
+        await write(JSON.stringify({ table: ENROLMENTS_TABLE, row }));
         rows += 1;
       }
       await write(JSON.stringify({ rows }));
@@ -58,10 +62,10 @@ export async function dumpStore(where: Where, write: (line: string) => Promise<v
   return rows;
 }
 
-/** Looks only: a file made here would belong to whoever makes the backup. */
-async function enrolmentsOf(where: Where): Promise<readonly StoredEnrolment[]> {
-  if ('file' in where && !existsSync(enrolmentsFile(where.file))) return [];
-  const enrolments = openEnrolments(where);
+/** This never creates the file, which would then belong to the account that makes the backup. */
+async function readEnrolments(location: Where): Promise<readonly StoredEnrolment[]> {
+  if ('file' in location && !existsSync(enrolmentsFile(location.file))) return [];
+  const enrolments = openEnrolments(location);
   try {
     return await enrolments.all();
   } finally {
@@ -69,38 +73,41 @@ async function enrolmentsOf(where: Where): Promise<readonly StoredEnrolment[]> {
   }
 }
 
-async function putEnrolments(where: Where, rows: readonly Row[]): Promise<void> {
+async function restoreEnrolments(location: Where, rows: readonly Row[]): Promise<void> {
   if (rows.length === 0) return;
-  const enrolments = openEnrolments(where);
+  const enrolments = openEnrolments(location);
   try {
-    // The file beside the old store may have stayed: who got a new phone since the backup keeps it.
-    const there = new Map((await enrolments.all()).map((one) => [one.person, one.at]));
+    // The file beside the old store may still be there. A person who has enrolled again since the backup keeps that.
+    const enrolledAt = new Map((await enrolments.all()).map((enrolment) => [enrolment.person, enrolment.at]));
     for (const row of rows as unknown as readonly StoredEnrolment[])
-      if (row.at > (there.get(row.person) ?? 0)) await enrolments.write(row);
+      if (row.at > (enrolledAt.get(row.person) ?? 0)) await enrolments.write(row);
   } finally {
     await enrolments.close();
   }
 }
 
-async function tablesOf(db: Kysely<Tables>, postgres: boolean): Promise<readonly string[]> {
-  const { rows } = postgres
-    ? await sql<{ name: string }>`select tablename as name from pg_tables where schemaname = current_schema()`.execute(
-        db,
-      )
-    : await sql<{
-        name: string;
-      }>`select name from sqlite_master where type = 'table' and name not like 'sqlite_%'`.execute(db);
+const TABLE_NAME_QUERIES = {
+  postgres: sql<{ name: string }>`select tablename as name from pg_tables where schemaname = current_schema()`,
+  sqlite: sql<{ name: string }>`select name from sqlite_master where type = 'table' and name not like 'sqlite_%'`,
+};
+
+async function listTables(db: Kysely<Tables>, kind: DatabaseKind): Promise<readonly string[]> {
+  const { rows } = await TABLE_NAME_QUERIES[kind].execute(db);
   return rows
     .map(({ name }) => name)
-    .filter((name) => !LEFT_OUT.includes(name))
+    .filter((name) => !SKIPPED_TABLES.includes(name))
     .sort();
 }
 
-/** In the order of the rows in the file: no key of all tables is short, and within one transaction it stays. */
-async function pageOf(db: Kysely<Tables>, table: string, page: number, postgres: boolean): Promise<readonly Row[]> {
-  const place = sql.raw(postgres ? 'ctid' : 'rowid');
+/**
+ * Pages follow the physical order of the rows, which is stable within a transaction: not every table has a short key.
+ */
+async function readPage(db: Kysely<Tables>, table: string, page: number, kind: DatabaseKind): Promise<readonly Row[]> {
+  const physicalOrder = sql.raw(kind === 'postgres' ? 'ctid' : 'rowid');
   const { rows } =
-    await sql<Row>`select * from ${sql.table(table)} order by ${place} limit ${PAGE} offset ${page * PAGE}`.execute(db);
+    await sql<Row>`select * from ${sql.table(table)} order by ${physicalOrder} limit ${PAGE_SIZE} offset ${page * PAGE_SIZE}`.execute(
+      db,
+    );
   return rows;
 }
 
@@ -108,33 +115,33 @@ async function pageOf(db: Kysely<Tables>, table: string, page: number, postgres:
  * Fills an empty store with what {@link dumpStore} wrote, whole or not at all. Throws Failed when a bot uses the store,
  * when it is not empty, and when the lines are not all of a backup.
  */
-export async function loadStore(where: Where, lines: AsyncIterable<string>): Promise<number> {
-  const held = 'url' in where ? await holdSession(where.url, () => undefined) : holdFile(where.file);
-  if (!held) return refuse('a bot uses this store', 'stop it first');
-  const postgres = 'url' in where;
-  const db = postgres ? openPostgres(where.url).db : openSqlite(where.file);
+export async function loadStore(location: Where, lines: AsyncIterable<string>): Promise<number> {
+  const lock = 'url' in location ? await holdSession(location.url, () => undefined) : holdFile(location.file);
+  if (!lock) return refuse('a bot uses this store', 'stop it first');
+  const kind = databaseKindOf(location);
+  const db = openDatabase(location);
   try {
     const reader = lines[Symbol.asyncIterator]();
-    const schema = headOf((await reader.next()).value);
-    await refuseFull(db, postgres);
-    await migrate(db, postgres ? 'postgres' : 'sqlite', schema);
-    const rows = await db.transaction().execute((tx) => fill(tx, reader, where));
-    await migrate(db, postgres ? 'postgres' : 'sqlite');
+    const schema = readSchemaVersion((await reader.next()).value);
+    await assertEmpty(db, kind);
+    await migrate(db, kind, schema);
+    const rows = await db.transaction().execute((tx) => insertRows(tx, reader, location));
+    await migrate(db, kind);
     return rows;
   } finally {
     await db.destroy();
-    await held.release();
+    await lock.release();
   }
 }
 
-function headOf(line: unknown): number {
-  const head = parsed(line);
+function readSchemaVersion(line: unknown): number {
+  const head = parseLine(line);
   if (head['bascule'] === 'store' && Number.isInteger(head['schema'])) return Number(head['schema']);
   return refuse('this is not a backup of a store', 'give the file that bascule backup wrote');
 }
 
-async function refuseFull(db: Kysely<Tables>, postgres: boolean): Promise<void> {
-  const tables = await tablesOf(db, postgres);
+async function assertEmpty(db: Kysely<Tables>, kind: DatabaseKind): Promise<void> {
+  const tables = await listTables(db, kind);
   for (const table of ['requests', 'audit', 'books'].filter((name) => tables.includes(name))) {
     const { rows } = await sql`select 1 from ${sql.table(table)} limit 1`.execute(db);
     if (rows.length > 0)
@@ -145,54 +152,54 @@ async function refuseFull(db: Kysely<Tables>, postgres: boolean): Promise<void> 
   }
 }
 
-async function fill(tx: Kysely<Tables>, reader: AsyncIterator<string>, where: Where): Promise<number> {
-  const known = new Set(await tablesOf(tx, 'url' in where));
-  const apart: Row[] = [];
+async function insertRows(tx: Kysely<Tables>, reader: AsyncIterator<string>, location: Where): Promise<number> {
+  const tables = new Set(await listTables(tx, databaseKindOf(location)));
+  const enrolmentRows: Row[] = [];
   // A new store has rows of its own, such as the empty head of the audit.
-  for (const table of known) await sql`delete from ${sql.table(table)}`.execute(tx);
+  for (const table of tables) await sql`delete from ${sql.table(table)}`.execute(tx);
   let rows = 0;
   let table = '';
-  let waiting: Row[] = [];
+  let batch: Row[] = [];
   const flush = async () => {
-    if (waiting.length > 0)
+    if (batch.length > 0)
       await tx
         .insertInto(table as keyof Tables)
-        .values(waiting as never)
+        .values(batch as never)
         .execute();
-    waiting = [];
+    batch = [];
   };
   for (;;) {
     const { value, done } = await reader.next();
     if (done) return refuse('the end of the file is missing', 'copy the backup again, or take another one');
-    const line = parsed(value);
+    const line = parseLine(value);
     if (line['rows'] !== undefined) {
       await flush();
       if (line['rows'] !== rows)
         return refuse(`it must have ${asText(line['rows'])} rows, but has ${rows}`, 'take another one');
-      await putEnrolments(where, apart);
+      await restoreEnrolments(location, enrolmentRows);
       return rows;
     }
     const row = line['row'] as Row | undefined;
-    if (line['table'] === APART && typeof row === 'object') {
-      apart.push(row);
+    if (line['table'] === ENROLMENTS_TABLE && typeof row === 'object') {
+      enrolmentRows.push(row);
       rows += 1;
       continue;
     }
-    if (typeof line['table'] !== 'string' || !known.has(line['table']) || typeof row !== 'object')
+    if (typeof line['table'] !== 'string' || !tables.has(line['table']) || typeof row !== 'object')
       return refuse(`line ${rows + 2} is not one of a backup`, 'take another one');
-    if (line['table'] !== table || waiting.length * Object.keys(row).length > VALUES) await flush();
+    if (line['table'] !== table || batch.length * Object.keys(row).length > MAX_VALUES_PER_INSERT) await flush();
     table = line['table'];
-    waiting.push(row);
+    batch.push(row);
     rows += 1;
   }
 }
 
-function parsed(line: unknown): Row {
+function parseLine(line: unknown): Row {
   try {
     const value: unknown = JSON.parse(String(line));
     if (typeof value === 'object' && value !== null) return value as Row;
   } catch {
-    // Told below, like anything else that is no line of ours.
+    // The refusal below covers this too.
   }
   return refuse('the file is damaged, or not a backup', 'take another one');
 }

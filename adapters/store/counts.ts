@@ -1,16 +1,16 @@
 import { type Kysely, sql } from 'kysely';
 import type { Tables } from './schema.ts';
 
-/** How many requests and votes there are. Counted in the transaction that changes them, so that nobody reads them all. */
+/** Requests and votes are counted in the transaction that changes them, so that nobody has to read all rows. */
 
 type Counted = Pick<Tables['requests'], 'cluster' | 'command' | 'state'>;
 
-/** `sign`: 1 for those that came, -1 for those that went. */
+/** `sign` is 1 for requests that were added, and -1 for those that were removed. */
 export async function countRequests(tx: Kysely<Tables>, requests: readonly Counted[], sign: 1 | -1): Promise<void> {
   const groups = Map.groupBy(requests, ({ cluster, command, state }) => JSON.stringify([cluster, command, state]));
-  for (const same of groups.values()) {
-    const { cluster, command, state } = same[0]!;
-    const count = sign * same.length;
+  for (const group of groups.values()) {
+    const { cluster, command, state } = group[0]!; // Map.groupBy makes no empty groups.
+    const count = sign * group.length;
     await tx
       .insertInto('request_counts')
       .values({ cluster, command, state, count })
@@ -24,9 +24,9 @@ export async function countRequests(tx: Kysely<Tables>, requests: readonly Count
 }
 
 export async function countVotes(tx: Kysely<Tables>, votes: readonly { kind: string }[], sign: 1 | -1): Promise<void> {
-  // Always in one order: two transactions must not wait for each other.
-  for (const [kind, same] of Map.groupBy(votes.map((vote) => vote.kind).sort(), String)) {
-    const count = sign * same.length;
+  // The rows are always locked in the same order, so that two transactions cannot deadlock.
+  for (const [kind, group] of Map.groupBy(votes.map((vote) => vote.kind).sort(), String)) {
+    const count = sign * group.length;
     await tx
       .insertInto('vote_counts')
       .values({ kind, count })
@@ -36,8 +36,8 @@ export async function countVotes(tx: Kysely<Tables>, votes: readonly { kind: str
 }
 
 /**
- * From the rows themselves, for whoever takes the lead: an older Bascule, or its backup, wrote without counting. Others
- * may write meanwhile.
+ * Counts the rows themselves when a process takes the lead, because an older Bascule, or its backup, wrote without
+ * counting. Others may write meanwhile.
  */
 export async function countAnew(db: Kysely<Tables>, kind: 'sqlite' | 'postgres'): Promise<void> {
   for (const [counts, rows, columns] of [

@@ -1,7 +1,7 @@
 import type { Kysely } from 'kysely';
 import { type Tables, text } from './schema.ts';
 
-/** What platforms have delivered, so that a repeat is known. */
+/** The `deliveries` table holds the ids of what the chat platforms have delivered, so that a repeat is recognised. */
 
 export async function firstSeen(db: Kysely<Tables>, delivery: string, at: number): Promise<boolean> {
   const result = await db
@@ -12,8 +12,9 @@ export async function firstSeen(db: Kysely<Tables>, delivery: string, at: number
   return Number(result.numInsertedOrUpdatedRows ?? 0) > 0;
 }
 
-/** Resolves how many. */
-export async function forget(db: Kysely<Tables>, before: number, most: number): Promise<number> {
-  const old = db.selectFrom('deliveries').select('id').where('at', '<', before).limit(most);
-  return Number((await db.deleteFrom('deliveries').where('id', 'in', old).executeTakeFirst()).numDeletedRows);
+/** Resolves to the number of deleted rows. */
+export async function forget(db: Kysely<Tables>, before: number, limit: number): Promise<number> {
+  const expired = db.selectFrom('deliveries').select('id').where('at', '<', before).limit(limit);
+  const { numDeletedRows } = await db.deleteFrom('deliveries').where('id', 'in', expired).executeTakeFirst();
+  return Number(numDeletedRows);
 }

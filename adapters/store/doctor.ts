@@ -3,40 +3,40 @@ import { dirname } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { sql } from 'kysely';
 import type { Finding } from '../../src/core/finding.ts';
+import type { Where } from './location.ts';
 import { openPostgres } from './postgres.ts';
 import { demandSqlite, isNoStore } from './sqlite.ts';
 
-/** Less free space than this, bytes, and the journal may soon not be written. */
-const ROOM = 200 * 1024 * 1024;
+/** With less free space than this, the journal may soon fail to be written. */
+const MIN_FREE_BYTES = 200 * 1024 * 1024;
 const about = 'store';
 
 /** Looks at the store, also while the bot uses it; changes nothing. Throws Failed for an engine that is too old. */
-export async function examineStore(
-  where: { readonly file: string } | { readonly url: string },
-): Promise<readonly Finding[]> {
-  if ('url' in where) return [await examinePostgres(where.url)];
+export async function examineStore(location: Where): Promise<readonly Finding[]> {
+  if ('url' in location) return [await examinePostgres(location.url)];
   demandSqlite(process.versions['sqlite'] ?? '0');
-  const { file } = where;
+  const { file } = location;
   if (!existsSync(file)) return [toBeMade(about, file, `${file} will be created at the first start`)];
-  const found: Finding[] = [];
+  const findings: Finding[] = [];
   if (statSync(file).mode & 0o077) {
     const says = `other accounts of this machine may read ${file}`;
-    found.push({ about, state: 'wrong', says, remedy: `chmod 600 ${file}` });
+    findings.push({ about, state: 'wrong', says, remedy: `chmod 600 ${file}` });
   }
   const { bavail, bsize } = statfsSync(dirname(file));
-  if (bavail * bsize < ROOM) {
-    const says = `only ${Math.floor((bavail * bsize) / 1024 / 1024)} MiB are free in ${dirname(file)}`;
-    found.push({
+  const freeBytes = bavail * bsize;
+  if (freeBytes < MIN_FREE_BYTES) {
+    const says = `only ${Math.floor(freeBytes / 1024 / 1024)} MiB are free in ${dirname(file)}`;
+    findings.push({
       about,
       state: 'wrong',
       says,
       remedy: 'free some space: the bot cannot run anything without its store',
     });
   }
-  return [...found, sound(file)];
+  return [...findings, checkIntegrity(file)];
 }
 
-/** Of a file that is not there yet, `says`, unless this account could not make it. */
+/** Checks that this account could create a file that does not exist yet. `says` is the finding if it could. */
 export function toBeMade(about: string, path: string, says: string): Finding {
   let folder = dirname(path);
   while (!existsSync(folder)) folder = dirname(folder);
@@ -49,7 +49,7 @@ export function toBeMade(about: string, path: string, says: string): Finding {
   }
 }
 
-function sound(file: string): Finding {
+function checkIntegrity(file: string): Finding {
   try {
     accessSync(file, constants.R_OK | constants.W_OK);
     const db = new DatabaseSync(file, { readOnly: true, timeout: 5000 });

@@ -1,5 +1,6 @@
 import { type Kysely, sql } from 'kysely';
 import type { Enrolment, Enrolments, StoredEnrolment } from '../../src/core/second-factors.ts';
+import type { Where } from './location.ts';
 import { openPostgres } from './postgres.ts';
 import { openSqlite } from './sqlite.ts';
 
@@ -7,7 +8,7 @@ import { openSqlite } from './sqlite.ts';
  * Second factors have a file of their own beside an embedded store: a terminal writes it while the bot has the store for
  * itself. In PostgreSQL they are a table like any other.
  */
-interface Rest {
+interface EnrolmentTables {
   enrolments: {
     person: string;
     id: string;
@@ -15,56 +16,67 @@ interface Rest {
     by_account: string;
     sealed: string | null;
     step: number;
+    /** This is 1 once the enrolment has been written to the audit. */
     told: number;
   };
 }
 
-export const enrolmentsFile = (store: string): string => (store === ':memory:' ? store : `${store}.factors`);
+export const enrolmentsFile = (store: string): string => {
+  if (store === ':memory:') return store;
+  return `${store}.factors`;
+};
 
-/** Connects at the first question. */
-export function openEnrolments(where: { readonly file: string } | { readonly url: string }): Enrolments {
-  let opened: Promise<Kysely<Rest>> | undefined;
-  const db = () => {
-    opened ??= open(where);
-    // Whoever asks next tries again.
-    opened.catch(() => {
-      opened = undefined;
+/** The database is opened at the first query. */
+export function openEnrolments(location: Where): Enrolments {
+  let connection: Promise<Kysely<EnrolmentTables>> | undefined;
+  const connect = () => {
+    connection ??= open(location);
+    // After a failure, the next query tries to connect again.
+    connection.catch(() => {
+      connection = undefined;
     });
-    return opened;
+    return connection;
   };
   return {
     async all() {
-      return (await (await db()).selectFrom('enrolments').selectAll().orderBy('person').execute()).map(fromRow);
+      const db = await connect();
+      const rows = await db.selectFrom('enrolments').selectAll().orderBy('person').execute();
+      return rows.map(fromRow);
     },
     async write(enrolment) {
       const row = toRow(enrolment);
-      await (await db())
+      const db = await connect();
+      await db
         .insertInto('enrolments')
         .values(row)
         .onConflict((c) => c.column('person').doUpdateSet(row))
         .execute();
     },
     async told({ person, id }) {
-      const own = (await db()).updateTable('enrolments').set({ told: 1 });
-      await own.where('person', '=', person).where('id', '=', id).execute();
+      const db = await connect();
+      await db.updateTable('enrolments').set({ told: 1 }).where('person', '=', person).where('id', '=', id).execute();
     },
     async forget({ person, id }: Enrolment) {
-      await (await db()).deleteFrom('enrolments').where('person', '=', person).where('id', '=', id).execute();
+      const db = await connect();
+      await db.deleteFrom('enrolments').where('person', '=', person).where('id', '=', id).execute();
     },
     async close() {
-      await (await opened)?.destroy();
+      await (await connection)?.destroy();
     },
   };
 }
 
-async function open(where: { readonly file: string } | { readonly url: string }): Promise<Kysely<Rest>> {
-  const db = ('url' in where
-    ? openPostgres(where.url).db
-    : openSqlite(enrolmentsFile(where.file))) as unknown as Kysely<Rest>;
+function openEnrolmentDatabase(location: Where) {
+  if ('url' in location) return openPostgres(location.url).db;
+  return openSqlite(enrolmentsFile(location.file));
+}
+
+async function open(location: Where): Promise<Kysely<EnrolmentTables>> {
+  const db = openEnrolmentDatabase(location) as unknown as Kysely<EnrolmentTables>;
   try {
     await db.transaction().execute(async (tx) => {
-      // Two processes would make the same table at once, which `if not exists` does not prevent there.
-      if ('url' in where) await sql`select pg_advisory_xact_lock(${TABLE_LOCK})`.execute(tx);
+      // On PostgreSQL two processes could create the table at once, which `if not exists` does not prevent.
+      if ('url' in location) await sql`select pg_advisory_xact_lock(${TABLE_LOCK})`.execute(tx);
       await sql`create table if not exists enrolments (
         person text primary key, id text not null, at bigint not null, by_account text not null,
         sealed text, step bigint not null, told integer not null)`.execute(tx);
@@ -78,17 +90,17 @@ async function open(where: { readonly file: string } | { readonly url: string })
 
 const TABLE_LOCK = 0x6261_7365; // "base"
 
-const fromRow = (row: Rest['enrolments']): StoredEnrolment => ({
+const fromRow = (row: EnrolmentTables['enrolments']): StoredEnrolment => ({
   person: row.person,
   id: row.id,
   at: Number(row.at),
   by: row.by_account,
-  ...(row.sealed === null ? {} : { sealed: row.sealed }),
+  sealed: row.sealed ?? undefined,
   step: Number(row.step),
   told: Number(row.told) === 1,
 });
 
-const toRow = ({ person, id, at, by, sealed, step, told }: StoredEnrolment): Rest['enrolments'] => ({
+const toRow = ({ person, id, at, by, sealed, step, told }: StoredEnrolment): EnrolmentTables['enrolments'] => ({
   person,
   id,
   at,

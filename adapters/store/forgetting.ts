@@ -16,32 +16,40 @@ export interface Forgetting {
   readonly gate: WriteGate;
 }
 
-/** Rows of a transaction. */
-const AT_ONCE = { requests: 20, incidents: 50, deliveries: 500 } as const;
-/** Transactions of one kind in an hour. What years have left takes many hours, since deadlines wait meanwhile. */
-const MOST = 100;
+const ROWS_PER_TRANSACTION = { requests: 20, incidents: 50, deliveries: 500 } as const;
+/**
+ * Each hourly cleanup makes at most this many transactions of one kind, because deadlines wait while it runs. A backlog
+ * of years therefore takes many hours.
+ */
+const MAX_TRANSACTIONS = 100;
 
-async function bitByBit(size: number, forget: (most: number) => Promise<number>): Promise<void> {
-  for (let done = 0; done < MOST && (await forget(size)) === size; done++) await giveWay();
+async function deleteInBatches(size: number, forget: (limit: number) => Promise<number>): Promise<void> {
+  for (let transactions = 0; transactions < MAX_TRANSACTIONS; transactions++) {
+    const deleted = await forget(size);
+    if (deleted !== size) return;
+    await giveWay();
+  }
 }
 
 export function forgetDeliveries({ kind, db }: Forgetting, before: number): Promise<void> {
-  return bitByBit(AT_ONCE.deliveries, (most) => withoutSync(kind, db, (own) => deliveries.forget(own, before, most)));
+  return deleteInBatches(ROWS_PER_TRANSACTION.deliveries, (limit) =>
+    withoutSync(kind, db, (connection) => deliveries.forget(connection, before, limit)),
+  );
 }
 
-/** With their messages and offers. */
+/** Deletes the requests or incidents that ended before `before`, with their messages and offers. */
 export async function forgetEnded(
   { kind, db, gate }: Forgetting,
-  of: 'requests' | 'incidents',
+  owner: 'requests' | 'incidents',
   before: number,
 ): Promise<void> {
-  const forget = of === 'requests' ? requests.forget : incidents.forgetIncidents;
-  await bitByBit(AT_ONCE[of], (most) => gate.asLeader((tx) => forget(tx, before, most)));
+  const forget = owner === 'requests' ? requests.forget : incidents.forgetIncidents;
+  await deleteInBatches(ROWS_PER_TRANSACTION[owner], (limit) => gate.asLeader((tx) => forget(tx, before, limit)));
   for (const table of ['messages', 'offers'] as const) {
-    let done = 0;
-    for await (const remove of leftovers(db, kind, table, of, before)) {
-      await gate.asLeader(remove);
-      if (++done === MOST) break;
+    let transactions = 0;
+    for await (const deleteOrphans of leftovers(db, kind, table, owner, before)) {
+      await gate.asLeader(deleteOrphans);
+      if (++transactions === MAX_TRANSACTIONS) break;
     }
   }
 }

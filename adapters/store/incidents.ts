@@ -2,11 +2,11 @@ import type { Kysely } from 'kysely';
 import type { Incident, IncidentFilter } from '../../src/core/incident.ts';
 import { type Tables, text } from './schema.ts';
 
-/** Incidents: the row whole as JSON, beside what is asked for. */
+/** Each incident is stored whole as JSON, beside the columns that it is searched by. */
 
 const toIncident = ({ incident_json }: Tables['incidents']): Incident => JSON.parse(incident_json);
 
-/** Newest first. */
+/** The newest incidents come first. */
 export async function incidents(
   db: Kysely<Tables>,
   { cluster, states, since, limit = 500 }: IncidentFilter,
@@ -39,10 +39,16 @@ export async function saveIncident(db: Kysely<Tables>, incident: Incident): Prom
     .execute();
 }
 
-/** Those that were resolved, and have not changed since; resolves how many. */
-export async function forgetIncidents(db: Kysely<Tables>, before: number, most: number): Promise<number> {
-  const old = db.selectFrom('incidents').select('id').where('state', '=', 'resolved').where('changed_at', '<', before);
-  return Number(
-    (await db.deleteFrom('incidents').where('id', 'in', old.limit(most)).executeTakeFirst()).numDeletedRows,
-  );
+/** Deletes resolved incidents that have not changed since `before`, and resolves to their number. */
+export async function forgetIncidents(db: Kysely<Tables>, before: number, limit: number): Promise<number> {
+  const expired = db
+    .selectFrom('incidents')
+    .select('id')
+    .where('state', '=', 'resolved')
+    .where('changed_at', '<', before);
+  const { numDeletedRows } = await db
+    .deleteFrom('incidents')
+    .where('id', 'in', expired.limit(limit))
+    .executeTakeFirst();
+  return Number(numDeletedRows);
 }

@@ -2,6 +2,7 @@ import type { Kysely } from 'kysely';
 import type { Sealer } from '../../src/core/audit-chain.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import { headOf } from './audit.ts';
+import type { Where } from './location.ts';
 import { migrate } from './migrations.ts';
 import { holdSession, openPostgres } from './postgres.ts';
 import type { Tables } from './schema.ts';
@@ -10,50 +11,60 @@ import { holdFile, openSqlite } from './sqlite.ts';
 
 export { SqlStore } from './sql-store.ts';
 
-/** `used`: the audit was sealed before, so its key must be there. */
-export type SealerOf = (used: boolean) => Sealer;
-export type Where = { readonly file: string } | { readonly url: string };
+/** `wasSealed` says that the audit was sealed before, so its key must exist. */
+export type SealerOf = (wasSealed: boolean) => Sealer;
+export type { Where };
 
-/** `file` for the embedded store, or a `postgres://` URL. Migrates before it resolves. Without a sealer the audit is only chained. */
-export async function openStore(where: Where, sealerOf?: SealerOf): Promise<SqlStore> {
-  if ('url' in where) {
-    const { db } = openPostgres(where.url);
-    try {
-      await migrate(db, 'postgres');
-      const hold: Hold = (lost) => holdSession(where.url, lost);
-      return new SqlStore('postgres', db, hold, undefined, await sealerFor(db, sealerOf));
-    } catch (error) {
-      await db.destroy();
-      const { message, code } = error as NodeJS.ErrnoException;
-      if (error instanceof Failed || code === undefined) throw error;
-      // Without its cause: an address that cannot be read holds the password.
-      return fail('unavailable', {
-        what: 'The store was not opened',
-        why: `PostgreSQL: ${message || code}`,
-        next: 'check store.url, and that this machine may connect',
-      });
-    }
+/** Opens and migrates the store. Without a sealer the audit is chained, but not sealed. */
+export async function openStore(location: Where, sealerOf?: SealerOf): Promise<SqlStore> {
+  if ('url' in location) return openPostgresStore(location.url, sealerOf);
+  return openSqliteStore(location.file, sealerOf);
+}
+
+async function openPostgresStore(url: string, sealerOf?: SealerOf): Promise<SqlStore> {
+  const { db } = openPostgres(url);
+  try {
+    await migrate(db, 'postgres');
+    const acquireLead: Hold = (onLost) => holdSession(url, onLost);
+    return new SqlStore('postgres', db, acquireLead, undefined, await sealerFor(db, sealerOf));
+  } catch (error) {
+    await db.destroy();
+    const { message, code } = error as NodeJS.ErrnoException;
+    if (error instanceof Failed || code === undefined) throw error;
+    // The cause is left out, because the error about an unreadable URL contains the password.
+    return fail('unavailable', {
+      what: 'The store was not opened',
+      why: `PostgreSQL: ${message || code}`,
+      next: 'check store.url, and that this machine may connect',
+    });
   }
+}
+
+async function openSqliteStore(file: string, sealerOf?: SealerOf): Promise<SqlStore> {
   // The lock comes first: a second process must not even migrate under a running one.
-  const held = holdFile(where.file);
-  if (!held)
+  const fileLock = holdFile(file);
+  if (!fileLock)
     return fail('conflict', {
       what: 'The store was not opened',
-      why: `another Bascule uses ${where.file}`,
+      why: `another Bascule uses ${file}`,
       next: 'stop it first, or give this one a file of its own',
     });
   let db: Kysely<Tables> | undefined;
   try {
-    db = openSqlite(where.file);
+    db = openSqlite(file);
     await migrate(db, 'sqlite');
-    // Who has the file leads; the file is given back when the store closes, whether it led or not.
-    const hold: Hold = async () => ({ release: () => undefined });
-    return new SqlStore('sqlite', db, hold, held.release, await sealerFor(db, sealerOf));
+    // The process that has locked the file leads. The lock is released when the store closes, whether it led or not.
+    const acquireLead: Hold = async () => ({ release: () => undefined });
+    return new SqlStore('sqlite', db, acquireLead, fileLock.release, await sealerFor(db, sealerOf));
   } catch (error) {
     await db?.destroy();
-    held.release();
+    fileLock.release();
     throw error;
   }
 }
 
-const sealerFor = async (db: Kysely<Tables>, sealerOf?: SealerOf) => sealerOf?.((await headOf(db)).seal !== '');
+async function sealerFor(db: Kysely<Tables>, sealerOf?: SealerOf): Promise<Sealer | undefined> {
+  if (!sealerOf) return undefined;
+  const head = await headOf(db);
+  return sealerOf(head.seal !== '');
+}

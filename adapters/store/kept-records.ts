@@ -2,7 +2,10 @@ import type { Kysely, Transaction } from 'kysely';
 import type { KeptRecord } from '../../src/core/records-kept.ts';
 import { type Tables, text } from './schema.ts';
 
-/** Small records of ours, such as who has SSH access where. Their table is called `books`, as the first release made it. */
+/**
+ * This file stores small records, such as who has SSH access where. The first release named their table `books`, and
+ * the column for their collection `shelf`.
+ */
 
 const toRecord = (row: Tables['books']): KeptRecord => ({
   shelf: row.shelf,
@@ -12,7 +15,7 @@ const toRecord = (row: Tables['books']): KeptRecord => ({
   at: Number(row.at),
 });
 
-/** In order of their keys, the same in both databases. */
+/** The records are sorted by key here, so that the order is the same with both databases. */
 export async function keptRecords(db: Kysely<Tables>, shelf: string): Promise<readonly KeptRecord[]> {
   const rows = await db.selectFrom('books').selectAll().where('shelf', '=', text(shelf)).execute();
   return rows.map(toRecord).sort((a, b) => (a.key < b.key ? -1 : 1));
@@ -28,7 +31,7 @@ export async function keptRecord(db: Kysely<Tables>, shelf: string, key: string)
   return row && toRecord(row);
 }
 
-/** Null removes. */
+/** A value of null removes the record. */
 export async function writeRecord(tx: Transaction<Tables>, record: KeptRecord): Promise<void> {
   const shelf = text(record.shelf);
   const key = text(record.key);

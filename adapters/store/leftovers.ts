@@ -3,45 +3,49 @@ import { giveWay } from '../../src/core/give-way.ts';
 import type { Tables } from './schema.ts';
 
 /**
- * Messages and offers of requests and incidents that are forgotten. They are named `<sort>/<id>` or `<sort>/<id>/…`.
- * Other sorts stay: a notice is edited for years, and would be posted again.
+ * Messages and offers that belong to a request or an incident are named `<prefix>/<id>` or `<prefix>/<id>/…`, and are
+ * deleted after it. Those with other prefixes stay: a notice is edited for years, and would be posted again.
  */
-const SORTS = {
+const NAME_PREFIXES = {
   requests: { messages: ['card', 'thread', 'denied', 'reminder', 'glass', 'review'], offers: ['answer'] },
   incidents: { messages: ['incident'], offers: ['incident'] },
 } as const;
 
 const COLUMNS = { messages: { key: 'key', name: 'key' }, offers: { key: 'ref', name: 'notice' } } as const;
 
-/** Rows that are looked at in one turn, whether they go or stay. */
-const PAGE = 200;
+/** This many rows are checked in one turn of the event loop, whether they are deleted or not. */
+const PAGE_SIZE = 200;
 
-/** Goes through those made before `before`, oldest first. For each page that has leftovers, yields what deletes them. */
+/**
+ * Goes through the rows that were made before `before`, oldest first. For each page that has rows whose request or
+ * incident is gone, it yields a function that deletes them.
+ */
 export async function* leftovers(
   db: Kysely<Tables>,
   kind: 'sqlite' | 'postgres',
   table: keyof typeof COLUMNS,
-  of: keyof typeof SORTS,
+  owner: keyof typeof NAME_PREFIXES,
   before: number,
 ): AsyncGenerator<(tx: Kysely<Tables>) => Promise<unknown>> {
   const [key, name] = [sql.ref(COLUMNS[table].key), sql.ref(COLUMNS[table].name)];
-  const rest = sql`substr(${name}, instr(${name}, '/') + 1)`;
-  const id =
-    kind === 'postgres' ? sql`split_part(${name}, '/', 2)` : sql`substr(${rest}, 1, instr(${rest} || '/', '/') - 1)`;
-  // Written out, or the partial indexes are not used.
-  const sorts = SORTS[of][table].map((sort) => sql`${name} like ${sql.lit(`${sort}/%`)}`);
-  let last = { at: 0, key: '' };
+  const afterPrefix = sql`substr(${name}, instr(${name}, '/') + 1)`;
+  let id = sql`substr(${afterPrefix}, 1, instr(${afterPrefix} || '/', '/') - 1)`;
+  if (kind === 'postgres') id = sql`split_part(${name}, '/', 2)`;
+  // The patterns are literals, because with parameters the partial indexes are not used.
+  const prefixConditions = NAME_PREFIXES[owner][table].map((prefix) => sql`${name} like ${sql.lit(`${prefix}/%`)}`);
+  let cursor = { at: 0, key: '' };
   for (;;) {
-    const { rows } = await sql<typeof last & { needed: 1 | null }>`
-      select at, ${key} as key, (select 1 from ${sql.table(of)} where id = ${id}) as needed from ${sql.table(table)}
-      where at >= ${last.at} and at < ${before} and (at > ${last.at} or ${key} > ${last.key})
-        and (${sql.join(sorts, sql` or `)})
-      order by at, ${key} limit ${PAGE}`.execute(db);
-    const gone = rows.flatMap((row) => (row.needed ? [] : [row.key]));
-    if (gone.length > 0)
-      yield (tx) => sql`delete from ${sql.table(table)} where ${key} in (${sql.join(gone)})`.execute(tx);
-    if (rows.length < PAGE) return;
-    last = rows.at(-1)!;
+    const { rows } = await sql<typeof cursor & { needed: 1 | null }>`
+      select at, ${key} as key, (select 1 from ${sql.table(owner)} where id = ${id}) as needed from ${sql.table(table)}
+      where at >= ${cursor.at} and at < ${before} and (at > ${cursor.at} or ${key} > ${cursor.key})
+        and (${sql.join(prefixConditions, sql` or `)})
+      order by at, ${key} limit ${PAGE_SIZE}`.execute(db);
+    const orphanKeys = rows.filter((row) => !row.needed).map((row) => row.key);
+    if (orphanKeys.length > 0)
+      yield (tx) => sql`delete from ${sql.table(table)} where ${key} in (${sql.join(orphanKeys)})`.execute(tx);
+    const lastRow = rows.at(-1);
+    if (!lastRow || rows.length < PAGE_SIZE) return;
+    cursor = lastRow;
     await giveWay();
   }
 }

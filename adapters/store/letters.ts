@@ -3,9 +3,9 @@ import { type Kysely, sql } from 'kysely';
 import type { Address, LetterRows } from '../../src/core/spread.ts';
 import type { Tables } from './schema.ts';
 
-/** What bots that share the clusters tell each other. */
+/** Letters are the messages that bots which share the clusters send to each other. */
 
-/** Numbered behind all that wait: the clocks of two machines give no order. */
+/** The letter is numbered after all that are waiting, because the clocks of two machines give no order. */
 export async function keepLetter(db: Kysely<Tables>, address: Address, body: object): Promise<void> {
   const seq = sql<number>`(select coalesce(max(seq), 0) + 1 from letters)`;
   await db
@@ -17,8 +17,8 @@ export async function keepLetter(db: Kysely<Tables>, address: Address, body: obj
 export const letterRows = (db: Kysely<Tables>): LetterRows => ({
   addresses: () => db.selectFrom('letters').select(['reader', 'cluster', 'topic']).distinct().execute(),
   async next(address) {
-    const there = db.selectFrom('letters').where((e) => e.and(address));
-    const row = await there.select(['id', 'body_json']).orderBy('seq').limit(1).executeTakeFirst();
+    const waiting = db.selectFrom('letters').where((e) => e.and(address));
+    const row = await waiting.select(['id', 'body_json']).orderBy('seq').limit(1).executeTakeFirst();
     return row && { id: row.id, body: JSON.parse(row.body_json) };
   },
   async forget(id) {

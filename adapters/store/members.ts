@@ -12,19 +12,21 @@ import { limitHanging } from './transactions.ts';
  * everything alone, one of an earlier version too, cannot lead while one of them lives, nor they join while it leads.
  */
 
-/** With its id, the proof that a member lives. */
+/** A member holds this lock, together with its id, as proof that it is alive. */
 const MEMBER_LOCK = 0x6261_7362; // "basb"
-/** Of the member that leads. */
-const FIRST_LOCK = 0x6261_736c; // "basl"
-const BELLS = 'bascule';
+/** The member that leads holds this lock. */
+const LEADING_MEMBER_LOCK = 0x6261_736c; // "basl"
+const BELL_CHANNEL = 'bascule';
 const NOBODY = 0;
-/** Milliseconds between two signs of life. */
-const SIGN = 2000;
+const HEARTBEAT_MS = 2000;
 
 const isMemberLock = sql`locktype = 'advisory' and granted and classid = ${sql.lit(MEMBER_LOCK)} and objsubid = 2
   and database = (select oid from pg_database where datname = current_database())`;
-const living = sql<number>`(select objid::bigint from pg_locks where ${isMemberLock})`;
-/** Null for a session of another database user, or without `track_activities`. */
+const livingMemberIds = sql<number>`(select objid::bigint from pg_locks where ${isMemberLock})`;
+/**
+ * This gives the milliseconds since a member's last query. It is null for a session of another database user, or
+ * without `track_activities`.
+ */
 const silentFor = sql<number | null>`(
   select (extract(epoch from now() - max(query_start)) * 1000)::bigint from pg_locks join pg_stat_activity using (pid)
   where ${isMemberLock} and objid::bigint = members.id)`;
@@ -34,23 +36,23 @@ export type Fence = (tx: Transaction<Tables>) => Promise<void>;
 
 export interface Joined {
   readonly membership: Membership<Store>;
-  /** False while another member leads. */
+  /** Resolves false while another member leads. */
   lead(): Promise<boolean>;
   leave(): Promise<void>;
 }
 
-/** Undefined while a bot leads alone. */
+/** Resolves undefined while a bot leads alone. */
 export async function join(
   db: Kysely<Tables>,
   { url, clusters, lost, rung }: Joining,
-  storeBehind: (fence: Fence) => Store,
+  createFencedStore: (fence: Fence) => Store,
 ): Promise<Joined | undefined> {
   const id = randomInt(1, 2 ** 31);
   const enter = async (session: Session) => {
     if (!(await session.takes('pg_try_advisory_lock_shared($1)', LEADER_LOCK))) return false;
     if (!(await session.takes('pg_try_advisory_lock($1, $2)', MEMBER_LOCK, id))) return false;
-    await session.listen(BELLS, (bell) => rung(bell === 'work' ? bell : 'letters'));
-    await db.deleteFrom('members').where('id', 'not in', living).execute();
+    await session.listen(BELL_CHANNEL, (bell) => rung(bell === 'work' ? bell : 'letters'));
+    await db.deleteFrom('members').where('id', 'not in', livingMemberIds).execute();
     await db
       .insertInto('members')
       .values({ id, clusters_json: JSON.stringify(clusters) })
@@ -58,22 +60,27 @@ export async function join(
     return true;
   };
   const session = await openSession(url, enter, lost);
-  session?.signEvery(SIGN);
-  return (
-    session && {
-      membership: membership(db, id, storeBehind),
-      lead: () => session.takes('pg_try_advisory_lock($1)', FIRST_LOCK),
-      leave: session.release,
-    }
-  );
+  if (!session) return undefined;
+  session.signEvery(HEARTBEAT_MS);
+  return {
+    membership: createMembership(db, id, createFencedStore),
+    lead: () => session.takes('pg_try_advisory_lock($1)', LEADING_MEMBER_LOCK),
+    leave: session.release,
+  };
 }
 
-function membership(db: Kysely<Tables>, id: number, storeBehind: (fence: Fence) => Store): Membership<Store> {
+function createMembership(
+  db: Kysely<Tables>,
+  id: number,
+  createFencedStore: (fence: Fence) => Store,
+): Membership<Store> {
   return {
     id,
     roster: () => roster(db),
-    claim: async (cluster, hung) =>
-      (await claim(db, cluster, id, hung)) ? ownership(db, cluster, id, storeBehind) : undefined,
+    async claim(cluster, hungMemberId) {
+      if (!(await claim(db, cluster, id, hungMemberId))) return undefined;
+      return createOwnership(db, cluster, id, createFencedStore);
+    },
     async withRuns() {
       const open = db.selectFrom('requests').where('state', 'in', ['approved', 'running', 'undoing']);
       return (await open.select('cluster').distinct().execute()).map(({ cluster }) => cluster);
@@ -82,7 +89,8 @@ function membership(db: Kysely<Tables>, id: number, storeBehind: (fence: Fence) 
     ring: (bell) => ring(db, bell),
     pulses(cluster) {
       const all = db.selectFrom('owners').select(['cluster', 'pulse_json as pulse', 'edition']);
-      return (cluster === undefined ? all : all.where('cluster', '=', cluster)).execute();
+      if (cluster === undefined) return all.execute();
+      return all.where('cluster', '=', cluster).execute();
     },
     async guests(cluster) {
       const row = db.selectFrom('owners').select('guests_json').where('cluster', '=', cluster);
@@ -97,7 +105,7 @@ async function roster(db: Kysely<Tables>): Promise<Roster> {
     .selectFrom('members')
     .selectAll()
     .select(silentFor.as('silent'))
-    .where('id', 'in', living)
+    .where('id', 'in', livingMemberIds)
     .orderBy('id')
     .execute();
   return {
@@ -110,7 +118,7 @@ async function roster(db: Kysely<Tables>): Promise<Roster> {
   };
 }
 
-function claim(db: Kysely<Tables>, cluster: string, id: number, hung?: number): Promise<boolean> {
+function claim(db: Kysely<Tables>, cluster: string, id: number, hungMemberId?: number): Promise<boolean> {
   return db.transaction().execute(async (tx) => {
     await limitHanging(tx);
     const row = tx.selectFrom('owners').select('member').where('cluster', '=', cluster);
@@ -120,16 +128,19 @@ function claim(db: Kysely<Tables>, cluster: string, id: number, hung?: number): 
         .values({ cluster, member: NOBODY, pulse_json: '{}', guests_json: '[]', edition: 0 })
         .onConflict((c) => c.doNothing())
         .execute();
-    // Locks the row first: from here on its owner writes nothing. One that hangs in a write is not waited for.
+    // The row is locked first, so that its owner can write nothing more. An owner that hangs in a write is not waited
+    // for.
     const owner = await row.forUpdate().skipLocked().executeTakeFirst();
     if (!owner) return false;
-    const any = tx.updateTable('owners').set({ member: id }).where('cluster', '=', cluster);
-    const isHarmless = owner.member === hung && !(await hasOpenCall(tx, cluster));
-    return (await (isHarmless ? any : any.where('member', 'not in', living)).executeTakeFirst()).numUpdatedRows > 0n;
+    let takeOver = tx.updateTable('owners').set({ member: id }).where('cluster', '=', cluster);
+    const canTakeFromHungOwner = owner.member === hungMemberId && !(await hasOpenCall(tx, cluster));
+    if (!canTakeFromHungOwner) takeOver = takeOver.where('member', 'not in', livingMemberIds);
+    const { numUpdatedRows } = await takeOver.executeTakeFirst();
+    return numUpdatedRows > 0n;
   });
 }
 
-/** Written down, and neither ended nor known as a task of Proxmox. */
+/** A call is open when its intent is recorded, but it has neither ended nor become a known task of Proxmox. */
 async function hasOpenCall(tx: Transaction<Tables>, cluster: string): Promise<boolean> {
   const runs = tx
     .selectFrom('requests')
@@ -145,15 +156,15 @@ async function hasOpenCall(tx: Transaction<Tables>, cluster: string): Promise<bo
   return (await open.executeTakeFirst()) !== undefined;
 }
 
-function ownership(
+function createOwnership(
   db: Kysely<Tables>,
   cluster: string,
   id: number,
-  storeBehind: (fence: Fence) => Store,
+  createFencedStore: (fence: Fence) => Store,
 ): Ownership<Store> {
   const fence: Fence = async (tx) => {
-    const mine = tx.selectFrom('owners').select('cluster').where('cluster', '=', cluster).where('member', '=', id);
-    if (!(await mine.forUpdate().executeTakeFirst()))
+    const ownRow = tx.selectFrom('owners').select('cluster').where('cluster', '=', cluster).where('member', '=', id);
+    if (!(await ownRow.forUpdate().executeTakeFirst()))
       throw new LostLead(`another process has cluster ${cluster} now; this one stops writing`);
   };
   const fenced = (work: (tx: Transaction<Tables>) => Promise<unknown>) =>
@@ -164,13 +175,13 @@ function ownership(
     });
   const row = (tx: Transaction<Tables>) => tx.updateTable('owners').where('cluster', '=', cluster);
   return {
-    store: storeBehind(fence),
+    store: createFencedStore(fence),
     // A former owner that wakes must not take away what the next one waits for.
     letters: { ...letterRows(db), forget: (letter) => fenced((tx) => letterRows(tx).forget(letter)) },
     send: (address, body) => fenced((tx) => send(tx, address, body)),
     publish(pulse, guests) {
-      const changed = guests === undefined ? {} : { guests_json: guests, edition: sql<number>`edition + 1` };
-      const values = { pulse_json: pulse, ...changed };
+      if (guests === undefined) return fenced((tx) => row(tx).set({ pulse_json: pulse }).execute());
+      const values = { pulse_json: pulse, guests_json: guests, edition: sql<number>`edition + 1` };
       return fenced((tx) => row(tx).set(values).execute());
     },
     async release() {
@@ -186,5 +197,5 @@ async function send(db: Kysely<Tables>, address: Address, body: object): Promise
 }
 
 async function ring(db: Kysely<Tables>, bell: Bell): Promise<void> {
-  await sql`select pg_notify(${BELLS}, ${bell})`.execute(db);
+  await sql`select pg_notify(${BELL_CHANNEL}, ${bell})`.execute(db);
 }

@@ -6,17 +6,17 @@ import type { Message } from '../../src/core/store.ts';
 import { toMessage } from './rows.ts';
 import type { Tables } from './schema.ts';
 
-/** Messages as they are wished for, and as they were last delivered. */
+/** The `messages` table is the outbox: it holds what each message should show, and which version was delivered. */
 
-/** Characters from which encoding, writing and reading each get a turn of their own. */
-const LARGE = 250_000;
+/** Above this many characters, encoding, writing and reading a card each get their own turn of the event loop. */
+const LARGE_CARD_LENGTH = 250_000;
 
 export async function wish(
   db: Kysely<Tables>,
   message: { readonly key: string; readonly place: Place; readonly card: Card; readonly at: number },
 ): Promise<void> {
   // The recovery plan of hundreds of nodes has megabytes.
-  const isLarge = message.card.files?.some(({ text }) => text.length > LARGE);
+  const isLarge = message.card.files?.some(({ text }) => text.length > LARGE_CARD_LENGTH);
   if (isLarge) await giveWay();
   const card_json = JSON.stringify(message.card);
   if (isLarge) await giveWay();
@@ -44,22 +44,23 @@ export async function wish(
 }
 
 export async function undelivered(db: Kysely<Tables>): Promise<readonly Message[]> {
-  const late = db.selectFrom('messages').selectAll().whereRef('delivered', '<', 'version').orderBy('at');
-  return (await late.execute()).map(toMessage);
+  const outdated = db.selectFrom('messages').selectAll().whereRef('delivered', '<', 'version').orderBy('at');
+  return (await outdated.execute()).map(toMessage);
 }
 
 export async function message(db: Kysely<Tables>, key: string): Promise<Message | undefined> {
   const row = await db.selectFrom('messages').selectAll().where('key', '=', key).executeTakeFirst();
-  if (!row || row.card_json.length <= LARGE) return row && toMessage(row);
+  if (!row) return undefined;
+  if (row.card_json.length <= LARGE_CARD_LENGTH) return toMessage(row);
   await giveWay();
-  const read = toMessage(row);
+  const parsed = toMessage(row);
   await giveWay();
-  return read;
+  return parsed;
 }
 
 export async function deadLetters(db: Kysely<Tables>, before: number, limit: number): Promise<readonly Message[]> {
-  const never = db.selectFrom('messages').selectAll().where('posted_json', 'is', null).where('at', '<', before);
-  return (await never.orderBy('at').limit(limit).execute()).map(toMessage);
+  const neverPosted = db.selectFrom('messages').selectAll().where('posted_json', 'is', null).where('at', '<', before);
+  return (await neverPosted.orderBy('at').limit(limit).execute()).map(toMessage);
 }
 
 export async function sending(db: Kysely<Tables>, key: string): Promise<void> {

@@ -3,7 +3,7 @@ import type { RequestState } from '../../src/core/request.ts';
 import type { Figures } from '../../src/core/store.ts';
 import type { Tables } from './schema.ts';
 
-/** Counts for a monitor; PostgreSQL gives them as text. */
+/** Reads the counts for the metrics. They are converted to numbers, because PostgreSQL gives them as text. */
 export async function figures(db: Kysely<Tables>): Promise<Figures> {
   const requests = await db
     .selectFrom('request_counts')
@@ -14,12 +14,12 @@ export async function figures(db: Kysely<Tables>): Promise<Figures> {
     .orderBy('state')
     .execute();
   const votes = await db.selectFrom('vote_counts').selectAll().where('count', '>', 0).orderBy('kind').execute();
-  const late = await db
+  const undelivered = await db
     .selectFrom('messages')
     .select((e) => e.fn.countAll().as('count'))
     .whereRef('delivered', '<', 'version')
     .executeTakeFirst();
-  const oldest = await db
+  const oldestUnposted = await db
     .selectFrom('messages')
     .select((e) => e.fn.min('at').as('at'))
     .where('posted_json', 'is', null)
@@ -31,7 +31,7 @@ export async function figures(db: Kysely<Tables>): Promise<Figures> {
       count: Number(count),
     })),
     votes: votes.map(({ kind, count }) => ({ kind, count: Number(count) })),
-    backlog: Number(late?.count ?? 0),
-    ...(oldest?.at == null ? {} : { waitingSince: Number(oldest.at) }),
+    backlog: Number(undelivered?.count ?? 0),
+    waitingSince: oldestUnposted?.at == null ? undefined : Number(oldestUnposted.at),
   };
 }

@@ -4,12 +4,12 @@ import type { Tables } from './schema.ts';
 import { letShrink } from './shrink.ts';
 
 /**
- * Versioned migrations, in order and never edited after a release; each runs in its own transaction with the
- * bump of the version. The types used (text, integer/bigint) exist in SQLite and PostgreSQL.
+ * Migrations run in order, each in one transaction with the change of the version, and are never edited after a
+ * release. The types that they use (text, integer, bigint) exist in SQLite and PostgreSQL.
  */
 type Migration = (db: Kysely<Tables>) => Promise<void>;
 
-const first: Migration = async (db) => {
+const createFirstTables: Migration = async (db) => {
   const { schema } = db;
   await schema
     .createTable('requests')
@@ -124,8 +124,8 @@ const first: Migration = async (db) => {
   await sql`insert into leader (one, epoch) values (1, 0)`.execute(db);
 };
 
-/** What steps answered; the bot's own books; buttons of notices; schedules. */
-const second: Migration = async (db) => {
+/** Adds the results of steps, the kept records, the buttons of notices, and schedules. */
+const addRecordsAndSchedules: Migration = async (db) => {
   const { schema } = db;
   await schema.alterTable('steps').addColumn('result_json', 'text').execute();
   await schema
@@ -153,8 +153,8 @@ const second: Migration = async (db) => {
     .execute();
 };
 
-/** What the watch remembers of each cluster, and its incidents. */
-const third: Migration = async ({ schema }) => {
+/** Adds what monitoring remembers of each cluster, and incidents. */
+const addMonitoring: Migration = async ({ schema }) => {
   await schema
     .createTable('watch_memory')
     .addColumn('cluster', 'text', (c) => c.primaryKey())
@@ -174,8 +174,8 @@ const third: Migration = async ({ schema }) => {
   await schema.createIndex('incidents_by_state').on('incidents').columns(['state', 'cluster', 'changed_at']).execute();
 };
 
-/** Webhooks that came to a process which does not lead. */
-const fourth: Migration = async ({ schema }) => {
+/** Adds the queue for webhooks that come to a process which does not lead. */
+const addWebhookQueue: Migration = async ({ schema }) => {
   await schema
     .createTable('hints')
     .addColumn('key', 'text', (c) => c.primaryKey())
@@ -184,8 +184,8 @@ const fourth: Migration = async ({ schema }) => {
     .execute();
 };
 
-/** Seals of the audit, and what its records are found by. */
-const sealed: Migration = async (db) => {
+/** Adds the seals of the audit, and the columns that it is searched by. */
+const addAuditSeals: Migration = async (db) => {
   const { schema } = db;
   await schema
     .alterTable('audit')
@@ -203,8 +203,8 @@ const sealed: Migration = async (db) => {
   await schema.createIndex('audit_by_time').on('audit').columns(['at', 'seq']).execute();
 };
 
-/** Votes given with a second factor; the last code each person used, and wrong ones by account. */
-const factors: Migration = async ({ schema }) => {
+/** Adds whether a vote had a second factor, the last code that each person used, and each account's wrong codes. */
+const addSecondFactors: Migration = async ({ schema }) => {
   await schema
     .alterTable('votes')
     .addColumn('factor', 'integer', (c) => c.notNull().defaultTo(0))
@@ -223,8 +223,8 @@ const factors: Migration = async ({ schema }) => {
     .execute();
 };
 
-/** Where each vote was given; older ones were judged where it was asked. */
-const votePlaces: Migration = async (db) => {
+/** Adds where each vote was given. Older votes were judged by where the request was made. */
+const addVotePlaces: Migration = async (db) => {
   await db.schema
     .alterTable('votes')
     .addColumn('place_json', 'text', (c) => c.notNull().defaultTo('{}'))
@@ -232,8 +232,8 @@ const votePlaces: Migration = async (db) => {
   await sql`update votes set place_json = (select place_json from requests where id = votes.request)`.execute(db);
 };
 
-/** Indexes and counts, so that no question takes longer as the years go by. */
-const atAnySize: Migration = async (db) => {
+/** Adds indexes and counts, so that no query gets slower as the years go by. */
+const addIndexesAndCounts: Migration = async (db) => {
   for (const index of [
     'requests_by_time on requests (created_at desc)',
     'requests_by_cluster on requests (state, cluster, created_at)',
@@ -268,8 +268,8 @@ const atAnySize: Migration = async (db) => {
   await sql`insert into vote_counts select kind, count(*) from votes group by kind`.execute(db);
 };
 
-/** Bots that share the clusters: who is there, who has which, and what they tell each other. */
-const spread: Migration = async ({ schema }) => {
+/** Adds the tables of bots that share the clusters: the members, the owner of each cluster, and their letters. */
+const addClusterSharing: Migration = async ({ schema }) => {
   await schema
     .createTable('members')
     .addColumn('id', 'bigint', (c) => c.primaryKey())
@@ -294,14 +294,23 @@ const spread: Migration = async ({ schema }) => {
     .execute();
 };
 
-const eighth: Migration = async (db) => {
-  await atAnySize(db);
-  await spread(db);
+const addIndexesAndSharing: Migration = async (db) => {
+  await addIndexesAndCounts(db);
+  await addClusterSharing(db);
 };
 
-const MIGRATIONS: readonly Migration[] = [first, second, third, fourth, sealed, factors, votePlaces, eighth];
+const MIGRATIONS: readonly Migration[] = [
+  createFirstTables,
+  addRecordsAndSchedules,
+  addMonitoring,
+  addWebhookQueue,
+  addAuditSeals,
+  addSecondFactors,
+  addVotePlaces,
+  addIndexesAndSharing,
+];
 
-/** Advisory lock of the process that migrates; not the leader's. */
+/** The process that migrates holds this advisory lock, which is not the leader's. */
 const MIGRATION_LOCK = 0x6261_736d; // "basm"
 
 export async function schemaVersion(db: Kysely<Tables>): Promise<number> {
@@ -309,11 +318,11 @@ export async function schemaVersion(db: Kysely<Tables>): Promise<number> {
   return Number(rows[0]?.version ?? 0);
 }
 
-/** Brings the schema to a version, the newest unless told; throws when the store was written by a newer Bascule. */
+/** Brings the schema to a version, by default the newest. Throws when a newer Bascule wrote the store. */
 export async function migrate(
   db: Kysely<Tables>,
   kind: 'sqlite' | 'postgres' = 'sqlite',
-  to = MIGRATIONS.length,
+  targetVersion = MIGRATIONS.length,
 ): Promise<void> {
   for (;;) {
     const done = await db.transaction().execute(async (tx) => {
@@ -333,8 +342,10 @@ export async function migrate(
           `the store has schema version ${version}, this Bascule knows ${MIGRATIONS.length}: start the newer Bascule again`,
         );
       }
-      // A new file has nothing to lose, and waits for the disk once.
-      const steps = MIGRATIONS.slice(version, version === 0 && kind === 'sqlite' ? to : Math.min(to, version + 1));
+      // A new SQLite file has nothing to lose, so it gets all migrations at once and waits for the disk only once.
+      const isNewFile = version === 0 && kind === 'sqlite';
+      const nextVersion = isNewFile ? targetVersion : Math.min(targetVersion, version + 1);
+      const steps = MIGRATIONS.slice(version, nextVersion);
       if (steps.length === 0) return true;
       for (const step of steps) await step(tx);
       await sql`update schema_version set version = ${version + steps.length} where one = 1`.execute(tx);

@@ -1,16 +1,23 @@
 import type { Kysely } from 'kysely';
 import type { Hint, StoredMonitoring } from '../../src/core/news.ts';
+import { toMs } from '../../src/core/time-units.ts';
 import { packed, unpacked } from './packed-json.ts';
 import { type Tables, text } from './schema.ts';
 
-/** What monitoring remembers: one row a cluster, the memory beside the news that is not posted yet; and hints of webhooks. */
+/**
+ * This file stores the queued webhooks, and one row for each cluster with what monitoring remembers and the news that
+ * is not posted yet.
+ */
 
 export async function watchMemory(db: Kysely<Tables>, cluster: string): Promise<StoredMonitoring | undefined> {
   const row = await db.selectFrom('watch_memory').selectAll().where('cluster', '=', text(cluster)).executeTakeFirst();
   return row && { at: Number(row.at), memory: await unpacked(row.memory_json), untaken: JSON.parse(row.untaken_json) };
 }
 
-/** Takes many turns in a large cluster, so it is made before the transaction that others wait for. */
+/**
+ * Packing takes many turns of the event loop in a large cluster, so the row is made before the transaction that others
+ * wait for.
+ */
 export async function rowOf(cluster: string, { at, memory, untaken }: StoredMonitoring) {
   return {
     cluster: text(cluster),
@@ -41,16 +48,16 @@ export async function newsTaken(db: Kysely<Tables>, cluster: string): Promise<vo
 export async function keepHint(
   db: Kysely<Tables>,
   { key, observation }: Hint,
-  most: number,
+  limit: number,
 ): Promise<'kept' | 'known' | 'full'> {
   const waiting = await db
     .selectFrom('hints')
     .select((e) => e.fn.countAll().as('count'))
     .executeTakeFirst();
-  if (Number(waiting?.count ?? 0) >= most) return 'full';
+  if (Number(waiting?.count ?? 0) >= limit) return 'full';
   const { numInsertedOrUpdatedRows } = await db
     .insertInto('hints')
-    .values({ key: text(key), at: Math.round(observation.at * 1000), observation_json: JSON.stringify(observation) })
+    .values({ key: text(key), at: Math.round(toMs(observation.at)), observation_json: JSON.stringify(observation) })
     .onConflict((c) => c.doNothing())
     .executeTakeFirst();
   return Number(numInsertedOrUpdatedRows ?? 0) > 0 ? 'kept' : 'known';

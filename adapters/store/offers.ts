@@ -2,7 +2,7 @@ import type { Kysely } from 'kysely';
 import type { StoredOffer } from '../../src/core/store.ts';
 import { type Tables, text } from './schema.ts';
 
-/** The commands behind the buttons of notices. */
+/** The `offers` table holds the command behind each button of a notice. */
 
 export async function saveOffers(db: Kysely<Tables>, offers: readonly StoredOffer[]): Promise<void> {
   if (offers.length === 0) return;

@@ -6,18 +6,18 @@ import { countRequests, countVotes } from './counts.ts';
 import { fromRequest, toRequest, toVote } from './rows.ts';
 import { type Tables, text } from './schema.ts';
 
-/** Requests with their buttons, and the names and locks they hold. */
+/** This file stores requests, their buttons and their slots. A slot is a reserved name or a lock. */
 
-/** States in which a request is over; its reservations and locks are free again. */
-const OVER: readonly RequestState[] = ['done', 'failed', 'denied', 'withdrawn', 'expired', 'superseded'];
-/** States in which a request may hold its guest. */
-const MAY_LOCK: readonly RequestState[] = ['approved', 'running', 'undoing'];
+/** In these states a request has ended, and its reservations and locks are free again. */
+const FINAL_STATES: readonly RequestState[] = ['done', 'failed', 'denied', 'withdrawn', 'expired', 'superseded'];
+/** In these states a request may lock its guest. */
+const LOCKING_STATES: readonly RequestState[] = ['approved', 'running', 'undoing'];
 
-const COUNTED = ['cluster', 'command', 'state'] as const;
+const COUNTED_COLUMNS = ['cluster', 'command', 'state'] as const;
 
 type Tx = Transaction<Tables>;
 
-/** Carries a lost race for a slot out of its transaction: nothing may stay, and PostgreSQL rolls back on a throw. */
+/** This is thrown when another request has the slot. It is an error so that the transaction is rolled back. */
 export class Taken extends Error {
   readonly slot: string;
   readonly by: string;
@@ -36,7 +36,7 @@ export async function stateOf(db: Kysely<Tables>, request: string): Promise<Requ
 /** Throws {@link Taken}. */
 export async function create(tx: Tx, { record, buttons, replaces }: NewRequest): Promise<void> {
   if (replaces) {
-    await stillApproved(tx, replaces);
+    await assertStillApproved(tx, replaces);
     await end(tx, replaces, 'superseded', { endedAt: record.createdAt, note: `replaced by ${record.id}` });
   }
   for (const name of [...record.plan.reserves].sort()) {
@@ -58,7 +58,7 @@ export async function create(tx: Tx, { record, buttons, replaces }: NewRequest):
 }
 
 /** A request that was withdrawn while it was planned again gets no successor. */
-async function stillApproved(tx: Tx, request: string): Promise<void> {
+async function assertStillApproved(tx: Tx, request: string): Promise<void> {
   const state = await stateOf(tx, request);
   if (state === 'approved') return;
   fail('changed', {
@@ -72,26 +72,27 @@ async function holderOf(tx: Tx, name: string): Promise<string | undefined> {
   return (await tx.selectFrom('slots').select('request').where('name', '=', name).executeTakeFirst())?.request;
 }
 
-/** Moves a request to a state, whatever it was, and gives back what that state may not hold. */
+/** Sets the state of a request, whatever it was, and releases the slots that the new state may not hold. */
 export async function end(tx: Tx, request: string, to: RequestState, patch: MovePatch): Promise<void> {
-  const before = await tx.selectFrom('requests').select(COUNTED).where('id', '=', request).execute();
+  const before = await tx.selectFrom('requests').select(COUNTED_COLUMNS).where('id', '=', request).execute();
+  // Kysely leaves a column as it is when its value is undefined.
   const after = await tx
     .updateTable('requests')
     .set({
       state: to,
-      ...(patch.note === undefined ? {} : { note: text(patch.note) }),
-      ...(patch.approvedAt === undefined ? {} : { approved_at: patch.approvedAt }),
-      ...(patch.startedAt === undefined ? {} : { started_at: patch.startedAt }),
-      ...(patch.endedAt === undefined ? {} : { ended_at: patch.endedAt }),
-      ...(patch.left === undefined ? {} : { left_json: JSON.stringify(patch.left) }),
+      note: patch.note === undefined ? undefined : text(patch.note),
+      approved_at: patch.approvedAt,
+      started_at: patch.startedAt,
+      ended_at: patch.endedAt,
+      left_json: patch.left && JSON.stringify(patch.left),
     })
     .where('id', '=', request)
-    .returning(COUNTED)
+    .returning(COUNTED_COLUMNS)
     .execute();
   await countRequests(tx, before, -1);
   await countRequests(tx, after, 1);
-  if (OVER.includes(to)) await tx.deleteFrom('slots').where('request', '=', request).execute();
-  // Back to waiting for votes: the reservations stay, but no other run may wait for its locks.
+  if (FINAL_STATES.includes(to)) await tx.deleteFrom('slots').where('request', '=', request).execute();
+  // A request that waits for votes again keeps its reservations, but no other run should wait for its locks.
   else if (to === 'waiting')
     await tx.deleteFrom('slots').where('request', '=', request).where('name', 'like', 'lock:%').execute();
 }
@@ -102,40 +103,45 @@ const lostPrefix = (request: string): string => `lock:lost:${request}:`;
 export async function lostLocks(db: Kysely<Tables>, request: string): Promise<readonly string[]> {
   const prefix = lostPrefix(request);
   const rows = await db.selectFrom('slots').select('name').where('request', '=', request).execute();
-  return rows.flatMap(({ name }) => (name.startsWith(prefix) ? [name.slice(prefix.length)] : []));
+  return rows.filter(({ name }) => name.startsWith(prefix)).map(({ name }) => name.slice(prefix.length));
 }
 
-/** All or none, but for those that it has lost. Throws {@link Taken}. */
+/**
+ * Takes all of the locks or none, leaving out those that were taken away from this request. Locks held by the requests
+ * in `from` are taken over. Throws {@link Taken}.
+ */
 export async function lock(tx: Tx, request: string, locks: readonly string[], from: readonly string[]): Promise<void> {
   const state = await stateOf(tx, request);
-  // Withdrawn or sent back in the meantime: nothing would release what is taken now, and no run begins anyway.
-  if (!state || !MAY_LOCK.includes(state)) return;
+  // The request was cancelled or sent back meanwhile: no run begins, and nothing would release these locks.
+  if (!state || !LOCKING_STATES.includes(state)) return;
   const lost = await lostLocks(tx, request);
-  for (const one of locks.filter((each) => !lost.includes(each)).sort()) {
-    const name = `lock:${one}`;
+  for (const lockName of locks.filter((wanted) => !lost.includes(wanted)).sort()) {
+    const name = `lock:${lockName}`;
     const holder = await holderOf(tx, name);
     if (holder === request) continue;
     if (holder !== undefined && !from.includes(holder)) throw new Taken(name, holder);
     if (holder !== undefined)
       await tx
         .updateTable('slots')
-        .set({ name: `${lostPrefix(holder)}${one}` })
+        .set({ name: `${lostPrefix(holder)}${lockName}` })
         .where('name', '=', name)
         .execute();
     await tx.insertInto('slots').values({ name, request }).execute();
   }
 }
 
-/** With their votes and the message each is shown in. */
+/** Makes records of the rows, with their votes and the message that shows each. */
 export async function withVotes(db: Kysely<Tables>, rows: readonly Tables['requests'][]): Promise<RequestRecord[]> {
   if (rows.length === 0) return [];
   const ids = rows.map((row) => row.id);
   const keys = ids.map((id) => `card/${id}`);
   const votes = await db.selectFrom('votes').selectAll().where('request', 'in', ids).orderBy('at').execute();
   const posted = await db.selectFrom('messages').select(['key', 'posted_json']).where('key', 'in', keys).execute();
-  const votesOf = Map.groupBy(votes, (vote) => vote.request);
-  const postedAs = new Map(posted.map((message) => [message.key, message.posted_json]));
-  return rows.map((row) => toRequest(row, (votesOf.get(row.id) ?? []).map(toVote), postedAs.get(`card/${row.id}`)));
+  const votesByRequest = Map.groupBy(votes, (vote) => vote.request);
+  const postedByKey = new Map(posted.map((message) => [message.key, message.posted_json]));
+  return rows.map((row) =>
+    toRequest(row, (votesByRequest.get(row.id) ?? []).map(toVote), postedByKey.get(`card/${row.id}`)),
+  );
 }
 
 export async function byId(db: Kysely<Tables>, id: string): Promise<RequestRecord | undefined> {
@@ -168,7 +174,7 @@ export async function reserved(db: Kysely<Tables>, cluster: string, except: stri
   return new Set(rows.map((row) => row.name).filter((name) => name.split('/')[1] === cluster));
 }
 
-/** False when the state was another. */
+/** Returns false when the request is in none of the states in `from`. */
 export async function move(
   tx: Tx,
   request: string,
@@ -187,13 +193,19 @@ export async function move(
   return true;
 }
 
-/** Those that ended before `before`; resolves how many. */
-export async function forget(tx: Tx, before: number, most: number): Promise<number> {
-  const over = tx.selectFrom('requests').select('id').where('state', 'in', OVER).where('ended_at', '<', before);
-  const ids = (await over.orderBy('ended_at').limit(most).execute()).map(({ id }) => id);
+/** Deletes requests that ended before `before`, and resolves to their number. */
+export async function forget(tx: Tx, before: number, limit: number): Promise<number> {
+  const ended = tx
+    .selectFrom('requests')
+    .select('id')
+    .where('state', 'in', FINAL_STATES)
+    .where('ended_at', '<', before);
+  const ids = (await ended.orderBy('ended_at').limit(limit).execute()).map(({ id }) => id);
   if (ids.length === 0) return 0;
   for (const table of ['steps', 'buttons'] as const) await tx.deleteFrom(table).where('request', 'in', ids).execute();
-  await countVotes(tx, await tx.deleteFrom('votes').where('request', 'in', ids).returning('kind').execute(), -1);
-  await countRequests(tx, await tx.deleteFrom('requests').where('id', 'in', ids).returning(COUNTED).execute(), -1);
+  const deletedVotes = await tx.deleteFrom('votes').where('request', 'in', ids).returning('kind').execute();
+  await countVotes(tx, deletedVotes, -1);
+  const deletedRequests = await tx.deleteFrom('requests').where('id', 'in', ids).returning(COUNTED_COLUMNS).execute();
+  await countRequests(tx, deletedRequests, -1);
   return ids.length;
 }

@@ -2,12 +2,20 @@ import type { RequestRecord, StepState, Vote } from '../../src/core/request.ts';
 import type { Message, StoredStep } from '../../src/core/store.ts';
 import { type Tables, text } from './schema.ts';
 
-const optional = (value: number | null): number | undefined => (value === null ? undefined : Number(value));
+/** This file converts between the rows of the tables and the records that the rest of the bot uses. */
+
+function optionalNumber(value: number | null): number | undefined {
+  return value === null ? undefined : Number(value);
+}
+
+function optionalJson(json: string | null | undefined) {
+  return json ? JSON.parse(json) : undefined;
+}
 
 export function toRequest(
   row: Tables['requests'],
   votes: readonly Vote[],
-  posted: string | null | undefined,
+  postedJson: string | null | undefined,
 ): RequestRecord {
   return {
     id: row.id,
@@ -20,15 +28,15 @@ export function toRequest(
     requester: row.requester,
     actor: JSON.parse(row.actor_json),
     place: JSON.parse(row.place_json),
-    ...(posted ? { posted: JSON.parse(posted) } : {}),
+    posted: optionalJson(postedJson),
     plan: JSON.parse(row.plan_json),
     fingerprint: row.fingerprint,
     votes,
     createdAt: Number(row.created_at),
     expiresAt: Number(row.expires_at),
-    approvedAt: optional(row.approved_at),
-    startedAt: optional(row.started_at),
-    endedAt: optional(row.ended_at),
+    approvedAt: optionalNumber(row.approved_at),
+    startedAt: optionalNumber(row.started_at),
+    endedAt: optionalNumber(row.ended_at),
     left: JSON.parse(row.left_json),
     note: row.note,
   };
@@ -69,7 +77,7 @@ export function toVote(row: Tables['votes']): Vote {
     roles: JSON.parse(row.roles_json),
     typed: Number(row.typed) === 1,
     factor: Number(row.factor) === 1,
-    ...(row.reason ? { reason: row.reason } : {}),
+    reason: row.reason || undefined,
     at: Number(row.at),
   };
 }
@@ -98,10 +106,10 @@ export function toStep(row: Tables['steps']): StoredStep {
     says: row.says,
     state: row.state as StepState,
     upid: row.upid ?? undefined,
-    startedAt: optional(row.started_at),
-    endedAt: optional(row.ended_at),
+    startedAt: optionalNumber(row.started_at),
+    endedAt: optionalNumber(row.ended_at),
     note: row.note,
-    ...(row.result_json === null ? {} : { result: JSON.parse(row.result_json) }),
+    result: optionalJson(row.result_json),
     sent: Number(row.sent),
     ours: Number(row.ours) === 1,
   };
@@ -130,7 +138,7 @@ export function toMessage(row: Tables['messages']): Message {
     place: JSON.parse(row.place_json),
     card: JSON.parse(row.card_json),
     version: Number(row.version),
-    ...(row.posted_json ? { posted: JSON.parse(row.posted_json) } : {}),
+    posted: optionalJson(row.posted_json),
     perhaps: Number(row.sending) === 1 && !row.posted_json,
     shows: Number(row.delivered),
     at: Number(row.at),

@@ -1,9 +1,9 @@
 import type { Kysely } from 'kysely';
 import { type Tables, text } from './schema.ts';
 
-/** When each schedule is due next. */
+/** The `schedules` table holds when each schedule is due next. */
 
-/** True for the one caller that may run what was due. */
+/** Moves the schedule on to `next`. Returns true for the one caller that may run what was due. */
 export async function advance(db: Kysely<Tables>, name: string, due: number, next: number): Promise<boolean> {
   const { numUpdatedRows } = await db
     .updateTable('schedules')

@@ -1,4 +1,7 @@
-/** Tables as both databases hold them: text is JSON where the name says so, times are epoch milliseconds. */
+/**
+ * These are the tables of both databases. Columns named `…_json` hold JSON, and times are epoch milliseconds. The names
+ * are released and stay, also where the code has come to use another word.
+ */
 export interface Tables {
   requests: {
     id: string;
@@ -39,8 +42,9 @@ export interface Tables {
   vote_counts: { kind: string; count: number };
   used_codes: { person: string; step: number };
   code_tries: { account: string; person: string; tries: number; locked_until: number };
-  /** `typed` is of an older Bascule: what must be typed is found out when the button is pressed. */
+  /** Only older versions wrote `typed`. Today, what must be typed is worked out when the button is pressed. */
   buttons: { ref: string; request: string; verb: string; fingerprint: string; typed: string | null };
+  /** A slot is a name that a request has reserved, or a lock that it holds. */
   slots: { name: string; request: string };
   steps: {
     request: string;
@@ -80,16 +84,20 @@ export interface Tables {
     action: string | null;
     guest: string | null;
   };
+  /** This table and `leader` have a single row, whose key `one` is 1. */
   audit_head: { one: number; seq: number; hash: string; seal: string };
   settings: { name: string; value: string };
   leader: { one: number; epoch: number };
   members: { id: number; clusters_json: string };
   owners: { cluster: string; member: number; pulse_json: string; guests_json: string; edition: number };
   letters: { id: string; seq: number; reader: 'leader' | 'owner'; cluster: string; topic: string; body_json: string };
+  /** These are the kept records; `shelf` is their collection. */
   books: { shelf: string; key: string; value_json: string; run: string; at: number };
   offers: { ref: string; notice: string; cluster: string; command: string; options_json: string; at: number };
   schedules: { name: string; due: number };
+  /** This is what monitoring remembers of a cluster; `untaken_json` holds the news that is not posted yet. */
   watch_memory: { cluster: string; at: number; memory_json: string; untaken_json: string };
+  /** These webhooks came to a process that does not lead, and wait for the leader. */
   hints: { key: string; at: number; observation_json: string };
   incidents: {
     id: string;
@@ -101,7 +109,7 @@ export interface Tables {
   };
 }
 
-/** As both databases hold it: PostgreSQL takes no NUL, and UTF-8 has no lone surrogates. */
+/** Makes a text storable in both databases: PostgreSQL takes no NUL, and UTF-8 has no lone surrogates. */
 export function text(value: string): string {
   return value.toWellFormed().replaceAll('\0', '\ufffd');
 }

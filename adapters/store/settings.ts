@@ -1,7 +1,7 @@
 import type { Kysely } from 'kysely';
 import type { Tables } from './schema.ts';
 
-/** Single values that the bot remembers, by name. */
+/** The `settings` table holds single values that the bot remembers, by name. */
 
 export async function setting(db: Kysely<Tables>, name: string): Promise<string | undefined> {
   return (await db.selectFrom('settings').select('value').where('name', '=', name).executeTakeFirst())?.value;

@@ -18,7 +18,7 @@ import type {
   StoredStep,
   VoteMore,
 } from '../../src/core/store.ts';
-import { type Append, appender, headOf, isSealed, searchAudit, toEntry } from './audit.ts';
+import { type Append, appender, auditRows, headOf, isSealed, searchAudit, toEntry } from './audit.ts';
 import { checkAudit, readerOf } from './audit-reader.ts';
 import { firstSeen } from './deliveries.ts';
 import { type Forgetting, forgetDeliveries, forgetEnded } from './forgetting.ts';
@@ -44,40 +44,40 @@ type Tx = Transaction<Tables>;
 
 export type { Hold };
 
-/** One query code for both databases. */
+/** This class implements the store for SQLite and PostgreSQL with the same queries. */
 export class SqlStore implements Store {
   readonly kind: 'sqlite' | 'postgres';
   readonly letters: LetterRows;
   readonly #db: Kysely<Tables>;
-  readonly #closed: () => void;
+  readonly #onClosed: () => void;
   readonly #sealer: Sealer | undefined;
-  #append: Append;
+  #appendAudit: Append;
   #gate: WriteGate;
 
   constructor(
     kind: 'sqlite' | 'postgres',
     db: Kysely<Tables>,
-    hold: Hold,
-    closed: () => void = () => undefined,
+    acquireLead: Hold,
+    onClosed: () => void = () => undefined,
     sealer?: Sealer,
   ) {
     this.kind = kind;
     this.#sealer = sealer;
-    this.#append = appender(sealer);
+    this.#appendAudit = appender(sealer);
     this.#db = db;
     this.letters = letterRows(db);
-    this.#gate = new WriteGate(kind, db, hold);
-    this.#closed = closed;
+    this.#gate = new WriteGate(kind, db, acquireLead);
+    this.#onClosed = onClosed;
   }
 
-  lead(lost: (why: string) => void): Promise<boolean> {
-    return this.#gate.lead(lost);
+  lead(onLost: (why: string) => void): Promise<boolean> {
+    return this.#gate.lead(onLost);
   }
 
   join(joining: Joining) {
     return this.#gate.join(joining, (gate) => {
       const store = new SqlStore(this.kind, this.#db, async () => undefined, undefined, this.#sealer);
-      store.#append = this.#append;
+      store.#appendAudit = this.#appendAudit;
       store.#gate = gate;
       return store;
     });
@@ -87,12 +87,15 @@ export class SqlStore implements Store {
     return { kind: this.kind, db: this.#db, gate: this.#gate };
   }
 
-  /** Every write that a deposed leader must not make goes through here; the audit tells of it unless it was refused. */
+  /**
+   * Every write that a deposed leader must not make goes through here. The audit entries are appended in the same
+   * transaction, unless `work` refuses by returning false.
+   */
   async #asLeader<T>(work: (tx: Tx) => Promise<T>, audit: readonly NewAudit[] = []): Promise<T> {
     return this.#gate.asLeader(async (tx) => {
-      const done = await work(tx);
-      if (done !== false) await this.#append(tx, audit);
-      return done;
+      const result = await work(tx);
+      if (result !== false) await this.#appendAudit(tx, audit);
+      return result;
     });
   }
 
@@ -111,18 +114,20 @@ export class SqlStore implements Store {
   }
 
   async audit(entries: readonly NewAudit[]): Promise<void> {
-    const work = (db: Kysely<Tables>) => this.#gate.transaction((tx) => this.#append(tx, entries), db);
-    await (entries.every((entry) => entry.kind === 'read') ? withoutSync(this.kind, this.#db, work) : work(this.#db));
+    const work = (db: Kysely<Tables>) => this.#gate.transaction((tx) => this.#appendAudit(tx, entries), db);
+    const hasOnlyReads = entries.every((entry) => entry.kind === 'read');
+    if (hasOnlyReads) await withoutSync(this.kind, this.#db, work);
+    else await work(this.#db);
   }
 
   async auditOf(id: string) {
-    return (await this.#db.selectFrom('audit').selectAll().where('id', '=', id).orderBy('seq').execute()).map(toEntry);
+    const rows = await this.#db.selectFrom('audit').selectAll().where('id', '=', id).orderBy('seq').execute();
+    return rows.map(toEntry);
   }
 
   async auditFrom(after: number, limit: number) {
-    return (
-      await this.#db.selectFrom('audit').selectAll().where('seq', '>', after).orderBy('seq').limit(limit).execute()
-    ).map(toEntry);
+    const rows = await auditRows(this.#db, after, limit);
+    return rows.map(toEntry);
   }
 
   searchAudit(filter: AuditFilter) {
@@ -133,7 +138,7 @@ export class SqlStore implements Store {
     return headOf(this.#db);
   }
 
-  /** The seq of the first record that does not fit, or undefined. */
+  /** Resolves to the seq of the first record that does not fit the chain, or to undefined. */
   async brokenLink(): Promise<number | undefined> {
     return (await checkAudit(readerOf(this.#db))).wrong[0]?.seq;
   }
@@ -168,8 +173,8 @@ export class SqlStore implements Store {
     return requests.reserved(this.#db, cluster, except);
   }
 
-  async vote(request: string, vote: Vote, audit: readonly NewAudit[], more: VoteMore = {}): Promise<boolean> {
-    return this.#asLeader((tx) => votes.vote(tx, request, vote, more), audit);
+  async vote(request: string, vote: Vote, audit: readonly NewAudit[], extras: VoteMore = {}): Promise<boolean> {
+    return this.#asLeader((tx) => votes.vote(tx, request, vote, extras), audit);
   }
 
   async tryCode(by: CodeBy, at: number) {
@@ -309,8 +314,8 @@ export class SqlStore implements Store {
     await this.#gate.asWatcher((tx) => monitoring.newsTaken(tx, cluster));
   }
 
-  keepHint(hint: Hint, most: number) {
-    return monitoring.keepHint(this.#db, hint, most);
+  keepHint(hint: Hint, limit: number) {
+    return monitoring.keepHint(this.#db, hint, limit);
   }
 
   nextHint() {
@@ -336,6 +341,6 @@ export class SqlStore implements Store {
 
   async close(): Promise<void> {
     await this.#gate.close();
-    this.#closed();
+    this.#onClosed();
   }
 }

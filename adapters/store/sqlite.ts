@@ -9,11 +9,11 @@ import type { Tables } from './schema.ts';
 /** Versions before this one can corrupt a WAL database after a crash during a checkpoint. */
 const OLDEST_SQLITE = [3, 51, 3] as const;
 
-/** SQLite’s word for a file that somebody else has locked. */
-const BUSY = 5;
+/** SQLite gives this error code when another process has locked the file. */
+const SQLITE_BUSY = 5;
 
-/** Statements kept ready at most; the bot has about a hundred. */
-const KEPT = 300;
+/** The bot has about a hundred different statements. */
+const MAX_CACHED_STATEMENTS = 300;
 
 const NOTHING_TO_DO: SqliteStatement = {
   reader: false,
@@ -22,44 +22,51 @@ const NOTHING_TO_DO: SqliteStatement = {
   iterate: () => [].values(),
 };
 
-/** node:sqlite in the shape Kysely's SQLite dialect wants. */
-function shape(db: DatabaseSync): SqliteDatabase {
-  const kept = new Map<string, { readonly statement: StatementSync; readonly reader: boolean }>();
-  const ready = (text: string) => {
-    const known = kept.get(text);
-    if (known) return known;
+/** Gives node:sqlite the interface that Kysely's SQLite dialect expects, and caches prepared statements. */
+function adaptForKysely(db: DatabaseSync): SqliteDatabase {
+  const cache = new Map<string, { readonly statement: StatementSync; readonly reader: boolean }>();
+  const prepareCached = (text: string) => {
+    const cached = cache.get(text);
+    if (cached) return cached;
     const statement = db.prepare(text);
-    const made = { statement, reader: statement.columns().length > 0 };
-    // What changes a table changes what the others return.
+    const prepared = { statement, reader: statement.columns().length > 0 };
+    // A change of a table changes the columns that the cached statements return.
     const changesTables = /^\s*(?:create|alter|drop)\b/i.test(text);
-    if (changesTables || kept.size >= KEPT) kept.clear();
-    if (!changesTables) kept.set(text, made);
-    return made;
+    if (changesTables || cache.size >= MAX_CACHED_STATEMENTS) cache.clear();
+    if (!changesTables) cache.set(text, prepared);
+    return prepared;
   };
   return {
     close: () => db.close(),
     prepare(text) {
       // On a full disk SQLite rolls back by itself. A second rollback would fail, and its error would hide that cause.
       if (text === 'rollback' && !db.isTransaction) return NOTHING_TO_DO;
-      const { statement, reader } = ready(text);
-      const values = (parameters: readonly unknown[]) =>
-        parameters.map((p) => (p === undefined ? null : p)) as SQLInputValue[];
+      const { statement, reader } = prepareCached(text);
+      const toSqlValues = (parameters: readonly unknown[]) =>
+        parameters.map((parameter) => parameter ?? null) as SQLInputValue[];
       return {
         reader,
-        all: (parameters) => statement.all(...values(parameters)),
-        run: (parameters) => statement.run(...values(parameters)),
-        // One of its own: it is under way while others ask the same.
-        iterate: (parameters) => db.prepare(text).iterate(...values(parameters)) as IterableIterator<unknown>,
+        all: (parameters) => statement.all(...toSqlValues(parameters)),
+        run: (parameters) => statement.run(...toSqlValues(parameters)),
+        // An iterator gets a statement of its own, because others may run the same query while it is open.
+        iterate: (parameters) => db.prepare(text).iterate(...toSqlValues(parameters)) as IterableIterator<unknown>,
       };
     },
   };
 }
 
-/** Throws Failed when this version of the engine, as `3.51.3`, is older than the one that keeps a journal whole. */
-export function demandSqlite(version: string): void {
+function isRecentEnough(version: string): boolean {
   const parts = version.split('.').map(Number);
-  const differs = OLDEST_SQLITE.findIndex((n, i) => (parts[i] ?? 0) !== n);
-  if (differs < 0 || (parts[differs] ?? 0) > OLDEST_SQLITE[differs]!) return;
+  for (const [index, required] of OLDEST_SQLITE.entries()) {
+    const actual = parts[index] ?? 0;
+    if (actual !== required) return actual > required;
+  }
+  return true;
+}
+
+/** Throws Failed when this version of SQLite, written like `3.51.3`, could corrupt the journal in a crash. */
+export function demandSqlite(version: string): void {
+  if (isRecentEnough(version)) return;
   fail('bad-input', {
     what: 'The store was not opened',
     why: `SQLite ${version} of this Node is too old for a journal that must survive a crash: ${OLDEST_SQLITE.join('.')} is needed`,
@@ -80,14 +87,14 @@ export function openSqlite(file: string): Kysely<Tables> {
     db.exec(
       'pragma journal_mode = wal; pragma synchronous = full; pragma foreign_keys = on; pragma busy_timeout = 5000;',
     );
-    return new Kysely<Tables>({ dialect: new SqliteDialect({ database: shape(db) }) });
+    return new Kysely<Tables>({ dialect: new SqliteDialect({ database: adaptForKysely(db) }) });
   } catch (error) {
-    return notOpened(file, error);
+    return failToOpen(file, error);
   }
 }
 
-/** What SQLite and the file system say names neither the file nor a way out. */
-function notOpened(file: string, error: unknown): never {
+/** The errors of SQLite and of the file system name neither the file nor a remedy, so this adds both. */
+function failToOpen(file: string, error: unknown): never {
   if (error instanceof Failed) throw error;
   return fail('unavailable', {
     what: 'The store was not opened',
@@ -101,22 +108,22 @@ function notOpened(file: string, error: unknown): never {
 export const isNoStore = ({ message }: Error): boolean => /not a database|malformed/.test(message);
 
 /**
- * For reading only, also while a bot writes. A log that another process left behind is read as well; where nothing can be
- * written, as on a mounted backup, the file must be whole in itself.
+ * Opens the file read-only, also while a bot writes. A write-ahead log that another process left is read as well. Where
+ * nothing can be written, as on a mounted backup, the file must be complete without such a log.
  */
 export function readSqlite(file: string): Kysely<Tables> {
   const open = (path: string | URL): SqliteDatabase => {
     const db = new DatabaseSync(path, { readOnly: true, timeout: 5000 });
     db.prepare('select 1 from audit_head').get();
-    return shape(db);
+    return adaptForKysely(db);
   };
-  const frozen = pathToFileURL(file);
-  frozen.searchParams.set('immutable', '1');
+  const immutableUrl = pathToFileURL(file);
+  immutableUrl.searchParams.set('immutable', '1');
   try {
     return new Kysely<Tables>({ dialect: new SqliteDialect({ database: open(file) }) });
   } catch (error) {
     if (existsSync(`${file}-wal`)) throw error;
-    return new Kysely<Tables>({ dialect: new SqliteDialect({ database: open(frozen) }) });
+    return new Kysely<Tables>({ dialect: new SqliteDialect({ database: open(immutableUrl) }) });
   }
 }
 
@@ -133,7 +140,7 @@ export function holdFile(file: string): { release(): void } | undefined {
     lock.exec('pragma locking_mode = exclusive; begin exclusive;');
   } catch (error) {
     lock?.close();
-    return (error as { errcode?: number }).errcode === BUSY ? undefined : notOpened(`${file}.lock`, error);
+    return (error as { errcode?: number }).errcode === SQLITE_BUSY ? undefined : failToOpen(`${file}.lock`, error);
   }
   return { release: () => lock.close() };
 }

@@ -3,7 +3,7 @@ import type { StoredStep } from '../../src/core/store.ts';
 import { fromStep, toStep } from './rows.ts';
 import type { Tables } from './schema.ts';
 
-/** The steps of runs, and whether somebody asked a run to stop. */
+/** This file stores the steps of runs, and whether somebody asked a run to stop. */
 
 export async function steps(db: Kysely<Tables>, request: string): Promise<readonly StoredStep[]> {
   const rows = db.selectFrom('steps').selectAll().where('request', '=', request).orderBy('n');
@@ -11,7 +11,8 @@ export async function steps(db: Kysely<Tables>, request: string): Promise<readon
 }
 
 export async function hasTask(db: Kysely<Tables>, upid: string): Promise<boolean> {
-  return (await db.selectFrom('steps').select('n').where('upid', '=', upid).limit(1).executeTakeFirst()) !== undefined;
+  const step = await db.selectFrom('steps').select('n').where('upid', '=', upid).limit(1).executeTakeFirst();
+  return step !== undefined;
 }
 
 export async function writeStep(tx: Transaction<Tables>, step: StoredStep): Promise<void> {

@@ -1,15 +1,16 @@
 import { type Kysely, sql, type Transaction } from 'kysely';
 import type { Tables } from './schema.ts';
 
-/** On PostgreSQL: a bot that hangs in this transaction must not hold up all the others for good. */
+/** Makes PostgreSQL end this transaction if the bot hangs in it, so that it cannot block the other bots forever. */
 export async function limitHanging(tx: Transaction<Tables>): Promise<void> {
   await sql`set local idle_in_transaction_session_timeout = '30s'`.execute(tx);
 }
 
 /**
- * For what a power cut may take back as long as nothing was changed: deliveries and the audit of looks. The
- * embedded log is one file, so the next write that matters brings them to the disk as well, and a killed process
- * loses nothing at all. Without this every look would stop the whole process twice until a disk has spun.
+ * Runs `work` without waiting for the disk. This is for rows that may be lost in a power cut as long as nothing was
+ * changed: deliveries, and the audit of read commands. SQLite's log is one file, so the next write that matters brings
+ * them to the disk as well, and a killed process loses nothing. Otherwise every read command would block the whole
+ * process twice on the disk.
  */
 export async function withoutSync<T>(
   kind: 'sqlite' | 'postgres',

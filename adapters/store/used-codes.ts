@@ -1,35 +1,43 @@
 import type { Transaction } from 'kysely';
 import { fail } from '../../src/core/failure.ts';
 import type { CodeBy } from '../../src/core/store.ts';
+import { DAY, MINUTE, toMs } from '../../src/core/time-units.ts';
 import type { Tables } from './schema.ts';
 
-/** Which codes of second factors were used, and how often an account was wrong. */
+/** This file records which second-factor codes were used, and how often an account gave a wrong one. */
 
-/** Wrong codes in a row before an account is locked; each further lock is twice as long. */
-const MOST_WRONG = 5;
-const LOCKED = 15 * 60_000;
-const LOCKED_MOST = 24 * 3_600_000;
+/** An account is locked after this many wrong codes in a row. Each further lock is twice as long. */
+const WRONG_CODES_PER_LOCK = 5;
+const FIRST_LOCK_MS = toMs(15 * MINUTE);
+const LONGEST_LOCK_MS = toMs(DAY);
 
 type Tx = Transaction<Tables>;
 
 /** The leader's row is locked by now, so nobody reads what another one is about to write. */
 export async function tryCode(tx: Tx, { person, account }: CodeBy, at: number) {
   const before = await tx.selectFrom('code_tries').selectAll().where('account', '=', account).executeTakeFirst();
-  const until = Number(before?.locked_until ?? 0);
-  if (until > at) return { locked: until };
+  const lockedUntil = Number(before?.locked_until ?? 0);
+  if (lockedUntil > at) return { locked: lockedUntil };
   const tries = Number(before?.tries ?? 0) + 1;
-  const last =
-    tries % MOST_WRONG === 0 ? at + Math.min(LOCKED * 2 ** (tries / MOST_WRONG - 1), LOCKED_MOST) : undefined;
-  const row = { account, person, tries, locked_until: last ?? 0 };
+  const newLockEnd = lockEndAfter(tries, at);
+  const row = { account, person, tries, locked_until: newLockEnd ?? 0 };
   await tx
     .insertInto('code_tries')
     .values(row)
     .onConflict((c) => c.column('account').doUpdateSet(row))
     .execute();
-  return last === undefined ? {} : { last };
+  if (newLockEnd === undefined) return {};
+  return { last: newLockEnd };
 }
 
-/** A code opens once, and none that is older opens after it. Throws Failed. */
+/** Returns undefined when this attempt does not lock the account. */
+function lockEndAfter(tries: number, at: number): number | undefined {
+  if (tries % WRONG_CODES_PER_LOCK !== 0) return undefined;
+  const earlierLocks = tries / WRONG_CODES_PER_LOCK - 1;
+  return at + Math.min(FIRST_LOCK_MS * 2 ** earlierLocks, LONGEST_LOCK_MS);
+}
+
+/** A code is accepted once, and no older code is accepted after it. Throws Failed otherwise. */
 export async function useCode(tx: Tx, { person, account, step }: CodeBy & { readonly step: number }): Promise<void> {
   const used = await tx
     .insertInto('used_codes')

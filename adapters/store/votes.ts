@@ -7,16 +7,16 @@ import { fromVote } from './rows.ts';
 import type { Tables } from './schema.ts';
 import { useCode } from './used-codes.ts';
 
-/** False when the vote was there already or the request is over. */
+/** Returns false when the vote was there already, or the request no longer waits for votes. */
 export async function vote(
   tx: Transaction<Tables>,
   request: string,
-  one: Vote,
+  newVote: Vote,
   { denied, code }: VoteMore,
 ): Promise<boolean> {
   if ((await stateOf(tx, request)) !== 'waiting') return false;
   if (code) await useCode(tx, code);
-  const row = fromVote(request, one);
+  const row = fromVote(request, newVote);
   const { person, kind, fingerprint } = row;
   const earlier = await tx
     .selectFrom('votes')
@@ -26,11 +26,11 @@ export async function vote(
   const inserted = await tx
     .insertInto('votes')
     .values(row)
-    .onConflict((c) =>
-      one.factor
-        ? c.columns(['request', 'person', 'kind', 'fingerprint']).doUpdateSet(row).where('votes.factor', '=', 0)
-        : c.doNothing(),
-    )
+    .onConflict((c) => {
+      if (!newVote.factor) return c.doNothing();
+      // A vote with a second factor replaces the same vote without one.
+      return c.columns(['request', 'person', 'kind', 'fingerprint']).doUpdateSet(row).where('votes.factor', '=', 0);
+    })
     .executeTakeFirst();
   if (Number(inserted.numInsertedOrUpdatedRows ?? 0) === 0) return false;
   if (!earlier) await countVotes(tx, [row], 1);

@@ -10,20 +10,20 @@ type Tx = Transaction<Tables>;
 /** Takes the lead, or resolves undefined while another process has it. */
 export type Hold = (lost: (why: string) => void) => Promise<{ release(): void | Promise<void> } | undefined>;
 
-/** Who may write: the process that leads or, with a fence, the owner of a cluster. */
+/** The gate decides who may write: the process that leads or, with a fence, the owner of a cluster. */
 export class WriteGate {
   readonly #kind: 'sqlite' | 'postgres';
   readonly #db: Kysely<Tables>;
-  readonly #hold: Hold;
+  readonly #acquireLead: Hold;
   readonly #fence: Fence | undefined;
-  #held: Awaited<ReturnType<Hold>>;
+  #leadLock: Awaited<ReturnType<Hold>>;
   #epoch = -1;
   #joined: Joined | undefined;
 
-  constructor(kind: 'sqlite' | 'postgres', db: Kysely<Tables>, hold: Hold, fence?: Fence) {
+  constructor(kind: 'sqlite' | 'postgres', db: Kysely<Tables>, acquireLead: Hold, fence?: Fence) {
     this.#kind = kind;
     this.#db = db;
-    this.#hold = hold;
+    this.#acquireLead = acquireLead;
     this.#fence = fence;
   }
 
@@ -33,41 +33,41 @@ export class WriteGate {
       this.#epoch = await this.#beginEpoch();
       return true;
     }
-    let gone = false;
-    this.#held = await this.#hold((why) => {
-      gone = true;
+    let isLost = false;
+    this.#leadLock = await this.#acquireLead((why) => {
+      isLost = true;
       this.#epoch = -1;
       lost(why);
     });
-    if (!this.#held || gone) return false;
+    if (!this.#leadLock || isLost) return false;
     const epoch = await this.#beginEpoch();
     // An owner may not know yet that its session has ended.
     await this.#db.deleteFrom('owners').execute();
-    if (gone) return false;
+    if (isLost) return false;
     this.#epoch = epoch;
     return true;
   }
 
   async #beginEpoch(): Promise<number> {
-    const next = sql<{ epoch: number }>`update leader set epoch = epoch + 1 where one = 1 returning epoch`;
-    const { rows } = await next.execute(this.#db);
+    const raiseEpoch = sql<{ epoch: number }>`update leader set epoch = epoch + 1 where one = 1 returning epoch`;
+    const { rows } = await raiseEpoch.execute(this.#db);
     await countAnew(this.#db, this.#kind);
     return Number(rows[0]?.epoch);
   }
 
-  async join(joining: Joining, storeBehind: (gate: WriteGate) => Store) {
+  async join(joining: Joining, createStore: (gate: WriteGate) => Store) {
     const { join } = await import('./members.ts');
     const lost = (why: string) => {
       this.#epoch = -1;
       joining.lost(why);
     };
     this.#joined = await join(this.#db, { ...joining, lost }, (fence) =>
-      storeBehind(new WriteGate(this.#kind, this.#db, async () => undefined, fence)),
+      createStore(new WriteGate(this.#kind, this.#db, async () => undefined, fence)),
     );
     return this.#joined?.membership;
   }
 
-  /** For what any process may write. */
+  /** Runs a transaction that any process may make, whether it leads or not. */
   async transaction<T>(work: (tx: Tx) => Promise<T>, db = this.#db): Promise<T> {
     let cause: unknown;
     try {
@@ -84,24 +84,27 @@ export class WriteGate {
     }
   }
 
-  /** Leader and owners queue behind the lock of one row, so that what a verb has read still holds when it writes. */
+  /**
+   * The leader and the owners queue behind the lock of one row, so that what `work` has read still holds when it
+   * writes.
+   */
   asLeader<T>(work: (tx: Tx) => Promise<T>): Promise<T> {
     return this.transaction(async (tx) => {
       if (this.#fence) await sql`select 1 from leader for update`.execute(tx);
-      await this.#mayWrite(tx);
+      await this.#assertMayWrite(tx);
       return work(tx);
     });
   }
 
-  /** For what monitoring remembers: only the owner writes it, so it need not queue with the others. */
+  /** Writes what monitoring remembers. Only the owner writes that, so it need not queue with the others. */
   asWatcher(work: (tx: Tx) => Promise<void>): Promise<void> {
     return this.transaction(async (tx) => {
-      await this.#mayWrite(tx);
+      await this.#assertMayWrite(tx);
       await work(tx);
     });
   }
 
-  async #mayWrite(tx: Tx): Promise<void> {
+  async #assertMayWrite(tx: Tx): Promise<void> {
     if (this.#fence) return this.#fence(tx);
     const { rows } =
       await sql`update leader set epoch = epoch where one = 1 and epoch = ${this.#epoch} returning epoch`.execute(tx);
@@ -112,7 +115,7 @@ export class WriteGate {
   async close(): Promise<void> {
     this.#epoch = -1;
     await this.#db.destroy();
-    await this.#held?.release();
+    await this.#leadLock?.release();
     await this.#joined?.leave();
   }
 }
