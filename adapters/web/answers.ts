@@ -1,16 +1,16 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Failure } from '../../src/core/failure.ts';
 
-/** What the page gets when something is refused: the same three answers as on a card. */
+/** The page gets this when something is refused. Like a card, it says what, why and what to do next. */
 export type Refused = Pick<Failure, 'what' | 'why' | 'next'> & { readonly status: number; readonly reason: string };
 
 const MAX_BODY_BYTES = 256 * 1024;
 
 /**
- * Nothing from elsewhere, no inline script or style, no framing; trusted types make the DOM's markup sinks throw,
- * so a forgotten `innerHTML` is an error and never an injection.
+ * These headers forbid content from other origins, inline scripts and styles, and framing. Trusted types make the DOM's
+ * markup sinks throw, so a forgotten `innerHTML` is an error and never an injection.
  */
-const HEADERS = {
+const SECURITY_HEADERS = {
   'content-security-policy': [
     "default-src 'none'",
     "script-src 'self'",
@@ -33,7 +33,7 @@ const HEADERS = {
 };
 
 export function secure(response: ServerResponse): void {
-  for (const [name, value] of Object.entries(HEADERS)) response.setHeader(name, value);
+  for (const [name, value] of Object.entries(SECURITY_HEADERS)) response.setHeader(name, value);
 }
 
 export function sendJson(response: ServerResponse, status: number, body: unknown): void {
@@ -46,14 +46,14 @@ export function sendRefusal(response: ServerResponse, { status, ...rest }: Refus
   sendJson(response, status, rest);
 }
 
-/** The parsed body, or what to refuse it with. */
+/** Resolves to the parsed body, or to the refusal that the request should get. */
 export async function readJson(request: IncomingMessage): Promise<{ readonly body: unknown } | Refused> {
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of request.iterator({ destroyOnReturn: false })) {
     size += (chunk as Buffer).length;
     if (size > MAX_BODY_BYTES) {
-      // Thrown away as it comes: closing at once would reset the connection before the answer is read.
+      // The rest is discarded as it comes: closing at once would reset the connection before the answer is read.
       request.resume();
       return refused(413, 'size', `more than ${MAX_BODY_BYTES} bytes were sent`, 'send less');
     }

@@ -6,13 +6,13 @@ import type { Messages } from './messages.ts';
 import { type CardView, render, short } from './render.ts';
 import type { Press, Say } from './schema.ts';
 
-/** What the page needs of a logger (pino fits). */
+/** The page needs only this much of a logger; pino fits. */
 export interface Log {
   warn(details: object, message: string): void;
   error(details: object, message: string): void;
 }
 
-/** What people do on the page, turned into asks and clicks, and the answers turned into messages. */
+/** This turns what people do on the page into commands and clicks, and the bot's answers into messages. */
 export interface Talk {
   say(say: Say, actor: Actor): void;
   press(press: Press, actor: Actor): void;
@@ -20,43 +20,50 @@ export interface Talk {
   update(posted: Posted, card: Card): void;
 }
 
-export function createTalk(messages: Messages, log: Log, desk: () => Receiver, view: View = render): Talk {
-  const handled = createOnce();
-  const addCard = adder(messages, view);
+export function createTalk(
+  messages: Messages,
+  log: Log,
+  listener: () => Receiver,
+  renderCard: RenderCard = render,
+): Talk {
+  const isFirstDelivery = createRepeatFilter();
+  const addCard = createCardAdder(messages, renderCard);
 
-  /** The desk never throws by contract; if it does, nobody is left without an answer. */
-  const settle = (work: Promise<void>, reply: Reply, delivery: string) =>
+  /** The listener promises never to throw. If it does all the same, the person still gets an answer. */
+  const replyOnCrash = (work: Promise<void>, reply: Reply, delivery: string) =>
     work.catch(async (error: unknown) => {
       log.error({ err: error, delivery }, 'the desk threw');
-      await reply(crashed(delivery));
+      await reply(crashCard(delivery));
     });
 
   return {
     say({ id, channel, input }, actor) {
-      if (!handled(id)) return;
+      if (!isFirstDelivery(id)) return;
       const place: Place = { platform: 'web', channel };
-      const said = 'text' in input ? input.text : spell(input.command, input.options);
-      const open = isOpen(said, desk().menu);
+      const line = 'text' in input ? input.text : toCommandLine(input.command, input.options);
+      const isPublic = isPublicCommand(line, listener().menu);
       const echo = messages.add({
         channel,
         from: actor.id,
-        text: short(said, 2_000),
+        text: short(line, 2_000),
         pending: true,
-        ...(!open && { only: actor.id }),
+        only: isPublic ? undefined : actor.id,
       });
-      const answered = () => {
+      const markAnswered = () => {
         if (messages.find(echo.id)?.pending) messages.edit(echo.id, { pending: false });
       };
-      const reply = replyTo(addCard, actor, place, answered);
-      void settle(desk().command({ delivery: id, actor, place, input, reply }), reply, id).finally(answered);
+      const reply = replyTo(addCard, actor, place, markAnswered);
+      void replyOnCrash(listener().command({ delivery: id, actor, place, input, reply }), reply, id).finally(
+        markAnswered,
+      );
     },
     press({ id, channel, message, ref, answers }, actor) {
-      if (!handled(id)) return;
+      if (!isFirstDelivery(id)) return;
       const thread = message === undefined ? undefined : messages.find(message)?.thread;
-      const place: Place = { platform: 'web', channel, ...(thread !== undefined && { thread }) };
+      const place = placeOf(channel, thread);
       const reply = replyTo(addCard, actor, place, () => undefined);
-      const click = { delivery: id, actor, place, ref, ...(answers && { answers }), reply };
-      void settle(desk().click(click), reply, id);
+      const click = { delivery: id, actor, place, ref, answers, reply };
+      void replyOnCrash(listener().click(click), reply, id);
     },
     post(place, card, key) {
       if (card.private)
@@ -69,7 +76,7 @@ export function createTalk(messages: Messages, log: Log, desk: () => Receiver, v
       return addCard(place, card, key);
     },
     update({ message }, card) {
-      if (messages.edit(message, { card: view(card) })) return;
+      if (messages.edit(message, { card: renderCard(card) })) return;
       fail('not-found', {
         what: 'The message was not updated',
         why: 'the page no longer has it: it keeps only the newest, and none after a restart',
@@ -80,27 +87,26 @@ export function createTalk(messages: Messages, log: Log, desk: () => Receiver, v
   };
 }
 
-type View = (card: Card) => CardView;
+type RenderCard = (card: Card) => CardView;
 type AddCard = (place: Place, card: Card, key: string, only?: string) => Posted;
 
-const adder =
-  (messages: Messages, view: View): AddCard =>
-  (place, card, key, only) => {
-    const { id, channel, thread } = messages.add(
-      {
-        channel: place.channel,
-        ...(place.thread !== undefined && { thread: place.thread }),
-        ...(only !== undefined && { only }),
-        card: view(card),
-      },
-      key,
-    );
-    return { platform: 'web', channel, message: id, ...(thread !== undefined && { thread }) };
-  };
+function placeOf(channel: string, thread: string | undefined): Place {
+  if (thread === undefined) return { platform: 'web', channel };
+  return { platform: 'web', channel, thread };
+}
 
-function replyTo(addCard: AddCard, actor: Actor, place: Place, answered: () => void): Reply {
+function createCardAdder(messages: Messages, renderCard: RenderCard): AddCard {
+  return (place, card, key, only) => {
+    const added = messages.add({ channel: place.channel, thread: place.thread, only, card: renderCard(card) }, key);
+    const posted: Posted = { platform: 'web', channel: added.channel, message: added.id };
+    if (added.thread === undefined) return posted;
+    return { ...posted, thread: added.thread };
+  };
+}
+
+function replyTo(addCard: AddCard, actor: Actor, place: Place, markAnswered: () => void): Reply {
   return async (card, key) => {
-    answered();
+    markAnswered();
     const name = key ?? randomUUID();
     // A private answer has its own keys per person: the same key may also name a message of the channel.
     if (!card.private) return addCard(place, card, name);
@@ -109,14 +115,14 @@ function replyTo(addCard: AddCard, actor: Actor, place: Place, answered: () => v
   };
 }
 
-/** True the first time an id is seen. Remembers the newest ones: a retry comes within seconds. */
-function createOnce(keep = 10_000): (id: string) => boolean {
+/** The filter returns true the first time it sees an id. It remembers only the newest: a retry comes within seconds. */
+function createRepeatFilter(limit = 10_000): (id: string) => boolean {
   const seen = new Set<string>();
   return (id) => {
     if (seen.has(id)) return false;
     seen.add(id);
     for (const oldest of seen) {
-      if (seen.size <= keep) break;
+      if (seen.size <= limit) break;
       seen.delete(oldest);
     }
     return true;
@@ -124,8 +130,8 @@ function createOnce(keep = 10_000): (id: string) => boolean {
 }
 
 /** Everybody sees what was asked in the channel, unless the answer is private or we cannot tell. */
-function isOpen(said: string, menu: readonly MenuEntry[]): boolean {
-  const words = said
+function isPublicCommand(line: string, menu: readonly MenuEntry[]): boolean {
+  const words = line
     .trim()
     .replace(/^\/(?:pve\s+)?/i, '')
     .toLowerCase()
@@ -134,15 +140,16 @@ function isOpen(said: string, menu: readonly MenuEntry[]): boolean {
   return entry !== undefined && !entry.private;
 }
 
-/** A filled form as the line that would have done the same. */
-function spell(command: string, options: Readonly<Record<string, string>>): string {
-  const words = Object.entries(options).map(
-    ([name, value]) => `${name}:${/[\s"]/.test(value) ? JSON.stringify(value) : value}`,
-  );
+/** Writes a filled form as the command line that would have done the same. */
+function toCommandLine(command: string, options: Readonly<Record<string, string>>): string {
+  const words = Object.entries(options).map(([name, value]) => {
+    const needsQuotes = /[\s"]/.test(value);
+    return needsQuotes ? `${name}:${JSON.stringify(value)}` : `${name}:${value}`;
+  });
   return [command, ...words].join(' ');
 }
 
-function crashed(delivery: string): Card {
+function crashCard(delivery: string): Card {
   return {
     title: 'Not finished: an error in Bascule',
     tone: 'bad',

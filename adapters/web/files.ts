@@ -1,7 +1,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { extname } from 'node:path';
 
-/** The page's files, read once: what is not in this table does not exist, so no path can lead elsewhere. */
+/** The page's files are read once. Only what is in this table is served, so no path can lead elsewhere. */
 export type Files = ReadonlyMap<string, { readonly type: string; readonly body: Buffer }>;
 
 const FOLDER = new URL('./page/', import.meta.url);
@@ -17,7 +17,8 @@ export async function readFiles(): Promise<Files> {
   for (const name of await readdir(FOLDER)) {
     const type = TYPES[extname(name)];
     if (type === undefined) continue;
-    files.set(name === 'index.html' ? '/' : `/${name}`, { type, body: await readFile(new URL(name, FOLDER)) });
+    const path = name === 'index.html' ? '/' : `/${name}`;
+    files.set(path, { type, body: await readFile(new URL(name, FOLDER)) });
   }
   return files;
 }

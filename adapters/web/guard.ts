@@ -9,11 +9,11 @@ import { isIP } from 'node:net';
  * does not: every port of 127.0.0.1 is the same site, and cookies do not know ports).
  */
 export interface Guard {
-  /** The cookie for a browser that brings the key; undefined for any other. */
+  /** Returns the cookie for a browser that brings the key, and undefined for any other. */
   admits(key: string): string | undefined;
-  /** What posts of this browser must carry; undefined when it never brought the key. */
+  /** Returns the token that this browser's posts must carry, or undefined when it never brought the key. */
   token(request: IncomingMessage): string | undefined;
-  /** Why this request is refused, or undefined. */
+  /** Returns why this request is refused, or undefined when it is allowed. */
   refuses(request: IncomingMessage): Refusal | undefined;
 }
 
@@ -24,7 +24,7 @@ export interface Refusal {
 }
 
 const TOKEN_HEADER = 'x-bascule-token';
-const SESSION = /^([a-f0-9]{32})\.[a-f0-9]{64}$/;
+const COOKIE_PATTERN = /^([a-f0-9]{32})\.[a-f0-9]{64}$/;
 
 export const newKey = (): string => randomBytes(24).toString('base64url');
 
@@ -32,39 +32,40 @@ export function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'));
 }
 
-/** `hosts`: the Host headers we answer to, with port, in lower case. */
+/** `hosts` are the Host headers that we answer to, with the port and in lower case. */
 export function createGuard(hosts: ReadonlySet<string>, port: number, key: string): Guard {
   const cookieName = `bascule-${port}`;
-  const signed = (what: 'cookie' | 'token', session: string) =>
-    createHmac('sha256', key).update(`${what} ${session}`).digest('hex');
-  const cookieOf = (session: string) => `${session}.${signed('cookie', session)}`;
-  /** The session of this browser, if its cookie is one of ours. */
+  const sign = (purpose: 'cookie' | 'token', session: string) =>
+    createHmac('sha256', key).update(`${purpose} ${session}`).digest('hex');
+  const cookieOf = (session: string) => `${session}.${sign('cookie', session)}`;
+  /** Returns the session of this browser, if its cookie is one of ours. */
   const sessionOf = (request: IncomingMessage): string | undefined => {
     const cookie = readCookie(request, cookieName) ?? '';
-    const session = SESSION.exec(cookie)?.[1];
-    return session !== undefined && same(cookie, cookieOf(session)) ? session : undefined;
+    const session = COOKIE_PATTERN.exec(cookie)?.[1];
+    if (session === undefined || !isSameSecret(cookie, cookieOf(session))) return undefined;
+    return session;
   };
 
   return {
     admits(given) {
-      if (!same(given, key)) return undefined;
+      if (!isSameSecret(given, key)) return undefined;
       return `${cookieName}=${cookieOf(randomBytes(16).toString('hex'))}; Path=/; HttpOnly; SameSite=Strict`;
     },
     token(request) {
       const session = sessionOf(request);
-      return session === undefined ? undefined : signed('token', session);
+      return session === undefined ? undefined : sign('token', session);
     },
     refuses(request) {
       const host = request.headers.host?.toLowerCase() ?? '';
       if (!hosts.has(host)) return { status: 421, reason: 'host' };
-      if (crossSite(request)) return { status: 403, reason: 'origin' };
+      if (isCrossSite(request)) return { status: 403, reason: 'origin' };
       if (request.method !== 'POST') return undefined;
       if (request.headers.origin?.toLowerCase() !== `http://${host}`) return { status: 403, reason: 'origin' };
       if (!/^application\/json\b/i.test(request.headers['content-type'] ?? '')) return { status: 415, reason: 'type' };
       const session = sessionOf(request);
       if (session === undefined) return { status: 403, reason: 'key' };
       const token = request.headers[TOKEN_HEADER];
-      if (typeof token !== 'string' || !same(token, signed('token', session)))
+      if (typeof token !== 'string' || !isSameSecret(token, sign('token', session)))
         return { status: 403, reason: 'session' };
       return undefined;
     },
@@ -72,7 +73,7 @@ export function createGuard(hosts: ReadonlySet<string>, port: number, key: strin
 }
 
 /** Browsers say where a request comes from; following a link to the page itself is fine, anything else is not. */
-function crossSite(request: IncomingMessage): boolean {
+function isCrossSite(request: IncomingMessage): boolean {
   const site = request.headers['sec-fetch-site'];
   if (site === undefined || site === 'same-origin' || site === 'none') return false;
   return !(request.method === 'GET' && request.headers['sec-fetch-mode'] === 'navigate');
@@ -86,7 +87,7 @@ function readCookie(request: IncomingMessage, name: string): string | undefined 
   return undefined;
 }
 
-function same(a: string, b: string): boolean {
+function isSameSecret(a: string, b: string): boolean {
   const digest = (text: string) => createHash('sha256').update(text).digest();
   return timingSafeEqual(digest(a), digest(b));
 }

@@ -1,26 +1,27 @@
+import { toMs } from '../../src/core/time-units.ts';
 import type { Log } from './conversation.ts';
 
 /** One thing a newcomer may try. */
 export interface GuideStep {
-  /** Heading of the part that begins with it. */
+  /** This is the heading of the part that begins with this step. */
   readonly part?: string;
   readonly title: string;
   readonly about: string;
-  /** Become this person when the step is chosen. */
+  /** The visitor becomes this person when the step is chosen. */
   readonly person?: string;
-  /** Put into the input line when the step is chosen. */
+  /** This text is put into the input line when the step is chosen. */
   readonly fill?: string;
-  /** The button to go to, by the beginning of its label. */
+  /** The focus goes to the button whose label begins with this. */
   readonly press?: string;
-  /** The switch of the panel to turn. */
+  /** This switch of the panel is flipped when the step is chosen. */
   readonly flip?: { readonly id: string; readonly on: boolean };
-  /** Whether it has really happened. Asked only once the step before it in its part has. */
+  /** Says whether the step has really happened. It is asked only once the step before it in its part has. */
   happened(): boolean | Promise<boolean>;
 }
 
 export interface Guide {
   readonly steps: readonly GuideStep[];
-  /** What to type afterwards, in a terminal. */
+  /** This is the command to type in a terminal after the guide. */
   readonly afterwards?: string;
 }
 
@@ -31,20 +32,20 @@ export interface GuideView {
   readonly afterwards?: string;
 }
 
-/** What was done stays done, also when it is undone later. */
+/** This tracks the progress through the guide. A step that was done stays done, even if it is undone later. */
 export interface GuideWatch {
   read(): GuideView;
-  /** Looks at once, and never throws; by itself it looks every second while somebody has the page open. */
+  /** Checks the steps now, and never throws. They are also checked every second while somebody has the page open. */
   look(): Promise<void>;
   stop(): void;
 }
 
-const LOOK_MS = 1_000;
+const POLL_MS = toMs(1);
 
 export function watchGuide(
   { steps, afterwards }: Guide,
-  tell: (view: GuideView) => void,
-  anybodyThere: () => boolean,
+  onChange: (view: GuideView) => void,
+  hasListeners: () => boolean,
   log: Log,
 ): GuideWatch {
   const done = new Set<GuideStep>();
@@ -53,20 +54,22 @@ export function watchGuide(
       const { happened: _, ...view } = step;
       return { ...view, done: done.has(step) };
     }),
-    ...(afterwards !== undefined && { afterwards }),
+    afterwards,
   });
   const look = async () => {
-    const before = done.size;
+    const doneBefore = done.size;
     try {
-      for (const [at, step] of steps.entries()) {
-        const isOpen = step.part !== undefined || at === 0 || done.has(steps[at - 1]!);
-        if (isOpen && !done.has(step) && (await step.happened())) done.add(step);
+      let previous: GuideStep | undefined;
+      for (const step of steps) {
+        const isReachable = step.part !== undefined || previous === undefined || done.has(previous);
+        if (isReachable && !done.has(step) && (await step.happened())) done.add(step);
+        previous = step;
       }
     } catch (error) {
       log.warn({ err: error }, 'the guide could not be checked');
     }
-    if (done.size > before) tell(read());
+    if (done.size > doneBefore) onChange(read());
   };
-  const timer = setInterval(() => anybodyThere() && look(), LOOK_MS).unref();
+  const timer = setInterval(() => hasListeners() && look(), POLL_MS).unref();
   return { read, look, stop: () => clearInterval(timer) };
 }

@@ -22,19 +22,19 @@ export type { Guide, GuideStep, GuideView } from './guide.ts';
 export type { Channel, PersonOfDemo } from './parts.ts';
 
 export interface WebOptions {
-  /** Loopback only: the page has no logins, whoever reaches it may be anybody. */
+  /** This must be a loopback address, because the page has no logins: a visitor can act as anybody. */
   readonly host: string;
-  /** 0: a free one. */
+  /** With 0, a free port is chosen. */
   readonly port: number;
   readonly people: readonly PersonOfDemo[];
   readonly channels: readonly Channel[];
   readonly panel?: Panel;
-  /** What a newcomer may try. */
+  /** The guide lists what a newcomer may try. */
   readonly guide?: Guide;
   readonly log: Log;
-  /** Without it cards have the words of their pictures. */
+  /** Without it, cards describe their pictures in words. */
   readonly draw?: Draw;
-  /** Opens the page; a new one for each start when left out. */
+  /** This key gives access to the page. By default each start makes a new one. */
   readonly key?: string;
 }
 
@@ -59,17 +59,17 @@ export function createWeb(options: WebOptions): Web {
   let running: Running | undefined;
   const pictures = options.draw && createPictures(options.draw);
   const view = (card: Card) => render(card, pictures?.addressOf);
-  const talk = createTalk(messages, log, () => must(running).desk, view);
+  const talk = createTalk(messages, log, () => assertRunning(running).desk, view);
 
   return {
     platform: 'web',
     get url() {
-      return must(running).url;
+      return assertRunning(running).url;
     },
     async start(desk) {
       if (running)
         fail('internal', { what: 'The web chat was not started', why: 'it is already running', next: 'stop it first' });
-      running = await open(options, key, messages, talk, desk, pictures);
+      running = await startServer(options, key, messages, talk, desk, pictures);
     },
     async post(place, card, key) {
       if (!channels.some(({ id }) => id === place.channel))
@@ -90,7 +90,7 @@ export function createWeb(options: WebOptions): Web {
     },
     lastGroupsOf: () => [],
     async stop() {
-      if (running) await close(running);
+      if (running) await stopServer(running);
       running = undefined;
     },
   };
@@ -105,7 +105,7 @@ interface Running {
   readonly guide: GuideWatch | undefined;
 }
 
-async function open(
+async function startServer(
   options: WebOptions,
   key: string,
   messages: Messages,
@@ -116,22 +116,34 @@ async function open(
   const { host, people, channels, log } = options;
   const files = await readFiles();
   const streams = createStreams(messages);
-  const tell = (event: string) => (view: unknown) => streams.tell(event, view);
-  const anybodyThere = () => streams.count() > 0;
-  const guide = options.guide && watchGuide(options.guide, tell('guide'), anybodyThere, log);
-  const flipped = (view: unknown) => {
-    tell('panel')(view);
-    // Who turns a switch off and on again has done both.
+  const broadcaster = (event: string) => (view: unknown) => streams.tell(event, view);
+  const hasListeners = () => streams.count() > 0;
+  const guide = options.guide && watchGuide(options.guide, broadcaster('guide'), hasListeners, log);
+  const onPanelChanged = (view: unknown) => {
+    broadcaster('panel')(view);
+    // The guide is checked at once, so that it counts both steps when a switch is turned off and on again.
     void guide?.look();
   };
-  const panel = options.panel && watchPanel(options.panel, flipped, anybodyThere, log);
+  const panel = options.panel && watchPanel(options.panel, onPanelChanged, hasListeners, log);
   // Which names we answer to is known only once the port is, so the routes come after the socket.
   const server = createServer({ requestTimeout: 30_000, headersTimeout: 10_000 });
   const port = await listen(server, host, options.port);
-  const guard = createGuard(hostsOf(host, port), port, key);
-  const answer = createRoutes({ people, channels, guide, desk, files, guard, talk, streams, panel, pictures, log });
+  const guard = createGuard(acceptedHosts(host, port), port, key);
+  const handleRequest = createRoutes({
+    people,
+    channels,
+    guide,
+    desk,
+    files,
+    guard,
+    talk,
+    streams,
+    panel,
+    pictures,
+    log,
+  });
   server.on('request', (request, response) => {
-    answer(request, response).catch((error: unknown) => {
+    handleRequest(request, response).catch((error: unknown) => {
       log.error({ err: error, path: request.url?.split('?')[0] }, 'a request of the page failed');
       if (response.headersSent) response.destroy();
       else sendRefusal(response, refused(500, 'internal', 'there was an error in Bascule', 'check the log of the bot'));
@@ -139,7 +151,7 @@ async function open(
   });
   return {
     desk,
-    url: `http://${authority(host, port)}/?key=${encodeURIComponent(key)}`,
+    url: `http://${hostWithPort(host, port)}/?key=${encodeURIComponent(key)}`,
     server,
     streams,
     panel,
@@ -147,7 +159,7 @@ async function open(
   };
 }
 
-async function close({ panel, guide, server, streams }: Running): Promise<void> {
+async function stopServer({ panel, guide, server, streams }: Running): Promise<void> {
   panel?.stop();
   guide?.stop();
   streams.closeAll();
@@ -157,7 +169,7 @@ async function close({ panel, guide, server, streams }: Running): Promise<void> 
   });
 }
 
-function must(running: Running | undefined): Running {
+function assertRunning(running: Running | undefined): Running {
   return (
     running ?? fail('internal', { what: 'The web chat has no address', why: 'it is not started', next: 'start it' })
   );
@@ -173,11 +185,15 @@ function listen(server: ReturnType<typeof createServer>, host: string, port: num
   });
 }
 
-const authority = (host: string, port: number): string => `${host.includes(':') ? `[${host}]` : host}:${port}`;
+function hostWithPort(host: string, port: number): string {
+  const isIpv6 = host.includes(':');
+  return isIpv6 ? `[${host}]:${port}` : `${host}:${port}`;
+}
 
 /** `localhost` may be typed for any loopback address: no DNS server is asked about it. */
-function hostsOf(host: string, port: number): ReadonlySet<string> {
-  const names = [authority(host, port), authority('localhost', port)];
+function acceptedHosts(host: string, port: number): ReadonlySet<string> {
+  const names = [hostWithPort(host, port), hostWithPort('localhost', port)];
+  if (port !== 80) return new Set(names);
   // On port 80 browsers leave the port out.
-  return new Set(names.flatMap((name) => (port === 80 ? [name, name.slice(0, -3)] : [name])));
+  return new Set(names.flatMap((name) => [name, name.slice(0, -':80'.length)]));
 }

@@ -7,7 +7,7 @@ import type { Pictures } from './pictures.ts';
 import type { Streams } from './streams.ts';
 import type { PanelWatch } from './switches.ts';
 
-/** Somebody to act as. `about` says who that is: `admin`, `operator` … */
+/** A visitor can act as this person. `about` names the role, such as `admin` or `operator`. */
 export interface PersonOfDemo {
   readonly id: string;
   readonly name: string;
@@ -20,7 +20,7 @@ export interface Channel {
   readonly about: string;
 }
 
-/** What the answers of the page are made from. */
+/** This is everything that the routes need to answer the page. */
 export interface Parts {
   readonly people: readonly PersonOfDemo[];
   readonly channels: readonly Channel[];

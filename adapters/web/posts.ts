@@ -11,53 +11,53 @@ import type { PanelWatch } from './switches.ts';
 export type Answer = { readonly status: number; readonly body: unknown };
 export type Post = (body: unknown) => Promise<Answer | Refused>;
 
-const CHOICES = 25;
-const TAKEN: Answer = { status: 202, body: { taken: true } };
+const MAX_CHOICES = 25;
+const ACCEPTED: Answer = { status: 202, body: { taken: true } };
 
-/** What the page may ask for, by path. */
-export function createPosts(parts: Parts): ReadonlyMap<string, Post> {
-  const { desk, talk, panel } = parts;
-  /** Runs `act` with a checked body and, when it names them, an existing person and channel. */
-  const taking =
-    <T>(schema: z.ZodType<T>, act: (body: T, actor: Actor) => Promise<Answer | Refused> | Answer | Refused): Post =>
+/** Returns the handlers of the page's POST requests, by path. */
+export function createPosts(context: Parts): ReadonlyMap<string, Post> {
+  const { desk, talk, panel } = context;
+  /** Runs `handle` only if the body fits the schema, and the person and channel that it names exist. */
+  const validated =
+    <T>(schema: z.ZodType<T>, handle: (body: T, actor: Actor) => Promise<Answer | Refused> | Answer | Refused): Post =>
     async (raw) => {
       const parsed = schema.safeParse(raw);
       if (!parsed.success)
         return refused(400, 'body', parsed.error.issues[0]?.message ?? 'not understood', 'reload the page');
       const named = parsed.data as { person?: string; channel?: string };
-      const person = parts.people.find(({ id }) => id === named.person);
+      const person = context.people.find(({ id }) => id === named.person);
       if (named.person !== undefined && !person) return nobody();
-      if (named.channel !== undefined && !parts.channels.some(({ id }) => id === named.channel))
+      if (named.channel !== undefined && !context.channels.some(({ id }) => id === named.channel))
         return refused(404, 'channel', 'there is no such channel', 'reload the page');
-      return act(parsed.data, { platform: 'web', id: person?.id ?? '', name: person?.name ?? '' });
+      return handle(parsed.data, { platform: 'web', id: person?.id ?? '', name: person?.name ?? '' });
     };
-  const flip = panel && flipper(panel, parts.log);
+  const flip = panel && createFlipHandler(panel, context.log);
 
   return new Map<string, Post>([
     [
       '/api/say',
-      taking(Say, (say, actor) => {
+      validated(Say, (say, actor) => {
         talk.say(say, actor);
-        return TAKEN;
+        return ACCEPTED;
       }),
     ],
     [
       '/api/press',
-      taking(Press, (press, actor) => {
+      validated(Press, (press, actor) => {
         talk.press(press, actor);
-        return TAKEN;
+        return ACCEPTED;
       }),
     ],
     [
       '/api/form',
-      taking(FormOf, async ({ channel, text }, actor) => {
+      validated(FormOf, async ({ channel, text }, actor) => {
         const form = await desk.form(text, { actor, place: { platform: 'web', channel } });
         return { status: 200, body: { form: form ?? null } };
       }),
     ],
     [
       '/api/check',
-      taking(Check, async ({ channel, filled }, actor) => {
+      validated(Check, async ({ channel, filled }, actor) => {
         const errors = await desk.check({ ...filled, actor, place: { platform: 'web', channel } });
         const shown = Object.entries(errors).map(([name, text]) => [name, short(text, LIMITS.title)]);
         return { status: 200, body: { errors: Object.fromEntries(shown) } };
@@ -65,38 +65,38 @@ export function createPosts(parts: Parts): ReadonlyMap<string, Post> {
     ],
     [
       '/api/prompt',
-      taking(PromptOf, async ({ channel, ref }, actor) => {
+      validated(PromptOf, async ({ channel, ref }, actor) => {
         const prompt = await desk.prompt({ actor, place: { platform: 'web', channel }, ref });
-        return { status: 200, body: { prompt: plain(prompt) ?? null } };
+        return { status: 200, body: { prompt: sanitizePrompt(prompt) ?? null } };
       }),
     ],
     [
       '/api/complete',
-      taking(Complete, async ({ channel, person: _, ...query }, actor) => {
+      validated(Complete, async ({ channel, person: _, ...query }, actor) => {
         const place = { platform: 'web', channel } as const;
-        const choices = await desk.complete({ ...query, actor, place, limit: CHOICES });
+        const choices = await desk.complete({ ...query, actor, place, limit: MAX_CHOICES });
         const shown = choices
-          .slice(0, CHOICES)
+          .slice(0, MAX_CHOICES)
           .map(({ label, value }) => ({ label: short(label, LIMITS.title), value }));
         return { status: 200, body: { choices: shown } };
       }),
     ],
     [
       '/api/home',
-      taking(HomeOf, async (_, actor) => ({
+      validated(HomeOf, async (_, actor) => ({
         status: 200,
         body: { cards: (await desk.home(actor)).map((card) => render(card)) },
       })),
     ],
     [
       '/api/flip',
-      taking(Flip, (body) => flip?.(body) ?? refused(404, 'panel', 'there is no panel', 'reload the page')),
+      validated(Flip, (body) => flip?.(body) ?? refused(404, 'panel', 'there is no panel', 'reload the page')),
     ],
   ]);
 }
 
 /** A flip that is sent again, since its answer was lost, is answered again and not repeated. */
-function flipper(panel: PanelWatch, log: Log): (flip: z.infer<typeof Flip>) => Promise<Answer | Refused> {
+function createFlipHandler(panel: PanelWatch, log: Log): (flip: z.infer<typeof Flip>) => Promise<Answer | Refused> {
   const flips = new Map<string, Promise<Answer | Refused>>();
   return ({ id, switch: name, on }) => {
     const answer = flips.get(id) ?? flipOnce(panel, name, on, log);
@@ -123,15 +123,15 @@ async function flipOnce(panel: PanelWatch, name: string, on: boolean, log: Log):
   }
 }
 
-/** Prompts hold names of guests: untrusted text. */
-function plain(prompt: Awaited<ReturnType<Receiver['prompt']>>): typeof prompt {
+/** Prompts hold the names of guests, which are untrusted text. */
+function sanitizePrompt(prompt: Awaited<ReturnType<Receiver['prompt']>>): typeof prompt {
   if (!prompt) return undefined;
   return {
     title: short(prompt.title, LIMITS.title),
     fields: prompt.fields.map(({ label, hint, ...field }) => ({
       ...field,
       label: short(label, LIMITS.title),
-      ...(hint !== undefined && { hint: short(hint, LIMITS.title) }),
+      hint: hint === undefined ? undefined : short(hint, LIMITS.title),
     })),
   };
 }

@@ -24,14 +24,14 @@ export interface CardView {
   readonly table?: TableView;
   readonly code: readonly string[];
   readonly progress?: { readonly done: number; readonly total: number; readonly says: string };
-  /** `address`: on this server. */
+  /** `address` is a path on this server. */
   readonly picture?: { readonly address: string; readonly alt: string };
   readonly actions: readonly ActionView[];
   readonly details: readonly TextView[];
   readonly footer?: string;
-  /** Whole, as they are saved. */
+  /** Files are never cut, because they are saved. */
   readonly files?: readonly CardFile[];
-  /** What was left out because it was too much for one message, in words. */
+  /** These notes say what was left out because it was too much for one message. */
   readonly cuts: readonly string[];
 }
 
@@ -52,10 +52,13 @@ export interface ActionView {
   readonly style: 'plain' | 'primary' | 'danger';
 }
 
-/** Ours, not a platform's: what a browser draws at once and a person still reads. Characters and counts. */
+/**
+ * These limits are our own: as much as a browser draws at once and a person still reads. They count characters or
+ * items.
+ */
 export const LIMITS = {
   title: 300,
-  /** Fact names, column heads and buttons. */
+  /** This holds for the names of facts, the heads of columns, and buttons. */
   label: 80,
   text: 10_000,
   cell: 1_000,
@@ -67,76 +70,80 @@ export const LIMITS = {
   actions: 25,
 } as const;
 
-type Kind = Parameters<typeof more>[1];
+type ItemKind = Parameters<typeof more>[1];
 
-export function render(shown: Card, addressOf?: (picture: Picture) => string): CardView {
-  const card = addressOf ? shown : inWords(shown);
+type CardViewDraft = { -readonly [Key in keyof CardView]: CardView[Key] };
+
+export function render(original: Card, addressOf?: (picture: Picture) => string): CardView {
+  const card = addressOf ? original : inWords(original);
   const cuts: string[] = [];
-  const some = <T>(list: readonly T[] | undefined, most: number, what: Kind): readonly T[] => {
+  const takeAtMost = <T>(list: readonly T[] | undefined, limit: number, kind: ItemKind): readonly T[] => {
     const all = list ?? [];
-    if (all.length > most) cuts.push(more(all.length - most, what));
-    return all.slice(0, most);
+    if (all.length > limit) cuts.push(more(all.length - limit, kind));
+    return all.slice(0, limit);
   };
-  return {
+  // The notes in `cuts` come in the order in which the parts are rendered here.
+  const lines = takeAtMost(card.lines, LIMITS.lines, 'line').map(renderText);
+  const facts = takeAtMost(card.facts, LIMITS.facts, 'fact').map(({ label, value }) => ({
+    label: short(label, LIMITS.label),
+    value: renderText(value),
+  }));
+  const table = card.table && renderTable(card.table, takeAtMost);
+  const view: CardViewDraft = {
     title: short(card.title, LIMITS.title),
     tone: card.tone,
-    lines: some(card.lines, LIMITS.lines, 'line').map(text),
-    facts: some(card.facts, LIMITS.facts, 'fact').map(({ label, value }) => ({
-      label: short(label, LIMITS.label),
-      value: text(value),
-    })),
-    ...(card.table && { table: table(card.table, some) }),
-    code: some(card.code, LIMITS.code, 'block').map((block) => cut(visibleBlock(block), LIMITS.text)),
-    ...(card.progress && { progress: progress(card.progress) }),
-    ...(card.picture &&
-      addressOf && { picture: { address: addressOf(card.picture), alt: short(card.picture.alt, LIMITS.text) } }),
-    actions: some(card.actions, LIMITS.actions, 'button').map(action),
-    details: some(card.details, LIMITS.lines, 'line').map(text),
-    ...(card.footer !== undefined && { footer: short(card.footer, LIMITS.text) }),
-    ...(card.files?.length && { files: card.files.map((file) => ({ ...file, name: short(file.name, LIMITS.label) })) }),
+    lines,
+    facts,
+    code: takeAtMost(card.code, LIMITS.code, 'block').map((block) => cut(visibleBlock(block), LIMITS.text)),
+    actions: takeAtMost(card.actions, LIMITS.actions, 'button').map(renderAction),
+    details: takeAtMost(card.details, LIMITS.lines, 'line').map(renderText),
     cuts,
   };
+  if (table) view.table = table;
+  if (card.progress) view.progress = renderProgress(card.progress);
+  if (card.picture && addressOf)
+    view.picture = { address: addressOf(card.picture), alt: short(card.picture.alt, LIMITS.text) };
+  if (card.footer !== undefined) view.footer = short(card.footer, LIMITS.text);
+  if (card.files?.length) view.files = card.files.map((file) => ({ ...file, name: short(file.name, LIMITS.label) }));
+  return view;
 }
 
-/** One that had to be cut is words alone. */
-function text(line: Text): TextView {
+/** A text that has to be cut loses its times and links, and becomes plain words. */
+function renderText(line: Text): TextView {
   const words = visible(wordsOf(line));
   if (typeof line === 'string' || words.length > LIMITS.text) return cut(words, LIMITS.text);
   return line.map((part) => {
     if (typeof part === 'string') return visible(part);
     if (!('says' in part)) return part;
-    return part.url === undefined ? visible(part.says) : { says: visible(part.says), url: part.url };
+    if (part.url === undefined) return visible(part.says);
+    return { says: visible(part.says), url: part.url };
   });
 }
 
-/** One line of at most `most` characters. */
-export function short(value: string, most: number): string {
-  return cut(visible(value), most);
+/** Makes one line of at most `limit` characters. */
+export function short(value: string, limit: number): string {
+  return cut(visible(value), limit);
 }
 
-function table(
+function renderTable(
   { columns, rows }: NonNullable<Card['table']>,
-  some: <T>(list: readonly T[], most: number, what: Kind) => readonly T[],
+  takeAtMost: <T>(list: readonly T[], limit: number, kind: ItemKind) => readonly T[],
 ): TableView {
-  const heads = some(columns, LIMITS.columns, 'column').map((column) => short(column, LIMITS.label));
-  const shown = some(rows, LIMITS.rows, 'row');
-  return {
-    columns: heads,
-    rows: shown.map((row) => heads.map((_, i) => short(row[i] ?? '', LIMITS.cell))),
-    ...(isFolded({ columns: heads }) && {
-      rest: shown.map((row) => foldedRow(heads, row.slice(0, heads.length)).rest),
-    }),
-  };
+  const heads = takeAtMost(columns, LIMITS.columns, 'column').map((column) => short(column, LIMITS.label));
+  const shownRows = takeAtMost(rows, LIMITS.rows, 'row');
+  const view = { columns: heads, rows: shownRows.map((row) => heads.map((_, i) => short(row[i] ?? '', LIMITS.cell))) };
+  if (!isFolded({ columns: heads })) return view;
+  return { ...view, rest: shownRows.map((row) => foldedRow(heads, row.slice(0, heads.length)).rest) };
 }
 
-/** A bar that is never over-full and never divides by zero. */
-function progress({ done, total, says }: NonNullable<Card['progress']>): NonNullable<CardView['progress']> {
+/** The values are clamped, so that the bar is never over-full and never divides by zero. */
+function renderProgress({ done, total, says }: NonNullable<Card['progress']>): NonNullable<CardView['progress']> {
   const whole = Number.isFinite(total) && total > 0 ? total : 1;
   const part = Number.isFinite(done) ? Math.min(Math.max(done, 0), whole) : 0;
   return { done: part, total: whole, says: short(says, LIMITS.title) };
 }
 
 /** A button without words is still a button that must be told apart: it shows its reference. */
-function action({ ref, label, style }: Action): ActionView {
+function renderAction({ ref, label, style }: Action): ActionView {
   return { ref, label: short(label, LIMITS.label).trim() || ref, style: style ?? 'plain' };
 }

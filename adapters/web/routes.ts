@@ -13,11 +13,11 @@ const REFUSALS: Readonly<Record<Refusal['reason'], readonly [why: string, next: 
 };
 
 /** Answers every request: guard first, then the page's files, the stream of events, and the posts. */
-export function createRoutes(parts: Parts): (request: IncomingMessage, response: ServerResponse) => Promise<void> {
-  const posts = createPosts(parts);
+export function createRoutes(context: Parts): (request: IncomingMessage, response: ServerResponse) => Promise<void> {
+  const posts = createPosts(context);
   return async (request, response) => {
     secure(response);
-    const refusal = parts.guard.refuses(request);
+    const refusal = context.guard.refuses(request);
     if (refusal) return refuse(response, refusal);
     const url = URL.parse(request.url ?? '/', 'http://loopback');
     if (!url) return sendRefusal(response, refused(400, 'path', 'the address cannot be read', 'open /'));
@@ -25,25 +25,24 @@ export function createRoutes(parts: Parts): (request: IncomingMessage, response:
     if (request.method !== 'GET' && request.method !== 'HEAD')
       return sendRefusal(response, refused(405, 'method', 'only GET and POST are allowed', 'use the page itself'));
     const key = url.pathname === '/' ? url.searchParams.get('key') : null;
-    if (key !== null) return openDoor(parts, key, response);
+    if (key !== null) return exchangeKeyForCookie(context, key, response);
     // The page's own files say nothing of the cluster, and tell whoever lacks the key what to do.
-    const file = parts.files.get(url.pathname);
-    if (file) {
-      response.writeHead(200, { 'content-type': file.type }).end(request.method === 'HEAD' ? undefined : file.body);
-      return;
-    }
-    const token = parts.guard.token(request);
+    const file = context.files.get(url.pathname);
+    if (file) return sendContent(request, response, file.type, file.body);
+    const token = context.guard.token(request);
     if (token === undefined) return refuse(response, { status: 403, reason: 'key' });
-    if (url.pathname === '/api/session') return sendSession(parts, token, response);
-    if (url.pathname === '/api/events' && request.method === 'GET') return openStream(parts, url, request, response);
-    const picture = parts.pictures?.drawn(url.pathname);
-    if (picture) {
-      const png = await picture;
-      response.writeHead(200, { 'content-type': 'image/png' }).end(request.method === 'HEAD' ? undefined : png);
-      return;
-    }
+    if (url.pathname === '/api/session') return sendSession(context, token, response);
+    if (url.pathname === '/api/events' && request.method === 'GET') return openStream(context, url, request, response);
+    const picture = context.pictures?.drawn(url.pathname);
+    if (picture) return sendContent(request, response, 'image/png', await picture);
     sendRefusal(response, refused(404, 'path', 'there is no such page', 'open /'));
   };
+}
+
+function sendContent(request: IncomingMessage, response: ServerResponse, type: string, body: Uint8Array): void {
+  response.writeHead(200, { 'content-type': type });
+  if (request.method === 'HEAD') response.end();
+  else response.end(body);
 }
 
 function refuse(response: ServerResponse, { status, reason }: Refusal): void {
@@ -52,21 +51,21 @@ function refuse(response: ServerResponse, { status, reason }: Refusal): void {
 
 async function answerPost(post: Post | undefined, request: IncomingMessage, response: ServerResponse): Promise<void> {
   if (!post) return sendRefusal(response, refused(404, 'path', 'there is no such request', 'reload the page'));
-  const read = await readJson(request);
-  const answer = 'reason' in read ? read : await post(read.body);
+  const parsed = await readJson(request);
+  const answer = 'reason' in parsed ? parsed : await post(parsed.body);
   if ('reason' in answer) sendRefusal(response, answer);
   else sendJson(response, answer.status, answer.body);
 }
 
 /** Takes the key out of the address bar; without the right one the page says what is missing. */
-function openDoor({ guard }: Parts, key: string, response: ServerResponse): void {
+function exchangeKeyForCookie({ guard }: Parts, key: string, response: ServerResponse): void {
   const setCookie = guard.admits(key);
   if (setCookie) response.setHeader('set-cookie', setCookie);
   response.writeHead(303, { location: '/' }).end();
 }
 
-async function sendSession(parts: Parts, token: string, response: ServerResponse): Promise<void> {
-  const { people, channels, guide, desk, panel } = parts;
+async function sendSession(context: Parts, token: string, response: ServerResponse): Promise<void> {
+  const { people, channels, guide, desk, panel } = context;
   sendJson(response, 200, {
     token,
     people,
@@ -77,8 +76,8 @@ async function sendSession(parts: Parts, token: string, response: ServerResponse
   });
 }
 
-function openStream(parts: Parts, url: URL, request: IncomingMessage, response: ServerResponse): void {
+function openStream(context: Parts, url: URL, request: IncomingMessage, response: ServerResponse): void {
   const person = url.searchParams.get('person') ?? '';
-  if (parts.people.some(({ id }) => id === person)) parts.streams.open(request, response, person);
+  if (context.people.some(({ id }) => id === person)) context.streams.open(request, response, person);
   else sendRefusal(response, nobody());
 }

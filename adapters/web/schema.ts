@@ -1,13 +1,16 @@
 import { z } from 'zod';
 
-/** What the page may send. Everything is bounded: a browser tab is not trusted more than any other client. */
+/**
+ * These schemas say what the page may send. Everything is bounded: a browser tab is trusted no more than any other
+ * client.
+ */
 const id = z.string().min(1).max(200);
 const typed = z.string().max(16_000);
 const options = z
   .record(z.string().min(1).max(100), typed)
   .refine((all) => Object.keys(all).length <= 100, 'more than 100 options');
 
-/** `id` is made by the page; the same id again, after a lost answer, is handled once. */
+/** The page makes the `id`, so that a post which is repeated after a lost answer is handled only once. */
 const delivery = { id, person: id, channel: id };
 
 export const Say = z.strictObject({

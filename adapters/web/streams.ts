@@ -1,7 +1,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { toMs } from '../../src/core/time-units.ts';
 import { type Message, type Messages, maySee } from './messages.ts';
 
-/** The pages that listen, each as one person (server-sent events). */
+/** Each open page listens as one person, on a stream of server-sent events. */
 export interface Streams {
   /**
    * Sends what this person has missed since the browser's Last-Event-ID, then everything new. Events:
@@ -14,15 +15,15 @@ export interface Streams {
   closeAll(): void;
 }
 
-const HEARTBEAT_MS = 15_000;
-/** A page that reads slower than this much behind is cut off; it reconnects and gets the newest state only. */
-const BEHIND_BYTES = 4 * 1024 * 1024;
+const HEARTBEAT_MS = toMs(15);
+/** A page that falls this far behind is disconnected. It reconnects and gets only the newest state. */
+const MAX_UNSENT_BYTES = 4 * 1024 * 1024;
 
 export function createStreams(messages: Messages): Streams {
   const open = new Set<{ response: ServerResponse; person: string }>();
 
   const send = (response: ServerResponse, event: string, data: unknown, version?: number) => {
-    if (response.writableLength > BEHIND_BYTES) return void response.destroy();
+    if (response.writableLength > MAX_UNSENT_BYTES) return void response.destroy();
     const id = version === undefined ? '' : `id: ${messages.epoch}.${version}\n`;
     response.write(`${id}event: ${event}\ndata: ${JSON.stringify(data)}\n\n`);
   };
@@ -40,7 +41,7 @@ export function createStreams(messages: Messages): Streams {
     open(request, response, person) {
       response.writeHead(200, { 'content-type': 'text/event-stream; charset=utf-8', 'x-accel-buffering': 'no' });
       response.write('retry: 1000\n\n');
-      const seen = lastSeen(request, messages.epoch);
+      const seen = lastSeenVersion(request, messages.epoch);
       if (seen === undefined) send(response, 'reset', { epoch: messages.epoch });
       for (const message of messages.since(person, seen ?? 0)) sendMessage(response, message);
       send(response, 'ready', {});
@@ -60,9 +61,9 @@ export function createStreams(messages: Messages): Streams {
   };
 }
 
-/** The version after which to replay, or undefined when the browser has seen nothing of this life. */
-function lastSeen(request: IncomingMessage, epoch: string): number | undefined {
-  const [life, version] = String(request.headers['last-event-id'] ?? '').split('.');
-  if (life !== epoch || !/^\d{1,15}$/.test(version ?? '')) return undefined;
+/** Returns the version after which to replay, or undefined when the browser has seen nothing since this start. */
+function lastSeenVersion(request: IncomingMessage, epoch: string): number | undefined {
+  const [seenEpoch, version] = String(request.headers['last-event-id'] ?? '').split('.');
+  if (seenEpoch !== epoch || !/^\d{1,15}$/.test(version ?? '')) return undefined;
   return Number(version);
 }

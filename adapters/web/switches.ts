@@ -1,4 +1,5 @@
 import type { Panel } from '../../src/core/chat.ts';
+import { toMs } from '../../src/core/time-units.ts';
 import type { Log } from './conversation.ts';
 import { LIMITS, short } from './render.ts';
 
@@ -7,22 +8,22 @@ export interface PanelView {
   readonly switches: Awaited<ReturnType<Panel['switches']>>;
 }
 
-/** The panel's switches, as every page shows them. Somebody else may flip them, so they are looked at again and again. */
+/** This keeps the panel's switches current on every page. They are polled, because somebody else may flip them. */
 export interface PanelWatch {
   read(): Promise<PanelView>;
   flip(id: string, on: boolean): Promise<void>;
   stop(): void;
 }
 
-const LOOK_MS = 1_000;
+const POLL_MS = toMs(1);
 
 export function watchPanel(
   panel: Panel,
-  tell: (view: PanelView) => void,
-  anybodyThere: () => boolean,
+  onChange: (view: PanelView) => void,
+  hasListeners: () => boolean,
   log: Log,
 ): PanelWatch {
-  let told = '';
+  let lastSentJson = '';
   const read = async (): Promise<PanelView> => ({
     title: short(panel.title, LIMITS.label),
     switches: (await panel.switches()).map(({ id, label, on, hint, group }) => ({
@@ -30,25 +31,26 @@ export function watchPanel(
       label: short(label, LIMITS.label),
       on,
       hint: short(hint, LIMITS.title),
-      ...(group !== undefined && { group: short(group, LIMITS.label) }),
+      group: group === undefined ? undefined : short(group, LIMITS.label),
     })),
   });
-  const look = async () => {
+  const sendIfChanged = async () => {
     const view = await read();
-    const now = JSON.stringify(view);
-    if (now === told) return;
-    told = now;
-    tell(view);
+    const json = JSON.stringify(view);
+    if (json === lastSentJson) return;
+    lastSentJson = json;
+    onChange(view);
   };
   const timer = setInterval(() => {
-    if (anybodyThere()) look().catch((error: unknown) => log.warn({ err: error }, 'the panel could not be read'));
-  }, LOOK_MS).unref();
+    if (hasListeners())
+      sendIfChanged().catch((error: unknown) => log.warn({ err: error }, 'the panel could not be read'));
+  }, POLL_MS).unref();
 
   return {
     read,
     async flip(id, on) {
       await panel.flip(id, on);
-      await look();
+      await sendIfChanged();
     },
     stop: () => clearInterval(timer),
   };

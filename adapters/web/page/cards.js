@@ -1,7 +1,7 @@
-import { h, speak } from './dom.js';
+import { announce, h } from './dom.js';
 import { drawText } from './text.js';
 
-/** Not by colour alone: each tone has a sign to see and a word to hear. */
+/** Colour alone is not enough, so each tone has a sign to see and a word for screen readers. */
 const TONES = {
   plain: { sign: '', word: '' },
   good: { sign: '✓', word: 'Good: ' },
@@ -10,7 +10,7 @@ const TONES = {
   busy: { sign: '', word: 'In progress: ' },
 };
 
-/** A card (CardView of render.ts) as an element. `press(action, button)` is called for its buttons. */
+/** Draws a card (CardView of render.ts). `press(action, button)` is called for its buttons. */
 export function drawCard(card, press) {
   const tone = TONES[card.tone] ?? TONES.plain;
   return h(
@@ -42,17 +42,16 @@ export function drawCard(card, press) {
   );
 }
 
-/** Opens larger by itself: on a phone two fingers do the rest. */
+/** The link opens the picture in a tab of its own, where a phone can zoom into it. */
 function drawPicture({ address, alt }) {
-  const link = h(
+  return h(
     'a',
     { class: 'picture', href: address, target: '_blank', rel: 'noopener' },
     h('img', { src: address, alt }),
   );
-  return link;
 }
 
-/** Saved, never opened here: it would run as a part of this page. */
+/** A file is only saved, never opened here, where it would run as a part of this page. */
 function drawFile({ name, type, text }) {
   const link = h('a', { href: '#', download: name }, `Save ${name}`);
   link.addEventListener('click', () => {
@@ -95,7 +94,7 @@ const NUMBER = /^[\d.,]+\s?(%|[KMGT]i?B|ms|s|m|h|d)?$/;
 function drawTable({ columns, rows, rest }, title) {
   // A column of numbers reads better flush right.
   const numeric = columns.map((_, i) => rows.length > 0 && rows.every((row) => row[i] === '' || NUMBER.test(row[i])));
-  const side = (i) => (numeric[i] ? 'number' : undefined);
+  const alignmentClass = (i) => (numeric[i] ? 'number' : undefined);
   return h(
     'div',
     { class: rest ? 'table folds' : 'table', role: 'region', 'aria-label': `Table of ${title}`, tabindex: '0' },
@@ -108,7 +107,7 @@ function drawTable({ columns, rows, rest }, title) {
         h(
           'tr',
           {},
-          columns.map((column, i) => h('th', { scope: 'col', class: side(i) }, column)),
+          columns.map((column, i) => h('th', { scope: 'col', class: alignmentClass(i) }, column)),
         ),
       ),
       h(
@@ -118,7 +117,7 @@ function drawTable({ columns, rows, rest }, title) {
           h(
             'tr',
             { class: rest?.[n] ? 'first' : undefined },
-            row.map((cell, i) => h('td', { class: side(i) }, cell)),
+            row.map((cell, i) => h('td', { class: alignmentClass(i) }, cell)),
           ),
           rest?.[n] && h('tr', { class: 'rest' }, h('td', { colspan: '2' }, rest[n])),
         ]),
@@ -133,10 +132,10 @@ function drawCode(block) {
     try {
       await navigator.clipboard.writeText(block);
       copy.textContent = 'Copied';
-      speak('Copied');
+      announce('Copied');
     } catch {
       copy.textContent = 'Not allowed';
-      speak('Not copied: the browser does not allow it');
+      announce('Not copied: the browser does not allow it');
     }
     setTimeout(() => {
       copy.textContent = 'Copy';

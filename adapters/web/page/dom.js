@@ -15,15 +15,15 @@ export function h(tag, attributes = {}, ...children) {
 
 export const byId = (id) => document.getElementById(id);
 
-/** Tells people who listen instead of looking. */
-export function speak(text) {
+/** Announces a text to people who use a screen reader. */
+export function announce(text) {
   byId('spoken').textContent = text;
 }
 
 let toastTimer;
 
-/** Something did not work: what, why, and what to do. Stays until the next one or for ten seconds. */
-export function complain(problem) {
+/** Shows what did not work, why, and what to do. It stays for ten seconds, or until the next problem. */
+export function showProblem(problem) {
   const toast = byId('toast');
   const { what = 'Not done', why = String(problem.message ?? problem), next } = problem;
   toast.replaceChildren(h('strong', {}, what), h('span', {}, why), h('span', {}, next ? `Next: ${next}` : ''));

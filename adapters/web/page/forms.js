@@ -5,7 +5,7 @@ import { byId, h } from './dom.js';
  * Opens the dialog with `draw(finish)` in it; resolves to what `finish` was given, or to undefined when it was
  * closed. One at a time: a second one closes the first.
  */
-function ask(draw) {
+function openDialog(draw) {
   const dialog = byId('dialog');
   if (dialog.open) dialog.close();
   return new Promise((resolve) => {
@@ -31,7 +31,7 @@ function ask(draw) {
 
 const title = (text) => h('h2', { id: 'dialog-title' }, text);
 
-function buttons(label, finish, style = 'primary') {
+function drawButtons(label, finish, style = 'primary') {
   return h(
     'div',
     { class: 'actions' },
@@ -41,10 +41,11 @@ function buttons(label, finish, style = 'primary') {
 }
 
 /**
- * Sends the form only once nothing is wrong with it: until then it stays open, and each field says what is. `check(values)`
- * resolves to that, by field; without an answer the form is sent, and the answer says it.
+ * The form is sent only once nothing is wrong with it; until then it stays open and shows the errors at their fields.
+ * `check(values)` resolves to those errors. If the check itself fails, the form is sent, and the bot's answer says what
+ * is wrong.
  */
-function submitting(inputs, read, check, finish) {
+function createSubmitHandler(inputs, read, check, finish) {
   let isChecking = false;
   return async (event) => {
     event.preventDefault();
@@ -62,7 +63,7 @@ function submitting(inputs, read, check, finish) {
   };
 }
 
-/** Whether there is one. */
+/** Shows or clears the error of a field, and returns whether there is one. */
 function showError(input, text) {
   const id = `${input.id}-error`;
   byId(id)?.remove();
@@ -75,27 +76,29 @@ function showError(input, text) {
   return true;
 }
 
-/** The prompt of a button; resolves to what was typed, by field. */
+/** Opens the form of a button, and resolves to what was typed, by field. */
 export function askPrompt(prompt, action, check) {
-  return ask((finish) => {
-    const inputs = prompt.fields.map((field, i) => drawLine(field, i));
+  return openDialog((finish) => {
+    const inputs = prompt.fields.map((field, i) => drawPromptField(field, i));
     const named = new Map(inputs.map(({ input }, i) => [prompt.fields[i].name, input]));
     const read = () => Object.fromEntries([...named].map(([name, input]) => [name, input.value]));
-    const submit = submitting(named, read, check, finish);
-    const fields = inputs.map(({ shown }) => shown);
+    const submit = createSubmitHandler(named, read, check, finish);
+    const fields = inputs.map(({ element }) => element);
     return [
       title(prompt.title),
-      h('form', { onsubmit: submit }, fields, buttons(action.label.replace(/…$/, ''), finish, action.style)),
+      h('form', { onsubmit: submit }, fields, drawButtons(action.label.replace(/…$/, ''), finish, action.style)),
     ];
   });
 }
 
-function drawLine({ label, hint, optional, long, most, value }, i) {
+function drawPromptField({ label, hint, optional, long, most, value }, i) {
   const id = `prompt-${i}`;
   const about = hint && h('p', { class: 'hint', id: `${id}-hint` }, hint);
-  const input = h(long ? 'textarea' : 'input', {
+  const tag = long ? 'textarea' : 'input';
+  const tagAttributes = long ? { rows: 3 } : { type: 'text', spellcheck: 'false' };
+  const input = h(tag, {
     id,
-    ...(long ? { rows: 3 } : { type: 'text', spellcheck: 'false' }),
+    ...tagAttributes,
     autofocus: i === 0,
     required: !optional,
     maxlength: most,
@@ -105,7 +108,7 @@ function drawLine({ label, hint, optional, long, most, value }, i) {
   input.value = value ?? '';
   return {
     input,
-    shown: h(
+    element: h(
       'div',
       { class: 'field' },
       h('label', { for: id }, label, optional && h('span', { class: 'free' }, 'optional')),
@@ -115,9 +118,12 @@ function drawLine({ label, hint, optional, long, most, value }, i) {
   };
 }
 
-/** The form of a command (Form of contracts/chat.ts) and what it does; resolves to `{ name: value }` without the empty ones. */
+/**
+ * Opens the form of a command (CommandForm of src/core/chat.ts). Resolves to `{ name: value }` without the empty
+ * fields.
+ */
 export function askForm(form, about, complete, check) {
-  return ask((finish) => {
+  return openDialog((finish) => {
     const inputs = new Map();
     const read = () =>
       Object.fromEntries([...inputs].map(([name, input]) => [name, input.value]).filter(([, value]) => value !== ''));
@@ -126,7 +132,7 @@ export function askForm(form, about, complete, check) {
     inputs.get(form.fields[Math.max(first, 0)]?.name)?.setAttribute('autofocus', '');
     const optional = fields.filter((_, i) => !form.fields[i].required);
     const filled = form.fields.some((field) => !field.required && field.value);
-    const submit = submitting(inputs, read, check, finish);
+    const submit = createSubmitHandler(inputs, read, check, finish);
     return [
       title(form.title),
       h('p', { class: 'hint' }, form.title === form.command ? about : h('code', {}, form.command)),
@@ -136,7 +142,7 @@ export function askForm(form, about, complete, check) {
         fields.filter((_, i) => form.fields[i].required),
         optional.length > 0 &&
           h('details', { open: filled }, h('summary', {}, `${optional.length} more, not required`), optional),
-        buttons('Continue', finish),
+        drawButtons('Continue', finish),
       ),
     ];
   });
@@ -145,25 +151,13 @@ export function askForm(form, about, complete, check) {
 function drawField(field, i, inputs, read, command, complete) {
   const id = `field-${i}`;
   const shared = { id, name: field.name, required: field.required, 'aria-describedby': `${id}-hint` };
-  const input = field.choices
-    ? h(
-        'select',
-        shared,
-        ['', ...field.choices].map((choice) => h('option', { value: choice }, choice || '–')),
-      )
-    : h('input', {
-        ...shared,
-        type: 'text',
-        autocomplete: 'off',
-        spellcheck: 'false',
-        list: field.completes ? `${id}-list` : undefined,
-      });
+  const input = drawInput(field, shared);
   input.value = field.value ?? '';
   inputs.set(field.name, input);
   const list = field.completes && !field.choices && h('datalist', { id: `${id}-list` });
   if (list)
     offerValues(input, list, () =>
-      complete({ command, option: field.name, typed: input.value, options: others(read(), field.name) }),
+      complete({ command, option: field.name, typed: input.value, options: withoutOption(read(), field.name) }),
     );
   return h(
     'div',
@@ -175,24 +169,34 @@ function drawField(field, i, inputs, read, command, complete) {
   );
 }
 
-const others = (options, name) => Object.fromEntries(Object.entries(options).filter(([key]) => key !== name));
+function drawInput({ choices, completes }, attributes) {
+  if (choices) {
+    const options = ['', ...choices].map((choice) => h('option', { value: choice }, choice || '–'));
+    return h('select', attributes, options);
+  }
+  const list = completes ? `${attributes.id}-list` : undefined;
+  return h('input', { ...attributes, type: 'text', autocomplete: 'off', spellcheck: 'false', list });
+}
+
+const withoutOption = (options, name) => Object.fromEntries(Object.entries(options).filter(([key]) => key !== name));
 
 /** Keeps a datalist filled; a late answer to an old question is dropped. */
 function offerValues(input, list, find) {
-  let asked = 0;
-  const look = async () => {
-    asked += 1;
-    const question = asked;
+  let latestQuery = 0;
+  const refresh = async () => {
+    latestQuery += 1;
+    const thisQuery = latestQuery;
     const choices = await find().catch(() => []);
-    if (question === asked) list.replaceChildren(...choices.map(({ label, value }) => h('option', { value, label })));
+    if (thisQuery === latestQuery)
+      list.replaceChildren(...choices.map(({ label, value }) => h('option', { value, label })));
   };
-  input.addEventListener('focus', look);
-  input.addEventListener('input', look);
+  input.addEventListener('focus', refresh);
+  input.addEventListener('input', refresh);
 }
 
-/** What I may do and what waits for me. */
+/** Shows what this person may do, and what waits for them. */
 export function showHome(name, cards, press) {
-  return ask((finish) => {
+  return openDialog((finish) => {
     const pressed = (action, button) => {
       finish(undefined);
       press(undefined, action, button);

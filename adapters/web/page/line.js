@@ -1,7 +1,7 @@
-import { byId, h, speak } from './dom.js';
+import { announce, byId, h } from './dom.js';
 import { quote, suggest } from './suggest.js';
 
-const REMEMBER = 100;
+const HISTORY_LENGTH = 100;
 
 /**
  * The input line with its completions and history. `complete(query)` asks the server for values,
@@ -10,116 +10,118 @@ const REMEMBER = 100;
 export function createLine({ menu, complete, send }) {
   const input = byId('line');
   const list = byId('choices');
-  let offer;
+  let completions;
   let chosen = -1;
-  let asked = 0;
+  let latestQuery = 0;
   let timer;
-  const past = [];
-  let back = 0;
+  const sentLines = [];
+  let stepsBack = 0;
 
   const close = () => {
-    asked += 1;
+    latestQuery += 1;
     clearTimeout(timer);
-    offer = undefined;
+    completions = undefined;
     chosen = -1;
     list.hidden = true;
     list.replaceChildren();
     input.setAttribute('aria-expanded', 'false');
     input.removeAttribute('aria-activedescendant');
   };
-  const choose = (at) => {
-    chosen = at;
-    for (const [i, item] of [...list.children].entries()) item.setAttribute('aria-selected', String(i === at));
-    if (at < 0) input.removeAttribute('aria-activedescendant');
-    else input.setAttribute('aria-activedescendant', `choice-${at}`);
-    list.children[at]?.scrollIntoView({ block: 'nearest' });
+  const choose = (index) => {
+    chosen = index;
+    for (const [i, item] of [...list.children].entries()) item.setAttribute('aria-selected', String(i === index));
+    if (index < 0) input.removeAttribute('aria-activedescendant');
+    else input.setAttribute('aria-activedescendant', `choice-${index}`);
+    list.children[index]?.scrollIntoView({ block: 'nearest' });
   };
   const open = (from, choices) => {
     if (choices.length === 0) return close();
-    offer = { from, choices };
-    list.replaceChildren(...choices.map((choice, i) => drawChoice(choice, i, () => take(i))));
+    completions = { from, choices };
+    list.replaceChildren(...choices.map((choice, i) => drawChoice(choice, i, () => acceptChoice(i))));
     list.hidden = false;
     list.scrollTop = 0;
     input.setAttribute('aria-expanded', 'true');
     choose(-1);
   };
-  const put = (text) => {
+  const setText = (text) => {
     input.value = text;
     input.focus();
     input.setSelectionRange(text.length, text.length);
   };
-  const take = (at) => {
-    const { from, choices } = offer;
-    put(input.value.slice(0, from) + choices[at].value);
-    look();
+  const acceptChoice = (index) => {
+    const { from, choices } = completions;
+    setText(input.value.slice(0, from) + choices[index].value);
+    updateCompletions();
   };
 
-  const look = () => {
+  const updateCompletions = () => {
     if (input.value === '' || input.selectionStart !== input.value.length) return close();
     const found = suggest(menu(), input.value);
     if (!found) return close();
     if (found.kind === 'choices') {
-      asked += 1;
+      latestQuery += 1;
       return open(found.from, found.choices);
     }
-    asked += 1;
-    const question = asked;
+    latestQuery += 1;
+    const thisQuery = latestQuery;
     clearTimeout(timer);
     timer = setTimeout(async () => {
       const { kind: _, from, ...query } = found;
       const choices = await complete(query).catch(() => []);
-      if (question !== asked) return;
+      if (thisQuery !== latestQuery) return;
       open(
         from,
         choices.map(({ label, value }) => ({ label, value: `${quote(value)} ` })),
       );
-      if (choices.length > 0) speak(choices.length === 1 ? '1 value' : `${choices.length} values`);
+      if (choices.length > 0) announce(choices.length === 1 ? '1 value' : `${choices.length} values`);
     }, 60);
   };
 
-  const history = (step) => {
-    const to = Math.min(Math.max(back + step, 0), past.length);
-    if (to === back) return;
-    back = to;
-    put(back === 0 ? '' : past[past.length - back]);
+  const moveInHistory = (step) => {
+    const to = Math.min(Math.max(stepsBack + step, 0), sentLines.length);
+    if (to === stepsBack) return;
+    stepsBack = to;
+    setText(stepsBack === 0 ? '' : sentLines[sentLines.length - stepsBack]);
     close();
   };
 
-  const move = (step) => {
-    const count = offer.choices.length;
-    choose(chosen < 0 ? (step > 0 ? 0 : count - 1) : (chosen + step + count) % count);
+  const moveInChoices = (step) => {
+    const count = completions.choices.length;
+    if (chosen >= 0) choose((chosen + step + count) % count);
+    else if (step > 0) choose(0);
+    else choose(count - 1);
   };
 
   input.addEventListener('input', () => {
-    back = 0;
-    look();
+    stepsBack = 0;
+    updateCompletions();
   });
   input.addEventListener('blur', () => setTimeout(() => document.activeElement !== input && close(), 100));
-  /** Each answers whether the key was for the list or the history; otherwise the browser does what it always does. */
+  /** Each handler returns whether it used the key. If it did not, the browser does what it always does. */
   const keys = {
     ArrowDown() {
-      if (offer) move(1);
-      else history(-1);
+      if (completions) moveInChoices(1);
+      else moveInHistory(-1);
       return true;
     },
     ArrowUp() {
-      if (offer) move(-1);
-      else history(1);
+      if (completions) moveInChoices(-1);
+      else moveInHistory(1);
       return true;
     },
     Escape() {
-      if (!offer) return false;
+      if (!completions) return false;
       close();
       return true;
     },
     Tab(event) {
-      if (!offer || event.shiftKey) return false;
-      take(Math.max(chosen, 0));
+      if (!completions || event.shiftKey) return false;
+      acceptChoice(Math.max(chosen, 0));
       return true;
     },
     Enter() {
       if (chosen < 0) return false;
-      take(chosen);
+      acceptChoice(chosen);
       return true;
     },
   };
@@ -132,9 +134,9 @@ export function createLine({ menu, complete, send }) {
     event.preventDefault();
     const text = input.value.trim();
     if (text === '') return;
-    if (past.at(-1) !== text) past.push(text);
-    if (past.length > REMEMBER) past.shift();
-    back = 0;
+    if (sentLines.at(-1) !== text) sentLines.push(text);
+    if (sentLines.length > HISTORY_LENGTH) sentLines.shift();
+    stepsBack = 0;
     input.value = '';
     close();
     send(text);
@@ -143,14 +145,14 @@ export function createLine({ menu, complete, send }) {
   return {
     /** Puts a line there for the person to look at and send. */
     fill(text) {
-      put(text);
+      setText(text);
       close();
     },
     focus: () => input.focus(),
   };
 }
 
-function drawChoice({ label, about, required }, i, take) {
+function drawChoice({ label, about, required }, i, acceptChoice) {
   return h(
     'div',
     {
@@ -158,7 +160,7 @@ function drawChoice({ label, about, required }, i, take) {
       role: 'option',
       'aria-selected': 'false',
       onmousedown: (event) => event.preventDefault(),
-      onclick: take,
+      onclick: acceptChoice,
     },
     h('code', {}, label),
     about && h('span', { class: 'about' }, about),

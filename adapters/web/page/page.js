@@ -1,52 +1,52 @@
-import { byId, complain, speak } from './dom.js';
+import { announce, byId, showProblem } from './dom.js';
 import { askForm, askPrompt, showHome } from './forms.js';
 import { createLine } from './line.js';
-import { createChannels, createGuide, createPeople, createPlugs } from './side.js';
+import { createChannels, createGuide, createPeople, createSwitches } from './side.js';
 import { createStream } from './stream.js';
 import { bare } from './suggest.js';
-import { deliver, hello, listen, post } from './wire.js';
+import { deliver, fetchSession, listen, post } from './wire.js';
 
-let session = await greet();
-/** Each tab is somebody of its own. */
+let session = await waitForSession();
+/** Each tab acts as a person of its own. */
 let person = remembered('person', session.people);
 let channel = remembered('channel', session.channels);
-let hangUp = () => undefined;
+let stopListening = () => undefined;
 let epoch;
 
 const stream = createStream({ people: session.people, person: () => person, channel: () => channel, press });
-const people = createPeople(session.people, become);
-const channels = createChannels(session.channels, enter);
-const plugs = createPlugs(flip);
+const people = createPeople(session.people, switchPerson);
+const channels = createChannels(session.channels, switchChannel);
+const switches = createSwitches(flip);
 const guide = createGuide(startStep);
 const line = createLine({ menu: () => session.menu, complete, send });
 
-async function greet() {
+async function waitForSession() {
   for (;;) {
     try {
-      return await hello();
+      return await fetchSession();
     } catch (problem) {
-      complain(problem.what ? problem : { what: 'No answer from the bot', why: 'it may still be starting' });
+      showProblem(problem.what ? problem : { what: 'No answer from the bot', why: 'it may still be starting' });
       await new Promise((resolve) => setTimeout(resolve, 1_000));
     }
   }
 }
 
 function remembered(kind, list) {
-  const kept = sessionStorage.getItem(`bascule-${kind}`);
-  return (list.find(({ id }) => id === kept) ?? list[0])?.id;
+  const savedId = sessionStorage.getItem(`bascule-${kind}`);
+  return (list.find(({ id }) => id === savedId) ?? list[0])?.id;
 }
 
-const nameOf = (id) => session.people.find((one) => one.id === id)?.name ?? id;
+const nameOf = (id) => session.people.find((candidate) => candidate.id === id)?.name ?? id;
 
-function become(id) {
+function switchPerson(id) {
   const changed = id !== person;
   person = id;
   sessionStorage.setItem('bascule-person', id);
   people.show(id);
   stream.reset();
-  if (changed) speak(`You are now ${nameOf(id)}`);
-  hangUp();
-  hangUp = listen(
+  if (changed) announce(`You are now ${nameOf(id)}`);
+  stopListening();
+  stopListening = listen(
     id,
     {
       reset: (start) => {
@@ -56,79 +56,79 @@ function become(id) {
       },
       message: (message) => {
         if (stream.show(message)) channels.unread(message.channel);
-        countNews(message);
+        countUnseenCard(message);
       },
       ready: () => stream.ready(),
-      panel: (panel) => plugs.show(panel),
+      panel: (panel) => switches.show(panel),
       guide: (steps) => guide.show(steps),
     },
-    showLink,
+    showConnectionState,
   );
 }
 
 /** The bot has started anew: its menu and panel may be others now. */
 async function refresh() {
   try {
-    session = await hello();
-    plugs.show(session.panel);
+    session = await fetchSession();
+    switches.show(session.panel);
     guide.show(session.guide);
   } catch (problem) {
-    complain(problem);
+    showProblem(problem);
   }
 }
 
-function showLink(state) {
+function showConnectionState(state) {
   byId('link').dataset.state = state;
   byId('link').querySelector('b').textContent = state === 'open' ? 'live' : 'reconnecting';
 }
 
-function enter(id) {
+function switchChannel(id) {
   channel = id;
   sessionStorage.setItem('bascule-channel', id);
   channels.show(id);
-  stream.look();
+  stream.showChannel();
 }
 
 async function complete(query) {
   return (await post('/api/complete', { person, channel, ...query })).choices;
 }
 
-/** What is wrong with a filled form, by field. */
-async function wrongIn(filled) {
+/** Resolves to what is wrong with a filled form, by field. */
+async function findFormErrors(filled) {
   return (await post('/api/check', { person, channel, filled })).errors;
 }
 
 /** A line that lacks something opens its form; everything else is sent as it is. */
 async function send(text) {
-  const [as, where] = [person, channel];
+  const [sender, targetChannel] = [person, channel];
   try {
-    const { form } = await post('/api/form', { person: as, channel: where, text: bare(text) });
+    const { form } = await post('/api/form', { person: sender, channel: targetChannel, text: bare(text) });
     const about = session.menu.find(({ name }) => name === form?.command)?.summary;
-    const check = (options) => wrongIn({ command: form.command, options });
+    const check = (options) => findFormErrors({ command: form.command, options });
     const options = form && (await askForm(form, about, complete, check));
     if (form && !options) return line.fill(text);
     const input = form ? { command: form.command, options } : { text: bare(text) };
-    await deliver('/api/say', { person: as, channel: where, input });
+    await deliver('/api/say', { person: sender, channel: targetChannel, input });
   } catch (problem) {
-    complain(problem);
+    showProblem(problem);
     line.fill(text);
   }
 }
 
 async function press(message, action, button) {
-  const [as, where] = [person, message?.channel ?? channel];
+  const [sender, targetChannel] = [person, message?.channel ?? channel];
   button.setAttribute('aria-disabled', 'true');
   if (button.dataset.busy) return;
   button.dataset.busy = 'yes';
   try {
-    const { prompt } = await post('/api/prompt', { person: as, channel: where, ref: action.ref });
-    const check = (typed) => wrongIn({ ref: action.ref, answers: typed });
+    const { prompt } = await post('/api/prompt', { person: sender, channel: targetChannel, ref: action.ref });
+    const check = (typed) => findFormErrors({ ref: action.ref, answers: typed });
     const answers = prompt ? await askPrompt(prompt, action, check) : undefined;
     if (prompt && !answers) return;
-    const click = { person: as, channel: where, message: message?.id, ref: action.ref, answers };
+    const click = { person: sender, channel: targetChannel, message: message?.id, ref: action.ref, answers };
     await deliver('/api/press', click);
   } catch (problem) {
-    complain(problem);
+    showProblem(problem);
   } finally {
     delete button.dataset.busy;
     button.removeAttribute('aria-disabled');
@@ -140,14 +140,14 @@ async function flip(id, on, button) {
   try {
     await deliver('/api/flip', { switch: id, on });
   } catch (problem) {
-    complain(problem);
+    showProblem(problem);
   } finally {
     button.removeAttribute('aria-busy');
   }
 }
 
 function startStep(step) {
-  if (step.person && step.person !== person) become(step.person);
+  if (step.person && step.person !== person) switchPerson(step.person);
   togglePanel(false);
   if (step.flip)
     return flip(step.flip.id, step.flip.on, byId('plugs').querySelector(`[data-switch="${step.flip.id}"]`));
@@ -156,20 +156,20 @@ function startStep(step) {
   const wanted = step.press && buttons.findLast((button) => button.textContent.startsWith(step.press));
   if (wanted) return wanted.focus();
   if (step.press)
-    complain({ what: `There is no button “${step.press}” yet`, why: 'the step before may still be running' });
+    showProblem({ what: `There is no button “${step.press}” yet`, why: 'the step before may still be running' });
   line.focus();
 }
 
 /** On a phone the panel lies over the chat, so its button says what came meanwhile. */
-const news = new Set();
-function countNews({ id, card }) {
+const unseenCardIds = new Set();
+function countUnseenCard({ id, card }) {
   if (!card || !document.body.classList.contains('panel-open')) return;
-  news.add(id);
-  byId('panel-close').textContent = `Back to the chat: ${news.size} new`;
+  unseenCardIds.add(id);
+  byId('panel-close').textContent = `Back to the chat: ${unseenCardIds.size} new`;
 }
 
 function togglePanel(open) {
-  news.clear();
+  unseenCardIds.clear();
   byId('panel-close').textContent = 'Back to the chat';
   document.body.classList.toggle('panel-open', open);
   byId('panel-toggle').setAttribute('aria-expanded', String(open));
@@ -186,7 +186,7 @@ byId('home').addEventListener('click', async () => {
     const { cards } = await post('/api/home', { person });
     await showHome(nameOf(person), cards, press);
   } catch (problem) {
-    complain(problem);
+    showProblem(problem);
   }
 });
 /** A link in a card leads to another message of this page, perhaps in another channel. */
@@ -194,11 +194,12 @@ document.addEventListener('click', (event) => {
   const id = event.target.closest?.('.card a[href^="#"]')?.getAttribute('href').slice(1);
   if (id === undefined) return;
   event.preventDefault();
-  const where = stream.channelOf(id);
-  if (where === undefined) return complain({ what: 'The message is gone', why: 'the page keeps only the newest' });
+  const targetChannel = stream.channelOf(id);
+  if (targetChannel === undefined)
+    return showProblem({ what: 'The message is gone', why: 'the page keeps only the newest' });
   if (byId('dialog').open) byId('dialog').close();
-  if (where !== channel) enter(where);
-  stream.lead(id);
+  if (targetChannel !== channel) switchChannel(targetChannel);
+  stream.scrollTo(id);
 });
 document.addEventListener('keydown', (event) => {
   const typing =
@@ -214,8 +215,8 @@ document.addEventListener('keydown', (event) => {
 
 byId('app').hidden = false;
 byId('toast').hidden = true;
-plugs.show(session.panel);
+switches.show(session.panel);
 guide.show(session.guide);
 channels.show(channel);
-become(person);
+switchPerson(person);
 line.focus();

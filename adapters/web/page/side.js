@@ -19,7 +19,7 @@ export function createPeople(people, choose) {
     );
     return input;
   });
-  // By the place of the key: on a Mac, Alt and 1 types another character.
+  // The key is recognised by its position, because on a Mac, Alt and 1 types another character.
   document.addEventListener('keydown', (event) => {
     const digit = /^(?:Digit|Numpad)([1-9])$/.exec(event.code)?.[1];
     // An open form belongs to the person who opened it.
@@ -49,7 +49,7 @@ export function createChannels(channels, choose) {
     byId('channels').append(h('li', {}, button));
     items.set(channel.id, { channel, button, count, unread: 0 });
   }
-  const write = ({ count, unread }) => {
+  const showUnreadCount = ({ count, unread }) => {
     count.textContent = unread > 0 ? String(unread) : '';
     count.setAttribute('aria-label', unread > 0 ? `${unread} new` : '');
   };
@@ -61,7 +61,7 @@ export function createChannels(channels, choose) {
       }
       const item = items.get(id);
       item.unread = 0;
-      write(item);
+      showUnreadCount(item);
       byId('channel-name').textContent = `# ${item.channel.name}`;
       byId('channel-about').textContent = item.channel.about;
     },
@@ -69,13 +69,13 @@ export function createChannels(channels, choose) {
       const item = items.get(id);
       if (!item) return;
       item.unread += 1;
-      write(item);
+      showUnreadCount(item);
     },
   };
 }
 
-/** What can be broken. A switch shows what the server says, not what was clicked. */
-export function createPlugs(flip) {
+/** The switches break things in the demo. Each shows what the server says, not what was clicked. */
+export function createSwitches(flip) {
   const rows = new Map();
   return {
     show(panel) {
@@ -88,17 +88,17 @@ export function createPlugs(flip) {
         row.item.remove();
         rows.delete(id);
       }
-      for (const one of panel.switches) {
-        const row = rows.get(one.id) ?? drawPlug(one, rows, flip);
-        row.button.setAttribute('aria-checked', String(one.on));
-        row.label.textContent = one.label;
-        row.hint.textContent = one.hint;
+      for (const entry of panel.switches) {
+        const row = rows.get(entry.id) ?? drawSwitch(entry, rows, flip);
+        row.button.setAttribute('aria-checked', String(entry.on));
+        row.label.textContent = entry.label;
+        row.hint.textContent = entry.hint;
       }
     },
   };
 }
 
-function drawPlug({ id, group }, rows, flip) {
+function drawSwitch({ id, group }, rows, flip) {
   const label = h('b', {});
   const hint = h('small', {});
   const button = h('button', { type: 'button', role: 'switch', 'data-switch': id });
@@ -111,23 +111,28 @@ function drawPlug({ id, group }, rows, flip) {
   return row;
 }
 
-/** The list of that group, under its name; made when its first switch comes. */
+/** Returns the list of that group, which is created with its heading when its first switch comes. */
 function listOf(group = '') {
-  const known = [...byId('plugs').children].find((one) => one.dataset.group === group);
-  if (known) return known.querySelector('ul');
+  const section = [...byId('plugs').children].find((entry) => entry.dataset.group === group);
+  if (section) return section.querySelector('ul');
   const list = h('ul', { 'aria-label': group || undefined });
   byId('plugs').append(h('section', { 'data-group': group }, group && h('h3', { 'aria-hidden': 'true' }, group), list));
   return list;
 }
 
-/** Steps for the newcomer. What is done comes from the server, which reads it from the cluster; `start(step)` acts on one. */
+function stepState(isDone, isNext) {
+  if (isDone) return 'done';
+  return isNext ? 'next' : 'later';
+}
+
+/** Draws the steps for a newcomer. The server reads from the cluster which are done; `start(step)` acts on one. */
 export function createGuide(start) {
-  let drawn = '';
+  let drawnTitles = '';
   let items = [];
   const draw = ({ steps, afterwards }) => {
     const parts = [];
-    items = steps.map((step, at) => {
-      if (step.part || parts.length === 0) parts.push(h('ol', { 'aria-label': step.part, start: at + 1 }));
+    items = steps.map((step, index) => {
+      if (step.part || parts.length === 0) parts.push(h('ol', { 'aria-label': step.part, start: index + 1 }));
       const about = h('small', {}, step.about);
       const button = h(
         'button',
@@ -141,28 +146,28 @@ export function createGuide(start) {
       return { item, button };
     });
     const heading = (list) => list.ariaLabel && h('h3', { 'aria-hidden': 'true' }, list.ariaLabel);
-    const last =
-      afterwards && h('p', { class: 'afterwards' }, 'For your own cluster, type: ', h('code', {}, afterwards));
-    byId('guide').replaceChildren(
-      ...parts.flatMap((list) => [heading(list), list]).filter(Boolean),
-      ...(last ? [last] : []),
-    );
+    const children = parts.flatMap((list) => [heading(list), list]).filter(Boolean);
+    if (afterwards)
+      children.push(h('p', { class: 'afterwards' }, 'For your own cluster, type: ', h('code', {}, afterwards)));
+    byId('guide').replaceChildren(...children);
   };
   return {
     show(guide) {
       byId('guide-block').hidden = !guide;
       if (!guide) return;
-      const now = JSON.stringify(guide.steps.map(({ title }) => title));
-      if (now !== drawn) draw(guide);
-      drawn = now;
+      const titles = JSON.stringify(guide.steps.map(({ title }) => title));
+      if (titles !== drawnTitles) draw(guide);
+      drawnTitles = titles;
       // Whoever is in the middle of a part goes on there.
-      const begun = guide.steps.findLastIndex(({ part, done }, at) => !done && !part && guide.steps[at - 1]?.done);
+      const begun = guide.steps.findLastIndex(
+        ({ part, done }, index) => !done && !part && guide.steps[index - 1]?.done,
+      );
       const next = begun < 0 ? guide.steps.findIndex(({ done }) => !done) : begun;
-      for (const [at, { title, about, done }] of guide.steps.entries()) {
-        const { item, button } = items[at];
-        item.dataset.state = done ? 'done' : at === next ? 'next' : 'later';
+      for (const [index, { title, about, done }] of guide.steps.entries()) {
+        const { item, button } = items[index];
+        item.dataset.state = stepState(done, index === next);
         button.setAttribute('aria-label', `${title}${done ? ', done' : ''}. ${about}`);
-        if (at === next) button.setAttribute('aria-current', 'step');
+        if (index === next) button.setAttribute('aria-current', 'step');
         else button.removeAttribute('aria-current');
       }
     },

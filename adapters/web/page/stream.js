@@ -1,7 +1,7 @@
 import { drawCard } from './cards.js';
 import { byId, h } from './dom.js';
 
-const KEEP = 1_000;
+const MAX_MESSAGES = 1_000;
 const clock = new Intl.DateTimeFormat(undefined, { hour: '2-digit', minute: '2-digit', hourCycle: 'h23' });
 const calendar = new Intl.DateTimeFormat(undefined, { dateStyle: 'full', timeStyle: 'medium' });
 
@@ -15,8 +15,8 @@ export function createStream(context) {
   const newest = byId('newest');
   const shown = new Map();
   let catchingUp = true;
-  let untold = new Set();
-  // So that arrow keys scroll in every browser.
+  let notResentIds = new Set();
+  // The list can take the focus, so that the arrow keys scroll it in every browser.
   scroller.tabIndex = 0;
 
   const atBottom = () => scroller.scrollHeight - scroller.scrollTop - scroller.clientHeight < 80;
@@ -33,26 +33,26 @@ export function createStream(context) {
     followed = { top: scroller.scrollTop, element };
   };
   // A picture has no height until it is there.
-  const settle = () => {
+  const followAfterLoad = () => {
     if (followed.element?.isConnected && scroller.scrollTop === followed.top) follow(followed.element);
   };
-  list.addEventListener('load', settle, true);
-  /** What somebody typed, and what only they see since they asked for it. */
+  list.addEventListener('load', followAfterLoad, true);
+  /** A message is ours if this person typed it, or if only they can see it. */
   const isOurs = ({ from, only }) => only !== undefined || (from !== undefined && from === context.person());
   newest.addEventListener('click', toBottom);
   scroller.addEventListener('scroll', () => {
     if (atBottom()) newest.hidden = true;
   });
 
-  const place = (entry) => {
+  const insertEntry = (entry) => {
     const parent = entry.message.thread === undefined ? undefined : shown.get(entry.message.thread);
-    const home = parent ? parent.thread.list : list;
-    const after = [...home.children].findLast((other) => Number(other.dataset.order) < entry.message.order);
+    const parentList = parent ? parent.thread.list : list;
+    const after = [...parentList.children].findLast((other) => Number(other.dataset.order) < entry.message.order);
     if (after) after.after(entry.element);
-    else home.prepend(entry.element);
+    else parentList.prepend(entry.element);
     if (!parent) return;
     countThread(parent.thread);
-    // What comes while one looks is shown; what lies there from before only while the work goes on.
+    // A new reply opens its thread. A replayed one opens it only while the work still goes on.
     if (!catchingUp || parent.message.card?.tone === 'busy') parent.thread.details.open = true;
   };
 
@@ -74,26 +74,26 @@ export function createStream(context) {
 
   return {
     /**
-     * The server will tell everything again, perhaps to somebody else: what only the last person could see goes
-     * at once, the rest stays until {@link ready} so that nothing flickers and the keyboard keeps its place.
+     * The server will send everything again, perhaps for another person. What only the last person could see is removed
+     * at once. The rest stays until {@link ready}, so that nothing flickers and the focus keeps its place.
      */
     reset() {
       catchingUp = true;
       scroller.setAttribute('aria-live', 'off');
-      untold = new Set(shown.keys());
+      notResentIds = new Set(shown.keys());
       for (const [id, { message }] of shown) if (message.only !== undefined) drop(id);
     },
     ready() {
-      for (const id of untold) drop(id);
-      untold = new Set();
+      for (const id of notResentIds) drop(id);
+      notResentIds = new Set();
       catchingUp = false;
       scroller.setAttribute('aria-live', 'polite');
-      this.look();
+      this.showChannel();
     },
     /** Shows a new message or a new version of one. Returns whether it is new and in another channel. */
     show(message) {
-      const stick = atBottom() || (isOurs(message) && !shown.has(message.id));
-      untold.delete(message.id);
+      const shouldFollow = atBottom() || (isOurs(message) && !shown.has(message.id));
+      notResentIds.delete(message.id);
       const old = shown.get(message.id);
       if (old && old.message.version >= message.version) return false;
       const thread = old?.thread ?? drawThread();
@@ -101,32 +101,32 @@ export function createStream(context) {
       shown.set(message.id, entry);
       if (old) replace(old.element, entry.element);
       else {
-        place(entry);
-        // Changes are told oldest first, so an edited message may come after what hangs under it.
-        for (const other of shown.values()) if (other.message.thread === message.id) place(other);
+        insertEntry(entry);
+        // Changes arrive oldest first, so an edited message may come after the replies in its thread.
+        for (const other of shown.values()) if (other.message.thread === message.id) insertEntry(other);
       }
       for (const oldest of shown.keys()) {
-        if (shown.size <= KEEP) break;
+        if (shown.size <= MAX_MESSAGES) break;
         drop(oldest);
       }
-      this.empty();
+      this.updateEmptyNote();
       if (message.channel === context.channel()) {
         if (catchingUp) return false;
-        if (stick) follow(entry.element);
+        if (shouldFollow) follow(entry.element);
         else if (!old) newest.hidden = false;
       }
       return !old && !catchingUp && message.channel !== context.channel();
     },
-    /** After a change of channel, or once caught up. */
-    look() {
+    /** Shows the messages of the current channel, after a change of channel or once the page has caught up. */
+    showChannel() {
       for (const { message, element } of shown.values()) element.hidden = message.channel !== context.channel();
-      this.empty();
+      this.updateEmptyNote();
       const last = newestOf(list);
       if (last) follow(last);
     },
     channelOf: (id) => shown.get(id)?.message.channel,
-    /** To one message, wherever it stands; folded threads open. */
-    lead(id) {
+    /** Scrolls to one message, and opens its thread if that is folded. */
+    scrollTo(id) {
       const { element, message } = shown.get(id);
       const parent = shown.get(message.thread);
       if (parent) parent.thread.details.open = true;
@@ -135,25 +135,25 @@ export function createStream(context) {
       scroller.scrollTop += top - view.top - 12;
       element.querySelector('.card')?.focus({ preventScroll: true });
     },
-    empty() {
+    updateEmptyNote() {
       byId('empty').hidden = [...shown.values()].some(({ message }) => message.channel === context.channel());
     },
   };
 }
 
-const newestOf = (list) => [...list.children].findLast((one) => !one.hidden);
+const newestOf = (list) => [...list.children].findLast((child) => !child.hidden);
 
 /** Swaps a message and keeps the keyboard where it was: on the same button, or on the card that lost it. */
-function replace(old, fresh) {
-  const had = old.contains(document.activeElement) ? document.activeElement : undefined;
-  const ref = had?.dataset.ref;
-  old.replaceWith(fresh);
-  if (!had || fresh.contains(had)) return had?.focus();
-  const same = ref && [...fresh.querySelectorAll('button')].find((button) => button.dataset.ref === ref);
-  (same || fresh.querySelector('.card'))?.focus({ preventScroll: true });
+function replace(old, replacement) {
+  const focused = old.contains(document.activeElement) ? document.activeElement : undefined;
+  const ref = focused?.dataset.ref;
+  old.replaceWith(replacement);
+  if (!focused || replacement.contains(focused)) return focused?.focus();
+  const same = ref && [...replacement.querySelectorAll('button')].find((button) => button.dataset.ref === ref);
+  (same || replacement.querySelector('.card'))?.focus({ preventScroll: true });
 }
 
-/** The details of a message: a list that can be folded, and is not there while it is empty. */
+/** A thread is a list that can be folded, and is hidden while it is empty. */
 function drawThread() {
   const summary = h('summary', {});
   const list = h('ol', { 'aria-label': 'Thread' });
@@ -190,13 +190,13 @@ function drawMessage(message, context) {
         ),
         message.only !== undefined && h('span', { class: 'only' }, 'Only you see this'),
       ),
-      message.text !== undefined && drawSaid(message),
+      message.text !== undefined && drawTypedLine(message),
       message.card && drawCard(message.card, (action, button) => context.press(message, action, button)),
     ),
   );
 }
 
-function drawSaid({ text, pending }) {
+function drawTypedLine({ text, pending }) {
   const dots = pending && h('span', { class: 'dots', role: 'img', 'aria-label': 'Waiting for the answer' });
   return h('p', { class: 'said' }, h('code', {}, text), dots);
 }

@@ -8,23 +8,23 @@ export function suggest(menu, text) {
   const start = text.length - bare(text).length;
   const line = text.slice(start);
   const entry = entryOf(menu, line);
-  if (!entry) return commands(menu, line, start);
+  if (!entry) return suggestCommands(menu, line, start);
   const tokens = tokenize(line.slice(entry.name.length));
   const last = tokens.at(-1);
   const options = readOptions(entry, tokens.slice(0, -1));
   const from = start + entry.name.length + last.at;
   const [, name, value] = /^([^\s:"]+):(.*)$/s.exec(last.text) ?? [];
-  const option = entry.options.find((one) => one.name === name?.toLowerCase());
-  if (!option) return optionNames(entry, options, last.text, from);
-  return values(entry, option, unquote(value), options, from + name.length + 1);
+  const option = entry.options.find((candidate) => candidate.name === name?.toLowerCase());
+  if (!option) return suggestOptionNames(entry, options, last.text, from);
+  return suggestValues(entry, option, unquote(value), options, from + name.length + 1);
 }
 
-/** Without the root command, which people type out of habit. */
+/** Removes the root command, which people type out of habit. */
 export function bare(text) {
   return text.replace(/^\s*(?:\/pve(?:\s+|$)|\/)?/i, '');
 }
 
-/** A value as it has to be typed. */
+/** Quotes a value if it could not be typed without quotes. */
 export function quote(value) {
   return /[\s"]/.test(value) ? `"${value.replaceAll('\\', '\\\\').replaceAll('"', '\\"')}"` : value;
 }
@@ -37,31 +37,31 @@ function entryOf(menu, line) {
     .at(0);
 }
 
-function commands(menu, line, from) {
+function suggestCommands(menu, line, from) {
   const typed = line.toLowerCase().replace(/\s+/g, ' ');
   const starting = menu.filter(({ name }) => name.startsWith(typed));
-  const holding =
+  const containing =
     typed.length < 2 ? [] : menu.filter(({ name }) => !name.startsWith(typed) && name.includes(typed.trim()));
-  const choices = [...starting, ...holding]
+  const choices = [...starting, ...containing]
     .filter(({ name, options }) => name !== typed || options.length > 0)
     .map(({ name, summary, options }) => ({
       label: name,
       about: summary,
       value: options.length > 0 ? `${name} ` : name,
     }));
-  return some(choices, from);
+  return asSuggestion(choices, from);
 }
 
-function optionNames(entry, used, typed, from) {
+function suggestOptionNames(entry, used, typed, from) {
   const lower = typed.toLowerCase();
   const choices = entry.options
     .filter(({ name }) => !(name in used) && name.startsWith(lower))
     .sort((a, b) => Number(b.required) - Number(a.required))
     .map(({ name, summary, required }) => ({ label: `${name}:`, about: summary, required, value: `${name}:` }));
-  return some(choices, from);
+  return asSuggestion(choices, from);
 }
 
-function values(entry, option, typed, options, from) {
+function suggestValues(entry, option, typed, options, from) {
   if (!option.choices) {
     if (!option.completes) return undefined;
     return { kind: 'ask', from, command: entry.name, option: option.name, typed, options };
@@ -70,12 +70,12 @@ function values(entry, option, typed, options, from) {
   const choices = option.choices
     .filter((choice) => choice.toLowerCase().startsWith(lower))
     .map((choice) => ({ label: choice, value: `${quote(choice)} ` }));
-  return some(choices, from);
+  return asSuggestion(choices, from);
 }
 
-const some = (choices, from) => (choices.length > 0 ? { kind: 'choices', from, choices } : undefined);
+const asSuggestion = (choices, from) => (choices.length > 0 ? { kind: 'choices', from, choices } : undefined);
 
-/** Words with their places; the last one is what is being typed, and empty after a space. */
+/** Splits the text into words with their positions. The last one is being typed, and is empty after a space. */
 function tokenize(text) {
   const tokens = [];
   for (const match of text.matchAll(/(?:[^\s"]|"(?:[^"\\]|\\.)*(?:"|$))+/g))
@@ -89,7 +89,8 @@ function readOptions(entry, tokens) {
   const options = {};
   for (const { text } of tokens) {
     const [, name, value] = /^([^\s:"]+):(.*)$/s.exec(text) ?? [];
-    if (entry.options.some((one) => one.name === name?.toLowerCase())) options[name.toLowerCase()] = unquote(value);
+    if (entry.options.some((candidate) => candidate.name === name?.toLowerCase()))
+      options[name.toLowerCase()] = unquote(value);
   }
   return options;
 }

@@ -1,15 +1,15 @@
 import { h } from './dom.js';
 
-const MINUTE = 60_000;
-const DAY = 24 * 60 * MINUTE;
+const MINUTE_MS = 60_000;
+const DAY_MS = 24 * 60 * MINUTE_MS;
 const format = (options) =>
   new Intl.DateTimeFormat(undefined, { hour: '2-digit', minute: '2-digit', hourCycle: 'h23', ...options });
 const TIME = format({});
-const NEAR = format({ weekday: 'short' });
-const FAR = format({ weekday: 'short', day: 'numeric', month: 'short' });
-const WHOLE = new Intl.DateTimeFormat(undefined, { dateStyle: 'full', timeStyle: 'long' });
+const WEEKDAY_AND_TIME = format({ weekday: 'short' });
+const DATE_AND_TIME = format({ weekday: 'short', day: 'numeric', month: 'short' });
+const FULL_DATE = new Intl.DateTimeFormat(undefined, { dateStyle: 'full', timeStyle: 'long' });
 
-/** A text of a card (TextView of render.ts): words, times in this browser's zone, and links to other messages. */
+/** Draws a text of a card (TextView of render.ts): words, times in this browser's zone, and links to other messages. */
 export function drawText(text) {
   return typeof text === 'string' ? text : text.map(drawPart);
 }
@@ -18,20 +18,26 @@ function drawPart(part) {
   if (typeof part === 'string') return part;
   if (part.says !== undefined) return h('a', { href: part.url }, part.says);
   const { at, left } = part;
-  const time = { datetime: new Date(at).toISOString(), title: WHOLE.format(at) };
-  return h('time', { ...time, 'data-ends': left === undefined ? undefined : at }, shown(at, left !== undefined));
+  const time = { datetime: new Date(at).toISOString(), title: FULL_DATE.format(at) };
+  return h('time', { ...time, 'data-ends': left === undefined ? undefined : at }, formatTime(at, left !== undefined));
 }
 
-function shown(at, ends) {
+function formatTime(at, isDeadline) {
   const now = Date.now();
-  const isToday = new Date(at).toDateString() === new Date(now).toDateString();
-  const time = (isToday ? TIME : Math.abs(at - now) < 6 * DAY ? NEAR : FAR).format(at);
-  return ends ? `${time} (${distance(at - now)})` : time;
+  const time = formatFor(at, now).format(at);
+  return isDeadline ? `${time} (${describeTimeLeft(at - now)})` : time;
 }
 
-function distance(ms) {
+function formatFor(at, now) {
+  const isToday = new Date(at).toDateString() === new Date(now).toDateString();
+  if (isToday) return TIME;
+  if (Math.abs(at - now) < 6 * DAY_MS) return WEEKDAY_AND_TIME;
+  return DATE_AND_TIME;
+}
+
+function describeTimeLeft(ms) {
   if (ms <= 0) return 'over';
-  const minutes = Math.ceil(ms / MINUTE);
+  const minutes = Math.ceil(ms / MINUTE_MS);
   if (minutes < 100) return `in ${minutes} min`;
   const hours = Math.round(minutes / 60);
   return hours < 48 ? `in ${hours} h` : `in ${Math.round(hours / 24)} days`;
@@ -39,5 +45,5 @@ function distance(ms) {
 
 setInterval(() => {
   for (const time of document.querySelectorAll('time[data-ends]'))
-    time.textContent = shown(Number(time.dataset.ends), true);
-}, MINUTE / 2);
+    time.textContent = formatTime(Number(time.dataset.ends), true);
+}, MINUTE_MS / 2);

@@ -1,9 +1,11 @@
-/** The one way to the server. Posts carry an id, so a post whose answer was lost is safely sent again. */
+/**
+ * All traffic to the server goes through here. Posts carry an id, so one whose answer was lost is safely sent again.
+ */
 
 let token = '';
 
-/** `{ people, channels, guide, menu, panel }`, and a fresh token for the posts. */
-export async function hello() {
+/** Resolves to `{ people, channels, guide, menu, panel }`, and keeps a fresh token for the posts. */
+export async function fetchSession() {
   const response = await fetch('/api/session', { cache: 'no-store' });
   if (!response.ok) throw await problemOf(response);
   const session = await response.json();
@@ -11,12 +13,12 @@ export async function hello() {
   return session;
 }
 
-const TRIES = 5;
+const MAX_ATTEMPTS = 5;
 
 /** Posts JSON and resolves to the answer's JSON; throws `{ what, why, next }`. */
 export async function post(path, body) {
   const text = JSON.stringify(body);
-  for (let tried = 1; ; tried += 1) {
+  for (let attempt = 1; ; attempt += 1) {
     let response;
     try {
       response = await fetch(path, {
@@ -25,19 +27,19 @@ export async function post(path, body) {
         body: text,
       });
     } catch {
-      if (tried >= TRIES)
+      if (attempt >= MAX_ATTEMPTS)
         throw {
           what: 'No answer from the bot',
           why: 'it may have been stopped',
           next: 'check that it is still running',
         };
-      await new Promise((resolve) => setTimeout(resolve, 200 * 2 ** tried));
+      await new Promise((resolve) => setTimeout(resolve, 200 * 2 ** attempt));
       continue;
     }
     if (response.ok) return response.json();
     const problem = await problemOf(response);
-    if (problem.reason !== 'session' || tried >= TRIES) throw problem;
-    await hello();
+    if (problem.reason !== 'session' || attempt >= MAX_ATTEMPTS) throw problem;
+    await fetchSession();
   }
 }
 
@@ -53,19 +55,20 @@ async function problemOf(response) {
 }
 
 /**
- * Listens as one person until closed: `handlers` by event name, and `state('open' | 'waiting')`. The browser
- * reconnects by itself and says what it saw last; only when it gives up do we open a new stream.
+ * Listens as one person until the returned function is called. `handlers` are by event name, and `onState` gets 'open'
+ * or 'waiting'. The browser reconnects by itself and says what it saw last; only when it gives up do we open a new
+ * stream.
  */
-export function listen(person, handlers, state) {
+export function listen(person, handlers, onState) {
   let source;
   let timer;
   const open = () => {
     source = new EventSource(`/api/events?person=${encodeURIComponent(person)}`);
     for (const [name, handle] of Object.entries(handlers))
       source.addEventListener(name, (event) => handle(JSON.parse(event.data)));
-    source.addEventListener('open', () => state('open'));
+    source.addEventListener('open', () => onState('open'));
     source.addEventListener('error', () => {
-      state('waiting');
+      onState('waiting');
       if (source.readyState !== EventSource.CLOSED) return;
       clearTimeout(timer);
       timer = setTimeout(open, 1_000);
