@@ -3,17 +3,16 @@ import type { BackupCalendar } from '../../src/core/picture.ts';
 import { count } from '../../src/core/text/format.ts';
 import { type Drawing, INK, MARGIN, path, rect, round, text, WIDTH } from './svg.ts';
 
-/** Guests down, nights across. */
+/** The backup calendar has a row for each guest and a column for each night. */
 
-const ROW = 15;
-const HEAD = 22;
-const FOOT = 22;
-const NAMES = 116;
+const ROW_HEIGHT = 15;
+const HEADER_HEIGHT = 22;
+const FOOTER_HEIGHT = 22;
+const NAMES_WIDTH = 116;
 const CELL = { width: 7.6, height: 11 };
-/** Between weeks. */
-const GAP = 2.4;
+const WEEK_GAP = 2.4;
 
-const MEANING = [
+const LEGEND = [
   ['f', 'fine'],
   ['w', 'warnings'],
   ['x', 'failed'],
@@ -24,69 +23,79 @@ const MEANING = [
 export function drawCalendar({ last, rows, left }: BackupCalendar): Drawing {
   const nights = Math.max(0, ...rows.map((row) => row.nights.length));
   const newest = DateTime.fromISO(last, { zone: 'utc' });
-  const days = Array.from({ length: nights }, (_, n) => newest.minus({ days: nights - 1 - n }));
+  const days = Array.from({ length: nights }, (_, index) => newest.minus({ days: nights - 1 - index }));
   const columns = columnsOf(days);
-  const foot = HEAD + rows.length * ROW;
-  return {
-    height: foot + FOOT + (left > 0 ? 16 : 0),
-    parts: [
-      ...days.flatMap((day, n) =>
-        isLabelled(day, n, nights) ? [text(columns[n]!, 15, day.toFormat('d LLL', EN), SMALL)] : [],
-      ),
-      ...rows.flatMap((row, n) => drawRow(row, HEAD + n * ROW, columns)),
-      ...(left > 0 ? [text(MARGIN, foot + 14, `and ${count(left, 'more guest')}`, SMALL)] : []),
-      ...legend(foot + (left > 0 ? 16 : 0) + 15),
-    ],
-  };
+  const foot = HEADER_HEIGHT + rows.length * ROW_HEIGHT;
+  const parts: string[] = [];
+  for (const [index, day] of days.entries())
+    if (isLabelled(day, index, nights))
+      parts.push(text(columnAt(columns, index), 15, day.toFormat('d LLL', EN), SMALL));
+  for (const [index, row] of rows.entries()) parts.push(...drawRow(row, HEADER_HEIGHT + index * ROW_HEIGHT, columns));
+  let legendTop = foot;
+  if (left > 0) {
+    parts.push(text(MARGIN, foot + 14, `and ${count(left, 'more guest')}`, SMALL));
+    legendTop += 16;
+  }
+  parts.push(...drawLegend(legendTop + 15));
+  return { height: legendTop + FOOTER_HEIGHT, parts };
+}
+
+function columnAt(columns: readonly number[], night: number): number {
+  const x = columns[night];
+  if (x === undefined) throw new Error(`the calendar has no column for night ${night}`);
+  return x;
 }
 
 const EN = { locale: 'en-US' } as const;
 const SMALL = { size: 11, ink: INK.quiet } as const;
 
-/** Mondays, unless the picture ends before the words do. */
-const isLabelled = ({ weekday }: DateTime, n: number, nights: number): boolean => weekday === 1 && nights - n >= 3;
+/** Mondays are labelled, unless the label would run past the edge of the picture. */
+const isLabelled = ({ weekday }: DateTime, index: number, nights: number): boolean =>
+  weekday === 1 && nights - index >= 3;
 
-/** Where each night begins: weeks stand apart, so that a night is found without counting. */
+/** Returns the x of each night. Weeks stand apart, so that a night is found without counting. */
 function columnsOf(days: readonly DateTime[]): readonly number[] {
-  const step = (WIDTH - MARGIN - NAMES - 5 * GAP) / Math.max(days.length, 1);
+  const step = (WIDTH - MARGIN - NAMES_WIDTH - 5 * WEEK_GAP) / Math.max(days.length, 1);
   let weeks = 0;
-  return days.map(({ weekday }, n) => {
-    if (weekday === 1 && n > 0) weeks += 1;
-    return round(NAMES + n * step + weeks * GAP);
+  return days.map(({ weekday }, index) => {
+    if (weekday === 1 && index > 0) weeks += 1;
+    return round(NAMES_WIDTH + index * step + weeks * WEEK_GAP);
   });
 }
 
 function drawRow({ name, nights }: BackupCalendar['rows'][number], y: number, columns: readonly number[]): string[] {
   return [
     text(MARGIN, y + 10, name, { most: 17 }),
-    // A name of many wide letters ends here.
-    rect(NAMES - 3, y, WIDTH - NAMES, ROW, INK.ground),
-    ...[...nights].map((night, n) => cell(night, columns[n]!, y)),
+    // This covers the end of a name whose wide letters would run into the cells.
+    rect(NAMES_WIDTH - 3, y, WIDTH - NAMES_WIDTH, ROW_HEIGHT, INK.ground),
+    ...[...nights].map((night, index) => drawCell(night, columnAt(columns, index), y)),
   ];
 }
 
-/** Full; full with a bar; crossed out; an empty frame; a dot. */
-function cell(night: string, x: number, y: number): string {
+/** A good night is filled, warnings add a bar, a failure is crossed out, no backup is a frame, and unknown is a dot. */
+function drawCell(night: string, x: number, y: number): string {
   const { width, height } = CELL;
-  const [middle, centre] = [x + width / 2, y + height / 2];
+  const [centreX, centreY] = [x + width / 2, y + height / 2];
   if (night === 'f') return rect(x, y, width, height, INK.good, ' rx="1"');
   if (night === 'w')
-    return rect(x, y, width, height, INK.warning, ' rx="1"') + rect(middle - 1, y + 2, 2, height - 4, INK.ground);
+    return rect(x, y, width, height, INK.warning, ' rx="1"') + rect(centreX - 1, y + 2, 2, height - 4, INK.ground);
   if (night === 'x') {
-    const [a, b] = [1.6, height - 2.4];
-    const cross = `M${round(x + a)} ${round(y + 2.4)}L${round(x + width - a)} ${round(y + b)}M${round(x + width - a)} ${round(y + 2.4)}L${round(x + a)} ${round(y + b)}`;
+    const inset = 1.6;
+    const [left, right] = [round(x + inset), round(x + width - inset)];
+    const [top, bottom] = [round(y + 2.4), round(y + (height - 2.4))];
+    const cross = `M${left} ${top}L${right} ${bottom}M${right} ${top}L${left} ${bottom}`;
     return rect(x, y, width, height, INK.bad, ' rx="1"') + path(cross, `stroke="${INK.ground}" stroke-width="1.8"`);
   }
   if (night === '-')
     return rect(x + 0.6, y + 0.6, width - 1.2, height - 1.2, 'none', ` rx="1" stroke="${INK.text}" stroke-width="1.2"`);
-  return rect(middle - 0.8, centre - 0.8, 1.6, 1.6, INK.quiet);
+  return rect(centreX - 0.8, centreY - 0.8, 1.6, 1.6, INK.quiet);
 }
 
-function legend(y: number): string[] {
+function drawLegend(y: number): string[] {
   let x = MARGIN;
-  return MEANING.flatMap(([night, says]) => {
+  return LEGEND.flatMap(([night, says]) => {
     const at = x;
     x += 24 + says.length * 6;
-    return [cell(night, at, y - 9), text(at + 12, y, says, SMALL)];
+    return [drawCell(night, at, y - 9), text(at + 12, y, says, SMALL)];
   });
 }

@@ -1,51 +1,58 @@
 import type { Chart, Curve, Curves } from '../../src/core/picture.ts';
 import { amount } from '../../src/core/text/curves.ts';
 import { date, dayAndTime, zoneName } from '../../src/core/text/format.ts';
+import { DAY, toMs } from '../../src/core/time-units.ts';
 import { type Drawing, INK, MARGIN, path, round, text, WIDTH } from './svg.ts';
 
-/** Values over time: one chart below the other, above one axis of time. */
+/** Values over time are drawn as one chart below the other, above a shared time axis. */
 
-const HEAD = 24;
-const PLOT = 62;
-const CHART = HEAD + PLOT + 6;
-const FOOT = 20;
+const TITLE_HEIGHT = 24;
+const PLOT_HEIGHT = 62;
+const CHART_HEIGHT = TITLE_HEIGHT + PLOT_HEIGHT + 6;
+const FOOTER_HEIGHT = 20;
 /** The labels of the values stand left of the plot. */
 const LEFT = MARGIN + 62;
 const RIGHT = WIDTH - MARGIN - 4;
 const SMALL = { size: 11.5, ink: INK.quiet } as const;
-const THREE_DAYS = 3 * 86_400;
+const THREE_DAYS = 3 * DAY;
 
 type Scale = (value: number) => number;
 
 export function drawCurves(picture: Curves): Drawing {
   const { from, to, charts } = picture;
   const x: Scale = (at) => LEFT + ((Math.min(Math.max(at, from), to) - from) / Math.max(to - from, 1)) * (RIGHT - LEFT);
-  const foot = charts.length * CHART;
+  const foot = charts.length * CHART_HEIGHT;
   return {
-    height: foot + FOOT,
-    parts: [...charts.flatMap((chart, n) => drawChart(chart, n * CHART, x)), ...timeAxis(picture, foot + 10)],
+    height: foot + FOOTER_HEIGHT,
+    parts: [
+      ...charts.flatMap((chart, index) => drawChart(chart, index * CHART_HEIGHT, x)),
+      ...drawTimeAxis(picture, foot + 10),
+    ],
   };
 }
 
 function drawChart(chart: Chart, top: number, x: Scale): string[] {
   const most = topValue(chart);
-  const y: Scale = (value) => top + HEAD + PLOT * (1 - Math.min(Math.max(value / most, 0), 1));
+  const y: Scale = (value) => top + TITLE_HEIGHT + PLOT_HEIGHT * (1 - Math.min(Math.max(value / most, 0), 1));
   const grid = [0, most / 2, most].map((value) =>
     path(`M${LEFT} ${round(y(value))}H${RIGHT}`, `stroke="${INK.line}" stroke-width="1"`),
   );
-  const isEmpty = chart.curves.every(({ points }) => points.every(([, value]) => value === null));
-  const labels = isEmpty
-    ? [text((LEFT + RIGHT) / 2, y(most / 2) - 5, 'no data', { ...SMALL, anchor: 'middle' })]
-    : [
-        text(LEFT - 5, y(most) + 8, amount(most, chart.unit), { ...SMALL, anchor: 'end' }),
-        text(LEFT - 5, y(0), '0', { ...SMALL, anchor: 'end' }),
-      ];
+  const titleLength = chart.curves.length > 1 ? 30 : 56;
   return [
-    text(MARGIN, top + 16, chart.title, { size: 13, most: chart.curves.length > 1 ? 30 : 56 }),
-    ...legend(chart.curves, top + 16),
+    text(MARGIN, top + 16, chart.title, { size: 13, most: titleLength }),
+    ...drawLegend(chart.curves, top + 16),
     ...grid,
-    ...labels,
-    ...chart.curves.map((curve, n) => path(lineThrough(curve, x, y), strokeOf(curve, n))),
+    ...drawValueLabels(chart, most, y),
+    ...chart.curves.map((curve, index) => path(lineThrough(curve, x, y), strokeOf(curve, index))),
+  ];
+}
+
+function drawValueLabels(chart: Chart, most: number, y: Scale): string[] {
+  const isEmpty = chart.curves.every(({ points }) => points.every(([, value]) => value === null));
+  if (isEmpty) return [text((LEFT + RIGHT) / 2, y(most / 2) - 5, 'no data', { ...SMALL, anchor: 'middle' })];
+  return [
+    text(LEFT - 5, y(most) + 8, amount(most, chart.unit), { ...SMALL, anchor: 'end' }),
+    text(LEFT - 5, y(0), '0', { ...SMALL, anchor: 'end' }),
   ];
 }
 
@@ -59,40 +66,45 @@ function topValue({ limit, curves }: Chart): number {
 /** The pen is lifted where a value is unknown. A point between two gaps stays visible as a dot. */
 function lineThrough({ points }: Curve, x: Scale, y: Scale): string {
   return points
-    .map(([at, value], n) => {
+    .map(([at, value], index) => {
       if (value === null) return '';
       const point = `${round(x(at))} ${round(y(value))}`;
-      const isAfterGap = (points[n - 1]?.[1] ?? null) === null;
+      const isAfterGap = (points[index - 1]?.[1] ?? null) === null;
       return isAfterGap ? `M${point}h0` : `L${point}`;
     })
     .join('');
 }
 
 /** Curves differ in their dashes as well, for those who cannot tell the colours apart. */
-function strokeOf({ isForecast }: Curve, n: number): string {
+function strokeOf({ isForecast }: Curve, index: number): string {
   const pen = 'fill="none" stroke-width="1.8" stroke-linecap="round" stroke-linejoin="round"';
   if (isForecast) return `${pen} stroke="${INK.bad}" stroke-dasharray="5 4"`;
-  return n === 0 ? `${pen} stroke="${INK.good}"` : `${pen} stroke="${INK.warning}" stroke-dasharray="1 3"`;
+  if (index === 0) return `${pen} stroke="${INK.good}"`;
+  return `${pen} stroke="${INK.warning}" stroke-dasharray="1 3"`;
 }
 
-function legend(curves: readonly Curve[], y: number): string[] {
+function drawLegend(curves: readonly Curve[], y: number): string[] {
   if (curves.length < 2) return [];
-  return curves.flatMap((curve, n) => {
-    const left = RIGHT - (curves.length - n) * 78;
+  return curves.flatMap((curve, index) => {
+    const left = RIGHT - (curves.length - index) * 78;
     return [
-      path(`M${left} ${y - 4}h16`, strokeOf(curve, n)),
+      path(`M${left} ${y - 4}h16`, strokeOf(curve, index)),
       text(left + 21, y, curve.name ?? '', { ...SMALL, most: 10 }),
     ];
   });
 }
 
-function timeAxis({ from, to, zone = 'UTC' }: Curves, y: number): string[] {
-  const isOfHours = to - from <= THREE_DAYS;
-  const label = (at: number) => (isOfHours ? dayAndTime(at * 1000, zone) : date(at * 1000, zone));
-  return [
+function drawTimeAxis({ from, to, zone = 'UTC' }: Curves, y: number): string[] {
+  const showsTimeOfDay = to - from <= THREE_DAYS;
+  const label = (at: number) => {
+    if (showsTimeOfDay) return dayAndTime(toMs(at), zone);
+    return date(toMs(at), zone);
+  };
+  const labels = [
     text(LEFT, y, label(from), SMALL),
     text((LEFT + RIGHT) / 2, y, label((from + to) / 2), { ...SMALL, anchor: 'middle' }),
     text(RIGHT, y, label(to), { ...SMALL, anchor: 'end' }),
-    ...(isOfHours ? [text(LEFT - 8, y, zoneName(to * 1000, zone), { ...SMALL, anchor: 'end', most: 9 })] : []),
   ];
+  if (showsTimeOfDay) labels.push(text(LEFT - 8, y, zoneName(toMs(to), zone), { ...SMALL, anchor: 'end', most: 9 }));
+  return labels;
 }

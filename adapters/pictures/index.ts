@@ -7,29 +7,30 @@ import { drawTimeline } from './timeline.ts';
 
 /** Draws the pictures of cards as PNG. */
 
-/** How long the worker stays for the next picture: it holds tens of megabytes. */
+/** The worker waits only this long for the next picture, because it holds tens of megabytes. */
 const IDLE_MS = 30_000;
 const TIMEOUT_MS = 30_000;
-/** Each platform asks for the same picture, and each edit of its card again. */
-const KEPT = 20;
+/** Pictures are cached, because each platform and each edit of a card asks for the same one again. */
+const MAX_CACHED = 20;
 
-interface Answer {
+interface WorkerReply {
   readonly id: number;
   readonly png?: Uint8Array;
   readonly error?: string;
 }
 
 export function openPictures(): Draw {
-  const kept = new Map<string, Promise<Uint8Array>>();
-  const drawer = new Drawer();
+  const cache = new Map<string, Promise<Uint8Array>>();
+  const drawer = new DrawingWorker();
   return (picture) => {
     const source = sourceOf(picture);
-    const known = kept.get(source);
-    if (known) return known;
+    const cached = cache.get(source);
+    if (cached) return cached;
     const png = drawer.draw(source);
-    kept.set(source, png);
-    png.catch(() => kept.delete(source));
-    if (kept.size > KEPT) kept.delete(kept.keys().next().value!);
+    cache.set(source, png);
+    png.catch(() => cache.delete(source));
+    const [oldest] = cache.keys();
+    if (oldest !== undefined && cache.size > MAX_CACHED) cache.delete(oldest);
     return png;
   };
 }
@@ -45,36 +46,36 @@ export function sourceOf(picture: Picture): string {
   }
 }
 
-/** One worker, there only while it is needed. */
-class Drawer {
+/** This runs one worker thread, and only while it is needed. */
+class DrawingWorker {
   #worker: Worker | undefined;
-  #idle: NodeJS.Timeout | undefined;
-  #last = 0;
+  #idleTimer: NodeJS.Timeout | undefined;
+  #lastId = 0;
   readonly #waiting = new Map<number, PromiseWithResolvers<Uint8Array>>();
 
   async draw(source: string): Promise<Uint8Array> {
-    clearTimeout(this.#idle);
-    const worker = this.#open();
-    const id = ++this.#last;
+    clearTimeout(this.#idleTimer);
+    const worker = this.#ensureWorker();
+    const id = ++this.#lastId;
     const answer = Promise.withResolvers<Uint8Array>();
     this.#waiting.set(id, answer);
     worker.postMessage({ id, svg: source });
-    const late = setTimeout(() => this.#fail(worker, new Error('drawing took too long')), TIMEOUT_MS);
-    late.unref();
+    const timeout = setTimeout(() => this.#fail(worker, new Error('drawing took too long')), TIMEOUT_MS);
+    timeout.unref();
     try {
       return await answer.promise;
     } finally {
-      clearTimeout(late);
+      clearTimeout(timeout);
       this.#waiting.delete(id);
-      if (this.#waiting.size === 0) this.#idle = setTimeout(() => this.#end(), IDLE_MS).unref();
+      if (this.#waiting.size === 0) this.#idleTimer = setTimeout(() => this.#terminate(), IDLE_MS).unref();
     }
   }
 
-  #open(): Worker {
+  #ensureWorker(): Worker {
     if (this.#worker) return this.#worker;
     const worker = new Worker(new URL('./worker.js', import.meta.url));
     worker.unref();
-    worker.on('message', ({ id, png, error }: Answer) => {
+    worker.on('message', ({ id, png, error }: WorkerReply) => {
       if (png) this.#waiting.get(id)?.resolve(png);
       else this.#waiting.get(id)?.reject(new Error(error));
     });
@@ -87,11 +88,11 @@ class Drawer {
   /** The next picture gets a new worker. */
   #fail(worker: Worker, error: unknown): void {
     if (this.#worker !== worker) return;
-    this.#end();
+    this.#terminate();
     for (const { reject } of this.#waiting.values()) reject(error);
   }
 
-  #end(): void {
+  #terminate(): void {
     const worker = this.#worker;
     this.#worker = undefined;
     void worker?.terminate();

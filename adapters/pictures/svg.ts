@@ -1,8 +1,8 @@
 import { cut, visible } from '../../src/core/text/untrusted.ts';
 
 /**
- * What all pictures share. They bring their own dark ground, so that they read alike in a light and in a dark chat, and
- * are as wide as a phone. Each meaning has a shape as well as a colour, and the colours differ in lightness.
+ * All pictures bring their own dark background, so that they read alike in a light and in a dark chat, and are as wide
+ * as a phone. Each meaning has a shape as well as a colour, and the colours differ in lightness.
  */
 
 export const WIDTH = 400;
@@ -18,7 +18,7 @@ export const INK = {
   bad: '#ff7a59',
 } as const;
 
-/** A drawing of that height, without its ground. */
+/** A drawing is a list of SVG elements, without the background. */
 export interface Drawing {
   readonly height: number;
   readonly parts: readonly string[];
@@ -32,23 +32,24 @@ interface TextOptions {
   readonly size?: number;
   readonly ink?: string;
   readonly anchor?: 'start' | 'middle' | 'end';
-  /** Characters; what is longer ends with `…`. */
+  /** A text of more characters than this is cut, and ends with `…`. */
   readonly most?: number;
 }
 
-/** `y`: of its base line. */
-export function text(x: number, y: number, says: string, options: TextOptions = {}): string {
+/** `y` is the position of the baseline. */
+export function text(x: number, y: number, content: string, options: TextOptions = {}): string {
   const { size = 12, ink = INK.text, anchor = 'start', most = 80 } = options;
   const at = `x="${round(x)}" y="${round(y)}" font-size="${size}" fill="${ink}" text-anchor="${anchor}"`;
-  return `<text ${at}>${escaped(cut(visible(says), most))}</text>`;
+  return `<text ${at}>${escapeXml(cut(visible(content), most))}</text>`;
 }
 
-const ENTITIES: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' };
-const escaped = (value: string): string => value.replace(/[&<>"]/g, (one) => ENTITIES[one]!);
+function escapeXml(value: string): string {
+  return value.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;');
+}
 
-export const rect = (x: number, y: number, width: number, height: number, fill: string, more = ''): string =>
-  `<rect x="${round(x)}" y="${round(y)}" width="${round(width)}" height="${round(height)}" fill="${fill}"${more}/>`;
+export const rect = (x: number, y: number, width: number, height: number, fill: string, attributes = ''): string =>
+  `<rect x="${round(x)}" y="${round(y)}" width="${round(width)}" height="${round(height)}" fill="${fill}"${attributes}/>`;
 
-export const path = (d: string, more: string): string => `<path d="${d}" ${more}/>`;
+export const path = (d: string, attributes: string): string => `<path d="${d}" ${attributes}/>`;
 
 export const round = (value: number): number => Math.round(value * 100) / 100;

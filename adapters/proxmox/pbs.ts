@@ -3,10 +3,11 @@ import { fail } from '../../src/core/failure.ts';
 import { type HttpAnswer, HttpClient } from '../../src/core/http.ts';
 import type { Observation } from '../../src/core/news.ts';
 import type { PbsConnection } from '../../src/core/pbs.ts';
+import { DAY, toSeconds } from '../../src/core/time-units.ts';
 import { connectorFor, PinMismatch, type Trust } from './tls.ts';
 
 export interface PbsOptions {
-  /** Our name of the server. */
+  /** This is the name that the config gives the server. */
   readonly name: string;
   /** `https://pbs.example:8007`. */
   readonly url: string;
@@ -14,21 +15,26 @@ export interface PbsOptions {
   readonly token: string;
   readonly tls: Trust;
   readonly clock: Clock;
-  /** Milliseconds until a connection stands, and until an answer begins. */
+  /** These are the timeouts in milliseconds: until the connection stands, and until an answer begins. */
   readonly timings?: { readonly connect: number; readonly read: number };
 }
 
-type Seen = Omit<Observation, 'cluster'>;
+type PbsObservation = Omit<Observation, 'cluster'>;
 
-const LARGEST = 16 * 1024 * 1024;
-/** Seconds. A server leaves out tasks that began before, and verifying a large datastore takes days. */
-const SINCE = 4 * 86_400;
-/** What a server does by itself, by a part of its name: among thousands of backups its failures would be pushed out. */
+const MAX_BODY_BYTES = 16 * 1024 * 1024;
+/** The server leaves out tasks that began earlier than this, and verifying a large datastore takes days. */
+const TASK_HISTORY_SECONDS = 4 * DAY;
+/**
+ * These are parts of the names of the server's own jobs. Each is asked for separately, because thousands of backups
+ * would push their failures out of one list.
+ */
 const TASK_TYPES = ['verif', 'prune', 'garbage', 'sync', 'tape-backup'] as const;
-/** Of each type. */
-const TASKS = 5000;
+const MAX_TASKS_PER_TYPE = 5000;
 
-/** A Proxmox Backup Server over its API, reading only. Throws Failed bad-input for what cannot be right; asks nothing yet. */
+/**
+ * Makes a read-only client for a Proxmox Backup Server, and sends nothing yet. Throws Failed (bad-input) for settings
+ * that cannot be right.
+ */
 export function connectPbs({ name, url, token, tls, clock, timings }: PbsOptions): PbsConnection {
   const { connect, read } = timings ?? { connect: 5_000, read: 15_000 };
   if (!/^[^\s:/!=]+@[^\s:/!=]+![A-Za-z][\w.-]+:[\x21-\x7e]+$/.test(token))
@@ -38,12 +44,16 @@ export function connectPbs({ name, url, token, tls, clock, timings }: PbsOptions
       next: 'copy it from proxmox-backup-manager user generate-token: tokenid, a colon, value',
     });
   const base = new URL(url).origin;
-  const http = new HttpClient({ connect: connectorFor(tls, connect), silenceTimeoutMs: read, maxBodyBytes: LARGEST });
+  const http = new HttpClient({
+    connect: connectorFor(tls, connect),
+    silenceTimeoutMs: read,
+    maxBodyBytes: MAX_BODY_BYTES,
+  });
   const secret = token.slice(token.indexOf(':') + 1);
 
-  const get = async (endpoint: string): Promise<Seen> => {
-    const seen = (answer: Pick<Seen, 'status' | 'data' | 'error'>): Seen => ({
-      at: clock.now() / 1000,
+  const get = async (endpoint: string): Promise<PbsObservation> => {
+    const toObservation = (answer: Pick<PbsObservation, 'status' | 'data' | 'error'>): PbsObservation => ({
+      at: toSeconds(clock.now()),
       via: `pbs:${name}`,
       endpoint,
       ...answer,
@@ -52,44 +62,48 @@ export function connectPbs({ name, url, token, tls, clock, timings }: PbsOptions
       const answer = await http.get(`${base}/api2/json${endpoint}`, {
         headers: { authorization: `PBSAPIToken=${token}`, accept: 'application/json' },
       });
-      return seen(contentOf(answer));
+      return toObservation(parseAnswer(answer));
     } catch (error) {
-      const why =
-        error instanceof PinMismatch ? `another certificate than the pinned one: ${error.seen}` : wordsOf(error);
-      return seen({ status: 0, error: `${base}: ${why}`.replaceAll(secret, '***') });
+      const why = describeError(error);
+      return toObservation({ status: 0, error: `${base}: ${why}`.replaceAll(secret, '***') });
     }
   };
 
   return {
     name,
     async look() {
-      const tasks = `/nodes/localhost/tasks?limit=${TASKS}&since=${Math.floor(clock.now() / 1000) - SINCE}`;
+      const since = Math.floor(toSeconds(clock.now())) - TASK_HISTORY_SECONDS;
+      const tasks = `/nodes/localhost/tasks?limit=${MAX_TASKS_PER_TYPE}&since=${since}`;
       const byType = Promise.all(TASK_TYPES.map((type) => get(`${tasks}&typefilter=${type}`)));
-      return Promise.all([byType.then((answers) => together(tasks, answers)), get('/status/datastore-usage')]);
+      return Promise.all([byType.then((answers) => mergeTaskLists(tasks, answers)), get('/status/datastore-usage')]);
     },
     read: get,
     close: () => http.close(),
   };
 }
 
-/** One list; where one part is missing, that is the answer: half of the tasks would look like all. */
-function together(endpoint: string, answers: readonly Seen[]): Seen {
-  const missing = answers.find(({ data }) => !Array.isArray(data));
-  return { ...(missing ?? { ...answers[0]!, data: answers.flatMap(({ data }) => data as unknown[]) }), endpoint };
+/** If one list could not be read, its failure is the result: half of the tasks would look like all of them. */
+function mergeTaskLists(endpoint: string, answers: readonly PbsObservation[]): PbsObservation {
+  const failed = answers.find(({ data }) => !Array.isArray(data));
+  if (failed) return { ...failed, endpoint };
+  const [first] = answers;
+  if (!first) throw new Error('there are no task lists to merge');
+  return { ...first, data: answers.flatMap(({ data }) => data as unknown[]), endpoint };
 }
 
-function contentOf({ status, statusText, text }: HttpAnswer) {
+function parseAnswer({ status, statusText, text }: HttpAnswer) {
   if (status !== 200) return { status, error: (text.trim() || statusText || `HTTP ${status}`).slice(0, 300) };
   try {
     const body = JSON.parse(text) as { data?: unknown } | null;
     if (typeof body === 'object' && body !== null && 'data' in body) return { status, data: body.data };
   } catch {
-    // Said below: the same as JSON without data.
+    // The error below covers this too.
   }
   return { status, error: 'the answer is not JSON with data: something other than PBS may be in front of it' };
 }
 
-function wordsOf(error: unknown): string {
+function describeError(error: unknown): string {
+  if (error instanceof PinMismatch) return `another certificate than the pinned one: ${error.seen}`;
   const { code, message } = error as NodeJS.ErrnoException;
   return `${code ?? ''} ${message}`.trim().slice(0, 300);
 }
