@@ -9,11 +9,11 @@ import type { SelftestParts } from './parts.ts';
 import type { Container, Obstacle, Site, StepName } from './progress.ts';
 
 /**
- * Whether policies and token allow a step, asked before it begins. Each request is judged by itself all the same: this
- * only keeps the selftest from making what it could not remove.
+ * Checks whether the policies and the token allow a step, before it begins. Each request is still judged on its own:
+ * this check only keeps the selftest from creating something that it could not remove.
  */
 
-/** The command of each step, then those that remove what it makes. */
+/** Each step lists its own command first, then the commands that remove what it makes. */
 export const COMMANDS: Readonly<Record<StepName, readonly [string, ...string[]]>> = {
   create: ['ct create', 'ct stop', 'ct destroy'],
   grant: ['ssh grant', 'ssh revoke'],
@@ -31,7 +31,7 @@ export interface Asker {
   readonly place: Place;
 }
 
-type Where = Pick<Site, 'cluster' | 'hostname' | 'container'>;
+type ContainerSite = Pick<Site, 'cluster' | 'hostname' | 'container'>;
 
 export function commandNamed(name: string, { registry }: SelftestParts): ChangeCommand {
   const command = registry.commands.get(name);
@@ -39,47 +39,60 @@ export function commandNamed(name: string, { registry }: SelftestParts): ChangeC
   return command;
 }
 
-export function policyAgainst(step: StepName, asker: Asker, site: Where, parts: SelftestParts): Obstacle | undefined {
+export function policyAgainst(
+  step: StepName,
+  requester: Asker,
+  site: ContainerSite,
+  parts: SelftestParts,
+): Obstacle | undefined {
   if (parts.planning.holds(site.cluster)) return { cause: 'read-only-mode' };
   for (const listed of COMMANDS[step]) {
-    const name = listed === 'ct stop' ? stopCommand(asker, site, parts) : listed;
-    const { answer, needs, why } = verdictOn(name, asker, site, parts);
+    let name = listed;
+    if (listed === 'ct stop') name = stopCommand(requester, site, parts);
+    const { answer, needs, why } = judgeCommand(name, requester, site, parts);
     if (answer === 'denied') return { cause: 'policy', detail: `${name}: ${why}` };
-    const short = needs.find((need) => isOutOfReach(need, asker.person, parts));
-    if (short) return { cause: 'no-approvers', detail: `${name}: ${needLine(short).replace(/^0 of /, '')}` };
+    const unmet = needs.find((need) => hasTooFewApprovers(need, requester.person, parts));
+    if (unmet) return { cause: 'no-approvers', detail: `${name}: ${needLine(unmet).replace(/^0 of /, '')}` };
   }
   return undefined;
 }
 
-/** Where a group gives the role, nobody here knows how many have it. */
-function isOutOfReach(need: Need, asker: Person, { config, people }: SelftestParts): boolean {
+/** Whether too few people could approve. If a chat group gives the role, its size is unknown and counts as enough. */
+function hasTooFewApprovers(need: Need, requester: Person, { config, people }: SelftestParts): boolean {
   if (need.kind !== 'approvals') return false;
   const holders = people.mayBeHere.filter(({ roles }) => roles.includes(need.role));
   if (holders.some(({ id }) => !Object.hasOwn(config.people, id))) return false;
-  return new Set(holders.map(({ id }) => id).filter((id) => id !== asker.id)).size < need.need;
+  const approvers = new Set(holders.map(({ id }) => id).filter((id) => id !== requester.id));
+  return approvers.size < need.need;
 }
 
-/** Nothing in it is worth a shutdown, but some sites let nobody force a guest off. */
-export const stopCommand = (asker: Asker, site: Where, parts: SelftestParts): string =>
-  verdictOn('ct stop', asker, site, parts).answer === 'denied' ? 'ct shutdown' : 'ct stop';
+/** The container holds nothing that needs a clean shutdown, but some sites let nobody force a guest off. */
+export function stopCommand(requester: Asker, site: ContainerSite, parts: SelftestParts): string {
+  const { answer } = judgeCommand('ct stop', requester, site, parts);
+  return answer === 'denied' ? 'ct shutdown' : 'ct stop';
+}
 
-function verdictOn(name: string, { person, place }: Asker, site: Where, parts: SelftestParts): Verdict {
+function judgeCommand(name: string, { person, place }: Asker, site: ContainerSite, parts: SelftestParts): Verdict {
   const { judge, planning } = parts;
   const command = commandNamed(name, parts);
   const scene = planning.scene(person, place, site.cluster);
-  const guest = resourceOf(site);
+  const guest = guestResource(site);
   const verdict = verdictFor(judge, command, scene, guest);
   if (name !== 'ct destroy' || verdict.answer === 'denied') return verdict;
-  // It has no backup when it is destroyed, and a policy may ask about that.
+  // The container has no backup by the time it is destroyed, and a policy may depend on that.
   return judge.decide(question(scene, command.action, command.risk, guest, { riskCodes: ['no-recent-backup'] }));
 }
 
-function resourceOf({ cluster, container, hostname }: Where): GuestResource {
+function guestResource({ cluster, container, hostname }: ContainerSite): GuestResource {
   const { vmid = 100, node = '', tags = [], pool } = container ?? {};
-  return { type: 'Guest', cluster, vmid, name: hostname, node, tags, ...(pool ? { pool } : {}), protected: false };
+  const guest: GuestResource = { type: 'Guest', cluster, vmid, name: hostname, node, tags, protected: false };
+  return pool ? { ...guest, pool } : guest;
 }
 
-/** The first privilege that the token lacks for a step on that storage. Replication is left to its plan, which looks itself. */
+/**
+ * Finds the first privilege that the token lacks for a step on that storage. Replication is left out, because its plan
+ * checks the rights itself.
+ */
 export function rightsAgainst(
   step: StepName,
   rights: Rights,
@@ -88,16 +101,16 @@ export function rightsAgainst(
 ): Obstacle | undefined {
   if (step === 'replicate') return undefined;
   const paths: Readonly<Record<string, string>> = { '/vms': `/vms/${vmid}`, '/storage': `/storage/${storage}` };
-  const needed = COMMANDS[step]
+  const required = COMMANDS[step]
     .flatMap((name) => commandNamed(name, parts).privileges ?? [])
     .filter(({ replicated, without }) => !replicated && without === undefined);
-  // A file comes out of a snapshot here, so the rights to read backups are not needed.
-  for (const { path: kind, privileges } of step === 'file' ? [] : needed) {
+  // The selftest restores its file from a snapshot, so it needs no rights to read backups.
+  if (step === 'file') return undefined;
+  const poolRights = rights.get(`/pool/${pool ?? ''}`);
+  for (const { path: kind, privileges } of required) {
     const path = paths[kind];
     if (path === undefined) continue;
-    const lacking = privileges.find(
-      (one) => !hasRight(rights, path, one) && !rights.get(`/pool/${pool ?? ''}`)?.has(one),
-    );
+    const lacking = privileges.find((privilege) => !hasRight(rights, path, privilege) && !poolRights?.has(privilege));
     if (lacking) return { cause: 'no-right', detail: `${lacking} on ${path}; bascule setup pve prints the rights` };
   }
   return undefined;

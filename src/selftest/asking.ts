@@ -6,13 +6,17 @@ import { Failed, type Failure, fail } from '../core/failure.ts';
 import type { Plan } from '../core/plan.ts';
 import { planned } from '../core/plan-title.ts';
 import type { RequestRecord } from '../core/request.ts';
+import { toMs } from '../core/time-units.ts';
 import { approversOf } from '../requests/approvers.ts';
 import { waitsFor } from '../requests/waiting.ts';
 import { type Asker, commandNamed } from './allowed.ts';
 import type { SelftestParts } from './parts.ts';
 import type { Obstacle, Order, Progress, Sponsor } from './progress.ts';
 
-/** One ordinary request of whoever pressed Start, from asking for it to its end. Nothing here approves or runs anything. */
+/**
+ * Makes an ordinary request in the name of the person who pressed Start, and follows it to its end. Nothing here
+ * approves or runs anything.
+ */
 
 export type Standing = { readonly request?: RequestRecord } & (
   | { readonly waiting: string }
@@ -20,40 +24,43 @@ export type Standing = { readonly request?: RequestRecord } & (
   | { readonly done: RequestRecord }
 );
 
-/** A lock or a list that lags behind is gone by then, milliseconds. */
-const PASSING = 30_000;
+/** A lock, or a list that lags behind, clears within this time, so planning is retried for so long. */
+const RETRY_WINDOW_MS = toMs(30);
 
-/** Asks for the current order unless that was done before, and says how its request stands. `givesUp`: what has not begun is cancelled. */
-export async function follow(progress: Progress, givesUp: boolean, parts: SelftestParts): Promise<Standing> {
+/**
+ * Submits the current order unless that was done before, and returns the status of its request. With `isInterrupted`, a
+ * request whose run has not begun is cancelled.
+ */
+export async function follow(progress: Progress, isInterrupted: boolean, parts: SelftestParts): Promise<Standing> {
   const { current, sponsor } = progress;
   if (!current || !sponsor) throw new Error('the selftest follows a request that nobody made');
-  const request = await requestOf(current.order, sponsor, progress, parts);
-  if (request) return { request, ...(await standingOf(request, givesUp, parts)) };
-  if (givesUp) return { obstacle: { cause: 'interrupted' } };
+  const request = await findRequest(current.order, sponsor, progress, parts);
+  if (request) return { request, ...(await requestStatus(request, isInterrupted, parts)) };
+  if (isInterrupted) return { obstacle: { cause: 'interrupted' } };
   const { cluster } = progress.site;
   try {
-    return await ask(current.order, sponsor, cluster, parts);
+    return await submitOrder(current.order, sponsor, cluster, parts);
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
     const { failure } = error;
     const at = parts.clock.now();
-    const mayPass = failure.kind === 'conflict' || failure.kind === 'unavailable';
-    if (mayPass && at - current.since < PASSING) return { waiting: `Waiting to ask again: ${failure.why}` };
+    const isTransient = failure.kind === 'conflict' || failure.kind === 'unavailable';
+    if (isTransient && at - current.since < RETRY_WINDOW_MS) return { waiting: `Waiting to ask again: ${failure.why}` };
     const body = { ...current.order, cluster, failure: { ...failure } };
     await parts.store.audit([{ at, id: progress.id, kind: 'not-planned', who: sponsor.person, body }]);
     return { obstacle: obstacleOf(failure) };
   }
 }
 
-/** A plan that was made anew has another id and the same options. */
-async function requestOf(
+/** Finds the request by its options, because a renewed plan has another id but the same options. */
+async function findRequest(
   { command, options }: Order,
   { person }: Sponsor,
   { offeredAt, site }: Progress,
   { store }: SelftestParts,
 ): Promise<RequestRecord | undefined> {
-  const own = await store.requests({ requester: person, cluster: site.cluster, since: offeredAt, limit: 500 });
-  return own.find(
+  const requests = await store.requests({ requester: person, cluster: site.cluster, since: offeredAt, limit: 500 });
+  return requests.find(
     (request) =>
       request.state !== 'superseded' &&
       request.command === command &&
@@ -63,75 +70,79 @@ async function requestOf(
 
 export function planOf(
   { command, options }: Order,
-  asker: Asker,
+  requester: Asker,
   cluster: string,
   parts: SelftestParts,
 ): Promise<Plan> {
   const values = checkOptions(parseStructured(command, options, parts.registry, ''), '');
-  return parts.planning.plan(commandNamed(command, parts), values, { ...asker, cluster });
+  return parts.planning.plan(commandNamed(command, parts), values, { ...requester, cluster });
 }
 
-/** With the roles that they have now, as if they had typed it. */
+/** Identifies the sponsor with the roles that they have now, as if they had just typed the command. */
 export async function askerOf({ actor, place }: Sponsor, { people }: SelftestParts): Promise<Asker> {
   const { person, doubt } = await people.identify(actor);
   if (doubt) fail('unavailable', { what: 'Nothing was asked for', why: doubt, next: 'try again in a minute' });
   return { person, place };
 }
 
-async function ask(order: Order, sponsor: Sponsor, cluster: string, parts: SelftestParts): Promise<Standing> {
+async function submitOrder(order: Order, sponsor: Sponsor, cluster: string, parts: SelftestParts): Promise<Standing> {
   const { clusters, judge, planning, requests } = parts;
-  const asker = await askerOf(sponsor, parts);
-  if (asker.person.id !== sponsor.person)
+  const requester = await askerOf(sponsor, parts);
+  if (requester.person.id !== sponsor.person)
     fail('changed', {
       what: 'Nothing was asked for',
       why: 'the account that pressed Start is somebody else’s now',
       next: '',
     });
   const command = commandNamed(order.command, parts);
-  const scene = planning.scene(asker.person, asker.place, cluster);
+  const scene = planning.scene(requester.person, requester.place, cluster);
   const early = judge.decide(
     question(scene, command.action, command.risk, { type: 'Cluster', cluster }, { early: true }),
   );
   if (early.answer === 'denied') fail('forbidden', { what: `${command.name} NOT ALLOWED`, why: early.why, next: '' });
-  const plan = await planOf(order, asker, cluster, parts);
+  const plan = await planOf(order, requester, cluster, parts);
   const obstacle = planAgainst(plan);
   if (obstacle) return { obstacle };
-  const options = clusters.size < 2 ? order.options : { ...order.options, [CLUSTER_OPTION]: cluster };
-  const { request, refused } = await requests.submit(command, options, plan, { ...asker, actor: sponsor.actor });
+  const options = { ...order.options };
+  if (clusters.size > 1) options[CLUSTER_OPTION] = cluster;
+  const { request, refused } = await requests.submit(command, options, plan, { ...requester, actor: sponsor.actor });
   if (!request) return { obstacle: { cause: 'policy', detail: refused?.why } };
-  return { request, ...(await standingOf(request, false, parts)) };
+  return { request, ...(await requestStatus(request, false, parts)) };
 }
 
-/** What a command may do, and a selftest may not: it would touch or leave something that is not its own. */
+/** Refuses what a command may do but a selftest may not: touch or leave behind something that is not its own. */
 export function planAgainst(plan: Plan): Obstacle | undefined {
   if (changesOf(plan).some(({ kind }) => kind === 'download-template'))
     return { cause: 'no-template', detail: 'download it first, or name another one with --template' };
-  return plan.risks.some(({ code }) => code === 'used-number') ? { cause: 'used-number' } : undefined;
+  if (plan.risks.some(({ code }) => code === 'used-number')) return { cause: 'used-number' };
+  return undefined;
 }
 
 export function obstacleOf({ kind, sent, why }: Failure): Obstacle {
   if (kind === 'no-privilege') return { cause: 'no-right', detail: why };
-  if (kind === 'forbidden') return { cause: sent === 'refused' ? 'node-forbids' : 'policy', detail: why };
+  if (kind === 'forbidden' && sent === 'refused') return { cause: 'node-forbids', detail: why };
+  if (kind === 'forbidden') return { cause: 'policy', detail: why };
   return { cause: 'not-planned', code: kind, detail: why };
 }
 
-async function standingOf(request: RequestRecord, givesUp: boolean, parts: SelftestParts): Promise<Standing> {
+async function requestStatus(request: RequestRecord, isInterrupted: boolean, parts: SelftestParts): Promise<Standing> {
   const { id, note, state } = request;
   const about = `${planned(request.plan)} (request ${id})`;
-  if (givesUp && (state === 'waiting' || state === 'approved')) {
+  if (isInterrupted && (state === 'waiting' || state === 'approved')) {
     await parts.requests.cancel(id, 'selftest');
     return { waiting: `Cancelling: ${about}` };
   }
   switch (state) {
     case 'waiting':
-      return { waiting: `Waiting in chat for ${await missing(request, parts)}: ${about}` };
+      return { waiting: `Waiting in chat for ${await describeWhatIsAwaited(request, parts)}: ${about}` };
     case 'approved':
     case 'superseded':
     case 'running':
-      return { waiting: `Waiting for the run${note ? ` (${note})` : ''}: ${about}` };
+      if (note) return { waiting: `Waiting for the run (${note}): ${about}` };
+      return { waiting: `Waiting for the run: ${about}` };
     case 'undoing':
       return { waiting: `Waiting for the run to be undone: ${about}` };
-    // It holds its guest until a person has looked, so nothing could be removed before.
+    // Such a run holds its guest until a person has checked it, so nothing can be removed before then.
     case 'in-doubt':
       return {
         waiting: `Result UNKNOWN: ${about}. Waiting for somebody to check it and type {root}run cancel id:${id}`,
@@ -139,16 +150,18 @@ async function standingOf(request: RequestRecord, givesUp: boolean, parts: Selft
     case 'done':
       return { done: request };
     case 'failed':
-      return { obstacle: await failureOf(request, parts) };
+      return { obstacle: await failedRunObstacle(request, parts) };
     case 'denied':
+      return { obstacle: { cause: 'denied', detail: note } };
     case 'expired':
-      return { obstacle: { cause: state, detail: state === 'denied' ? note : undefined } };
+      return { obstacle: { cause: 'expired' } };
     case 'withdrawn':
-      return { obstacle: givesUp ? { cause: 'interrupted' } : { cause: 'cancelled', detail: note } };
+      if (isInterrupted) return { obstacle: { cause: 'interrupted' } };
+      return { obstacle: { cause: 'cancelled', detail: note } };
   }
 }
 
-async function missing(request: RequestRecord, parts: SelftestParts): Promise<string> {
+async function describeWhatIsAwaited(request: RequestRecord, parts: SelftestParts): Promise<string> {
   const verdict = await parts.planning.standing(request);
   if (verdict.why) return `a hold to end (${verdict.why})`;
   const approvers = (role: string) => approversOf(request, role, parts);
@@ -156,7 +169,7 @@ async function missing(request: RequestRecord, parts: SelftestParts): Promise<st
   return wanted.join(', and for ') || 'the votes to be counted';
 }
 
-async function failureOf({ id, left, note, plan }: RequestRecord, { store }: SelftestParts): Promise<Obstacle> {
+async function failedRunObstacle({ id, left, note, plan }: RequestRecord, { store }: SelftestParts): Promise<Obstacle> {
   const step = (await store.steps(id)).find(({ state }) => state === 'failed' || state === 'in-doubt');
   return { cause: 'run-failed', code: step && plan.steps[step.n]?.probe.kind, detail: [note, ...left].join('\n') };
 }

@@ -9,7 +9,10 @@ import type { RequestRecord } from '../core/request.ts';
 import { readerOf, type SelftestParts } from './parts.ts';
 import type { Progress, StepName } from './progress.ts';
 
-/** One look at what a selftest has made. A thing is its own by the marker of the run that made it, never by its number. */
+/**
+ * Reads what a selftest has made, for the length of one check. A thing belongs to the selftest if it carries the
+ * marker of the run that made it, never because of its vmid.
+ */
 export class Made {
   readonly reader: ClusterReader;
   readonly nodes: NodeReader;
@@ -26,7 +29,8 @@ export class Made {
   /** The request of a step, once its run has begun. */
   async run(step: StepName): Promise<RequestRecord | undefined> {
     const id = this.#progress.runs[step];
-    const request = id === undefined ? undefined : await this.#parts.store.request(id);
+    if (id === undefined) return undefined;
+    const request = await this.#parts.store.request(id);
     return request?.startedAt === undefined ? undefined : request;
   }
 
@@ -40,12 +44,12 @@ export class Made {
     return run && changesOf(run.plan).find((change) => change.kind === 'create')?.vmid;
   }
 
-  /** Undefined: it is gone, or another guest has its number. Throws Failed while that cannot be told. */
+  /** Returns undefined if the guest is gone or another guest has its vmid. Throws Failed while that is unknown. */
   async guest(step: 'create' | 'restore'): Promise<GuestDetail | undefined> {
     const vmid = await this.vmid(step);
     if (vmid === undefined || (await this.reader.vmidFree(vmid))) return undefined;
-    const listed =
-      (await this.reader.guests()).find((guest) => guest.vmid === vmid) ??
+    const listed = (await this.reader.guests()).find((guest) => guest.vmid === vmid);
+    if (!listed)
       fail('unavailable', {
         what: `Guest ${vmid} was not found`,
         why: `the number ${vmid} is taken, but no such guest is listed`,
@@ -56,10 +60,13 @@ export class Made {
   }
 
   async container(): Promise<GuestDetail> {
-    return (
-      (await this.guest('create')) ??
-      fail('changed', { what: 'The container was not found', why: 'the container of the selftest is gone', next: '' })
-    );
+    const container = await this.guest('create');
+    if (container) return container;
+    return fail('changed', {
+      what: 'The container was not found',
+      why: 'the container of the selftest is gone',
+      next: '',
+    });
   }
 
   async backup(): Promise<(Backup & { readonly node: string }) | undefined> {
@@ -71,17 +78,18 @@ export class Made {
   }
 
   async grant(): Promise<Grant | undefined> {
-    const entries = (shelf: string) => this.#parts.store.keptRecords(shelf);
-    return (await readRecords({ entries }, GRANTS, grantSchema)).find(({ id }) => id === this.#progress.runs.grant);
+    const entries = (collection: string) => this.#parts.store.keptRecords(collection);
+    const grants = await readRecords({ entries }, GRANTS, grantSchema);
+    return grants.find(({ id }) => id === this.#progress.runs.grant);
   }
 
-  /** The keys that its grant has put into that container. */
+  /** The keys that the selftest's grant has put into that container. */
   async keysIn({ node, vmid }: GuestDetail): Promise<readonly JumpKey[]> {
     const users = await this.nodes.users(node, vmid);
     return users.flatMap(({ keys }) => keys).filter(({ marker }) => this.isMarked('grant', marker));
   }
 
-  /** The same on the jump host. */
+  /** The keys that the selftest's grant has put on the jump host. */
   async jumpKeys(): Promise<readonly JumpKey[]> {
     const { jump } = this.#parts.planning.defaults(this.reader.name).ssh;
     const run = await this.run('grant');

@@ -7,14 +7,13 @@ export interface SelftestParts extends Omit<ChatParts, 'aliases' | 'incidents'> 
   readonly notices: Notices;
 }
 
-/** A new one for each look: a reader remembers what it was told. */
+/** Opens a new reader. Each check needs its own, because a reader caches the answers that it got. */
 export function readerOf({ clusters }: Pick<SelftestParts, 'clusters'>, cluster: string): ClusterReader {
-  return (
-    clusters.get(cluster)?.reader() ??
-    fail('not-found', {
-      what: 'The selftest cannot go on',
-      why: `the bot has no cluster ${cluster}`,
-      next: 'restart the bot if you have changed its config',
-    })
-  );
+  const reader = clusters.get(cluster)?.reader();
+  if (reader) return reader;
+  return fail('not-found', {
+    what: 'The selftest cannot go on',
+    why: `the bot has no cluster ${cluster}`,
+    next: 'restart the bot if you have changed its config',
+  });
 }

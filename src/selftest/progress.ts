@@ -4,11 +4,17 @@ import type { FailureKind } from '../core/failure.ts';
 import type { Probe } from '../core/probe.ts';
 import type { Store } from '../core/store.ts';
 
-/** What a terminal wishes, and how far the bot has come with it. */
+/**
+ * What the terminal and the bot exchange: the terminal writes its wish for a selftest, and the bot stores its
+ * progress. Both are JSON, so their field names must stay.
+ */
 
 const name = z.string().regex(/^\w[\w.:/+-]{0,127}$/);
 
-/** All that a terminal can say. It names no person and no command: whoever writes it gains nothing but a card in chat. */
+/**
+ * This is all that a terminal can say. It names no person and no command, so writing it gains an intruder nothing but
+ * a card in chat.
+ */
 export const wishSchema = z.object({
   id: z.string().regex(/^[0-9a-z]{8}$/),
   cluster: name,
@@ -16,15 +22,16 @@ export const wishSchema = z.object({
   storage: name.optional(),
   backupStorage: name.optional(),
   template: name.optional(),
-  /** Epoch milliseconds, written anew for as long as the terminal is there. */
+  /** A heartbeat in epoch milliseconds, which the terminal renews for as long as it runs. */
   at: z.number(),
   stop: z.boolean().optional(),
 });
 export type Wish = z.infer<typeof wishSchema>;
 
 export function readWish(text: string | undefined): Wish | undefined {
+  if (!text) return undefined;
   try {
-    return text ? wishSchema.safeParse(JSON.parse(text)).data : undefined;
+    return wishSchema.safeParse(JSON.parse(text)).data;
   } catch {
     return undefined;
   }
@@ -45,9 +52,10 @@ export const STEPS = {
 export type StepName = keyof typeof STEPS;
 export const STEP_NAMES = Object.keys(STEPS) as readonly StepName[];
 
+/** `held` means that the step passed. */
 export type Outcome = 'held' | 'skipped' | 'failed' | 'not tried';
 
-/** Every reason why a step did not hold. A report has these words and no others, so they name nothing of a site. */
+/** Every reason why a step did not pass. The report uses only these words, so they must name nothing of a site. */
 export const CAUSES = {
   'read-only-mode': ['skipped', 'the bot is in read-only mode'],
   'read-only-token': ['skipped', 'the token may not create guests'],
@@ -86,40 +94,44 @@ export interface Obstacle {
   readonly cause: Cause;
   /** How a plan was refused, or which kind of step of a run failed. */
   readonly code?: FailureKind | Probe['kind'];
-  /** With names: for the terminal and the card, never for the report. */
+  /** This text may contain names of the site, so it goes to the terminal and the card but never into the report. */
   readonly detail?: string;
 }
 
 export interface Result {
-  /** Without one it held. */
+  /** A step without an obstacle has passed. */
   readonly obstacle?: Obstacle;
-  /** Milliseconds in all, and of these until people had decided. */
+  /** How long the step took in all. */
   readonly ms: number;
+  /** How much of that time passed until people had decided. */
   readonly waitedMs: number;
 }
 
 export const outcomeOf = ({ obstacle }: Pick<Result, 'obstacle'>): Outcome =>
   obstacle ? CAUSES[obstacle.cause][0] : 'held';
 
-/** A command as a person would type it. Its option `reason` names the selftest and the step, and finds its request again. */
+/**
+ * A command as a person would type it. Its option `reason` names the selftest and the step, which lets the bot find
+ * the request again.
+ */
 export interface Order {
   readonly command: string;
   readonly options: Readonly<Record<string, string>>;
 }
 
-/** What was found before anything was asked, and what follows from it. */
+/** What the survey found before any request was made, and which steps are skipped because of it. */
 export interface Site {
   readonly cluster: string;
   readonly hostname: string;
-  /** Without it no container can be made, and `skips.create` says why. */
+  /** This is absent if no container can be made; `skips.create` then says why. */
   readonly container?: Container;
-  /** The node that it is replicated and moved to. */
+  /** The node that the container is replicated and moved to. */
   readonly target?: string;
   readonly backupStorage?: string;
   readonly skips: Readonly<Partial<Record<StepName, Obstacle>>>;
-  /** What people should know before they start it. */
+  /** What people should know before they start the selftest. */
   readonly notes: readonly string[];
-  /** As the cluster says them: a report takes only what it recognises. */
+  /** These are kept as the cluster gave them. The report takes only values that it recognises. */
   readonly facts: {
     readonly pve?: string;
     readonly nodes?: number;
@@ -130,17 +142,17 @@ export interface Site {
 }
 
 export interface Container {
-  /** The number that was free then; its request chooses anew. */
+  /** The vmid that was free during the survey. The request chooses one again. */
   readonly vmid: number;
   readonly node: string;
   readonly storage: string;
   readonly tags: readonly string[];
   readonly pool?: string;
-  /** Those of `ct create`. */
+  /** The options for `ct create`. */
   readonly options: Order['options'];
 }
 
-/** Who pressed Start. Every request is theirs. */
+/** The person who pressed Start. Every request is made in their name. */
 export interface Sponsor {
   readonly person: string;
   readonly actor: Actor;
@@ -160,6 +172,7 @@ export const LEFTOVERS = {
 
 export interface Leftover {
   readonly kind: keyof typeof LEFTOVERS;
+  /** What is still there, in words for people. */
   readonly says: string;
   /** What to type, in chat with `{root}` or on a node. */
   readonly lines: readonly string[];
@@ -167,44 +180,49 @@ export interface Leftover {
   readonly order?: Order;
 }
 
-interface Asked {
+interface SubmittedOrder {
   readonly order: Order;
-  /** What it is to remove, if it is no step. */
+  /** What the order removes. This is absent for the order of a step. */
   readonly removes?: Leftover['kind'];
 }
 
 export interface Progress {
   readonly id: string;
   readonly phase: 'offered' | 'testing' | 'removing' | 'ended';
-  /** Epoch milliseconds. */
+  /** When the Start button was offered, in epoch milliseconds. */
   readonly offeredAt: number;
   readonly site: Site;
-  /** It only removes what an earlier selftest has left, and has that one's `site` and `runs`. */
+  /** This selftest only removes what an earlier one has left, and has that one's `site` and `runs`. */
   readonly onlyRemoves?: true;
   readonly sponsor?: Sponsor;
-  /** The request of each step. What it made carries that id as its marker. */
+  /** The id of each step's request. What the step made carries that id as its marker. */
   readonly runs: Readonly<Partial<Record<StepName, string>>>;
   readonly results: Readonly<Partial<Record<StepName, Result>>>;
-  /** Written down before it is asked for, so that a restart finds its request instead of asking twice. */
-  readonly current?: Asked & { readonly since: number };
-  /** The requests that were to remove something, each asked once. */
-  readonly removals: readonly (Result & Asked)[];
+  /**
+   * The order under way. It is stored before it is submitted, so that a restart finds its request instead of making a
+   * second one.
+   */
+  readonly current?: SubmittedOrder & { readonly since: number };
+  /** The requests that were made to remove something. None is made twice. */
+  readonly removals: readonly (Result & SubmittedOrder)[];
   readonly left: readonly Leftover[];
-  /** No further step begins. */
+  /** The terminal has stopped or is gone, so no further step begins. */
   readonly interrupted?: true;
-  /** Since when it has looked for something in vain. */
+  /** Since when the bot has been waiting to see a result or to get an answer, in epoch milliseconds. */
   readonly lookingSince?: number;
-  /** What it waits for, in one sentence. */
+  /** What the selftest waits for, in one sentence. */
   readonly waiting: string;
 }
 
-/** Names of settings in the store: the last selftest, and when the bot last heard a terminal. */
+/** The store's setting that holds the progress of the last selftest. */
 export const PROGRESS = 'selftest/progress';
+/** The store's setting that holds when the bot last heard a terminal. */
 export const HEARD = 'selftest/heard';
 
 export async function readProgress(store: Pick<Store, 'setting'>): Promise<Progress | undefined> {
   const text = await store.setting(PROGRESS);
-  return text ? (JSON.parse(text) as Progress) : undefined;
+  if (!text) return undefined;
+  return JSON.parse(text) as Progress;
 }
 
 export const hasHeld = ({ results }: Pick<Progress, 'results'>, step: StepName): boolean =>
@@ -212,7 +230,7 @@ export const hasHeld = ({ results }: Pick<Progress, 'results'>, step: StepName):
 
 export type Verdict = 'passed' | 'failed' | 'incomplete' | 'skipped';
 
-/** Of one that has ended. What was skipped does not count against it, unless that is everything. */
+/** Judges a selftest that has ended. Skipped steps do not count against it, unless all were skipped. */
 export function verdictOf({ left, onlyRemoves, removals, results }: Progress): Verdict {
   const outcomes = Object.values(results).map(outcomeOf);
   if (left.length > 0 || [...outcomes, ...removals.map(outcomeOf)].includes('failed')) return 'failed';

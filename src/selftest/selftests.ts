@@ -3,6 +3,7 @@ import { Failed, fail } from '../core/failure.ts';
 import { KeyedQueue } from '../core/keyed-queue.ts';
 import type { Person } from '../core/person.ts';
 import { LostLead, type StoredOffer } from '../core/store.ts';
+import { MINUTE, toMs } from '../core/time-units.ts';
 import { places } from '../messages/places.ts';
 import { advance, ended, unstarted, withoutRest } from './advance.ts';
 import { policyAgainst } from './allowed.ts';
@@ -13,42 +14,45 @@ import { survey } from './survey.ts';
 import { leftLines, noticeOf, START, whyOf } from './words.ts';
 
 export interface SelftestsParts extends SelftestParts {
-  /** What a terminal has written last. */
+  /** Reads the wish that a terminal has written last. */
   readonly wished: () => Promise<string | undefined>;
-  /** The store is out of reach, or another process leads. */
+  /** Called when the store is out of reach, or another process leads. */
   readonly onBroken: (error: unknown) => void;
 }
 
-/** Milliseconds between two moves while it waits. */
-const PACE = 1000;
-/** A terminal is gone once it was silent for so long and over so many ticks: the bot itself may have stood still. */
-const SILENT = 30_000;
+/** The pause between two moves while the selftest waits. */
+const PACE_MS = toMs(1);
+/**
+ * A terminal counts as gone once it has been silent for this long and for more than this many ticks. Time alone is not
+ * enough, because the bot itself may have stood still.
+ */
+const SILENCE_MS = toMs(30);
 const SILENT_TICKS = 3;
-/** An older wish is of a terminal that was killed before the bot heard it. */
-const FRESH = 5 * 60_000;
+/** An older wish comes from a terminal that was killed before the bot heard it. */
+const WISH_LIFETIME_MS = toMs(5 * MINUTE);
 
 /**
- * The bot's side of `bascule selftest`. The terminal only wishes and reads, so whatever becomes of it, the bot removes
- * what was made; and all progress is in the store, so a bot that is killed goes on at its next start.
+ * The bot's side of `bascule selftest`. The terminal only writes its wish and reads the progress, so the bot removes
+ * what was made even if the terminal dies. All progress is in the store, so a killed bot goes on at its next start.
  */
 export class Selftests {
   readonly #parts: SelftestsParts;
   readonly #stop = new AbortController();
-  /** A press and a move must not both change the progress. */
-  readonly #turns = new KeyedQueue();
+  /** A press of Start and a move must not change the progress at the same time. */
+  readonly #progressQueue = new KeyedQueue();
   #working: Promise<void> | undefined;
   #isResumed = false;
-  /** The id of the last one that was taken up. */
-  #id: string | undefined;
+  /** The id of the last selftest that the bot took up. */
+  #lastId: string | undefined;
   #isAbandoned = false;
-  #heard = { beat: 0, at: 0, ticks: 0 };
+  #heartbeat = { beat: 0, at: 0, ticks: 0 };
   #answeredAt = Number.NEGATIVE_INFINITY;
 
   constructor(parts: SelftestsParts) {
     this.#parts = parts;
   }
 
-  /** What a selftest would do. */
+  /** Finds out what a selftest would do, and changes nothing. */
   survey(wish: Wish): Promise<Site> {
     return survey(wish, this.#parts);
   }
@@ -59,32 +63,34 @@ export class Selftests {
     if (!this.#isResumed) {
       this.#isResumed = true;
       const stored = await readProgress(store);
-      this.#id = stored?.id;
-      if (stored && stored.phase !== 'ended') this.#work(() => this.#drive(stored));
+      this.#lastId = stored?.id;
+      if (stored && stored.phase !== 'ended') this.#workInBackground(() => this.#drive(stored));
     }
     const wish = readWish(await wished());
     const now = clock.now();
-    const isLive = wish !== undefined && Math.abs(now - wish.at) < FRESH;
-    if (isLive && wish.id !== this.#id && !wish.stop && !this.#working) {
-      this.#id = wish.id;
-      this.#work(async () => this.#drive(await this.#offer(wish)));
+    const isFresh = wish !== undefined && Math.abs(now - wish.at) < WISH_LIFETIME_MS;
+    if (isFresh && wish.id !== this.#lastId && !wish.stop && !this.#working) {
+      this.#lastId = wish.id;
+      this.#workInBackground(async () => this.#drive(await this.#offer(wish)));
     }
     if (!this.#working) return;
-    this.#listen(wish?.id === this.#id ? wish : undefined, now);
-    if (Math.abs(now - this.#answeredAt) < PACE) return;
+    const currentWish = wish?.id === this.#lastId ? wish : undefined;
+    this.#watchHeartbeat(currentWish, now);
+    if (Math.abs(now - this.#answeredAt) < PACE_MS) return;
     this.#answeredAt = now;
     await store.saveSetting(HEARD, String(now));
   }
 
-  #listen(wish: Wish | undefined, now: number): void {
-    if (wish && wish.at !== this.#heard.beat) this.#heard = { beat: wish.at, at: now, ticks: 0 };
-    this.#heard.ticks += 1;
-    if (wish?.stop || (this.#heard.ticks > SILENT_TICKS && now - this.#heard.at > SILENT)) this.#isAbandoned = true;
+  #watchHeartbeat(wish: Wish | undefined, now: number): void {
+    if (wish && wish.at !== this.#heartbeat.beat) this.#heartbeat = { beat: wish.at, at: now, ticks: 0 };
+    this.#heartbeat.ticks += 1;
+    const isSilent = this.#heartbeat.ticks > SILENT_TICKS && now - this.#heartbeat.at > SILENCE_MS;
+    if (wish?.stop || isSilent) this.#isAbandoned = true;
   }
 
-  #work(work: () => Promise<void>): void {
+  #workInBackground(work: () => Promise<void>): void {
     this.#isAbandoned = false;
-    this.#heard = { beat: 0, at: this.#parts.clock.now(), ticks: 0 };
+    this.#heartbeat = { beat: 0, at: this.#parts.clock.now(), ticks: 0 };
     this.#working = work()
       .catch(this.#parts.onBroken)
       .finally(() => {
@@ -92,7 +98,7 @@ export class Selftests {
       });
   }
 
-  /** The move under way comes to its end; the next start goes on from there. */
+  /** Lets the move under way finish. The next start of the bot goes on from there. */
   async stop(): Promise<void> {
     this.#stop.abort();
     await this.#working;
@@ -102,9 +108,9 @@ export class Selftests {
     return command === START;
   }
 
-  /** Start was pressed. Throws Failed for whoever could not create the container, or not remove it again. */
+  /** Handles a press of Start. Throws Failed if the person may not create the container, or may not remove it again. */
   pressed({ options }: StoredOffer, { actor, place }: Click, person: Person, doubt: string | undefined): Promise<void> {
-    return this.#turns.run(PROGRESS, async () => {
+    return this.#progressQueue.run(PROGRESS, async () => {
       const what = 'The selftest was not started';
       const before = await readProgress(this.#parts.store);
       if (before?.phase !== 'offered' || before.id !== options['id'])
@@ -127,18 +133,18 @@ export class Selftests {
 
   async #offer(wish: Wish): Promise<Progress> {
     const { clock, config, store } = this.#parts;
-    const bare = { id: wish.id, phase: 'offered', results: {}, removals: [] } as const;
-    const earlier = await this.#unfinished();
-    const own = earlier ?? { site: await this.#guardedSurvey(wish), runs: {}, left: [] };
+    const initial = { id: wish.id, phase: 'offered', results: {}, removals: [] } as const;
+    const earlier = await this.#earlierLeftovers();
+    const scope = earlier ?? { site: await this.#guardedSurvey(wish), runs: {}, left: [] };
     const waiting = 'Waiting in chat for an admin to press Start, for up to 10 min';
-    const offered: Progress = { ...bare, ...own, offeredAt: clock.now(), waiting };
-    const isPossible = !own.site.skips.create && places(config, own.site.cluster).length > 0;
+    const offered: Progress = { ...initial, ...scope, offeredAt: clock.now(), waiting };
+    const isPossible = !scope.site.skips.create && places(config, scope.site.cluster).length > 0;
     const progress = isPossible ? offered : unstarted(offered, 'not-started');
     await store.saveSetting(PROGRESS, JSON.stringify(progress));
     return progress;
   }
 
-  /** A defect here must not end the bot: the wish would end the next one too. */
+  /** A defect in the survey must not crash the bot, because the same wish would crash it again after the restart. */
   async #guardedSurvey(wish: Wish): Promise<Site> {
     try {
       return await this.survey(wish);
@@ -148,14 +154,15 @@ export class Selftests {
     }
   }
 
-  /** What the last one has left, where a request can still remove it. */
-  async #unfinished(): Promise<Pick<Progress, 'site' | 'runs' | 'left' | 'onlyRemoves'> | undefined> {
+  /** Finds what the last selftest has left, if a request can still remove some of it. */
+  async #earlierLeftovers(): Promise<Pick<Progress, 'site' | 'runs' | 'left' | 'onlyRemoves'> | undefined> {
     const last = await readProgress(this.#parts.store);
     if (!last || last.left.length === 0 || !this.#parts.clusters.has(last.site.cluster)) return undefined;
     const { runs, site } = last;
     try {
       const left = await leftovers(last, 'ct stop', this.#parts);
-      return left.some(({ order }) => order) ? { site, runs, left, onlyRemoves: true } : undefined;
+      if (!left.some(({ order }) => order)) return undefined;
+      return { site, runs, left, onlyRemoves: true };
     } catch (error) {
       if (!(error instanceof Failed)) this.#logDefect(last.id, error);
       return { site, runs, left: last.left, onlyRemoves: true };
@@ -168,18 +175,20 @@ export class Selftests {
     if (first.phase === 'ended') return;
     await this.#show(first);
     while (!signal.aborted) {
-      const { before, after } = await this.#turns.run(PROGRESS, async () => {
+      const { before, after } = await this.#progressQueue.run(PROGRESS, async () => {
         const stored = (await readProgress(store)) ?? first;
-        // Ticks are seconds apart, and a whole step fits between two of them.
+        // The wish is read here too, because ticks are seconds apart and a whole step fits between two of them.
         const wish = readWish(await wished());
         if (wish?.id === stored.id && wish.stop) this.#isAbandoned = true;
-        const moved = await this.#move(this.#isAbandoned ? { ...stored, interrupted: true } : stored);
+        let progress = stored;
+        if (this.#isAbandoned) progress = { ...stored, interrupted: true };
+        const moved = await this.#move(progress);
         if (JSON.stringify(moved) !== JSON.stringify(stored)) await this.#save(moved);
         return { before: stored, after: moved };
       });
       if (after.phase === 'ended') return;
-      const hasGoneOn = after.current !== before.current || after.results !== before.results;
-      if (!hasGoneOn) await clock.wait(PACE, signal);
+      const hasAdvanced = after.current !== before.current || after.results !== before.results;
+      if (!hasAdvanced) await clock.wait(PACE_MS, signal);
     }
   }
 
@@ -201,7 +210,9 @@ export class Selftests {
     );
   }
 
-  /** The card comes first: once the progress says that it has ended, nothing draws it again. */
+  /**
+   * The card is posted before the progress is stored, because nothing draws it again once the stored phase is `ended`.
+   */
   async #save(progress: Progress): Promise<void> {
     const { notices, store } = this.#parts;
     const { id, left, phase, site, sponsor } = progress;
@@ -211,7 +222,7 @@ export class Selftests {
         verdict: verdictOf(progress),
         left: left.map(({ says }) => says),
       });
-      // An edit notifies nobody, and its terminal may be gone.
+      // Leftovers get a card of their own, because an edit notifies nobody and the terminal may be gone.
       const card = {
         title: `Selftest left something on cluster ${site.cluster}`,
         tone: 'warning',
@@ -230,8 +241,10 @@ export class Selftests {
     );
   }
 
-  #audit({ id, site }: Progress, kind: string, who: string, more: object): Promise<void> {
+  #audit({ id, site }: Progress, kind: string, who: string, details: object): Promise<void> {
     const { clock, store } = this.#parts;
-    return store.audit([{ at: clock.now(), id, kind, who, body: { command: START, cluster: site.cluster, ...more } }]);
+    return store.audit([
+      { at: clock.now(), id, kind, who, body: { command: START, cluster: site.cluster, ...details } },
+    ]);
   }
 }

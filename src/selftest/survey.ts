@@ -14,62 +14,73 @@ import { readerOf, type SelftestParts } from './parts.ts';
 import { type Container, type Obstacle, type Site, STEP_NAMES, type StepName, type Wish } from './progress.ts';
 import { NEEDS } from './steps.ts';
 
-/** Looks at what the site has and lacks, before anything is asked of anybody. It changes nothing. */
+/** Finds out what the site has and lacks, before any request is made. The survey changes nothing. */
 
 type Skips = Partial<Record<StepName, Obstacle | undefined>>;
 
-/** GiB. Any usual template fits. */
-const LARGEST_DISK = 8;
-const HAS_SNAPSHOTS = ['zfspool', 'btrfs', 'rbd', 'lvmthin'];
-const VERBS = {
+/** Any usual template fits on a disk of this size. */
+const LARGEST_DISK_GIB = 8;
+const STORAGE_TYPES_WITH_SNAPSHOTS = ['zfspool', 'btrfs', 'rbd', 'lvmthin'];
+/** The verbs of the node program that a step needs. */
+const REQUIRED_VERBS = {
   grant: ['ct.users', 'ct.user.ensure', 'ct.user.remove', 'ct.keys.set'],
   file: ['file.versions', 'file.show', 'file.restore'],
 } as const;
 
 export async function survey(wish: Wish, parts: SelftestParts): Promise<Site> {
-  const bare: Site = { cluster: wish.cluster, hostname: `selftest-${wish.id}`, skips: {}, notes: [], facts: {} };
+  const emptySite: Site = { cluster: wish.cluster, hostname: `selftest-${wish.id}`, skips: {}, notes: [], facts: {} };
   try {
-    const site = await look(bare, wish, parts);
-    return { ...site, skips: withFollowers(site, parts) };
+    const site = await inspectCluster(emptySite, wish, parts);
+    return { ...site, skips: allSkips(site, parts) };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    return { ...bare, skips: withFollowers({ ...bare, skips: { create: obstacleOf(error.failure) } }, parts) };
+    return { ...emptySite, skips: allSkips({ ...emptySite, skips: { create: obstacleOf(error.failure) } }, parts) };
   }
 }
 
-async function look(bare: Site, wish: Wish, parts: SelftestParts): Promise<Site> {
+async function inspectCluster(emptySite: Site, wish: Wish, parts: SelftestParts): Promise<Site> {
   const reader = readerOf(parts, wish.cluster);
   const [version, nodes, rights] = await Promise.all([reader.version(), reader.nodes(), reader.permissions()]);
   const facts = { pve: version.text, nodes: nodes.length };
   const mayCreate = [...rights.values()].some((granted) => granted.has('VM.Allocate'));
-  if (!mayCreate) return { ...bare, facts, skips: { create: { cause: 'read-only-token' } } };
-  const container = await placeContainer(bare, wish, reader, parts);
-  if ('cause' in container) return { ...bare, facts, skips: { create: container } };
+  if (!mayCreate) return { ...emptySite, facts, skips: { create: { cause: 'read-only-token' } } };
+  const container = await placeContainer(emptySite, wish, reader, parts);
+  if ('cause' in container) return { ...emptySite, facts, skips: { create: container } };
   const storages = await reader.storages(container.node);
   const type = storages.find(({ id }) => id === container.storage)?.type ?? '';
-  const target = await targetFor(container, reader, parts);
-  const backups = backupStorageOf(storages, target === undefined ? storages : await reader.storages(target), wish);
-  const program = await programOn(container.node, wish.cluster, parts);
-  const noZfs: Obstacle | undefined = type === 'zfspool' ? undefined : { cause: 'no-zfs' };
-  const alone: Obstacle = { cause: nodes.length === 1 ? 'single-node' : 'no-other-node' };
-  const lacks: Skips = {
-    grant: programAgainst(VERBS.grant, program),
-    snapshot: HAS_SNAPSHOTS.includes(type) ? undefined : { cause: 'no-snapshots' },
-    file: noZfs ?? programAgainst(VERBS.file, program),
-    replicate: target === undefined ? alone : noZfs,
-    migrate: target === undefined ? alone : undefined,
-    backup: backups ? undefined : whyNoBackups(storages, container.node, target, wish),
-  };
+  const target = await chooseTargetNode(container, reader, parts);
+  let targetStorages = storages;
+  if (target !== undefined) targetStorages = await reader.storages(target);
+  const backups = chooseBackupStorage(storages, targetStorages, wish);
+  const program = await greetNodeProgram(container.node, wish.cluster, parts);
+
+  const skips: Skips = { grant: findProgramObstacle(REQUIRED_VERBS.grant, program) };
+  if (!STORAGE_TYPES_WITH_SNAPSHOTS.includes(type)) skips.snapshot = { cause: 'no-snapshots' };
+  if (type === 'zfspool') {
+    skips.file = findProgramObstacle(REQUIRED_VERBS.file, program);
+  } else {
+    skips.file = { cause: 'no-zfs' };
+    skips.replicate = { cause: 'no-zfs' };
+  }
+  if (target === undefined) {
+    const cause = nodes.length === 1 ? 'single-node' : 'no-other-node';
+    skips.replicate = { cause };
+    skips.migrate = { cause };
+  }
+  if (!backups) skips.backup = whyNoBackups(storages, container.node, target, wish);
   const storageOf = (step: StepName) => (step === 'backup' && backups ? backups.id : container.storage);
   for (const step of STEP_NAMES)
-    lacks[step] ??= rightsAgainst(step, rights, { ...container, storage: storageOf(step) }, parts);
+    skips[step] ??= rightsAgainst(step, rights, { ...container, storage: storageOf(step) }, parts);
+
+  const notes = await backupJobNotes(container, target, reader);
+  if (backups?.type === 'pbs') notes.push(pbsNote(backups));
   return {
-    ...bare,
+    ...emptySite,
     container,
     target,
     backupStorage: backups?.id,
-    skips: lacks,
-    notes: [...(await jobNotes(container, target, reader)), ...(backups?.type === 'pbs' ? [pbsNote(backups)] : [])],
+    skips,
+    notes,
     facts: {
       ...facts,
       program: 'version' in program ? program.version : undefined,
@@ -79,25 +90,26 @@ async function look(bare: Site, wish: Wish, parts: SelftestParts): Promise<Site>
   };
 }
 
-/** Adds what policies allow to nobody, and what needs a step that is skipped. */
-function withFollowers(site: Site, parts: SelftestParts): Site['skips'] {
-  const place = placeOf(site.cluster, parts);
-  // Of several refusals, that of whoever has most roles says best what is in the way.
+/** Adds to the site's skipped steps those that the policies allow to nobody, and those that need a skipped step. */
+function allSkips(site: Site, parts: SelftestParts): Site['skips'] {
+  const place = chatPlaceOf(site.cluster, parts);
+  // If everybody is refused, the refusal of the person with the most roles says best what is in the way.
   const people = parts.people.mayBeHere.toSorted((a, b) => b.roles.length - a.roles.length);
   const skips: Skips = {};
   for (const step of STEP_NAMES) {
     const refusals = people.map((person) => policyAgainst(step, { person, place }, site, parts));
     const forbidden = refusals.includes(undefined) ? undefined : refusals[0];
-    const isOrphan = NEEDS[step].some((earlier) => skips[earlier]);
-    skips[step] = site.skips[step] ?? (isOrphan ? { cause: 'needs-earlier' } : forbidden);
+    if (site.skips[step]) skips[step] = site.skips[step];
+    else if (NEEDS[step].some((earlier) => skips[earlier])) skips[step] = { cause: 'needs-earlier' };
+    else skips[step] = forbidden;
   }
   return skips;
 }
 
-const placeOf = (cluster: string, { config }: SelftestParts): Place =>
+const chatPlaceOf = (cluster: string, { config }: SelftestParts): Place =>
   places(config, cluster)[0] ?? { platform: 'web', channel: '' };
 
-/** `ct create` chooses, as it would for anybody. That plan is only read. */
+/** Lets `ct create` choose node and storage, as it would for anybody. Its plan is only read, never submitted. */
 async function placeContainer(
   { cluster, hostname }: Site,
   wish: Wish,
@@ -107,19 +119,20 @@ async function placeContainer(
   const { ct } = parts.planning.defaults(cluster);
   const storage = wish.storage ?? ct.storage;
   const template = wish.template ?? ct.template;
-  const size = { cores: '1', memory: String(Math.min(ct.memory, 512)), disk: String(Math.min(ct.disk, LARGEST_DISK)) };
+  const size = {
+    cores: '1',
+    memory: String(Math.min(ct.memory, 512)),
+    disk: String(Math.min(ct.disk, LARGEST_DISK_GIB)),
+  };
   const wanted = { hostname, storage, template, ...size, protection: 'no', backup: 'no', replicate: 'no' };
-  const order = { command: 'ct create', options: { ...wanted, ...(wish.node ? { node: wish.node } : {}) } };
+  const options: Record<string, string> = { ...wanted };
+  if (wish.node) options['node'] = wish.node;
   try {
-    const plan = await planOf(
-      order,
-      { person: schedulePerson('selftest'), place: placeOf(cluster, parts) },
-      cluster,
-      parts,
-    );
+    const requester = { person: schedulePerson('selftest'), place: chatPlaceOf(cluster, parts) };
+    const plan = await planOf({ command: 'ct create', options }, requester, cluster, parts);
     const { vmid = 0, node = '', tags = [], pool } = plan.target;
-    const made = changesOf(plan).find((change) => change.kind === 'create');
-    const chosen = made?.given['rootfs']?.split(':')[0] ?? storage;
+    const creation = changesOf(plan).find((change) => change.kind === 'create');
+    const chosen = creation?.given['rootfs']?.split(':')[0] ?? storage;
     return planAgainst(plan) ?? { vmid, node, storage: chosen, tags, pool, options: { ...wanted, node } };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
@@ -131,17 +144,20 @@ async function placeContainer(
   }
 }
 
-async function hasTemplate(wanted: string, named: string | undefined, reader: ClusterReader): Promise<boolean> {
-  const up = (await reader.nodes()).filter(({ online }) => online).map(({ name }) => name);
-  const asked = up.filter((name) => name.toLowerCase() === named?.toLowerCase());
-  for (const node of asked.length > 0 ? asked : up)
-    if ((await reader.templates(node)).some(({ volid }) => volid.toLowerCase().includes(wanted.toLowerCase())))
-      return true;
+/** Searches the named node if it is online, and otherwise every node that is. */
+async function hasTemplate(template: string, namedNode: string | undefined, reader: ClusterReader): Promise<boolean> {
+  const onlineNodes = (await reader.nodes()).filter(({ online }) => online).map(({ name }) => name);
+  const namedNodes = onlineNodes.filter((name) => name.toLowerCase() === namedNode?.toLowerCase());
+  const nodes = namedNodes.length > 0 ? namedNodes : onlineNodes;
+  for (const node of nodes) {
+    const templates = await reader.templates(node);
+    if (templates.some(({ volid }) => volid.toLowerCase().includes(template.toLowerCase()))) return true;
+  }
   return false;
 }
 
-/** The nodes that the house replicates to come first. */
-async function targetFor(container: Container, reader: ClusterReader, parts: SelftestParts) {
+/** Chooses the node to replicate and move to. The nodes that new containers replicate to by default come first. */
+async function chooseTargetNode(container: Container, reader: ClusterReader, parts: SelftestParts) {
   const { bridge, replicateTo } = parts.planning.defaults(reader.name).ct;
   const others = (await reader.nodes()).filter(({ name, online }) => online && name !== container.node);
   const isUsual = ({ name }: { readonly name: string }) => Number(replicateTo.includes(name));
@@ -153,12 +169,15 @@ async function targetFor(container: Container, reader: ClusterReader, parts: Sel
   return undefined;
 }
 
-/** One that both nodes have, since the move may be left out. A backup server comes last: it often lets nobody delete. */
-function backupStorageOf(here: readonly Storage[], there: readonly Storage[], { backupStorage }: Wish) {
+/**
+ * Chooses a backup storage that both nodes have, since the move may be skipped. A backup server comes last, because it
+ * often lets nobody delete.
+ */
+function chooseBackupStorage(here: readonly Storage[], there: readonly Storage[], { backupStorage }: Wish) {
   const takesBackups = ({ active, content }: Storage) => active && content.includes('backup');
   const isServer = ({ type }: Storage) => Number(type === 'pbs');
   return here
-    .filter((one) => takesBackups(one) && there.some((other) => other.id === one.id && takesBackups(other)))
+    .filter((storage) => takesBackups(storage) && there.some((other) => other.id === storage.id && takesBackups(other)))
     .filter(({ id }) => backupStorage === undefined || id === backupStorage)
     .toSorted((a, b) => isServer(a) - isServer(b) || (b.free ?? 0) - (a.free ?? 0))[0];
 }
@@ -168,13 +187,14 @@ function whyNoBackups(here: readonly Storage[], node: string, target: string | u
   if (backupStorage === undefined) return { cause: 'no-backup-storage' };
   const named = here.find(({ id }) => id === backupStorage);
   if (named && !named.content.includes('backup')) return { cause: 'takes-no-backups', detail: backupStorage };
-  return { cause: 'backup-storage-away', detail: `${backupStorage} on ${named?.active ? (target ?? node) : node}` };
+  const nodeWithout = named?.active ? (target ?? node) : node;
+  return { cause: 'backup-storage-away', detail: `${backupStorage} on ${nodeWithout}` };
 }
 
 const pbsNote = ({ id }: Storage): string =>
   `${id} is a backup server. If it does not let Proxmox VE delete backups, you have to delete this one there.`;
 
-async function programOn(node: string, cluster: string, { planning }: SelftestParts): Promise<Hello | Obstacle> {
+async function greetNodeProgram(node: string, cluster: string, { planning }: SelftestParts): Promise<Hello | Obstacle> {
   const nodes = planning.nodes(cluster);
   if (!nodes.has(node)) return { cause: 'no-ssh', detail: node };
   try {
@@ -185,24 +205,28 @@ async function programOn(node: string, cluster: string, { planning }: SelftestPa
   }
 }
 
-function programAgainst(verbs: readonly string[], program: Hello | Obstacle): Obstacle | undefined {
+function findProgramObstacle(verbs: readonly string[], program: Hello | Obstacle): Obstacle | undefined {
   if ('cause' in program) return program;
   if (verbs.some((verb) => !program.known.includes(verb)))
     return { cause: 'old-program', detail: 'bascule setup node prints the current one' };
   const forbidden = verbs.filter((verb) => !program.verbs.includes(verb));
-  return forbidden.length > 0 ? { cause: 'node-forbids', detail: forbidden.join(', ') } : undefined;
+  if (forbidden.length > 0) return { cause: 'node-forbids', detail: forbidden.join(', ') };
+  return undefined;
 }
 
-/** A job for all guests or for its pool takes it without being told to, and no job is changed for a test. */
-async function jobNotes(container: Container, target: string | undefined, reader: ClusterReader) {
+/**
+ * A backup job for all guests, or for the pool, includes the container by itself. No job is changed for a test, so
+ * people are warned instead.
+ */
+async function backupJobNotes(container: Container, target: string | undefined, reader: ClusterReader) {
   try {
-    const takes = (await reader.backupJobs()).filter(
+    const coveringJobs = (await reader.backupJobs()).filter(
       (job) => job.enabled && [container.node, target].some((node) => node && covers(job, { ...container, node })),
     );
-    return takes.map(
-      ({ id, pool, schedule }) =>
-        `Backup job ${id} takes ${pool ? `the pool ${pool}` : 'all guests'}, so this container too if the job runs meanwhile (${scheduleText(schedule)}). The job is not changed.`,
-    );
+    return coveringJobs.map(({ id, pool, schedule }) => {
+      const selection = pool ? `the pool ${pool}` : 'all guests';
+      return `Backup job ${id} takes ${selection}, so this container too if the job runs meanwhile (${scheduleText(schedule)}). The job is not changed.`;
+    });
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
     return ['Whether a backup job would take the container is unknown: the bot cannot read the jobs.'];

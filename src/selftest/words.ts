@@ -14,19 +14,25 @@ import {
   verdictOf,
 } from './progress.ts';
 
-/** What the card and the terminal say of a selftest. These texts have names in them; the report is written elsewhere. */
+/**
+ * What the card and the terminal say about a selftest. These texts contain names of the site, unlike the report, which
+ * src/cli/selftest writes.
+ */
 
-/** The name behind its button. It is no command: nobody can type it. */
+/** The command name that the Start button carries. It is not a registered command, so nobody can type it. */
 export const START = 'selftest';
 
-export const whyOf = ({ cause, detail }: Obstacle): string =>
-  `${CAUSES[cause][1]}${detail ? ` (${detail.replaceAll('\n', '; ')})` : ''}`;
+export function whyOf({ cause, detail }: Obstacle): string {
+  const [, reason] = CAUSES[cause];
+  if (!detail) return reason;
+  return `${reason} (${detail.replaceAll('\n', '; ')})`;
+}
 
-/** All that it will do, before anybody starts it. */
+/** Describes all that the selftest will do, for people to read before they start it. */
 export function planLines(site: Site): readonly string[] {
   const { backupStorage = '', container, hostname, notes, skips, target = '' } = site;
   if (!container || skips.create) return noContainerLines(skips.create ?? { cause: 'no-place' });
-  const does: Readonly<Record<StepName, string>> = {
+  const descriptions: Readonly<Record<StepName, string>> = {
     create: `Create container ${hostname} on ${container.node}, storage ${container.storage}: not protected, not managed by HA, added to no backup job`,
     grant: 'Give whoever starts it SSH access, with their GitHub keys',
     revoke: 'End that access',
@@ -37,9 +43,10 @@ export function planLines(site: Site): readonly string[] {
     backup: `Back it up to ${backupStorage}; no other backup is deleted`,
     restore: 'Restore that backup as a stopped copy',
   };
-  const lines = STEP_NAMES.map((step, n) => {
-    const skip = skips[step];
-    return `${n + 1}. ${skip ? resultLine(step, { obstacle: skip }) : does[step]}`;
+  const lines = STEP_NAMES.map((step, index) => {
+    const obstacle = skips[step];
+    if (obstacle) return `${index + 1}. ${resultLine(step, { obstacle })}`;
+    return `${index + 1}. ${descriptions[step]}`;
   });
   return [
     ...lines,
@@ -49,10 +56,11 @@ export function planLines(site: Site): readonly string[] {
   ];
 }
 
-/** Where no place was found, the refusal of `ct create` says so itself, with a line for each node. */
+/** If no node can take the container, the refusal of `ct create` already says so, with a line for each node. */
 function noContainerLines({ cause, detail }: Obstacle): readonly string[] {
-  const why = cause === 'no-place' && detail ? '' : `: ${CAUSES[cause][1]}`;
-  return [`No container can be made${why}.`, ...(detail?.split('\n') ?? [])];
+  const detailLines = detail?.split('\n') ?? [];
+  if (cause === 'no-place' && detail) return ['No container can be made.', ...detailLines];
+  return [`No container can be made: ${CAUSES[cause][1]}.`, ...detailLines];
 }
 
 function requestsLine({ skips }: Site): string {
@@ -67,19 +75,29 @@ export function offerLines({ left, onlyRemoves, site }: Progress): readonly stri
   return ['An earlier selftest has left something. This one only removes it:', ...left.map(({ says }) => says)];
 }
 
-const SHOUTED = { held: 'OK', skipped: 'Skipped', failed: 'FAILED', 'not tried': 'Not tried' } as const;
+const OUTCOME_LABELS = { held: 'OK', skipped: 'Skipped', failed: 'FAILED', 'not tried': 'Not tried' } as const;
 
-const lineOf = (what: string, result: Pick<Result, 'obstacle'>): string =>
-  `${SHOUTED[outcomeOf(result)]}: ${what}${result.obstacle ? `: ${whyOf(result.obstacle)}` : ''}`;
+function outcomeLine(subject: string, result: Pick<Result, 'obstacle'>): string {
+  const line = `${OUTCOME_LABELS[outcomeOf(result)]}: ${subject}`;
+  if (!result.obstacle) return line;
+  return `${line}: ${whyOf(result.obstacle)}`;
+}
 
-export const resultLine = (step: StepName, result: Pick<Result, 'obstacle'>): string => lineOf(STEPS[step], result);
+export const resultLine = (step: StepName, result: Pick<Result, 'obstacle'>): string =>
+  outcomeLine(STEPS[step], result);
 
-/** What has ended so far, oldest first. Lines are only ever added. */
+/** Lists the steps and removals that have ended so far, oldest first. Lines are only ever added at the end. */
 export function resultLines({ removals, results }: Progress): readonly string[] {
-  return [
-    ...STEP_NAMES.flatMap((step) => (results[step] ? resultLine(step, results[step]) : [])),
-    ...removals.map((one) => lineOf(`${one.order.command} ${one.order.options['vmid'] ?? ''}`, one)),
-  ];
+  const lines: string[] = [];
+  for (const step of STEP_NAMES) {
+    const result = results[step];
+    if (result) lines.push(resultLine(step, result));
+  }
+  for (const removal of removals) {
+    const { command, options } = removal.order;
+    lines.push(outcomeLine(`${command} ${options['vmid'] ?? ''}`, removal));
+  }
+  return lines;
 }
 
 export function leftLines({ left, runs }: Progress): readonly string[] {
@@ -94,10 +112,18 @@ export function tally(progress: Progress): string {
   return `${STEP_NAMES.filter((step) => hasHeld(progress, step)).length} of ${count(STEP_NAMES.length, 'step')} held`;
 }
 
+const NEXT_BY_PHASE = {
+  testing: 'Next: decide on each request below. To stop it, cancel one.',
+  removing: 'It removes what it made. Next: decide on each request below.',
+} as const;
+
+const VERDICT_TONES = { passed: 'good', failed: 'bad', incomplete: 'warning', skipped: 'warning' } as const;
+
 export function noticeOf(progress: Progress, nameOf: (person: string) => string): Notice {
   const { id, phase, site, sponsor } = progress;
   const about = { key: `selftest/${id}`, whole: true } as const;
-  const footer = [id, site.cluster, ...(sponsor ? [`started by ${nameOf(sponsor.person)}`] : [])].join(' · ');
+  let footer = `${id} · ${site.cluster}`;
+  if (sponsor) footer += ` · started by ${nameOf(sponsor.person)}`;
   if (phase === 'offered') {
     const lines = [
       'Somebody ran bascule selftest on the machine of the bot. If you did not expect that, press nothing.',
@@ -113,12 +139,7 @@ export function noticeOf(progress: Progress, nameOf: (person: string) => string)
   }
   const details = sponsor ? resultLines(progress) : [];
   if (phase !== 'ended') {
-    const lines = [
-      phase === 'testing'
-        ? 'Next: decide on each request below. To stop it, cancel one.'
-        : 'It removes what it made. Next: decide on each request below.',
-      ...site.notes,
-    ];
+    const lines = [NEXT_BY_PHASE[phase], ...site.notes];
     return {
       ...about,
       card: {
@@ -141,7 +162,7 @@ export function noticeOf(progress: Progress, nameOf: (person: string) => string)
       },
     };
   const verdict = verdictOf(progress);
-  const tone = ({ passed: 'good', failed: 'bad', incomplete: 'warning', skipped: 'warning' } as const)[verdict];
+  const tone = VERDICT_TONES[verdict];
   const title = `Selftest ${VERDICTS[verdict]} on cluster ${site.cluster}: ${tally(progress)}`;
   return { ...about, card: { title, tone, lines: leftLines(progress), details, footer } };
 }
