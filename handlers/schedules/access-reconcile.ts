@@ -225,8 +225,8 @@ async function postFindings(news: readonly Finding[], known: number, context: Sc
     lines.push(`${HEADINGS[kind]}:`, ...ofKind.slice(0, MAX_LINES).map(({ says }) => says));
     if (ofKind.length > MAX_LINES) lines.push(more(ofKind.length - MAX_LINES, 'line'));
   }
-  const command = container === undefined ? 'ssh who' : `ssh who vmid:${container}`;
-  let footer = `${root}${command} shows all access to a container`;
+  const vmidOption = container === undefined ? '' : ` vmid:${container}`;
+  let footer = `${root}ssh who${vmidOption} shows all access to a container`;
   if (known > 0) footer = `${count(known, 'older finding')} ${known === 1 ? 'is' : 'are'} still there; ${footer}`;
   const headline = alarming ? 'SSH access NOT as granted' : 'SSH access check';
   await context.tell({

@@ -28,7 +28,7 @@ test('guests that are as the rules say are only counted', async () => {
     title: '4 guests checked, all as the house rules say: cluster off',
     tone: 'good',
   });
-  expect(answer).not.toHaveProperty('table');
+  expect(answer.table).toBeUndefined();
 });
 
 test('no fix is offered that would be refused, and the card says why', async () => {
@@ -100,8 +100,8 @@ test('no line for an address that another guest has, and no buttons for who may 
   });
   const answer: Answered = await answerOf('rules check', {}, world, { menu: [] });
   expect(answer.table?.rows).toHaveLength(3);
-  expect(answer).not.toHaveProperty('code');
-  expect(answer).not.toHaveProperty('offers');
+  expect(answer.code).toBeUndefined();
+  expect(answer.offers).toEqual([]);
 });
 
 test('a rule can be off', async () => {
@@ -150,7 +150,7 @@ test('what is off may be off on purpose, and a disabled replication is for peopl
   });
   const answer: Answered = await answerOf('rules check', {}, world);
   expect(answer.table?.rows).toEqual([['103 robotoff', 'replication 103-0 is disabled']]);
-  expect(answer).not.toHaveProperty('offers');
+  expect(answer.offers).toEqual([]);
 });
 
 test('what HA starts need not start at boot', async () => {

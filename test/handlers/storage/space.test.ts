@@ -156,7 +156,7 @@ describe('storage space', () => {
     const ask = () => answerOf('storage space', { node: 'ovh3', storage: 'local-zfs' }, world);
     const empty = await ask();
     expect(empty).toMatchObject({ tone: 'plain', lines: ['The bot sees no disks, backups or templates there.'] });
-    expect(empty).not.toHaveProperty('table');
+    expect(empty.table).toBeUndefined();
     world.contents = { 'ovh3/local-zfs': [disk(200, 80)] };
     expect((await ask()).lines).toEqual(['Nothing here can simply go.']);
   });
