@@ -1,6 +1,6 @@
 import type { Period } from '../../src/core/history.ts';
 import type { GuestType } from '../../src/core/plan.ts';
-import { apiPath } from '../../src/core/pve/operations.ts';
+import { apiPath } from '../../src/core/pve/api-path.ts';
 
 /**
  * This file lists every read that commands make. A test holds each of them against the API description of 8.4 and of

@@ -2,7 +2,7 @@ import type { Backup } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext, type Values } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { Risk } from '../../src/core/plan.ts';
-import { guestLabel } from '../../src/core/pve/operations.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { deleteBackupStep } from '../../src/core/pve/restore-operations.ts';
 import { dateTimeWithZone, size } from '../../src/core/text/format.ts';
 import { toMs } from '../../src/core/time-units.ts';

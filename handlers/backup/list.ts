@@ -3,7 +3,7 @@ import type { Backup, BackupJob, ClusterReader, Guest, GuestDetail } from '../..
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { perObject } from '../../src/core/per-object.ts';
 import { covers } from '../../src/core/pve/backup-jobs.ts';
-import { guestLabel } from '../../src/core/pve/operations.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { fewAtOnce, inSlices } from '../../src/core/slices.ts';
 import { count, dateTime, sentence, size, span } from '../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';

@@ -2,8 +2,9 @@ import type { Backup, BackupJob, GuestDetail, Storage } from '../../src/core/clu
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import type { Plan, Risk } from '../../src/core/plan.ts';
 import { covers } from '../../src/core/pve/backup-jobs.ts';
+import { backupStep } from '../../src/core/pve/backup-step.ts';
 import { scheduleText } from '../../src/core/pve/calendar-event.ts';
-import { backupStep, guestLabel } from '../../src/core/pve/operations.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { size, span } from '../../src/core/text/format.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
 import { attempt } from '../parts/attempt.ts';

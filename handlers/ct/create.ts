@@ -2,7 +2,9 @@ import { defineCommand, type PlanBody, type PlanContext, type Values } from '../
 import { fail } from '../../src/core/failure.ts';
 import { type Call, MARKER, type Plan, type PlannedStep, type Risk } from '../../src/core/plan.ts';
 import { readSchedule } from '../../src/core/pve/calendar-event.ts';
-import { addReplicationStep, createCtStep, startStep } from '../../src/core/pve/operations.ts';
+import { createCtStep } from '../../src/core/pve/create-destroy-steps.ts';
+import { startStep } from '../../src/core/pve/guest-power-steps.ts';
+import { addReplicationStep } from '../../src/core/pve/replication-steps.ts';
 import { downloadTemplateStep } from '../../src/core/pve/template-operations.ts';
 import { mebibytes, size, usedOf } from '../../src/core/text/format.ts';
 import { inside } from '../parts/address.ts';

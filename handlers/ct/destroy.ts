@@ -3,7 +3,9 @@ import type { Backup, Guest, GuestDetail, Node, ReplicationJob, Volume } from '.
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { Plan, PlannedStep, Risk } from '../../src/core/plan.ts';
-import { deleteReplicaStep, destroyStep, guestLabel } from '../../src/core/pve/operations.ts';
+import { destroyStep } from '../../src/core/pve/create-destroy-steps.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { deleteReplicaStep } from '../../src/core/pve/replication-steps.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { begun } from '../../src/core/slices.ts';
 import { span } from '../../src/core/text/format.ts';

@@ -1,7 +1,7 @@
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { Call, Probe } from '../../src/core/plan.ts';
-import { apiPath } from '../../src/core/pve/operations.ts';
+import { apiPath } from '../../src/core/pve/api-path.ts';
 import { guestTarget, previewCard, resultCard, STAYS_AS_IT_IS } from '../parts/cards.ts';
 import { reachable } from '../parts/checks.ts';
 import { ct, hostname } from '../parts/options.ts';

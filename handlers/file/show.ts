@@ -2,7 +2,7 @@ import type { Card, Fact } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import type { FilePath } from '../../src/core/nodes.ts';
-import { guestLabel } from '../../src/core/pve/operations.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { count, dateTime, fileSize } from '../../src/core/text/format.ts';
 import { Masker } from '../../src/core/text/mask-secrets.ts';
 import { visible } from '../../src/core/text/untrusted.ts';

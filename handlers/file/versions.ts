@@ -2,7 +2,7 @@ import type { Offer } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { type Answered, defineCommand, type ReadContext } from '../../src/core/command.ts';
 import type { FilePath } from '../../src/core/nodes.ts';
-import { guestLabel } from '../../src/core/pve/operations.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { count, dateTime, dayNear, fileSize } from '../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
 import { askedMoment } from '../parts/moment.ts';

@@ -3,9 +3,9 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import type { PlannedStep, Risk } from '../../src/core/plan.ts';
 import { scheduleText } from '../../src/core/pve/calendar-event.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { HaSettings } from '../../src/core/pve/ha-operations.ts';
 import { addToHa, haStep, removeFromHa } from '../../src/core/pve/ha-operations.ts';
-import { guestLabel } from '../../src/core/pve/operations.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
 import { reachable } from '../parts/checks.ts';
 import { failover, type Holdings, homeText, readWithHoldings } from '../parts/failover.ts';

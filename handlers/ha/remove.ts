@@ -1,8 +1,8 @@
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { PlannedStep } from '../../src/core/plan.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { haStep, removeFromHa, setHaGroup } from '../../src/core/pve/ha-operations.ts';
-import { guestLabel } from '../../src/core/pve/operations.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
 import { reachable } from '../parts/checks.ts';
 import { ANYWHERE, homeText } from '../parts/failover.ts';

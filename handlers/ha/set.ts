@@ -3,8 +3,8 @@ import type { GuestDetail, HaHome, HaService, HaSetup } from '../../src/core/clu
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { Plan, PlannedStep, Risk } from '../../src/core/plan.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { type HaDoer, type HaSettings, haStep, setInHa } from '../../src/core/pve/ha-operations.ts';
-import { guestLabel } from '../../src/core/pve/operations.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
 import { reachable } from '../parts/checks.ts';
 import { failover, type Home, homeText, readWithHoldings } from '../parts/failover.ts';

@@ -4,9 +4,9 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import { SILENCES, silencesOf } from '../../src/core/incident.ts';
 import type { Plan, PlannedStep } from '../../src/core/plan.ts';
+import { startStep } from '../../src/core/pve/guest-power-steps.ts';
 import { recordStep } from '../../src/core/pve/node-operations.ts';
 import { stayedAway } from '../../src/core/pve/node-power.ts';
-import { startStep } from '../../src/core/pve/operations.ts';
 import { DRAINS } from '../../src/core/records-kept.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { fewAtOnce } from '../../src/core/slices.ts';

@@ -1,7 +1,7 @@
 import type { GuestDetail, Volume } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { guestLabel } from '../../src/core/pve/operations.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { diskContent } from '../../src/core/pve/volumes.ts';
 import { attempt } from './attempt.ts';
 import { haServiceOf } from './risks.ts';

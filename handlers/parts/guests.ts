@@ -17,7 +17,7 @@ import { Failed } from '../../src/core/failure.ts';
 import type { Period } from '../../src/core/history.ts';
 import { perObject } from '../../src/core/per-object.ts';
 import { scheduleText } from '../../src/core/pve/calendar-event.ts';
-import { guestLabel } from '../../src/core/pve/operations.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { count, mebibytes, percent, size, span, usedOf } from '../../src/core/text/format.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
 import { type Attempt, answerOf, attempt, describe } from './attempt.ts';
@@ -28,8 +28,6 @@ import { GUEST_NOUN, GUEST_WORD } from './guest-words.ts';
 import { outsideOf } from './outside.ts';
 import { haSid } from './risks.ts';
 import { copiesSeenBy } from './seen-copies.ts';
-
-export { attempt, describe, refusedAs } from './attempt.ts';
 
 /** This file answers `list` and `show` for containers and VMs, which differ in little. */
 

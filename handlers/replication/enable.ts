@@ -1,7 +1,7 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { scheduleText } from '../../src/core/pve/calendar-event.ts';
-import { switchReplicationStep } from '../../src/core/pve/operations.ts';
+import { switchReplicationStep } from '../../src/core/pve/replication-steps.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
 import { job } from '../parts/options.ts';
 import { replicate } from '../parts/privileges.ts';

@@ -1,5 +1,5 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
-import { removeReplicationStep } from '../../src/core/pve/operations.ts';
+import { removeReplicationStep } from '../../src/core/pve/replication-steps.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
 import { job } from '../parts/options.ts';
 import { replicate } from '../parts/privileges.ts';

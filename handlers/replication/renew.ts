@@ -1,6 +1,6 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { addReplicationStep, deleteReplicaStep } from '../../src/core/pve/operations.ts';
+import { addReplicationStep, deleteReplicaStep } from '../../src/core/pve/replication-steps.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
 import { job } from '../parts/options.ts';
 import { replicate } from '../parts/privileges.ts';

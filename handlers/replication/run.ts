@@ -1,6 +1,6 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { runReplicationStep } from '../../src/core/pve/operations.ts';
+import { runReplicationStep } from '../../src/core/pve/replication-steps.ts';
 import { count, span } from '../../src/core/text/format.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';

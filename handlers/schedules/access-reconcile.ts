@@ -5,7 +5,7 @@ import type { Guest } from '../../src/core/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
 import type { JumpKey } from '../../src/core/nodes.ts';
 import { stamp } from '../../src/core/plan.ts';
-import { guestLabel } from '../../src/core/pve/operations.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { GRANTS, type Grant, grantSchema, QUEUE, readRecords } from '../../src/core/records-kept.ts';
 import type { RequestState } from '../../src/core/request.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';

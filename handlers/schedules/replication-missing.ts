@@ -3,7 +3,7 @@ import { z } from 'zod';
 import type { Offer } from '../../src/core/card.ts';
 import { seenCopies } from '../../src/core/copies.ts';
 import { Failed } from '../../src/core/failure.ts';
-import { guestLabel } from '../../src/core/pve/operations.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/schedule.ts';
 import { missingCopies, missingTitle, type NoCopy, unsureLines } from '../replication/parts/missing.ts';
 import { usualTarget } from '../replication/parts/obstacle.ts';

@@ -1,7 +1,8 @@
 import type { GuestDetail } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { createSnapshotStep, guestLabel } from '../../src/core/pve/operations.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { createSnapshotStep } from '../../src/core/pve/snapshot-steps.ts';
 import { notBackedUp } from '../parts/backups.ts';
 import { guestTarget, previewCard, resultCard, STAYS_AS_IT_IS } from '../parts/cards.ts';
 import { notReserved, reachable } from '../parts/checks.ts';

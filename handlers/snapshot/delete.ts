@@ -1,7 +1,8 @@
 import type { Snapshot } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import type { Risk } from '../../src/core/plan.ts';
-import { deleteSnapshotStep, guestLabel } from '../../src/core/pve/operations.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { deleteSnapshotStep } from '../../src/core/pve/snapshot-steps.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
 import { reachable } from '../parts/checks.ts';
 import { guest, snapshot } from '../parts/options.ts';

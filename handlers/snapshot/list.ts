@@ -2,7 +2,7 @@ import type { Card, Fact, Table } from '../../src/core/card.ts';
 import type { Guest, GuestDetail, Snapshot, Snapshots } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { bindMounts } from '../../src/core/pve/bind-mounts.ts';
-import { guestLabel } from '../../src/core/pve/operations.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { count, dateTime, size, span } from '../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
 import { answerOf, attempt } from '../parts/attempt.ts';

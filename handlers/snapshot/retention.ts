@@ -3,7 +3,8 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import type { SnapshotClass } from '../../src/core/defaults.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { Guard, Plan, PlannedStep, Target } from '../../src/core/plan.ts';
-import { createSnapshotStep, deleteSnapshotStep, guestLabel } from '../../src/core/pve/operations.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { createSnapshotStep, deleteSnapshotStep } from '../../src/core/pve/snapshot-steps.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { count } from '../../src/core/text/format.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';

@@ -3,7 +3,9 @@ import type { Guest, GuestDetail, HaService, Snapshot, Snapshots } from '../../s
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { Guard, Plan, PlannedStep, Risk } from '../../src/core/plan.ts';
-import { deleteSnapshotStep, guestLabel, rollbackStep, startStep } from '../../src/core/pve/operations.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { startStep } from '../../src/core/pve/guest-power-steps.ts';
+import { deleteSnapshotStep, rollbackStep } from '../../src/core/pve/snapshot-steps.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { count, span } from '../../src/core/text/format.ts';
 import { toSeconds } from '../../src/core/time-units.ts';

@@ -1,7 +1,7 @@
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { type Risk, stampTime } from '../../src/core/plan.ts';
-import { guestLabel } from '../../src/core/pve/operations.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { Grant } from '../../src/core/records-kept.ts';
 import { span } from '../../src/core/text/format.ts';
 import { said } from '../../src/core/text/said.ts';

@@ -3,7 +3,7 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import type { KeysSeen } from '../../src/core/github.ts';
 import { type Guard, isKeepRecord, type Json, type Plan, type PlannedStep, type Risk } from '../../src/core/plan.ts';
-import { guestLabel } from '../../src/core/pve/operations.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { Grant } from '../../src/core/records-kept.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
 import { ct, oneOf, optional, person } from '../parts/options.ts';

@@ -2,7 +2,7 @@ import type { Card } from '../../src/core/card.ts';
 import type { Guest, GuestDetail } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import type { CtUser } from '../../src/core/nodes.ts';
-import { guestLabel } from '../../src/core/pve/operations.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { GRANTS, grantSchema, QUEUE, readRecords } from '../../src/core/records-kept.ts';
 import { count } from '../../src/core/text/format.ts';
 import { bareIp } from '../parts/address.ts';

@@ -3,7 +3,7 @@ import type { ChangedGuest } from '../core/changes/change.ts';
 import type { ChangeCommand } from '../core/command.ts';
 import { canonical } from '../core/json.ts';
 import type { Plan } from '../core/plan.ts';
-import { guestLabel } from '../core/pve/operations.ts';
+import { guestLabel } from '../core/pve/guest-label.ts';
 import { wordsOf } from '../core/text/said.ts';
 import { guestChanges } from './guest-changes.ts';
 

@@ -37,7 +37,7 @@ import type { Person } from '../core/person.ts';
 import type { OffNode, Plan } from '../core/plan.ts';
 import { PLATFORMS } from '../core/platforms.ts';
 import type { Circumstances, HeldBack, Judge, Need, Resource, Verdict } from '../core/policy.ts';
-import { guestLabel } from '../core/pve/operations.ts';
+import { guestLabel } from '../core/pve/guest-label.ts';
 import { type RequestRecord, reasonOf, type Vote } from '../core/request.ts';
 import type { Store } from '../core/store.ts';
 import type { SystemReport } from '../core/systems.ts';

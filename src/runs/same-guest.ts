@@ -5,7 +5,7 @@ import { Failed } from '../core/failure.ts';
 import type { GuestLookout, GuestNow } from '../core/guest-now.ts';
 import { fillHoles, isKeepRecord, MARKER, type PlannedStep } from '../core/plan.ts';
 import { hasMarker } from '../core/pve/guest-config.ts';
-import { guestLabel } from '../core/pve/operations.ts';
+import { guestLabel } from '../core/pve/guest-label.ts';
 import type { RequestRecord } from '../core/request.ts';
 import { fewAtOnce } from '../core/slices.ts';
 import { toMs } from '../core/time-units.ts';

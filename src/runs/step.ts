@@ -7,8 +7,6 @@ import { throwIfInterrupted, unlessInterrupted } from './interrupted.ts';
 import { describeTaskFailure, JournaledStep, STATE_PROBES, type StepTools, type StepWork } from './journaled-step.ts';
 import { LostAnswer, type NormalCourse } from './lost-answer.ts';
 
-export { Interrupted } from './interrupted.ts';
-
 /**
  * This is the one place that sends a call which changes a cluster. Order on disk: intent, effect, result. A call whose
  * answer is lost is in doubt exactly as after a crash, and lost-answer.ts takes over.

@@ -2,7 +2,7 @@ import { CLUSTER_OPTION } from '../commands/registry.ts';
 import { typedAgain } from '../commands/typed-again.ts';
 import type { GuestDetail } from '../core/cluster.ts';
 import { Failed } from '../core/failure.ts';
-import { guestLabel } from '../core/pve/operations.ts';
+import { guestLabel } from '../core/pve/guest-label.ts';
 import { Made } from './made.ts';
 import type { SelftestParts } from './parts.ts';
 import type { Leftover, Order, Progress } from './progress.ts';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { effectText, inParts } from '../../handlers/approval/parts/effects.ts';
-import { createCtStep } from '../../src/core/pve/operations.ts';
+import { createCtStep } from '../../src/core/pve/create-destroy-steps.ts';
 
 /** What `approval show` says a step will do: everything, one argument a line. */
 

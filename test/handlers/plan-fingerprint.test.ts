@@ -11,8 +11,10 @@ import {
   type NodeCall,
   type Plan,
 } from '../../src/core/plan.ts';
+import { createCtStep } from '../../src/core/pve/create-destroy-steps.ts';
+import { startStep } from '../../src/core/pve/guest-power-steps.ts';
 import { nodeStep, recordStep } from '../../src/core/pve/node-operations.ts';
-import { addReplicationStep, createCtStep, startStep } from '../../src/core/pve/operations.ts';
+import { addReplicationStep } from '../../src/core/pve/replication-steps.ts';
 
 /** What people approve is hashed, what only informs them is not. */
 

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { RequestRecord } from '../../src/core/request.ts';
-import { Interrupted } from '../../src/runs/step.ts';
+import { Interrupted } from '../../src/runs/interrupted.ts';
 import { type Name, OPS, openWorld, PEOPLE, type World } from '../fakes/bot-world.ts';
 import type { SlackMessage } from '../platforms/slack.ts';
 import { someCommand } from './commands.ts';

@@ -16,7 +16,7 @@ import {
   stampTime,
 } from '../../src/core/plan.ts';
 import { nodeStep, recordStep } from '../../src/core/pve/node-operations.ts';
-import { switchReplicationStep } from '../../src/core/pve/operations.ts';
+import { switchReplicationStep } from '../../src/core/pve/replication-steps.ts';
 import type { KeptRecord } from '../../src/core/records-kept.ts';
 import type { NewAudit } from '../../src/core/store.ts';
 import { approvedWriter } from '../../src/runs/approved-effects.ts';

@@ -7,7 +7,7 @@ import { Failed, failure } from '../../src/core/failure.ts';
 import { makeLog } from '../../src/core/log.ts';
 import { isApiCall, MARKER, type NodeCall, type PlannedStep } from '../../src/core/plan.ts';
 import { nodeStep, nodeUndo, recordStep } from '../../src/core/pve/node-operations.ts';
-import { switchReplicationStep } from '../../src/core/pve/operations.ts';
+import { switchReplicationStep } from '../../src/core/pve/replication-steps.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
 import type { StoredStep } from '../../src/core/store.ts';
 import type { RunnerSide } from '../../src/runs/parts.ts';

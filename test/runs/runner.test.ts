@@ -3,7 +3,7 @@ import { openStore, type SqlStore } from '../../adapters/store/index.ts';
 import type { Cluster, ClusterConnection, ProbeAnswer } from '../../src/core/cluster.ts';
 import { makeLog } from '../../src/core/log.ts';
 import { fingerprint, isApiCall, type Plan } from '../../src/core/plan.ts';
-import { stopStep } from '../../src/core/pve/operations.ts';
+import { stopStep } from '../../src/core/pve/guest-power-steps.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
 import type { RunnerSide } from '../../src/runs/parts.ts';
 import { Runner } from '../../src/runs/runner.ts';

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import type { Cluster, ProbeAnswer } from '../../src/core/cluster.ts';
-import { migrateStep } from '../../src/core/pve/migration.ts';
-import { deleteReplicaStep, startStep } from '../../src/core/pve/operations.ts';
+import { startStep } from '../../src/core/pve/guest-power-steps.ts';
+import { migrateStep } from '../../src/core/pve/migration-step.ts';
+import { deleteReplicaStep } from '../../src/core/pve/replication-steps.ts';
 import type { StepWork } from '../../src/runs/journaled-step.ts';
 import { performStep } from '../../src/runs/step.ts';
 

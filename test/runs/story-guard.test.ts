@@ -3,7 +3,9 @@ import { connectProxmox } from '../../adapters/proxmox/index.ts';
 import { type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { type Call, MARKER, type Plan } from '../../src/core/plan.ts';
-import { addReplicationStep, createCtStep, stopStep } from '../../src/core/pve/operations.ts';
+import { createCtStep } from '../../src/core/pve/create-destroy-steps.ts';
+import { stopStep } from '../../src/core/pve/guest-power-steps.ts';
+import { addReplicationStep } from '../../src/core/pve/replication-steps.ts';
 import { approvedWriter } from '../../src/runs/approved-effects.ts';
 import { hurried } from '../fakes/bot-world.ts';
 

@@ -1,4 +1,4 @@
-import { createCtStep } from '../../src/core/pve/operations.ts';
+import { createCtStep } from '../../src/core/pve/create-destroy-steps.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
 import { type Around, noRecords } from './ask.ts';
 import { fakeNodes } from './fake-nodes.ts';

@@ -5,7 +5,7 @@ import { fail } from '../../../src/core/failure.ts';
 import { isNodeCall, type PlannedStep, type Risk, type Target } from '../../../src/core/plan.ts';
 import { covers } from '../../../src/core/pve/backup-jobs.ts';
 import { scheduleText } from '../../../src/core/pve/calendar-event.ts';
-import { guestLabel } from '../../../src/core/pve/operations.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { keepText } from '../../../src/core/pve/retention.ts';
 import { count } from '../../../src/core/text/format.ts';
 import { guestTarget } from '../../parts/cards.ts';

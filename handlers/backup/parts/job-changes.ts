@@ -2,8 +2,8 @@ import type { BackupJob } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import type { Call, JobMembers, NodeCall, PlannedStep, Probe, UndoCall } from '../../../src/core/plan.ts';
+import { apiPath } from '../../../src/core/pve/api-path.ts';
 import { changedList } from '../../../src/core/pve/backup-jobs.ts';
-import { apiPath } from '../../../src/core/pve/operations.ts';
 import { holds } from '../../parts/token-rights.ts';
 
 /**

@@ -2,7 +2,7 @@ import type { BackupJob, Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { Call, PlannedStep, Probe } from '../../../src/core/plan.ts';
-import { guestLabel } from '../../../src/core/pve/operations.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { holds } from '../../parts/token-rights.ts';
 
 /** A job for a pool takes every guest in that pool, and a guest can be in one pool only. */

@@ -1,8 +1,8 @@
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import type { NodeCall, PlannedStep } from '../../../src/core/plan.ts';
+import type { GuestRef } from '../../../src/core/pve/guest-label.ts';
 import { nodeStep } from '../../../src/core/pve/node-operations.ts';
-import type { GuestRef } from '../../../src/core/pve/operations.ts';
 import { attempt } from '../../parts/attempt.ts';
 import { refusalOf } from '../../parts/restore/on-node.ts';
 

@@ -9,7 +9,7 @@ import {
   type FileVersions,
 } from '../../../src/core/nodes.ts';
 import type { ArchiveSource, BackupSource } from '../../../src/core/plan.ts';
-import { guestLabel } from '../../../src/core/pve/operations.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { count, dateTime, fileSize } from '../../../src/core/text/format.ts';
 import { toMs } from '../../../src/core/time-units.ts';
 import { refusedAs } from '../../parts/attempt.ts';

@@ -2,7 +2,7 @@ import type { Guest, GuestDetail } from '../../../src/core/cluster.ts';
 import { Failed, type Failure, fail } from '../../../src/core/failure.ts';
 import type { FilePath, Sharing } from '../../../src/core/nodes.ts';
 import { type BindMount, insidePath, rawBindMount } from '../../../src/core/pve/bind-mounts.ts';
-import { guestLabel } from '../../../src/core/pve/operations.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { attempt } from '../../parts/attempt.ts';
 import { isProtected, mountOf, shownPath } from '../../parts/paths.ts';
 import type { Reader } from './find-versions.ts';

@@ -2,7 +2,7 @@ import type { Guest } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
 import { Failed, type Failure, fail } from '../../../src/core/failure.ts';
 import type { FilePath, FileVersions, Sharing } from '../../../src/core/nodes.ts';
-import { guestLabel } from '../../../src/core/pve/operations.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { configuredDisks } from '../../../src/core/pve/zfs-volumes.ts';
 import { toMs } from '../../../src/core/time-units.ts';
 import { attempt } from '../../parts/attempt.ts';

@@ -1,7 +1,7 @@
 import type { Backup, Guest } from '../../../src/core/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { FilePath } from '../../../src/core/nodes.ts';
-import { guestLabel } from '../../../src/core/pve/operations.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { shownPath } from '../../parts/paths.ts';
 import { backupName, backupVersion, pbsBackups, reachedFrom } from './backups.ts';
 import { onReplica, type Reader } from './find-versions.ts';

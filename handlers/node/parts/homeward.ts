@@ -2,7 +2,7 @@ import type { Fact } from '../../../src/core/card.ts';
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import type { PlannedStep } from '../../../src/core/plan.ts';
-import { migrateStep } from '../../../src/core/pve/migration.ts';
+import { migrateStep } from '../../../src/core/pve/migration-step.ts';
 import { isOnItsWay } from '../../../src/core/pve/still-there.ts';
 import { keepsConnections } from '../../parts/migration/plan.ts';
 import { asReturned, surroundingsOf } from '../../parts/migration/read.ts';

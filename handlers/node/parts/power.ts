@@ -10,8 +10,9 @@ import {
 } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { Plan, PlannedStep, Risk } from '../../../src/core/plan.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { startStep } from '../../../src/core/pve/guest-power-steps.ts';
 import { nodePowerStep, unnamedDown } from '../../../src/core/pve/node-power.ts';
-import { guestLabel, startStep } from '../../../src/core/pve/operations.ts';
 import { DRAINS } from '../../../src/core/records-kept.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { fewAtOnce } from '../../../src/core/slices.ts';

@@ -2,7 +2,7 @@ import type { Card, Fact } from '../../../src/core/card.ts';
 import type { GuestDetail } from '../../../src/core/cluster.ts';
 import type { Answered } from '../../../src/core/command.ts';
 import type { Plan } from '../../../src/core/plan.ts';
-import { guestLabel } from '../../../src/core/pve/operations.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import type { Sizes } from '../../../src/core/pve/size-operations.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { count, mebibytes, sentence, size } from '../../../src/core/text/format.ts';

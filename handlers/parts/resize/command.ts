@@ -3,7 +3,7 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../../src/cor
 import { fail } from '../../../src/core/failure.ts';
 import type { Settings } from '../../../src/core/guest-settings.ts';
 import type { GuestType, PlannedStep } from '../../../src/core/plan.ts';
-import { guestLabel } from '../../../src/core/pve/operations.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { growDiskStep, sizesStep } from '../../../src/core/pve/size-operations.ts';
 import { guestTarget } from '../cards.ts';
 import { reachable } from '../checks.ts';

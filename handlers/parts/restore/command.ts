@@ -1,7 +1,7 @@
 import { type ChangeCommand, defineCommand, type PlanBody, type PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { GuestType } from '../../../src/core/plan.ts';
-import { guestLabel } from '../../../src/core/pve/operations.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { findOrGone } from '../guests.ts';
 import * as options from '../options.ts';
 import { replicateIfReplicated, restoreCopy } from '../privileges.ts';

@@ -1,6 +1,6 @@
 import type { Guest } from '../../../src/core/cluster.ts';
 import { MARKER } from '../../../src/core/plan.ts';
-import { guestLabel } from '../../../src/core/pve/operations.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 
 /** The notes of a restored copy tell people what it is, and tell later plans whose copy it is. */
 

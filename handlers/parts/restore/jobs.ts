@@ -1,7 +1,7 @@
 import type { BackupJob } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { covers } from '../../../src/core/pve/backup-jobs.ts';
-import type { GuestRef } from '../../../src/core/pve/operations.ts';
+import type { GuestRef } from '../../../src/core/pve/guest-label.ts';
 import { jobsIfSeen } from '../backups.ts';
 
 /**

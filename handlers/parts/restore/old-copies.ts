@@ -3,7 +3,7 @@ import { changesOf } from '../../../src/core/changes/of-step.ts';
 import type { Guest, ReplicationJob, Storage } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import type { Plan, PlannedStep } from '../../../src/core/plan.ts';
-import { switchReplicationStep } from '../../../src/core/pve/operations.ts';
+import { switchReplicationStep } from '../../../src/core/pve/replication-steps.ts';
 import { attempt } from '../attempt.ts';
 import type { InPlaceIntent, OldCopiesIntent } from './intent.ts';
 

@@ -1,8 +1,8 @@
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed } from '../../../src/core/failure.ts';
 import { MARKER, type NodeCall, type PlannedStep } from '../../../src/core/plan.ts';
+import { type GuestRef, guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { nodeStep } from '../../../src/core/pve/node-operations.ts';
-import { type GuestRef, guestLabel } from '../../../src/core/pve/operations.ts';
 
 /** This file plans what the node program does to a copy that does not exist yet. */
 

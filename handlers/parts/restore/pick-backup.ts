@@ -2,7 +2,7 @@ import type { Backup, Guest, Node } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { GuestType } from '../../../src/core/plan.ts';
-import { guestLabel } from '../../../src/core/pve/operations.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { fewAtOnce } from '../../../src/core/slices.ts';
 import { dateTime } from '../../../src/core/text/format.ts';
 import { DAY, MINUTE, toMs, toSeconds } from '../../../src/core/time-units.ts';

@@ -3,7 +3,8 @@ import type { Backup, Guest, GuestDetail, Storage } from '../../../src/core/clus
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { type Guard, MARKER, type PlannedStep, type Risk } from '../../../src/core/plan.ts';
-import { guestLabel, startStep } from '../../../src/core/pve/operations.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { startStep } from '../../../src/core/pve/guest-power-steps.ts';
 import { replaceStep, restoreStep } from '../../../src/core/pve/restore-operations.ts';
 import { diskContent } from '../../../src/core/pve/volumes.ts';
 import { begun } from '../../../src/core/slices.ts';

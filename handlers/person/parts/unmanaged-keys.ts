@@ -2,7 +2,7 @@ import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed } from '../../../src/core/failure.ts';
 import type { CtUser } from '../../../src/core/nodes.ts';
-import { guestLabel } from '../../../src/core/pve/operations.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { GRANTS, grantSchema, readRecords } from '../../../src/core/records-kept.ts';
 import { markerOf, type StrayKeys } from '../../ssh/parts/steps.ts';
 

@@ -1,7 +1,8 @@
 import type { ReplicationJob, Volume } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { addReplicationStep, guestLabel } from '../../../src/core/pve/operations.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { addReplicationStep } from '../../../src/core/pve/replication-steps.ts';
 import { guestTarget } from '../../parts/cards.ts';
 import { reachable } from '../../parts/checks.ts';
 import { freeJobId, replicates, storagesToCopy, targetNode } from '../../parts/replication-targets.ts';

@@ -1,7 +1,7 @@
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { Risk } from '../../../src/core/plan.ts';
-import { guestLabel } from '../../../src/core/pve/operations.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { haServiceOf } from '../../parts/risks.ts';
 import type { KnownJob } from './jobs.ts';
 

@@ -2,7 +2,7 @@ import type { Guest, ReplicationJob, ReplicationState } from '../../../src/core/
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import type { Guard, Plan, PlannedStep, Risk, Target } from '../../../src/core/plan.ts';
-import { guestLabel } from '../../../src/core/pve/operations.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { span } from '../../../src/core/text/format.ts';
 import { toSeconds } from '../../../src/core/time-units.ts';
 

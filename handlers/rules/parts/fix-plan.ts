@@ -4,7 +4,7 @@ import { GUEST_RULES, type GuestRule } from '../../../src/core/defaults.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import type { Target } from '../../../src/core/plan.ts';
 import { scheduleText } from '../../../src/core/pve/calendar-event.ts';
-import { guestLabel } from '../../../src/core/pve/operations.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { begun } from '../../../src/core/slices.ts';
 import { count, mebibytes } from '../../../src/core/text/format.ts';
 import { coverPlan, type JobChoice } from '../../backup/parts/cover-plan.ts';

@@ -1,7 +1,7 @@
 import type { GuestDetail } from '../../../src/core/cluster.ts';
 import { type Settings, settingOf } from '../../../src/core/guest-settings.ts';
 import type { PlannedStep } from '../../../src/core/plan.ts';
-import { guestLabel } from '../../../src/core/pve/operations.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { type Sizes, sizesStep } from '../../../src/core/pve/size-operations.ts';
 import type { Breach } from './breaches.ts';
 

@@ -2,7 +2,7 @@ import type { Guest, Snapshot } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { SCHEDULED, type SnapshotClass } from '../../../src/core/defaults.ts';
 import { pacer } from '../../../src/core/give-way.ts';
-import { guestLabel } from '../../../src/core/pve/operations.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { HOUR, MINUTE, toMs, toSeconds } from '../../../src/core/time-units.ts';
 import { answerOf, attempt } from '../../parts/attempt.ts';
 import { disksAway } from '../../parts/disks.ts';

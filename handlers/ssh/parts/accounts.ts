@@ -3,7 +3,7 @@ import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { CtUser } from '../../../src/core/nodes.ts';
 import type { Guard, Risk } from '../../../src/core/plan.ts';
-import { guestLabel } from '../../../src/core/pve/operations.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import type { Grant } from '../../../src/core/records-kept.ts';
 import { count } from '../../../src/core/text/format.ts';
 import { bareIp } from '../../parts/address.ts';

@@ -1,5 +1,5 @@
 import { type Plan, stampTime } from '../../../src/core/plan.ts';
-import { guestLabel } from '../../../src/core/pve/operations.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import type { Grant } from '../../../src/core/records-kept.ts';
 import { stampText } from '../../parts/time-limits.ts';
 import { type Ending, type Held, onlyQueued } from './revoke-plan.ts';

@@ -11,7 +11,7 @@ import {
   type PlannedStep,
   type Risk,
 } from '../../../src/core/plan.ts';
-import { guestLabel } from '../../../src/core/pve/operations.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { GRANTS, type Grant, grantKey, grantSchema } from '../../../src/core/records-kept.ts';
 import { count, span } from '../../../src/core/text/format.ts';
 import { refusedAs } from '../../parts/attempt.ts';

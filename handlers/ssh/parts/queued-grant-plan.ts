@@ -2,7 +2,7 @@ import type { Guest, GuestDetail } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { type Risk, stampTime } from '../../../src/core/plan.ts';
-import { guestLabel } from '../../../src/core/pve/operations.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { type Grant, grantKey, QUEUE, readRecords } from '../../../src/core/records-kept.ts';
 import { MINUTE, toSeconds } from '../../../src/core/time-units.ts';
 import { guestTarget } from '../../parts/cards.ts';

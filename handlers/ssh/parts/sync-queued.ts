@@ -1,7 +1,7 @@
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import type { CtKey } from '../../../src/core/nodes.ts';
 import type { PlannedStep } from '../../../src/core/plan.ts';
-import { guestLabel } from '../../../src/core/pve/operations.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { grantKey } from '../../../src/core/records-kept.ts';
 import { grantOf } from './grant-plan.ts';
 import { holds, shortType } from './key-changes.ts';

@@ -1,6 +1,6 @@
 import { grantLine } from '../../../adapters/proxmox/missing-privileges.ts';
+import { attempt } from '../../../handlers/parts/attempt.ts';
 import { byRightToUse } from '../../../handlers/parts/fit/network.ts';
-import { attempt } from '../../../handlers/parts/guests.ts';
 import type { ClusterReader, NetworkCard } from '../../core/cluster.ts';
 import type { Finding } from '../../core/finding.ts';
 import { fewAtOnce } from '../../core/slices.ts';

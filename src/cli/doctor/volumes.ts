@@ -2,8 +2,8 @@ import type { ClusterReader } from '../../core/cluster.ts';
 import { Failed } from '../../core/failure.ts';
 import type { Finding } from '../../core/finding.ts';
 import type { NodeReader } from '../../core/nodes.ts';
+import { guestLabel } from '../../core/pve/guest-label.ts';
 import { ambiguityIn, oldListing, UPDATE_PROGRAM } from '../../core/pve/old-listing.ts';
-import { guestLabel } from '../../core/pve/operations.ts';
 import { fewAtOnce } from '../../core/slices.ts';
 
 /** The containers, and replicas of containers, whose volumes the old program of a node would mix up. */

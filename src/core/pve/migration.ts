@@ -1,5 +1,3 @@
-export { type Migration, migrateStep } from './migration-step.ts';
-
 /** What the log of a migration says. It is stored as the result of the step. */
 export interface MigrationResult {
   /** The downtime of the guest, in seconds. */

@@ -1,11 +1,27 @@
 import { describe, expect, test } from 'vitest';
 import { type Read, reads } from '../../../adapters/proxmox/endpoints.ts';
 import { isApiCall, MARKER, type PlannedStep } from '../../../src/core/plan.ts';
-import * as operations from '../../../src/core/pve/operations.ts';
+import * as apiPathModule from '../../../src/core/pve/api-path.ts';
+import * as backupStepModule from '../../../src/core/pve/backup-step.ts';
+import * as createDestroyStepsModule from '../../../src/core/pve/create-destroy-steps.ts';
+import * as guestLabelModule from '../../../src/core/pve/guest-label.ts';
+import * as guestPowerStepsModule from '../../../src/core/pve/guest-power-steps.ts';
+import * as replicationStepsModule from '../../../src/core/pve/replication-steps.ts';
 import * as restoring from '../../../src/core/pve/restore-operations.ts';
 import * as sizes from '../../../src/core/pve/size-operations.ts';
+import * as snapshotStepsModule from '../../../src/core/pve/snapshot-steps.ts';
 import * as templates from '../../../src/core/pve/template-operations.ts';
 import { complaints, type Facts, facts, factsAreHere, type Sent } from '../../fakes/proxmox-api-description.ts';
+
+const operations = {
+  ...apiPathModule,
+  ...backupStepModule,
+  ...createDestroyStepsModule,
+  ...guestLabelModule,
+  ...guestPowerStepsModule,
+  ...replicationStepsModule,
+  ...snapshotStepsModule,
+};
 
 const upid = 'UPID:ovh1:000007F1:0005131F:6B00E5FD:vzcreate:110:bot@pve!chatops:';
 

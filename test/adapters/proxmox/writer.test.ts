@@ -2,9 +2,25 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { TaskMatch } from '../../../adapters/simulator/index.ts';
 import type { ClusterConnection, ProbeAnswer, Trace } from '../../../src/core/cluster.ts';
 import type { Effect, PlannedStep, Probe } from '../../../src/core/plan.ts';
-import * as steps from '../../../src/core/pve/operations.ts';
+import * as apiPathModule from '../../../src/core/pve/api-path.ts';
+import * as backupStepModule from '../../../src/core/pve/backup-step.ts';
+import * as createDestroyStepsModule from '../../../src/core/pve/create-destroy-steps.ts';
+import * as guestLabelModule from '../../../src/core/pve/guest-label.ts';
+import * as guestPowerStepsModule from '../../../src/core/pve/guest-power-steps.ts';
+import * as replicationStepsModule from '../../../src/core/pve/replication-steps.ts';
+import * as snapshotStepsModule from '../../../src/core/pve/snapshot-steps.ts';
 import { failureOf } from '../../fakes/failures.ts';
 import { type Setting, setUp } from '../../fakes/proxmox-client.ts';
+
+const steps = {
+  ...apiPathModule,
+  ...backupStepModule,
+  ...createDestroyStepsModule,
+  ...guestLabelModule,
+  ...guestPowerStepsModule,
+  ...replicationStepsModule,
+  ...snapshotStepsModule,
+};
 
 const run = '01JD3VABCD';
 const params = {

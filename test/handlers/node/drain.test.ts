@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { migrateStep } from '../../../src/core/pve/migration.ts';
+import { migrateStep } from '../../../src/core/pve/migration-step.ts';
 import type { RequestRecord, RunRecord } from '../../../src/core/request.ts';
 import { OPS, openWorld, type World } from '../../fakes/bot-world.ts';
 import { noRecords, planOf, refusalOf } from '../../views/ask.ts';
