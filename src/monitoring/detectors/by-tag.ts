@@ -1,26 +1,29 @@
 import type { DetectorWorld } from '../../core/news.ts';
 import type { GuestCheck, TagSettings } from '../../core/systems.ts';
 
-/** Exceptions for single guests, by their tags in Proxmox. */
+/** A guest's tags in Proxmox can switch checks off for it, or give it other limits. */
 
-type Known = Pick<DetectorWorld, 'guests' | 'limits'>;
+type GuestsAndLimits = Pick<DetectorWorld, 'guests' | 'limits'>;
 
-const tagsOf = (vmid: number, { guests }: Known): readonly string[] =>
-  guests[vmid]?.tags.map((tag) => tag.toLowerCase()) ?? [];
-
-/** The tag that switches this check off for a guest: `ignore-space`, or one that `systems.byTag` gives that meaning. */
-export function ignoringTag(check: GuestCheck, vmid: number, world: Known): string | undefined {
-  const { byTag = {} } = world.limits.systems;
-  return tagsOf(vmid, world).find((tag) => tag === `ignore-${check}` || byTag[tag]?.ignore?.includes(check));
+function lowerCaseTags(vmid: number, { guests }: GuestsAndLimits): readonly string[] {
+  return guests[vmid]?.tags.map((tag) => tag.toLowerCase()) ?? [];
 }
 
-/** What `systems.byTag` sets for a guest. Where several of its tags set it, the one that comes first in the config counts. */
+/** Finds the tag that switches this check off for a guest: `ignore-space`, or one that `systems.byTag` gives that meaning. */
+export function ignoringTag(check: GuestCheck, vmid: number, world: GuestsAndLimits): string | undefined {
+  const { byTag = {} } = world.limits.systems;
+  return lowerCaseTags(vmid, world).find((tag) => tag === `ignore-${check}` || byTag[tag]?.ignore?.includes(check));
+}
+
+/** Returns what `systems.byTag` sets for a guest. Where several of its tags set it, the first in the config counts. */
 export function settingByTag<Name extends keyof TagSettings>(
   name: Name,
   vmid: number,
-  world: Known,
+  world: GuestsAndLimits,
 ): TagSettings[Name] | undefined {
-  const tags = tagsOf(vmid, world);
-  const all = Object.entries(world.limits.systems.byTag ?? {});
-  return all.find(([tag, settings]) => tags.includes(tag) && settings[name] !== undefined)?.[1][name];
+  const tags = lowerCaseTags(vmid, world);
+  for (const [tag, settings] of Object.entries(world.limits.systems.byTag ?? {})) {
+    if (tags.includes(tag) && settings[name] !== undefined) return settings[name];
+  }
+  return undefined;
 }

@@ -1,182 +1,204 @@
 import { z } from 'zod';
-import type { Detector, DetectorWorld, News, Observation, Severity } from '../../core/news.ts';
+import type { Detector, DetectorWorld, Observation, Severity } from '../../core/news.ts';
 import { maybe, num } from '../../core/pve/answers/fields.ts';
-import { DAY } from '../../core/time-units.ts';
+import { DAY, toMs } from '../../core/time-units.ts';
 import { isWebhook, readNotification } from './notification-text.ts';
 import { name, pathOf, rows, text } from './read.ts';
-import { stepped } from './step.ts';
+import { type DetectedNews, type NewsFacts, stepped } from './step.ts';
 
-/** Certificates of the nodes near their end: `/nodes/N/certificates/info`. Those of web sites are in `systems/web`. */
+/**
+ * Detects certificates of nodes that expire soon, from `/nodes/N/certificates/info`, and renewals that failed. The
+ * certificates of web sites are in `systems/web`.
+ */
 
 export interface CertificateMemory {
-  /** By node/file: the end that was told, and how gravely. */
+  /** These are the open alerts by `node/file`, each with the expiry and the severity that were reported. */
   told: Record<string, { notAfter: number; severity: string }>;
-  /** By node: when a renewal last failed. */
+  /** This says for each node when a renewal last failed. */
   failed?: Record<string, number>;
 }
 
-type Untold = Omit<News, 'cluster'>;
+const CERTIFICATES_PATH = /^\/nodes\/([^/]+)\/certificates\/info$/;
+const FileRow = z.object({ filename: name });
+const CertificateRow = FileRow.extend({ notafter: num, subject: maybe(text), fingerprint: maybe(name) });
+type CertificateRow = z.output<typeof CertificateRow>;
 
-const PATH = /^\/nodes\/([^/]+)\/certificates\/info$/;
-const file = z.object({ filename: name });
-const row = file.extend({ notafter: num, subject: maybe(text), fingerprint: maybe(name) });
-type Row = z.output<typeof row>;
+/** Proxmox renews its own certificate by itself, once a day from two weeks before it expires (PVE 9.2, source). */
+const PROXMOX_FILE = 'pve-ssl.pem';
+const PROXMOX_RENEWAL_OVERDUE = 12 * DAY;
+/** This certificate was uploaded, or comes from an ACME account, which renews it in its last 30 days, once a day. */
+const CUSTOM_FILE = 'pveproxy-ssl.pem';
+const ACME_RENEWS_WITHIN = 30 * DAY;
+const FORGET_FAILED_RENEWAL_AFTER = 2 * DAY;
 
-/** Proxmox renews its own certificate by itself, from two weeks before its end on and once a day (PVE 9.2, source). */
-const OWN = 'pve-ssl.pem';
-const NOT_RENEWED = 12 * DAY;
-/** This one is a person's own, or comes from an ACME account. That renews it in its last 30 days, once a day. */
-const CUSTOM = 'pveproxy-ssl.pem';
-const RENEWED_FROM = 30 * DAY;
-const NOT_AGAIN = 2 * DAY;
-
-/** Both are seconds: what is left, and from when on that is told. */
+/** `left` is how long the certificate is still valid, and `limit` how early that is reported. Both are seconds. */
 export function certificateSeverity(left: number, limit: number): Severity {
   if (left <= 0) return 'critical';
   return left <= limit / 4 ? 'error' : 'warning';
 }
 
-/** A date stays true for as long as the incident is open and every daily report names it. */
-export const endDay = (ends: number): string => new Date(ends * 1000).toISOString().slice(0, 10);
+/** Unlike a number of days, a date stays true while the incident is open and every daily report names it. */
+export const endDay = (notAfter: number): string => new Date(toMs(notAfter)).toISOString().slice(0, 10);
 
 export const certificatesDetector: Detector<CertificateMemory> = {
   name: 'certificates',
   blank: { told: {} },
-  wants: (endpoint) => isWebhook(endpoint) || PATH.test(pathOf(endpoint)),
+  wants: (endpoint) => isWebhook(endpoint) || CERTIFICATES_PATH.test(pathOf(endpoint)),
   see: (before, observation, world) =>
     stepped(before, world, (memory) => {
       const { endpoint, status, data, at } = observation;
       if (status !== 200) return [];
-      if (isWebhook(endpoint)) return renewalFailed(memory, observation);
-      const node = PATH.exec(pathOf(endpoint))![1]!;
-      const certificates = rows(row, data);
+      const node = CERTIFICATES_PATH.exec(pathOf(endpoint))?.[1];
+      if (node === undefined) return seeRenewalMail(memory, observation);
+      const certificates = rows(CertificateRow, data);
       return [
-        ...certificates.flatMap((one) => judged(memory, node, one, at, world)),
-        ...removed(memory, node, data, at),
-        ...renewalWorked(memory, node, certificates, at),
+        ...certificates.flatMap((certificate) => checkExpiry(memory, node, certificate, at, world)),
+        ...endUnlisted(memory, node, data, at),
+        ...endFailedRenewalIfRenewed(memory, node, certificates, at),
       ];
     }),
   pass: (before, at, world) =>
-    stepped(before, world, (memory) => [...ofFormerNodes(memory, at, world), ...notFailedAgain(memory, at)]),
+    stepped(before, world, (memory) => [...endOnFormerNodes(memory, at, world), ...endOldFailedRenewals(memory, at)]),
 };
 
-const ending = (key: string, node: string, at: number, text: string): Untold => ({
-  kind: 'certificate-ok',
-  severity: 'info',
-  phase: 'ends',
-  incident: `certificate/${key}`,
-  node,
-  at,
-  text,
-});
+function endNews(key: string, node: string, at: number, message: string): DetectedNews {
+  const incident = `certificate/${key}`;
+  return { kind: 'certificate-ok', severity: 'info', phase: 'ends', incident, node, at, text: message };
+}
 
-function judged({ told }: CertificateMemory, node: string, one: Row, at: number, { limits }: DetectorWorld): Untold[] {
-  const { filename, notafter, subject, fingerprint } = one;
+function checkExpiry(
+  memory: CertificateMemory,
+  node: string,
+  certificate: CertificateRow,
+  at: number,
+  { limits }: DetectorWorld,
+): DetectedNews[] {
+  const { filename, notafter, subject } = certificate;
   const key = `${node}/${filename}`;
-  const known = told[key];
-  const left = notafter - at;
-  const facts = { file: filename, notAfter: notafter, days: Math.floor(left / DAY), ...(subject ? { subject } : {}) };
-  if (left > (filename === OWN ? Math.min(limits.certificate, NOT_RENEWED) : limits.certificate)) {
-    if (!known) return [];
-    delete told[key];
-    // With a shorter `watch.certificate` the same one is no longer near its end.
-    const how = notafter > known.notAfter ? 'was renewed' : `is valid until ${endDay(notafter)}`;
-    return [{ ...ending(key, node, at, `Certificate ${filename} of ${node} ${how}`), facts }];
+  const reported = memory.told[key];
+  const secondsLeft = notafter - at;
+  const facts: NewsFacts = { file: filename, notAfter: notafter, days: Math.floor(secondsLeft / DAY) };
+  if (subject) facts.subject = subject;
+
+  if (secondsLeft > warningPeriod(filename, limits.certificate)) {
+    if (!reported) return [];
+    delete memory.told[key];
+    // With a shorter `watch.certificate`, the same certificate no longer counts as expiring soon.
+    const result = notafter > reported.notAfter ? 'was renewed' : `is valid until ${endDay(notafter)}`;
+    return [{ ...endNews(key, node, at, `Certificate ${filename} of ${node} ${result}`), facts }];
   }
-  const severity = certificateSeverity(left, limits.certificate);
-  if (known?.notAfter === notafter && known.severity === severity) return [];
-  told[key] = { notAfter: notafter, severity };
-  const title = left <= 0 ? 'Certificate EXPIRED' : `Certificate expires on ${endDay(notafter)}`;
+
+  const severity = certificateSeverity(secondsLeft, limits.certificate);
+  if (reported?.notAfter === notafter && reported.severity === severity) return [];
+  memory.told[key] = { notAfter: notafter, severity };
+  const title = secondsLeft <= 0 ? 'Certificate EXPIRED' : `Certificate expires on ${endDay(notafter)}`;
   return [
     {
       kind: 'certificate-expiring',
       severity,
-      phase: known ? 'goes-on' : 'opens',
+      phase: reported ? 'goes-on' : 'opens',
       incident: `certificate/${key}`,
-      // All nodes show the cluster's authority, and often one wildcard or certificates that were made on the same day.
-      cause: `certificate/${filename}/${filename === OWN ? endDay(notafter) : (fingerprint ?? endDay(notafter))}`,
+      cause: sharedCause(certificate),
       node,
       at,
-      text: [`${title}: ${filename} of ${node}`, ...nextStep(filename, node)].join('\n'),
+      text: [`${title}: ${filename} of ${node}`, ...nextLines(filename, node)].join('\n'),
       facts,
     },
   ];
 }
 
-function nextStep(filename: string, node: string): string[] {
-  if (filename === OWN) return [`Next: run on ${node}: pvecm updatecerts --force`];
-  if (filename === CUSTOM) return [`Next: renew it in Proxmox, ${node} → System → Certificates.`];
+function warningPeriod(filename: string, configured: number): number {
+  if (filename === PROXMOX_FILE) return Math.min(configured, PROXMOX_RENEWAL_OVERDUE);
+  return configured;
+}
+
+/** All nodes show the cluster's authority, and often one wildcard, or certificates that were made on the same day. */
+function sharedCause({ filename, fingerprint, notafter }: CertificateRow): string {
+  if (filename === PROXMOX_FILE || fingerprint === undefined) return `certificate/${filename}/${endDay(notafter)}`;
+  return `certificate/${filename}/${fingerprint}`;
+}
+
+function nextLines(filename: string, node: string): string[] {
+  if (filename === PROXMOX_FILE) return [`Next: run on ${node}: pvecm updatecerts --force`];
+  if (filename === CUSTOM_FILE) return [`Next: renew it in Proxmox, ${node} → System → Certificates.`];
   return [];
 }
 
-/** Proxmox also leaves out a file that it cannot read, so one that is missing is not known to be well. */
-function removed({ told }: CertificateMemory, node: string, data: unknown, at: number): Untold[] {
-  const listed = new Set(rows(file, data).map(({ filename }) => `${node}/${filename}`));
+/** Proxmox also leaves out a file that it cannot read, so a missing certificate is not known to be OK. */
+function endUnlisted(memory: CertificateMemory, node: string, data: unknown, at: number): DetectedNews[] {
+  const listed = new Set(rows(FileRow, data).map(({ filename }) => `${node}/${filename}`));
   if (listed.size === 0) return [];
-  return Object.keys(told)
-    .filter((key) => key.startsWith(`${node}/`) && !listed.has(key))
-    .map((key) => {
-      delete told[key];
-      return { ...ending(key, node, at, `${node} no longer lists ${key.slice(node.length + 1)}`), unseen: true };
-    });
+  const news: DetectedNews[] = [];
+  for (const key of Object.keys(memory.told)) {
+    if (!key.startsWith(`${node}/`) || listed.has(key)) continue;
+    delete memory.told[key];
+    const filename = key.slice(node.length + 1);
+    news.push({ ...endNews(key, node, at, `${node} no longer lists ${filename}`), unseen: true });
+  }
+  return news;
 }
 
-function ofFormerNodes({ told }: CertificateMemory, at: number, world: DetectorWorld): Untold[] {
-  return Object.keys(told).flatMap((key): Untold[] => {
+function endOnFormerNodes(memory: CertificateMemory, at: number, world: DetectorWorld): DetectedNews[] {
+  const news: DetectedNews[] = [];
+  for (const key of Object.keys(memory.told)) {
     const [node = '', filename = ''] = key.split('/');
-    if (world.nodes[node] || Object.keys(world.nodes).length === 0) return [];
-    delete told[key];
-    return [{ ...ending(key, node, at, `${filename} of ${node}, which has left the cluster`), unseen: true }];
-  });
+    if (world.nodes[node] || Object.keys(world.nodes).length === 0) continue;
+    delete memory.told[key];
+    news.push({ ...endNews(key, node, at, `${filename} of ${node}, which has left the cluster`), unseen: true });
+  }
+  return news;
 }
 
-/** Proxmox writes of renewals only when one fails, and calls that `info` (PVE 9.2, PBS 3.2). */
-function renewalFailed(memory: CertificateMemory, { data, at }: Observation): Untold[] {
+/** Proxmox sends a mail about a renewal only when it fails, and gives that the severity `info` (PVE 9.2, PBS 3.2). */
+function seeRenewalMail(memory: CertificateMemory, { data, at }: Observation): DetectedNews[] {
   const notification = readNotification(data);
   if (notification?.type !== 'acme') return [];
   const { hostname, message, timestamp = at } = notification;
   const node = hostname ?? 'a node';
-  const isKnown = memory.failed?.[node] !== undefined;
+  const hasFailedBefore = memory.failed?.[node] !== undefined;
   memory.failed = { ...memory.failed, [node]: timestamp };
-  const lines = message.split('\n').filter((line) => /\S/.test(line));
-  const why = lines.findLast((line) => /error|fail|invalid|timeout|refused/i.test(line)) ?? lines.at(-1);
-  const text = [
-    `Certificate renewal FAILED on ${node}`,
-    ...(why ? [why.trim().slice(0, 300)] : []),
-    `Next: try it by hand in Proxmox, ${node} → Certificates, before it expires.`,
-  ].join('\n');
+
+  const mailLines = message.split('\n').filter((line) => /\S/.test(line));
+  const reason = mailLines.findLast((line) => /error|fail|invalid|timeout|refused/i.test(line)) ?? mailLines.at(-1);
+  const lines = [`Certificate renewal FAILED on ${node}`];
+  if (reason) lines.push(reason.trim().slice(0, 300));
+  lines.push(`Next: try it by hand in Proxmox, ${node} → Certificates, before it expires.`);
   return [
     {
       kind: 'certificate-expiring',
       severity: 'warning',
-      phase: isKnown ? 'goes-on' : 'opens',
+      phase: hasFailedBefore ? 'goes-on' : 'opens',
       incident: `certificate/${node}/acme`,
       node,
       at: timestamp,
-      text,
+      text: lines.join('\n'),
       facts: { message: message.slice(0, 4000) },
     },
   ];
 }
 
-/** One that was due for renewal had at most 30 days left, so one with more is a new one. */
-function renewalWorked({ failed }: CertificateMemory, node: string, all: readonly Row[], at: number): Untold[] {
-  const failedAt = failed?.[node];
-  const custom = all.find(({ filename }) => filename === CUSTOM);
-  if (!failed || failedAt === undefined || !custom || custom.notafter - failedAt <= RENEWED_FROM) return [];
+/** A certificate that was due for renewal had at most 30 days left, so one with more is a new one. */
+function endFailedRenewalIfRenewed(
+  { failed = {} }: CertificateMemory,
+  node: string,
+  certificates: readonly CertificateRow[],
+  at: number,
+): DetectedNews[] {
+  const failedAt = failed[node];
+  const custom = certificates.find(({ filename }) => filename === CUSTOM_FILE);
+  if (failedAt === undefined || !custom || custom.notafter - failedAt <= ACME_RENEWS_WITHIN) return [];
   delete failed[node];
-  return [ending(`${node}/acme`, node, at, `Certificate of ${node} is renewed, until ${endDay(custom.notafter)}`)];
+  return [endNews(`${node}/acme`, node, at, `Certificate of ${node} is renewed, until ${endDay(custom.notafter)}`)];
 }
 
-/** No further mail proves nothing: the renewal may be switched off, or its mail lost. */
-function notFailedAgain({ failed = {} }: CertificateMemory, at: number): Untold[] {
-  return Object.entries(failed)
-    .filter(([, last]) => at - last >= NOT_AGAIN)
-    .map(([node]) => {
-      delete failed[node];
-      return {
-        ...ending(`${node}/acme`, node, at, `failed certificate renewals on ${node}, for 2 days`),
-        unseen: true,
-      };
-    });
+/** That no further mail came proves nothing: the renewal may be switched off, or its mail lost. */
+function endOldFailedRenewals({ failed = {} }: CertificateMemory, at: number): DetectedNews[] {
+  const news: DetectedNews[] = [];
+  for (const [node, failedAt] of Object.entries(failed)) {
+    if (at - failedAt < FORGET_FAILED_RENEWAL_AFTER) continue;
+    delete failed[node];
+    const message = `failed certificate renewals on ${node}, for 2 days`;
+    news.push({ ...endNews(`${node}/acme`, node, at, message), unseen: true });
+  }
+  return news;
 }

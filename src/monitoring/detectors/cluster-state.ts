@@ -1,18 +1,23 @@
 import type { Stepwise } from '../../core/give-way.ts';
 import type { DetectorWorld, Observation } from '../../core/news.ts';
+import { MINUTE } from '../../core/time-units.ts';
 import { pathOf } from './read.ts';
 import { type JobRow, readJobRows } from './replication/job.ts';
 import { type GuestRow, guestRows, nodeRows, storageRows } from './resources.ts';
 
-/** What every watcher may know: guests by name, and when each replica was last good. Both outlive the node. */
+/**
+ * Keeps what every detector may know of the cluster, such as the names of guests and the last successful run of each
+ * replication job. Both are still known when their node is gone.
+ */
 
 export type Guests = DetectorWorld['guests'];
 export type Syncs = DetectorWorld['syncs'];
 
 export interface WorldMemory {
   readonly guests: Record<number, Guests[number]>;
-  /** By vmid: answers in a row without it; a node whose pvestatd restarts answers with an empty list once. */
+  /** This counts the answers in a row that lacked a vmid. A node whose pvestatd restarts gives an empty list once. */
   missed: Readonly<Record<number, number>>;
+  /** This is the RAM of each node. */
   memory: DetectorWorld['memory'];
   storages: DetectorWorld['storages'];
   readonly syncs: Record<string, Syncs[string]>;
@@ -20,76 +25,83 @@ export interface WorldMemory {
 
 export const blankWorld = (): WorldMemory => ({ guests: {}, missed: {}, memory: {}, storages: {}, syncs: {} });
 
-/** Takes in one trusted answer. */
+/** Takes in one answer, which must come from a node with quorum. */
 export function* seeWorld(world: WorldMemory, { endpoint, status, data, at }: Observation): Stepwise<void> {
   if (status !== 200 || !Array.isArray(data) || data.length === 0) return;
   const path = pathOf(endpoint);
-  if (/^\/nodes\/[^/]+\/replication$/.test(path)) seeSyncs(world, data, at);
+  if (/^\/nodes\/[^/]+\/replication$/.test(path)) updateSyncs(world, data, at);
   if (path !== '/cluster/resources') return;
   const guests = yield* guestRows.inSteps(data);
   yield;
-  seeGuests(world, guests);
+  updateGuests(world, guests);
   yield;
-  const nodes = nodeRows(data).filter(({ mem, maxmem }) => mem !== undefined && maxmem !== undefined);
-  if (nodes.length > 0)
-    world.memory = Object.fromEntries(nodes.map(({ node, mem, maxmem }) => [node, { used: mem!, total: maxmem! }]));
+  updateNodeRam(world, data);
   const storages = yield* storageRows.inSteps(data);
-  if (storages.length > 0)
+  if (storages.length > 0) {
     world.storages = Object.fromEntries(storages.map(({ storage, shared }) => [storage, { shared }]));
+  }
 }
 
-function seeGuests(world: WorldMemory, told: readonly GuestRow[]): void {
+function updateNodeRam(world: WorldMemory, data: unknown): void {
+  const ramByNode = new Map<string, { used: number; total: number }>();
+  for (const { node, mem, maxmem } of nodeRows(data)) {
+    if (mem !== undefined && maxmem !== undefined) ramByNode.set(node, { used: mem, total: maxmem });
+  }
+  if (ramByNode.size > 0) world.memory = Object.fromEntries(ramByNode);
+}
+
+function updateGuests(world: WorldMemory, listed: readonly GuestRow[]): void {
   const { guests } = world;
-  const there = new Set<number>();
-  for (const row of told) {
-    const known = guests[row.vmid];
-    there.add(row.vmid);
-    if (!known || !isAsBefore(known, row)) guests[row.vmid] = guestOf(row, row.name ?? known?.name);
+  const listedVmids = new Set<number>();
+  for (const row of listed) {
+    const previous = guests[row.vmid];
+    listedVmids.add(row.vmid);
+    if (!previous || !isGuestUnchanged(previous, row)) guests[row.vmid] = guestFromRow(row, row.name ?? previous?.name);
   }
   const missed: Record<number, number> = {};
   for (const { vmid } of Object.values(guests)) {
-    if (there.has(vmid)) continue;
+    if (listedVmids.has(vmid)) continue;
     if (world.missed[vmid]) delete guests[vmid];
     else missed[vmid] = 1;
   }
   world.missed = missed;
 }
 
-const isAsBefore = (known: Guests[number], row: GuestRow): boolean =>
-  known.status === row.status &&
-  known.node === row.node &&
-  known.type === row.type &&
-  known.name === row.name &&
-  known.lock === row.lock &&
-  known.pool === row.pool &&
-  known.hastate === row.hastate &&
-  known.tags.join(';') === (row.tags ?? '');
+const isGuestUnchanged = (previous: Guests[number], row: GuestRow): boolean =>
+  previous.status === row.status &&
+  previous.node === row.node &&
+  previous.type === row.type &&
+  previous.name === row.name &&
+  previous.lock === row.lock &&
+  previous.pool === row.pool &&
+  previous.hastate === row.hastate &&
+  previous.tags.join(';') === (row.tags ?? '');
 
-const guestOf = (row: GuestRow, called: string | undefined): Guests[number] => ({
+const guestFromRow = (row: GuestRow, name: string | undefined): Guests[number] => ({
   vmid: row.vmid,
   type: row.type,
   node: row.node,
   status: row.status || 'unknown',
-  tags: row.tags ? row.tags.split(/[;, ]+/).filter(Boolean) : [],
-  ...(called ? { name: called } : {}),
-  ...(row.lock ? { lock: row.lock } : {}),
-  ...(row.pool ? { pool: row.pool } : {}),
-  ...(row.hastate ? { hastate: row.hastate } : {}),
+  tags: row.tags?.split(/[;, ]+/).filter(Boolean) ?? [],
+  name,
+  lock: row.lock,
+  pool: row.pool,
+  hastate: row.hastate,
 });
 
-/** When it was last seen is written again after this many seconds: hundreds of nodes tell the same each minute. */
-const SEEN_EVERY = 300;
+/** An unchanged sync is written again only this often, since hundreds of nodes report the same each minute. */
+const REWRITE_SYNC_EVERY = 5 * MINUTE;
 
-function isSame(known: Syncs[string] | undefined, row: JobRow, at: number): boolean {
-  if (known === undefined || at - known.at >= SEEN_EVERY || at < known.at) return false;
-  return known.lastSync === row.last_sync && known.target === row.target && known.source === row.source;
+function isSyncUpToDate(stored: Syncs[string] | undefined, row: JobRow, at: number): boolean {
+  if (stored === undefined || at - stored.at >= REWRITE_SYNC_EVERY || at < stored.at) return false;
+  return stored.lastSync === row.last_sync && stored.target === row.target && stored.source === row.source;
 }
 
-/** A reversed job starts again at 0 (PVE 9.2): that is no sync, and wipes out none that is known. */
-function seeSyncs({ syncs }: WorldMemory, data: unknown, at: number): void {
+/** A reversed job starts again with `last_sync` 0 (PVE 9.2). That is no sync, and does not replace the known one. */
+function updateSyncs({ syncs }: WorldMemory, data: unknown, at: number): void {
   for (const row of readJobRows(data)) {
     const { id, guest, source, target, last_sync } = row;
-    if (guest === undefined || last_sync <= 0 || isSame(syncs[id], row, at)) continue;
-    syncs[id] = { guest, target, lastSync: last_sync, at, ...(source ? { source } : {}) };
+    if (guest === undefined || last_sync <= 0 || isSyncUpToDate(syncs[id], row, at)) continue;
+    syncs[id] = { guest, target, lastSync: last_sync, at, source };
   }
 }

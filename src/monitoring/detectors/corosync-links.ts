@@ -1,153 +1,176 @@
 import { z } from 'zod';
-import type { Detector, News, Observation } from '../../core/news.ts';
+import type { Detector, Observation } from '../../core/news.ts';
 import { flag, num } from '../../core/pve/answers/fields.ts';
 import { duration } from '../../core/text/format.ts';
 import { memberRows } from './ha/answers.ts';
 import { entries } from './read.ts';
+import { type DetectedNews, stepped } from './step.ts';
 
 /**
- * Corosync links that are cut while others still hold the cluster together: quorum says nothing of it, and the next cut
- * takes a node away. Only the nodes themselves tell, over SSH.
+ * Detects corosync links that are cut while others still hold the cluster together. Quorum does not show that, and the
+ * next cut takes a node away. Only the nodes themselves know it, and are asked over SSH.
  */
 
-/** One look: what each node that could be asked answered to `quorum.facts`, by node. */
+/** An observation of this endpoint holds, by node, what each reachable node answered to `quorum.facts`. */
 export const QUORUM_FACTS = 'ssh:quorum.facts';
-const STATUS = '/cluster/status';
+const CLUSTER_STATUS = '/cluster/status';
 
-/** Looks in a row before a cut is news: links come back by themselves within seconds. */
-const LOOKS = 2;
-/** Seconds until the second look. */
-const SOON = 30;
+/** A cut is news only after this many polls in a row, since links come back by themselves within seconds. */
+const POLLS_TO_CONFIRM = 2;
+/** The poll that confirms a cut follows after this many seconds. */
+const CONFIRM_AFTER = 30;
 
 interface Cut {
   readonly link: number;
-  /** Both ends, sorted. */
+  /** These are the nodes at its two ends, sorted. */
   readonly between: readonly [string, string];
   readonly since: number;
+  /** This counts the polls in a row that showed it. */
   readonly looks: number;
 }
 
+interface LinkAlert {
+  readonly startedAt: number;
+  /** These are the words that say where it is cut, such as `at ovh2`. */
+  readonly where: string;
+  /** The link or a node of a cut was removed, so the cut was never repaired. */
+  readonly gone?: true;
+}
+
 export interface LinksMemory {
-  /** Corosync's node ids. */
+  /** These are the names of the nodes, by corosync's node id. */
   names: Record<string, string>;
-  /** By `1 ovh1 ovh2`. */
+  /** A key names the link and both nodes: `1 ovh1 ovh2`. */
   cuts: Record<string, Cut>;
-  /** By link: what was told, and since when. `gone`: the link or a node of a cut was removed, and so never mended. */
-  told: Record<string, { readonly startedAt: number; readonly where: string; readonly gone?: true }>;
+  /** These are the open alerts, by link. */
+  told: Record<string, LinkAlert>;
 }
 
-export const linksDetector: Detector<LinksMemory> = {
-  name: 'links',
-  blank: { names: {}, cuts: {}, told: {} },
-  wants: (endpoint) => endpoint === QUORUM_FACTS || endpoint === STATUS,
-  see(before, observation, { cluster }) {
-    if (observation.status !== 200) return { memory: before, news: [] };
-    if (observation.endpoint === STATUS) return { memory: membersAfter(before, observation), news: [] };
-    const kept = linksAfter(before, observation);
-    const memory = { ...kept, cuts: cutsAfter(kept, observation), told: { ...kept.told } };
-    return { memory, news: judged(memory, observation).map((news) => ({ ...news, cluster })) };
-  },
-};
-
-/** A node that left the cluster takes its cuts along. */
-function membersAfter(memory: LinksMemory, { data }: Observation): LinksMemory {
-  const told = memberRows(data).filter(({ nodeid }) => nodeid !== undefined);
-  const names = Object.fromEntries(told.map((row) => [String(row.nodeid), row.name]));
-  if (told.length === 0 || JSON.stringify(names) === JSON.stringify(memory.names)) return memory;
-  const there = new Set(Object.values(names));
-  return { ...without(memory, ({ between }) => !between.every((node) => there.has(node))), names };
-}
-
-/** A link that was taken out of the config is in no node's list. */
-function linksAfter(memory: LinksMemory, { data }: Observation): LinksMemory {
-  const listed = new Set(entries(reader, data).flatMap(([, { links }]) => links.map(({ link }) => link)));
-  return listed.size === 0 ? memory : without(memory, ({ link }) => !listed.has(link));
-}
-
-function without(memory: LinksMemory, isGone: (cut: Cut) => boolean): LinksMemory {
-  const { gone = [], kept = [] } = Object.groupBy(Object.entries(memory.cuts), ([, cut]) =>
-    isGone(cut) ? 'gone' : 'kept',
-  );
-  const told = { ...memory.told };
-  for (const [, { link }] of gone) if (told[link]) told[link] = { ...told[link], gone: true };
-  return { ...memory, cuts: Object.fromEntries(kept), told };
-}
-
-const reader = z.object({
+const QuorateNodeLinks = z.object({
   quorate: z.literal(true),
   links: z.array(z.object({ link: num, peers: z.array(z.object({ nodeid: num, connected: flag })) })),
 });
 
-/** Who is reached over no link at all is dead or cut off, which others tell; his links stay as they were. */
-function cutsAfter({ cuts, names }: LinksMemory, { data, at }: Observation): LinksMemory['cuts'] {
-  const seen = new Map<string, Pick<Cut, 'link' | 'between'> & { readonly connected: boolean }>();
-  for (const [from, { links }] of entries(reader, data)) {
-    const reached = new Set(links.flatMap(({ peers }) => peers.flatMap((one) => (one.connected ? [one.nodeid] : []))));
-    for (const { link, peers } of links)
+export const linksDetector: Detector<LinksMemory> = {
+  name: 'links',
+  blank: { names: {}, cuts: {}, told: {} },
+  wants: (endpoint) => endpoint === QUORUM_FACTS || endpoint === CLUSTER_STATUS,
+  see(before, observation, world) {
+    if (observation.status !== 200) return { memory: before, news: [] };
+    if (observation.endpoint === CLUSTER_STATUS) return { memory: withMembers(before, observation), news: [] };
+    const pruned = withoutRemovedLinks(before, observation);
+    const updated = { ...pruned, cuts: updatedCuts(pruned, observation), told: { ...pruned.told } };
+    return stepped(updated, world, (memory) => updateAlerts(memory, observation.at));
+  },
+};
+
+/** A node that left the cluster takes its cuts along. */
+function withMembers(memory: LinksMemory, { data }: Observation): LinksMemory {
+  const members = memberRows(data).filter(({ nodeid }) => nodeid !== undefined);
+  const names = Object.fromEntries(members.map((row) => [String(row.nodeid), row.name]));
+  if (members.length === 0 || JSON.stringify(names) === JSON.stringify(memory.names)) return memory;
+  const memberNames = new Set(Object.values(names));
+  return { ...withoutCuts(memory, ({ between }) => !between.every((node) => memberNames.has(node))), names };
+}
+
+/** A link that was taken out of the config is in no node's list. */
+function withoutRemovedLinks(memory: LinksMemory, { data }: Observation): LinksMemory {
+  const listed = new Set(entries(QuorateNodeLinks, data).flatMap(([, { links }]) => links.map(({ link }) => link)));
+  if (listed.size === 0) return memory;
+  return withoutCuts(memory, ({ link }) => !listed.has(link));
+}
+
+function withoutCuts(memory: LinksMemory, isRemoved: (cut: Cut) => boolean): LinksMemory {
+  const cuts = { ...memory.cuts };
+  const alerts = { ...memory.told };
+  for (const [key, cut] of Object.entries(memory.cuts)) {
+    if (!isRemoved(cut)) continue;
+    delete cuts[key];
+    const alert = alerts[cut.link];
+    if (alert) alerts[cut.link] = { ...alert, gone: true };
+  }
+  return { ...memory, cuts, told: alerts };
+}
+
+type Connection = Pick<Cut, 'link' | 'between'> & { readonly connected: boolean };
+
+/** A peer that is reached over no link at all is left out: it is off or cut off, which other detectors report. */
+function readConnections(data: unknown, names: LinksMemory['names']): Map<string, Connection> {
+  const connections = new Map<string, Connection>();
+  for (const [from, { links }] of entries(QuorateNodeLinks, data)) {
+    const connectedPeers = links.flatMap(({ peers }) => peers).filter(({ connected }) => connected);
+    const reachedIds = new Set(connectedPeers.map(({ nodeid }) => nodeid));
+    for (const { link, peers } of links) {
       for (const { nodeid, connected } of peers) {
         const to = names[nodeid];
-        if (to === undefined || !reached.has(nodeid)) continue;
+        if (to === undefined || !reachedIds.has(nodeid)) continue;
         const between: Cut['between'] = from < to ? [from, to] : [to, from];
         const key = [link, ...between].join(' ');
-        // It works only if both ends say so.
-        seen.set(key, { link, between, connected: connected && (seen.get(key)?.connected ?? true) });
+        // A connection works only if both ends say so.
+        const worksForOtherEnd = connections.get(key)?.connected ?? true;
+        connections.set(key, { link, between, connected: connected && worksForOtherEnd });
       }
+    }
   }
-  const next = { ...cuts };
-  for (const [key, { link, between, connected }] of seen) {
-    const known = next[key];
-    if (connected) delete next[key];
-    else next[key] = { link, between, since: Math.min(known?.since ?? at, at), looks: (known?.looks ?? 0) + 1 };
+  return connections;
+}
+
+function updatedCuts(memory: LinksMemory, { data, at }: Observation): LinksMemory['cuts'] {
+  const cuts = { ...memory.cuts };
+  for (const [key, { link, between, connected }] of readConnections(data, memory.names)) {
+    const previous = cuts[key];
+    if (connected) delete cuts[key];
+    else cuts[key] = { link, between, since: Math.min(previous?.since ?? at, at), looks: (previous?.looks ?? 0) + 1 };
   }
-  return next;
+  return cuts;
 }
 
-type Untold = Omit<News, 'cluster'>;
-
-function judged(memory: LinksMemory, { at }: Observation): Untold[] {
-  const cuts = Object.values(memory.cuts);
-  const links = new Set([...cuts.map(({ link }) => String(link)), ...Object.keys(memory.told)]);
-  return [...links].sort().flatMap((link) => {
-    const mine = cuts.filter((cut) => String(cut.link) === link);
-    if (mine.length === 0) return whole(memory, link, at);
-    const sure = mine.filter(({ looks }) => looks >= LOOKS);
-    return sure.length === 0 ? [] : down(memory, link, sure, at);
-  });
+function updateAlerts(memory: LinksMemory, at: number): DetectedNews[] {
+  const allCuts = Object.values(memory.cuts);
+  const links = new Set([...allCuts.map(({ link }) => String(link)), ...Object.keys(memory.told)]);
+  const news: DetectedNews[] = [];
+  for (const link of [...links].sort()) {
+    const cuts = allCuts.filter((cut) => String(cut.link) === link);
+    const confirmedCuts = cuts.filter(({ looks }) => looks >= POLLS_TO_CONFIRM);
+    const alert = memory.told[link];
+    if (confirmedCuts.length > 0) {
+      news.push(...reportLinkDown(memory, link, confirmedCuts, at));
+    } else if (alert && cuts.length === 0) {
+      delete memory.told[link];
+      news.push(linkUpNews(link, alert, at));
+    }
+  }
+  return news;
 }
 
-function whole(memory: LinksMemory, link: string, at: number): Untold[] {
-  const { startedAt, where, gone } = memory.told[link]!;
-  delete memory.told[link];
-  return [
-    {
-      kind: 'link-up',
-      severity: 'info',
-      incident: `link/${link}`,
-      phase: 'ends',
-      at,
-      startedAt,
-      endedAt: at,
-      ...(gone && { unseen: gone }),
-      text: gone
-        ? `Corosync link ${link} ${where}: the link or a node was removed`
-        : `Corosync link ${link} works again, after ${duration(at - startedAt)}`,
-    },
-  ];
+function linkUpNews(link: string, { startedAt, where, gone }: LinkAlert, at: number): DetectedNews {
+  const end = {
+    kind: 'link-up',
+    severity: 'info',
+    incident: `link/${link}`,
+    phase: 'ends',
+    at,
+    startedAt,
+    endedAt: at,
+  } as const;
+  if (gone) return { ...end, unseen: true, text: `Corosync link ${link} ${where}: the link or a node was removed` };
+  return { ...end, text: `Corosync link ${link} works again, after ${duration(at - startedAt)}` };
 }
 
-function down(memory: LinksMemory, link: string, sure: readonly Cut[], at: number): Untold[] {
-  const { where, nodes } = placeOf(sure, Object.values(memory.names));
-  const told = memory.told[link];
-  if (told?.where === where) return [];
-  const startedAt = told?.startedAt ?? Math.min(...sure.map(({ since }) => since));
-  memory.told[link] = { ...told, startedAt, where };
+function reportLinkDown(memory: LinksMemory, link: string, cuts: readonly Cut[], at: number): DetectedNews[] {
+  const { where, nodes } = locateCuts(cuts, Object.values(memory.names));
+  const alert = memory.told[link];
+  if (alert?.where === where) return [];
+  const startedAt = alert?.startedAt ?? Math.min(...cuts.map(({ since }) => since));
+  memory.told[link] = { ...alert, startedAt, where };
+  const concerned = nodes.length === 1 ? { node: nodes[0] } : { nodes };
   return [
     {
       kind: 'link-down',
       severity: 'warning',
       incident: `link/${link}`,
-      phase: told ? 'goes-on' : 'opens',
-      ...(nodes.length === 1 ? { node: nodes[0]! } : { nodes }),
+      phase: alert ? 'goes-on' : 'opens',
+      ...concerned,
       parts: nodes,
       at,
       startedAt,
@@ -156,22 +179,24 @@ function down(memory: LinksMemory, link: string, sure: readonly Cut[], at: numbe
         'The cluster still works over another link.',
         `Next: repair link ${link} before that one fails too.`,
       ].join('\n'),
-      facts: { link: Number(link), nodes, between: sure.map(({ between }) => between.join('–')) },
+      facts: { link: Number(link), nodes, between: cuts.map(({ between }) => between.join('–')) },
     },
   ];
 }
 
-/** A cable is cut at the node that reaches nobody over it; a switch, where that is true of everybody. */
-function placeOf(cuts: readonly Cut[], members: readonly string[]) {
-  const at = [...new Set(cuts.flatMap(({ between }) => between))].sort();
-  const alone = at.filter((node) => cuts.filter(({ between }) => between.includes(node)).length === members.length - 1);
-  if (alone.length === members.length && members.length > 2) return { where: 'on every node', nodes: at };
-  if (alone.length > 0 && members.length > 2) return { where: `at ${alone.join(', ')}`, nodes: alone };
-  return { where: `between ${cuts.map(({ between }) => between.join(' and ')).join(', ')}`, nodes: at };
+/** A node that reaches no other over the link has a bad cable. Where that is true of every node, it is the switch. */
+function locateCuts(cuts: readonly Cut[], members: readonly string[]): { where: string; nodes: string[] } {
+  const affected = [...new Set(cuts.flatMap(({ between }) => between))].sort();
+  const cutsAt = (node: string) => cuts.filter(({ between }) => between.includes(node));
+  const isolated = affected.filter((node) => cutsAt(node).length === members.length - 1);
+  if (isolated.length === members.length && members.length > 2) return { where: 'on every node', nodes: affected };
+  if (isolated.length > 0 && members.length > 2) return { where: `at ${isolated.join(', ')}`, nodes: isolated };
+  return { where: `between ${cuts.map(({ between }) => between.join(' and ')).join(', ')}`, nodes: affected };
 }
 
-/** How often the nodes are asked, seconds: sooner while nobody can be sure of a cut. */
-export function linksEvery(parts: Readonly<Record<string, object>>, calm: number): number {
-  const { cuts = {} } = (parts[linksDetector.name] ?? {}) as Partial<LinksMemory>;
-  return Object.values(cuts).some(({ looks }) => looks < LOOKS) ? Math.min(SOON, calm) : calm;
+/** Returns the seconds between two polls of the links, which are fewer while a cut is not confirmed yet. */
+export function linksEvery(memories: Readonly<Record<string, object>>, usualInterval: number): number {
+  const { cuts = {} } = (memories[linksDetector.name] ?? {}) as Partial<LinksMemory>;
+  const hasUnconfirmedCut = Object.values(cuts).some(({ looks }) => looks < POLLS_TO_CONFIRM);
+  return hasUnconfirmedCut ? Math.min(CONFIRM_AFTER, usualInterval) : usualInterval;
 }

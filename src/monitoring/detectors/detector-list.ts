@@ -1,21 +1,21 @@
 import type { Detector } from '../../core/news.ts';
 import { pbsDetector, pbsListsToAsk, pbsLogsToAsk } from './backup-server/index.ts';
 import { coverageDetector } from './backups/coverage.ts';
-import { type BackupsMemory, backupsDetector, backupsToAsk } from './backups/index.ts';
+import { backupsDetector } from './backups/index.ts';
+import { tasksToAsk } from './backups/tasks.ts';
 import { certificatesDetector } from './certificates.ts';
 import { linksDetector } from './corosync-links.ts';
 import { createdDetector } from './create-warnings.ts';
+import { failoverConfigsToAsk } from './ha/disk-checks.ts';
 import { groupsToAsk } from './ha/failback.ts';
 import { haDetector } from './ha/index.ts';
-import type { HaMemory } from './ha/memory.ts';
-import { disksToAsk } from './ha/services.ts';
 import { haltedDetector } from './halted-vms.ts';
 import { noAnswerDetector } from './no-answer.ts';
 import { notificationsDetector } from './notifications.ts';
-import { type ReplicationMemory, replicationDetector, replicationsToAsk } from './replication/index.ts';
+import { replicationDetector, replicationsToAsk } from './replication/index.ts';
 import { restartsDetector } from './restarted-guests.ts';
 import { copiesToAsk, twiceDetector } from './running-twice.ts';
-import { type GuestsMemory, guestsDetector, guestsToAsk } from './stopped-guests.ts';
+import { guestsDetector, guestsToAsk } from './stopped-guests.ts';
 import { judgingCephAtOnce, olderCephIncident } from './systems/ceph/released.ts';
 import { systemDetectors } from './systems/index.ts';
 import { tellingStoragesAsReleased } from './systems/space/released.ts';
@@ -23,7 +23,7 @@ import { storageDetector } from './systems/storage.ts';
 import { poolsToAsk, zfsDetector } from './systems/zfs/index.ts';
 import { updatesDetector, versionsToAsk } from './updates.ts';
 
-/** Everything but nodes, HA and quorum, in the order it is told. */
+/** These are all detectors but those of nodes, HA and quorum, in the order in which they run. */
 export const otherDetectors: readonly Detector[] = [
   notificationsDetector,
   backupsDetector,
@@ -43,38 +43,37 @@ export const otherDetectors: readonly Detector[] = [
   ...systemDetectors.map(judgingCephAtOnce).map(tellingStoragesAsReleased),
   olderCephIncident,
   noAnswerDetector,
-].map((one) => one as unknown as Detector);
+].map((detector) => detector as unknown as Detector);
 
-type Parts = Readonly<Record<string, object>>;
-interface Remembering<M> {
-  readonly name: string;
-  readonly blank: M;
+/** This holds the memory of each detector under its name. */
+type Memories = Readonly<Record<string, object>>;
+
+function memoryOf<M extends object>(memories: Memories, { name, blank }: Pick<Detector<M>, 'name' | 'blank'>): M {
+  return (memories[name] as M | undefined) ?? blank;
 }
 
-const memoryOf = <M>(parts: Parts, { name, blank }: Remembering<M>): M => (parts[name] as M | undefined) ?? blank;
+/** Returns the endpoints of the task logs that are worth one GET from that backup server. */
+export const logsOfServer = (memories: Memories, server: string): string[] =>
+  pbsLogsToAsk(memoryOf(memories, pbsDetector), server);
 
-/** Logs of failed tasks that are worth one GET from that backup server. */
-export const logsOfServer = (parts: Parts, server: string): string[] =>
-  pbsLogsToAsk(memoryOf(parts, pbsDetector), server);
-
-/** Lists of that backup server that show whether its open alerts still hold. */
-export const listsOfServer = (parts: Parts, server: string, at: number): string[] =>
-  pbsListsToAsk(memoryOf(parts, pbsDetector), server, at);
+/** Returns the endpoints of the lists that show whether the open alerts of that backup server still hold. */
+export const listsOfServer = (memories: Memories, server: string, at: number): string[] =>
+  pbsListsToAsk(memoryOf(memories, pbsDetector), server, at);
 
 /**
- * Endpoints worth one GET now because of what was seen: logs of ended backups, of failing replications, the config of
- * a guest that seems down or that HA took elsewhere. `parts`: the watchers' memories by name. Each is asked again only after a while.
+ * Returns the endpoints that are worth one GET now because of what was seen: the logs of ended backups and failing
+ * replications, or the config of a guest that seems down or that HA took elsewhere. Each is asked again only after a while.
  */
-export function alsoLook(parts: Parts, at: number): string[] {
-  const of = <M>(watcher: Remembering<M>) => memoryOf(parts, watcher);
+export function alsoLook(memories: Memories, at: number): string[] {
+  const ha = memoryOf(memories, haDetector);
   return [
-    ...disksToAsk(of<HaMemory>(haDetector), at),
-    ...groupsToAsk(of<HaMemory>(haDetector), at),
-    ...backupsToAsk(of<BackupsMemory>(backupsDetector), at),
-    ...replicationsToAsk(of<ReplicationMemory>(replicationDetector)),
-    ...copiesToAsk(of(twiceDetector), at),
-    ...guestsToAsk(of<GuestsMemory>(guestsDetector), at),
-    ...poolsToAsk(of(zfsDetector)),
-    ...versionsToAsk(of(updatesDetector)),
+    ...failoverConfigsToAsk(ha, at),
+    ...groupsToAsk(ha, at),
+    ...tasksToAsk(memoryOf(memories, backupsDetector), at),
+    ...replicationsToAsk(memoryOf(memories, replicationDetector)),
+    ...copiesToAsk(memoryOf(memories, twiceDetector), at),
+    ...guestsToAsk(memoryOf(memories, guestsDetector), at),
+    ...poolsToAsk(memoryOf(memories, zfsDetector)),
+    ...versionsToAsk(memoryOf(memories, updatesDetector)),
   ];
 }

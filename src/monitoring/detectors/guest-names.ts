@@ -1,18 +1,21 @@
 import type { GuestName } from '../../core/news.ts';
 
-/** `103 nutrition`; `103` where nobody knows its name. */
+/** Writes `103 nutrition`, or only `103` where the name is not known. */
 export function guestName({ vmid, name }: Pick<GuestName, 'vmid' | 'name'>): string {
-  // A backup of a guest whose name the log does not say calls it so.
-  return name && name !== `VM ${vmid}` ? `${vmid} ${name}` : String(vmid);
+  // A backup calls a guest `VM 103` where its log does not say the name.
+  if (!name || name === `VM ${vmid}`) return String(vmid);
+  return `${vmid} ${name}`;
 }
 
-/** `103 nutrition, 110 metabase and 3 more`. */
-export function guestNames(guests: readonly Pick<GuestName, 'vmid' | 'name'>[], most = 8): string {
-  return someOf(guests.map(guestName), most);
+/** Writes `103 nutrition, 110 metabase and 3 more`. */
+export function guestNames(guests: readonly Pick<GuestName, 'vmid' | 'name'>[], limit = 8): string {
+  return someOf(guests.map(guestName), limit);
 }
 
-export function someOf(names: readonly string[], most: number): string {
-  const more = names.length - most;
+/** Joins the first `limit` names with commas, and counts the rest. */
+export function someOf(names: readonly string[], limit: number): string {
+  const rest = names.length - limit;
   // "and 1 more" is hardly shorter than the name itself.
-  return more <= 1 ? names.join(', ') : `${names.slice(0, most).join(', ')} and ${more} more`;
+  if (rest <= 1) return names.join(', ');
+  return `${names.slice(0, limit).join(', ')} and ${rest} more`;
 }

@@ -1,114 +1,134 @@
-import type { Detector, News } from '../../core/news.ts';
+import type { Detector, DetectorWorld } from '../../core/news.ts';
 import { guestName } from './guest-names.ts';
 import { pathOf } from './read.ts';
 import { type GuestRow, guestRows } from './resources.ts';
+import { type DetectedNews, stepped } from './step.ts';
 
 /**
- * VMs whose processor QEMU has stopped. Proxmox shows them with QEMU's own state instead of `running`, does nothing about
- * it, and HA takes them for running, since the process is there (PVE 9.2).
+ * Detects VMs whose processor QEMU has stopped. Proxmox shows them with QEMU's own state instead of `running` and does
+ * nothing about it, and HA takes them for running, since the process is there (PVE 9.2).
  */
 
-/** By vmid: first seen so, and told. */
-export interface HaltedMemory {
-  readonly halted: Readonly<Record<number, { readonly since: number; readonly told?: true; readonly state?: string }>>;
+interface HaltedVm {
+  /** This is when it was first seen halted. */
+  readonly since: number;
+  /** Its alert is open. */
+  readonly told?: true;
+  readonly state?: string;
 }
 
-/** Seconds: it may be resumed by itself. */
-const HALTED_FOR = 45;
+type HaltedByVmid = Record<number, HaltedVm>;
 
-const WHY: Readonly<Record<string, readonly [title: string, meaning: string, next: string]>> = {
-  'io-error': [
-    'a disk could not be written',
-    'It stands still until it is resumed. Mostly its storage is full.',
-    'free space on the storage of its disks, then resume it in Proxmox.',
-  ],
-  'internal-error': [
-    'QEMU error',
-    'It stands still and cannot be resumed.',
-    'read the journal of its node, then stop it and start it again.',
-  ],
-  'guest-panicked': [
-    'its system crashed',
-    'It stands still until it is reset.',
-    'look at its console in Proxmox, then reset it.',
-  ],
+export interface HaltedMemory {
+  readonly halted: Readonly<HaltedByVmid>;
+}
+
+/** A VM may be resumed by itself within these seconds. */
+const REPORT_AFTER = 45;
+
+interface Explanation {
+  readonly title: string;
+  readonly meaning: string;
+  readonly next: string;
+}
+
+const HALTED_STATES: Readonly<Record<string, Explanation>> = {
+  'io-error': {
+    title: 'a disk could not be written',
+    meaning: 'It stands still until it is resumed. Mostly its storage is full.',
+    next: 'free space on the storage of its disks, then resume it in Proxmox.',
+  },
+  'internal-error': {
+    title: 'QEMU error',
+    meaning: 'It stands still and cannot be resumed.',
+    next: 'read the journal of its node, then stop it and start it again.',
+  },
+  'guest-panicked': {
+    title: 'its system crashed',
+    meaning: 'It stands still until it is reset.',
+    next: 'look at its console in Proxmox, then reset it.',
+  },
 };
 
 export const haltedDetector: Detector<HaltedMemory> = {
   name: 'halted',
   blank: { halted: {} },
   wants: (endpoint) => pathOf(endpoint) === '/cluster/resources',
-  see(memory, { status, data, at }, { cluster, guests }) {
-    if (status !== 200) return { memory, news: [] };
-    const halted = { ...memory.halted };
-    const news = guestRows(data)
-      .filter(({ vmid, status: state }) => state !== 'running' || halted[vmid])
-      .flatMap((row): Omit<News, 'cluster'>[] => {
-        const known = halted[row.vmid];
-        // A node whose statistics hang says nothing of it.
-        if (row.status === 'unknown') return [];
-        if (known?.told && row.status === 'paused') return [];
-        if (!(row.status in WHY)) {
-          delete halted[row.vmid];
-          return known?.told ? [over(row, at, known.since)] : [];
-        }
-        const since = known?.since ?? at;
-        const isNew = !known?.told && at - since >= HALTED_FOR;
-        halted[row.vmid] = { since, state: row.status, ...(known?.told || isNew ? { told: true as const } : {}) };
-        if (isNew) return [standsStill(row, at, since)];
-        const isOther = known?.told && known.state !== undefined && known.state !== row.status;
-        return isOther ? [{ ...standsStill(row, at, since), phase: 'goes-on' }] : [];
-      });
-    for (const vmid of Object.keys(halted).map(Number)) {
-      if (vmid in guests) continue;
-      if (halted[vmid]!.told) news.push(removed(vmid, at));
-      delete halted[vmid];
-    }
-    return { memory: { halted }, news: news.map((one) => ({ ...one, cluster })) };
+  see(before, { status, data, at }, world) {
+    if (status !== 200) return { memory: before, news: [] };
+    return stepped({ halted: { ...before.halted } }, world, ({ halted }) => {
+      const suspects = guestRows(data).filter((row) => row.status !== 'running' || halted[row.vmid]);
+      const news = suspects.flatMap((row) => checkGuest(halted, row, at));
+      return [...news, ...forgetRemoved(halted, at, world)];
+    });
   },
 };
 
-const about = ({ vmid, type, name, node }: GuestRow, at: number, startedAt: number) => ({
+function checkGuest(halted: HaltedByVmid, row: GuestRow, at: number): DetectedNews[] {
+  const previous = halted[row.vmid];
+  // A node whose statistics hang says nothing of its guests.
+  if (row.status === 'unknown') return [];
+  if (previous?.told && row.status === 'paused') return [];
+
+  const explanation = HALTED_STATES[row.status];
+  if (!explanation) {
+    delete halted[row.vmid];
+    return previous?.told ? [noLongerHaltedNews(row, at, previous.since)] : [];
+  }
+
+  const since = previous?.since ?? at;
+  if (!previous?.told && at - since < REPORT_AFTER) {
+    halted[row.vmid] = { since, state: row.status };
+    return [];
+  }
+  halted[row.vmid] = { since, state: row.status, told: true };
+  if (!previous?.told) return [haltedNews(row, explanation, at, since)];
+  if (previous.state === undefined || previous.state === row.status) return [];
+  return [{ ...haltedNews(row, explanation, at, since), phase: 'goes-on' }];
+}
+
+function forgetRemoved(halted: HaltedByVmid, at: number, { guests }: DetectorWorld): DetectedNews[] {
+  const news: DetectedNews[] = [];
+  for (const [key, vm] of Object.entries(halted)) {
+    const vmid = Number(key);
+    if (vmid in guests) continue;
+    if (vm.told) news.push(removedNews(vmid, at));
+    delete halted[vmid];
+  }
+  return news;
+}
+
+const commonFields = ({ vmid, type, name, node }: GuestRow, at: number, startedAt: number) => ({
   incident: `guest/${vmid}/halted`,
-  guest: { vmid, type, ...(name ? { name } : {}) },
+  guest: { vmid, type, name },
   node,
   at,
   startedAt,
 });
 
-function standsStill(row: GuestRow, at: number, since: number): Omit<News, 'cluster'> {
-  const [title, meaning, next] = WHY[row.status]!;
+function haltedNews(row: GuestRow, { title, meaning, next }: Explanation, at: number, since: number): DetectedNews {
   return {
     kind: 'guest-down',
     severity: 'error',
     phase: 'opens',
-    ...about(row, at, since),
-    // A full storage halts all VMs of its node that write to it. One that crashes does so by itself.
+    ...commonFields(row, at, since),
+    // A full storage halts all VMs of its node that write to it, whereas a VM crashes by itself.
     cause: row.status === 'io-error' ? `disks/${row.node}/full` : `guest/${row.vmid}`,
     text: `VM HALTED: ${guestName(row)} on ${row.node}, ${title}\n${meaning}\nNext: ${next}`,
     facts: { state: row.status },
   };
 }
 
-function over(row: GuestRow, at: number, since: number): Omit<News, 'cluster'> {
-  const runs = row.status === 'running';
-  return {
-    kind: 'guest-up',
-    severity: 'info',
-    phase: 'ends',
-    ...about(row, at, since),
-    endedAt: at,
-    ...(runs ? {} : { unseen: true }),
-    text: runs
-      ? `${guestName(row)} runs again on ${row.node}`
-      : `halted VM ${guestName(row)}, which is ${row.status} now`,
-  };
+const ALERT_ENDS = { kind: 'guest-up', severity: 'info', phase: 'ends' } as const;
+
+function noLongerHaltedNews(row: GuestRow, at: number, since: number): DetectedNews {
+  const end = { ...ALERT_ENDS, ...commonFields(row, at, since), endedAt: at };
+  if (row.status === 'running') return { ...end, text: `${guestName(row)} runs again on ${row.node}` };
+  return { ...end, unseen: true, text: `halted VM ${guestName(row)}, which is ${row.status} now` };
 }
 
-const removed = (vmid: number, at: number): Omit<News, 'cluster'> => ({
-  kind: 'guest-up',
-  severity: 'info',
-  phase: 'ends',
+const removedNews = (vmid: number, at: number): DetectedNews => ({
+  ...ALERT_ENDS,
   unseen: true,
   incident: `guest/${vmid}/halted`,
   guest: { vmid },

@@ -1,5 +1,6 @@
 import { inOneGo, type Stepwise } from '../../core/give-way.ts';
 import type { Detector, DetectorWorld, MonitoringLimits, News, Observation } from '../../core/news.ts';
+import { DAY, HOUR, MINUTE } from '../../core/time-units.ts';
 import { archiveRows } from './backups/archives.ts';
 import { blankWorld, seeWorld, type WorldMemory } from './cluster-state.ts';
 import { otherDetectors } from './detector-list.ts';
@@ -13,25 +14,25 @@ import { isToldAsFull } from './systems/space/released.ts';
 import { isToldAsOffline } from './systems/storage.ts';
 
 /**
- * The watch: memory × observation → memory × news, with no clock and no wire. Memory is plain JSON and changes in place;
- * kept in the store it makes a restart neither repeat nor lose news.
+ * Runs all detectors. They turn their memory and one observation into news, and use neither a clock nor the network.
+ * The memory is plain JSON and changes in place. It is stored, so that a restart neither repeats nor loses news.
  */
 
-/** Raised when what is kept changes its shape; older memory is begun anew. */
-const VERSION = 1;
+/** This is raised when the stored memory changes its shape. Memory of another version is discarded. */
+const MEMORY_VERSION = 1;
 
 export interface DetectorMemory {
-  readonly version: typeof VERSION;
+  readonly version: typeof MEMORY_VERSION;
   readonly cluster: string;
-  /** By node: whether it had quorum when it last said so. */
+  /** This says for each node whether it had quorum by its own last answer. */
   readonly quorate: Record<string, boolean>;
   readonly world: WorldMemory;
-  /** By the watcher's name. */
+  /** This holds the memory of each detector under its name. */
   readonly parts: Record<string, object>;
 }
 
-/** Every watcher, in the order they are told. */
-const detectors: readonly Detector[] = [
+/** The detectors run in this order. */
+const allDetectors: readonly Detector[] = [
   quorumDetector as unknown as Detector,
   haDetector as unknown as Detector,
   ...otherDetectors,
@@ -43,25 +44,25 @@ export const DEFAULT_LIMITS: MonitoringLimits = {
   hysteresis: 0.03,
   driveWorn: 10,
   ioStall: 30,
-  backupTooOld: 26 * 3600,
-  certificate: 14 * 86_400,
-  blind: 120,
+  backupTooOld: 26 * HOUR,
+  certificate: 14 * DAY,
+  blind: 2 * MINUTE,
   replicationMisses: 3,
-  replicationSeconds: 900,
-  pace: { systems: 60, health: 900, slow: 86_400 },
+  replicationSeconds: 15 * MINUTE,
+  pace: { systems: MINUTE, health: 15 * MINUTE, slow: DAY },
   systems: { ignore: [], peers: {}, mustAnswer: {} },
   sites: [],
   withAgent: [],
 };
 
 export function blankMemory(cluster: string): DetectorMemory {
-  return { version: VERSION, cluster, quorate: {}, world: blankWorld(), parts: {} };
+  return { version: MEMORY_VERSION, cluster, quorate: {}, world: blankWorld(), parts: {} };
 }
 
-/** Kept memory as it was read back; a blank one when it is of another version or not memory at all. */
-export function readMemory(kept: unknown, cluster: string): DetectorMemory {
-  const memory = kept as Partial<DetectorMemory> | null | undefined;
-  if (typeof memory !== 'object' || memory === null || memory.version !== VERSION) return blankMemory(cluster);
+/** Reads memory back from the store. What is of another version, or no memory at all, gives a blank one. */
+export function readMemory(stored: unknown, cluster: string): DetectorMemory {
+  const memory = stored as Partial<DetectorMemory> | null | undefined;
+  if (typeof memory !== 'object' || memory === null || memory.version !== MEMORY_VERSION) return blankMemory(cluster);
   return { ...memory, world: { ...blankWorld(), ...memory.world } } as DetectorMemory;
 }
 
@@ -70,98 +71,115 @@ export interface Watched {
   readonly news: readonly News[];
 }
 
-/** Told of a watcher that could not bear a step; where it returns, the others go on. */
+/** It is called when a detector throws. If it returns, the other detectors go on. */
 type OnDefect = (error: unknown) => void;
 
-const giveUp: OnDefect = (error) => {
+const rethrow: OnDefect = (error) => {
   throw error;
 };
 
 /**
- * What one answer means. An answer through a node without quorum describes a frozen past (pve-ha-manager 5.2): only watchers
- * that ask for such answers (`frozen`) see it.
+ * Finds the news in one answer. An answer through a node without quorum describes a frozen past (pve-ha-manager 5.2), so
+ * only detectors that ask for such answers (`frozen`) see it.
  */
-export const watch = (...given: Parameters<typeof watching>): Watched => inOneGo(watching(...given));
+export const watch = (...args: Parameters<typeof watching>): Watched => inOneGo(watching(...args));
 
 export function* watching(
   memory: DetectorMemory,
-  seen: Observation,
+  received: Observation,
   limits = DEFAULT_LIMITS,
-  onDefect = giveUp,
+  onDefect = rethrow,
 ): Stepwise<Watched> {
-  // Whole seconds, as Proxmox counts them.
-  const observation = Number.isInteger(seen.at) ? seen : { ...seen, at: Math.floor(seen.at) };
+  // Proxmox counts whole seconds.
+  const observation = Number.isInteger(received.at) ? received : { ...received, at: Math.floor(received.at) };
+  const { endpoint, data, via } = observation;
   yield;
-  // Watchers cannot give way, so long lists are read for them.
-  if (seen.endpoint === HA) yield* readCurrent.inSteps(seen.data);
-  else if (seen.endpoint.endsWith('/content?content=backup')) yield* archiveRows.inSteps(seen.data);
-  const said = quorumSaid(observation);
-  if (said !== undefined) memory.quorate[observation.via] = said;
-  const frozen = memory.quorate[observation.via] === false;
-  if (!frozen) yield* seeWorld(memory.world, observation);
-  return yield* step(memory, limits, onDefect, wanting(observation.endpoint), (watcher, part, world) =>
-    !frozen || watcher.frozen ? watcher.see(part, observation, world) : undefined,
-  );
+  // Detectors cannot give way, so long lists are read for them in advance.
+  if (endpoint === HA) yield* readCurrent.inSteps(data);
+  else if (endpoint.endsWith('/content?content=backup')) yield* archiveRows.inSteps(data);
+
+  const quorate = quorumSaid(observation);
+  if (quorate !== undefined) memory.quorate[via] = quorate;
+  const isFrozen = memory.quorate[via] === false;
+  if (!isFrozen) yield* seeWorld(memory.world, observation);
+  return yield* runDetectors(memory, limits, onDefect, detectorsFor(endpoint), (detector, ownMemory, world) => {
+    if (isFrozen && !detector.frozen) return undefined;
+    return detector.see(ownMemory, observation, world);
+  });
 }
 
-/** What it means that it is now `at`, epoch seconds. */
-export const pass = (...given: Parameters<typeof passing>): Watched => inOneGo(passing(...given));
+/** Finds the news that follow from time alone. `at` is in epoch seconds. */
+export const pass = (...args: Parameters<typeof passing>): Watched => inOneGo(passing(...args));
 
 export function passing(
   memory: DetectorMemory,
   at: number,
   limits = DEFAULT_LIMITS,
-  onDefect = giveUp,
+  onDefect = rethrow,
 ): Stepwise<Watched> {
-  return step(memory, limits, onDefect, timed, (watcher, part, world) => watcher.pass?.(part, Math.floor(at), world));
+  return runDetectors(memory, limits, onDefect, timedDetectors, (detector, ownMemory, world) =>
+    detector.pass?.(ownMemory, Math.floor(at), world),
+  );
 }
 
+/** Returns what the detectors of systems, such as Ceph or a SAN, want to have asked. */
 export const asks = (memory: DetectorMemory, at: number, limits = DEFAULT_LIMITS) =>
   systemAsks(memory.parts, { at: Math.floor(at), world: new World(memory, limits) });
 
-const timed = detectors.filter((watcher) => watcher.pass);
-const wanted = new Map<string, readonly Detector[]>();
-/** Each task has endpoints of its own, so that there is no end of them. */
-const MOST_ENDPOINTS = 10_000;
+const timedDetectors = allDetectors.filter((detector) => detector.pass);
+const detectorsByEndpoint = new Map<string, readonly Detector[]>();
+/** Each task has endpoints of its own, so the cache would grow without end. */
+const MAX_CACHED_ENDPOINTS = 10_000;
 
-function wanting(endpoint: string): readonly Detector[] {
-  if (wanted.size > MOST_ENDPOINTS) wanted.clear();
-  if (!wanted.has(endpoint))
-    wanted.set(
-      endpoint,
-      detectors.filter((watcher) => watcher.wants(endpoint)),
-    );
-  return wanted.get(endpoint)!;
+function detectorsFor(endpoint: string): readonly Detector[] {
+  if (detectorsByEndpoint.size > MAX_CACHED_ENDPOINTS) detectorsByEndpoint.clear();
+  let detectors = detectorsByEndpoint.get(endpoint);
+  if (!detectors) {
+    detectors = allDetectors.filter((detector) => detector.wants(endpoint));
+    detectorsByEndpoint.set(endpoint, detectors);
+  }
+  return detectors;
 }
 
-type Told = (watcher: Detector, part: object, world: DetectorWorld) => ReturnType<Detector['see']> | undefined;
+type RunOne = (detector: Detector, ownMemory: object, world: DetectorWorld) => ReturnType<Detector['see']> | undefined;
 
-function* step(
+function* runDetectors(
   memory: DetectorMemory,
   limits: MonitoringLimits,
   onDefect: OnDefect,
-  watchers: readonly Detector[],
-  tell: Told,
+  detectors: readonly Detector[],
+  runOne: RunOne,
 ): Stepwise<Watched> {
   const { parts } = memory;
   const world = new World(memory, limits);
-  const news: News[] = [];
-  for (const watcher of watchers) {
+  const allNews: News[] = [];
+  for (const detector of detectors) {
     yield;
     try {
-      const told = tell(watcher, parts[watcher.name] ?? structuredClone(watcher.blank), world);
-      if (!told) continue;
-      parts[watcher.name] = told.memory;
-      // News may hold parts of the memory, which goes on changing.
-      for (const one of told.news) news.push(structuredClone(one));
+      const step = runOne(detector, parts[detector.name] ?? structuredClone(detector.blank), world);
+      if (!step) continue;
+      parts[detector.name] = step.memory;
+      for (const news of step.news) allNews.push(copyNews(news));
     } catch (error) {
       onDefect(error);
     }
   }
-  return { memory, news };
+  return { memory, news: allNews };
 }
 
-/** The tables of nodes are made when a watcher asks, after HA has had its turn. */
+/**
+ * News may hold parts of the memory, which goes on changing. The copy also lacks the fields that are undefined, as news
+ * from the store do: `replay --json` spreads news over their facts and over defaults, which such a field would hide.
+ */
+function copyNews(news: News): News {
+  const copy = structuredClone(news);
+  for (const [field, value] of Object.entries(copy)) {
+    if (value === undefined) Reflect.deleteProperty(copy, field);
+  }
+  return copy;
+}
+
+/** The tables of nodes are getters, so that they are made when a detector asks, after the detector of HA has run. */
 class World implements DetectorWorld {
   readonly cluster;
   readonly limits;

@@ -1,183 +1,215 @@
 import { hash } from 'node:crypto';
-import type { Detector, News, Observation } from '../../core/news.ts';
+import type { Detector, DetectorWorld, Observation } from '../../core/news.ts';
 import { duration } from '../../core/text/format.ts';
+import { MINUTE } from '../../core/time-units.ts';
 import { QUORUM_FACTS } from './corosync-links.ts';
 import { HA, quorumSaid, readCurrent } from './ha/answers.ts';
 import { isWebhook } from './notification-text.ts';
-import { stepped } from './step.ts';
+import { type DetectedNews, stepped } from './step.ts';
 
-/** The bot cannot see the cluster, or its HA: nothing usable was answered for a while. Says nothing of either itself. */
+/**
+ * Detects that the bot has had no usable answer from the cluster, or about its HA, for a while. That says nothing of how
+ * the cluster or HA are.
+ */
 
 export interface NoAnswerMemory {
-  /** The last usable answer. */
+  /** This is when the last usable answer came. */
   seenAt?: number;
-  /** The last step of time: a bot that was not running was not blind. */
+  /** This is when `pass` last ran. Time in which the bot was not running does not count as time without an answer. */
   passedAt?: number;
+  /** It is set while the alert is open, and says since when there is no answer. */
   since?: number;
-  /** The last failure. */
+  /** This describes the last failure. */
   why?: string;
-  ha?: HaSight;
+  ha?: HaProgress;
 }
 
-interface HaSight {
-  /** Digests of when each LRM and the master last wrote, as told lately: nodes may each tell a past of their own. */
+interface HaProgress {
+  /** Each is a digest of when the LRMs and the master last wrote. Several are kept, as each node may be stuck in another past. */
   stamps: string[];
-  /** The first and the last of the looks in a row that showed nothing new. */
+  /** These are the first and the last of the polls in a row that showed nothing new. */
   unseen?: { from: number; to: number; why: string };
+  /** It is set while the alert about HA is open, and says since when its state is unknown. */
   since?: number;
 }
 
-/** Passes come every 10 s; a longer gap means that nobody looked. */
-const NOT_RUNNING = 60;
-/** Somebody in HA writes every 10 s; older is dead for Proxmox as well (pve-ha-manager 5.2). */
-const OLD = 30;
-/** Answers about HA that are known again. */
-const PASTS = 8;
+/** `pass` runs every 10 s, so a longer gap than this means that the bot was not running. */
+const LONGEST_PASS_GAP = MINUTE;
+/** Some part of HA writes every 10 s. Proxmox, too, takes what is older than these seconds for dead (pve-ha-manager 5.2). */
+const HA_STALE_AFTER = 30;
+const DIGESTS_KEPT = 8;
 
 export const noAnswerDetector: Detector<NoAnswerMemory> = {
   name: 'blind',
   blank: {},
-  // A node without quorum still answers; what that means others say.
+  // A node without quorum still answers. Other detectors report that it has none.
   frozen: true,
   wants: (endpoint) => endpoint.startsWith('/') && !isWebhook(endpoint) && endpoint !== QUORUM_FACTS,
   see(before, observation, world) {
-    const { at, via, endpoint } = observation;
-    if (via.startsWith('pbs:')) return { memory: before, news: [] };
-    const { cluster } = world;
+    if (observation.via.startsWith('pbs:')) return { memory: before, news: [] };
     return stepped(before, world, (memory) => {
-      const news: News[] = [];
-      const why = troubleOf(observation);
-      if (why === undefined) {
-        if (memory.since !== undefined)
-          news.push(seenAgain(cluster, 'blind', memory.since, at, `Cluster ${cluster} answers again, through ${via}`));
-        delete memory.since;
-        delete memory.why;
-        memory.seenAt = at;
-      } else {
-        memory.seenAt ??= at;
-        memory.why = why;
-      }
-      if (endpoint !== HA) return news;
+      const failure = describeFailure(observation);
+      const news = seeAnyAnswer(memory, observation, failure, world.cluster);
+      if (observation.endpoint !== HA) return news;
       memory.ha ??= { stamps: [] };
-      const { ha } = memory;
-      const unseen = why ?? standstill(ha, observation);
-      // Without quorum nobody can write; quorum's own news say so.
-      if (quorumSaid(observation) === false) delete ha.unseen;
-      else if (unseen === undefined) {
-        if (ha.since !== undefined)
-          news.push(
-            seenAgain(
-              cluster,
-              'blind/ha',
-              ha.since,
-              at,
-              `HA state of cluster ${cluster} is known again, through ${via}`,
-            ),
-          );
-        delete ha.since;
-        delete ha.unseen;
-      } else ha.unseen = { from: ha.unseen?.from ?? at, to: at, why: unseen };
-      return news;
+      return [...news, ...seeHaAnswer(memory.ha, observation, failure, world.cluster)];
     });
   },
   pass(before, at, world) {
-    const { cluster, limits } = world;
-    const { seenAt, passedAt, since } = before;
-    const looked = Math.max(passedAt ?? 0, seenAt ?? 0);
-    const ran = at >= looked && at - looked <= NOT_RUNNING;
-    const seen = seenAt === undefined || (!ran && since === undefined) ? at : Math.min(seenAt, at);
-    return stepped({ ...before, seenAt: seen, passedAt: at }, world, (memory) => {
-      const news: News[] = [];
-      if (since === undefined && at - seen >= limits.blind) {
-        memory.since = seen;
-        news.push(blind(cluster, 'blind', seen, at, memory.why));
+    const silentSince = startOfSilence(before, at);
+    return stepped({ ...before, seenAt: silentSince, passedAt: at }, world, (memory) => {
+      const news: DetectedNews[] = [];
+      if (memory.since === undefined && at - silentSince >= world.limits.blind) {
+        memory.since = silentSince;
+        news.push(noAnswerNews(world.cluster, silentSince, at, memory.why));
       }
-      const { ha } = memory;
-      if (!ha?.unseen || ha.since !== undefined) return news;
-      const { from, to, why } = ha.unseen;
-      // A cluster that has just started shows for a while what HA wrote before.
-      const watched = passedAt !== undefined && at >= passedAt && at - passedAt <= NOT_RUNNING;
-      if (!watched || memory.since !== undefined) delete ha.unseen;
-      else if (to - from >= limits.blind) {
-        ha.since = from;
-        news.push(blind(cluster, 'blind/ha', from, at, why));
-      }
-      return news;
+      return [...news, ...checkHaProgress(memory, before.passedAt, at, world)];
     });
   },
 };
 
-/** HA shows nothing new through the node that was asked: another one may know more. `parts`: memories by name. */
-export function haStandsStill(parts: Readonly<Record<string, object>>): boolean {
-  const { ha } = (parts[noAnswerDetector.name] ?? noAnswerDetector.blank) as NoAnswerMemory;
-  return ha?.unseen !== undefined && ha.unseen.to - ha.unseen.from >= OLD;
+const hasRunSince = (then: number, at: number): boolean => at >= then && at - then <= LONGEST_PASS_GAP;
+
+function startOfSilence({ seenAt, passedAt, since }: NoAnswerMemory, at: number): number {
+  if (seenAt === undefined) return at;
+  const lastActive = Math.max(passedAt ?? 0, seenAt);
+  const isAlertOpen = since !== undefined;
+  if (!isAlertOpen && !hasRunSince(lastActive, at)) return at;
+  return Math.min(seenAt, at);
 }
 
-/** Why the answer shows nothing; undefined: it shows something. */
-function troubleOf({ via, status, data, error }: Observation): string | undefined {
-  const why = () => {
-    if (status !== 200) return error ?? (status === 0 ? 'no connection' : `HTTP ${status}`);
-    if (data === undefined || data === null) return error ?? 'no readable answer';
-    const isEmpty = typeof data !== 'object' || (Array.isArray(data) ? data : Object.keys(data)).length === 0;
-    return isEmpty ? 'an empty answer' : undefined;
-  };
-  const said = why();
-  return said === undefined ? undefined : `${via}: ${said}`.slice(0, 200);
+function seeAnyAnswer(
+  memory: NoAnswerMemory,
+  { at, via }: Observation,
+  failure: string | undefined,
+  cluster: string,
+): DetectedNews[] {
+  if (failure !== undefined) {
+    memory.seenAt ??= at;
+    memory.why = failure;
+    return [];
+  }
+  const { since } = memory;
+  delete memory.since;
+  delete memory.why;
+  memory.seenAt = at;
+  if (since === undefined) return [];
+  return [endNews('blind', since, at, `Cluster ${cluster} answers again, through ${via}`)];
+}
+
+function seeHaAnswer(
+  ha: HaProgress,
+  observation: Observation,
+  failure: string | undefined,
+  cluster: string,
+): DetectedNews[] {
+  const { at, via } = observation;
+  const whyUnknown = failure ?? detectStandstill(ha, observation);
+  // Without quorum no part of HA can write, and the alert about quorum says so.
+  if (quorumSaid(observation) === false) {
+    delete ha.unseen;
+    return [];
+  }
+  if (whyUnknown !== undefined) {
+    ha.unseen = { from: ha.unseen?.from ?? at, to: at, why: whyUnknown };
+    return [];
+  }
+  const { since } = ha;
+  delete ha.since;
+  delete ha.unseen;
+  if (since === undefined) return [];
+  return [endNews('blind/ha', since, at, `HA state of cluster ${cluster} is known again, through ${via}`)];
+}
+
+function checkHaProgress(
+  memory: NoAnswerMemory,
+  previousPassAt: number | undefined,
+  at: number,
+  { cluster, limits }: DetectorWorld,
+): DetectedNews[] {
+  const { ha } = memory;
+  if (!ha?.unseen || ha.since !== undefined) return [];
+  const { from, to, why } = ha.unseen;
+  // A cluster that has just started shows for a while what HA wrote before.
+  const wasRunning = previousPassAt !== undefined && hasRunSince(previousPassAt, at);
+  if (!wasRunning || memory.since !== undefined) {
+    delete ha.unseen;
+    return [];
+  }
+  if (to - from < limits.blind) return [];
+  ha.since = from;
+  return [haUnknownNews(cluster, from, at, why)];
+}
+
+/** Says whether HA shows nothing new through the node that was asked. Another node may know more. */
+export function haStandsStill(memories: Readonly<Record<string, object>>): boolean {
+  const { ha } = (memories[noAnswerDetector.name] ?? noAnswerDetector.blank) as NoAnswerMemory;
+  return ha?.unseen !== undefined && ha.unseen.to - ha.unseen.from >= HA_STALE_AFTER;
+}
+
+/** It is undefined for a usable answer. */
+function describeFailure(observation: Observation): string | undefined {
+  const reason = whyUnusable(observation);
+  if (reason === undefined) return undefined;
+  return `${observation.via}: ${reason}`.slice(0, 200);
+}
+
+function whyUnusable({ status, data, error }: Observation): string | undefined {
+  if (status === 0) return error ?? 'no connection';
+  if (status !== 200) return error ?? `HTTP ${status}`;
+  if (data === undefined || data === null) return error ?? 'no readable answer';
+  return isEmpty(data) ? 'an empty answer' : undefined;
+}
+
+function isEmpty(data: NonNullable<unknown>): boolean {
+  if (Array.isArray(data)) return data.length === 0;
+  return typeof data !== 'object' || Object.keys(data).length === 0;
 }
 
 /**
- * While HA has anything to manage, the master or some LRM writes all the time, disarmed or in maintenance too: what
- * stands still is the past. With nothing to do the master sleeps by design (pve-ha-manager 5.2).
+ * While HA has anything to manage, the master or some LRM writes all the time, also when disarmed or in maintenance. So
+ * an answer that stands still shows the past. With nothing to do, the master sleeps by design (pve-ha-manager 5.2).
  */
-function standstill(ha: HaSight, { via, data }: Observation): string | undefined {
+function detectStandstill(ha: HaProgress, { via, data }: Observation): string | undefined {
   const { quorate, master, lrms, services } = readCurrent(data);
   if (quorate === undefined) return `${via}: its answer does not say whether there is quorum`;
-  const stamps = hash('sha1', [master, ...lrms].map((one) => `${one?.node ?? ''} ${one?.timestamp ?? ''}`).join());
-  const moved = !ha.stamps.includes(stamps);
-  ha.stamps = [stamps, ...ha.stamps.filter((one) => one !== stamps)].slice(0, PASTS);
-  const busy = services.some(({ request }) => request !== undefined && request !== 'ignored');
-  if (moved || !busy) return undefined;
+  const lastWrites = [master, ...lrms].map((writer) => `${writer?.node ?? ''} ${writer?.timestamp ?? ''}`);
+  const digest = hash('sha1', lastWrites.join());
+  const isNew = !ha.stamps.includes(digest);
+  ha.stamps = [digest, ...ha.stamps.filter((other) => other !== digest)].slice(0, DIGESTS_KEPT);
+  const hasWork = services.some(({ request }) => request !== undefined && request !== 'ignored');
+  if (isNew || !hasWork) return undefined;
   return `${via}: HA has written nothing new`;
 }
 
-type Incident = 'blind' | 'blind/ha';
+const ALERT_OPENS = { kind: 'cluster-blind', severity: 'error', phase: 'opens' } as const;
 
-function blind(cluster: string, incident: Incident, startedAt: number, at: number, reason?: string): News {
-  const since = duration(at - startedAt);
-  const lines =
-    incident === 'blind'
-      ? [
-          `NO ANSWER from cluster ${cluster} for ${since}`,
-          'Its guests may run as before, but no alert about them is posted.',
-          ...(reason ? [reason] : []),
-          'Next: check the network between Bascule and the nodes, and its API token.',
-        ]
-      : [
-          `HA state UNKNOWN on cluster ${cluster} for ${since}`,
-          'A failover would not be posted here.',
-          ...(reason ? [reason] : []),
-          'Next: check the services pve-cluster, pve-ha-crm and pve-ha-lrm.',
-        ];
-  return {
-    kind: 'cluster-blind',
-    severity: 'error',
-    phase: 'opens',
-    cluster,
-    incident,
-    startedAt,
-    at,
-    text: lines.join('\n'),
-    facts: reason ? { reason } : {},
-  };
+function noAnswerNews(cluster: string, startedAt: number, at: number, reason: string | undefined): DetectedNews {
+  const lines = [
+    `NO ANSWER from cluster ${cluster} for ${duration(at - startedAt)}`,
+    'Its guests may run as before, but no alert about them is posted.',
+  ];
+  if (reason) lines.push(reason);
+  lines.push('Next: check the network between Bascule and the nodes, and its API token.');
+  return { ...ALERT_OPENS, incident: 'blind', startedAt, at, text: lines.join('\n'), facts: reason ? { reason } : {} };
 }
 
-function seenAgain(cluster: string, incident: Incident, startedAt: number, at: number, title: string): News {
+function haUnknownNews(cluster: string, startedAt: number, at: number, reason: string): DetectedNews {
+  const lines = [
+    `HA state UNKNOWN on cluster ${cluster} for ${duration(at - startedAt)}`,
+    'A failover would not be posted here.',
+    reason,
+    'Next: check the services pve-cluster, pve-ha-crm and pve-ha-lrm.',
+  ];
+  return { ...ALERT_OPENS, incident: 'blind/ha', startedAt, at, text: lines.join('\n'), facts: { reason } };
+}
+
+function endNews(incident: 'blind' | 'blind/ha', startedAt: number, at: number, title: string): DetectedNews {
   const missed = incident === 'blind' ? 'What failed and recovered' : 'A failover';
   return {
     kind: 'cluster-seen',
     severity: 'info',
     phase: 'ends',
-    cluster,
     incident,
     startedAt,
     endedAt: at,

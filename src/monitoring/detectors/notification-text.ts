@@ -1,25 +1,26 @@
 import { z } from 'zod';
 import { maybe, num } from '../../core/pve/answers/fields.ts';
+import { DAY, HOUR, MINUTE, toSeconds } from '../../core/time-units.ts';
 import { type GuestBackup, readVzdumpLog, size, type VzdumpLog } from './backups/vzdump-log.ts';
 
-/** What the notification systems of PVE and PBS say, as a webhook brings it: words for people, read back. */
+/** Reads the notifications of PVE and PBS as a webhook brings them. They are written for people, so their words are parsed. */
 
 export interface Notification {
   readonly title: string;
   readonly message: string;
   readonly severity: string;
-  /** Epoch seconds. */
+  /** It is in epoch seconds. */
   readonly timestamp?: number;
   readonly type: string;
-  /** The short name; of a fencing: the failed node (PVE 9.2). */
+  /** This is the short name. In a notification about fencing, it names the failed node (PVE 9.2). */
   readonly hostname?: string;
   readonly jobId?: string;
   readonly datastore?: string;
   readonly fields: Readonly<Record<string, string>>;
 }
 
-const value = z.union([z.string(), z.number().transform(String), z.boolean().transform(String)]);
-const body = z.object({
+const FieldValue = z.union([z.string(), z.number().transform(String), z.boolean().transform(String)]);
+const WebhookBody = z.object({
   title: maybe(z.string()),
   message: maybe(z.string()),
   severity: maybe(z.string()),
@@ -27,8 +28,8 @@ const body = z.object({
   fields: z.record(z.string(), z.unknown()).catch({}),
 });
 
-/** Templates without fields still have Proxmox' own titles. */
-const TITLES: readonly (readonly [RegExp, string])[] = [
+/** A template that leaves out the fields still sends Proxmox's own title. */
+const TYPE_BY_TITLE: readonly (readonly [RegExp, string])[] = [
   [/^vzdump backup status/i, 'vzdump'],
   [/^(trying to fence|successfully fenced) node/i, 'fencing'],
   [/^replication job: /i, 'replication'],
@@ -42,35 +43,40 @@ const TITLES: readonly (readonly [RegExp, string])[] = [
   [/^load media/i, 'tape-load'],
 ];
 
-/** Undefined: not what a template of ours, or one like it, makes. */
+/** It is undefined for a body that neither our template nor one like it has made. */
 export function readNotification(data: unknown): Notification | undefined {
-  const read = body.safeParse(typeof data === 'string' ? parsed(data) : data);
-  if (!read.success) return undefined;
-  const { title = '', message = '', severity = 'unknown', timestamp } = read.data;
-  const fields = Object.fromEntries(
-    Object.entries(read.data.fields).flatMap(([key, one]) => {
-      const text = value.safeParse(one);
-      return text.success ? [[key, text.data]] : [];
-    }),
-  );
-  const heading = title.trim();
-  const type = fields.type || TITLES.find(([pattern]) => pattern.test(heading))?.[1];
-  if (!type || (!heading && !message)) return undefined;
-  const hostname = (fields.hostname || /\(([A-Za-z0-9.-]+)\)(?::|$)/.exec(heading)?.[1])?.split('.')[0];
+  const body = WebhookBody.safeParse(typeof data === 'string' ? parseJson(data) : data).data;
+  if (!body) return undefined;
+  const { message = '', severity = 'unknown', timestamp } = body;
+  const title = body.title?.trim() ?? '';
+  const fields = fieldsAsText(body.fields);
+  const type = fields.type || TYPE_BY_TITLE.find(([pattern]) => pattern.test(title))?.[1];
+  if (!type || (!title && !message)) return undefined;
+  const fullHostname = fields.hostname || /\(([A-Za-z0-9.-]+)\)(?::|$)/.exec(title)?.[1];
   return {
-    title: heading,
+    title,
     message,
     severity,
     type,
     fields,
-    ...(timestamp === undefined ? {} : { timestamp }),
-    ...(hostname ? { hostname } : {}),
-    ...(fields['job-id'] ? { jobId: fields['job-id'] } : {}),
-    ...(fields.datastore ? { datastore: fields.datastore } : {}),
+    timestamp,
+    // An empty field counts as absent.
+    hostname: fullHostname?.split('.')[0] || undefined,
+    jobId: fields['job-id'] || undefined,
+    datastore: fields.datastore || undefined,
   };
 }
 
-function parsed(text: string): unknown {
+function fieldsAsText(fields: Readonly<Record<string, unknown>>): Record<string, string> {
+  const readable: [string, string][] = [];
+  for (const [key, value] of Object.entries(fields)) {
+    const parsed = FieldValue.safeParse(value);
+    if (parsed.success) readable.push([key, parsed.data]);
+  }
+  return Object.fromEntries(readable);
+}
+
+function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
@@ -82,102 +88,111 @@ export function isWebhook(endpoint: string): boolean {
   return endpoint.startsWith('/hooks/');
 }
 
-// By the words, not by the columns: they are padded by bytes and shift with umlauts (PVE 9.2).
+/** A row is read by its words, since the columns are padded by bytes and shift with umlauts (PVE 9.2). */
 const GUEST_ROW =
   /^(\d+)\s+(\S.*?)\s+(ok|err|error|todo)(?:\s+((?:\d+(?:\.\d+)?\s?(?:d|h|min|m|s|ms)\s?)+|-))?(?:\s+([\d.]+)\s([KMGT]?)i?B)?(?:\s+(\S.*?))?\s*$/;
 
-/** The guest table and the log of a backup notification, as one log; and how the run ended. */
-export function readBackupNotification({ message, severity, title }: Notification): VzdumpLog & { exit: string } {
-  const lines = message.split(/\r?\n/);
-  const details = lines.findIndex((line) => /^Details\s*$/.test(line));
-  const logs = lines.findIndex((line) => /^Logs\s*$/.test(line));
-  const log = readVzdumpLog(logs < 0 ? lines : lines.slice(logs + 2));
-  const table = lines.slice(Math.max(details, 0), logs < 0 ? undefined : logs).flatMap(guestRow);
-  const before =
-    details > 0
-      ? lines
-          .slice(0, details)
-          .find((line) => /\S/.test(line))
-          ?.trim()
-      : undefined;
-  const total = lines.flatMap((line) => /^Total running time: (.*)$/.exec(line)?.[1] ?? [])[0];
-  const running = total ? seconds(total) : log.durationSeconds;
-  // Bodies that people write themselves often leave the severity out.
-  const good = severity === 'info' || (severity === 'unknown' && saysGood(title, table));
-  // A single cause stands in the title alone.
-  const titled = /: backup failed: (?!multiple problems)(.+)$/i.exec(title)?.[1];
-  const told = before ?? titled ?? log.errors.find((error) => /interrupted by signal/.test(error));
-  return {
-    ...log,
-    // A table without rows: no guest was reached. The command line names those of other nodes too.
-    guests: table.length > 0 || details >= 0 ? table.map((row) => merged(row, log.guests)) : log.guests,
-    ...(running === undefined ? {} : { durationSeconds: running }),
-    exit: good ? (log.warnings.length > 0 ? `WARNINGS: ${log.warnings.length}` : 'OK') : (told ?? 'job errors'),
-  };
+/** Reads the table of guests and the log in a backup notification as one log, and says how the run ended. */
+export function readBackupNotification(notification: Notification): VzdumpLog & { exit: string } {
+  const lines = notification.message.split(/\r?\n/);
+  const detailsIndex = lines.findIndex((line) => /^Details\s*$/.test(line));
+  const logsIndex = lines.findIndex((line) => /^Logs\s*$/.test(line));
+  const tableStart = Math.max(detailsIndex, 0);
+  const tableEnd = logsIndex < 0 ? lines.length : logsIndex;
+  const logLines = logsIndex < 0 ? lines : lines.slice(logsIndex + 2);
+
+  const log = readVzdumpLog(logLines);
+  const table = lines.slice(tableStart, tableEnd).flatMap((line) => readGuestRow(line) ?? []);
+  // A table without rows means that no guest was reached. The command line names the guests of other nodes too.
+  const hasTable = table.length > 0 || detailsIndex >= 0;
+  const guests = hasTable ? table.map((row) => withDetailsFromLog(row, log.guests)) : log.guests;
+  const [totalTime] = lines.flatMap((line) => /^Total running time: (.*)$/.exec(line)?.[1] ?? []);
+  const durationSeconds = totalTime ? parseRunningTime(totalTime) : log.durationSeconds;
+  const lineAboveTable = lines.slice(0, tableStart).find((line) => /\S/.test(line));
+  return { ...log, guests, durationSeconds, exit: exitStatus(notification, table, log, lineAboveTable) };
 }
 
-function saysGood(title: string, table: readonly GuestBackup[]): boolean {
+/** Returns the exit status that the task of this backup would have. */
+function exitStatus(
+  notification: Notification,
+  table: readonly GuestBackup[],
+  log: VzdumpLog,
+  lineAboveTable: string | undefined,
+): string {
+  if (reportsSuccess(notification, table)) return log.warnings.length > 0 ? `WARNINGS: ${log.warnings.length}` : 'OK';
+  // A single cause stands only in the title.
+  const causeInTitle = /: backup failed: (?!multiple problems)(.+)$/i.exec(notification.title)?.[1];
+  const interruption = log.errors.find((error) => /interrupted by signal/.test(error));
+  return lineAboveTable?.trim() ?? causeInTitle ?? interruption ?? 'job errors';
+}
+
+function reportsSuccess({ severity, title }: Notification, table: readonly GuestBackup[]): boolean {
+  if (severity !== 'unknown') return severity === 'info';
+  // Templates that people write themselves often leave the severity out.
   if (/: backup (successful|failed)/i.test(title)) return /: backup successful/i.test(title);
   return table.length > 0 && table.every(({ result }) => result === 'ok');
 }
 
-function guestRow(line: string): GuestBackup[] {
-  const found = GUEST_ROW.exec(line);
-  if (!found) return [];
-  const [, vmid, name, status, time, count, unit, file] = found;
-  const result = status === 'ok' ? 'ok' : status === 'todo' ? 'todo' : 'failed';
-  return [
-    {
-      vmid: Number(vmid),
-      name: name!,
-      result,
-      ...(time && time !== '-' && result !== 'todo' ? { seconds: seconds(time) } : {}),
-      bytes: result === 'ok' && count ? size(count, unit!) : null,
-      archive: result === 'ok' && file && file !== 'null' ? file : null,
-    },
-  ];
+function readGuestRow(line: string): GuestBackup | undefined {
+  const match = GUEST_ROW.exec(line);
+  if (!match) return undefined;
+  const [, vmid, name, status, time, amount, unit = '', file] = match;
+  const result = status === 'ok' || status === 'todo' ? status : 'failed';
+  const seconds = time && time !== '-' && result !== 'todo' ? parseRunningTime(time) : undefined;
+  const guest: GuestBackup = { vmid: Number(vmid), name, result, seconds, bytes: null, archive: null };
+  if (result !== 'ok') return guest;
+  if (amount) guest.bytes = size(amount, unit);
+  if (file && file !== 'null') guest.archive = file;
+  return guest;
 }
 
-/** The table says who and whether; only the log says why, and which kind of guest. */
-function merged(row: GuestBackup, log: readonly GuestBackup[]): GuestBackup {
-  const same = log.find(({ vmid }) => vmid === row.vmid);
-  if (!same) return row;
-  const { after, notFrozen, notThawed, thawed, warnings } = same;
-  return {
-    ...row,
-    ...(same.type ? { type: same.type } : {}),
-    ...(after ? { result: 'ok' as const, after, archive: same.archive, bytes: same.bytes } : {}),
-    ...(notFrozen ? { notFrozen } : {}),
-    ...(notThawed ? { notThawed } : {}),
-    ...(thawed ? { thawed } : {}),
-    ...(warnings ? { warnings } : {}),
-    ...(row.result === 'failed' && same.error ? { error: same.error } : {}),
-    ...(row.result === 'failed' && same.fullError ? { fullError: same.fullError } : {}),
-  };
+/** The table says which guests were backed up. Only the log says why one was not, and of which type it is. */
+function withDetailsFromLog(row: GuestBackup, loggedGuests: readonly GuestBackup[]): GuestBackup {
+  const logged = loggedGuests.find(({ vmid }) => vmid === row.vmid);
+  if (!logged) return row;
+  const { type, after, notFrozen, notThawed, thawed, warnings } = logged;
+  const guest: GuestBackup = { ...row, type, after, thawed, warnings };
+  if (after) {
+    guest.result = 'ok';
+    guest.archive = logged.archive;
+    guest.bytes = logged.bytes;
+  }
+  if (notFrozen) guest.notFrozen = notFrozen;
+  if (notThawed) guest.notThawed = notThawed;
+  if (row.result === 'failed') {
+    if (logged.error) guest.error = logged.error;
+    if (logged.fullError) guest.fullError = logged.fullError;
+  }
+  return guest;
 }
 
-/** `1h 2m 54s`. */
-function seconds(text: string): number {
-  const worth: Record<string, number> = { d: 86_400, h: 3600, min: 60, m: 60, s: 1, ms: 0.001 };
-  let sum = 0;
-  for (const [, count, unit] of text.matchAll(/(\d+(?:\.\d+)?)\s?(ms|d|h|min|m|s)/g))
-    sum += Number(count) * worth[unit!]!;
-  return Math.round(sum);
+const SECONDS_PER_UNIT = { d: DAY, h: HOUR, min: MINUTE, m: MINUTE, s: 1, ms: toSeconds(1) };
+
+/** Turns `1h 2m 54s` into seconds. */
+function parseRunningTime(text: string): number {
+  let seconds = 0;
+  for (const [, amount, unit] of text.matchAll(/(\d+(?:\.\d+)?)\s?(ms|d|h|min|m|s)/g)) {
+    seconds += Number(amount) * SECONDS_PER_UNIT[unit as keyof typeof SECONDS_PER_UNIT];
+  }
+  return Math.round(seconds);
 }
 
-/** `Remote Store:       mirror` and `Failure count: 3`: the value behind such a label. */
+/** Returns the value behind a label, in a line such as `Remote Store:       mirror` or `Failure count: 3`. */
 export function labelled({ message }: Pick<Notification, 'message'>, label: string): string | undefined {
-  for (const line of message.split(/\r?\n/))
-    if (line.toLowerCase().startsWith(`${label.toLowerCase()}:`))
-      return line.slice(label.length + 1).trim() || undefined;
-  return undefined;
+  const prefix = `${label.toLowerCase()}:`;
+  const labelledLine = message.split(/\r?\n/).find((line) => line.toLowerCase().startsWith(prefix));
+  return labelledLine?.slice(label.length + 1).trim() || undefined;
 }
 
-/** The rows of the table under that first heading: package updates. */
+/** Returns the cells of each row under the first such heading, as in the table of package updates. */
 export function tableRows({ message }: Pick<Notification, 'message'>, heading: RegExp): string[][] {
   const lines = message.split(/\r?\n/);
-  const start = lines.findIndex((line) => heading.test(line));
-  if (start < 0) return [];
-  const end = lines.findIndex((line, i) => i > start && !/\S/.test(line));
-  return lines.slice(start + 1, end < 0 ? undefined : end).map((line) => line.trim().split(/\s+/));
+  const headingIndex = lines.findIndex((line) => heading.test(line));
+  if (headingIndex < 0) return [];
+  const table: string[][] = [];
+  for (const line of lines.slice(headingIndex + 1)) {
+    if (!/\S/.test(line)) break;
+    table.push(line.trim().split(/\s+/));
+  }
+  return table;
 }

@@ -1,34 +1,57 @@
 import { createHash } from 'node:crypto';
-import type { Detector, DetectorWorld, News, Observation, Step } from '../../core/news.ts';
+import type { Detector, DetectorWorld, GuestName, News, Observation, Severity, Step } from '../../core/news.ts';
+import { DAY, MINUTE } from '../../core/time-units.ts';
 import { guestNames } from './guest-names.ts';
 import { isWebhook, labelled, type Notification, readNotification } from './notification-text.ts';
-import { stepped } from './step.ts';
+import { type DetectedNews, type NewsFacts, stepped } from './step.ts';
 import { type DiskMail, driveCause, readDiskMail } from './systems/disk-mail.ts';
 import { readZedMail } from './systems/zed-mail.ts';
 
 /**
- * Webhooks that no other watcher reads: fencing, forwarded mail, tests, and what cannot be read at all: it is told as
- * it came. Backups, replication, updates and the backup server's own work are told by their watchers.
+ * Reports the webhooks that no other detector reads: fencing, forwarded mail and tests. What cannot be read at all is
+ * reported as it came. Backups, replication, updates and the backup server's own work have their own detectors.
  */
 
 export interface NotificationsMemory {
-  /** What was told lately: several matchers send the same thing. */
+  /** These are digests of what was reported lately, since several matchers send the same notification. */
   heard: string[];
-  /** Nodes that a mail alone said are being fenced, and when. */
+  /** These are the nodes whose fencing is known only from a mail, each with its time. */
   fenced: Record<string, number>;
-  /** Disks that smartd complained of, by incident, and when it last did. */
+  /** These are the disks that smartd complained of, by incident, each with the time of its last mail. */
   disks?: Record<string, Pick<DiskMail, 'node' | 'disk'> & { readonly at: number }>;
 }
 
-const HEARD = 100;
-/** Seconds after which a fencing that nobody sees did not happen. */
-const UNSEEN = 600;
-const SHOWN = 1500;
+const DIGESTS_KEPT = 100;
+/** A fencing that polling has not seen after this time did not happen. */
+const FENCING_SEEN_WITHIN = 10 * MINUTE;
+const CHARACTERS_SHOWN = 1500;
+const CHARACTERS_IN_FACTS = 4000;
 /** smartd writes again each day for as long as something is wrong (smartmontools 7.4 as Debian builds it). */
-const DISK_QUIET = 2 * 86_400;
+const FORGET_DISK_AFTER = 2 * DAY;
 
-/** Types that other watchers tell, and what they need to do so. */
-function elsewhere(notification: Notification): boolean {
+export const notificationsDetector: Detector<NotificationsMemory> = {
+  name: 'notifications',
+  blank: { heard: [], fenced: {} },
+  wants: isWebhook,
+  see(before, observation, world): Step<NotificationsMemory> {
+    let notification = readNotification(observation.data);
+    if (notification && isForOtherDetector(notification)) return { memory: before, news: [] };
+    // What is left of these types names no node or no job, so nothing can be made of it.
+    if (notification?.type === 'vzdump' || notification?.type === 'replication') notification = undefined;
+    const digest = shortDigest(notification ?? observation.data);
+    if (before.heard.includes(digest)) return { memory: before, news: [] };
+    return stepped(before, world, (memory) => {
+      memory.heard = [...memory.heard.slice(1 - DIGESTS_KEPT), digest];
+      if (!notification) return [unreadableNews(observation)];
+      return [reportNotification(memory, notification, notification.timestamp ?? observation.at, world)];
+    });
+  },
+  pass: (before, at, world) =>
+    stepped(before, world, (memory) => [...endUnseenFencing(memory, at, world), ...endQuietDisks(memory, at)]),
+};
+
+/** Says whether another detector reports this type, and finds in the notification what it needs for that. */
+function isForOtherDetector(notification: Notification): boolean {
   const { type, hostname, jobId, title } = notification;
   if (readZedMail(notification)) return true;
   if (type === 'vzdump') return hostname !== undefined;
@@ -36,154 +59,169 @@ function elsewhere(notification: Notification): boolean {
   return ['acme', 'package-updates', 'gc', 'verify', 'prune', 'sync', 'tape-backup'].includes(type);
 }
 
-export const notificationsDetector: Detector<NotificationsMemory> = {
-  name: 'notifications',
-  blank: { heard: [], fenced: {} },
-  wants: isWebhook,
-  see(before, observation, world): Step<NotificationsMemory> {
-    const { data, at } = observation;
-    const read = readNotification(data);
-    if (read && elsewhere(read)) return { memory: before, news: [] };
-    // A backup of no node, a replication of no job: nobody can make anything of it.
-    const notification = read && !['vzdump', 'replication'].includes(read.type) ? read : undefined;
-    const key = keyOf(notification ?? data);
-    if (before.heard.includes(key)) return { memory: before, news: [] };
-    return stepped(before, world, (memory) => {
-      memory.heard = [...memory.heard.slice(1 - HEARD), key];
-      return [notification ? told(memory, notification, at, world) : unreadable(observation, world)];
+function endUnseenFencing(memory: NotificationsMemory, at: number, world: DetectorWorld): DetectedNews[] {
+  const news: DetectedNews[] = [];
+  for (const [node, since] of Object.entries(memory.fenced)) {
+    const isOk = world.nodes[node]?.online === true && !(node in world.trouble);
+    if (at - since < FENCING_SEEN_WITHIN || !isOk) continue;
+    delete memory.fenced[node];
+    news.push({
+      kind: 'node-back',
+      severity: 'info',
+      incident: `node/${node}`,
+      phase: 'ends',
+      node,
+      startedAt: since,
+      endedAt: at,
+      at,
+      text: `Node ${node} is online; the fencing that a mail announced was not seen`,
     });
-  },
-  pass(before, at, world) {
-    const over = Object.entries(before.fenced).filter(
-      ([node, since]) => at - since >= UNSEEN && world.nodes[node]?.online === true && !(node in world.trouble),
-    );
-    const quiet = Object.entries(before.disks ?? {}).filter(([, last]) => at - last.at >= DISK_QUIET);
-    if (over.length + quiet.length === 0) return { memory: before, news: [] };
-    return stepped(before, world, (memory) => {
-      for (const [incident] of quiet) delete memory.disks![incident];
-      const fine = quiet.map(([incident, disk]) => ({ ...diskIsQuiet(incident, disk), at }));
-      const news = over.map(([node, since]): Omit<News, 'cluster'> => {
-        delete memory.fenced[node];
-        const text = `Node ${node} is online; the fencing that a mail announced was not seen`;
-        return {
-          kind: 'node-back',
-          severity: 'info',
-          incident: `node/${node}`,
-          phase: 'ends',
-          node,
-          startedAt: since,
-          endedAt: at,
-          at,
-          text,
-        };
-      });
-      return [...news, ...fine];
-    });
-  },
-};
-
-/** It may have been replaced, or have died. Silence does not say which. */
-function diskIsQuiet(incident: string, { node, disk }: Pick<DiskMail, 'node' | 'disk'>): Omit<News, 'cluster'> {
-  const text = `errors of disk ${disk} on ${node}\nSMART has not reported it for 2 days. That does not prove that it is well.`;
-  return { kind: 'system-mail', severity: 'info', incident, phase: 'ends', unseen: true, node, text, facts: { disk } };
+  }
+  return news;
 }
 
-/** Stable for the same message; short, for it is kept. */
-function keyOf(data: unknown): string {
-  const text = typeof data === 'string' ? data : (JSON.stringify(data) ?? 'undefined');
+/** A disk that smartd no longer writes about may have been replaced, or may have died. Silence does not say which. */
+function endQuietDisks({ disks = {} }: NotificationsMemory, at: number): DetectedNews[] {
+  const news: DetectedNews[] = [];
+  for (const [incident, { node, disk, at: lastMailAt }] of Object.entries(disks)) {
+    if (at - lastMailAt < FORGET_DISK_AFTER) continue;
+    delete disks[incident];
+    news.push({
+      kind: 'system-mail',
+      severity: 'info',
+      incident,
+      phase: 'ends',
+      unseen: true,
+      node,
+      text: `errors of disk ${disk} on ${node}\nSMART has not reported it for 2 days. That does not prove that it is well.`,
+      facts: { disk },
+      at,
+    });
+  }
+  return news;
+}
+
+/** The digest is the same for the same message, and short because it is stored. */
+function shortDigest(data: unknown): string {
+  const text = asText(data) ?? 'undefined';
   return createHash('sha256').update(text).digest('hex').slice(0, 24);
 }
 
-function unreadable({ data, at, endpoint }: Observation, { cluster }: DetectorWorld): News {
-  const text = (typeof data === 'string' ? data : (JSON.stringify(data) ?? '')).trim();
+const asText = (data: unknown): string | undefined => (typeof data === 'string' ? data : JSON.stringify(data));
+
+function unreadableNews({ data, at, endpoint }: Observation): DetectedNews {
+  const text = (asText(data) ?? '').trim();
   return {
     kind: 'unparseable-notification',
     severity: 'warning',
-    cluster,
-    incident: `notification/${keyOf(data)}`,
+    incident: `notification/${shortDigest(data)}`,
     phase: isAlarming(text) ? 'opens' : 'note',
     at,
-    text: `Notification could not be read: ${text ? text.slice(0, SHOWN) : '(empty)'}`,
-    facts: { raw: text.slice(0, 4000), endpoint },
+    text: `Notification could not be read: ${text.slice(0, CHARACTERS_SHOWN) || '(empty)'}`,
+    facts: { raw: text.slice(0, CHARACTERS_IN_FACTS), endpoint },
   };
 }
 
-function told(memory: NotificationsMemory, notification: Notification, at: number, world: DetectorWorld): News {
-  const { type, title, message, hostname, timestamp } = notification;
-  const common = { cluster: world.cluster, at: timestamp ?? at, ...(hostname ? { node: hostname } : {}) };
-  const text = [title, message.trim().slice(0, SHOWN)].filter(Boolean).join('\n');
-  const nodes = Object.keys(world.nodes);
-  // Whoever has the secret could else make up nodes, and have everybody called for each.
-  if (type === 'fencing' && (nodes.length === 0 || nodes.includes(failedNode(notification))))
-    return fencing(memory, notification, at, world);
-  if (type === 'test')
-    return {
-      kind: 'test',
-      severity: 'info',
-      incident: 'notification/test',
-      phase: 'note',
-      ...common,
-      text: `Test notification: ${message.trim().split('\n')[0] || title}`,
-    };
-  const disk = readDiskMail(notification);
-  if (disk) {
-    const news = diskNews(disk);
-    const isKnown = memory.disks?.[news.incident] !== undefined;
-    memory.disks = { ...memory.disks, [news.incident]: { node: disk.node, disk: disk.disk, at: timestamp ?? at } };
-    return { ...common, ...news, phase: isKnown ? 'goes-on' : 'opens' };
+function reportNotification(
+  memory: NotificationsMemory,
+  notification: Notification,
+  sentAt: number,
+  world: DetectorWorld,
+): DetectedNews {
+  const members = Object.keys(world.nodes);
+  // The node must be a member. Otherwise anybody with the secret could make up nodes, and have people paged for each.
+  if (notification.type === 'fencing' && (members.length === 0 || members.includes(failedNode(notification)))) {
+    return reportFencing(memory, notification, sentAt, world);
   }
+  if (notification.type === 'test') return testNews(notification, sentAt);
+  const diskMail = readDiskMail(notification);
+  if (diskMail) return reportDisk(memory, diskMail, sentAt);
+  return otherMailNews(notification, sentAt);
+}
+
+function testNews({ title, message, hostname }: Notification, at: number): DetectedNews {
+  const [firstLine] = message.trim().split('\n');
+  return {
+    kind: 'test',
+    severity: 'info',
+    incident: 'notification/test',
+    phase: 'note',
+    at,
+    node: hostname,
+    text: `Test notification: ${firstLine || title}`,
+  };
+}
+
+function otherMailNews(notification: Notification, at: number): DetectedNews {
+  const { type, title, message, hostname } = notification;
   const severity = mailSeverity(notification);
   return {
     kind: 'system-mail',
     severity,
-    // Of its own, so that the next mail of that node does not take its place.
-    incident: `mail/${hostname ?? type}/${keyOf(title)}`,
+    // Each title has an incident of its own, so that the next mail of that node does not take its place.
+    incident: `mail/${hostname ?? type}/${shortDigest(title)}`,
     phase: severity === 'warning' || severity === 'error' ? 'opens' : 'note',
-    ...common,
-    text,
-    facts: { title, type, message: message.slice(0, 4000), saidSeverity: notification.severity },
+    at,
+    node: hostname,
+    text: [title, message.trim().slice(0, CHARACTERS_SHOWN)].filter(Boolean).join('\n'),
+    facts: { title, type, message: message.slice(0, CHARACTERS_IN_FACTS), saidSeverity: notification.severity },
   };
 }
 
-function diskNews(mail: DiskMail): Omit<News, 'cluster'> {
-  const { node, disk, what, model, serial = disk, isHot, isFailing, isGone } = mail;
-  const named = model ? ` (${model})` : '';
-  const [title, meaning, next] = isHot
-    ? ['too HOT', 'Heat wears it out.', 'check fans and air flow.']
-    : isGone
-      ? [
-          'NOT FOUND',
-          'It has failed or lost its connection.',
-          `check its cable, and replace it if it stays away${named}.`,
-        ]
-      : [
-          'ERRORS',
-          isFailing ? 'The disk says that it fails: it may stop at any time.' : 'The disk may fail soon.',
-          `check its backups, then replace it${named}.`,
-        ];
-  const text = [`Disk ${title} on ${node}: ${disk}, ${what}`, meaning, `Next: ${next}`].join('\n');
+function reportDisk(memory: NotificationsMemory, mail: DiskMail, at: number): DetectedNews {
+  const { node, disk, model, serial = disk } = mail;
+  const incident = `disk/${node}${disk.replace('/dev', '').replace(' ', '/')}`;
+  const isOpen = memory.disks?.[incident] !== undefined;
+  memory.disks = { ...memory.disks, [incident]: { node, disk, at } };
+
+  const { title, meaning, next } = explainDiskMail(mail);
+  const facts: NewsFacts = { disk, what: mail.what };
+  if (model) facts.model = model;
   return {
-    kind: 'system-mail',
-    severity: isFailing ? 'critical' : isHot ? 'warning' : 'error',
-    incident: `disk/${node}${disk.replace('/dev', '').replace(' ', '/')}`,
-    phase: 'opens',
+    at,
     node,
-    // The name of a disk may be that of another after a boot.
+    kind: 'system-mail',
+    severity: diskSeverity(mail),
+    incident,
+    phase: isOpen ? 'goes-on' : 'opens',
+    // After a boot, the name of a disk may be that of another.
     parts: [serial],
     cause: driveCause(node, serial),
-    text,
-    facts: { disk, what, ...(model ? { model } : {}) },
+    text: [`Disk ${title} on ${node}: ${disk}, ${mail.what}`, meaning, `Next: ${next}`].join('\n'),
+    facts,
   };
 }
 
-const ALARMING =
+function explainDiskMail({ model, isHot, isGone, isFailing }: DiskMail) {
+  if (isHot) return { title: 'too HOT', meaning: 'Heat wears it out.', next: 'check fans and air flow.' };
+  const modelNote = model ? ` (${model})` : '';
+  if (isGone) {
+    return {
+      title: 'NOT FOUND',
+      meaning: 'It has failed or lost its connection.',
+      next: `check its cable, and replace it if it stays away${modelNote}.`,
+    };
+  }
+  return {
+    title: 'ERRORS',
+    meaning: isFailing ? 'The disk says that it fails: it may stop at any time.' : 'The disk may fail soon.',
+    next: `check its backups, then replace it${modelNote}.`,
+  };
+}
+
+function diskSeverity({ isFailing, isHot }: DiskMail): Severity {
+  if (isFailing) return 'critical';
+  return isHot ? 'warning' : 'error';
+}
+
+const ALARMING_WORDS =
   /\b(SMART|smartd|ZFS|zed|mdadm|DegradedArray|DeviceDisappeared|SparesMissing|FailSpare|(on|low) battery|degraded|faulted|fail(ed|ure|ing)?|errors?|critical|emerg)\b/i;
 
-/** What ends well is told as well, when ZED is set to do so; and smartd can send a test. */
-const isAlarming = (text: string): boolean => ALARMING.test(text) && !/_finish event|EmailTest/.test(text);
+/** ZED can be set to write also of what ended without errors, and smartd can send a test. */
+const isAlarming = (text: string): boolean => ALARMING_WORDS.test(text) && !/_finish event|EmailTest/.test(text);
 
-/** Forwarded mail has no severity of its own; of SMART and ZED it is `unknown`, too (PVE 9.2). */
-function mailSeverity({ severity, title, type, message }: Notification): News['severity'] {
+/** Forwarded mail has no severity of its own: it is `unknown`, also from SMART and ZED (PVE 9.2). */
+function mailSeverity({ severity, title, type, message }: Notification): Severity {
   if (severity === 'error' || severity === 'warning' || severity === 'notice') return severity;
   if (type !== 'system-mail') return severity === 'info' ? 'info' : 'notice';
   return isAlarming(title) || /with [1-9]\d* errors/.test(message) ? 'warning' : 'notice';
@@ -193,43 +231,55 @@ function mailSeverity({ severity, title, type, message }: Notification): News['s
 const failedNode = ({ hostname, title }: Notification): string =>
   hostname ?? /node '([^']+)'/.exec(title)?.[1] ?? 'unknown';
 
-/** Success is sent as an error as well. */
-function fencing(memory: NotificationsMemory, notification: Notification, at: number, world: DetectorWorld): News {
+/** Proxmox sends a successful fencing as an error too, so only the words say whether it is done. */
+function reportFencing(
+  memory: NotificationsMemory,
+  notification: Notification,
+  at: number,
+  world: DetectorWorld,
+): DetectedNews {
   const { title, message, fields } = notification;
   const node = failedNode(notification);
-  const done = /^success/i.test(title) || /successfully fenced|acknowledged/i.test(fields['fence-status'] ?? message);
-  const when = notification.timestamp ?? at;
-  const mine = message.split(/^The other HA resources/m)[0] ?? message;
-  const affected = [...mine.matchAll(/^- ((?:ct|vm):\d+) \[/gm)].map(([, sid]) => sid!);
-  // Of a node that was shut down in order HA says the same, and takes its guests elsewhere.
-  const isOrdered = /^node-(shutdown|reboot|maintenance)$/.test(world.nodes[node]?.state ?? '');
-  const isKnown = node in world.trouble || node in memory.fenced;
-  if (!(node in world.trouble)) memory.fenced[node] ??= when;
-  if (done && node in world.trouble) delete memory.fenced[node];
+  const isDone = /^success/i.test(title) || /successfully fenced|acknowledged/i.test(fields['fence-status'] ?? message);
+  // HA sends the same mail about a node that was shut down in order, and takes its guests elsewhere.
+  const wasShutDown = /^node-(shutdown|reboot|maintenance)$/.test(world.nodes[node]?.state ?? '');
+  const isSeenByPolling = node in world.trouble;
+  let phase: News['phase'] = isSeenByPolling || node in memory.fenced ? 'goes-on' : 'opens';
+  if (!isSeenByPolling) memory.fenced[node] ??= at;
+  else if (isDone) delete memory.fenced[node];
+
+  let headline = isDone ? `Node FENCED: ${node}` : `Node UNREACHABLE: ${node}, HA is fencing it`;
+  if (wasShutDown) {
+    headline = `HA takes over from ${node}, which was shut down in order`;
+    phase = 'note';
+  }
+  const affected = affectedSids(message);
+  const guests = affected.map((sid) => affectedGuest(sid, world));
+  const lines = [headline];
+  if (guests.length > 0) lines.push(`HA starts on other nodes: ${guestNames(guests)}`);
+
+  const facts: NewsFacts = { affected };
   const status = labelled(notification, 'Status');
-  const guests = affected.map((sid) => {
-    const vmid = Number(sid.slice(3));
-    const known = world.guests[vmid]?.name;
-    const type = sid.startsWith('vm:') ? ('qemu' as const) : ('lxc' as const);
-    return { vmid, sid, type, ...(known ? { name: known } : {}) };
-  });
+  if (status) facts.status = status;
   return {
-    kind: done ? 'node-fenced' : 'node-fencing-started',
-    severity: isOrdered ? 'info' : 'critical',
-    cluster: world.cluster,
+    kind: isDone ? 'node-fenced' : 'node-fencing-started',
+    severity: wasShutDown ? 'info' : 'critical',
     incident: `node/${node}`,
-    phase: isOrdered ? 'note' : isKnown ? 'goes-on' : 'opens',
+    phase,
     node,
-    at: when,
+    at,
     guests,
-    text: [
-      isOrdered
-        ? `HA takes over from ${node}, which was shut down in order`
-        : done
-          ? `Node FENCED: ${node}`
-          : `Node UNREACHABLE: ${node}, HA is fencing it`,
-      ...(guests.length > 0 ? [`HA starts on other nodes: ${guestNames(guests)}`] : []),
-    ].join('\n'),
-    facts: { affected, ...(status ? { status } : {}), source: 'notification' },
+    text: lines.join('\n'),
+    facts: { ...facts, source: 'notification' },
   };
+}
+
+function affectedSids(message: string): string[] {
+  const [aboutFailedNode = message] = message.split(/^The other HA resources/m);
+  return [...aboutFailedNode.matchAll(/^- ((?:ct|vm):\d+) \[/gm)].flatMap(([, sid]) => sid ?? []);
+}
+
+function affectedGuest(sid: string, world: DetectorWorld): GuestName {
+  const vmid = Number(sid.slice('ct:'.length));
+  return { vmid, sid, type: sid.startsWith('vm:') ? 'qemu' : 'lxc', name: world.guests[vmid]?.name };
 }

@@ -1,40 +1,35 @@
-import { z } from 'zod';
-import type { Detector, News, Observation } from '../../core/news.ts';
-import { QdeviceStatus } from '../../core/pve/answers/cluster.ts';
-import { num } from '../../core/pve/answers/fields.ts';
+import type { Detector, Observation } from '../../core/news.ts';
 import { duration } from '../../core/text/format.ts';
 import { QUORUM_FACTS } from './corosync-links.ts';
 import { someOf } from './guest-names.ts';
 import { HA, quorumSaid, readClusterStatus, readCurrent } from './ha/answers.ts';
-import { entries, pathOf } from './read.ts';
-import { stepped } from './step.ts';
+import { type QdeviceMemory, seeQdeviceAmongMembers, seeQdeviceStatus } from './qdevice.ts';
+import { pathOf } from './read.ts';
+import { type DetectedNews, type NewsFacts, stepped } from './step.ts';
 import { seeCounted, seeVotes, type VotesMemory } from './votes.ts';
 
-/** Whether the cluster may act at all. One node that is cut off is that node's trouble, not the cluster's. */
+/** Detects that the cluster has lost its quorum. A single node that is cut off gets an alert about that node instead. */
 
-/** Nobody has said otherwise for so long, though too few were asked to be sure. */
-const ALONE = 25;
-/** Answers of one look come within this time. */
-const LOOK = 5;
+/** Quorum counts as lost when no node has claimed it for these seconds, even if only a minority has answered. */
+const BELIEVE_MINORITY_AFTER = 25;
+/** The answers of one poll come within these seconds. */
+const POLL_TAKES = 5;
 
-export interface QuorumMemory {
-  /** Names of all members, online or not. */
+export interface QuorumMemory extends QdeviceMemory {
+  /** These are the names of all members, online or not. */
   members: string[];
-  /** The last time anybody said that there is quorum. */
+  /** This is when any node last said that it has quorum. */
   quorateAt?: number;
-  /** The first look since then at which nobody did, and who said that there is none. */
+  /** This is the first poll since then in which no node did. */
   since?: number;
+  /** These are the nodes that have said since then that they have no quorum. */
   said: string[];
-  /** The members that a node without quorum last listed as offline. */
+  /** These are the members that a node without quorum last listed as offline. */
   offline?: string[];
+  /** It is set while the alert is open. */
   lost?: { startedAt: number };
-  qdevice?: { state: 'connected' | 'lost'; bad: number; host?: string; since: number };
-  /** When the nodes last said that corosync has no QDevice, not even a stopped one. */
-  noQdeviceAt?: number;
   votes?: VotesMemory;
 }
-
-type Say = (news: Omit<News, 'cluster'>) => void;
 
 export const quorumDetector: Detector<QuorumMemory> = {
   name: 'quorum',
@@ -44,173 +39,121 @@ export const quorumDetector: Detector<QuorumMemory> = {
     endpoint === QUORUM_FACTS || /^\/cluster\/(status|ha\/status\/.*|config\/(nodes|qdevice))$/.test(pathOf(endpoint)),
   see(before, observation, world) {
     if (observation.status !== 200) return { memory: before, news: [] };
-    return stepped(before, world, (memory) => {
-      const news: Parameters<Say>[0][] = [];
-      const say: Say = (told) => void news.push(told);
-      const path = pathOf(observation.endpoint);
-      const frozen = memory.said.includes(observation.via);
-      if (path === '/cluster/status') seeMembers(memory, observation);
-      // HA knows the members as well, for a client that asks nothing else.
-      else if (path === HA && memory.members.length === 0)
-        memory.members = readCurrent(observation.data).lrms.map(({ node }) => node);
-      if (path === QUORUM_FACTS) seeVoters(memory, observation);
-      const votes = { [QUORUM_FACTS]: seeCounted, '/cluster/config/nodes': seeVotes }[path];
-      if (path === '/cluster/config/qdevice' && !frozen) seeQdevice(memory, observation, say);
-      else if (votes) {
-        const seen = frozen ? undefined : votes(memory.votes, observation, say);
-        if (seen) memory.votes = seen;
-      } else seeQuorum(memory, observation, world.cluster, say);
-      return news;
-    });
+    return stepped(before, world, (memory) => seeAnswer(memory, observation, world.cluster));
   },
 };
+
+function seeAnswer(memory: QuorumMemory, observation: Observation, cluster: string): DetectedNews[] {
+  const path = pathOf(observation.endpoint);
+  if (path === '/cluster/status') seeMembers(memory, observation);
+  // HA knows the members as well, for a client that asks nothing else.
+  if (path === HA && memory.members.length === 0) {
+    memory.members = readCurrent(observation.data).lrms.map(({ node }) => node);
+  }
+  if (path === QUORUM_FACTS) seeQdeviceAmongMembers(memory, observation);
+
+  const isFrozen = memory.said.includes(observation.via);
+  switch (path) {
+    case '/cluster/config/qdevice':
+      return isFrozen ? [] : seeQdeviceStatus(memory, observation);
+    case '/cluster/config/nodes':
+      return isFrozen ? [] : updateVotes(memory, observation, seeVotes);
+    case QUORUM_FACTS:
+      return isFrozen ? [] : updateVotes(memory, observation, seeCounted);
+    default:
+      return seeQuorum(memory, observation, cluster);
+  }
+}
+
+function updateVotes(memory: QuorumMemory, observation: Observation, see: typeof seeVotes): DetectedNews[] {
+  const allNews: DetectedNews[] = [];
+  const votes = see(memory.votes, observation, (news) => allNews.push(news));
+  if (votes) memory.votes = votes;
+  return allNews;
+}
 
 function seeMembers(memory: QuorumMemory, { data }: Observation): void {
   const { nodes, quorate } = readClusterStatus(data);
   if (nodes.length === 0) return;
   memory.members = nodes.map((node) => node.name).sort();
-  if (quorate === false) memory.offline = nodes.flatMap((node) => (node.online ? [] : node.name)).sort();
-}
-
-function seeQuorum(memory: QuorumMemory, observation: Observation, cluster: string, say: Say): void {
-  const { at, via } = observation;
-  const quorate = quorumSaid(observation);
-  if (quorate === true) {
-    const { lost } = memory;
-    memory.quorateAt = at;
-    delete memory.since;
-    delete memory.lost;
-    delete memory.offline;
-    memory.said = [];
-    if (lost)
-      say({
-        kind: 'quorum-restored',
-        severity: 'info',
-        incident: 'quorum',
-        phase: 'ends',
-        at,
-        startedAt: lost.startedAt,
-        endedAt: at,
-        text: `Cluster ${cluster} has quorum again, after ${duration(at - lost.startedAt)}`,
-        facts: { asked: [via] },
-      });
-    return;
-  }
   if (quorate !== false) return;
-  const sameLook = memory.quorateAt !== undefined && Math.abs(at - memory.quorateAt) < LOOK;
-  if (!sameLook) memory.since ??= at;
-  const { since = at } = memory;
-  if (!memory.said.includes(via)) memory.said = [...memory.said, via].sort();
-  const members = memory.said.filter((node) => memory.members.includes(node));
-  const most = members.length > memory.members.length / 2;
-  if (memory.lost || (!most && at - since < ALONE)) return;
-  memory.lost = { startedAt: since };
-  // Once most have spoken, the others may just not have been asked yet.
-  const missing = (memory.offline ?? (most ? [] : memory.members)).filter((node) => !memory.said.includes(node));
-  say({
-    kind: 'quorum-lost',
-    severity: 'critical',
-    incident: 'quorum',
-    phase: 'opens',
-    at,
-    startedAt: since,
-    ...(missing.length > 0 ? { nodes: missing } : {}),
-    text: lostText(memory.said, missing, most, cluster),
-    facts: { asked: memory.said, ...(memory.members.length ? { members: memory.members } : {}) },
-  });
+  const offline = nodes.filter((node) => !node.online);
+  memory.offline = offline.map((node) => node.name).sort();
 }
 
-function lostText(said: readonly string[], missing: readonly string[], most: boolean, cluster: string): string {
-  const bringBack = ` Bring back ${someOf(missing, 8)}, which ${missing.length > 1 ? 'are' : 'is'} unreachable.`;
+function seeQuorum(memory: QuorumMemory, observation: Observation, cluster: string): DetectedNews[] {
+  const quorate = quorumSaid(observation);
+  if (quorate === undefined) return [];
+  if (quorate) return seeQuorateNode(memory, observation, cluster);
+  return seeNodeWithoutQuorum(memory, observation, cluster);
+}
+
+function seeQuorateNode(memory: QuorumMemory, { at, via }: Observation, cluster: string): DetectedNews[] {
+  const { lost } = memory;
+  memory.quorateAt = at;
+  delete memory.since;
+  delete memory.lost;
+  delete memory.offline;
+  memory.said = [];
+  if (!lost) return [];
   return [
-    most
-      ? `Quorum LOST on cluster ${cluster}: nothing can be changed`
-      : `${said.join(', ')} ${said.length === 1 ? 'has' : 'have'} NO quorum, no other node answers`,
-    'Guests keep running, but nodes with active HA guests reset within 60 s.',
-    `Next: check the network between the nodes.${missing.length > 0 ? bringBack : ''}`,
-  ].join('\n');
-}
-
-/** Seconds. A node whose corosync-qdevice has stopped answers as if there had never been one (PVE 9.2). */
-const REMOVED = 86_400;
-
-const voters = z.object({ members: z.array(z.object({ nodeid: num })).min(1) });
-
-/** Corosync lists a QDevice as node 0 for as long as it is configured. */
-function seeVoters(memory: QuorumMemory, { data, at }: Observation): void {
-  const lists = entries(voters, data).map(([, { members }]) => members);
-  if (memory.qdevice && lists.length > 0 && !lists.flat().some(({ nodeid }) => nodeid === 0)) memory.noQdeviceAt = at;
-  else delete memory.noQdeviceAt;
-}
-
-/** Twice in a row before it is news: it reconnects by itself. */
-function seeQdevice(memory: QuorumMemory, { data, at }: Observation, say: Say): void {
-  const qdevice = QdeviceStatus.safeParse(data).data;
-  const state = qdevice?.State;
-  const none = typeof data === 'object' && data !== null && !Array.isArray(data) && Object.keys(data).length === 0;
-  if (!state && !none) return;
-  const known = memory.qdevice;
-  const connected = state?.trim().toLowerCase() === 'connected';
-  const host = qdevice?.['QNetd host'] ?? known?.host;
-  const facts = { state: state ?? 'gone', ...(host ? { host } : {}) };
-  if (connected) {
-    memory.qdevice = { state: 'connected', bad: 0, since: at, ...(host ? { host } : {}) };
-    if (known?.state === 'lost')
-      say({
-        kind: 'qdevice-back',
-        severity: 'info',
-        incident: 'quorum/qdevice',
-        phase: 'ends',
-        at,
-        startedAt: known.since,
-        endedAt: at,
-        text: `QDevice${host ? ` ${host}` : ''} is connected again, after ${duration(at - known.since)}: its vote counts`,
-        facts,
-      });
-    return;
-  }
-  if (none && !known) return;
-  const isRemoved = known !== undefined && (memory.noQdeviceAt ?? 0) > known.since;
-  if (none && known && (isRemoved || (known.state === 'lost' && at - known.since >= REMOVED))) {
-    delete memory.qdevice;
-    if (known.state !== 'lost') return;
-    say({
-      kind: 'qdevice-back',
+    {
+      kind: 'quorum-restored',
       severity: 'info',
-      incident: 'quorum/qdevice',
+      incident: 'quorum',
       phase: 'ends',
       at,
-      startedAt: known.since,
+      startedAt: lost.startedAt,
       endedAt: at,
-      unseen: true,
-      text: isRemoved ? 'QDevice, which was removed' : 'QDevice, which counts as removed after a day',
+      text: `Cluster ${cluster} has quorum again, after ${duration(at - lost.startedAt)}`,
+      facts: { asked: [via] },
+    },
+  ];
+}
+
+function seeNodeWithoutQuorum(memory: QuorumMemory, { at, via }: Observation, cluster: string): DetectedNews[] {
+  const hadQuorumInThisPoll = memory.quorateAt !== undefined && Math.abs(at - memory.quorateAt) < POLL_TAKES;
+  if (!hadQuorumInThisPoll) memory.since ??= at;
+  if (!memory.said.includes(via)) memory.said = [...memory.said, via].sort();
+  const { since = at, said: withoutQuorum, members } = memory;
+  const isMajority = withoutQuorum.filter((node) => members.includes(node)).length > members.length / 2;
+  if (memory.lost || (!isMajority && at - since < BELIEVE_MINORITY_AFTER)) return [];
+  memory.lost = { startedAt: since };
+
+  // Once a majority has answered, the others may just not have been asked yet.
+  const presumedOffline = isMajority ? [] : members;
+  const unreachable = (memory.offline ?? presumedOffline).filter((node) => !withoutQuorum.includes(node));
+  const facts: NewsFacts = { asked: withoutQuorum };
+  if (members.length > 0) facts.members = members;
+  const lines = [
+    quorumLostTitle(withoutQuorum, isMajority, cluster),
+    'Guests keep running, but nodes with active HA guests reset within 60 s.',
+    nextLine(unreachable),
+  ];
+  return [
+    {
+      kind: 'quorum-lost',
+      severity: 'critical',
+      incident: 'quorum',
+      phase: 'opens',
+      at,
+      startedAt: since,
+      nodes: unreachable.length > 0 ? unreachable : undefined,
+      text: lines.join('\n'),
       facts,
-    });
-    return;
-  }
-  const bad = (known?.bad ?? 0) + 1;
-  const since = known && known.bad > 0 ? known.since : at;
-  memory.qdevice = { state: known?.state ?? 'connected', bad, since, ...(host ? { host } : {}) };
-  if (bad < 2 || known?.state === 'lost') return;
-  memory.qdevice.state = 'lost';
-  say({
-    kind: 'qdevice-lost',
-    severity: 'warning',
-    incident: 'quorum/qdevice',
-    phase: 'opens',
-    at,
-    startedAt: since,
-    text: none
-      ? [
-          `QDevice GONE${host ? `: ${host}` : ''}`,
-          'It was removed, or its service on the node stopped: its vote does not count.',
-          'Next: if nobody removed it, run on the nodes: systemctl status corosync-qdevice',
-        ].join('\n')
-      : [
-          `QDevice NOT CONNECTED${host ? `: ${host}` : ''}`,
-          `Its state is ${facts.state}: its vote does not count.`,
-          'Next: check the QDevice host and the network to it.',
-        ].join('\n'),
-    facts,
-  });
+    },
+  ];
+}
+
+function quorumLostTitle(withoutQuorum: readonly string[], isMajority: boolean, cluster: string): string {
+  if (isMajority) return `Quorum LOST on cluster ${cluster}: nothing can be changed`;
+  const verb = withoutQuorum.length === 1 ? 'has' : 'have';
+  return `${withoutQuorum.join(', ')} ${verb} NO quorum, no other node answers`;
+}
+
+function nextLine(unreachable: readonly string[]): string {
+  const checkNetwork = 'Next: check the network between the nodes.';
+  if (unreachable.length === 0) return checkNetwork;
+  const verb = unreachable.length === 1 ? 'is' : 'are';
+  return `${checkNetwork} Bring back ${someOf(unreachable, 8)}, which ${verb} unreachable.`;
 }

@@ -12,77 +12,85 @@ import { perObject } from '../../core/per-object.ts';
 export const text = z.string();
 export const name = z.string().min(1);
 
-/** The readable rows of a list; none when it is no list. */
+/** Returns the rows of a list that can be read, and none when the answer is no list. */
 export function rows<S extends z.ZodType>(schema: S, data: unknown): z.output<S>[] {
   if (!Array.isArray(data) || data.length === 0) return [];
-  return readable(readerOf(schema, data.length), data, []);
+  return collectReadable(readerOf(schema, data.length), data, []);
 }
 
-/** Rows that take a millisecond or two while their code is cold. */
-const STEP = 250;
+/** This many rows take a millisecond or two while their code is cold. */
+const ROWS_PER_STEP = 250;
 
-/** As {@link rows}, for lists with a row for each guest. */
+/** Works like {@link rows}, but gives way in between. It is for lists with a row for each guest. */
 export function* rowsInSteps<S extends z.ZodType>(schema: S, data: unknown): Stepwise<z.output<S>[]> {
   if (!Array.isArray(data)) return [];
   const reader = readerOf(schema, data.length);
   const found: z.output<S>[] = [];
-  for (let from = 0; from < data.length; from += STEP) {
+  for (let from = 0; from < data.length; from += ROWS_PER_STEP) {
     yield;
-    readable(reader, data.slice(from, from + STEP), found);
+    collectReadable(reader, data.slice(from, from + ROWS_PER_STEP), found);
   }
   return found;
 }
 
-function readable<S extends z.ZodType>(reader: S, data: readonly unknown[], found: z.output<S>[]): z.output<S>[] {
+function collectReadable<S extends z.ZodType>(
+  reader: S,
+  data: readonly unknown[],
+  found: z.output<S>[],
+): z.output<S>[] {
   for (const row of data) {
-    const read = reader.safeParse(row);
-    if (read.success) found.push(read.data);
+    const parsed = reader.safeParse(row);
+    if (parsed.success) found.push(parsed.data);
   }
   return found;
 }
 
-/** Of a mixed list, the rows that say they are of these types: refusing a row costs more than reading one. */
+/** Picks the rows of these types from a mixed list before it is parsed, since refusing a row costs more than reading one. */
 export function ofType(data: unknown, ...types: readonly string[]): unknown[] {
-  return Array.isArray(data) ? data.filter((row) => types.includes(row?.type)) : [];
+  if (!Array.isArray(data)) return [];
+  return data.filter((row) => types.includes(row?.type));
 }
 
-/** The entries of an object whose values can be read. */
+/** Returns the entries of an object whose values can be read. */
 export function entries<S extends z.ZodType>(schema: S, data: unknown): [string, z.output<S>][] {
   if (typeof data !== 'object' || data === null || Array.isArray(data)) return [];
   const keys = Object.keys(data);
   const reader = readerOf(schema, keys.length);
   const found: [string, z.output<S>][] = [];
   for (const key of keys) {
-    const read = reader.safeParse((data as Record<string, unknown>)[key]);
-    if (read.success) found.push([key, read.data]);
+    const parsed = reader.safeParse((data as Record<string, unknown>)[key]);
+    if (parsed.success) found.push([key, parsed.data]);
   }
   return found;
 }
 
-/** Several watchers read the same answer; it is read once, and none may change what it gets. */
+/** Several detectors read the same answer. This reads it only once, so none of them may change the result. */
 export function once<T>(read: (data: unknown) => T): (data: unknown) => T {
-  const known = perObject<object, T>(read);
-  return (data) => (typeof data === 'object' && data !== null ? known(data) : read(data));
+  const readCached = perObject<object, T>(read);
+  return (data) => {
+    if (typeof data === 'object' && data !== null) return readCached(data);
+    return read(data);
+  };
 }
 
-/** As {@link once}, for a long list: whoever meets it first reads it `inSteps`. */
+/** Works like {@link once}, for a long list. The first caller should use `inSteps`, which gives way in between. */
 export function onceInSteps<T>(read: (data: unknown) => Stepwise<T>) {
-  const keptOf = once((): { read?: T } => ({}));
+  const cacheFor = once((): { result?: T } => ({}));
   function* inSteps(data: unknown): Stepwise<T> {
-    const kept = keptOf(data);
-    kept.read ??= yield* read(data);
-    return kept.read;
+    const cache = cacheFor(data);
+    cache.result ??= yield* read(data);
+    return cache.result;
   }
   return Object.assign((data: unknown): T => inOneGo(inSteps(data)), { inSteps });
 }
 
-/** `/nodes/ovh1/tasks?typefilter=vzdump` without its query. */
+/** Cuts the query off an endpoint such as `/nodes/ovh1/tasks?typefilter=vzdump`. */
 export function pathOf(endpoint: string): string {
-  const query = endpoint.indexOf('?');
-  return query < 0 ? endpoint : endpoint.slice(0, query);
+  const queryStart = endpoint.indexOf('?');
+  return queryStart < 0 ? endpoint : endpoint.slice(0, queryStart);
 }
 
-/** A part of a path as it was before it was encoded; as it is, where it was not. */
+/** Decodes a part of a path. One that is not validly encoded is returned as it is. */
 export function decoded(part: string): string {
   try {
     return decodeURIComponent(part);

@@ -1,12 +1,12 @@
 import { GuestResource, NodeResource, StorageResource } from '../../core/pve/answers/resources.ts';
 import { ofType, once, onceInSteps, rows, rowsInSteps } from './read.ts';
 
-/** `/cluster/resources`, read. Pure. */
+/** Reads the rows of `/cluster/resources`. */
 
 export type StorageRow = StorageResource;
 export type GuestRow = GuestResource;
 
-/** Type and vmid of a guest whose config was asked for. */
+/** This matches the endpoint of a guest's config, and captures its type and vmid. */
 export const GUEST_CONFIG = /^\/nodes\/[^/]+\/(lxc|qemu)\/(\d+)\/config$/;
 
 export const storageRows = onceInSteps<readonly StorageRow[]>((data) =>
@@ -17,15 +17,15 @@ export const guestRows = onceInSteps<readonly GuestRow[]>((data) =>
 );
 export const nodeRows = once((data): readonly NodeResource[] => rows(NodeResource, ofType(data, 'node')));
 
-/** By node, whether it is online by its own row. */
+/** Says for each node whether its own row calls it online. */
 export function onlineNodes(data: unknown): Record<string, boolean> {
   return Object.fromEntries(nodeRows(data).map(({ node, status }) => [node, status === 'online']));
 }
 
-/** A shared storage is one storage, on however many nodes: by its id, and the others by node/id. */
-export const storageGroups = (all: readonly StorageRow[]): Map<string, StorageRow[]> =>
-  Map.groupBy(all, (row) => (row.shared ? row.storage : `${row.node}/${row.storage}`));
+/** A shared storage is one storage on however many nodes, and is grouped by its id. The others are grouped by `node/id`. */
+export const storageGroups = (storages: readonly StorageRow[]): Map<string, StorageRow[]> =>
+  Map.groupBy(storages, (row) => (row.shared ? row.storage : `${row.node}/${row.storage}`));
 
-/** Whether the list that was asked for would have every row of this type. */
+/** Says whether the list that was asked for would have every row of this type. */
 export const listsAll = (endpoint: string, type: 'storage' | 'node'): boolean =>
   (/[?&]type=(\w+)/.exec(endpoint)?.[1] ?? type) === type;

@@ -1,128 +1,136 @@
-import type { Detector, DetectorWorld, GuestName, News, Observation } from '../../core/news.ts';
+import type { Detector, DetectorWorld, GuestName, Observation } from '../../core/news.ts';
 import { succeeded } from '../../core/pve/upid.ts';
 import { duration } from '../../core/text/format.ts';
+import { MINUTE } from '../../core/time-units.ts';
 import { guestName, guestNames } from './guest-names.ts';
 import { quorumSaid, readTasks } from './ha/answers.ts';
 import { pathOf } from './read.ts';
 import { guestRows, nodeRows } from './resources.ts';
-import { stepped } from './step.ts';
+import { type DetectedNews, type NewsFacts, stepped } from './step.ts';
 
 /**
- * Guests that were down while nobody could look, and run again where they were: the cluster lost its quorum or its
- * power, and its nodes were reset. No failover tells of them.
+ * Detects guests that were down while the cluster could not be asked, and run again where they were: the cluster lost
+ * its quorum or its power, and its nodes were reset. No failover reports them.
  */
 
-interface Guest extends GuestName {
+interface PlacedGuest extends GuestName {
   readonly node: string;
 }
 
-/** The time in which no node with quorum answered. */
+/** An outage is a time in which no node with quorum answered. */
 interface Outage {
   since: number;
-  /** The first look that got no answer at all. */
+  /** This is the first poll that got no answer at all. */
   silentAt?: number;
+  /** Some node answered, and had no quorum. */
   noQuorum?: true;
-  /** A node with quorum answers again. */
+  /** This is when a node with quorum answered again. */
   backAt?: number;
-  /** Seen stopped since then; and running again, since when. */
-  down: Record<number, Guest>;
+  /** These guests were found to have been down, by vmid. */
+  down: Record<number, PlacedGuest>;
+  /** This says for each of them since when it runs again. */
   up: Record<number, number>;
-  /** Nodes that have started since it began, and those that were shut down in order. */
+  /** These nodes have booted since the outage began. */
   reset: string[];
+  /** These nodes were shut down in order. */
   ordered: string[];
 }
 
 export interface RestartsMemory {
-  /** Running when last seen. */
-  ran: Record<number, Guest>;
+  /** These guests were running when they were last seen. */
+  ran: Record<number, PlacedGuest>;
   quorateAt?: number;
   outage?: Outage;
-  /** By incident: the guests that were still down when it was posted. */
+  /** This holds for each incident the guests that were still down when it was posted. */
   stillDown?: Record<string, readonly GuestName[]>;
 }
 
-/** Seconds: a shorter one resets no node, and its guests were seen all the time. */
-const SHORT = 45;
-/** How long after the outage all its guests are waited for, so that one message tells of them. */
-const SETTLED = 45;
-const AT_MOST = 300;
+/** An outage of fewer seconds resets no node, and its guests were seen all the time. */
+const SHORTEST_OUTAGE = 45;
+/** After an outage its guests are waited for, so that one message reports them all. */
+const MIN_WAIT_FOR_GUESTS = 45;
+const MAX_WAIT_FOR_GUESTS = 5 * MINUTE;
+/** A node that stopped all its guests up to this long before the outage was shut down in order. */
+const SHUTDOWN_TAKES = 5 * MINUTE;
 
-const STATUS = /^\/cluster\/(status|ha\/status\/current)$/;
+const STATUS_PATH = /^\/cluster\/(status|ha\/status\/current)$/;
 
 export const restartsDetector: Detector<RestartsMemory> = {
   name: 'restarts',
   blank: { ran: {} },
   frozen: true,
-  wants: (endpoint) => STATUS.test(pathOf(endpoint)) || /^\/cluster\/(resources|tasks)$/.test(pathOf(endpoint)),
+  wants: (endpoint) => STATUS_PATH.test(pathOf(endpoint)) || /^\/cluster\/(resources|tasks)$/.test(pathOf(endpoint)),
   see(before, observation, world) {
     const path = pathOf(observation.endpoint);
-    if (STATUS.test(path)) return { memory: seeAnswer(before, observation), news: [] };
-    // Until somebody has quorum, these answers are of before.
-    if (observation.status !== 200 || (before.outage && before.outage.backAt === undefined))
-      return { memory: before, news: [] };
+    if (STATUS_PATH.test(path)) return { memory: withQuorumAnswer(before, observation), news: [] };
+    // Until some node has quorum again, these answers describe the time before the outage.
+    const isInOutage = before.outage !== undefined && before.outage.backAt === undefined;
+    if (observation.status !== 200 || isInOutage) return { memory: before, news: [] };
     return stepped(before, world, (memory) => {
-      if (path === '/cluster/tasks') seeTasks(memory, observation);
+      if (path === '/cluster/tasks') seeStartsAndShutdowns(memory, observation);
       else seeResources(memory, observation);
       return [];
     });
   },
   pass(before, at, world) {
-    const { outage } = before;
-    if (!outage && before.stillDown) return stepped(before, world, (memory) => startedSince(memory, at, world));
-    if (outage?.backAt === undefined || at - outage.backAt < SETTLED) return { memory: before, news: [] };
-    const waits = Object.keys(outage.down).some((vmid) => outage.up[Number(vmid)] === undefined);
-    if (waits && at - outage.backAt < AT_MOST) return { memory: before, news: [] };
-    const { outage: _, ...memory } = before;
-    const news = newsOf(outage, world.cluster, at);
-    for (const { incident, guests = [], facts } of news)
-      if (facts?.['stillDown'])
-        memory.stillDown = { ...memory.stillDown, [incident]: guests.filter(({ vmid }) => !(vmid in outage.up)) };
-    return { memory, news };
+    const { outage, ...withoutOutage } = before;
+    if (!outage) return stepped(before, world, (memory) => endAlertsOfStartedGuests(memory, at, world));
+    if (!isReadyToReport(outage, at)) return { memory: before, news: [] };
+    return stepped<RestartsMemory>(withoutOutage, world, (memory) => reportOutage(memory, outage, at));
   },
 };
 
-/** The alert of guests that stayed down ends when none of them is down any more. */
-function startedSince({ stillDown = {} }: RestartsMemory, at: number, world: DetectorWorld): Omit<News, 'cluster'>[] {
-  return Object.entries(stillDown).flatMap(([incident, guests]) => {
-    const gone = guests.filter(({ vmid }) => !(vmid in world.guests));
-    const running = guests.filter(({ vmid }) => world.guests[vmid]?.status === 'running');
-    if (gone.length + running.length < guests.length) return [];
-    delete stillDown[incident];
-    const end = { kind: 'guest-up', severity: 'info', phase: 'ends', incident, guests, at } as const;
-    if (gone.length === 0) return { ...end, text: `Running again after the outage: ${guestNames(running)}` };
-    return { ...end, unseen: true, text: `${guestNames(gone)}, removed after the outage` };
-  });
+function isReadyToReport({ backAt, down, up }: Outage, at: number): boolean {
+  if (backAt === undefined || at - backAt < MIN_WAIT_FOR_GUESTS) return false;
+  const areAllUp = Object.keys(down).every((vmid) => up[Number(vmid)] !== undefined);
+  return areAllUp || at - backAt >= MAX_WAIT_FOR_GUESTS;
 }
 
-function seeAnswer(before: RestartsMemory, observation: Observation): RestartsMemory {
+/** The alert about guests that stayed down ends when none of them is down any more. */
+function endAlertsOfStartedGuests({ stillDown = {} }: RestartsMemory, at: number, world: DetectorWorld) {
+  const news: DetectedNews[] = [];
+  for (const [incident, guests] of Object.entries(stillDown)) {
+    const removed = guests.filter(({ vmid }) => !(vmid in world.guests));
+    const running = guests.filter(({ vmid }) => world.guests[vmid]?.status === 'running');
+    if (removed.length + running.length < guests.length) continue;
+    delete stillDown[incident];
+    const end = { kind: 'guest-up', severity: 'info', phase: 'ends', incident, guests, at } as const;
+    if (removed.length === 0) news.push({ ...end, text: `Running again after the outage: ${guestNames(running)}` });
+    else news.push({ ...end, unseen: true, text: `${guestNames(removed)}, removed after the outage` });
+  }
+  return news;
+}
+
+function withQuorumAnswer(before: RestartsMemory, observation: Observation): RestartsMemory {
   const { at, status } = observation;
   const quorate = quorumSaid(observation);
-  const { outage, ...rest } = before;
+  const { outage, ...withoutOutage } = before;
+  const ongoing = outage?.backAt === undefined ? outage : undefined;
   if (quorate === true) {
-    if (!outage || outage.backAt !== undefined) return { ...before, quorateAt: at };
-    return at - outage.since < SHORT
-      ? { ...rest, quorateAt: at }
-      : { ...before, quorateAt: at, outage: { ...outage, backAt: at } };
+    if (!ongoing) return { ...before, quorateAt: at };
+    if (at - ongoing.since < SHORTEST_OUTAGE) return { ...withoutOutage, quorateAt: at };
+    return { ...before, quorateAt: at, outage: { ...ongoing, backAt: at } };
   }
-  if (before.quorateAt === undefined || (status !== 0 && quorate !== false)) return before;
-  const open = outage && outage.backAt === undefined ? outage : undefined;
-  const next: Outage = { ...(open ?? { since: at, down: {}, up: {}, reset: [], ordered: [] }) };
-  if (quorate === false) next.noQuorum = true;
-  else next.silentAt ??= at;
-  return { ...before, outage: next };
+  const isSignOfOutage = status === 0 || quorate === false;
+  if (before.quorateAt === undefined || !isSignOfOutage) return before;
+  const updated: Outage = { since: at, down: {}, up: {}, reset: [], ordered: [], ...ongoing };
+  if (quorate === false) updated.noQuorum = true;
+  else updated.silentAt ??= at;
+  return { ...before, outage: updated };
 }
 
 function seeResources(memory: RestartsMemory, { data, at }: Observation): void {
   const { outage } = memory;
-  const isNew = (uptime = 0) => outage !== undefined && uptime !== 0 && at - uptime > outage.since;
-  for (const { node, uptime } of nodeRows(data))
-    if (isNew(uptime) && !outage?.reset.includes(node)) outage?.reset.push(node);
-  for (const { type, node, vmid, name: called, status, uptime = 0 } of guestRows(data)) {
-    const ran = memory.ran[vmid];
-    const isSame = ran?.node === node && ran.type === type && ran.name === called;
-    const guest = isSame ? ran : { vmid, type, node, ...(called ? { name: called } : {}) };
-    if (outage && ran?.node === node) {
-      if (status === 'stopped' || isNew(uptime)) outage.down[vmid] ??= guest;
+  const hasStartedSince = ({ since }: Outage, uptime: number) => uptime !== 0 && at - uptime > since;
+  for (const { node, uptime = 0 } of nodeRows(data)) {
+    if (outage && hasStartedSince(outage, uptime) && !outage.reset.includes(node)) outage.reset.push(node);
+  }
+  for (const { type, node, vmid, name, status, uptime = 0 } of guestRows(data)) {
+    const previous = memory.ran[vmid];
+    const isUnchanged = previous?.node === node && previous.type === type && previous.name === name;
+    const guest = isUnchanged ? previous : { vmid, type, node, name };
+    if (outage && previous?.node === node) {
+      if (status === 'stopped' || hasStartedSince(outage, uptime)) outage.down[vmid] ??= guest;
       if (status === 'running' && outage.down[vmid]) outage.up[vmid] ??= at - uptime;
     }
     if (status === 'running') memory.ran[vmid] = guest;
@@ -130,12 +138,12 @@ function seeResources(memory: RestartsMemory, { data, at }: Observation): void {
   }
 }
 
-/** Starts tell finer times; a node that was shut down in order was not reset. */
-function seeTasks({ outage, ran }: RestartsMemory, { data }: Observation): void {
+/** The tasks give more exact times of starts, and show which nodes were shut down in order rather than reset. */
+function seeStartsAndShutdowns({ outage, ran }: RestartsMemory, { data }: Observation): void {
   if (!outage) return;
   for (const { type, node, id, starttime, status } of readTasks(data)) {
-    if (type === 'stopall' && starttime > outage.since - AT_MOST && !outage.ordered.includes(node))
-      outage.ordered.push(node);
+    const isShutdown = type === 'stopall' && starttime > outage.since - SHUTDOWN_TAKES;
+    if (isShutdown && !outage.ordered.includes(node)) outage.ordered.push(node);
     const guest = ran[Number(id)];
     if (!/^(vz|qm)start$/.test(type) || guest?.node !== node || starttime <= outage.since) continue;
     outage.down[guest.vmid] ??= guest;
@@ -144,46 +152,52 @@ function seeTasks({ outage, ran }: RestartsMemory, { data }: Observation): void 
   }
 }
 
-function newsOf(outage: Outage, cluster: string, at: number): News[] {
+const withoutNode = ({ node: _, ...guest }: PlacedGuest): GuestName => guest;
+
+function reportOutage(memory: RestartsMemory, outage: Outage, at: number): DetectedNews[] {
   const { noQuorum, since, silentAt, reset, ordered, up } = outage;
+  // A guest that somebody restarted while only the bot saw nothing had no outage.
   const guests = Object.values(outage.down).filter(
-    // What somebody restarted while only we saw nothing was no outage.
     ({ node }) => !ordered.includes(node) && (noQuorum || reset.includes(node)),
   );
   if (guests.length === 0) return [];
-  const again = guests.filter(({ vmid }) => up[vmid] !== undefined);
-  const still = guests.filter(({ vmid }) => up[vmid] === undefined);
-  const from = silentAt ?? since;
-  const until = again.length > 0 ? Math.max(from, ...again.map(({ vmid }) => up[vmid]!)) : undefined;
-  const who = guests.length > 3 ? `${guests.length} guests` : guestNames(guests);
-  return [
-    {
-      kind: 'guest-restarted',
-      severity: 'warning',
-      cluster,
-      incident: `restart/${since}`,
-      phase: 'opens',
-      guests: guests.map(({ node: _, ...guest }) => guest),
-      at,
-      startedAt: from,
-      ...(until === undefined || still.length > 0 ? {} : { endedAt: until }),
-      text: [
-        still.length === 0
-          ? `${who} ${guests.length === 1 ? 'was' : 'were'} DOWN for about ${duration(until! - from)}`
-          : `Still DOWN after the outage: ${guestNames(still)}`,
-        noQuorum
-          ? `The cluster had lost its quorum${reset.length > 0 ? ', and its nodes were reset' : ''}.`
-          : `No node answered, and ${reset.join(', ')} started anew.`,
-        ...(still.length === 0
-          ? [guests.length === 1 ? 'It runs again on the same node.' : 'They run again on the same nodes.']
-          : []),
-        ...(still.length > 0 && again.length > 0 ? [`Running again: ${guestNames(again)}`] : []),
-        ...(still.length > 0 ? [`Next: start ${guestName(still[0]!)}, or see in its log why it did not start.`] : []),
-      ].join('\n'),
-      facts: {
-        nodes: [...new Set(guests.map(({ node }) => node))].sort(),
-        ...(still.length > 0 ? { stillDown: true } : {}),
-      },
-    },
-  ];
+  const incident = `restart/${since}`;
+  const startedAt = silentAt ?? since;
+  const common = {
+    kind: 'guest-restarted',
+    severity: 'warning',
+    incident,
+    phase: 'opens',
+    guests: guests.map(withoutNode),
+    at,
+    startedAt,
+  } as const;
+  const facts: NewsFacts = { nodes: [...new Set(guests.map(({ node }) => node))].sort() };
+
+  const stillDown = guests.filter(({ vmid }) => up[vmid] === undefined);
+  const [firstDown] = stillDown;
+  if (!firstDown) {
+    const endedAt = Math.max(startedAt, ...guests.flatMap(({ vmid }) => up[vmid] ?? []));
+    return [{ ...common, endedAt, text: allRunAgainText(outage, guests, endedAt - startedAt), facts }];
+  }
+
+  memory.stillDown = { ...memory.stillDown, [incident]: stillDown.map(withoutNode) };
+  const running = guests.filter(({ vmid }) => up[vmid] !== undefined);
+  const lines = [`Still DOWN after the outage: ${guestNames(stillDown)}`, describeOutage(outage)];
+  if (running.length > 0) lines.push(`Running again: ${guestNames(running)}`);
+  lines.push(`Next: start ${guestName(firstDown)}, or see in its log why it did not start.`);
+  return [{ ...common, text: lines.join('\n'), facts: { ...facts, stillDown: true } }];
+}
+
+function allRunAgainText(outage: Outage, guests: readonly GuestName[], downtime: number): string {
+  const subject = guests.length > 3 ? `${guests.length} guests` : guestNames(guests);
+  const wasDown = `DOWN for about ${duration(downtime)}\n${describeOutage(outage)}`;
+  if (guests.length === 1) return `${subject} was ${wasDown}\nIt runs again on the same node.`;
+  return `${subject} were ${wasDown}\nThey run again on the same nodes.`;
+}
+
+function describeOutage({ noQuorum, reset }: Outage): string {
+  if (!noQuorum) return `No node answered, and ${reset.join(', ')} started anew.`;
+  if (reset.length > 0) return 'The cluster had lost its quorum, and its nodes were reset.';
+  return 'The cluster had lost its quorum.';
 }

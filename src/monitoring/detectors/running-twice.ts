@@ -1,196 +1,235 @@
-import type { Detector, DetectorWorld, GuestName, News, Step } from '../../core/news.ts';
+import type { Detector, DetectorWorld, GuestName, Observation, Step } from '../../core/news.ts';
 import { GuestCardRow } from '../../core/pve/answers/node.ts';
 import { stopCopy } from '../../core/pve/second-copy.ts';
 import { guestNames, someOf } from './guest-names.ts';
 import { pathOf, rows } from './read.ts';
 import { wholeJobs } from './replication/configured.ts';
+import { type DetectedNews, stepped } from './step.ts';
 
 /**
- * Guests that run on a node although they belong to another: they were started elsewhere while that node was cut off, and
- * it never stopped its own copy. Proxmox lists that copy nowhere and stops it by no command, but the node still counts the
- * traffic of its network card (PVE 9.2).
+ * Detects guests that run on a node although they belong to another: they were started elsewhere while that node was cut
+ * off, and it never stopped its own copy. Proxmox lists that copy nowhere and has no command to stop it, but the node
+ * still counts the traffic of its network card (PVE 9.2).
  */
 
-interface Copy {
+interface SecondCopy {
   readonly since: number;
+  /** This counts the polls in a row that showed it. */
   readonly looks: number;
 }
 
-interface Job {
+interface EnabledJob {
   readonly id: string;
   readonly guest: number;
+  /** These are its source, where that is known, and its target. */
   readonly nodes: readonly string[];
 }
 
-export interface TwiceMemory {
-  /** When the guests were last listed. */
-  readonly listedAt: number;
-  /** Replication jobs that may run. */
-  readonly jobs: readonly Job[];
-  /** By node: when it was last asked, its copies of guests that belong elsewhere, by vmid, and what was told. */
-  readonly nodes: Readonly<
-    Record<string, { readonly askedAt: number; readonly copies: Readonly<Record<number, Copy>>; readonly told?: Told }>
-  >;
-}
-
-interface Told {
+interface OpenAlert {
   readonly text: string;
   readonly guests: readonly GuestName[];
-  /** Jobs that could run when it was first told. */
+  /** These replication jobs of its guests were enabled when the alert was reported. */
   readonly jobs: readonly string[];
 }
 
-const CARDS = /^\/nodes\/([^/]+)\/netstat$/;
-const GUESTS = '/cluster/resources';
-const JOBS = '/cluster/replication';
+interface SuspectNode {
+  readonly askedAt: number;
+  /** These are its copies of guests that belong elsewhere, by vmid. */
+  readonly copies: Readonly<Record<number, SecondCopy>>;
+  /** This is its open alert. */
+  readonly told?: OpenAlert;
+}
 
-/** Looks, and seconds between the first and the last: a guest that has just moved is cleaned up by then. */
-const LOOKS = 2;
-const APART = 8;
+export interface TwiceMemory {
+  /** This is when the guests were last listed. */
+  readonly listedAt: number;
+  /** These are the replication jobs that may run. */
+  readonly jobs: readonly EnabledJob[];
+  readonly nodes: Readonly<Record<string, SuspectNode>>;
+}
+
+type ListedGuest = DetectorWorld['guests'][number];
+
+const NETSTAT_PATH = /^\/nodes\/([^/]+)\/netstat$/;
+const GUESTS_PATH = '/cluster/resources';
+const JOBS_PATH = '/cluster/replication';
+
+/** A copy must show in this many polls, this many seconds apart. A guest that has just moved is cleaned up by then. */
+const POLLS_TO_CONFIRM = 2;
+const CONFIRM_AFTER = 8;
+/** A text names at most this many guests or jobs. */
+const MAX_NAMED = 8;
 
 export const twiceDetector: Detector<TwiceMemory> = {
   name: 'twice',
   blank: { listedAt: 0, jobs: [], nodes: {} },
-  wants: (endpoint) => [GUESTS, JOBS].includes(pathOf(endpoint)) || CARDS.test(pathOf(endpoint)),
-  see(memory, { endpoint, status, data, at }, world): Step<TwiceMemory> {
+  wants: (endpoint) => [GUESTS_PATH, JOBS_PATH].includes(pathOf(endpoint)) || NETSTAT_PATH.test(pathOf(endpoint)),
+  see(memory, observation, world): Step<TwiceMemory> {
+    const { endpoint, status, data, at } = observation;
     if (status !== 200 || !Array.isArray(data)) return { memory, news: [] };
     const path = pathOf(endpoint);
-    if (path === GUESTS) return { memory: data.length === 0 ? memory : { ...memory, listedAt: at }, news: [] };
-    if (path === JOBS) return { memory: { ...memory, jobs: jobsIn(data, memory.jobs) }, news: [] };
-    const node = CARDS.exec(path)![1]!;
-    const before = memory.nodes[node];
-    const copies = copiesOn(node, data, before?.copies ?? {}, at, world);
-    const sure = Object.entries(copies).flatMap(([vmid, { since, looks }]) =>
-      looks >= LOOKS && at - since >= APART && memory.listedAt > since ? [world.guests[Number(vmid)]!] : [],
-    );
-    const running = new Set(rows(GuestCardRow, data).map(({ vmid }) => vmid));
-    const still = (before?.told?.guests ?? []).filter(({ vmid }) => running.has(vmid));
-    // While a guest moves nobody can tell its copy from itself, so that the alert stays as it is.
-    const isUnclear = still.some(({ vmid }) => vmid in copies || world.guests[vmid]?.lock === 'migrate');
-    const { told, news } =
-      sure.length === 0 && isUnclear
-        ? { told: before?.told, news: [] }
-        : judged(node, sure, before?.told, { ...memory, at, world, still });
-    const { [node]: _, ...others } = memory.nodes;
-    const now = { askedAt: at, copies, ...(told ? { told } : {}) };
-    const nodes = Object.keys(copies).length > 0 || told ? { ...others, [node]: now } : others;
-    return { memory: { ...memory, nodes }, news };
+    const node = NETSTAT_PATH.exec(path)?.[1];
+    if (node) return seeNetstat(memory, node, observation, world);
+    if (path === JOBS_PATH) return { memory: { ...memory, jobs: readEnabledJobs(data, memory.jobs) }, news: [] };
+    if (data.length === 0) return { memory, news: [] };
+    return { memory: { ...memory, listedAt: at }, news: [] };
   },
 };
 
-/** A job that is as before stays the object it was. */
-const jobsIn = (data: unknown, before: readonly Job[]): readonly Job[] =>
-  wholeJobs(data)
-    .filter(({ disable }) => !disable)
-    .map(({ id, guest, source, target }, index) => {
-      const known = before[index];
-      if (known?.id === id && known.nodes[0] === source && known.nodes[1] === target) return known;
-      return { id, guest, nodes: source ? [source, target] : [target] };
-    });
-
-/** While a guest moves, both nodes have a card for it. */
-function copiesOn(
-  node: string,
-  data: unknown,
-  before: Readonly<Record<number, Copy>>,
-  at: number,
-  { guests }: DetectorWorld,
-): Record<number, Copy> {
-  const vmids = new Set(rows(GuestCardRow, data).map(({ vmid }) => vmid));
-  const away = [...vmids].filter((vmid) => {
-    const guest = guests[vmid];
-    return guest !== undefined && guest.node !== node && guest.lock !== 'migrate';
+/** A job that has not changed stays the same object. */
+function readEnabledJobs(data: unknown, before: readonly EnabledJob[]): readonly EnabledJob[] {
+  const enabled = wholeJobs(data).filter(({ disable }) => !disable);
+  return enabled.map(({ id, guest, source, target }, index) => {
+    const previous = before[index];
+    if (previous?.id === id && previous.nodes[0] === source && previous.nodes[1] === target) return previous;
+    return { id, guest, nodes: source ? [source, target] : [target] };
   });
-  return Object.fromEntries(
-    away.map((vmid) => [vmid, { since: before[vmid]?.since ?? at, looks: (before[vmid]?.looks ?? 0) + 1 }]),
-  );
 }
 
-type Guest = DetectorWorld['guests'][number];
-type Scene = Pick<TwiceMemory, 'jobs'> & {
-  readonly at: number;
-  readonly world: DetectorWorld;
-  /** Of the guests that were told, those that still run on the node. */
-  readonly still: readonly GuestName[];
-};
-
-function judged(
+function seeNetstat(
+  memory: TwiceMemory,
   node: string,
-  sure: readonly Guest[],
-  told: Told | undefined,
-  { jobs, at, world: { cluster }, still }: Scene,
-): { readonly told?: Told; readonly news: readonly News[] } {
-  const common = { cluster, incident: `twice/${node}`, kind: 'guest-runs-twice', node, at } as const;
-  if (sure.length === 0) {
-    if (!told) return { news: [] };
-    if (still.length > 0) {
-      const text = `two copies of ${guestNames(still)}\nOne still runs on ${node}, and Proxmox now lists it there or nowhere.`;
-      return { news: [{ ...common, severity: 'info', phase: 'ends', unseen: true, guests: still, endedAt: at, text }] };
+  { data, at }: Observation,
+  world: DetectorWorld,
+): Step<TwiceMemory> {
+  const { [node]: previous, ...otherNodes } = memory.nodes;
+  const runningVmids = new Set(rows(GuestCardRow, data).map(({ vmid }) => vmid));
+  const copies = findCopies(node, runningVmids, previous?.copies ?? {}, at, world);
+  const confirmed = Object.entries(copies)
+    .filter(
+      ([, { since, looks }]) => looks >= POLLS_TO_CONFIRM && at - since >= CONFIRM_AFTER && memory.listedAt > since,
+    )
+    .flatMap(([vmid]) => world.guests[Number(vmid)] ?? []);
+
+  let alert = previous?.told;
+  const news: DetectedNews[] = [];
+  if (confirmed.length > 0) {
+    const jobs = memory.jobs.filter(
+      (job) => job.nodes.includes(node) && confirmed.some(({ vmid }) => vmid === job.guest),
+    );
+    const updated = updatedAlert(alert, node, confirmed, jobs);
+    if (updated.text !== alert?.text) {
+      news.push({
+        ...commonFields(node, at),
+        severity: 'critical',
+        phase: alert ? 'goes-on' : 'opens',
+        guests: updated.guests,
+        text: updated.text,
+        facts: { rescue: jobs.map(({ id }) => ({ job: id, returns: node })), commands: stopCommands(confirmed) },
+      });
+      alert = updated;
     }
-    const paused = told.jobs.filter((id) => !jobs.some((job) => job.id === id));
-    const text = [
-      `The second copy on ${node} has stopped: ${guestNames(told.guests)}`,
-      ...(paused.length > 0
-        ? [`Next: copy what only ${node} has, then enable replication ${someOf(paused, MOST)}.`]
-        : []),
-    ].join('\n');
-    return { news: [{ ...common, severity: 'info', phase: 'ends', guests: told.guests, endedAt: at, text }] };
+  } else if (alert) {
+    const stillRunning = alert.guests.filter(({ vmid }) => runningVmids.has(vmid));
+    // While a guest moves, a second copy cannot be told from the guest itself. So the alert stays as it is.
+    const isUnclear = stillRunning.some(({ vmid }) => vmid in copies || world.guests[vmid]?.lock === 'migrate');
+    if (!isUnclear) {
+      news.push(endNews(alert, node, stillRunning, memory.jobs, at));
+      alert = undefined;
+    }
   }
-  const guests = sure.map(({ vmid, type, name: called }) => ({
-    vmid,
-    ...(type ? { type } : {}),
-    ...(called ? { name: called } : {}),
-  }));
-  const own = jobs.filter((job) => job.nodes.includes(node) && sure.some(({ vmid }) => vmid === job.guest));
-  const text = textOf(node, sure, own);
-  if (text === told?.text) return { told, news: [] };
-  const facts = { rescue: own.map(({ id }) => ({ job: id, returns: node })), commands: stopLines(sure) };
-  const phase = told ? 'goes-on' : 'opens';
-  const known = [...new Set([...(told?.jobs ?? []), ...own.map(({ id }) => id)])];
+
+  const nodes: Record<string, SuspectNode> = otherNodes;
+  if (alert || Object.keys(copies).length > 0) nodes[node] = { askedAt: at, copies, told: alert };
+  return stepped<TwiceMemory>({ ...memory, nodes }, world, () => news);
+}
+
+function findCopies(
+  node: string,
+  runningVmids: ReadonlySet<number>,
+  before: SuspectNode['copies'],
+  at: number,
+  { guests }: DetectorWorld,
+): Record<number, SecondCopy> {
+  const copies: Record<number, SecondCopy> = {};
+  for (const vmid of runningVmids) {
+    const guest = guests[vmid];
+    // While a guest migrates, both nodes have a network card for it.
+    if (guest === undefined || guest.node === node || guest.lock === 'migrate') continue;
+    copies[vmid] = { since: before[vmid]?.since ?? at, looks: (before[vmid]?.looks ?? 0) + 1 };
+  }
+  return copies;
+}
+
+const commonFields = (node: string, at: number) =>
+  ({ incident: `twice/${node}`, kind: 'guest-runs-twice', node, at }) as const;
+
+function updatedAlert(
+  previous: OpenAlert | undefined,
+  node: string,
+  guests: readonly ListedGuest[],
+  jobs: readonly EnabledJob[],
+): OpenAlert {
+  const jobIds = jobs.map(({ id }) => id);
   return {
-    told: { text, guests, jobs: known },
-    news: [{ ...common, severity: 'critical', phase, guests, text, facts }],
+    text: [...situationLines(node, guests), ...nextLines(node, guests, jobIds)].join('\n'),
+    guests: guests.map(({ vmid, type, name }) => ({ vmid, type, name })),
+    jobs: [...new Set([...(previous?.jobs ?? []), ...jobIds])],
   };
 }
 
-/** Guests and jobs that a line names. */
-const MOST = 8;
-
-function textOf(node: string, sure: readonly Guest[], jobs: readonly Job[]): string {
-  const twice = sure.filter(({ status }) => status !== 'stopped');
-  const named = twice.length > 0 ? twice : sure;
-  const homes = [...new Set(named.map((guest) => guest.node))].join(', ');
-  const isOne = sure.length === 1;
-  const stop = `top the copy on ${node}, with the ${isOne ? 'line' : 'lines'} below, as root there.`;
-  return [
-    twice.length > 0
-      ? `Runs TWICE: ${guestNames(named, 3)}, on ${homes} and ${node}`
-      : `Still RUNS on ${node}: ${guestNames(named, 3)}, which now ${isOne ? 'belongs' : 'belong'} to ${homes}`,
-    twice.length > 0
-      ? `Both copies have the same address, and each writes data that the other lacks. Proxmox shows only the one on ${homes}.`
-      : `Proxmox does not show that. Do NOT start ${isOne ? 'it' : 'them'} on ${homes} now: two copies would run.`,
-    ...(jobs.length > 0
-      ? [
-          `Next: disable replication ${someOf(
-            jobs.map(({ id }) => id),
-            MOST,
-          )}, or it deletes what ${node} has written.`,
-          `Then s${stop}`,
-        ]
-      : [`Next: s${stop}`]),
-    'Afterwards compare the data of both copies, before replication runs again.',
-    ...stopLines(sure),
-  ].join('\n');
+function endNews(
+  alert: OpenAlert,
+  node: string,
+  stillRunning: readonly GuestName[],
+  enabledJobs: readonly EnabledJob[],
+  at: number,
+): DetectedNews {
+  const end = { ...commonFields(node, at), severity: 'info', phase: 'ends' } as const;
+  if (stillRunning.length > 0) {
+    const text = `two copies of ${guestNames(stillRunning)}\nOne still runs on ${node}, and Proxmox now lists it there or nowhere.`;
+    return { ...end, unseen: true, guests: stillRunning, endedAt: at, text };
+  }
+  const disabledJobs = alert.jobs.filter((id) => !enabledJobs.some((job) => job.id === id));
+  const lines = [`The second copy on ${node} has stopped: ${guestNames(alert.guests)}`];
+  if (disabledJobs.length > 0) {
+    lines.push(`Next: copy what only ${node} has, then enable replication ${someOf(disabledJobs, MAX_NAMED)}.`);
+  }
+  return { ...end, guests: alert.guests, endedAt: at, text: lines.join('\n') };
 }
 
-/** Of those that the text names; on the card they are a block to copy. */
-const stopLines = (sure: readonly Guest[]): readonly string[] => sure.slice(0, MOST).map(stopCopy);
+const listOwners = (guests: readonly ListedGuest[]): string => [...new Set(guests.map(({ node }) => node))].join(', ');
 
-/** What is not sure yet is looked at again soon; what was told, until it is over. */
+function situationLines(node: string, guests: readonly ListedGuest[]): string[] {
+  const runningTwice = guests.filter(({ status }) => status !== 'stopped');
+  if (runningTwice.length > 0) {
+    const owners = listOwners(runningTwice);
+    return [
+      `Runs TWICE: ${guestNames(runningTwice, 3)}, on ${owners} and ${node}`,
+      `Both copies have the same address, and each writes data that the other lacks. Proxmox shows only the one on ${owners}.`,
+    ];
+  }
+  const owners = listOwners(guests);
+  const [verb, pronoun] = guests.length === 1 ? ['belongs', 'it'] : ['belong', 'them'];
+  return [
+    `Still RUNS on ${node}: ${guestNames(guests, 3)}, which now ${verb} to ${owners}`,
+    `Proxmox does not show that. Do NOT start ${pronoun} on ${owners} now: two copies would run.`,
+  ];
+}
+
+function nextLines(node: string, guests: readonly ListedGuest[], jobIds: readonly string[]): string[] {
+  const noun = guests.length === 1 ? 'line' : 'lines';
+  const stop = `stop the copy on ${node}, with the ${noun} below, as root there.`;
+  const afterwards = [
+    'Afterwards compare the data of both copies, before replication runs again.',
+    ...stopCommands(guests),
+  ];
+  if (jobIds.length === 0) return [`Next: ${stop}`, ...afterwards];
+  const disable = `disable replication ${someOf(jobIds, MAX_NAMED)}, or it deletes what ${node} has written.`;
+  return [`Next: ${disable}`, `Then ${stop}`, ...afterwards];
+}
+
+/** The card shows these lines as a block to copy. */
+const stopCommands = (guests: readonly ListedGuest[]): readonly string[] => guests.slice(0, MAX_NAMED).map(stopCopy);
+
+/** A node with a copy that is not confirmed yet is asked again soon, and one with an alert until that ends. */
 export function copiesToAsk({ nodes, listedAt }: TwiceMemory, at: number): string[] {
-  return Object.entries(nodes).flatMap(([node, { askedAt, copies }]) => {
-    if (at - askedAt < APART) return [];
-    const isListed = Object.values(copies).every(({ since }) => listedAt > since);
-    return [...(isListed ? [] : [GUESTS]), `/nodes/${node}/netstat`];
-  });
+  const endpoints: string[] = [];
+  for (const [node, { askedAt, copies }] of Object.entries(nodes)) {
+    if (at - askedAt < CONFIRM_AFTER) continue;
+    const isGuestListNewer = Object.values(copies).every(({ since }) => listedAt > since);
+    if (!isGuestListNewer) endpoints.push(GUESTS_PATH);
+    endpoints.push(`/nodes/${node}/netstat`);
+  }
+  return endpoints;
 }

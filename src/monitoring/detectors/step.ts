@@ -1,10 +1,20 @@
 import type { DetectorWorld, News, Step } from '../../core/news.ts';
+import type { Json } from '../../core/plan.ts';
 
-/** One step of a watcher that changes its memory in place: an answer of one node says nothing of hundreds of others. */
+/** News as a detector writes them. The name of the cluster is added afterwards. */
+export type DetectedNews = Omit<News, 'cluster'>;
+
+/** The `facts` of news while they are put together. */
+export type NewsFacts = Record<string, Json>;
+
+/**
+ * Runs one step of a detector that changes its memory in place, and adds the cluster to its news. The memory is not
+ * copied, since the answer of one node says nothing of hundreds of others.
+ */
 export function stepped<M extends object>(
   memory: M,
   { cluster }: Pick<DetectorWorld, 'cluster'>,
-  take: (memory: M) => readonly Omit<News, 'cluster'>[],
+  detect: (memory: M) => readonly DetectedNews[],
 ): Step<M> {
-  return { memory, news: take(memory).map((one) => ({ ...one, cluster })) };
+  return { memory, news: detect(memory).map((news) => ({ ...news, cluster })) };
 }

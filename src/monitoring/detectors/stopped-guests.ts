@@ -1,53 +1,62 @@
-import type { Detector, DetectorWorld, News, Observation, Step } from '../../core/news.ts';
+import type { Detector, DetectorWorld, Observation, Step } from '../../core/news.ts';
 import { GuestConfigAnswer, startsAtBoot } from '../../core/pve/answers/guest-config.ts';
-import { readUpid } from '../../core/pve/upid.ts';
+import { readUpid, type Upid } from '../../core/pve/upid.ts';
+import { DAY, MINUTE } from '../../core/time-units.ts';
 import { guestName } from './guest-names.ts';
 import { pathOf } from './read.ts';
 import { GUEST_CONFIG, type GuestRow, guestRows } from './resources.ts';
-import { stepped } from './step.ts';
+import { type DetectedNews, stepped } from './step.ts';
 import { tasksWithUpid } from './task-rows.ts';
 
 /**
- * A guest that should run and does not: it starts with its node (`onboot`), its node is well, no backup, move or
- * person stopped it. What HA manages HA's own news tell.
+ * Detects a guest that should run and does not: it starts with its node (`onboot`), its node is OK, and no backup, move
+ * or person stopped it. Guests that HA manages are left to the detector of HA.
  */
 
-interface Down {
-  /** Last seen running, and first seen stopped. */
+interface DownGuest {
+  /** This is when it was last seen running. */
   ranAt: number;
+  /** This is when it was first seen stopped. */
   since: number;
+  /** This counts the polls that showed it stopped. */
   looks: number;
   node: string;
   type: 'lxc' | 'qemu';
+  /** It is absent until its config was read. */
   onboot?: boolean;
+  /** Its alert is open. */
   told?: true;
-  /** When its own tasks were last read. */
+  /** This is when its own tasks were last read. */
   askedAt?: number;
-  /** Looks in a row without it. */
+  /** This counts the polls in a row that lacked it. */
   missed?: number;
 }
 
 export interface GuestsMemory {
-  /** By vmid: last seen running. */
+  /** This says for each vmid when it was last seen running. */
   ran: Record<number, number>;
-  down: Record<number, Down>;
-  /** By vmid: when somebody last stopped, removed or moved it. */
+  down: Record<number, DownGuest>;
+  /** This says for each vmid when a task last stopped, removed or moved it. */
   stops: Record<number, number>;
-  /** Running backups, by UPID, and when the last of each node ended. */
+  /** This says for each running backup, by UPID, when it began. */
   backups: Record<string, number>;
+  /** This says for each node when its last backup ended. */
   backedUp: Record<string, number>;
 }
 
-/** Seconds and looks that it must be down; and how long after a backup nothing is said. */
-const DOWN_FOR = 90;
-const LOOKS = 3;
-const AFTER_BACKUP = 600;
-/** A stop asked before it was last seen running still counts. */
-const STOP_BEFORE = 900;
-const BACKUP_AT_MOST = 2 * 86_400;
+/** A guest must be down for these seconds and polls before that is reported. */
+const REPORT_AFTER = 90;
+const POLLS_TO_CONFIRM = 3;
+/** After this many polls, nothing more is asked about it. */
+const MAX_POLLS_WITH_QUESTIONS = 5;
+const ASK_FOR_TASKS_EVERY = 20;
+const QUIET_AFTER_BACKUP = 10 * MINUTE;
+/** A stop still counts if it was asked for up to this long before the guest was last seen running. */
+const STOP_TAKES = 15 * MINUTE;
+const LONGEST_BACKUP = 2 * DAY;
 
-const TASKS = /^(\/cluster\/tasks|\/nodes\/[^/]+\/tasks)$/;
-const STOPS =
+const TASKS_PATH = /^(\/cluster\/tasks|\/nodes\/[^/]+\/tasks)$/;
+const STOPPING_TASK =
   /^(vz|qm)(stop|shutdown|destroy|migrate|suspend|reboot|restore|rollback|template)$|^(qmigrate|hastop|hamigrate|stopall|suspendall|migrateall|pbs-restore)$/;
 
 export const guestsDetector: Detector<GuestsMemory> = {
@@ -55,109 +64,141 @@ export const guestsDetector: Detector<GuestsMemory> = {
   blank: { ran: {}, down: {}, stops: {}, backups: {}, backedUp: {} },
   wants(endpoint) {
     const path = pathOf(endpoint);
-    return path === '/cluster/resources' || TASKS.test(path) || GUEST_CONFIG.test(path);
+    return path === '/cluster/resources' || TASKS_PATH.test(path) || GUEST_CONFIG.test(path);
   },
   see(before, observation, world): Step<GuestsMemory> {
-    const { endpoint, status, data } = observation;
-    const path = pathOf(endpoint);
-    const config = GUEST_CONFIG.exec(path);
-    const refused = config && status >= 400 && status < 595;
-    if (status !== 200 && !refused) return { memory: before, news: [] };
+    const path = pathOf(observation.endpoint);
     return stepped(before, world, (memory) => {
-      if (config) {
-        const down = memory.down[Number(config[2])];
-        // Nobody can know whether it should run.
-        if (down && refused) down.onboot = false;
-        const settings = GuestConfigAnswer.safeParse(data).data;
-        if (down && settings) down.onboot = startsAtBoot(settings) ?? false;
+      const [, , vmidOfConfig] = GUEST_CONFIG.exec(path) ?? [];
+      if (vmidOfConfig) {
+        seeConfig(memory.down[Number(vmidOfConfig)], observation);
         return [];
       }
-      if (TASKS.test(path)) {
-        const asked = memory.down[Number(/[?&]vmid=(\d+)/.exec(endpoint)?.[1])];
-        if (asked) asked.askedAt = observation.at;
-        tasks(memory, data, observation.at);
-        return [];
-      }
-      const told = guestRows(data);
-      const news = told.flatMap((row) => looked(memory, row, observation, world));
-      if (told.length > 0) news.push(...vanished(memory, told, observation.at));
-      return news;
+      if (observation.status !== 200) return [];
+      if (!TASKS_PATH.test(path)) return seeGuestList(memory, observation, world);
+      seeTaskList(memory, observation);
+      return [];
     });
   },
 };
 
-function tasks(memory: GuestsMemory, data: unknown, at: number): void {
+function seeConfig(down: DownGuest | undefined, { status, data }: Observation): void {
+  const isRefused = status >= 400 && status < 595;
+  if (!down || (status !== 200 && !isRefused)) return;
+  // Without its config, it cannot be known whether the guest should run.
+  if (isRefused) down.onboot = false;
+  const config = GuestConfigAnswer.safeParse(data).data;
+  if (config) down.onboot = startsAtBoot(config) ?? false;
+}
+
+function seeTaskList(memory: GuestsMemory, { endpoint, data, at }: Observation): void {
+  const askedAbout = memory.down[Number(/[?&]vmid=(\d+)/.exec(endpoint)?.[1])];
+  if (askedAbout) askedAbout.askedAt = at;
   for (const row of tasksWithUpid(data)) {
-    const upid = readUpid(row.upid);
-    if (!upid) continue;
-    if (upid.type === 'vzdump') {
-      const ended = row.endtime !== undefined || (row.status !== undefined && row.status !== 'RUNNING');
-      if (ended) {
-        delete memory.backups[row.upid];
-        memory.backedUp[upid.node] = Math.max(memory.backedUp[upid.node] ?? 0, row.endtime ?? at);
-      } else memory.backups[row.upid] = upid.start;
-    } else if (STOPS.test(upid.type)) {
-      // `stopall` names no guest: it is for all of its node.
-      const vmids = /^\d+$/.test(upid.id)
-        ? [Number(upid.id)]
-        : Object.entries(memory.down).flatMap(([vmid, { node }]) => (node === upid.node ? [Number(vmid)] : []));
-      for (const vmid of vmids) memory.stops[vmid] = Math.max(memory.stops[vmid] ?? 0, upid.start);
+    const task = readUpid(row.upid);
+    if (!task) continue;
+    if (STOPPING_TASK.test(task.type)) {
+      for (const vmid of vmidsStoppedBy(task, memory))
+        memory.stops[vmid] = Math.max(memory.stops[vmid] ?? 0, task.start);
+    }
+    if (task.type !== 'vzdump') continue;
+    const hasEnded = row.endtime !== undefined || (row.status !== undefined && row.status !== 'RUNNING');
+    if (hasEnded) {
+      delete memory.backups[row.upid];
+      memory.backedUp[task.node] = Math.max(memory.backedUp[task.node] ?? 0, row.endtime ?? at);
+    } else {
+      memory.backups[row.upid] = task.start;
     }
   }
 }
 
-function looked(
-  memory: GuestsMemory,
-  row: GuestRow,
-  { at }: Observation,
-  world: DetectorWorld,
-): Omit<News, 'cluster'>[] {
-  const { vmid, node, type } = row;
+/** `stopall` names no guest: it stops all of its node. */
+function vmidsStoppedBy(task: Upid, { down }: GuestsMemory): number[] {
+  if (/^\d+$/.test(task.id)) return [Number(task.id)];
+  const onItsNode = Object.entries(down).filter(([, { node }]) => node === task.node);
+  return onItsNode.map(([vmid]) => Number(vmid));
+}
+
+function seeGuestList(memory: GuestsMemory, { data, at }: Observation, world: DetectorWorld): DetectedNews[] {
+  const listed = guestRows(data);
+  if (listed.length === 0) return [];
+  const news = listed.flatMap((row) => {
+    if (row.template || row.status === 'unknown') return [];
+    if (row.status === 'stopped') return seeStoppedGuest(memory, row, at, world);
+    return seeStartedGuest(memory, row, at);
+  });
+  return [...news, ...forgetRemovedGuests(memory, listed, at)];
+}
+
+function seeStartedGuest(memory: GuestsMemory, row: GuestRow, at: number): DetectedNews[] {
+  const { vmid, type, name, node } = row;
   const down = memory.down[vmid];
-  if (row.template || row.status === 'unknown') return [];
   // Proxmox starts a VM that is off only to back it up, and stops it again.
-  const forBackup = row.lock === 'backup' || (memory.ran[vmid] === undefined && backupWindow(memory, node, at));
-  if (row.status !== 'stopped' && forBackup && (down || memory.ran[vmid] === undefined)) return [];
-  // One that is paused or halted does not run again.
-  if (down?.told && row.status !== 'stopped' && row.status !== 'running') return [];
-  if (row.status !== 'stopped') {
-    memory.ran[vmid] = at;
-    if (down) delete memory.down[vmid];
-    return down?.told ? [up(row, down, at)] : [];
-  }
+  const wasOff = memory.ran[vmid] === undefined;
+  if (row.lock === 'backup' && (down || wasOff)) return [];
+  if (wasOff && isInBackupWindow(memory, node, at)) return [];
+  // A guest that is paused or halted does not count as running again.
+  if (down?.told && row.status !== 'running') return [];
+
+  memory.ran[vmid] = at;
+  if (!down) return [];
+  delete memory.down[vmid];
+  if (!down.told) return [];
+  return [
+    {
+      kind: 'guest-up',
+      severity: 'info',
+      incident: `guest/${vmid}`,
+      phase: 'ends',
+      guest: { vmid, type, name },
+      node,
+      startedAt: down.ranAt,
+      endedAt: at,
+      at,
+      text: `${guestName(row)} runs again on ${node}`,
+    },
+  ];
+}
+
+function seeStoppedGuest(memory: GuestsMemory, row: GuestRow, at: number, world: DetectorWorld): DetectedNews[] {
+  const { vmid, type, name, node } = row;
   const ranAt = memory.ran[vmid];
-  // Never seen running: nobody knows that it should.
+  // Of a guest that was never seen running, nothing says that it should run.
   if (ranAt === undefined) return [];
-  const excused =
+  const previous = memory.down[vmid];
+  const wasStoppedByTask = (memory.stops[vmid] ?? 0) >= ranAt - STOP_TAKES;
+  const isExplained =
     row.lock !== undefined ||
     row.hastate !== undefined ||
     node in world.trouble ||
     world.nodes[node]?.online === false ||
-    (down !== undefined && down.node !== node) ||
-    backupWindow(memory, node, at) ||
-    (memory.stops[vmid] ?? 0) >= ranAt - STOP_BEFORE;
-  if (excused) {
-    if (down && !down.told) delete memory.down[vmid];
-    if ((memory.stops[vmid] ?? 0) >= ranAt - STOP_BEFORE && !down?.told) delete memory.ran[vmid];
+    (previous !== undefined && previous.node !== node) ||
+    isInBackupWindow(memory, node, at) ||
+    wasStoppedByTask;
+  if (isExplained) {
+    if (previous?.told) return [];
+    delete memory.down[vmid];
+    if (wasStoppedByTask) delete memory.ran[vmid];
     return [];
   }
-  const now: Down = { ...(down ?? { ranAt, since: at, looks: 0, node, type }), looks: (down?.looks ?? 0) + 1 };
-  memory.down[vmid] = now;
-  if (now.told || now.onboot !== true || at - now.since < DOWN_FOR || now.looks < LOOKS) return [];
-  now.told = true;
-  const guest = { vmid, type, ...(row.name ? { name: row.name } : {}) };
+
+  const down = previous ?? { ranAt, since: at, looks: 0, node, type };
+  down.looks += 1;
+  memory.down[vmid] = down;
+  if (down.told || down.onboot !== true || at - down.since < REPORT_AFTER || down.looks < POLLS_TO_CONFIRM) return [];
+  down.told = true;
   return [
     {
       kind: 'guest-down',
       severity: 'warning',
       incident: `guest/${vmid}`,
       phase: 'opens',
-      guest,
+      guest: { vmid, type, name },
       node,
       startedAt: ranAt,
       at,
       text: [
-        `Guest DOWN: ${guestName(guest)} on ${node}`,
+        `Guest DOWN: ${guestName(row)} on ${node}`,
         'It has “Start at boot”, and no task in Proxmox stopped it.',
         'Next: check its log in Proxmox, then start it.',
       ].join('\n'),
@@ -165,67 +206,55 @@ function looked(
   ];
 }
 
-/** Down, and then removed or made into a template: nobody waits for it. */
-function vanished(memory: GuestsMemory, listed: readonly GuestRow[], at: number): Omit<News, 'cluster'>[] {
-  const news: Omit<News, 'cluster'>[] = [];
-  const rowsOfDown = new Map(listed.filter(({ vmid }) => vmid in memory.down).map((row) => [row.vmid, row]));
+/** A guest that was down, and then was removed or made into a template, is no longer waited for. */
+function forgetRemovedGuests(memory: GuestsMemory, listed: readonly GuestRow[], at: number): DetectedNews[] {
+  const news: DetectedNews[] = [];
+  const rowsOfDownGuests = new Map(listed.filter(({ vmid }) => vmid in memory.down).map((row) => [row.vmid, row]));
   for (const [key, down] of Object.entries(memory.down)) {
     const vmid = Number(key);
-    const row = rowsOfDown.get(vmid);
-    down.missed = row && !row.template ? 0 : (down.missed ?? 0) + 1;
-    if (down.missed < LOOKS) continue;
+    const row = rowsOfDownGuests.get(vmid);
+    if (row && !row.template) down.missed = 0;
+    else down.missed = (down.missed ?? 0) + 1;
+    if (down.missed < POLLS_TO_CONFIRM) continue;
     delete memory.down[vmid];
     delete memory.ran[vmid];
-    if (down.told)
-      news.push({
-        kind: 'guest-up',
-        severity: 'info',
-        incident: `guest/${vmid}`,
-        phase: 'ends',
-        guest: { vmid, type: down.type },
-        node: down.node,
-        startedAt: down.ranAt,
-        endedAt: at,
-        at,
-        unseen: true,
-        text: row ? `${guestName(row)}, which is a template now` : `${vmid}, which was removed from ${down.node}`,
-        facts: { removed: true },
-      });
+    if (!down.told) continue;
+    news.push({
+      kind: 'guest-up',
+      severity: 'info',
+      incident: `guest/${vmid}`,
+      phase: 'ends',
+      guest: { vmid, type: down.type },
+      node: down.node,
+      startedAt: down.ranAt,
+      endedAt: at,
+      at,
+      unseen: true,
+      text: row ? `${guestName(row)}, which is a template now` : `${vmid}, which was removed from ${down.node}`,
+      facts: { removed: true },
+    });
   }
   return news;
 }
 
-function up(row: GuestRow, down: Down, at: number): Omit<News, 'cluster'> {
-  const guest = { vmid: row.vmid, type: row.type, ...(row.name ? { name: row.name } : {}) };
-  return {
-    kind: 'guest-up',
-    severity: 'info',
-    incident: `guest/${row.vmid}`,
-    phase: 'ends',
-    guest,
-    node: row.node,
-    startedAt: down.ranAt,
-    endedAt: at,
-    at,
-    text: `${guestName(guest)} runs again on ${row.node}`,
-  };
-}
-
-/** Stop and suspend mode take guests down for their backup, and start them again. */
-function backupWindow(memory: GuestsMemory, node: string, at: number): boolean {
-  if (at - (memory.backedUp[node] ?? Number.NEGATIVE_INFINITY) < AFTER_BACKUP) return true;
+/** A backup in stop or suspend mode takes guests down, and starts them again. */
+function isInBackupWindow(memory: GuestsMemory, node: string, at: number): boolean {
+  const lastEndedAt = memory.backedUp[node];
+  if (lastEndedAt !== undefined && at - lastEndedAt < QUIET_AFTER_BACKUP) return true;
   return Object.entries(memory.backups).some(
-    ([upid, start]) => readUpid(upid)?.node === node && at - start < BACKUP_AT_MOST,
+    ([upid, start]) => readUpid(upid)?.node === node && at - start < LONGEST_BACKUP,
   );
 }
 
-/** Whether it should run, and who stopped it, of guests that seem down. */
+/** For each guest that seems down, its config says whether it should run, and its tasks whether somebody stopped it. */
 export function guestsToAsk(memory: GuestsMemory, at: number): string[] {
-  return Object.entries(memory.down).flatMap(([vmid, { node, type, onboot, looks, askedAt }]) => {
-    if (onboot === false || looks > 5) return [];
-    return [
-      ...(onboot === undefined ? [`/nodes/${node}/${type}/${vmid}/config`] : []),
-      ...(looks <= LOOKS && at - (askedAt ?? 0) >= 20 ? [`/nodes/${node}/tasks?vmid=${vmid}&source=all&limit=20`] : []),
-    ];
-  });
+  const endpoints: string[] = [];
+  for (const [vmid, { node, type, onboot, looks, askedAt }] of Object.entries(memory.down)) {
+    if (onboot === false || looks > MAX_POLLS_WITH_QUESTIONS) continue;
+    if (onboot === undefined) endpoints.push(`/nodes/${node}/${type}/${vmid}/config`);
+    if (looks <= POLLS_TO_CONFIRM && at - (askedAt ?? 0) >= ASK_FOR_TASKS_EVERY) {
+      endpoints.push(`/nodes/${node}/tasks?vmid=${vmid}&source=all&limit=20`);
+    }
+  }
+  return endpoints;
 }

@@ -1,97 +1,108 @@
 import { z } from 'zod';
-import type { Detector, DetectorWorld, News } from '../../core/news.ts';
+import type { Detector, Observation } from '../../core/news.ts';
+import { count } from '../../core/text/format.ts';
+import { HOUR, WEEK } from '../../core/time-units.ts';
 import { someOf } from './guest-names.ts';
 import { isWebhook, readNotification, tableRows } from './notification-text.ts';
 import { name, pathOf, rows } from './read.ts';
+import { type DetectedNews, stepped } from './step.ts';
 
 /**
- * Packages to update, from `/nodes/N/apt/update` or the nodes' own notification: when their number is another, and else
- * once a week per node. They wait for the weekly digest, which must not tell of what was installed since.
+ * Reports the packages that a node can update, from `/nodes/N/apt/update` or from the node's own notification. That is
+ * done once a week, and whenever their number changes: the news wait for the weekly report, which must not list what was
+ * installed since.
  */
 
 export interface UpdatesMemory {
-  /** By node: when it was told, and of how many. */
+  /** This says for each node when its updates were last reported, and how many there were. */
   told: Record<string, { at: number; count: number }>;
-  /** Nodes that refused their list: what they have installed says it as well, for the packages of Proxmox. */
+  /** These nodes refused their list. For the packages of Proxmox, the installed versions show the updates as well. */
   refused?: string[];
-  /** By node: it gives its whole list, of which the versions are only a part. */
+  /** This says for each node whether it gives its whole list, of which the versions are only a part. */
   listed?: Record<string, boolean>;
 }
 
-const PATH = /^\/nodes\/([^/]+)\/apt\/update$/;
-const VERSIONS = /^\/nodes\/([^/]+)\/apt\/versions$/;
-const row = z.object({ Package: name });
-const versionRow = z.object({ Package: name, OldVersion: name, Version: name });
-const WEEK = 7 * 86_400;
-/** Hours differ a little from week to week. */
-const SLACK = 6 * 3600;
+const UPDATES_PATH = /^\/nodes\/([^/]+)\/apt\/update$/;
+const VERSIONS_PATH = /^\/nodes\/([^/]+)\/apt\/versions$/;
+const UpdateRow = z.object({ Package: name });
+const VersionRow = z.object({ Package: name, OldVersion: name, Version: name });
+/** This is a little less than a week, since the hour differs from week to week. */
+const REPEAT_AFTER = WEEK - 6 * HOUR;
+const IMPORTANT_PACKAGE = /^(pve-|proxmox-|qemu-server|libpve|corosync|ceph|zfs|linux)/;
 
 export const updatesDetector: Detector<UpdatesMemory> = {
   name: 'updates',
   blank: { told: {} },
-  wants: (endpoint) => isWebhook(endpoint) || PATH.test(pathOf(endpoint)) || VERSIONS.test(pathOf(endpoint)),
-  see(before, { endpoint, status, data, at }, world) {
-    const node = PATH.exec(pathOf(endpoint))?.[1];
-    const versionsOf = VERSIONS.exec(pathOf(endpoint))?.[1];
-    const others = (before.refused ?? []).filter((one) => one !== (node ?? versionsOf));
-    const memory = { ...before, refused: node && status === 403 ? [...others, node] : others };
-    memory.listed ??= {};
-    if (node && (status === 200 || status === 403)) memory.listed[node] = status === 200;
-    if (status !== 200 || (versionsOf && memory.listed[versionsOf])) return { memory, news: [] };
-    if (versionsOf) {
-      const newer = rows(versionRow, data).filter((one) => one.Version !== one.OldVersion);
-      return told(
-        memory,
-        versionsOf,
-        newer.map((one) => one.Package),
-        at,
-        world,
-      );
-    }
-    if (node)
-      return told(
-        memory,
-        node,
-        rows(row, data).map((one) => one.Package),
-        at,
-        world,
-      );
-    const notification = readNotification(data);
-    if (notification?.type !== 'package-updates') return { memory, news: [] };
-    const table = tableRows(notification, /^Package\s+/).map(([first]) => first!);
-    // A backup server lists them as `name: old -> new`.
-    const listed = [...notification.message.matchAll(/(\S+): \S+ -> \S+/g)].map(([, one]) => one!);
-    const packages = table.length > 0 ? table : listed;
-    return told(memory, notification.hostname ?? 'a node', packages, notification.timestamp ?? at, world);
+  wants: (endpoint) =>
+    isWebhook(endpoint) || UPDATES_PATH.test(pathOf(endpoint)) || VERSIONS_PATH.test(pathOf(endpoint)),
+  see(before, observation, world) {
+    const { refused = [], listed = {} } = before;
+    return stepped({ ...before, refused, listed }, world, (memory) => {
+      const path = pathOf(observation.endpoint);
+      const [, nodeOfList] = UPDATES_PATH.exec(path) ?? [];
+      if (nodeOfList) return seeUpdateList(memory, nodeOfList, observation);
+      const [, nodeOfVersions] = VERSIONS_PATH.exec(path) ?? [];
+      if (nodeOfVersions) return seeVersions(memory, nodeOfVersions, observation);
+      return seeUpdatesMail(memory, observation);
+    });
   },
 };
 
-/** The list takes `Sys.Modify`, the versions only `Sys.Audit` (PVE 8.4 and 9.2). */
+function seeUpdateList(memory: Required<UpdatesMemory>, node: string, { status, data, at }: Observation) {
+  memory.refused = memory.refused.filter((other) => other !== node);
+  if (status === 403) {
+    memory.refused.push(node);
+    memory.listed[node] = false;
+  }
+  if (status !== 200) return [];
+  memory.listed[node] = true;
+  const packages = rows(UpdateRow, data).map((row) => row.Package);
+  return reportUpdates(memory, node, packages, at);
+}
+
+function seeVersions(memory: Required<UpdatesMemory>, node: string, { status, data, at }: Observation) {
+  memory.refused = memory.refused.filter((other) => other !== node);
+  if (status !== 200 || memory.listed[node]) return [];
+  const outdated = rows(VersionRow, data).filter((row) => row.Version !== row.OldVersion);
+  const packages = outdated.map((row) => row.Package);
+  return reportUpdates(memory, node, packages, at);
+}
+
+function seeUpdatesMail(memory: UpdatesMemory, { status, data, at }: Observation): DetectedNews[] {
+  if (status !== 200) return [];
+  const notification = readNotification(data);
+  if (notification?.type !== 'package-updates') return [];
+  let packages = tableRows(notification, /^Package\s+/).flatMap(([firstCell]) => firstCell ?? []);
+  if (packages.length === 0) {
+    // A backup server lists them as `name: old -> new`.
+    packages = [...notification.message.matchAll(/(\S+): \S+ -> \S+/g)].flatMap((match) => match[1] ?? []);
+  }
+  return reportUpdates(memory, notification.hostname ?? 'a node', packages, notification.timestamp ?? at);
+}
+
+/** The list of updates needs `Sys.Modify`, the versions only `Sys.Audit` (PVE 8.4 and 9.2). */
 export const versionsToAsk = ({ refused = [] }: UpdatesMemory): string[] =>
   refused.map((node) => `/nodes/${node}/apt/versions`);
 
-function told(
-  memory: UpdatesMemory,
-  node: string,
-  packages: readonly string[],
-  at: number,
-  { cluster }: DetectorWorld,
-) {
-  const known = memory.told[node];
-  const count = packages.length;
-  const due = !known || count !== known.count || at - known.at >= WEEK - SLACK || at < known.at - WEEK;
-  if (!due || (count === 0 && !known?.count)) return { memory, news: [] };
-  const important = packages.filter((one) => /^(pve-|proxmox-|qemu-server|libpve|corosync|ceph|zfs|linux)/.test(one));
-  const news: News = {
-    kind: 'updates-available',
-    severity: 'info',
-    phase: 'note',
-    cluster,
-    incident: `updates/${node}`,
-    node,
-    at,
-    text: `${count} update${count === 1 ? '' : 's'} for ${node}${important.length > 0 ? `: ${someOf(important, 5)}` : ''}`,
-    facts: { count, packages: packages.slice(0, 100) },
-  };
-  return { memory: { ...memory, told: { ...memory.told, [node]: { at, count } } }, news: [news] };
+function reportUpdates(memory: UpdatesMemory, node: string, packages: readonly string[], at: number): DetectedNews[] {
+  const last = memory.told[node];
+  const isDue = !last || packages.length !== last.count || at - last.at >= REPEAT_AFTER || at < last.at - WEEK;
+  if (!isDue || (packages.length === 0 && !last?.count)) return [];
+  memory.told = { ...memory.told, [node]: { at, count: packages.length } };
+
+  const important = packages.filter((packageName) => IMPORTANT_PACKAGE.test(packageName));
+  let text = `${count(packages.length, 'update')} for ${node}`;
+  if (important.length > 0) text += `: ${someOf(important, 5)}`;
+  return [
+    {
+      kind: 'updates-available',
+      severity: 'info',
+      phase: 'note',
+      incident: `updates/${node}`,
+      node,
+      at,
+      text,
+      facts: { count: packages.length, packages: packages.slice(0, 100) },
+    },
+  ];
 }

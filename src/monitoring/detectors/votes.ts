@@ -1,97 +1,119 @@
 import { z } from 'zod';
-import type { News, Observation } from '../../core/news.ts';
+import type { Observation } from '../../core/news.ts';
 import { CorosyncNodeRow } from '../../core/pve/answers/cluster.ts';
 import { num } from '../../core/pve/answers/fields.ts';
+import { DAY } from '../../core/time-units.ts';
 import { entries, rows } from './read.ts';
+import type { DetectedNews, NewsFacts } from './step.ts';
 
-/** Votes unlike expected: changed in the config of corosync, or lowered at run time with `pvecm expected`. */
+/** Detects votes that were changed in the config of corosync, or lowered at run time with `pvecm expected`. */
+
+type VotesByNode = Record<string, number>;
 
 export interface VotesMemory {
-  /** By node: as first seen, and now. */
-  expected: Record<string, number>;
-  now: Record<string, number>;
-  /** What corosync counts with, when that is less than the nodes have. */
+  /** These are the votes as they were first seen. */
+  expected: VotesByNode;
+  now: VotesByNode;
+  /** This is the total that corosync counts with, where that is less than the nodes have. */
   lowered?: number;
-  /** What was told last, and since when something is. */
+  /** It is set while the alert is open, and holds its last text and when it opened. */
   told?: { text: string; since: number };
 }
 
-/** Seconds after which changed votes are what somebody wants. */
-const ACCEPTED = 86_400;
+/** After this time, changed votes count as wanted. */
+const ACCEPT_CHANGE_AFTER = DAY;
 
-type Say = (news: Omit<News, 'cluster'>) => void;
+type Report = (news: DetectedNews) => void;
 
-/** `/cluster/config/nodes`. Nodes that come and go are no news of ours. */
+/** Takes in the answer of `/cluster/config/nodes`. Nodes that join or leave are no change of votes. */
 export function seeVotes(
   before: VotesMemory | undefined,
   { data, at }: Observation,
-  say: Say,
+  report: Report,
 ): VotesMemory | undefined {
-  const now: Record<string, number> = {};
-  for (const { name, votes } of rows(CorosyncNodeRow, data))
+  const now: VotesByNode = {};
+  for (const { name, votes } of rows(CorosyncNodeRow, data)) {
     if (name !== undefined && votes !== undefined) now[name] = votes;
+  }
   if (Object.keys(now).length === 0) return before;
-  const accepted = before?.told !== undefined && before.lowered === undefined && at - before.told.since >= ACCEPTED;
-  const known = accepted ? now : (before?.expected ?? {});
-  const expected = Object.fromEntries(Object.entries(now).map(([node, votes]) => [node, known[node] ?? votes]));
-  const isUndone = changedOf(before).every((node) => now[node] === before?.expected[node]);
-  return judged({ ...before, expected, now }, at, say, isUndone);
+  const isAccepted =
+    before?.told !== undefined && before.lowered === undefined && at - before.told.since >= ACCEPT_CHANGE_AFTER;
+  const baseline = isAccepted ? now : (before?.expected ?? {});
+  const expected = Object.fromEntries(Object.entries(now).map(([node, votes]) => [node, baseline[node] ?? votes]));
+  const isUndone = !before || nodesWithChangedVotes(before).every((node) => now[node] === before.expected[node]);
+  return updateAlert({ ...before, expected, now }, at, report, isUndone);
 }
 
-const reader = z.object({ expected: num });
+const ExpectedVotes = z.object({ expected: num });
 
-/** What the nodes themselves count with; one that lags behind a change of the config proves nothing. */
-export function seeCounted(before: VotesMemory | undefined, { data, at }: Observation, say: Say) {
-  const counted = entries(reader, data).map(([, { expected }]) => expected);
+/** Takes in what the nodes count with. The highest number counts, since a node may lag behind a change of the config. */
+export function seeCounted(before: VotesMemory | undefined, { data, at }: Observation, report: Report) {
+  const counted = entries(ExpectedVotes, data).map(([, { expected }]) => expected);
   if (!before || counted.length === 0) return before;
-  const { lowered: _, ...rest } = before;
-  const most = Math.max(...counted);
-  return judged(most < total(before.now) ? { ...rest, lowered: most } : rest, at, say);
+  const memory = { ...before };
+  const highest = Math.max(...counted);
+  if (highest < totalVotes(before.now)) memory.lowered = highest;
+  else delete memory.lowered;
+  return updateAlert(memory, at, report, true);
 }
 
-const needed = (votes: Readonly<Record<string, number>>): string =>
-  `Quorum now needs ${Math.floor(total(votes) / 2) + 1} of ${total(votes)} votes.`;
+function totalVotes(votesByNode: VotesByNode): number {
+  return Object.values(votesByNode).reduce((sum, votes) => sum + votes, 0);
+}
 
-const total = (votes: Readonly<Record<string, number>>) => Object.values(votes).reduce((sum, one) => sum + one, 0);
+function nodesWithChangedVotes({ now, expected }: VotesMemory): string[] {
+  return Object.keys(now).filter((node) => now[node] !== expected[node]);
+}
 
-const changedOf = (memory: VotesMemory | undefined): string[] =>
-  Object.entries(memory?.now ?? {}).flatMap(([node, votes]) => (votes === memory?.expected[node] ? [] : node));
+/** `isUndone` is false where a change of votes was merely accepted, or has left with its node. */
+function updateAlert(memory: VotesMemory, at: number, report: Report, isUndone: boolean): VotesMemory {
+  const { told: alert, ...withoutAlert } = memory;
+  const text = describeUnexpectedVotes(memory);
+  if (text === (alert?.text ?? '')) return memory;
 
-/** `isUndone`: no change of votes was merely accepted, or has left with its node. */
-function judged(memory: VotesMemory, at: number, say: Say, isUndone = true): VotesMemory {
-  const { expected, now, lowered, told } = memory;
-  const changed = changedOf(memory);
-  const lines = [
-    ...(lowered === undefined
-      ? []
-      : [
-          `Expected votes LOWERED: corosync expects ${lowered} of ${total(now)}`,
-          'Nodes that are cut off may then have quorum too, and start guests a second time.',
-          `Next: when all nodes are back, run on one of them: pvecm expected ${total(now)}`,
-        ]),
-    ...(changed.length > 0
-      ? [
-          `Votes CHANGED: ${changed.map((node) => `${node} has ${now[node] ?? 'none'}, had ${expected[node] ?? 'none'}`).join('; ')}`,
-          needed(now),
-        ]
-      : []),
-  ];
-  const text = lines.join('\n');
-  if (text === (told?.text ?? '')) return memory;
-  const { told: _, ...rest } = memory;
-  const over = lines.length === 0;
-  const votes = Object.entries(now).map((one) => one.join(' '));
-  const end = isUndone ? 'Votes are as expected again' : 'the earlier votes. These count as wanted now';
-  say({
-    kind: over ? 'votes-expected' : 'votes-unexpected',
-    severity: over ? 'info' : 'warning',
-    incident: 'quorum/votes',
-    phase: over ? 'ends' : told ? 'goes-on' : 'opens',
-    at,
-    ...(over && !isUndone && { unseen: true }),
-    ...(!over && { parts: [...(lowered === undefined ? [] : ['expected votes']), ...changed] }),
-    text: over ? `${end}: ${votes.join(', ')}` : text,
-    facts: { votes: now, expected, ...(lowered === undefined ? {} : { lowered }) },
-  });
-  return over ? rest : { ...rest, told: { text, since: told?.since ?? at } };
+  const facts: NewsFacts = { votes: memory.now, expected: memory.expected };
+  if (memory.lowered !== undefined) facts.lowered = memory.lowered;
+  if (text === '') {
+    report({ ...alertEnd(memory.now, at, isUndone), facts });
+    return withoutAlert;
+  }
+
+  const parts = nodesWithChangedVotes(memory);
+  if (memory.lowered !== undefined) parts.unshift('expected votes');
+  const phase = alert ? 'goes-on' : 'opens';
+  report({ kind: 'votes-unexpected', severity: 'warning', incident: 'quorum/votes', phase, at, parts, text, facts });
+  return { ...withoutAlert, told: { text, since: alert?.since ?? at } };
+}
+
+function alertEnd(now: VotesByNode, at: number, isUndone: boolean): DetectedNews {
+  const end = { kind: 'votes-expected', severity: 'info', incident: 'quorum/votes', phase: 'ends', at } as const;
+  const list = Object.entries(now)
+    .map(([node, votes]) => `${node} ${votes}`)
+    .join(', ');
+  if (isUndone) return { ...end, text: `Votes are as expected again: ${list}` };
+  return { ...end, unseen: true, text: `the earlier votes. These count as wanted now: ${list}` };
+}
+
+/** The text is empty while all votes are as expected. */
+function describeUnexpectedVotes(memory: VotesMemory): string {
+  const { expected, now, lowered } = memory;
+  const total = totalVotes(now);
+  const lines: string[] = [];
+  if (lowered !== undefined) {
+    lines.push(
+      `Expected votes LOWERED: corosync expects ${lowered} of ${total}`,
+      'Nodes that are cut off may then have quorum too, and start guests a second time.',
+      `Next: when all nodes are back, run on one of them: pvecm expected ${total}`,
+    );
+  }
+  const changes = nodesWithChangedVotes(memory).map(
+    (node) => `${node} has ${now[node] ?? 'none'}, had ${expected[node] ?? 'none'}`,
+  );
+  if (changes.length > 0) {
+    lines.push(
+      `Votes CHANGED: ${changes.join('; ')}`,
+      `Quorum now needs ${Math.floor(total / 2) + 1} of ${total} votes.`,
+    );
+  }
+  return lines.join('\n');
 }

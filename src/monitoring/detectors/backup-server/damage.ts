@@ -2,10 +2,10 @@ import { z } from 'zod';
 import { maybe, num } from '../../../core/pve/answers/fields.ts';
 import { name, rows, text } from '../read.ts';
 import type { Damage } from './memory.ts';
-import { readSnapshot, snapshotName } from './snapshots.ts';
+import { parseKnownSnapshotName, readSnapshot, snapshotName } from './snapshots.ts';
 
 /**
- * Damaged backups, each until it has passed a verification or is gone. A later run that ends well proves neither: it
+ * Follows each damaged backup until it has passed a verification or is gone. A later run that succeeds proves neither: it
  * skips every backup that was verified before, also one that failed (PBS 3.2).
  */
 
@@ -13,87 +13,108 @@ export const noDamage = (): Damage => ({ backups: [], unnamed: [], searched: [],
 
 export const isOver = ({ backups, unnamed }: Damage): boolean => backups.length + unnamed.length === 0;
 
-const UNNAMED_KEPT = 20;
+const MAX_UNNAMED_RUNS = 20;
 
-/** What one run found. Without names, the datastore is searched for backups that failed. */
-export function found(damage: Damage, run: string, names: readonly string[]): void {
-  const others = damage.unnamed.filter((one) => one !== run);
-  damage.unnamed = names.length > 0 ? others : [...others, run].slice(-UNNAMED_KEPT);
-  if (names.length === 0) damage.searched = [];
-  add(damage, names);
+/** Notes what one run found. Where it names no backup, the datastore is searched for those that failed. */
+export function found(damage: Damage, runId: string, backups: readonly string[]): void {
+  damage.unnamed = damage.unnamed.filter((other) => other !== runId);
+  if (backups.length === 0) {
+    damage.unnamed = [...damage.unnamed, runId].slice(-MAX_UNNAMED_RUNS);
+    damage.searched = [];
+  }
+  addDamagedBackups(damage, backups);
 }
 
-function add(damage: Damage, names: readonly string[]): void {
+function addDamagedBackups(damage: Damage, backups: readonly string[]): void {
   const known = new Set(damage.backups);
-  const fresh = [...new Set(names)].filter((one) => !known.has(one));
-  if (known.size > 0) damage.later = [...damage.later, ...fresh];
-  damage.backups = [...damage.backups, ...fresh];
+  const added = [...new Set(backups)].filter((backup) => !known.has(backup));
+  if (known.size > 0) damage.later = [...damage.later, ...added];
+  damage.backups = [...damage.backups, ...added];
   const damaged = new Set(damage.backups);
-  damage.passed = damage.passed.filter((one) => !damaged.has(one));
+  damage.passed = damage.passed.filter((backup) => !damaged.has(backup));
 }
 
-export function settle(damage: Damage, how: 'passed' | 'gone', isSo: (backup: string) => boolean): void {
-  damage[how] = [...damage[how], ...damage.backups.filter(isSo)];
-  damage.backups = damage.backups.filter((one) => !isSo(one));
-  damage.later = damage.later.filter((one) => !isSo(one));
+/** Moves the damaged backups that match to the list of those that have passed, or are gone. */
+export function settle(damage: Damage, outcome: 'passed' | 'gone', matches: (backup: string) => boolean): void {
+  damage[outcome] = [...damage[outcome], ...damage.backups.filter(matches)];
+  damage.backups = damage.backups.filter((backup) => !matches(backup));
+  damage.later = damage.later.filter((backup) => !matches(backup));
 }
 
-/** The last second that a date can be written for with four digits. */
-const LATEST = 253_402_300_799;
+/** This is the last second whose year has four digits. */
+const LATEST_TIME = 253_402_300_799;
 
-const snapshotRow = z.object({
+const SnapshotRow = z.object({
   'backup-type': name,
   'backup-id': z.union([name, z.number().transform(String)]),
-  'backup-time': num.refine((time) => time >= 0 && time <= LATEST),
+  'backup-time': num.refine((time) => time >= 0 && time <= LATEST_TIME),
   verification: maybe(z.object({ state: text })),
 });
 
-/** A list of snapshots, which has one namespace, and perhaps only one group of it. */
+/** Takes in a list of snapshots. It covers one namespace, or only one group in it. */
 export function seeSnapshots(
   damage: Damage,
   query: URLSearchParams,
   data: readonly unknown[],
-  namespaces: readonly string[],
+  allNamespaces: readonly string[],
 ): void {
-  const [namespace, type, id] = [query.get('ns') ?? '', query.get('backup-type'), query.get('backup-id')];
-  const listed = rows(snapshotRow, data);
-  const states = new Map(
-    listed.map((row) => [
-      snapshotName({ namespace, type: row['backup-type'], id: row['backup-id'] }, row['backup-time']),
-      row.verification?.state,
-    ]),
-  );
-  settle(damage, 'passed', (backup) => states.get(backup) === 'ok');
-  const failed = [...states.keys()].filter((backup) => states.get(backup) === 'failed' && readSnapshot(backup));
-  if (damage.unnamed.length > 0) add(damage, failed);
-  // A row that cannot be read may be the very one.
+  const namespace = query.get('ns') ?? '';
+  const onlyType = query.get('backup-type');
+  const onlyId = query.get('backup-id');
+  const listed = rows(SnapshotRow, data);
+  const stateByBackup = new Map<string, string | undefined>();
+  for (const row of listed) {
+    const group = { namespace, type: row['backup-type'], id: row['backup-id'] };
+    stateByBackup.set(snapshotName(group, row['backup-time']), row.verification?.state);
+  }
+  settle(damage, 'passed', (backup) => stateByBackup.get(backup) === 'ok');
+  if (damage.unnamed.length > 0) {
+    const hasFailed = (backup: string) => stateByBackup.get(backup) === 'failed' && readSnapshot(backup);
+    addDamagedBackups(damage, [...stateByBackup.keys()].filter(hasFailed));
+  }
+
+  // A row that cannot be read may be that of a damaged backup, so none counts as gone.
   if (listed.length < data.length) return;
   settle(damage, 'gone', (backup) => {
-    const one = readSnapshot(backup)!;
-    const belongs = one.namespace === namespace && (type ?? one.type) === one.type && (id ?? one.id) === one.id;
-    return belongs && !states.has(backup);
+    const group = parseKnownSnapshotName(backup);
+    const wouldBeListed =
+      group.namespace === namespace && (onlyType ?? group.type) === group.type && (onlyId ?? group.id) === group.id;
+    return wouldBeListed && !stateByBackup.has(backup);
   });
-  if (damage.unnamed.length === 0 || type !== null || id !== null) return;
+
+  if (damage.unnamed.length === 0 || onlyType !== null || onlyId !== null) return;
   damage.searched = [...new Set([...damage.searched, namespace])];
-  if (namespaces.length > 0 && namespaces.every((one) => damage.searched.includes(one))) damage.unnamed = [];
+  const isAllSearched = allNamespaces.length > 0 && allNamespaces.every((other) => damage.searched.includes(other));
+  if (isAllSearched) damage.unnamed = [];
 }
 
 /** For more groups of a namespace than these, one list of all is cheaper. */
-const GROUPS = 5;
+const MAX_GROUP_LISTS = 5;
 
-/** The lists that show how it stands, each below `/admin/datastore/NAME/`. */
+/** Returns the lists that show whether the damage is still there. Each lies below `/admin/datastore/NAME/`. */
 export function listsOf({ backups, unnamed, searched }: Damage, namespaces: readonly string[] = []): string[] {
-  const byNamespace = Map.groupBy(
-    backups.map((backup) => readSnapshot(backup)!),
-    ({ namespace }) => namespace,
-  );
-  const list = (ns: string, more: Record<string, string> = {}) =>
-    `snapshots?${new URLSearchParams({ ...(ns ? { ns } : {}), ...more }).toString()}`.replace(/\?$/, '');
-  const named = [...byNamespace].flatMap(([ns, all]) => {
-    const groups = new Set(all.map(({ type, id }) => list(ns, { 'backup-type': type, 'backup-id': id })));
-    return groups.size > GROUPS ? [list(ns)] : [...groups];
-  });
-  const search = unnamed.length > 0 ? namespaces.filter((ns) => !searched.includes(ns)).map((ns) => list(ns)) : [];
-  const needsNamespaces = unnamed.length > 0 || [...byNamespace.keys()].some(Boolean);
-  return [...(needsNamespaces ? ['namespace'] : []), ...search, ...named];
+  const groupsByNamespace = Map.groupBy(backups.map(parseKnownSnapshotName), ({ namespace }) => namespace);
+  const lists: string[] = [];
+  const isAnyBelowRoot = [...groupsByNamespace.keys()].some((namespace) => namespace !== '');
+  if (unnamed.length > 0 || isAnyBelowRoot) lists.push('namespace');
+  if (unnamed.length > 0) {
+    const unsearched = namespaces.filter((namespace) => !searched.includes(namespace));
+    lists.push(...unsearched.map((namespace) => snapshotList(namespace)));
+  }
+  for (const [namespace, groups] of groupsByNamespace) {
+    const groupLists = new Set(groups.map((group) => snapshotList(namespace, group)));
+    if (groupLists.size > MAX_GROUP_LISTS) lists.push(snapshotList(namespace));
+    else lists.push(...groupLists);
+  }
+  return lists;
+}
+
+function snapshotList(namespace: string, group?: { readonly type: string; readonly id: string }): string {
+  const query = new URLSearchParams();
+  if (namespace) query.set('ns', namespace);
+  if (group) {
+    query.set('backup-type', group.type);
+    query.set('backup-id', group.id);
+  }
+  return query.size === 0 ? 'snapshots' : `snapshots?${query.toString()}`;
 }

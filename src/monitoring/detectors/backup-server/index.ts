@@ -2,126 +2,163 @@ import { z } from 'zod';
 import type { Detector, DetectorWorld, Observation } from '../../../core/news.ts';
 import { flag, maybe } from '../../../core/pve/answers/fields.ts';
 import { readUpid } from '../../../core/pve/upid.ts';
+import { MINUTE } from '../../../core/time-units.ts';
 import { isWebhook, readNotification } from '../notification-text.ts';
 import { decoded, name, pathOf, rows, text } from '../read.ts';
-import { stepped } from '../step.ts';
+import { type DetectedNews, stepped } from '../step.ts';
 import { listsOf, seeSnapshots, settle } from './damage.ts';
 import { mailedRun } from './mails.ts';
-import { KEPT, type Kept, kept, type PbsMemory, placeOf, type Run, type Trouble, troublesIn } from './memory.ts';
-import { failureName, type Untold } from './news.ts';
-import { readSnapshot } from './snapshots.ts';
+import {
+  KEPT,
+  type Kept,
+  kept,
+  type PbsDatastore,
+  type PbsMemory,
+  placeOf,
+  type Run,
+  type Trouble,
+  troublesIn,
+} from './memory.ts';
+import { failureName } from './news.ts';
+import { parseKnownSnapshotName } from './snapshots.ts';
 import { readPbsLog } from './task-log.ts';
 import { newRuns, unescaped } from './tasks.ts';
 import { adopt, changeDamage, lose, seeLog, seeRuns } from './troubles.ts';
 
-/** What a backup server does with its datastores: verify, prune, garbage collection, sync, tape; from its tasks or its mails. */
+/**
+ * Reports what a backup server does with its datastores: verification, prune, garbage collection, sync and tape backup.
+ * It learns of them from the server's tasks or its mails.
+ */
 
-const TASKS = /^\/nodes\/[^/]+\/tasks$/;
-const LOG = /^\/nodes\/[^/]+\/tasks\/([^/]+)\/log$/;
-const DATASTORES = /^\/status\/datastore-usage$/;
-const CONTENT = /^\/admin\/datastore\/([^/]+)\/(snapshots|namespace)$/;
-const JOBS = /^\/admin\/(sync|verify|prune)$/;
+const TASKS_PATH = /^\/nodes\/[^/]+\/tasks$/;
+const LOG_PATH = /^\/nodes\/[^/]+\/tasks\/([^/]+)\/log$/;
+const DATASTORES_PATH = /^\/status\/datastore-usage$/;
+const CONTENT_PATH = /^\/admin\/datastore\/([^/]+)\/(snapshots|namespace)$/;
+const JOBS_PATH = /^\/admin\/(sync|verify|prune)$/;
+const ALL_PATHS = [TASKS_PATH, LOG_PATH, DATASTORES_PATH, CONTENT_PATH, JOBS_PATH];
 
-/** Seconds between two looks at the backups and the jobs that an open alert is about. */
-const AGAIN = 600;
+/** The backups and jobs that an open alert is about are listed this often. */
+const LIST_EVERY = 10 * MINUTE;
 
 export const pbsDetector: Detector<PbsMemory> = {
   name: 'pbs',
   blank: { told: {}, newest: {}, open: [], heard: [] },
-  wants: (endpoint) =>
-    isWebhook(endpoint) || [TASKS, LOG, DATASTORES, CONTENT, JOBS].some((one) => one.test(pathOf(endpoint))),
-  see(before, seen, world) {
-    if (isWebhook(seen.endpoint)) return stepped(before, world, (memory) => seeMail(kept(memory), seen, world));
-    if (!seen.via.startsWith('pbs:')) return { memory: before, news: [] };
-    return stepped(before, world, (memory) => seeAnswer(kept(memory), seen.via.slice('pbs:'.length), seen));
+  wants: (endpoint) => isWebhook(endpoint) || ALL_PATHS.some((pattern) => pattern.test(pathOf(endpoint))),
+  see(before, observation, world) {
+    const { endpoint, via } = observation;
+    if (isWebhook(endpoint)) return stepped(before, world, (memory) => seeMail(kept(memory), observation, world));
+    if (!via.startsWith('pbs:')) return { memory: before, news: [] };
+    return stepped(before, world, (memory) => seeAnswer(kept(memory), via.slice('pbs:'.length), observation));
   },
   pass(before, at, world) {
     if (!before.troubles?.length) return { memory: before, news: [] };
-    return stepped(before, world, (memory) => lose(kept(memory), at, (trouble) => whyOutOfSight(trouble, at, world)));
+    return stepped(before, world, (memory) => lose(kept(memory), at, (alert) => whyOutOfSight(alert, at, world)));
   },
 };
 
-function whyOutOfSight(trouble: Trouble, at: number, { limits }: DetectorWorld): string | undefined {
-  const { server, isUnscheduled, at: failedAt } = trouble.run;
-  if (limits.systems.pbsServers?.includes(server) === false)
-    return `${failureName(trouble)}\nBackup server ${server} is no longer in the config.`;
-  if (isUnscheduled && !trouble.damage && at - failedAt >= KEPT)
-    return `${failureName(trouble)}\nIt belongs to no job, and was not tried again.`;
+function whyOutOfSight(alert: Trouble, at: number, { limits }: DetectorWorld): string | undefined {
+  const { server, isUnscheduled, at: failedAt } = alert.run;
+  if (limits.systems.pbsServers?.includes(server) === false) {
+    return `${failureName(alert)}\nBackup server ${server} is no longer in the config.`;
+  }
+  if (isUnscheduled && !alert.damage && at - failedAt >= KEPT) {
+    return `${failureName(alert)}\nIt belongs to no job, and was not tried again.`;
+  }
   return undefined;
 }
 
-function seeMail(memory: Kept, { endpoint, status, data, at }: Observation, { limits }: DetectorWorld): Untold[] {
-  const notification = status === 200 ? readNotification(data) : undefined;
-  const named = pathOf(endpoint).split('/').at(-1)!;
-  // A recording may call its one server otherwise than the address of its webhook does.
-  const [only, other] = limits.systems.pbsServers ? [] : Object.keys(memory.newest);
-  const server = only && !other ? only.slice('pbs:'.length) : named;
-  const run = notification && mailedRun(notification, server, at);
-  return run ? take(memory, [run]) : [];
+function seeMail(memory: Kept, { endpoint, status, data, at }: Observation, world: DetectorWorld): DetectedNews[] {
+  if (status !== 200) return [];
+  const notification = readNotification(data);
+  if (!notification) return [];
+  const run = mailedRun(notification, serverOfWebhook(memory, endpoint, world), at);
+  return run ? takeInRuns(memory, [run]) : [];
 }
 
-function take(memory: Kept, runs: readonly Run[]): Untold[] {
+function serverOfWebhook(memory: Kept, endpoint: string, { limits }: DetectorWorld): string {
+  // A recording has no config, and may give its only server another name than the address of its webhook does.
+  const [polled, secondPolled] = Object.keys(memory.newest);
+  if (!limits.systems.pbsServers && polled && !secondPolled) return polled.slice('pbs:'.length);
+  const path = pathOf(endpoint);
+  return path.slice(path.lastIndexOf('/') + 1);
+}
+
+function takeInRuns(memory: Kept, runs: readonly Run[]): DetectedNews[] {
   for (const { server, datastore } of runs) adopt(memory, server, datastore);
   return seeRuns(memory, runs);
 }
 
-function seeAnswer(memory: Kept, server: string, seen: Observation): Untold[] {
-  const { endpoint, status, at } = seen;
+function seeAnswer(memory: Kept, server: string, observation: Observation): DetectedNews[] {
+  const { endpoint, status, at } = observation;
   const path = pathOf(endpoint);
-  const data = status === 200 && Array.isArray(seen.data) ? seen.data : undefined;
-  const [, upid] = LOG.exec(path) ?? [];
-  if (upid) return seeTaskLog(memory, server, decoded(upid), data, at);
-  if (TASKS.test(path)) return data ? take(memory, newRuns(memory, server, data, at)) : [];
-  if (DATASTORES.test(path)) return data ? seeDatastores(memory, server, data, at) : [];
-  const recent = Object.entries(memory.answered).filter(([, when]) => at - when < AGAIN);
-  memory.answered = { ...Object.fromEntries(recent), [`${server} ${endpoint}`]: at };
-  const [, work] = JOBS.exec(path) ?? [];
+  const list = status === 200 && Array.isArray(observation.data) ? observation.data : undefined;
+  const [, upid] = LOG_PATH.exec(path) ?? [];
+  if (upid) return seeTaskLog(memory, server, decoded(upid), list, at);
+
+  const [, work] = JOBS_PATH.exec(path) ?? [];
+  const [, datastore, content] = CONTENT_PATH.exec(path) ?? [];
+  if (work || datastore) noteAnswered(memory, server, endpoint, at);
+  if (datastore && content === 'namespace') return seeNamespaces(memory, { server, datastore }, list, at);
+  if (!list) return [];
+
   const query = new URLSearchParams(endpoint.slice(path.length));
-  if (work) return data ? seeJobs(memory, { server, work, query }, data, at) : [];
-  const [, datastore, list] = CONTENT.exec(path)!;
-  const place = { server, datastore: datastore! };
-  if (list === 'namespace') return seeNamespaces(memory, place, data, at);
-  const namespaces = memory.namespaces[placeOf(place)] ?? [''];
-  return data ? changeDamage(memory, place, at, (damage) => seeSnapshots(damage, query, data, namespaces)) : [];
+  if (work) return seeJobList(memory, { server, work, query }, list, at);
+  if (datastore) {
+    const place = { server, datastore };
+    const namespaces = memory.namespaces[placeOf(place)] ?? [''];
+    return changeDamage(memory, place, at, (damage) => seeSnapshots(damage, query, list, namespaces));
+  }
+  if (TASKS_PATH.test(path)) return takeInRuns(memory, newRuns(memory, server, list, at));
+  return seeDatastores(memory, server, list, at);
 }
 
-function seeTaskLog(memory: Kept, server: string, upid: string, data: unknown, at: number): Untold[] {
+function noteAnswered(memory: Kept, server: string, endpoint: string, at: number): void {
+  const recent = Object.entries(memory.answered).filter(([, answeredAt]) => at - answeredAt < LIST_EVERY);
+  memory.answered = { ...Object.fromEntries(recent), [`${server} ${endpoint}`]: at };
+}
+
+function seeTaskLog(memory: Kept, server: string, upid: string, data: unknown, at: number): DetectedNews[] {
   const run = memory.unread[upid];
   delete memory.unread[upid];
   const log = readPbsLog(data);
   const task = readUpid(upid);
   if (!task || log.passed.length === 0) return run ? seeLog(memory, run, log) : [];
-  const place = { server, datastore: task.id.split(':')[0]! };
-  if (troublesIn(memory, place).some((one) => one.damage && one.run.at > task.start)) return [];
-  const path = /^[^:]*:((?:ns\/[^/]+\/)*)/.exec(unescaped(upid.split(':').at(-3)!))?.[1] ?? '';
-  const passed = new Set(log.passed.map((one) => `${path}${one}`));
-  return changeDamage(memory, place, at, (damage) => settle(damage, 'passed', (one) => passed.has(one)));
+
+  const [datastore = ''] = task.id.split(':');
+  const place = { server, datastore };
+  const wasDamageFoundSince = troublesIn(memory, place).some((alert) => alert.damage && alert.run.at > task.start);
+  if (wasDamageFoundSince) return [];
+  // The log names its backups without their namespace, which stands in the id of the task.
+  const [escapedId = ''] = upid.split(':').slice(-3);
+  const [, namespacePath = ''] = /^[^:]*:((?:ns\/[^/]+\/)*)/.exec(unescaped(escapedId)) ?? [];
+  const passed = new Set(log.passed.map((backup) => `${namespacePath}${backup}`));
+  return changeDamage(memory, place, at, (damage) => settle(damage, 'passed', (backup) => passed.has(backup)));
 }
 
-/** One in maintenance is still listed, so that its alerts stay open. */
-function seeDatastores(memory: Kept, server: string, data: readonly unknown[], at: number): Untold[] {
-  const stores = rows(z.object({ store: name }), data).map(({ store }) => store);
-  for (const store of stores) adopt(memory, server, store);
-  if (stores.length < data.length) return [];
-  return lose(memory, at, (trouble) => {
-    const { run } = trouble;
-    if (run.server !== server || stores.includes(run.datastore)) return undefined;
-    return `${failureName(trouble)}\nBackup server ${server} no longer lists this datastore.`;
+/** A datastore in maintenance is still listed, so its alerts stay open. */
+function seeDatastores(memory: Kept, server: string, data: readonly unknown[], at: number): DetectedNews[] {
+  const datastores = rows(z.object({ store: name }), data).map(({ store }) => store);
+  for (const datastore of datastores) adopt(memory, server, datastore);
+  if (datastores.length < data.length) return [];
+  return lose(memory, at, (alert) => {
+    const { run } = alert;
+    if (run.server !== server || datastores.includes(run.datastore)) return undefined;
+    return `${failureName(alert)}\nBackup server ${server} no longer lists this datastore.`;
   });
 }
 
 function seeNamespaces(
   memory: Kept,
-  place: Pick<Run, 'server' | 'datastore'>,
+  place: PbsDatastore,
   data: readonly unknown[] | undefined,
   at: number,
-): Untold[] {
+): DetectedNews[] {
   const listed = rows(z.object({ ns: text }), data).map(({ ns }) => ns);
-  const isWhole = listed.length > 0 && listed.length === data?.length;
-  memory.namespaces[placeOf(place)] = isWhole ? listed : [];
-  if (!isWhole) return [];
-  const isGone = (backup: string) => !listed.includes(readSnapshot(backup)!.namespace);
-  return changeDamage(memory, place, at, (damage) => settle(damage, 'gone', isGone));
+  const isWholeList = listed.length > 0 && listed.length === data?.length;
+  memory.namespaces[placeOf(place)] = isWholeList ? listed : [];
+  if (!isWholeList) return [];
+  const isInRemovedNamespace = (backup: string) => !listed.includes(parseKnownSnapshotName(backup).namespace);
+  return changeDamage(memory, place, at, (damage) => settle(damage, 'gone', isInRemovedNamespace));
 }
 
 interface JobList {
@@ -130,48 +167,52 @@ interface JobList {
   readonly query: URLSearchParams;
 }
 
-const jobRow = z.object({ id: name, disable: maybe(flag) });
+const JobListRow = z.object({ id: name, disable: maybe(flag) });
 
-/** A job that was removed or disabled will never work again. The damage that it found stays. */
-function seeJobs(memory: Kept, { server, work, query }: JobList, data: readonly unknown[], at: number): Untold[] {
-  const jobs = rows(jobRow, data);
+/** A job that was removed or disabled will never work again, so its alert ends. The damage that it found stays. */
+function seeJobList(memory: Kept, { server, work, query }: JobList, data: readonly unknown[], at: number) {
+  const jobs = rows(JobListRow, data);
   if (jobs.length < data.length) return [];
-  return lose(memory, at, (trouble) => {
-    const { run } = trouble;
-    const names = jobNames(trouble);
+  return lose(memory, at, (alert) => {
+    const { run } = alert;
+    const names = failingJobNames(alert);
     if (run.server !== server || run.work !== work || names.length === 0) return undefined;
     if ((query.get('store') ?? run.datastore) !== run.datastore) return undefined;
     // Since PBS 3.3 the list leaves out the jobs that push, unless it is asked for them.
-    if (mayPush(trouble) && query.get('sync-direction') !== 'all') return undefined;
+    if (mayPush(alert) && query.get('sync-direction') !== 'all') return undefined;
     if (jobs.some(({ id, disable }) => names.includes(id) && !disable)) return undefined;
-    return `${failureName(trouble)}\nJob ${names.join(', ')} was removed or disabled.`;
+    return `${failureName(alert)}\nJob ${names.join(', ')} was removed or disabled.`;
   });
 }
 
 const mayPush = ({ run, way }: Trouble): boolean => run.work === 'sync' && !way?.startsWith('from ');
 
-/** The jobs whose removal would end it. */
-function jobNames({ run, damage, names }: Trouble): readonly string[] {
-  if (damage || run.isUnscheduled || !JOBS.test(`/admin/${run.work}`)) return [];
-  return run.work === 'prune' ? names : [run.id].filter(Boolean);
+/** Returns the jobs whose removal would end the alert. */
+function failingJobNames({ run, damage, names }: Trouble): readonly string[] {
+  if (damage || run.isUnscheduled || !JOBS_PATH.test(`/admin/${run.work}`)) return [];
+  if (run.work === 'prune') return names;
+  return run.id ? [run.id] : [];
 }
 
-/** The log of each run that was waited for, as path and query, once. */
+/** Returns the endpoint of each log that is waited for. Each is asked only once. */
 export const pbsLogsToAsk = ({ unread = {} }: PbsMemory, server: string): string[] =>
   Object.entries(unread)
     .filter(([, run]) => run.server === server)
     .map(([upid]) => `/nodes/localhost/tasks/${encodeURIComponent(upid)}/log?start=0&limit=5000`);
 
-/** The lists that show whether an open alert still holds. Nothing while none is open. */
+/** Returns the endpoints of the lists that show whether the open alerts still hold, and none while no alert is open. */
 export function pbsListsToAsk(memory: PbsMemory, server: string, at: number): string[] {
   const { troubles = [], namespaces = {}, answered = {} } = memory;
-  const lists = troubles.flatMap((trouble) => {
-    const { run, damage } = trouble;
-    if (run.server !== server) return [];
-    const jobs = mayPush(trouble) ? '/admin/sync?sync-direction=all' : `/admin/${run.work}`;
-    if (!damage) return jobNames(trouble).length > 0 ? [jobs] : [];
-    const store = encodeURIComponent(run.datastore);
-    return listsOf(damage, namespaces[placeOf(run)]).map((list) => `/admin/datastore/${store}/${list}`);
-  });
-  return [...new Set(lists)].filter((one) => at - (answered[`${server} ${one}`] ?? 0) >= AGAIN);
+  const endpoints = new Set<string>();
+  for (const alert of troubles) {
+    const { run, damage } = alert;
+    if (run.server !== server) continue;
+    if (damage) {
+      const base = `/admin/datastore/${encodeURIComponent(run.datastore)}`;
+      for (const list of listsOf(damage, namespaces[placeOf(run)])) endpoints.add(`${base}/${list}`);
+    } else if (failingJobNames(alert).length > 0) {
+      endpoints.add(mayPush(alert) ? '/admin/sync?sync-direction=all' : `/admin/${run.work}`);
+    }
+  }
+  return [...endpoints].filter((endpoint) => at - (answered[`${server} ${endpoint}`] ?? 0) >= LIST_EVERY);
 }

@@ -1,61 +1,70 @@
 import { count } from '../../../core/text/format.ts';
 import { labelled, type Notification } from '../notification-text.ts';
+import type { NewsFacts } from '../step.ts';
 import type { Run, Work } from './memory.ts';
 import { readSnapshot } from './snapshots.ts';
 
-/** Runs as the notifications of a backup server have them. */
+/** Reads a run from the notification that a backup server sends about it. */
 
-const WORKS: readonly Work[] = ['verify', 'prune', 'gc', 'sync', 'tape-backup'];
+const JOB_TYPES: readonly Work[] = ['verify', 'prune', 'gc', 'sync', 'tape-backup'];
 
 export function mailedRun(notification: Notification, server: string, at: number): Run | undefined {
-  const work = WORKS.find((one) => one === notification.type);
+  const work = JOB_TYPES.find((type) => type === notification.type);
   if (!work) return undefined;
   const { title, severity, message } = notification;
   const good = severity === 'info' || (severity !== 'error' && !/ failed$/i.test(title));
-  const bad = Number(labelled(notification, 'Still bad chunks') ?? labelled(notification, 'Leftover bad chunks') ?? 0);
-  const remote = labelled(notification, 'Remote');
-  const remoteStore = labelled(notification, 'Remote Store');
-  const pool = notification.fields['media-pool'];
-  const broken = listAfter(message, /failed on these snapshots/i);
-  const reason = good ? undefined : reasonIn(notification, broken);
+  const badChunks = Number(
+    labelled(notification, 'Still bad chunks') ?? labelled(notification, 'Leftover bad chunks') ?? 0,
+  );
   const id = work === 'gc' ? '' : (notification.jobId ?? labelled(notification, 'Job ID') ?? '');
-  return {
+  const run: Run = {
     server,
     datastore:
       notification.datastore ?? labelled(notification, 'Datastore') ?? /'([^']+)'/.exec(title)?.[1] ?? 'unknown',
     work,
     id,
     good,
-    doubtful: bad > 0,
+    doubtful: badChunks > 0,
     at: notification.timestamp ?? at,
-    ...(work === 'prune' && id ? { name: id } : {}),
-    ...(reason ? { reason } : {}),
-    ...(work === 'verify' && !good ? { damaged: broken.filter((one) => readSnapshot(one)) } : {}),
-    facts: {
-      ...(notification.hostname ? { hostname: notification.hostname } : {}),
-      ...(remote ? { remote } : {}),
-      ...(remoteStore ? { remoteStore } : {}),
-      ...(pool ? { mediaPool: pool } : {}),
-      ...(bad > 0 ? { stillBadChunks: bad } : {}),
-      source: 'notification',
-    },
+    name: work === 'prune' && id ? id : undefined,
+    facts: mailFacts(notification, badChunks),
   };
+  if (good) return run;
+
+  const failedBackups = listUnderHeading(message, /failed on these snapshots/i);
+  const failedRun = { ...run, reason: failureReason(message, failedBackups) };
+  if (work !== 'verify') return failedRun;
+  return { ...failedRun, damaged: failedBackups.filter((backup) => readSnapshot(backup)) };
 }
 
-function reasonIn({ message }: Notification, broken: readonly string[]): string | undefined {
-  if (broken.length > 0) return `${count(broken.length, 'backup')} did not pass`;
-  return /^.*\bfailed: (.+)$/im.exec(message)?.[1]?.trim();
+function mailFacts(notification: Notification, badChunks: number): NewsFacts {
+  const remote = labelled(notification, 'Remote');
+  const remoteStore = labelled(notification, 'Remote Store');
+  const mediaPool = notification.fields['media-pool'];
+  const facts: NewsFacts = {};
+  if (notification.hostname) facts.hostname = notification.hostname;
+  if (remote) facts.remote = remote;
+  if (remoteStore) facts.remoteStore = remoteStore;
+  if (mediaPool) facts.mediaPool = mediaPool;
+  if (badChunks > 0) facts.stillBadChunks = badChunks;
+  return { ...facts, source: 'notification' };
 }
 
-/** The indented or dashed lines under a heading. */
-function listAfter(message: string, heading: RegExp): string[] {
+function failureReason(message: string, failedBackups: readonly string[]): string | undefined {
+  if (failedBackups.length > 0) return `${count(failedBackups.length, 'backup')} did not pass`;
+  return /^.*\bfailed: (.+)$/im.exec(message)?.[1]?.trim() || undefined;
+}
+
+/** Returns the indented or dashed items in the first paragraph under a heading. */
+function listUnderHeading(message: string, heading: RegExp): string[] {
   const lines = message.split(/\r?\n/);
-  const start = lines.findIndex((line) => heading.test(line));
-  if (start < 0) return [];
-  const rest = lines.slice(start + 1);
-  const first = rest.findIndex((line) => /\S/.test(line));
-  const end = rest.findIndex((line, i) => i > first && !/\S/.test(line));
-  return rest
-    .slice(Math.max(first, 0), end < 0 ? undefined : end)
-    .flatMap((line) => line.split(/\s{2,}/).flatMap((one) => one.replace(/^[\s*-]+/, '').trim() || []));
+  const headingIndex = lines.findIndex((line) => heading.test(line));
+  if (headingIndex < 0) return [];
+  const paragraph: string[] = [];
+  for (const line of lines.slice(headingIndex + 1)) {
+    if (/\S/.test(line)) paragraph.push(line);
+    else if (paragraph.length > 0) break;
+  }
+  const items = paragraph.flatMap((line) => line.split(/\s{2,}/));
+  return items.map((item) => item.replace(/^[\s*-]+/, '').trim()).filter(Boolean);
 }

@@ -1,95 +1,102 @@
 import type { Json } from '../../../core/plan.ts';
+import { DAY } from '../../../core/time-units.ts';
 
-/** What is kept of backup servers. Plain JSON; times are epoch seconds. */
+/** This is what monitoring stores about backup servers. It is plain JSON, and times are epoch seconds. */
 
 export type Work = 'verify' | 'prune' | 'gc' | 'sync' | 'tape-backup';
 
-/** One thing that works or fails by itself. */
-export interface Job {
+export interface PbsDatastore {
   readonly server: string;
   readonly datastore: string;
+}
+
+/** A job is one thing that works or fails by itself. */
+export interface Job extends PbsDatastore {
+  /** This is the type of the job. */
   readonly work: Work;
-  /** What tells it from the others of its datastore. Empty where there is only one, as of garbage collection. */
+  /** It sets the job apart from the others of its datastore, and is empty where there is only one, as for garbage collection. */
   readonly id: string;
-  /** It was started by hand or by a client, so that it may never run again. */
+  /** It was started by hand or by a client, so it may never run again. */
   readonly isUnscheduled?: true;
 }
 
-/** One run of a job, from its task or from its mail. */
+/** A run of a job is known from its task or from its mail. */
 export interface Run extends Job {
   readonly good: boolean;
-  /** Done, but not all is well. */
+  /** It ended with warnings. */
   readonly doubtful?: boolean;
+  /** This is when it ended. */
   readonly at: number;
   readonly startedAt?: number;
-  /** Absent in a mail. */
+  /** A run that is known from its mail has none. */
   readonly upid?: string;
   readonly reason?: string;
   /** Prune jobs of one namespace have the same id in the list of tasks. Only their logs and mails have their names. */
   readonly name?: string;
-  /** Of a verification that found damage: the damaged backups, so far as they are named. */
+  /** It is set for a verification that found damage, and lists the damaged backups as far as they are named. */
   readonly damaged?: readonly string[];
   /** The verification after an upload names its backup without the namespace. */
   readonly lacksNamespace?: boolean;
-  /** A new backup that passed the verification after its upload, which skips nothing. */
+  /** This new backup passed the verification after its upload, which skips nothing. */
   readonly passed?: string;
   readonly facts: { readonly [name: string]: Json };
 }
 
 export interface Damage {
-  /** As the server names them: `ns/office/vm/101/2026-12-01T01:00:00Z`. */
+  /** These are the damaged backups, as the server names them: `ns/office/vm/101/2026-12-01T01:00:00Z`. */
   backups: string[];
-  /**
-   * Runs that found damage and have not said where, each by its UPID or by the backup that it named without a namespace,
-   * and the namespaces that were searched for it since.
-   */
+  /** These runs found damage and have not said where. Each is a UPID, or a backup that was named without its namespace. */
   unnamed: string[];
+  /** These namespaces were searched for that damage since. */
   searched: string[];
-  /** Backups that were found after the first ones. */
+  /** These damaged backups were found after the first ones. */
   later: string[];
-  /** Backups that passed a later verification, and those that are no longer listed. */
+  /** These backups passed a later verification. */
   passed: string[];
+  /** These backups are no longer listed. */
   gone: string[];
 }
 
-/** An open alert. */
+/** This is an open alert about one job. */
 export interface Trouble {
   readonly incident: string;
-  /** The newest run that failed. */
+  /** This is the newest run that failed. */
   run: Run;
-  /** The job itself does not work. The next good run ends that, but says nothing of `damage`. */
+  /** The job itself does not work. The next successful run ends that, but says nothing of `damage`. */
   isFailing: boolean;
-  /** Those that fail, of the jobs that share the id. */
+  /** Of the jobs that share the id, these are the ones that fail. */
   names: string[];
   damage?: Damage;
-  /** The gist of why it fails now, once that is no longer why it failed at first. */
+  /** This is the gist of why it fails now, once that is no longer why it failed at first. */
   newReason?: string;
-  /** `to offsite/mirror`, and the groups that were not synced. */
+  /** This is the direction and the remote of a sync: `to offsite/mirror`. */
   way?: string;
+  /** These groups were not synced. */
   groups?: readonly string[];
 }
 
 export interface PbsMemory {
-  /** UPIDs that were told, and when they began. */
+  /** These tasks were reported. Each UPID comes with the start of its task. */
   told: Record<string, number>;
-  /** By `pbs:<server>`: the end of the newest task seen. */
+  /** This says for each `pbs:<server>` when its newest known task ended. */
   newest: Record<string, number>;
-  /** Incidents of earlier releases that are still open, one for each datastore and work. */
+  /** These incidents of earlier releases are still open, one for each datastore and type of job. */
   open: string[];
-  /** The latest runs, since each may come both as a task and as a mail. */
+  /** These are the latest runs, since each may come both as a task and as a mail. */
   heard: { key: string; at: number; good: boolean; server?: string; isMail?: boolean }[];
+  /** These are the open alerts. */
   troubles?: Trouble[];
-  /** By job: when it last worked. */
+  /** This says for each job when it last worked. */
   worked?: Record<string, number>;
-  /** By UPID: runs whose log says more, until it was read or refused. */
+  /** These are the runs whose log says more, by UPID, until it was read or refused. */
   unread?: Record<string, Run>;
-  /** By server and endpoint: when it was last answered, for so long as it is not asked again. */
+  /** This says for each server and endpoint when it was last answered, for as long as it is not asked again. */
   answered?: Record<string, number>;
-  /** By server and datastore, while it has damage. Empty: they could not be read. */
+  /** These are the namespaces of each `server/datastore` with damage. An empty list means that they could not be read. */
   namespaces?: Record<string, string[]>;
 }
 
-/** The same with the fields that earlier releases did not keep. */
+/** This memory also has the fields that earlier releases did not store. */
 export type Kept = Required<PbsMemory>;
 
 export function kept(memory: PbsMemory): Kept {
@@ -101,14 +108,14 @@ export function kept(memory: PbsMemory): Kept {
   return memory as Kept;
 }
 
-/** Seconds for which a run is remembered. */
-export const KEPT = 8 * 86_400;
+export const KEPT = 8 * DAY;
 
-type Place = Pick<Job, 'server' | 'datastore'>;
+export const placeOf = ({ server, datastore }: PbsDatastore): string => `${server}/${datastore}`;
 
-export const placeOf = ({ server, datastore }: Place): string => `${server}/${datastore}`;
+export function keyOf(job: Job): string {
+  const key = `pbs/${placeOf(job)}/${job.work}`;
+  return job.id ? `${key}/${job.id}` : key;
+}
 
-export const keyOf = (job: Job): string => `pbs/${placeOf(job)}/${job.work}${job.id && `/${job.id}`}`;
-
-export const troublesIn = ({ troubles }: Kept, place: Place): Trouble[] =>
+export const troublesIn = ({ troubles }: Kept, place: PbsDatastore): Trouble[] =>
   troubles.filter(({ run }) => placeOf(run) === placeOf(place));

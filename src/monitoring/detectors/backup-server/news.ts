@@ -1,21 +1,20 @@
-import type { News, NewsKind } from '../../../core/news.ts';
+import type { NewsKind } from '../../../core/news.ts';
 import { count, sentence } from '../../../core/text/format.ts';
 import { someOf } from '../guest-names.ts';
+import type { DetectedNews, NewsFacts } from '../step.ts';
 import { type Damage, keyOf, placeOf, type Run, type Trouble, type Work } from './memory.ts';
 
-/** What is said of the jobs of a backup server. */
+/** Writes the news about the jobs of a backup server. */
 
-export type Untold = Omit<News, 'cluster'>;
-
-const KINDS: Readonly<Record<Work, readonly [good: NewsKind, bad: NewsKind]>> = {
-  verify: ['backup-verify-finished', 'backup-verify-failed'],
-  prune: ['datastore-prune-finished', 'datastore-prune-failed'],
-  gc: ['datastore-gc-finished', 'datastore-gc-failed'],
-  sync: ['backup-sync-finished', 'backup-sync-failed'],
-  'tape-backup': ['backup-succeeded', 'backup-failed'],
+const NEWS_KIND: Readonly<Record<Work, { readonly ok: NewsKind; readonly failed: NewsKind }>> = {
+  verify: { ok: 'backup-verify-finished', failed: 'backup-verify-failed' },
+  prune: { ok: 'datastore-prune-finished', failed: 'datastore-prune-failed' },
+  gc: { ok: 'datastore-gc-finished', failed: 'datastore-gc-failed' },
+  sync: { ok: 'backup-sync-finished', failed: 'backup-sync-failed' },
+  'tape-backup': { ok: 'backup-succeeded', failed: 'backup-failed' },
 };
 
-const WORDS: Readonly<Record<Work, string>> = {
+const JOB_TITLE: Readonly<Record<Work, string>> = {
   verify: 'Verification',
   prune: 'Prune',
   gc: 'Garbage collection',
@@ -23,154 +22,167 @@ const WORDS: Readonly<Record<Work, string>> = {
   'tape-backup': 'Tape backup',
 };
 
-/** Damaged backups that a card names one by one, and that the facts list. */
-const NAMED = 3;
-const LISTED = 50;
+const MAX_BACKUPS_ON_CARD = 3;
+const MAX_BACKUPS_IN_FACTS = 50;
 
 const UNREACHABLE = /connect|timed? ?out|no route|unreachable|dns error/i;
-const FULL = /no space left|ENOSPC|quota exceeded/i;
+const NO_SPACE = /no space left|ENOSPC|quota exceeded/i;
 
-function about(run: Run, way?: string): string {
-  const { remote, namespace } = run.facts;
-  if (typeof namespace === 'string') return `datastore ${run.datastore}, namespace ${namespace}`;
-  const other = way ?? (typeof remote === 'string' ? `with ${remote}` : undefined);
-  return other ? `datastore ${run.datastore} ${other}` : `datastore ${run.datastore}`;
+function describeDatastore({ datastore, facts: { remote, namespace } }: Run, direction?: string): string {
+  if (typeof namespace === 'string') return `datastore ${datastore}, namespace ${namespace}`;
+  if (direction) return `datastore ${datastore} ${direction}`;
+  if (typeof remote === 'string') return `datastore ${datastore} with ${remote}`;
+  return `datastore ${datastore}`;
 }
 
-/** The id of a prune job is only its namespace. */
 function jobName({ id, name, work, isUnscheduled }: Run): string | null {
   if (isUnscheduled) return null;
-  return (work === 'prune' ? name : id) || null;
+  // The id of a prune job is only its namespace.
+  if (work === 'prune') return name || null;
+  return id || null;
 }
 
-const common = (run: Run) => ({
-  at: run.at,
-  ...(run.startedAt === undefined ? {} : { startedAt: run.startedAt, endedAt: run.at }),
-  jobId: jobName(run),
-});
+function timesAndJob(run: Run) {
+  const { at, startedAt } = run;
+  if (startedAt === undefined) return { at, jobId: jobName(run) };
+  return { at, startedAt, endedAt: at, jobId: jobName(run) };
+}
 
-const factsOf = ({ server, datastore, facts }: Run) => ({ server, datastore, ...facts });
+const runFacts = ({ server, datastore, facts }: Run): NewsFacts => ({ server, datastore, ...facts });
 
-/** A run that went well: a note, or with `incident` the end of that alert. */
-export function goodNews(run: Run, incident?: string): Untold {
+/** The news of a successful run are a note, or the end of the alert `endedIncident`. */
+export function goodNews(run: Run, endedIncident?: string): DetectedNews {
   const { work, doubtful, facts } = run;
+  const result = doubtful ? 'done with warnings' : 'OK';
+  const lines = [`${JOB_TITLE[work]} ${result}: ${describeDatastore(run)}`];
+  if (typeof facts.stillBadChunks === 'number') lines.push(`${facts.stillBadChunks} chunks are damaged.`);
   return {
-    kind: KINDS[work][0],
+    kind: NEWS_KIND[work].ok,
     severity: doubtful ? 'warning' : 'info',
-    phase: incident ? 'ends' : 'note',
+    phase: endedIncident ? 'ends' : 'note',
     // Under the key of the job, "Verification OK" would stand in the thread of backups that are still damaged.
-    incident: incident ?? `${keyOf(run)}/ran`,
-    ...common(run),
-    text: [
-      `${WORDS[work]} ${doubtful ? 'done with warnings' : 'OK'}: ${about(run)}`,
-      ...(typeof facts.stillBadChunks === 'number' ? [`${facts.stillBadChunks} chunks are damaged.`] : []),
-    ].join('\n'),
-    facts: factsOf(run),
+    incident: endedIncident ?? `${keyOf(run)}/ran`,
+    ...timesAndJob(run),
+    text: lines.join('\n'),
+    facts: runFacts(run),
   };
 }
 
-export function badNews(trouble: Trouble, phase: 'opens' | 'goes-on'): Untold {
-  const { incident, run, way, damage, names, newReason } = trouble;
-  const reason = reasonOf(trouble);
-  // The first ones are what the alert was posted for, also when their names come a moment later.
-  const parts = [
-    ...(damage ? [...laterBackups(damage), ...namelessRuns(damage).slice(1)] : []),
-    ...names.slice(1),
-    ...(newReason && !damage ? [newReason] : []),
-  ];
+export function badNews(alert: Trouble, phase: 'opens' | 'goes-on'): DetectedNews {
+  const { incident, run, way, damage } = alert;
+  const reason = describeReason(alert);
+  const lines = [`${JOB_TITLE[run.work]} FAILED: ${describeDatastore(run, way)}`];
+  if (reason) lines.push(sentence(reason));
+  lines.push(nextLine(alert));
+
+  const facts = runFacts(run);
+  const [direction] = way?.split(' ') ?? [];
+  if (reason) facts.reason = reason;
+  if (direction) facts.direction = direction;
+  if (damage?.backups.length) facts.snapshots = damage.backups.slice(0, MAX_BACKUPS_IN_FACTS);
   return {
-    kind: KINDS[run.work][1],
+    kind: NEWS_KIND[run.work].failed,
     severity: run.doubtful ? 'warning' : 'error',
     phase,
     incident,
-    ...common(run),
-    cause: causeOf(run) ?? incident,
-    parts,
-    text: [
-      `${WORDS[run.work]} FAILED: ${about(run, way)}`,
-      ...(reason ? [sentence(reason)] : []),
-      damage
-        ? `Next: back up the guests of the damaged backups again. Then delete these on ${run.server}, or verify them again.`
-        : `Next: read the task log on backup server ${run.server}.`,
-    ].join('\n'),
-    facts: {
-      ...factsOf(run),
-      ...(reason ? { reason } : {}),
-      ...(way ? { direction: way.split(' ')[0]! } : {}),
-      ...(damage?.backups.length ? { snapshots: damage.backups.slice(0, LISTED) } : {}),
-    },
+    ...timesAndJob(run),
+    cause: sharedCause(run) ?? incident,
+    parts: partsAddedLater(alert),
+    text: lines.join('\n'),
+    facts,
   };
 }
 
-const laterBackups = ({ later, backups }: Damage): string[] => later.filter((one) => backups.includes(one));
+function nextLine({ run, damage }: Trouble): string {
+  if (!damage) return `Next: read the task log on backup server ${run.server}.`;
+  return `Next: back up the guests of the damaged backups again. Then delete these on ${run.server}, or verify them again.`;
+}
+
+/** The first ones are left out: the alert was posted for them, also when their names come a moment later. */
+function partsAddedLater({ damage, names, newReason }: Trouble): string[] {
+  const laterJobs = names.slice(1);
+  if (damage) return [...laterBackups(damage), ...runsWithoutNames(damage).slice(1), ...laterJobs];
+  if (newReason) return [...laterJobs, newReason];
+  return laterJobs;
+}
+
+const laterBackups = ({ later, backups }: Damage): string[] => later.filter((backup) => backups.includes(backup));
 
 /** Where neither logs nor lists name any backup, each run that finds damage may have found another one. */
-const namelessRuns = ({ backups, unnamed }: Damage): string[] =>
-  backups.length > 0 ? [] : unnamed.filter((one) => one.startsWith('UPID:'));
+function runsWithoutNames({ backups, unnamed }: Damage): string[] {
+  if (backups.length > 0) return [];
+  return unnamed.filter((runId) => runId.startsWith('UPID:'));
+}
 
-/** What stays the same while a job fails for one reason: addresses, chunks and times change from run to run. */
+/** Returns what stays the same while a job fails for one reason. Addresses, chunks and times change from run to run. */
 export function gistOf({ reason = '' }: Run): string {
-  if (FULL.test(reason)) return 'full';
+  if (NO_SPACE.test(reason)) return 'full';
   if (UNREACHABLE.test(reason)) return 'unreachable';
   const words = reason.toLowerCase().split(/\s+/);
   return words.filter((word) => !/[\d/]/.test(word)).join(' ');
 }
 
-function reasonOf({ run, damage, groups = [] }: Trouble): string | undefined {
+function describeReason({ run, damage, groups = [] }: Trouble): string | undefined {
   if (damage?.backups.length) {
     // What was found last is the news, and must not hide in "and 5 more".
     const backups = [...new Set([...laterBackups(damage).reverse(), ...damage.backups])];
-    return `${count(backups.length, 'backup')} damaged: ${someOf(backups, NAMED)}`;
+    return `${count(backups.length, 'backup')} damaged: ${someOf(backups, MAX_BACKUPS_ON_CARD)}`;
   }
-  const runs = damage ? namelessRuns(damage).length : 0;
-  if (runs > 1) return `damage found again, in ${runs} runs so far: their task logs name the backups`;
-  const [first] = groups;
-  if (first && groups.length > 1) return `${count(groups.length, 'group')} not synced, the first: ${first}`;
-  return first ?? run.reason;
+  const runCount = damage ? runsWithoutNames(damage).length : 0;
+  if (runCount > 1) return `damage found again, in ${runCount} runs so far: their task logs name the backups`;
+  const [firstGroup] = groups;
+  if (firstGroup && groups.length > 1) return `${count(groups.length, 'group')} not synced, the first: ${firstGroup}`;
+  return firstGroup ?? run.reason;
 }
 
-/** Jobs fail together when their datastore is full, or their remote is away. */
-function causeOf(run: Run): string | undefined {
+/** Jobs fail together when their datastore is full, or their remote is unreachable. */
+function sharedCause(run: Run): string | undefined {
   const { reason = '', server, facts } = run;
-  if (typeof facts.remote === 'string')
+  if (typeof facts.remote === 'string') {
     return UNREACHABLE.test(reason) ? `pbs/${server}/remote/${facts.remote}` : undefined;
-  return FULL.test(reason) && run.work !== 'tape-backup' ? `storage/pbs:${placeOf(run)}` : undefined;
+  }
+  if (NO_SPACE.test(reason) && run.work !== 'tape-backup') return `storage/pbs:${placeOf(run)}`;
+  return undefined;
 }
 
-const ending = ({ incident, run }: Trouble, at: number) =>
-  ({
-    kind: KINDS[run.work][0],
+function alertEnd({ incident, run }: Trouble, at: number): Omit<DetectedNews, 'text'> {
+  return {
+    kind: NEWS_KIND[run.work].ok,
     severity: 'info',
     phase: 'ends',
     incident,
     at,
     jobId: jobName(run),
     facts: { server: run.server, datastore: run.datastore },
-  }) as const;
+  };
+}
 
-/** It ends without proof. `why` follows "No longer seen:". */
-export const unseenNews = (trouble: Trouble, at: number, why: string): Untold => ({
-  ...ending(trouble, at),
+/** Ends an alert without proof. On the card, `text` follows "No longer seen:". */
+export const unseenNews = (alert: Trouble, at: number, text: string): DetectedNews => ({
+  ...alertEnd(alert, at),
   unseen: true,
-  text: why,
+  text,
 });
 
-export const failureName = ({ run }: Trouble): string => `failed ${WORDS[run.work].toLowerCase()} of ${about(run)}`;
+export const failureName = ({ run }: Trouble): string =>
+  `failed ${JOB_TITLE[run.work].toLowerCase()} of ${describeDatastore(run)}`;
 
-/** No damaged backup is left. Only those that passed are known to be good. */
-export function damageOver(trouble: Trouble, at: number): Untold {
-  const { passed = [], gone: missed = [] } = trouble.damage ?? {};
-  // One that was named without its namespace was missed in the root, and then found where it is.
-  const gone = missed.filter((one) => ![...passed, ...missed].some((other) => other.endsWith(`/${one}`)));
-  const where = about(trouble.run);
-  const good = `Passed a new verification: ${someOf(passed, NAMED)}`;
-  if (gone.length === 0 && passed.length > 0)
-    return { ...ending(trouble, at), text: `Verification OK: ${where}\n${good}` };
-  if (gone.length === 0) return unseenNews(trouble, at, `${where} lists no backup as damaged any more`);
+/** Ends an alert when no damaged backup is left. Only those that passed are known to be good. */
+export function damageOver(alert: Trouble, at: number): DetectedNews {
+  const { passed = [], gone = [] } = alert.damage ?? {};
+  // A backup that was named without its namespace was missed in the root, and then found where it is.
+  const isKnownInNamespace = (backup: string) => [...passed, ...gone].some((other) => other.endsWith(`/${backup}`));
+  const removed = gone.filter((backup) => !isKnownInNamespace(backup));
+  const where = describeDatastore(alert.run);
+  const passedLine = `Passed a new verification: ${someOf(passed, MAX_BACKUPS_ON_CARD)}`;
+  if (removed.length === 0) {
+    if (passed.length > 0) return { ...alertEnd(alert, at), text: `Verification OK: ${where}\n${passedLine}` };
+    return unseenNews(alert, at, `${where} lists no backup as damaged any more`);
+  }
   const lines = [
-    `${count(gone.length, 'damaged backup')} of ${where}`,
-    `No longer listed: ${someOf(gone, NAMED)}`,
-    ...(passed.length > 0 ? [good] : []),
+    `${count(removed.length, 'damaged backup')} of ${where}`,
+    `No longer listed: ${someOf(removed, MAX_BACKUPS_ON_CARD)}`,
   ];
-  return unseenNews(trouble, at, lines.join('\n'));
+  if (passed.length > 0) lines.push(passedLine);
+  return unseenNews(alert, at, lines.join('\n'));
 }

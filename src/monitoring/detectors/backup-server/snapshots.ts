@@ -1,32 +1,44 @@
-/** Names of backups on a backup server: `ns/office/ns/lab/vm/101/2026-12-01T01:00:00Z` (PBS 3.2). */
+import { toMs } from '../../../core/time-units.ts';
+
+/** Reads and writes the names of backups on a backup server: `ns/office/ns/lab/vm/101/2026-12-01T01:00:00Z` (PBS 3.2). */
 
 export interface Snapshot {
-  /** As the API takes it: `office/lab`. Empty for the root. */
+  /** It is written as the API takes it, `office/lab`, and is empty for the root. */
   readonly namespace: string;
   readonly type: string;
   readonly id: string;
 }
 
 const GROUP = String.raw`((?:ns/[\w.-]+/)*)(vm|ct|host)/([\w.-]+)`;
-const NAME = new RegExp(String.raw`^${GROUP}/\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$`);
-const IN_TASK_ID = new RegExp(`^/?${GROUP}/([0-9A-F]{8})$`, 'i');
+const SNAPSHOT_NAME = new RegExp(String.raw`^${GROUP}/\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$`);
+const SNAPSHOT_IN_TASK_ID = new RegExp(`^/?${GROUP}/([0-9A-F]{8})$`, 'i');
 
-const namespaceIn = (path: string): string => [...path.matchAll(/ns\/([^/]+)\//g)].map(([, one]) => one).join('/');
+const parseNamespace = (path: string): string =>
+  [...path.matchAll(/ns\/([^/]+)\//g)].map(([, level]) => level).join('/');
 
 export function readSnapshot(name: string): Snapshot | undefined {
-  const [, path = '', type, id] = NAME.exec(name) ?? [];
-  return type && id ? { namespace: namespaceIn(path), type, id } : undefined;
+  const [, path = '', type, id] = SNAPSHOT_NAME.exec(name) ?? [];
+  if (!type || !id) return undefined;
+  return { namespace: parseNamespace(path), type, id };
 }
 
-/** `time`: epoch seconds. */
+/** This is for the names that monitoring has stored as damaged, which must be readable. */
+export function parseKnownSnapshotName(name: string): Snapshot {
+  const group = readSnapshot(name);
+  if (!group) throw new Error(`the stored name of a damaged backup cannot be read: ${name}`);
+  return group;
+}
+
+/** `time` is in epoch seconds. */
 export function snapshotName({ namespace, type, id }: Snapshot, time: number): string {
-  const path = namespace.split('/').flatMap((one) => (one ? ['ns', one] : []));
-  return [...path, type, id, new Date(time * 1000).toISOString().replace(/\.\d+Z$/, 'Z')].join('/');
+  const levels = namespace.split('/').filter(Boolean);
+  const timestamp = new Date(toMs(time)).toISOString().replace(/\.\d+Z$/, 'Z');
+  return [...levels.map((level) => `ns/${level}`), type, id, timestamp].join('/');
 }
 
-/** The backup that a task verified, where its id names one: `ct/105/6B2A0000`, with the time in hexadecimal. */
+/** Returns the backup that a task verified, where its id names one: `ct/105/6B2A0000`, with the time in hexadecimal. */
 export function snapshotOfTask(subject: string): string | undefined {
-  const [, path = '', type, id, time] = IN_TASK_ID.exec(subject) ?? [];
+  const [, path = '', type, id, time] = SNAPSHOT_IN_TASK_ID.exec(subject) ?? [];
   if (!type || !id || !time) return undefined;
-  return snapshotName({ namespace: namespaceIn(path), type, id }, Number.parseInt(time, 16));
+  return snapshotName({ namespace: parseNamespace(path), type, id }, Number.parseInt(time, 16));
 }

@@ -1,211 +1,219 @@
-import type { DetectorWorld, News } from '../../../core/news.ts';
+import type { DetectorWorld } from '../../../core/news.ts';
 import { covers, longestGap } from '../../../core/pve/backup-jobs.ts';
 import { duration } from '../../../core/text/format.ts';
+import { HOUR } from '../../../core/time-units.ts';
 import { guestName, guestNames } from '../guest-names.ts';
+import type { DetectedNews } from '../step.ts';
 import { type ArchiveMemory, lastOn } from './archives.ts';
 import type { BackupJob } from './jobs.ts';
 
 /**
- * Guests whose last good backup is too old, on each storage that a job of theirs writes to: a job to another site that
- * is dead must not hide behind a local one that works.
+ * Detects guests whose last successful backup is too old. Each storage that a job of theirs writes to is checked by
+ * itself: a broken job to another site must not hide behind a local one that works.
  */
 
 export interface AgeMemory extends ArchiveMemory {
   jobs?: BackupJob[];
+  /** This is when the first list of guests was read. */
   begun?: number;
-  /** Guests told, and each with its storage. */
+  /** These are the guests in the open alert. */
   toldOld: number[];
+  /** These are the same guests with each storage on which their backup is too old: `103 backups`. */
   toldOn?: string[];
-  /** By the same: the last backup that it had then. */
+  /** This says for each key of `toldOn` when the last backup was made, or is 0 for none. */
   toldLast?: Record<string, number>;
-  /** Guests that left the open alert without a new backup. */
+  /** These guests left the open alert without a new backup. */
   leftOld?: number[];
-  /** By job, storage and schedule: first seen; 0: there when monitoring began. */
+  /** This says when each job was first seen with its storage and schedule. 0: it existed when monitoring started. */
   jobSince?: Record<string, number>;
-  /** The same: when its last runs were due. */
+  /** This says for each key of `jobSince` when the last runs were due. */
   due?: Record<string, number[]>;
 }
 
-type Guest = DetectorWorld['guests'][number];
+type ListedGuest = DetectorWorld['guests'][number];
 
-interface Old {
-  readonly guest: Guest;
+interface OldBackup {
+  readonly guest: ListedGuest;
   readonly storage: string;
-  /** Undefined: none was found. */
-  readonly last: number | undefined;
-  readonly isEmpty: boolean;
+  /** It is undefined where no backup was found. */
+  readonly lastAt: number | undefined;
+  readonly isStorageEmpty: boolean;
 }
 
-/** A listing older than this proves nothing about now. */
-const FRESH = 6 * 3600;
-/** How long a backup may take beyond its schedule. */
-const RUNNING_TIME = 2 * 3600;
+const INCIDENT = 'backup-age';
+/** An older list of a storage proves nothing about now. */
+const LIST_VALID_FOR = 6 * HOUR;
+/** A backup may take this long beyond its schedule. */
+const RUNNING_TIME = 2 * HOUR;
+const MAX_LINES = 10;
 
-const keyOf = ({ id, storage, schedule }: BackupJob): string => `${id} ${storage} ${schedule ?? ''}`;
+const jobKey = ({ id, storage, schedule }: BackupJob): string => `${id} ${storage} ${schedule ?? ''}`;
+const backupKey = (vmid: number, storage: string): string => `${vmid} ${storage}`;
 
-/** A job that is new, or writes elsewhere now, gets its time before anything is missed. */
+/** A job that is new, or writes elsewhere now, gets time to run before its backups are missed. */
 export function knowJobs(memory: AgeMemory, jobs: readonly BackupJob[], at: number): void {
-  const before = memory.jobSince ?? {};
-  const isFirst = memory.jobs === undefined || memory.jobSince === undefined;
-  memory.jobSince = Object.fromEntries(
-    jobs.filter(({ enabled }) => enabled).map((job) => [keyOf(job), before[keyOf(job)] ?? (isFirst ? 0 : at)]),
-  );
-  const due = (key: string) => {
-    const { nextRun = at + 1 } = memory.jobs?.find((job) => keyOf(job) === key) ?? {};
-    const all = [...(memory.due?.[key] ?? []), ...(nextRun <= at ? [nextRun] : [])];
-    // The last one that must have ended by now, and those that may still run.
-    return all.slice(
-      Math.max(
-        0,
-        all.findLastIndex((one) => at - one >= RUNNING_TIME),
-      ),
-    );
-  };
-  memory.due = Object.fromEntries(Object.keys(memory.jobSince).map((key) => [key, due(key)]));
+  const isFirstList = memory.jobs === undefined || memory.jobSince === undefined;
+  const newJobsSince = isFirstList ? 0 : at;
+  const keys = jobs.filter(({ enabled }) => enabled).map(jobKey);
+  memory.jobSince = Object.fromEntries(keys.map((key) => [key, memory.jobSince?.[key] ?? newJobsSince]));
+  memory.due = Object.fromEntries(keys.map((key) => [key, recentDueTimes(memory, key, at)]));
+}
+
+/** Returns when the last run was due that must have ended by now, and when those were due that may still run. */
+function recentDueTimes(memory: AgeMemory, key: string, at: number): number[] {
+  const dueTimes = [...(memory.due?.[key] ?? [])];
+  const nextRun = memory.jobs?.find((job) => jobKey(job) === key)?.nextRun;
+  if (nextRun !== undefined && nextRun <= at) dueTimes.push(nextRun);
+  const lastEndedIndex = dueTimes.findLastIndex((dueAt) => at - dueAt >= RUNNING_TIME);
+  return dueTimes.slice(Math.max(0, lastEndedIndex));
 }
 
 /**
- * Whether it is of the last run that was due. In spring the clocks skip an hour, and Proxmox the jobs of that hour: the
- * next run is a day later (PVE 9.2).
+ * Says whether a backup is from the last run that was due. In spring the clocks skip an hour, and Proxmox skips the jobs
+ * of that hour, so that their next run is a day later (PVE 9.2).
  */
-function isNewest({ due = {} }: AgeMemory, jobs: readonly BackupJob[], last: number | undefined, at: number): boolean {
-  if (last === undefined) return false;
+function isFromLastDueRun({ due = {} }: AgeMemory, jobs: readonly BackupJob[], backupAt: number, at: number): boolean {
   return jobs.every((job) => {
-    const all = [...(due[keyOf(job)] ?? []), ...(job.nextRun === undefined ? [] : [job.nextRun])];
-    const ended = all.findLast((one) => at - one >= RUNNING_TIME);
-    return ended !== undefined && last >= ended;
+    const dueTimes = [...(due[jobKey(job)] ?? [])];
+    if (job.nextRun !== undefined) dueTimes.push(job.nextRun);
+    const lastEnded = dueTimes.findLast((dueAt) => at - dueAt >= RUNNING_TIME);
+    return lastEnded !== undefined && backupAt >= lastEnded;
   });
 }
 
 export function tooOld(
   memory: AgeMemory,
-  guests: readonly Guest[],
+  guests: readonly ListedGuest[],
   at: number,
   world: DetectorWorld,
-): Omit<News, 'cluster'>[] {
-  if (!memory.jobs || memory.begun === undefined) return [];
-  const before = new Set(memory.toldOn);
-  const wasOpen = memory.toldOld.length > 0;
-  const { trouble, limits } = world;
-  const byStorage = Map.groupBy(
-    memory.jobs.filter(({ enabled }) => enabled),
-    ({ storage }) => storage,
-  );
-  const found = [...byStorage]
-    .flatMap(([storage, jobs]) =>
-      oldOn(memory, storage, jobs, guests, { at, least: limits.backupTooOld, before, trouble }),
-    )
+): DetectedNews[] {
+  const { jobs, begun, toldOld: reportedVmids } = memory;
+  if (!jobs || begun === undefined) return [];
+  const reportedKeys = new Set(memory.toldOn);
+  const enabledJobs = jobs.filter(({ enabled }) => enabled);
+  const jobsByStorage = Map.groupBy(enabledJobs, ({ storage }) => storage);
+  const check = { at, begun, minimumAge: world.limits.backupTooOld, reportedKeys, trouble: world.trouble };
+  const oldBackups = [...jobsByStorage]
+    .flatMap(([storage, storageJobs]) => findOldBackups(memory, storage, storageJobs, guests, check))
     .sort((a, b) => a.guest.vmid - b.guest.vmid);
-  const keys = found.map(({ guest, storage }) => `${guest.vmid} ${storage}`);
-  const old = [...new Map(found.map(({ guest }) => [guest.vmid, guest])).values()];
-  const told = memory.toldOld;
-  const left = leftWithout(memory, keys, world);
-  memory.leftOld = old.length > 0 ? left : [];
-  memory.toldOld = old.map(({ vmid }) => vmid);
+  const keys = oldBackups.map(({ guest, storage }) => backupKey(guest.vmid, storage));
+  const oldGuests = [...new Map(oldBackups.map(({ guest }) => [guest.vmid, guest])).values()];
+  const leftWithoutBackup = guestsLeftWithoutBackup(memory, new Set(keys), world);
+
+  memory.leftOld = oldGuests.length > 0 ? leftWithoutBackup : [];
+  memory.toldOld = oldGuests.map(({ vmid }) => vmid);
   memory.toldOn = keys;
-  memory.toldLast = Object.fromEntries(found.map(({ last }, n) => [keys[n], last ?? 0]));
-  if (keys.length === before.size && keys.every((key) => before.has(key))) return [];
-  const incident = 'backup-age';
-  if (old.length === 0)
-    return [
-      {
-        kind: 'backup-recent',
-        severity: 'info',
-        incident,
-        phase: 'ends',
-        ...(left.length > 0 ? { unseen: true } : {}),
-        text:
-          left.length > 0
-            ? `old backups of ${namesOf(left, world)}\nThere is no new backup. The guest is gone, or its job was changed.`
-            : `Backed up again: ${namesOf(told, world)}`,
-      },
-    ];
+  memory.toldLast = Object.fromEntries(oldBackups.map(({ lastAt }, index) => [keys[index], lastAt ?? 0]));
+
+  if (keys.length === reportedKeys.size && keys.every((key) => reportedKeys.has(key))) return [];
+  if (oldGuests.length === 0) return [endNews(reportedVmids, leftWithoutBackup, world)];
   return [
     {
       kind: 'backup-too-old',
       severity: 'warning',
-      incident,
-      phase: wasOpen ? 'goes-on' : 'opens',
-      guests: old.map(({ vmid, type, name }) => ({ vmid, ...(type ? { type } : {}), ...(name ? { name } : {}) })),
-      text: textOf(memory, old, found, at),
+      incident: INCIDENT,
+      phase: reportedVmids.length > 0 ? 'goes-on' : 'opens',
+      guests: oldGuests.map(({ vmid, type, name }) => ({ vmid, type, name })),
+      text: alertText(oldGuests, oldBackups, jobsByStorage.size > 1, at),
       facts: {
-        count: old.length,
-        lastGood: Object.fromEntries(old.map(({ vmid }) => [vmid, memory.good[vmid] ?? null])),
+        count: oldGuests.length,
+        lastGood: Object.fromEntries(oldGuests.map(({ vmid }) => [vmid, memory.good[vmid] ?? null])),
       },
     },
   ];
 }
 
-export const namesOf = (vmids: readonly number[], { guests }: DetectorWorld): string =>
-  guestNames(
-    vmids.map((vmid) => guests[vmid] ?? { vmid }),
-    3,
-  );
-
-/** Of those that were told and are not old now, the guests that have got no backup there since. */
-function leftWithout(memory: AgeMemory, keys: readonly string[], { guests }: DetectorWorld): number[] {
-  const still = new Set(keys);
-  const left = (memory.toldOn ?? []).flatMap((key) => {
-    const [vmid, storage = ''] = key.split(' ');
-    const last = still.has(key) ? undefined : lastOn(memory, storage)[Number(vmid)];
-    const isNew = last !== undefined && last > (memory.toldLast?.[key] ?? 0) && Number(vmid) in guests;
-    return still.has(key) || isNew ? [] : [Number(vmid)];
-  });
-  return [...new Set([...(memory.leftOld ?? []), ...left])];
+function endNews(
+  reported: readonly number[],
+  leftWithoutBackup: readonly number[],
+  world: DetectorWorld,
+): DetectedNews {
+  const end = { kind: 'backup-recent', severity: 'info', incident: INCIDENT, phase: 'ends' } as const;
+  if (leftWithoutBackup.length === 0) return { ...end, text: `Backed up again: ${namesOf(reported, world)}` };
+  const text = `old backups of ${namesOf(leftWithoutBackup, world)}\nThere is no new backup. The guest is gone, or its job was changed.`;
+  return { ...end, unseen: true, text };
 }
 
-interface Look {
+export function namesOf(vmids: readonly number[], world: DetectorWorld): string {
+  const guests = vmids.map((vmid) => world.guests[vmid] ?? { vmid });
+  return guestNames(guests, 3);
+}
+
+/** Returns the guests that were reported and no longer count as too old, although they got no new backup there. */
+function guestsLeftWithoutBackup(memory: AgeMemory, stillOld: ReadonlySet<string>, world: DetectorWorld): number[] {
+  const vmids = new Set(memory.leftOld);
+  for (const key of memory.toldOn ?? []) {
+    if (stillOld.has(key)) continue;
+    const [vmidText, storage = ''] = key.split(' ');
+    const vmid = Number(vmidText);
+    const lastAt = lastOn(memory, storage)[vmid];
+    const hasNewBackup = lastAt !== undefined && lastAt > (memory.toldLast?.[key] ?? 0) && vmid in world.guests;
+    if (!hasNewBackup) vmids.add(vmid);
+  }
+  return [...vmids];
+}
+
+interface AgeCheck {
   readonly at: number;
-  /** Seconds that no backup is too old at. */
-  readonly least: number;
-  readonly before: ReadonlySet<string>;
+  readonly begun: number;
+  /** A backup of at most this age is never too old. */
+  readonly minimumAge: number;
+  readonly reportedKeys: ReadonlySet<string>;
   readonly trouble: DetectorWorld['trouble'];
 }
 
-function oldOn(
+function findOldBackups(
   memory: AgeMemory,
   storage: string,
-  all: readonly BackupJob[],
-  guests: readonly Guest[],
-  { at, least, before, trouble }: Look,
-): Old[] {
-  const empty = memory.empty?.[storage];
-  const isEmpty = empty !== undefined && memory.listed[storage] === undefined;
-  const seenAt = isEmpty ? empty.at : (memory.listed[storage] ?? Number.NEGATIVE_INFINITY);
-  const isUnseen = at - seenAt > FRESH || (!isEmpty && !memory.goodOn);
-  const lasts = lastOn(memory, storage);
-  const gaps = new Map(all.map((job) => [job, longestGap(job.schedule)]));
-  const isOld = (guest: Guest): boolean => {
-    const last = lasts[guest.vmid];
-    if (!isUnseen && last !== undefined && at - last <= least) return false;
-    const jobs = all.filter((job) => covers(job, guest));
-    if (jobs.length === 0) return false;
-    // What cannot be seen now stays as it was told.
-    if (isUnseen || guest.node in trouble) return before.has(`${guest.vmid} ${storage}`);
-    const limit = Math.max(least, Math.min(...jobs.map((job) => gaps.get(job)!)) + RUNNING_TIME);
-    const there = Math.min(...jobs.map((job) => memory.jobSince?.[keyOf(job)] ?? 0));
-    const from = Math.max(last ?? Math.max(memory.since[guest.vmid] ?? at, memory.begun!), there);
-    return at - from > limit && !isNewest(memory, jobs, last, at);
+  storageJobs: readonly BackupJob[],
+  guests: readonly ListedGuest[],
+  { at, begun, minimumAge, reportedKeys, trouble }: AgeCheck,
+): OldBackup[] {
+  const emptyList = memory.empty?.[storage];
+  const isStorageEmpty = emptyList !== undefined && memory.listed[storage] === undefined;
+  const listedAt = memory.listed[storage] ?? emptyList?.at;
+  const isUnknown = listedAt === undefined || at - listedAt > LIST_VALID_FOR || (!isStorageEmpty && !memory.goodOn);
+  const lastBackups = lastOn(memory, storage);
+  const schedules = storageJobs.map((job) => ({ job, gap: longestGap(job.schedule) }));
+
+  const isTooOld = (guest: ListedGuest): boolean => {
+    const lastAt = lastBackups[guest.vmid];
+    if (!isUnknown && lastAt !== undefined && at - lastAt <= minimumAge) return false;
+    const covering = schedules.filter(({ job }) => covers(job, guest));
+    if (covering.length === 0) return false;
+    // What cannot be seen now stays as it was reported.
+    if (isUnknown || guest.node in trouble) return reportedKeys.has(backupKey(guest.vmid, storage));
+
+    const jobs = covering.map(({ job }) => job);
+    const shortestGap = Math.min(...covering.map(({ gap }) => gap));
+    const allowedAge = Math.max(minimumAge, shortestGap + RUNNING_TIME);
+    const oldestJobSince = Math.min(...jobs.map((job) => memory.jobSince?.[jobKey(job)] ?? 0));
+    const monitoredSince = Math.max(memory.since[guest.vmid] ?? at, begun);
+    const age = at - Math.max(lastAt ?? monitoredSince, oldestJobSince);
+    return age > allowedAge && (lastAt === undefined || !isFromLastDueRun(memory, jobs, lastAt, at));
   };
-  return guests.filter(isOld).map((guest) => ({ guest, storage, last: lasts[guest.vmid], isEmpty }));
+  return guests.filter(isTooOld).map((guest) => ({ guest, storage, lastAt: lastBackups[guest.vmid], isStorageEmpty }));
 }
 
-const LINES = 10;
-
-function textOf(memory: AgeMemory, old: readonly Guest[], found: readonly Old[], at: number): string {
-  const storages = new Set(memory.jobs!.filter(({ enabled }) => enabled).map(({ storage }) => storage));
-  const lines = found.slice(0, LINES).map(({ guest, storage, last }) => {
-    const on = storages.size > 1 ? ` on ${storage}` : '';
-    return `${guestName(guest)}: last successful backup${on} ${last === undefined ? 'not found' : `${duration(at - last)} ago`}`;
-  });
-  const empty = [...new Set(found.filter(({ isEmpty }) => isEmpty).map(({ storage }) => storage))];
-  return [
-    `${found.every(({ last }) => last === undefined) ? 'No backup FOUND' : 'Backup TOO OLD'}: ${guestNames(old, 2)}`,
-    ...lines,
-    ...(found.length > LINES ? [`and ${found.length - LINES} more`] : []),
-    ...(empty.length > 0
-      ? [`Storage ${empty.join(', ')} lists no backup at all: none was made, or this bot may not see them.`]
-      : []),
-    'Next: check the backup job in Proxmox, Datacenter → Backup.',
-  ].join('\n');
+function alertText(
+  guests: readonly ListedGuest[],
+  backups: readonly OldBackup[],
+  hasSeveralStorages: boolean,
+  at: number,
+): string {
+  const title = backups.every(({ lastAt }) => lastAt === undefined) ? 'No backup FOUND' : 'Backup TOO OLD';
+  const lines = [`${title}: ${guestNames(guests, 2)}`];
+  for (const { guest, storage, lastAt } of backups.slice(0, MAX_LINES)) {
+    const where = hasSeveralStorages ? ` on ${storage}` : '';
+    const when = lastAt === undefined ? 'not found' : `${duration(at - lastAt)} ago`;
+    lines.push(`${guestName(guest)}: last successful backup${where} ${when}`);
+  }
+  if (backups.length > MAX_LINES) lines.push(`and ${backups.length - MAX_LINES} more`);
+  const emptyStorages = new Set(backups.filter(({ isStorageEmpty }) => isStorageEmpty).map(({ storage }) => storage));
+  if (emptyStorages.size > 0) {
+    const names = [...emptyStorages].join(', ');
+    lines.push(`Storage ${names} lists no backup at all: none was made, or this bot may not see them.`);
+  }
+  lines.push('Next: check the backup job in Proxmox, Datacenter → Backup.');
+  return lines.join('\n');
 }

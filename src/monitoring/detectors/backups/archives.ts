@@ -1,18 +1,18 @@
 import { StorageContentRow, vmidOfBackup } from '../../../core/pve/answers/storage.ts';
 import { onceInSteps, rowsInSteps } from '../read.ts';
 
-/** What lies on the backup storages: by storage and guest, the newest good archive. Pure but for the memory it is given. */
+/** Remembers the newest good archive of each guest on each backup storage. Times are epoch seconds. */
 
 export interface ArchiveMemory {
-  /** First seen; 0: there when monitoring began. */
+  /** This says for each vmid when it was first seen. 0: it existed when monitoring started. */
   since: Record<number, number>;
-  /** By storage: when it was last listed and had anything in it. */
+  /** This says for each storage when it was last listed with anything in it. */
   listed: Record<string, number>;
-  /** The newest good backup on any storage, epoch seconds. */
+  /** This is the time of each guest's newest good backup on any storage. */
   good: Record<number, number>;
-  /** By node and storage, then guest; the first release kept `good` alone. */
+  /** This is the same for each `node/storage`. The first release stored only `good`. */
   goodOn?: Record<string, Record<number, number>>;
-  /** By storage: since when it lists nothing at all, and when it last did. */
+  /** This says for each storage since when it lists nothing at all, and when it last did so. */
   empty?: Record<string, { since: number; at: number }>;
 }
 
@@ -28,73 +28,90 @@ interface Listing {
   readonly storage: string;
   readonly data: unknown;
   readonly at: number;
-  /** Undefined: of all guests. */
+  /** It is set where the list was asked for only one guest. */
   readonly vmid?: number | undefined;
 }
 
+const hasFailedVerification = ({ verification }: Archive): boolean => verification?.state === 'failed';
+
 export function listArchives(
   memory: ArchiveMemory,
-  { node, storage, data, at, vmid }: Listing,
+  { node, storage, data, at, vmid: onlyVmid }: Listing,
   guests: Readonly<Record<number, { readonly name?: string }>>,
 ): void {
-  const byGuest = Map.groupBy(archiveRows(data), vmidOfBackup);
-  const all = [...byGuest].filter((one): one is [number, Archive[]] => one[0] !== undefined);
+  const groups = [...Map.groupBy(archiveRows(data), vmidOfBackup)];
+  const archivesByGuest = groups.filter((group): group is [number, Archive[]] => group[0] !== undefined);
+  const isWholeList = onlyVmid === undefined;
   memory.empty ??= {};
   memory.goodOn ??= {};
-  if (all.length === 0) {
-    // It may be a right that is missing: what was there is not gone for that.
-    if (vmid === undefined) memory.empty[storage] = { since: memory.empty[storage]?.since ?? at, at };
+  if (archivesByGuest.length === 0) {
+    // A missing right also gives an empty list, so the known backups are not forgotten.
+    if (isWholeList) memory.empty[storage] = { since: memory.empty[storage]?.since ?? at, at };
     return;
   }
-  if (vmid === undefined) {
+  if (isWholeList) {
     memory.listed[storage] = at;
     delete memory.empty[storage];
   }
+
   const newest: Record<number, number> = {};
-  for (const [guest, same] of all)
-    for (const { ctime, verification, notes } of same) {
-      if (verification?.state === 'failed' || ctime < (newest[guest] ?? memory.since[guest] ?? 0)) continue;
-      if (!isOfAnother(notes, same, guests[guest]?.name)) newest[guest] = ctime;
+  for (const [vmid, archives] of archivesByGuest) {
+    for (const archive of archives) {
+      if (hasFailedVerification(archive) || archive.ctime < (newest[vmid] ?? memory.since[vmid] ?? 0)) continue;
+      if (!isOfAnotherCluster(archive, archives, guests[vmid]?.name)) newest[vmid] = archive.ctime;
     }
+  }
   // A guest that is not in the list may be one whose backups this token may not see.
   const place = `${node}/${storage}`;
   memory.goodOn[place] = { ...memory.goodOn[place], ...newest };
-  // One whose only backups have failed their verification has none there, through whichever node it was seen.
-  const damaged = all.filter(([, same]) => same.every(({ verification }) => verification?.state === 'failed'));
-  for (const [other, of] of Object.entries(memory.goodOn))
-    if (other.endsWith(`/${storage}`)) for (const [guest] of damaged) delete of[guest];
-  const places = Object.values(memory.goodOn);
-  for (const [guest] of all) {
-    const on = places.map((of) => of[guest]).filter((one) => one !== undefined);
-    if (on.length > 0) memory.good[guest] = Math.max(...on);
-    else delete memory.good[guest];
+
+  // A guest whose only backups have failed their verification has none there, through whichever node it was seen.
+  const damaged = archivesByGuest.filter(([, archives]) => archives.every(hasFailedVerification));
+  for (const times of timesPerNode(memory, storage)) {
+    for (const [vmid] of damaged) delete times[vmid];
+  }
+
+  const timesEverywhere = Object.values(memory.goodOn);
+  for (const [vmid] of archivesByGuest) {
+    const backupTimes = timesEverywhere.map((times) => times[vmid]).filter((time) => time !== undefined);
+    if (backupTimes.length > 0) memory.good[vmid] = Math.max(...backupTimes);
+    else delete memory.good[vmid];
   }
 }
 
-/** By guest, the newest good one there, on whichever node it was seen. */
-export function lastOn({ goodOn = {} }: ArchiveMemory, storage: string): Readonly<Record<number, number>> {
-  const places = Object.entries(goodOn).flatMap(([place, of]) => (place.endsWith(`/${storage}`) ? [of] : []));
-  if (places.length === 1) return places[0]!;
-  const last: Record<string, number> = {};
-  for (const of of places) for (const [vmid, at] of Object.entries(of)) last[vmid] = Math.max(at, last[vmid] ?? at);
-  return last;
+/** Returns the times of backups by vmid, once for each node through which that storage was listed. */
+function timesPerNode({ goodOn = {} }: ArchiveMemory, storage: string): Record<number, number>[] {
+  const places = Object.entries(goodOn).filter(([place]) => place.endsWith(`/${storage}`));
+  return places.map(([, times]) => times);
 }
 
-/** Of a guest that is new by its number nothing is kept of the one before. */
+/** Returns the time of each guest's newest good backup on that storage, through whichever node it was seen. */
+export function lastOn(memory: ArchiveMemory, storage: string): Readonly<Record<number, number>> {
+  const perNode = timesPerNode(memory, storage);
+  if (perNode.length === 1) return perNode[0]!;
+  const newest: Record<string, number> = {};
+  for (const times of perNode) {
+    for (const [vmid, at] of Object.entries(times)) newest[vmid] = Math.max(at, newest[vmid] ?? at);
+  }
+  return newest;
+}
+
+/** A new guest does not inherit the backups of an earlier one with the same vmid. */
 export function forgetArchives({ good, goodOn = {} }: ArchiveMemory, vmid: number): void {
   delete good[vmid];
-  for (const of of Object.values(goodOn)) delete of[vmid];
+  for (const times of Object.values(goodOn)) delete times[vmid];
 }
 
 /**
- * Clusters that share a datastore may both have a guest of that number. Notes hold the guest's name unless somebody
- * changed the template (PVE 9.2): where some name ours, those that name another guest are not ours.
+ * Clusters that share a datastore may both have a guest with that vmid. The notes hold the guest's name unless somebody
+ * changed the template (PVE 9.2). So where some archives name our guest, those that name another one are not ours.
  */
-function isOfAnother(notes: string | undefined, same: readonly Archive[], called: string | undefined): boolean {
-  if (!called || !notes || names(notes, called)) return false;
-  if (!same.some((one) => names(one.notes, called))) return false;
-  return /^[\w.-]+$/.test(notes.trim()) || same.filter((one) => one.notes === notes).length > 1;
+function isOfAnotherCluster({ notes }: Archive, sameVmid: readonly Archive[], ourName: string | undefined): boolean {
+  if (!ourName || !notes || mentions(notes, ourName)) return false;
+  if (!sameVmid.some((archive) => mentions(archive.notes, ourName))) return false;
+  const looksLikeName = /^[\w.-]+$/.test(notes.trim());
+  return looksLikeName || sameVmid.filter((archive) => archive.notes === notes).length > 1;
 }
 
-const names = (notes: string | undefined, called: string): boolean =>
-  (notes ?? '').split(/[^\w.-]+/).some((word) => word.toLowerCase() === called.toLowerCase());
+const mentions = (notes: string | undefined, name: string): boolean =>
+  (notes ?? '').split(/[^\w.-]+/).some((word) => word.toLowerCase() === name.toLowerCase());

@@ -1,170 +1,195 @@
 import { z } from 'zod';
-import type { Detector, DetectorWorld, GuestName, News, Step } from '../../../core/news.ts';
+import type { Detector, DetectorWorld, GuestName, Observation, Step } from '../../../core/news.ts';
 import { maybe, num } from '../../../core/pve/answers/fields.ts';
 import { covers } from '../../../core/pve/backup-jobs.ts';
 import { count } from '../../../core/text/format.ts';
+import { DAY, MINUTE } from '../../../core/time-units.ts';
 import { guestName, guestNames } from '../guest-names.ts';
 import { name, pathOf, rows } from '../read.ts';
 import { guestRows } from '../resources.ts';
-import { stepped } from '../step.ts';
+import { type DetectedNews, stepped } from '../step.ts';
 import { type AgeMemory, knowJobs, namesOf, tooOld } from './age.ts';
 import { forgetArchives, listArchives } from './archives.ts';
 import { type BackupJob, readJobs } from './jobs.ts';
 
-/** Guests that no backup job takes along, and guests whose last good backup is too old. */
+/** Detects guests that have no backup job, and guests whose last successful backup is too old. */
 
 export interface CoverageMemory extends AgeMemory {
-  /** Guests in no job at all, as Proxmox says. */
+  /** These guests are in no job at all, as Proxmox lists them. */
   none?: { vmid: number; name?: string }[];
-  /** When that list came, and when the list of guests did. */
+  /** This is when that list was read. */
   noneAt?: number;
+  /** This is when the list of all guests was read. */
   guestsAt?: number;
   templates: number[];
+  /** These are the guests in the open alert about missing jobs. */
   toldNone: number[];
+  /** This is when both checks last ran. */
   judgedAt?: number;
 }
 
-const CONTENT = /^\/nodes\/([^/]+)\/storage\/([^/]+)\/content$/;
-const NOT_BACKED_UP = '/cluster/backup-info/not-backed-up';
-/** Seconds that a new guest may be without. */
-const GRACE = 86_400;
-/** Guests in the title. */
-const NAMED = 3;
+const CONTENT_PATH = /^\/nodes\/([^/]+)\/storage\/([^/]+)\/content$/;
+const NOT_BACKED_UP_PATH = '/cluster/backup-info/not-backed-up';
+const INCIDENT = 'backup-coverage';
+/** A new guest may be without a job for this long. */
+const NEW_GUEST_GRACE = DAY;
+const MAX_GUESTS_IN_TITLE = 4;
 
-const uncoveredRow = z.object({ vmid: num, name: maybe(name) });
+const NotBackedUpRow = z.object({ vmid: num, name: maybe(name) });
+
 export const coverageDetector: Detector<CoverageMemory> = {
   name: 'coverage',
   blank: { templates: [], since: {}, listed: {}, good: {}, toldNone: [], toldOld: [] },
   wants(endpoint) {
     const path = pathOf(endpoint);
-    if (CONTENT.test(path)) return /[?&]content=backup(&|$)/.test(endpoint);
-    return [NOT_BACKED_UP, '/cluster/backup', '/cluster/resources'].includes(path);
+    if (CONTENT_PATH.test(path)) return /[?&]content=backup(&|$)/.test(endpoint);
+    return [NOT_BACKED_UP_PATH, '/cluster/backup', '/cluster/resources'].includes(path);
   },
-  see(before, { endpoint, status, data, at }, world): Step<CoverageMemory> {
-    if (status !== 200 || !Array.isArray(data)) return { memory: before, news: [] };
-    const path = pathOf(endpoint);
-    const [, node, storage] = CONTENT.exec(path) ?? [];
-    return stepped(before, world, (memory) => {
-      if (node && storage) {
-        const vmid = /[?&]vmid=(\d+)/.exec(endpoint)?.[1];
-        const of = vmid === undefined ? {} : { vmid: Number(vmid) };
-        listArchives(memory, { node, storage: decodeURIComponent(storage), data, at, ...of }, world.guests);
-      } else if (path === '/cluster/backup') {
-        const jobs = readJobs(data);
-        knowJobs(memory, jobs, at);
-        memory.jobs = jobs;
-      } else if (path === NOT_BACKED_UP) {
-        memory.noneAt = at;
-        memory.none = rows(uncoveredRow, data).map(({ vmid, name: called }) => ({
-          vmid,
-          ...(called ? { name: called } : {}),
-        }));
-      } else guests(memory, data, at, world);
-      return [];
-    });
+  see(memory, observation, world): Step<CoverageMemory> {
+    if (observation.status === 200 && Array.isArray(observation.data)) rememberAnswer(memory, observation, world);
+    return { memory, news: [] };
   },
-  /** Judged when all is known, once a minute: no single answer says enough. */
+  /** No single answer says enough, so the checks run once a minute on all that is known. */
   pass(before, at, world) {
-    if (before.judgedAt !== undefined && at - before.judgedAt < 60 && at >= before.judgedAt)
-      return { memory: before, news: [] };
+    const { judgedAt } = before;
+    if (judgedAt !== undefined && at >= judgedAt && at - judgedAt < MINUTE) return { memory: before, news: [] };
     return stepped(before, world, (memory) => {
       memory.judgedAt = at;
-      const news = [...uncovered(memory, at, world), ...tooOld(memory, watched(memory, world), at, world)];
-      return news.map((one) => ({ ...one, at }));
+      const guests = Object.values(world.guests).filter(({ vmid }) => !memory.templates.includes(vmid));
+      const allNews = [...checkCoverage(memory, guests, at, world), ...tooOld(memory, guests, at, world)];
+      return allNews.map((news) => ({ ...news, at }));
     });
   },
 };
 
-/** Numbers are given out again: what was backed up before a guest was there is another guest's. */
-function guests(memory: CoverageMemory, data: unknown, at: number, world: DetectorWorld): void {
-  const told = guestRows(data);
-  if (told.length === 0) return;
+function rememberAnswer(memory: CoverageMemory, { endpoint, data, at }: Observation, world: DetectorWorld): void {
+  const path = pathOf(endpoint);
+  const [, node, storage] = CONTENT_PATH.exec(path) ?? [];
+  if (node && storage) {
+    const [, askedVmid] = /[?&]vmid=(\d+)/.exec(endpoint) ?? [];
+    const vmid = askedVmid === undefined ? undefined : Number(askedVmid);
+    listArchives(memory, { node, storage: decodeURIComponent(storage), data, at, vmid }, world.guests);
+  } else if (path === '/cluster/backup') {
+    const jobs = readJobs(data);
+    knowJobs(memory, jobs, at);
+    memory.jobs = jobs;
+  } else if (path === NOT_BACKED_UP_PATH) {
+    memory.noneAt = at;
+    memory.none = rows(NotBackedUpRow, data);
+  } else {
+    rememberGuests(memory, data, at, world);
+  }
+}
+
+/** A vmid may be given out again: what was backed up before a guest existed belongs to another guest. */
+function rememberGuests(memory: CoverageMemory, data: unknown, at: number, world: DetectorWorld): void {
+  const listed = guestRows(data);
+  if (listed.length === 0) return;
   memory.guestsAt = at;
-  memory.templates = told.filter(({ template }) => template).map(({ vmid }) => vmid);
-  for (const vmid of Object.keys(memory.since).map(Number)) if (!world.guests[vmid]) delete memory.since[vmid];
-  for (const { vmid } of told) {
+  memory.templates = listed.filter(({ template }) => template).map(({ vmid }) => vmid);
+  for (const vmid of Object.keys(memory.since).map(Number)) {
+    if (!world.guests[vmid]) delete memory.since[vmid];
+  }
+  const isFirstList = memory.begun === undefined;
+  for (const { vmid } of listed) {
     if (memory.since[vmid] !== undefined) continue;
-    memory.since[vmid] = memory.begun === undefined ? 0 : at;
-    if (memory.begun !== undefined) forgetArchives(memory, vmid);
+    memory.since[vmid] = isFirstList ? 0 : at;
+    if (!isFirstList) forgetArchives(memory, vmid);
   }
   memory.begun ??= at;
 }
 
-function watched(memory: CoverageMemory, world: DetectorWorld) {
-  return Object.values(world.guests).filter(({ vmid }) => !memory.templates.includes(vmid));
-}
-
 export interface Uncovered extends GuestName {
-  /** In no enabled job, but in this disabled one: Proxmox counts that as covered (PVE 9.2). */
+  /** The guest is in no enabled job, but in this disabled one. Proxmox counts that as covered (PVE 9.2). */
   readonly disabledJob?: string;
 }
 
-/** Guests that nothing backs up, of those given. */
+type PlacedGuest = GuestName & { node?: string; pool?: string };
+
+/** Returns those of the guests that no enabled job backs up. */
 export function uncoveredGuests(
   jobs: readonly BackupJob[],
   inNoJob: readonly number[],
-  all: readonly (GuestName & { node?: string; pool?: string })[],
+  guests: readonly PlacedGuest[],
 ): Uncovered[] {
-  const none = new Set(inNoJob);
-  const doubtful = jobs.every(({ enabled }) => enabled) ? all.filter(({ vmid }) => none.has(vmid)) : all;
-  return doubtful.flatMap(({ vmid, type, name: called, node, pool }): Uncovered[] => {
-    const guest = { vmid, ...(type ? { type } : {}), ...(called ? { name: called } : {}) };
-    if (none.has(vmid)) return [guest];
-    const in_ = jobs.filter((job) => covers(job, { vmid, node, pool }));
-    if (in_.length === 0 || in_.some(({ enabled }) => enabled)) return [];
-    return [{ ...guest, disabledJob: in_[0]!.id }];
-  });
+  const vmidsInNoJob = new Set(inNoJob);
+  const hasDisabledJob = jobs.some(({ enabled }) => !enabled);
+  const uncovered: Uncovered[] = [];
+  for (const guest of guests) {
+    const { vmid, type, node, pool } = guest;
+    if (vmidsInNoJob.has(vmid)) {
+      uncovered.push({ vmid, type, name: guest.name });
+    } else if (hasDisabledJob) {
+      const itsJobs = jobs.filter((job) => covers(job, { vmid, node, pool }));
+      const [firstJob] = itsJobs;
+      if (!firstJob || itsJobs.some(({ enabled }) => enabled)) continue;
+      uncovered.push({ vmid, type, name: guest.name, disabledJob: firstJob.id });
+    }
+  }
+  return uncovered;
 }
 
-type Untold = Omit<News, 'cluster'>;
+function checkCoverage(
+  memory: CoverageMemory,
+  guests: readonly PlacedGuest[],
+  at: number,
+  world: DetectorWorld,
+): DetectedNews[] {
+  const { none, jobs, toldNone: reported } = memory;
+  if (!none || !jobs || memory.begun === undefined) return [];
+  const inNoJob = none.map(({ vmid }) => vmid);
+  const uncovered = uncoveredGuests(jobs, inNoJob, guests).filter(
+    ({ vmid }) => reported.includes(vmid) || at - (memory.since[vmid] ?? at) >= NEW_GUEST_GRACE,
+  );
 
-function uncovered(memory: CoverageMemory, at: number, world: DetectorWorld): Untold[] {
-  if (!memory.none || !memory.jobs || memory.begun === undefined) return [];
-  const none = memory.none.map(({ vmid }) => vmid);
-  const found = uncoveredGuests(memory.jobs, none, watched(memory, world)).filter(
-    ({ vmid }) => memory.toldNone.includes(vmid) || at - (memory.since[vmid] ?? at) >= GRACE,
-  );
-  // A destroyed guest leaves this list of Proxmox before it is missed among the guests.
-  const hasJob = (vmid: number) => memory.jobs!.some((job) => job.enabled && covers(job, world.guests[vmid]!));
-  const isUnclear = (vmid: number) => vmid in world.guests && !memory.templates.includes(vmid) && !hasJob(vmid);
-  const areGuestsOlder = (memory.guestsAt ?? 0) < (memory.noneAt ?? 0);
-  if (found.length === 0 && areGuestsOlder && memory.toldNone.some(isUnclear)) return [];
-  const before = memory.toldNone;
-  memory.toldNone = found.map(({ vmid }) => vmid);
-  if (same(before, memory.toldNone)) return [];
-  const incident = 'backup-coverage';
-  if (found.length === 0) return [{ ...covered(memory, before, world), incident }];
-  const title = `${count(found.length, 'guest')} ${found.length === 1 ? 'has' : 'have'} no backup job`;
-  const disabled = found.flatMap((one) =>
-    one.disabledJob ? [`${guestName(one)}: its job ${one.disabledJob} is disabled`] : [],
-  );
+  // A destroyed guest leaves Proxmox's list of guests without a job before it is missed in the list of all guests.
+  const mayBeDestroyed = (vmid: number) => {
+    const guest = world.guests[vmid];
+    if (!guest || memory.templates.includes(vmid)) return false;
+    return !jobs.some((job) => job.enabled && covers(job, guest));
+  };
+  const isGuestListOlder = (memory.guestsAt ?? 0) < (memory.noneAt ?? 0);
+  if (uncovered.length === 0 && isGuestListOlder && reported.some(mayBeDestroyed)) return [];
+
+  memory.toldNone = uncovered.map(({ vmid }) => vmid);
+  if (areSameVmids(reported, memory.toldNone)) return [];
+  if (uncovered.length === 0) return [{ ...endNews(memory, reported, world), incident: INCIDENT }];
   return [
     {
       kind: 'backup-not-covered',
       severity: 'warning',
-      incident,
-      phase: before.length > 0 ? 'goes-on' : 'opens',
-      guests: found.map(({ disabledJob: _, ...guest }) => guest),
-      text: [
-        ...(found.length > NAMED + 1 ? [title, guestNames(found, 20)] : [`${title}: ${guestNames(found)}`]),
-        ...disabled.slice(0, 10),
-        'Next: {root}backup cover',
-      ].join('\n'),
-      facts: { count: found.length },
+      incident: INCIDENT,
+      phase: reported.length > 0 ? 'goes-on' : 'opens',
+      guests: uncovered.map(({ disabledJob: _, ...guest }) => guest),
+      text: alertText(uncovered),
+      facts: { count: uncovered.length },
     },
   ];
 }
 
-/** `last`: the guests that were the last ones without a job. */
-function covered({ templates, none = [] }: CoverageMemory, last: readonly number[], world: DetectorWorld) {
+function alertText(guests: readonly Uncovered[]): string {
+  const verb = guests.length === 1 ? 'has' : 'have';
+  const title = `${count(guests.length, 'guest')} ${verb} no backup job`;
+  const lines: string[] = [];
+  if (guests.length > MAX_GUESTS_IN_TITLE) lines.push(title, guestNames(guests, 20));
+  else lines.push(`${title}: ${guestNames(guests)}`);
+  const disabledLines: string[] = [];
+  for (const guest of guests) {
+    if (guest.disabledJob) disabledLines.push(`${guestName(guest)}: its job ${guest.disabledJob} is disabled`);
+  }
+  return [...lines, ...disabledLines.slice(0, 10), 'Next: {root}backup cover'].join('\n');
+}
+
+/** `reported` are the last guests that were without a job. */
+function endNews({ templates, none = [] }: CoverageMemory, reported: readonly number[], world: DetectorWorld) {
   const end = { kind: 'backup-covered', severity: 'info', phase: 'ends' } as const;
-  const isLeftOut = (vmid: number) => templates.includes(vmid) || none.some((one) => one.vmid === vmid);
-  const gone = last.filter((vmid) => !(vmid in world.guests) || isLeftOut(vmid));
-  if (gone.length === 0) return { ...end, text: `Now in a backup job: ${namesOf(last, world)}` };
-  const text = `${namesOf(gone, world)} without a backup job\nRemoved, or made into a template.`;
+  const isLeftOut = (vmid: number) => templates.includes(vmid) || none.some((guest) => guest.vmid === vmid);
+  const removed = reported.filter((vmid) => !(vmid in world.guests) || isLeftOut(vmid));
+  if (removed.length === 0) return { ...end, text: `Now in a backup job: ${namesOf(reported, world)}` };
+  const text = `${namesOf(removed, world)} without a backup job\nRemoved, or made into a template.`;
   return { ...end, unseen: true as const, text };
 }
 
-function same(a: readonly number[], b: readonly number[]): boolean {
+function areSameVmids(a: readonly number[], b: readonly number[]): boolean {
   return a.length === b.length && new Set([...a, ...b]).size === a.length;
 }

@@ -1,92 +1,106 @@
 import { idMapFault } from '../../../core/pve/id-map.ts';
 
-/** Why a backup failed, in a few words: the error of vzdump often only repeats a long command. */
+/** Says in a few words why a backup failed. The error of vzdump itself often only repeats a long command. */
 
-/** What vzdump does once the archive is written: an error there ends a backup that is good (PVE 9.2). */
+/** vzdump does these steps once the archive is written, so an error in one leaves a good backup (PVE 9.2). */
 export type AfterStep = 'prune' | 'protect' | 'hook';
 
-const AFTER: readonly (readonly [RegExp, AfterStep])[] = [
-  [/^(error pruning backups|removing archive )/, 'prune'],
-  [/^unable to set protected flag/, 'protect'],
-  [/^command '.* backup-end \w+ \d+' failed/, 'hook'],
-];
+export function stepAfterArchive(error: string): AfterStep | undefined {
+  if (/^(error pruning backups|removing archive )/.test(error)) return 'prune';
+  if (/^unable to set protected flag/.test(error)) return 'protect';
+  if (/^command '.* backup-end \w+ \d+' failed/.test(error)) return 'hook';
+  return undefined;
+}
 
-export const stepAfterArchive = (error: string): AfterStep | undefined =>
-  AFTER.find(([pattern]) => pattern.test(error))?.[1];
-
-/** The hook script of a job is called with the phase behind its path, and that of a guest with its number in between. */
-const HOOK =
+/** The hook script of a job is called with the phase behind its path, and that of a guest with its vmid in between. */
+const HOOK_ERROR =
   /^(?:hookscript error for \d+ on [\w-]+: )?command '(\S*\/)?([^\s/]+) (?:\d+ )?(?:job-\w+|backup-\w+|log-end|pre-\w+|post-\w+)\b[^']*' failed(?:: (.+))?$/;
 
-/** `Hook script copy.sh failed: exit code 1`. `said`: what the script itself printed last. */
-export function hookFailure(error: string, said?: string): string | undefined {
-  const [, , script, exit] = HOOK.exec(error) ?? [];
+/** Writes `Hook script copy.sh failed: exit code 1`, or what the script itself printed last in place of the exit code. */
+export function hookFailure(error: string, lastOutput?: string): string | undefined {
+  const [, , script, exit] = HOOK_ERROR.exec(error) ?? [];
   if (!script) return undefined;
-  const why = said ?? exit;
-  return `Hook script ${script} failed${why ? `: ${why}` : ''}`;
+  const reason = lastOutput ?? exit;
+  if (!reason) return `Hook script ${script} failed`;
+  return `Hook script ${script} failed: ${reason}`;
 }
 
-/** Lines of vzdump itself, which no hook printed. */
-const OWN =
+/** vzdump itself writes these lines, so no hook printed them. */
+const VZDUMP_GUEST_LINE =
   /^INFO: +(status = |backup mode|ionice|bandwidth|(CT|VM) Name|(in|ex)clud|creat|cleanup|stopping|suspend|resum|restart|start|issuing|skipping|prun|remov|adding|marking|archive|root\.|run:|\d+%)/i;
+const VZDUMP_JOB_LINE = /^INFO: (Backup job|notified|got global|trying to get)/;
 
-/** What a line says, unless vzdump itself wrote it. */
-export const printedIn = (line: string): string | undefined =>
-  line.startsWith('INFO: ') && !OWN.test(line) && !/^INFO: (Backup job|notified|got global|trying to get)/.test(line)
-    ? bare(line)
-    : undefined;
+/** Returns what a line says, unless vzdump itself wrote it. */
+export function printedIn(line: string): string | undefined {
+  if (!line.startsWith('INFO: ') || VZDUMP_GUEST_LINE.test(line) || VZDUMP_JOB_LINE.test(line)) return undefined;
+  return withoutPrefixes(line);
+}
 
-const ERRNO =
+const SYSTEM_ERROR =
   /No space left on device|Disk quota exceeded|Input\/output error|Read-only file system|Stale file handle|Connection refused|Connection timed out|No route to host|Host is down|Permission denied|Cannot allocate memory|out of space/i;
-/** Those that say nothing without the file they speak of. */
-const OF_A_FILE = /Permission denied|Read-only file system|Input\/output error|Stale file handle/i;
-/** `tar: ./srv/a: Cannot open: ` before the reason. */
-const FILE = /(\.?\/[^:'"]+)['"]?:?(?: -)? *(?:[^:/]*: *)?$/;
-/** Where vzdump copies a container to on its own node, not on the backup storage. */
-const COPY = /\/vzdumptmp/;
+/** These errors say nothing without the file that they are about. */
+const NEEDS_ITS_FILE = /Permission denied|Read-only file system|Input\/output error|Stale file handle/i;
+/** This finds the file in what stands before the error, such as `tar: ./srv/a: Cannot open: `. */
+const FILE_BEFORE_ERROR = /(\.?\/[^:'"]+)['"]?:?(?: -)? *(?:[^:/]*: *)?$/;
+/** vzdump copies a container to this folder, which is on its own node and not on the backup storage. */
+const TEMPORARY_COPY = /\/vzdumptmp/;
 
-/** Cut down to their last words, these would read like a fault of the backup storage. */
-const NAMES_ITS_PLACE = /(qmp|qga) socket|(create|creating) snapshot|lvcreate|fleecing/i;
-/** proxmox-backup-client names what is in the container from its root on, without a slash. */
-const IN_ARCHIVE = /(?:error at|failed at:?) "([^"]+)"/;
+/** Cut down to their last words, these errors would read like a fault of the backup storage. */
+const MUST_STAY_WHOLE = /(qmp|qga) socket|(create|creating) snapshot|lvcreate|fleecing/i;
+/** proxmox-backup-client names a file of the container from its root on, without a slash. */
+const FILE_IN_PBS_ERROR = /(?:error at|failed at:?) "([^"]+)"/;
 const LXC_ERROR = /\blxc\S* .*\bERROR +\S+ - \S+ - (.+)$/;
 
-const EMPTY = /exiting now|due to previous errors|is not recoverable/i;
+const ONLY_SAYS_FAILED = /exit code \d+|got signal|failed:|broken pipe|^job failed|check log$/i;
+const SOUNDS_LIKE_ERROR = /error|cannot|can't|unable|denied|timeout|failed/i;
+const FOLLOWS_FROM_EARLIER_ERROR = /exiting now|due to previous errors|is not recoverable/i;
 
-/** The line above that says why, when the error itself only says that a command failed. */
-export function causeAbove(above: readonly string[], error: string): string | undefined {
-  const lines = [...above].reverse();
-  const said = lines.find((line) => !OWN.test(line));
-  const hook = hookFailure(error, said && bare(said));
+/** Finds the cause in the lines above an error that only says that a command failed. */
+export function causeAbove(linesAbove: readonly string[], error: string): string | undefined {
+  const newestFirst = linesAbove.toReversed();
+  const lastOutput = newestFirst.find((line) => !VZDUMP_GUEST_LINE.test(line));
+  const hook = hookFailure(error, lastOutput && withoutPrefixes(lastOutput));
   if (hook) return hook;
-  const [idMap] = above.flatMap((line) => idMapFault(line) ?? []);
+
+  const [idMap] = linesAbove.flatMap((line) => idMapFault(line) ?? []);
   if (idMap && /lxc-usernsexec|startup for container/.test(error)) return idMap;
-  if (ERRNO.test(error)) return error.length > 80 && !NAMES_ITS_PLACE.test(error) ? known(error) : undefined;
-  if (!/exit code \d+|got signal|failed:|broken pipe|^job failed|check log$/i.test(error)) return undefined;
-  const reason = lines.map(known).find((one) => one !== undefined);
-  if (reason) return reason;
+
+  if (SYSTEM_ERROR.test(error)) {
+    if (error.length <= 80 || MUST_STAY_WHOLE.test(error)) return undefined;
+    return shortenSystemError(error);
+  }
+  if (!ONLY_SAYS_FAILED.test(error)) return undefined;
+  const systemError = newestFirst.map(shortenSystemError).find((shortened) => shortened !== undefined);
+  if (systemError) return systemError;
+
   // Of the errors of LXC the first is the cause, and the others follow from it.
-  const ofLxc = above.flatMap((line) => LXC_ERROR.exec(line)?.[1] ?? []);
-  if (ofLxc.length > 0) return ofLxc[0];
-  const message = lines.find(
-    (line) => /error|cannot|can't|unable|denied|timeout|failed/i.test(line) && !EMPTY.test(line),
-  );
-  return message && bare(message);
+  const [firstLxcError] = linesAbove.flatMap((line) => LXC_ERROR.exec(line)?.[1] ?? []);
+  if (firstLxcError) return firstLxcError;
+
+  const message = newestFirst.find((line) => SOUNDS_LIKE_ERROR.test(line) && !FOLLOWS_FROM_EARLIER_ERROR.test(line));
+  return message && withoutPrefixes(message);
 }
 
-/** `Permission denied: /mnt/nas/dump/a.tmp`. */
-function known(line: string): string | undefined {
-  const found = ERRNO.exec(line);
-  if (!found) return undefined;
-  if (NAMES_ITS_PLACE.test(line) && !line.includes('tar: ')) return bare(line);
-  const [, packed] = IN_ARCHIVE.exec(line) ?? [];
-  const file = packed ? `./${packed.replace(/^\.?\//, '')}` : FILE.exec(line.slice(0, found.index))?.[1];
-  if (!file || !(OF_A_FILE.test(found[0]) || COPY.test(file))) return found[0];
-  // tar names what is in the container from its root on.
-  return `${found[0]}: ${file.startsWith('./') ? `${file.slice(1)} in the container` : file}`;
+/** Writes `Permission denied: /mnt/nas/dump/a.tmp`. It is undefined for a line without such an error. */
+function shortenSystemError(line: string): string | undefined {
+  const match = SYSTEM_ERROR.exec(line);
+  if (!match) return undefined;
+  if (MUST_STAY_WHOLE.test(line) && !line.includes('tar: ')) return withoutPrefixes(line);
+  const [error] = match;
+  const file = findFile(line, match.index);
+  if (!file || !(NEEDS_ITS_FILE.test(error) || TEMPORARY_COPY.test(file))) return error;
+  // tar names a file of the container from its root on.
+  if (file.startsWith('./')) return `${error}: ${file.slice(1)} in the container`;
+  return `${error}: ${file}`;
 }
 
-const bare = (line: string): string =>
+function findFile(line: string, errorIndex: number): string | undefined {
+  const [, fileInContainer] = FILE_IN_PBS_ERROR.exec(line) ?? [];
+  if (fileInContainer) return `./${fileInContainer.replace(/^\.?\//, '')}`;
+  return FILE_BEFORE_ERROR.exec(line.slice(0, errorIndex))?.[1];
+}
+
+const withoutPrefixes = (line: string): string =>
   line
     .replace(/^(INFO|WARN|ERROR): +/, '')
     .replace(/^prune '[^']*': /, '')

@@ -1,14 +1,15 @@
-import type { Detector, DetectorWorld, News, Observation } from '../../../core/news.ts';
+import type { Detector, DetectorWorld, Observation } from '../../../core/news.ts';
 import { readUpid } from '../../../core/pve/upid.ts';
+import { MINUTE } from '../../../core/time-units.ts';
 import { isWebhook, readBackupNotification, readNotification } from '../notification-text.ts';
 import { pathOf } from '../read.ts';
-import { stepped } from '../step.ts';
+import { type DetectedNews, type NewsFacts, stepped } from '../step.ts';
 import { type Frozen, frozenNews, noLongerFrozen } from './frozen.ts';
 import { jobOf, readJobs } from './jobs.ts';
 import { ranLong, stillRunning } from './long-running.ts';
 import { backupNews, verdictOf } from './news.ts';
 import { givenUp, placed } from './placed.ts';
-import { type BackupTask, forget, gather, linesOf, type TaskMemory, tasksToAsk, wantsTasks } from './tasks.ts';
+import { type BackupTask, forget, gather, linesOf, type TaskMemory, wantsTasks } from './tasks.ts';
 import { readVzdumpLog, type VzdumpLog } from './vzdump-log.ts';
 import {
   forgetGone,
@@ -20,34 +21,40 @@ import {
   waitingOf,
 } from './waiting.ts';
 
-/** Backup runs: each is told once, when it has ended and its log is read; from the tasks, or the webhook if quicker. */
+/**
+ * Reports each backup run once, when it has ended and its log is read. The report comes from its task, or from its
+ * webhook if that is quicker.
+ */
 
 export interface BackupsMemory extends TaskMemory, WaitingMemory {
-  /** Runs that a webhook told, until their task is seen; and the reverse. */
-  heard: Heard[];
-  /** Absent in memory of the first release, as the next. */
+  /** These runs were reported lately, so that their task and their webhook are not both reported. */
+  heard: ReportedRun[];
+  /** The first release stored neither this nor `sweptAt`. */
   frozen?: Frozen;
-  /** When it was last looked for what is gone. */
+  /** This is when alerts were last checked for guests that are gone. */
   sweptAt?: number;
 }
 
-interface Heard {
+interface ReportedRun {
   readonly node: string;
   readonly at: number;
   readonly kind: string;
-  /** Its first guest; one that ended before it had any names none. */
+  /** This is its first guest. It is absent for a run that ended before it reached any. */
   readonly vmid?: number;
 }
 
-/** Seconds after its end that a run waits for its log. */
-const LOG_PATIENCE = 120;
-/** Seconds a node must be away before a backup on it counts as dead. */
-const DEAD_AFTER = 300;
-const SWEEP = 60;
-const SAME_RUN = 180;
-const HEARD_KEPT = 50;
-/** While hundreds fail within minutes. */
-const HEARD_MOST = 1000;
+const WAIT_FOR_LOG = 2 * MINUTE;
+/** A backup counts as killed when its node has been away this long. */
+const KILLED_WITH_NODE_AFTER = 5 * MINUTE;
+const MISSES_TO_FORGET_TASK = 5;
+const SWEEP_EVERY = MINUTE;
+/** Two reports whose ends lie this close together may be of the same run. */
+const SAME_RUN_WITHIN = 3 * MINUTE;
+const REPORTED_RUNS_KEPT = 50;
+/** Up to this many are kept while hundreds fail within minutes. */
+const MAX_REPORTED_RUNS = 1000;
+/** A log whose times are further from those of its task was written while the clocks changed. */
+const MAX_LOG_DEVIATION = 50 * MINUTE;
 
 export const backupsDetector: Detector<BackupsMemory> = {
   name: 'backups',
@@ -55,152 +62,128 @@ export const backupsDetector: Detector<BackupsMemory> = {
   wants: (endpoint) => isWebhook(endpoint) || pathOf(endpoint) === '/cluster/backup' || wantsTasks(endpoint),
   see(before, observation, world) {
     return stepped(before, world, (memory) => {
-      if (isWebhook(observation.endpoint)) return hook(memory, observation, world);
-      if (pathOf(observation.endpoint) !== '/cluster/backup') {
-        gather(memory, observation);
-        return settle(memory, observation.at, world);
-      }
-      const { status, data, at } = observation;
-      if (status !== 200 || !Array.isArray(data)) return [];
-      const known = memory.jobs;
-      memory.jobs = readJobs(data);
-      if (memory.jobs.length === data.length) giveUpOnJobs(waitingOf(memory), known);
-      return givenUpNews(waitingOf(memory), at, world);
+      if (isWebhook(observation.endpoint)) return reportNotification(memory, observation, world);
+      if (pathOf(observation.endpoint) === '/cluster/backup') return seeJobList(memory, observation, world);
+      gather(memory, observation);
+      return reportEndedTasks(memory, observation.at, world);
     });
   },
   pass(before, at, world) {
-    return stepped(before, world, (memory) => [...settle(memory, at, world), ...sweep(memory, at, world)]);
+    return stepped(before, world, (memory) => [
+      ...reportEndedTasks(memory, at, world),
+      ...endAlertsOfRemovedGuests(memory, at, world),
+    ]);
   },
 };
 
-export function backupsToAsk(memory: BackupsMemory, at: number): string[] {
-  return tasksToAsk(memory, at);
+function seeJobList(memory: BackupsMemory, { status, data, at }: Observation, world: DetectorWorld): DetectedNews[] {
+  if (status !== 200 || !Array.isArray(data)) return [];
+  const previousJobs = memory.jobs;
+  memory.jobs = readJobs(data);
+  const isWholeList = memory.jobs.length === data.length;
+  if (isWholeList) giveUpOnJobs(waitingOf(memory), previousJobs);
+  return endGivenUpAlerts(waitingOf(memory), at, world);
 }
 
-type Untold = Omit<News, 'cluster'>;
-
-/** Ends what waits for a guest that is gone. */
-function sweep(memory: BackupsMemory, at: number, world: DetectorWorld): Untold[] {
-  if (Math.abs(at - (memory.sweptAt ?? 0)) < SWEEP) return [];
+function endAlertsOfRemovedGuests(memory: BackupsMemory, at: number, world: DetectorWorld): DetectedNews[] {
+  if (Math.abs(at - (memory.sweptAt ?? 0)) < SWEEP_EVERY) return [];
   memory.sweptAt = at;
   const waiting = waitingOf(memory);
-  // Before the first list of guests none is gone.
+  // Before the first list of the cluster's resources, no guest counts as removed.
   if (Object.keys(world.memory).length + Object.keys(world.guests).length === 0) return [];
   giveUpOnGone(waiting, at, world);
   forgetGone(waiting, world);
-  return [...givenUpNews(waiting, at, world), ...noLongerFrozen(memory.frozen ?? {}, at, world)];
+  return [...endGivenUpAlerts(waiting, at, world), ...noLongerFrozen(memory.frozen ?? {}, at, world)];
 }
 
-const givenUpNews = (waiting: Waiting, at: number, world: DetectorWorld): Untold[] =>
-  [...takeEnded(waiting)].map(([key, lost]) => givenUp(key, lost, at, world));
+const endGivenUpAlerts = (waiting: Waiting, at: number, world: DetectorWorld): DetectedNews[] =>
+  [...takeEnded(waiting)].map(([incident, vmids]) => givenUp(incident, vmids, at, world));
 
-/** Every task that is ripe: ended and read, or ended and read in vain, or gone with its node. */
-function settle(memory: BackupsMemory, at: number, world: DetectorWorld): Untold[] {
+/** A task is reported when it has ended and its log was read or waited for in vain, or when it died with its node. */
+function reportEndedTasks(memory: BackupsMemory, at: number, world: DetectorWorld): DetectedNews[] {
   const news = stillRunning(memory, at, world);
   for (const task of Object.values(memory.tasks).sort((a, b) => a.start - b.start)) {
     if (task.exit === undefined && diedWithNode(task, at, world)) task.exit = 'unexpected status';
-    if ((task.missing ?? 0) >= 5 && task.exit === undefined) {
+    if (task.exit === undefined) {
+      if ((task.missing ?? 0) < MISSES_TO_FORGET_TASK) continue;
       forget(memory, task);
       news.push(...ranLong(task, at));
       continue;
     }
-    const late = task.endSeen !== undefined && at - task.endSeen >= LOG_PATIENCE;
-    if (task.exit === undefined || !(task.whole || late || task.endSeen === undefined)) continue;
+    const waitsForLog = !task.whole && task.endSeen !== undefined && at - task.endSeen < WAIT_FOR_LOG;
+    if (waitsForLog) continue;
     forget(memory, task);
-    news.push(...finished(memory, task, world), ...ranLong(task, at));
+    news.push(...reportTask(memory, task, task.exit, world), ...ranLong(task, at));
   }
   return news;
 }
 
-/** Its end will never be written where anybody can read it. */
+/** The end of such a task will never be written where anybody can read it. */
 function diedWithNode(task: BackupTask, at: number, world: DetectorWorld): boolean {
-  const since = world.trouble[task.node];
-  return since !== undefined && at - since >= DEAD_AFTER && world.nodes[task.node]?.online === false;
+  const awaySince = world.trouble[task.node];
+  return (
+    awaySince !== undefined && at - awaySince >= KILLED_WITH_NODE_AFTER && world.nodes[task.node]?.online === false
+  );
 }
 
-function finished(memory: BackupsMemory, task: BackupTask, world: DetectorWorld): Untold[] {
+function reportTask(memory: BackupsMemory, task: BackupTask, exit: string, world: DetectorWorld): DetectedNews[] {
+  const { node, start } = task;
   const log = readVzdumpLog(linesOf(task));
-  const exit = task.exit!;
   const verdict = verdictOf(log, exit, task.whole === true);
   const neverBegan = verdict.allGuestsMissed === true;
-  const jobId = jobOf(memory.jobs, { ...task, exit, neverBegan, ...(log.command ? { command: log.command } : {}) });
-  // Where the node died, the end is when somebody first looked after its return.
-  const seconds = verdict.nodeDied ? log.durationSeconds : duration(log.durationSeconds, task);
-  const complete = task.whole && !task.gap;
-  const warned = Number(/^WARNINGS: (\d+)$/.exec(exit)?.[1] ?? 0);
-  const news = backupNews(
-    verdict,
-    log,
-    {
-      node: task.node,
-      startedAt: task.start,
-      warnings: warned,
-      ...(jobId ? { jobId } : {}),
-      ...(task.end === undefined ? {} : { endedAt: task.end }),
-      ...(seconds === undefined ? {} : { seconds }),
-      facts: {
-        upid: task.upid,
-        user: task.user,
-        ...(task.token ? { token: task.token } : {}),
-        ...(complete ? {} : { logIncomplete: true }),
-      },
-    },
-    world,
-  );
-  const endedAt = task.end ?? task.start + (seconds ?? 0);
-  if (alreadyHeard(memory, task.node, endedAt, verdict.kind, log)) return [];
-  memory.frozen ??= {};
+  const jobId = jobOf(memory.jobs, { ...task, exit, neverBegan, command: log.command });
+  // Where the node died, Proxmox's end of the task is when somebody first asked for it after the node's return.
+  const seconds = verdict.nodeDied ? log.durationSeconds : runningTime(log.durationSeconds, task);
+  const end = task.end ?? start + (seconds ?? 0);
+  if (!rememberIfNew(memory, node, end, verdict.kind, log)) return [];
+
+  const warnings = Number(/^WARNINGS: (\d+)$/.exec(exit)?.[1] ?? 0);
+  const facts: NewsFacts = { upid: task.upid, user: task.user };
+  if (task.token) facts.token = task.token;
+  if (!task.whole || task.gap) facts.logIncomplete = true;
+  const run = { node, startedAt: start, endedAt: task.end, seconds, warnings, jobId, facts };
   const vmid = Number(readUpid(task.upid)?.id) || undefined;
+  memory.frozen ??= {};
   return [
-    ...placed(waitingOf(memory), news, { log, end: endedAt, vmid }, world),
-    ...frozenNews(memory.frozen, log.guests, { node: task.node, at: task.end }, world),
+    ...placed(waitingOf(memory), backupNews(verdict, log, run, world), { log, end, vmid }, world),
+    ...frozenNews(memory.frozen, log.guests, { node, at: task.end }, world),
   ];
 }
 
-/** The log's own times, unless the clocks were changed meanwhile. */
-function duration(logged: number | undefined, { start, end }: BackupTask): number | undefined {
-  const ran = end === undefined ? undefined : end - start;
-  if (logged === undefined) return ran;
-  return ran !== undefined && Math.abs(ran - logged) > 3000 ? ran : logged;
+/** The log's own times count, unless the clocks were changed meanwhile. */
+function runningTime(byLog: number | undefined, { start, end }: BackupTask): number | undefined {
+  if (end === undefined) return byLog;
+  const byTask = end - start;
+  if (byLog === undefined || Math.abs(byTask - byLog) > MAX_LOG_DEVIATION) return byTask;
+  return byLog;
 }
 
-function hook(memory: BackupsMemory, { data, at }: Observation, world: DetectorWorld): Untold[] {
+function reportNotification(memory: BackupsMemory, { data, at }: Observation, world: DetectorWorld): DetectedNews[] {
   const notification = readNotification(data);
   if (notification?.type !== 'vzdump' || !notification.hostname) return [];
+  const { jobId, hostname: node, timestamp: endedAt = at } = notification;
   const { exit, ...log } = readBackupNotification(notification);
   const verdict = verdictOf(log, exit);
-  const endedAt = notification.timestamp ?? at;
-  if (alreadyHeard(memory, notification.hostname, endedAt, verdict.kind, log)) return [];
-  const { jobId, hostname } = notification;
-  const news = backupNews(
-    verdict,
-    log,
-    {
-      node: hostname,
-      endedAt,
-      ...(jobId ? { jobId } : {}),
-      ...(log.durationSeconds === undefined
-        ? {}
-        : { seconds: log.durationSeconds, startedAt: endedAt - log.durationSeconds }),
-      facts: { source: 'notification' },
-    },
-    world,
-  );
+  if (!rememberIfNew(memory, node, endedAt, verdict.kind, log)) return [];
+
+  const seconds = log.durationSeconds;
+  const startedAt = seconds === undefined ? undefined : endedAt - seconds;
+  const run = { node, startedAt, endedAt, seconds, jobId, facts: { source: 'notification' } };
   memory.frozen ??= {};
   return [
-    ...placed(waitingOf(memory), news, { log, end: endedAt }, world),
-    ...frozenNews(memory.frozen, log.guests, { node: hostname, at: endedAt }, world),
+    ...placed(waitingOf(memory), backupNews(verdict, log, run, world), { log, end: endedAt }, world),
+    ...frozenNews(memory.frozen, log.guests, { node, at: endedAt }, world),
   ];
 }
 
-/** A run is told by its task and by a webhook, perhaps by several targets: the first one counts. */
-function alreadyHeard(memory: BackupsMemory, node: string, at: number, kind: string, log: VzdumpLog): boolean {
+/** A run shows as a task and as a webhook, perhaps from several targets. This returns true only for the first of them. */
+function rememberIfNew(memory: BackupsMemory, node: string, at: number, kind: string, log: VzdumpLog): boolean {
   const vmid = log.guests[0]?.vmid;
-  const close = (one: Heard) => Math.abs(one.at - at) <= SAME_RUN;
-  const same = (one: Heard) => one.vmid === undefined || vmid === undefined || one.vmid === vmid;
-  const known = memory.heard.some((one) => one.node === node && one.kind === kind && close(one) && same(one));
-  if (known) return true;
-  const kept = memory.heard.filter((one, n, all) => n > all.length - HEARD_KEPT || close(one)).slice(1 - HEARD_MOST);
-  memory.heard = [...kept, { node, at, kind, ...(vmid === undefined ? {} : { vmid }) }];
-  return false;
+  const isClose = (run: ReportedRun) => Math.abs(run.at - at) <= SAME_RUN_WITHIN;
+  const mayBeSameGuest = (run: ReportedRun) => run.vmid === undefined || vmid === undefined || run.vmid === vmid;
+  const isSameRun = (run: ReportedRun) => run.node === node && run.kind === kind && isClose(run) && mayBeSameGuest(run);
+  if (memory.heard.some(isSameRun)) return false;
+  const recent = memory.heard.filter((run, index) => index > memory.heard.length - REPORTED_RUNS_KEPT || isClose(run));
+  memory.heard = [...recent.slice(1 - MAX_REPORTED_RUNS), { node, at, kind, vmid }];
+  return true;
 }

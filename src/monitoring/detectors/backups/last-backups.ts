@@ -1,34 +1,33 @@
 import type { GuestName } from '../../../core/news.ts';
 import type { DetectorMemory } from '../index.ts';
-import { coverageDetector } from './coverage.ts';
+import { type CoverageMemory, coverageDetector } from './coverage.ts';
 
-/** When guests were last backed up successfully, as the lists of the storages showed. */
+/** Reads from monitoring's memory when guests were last backed up successfully, as the lists of the storages showed. */
 
-const coverageOf = ({ parts }: DetectorMemory) =>
-  (parts[coverageDetector.name] ?? coverageDetector.blank) as typeof coverageDetector.blank;
-const goodOf = (memory: DetectorMemory) => coverageOf(memory).good;
+const coverageMemory = ({ parts }: DetectorMemory) =>
+  (parts[coverageDetector.name] ?? coverageDetector.blank) as CoverageMemory;
 
-/** Guests that should have backups: all but templates. */
+/** All guests but templates should have backups. */
 export function guestsToBackUp(memory: DetectorMemory | undefined): readonly GuestName[] {
   if (!memory) return [];
-  const { templates } = coverageOf(memory);
+  const { templates } = coverageMemory(memory);
   return Object.values(memory.world.guests).filter(({ vmid }) => !templates.includes(vmid));
 }
 
-/** A guest's last successful backup, epoch seconds. */
+/** Returns the time of a guest's last successful backup, in epoch seconds. */
 export const lastBackup = (memory: DetectorMemory | undefined, vmid: number): number | undefined =>
-  memory && goodOf(memory)[vmid];
+  memory && coverageMemory(memory).good[vmid];
 
-/** Of every guest's last backup the oldest; empty before anything was seen. */
+/** Finds the guest whose last backup is the oldest. The result is empty before any backup was seen. */
 export function oldestBackup(memory: DetectorMemory | undefined): { readonly backup?: OldestBackup } {
   if (!memory) return {};
   const { guests } = memory.world;
-  const [oldest] = Object.entries(goodOf(memory))
+  const [oldest] = Object.entries(coverageMemory(memory).good)
     .map(([vmid, at]) => ({ vmid: Number(vmid), at }))
     .filter(({ vmid }) => guests[vmid])
     .sort((a, b) => a.at - b.at);
-  const name = oldest && guests[oldest.vmid]?.name;
-  return oldest ? { backup: { ...oldest, ...(name ? { name } : {}) } } : {};
+  if (!oldest) return {};
+  return { backup: { ...oldest, name: guests[oldest.vmid]?.name } };
 }
 
 export interface OldestBackup {

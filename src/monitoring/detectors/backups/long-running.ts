@@ -1,71 +1,85 @@
-import type { DetectorWorld, News } from '../../../core/news.ts';
+import type { DetectorWorld, GuestName } from '../../../core/news.ts';
 import { succeeded } from '../../../core/pve/upid.ts';
 import { duration } from '../../../core/text/format.ts';
+import { DAY, HOUR } from '../../../core/time-units.ts';
 import { guestName } from '../guest-names.ts';
+import type { DetectedNews, NewsFacts } from '../step.ts';
 import { lockCause } from './advice.ts';
 import { type BackupTask, linesOf, type TaskMemory } from './tasks.ts';
-import { readVzdumpLog } from './vzdump-log.ts';
+import { readVzdumpLog, type VzdumpLog } from './vzdump-log.ts';
 
 /**
- * A backup that does not end, mostly since its storage went away: vzdump runs once at a time on a node, so that nothing
- * else is backed up there, and the guest keeps its lock (PVE 9.2).
+ * Detects a backup that does not end, mostly because its storage went away. Only one vzdump runs at a time on a node, so
+ * nothing else is backed up there, and the guest keeps its lock (PVE 9.2).
  */
 
-/** Seconds it may run without a new line in its log, and in any case. A container writes none while it is copied. */
-const WITHOUT_WORD = 12 * 3600;
-const QUIET = 4 * 3600;
-const AT_MOST = 24 * 3600;
-/** What was said longer ago proves nothing about now. */
-const RUNS = 3600;
+/** A backup whose log has gone quiet may still run this long, since a container writes no line while it is copied. */
+const MAX_RUNNING_TIME_IF_QUIET = 12 * HOUR;
+const QUIET_AFTER = 4 * HOUR;
+const MAX_RUNNING_TIME = DAY;
+/** That Proxmox called it running longer ago than this proves nothing about now. */
+const STATUS_VALID_FOR = HOUR;
 
-type Untold = Omit<News, 'cluster'>;
-
-export function stillRunning({ tasks }: TaskMemory, at: number, world: DetectorWorld): Untold[] {
-  return Object.values(tasks).flatMap((task): Untold[] => {
-    const ran = at - task.start;
-    const isQuiet = ran >= WITHOUT_WORD && at - (task.grewAt ?? task.start) >= QUIET;
-    if (
-      task.exit !== undefined ||
-      task.long ||
-      at - (task.runsAt ?? 0) > RUNS ||
-      task.node in world.trouble ||
-      !(isQuiet || ran >= AT_MOST)
-    )
-      return [];
+export function stillRunning({ tasks }: TaskMemory, at: number, world: DetectorWorld): DetectedNews[] {
+  const news: DetectedNews[] = [];
+  for (const task of Object.values(tasks)) {
+    if (task.long || task.node in world.trouble || !runsTooLong(task, at)) continue;
     task.long = true;
-    const { command, guests } = readVzdumpLog(linesOf(task));
-    const guest = guests.find(({ result }) => result === 'open');
-    const name = guest && (guest.name ?? world.guests[guest.vmid]?.name);
-    const one = guest && { vmid: guest.vmid, ...(name ? { name } : {}), ...(guest.type ? { type: guest.type } : {}) };
-    const storage = command?.storage;
-    return [
-      {
-        kind: 'backup-hangs',
-        severity: 'error',
-        phase: 'opens',
-        cause: lockCause(task.node),
-        ...about(task),
-        ...(one ? { guest: one } : {}),
-        startedAt: task.start,
-        at,
-        text: [
-          `Backup still RUNNING after ${duration(ran)}: ${one ? `${guestName(one)} on ` : ''}${task.node}`,
-          `Until it ends, nothing else is backed up on ${task.node}.`,
-          `Next: check ${storage ? `storage ${storage}` : 'its storage'}. If it does not answer, stop this backup in Proxmox.`,
-        ].join('\n'),
-        facts: { upid: task.upid, ...(storage ? { storage } : {}) },
-      },
-    ];
-  });
+    news.push(hangsNews(task, at, world));
+  }
+  return news;
 }
 
-export function ranLong(task: BackupTask, at: number): Untold[] {
+function runsTooLong({ exit, runsAt = 0, start, grewAt = start }: BackupTask, at: number): boolean {
+  if (exit !== undefined || at - runsAt > STATUS_VALID_FOR) return false;
+  const isQuiet = at - grewAt >= QUIET_AFTER;
+  const limit = isQuiet ? MAX_RUNNING_TIME_IF_QUIET : MAX_RUNNING_TIME;
+  return at - start >= limit;
+}
+
+function hangsNews(task: BackupTask, at: number, world: DetectorWorld): DetectedNews {
+  const log = readVzdumpLog(linesOf(task));
+  const guest = guestInProgress(log, world);
+  const storage = log.command?.storage;
+  const where = guest ? `${guestName(guest)} on ${task.node}` : task.node;
+  const storageWords = storage ? `storage ${storage}` : 'its storage';
+  const facts: NewsFacts = { upid: task.upid };
+  if (storage) facts.storage = storage;
+  return {
+    kind: 'backup-hangs',
+    severity: 'error',
+    phase: 'opens',
+    cause: lockCause(task.node),
+    ...commonFields(task),
+    guest,
+    startedAt: task.start,
+    at,
+    text: [
+      `Backup still RUNNING after ${duration(at - task.start)}: ${where}`,
+      `Until it ends, nothing else is backed up on ${task.node}.`,
+      `Next: check ${storageWords}. If it does not answer, stop this backup in Proxmox.`,
+    ].join('\n'),
+    facts,
+  };
+}
+
+function guestInProgress({ guests }: VzdumpLog, world: DetectorWorld): GuestName | undefined {
+  const guest = guests.find(({ result }) => result === 'open');
+  if (!guest) return undefined;
+  const name = guest.name ?? world.guests[guest.vmid]?.name;
+  return { vmid: guest.vmid, name: name || undefined, type: guest.type };
+}
+
+/** Ends the alert of a task that was reported as still running. */
+export function ranLong(task: BackupTask, at: number): DetectedNews[] {
   if (!task.long) return [];
-  const end = { kind: 'backup-recent', severity: 'info', phase: 'ends', ...about(task), at: task.end ?? at } as const;
-  if (!succeeded(task.exit ?? ''))
+  const endedAt = task.end ?? at;
+  const end = { kind: 'backup-recent', severity: 'info', phase: 'ends', ...commonFields(task), at: endedAt } as const;
+  if (!succeeded(task.exit ?? '')) {
     return [{ ...end, unseen: true, text: `the backup that hung on ${task.node}\nIt did not end well.` }];
-  const text = `The backup on ${task.node} that ran for ${duration(Math.max(0, (task.end ?? at) - task.start))} has ended`;
-  return [{ ...end, text }];
+  }
+  const took = duration(Math.max(0, endedAt - task.start));
+  return [{ ...end, text: `The backup on ${task.node} that ran for ${took} has ended` }];
 }
 
-const about = ({ node, start }: BackupTask) => ({ incident: `backup/${node}/running/${start}`, node });
+const commonFields = ({ node, start }: BackupTask) => ({ incident: `backup/${node}/running/${start}`, node });

@@ -3,82 +3,82 @@ import type { Json } from '../../../core/plan.ts';
 import { succeeded, wasKilled } from '../../../core/pve/upid.ts';
 import { count, duration, sentence } from '../../../core/text/format.ts';
 import { guestName, guestNames } from '../guest-names.ts';
+import type { NewsFacts } from '../step.ts';
 import { type Fault, faultOf, type Scene, WAITED_FOR_LOCK } from './advice.ts';
 import { type AfterStep, hookFailure, stepAfterArchive } from './failure-cause.ts';
 import type { GuestBackup, VzdumpLog } from './vzdump-log.ts';
 
-/** What a finished backup run means. */
+/** Decides how a backup run has ended, and writes its news. */
 
 export interface Verdict {
   readonly kind: NewsKind;
   readonly severity: Severity;
-  /** Why the whole run failed, in as few words as there are. */
+  /** This says why the whole run failed, in as few words as possible. */
   readonly reason?: string;
   readonly nodeDied?: true;
-  /** It ended before the first guest. */
+  /** The run ended before its first guest. */
   readonly allGuestsMissed?: true;
-  /** Every guest is backed up; what failed after that. */
+  /** Every guest is backed up, but this step failed afterwards. */
   readonly unfinished?: AfterStep;
 }
 
-/** `whole`: the log was read to its end, so that guests it does not name were missed. */
-export function verdictOf(
-  log: Pick<VzdumpLog, 'guests' | 'warnings' | 'errors' | 'printed'>,
-  exit: string,
-  whole = true,
-): Verdict {
-  const ok = log.guests.some(({ result }) => result === 'ok');
-  const bad = log.guests.some(({ result }) => result !== 'ok');
-  // One that gave up on the lock leaves without a last line, as if it had been killed (PVE 9.2).
-  const waited = log.guests.length === 0 ? log.errors.find((error) => WAITED_FOR_LOCK.test(error)) : undefined;
-  if (waited) return { kind: 'backup-failed', severity: 'error', reason: waited, allGuestsMissed: true };
-  // An empty log is what a power cut leaves of one.
-  if (wasKilled(exit))
-    return {
-      kind: 'backup-aborted',
-      severity: 'error',
-      reason: 'the node went down, or the task was killed',
-      nodeDied: true,
-      ...(log.guests.length === 0 && whole ? { allGuestsMissed: true } : {}),
-    };
-  if (/interrupted by signal|received interrupt/.test(exit))
-    return { kind: 'backup-aborted', severity: 'warning', reason: 'interrupted by signal' };
-  const unfinished = bad || !ok ? undefined : unfinishedStep(log, exit);
-  if (unfinished) {
-    const own =
-      log.guests.find(({ after }) => after)?.after?.error ?? (exit === 'job errors' ? log.errors.at(-1) : exit);
-    return {
-      kind: 'backup-succeeded-with-warnings',
-      severity: 'warning',
-      unfinished,
-      ...(own ? { reason: reasonIn(own, log.printed) } : {}),
-    };
+type LogSummary = Pick<VzdumpLog, 'guests' | 'warnings' | 'errors' | 'printed'>;
+
+/** Only where the log was read to its end (`isLogWhole`) does one without guests prove that all were missed. */
+export function verdictOf(log: LogSummary, exit: string, isLogWhole = true): Verdict {
+  const hasNoGuests = log.guests.length === 0;
+  const isAnyOk = log.guests.some(({ result }) => result === 'ok');
+  const isAnyBad = log.guests.some(({ result }) => result !== 'ok');
+
+  // A run that gave up on the lock leaves without a last line, as if it had been killed (PVE 9.2).
+  const lockError = log.errors.find((error) => WAITED_FOR_LOCK.test(error));
+  if (lockError && hasNoGuests) {
+    return { kind: 'backup-failed', severity: 'error', reason: lockError, allGuestsMissed: true };
   }
-  if (succeeded(exit) && !bad)
-    return exit !== 'OK' || log.warnings.length > 0 || log.guests.some(({ notFrozen }) => notFrozen)
-      ? { kind: 'backup-succeeded-with-warnings', severity: 'warning' }
-      : { kind: 'backup-succeeded', severity: 'info' };
-  const own = exit === 'job errors' || succeeded(exit) ? log.errors.at(-1) : exit;
-  return {
-    kind: ok ? 'backup-partial' : 'backup-failed',
-    severity: 'error',
-    ...(own ? { reason: reasonIn(own, log.printed) } : {}),
-    ...(log.guests.length === 0 && (whole || exit !== 'job errors') ? { allGuestsMissed: true } : {}),
-  };
+  if (wasKilled(exit)) {
+    const reason = 'the node went down, or the task was killed';
+    const killed: Verdict = { kind: 'backup-aborted', severity: 'error', reason, nodeDied: true };
+    // A power cut leaves an empty log.
+    return hasNoGuests && isLogWhole ? { ...killed, allGuestsMissed: true } : killed;
+  }
+  if (/interrupted by signal|received interrupt/.test(exit)) {
+    return { kind: 'backup-aborted', severity: 'warning', reason: 'interrupted by signal' };
+  }
+
+  const unfinished = isAnyOk && !isAnyBad ? unfinishedStep(log, exit) : undefined;
+  if (unfinished) {
+    const errorOfRun = exit === 'job errors' ? log.errors.at(-1) : exit;
+    const reason = shortReason(firstFailureAfterArchive(log)?.error ?? errorOfRun, log);
+    return { kind: 'backup-succeeded-with-warnings', severity: 'warning', unfinished, reason };
+  }
+  if (succeeded(exit) && !isAnyBad) {
+    const hasWarnings = exit !== 'OK' || log.warnings.length > 0 || log.guests.some(({ notFrozen }) => notFrozen);
+    if (hasWarnings) return { kind: 'backup-succeeded-with-warnings', severity: 'warning' };
+    return { kind: 'backup-succeeded', severity: 'info' };
+  }
+
+  const error = exit === 'job errors' || succeeded(exit) ? log.errors.at(-1) : exit;
+  const kind = isAnyOk ? 'backup-partial' : 'backup-failed';
+  const failed: Verdict = { kind, severity: 'error', reason: shortReason(error, log) };
+  if (hasNoGuests && (isLogWhole || exit !== 'job errors')) return { ...failed, allGuestsMissed: true };
+  return failed;
 }
 
-/** Only where it explains why the run did not end well: else a guest that the log does not show may have failed. */
-function unfinishedStep({ guests }: Pick<VzdumpLog, 'guests'>, exit: string): AfterStep | undefined {
-  const step = guests.find(({ after }) => after)?.after?.step;
+const firstFailureAfterArchive = ({ guests }: LogSummary) => guests.find(({ after }) => after)?.after;
+
+/** The step counts only if it explains the exit status. Otherwise a guest that the log does not show may have failed. */
+function unfinishedStep(log: LogSummary, exit: string): AfterStep | undefined {
+  const step = firstFailureAfterArchive(log)?.step;
   if (step && (exit === 'job errors' || stepAfterArchive(exit))) return step;
-  return /^command '.* job-end' failed/.test(exit) ? 'hook' : undefined;
+  if (/^command '.* job-end' failed/.test(exit)) return 'hook';
+  return undefined;
 }
 
-/** `could not activate storage 'backups': storage 'backups' is not online` says it twice. */
-function reasonIn(error: string, printed: string | undefined): string {
-  return (
-    hookFailure(error, printed) ?? error.replace(/^could not activate storage '([^']*)': (?=storage '\1')/, '').trim()
-  );
+function shortReason(error: string | undefined, { printed }: LogSummary): string | undefined {
+  if (!error) return undefined;
+  // `could not activate storage 'backups': storage 'backups' is not online` says it twice.
+  const withoutRepetition = error.replace(/^could not activate storage '([^']*)': (?=storage '\1')/, '').trim();
+  return hookFailure(error, printed) ?? withoutRepetition;
 }
 
 export interface Run {
@@ -87,189 +87,214 @@ export interface Run {
   readonly startedAt?: number;
   readonly endedAt?: number;
   readonly seconds?: number;
-  /** As the exit status counts them; the log may be shorter. */
+  /** This is the number in the exit status. The log may show fewer. */
   readonly warnings?: number;
   readonly facts?: { readonly [name: string]: Json };
 }
 
-type Told = Pick<News, 'kind' | 'severity' | 'guests' | 'text' | 'facts' | 'node' | 'jobId'> &
+type RunNews = Pick<News, 'kind' | 'severity' | 'guests' | 'text' | 'facts' | 'node' | 'jobId'> &
   Partial<News> & { readonly node: string };
 
-type World = Pick<DetectorWorld, 'guests'> & Partial<Pick<DetectorWorld, 'storages'>>;
+type GuestsAndStorages = Pick<DetectorWorld, 'guests'> & Partial<Pick<DetectorWorld, 'storages'>>;
+type GuestResult = NonNullable<News['guests']>[number];
 
-/** A warning, and the guests that it was logged for. */
+/** A remark is a warning, with the guests that it was logged for. */
 type Remark = { readonly words: string; readonly guests: string[] };
-const REMARKS = 20;
-const STORAGE_AWAY = /^(?!Hook script).*?storage '([^']+)'(?: is not online|: )/;
 
-/** Everything of the news but its incident and phase. */
-export function backupNews(verdict: Verdict, log: VzdumpLog, run: Run, world: World): Told {
-  const guests = log.guests.map((guest) => named(guest, verdict, world));
-  const okCount = guests.filter(({ result }) => result === 'ok').length;
-  const failed = guests.filter(({ result }) => result === 'failed');
-  const fullErrors = log.guests.flatMap(({ vmid, fullError }) => (fullError ? [[vmid, fullError] as const] : []));
-  const storage = log.command?.storage ?? STORAGE_AWAY.exec(verdict.reason ?? '')?.[1];
+const MAX_REMARKS = 20;
+const MAX_REMARK_LINES = 3;
+const MAX_ERROR_LINES = 8;
+const MAX_CAUSES = 8;
+const OFFLINE_STORAGE = /^(?!Hook script).*?storage '([^']+)'(?: is not online|: )/;
+
+const withResult = (guests: readonly GuestResult[], result: GuestBackup['result']) =>
+  guests.filter((guest) => guest.result === result);
+
+/** Writes all of the news but their incident and phase. */
+export function backupNews(verdict: Verdict, log: VzdumpLog, run: Run, world: GuestsAndStorages): RunNews {
+  const guests = log.guests.map((guest) => guestResult(guest, verdict, world));
+  const failed = withResult(guests, 'failed');
+  const storage = log.command?.storage ?? OFFLINE_STORAGE.exec(verdict.reason ?? '')?.[1];
   const isShared = (id: string) => world.storages?.[id]?.shared ?? id !== 'local';
-  const faults = faultsOf(verdict, failed, { node: run.node, storage, isShared });
-  const cause = causeOf(verdict, faults, run.node);
-  const remarks = remarksOf(log, guests, run.warnings);
+  const faults = diagnoseErrors(verdict, failed, { node: run.node, storage, isShared });
+  const remarks = collectRemarks(log, guests, run.warnings);
+
+  const lines = [titleLine(verdict, run, guests), ...detailLines(verdict, run, guests, remarks)];
+  const next = nextStep(verdict, run, failed, faults);
+  if (next) lines.push(`Next: ${next}`);
   return {
     kind: verdict.kind,
     severity: verdict.severity,
     node: run.node,
     jobId: run.jobId ?? null,
     guests,
-    ...(run.startedAt === undefined ? {} : { startedAt: run.startedAt }),
-    ...(run.endedAt === undefined ? {} : { endedAt: run.endedAt, at: run.endedAt }),
-    ...cause,
-    text: [...linesOf(verdict, run, guests, remarks), ...nextStep(verdict, run, failed, faults)].join('\n'),
-    facts: {
-      okCount,
-      failedCount: failed.length,
-      todoCount: guests.filter(({ result }) => result === 'todo').length,
-      ...(run.seconds === undefined ? {} : { durationSeconds: run.seconds }),
-      pruned: log.pruned,
-      warnings: Math.max(log.warnings.length, run.warnings ?? 0),
-      ...(log.warnings.length > 0 ? { warningTexts: [...log.warnings] } : {}),
-      ...(remarks.length > 0 ? { remarks } : {}),
-      ...(log.protected ? { protected: true } : {}),
-      ...(verdict.reason ? { reason: verdict.reason } : {}),
-      ...(verdict.nodeDied ? { nodeDied: true } : {}),
-      ...(verdict.allGuestsMissed ? { allGuestsMissed: true } : {}),
-      ...(verdict.unfinished ? { unfinished: true } : {}),
-      ...(storage ? { storage } : {}),
-      ...(fullErrors.length > 0 ? { errors: Object.fromEntries(fullErrors) } : {}),
-      ...run.facts,
-    },
+    startedAt: run.startedAt,
+    endedAt: run.endedAt,
+    at: run.endedAt,
+    ...causeFields(verdict, faults, run.node),
+    text: lines.join('\n'),
+    facts: runFacts(verdict, log, run, { guests, remarks, storage }),
   };
 }
 
-type GuestNews = NonNullable<News['guests']>[number];
+interface RunDetails {
+  readonly guests: readonly GuestResult[];
+  readonly remarks: readonly Remark[];
+  readonly storage: string | undefined;
+}
 
-function named(guest: GuestBackup, verdict: Verdict, world: Pick<DetectorWorld, 'guests'>): GuestNews {
-  const { fullError: _, after, notFrozen, notThawed: __, thawed: ___, warnings, result, error, ...rest } = guest;
-  const cut = result === 'open';
-  const unnamed = `VM ${guest.vmid}`;
-  const why = error ?? (cut ? (verdict.reason ?? 'the log says no more') : undefined);
-  return {
-    ...rest,
-    // A mail calls a guest so that was not even opened.
-    name: (guest.name === unnamed ? undefined : guest.name) ?? world.guests[guest.vmid]?.name ?? unnamed,
-    result: cut ? 'failed' : result,
-    ...(why ? { error: why } : {}),
-    ...(result === 'ok' && (warnings || after || notFrozen) ? { warned: true } : {}),
-    ...(cut ? { bytes: null, archive: null } : {}),
+function runFacts(verdict: Verdict, log: VzdumpLog, run: Run, { guests, remarks, storage }: RunDetails): NewsFacts {
+  const facts: NewsFacts = {
+    okCount: withResult(guests, 'ok').length,
+    failedCount: withResult(guests, 'failed').length,
+    todoCount: withResult(guests, 'todo').length,
   };
+  if (run.seconds !== undefined) facts.durationSeconds = run.seconds;
+  facts.pruned = log.pruned;
+  facts.warnings = Math.max(log.warnings.length, run.warnings ?? 0);
+  if (log.warnings.length > 0) facts.warningTexts = [...log.warnings];
+  if (remarks.length > 0) facts.remarks = remarks;
+  if (log.protected) facts.protected = true;
+  if (verdict.reason) facts.reason = verdict.reason;
+  if (verdict.nodeDied) facts.nodeDied = true;
+  if (verdict.allGuestsMissed) facts.allGuestsMissed = true;
+  if (verdict.unfinished) facts.unfinished = true;
+  if (storage) facts.storage = storage;
+  const fullErrors: Record<number, string> = {};
+  for (const { vmid, fullError } of log.guests) {
+    if (fullError) fullErrors[vmid] = fullError;
+  }
+  if (Object.keys(fullErrors).length > 0) facts.errors = fullErrors;
+  return { ...facts, ...run.facts };
 }
 
-const LINES = 8;
-
-function linesOf(verdict: Verdict, run: Run, guests: readonly GuestNews[], remarks: readonly Remark[]): string[] {
-  const failed = guests.filter(({ result }) => result === 'failed');
-  const todo = guests.filter(({ result }) => result === 'todo');
-  const errors = failed.map(
-    (one) => (failed.length === 1 ? '' : `${guestName(one)}: `) + (one.error ?? 'no reason given'),
-  );
-  const unread = guests.length === 0 && run.facts?.['logIncomplete'] === true;
-  return [
-    titleOf(verdict, run, guests, [...failed, ...todo]),
-    ...(verdict.reason && failed.length === 0 ? [sentence(verdict.reason)] : []),
-    ...errors.slice(0, LINES),
-    ...(errors.length > LINES ? [`and ${errors.length - LINES} more`] : []),
-    ...(todo.length > 0 ? [`Never tried: ${guestNames(todo, 12)}`] : []),
-    ...remarks.map(({ words }) => words).slice(0, verdict.kind === 'backup-succeeded-with-warnings' ? 3 : 0),
-    ...(unread ? ['Its log could not be read.'] : []),
-  ];
+function guestResult(backup: GuestBackup, verdict: Verdict, world: GuestsAndStorages): GuestResult {
+  const { fullError: _, notThawed: __, thawed: ___, after, notFrozen, warnings, result, error, ...shown } = backup;
+  // A mail gives this name to a guest that was not even opened.
+  const placeholder = `VM ${backup.vmid}`;
+  const loggedName = backup.name === placeholder ? undefined : backup.name;
+  const name = loggedName ?? world.guests[backup.vmid]?.name ?? placeholder;
+  if (result === 'open') {
+    const reason = error ?? verdict.reason ?? 'the log says no more';
+    return { ...shown, name, result: 'failed', error: reason || undefined, bytes: null, archive: null };
+  }
+  const guest = { ...shown, name, result, error: error || undefined };
+  if (result === 'ok' && (warnings || after || notFrozen)) return { ...guest, warned: true };
+  return guest;
 }
 
-/** Each once, however many guests it was said of. */
-function remarksOf({ guests: logged, warnings }: VzdumpLog, guests: readonly GuestNews[], counted = 0): Remark[] {
-  const nameOf = (vmid: number) => guestName(guests.find((one) => one.vmid === vmid) ?? { vmid });
-  const unfrozen = logged.flatMap(({ vmid, notFrozen }) =>
-    notFrozen
-      ? [`${nameOf(vmid)} was backed up without being frozen, so a restore is like after a power cut: ${notFrozen}`]
-      : [],
-  );
-  const unread = warnings.length === 0 && counted > 0 ? [`${count(counted, 'warning')} in its log in Proxmox`] : [];
-  return [...unfrozen, ...new Set(warnings), ...unread].slice(0, REMARKS).map((words) => ({
+function detailLines(verdict: Verdict, run: Run, guests: readonly GuestResult[], remarks: readonly Remark[]): string[] {
+  const failed = withResult(guests, 'failed');
+  const neverTried = withResult(guests, 'todo');
+  const lines: string[] = [];
+  if (verdict.reason && failed.length === 0) lines.push(sentence(verdict.reason));
+  for (const guest of failed.slice(0, MAX_ERROR_LINES)) {
+    const error = guest.error ?? 'no reason given';
+    lines.push(failed.length === 1 ? error : `${guestName(guest)}: ${error}`);
+  }
+  if (failed.length > MAX_ERROR_LINES) lines.push(`and ${failed.length - MAX_ERROR_LINES} more`);
+  if (neverTried.length > 0) lines.push(`Never tried: ${guestNames(neverTried, 12)}`);
+  if (verdict.kind === 'backup-succeeded-with-warnings') {
+    lines.push(...remarks.slice(0, MAX_REMARK_LINES).map(({ words }) => words));
+  }
+  if (guests.length === 0 && run.facts?.['logIncomplete'] === true) lines.push('Its log could not be read.');
+  return lines;
+}
+
+/** Each warning is listed once, however many guests it was logged for. */
+function collectRemarks(log: VzdumpLog, guests: readonly GuestResult[], warningsInExit = 0): Remark[] {
+  const nameFor = (vmid: number) => guestName(guests.find((guest) => guest.vmid === vmid) ?? { vmid });
+  const texts: string[] = [];
+  for (const { vmid, notFrozen } of log.guests) {
+    if (!notFrozen) continue;
+    texts.push(
+      `${nameFor(vmid)} was backed up without being frozen, so a restore is like after a power cut: ${notFrozen}`,
+    );
+  }
+  texts.push(...new Set(log.warnings));
+  if (log.warnings.length === 0 && warningsInExit > 0) {
+    texts.push(`${count(warningsInExit, 'warning')} in its log in Proxmox`);
+  }
+  return texts.slice(0, MAX_REMARKS).map((words) => ({
     words,
-    guests: logged.filter((one) => one.warnings?.includes(words)).map(({ vmid }) => nameOf(vmid)),
+    guests: log.guests.filter((guest) => guest.warnings?.includes(words)).map(({ vmid }) => nameFor(vmid)),
   }));
 }
 
-/** Whose fault each error of the run is. */
-function faultsOf({ reason }: Verdict, failed: readonly GuestNews[], scene: Scene): (Fault | undefined)[] {
-  const ofGuests = failed.map(({ error, vmid }) => faultOf(error ?? '', { ...scene, vmid }));
-  const ofRun = reason === undefined ? undefined : faultOf(reason, scene);
-  return ofRun ? [ofRun, ...ofGuests] : ofGuests;
+/** Returns what is to blame for the error of the run and for those of its guests, as far as they say it. */
+function diagnoseErrors({ reason }: Verdict, failed: readonly GuestResult[], context: Scene): Fault[] {
+  const faults = failed.map(({ error, vmid }) => faultOf(error ?? '', { ...context, vmid }));
+  if (reason !== undefined) faults.unshift(faultOf(reason, context));
+  return faults.filter((fault) => fault !== undefined);
 }
 
-/** A run with several causes shares a card only with those that have them all. */
-function causeOf(
+/** A run with several causes shares a card only with runs that have them all. */
+function causeFields(
   { nodeDied }: Verdict,
-  faults: readonly (Fault | undefined)[],
+  faults: readonly Fault[],
   node: string,
 ): Pick<News, 'cause' | 'blames' | 'explainedBy'> {
-  const known = faults.filter((fault) => fault !== undefined);
-  if (known.length === 0) return nodeDied ? { cause: `node/${node}`, blames: ['node'] } : {};
-  const causes = [...new Set(known.map(({ cause }) => cause))].sort();
-  const isOneStorage = causes.length === 1 && known[0]!.blames === 'storage';
-  return {
-    cause: causes.slice(0, LINES).join(' '),
-    blames: [...new Set(known.map(({ blames }) => blames))],
-    ...(isOneStorage ? { explainedBy: causes } : {}),
-  };
+  const [firstFault] = faults;
+  if (!firstFault) return nodeDied ? { cause: `node/${node}`, blames: ['node'] } : {};
+  const causes = [...new Set(faults.map((fault) => fault.cause))].sort();
+  const cause = causes.slice(0, MAX_CAUSES).join(' ');
+  const blames = [...new Set(faults.map((fault) => fault.blames))];
+  const isOneStorage = causes.length === 1 && firstFault.blames === 'storage';
+  if (isOneStorage) return { cause, blames, explainedBy: causes };
+  return { cause, blames };
 }
 
-/** One thing to do by hand, for errors that say it. Without a guest there is no button to retry. */
+/** Names one thing to do by hand, where the errors suggest one. */
 function nextStep(
   { kind, reason, allGuestsMissed, unfinished }: Verdict,
   { node }: Run,
-  failed: readonly GuestNews[],
-  faults: readonly (Fault | undefined)[],
-): string[] {
-  if (unfinished === 'prune')
-    return /permission/i.test(reason ?? '')
-      ? ['Next: give the user or token of this storage the right to prune.']
-      : ['Next: delete old backups by hand before the storage is full.'];
-  if (unfinished === 'hook') return [`Next: check the script on ${node}, and do what it did not do.`];
-  if (/^backup-succeeded/.test(kind)) return [];
-  const again = failed.length > 0 ? 'retry.' : 'run the job again in Proxmox, Datacenter → Backup.';
+  failed: readonly GuestResult[],
+  faults: readonly Fault[],
+): string | undefined {
+  if (unfinished === 'prune') {
+    if (/permission/i.test(reason ?? '')) return 'give the user or token of this storage the right to prune.';
+    return 'delete old backups by hand before the storage is full.';
+  }
+  if (unfinished === 'hook') return `check the script on ${node}, and do what it did not do.`;
+  if (kind.startsWith('backup-succeeded')) return undefined;
+  // Without a failed guest, the card has no button to retry.
+  const retry = failed.length > 0 ? 'retry.' : 'run the job again in Proxmox, Datacenter → Backup.';
   // A step for one guest says nothing of the others.
-  const fault = faults.find((one) => one?.step && (failed.length <= 1 || one.blames !== 'guest'));
-  if (fault?.step) return [`Next: ${fault.step}${fault.isLast ? '' : `, then ${again}`}`];
-  if (allGuestsMissed) return [`Next: ${again}`];
-  return failed.length === 0 && reason === undefined ? [`Next: open its log in Proxmox, ${node} → Task History.`] : [];
+  const fault = faults.find(({ step, blames }) => step && (failed.length <= 1 || blames !== 'guest'));
+  if (fault?.step) return fault.isLast ? fault.step : `${fault.step}, then ${retry}`;
+  if (allGuestsMissed) return retry;
+  if (failed.length === 0 && reason === undefined) return `open its log in Proxmox, ${node} → Task History.`;
+  return undefined;
 }
 
-const UNFINISHED: Readonly<Record<AfterStep, string>> = {
+const UNFINISHED_WORDS: Readonly<Record<AfterStep, string>> = {
   prune: 'old ones NOT deleted',
   protect: 'but NOT protected',
   hook: 'but the hook script FAILED',
 };
 
-const allOf = (guests: readonly GuestNews[]): string =>
-  guests.length === 1 ? guestName(guests[0]!) : `${guests.length} of ${guests.length} guests`;
-
-/** `Backup FAILED: 102 wiki (1 of 2 on ovh1)`. `missed`: those without a new backup. */
-function titleOf(
-  { kind, allGuestsMissed, unfinished }: Verdict,
-  { node, seconds }: Run,
-  guests: readonly GuestNews[],
-  missed: readonly GuestNews[],
-) {
-  const took = seconds === undefined ? '' : `, in ${duration(seconds)}`;
-  if (unfinished) return `Backup OK, ${UNFINISHED[unfinished]}: ${allOf(guests)} on ${node}`;
-  if (/^backup-succeeded/.test(kind)) {
-    const whom = guests.length === 1 ? guestName(guests[0]!) : `${guests.length} guests`;
-    const how = kind === 'backup-succeeded' ? 'OK' : 'done with warnings';
-    return `Backup ${how}${guests.length === 0 ? '' : `: ${whom}`} on ${node}${took}`;
+function titleLine(verdict: Verdict, { node, seconds }: Run, guests: readonly GuestResult[]): string {
+  const { kind, unfinished } = verdict;
+  if (unfinished) {
+    const subject = guests.length === 1 ? guestNames(guests) : `${guests.length} of ${guests.length} guests`;
+    return `Backup OK, ${UNFINISHED_WORDS[unfinished]}: ${subject} on ${node}`;
   }
-  const how = kind === 'backup-aborted' ? 'ABORTED' : 'FAILED';
-  if (allGuestsMissed) return `Backup ${how} on ${node}: no guest was backed up`;
-  if (guests.length > 0 && missed.length === 0)
-    return `Backup job ${how} on ${node}, after backing up ${count(guests.length, 'guest')}`;
-  if (missed.length === 0) return `Backup ${how} on ${node}`;
-  const where = guests.length === 1 ? ` on ${node}` : ` (${missed.length} of ${guests.length} on ${node})`;
-  return `Backup ${how}: ${guestNames(missed, 2)}${where}`;
+  if (!kind.startsWith('backup-succeeded')) return failureTitle(verdict, node, guests);
+  let title = kind === 'backup-succeeded' ? 'Backup OK' : 'Backup done with warnings';
+  if (guests.length === 1) title += `: ${guestNames(guests)}`;
+  else if (guests.length > 1) title += `: ${guests.length} guests`;
+  title += ` on ${node}`;
+  if (seconds !== undefined) title += `, in ${duration(seconds)}`;
+  return title;
+}
+
+/** Writes `Backup FAILED: 102 wiki (1 of 2 on ovh1)`. */
+function failureTitle({ kind, allGuestsMissed }: Verdict, node: string, guests: readonly GuestResult[]): string {
+  const result = kind === 'backup-aborted' ? 'ABORTED' : 'FAILED';
+  if (allGuestsMissed) return `Backup ${result} on ${node}: no guest was backed up`;
+  if (guests.length === 0) return `Backup ${result} on ${node}`;
+  const missed = [...withResult(guests, 'failed'), ...withResult(guests, 'todo')];
+  if (missed.length === 0) return `Backup job ${result} on ${node}, after backing up ${count(guests.length, 'guest')}`;
+  if (guests.length === 1) return `Backup ${result}: ${guestNames(missed)} on ${node}`;
+  return `Backup ${result}: ${guestNames(missed, 2)} (${missed.length} of ${guests.length} on ${node})`;
 }

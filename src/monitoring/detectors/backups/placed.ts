@@ -1,114 +1,118 @@
 import type { DetectorWorld, News } from '../../../core/news.ts';
 import { guestNames } from '../guest-names.ts';
+import type { DetectedNews } from '../step.ts';
 import type { backupNews } from './news.ts';
 import type { VzdumpLog } from './vzdump-log.ts';
 import { backedUp, type EndedRun, meantBy, storageOf, takeEnded, type Waiting, waitFor } from './waiting.ts';
 
-/** Which alert the news of a backup run opens, goes on with or ends. */
+/** Decides which alert the news of a backup run open, go on with or end. */
 
-type Told = ReturnType<typeof backupNews>;
-type Untold = Omit<News, 'cluster'>;
-type Guests = NonNullable<News['guests']>;
+type RunNews = ReturnType<typeof backupNews>;
+type GuestResults = NonNullable<News['guests']>;
 
 export interface Source {
   readonly log: VzdumpLog;
-  /** Epoch seconds. */
+  /** This is when the run ended, in epoch seconds. */
   readonly end: number;
-  /** The guest that the id of its task names. */
+  /** This is the guest that the id of its task names. */
   readonly vmid?: number | undefined;
 }
 
-export function placed(memory: Waiting, news: Told, source: Source, world: DetectorWorld): Untold[] {
-  const run = runOf(memory, news, source);
+/** Gives the news of a run their incident and phase, and adds the ends of the alerts that the run has settled. */
+export function placed(memory: Waiting, news: RunNews, source: Source, world: DetectorWorld): DetectedNews[] {
+  const run = summarizeRun(memory, news, source);
   const wasOpen = run.key in memory.waiting;
-  const missed = new Set(Object.values(memory.waiting).flatMap((waits) => waits.map(({ vmid }) => vmid)));
-  const helped = backedUp(memory, run, world);
-  const opens = hasFailed(news) && waitFor(memory, run, missedIn(memory, news, run, source, world), world);
-  const ended = takeEnded(memory);
-  const again = (news.guests ?? []).filter(({ vmid, result }) => result === 'ok' && missed.has(vmid));
-  const ends = (but?: string) =>
-    [...ended]
-      .filter(([key]) => key !== but)
-      .map(([key, lost]) => (lost.length > 0 ? givenUp(key, lost, run.end, world) : madeGood(key, run, again)));
-  if (opens) return [{ ...news, incident: run.key, phase: wasOpen ? 'goes-on' : 'opens' }, ...ends()];
-  if (hasFailed(news)) return [madeGoodBefore(news, run), ...ends()];
-  // The run of one guest is the end of what waited for it, or a word in that thread while others still wait.
-  const own = helped.includes(run.key) || run.good.length !== 1 ? run.key : (helped[0] ?? run.key);
-  if (ended.get(own)?.length === 0)
-    return [{ ...news, incident: own, phase: 'ends', text: backedUpAgain(again, news) }, ...ends(own)];
-  // In the thread of an alert that it does nothing for, its guests would count as backed up again.
-  const isAside = !helped.includes(own) && wasOpen;
-  return [{ ...news, incident: isAside ? `${own}/other` : own, phase: 'note' }, ...ends()];
+  const awaitedVmids = new Set(Object.values(memory.waiting).flatMap((waits) => waits.map(({ vmid }) => vmid)));
+  const helpedAlerts = backedUp(memory, run, world);
+  const keepsAlertOpen =
+    hasRunFailed(news) && waitFor(memory, run, missedGuests(memory, news, run, source, world), world);
+  const endedAlerts = takeEnded(memory);
+  const backedUpAgain = (news.guests ?? []).filter(({ vmid, result }) => result === 'ok' && awaitedVmids.has(vmid));
+  const ends = [...endedAlerts].map(([incident, givenUpVmids]) => {
+    if (givenUpVmids.length > 0) return givenUp(incident, givenUpVmids, run.end, world);
+    return resolvedNews(incident, run, backedUpAgain);
+  });
+
+  if (keepsAlertOpen) return [{ ...news, incident: run.key, phase: wasOpen ? 'goes-on' : 'opens' }, ...ends];
+  if (hasRunFailed(news)) return [outdatedFailureNews(news, run), ...ends];
+
+  const incident = incidentOfGoodRun(run, helpedAlerts);
+  if (endedAlerts.get(incident)?.length === 0) {
+    const otherEnds = ends.filter((end) => end.incident !== incident);
+    return [{ ...news, incident, phase: 'ends', text: backedUpAgainText(backedUpAgain, news) }, ...otherEnds];
+  }
+  // In the thread of an alert that the run does nothing for, its guests would count as backed up again.
+  const isUnrelated = wasOpen && !helpedAlerts.includes(incident);
+  return [{ ...news, incident: isUnrelated ? `${incident}/other` : incident, phase: 'note' }, ...ends];
 }
 
-const hasFailed = ({ severity, kind, facts }: Told): boolean =>
+const hasRunFailed = ({ severity, kind, facts }: RunNews): boolean =>
   severity === 'error' || kind === 'backup-aborted' || facts?.['unfinished'] === true;
 
-function runOf({ jobs }: Waiting, news: Told, { log, end, vmid }: Source): EndedRun {
+/** The run of a single guest ends the alert that waited for it, or is a line in its thread while others still wait. */
+function incidentOfGoodRun({ key, good }: EndedRun, helpedAlerts: readonly string[]): string {
+  if (helpedAlerts.includes(key) || good.length !== 1) return key;
+  return helpedAlerts[0] ?? key;
+}
+
+function summarizeRun({ jobs }: Waiting, news: RunNews, { log, end, vmid }: Source): EndedRun {
   const { guests = [], facts = {} } = news;
   const jobId = news.jobId ?? undefined;
-  // By hand each guest is backed up for itself: the next one that fails must not take its place.
-  const alone = guests.length === 1 ? guests[0]!.vmid : vmid;
-  const named = typeof facts['storage'] === 'string' ? facts['storage'] : undefined;
+  // Guests that are backed up by hand each get their own alert: the next one that fails must not take its place.
+  const onlyVmid = guests.length === 1 ? guests[0]!.vmid : vmid;
+  const namedStorage = typeof facts['storage'] === 'string' ? facts['storage'] : undefined;
   return {
-    key: `backup/${jobId ?? alone ?? news.node}`,
+    key: `backup/${jobId ?? onlyVmid ?? news.node}`,
     node: news.node,
     jobId,
     start: news.startedAt,
     end,
-    storage: named ?? jobs.find(({ id }) => id === jobId)?.storage ?? storageOf(log),
+    storage: namedStorage ?? jobs.find(({ id }) => id === jobId)?.storage ?? storageOf(log),
     command: log.command,
     good: guests.filter(({ result }) => result === 'ok').map((guest) => guest.vmid),
-    isClean: !hasFailed(news) && facts['logIncomplete'] !== true,
+    isClean: !hasRunFailed(news) && facts['logIncomplete'] !== true,
   };
 }
 
-function missedIn(memory: Waiting, news: Told, run: EndedRun, { vmid }: Source, world: DetectorWorld) {
+function missedGuests(memory: Waiting, news: RunNews, run: EndedRun, source: Source, world: DetectorWorld) {
   const { guests = [], facts = {}, kind } = news;
-  const named = (vmids: readonly number[]) => vmids.map((one) => ({ vmid: one, storage: run.storage }));
-  // What failed after the archives is tried again by the next run of the job, or of these guests.
-  if (facts['unfinished'] === true) return run.jobId === undefined ? named(run.good) : [];
-  if (guests.length === 0 && vmid !== undefined) return named([vmid]);
-  const bad = named(guests.filter(({ result }) => result !== 'ok').map((guest) => guest.vmid));
-  if (guests.length > 0 && kind !== 'backup-aborted') return bad;
-  const logged = new Set(guests.map((guest) => guest.vmid));
-  return [...bad, ...meantBy(memory, run, world).filter((one) => !logged.has(one.vmid!))];
+  const onItsStorage = (vmid: number) => ({ vmid, storage: run.storage });
+  // What failed after the archives is tried again by the next run of the job, or without a job by one of these guests.
+  if (facts['unfinished'] === true) return run.jobId === undefined ? run.good.map(onItsStorage) : [];
+  if (guests.length === 0 && source.vmid !== undefined) return [onItsStorage(source.vmid)];
+  const notOk = guests.filter(({ result }) => result !== 'ok').map(({ vmid }) => onItsStorage(vmid));
+  if (guests.length > 0 && kind !== 'backup-aborted') return notOk;
+  const loggedVmids = new Set(guests.map(({ vmid }) => vmid));
+  const neverReached = meantBy(memory, run, world).filter(({ vmid }) => vmid === undefined || !loggedVmids.has(vmid));
+  return [...notOk, ...neverReached];
 }
 
-/** A failure that is seen only after the backups that made it good. */
-function madeGoodBefore(news: Told, { key }: EndedRun): Untold {
+/** This failure is seen only after the backups that made up for it. */
+function outdatedFailureNews(news: RunNews, { key }: EndedRun): DetectedNews {
   const [title = ''] = news.text.split('\n');
   return { ...news, incident: `${key}/other`, phase: 'note', text: `${title}, but backed up since` };
 }
 
-/** `102 wiki is backed up again`. */
-function backedUpAgain(guests: Guests, { node, text }: Told): string {
+/** Replaces the title with one such as `102 wiki is backed up again`. */
+function backedUpAgainText(guests: GuestResults, { node, text }: RunNews): string {
   const [, ...details] = text.split('\n');
-  const title =
-    guests.length === 0
-      ? `Backups on ${node} work again`
-      : `${guestNames(guests, 2)} ${guests.length === 1 ? 'is' : 'are'} backed up again`;
-  return [title, ...details].join('\n');
+  if (guests.length === 0) return [`Backups on ${node} work again`, ...details].join('\n');
+  const verb = guests.length === 1 ? 'is' : 'are';
+  return [`${guestNames(guests, 2)} ${verb} backed up again`, ...details].join('\n');
 }
 
-const END = { kind: 'backup-succeeded', severity: 'info', phase: 'ends' } as const;
-
-function madeGood(incident: string, { end, node }: EndedRun, again: Guests): Untold {
-  const text = again.length === 0 ? `Backups on ${node} work again` : `Backed up again: ${guestNames(again, 3)}`;
-  return { ...END, incident, at: end, node, text };
+function resolvedNews(incident: string, { end, node }: EndedRun, guests: GuestResults): DetectedNews {
+  const text = guests.length === 0 ? `Backups on ${node} work again` : `Backed up again: ${guestNames(guests, 3)}`;
+  return { kind: 'backup-succeeded', severity: 'info', phase: 'ends', incident, at: end, node, text };
 }
 
-/** It ends although these guests were not backed up there. */
-export function givenUp(incident: string, vmids: readonly number[], at: number, world: DetectorWorld): Untold {
+/** Ends an alert although these guests were not backed up to its storage. */
+export function givenUp(incident: string, vmids: readonly number[], at: number, world: DetectorWorld): DetectedNews {
   const guests = vmids.map((vmid) => world.guests[vmid] ?? { vmid });
-  const isRemoved = vmids.length > 0 && vmids.every((vmid) => !(vmid in world.guests));
-  const text = [
-    guests.length > 0
-      ? `failed backup of ${guestNames(guests, 3)}`
-      : `failed backup ${incident.replace('backup/', '')}`,
-    isRemoved
-      ? 'The cluster no longer has what was to be backed up.'
-      : 'It was not made good, and no job tries it again.',
-  ].join('\n');
-  return { ...END, kind: 'backup-recent', incident, at, unseen: true, text };
+  const subject = guests.length > 0 ? `of ${guestNames(guests, 3)}` : incident.replace('backup/', '');
+  const areAllRemoved = vmids.length > 0 && vmids.every((vmid) => !(vmid in world.guests));
+  let reason = 'It was not made good, and no job tries it again.';
+  if (areAllRemoved) reason = 'The cluster no longer has what was to be backed up.';
+  const text = `failed backup ${subject}\n${reason}`;
+  return { kind: 'backup-recent', severity: 'info', phase: 'ends', incident, at, unseen: true, text };
 }

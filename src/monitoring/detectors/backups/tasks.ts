@@ -1,11 +1,12 @@
 import type { Observation } from '../../../core/news.ts';
 import { TaskStatus } from '../../../core/pve/answers/tasks.ts';
-import { readUpid } from '../../../core/pve/upid.ts';
+import { readUpid, type Upid } from '../../../core/pve/upid.ts';
+import { DAY, HOUR, MINUTE } from '../../../core/time-units.ts';
 import { decoded, pathOf } from '../read.ts';
 import { numberedLogLines, tasksWithUpid } from '../task-rows.ts';
 import { noisy } from './vzdump-log.ts';
 
-/** Backup tasks as they are gathered from lists, states and pages of their log. Plain JSON. */
+/** Collects what is known of each backup task, from lists of tasks, its status and the pages of its log. */
 
 export interface BackupTask {
   upid: string;
@@ -14,198 +15,199 @@ export interface BackupTask {
   end?: number;
   user: string;
   token?: string;
-  /** How it ended; absent while it runs. */
+  /** This is its exit status, which is absent while it runs. */
   exit?: string;
-  /** By line number; noise is left out. */
+  /** This is its log by line number, without the noise. */
   lines: Record<number, string>;
-  /** Lines 1 to this were seen. */
+  /** The log was read up to this line. */
   upTo: number;
-  /** Pages were left out. */
+  /** Pages of the log were left out. */
   gap?: true;
-  /** The line `TASK …` was seen, or all there is after the end. */
+  /** The log was read to its end: to the line `TASK …`, or to the last that a killed task has. */
   whole?: true;
-  /** When its end was seen, and when it was last looked at. */
+  /** This is when its end was first seen. */
   endSeen?: number;
+  /** This is when it was last asked for. It is shifted to make the next question come sooner or later. */
   lookedAt: number;
-  /** When its log was last read, and last had a new line. */
+  /** This is when its log was last read. */
   logAt?: number;
-  /** When Proxmox last said that it runs. */
+  /** This is when Proxmox last said that it runs. */
   runsAt?: number;
+  /** This is when its log last had a new line. */
   grewAt?: number;
-  /** It was told that it still runs. */
+  /** It was reported as still running. */
   long?: true;
-  /** Looks in a row that found no such task. */
+  /** This counts the answers in a row that knew no such task. */
   missing?: number;
 }
 
 export interface TaskMemory {
   tasks: Record<string, BackupTask>;
-  /** UPIDs that were told, and when they began. */
+  /** These tasks were reported. Each UPID comes with the start of its task. */
   told: Record<string, number>;
-  /** By node: the start of the newest task seen. */
+  /** This says for each node when its newest known task began. */
   newest: Record<string, number>;
 }
 
-const FIRST_LOOK = 26 * 3600;
-const KEPT = 8 * 86_400;
-const LINES_KEPT = 4000;
-/** These are kept beyond that, since tar may fill a log with the files that changed while it read them. */
-const DECISIVE = /^(WARN: |ERROR: Backup |INFO: (Starting|Finished) Backup of VM )/;
-/** Seconds after which the log of a task that still runs is read. */
-const LONG = 6 * 3600;
+/** When monitoring starts, tasks of up to this age are reported. */
+const HISTORY_AT_START = 26 * HOUR;
+const REMEMBER_REPORTED_FOR = 8 * DAY;
+const MAX_LINES = 4000;
+/** These lines are kept beyond that limit, since tar may fill a log with the files that changed while it read them. */
+const DECISIVE_LINE = /^(WARN: |ERROR: Backup |INFO: (Starting|Finished) Backup of VM )/;
+
+const ASK_STATUS_EVERY = MINUTE;
+const ASK_ENDED_LOG_EVERY = 5;
+/** The log of a task that still runs is read only after this time, and then only now and then. */
+const READ_RUNNING_LOG_AFTER = 6 * HOUR;
+const READ_RUNNING_LOG_EVERY = HOUR;
+/** A question to an unreachable node takes many seconds, so it is not repeated soon. */
+const PAUSE_IF_UNREACHABLE = 4 * MINUTE;
 
 const TASK_PATH = /^\/nodes\/[^/]+\/tasks\/([^/]+)\/(status|log)$/;
 
 export function wantsTasks(endpoint: string): boolean {
   const path = pathOf(endpoint);
   if (path === '/cluster/tasks' || /^\/nodes\/[^/]+\/tasks$/.test(path)) return true;
-  const found = TASK_PATH.exec(path);
-  return found !== null && readUpid(decoded(found[1]!))?.type === 'vzdump';
+  const upid = TASK_PATH.exec(path)?.[1];
+  return upid !== undefined && readUpid(decoded(upid))?.type === 'vzdump';
 }
 
-/** What an answer tells of backup tasks, written into `memory`. */
-export function gather(memory: TaskMemory, { endpoint, status, data, at }: Observation): void {
-  const path = pathOf(endpoint);
-  const found = TASK_PATH.exec(path);
-  if (found) {
-    one(memory, decoded(found[1]!), { status, data, at, ...(found[2] === 'log' ? { limit: limitOf(endpoint) } : {}) });
-    return;
-  }
-  if (status !== 200) return;
-  const told = tasksWithUpid(data).flatMap((row) => {
-    const upid = readUpid(row.upid);
-    return upid?.type === 'vzdump' ? [{ row, upid }] : [];
+/** Writes into `memory` what an answer says of backup tasks. */
+export function gather(memory: TaskMemory, observation: Observation): void {
+  const [, upid, part] = TASK_PATH.exec(pathOf(observation.endpoint)) ?? [];
+  if (upid) seeSingleTask(memory, decoded(upid), part === 'log', observation);
+  else if (observation.status === 200) seeTaskList(memory, observation);
+}
+
+function seeTaskList(memory: TaskMemory, { data, at }: Observation): void {
+  const backups = tasksWithUpid(data).flatMap((row) => {
+    const id = readUpid(row.upid);
+    return id?.type === 'vzdump' ? [{ row, id }] : [];
   });
-  const newest = Math.max(0, ...told.map(({ upid }) => upid.start));
-  for (const { row, upid } of told) {
+  const newestInList = Math.max(0, ...backups.map(({ id }) => id.start));
+  const oldestStartToReport = (node: string): number => {
+    const newestKnown = memory.newest[node];
+    if (newestKnown !== undefined) return newestKnown - REMEMBER_REPORTED_FOR / 2;
+    return Math.min(at || newestInList, newestInList) - HISTORY_AT_START;
+  };
+
+  for (const { row, id } of backups) {
     if (row.upid in memory.told) continue;
-    const ended = row.status !== undefined && row.status !== 'RUNNING';
-    const since =
-      memory.newest[upid.node] === undefined
-        ? Math.min(at || newest, newest) - FIRST_LOOK
-        : memory.newest[upid.node]! - KEPT / 2;
-    // What ended long before the first look is no news.
-    if (!(row.upid in memory.tasks) && ended && upid.start < since) continue;
-    const task = taskOf(memory, row.upid, at);
+    const exit = row.status === 'RUNNING' ? undefined : row.status;
+    // What ended long before it was first seen is no news.
+    if (!(row.upid in memory.tasks) && exit !== undefined && id.start < oldestStartToReport(id.node)) continue;
+    const task = findOrAddTask(memory, row.upid, id, at);
     if (row.endtime !== undefined) task.end = row.endtime;
-    if (ended) ends(task, row.status!, at);
-    else task.runsAt = at;
+    if (exit === undefined) task.runsAt = at;
+    else markEnded(task, exit, at);
   }
-  for (const { upid } of told) memory.newest[upid.node] = Math.max(memory.newest[upid.node] ?? 0, upid.start);
+  for (const { id } of backups) memory.newest[id.node] = Math.max(memory.newest[id.node] ?? 0, id.start);
 }
 
-interface Answer {
-  readonly status: number;
-  readonly data?: unknown;
-  readonly at: number;
-  /** Of a page of the log: how many lines were asked for. */
-  readonly limit?: number;
-}
-
-function one(memory: TaskMemory, upid: string, { status, data, at, limit }: Answer): void {
-  if (upid in memory.told || readUpid(upid)?.type !== 'vzdump') return;
+function seeSingleTask(memory: TaskMemory, upid: string, isLog: boolean, observation: Observation): void {
+  const { endpoint, status, data, at } = observation;
+  const id = readUpid(upid);
+  if (upid in memory.told || id?.type !== 'vzdump') return;
   const known = memory.tasks[upid];
   if (known) known.lookedAt = at;
   if (status !== 200) {
-    // A node that is away costs each look many seconds: not so soon again.
-    if (known && (status === 0 || status >= 595)) known.lookedAt = at + 240;
-    if (known && (status === 400 || status === 404 || status === 500)) known.missing = (known.missing ?? 0) + 1;
+    if (!known) return;
+    if (status === 0 || status >= 595) known.lookedAt = at + PAUSE_IF_UNREACHABLE;
+    if (status === 400 || status === 404 || status === 500) known.missing = (known.missing ?? 0) + 1;
     return;
   }
-  const task = taskOf(memory, upid, at);
+
+  const task = findOrAddTask(memory, upid, id, at);
   delete task.missing;
-  if (limit !== undefined) {
-    const before = task.upTo;
-    page(task, data, limit);
-    task.logAt = at;
-    if (task.upTo > before) task.grewAt = at;
-    // There is more to read at once.
-    if (Array.isArray(data) && data.length >= limit) task.lookedAt = at - 60;
+  if (!isLog) {
+    const state = TaskStatus.safeParse(data).data;
+    if (state?.status === 'running') task.runsAt = at;
+    if (state?.status === 'stopped' && state.exitstatus !== undefined) markEnded(task, state.exitstatus, at);
     return;
   }
-  const read = TaskStatus.safeParse(data).data;
-  if (read?.status === 'running') task.runsAt = at;
-  if (read?.status === 'stopped' && read.exitstatus !== undefined) ends(task, read.exitstatus, at);
+
+  const pageSize = requestedLines(endpoint);
+  const readBefore = task.upTo;
+  addLogPage(task, data, pageSize);
+  task.logAt = at;
+  if (task.upTo > readBefore) task.grewAt = at;
+  // After a full page, the next one is asked for at once.
+  if (Array.isArray(data) && data.length >= pageSize) task.lookedAt = at - ASK_STATUS_EVERY;
 }
 
-function taskOf(memory: TaskMemory, upid: string, at: number): BackupTask {
-  const known = memory.tasks[upid];
-  if (known) return known;
-  const { node, start, user, token } = readUpid(upid)!;
-  const task: BackupTask = {
-    upid,
-    node,
-    start,
-    user,
-    ...(token ? { token } : {}),
-    lines: {},
-    upTo: 0,
-    lookedAt: at - 3600,
-  };
-  memory.tasks[upid] = task;
-  return task;
+function findOrAddTask(memory: TaskMemory, upid: string, { node, start, user, token }: Upid, at: number): BackupTask {
+  // A new task counts as last asked for long ago, so that it is due at once.
+  memory.tasks[upid] ??= { upid, node, start, user, token, lines: {}, upTo: 0, lookedAt: at - HOUR };
+  return memory.tasks[upid];
 }
 
-function ends(task: BackupTask, exit: string, at: number): void {
+function markEnded(task: BackupTask, exit: string, at: number): void {
   task.exit ??= exit;
   task.endSeen ??= at;
 }
 
-/** Proxmox gives 50 lines of a log unless asked for more; 0 means all (PVE 9.2). */
-function limitOf(endpoint: string): number {
-  const asked = Number(/[?&]limit=(\d+)/.exec(endpoint)?.[1] ?? 50);
-  return asked === 0 ? Number.POSITIVE_INFINITY : asked;
+/** Proxmox gives 50 lines of a log unless it is asked for more, and 0 means all (PVE 9.2). */
+function requestedLines(endpoint: string): number {
+  const limit = Number(/[?&]limit=(\d+)/.exec(endpoint)?.[1] ?? 50);
+  return limit === 0 ? Number.POSITIVE_INFINITY : limit;
 }
 
-function page(task: BackupTask, data: unknown, limit: number): void {
+function addLogPage(task: BackupTask, data: unknown, pageSize: number): void {
   if (!Array.isArray(data)) return;
-  const read = numberedLogLines(data).sort((a, b) => a.n - b.n);
-  if (read.length === 0 || (read.length === 1 && read[0]!.t === 'no content')) {
-    // A page behind the last line: there is no more.
+  const lines = numberedLogLines(data).sort((a, b) => a.n - b.n);
+  const first = lines[0];
+  const last = lines.at(-1);
+  if (!first || !last || (lines.length === 1 && first.t === 'no content')) {
+    // This page lies behind the last line.
     if (task.exit !== undefined) task.whole = true;
     return;
   }
-  if (read[0]!.n > task.upTo + 1) task.gap = true;
-  for (const { n, t } of read)
-    if (!noisy(t) && (DECISIVE.test(t) || Object.keys(task.lines).length < LINES_KEPT)) task.lines[n] = t;
-  const last = read.at(-1)!;
+  if (first.n > task.upTo + 1) task.gap = true;
+  for (const { n, t } of lines) {
+    if (!noisy(t) && (DECISIVE_LINE.test(t) || Object.keys(task.lines).length < MAX_LINES)) task.lines[n] = t;
+  }
   task.upTo = Math.max(task.upTo, last.n);
   if (/^TASK (OK|WARNINGS: \d+|ERROR: )/.test(last.t)) {
     task.whole = true;
     task.lines[last.n] = last.t;
     task.exit ??= last.t.replace(/^TASK (ERROR: )?/, '');
+  } else if (task.exit !== undefined && lines.length < pageSize) {
+    // The log of a task that was killed has no such last line.
+    task.whole = true;
   }
-  // The log of a task that was killed has no last line.
-  else if (task.exit !== undefined && read.length < limit) task.whole = true;
 }
 
 export function linesOf(task: BackupTask): string[] {
-  return Object.keys(task.lines)
-    .map(Number)
-    .sort((a, b) => a - b)
-    .map((n) => task.lines[n]!);
+  return Object.entries(task.lines)
+    .sort(([a], [b]) => Number(a) - Number(b))
+    .map(([, line]) => line);
 }
 
-/** Nothing of it is asked or told again. */
+/** After this, nothing of the task is asked for or reported again. */
 export function forget(memory: TaskMemory, task: BackupTask): void {
   delete memory.tasks[task.upid];
   memory.told[task.upid] = task.start;
-  const oldest = Math.max(...Object.values(memory.newest), task.start) - KEPT;
-  for (const [upid, start] of Object.entries(memory.told)) if (start < oldest) delete memory.told[upid];
+  const oldestToKeep = Math.max(...Object.values(memory.newest), task.start) - REMEMBER_REPORTED_FOR;
+  for (const [upid, start] of Object.entries(memory.told)) {
+    if (start < oldestToKeep) delete memory.told[upid];
+  }
 }
 
-/** Answers worth a look now: how tasks ended, and the rest of their logs. */
+/** Returns the endpoints that show how tasks have ended, and the rest of their logs. */
 export function tasksToAsk(memory: TaskMemory, at: number): string[] {
-  return Object.values(memory.tasks).flatMap((task) => {
+  const endpoints: string[] = [];
+  for (const task of Object.values(memory.tasks)) {
     const base = `/nodes/${task.node}/tasks/${encodeURIComponent(task.upid)}`;
-    if (task.exit === undefined) {
-      // Whether one that takes long gets on, and at which guest it is, stands in its log alone.
-      const isLong = at - task.start >= LONG && at - (task.logAt ?? 0) >= 3600;
-      return [
-        ...(at - task.lookedAt >= 60 ? [`${base}/status`] : []),
-        ...(isLong ? [`${base}/log?start=${task.upTo}&limit=500`] : []),
-      ];
+    const nextLogPage = `${base}/log?start=${task.upTo}&limit=500`;
+    if (task.exit !== undefined) {
+      if (!task.whole && at - task.lookedAt >= ASK_ENDED_LOG_EVERY) endpoints.push(nextLogPage);
+      continue;
     }
-    return task.whole || at - task.lookedAt < 5 ? [] : [`${base}/log?start=${task.upTo}&limit=500`];
-  });
+    if (at - task.lookedAt >= ASK_STATUS_EVERY) endpoints.push(`${base}/status`);
+    // Only its log shows whether a long task makes progress, and at which guest it is.
+    const isLong = at - task.start >= READ_RUNNING_LOG_AFTER;
+    if (isLong && at - (task.logAt ?? 0) >= READ_RUNNING_LOG_EVERY) endpoints.push(nextLogPage);
+  }
+  return endpoints;
 }

@@ -1,32 +1,33 @@
+import { HOUR, MINUTE, toSeconds } from '../../../core/time-units.ts';
 import { type AfterStep, causeAbove, printedIn, stepAfterArchive } from './failure-cause.ts';
 
 /**
- * Reads the log of a vzdump task, and the same lines as a notification repeats them:
- * `103: 2026-11-14 02:00:03 INFO: …`. Never throws; what was cut off is simply not there.
+ * Reads the log of a vzdump task, and the same lines as a notification repeats them: `103: 2026-11-14 02:00:03 INFO: …`.
+ * It never throws. What was cut off from the log is simply missing in the result.
  */
 
 export interface GuestBackup {
   vmid: number;
   type?: 'lxc' | 'qemu';
   name?: string;
-  /** todo: never tried. open: begun, and the log says no more. */
+  /** `todo` means that it was never tried, and `open` that it was begun and the log says no more. */
   result: 'ok' | 'failed' | 'todo' | 'open';
   seconds?: number;
-  /** As exact as the log is: sizes are rounded there. */
+  /** It is only as exact as the log, which rounds sizes. */
   bytes: number | null;
   archive: string | null;
   error?: string;
-  /** The whole error line, when `error` is a cause found above it. */
+  /** This is the whole error line, where `error` is a cause that was found above it. */
   fullError?: string;
-  /** What was logged as a warning while it was backed up. */
+  /** These warnings were logged while it was backed up. */
   warnings?: string[];
   /** Its guest agent was asked to thaw its file systems. */
   thawed?: true;
-  /** Its archive is there; what failed after that, and why. */
+  /** Its archive was written, but this step failed afterwards. */
   after?: { step: AfterStep; error: string };
-  /** Why its file systems were not frozen: a restore then is as after a power cut. */
+  /** This says why its file systems were not frozen. A restore is then like after a power cut. */
   notFrozen?: string;
-  /** Why they could not be thawed: everything in it that writes may hang from then on. */
+  /** This says why they could not be thawed. Every program in it that writes may hang from then on. */
   notThawed?: string;
 }
 
@@ -36,16 +37,17 @@ export interface VzdumpLog {
   readonly pruned: number;
   readonly warnings: readonly string[];
   readonly protected: boolean;
-  /** Between the first `started at` and the last `finished at`, by the node's clock. */
+  /** This is the time between the first `started at` and the last `finished at`, by the node's clock. */
   readonly durationSeconds?: number;
-  /** `OK`, `WARNINGS: 1` or the error, of the line `TASK …`; undefined: the log has no end. */
+  /** The line `TASK …` gives this as `OK`, `WARNINGS: 1` or an error. It is undefined for a log without an end. */
   readonly exit?: string;
-  /** `ERROR:` lines that belong to no guest. */
+  /** These `ERROR:` lines belong to no guest. */
   readonly errors: readonly string[];
-  /** The last line that no guest and not vzdump itself accounts for: what a hook script of the job said. */
+  /** This is the last line that comes neither from a guest nor from vzdump itself, and so from a hook script of the job. */
   readonly printed?: string;
 }
 
+/** This is the command line of vzdump, as the first line of its log has it. */
 export interface Command {
   readonly text: string;
   readonly vmids: readonly number[];
@@ -56,270 +58,288 @@ export interface Command {
   readonly mode?: string;
 }
 
-interface Begun extends GuestBackup {
-  begun?: number;
-  /** Bytes of its disks. */
-  disks?: number;
+interface StartedBackup extends GuestBackup {
+  startedAt?: number;
+  diskBytes?: number;
 }
 
 /** tar may name hundreds of changed files after the one that it could not read. */
-const ABOVE = 200;
+const MAX_LINES_ABOVE = 200;
 
-interface Reading {
+interface ParserState {
   command?: Command;
-  guests: Begun[];
-  external: number[];
-  now?: Begun;
-  /** Lines since the guest began that may hold a cause. */
-  above: string[];
+  guests: StartedBackup[];
+  vmidsOnOtherNodes: number[];
+  /** This guest is being backed up. */
+  current?: StartedBackup;
+  /** These lines came since the current guest began, and may hold the cause of its error. */
+  linesAbove: string[];
   pruned: number;
   warnings: string[];
   protected: boolean;
-  first?: number;
-  last?: number;
+  firstTime?: number;
+  lastTime?: number;
   exit?: string;
   errors: string[];
   printed?: string | undefined;
 }
 
-const STAMP = String.raw`(\d{4})-(\d\d)-(\d\d) (\d\d):(\d\d):(\d\d)`;
-const TIME = new RegExp(STAMP);
-
-/** Lines that nobody needs once they are read: progress, volumes, the client's command line. */
+/** These lines are not worth storing: progress, volumes, the client's command line. */
 const NOISE =
-  /^INFO: +(\d+% |run: |include disk|include mount|including mount|excluding |status = |ionice|issuing guest-agent 'fs-freeze'|started backup task|resuming VM|set max number|Client name|Starting backup|Upload|Downloading|adding notes|create storage snapshot|cleanup temporary|removing backup|prune older)/;
+  /^INFO: +(\d+% |run: |include mount|including mount|excluding |status = |ionice|issuing guest-agent 'fs-freeze'|started backup task|resuming VM|set max number|Client name|Starting backup|Upload|Downloading|adding notes|create storage snapshot|cleanup temporary|removing backup|prune older)/;
+
 export function noisy(line: string): boolean {
-  return NOISE.test(line) && !/^INFO: +include disk/.test(line);
+  return NOISE.test(line);
 }
 
 export function readVzdumpLog(lines: readonly string[]): VzdumpLog {
-  const reading: Reading = {
+  const state: ParserState = {
     guests: [],
-    external: [],
-    above: [],
+    vmidsOnOtherNodes: [],
+    linesAbove: [],
     pruned: 0,
     warnings: [],
     protected: false,
     errors: [],
   };
   for (const line of lines) {
-    const stamped = /^\d+: (\d{4}-\d\d-\d\d \d\d:\d\d:\d\d) (.*)$/.exec(line);
-    read(reading, stamped ? stamped[2]! : line, stamped ? local(stamped[1]!) : undefined);
+    const [, stamp = '', text = line] = /^\d+: (\d{4}-\d\d-\d\d \d\d:\d\d:\d\d) (.*)$/.exec(line) ?? [];
+    parseLine(state, text, parseLocalTime(stamp));
   }
-  close(reading);
-  const { command, guests, external, pruned, warnings, first, last, exit, errors, printed } = reading;
-  const tried = new Set([...guests.map(({ vmid }) => vmid), ...external]);
-  const todo = (command?.vmids ?? []).filter((vmid) => !tried.has(vmid));
-  return {
-    ...(command ? { command } : {}),
-    guests: [
-      ...guests.map(bare),
-      ...todo.map((vmid) => ({ vmid, result: 'todo' as const, bytes: null, archive: null })),
-    ],
-    pruned,
-    warnings,
-    protected: reading.protected,
-    ...(first !== undefined && last !== undefined && last >= first ? { durationSeconds: last - first } : {}),
-    ...(exit === undefined ? {} : { exit }),
-    errors,
-    ...(printed === undefined ? {} : { printed }),
-  };
+  closeGuest(state);
+
+  const { command, pruned, warnings, firstTime, lastTime, exit, errors, printed } = state;
+  const guests: GuestBackup[] = state.guests.map(({ startedAt: _, diskBytes: __, ...guest }) => guest);
+  const accountedFor = new Set([...guests.map(({ vmid }) => vmid), ...state.vmidsOnOtherNodes]);
+  for (const vmid of command?.vmids ?? []) {
+    if (!accountedFor.has(vmid)) guests.push({ vmid, result: 'todo', bytes: null, archive: null });
+  }
+  const hasDuration = firstTime !== undefined && lastTime !== undefined && lastTime >= firstTime;
+  const durationSeconds = hasDuration ? lastTime - firstTime : undefined;
+  return { command, guests, pruned, warnings, protected: state.protected, durationSeconds, exit, errors, printed };
 }
 
-/** What an object answers is what the line changes. */
-type Handler = (reading: Reading, found: RegExpExecArray, at: number | undefined) => unknown;
+/** These are the whole line and what its pattern captured. No pattern has more groups; one that took no part is empty. */
+type Captures = readonly [line: string, first: string, second: string, third: string, fourth: string];
 
-const guest =
-  (change: (found: RegExpExecArray) => Partial<Begun>): Handler =>
-  ({ now }, found) =>
-    now ? { now: { ...now, ...change(found) } } : undefined;
+/** `at` is the time in front of the line, which only a notification has. */
+type LineHandler = (state: ParserState, captures: Captures, at: number | undefined) => void;
 
-const PATTERNS: readonly (readonly [RegExp, Handler])[] = [
-  [/^(?:INFO: starting new backup job: )?(vzdump(?: .*)?)$/, (_, [, text]) => ({ command: readCommand(text!) })],
-  [/^INFO: skip external VMs: (.*)$/, (to, [, list]) => to.external.push(...numbers(list!))],
-  [/^INFO: Starting Backup of VM (\d+) \((lxc|qemu)\)/, begin],
-  [/^INFO: (?:CT|VM) Name: (.+)$/, guest(([, name]) => ({ name: name!.trim() }))],
-  [/^INFO: Backup started at (.*)$/, (to, [, at]) => mark(to, local(at!))],
-  [/^INFO: include disk '[^']*' '[^']*' ([\d.]+)([KMGT])$/, disk],
-  [/^INFO: creating (?:vzdump|Proxmox Backup Server) archive '(.+)'$/, guest(([, archive]) => ({ archive: archive! }))],
-  [/^INFO: archive file size: ([\d.]+) ?([KMGT]?)i?B$/, guest(([, n, unit]) => ({ bytes: size(n!, unit!) }))],
-  [/^INFO: \S+: had to (?:backup|upload) .*? of ([\d.]+) ([KMGT]?)i?B/, uploaded],
-  [/^INFO: pruned (\d+) backup/, ({ pruned }, [, count]) => ({ pruned: pruned + Number(count) })],
-  [/^INFO: marking backup as protected/, () => ({ protected: true })],
-  [/^(?:INFO: )?WARN: (.*)$/, warn],
-  [/^INFO: issuing guest-agent 'fs-thaw'/, guest(() => ({ thawed: true }))],
-  [/^INFO: Finished Backup of VM (\d+) \((\d+):(\d\d):(\d\d)\)/, finish],
-  [/^INFO: Backup finished at (.*)$/, (to, [, at]) => mark(to, local(at!))],
+const LINE_HANDLERS: readonly (readonly [RegExp, LineHandler])[] = [
+  [/^(?:INFO: starting new backup job: )?(vzdump(?: .*)?)$/, onCommand],
+  [/^INFO: skip external VMs: (.*)$/, (state, [, list]) => state.vmidsOnOtherNodes.push(...parseVmids(list))],
+  [/^INFO: Starting Backup of VM (\d+) \((lxc|qemu)\)/, onGuestStarted],
+  [/^INFO: (?:CT|VM) Name: (.+)$/, (state, [, name]) => updateGuest(state, { name: name.trim() })],
+  [/^INFO: Backup started at (.*)$/, (state, [, time]) => noteTime(state, parseLocalTime(time))],
+  [/^INFO: include disk '[^']*' '[^']*' ([\d.]+)([KMGT])$/, onDisk],
+  [
+    /^INFO: creating (?:vzdump|Proxmox Backup Server) archive '(.+)'$/,
+    (state, [, archive]) => updateGuest(state, { archive }),
+  ],
+  [
+    /^INFO: archive file size: ([\d.]+) ?([KMGT]?)i?B$/,
+    (state, [, amount, unit]) => updateGuest(state, { bytes: size(amount, unit) }),
+  ],
+  [/^INFO: \S+: had to (?:backup|upload) .*? of ([\d.]+) ([KMGT]?)i?B/, onUploaded],
+  [/^INFO: pruned (\d+) backup/, onPruned],
+  [/^INFO: marking backup as protected/, onProtected],
+  [/^(?:INFO: )?WARN: (.*)$/, onWarning],
+  [/^INFO: issuing guest-agent 'fs-thaw'/, (state) => updateGuest(state, { thawed: true })],
+  [/^INFO: Finished Backup of VM (\d+) \((\d+):(\d\d):(\d\d)\)/, onGuestFinished],
+  [/^INFO: Backup finished at (.*)$/, (state, [, time]) => noteTime(state, parseLocalTime(time))],
   [
     /^INFO: skipping guest-agent 'fs-freeze', agent configured but not running/,
-    guest(() => ({ notFrozen: 'its guest agent does not run' })),
+    (state) => updateGuest(state, { notFrozen: 'its guest agent does not run' }),
   ],
-  [/^ERROR: Backup of VM (\d+) failed(?: - (.*))?$/, fail],
-  [/^INFO: Failed at (.*)$/, failedAt],
-  [/^ERROR: (.*)$/, errorLine],
-  [/^TASK ERROR: (.*)$/, (_, [, error]) => ({ exit: error!.trim() })],
-  [/^TASK (OK|WARNINGS: \d+)$/, (_, [, exit]) => ({ exit: exit! })],
+  [/^ERROR: Backup of VM (\d+) failed(?: - (.*))?$/, onGuestFailed],
+  [/^INFO: Failed at (.*)$/, onFailedAt],
+  [/^ERROR: (.*)$/, onError],
+  [/^TASK ERROR: (.*)$/, onExit],
+  [/^TASK (OK|WARNINGS: \d+)$/, onExit],
 ];
 
-function read(reading: Reading, line: string, at: number | undefined): void {
-  if (at !== undefined) mark(reading, at);
-  for (const [pattern, handle] of PATTERNS) {
-    const found = pattern.exec(line);
-    if (!found) continue;
-    const change = handle(reading, found, at);
-    if (typeof change === 'object' && change !== null) Object.assign(reading, change);
+function parseLine(state: ParserState, line: string, at: number | undefined): void {
+  noteTime(state, at);
+  for (const [pattern, handle] of LINE_HANDLERS) {
+    const match = pattern.exec(line);
+    if (!match) continue;
+    const [, first = '', second = '', third = '', fourth = ''] = match;
+    handle(state, [line, first, second, third, fourth], at);
     return;
   }
   if (!/\S/.test(line)) return;
-  if (reading.now) reading.above = [...reading.above.slice(1 - ABOVE), line];
-  else if (reading.errors.length === 0) reading.printed = printedIn(line) ?? reading.printed;
+  if (state.current) keepAsPossibleCause(state, line);
+  else if (state.errors.length === 0) state.printed = printedIn(line) ?? state.printed;
 }
 
-function mark(reading: Reading, at: number | undefined): void {
+function keepAsPossibleCause(state: ParserState, line: string): void {
+  state.linesAbove = [...state.linesAbove.slice(1 - MAX_LINES_ABOVE), line];
+}
+
+function noteTime(state: ParserState, at: number | undefined): void {
   if (at === undefined) return;
-  reading.first ??= at;
-  reading.last = at;
-  if (reading.now) reading.now.begun ??= at;
+  state.firstTime ??= at;
+  state.lastTime = at;
+  if (state.current) state.current.startedAt ??= at;
 }
 
-function begin(reading: Reading, [, vmid, type]: RegExpExecArray, at: number | undefined): void {
-  close(reading);
-  reading.above = [];
-  reading.printed = undefined;
-  reading.now = {
+function updateGuest({ current }: ParserState, change: Partial<GuestBackup>): void {
+  if (current) Object.assign(current, change);
+}
+
+function onCommand(state: ParserState, [, text]: Captures): void {
+  state.command = parseCommand(text);
+}
+
+function onPruned(state: ParserState, [, count]: Captures): void {
+  state.pruned += Number(count);
+}
+
+function onProtected(state: ParserState): void {
+  state.protected = true;
+}
+
+function onExit(state: ParserState, [, exit]: Captures): void {
+  state.exit = exit.trim();
+}
+
+function onGuestStarted(state: ParserState, [, vmid, type]: Captures, at: number | undefined): void {
+  closeGuest(state);
+  state.linesAbove = [];
+  state.printed = undefined;
+  state.current = {
     vmid: Number(vmid),
     type: type as 'lxc' | 'qemu',
     result: 'open',
     bytes: null,
     archive: null,
-    ...(at === undefined ? {} : { begun: at }),
+    startedAt: at,
   };
 }
 
-/** A VM on PBS prints no archive size: its disks are what is kept. */
-function disk({ now }: Reading, [, count, unit]: RegExpExecArray): void {
-  if (now) now.disks = (now.disks ?? 0) + size(count!, unit!);
+/** The backup of a VM on PBS prints no archive size, so the size of its disks stands in. */
+function onDisk({ current }: ParserState, [, amount, unit]: Captures): void {
+  if (current) current.diskBytes = (current.diskBytes ?? 0) + size(amount, unit);
 }
 
-function uploaded({ now }: Reading, [, count, unit]: RegExpExecArray): void {
-  if (now) now.bytes = (now.bytes ?? 0) + size(count!, unit!);
+function onUploaded({ current }: ParserState, [, amount, unit]: Captures): void {
+  if (current) current.bytes = (current.bytes ?? 0) + size(amount, unit);
 }
 
-function warn({ now, warnings }: Reading, [, warning]: RegExpExecArray): Partial<Reading> | undefined {
-  warnings.push(warning!.trim());
-  return now ? { now: { ...now, warnings: [...(now.warnings ?? []), warning!.trim()] } } : undefined;
+function onWarning({ current, warnings }: ParserState, [, text]: Captures): void {
+  const warning = text.trim();
+  warnings.push(warning);
+  if (current) current.warnings = [...(current.warnings ?? []), warning];
 }
 
-function finish(reading: Reading, [, vmid, hours, minutes, seconds]: RegExpExecArray): void {
-  const guest = current(reading, Number(vmid));
+function onGuestFinished(state: ParserState, [, vmid, hours, minutes, seconds]: Captures): void {
+  const guest = switchToGuest(state, Number(vmid));
   guest.result = 'ok';
-  guest.seconds = Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds);
-  guest.bytes ??= guest.disks ?? null;
-  close(reading);
+  guest.seconds = Number(hours) * HOUR + Number(minutes) * MINUTE + Number(seconds);
+  guest.bytes ??= guest.diskBytes ?? null;
+  closeGuest(state);
 }
 
-function fail(reading: Reading, [, vmid, said]: RegExpExecArray, at: number | undefined): void {
-  const guest = current(reading, Number(vmid));
-  const error = said?.trim() || 'no reason given';
-  const cause = causeAbove(reading.above, error);
-  const after = stepAfterArchive(error);
-  if (after) {
-    guest.bytes ??= guest.disks ?? null;
-    Object.assign(guest, { result: 'ok', after: { step: after, error: cause ?? error } });
-  } else Object.assign(guest, { result: 'failed', bytes: null, archive: null, error: cause ?? error });
+function onGuestFailed(state: ParserState, [, vmid, text]: Captures, at: number | undefined): void {
+  const guest = switchToGuest(state, Number(vmid));
+  const error = text.trim() || 'no reason given';
+  const cause = causeAbove(state.linesAbove, error);
+  const step = stepAfterArchive(error);
+  if (step) {
+    guest.bytes ??= guest.diskBytes ?? null;
+    updateGuest(state, { result: 'ok', after: { step, error: cause ?? error } });
+  } else {
+    updateGuest(state, { result: 'failed', bytes: null, archive: null, error: cause ?? error });
+  }
   if (cause) guest.fullError = error;
-  if (at !== undefined && guest.begun !== undefined) guest.seconds = Math.max(0, at - guest.begun);
-  close(reading);
-  reading.above = [];
+  if (at !== undefined && guest.startedAt !== undefined) guest.seconds = Math.max(0, at - guest.startedAt);
+  closeGuest(state);
+  state.linesAbove = [];
 }
 
-function failedAt(reading: Reading, [, text]: RegExpExecArray): void {
-  const at = local(text!);
-  const guest = reading.guests.at(-1);
+function onFailedAt(state: ParserState, [, time]: Captures): void {
+  const at = parseLocalTime(time);
   if (at === undefined) return;
-  if (guest?.result === 'failed' && reading.last !== undefined) guest.seconds ??= Math.max(0, at - (guest.begun ?? at));
-  reading.last = at;
-}
-
-/** What belongs to a guest is told with it, also when its backup is good in the end. */
-function errorLine({ now, above, errors }: Reading, [line, said]: RegExpExecArray): Partial<Reading> | undefined {
-  const error = said!.trim();
-  if (!now || /^Backup job failed - /.test(error)) {
-    errors.push(error.replace(/^Backup job failed - /, ''));
-    return undefined;
+  const guest = state.guests.at(-1);
+  if (guest?.result === 'failed' && state.lastTime !== undefined) {
+    guest.seconds ??= Math.max(0, at - (guest.startedAt ?? at));
   }
-  const why = error.replace(/^(unable to (freeze|thaw) guest fs|VM \d+ \w+ command '[^']*' failed) - /, '');
-  if (/thaw guest fs|guest-fsfreeze-thaw/.test(error)) return { now: { ...now, notThawed: why } };
-  if (/freeze guest fs|guest-fsfreeze-/.test(error)) return { now: { ...now, notFrozen: why } };
-  return { above: [...above.slice(1 - ABOVE), line] };
+  state.lastTime = at;
 }
 
-/** The guest that is being backed up; of one that no longer exists there is no `Starting Backup` line (PVE 9.2). */
-function current(reading: Reading, vmid: number): Begun {
-  if (reading.now?.vmid !== vmid) {
-    close(reading);
-    reading.now = { vmid, result: 'open', bytes: null, archive: null };
+/** An error that belongs to a guest is reported with it, also when its backup succeeds in the end. */
+function onError(state: ParserState, [line, text]: Captures): void {
+  const { current } = state;
+  const error = text.trim();
+  if (!current || /^Backup job failed - /.test(error)) {
+    state.errors.push(error.replace(/^Backup job failed - /, ''));
+    return;
   }
-  return reading.now!;
+  const reason = error.replace(/^(unable to (freeze|thaw) guest fs|VM \d+ \w+ command '[^']*' failed) - /, '');
+  if (/thaw guest fs|guest-fsfreeze-thaw/.test(error)) current.notThawed = reason;
+  else if (/freeze guest fs|guest-fsfreeze-/.test(error)) current.notFrozen = reason;
+  else keepAsPossibleCause(state, line);
 }
 
-function close(reading: Reading): void {
-  if (reading.now) reading.guests.push(reading.now);
-  delete reading.now;
+/** A guest that no longer exists has no line `Starting Backup`, so its result may be its first line (PVE 9.2). */
+function switchToGuest(state: ParserState, vmid: number): StartedBackup {
+  if (state.current?.vmid === vmid) return state.current;
+  closeGuest(state);
+  state.current = { vmid, result: 'open', bytes: null, archive: null };
+  return state.current;
 }
 
-function bare({ begun: _, disks: __, ...guest }: Begun): GuestBackup {
-  return guest;
+function closeGuest(state: ParserState): void {
+  if (state.current) state.guests.push(state.current);
+  delete state.current;
 }
 
-function readCommand(text: string): Command {
+function parseCommand(text: string): Command {
   const words = text.match(/(?:'[^']*'|"[^"]*"|\\.|[^\s'"\\])+/g) ?? [];
   const options = new Map<string, string>();
   const vmids: number[] = [];
-  let option: string | undefined;
+  let pendingOption: string | undefined;
   for (const word of words.slice(1)) {
-    if (word.startsWith('--')) option = word.slice(2);
-    else if (option !== undefined) {
-      options.set(option, word.replace(/'([^']*)'|"([^"]*)"|\\(.)/g, '$1$2$3'));
-      option = undefined;
-    } else vmids.push(...numbers(word));
+    if (word.startsWith('--')) {
+      pendingOption = word.slice(2);
+    } else if (pendingOption !== undefined) {
+      options.set(pendingOption, word.replace(/'([^']*)'|"([^"]*)"|\\(.)/g, '$1$2$3'));
+      pendingOption = undefined;
+    } else {
+      vmids.push(...parseVmids(word));
+    }
   }
-  const [storage, pool, mode] = ['storage', 'pool', 'mode'].map((name) => options.get(name));
+  const nonEmptyOption = (name: string) => options.get(name) || undefined;
   return {
     text,
     vmids,
     all: options.get('all') === '1',
     scheduled: options.get('quiet') === '1',
-    ...(storage ? { storage } : {}),
-    ...(pool ? { pool } : {}),
-    ...(mode ? { mode } : {}),
+    storage: nonEmptyOption('storage'),
+    pool: nonEmptyOption('pool'),
+    mode: nonEmptyOption('mode'),
   };
 }
 
-function numbers(list: string): number[] {
+function parseVmids(list: string): number[] {
   return list
     .split(/[\s,;]+/)
     .filter((word) => /^\d+$/.test(word))
     .map(Number);
 }
 
-/** `14.40` `G`: powers of 1024, also where Proxmox writes `GB`. */
-export function size(count: string, unit: string): number {
+/** Turns `14.40` and `G` into bytes. Units are powers of 1024, also where Proxmox writes `GB`. */
+export function size(amount: string, unit: string): number {
   const power = unit ? 'KMGT'.indexOf(unit.toUpperCase()) + 1 : 0;
-  return Math.floor(Number(count) * 1024 ** power);
+  return Math.floor(Number(amount) * 1024 ** power);
 }
 
-/** Seconds of a local time of the node; only differences mean anything, its zone is not told. */
-function local(text: string): number | undefined {
-  const found = TIME.exec(text);
-  if (!found) return undefined;
-  const [year, month, day, hour, minute, second] = found.slice(1).map(Number) as [
-    number,
-    number,
-    number,
-    number,
-    number,
-    number,
-  ];
-  return Date.UTC(year, month - 1, day, hour, minute, second) / 1000;
+/** Turns a local time of the node into seconds. Only differences mean anything, since the log does not name the zone. */
+function parseLocalTime(text: string): number | undefined {
+  const match = /(\d{4})-(\d\d)-(\d\d) (\d\d):(\d\d):(\d\d)/.exec(text);
+  if (!match) return undefined;
+  const [, year, month, day, hour, minute, second] = match;
+  return toSeconds(
+    Date.UTC(Number(year), Number(month) - 1, Number(day), Number(hour), Number(minute), Number(second)),
+  );
 }

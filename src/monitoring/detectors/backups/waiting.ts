@@ -1,19 +1,24 @@
 import type { DetectorWorld } from '../../../core/news.ts';
 import { covers } from '../../../core/pve/backup-jobs.ts';
+import { WEEK } from '../../../core/time-units.ts';
 import { type BackupJob, timeOfDayNear } from './jobs.ts';
 import type { Command, VzdumpLog } from './vzdump-log.ts';
 
-/** What each alert of a failed backup waits for: a later backup of those guests to that storage. Times: epoch seconds. */
+/**
+ * Keeps what each alert of a failed backup waits for: a later backup of those guests to that storage. Times are epoch
+ * seconds.
+ */
 
 export interface Wait {
   readonly node: string;
-  /** Without one it waits for the next run of its job on that node. */
+  /** Without a vmid, the alert waits for the next run of its job on that node. */
   readonly vmid?: number | undefined;
   readonly storage?: string | undefined;
-  /** When the failed run began and ended. */
+  /** This is when the failed run began. */
   readonly start?: number | undefined;
+  /** This is when it ended. */
   readonly since: number;
-  /** Where the log does not name the guest: a job has it, or it only ran on that node. */
+  /** It is set where the log does not name the guest, and says why it was guessed: a job has it, or it ran on that node. */
   readonly by?: 'job' | 'node' | undefined;
   /** The cluster had this guest. A job may also name one that is long gone. */
   readonly existed?: boolean;
@@ -21,188 +26,224 @@ export interface Wait {
 
 export interface WaitingMemory {
   jobs: BackupJob[];
-  /** By key of an open incident. */
+  /** This holds the waits of each open incident. */
   waiting?: Record<string, Wait[]>;
-  /** The same: guests that are no longer waited for, though they were not backed up. */
+  /** This holds for each open incident the guests that are no longer waited for, though they were not backed up. */
   lost?: Record<string, number[]>;
-  /** By storage and guest: the end of its last good run, since tasks are not always seen in their order. */
+  /** This is the end of the last successful run by storage and vmid. It is needed since tasks are not always seen in order. */
   good?: Record<string, Record<number, number>>;
-  /** What earlier releases kept instead of `waiting`: by key and node the guests, and by key the storage. */
+  /** Earlier releases stored these two instead of `waiting`: the guests by incident and node, and the storage by incident. */
   open?: Record<string, Record<string, number[]>>;
   storages?: Record<string, string>;
 }
 
 export type Waiting = Required<Pick<WaitingMemory, 'jobs' | 'waiting' | 'lost' | 'good'>>;
 
+/** Brings the memory of an earlier release into today's shape, in place. */
 export function waitingOf(memory: WaitingMemory): Waiting {
   memory.waiting ??= {};
   memory.lost ??= {};
   memory.good ??= {};
-  for (const [key, nodes] of Object.entries(memory.open ?? {}))
-    memory.waiting[key] = Object.entries(nodes).flatMap(([node, vmids]) => {
-      const wait = { node, storage: memory.storages?.[key], since: 0 };
-      return vmids.length === 0 ? [wait] : vmids.map((vmid) => ({ ...wait, vmid, existed: true }));
+  for (const [incident, vmidsByNode] of Object.entries(memory.open ?? {})) {
+    memory.waiting[incident] = Object.entries(vmidsByNode).flatMap(([node, vmids]) => {
+      const wait = { node, storage: memory.storages?.[incident], since: 0 };
+      if (vmids.length === 0) return [wait];
+      return vmids.map((vmid) => ({ ...wait, vmid, existed: true }));
     });
+  }
   delete memory.open;
   delete memory.storages;
   return memory as Waiting;
 }
 
 export interface EndedRun {
+  /** This is the incident that a failure of the run belongs to. */
   readonly key: string;
   readonly node: string;
   readonly jobId: string | undefined;
   readonly start: number | undefined;
   readonly end: number;
-  /** Where it wrote to. Undefined: nothing says so. */
+  /** This is where it wrote to. It is undefined where nothing says so. */
   readonly storage: string | undefined;
   readonly command: Command | undefined;
-  /** Guests that have a new backup. */
+  /** These guests have a new backup. */
   readonly good: readonly number[];
   /** Nothing failed in it, and all of its log was read. */
   readonly isClean: boolean;
 }
 
-/** In place of a storage: a folder or a pipe, where no job and no restore looks; and the one of `/etc/vzdump.conf`. */
+/** This stands for a folder or a pipe, where no job and no restore looks. */
 const NO_STORAGE = '(none)';
-const DEFAULT = '(default)';
+/** This stands for the storage that `/etc/vzdump.conf` names. */
+const DEFAULT_STORAGE = '(default)';
 
 export function storageOf({ command, guests }: VzdumpLog): string | undefined {
   if (command?.storage) return command.storage;
   if (/ --(dumpdir|stdout 1)\b/.test(command?.text ?? '')) return NO_STORAGE;
-  const archive = guests.find((one) => one.archive)?.archive ?? '';
+  const archive = guests.find((guest) => guest.archive)?.archive ?? '';
   if (archive.startsWith('/var/lib/vz/dump/')) return 'local';
-  return /^\/mnt\/pve\/([^/]+)\/dump\//.exec(archive)?.[1] ?? (command && DEFAULT);
+  const [, mountedStorage] = /^\/mnt\/pve\/([^/]+)\/dump\//.exec(archive) ?? [];
+  if (mountedStorage) return mountedStorage;
+  return command ? DEFAULT_STORAGE : undefined;
 }
 
-/** A good local backup is none on the storage of another site. */
-function standsIn(written: string | undefined, wanted: string | undefined): boolean {
+/** A backup to one storage does not make up for a failed one to another, which may be at another site. */
+function countsForStorage(written: string | undefined, wanted: string | undefined): boolean {
   if (written === undefined || written === wanted) return true;
-  return written !== NO_STORAGE && (wanted === undefined || wanted === NO_STORAGE || wanted === DEFAULT);
+  return written !== NO_STORAGE && (wanted === undefined || wanted === NO_STORAGE || wanted === DEFAULT_STORAGE);
 }
 
-/** Takes away what that run has made good, and answers the keys that lost something by it. */
+/** Removes the waits that this run has settled, and returns the incidents that now wait for less. */
 export function backedUp(memory: Waiting, run: EndedRun, { guests }: DetectorWorld): string[] {
-  const good = new Set(run.good);
-  const times = memory.good[run.storage ?? DEFAULT] ?? {};
-  for (const vmid of good) times[vmid] = Math.max(times[vmid] ?? 0, run.end);
-  memory.good[run.storage ?? DEFAULT] = times;
-  return Object.entries(memory.waiting).flatMap(([key, waits]) => {
-    const isOwnJob = run.jobId !== undefined && run.key === key;
-    const isMade = ({ vmid, since, storage }: Wait) =>
-      vmid !== undefined && good.has(vmid) && run.end >= since && (isOwnJob || standsIn(run.storage, storage));
-    // A guest that has moved is backed up by the run on its new node.
-    const isLeftOut = (wait: Wait) =>
-      (guests[wait.vmid ?? 0]?.node ?? wait.node) === wait.node && isRepeated(wait, run, key);
-    const unmade = waits.filter((wait) => !isMade(wait));
-    giveUp(memory, key, unmade.filter(isLeftOut));
-    memory.waiting[key] = unmade.filter((wait) => !isLeftOut(wait));
-    return memory.waiting[key].length < waits.length ? [key] : [];
-  });
-}
+  const backedUpVmids = new Set(run.good);
+  const times = memory.good[run.storage ?? DEFAULT_STORAGE] ?? {};
+  for (const vmid of backedUpVmids) times[vmid] = Math.max(times[vmid] ?? 0, run.end);
+  memory.good[run.storage ?? DEFAULT_STORAGE] = times;
 
-/** Whether the run is the failed one once more, and went well. */
-function isRepeated(wait: Wait, run: EndedRun, key: string): boolean {
-  if (!run.isClean || run.node !== wait.node || (run.start ?? run.end) < wait.since) return false;
-  if (run.key === key && run.jobId !== undefined) return true;
-  const isUnknown = wait.vmid === undefined || wait.by === 'node';
-  if (!isUnknown || isOfJob(key, wait) || !standsIn(run.storage, wait.storage)) return false;
-  // Neither its job nor its guests are known. That leaves a run of all guests, or the one at the same time of day.
-  const isOnTime = wait.start === undefined || timeOfDayNear(wait.start, run.start ?? run.end);
-  return run.command?.all === true || (isOnTime && (run.command?.scheduled === true || run.good.length > 1));
-}
-
-/** Other keys name the one guest of a run, or its node. */
-const isOfJob = (key: string, { node }: Wait): boolean => key !== `backup/${node}` && !/^backup\/\d+$/.test(key);
-
-function giveUp({ lost }: Waiting, key: string, waits: readonly Wait[]): void {
-  const vmids = waits.flatMap(({ vmid, by }) => (vmid === undefined || by ? [] : [vmid]));
-  if (vmids.length > 0) lost[key] = [...new Set([...(lost[key] ?? []), ...vmids])];
-}
-
-type Meant = Pick<Wait, 'vmid' | 'storage' | 'by'>;
-
-/** Whom a run would have backed up. One that waits for the lock or misses its storage logs neither guests nor command. */
-export function meantBy({ jobs }: Waiting, run: EndedRun, world: DetectorWorld): Meant[] {
-  const { command, node, jobId, storage } = run;
-  const here = Object.values(world.guests).filter((guest) => guest.node === node);
-  const running = here.filter(({ status }) => status === 'running');
-  const own = jobs.filter(({ id }) => id === jobId);
-  if (own.length === 0 && command) {
-    const inPool = here.filter(({ pool }) => pool !== undefined && pool === command.pool);
-    const chosen = command.all ? running : inPool;
-    return chosen.map(({ vmid }) => ({ vmid, storage, by: 'node' }));
+  const helped: string[] = [];
+  for (const [incident, waits] of Object.entries(memory.waiting)) {
+    const isOwnJob = run.jobId !== undefined && run.key === incident;
+    const isFulfilled = ({ vmid, since, storage }: Wait) => {
+      if (vmid === undefined || !backedUpVmids.has(vmid) || run.end < since) return false;
+      return isOwnJob || countsForStorage(run.storage, storage);
+    };
+    const isLeftOut = (wait: Wait) => {
+      // A guest that has moved is backed up by the run on its new node.
+      const currentNode = guests[wait.vmid ?? 0]?.node ?? wait.node;
+      return currentNode === wait.node && isCleanRepetition(wait, run, incident);
+    };
+    const unfulfilled = waits.filter((wait) => !isFulfilled(wait));
+    noteGivenUp(memory, incident, unfulfilled.filter(isLeftOut));
+    const remaining = unfulfilled.filter((wait) => !isLeftOut(wait));
+    memory.waiting[incident] = remaining;
+    if (remaining.length < waits.length) helped.push(incident);
   }
-  const enabled = jobs.filter(
+  return helped;
+}
+
+/** Says whether the run repeats the failed one, and succeeded. */
+function isCleanRepetition(wait: Wait, run: EndedRun, incident: string): boolean {
+  const start = run.start ?? run.end;
+  if (!run.isClean || run.node !== wait.node || start < wait.since) return false;
+  if (run.key === incident && run.jobId !== undefined) return true;
+  const areGuestsUnknown = wait.vmid === undefined || wait.by === 'node';
+  if (!areGuestsUnknown || isIncidentOfJob(incident, wait) || !countsForStorage(run.storage, wait.storage))
+    return false;
+  // Neither its job nor its guests are known. That leaves a run of all guests, or the one at the same time of day.
+  if (run.command?.all === true) return true;
+  const isSameTimeOfDay = wait.start === undefined || timeOfDayNear(wait.start, start);
+  return isSameTimeOfDay && (run.command?.scheduled === true || run.good.length > 1);
+}
+
+/** Other incidents are named after the only guest of a run, or after its node. */
+const isIncidentOfJob = (incident: string, { node }: Wait): boolean =>
+  incident !== `backup/${node}` && !/^backup\/\d+$/.test(incident);
+
+/** Guests that were only guessed are not noted. */
+function noteGivenUp({ lost }: Waiting, incident: string, waits: readonly Wait[]): void {
+  const vmids = waits.filter(({ by }) => !by).flatMap(({ vmid }) => vmid ?? []);
+  if (vmids.length > 0) lost[incident] = [...new Set([...(lost[incident] ?? []), ...vmids])];
+}
+
+type MissedBackup = Pick<Wait, 'vmid' | 'storage' | 'by'>;
+
+/**
+ * Guesses which guests a run would have backed up. A run that waits for the lock or misses its storage logs neither its
+ * guests nor its command.
+ */
+export function meantBy({ jobs }: Waiting, run: EndedRun, world: DetectorWorld): MissedBackup[] {
+  const { command, node, jobId, storage } = run;
+  const guestsOnNode = Object.values(world.guests).filter((guest) => guest.node === node);
+  const running = guestsOnNode.filter(({ status }) => status === 'running');
+  const guessedByNode = (guests: typeof guestsOnNode): MissedBackup[] =>
+    guests.map(({ vmid }) => ({ vmid, storage, by: 'node' }));
+  const guessedByJob = (job: BackupJob): MissedBackup[] =>
+    guestsOnNode.filter((guest) => covers(job, guest)).map(({ vmid }) => ({ vmid, storage: job.storage, by: 'job' }));
+
+  const ownJobs = jobs.filter(({ id }) => id === jobId);
+  if (ownJobs.length > 0) return ownJobs.flatMap(guessedByJob);
+  if (command?.all) return guessedByNode(running);
+  if (command) return guessedByNode(guestsOnNode.filter(({ pool }) => pool !== undefined && pool === command.pool));
+
+  const possibleJobs = jobs.filter(
     (job) => job.enabled && (job.node ?? node) === node && job.storage === (storage ?? job.storage),
   );
-  const timely = enabled.filter(({ nextRun }) => run.start !== undefined && timeOfDayNear(nextRun, run.start));
-  const [likely] = [own, timely].filter(({ length }) => length > 0);
-  if (likely)
-    return likely.flatMap((job) =>
-      here.filter((guest) => covers(job, guest)).map(({ vmid }) => ({ vmid, storage: job.storage, by: 'job' })),
-    );
-  const covered = here.filter((guest) => enabled.some((job) => covers(job, guest)));
-  return (covered.length > 0 ? covered : running).map(({ vmid }) => ({ vmid, storage, by: 'node' }));
+  const dueJobs = possibleJobs.filter(({ nextRun }) => run.start !== undefined && timeOfDayNear(nextRun, run.start));
+  if (dueJobs.length > 0) return dueJobs.flatMap(guessedByJob);
+  const covered = guestsOnNode.filter((guest) => possibleJobs.some((job) => covers(job, guest)));
+  return guessedByNode(covered.length > 0 ? covered : running);
 }
 
-/** Makes the alert of a failed run wait for these. False: each of them has a later backup already. */
-export function waitFor(memory: Waiting, run: EndedRun, missed: readonly Meant[], world: DetectorWorld): boolean {
-  const { key, node, start, end } = run;
-  const hasLater = ({ vmid = 0, storage }: Meant) =>
-    Object.entries(memory.good).some(([written, times]) => (times[vmid] ?? 0) > end && standsIn(written, storage));
-  const waits = (missed.length > 0 ? missed : [{ storage: run.storage }])
-    .filter((one) => !hasLater(one))
-    .map((one: Meant): Wait => ({ ...one, node, start, since: end, existed: (one.vmid ?? 0) in world.guests }));
-  if (waits.length === 0) return false;
-  const nameOf = (wait: Wait) => `${wait.vmid ?? wait.node} ${wait.storage ?? ''}`;
-  const all = [...(memory.waiting[key] ?? []), ...waits].sort((a, b) => a.since - b.since);
-  memory.waiting[key] = [...new Map(all.map((wait) => [nameOf(wait), wait])).values()];
+/** Makes the alert of a failed run wait for these backups. It returns false if each of them was made later already. */
+export function waitFor(
+  memory: Waiting,
+  run: EndedRun,
+  missed: readonly MissedBackup[],
+  world: DetectorWorld,
+): boolean {
+  const { key: incident, node, start, end } = run;
+  const wasMadeLater = ({ vmid = 0, storage }: MissedBackup) =>
+    Object.entries(memory.good).some(
+      ([written, times]) => (times[vmid] ?? 0) > end && countsForStorage(written, storage),
+    );
+  const wanted: readonly MissedBackup[] = missed.length > 0 ? missed : [{ storage: run.storage }];
+  const newWaits = wanted
+    .filter((backup) => !wasMadeLater(backup))
+    .map((backup): Wait => ({ ...backup, node, start, since: end, existed: (backup.vmid ?? 0) in world.guests }));
+  if (newWaits.length === 0) return false;
+
+  const oldestFirst = [...(memory.waiting[incident] ?? []), ...newWaits].sort((a, b) => a.since - b.since);
+  const newestByBackup = new Map(oldestFirst.map((wait) => [`${wait.vmid ?? wait.node} ${wait.storage ?? ''}`, wait]));
+  memory.waiting[incident] = [...newestByBackup.values()];
   return true;
 }
 
-/** Seconds after which a run by hand that nobody repeated is no longer waited for. */
-const WEEK = 7 * 86_400;
+/** After this time, a run by hand that nobody repeated is no longer waited for. */
+const WAIT_FOR_MANUAL_RUN = WEEK;
 
 /** Gives up on guests that were destroyed, and on old runs by hand whose guests were backed up elsewhere since. */
 export function giveUpOnGone(memory: Waiting, at: number, { guests }: DetectorWorld): void {
-  const good = Object.values(memory.good);
-  for (const [key, waits] of Object.entries(memory.waiting)) {
-    const isGone = (wait: Wait) => {
+  const timesPerStorage = Object.values(memory.good);
+  for (const [incident, waits] of Object.entries(memory.waiting)) {
+    const isPointless = (wait: Wait) => {
       const { vmid, since, existed } = wait;
       if (vmid !== undefined && existed && !(vmid in guests)) return true;
-      if (isOfJob(key, wait) || since === 0 || at - since < WEEK) return false;
-      return vmid === undefined || !(vmid in guests) || good.some((times) => (times[vmid] ?? 0) > since);
+      if (isIncidentOfJob(incident, wait) || since === 0 || at - since < WAIT_FOR_MANUAL_RUN) return false;
+      return vmid === undefined || !(vmid in guests) || timesPerStorage.some((times) => (times[vmid] ?? 0) > since);
     };
-    if (!waits.some(isGone)) continue;
-    giveUp(memory, key, waits.filter(isGone));
-    memory.waiting[key] = waits.filter((wait) => !isGone(wait));
+    if (!waits.some(isPointless)) continue;
+    noteGivenUp(memory, incident, waits.filter(isPointless));
+    memory.waiting[incident] = waits.filter((wait) => !isPointless(wait));
   }
 }
 
-/** Gives up on the jobs that are no longer among those of the cluster. */
-export function giveUpOnJobs(memory: Waiting, before: readonly BackupJob[]): void {
-  const has = (jobs: readonly BackupJob[], key: string) => jobs.some(({ id }) => key === `backup/${id}`);
-  for (const [key, waits] of Object.entries(memory.waiting)) {
-    if (!has(before, key) || has(memory.jobs, key)) continue;
-    giveUp(memory, key, waits);
-    memory.waiting[key] = [];
+/** Gives up on the jobs that the cluster no longer has. */
+export function giveUpOnJobs(memory: Waiting, previousJobs: readonly BackupJob[]): void {
+  for (const [incident, waits] of Object.entries(memory.waiting)) {
+    const isItsJob = ({ id }: BackupJob) => incident === `backup/${id}`;
+    if (!previousJobs.some(isItsJob) || memory.jobs.some(isItsJob)) continue;
+    noteGivenUp(memory, incident, waits);
+    memory.waiting[incident] = [];
   }
 }
 
-/** Forgets the incidents that wait for nothing any more. Each comes with the guests that were given up on. */
+/** Removes and returns the incidents that wait for nothing any more, each with the guests that were given up on. */
 export function takeEnded({ waiting, lost }: Waiting): Map<string, readonly number[]> {
-  const keys = Object.keys(waiting).filter((key) => waiting[key]!.length === 0);
-  const ended = new Map(keys.map((key) => [key, lost[key] ?? []]));
-  for (const key of keys) {
-    delete waiting[key];
-    delete lost[key];
+  const ended = new Map<string, readonly number[]>();
+  for (const [incident, waits] of Object.entries(waiting)) {
+    if (waits.length > 0) continue;
+    ended.set(incident, lost[incident] ?? []);
+    delete waiting[incident];
+    delete lost[incident];
   }
   return ended;
 }
 
-/** Keeps the times of guests that are still there. */
+/** Forgets when guests were backed up that no longer exist. */
 export function forgetGone({ good }: Waiting, { guests }: DetectorWorld): void {
-  for (const times of Object.values(good))
-    for (const vmid of Object.keys(times).map(Number)) if (!(vmid in guests)) delete times[vmid];
+  for (const times of Object.values(good)) {
+    for (const vmid of Object.keys(times).map(Number)) {
+      if (!(vmid in guests)) delete times[vmid];
+    }
+  }
 }

@@ -1,3 +1,4 @@
+import { MINUTE } from '../../../core/time-units.ts';
 import { someOf } from '../guest-names.ts';
 import { byOurClock } from '../nodes/evidence.ts';
 import { type Kept, type Left, sayCleanup, sayCleanupOver } from './cleanup-news.ts';
@@ -5,12 +6,14 @@ import { failsBack, sidOf } from './failback.ts';
 import type { Aftermath, EndangeredJob, HaMemory, Saying } from './memory.ts';
 
 /**
- * The jobs that delete what a failed node alone still has, from the failover until they replicate as before. Whoever
- * disables one or stops a failback, in chat or in Proxmox, it is seen here.
+ * Follows the replication jobs that would delete what only a failed node still has, from the failover until they
+ * replicate as before. That somebody disables one or stops a failback is seen here, whether done in chat or in Proxmox.
  */
 
-/** Seconds after the return of the node in which a job that is enabled has run, or has an alert of its own. */
-const RUNS_WITHIN = 600;
+/** This long after the node's return, an enabled job has either run or has an alert of its own. */
+const RUNS_WITHIN = 10 * MINUTE;
+const MISSES_TO_COUNT_AS_REMOVED = 2;
+const MAX_NAMED = 20;
 
 /** Follows these jobs of the node from now on. */
 export function noteEndangered({ memory, at }: Saying, node: string, rescue: readonly { readonly job: string }[]) {
@@ -18,127 +21,143 @@ export function noteEndangered({ memory, at }: Saying, node: string, rescue: rea
     memory.aftermath ??= {};
     memory.aftermath[node] ??= { jobs: {} };
     const aftermath = memory.aftermath[node];
-    const known = aftermath.jobs[job];
-    if (known && known.backAt === undefined) continue;
-    if (known) aftermath.unproven = `${node} has failed again`;
+    const followed = aftermath.jobs[job];
+    if (followed && followed.backAt === undefined) continue;
+    if (followed) aftermath.unproven = `${node} has failed again`;
     const vmid = Number.parseInt(job, 10);
-    const failback = memory.services[sidOf(memory, vmid)]?.failback;
-    aftermath.jobs[job] = { vmid, since: at, ...(failback ? { failback } : {}) };
+    aftermath.jobs[job] = { vmid, since: at };
+    if (memory.services[sidOf(memory, vmid)]?.failback) aftermath.jobs[job].failback = true;
   }
 }
 
-/** A list of all jobs was read. One that is empty once may come from a service that restarts. */
-export function countMissedJobs({ aftermath = {}, jobs }: HaMemory): void {
-  for (const [id, job] of Object.values(aftermath).flatMap((one) => Object.entries(one.jobs))) {
-    if (jobs[id]) delete job.missed;
+/** This runs after each list of all jobs. A list that is empty once may come from a service that restarts. */
+export function countMissedJobs({ aftermath = {}, jobs: configured }: HaMemory): void {
+  for (const [id, job] of Object.values(aftermath).flatMap(({ jobs }) => Object.entries(jobs))) {
+    if (configured[id]) delete job.missed;
     else job.missed = (job.missed ?? 0) + 1;
   }
 }
 
-export function followAftermath(saying: Saying): void {
-  const { memory, at } = saying;
-  for (const [node, aftermath] of Object.entries(memory.aftermath ?? {})) {
-    const hasAlert = (memory.nodes[node]?.open ?? memory.nodes[node]?.unsolved) !== undefined;
-    for (const [id, job] of Object.entries(aftermath.jobs)) {
-      job.disabled = memory.jobs[id] ? memory.jobs[id].disabled === true : job.disabled;
-      if (failsBack(memory, job.vmid, node)) job.failback = true;
-      if (!hasAlert) job.backAt ??= at;
-      if (job.backAt !== undefined && job.disabled) job.wasLeftDisabled = true;
-      if (job.backAt !== undefined) dropIfDone(saying, node, aftermath, id, job);
-    }
-    const { away = [], back = [] } = Object.groupBy(leftOf(saying, node, aftermath), ({ isBack }) =>
-      isBack ? 'back' : 'away',
-    );
-    sayKept(saying, node, aftermath, away);
-    const open = back.filter((one) => one.state !== 'running' || one.isStaying);
-    if (open.length > 0) sayCleanup(saying, node, aftermath, open, keptOf(back));
-    else sayCleanupOver(saying, node, aftermath);
-    if (Object.keys(aftermath.jobs).length === 0) delete memory.aftermath![node];
+export function followAftermath(context: Saying): void {
+  const { aftermath: byNode = {} } = context.memory;
+  for (const [node, aftermath] of Object.entries(byNode)) {
+    for (const [id, job] of Object.entries(aftermath.jobs)) updateJob(context, node, aftermath, id, job);
+    const statuses = jobStatuses(context, node, aftermath);
+    const whileNodeIsAway = statuses.filter(({ isBack }) => !isBack);
+    const afterReturn = statuses.filter(({ isBack }) => isBack);
+    reportProtection(context, node, aftermath, whileNodeIsAway);
+    const leftToDo = afterReturn.filter(({ state, isStaying }) => state !== 'running' || isStaying);
+    if (leftToDo.length > 0) sayCleanup(context, node, aftermath, leftToDo, summarizeProtection(afterReturn));
+    else sayCleanupOver(context, node, aftermath);
+    if (Object.keys(aftermath.jobs).length === 0) delete byNode[node];
   }
 }
 
-function dropIfDone({ memory, at }: Saying, node: string, aftermath: Aftermath, id: string, job: EndangeredJob): void {
-  if ((job.missed ?? 0) >= 2) {
+function updateJob({ memory, at }: Saying, node: string, aftermath: Aftermath, id: string, job: EndangeredJob): void {
+  const configured = memory.jobs[id];
+  if (configured) job.disabled = configured.disabled === true;
+  if (failsBack(memory, job.vmid, node)) job.failback = true;
+  const hasNodeAlert = (memory.nodes[node]?.open ?? memory.nodes[node]?.unsolved) !== undefined;
+  if (!hasNodeAlert) job.backAt ??= at;
+  if (job.backAt === undefined) return;
+
+  if (job.disabled) job.wasLeftDisabled = true;
+  if ((job.missed ?? 0) >= MISSES_TO_COUNT_AS_REMOVED) {
     if (job.wasLeftDisabled) aftermath.unproven = `replication ${id} was removed`;
     delete aftermath.jobs[id];
     return;
   }
-  if (job.disabled || isStaying(memory, node, job)) return;
-  const isOverdue = !job.wasLeftDisabled && at - job.backAt! > RUNS_WITHIN;
-  if (hasRun(memory, id, job) || isOverdue) delete aftermath.jobs[id];
+  if (job.disabled || wasFailbackStopped(memory, node, job)) return;
+  const isOverdue = !job.wasLeftDisabled && at - job.backAt > RUNS_WITHIN;
+  if (hasRunSinceFailover(memory, id, job) || isOverdue) delete aftermath.jobs[id];
 }
 
-function hasRun(memory: HaMemory, id: string, { since }: EndangeredJob): boolean {
+function hasRunSinceFailover(memory: HaMemory, id: string, { since }: EndangeredJob): boolean {
   const replica = memory.replicas[id];
   return replica !== undefined && byOurClock(memory, replica.source, replica.lastSync) > since;
 }
 
-/** HA would have taken it home, and somebody has switched that off. */
-const isStaying = (memory: HaMemory, node: string, { failback, vmid }: EndangeredJob): boolean =>
+/** HA would have taken the guest home, and somebody has switched that off. */
+const wasFailbackStopped = (memory: HaMemory, node: string, { failback, vmid }: EndangeredJob): boolean =>
   failback === true && node in memory.nodes && failsBack(memory, vmid, node) === false;
 
-function leftOf({ memory, world }: Saying, node: string, { jobs }: Aftermath): readonly Left[] {
-  return Object.keys(jobs)
-    .sort()
-    .map((id) => {
-      const job = jobs[id]!;
-      const { vmid, name, type, node: runsOn } = world.guests[job.vmid] ?? { vmid: job.vmid };
-      const isBack = job.backAt !== undefined;
-      const isHome = isBack && runsOn === node;
-      const hasRunSince = hasRun(memory, id, job);
-      const enabled = job.wasLeftDisabled && !hasRunSince ? 'waiting' : 'running';
-      return {
-        job: id,
-        guest: { vmid, ...(name ? { name } : {}), ...(type ? { type } : {}) },
-        since: job.since,
-        isBack,
-        state: job.disabled ? 'disabled' : enabled,
-        isOverwritten: isHome || hasRunSince,
-        isStaying: isStaying(memory, node, job),
-        isHomeward: !isHome && failsBack(memory, vmid, node) === true,
-      };
-    });
+function jobStatuses({ memory, world }: Saying, node: string, { jobs }: Aftermath): readonly Left[] {
+  const sortedById = Object.entries(jobs).sort(([a], [b]) => (a < b ? -1 : 1));
+  return sortedById.map(([id, job]) => {
+    const { vmid } = job;
+    const guest = world.guests[vmid];
+    const isBack = job.backAt !== undefined;
+    const isHome = isBack && guest?.node === node;
+    const hasRun = hasRunSinceFailover(memory, id, job);
+    return {
+      job: id,
+      guest: { vmid, name: guest?.name, type: guest?.type },
+      since: job.since,
+      isBack,
+      state: jobState(job, hasRun),
+      isOverwritten: isHome || hasRun,
+      isStaying: wasFailbackStopped(memory, node, job),
+      isHomeward: !isHome && failsBack(memory, vmid, node) === true,
+    };
+  });
 }
 
-function keptOf(all: readonly Left[]): Kept {
-  const disabled = all.filter(({ state }) => state === 'disabled');
-  const guests = (some: readonly Left[]) => [...new Set(some.map(({ guest }) => guest.vmid))];
+function jobState({ disabled, wasLeftDisabled }: EndangeredJob, hasRun: boolean): Left['state'] {
+  if (disabled) return 'disabled';
+  return wasLeftDisabled && !hasRun ? 'waiting' : 'running';
+}
+
+function summarizeProtection(statuses: readonly Left[]): Kept {
+  const disabled = statuses.filter(({ state }) => state === 'disabled');
+  const distinctVmids = (jobs: readonly Left[]) => [...new Set(jobs.map(({ guest }) => guest.vmid))];
   return {
     disabled: disabled.map(({ job }) => job),
     overwritten: disabled.filter(({ isOverwritten }) => isOverwritten).map(({ job }) => job),
-    staying: guests(all.filter(({ isStaying }) => isStaying)),
-    homeward: guests(all.filter(({ isHomeward }) => isHomeward)),
+    staying: distinctVmids(statuses.filter(({ isStaying }) => isStaying)),
+    homeward: distinctVmids(statuses.filter(({ isHomeward }) => isHomeward)),
   };
 }
 
-/** One line of the node's thread, which is edited: nothing is said while all is as the failover has told. */
-function sayKept({ memory, at, say }: Saying, node: string, aftermath: Aftermath, away: readonly Left[]): void {
-  if (away.length === 0) {
+/**
+ * Reports what was done to keep the lost changes, in one line of the node's thread that is edited. Nothing is reported
+ * while all is as the news of the failover said.
+ */
+function reportProtection(context: Saying, node: string, aftermath: Aftermath, statuses: readonly Left[]): void {
+  const { memory, at } = context;
+  if (statuses.length === 0) {
     delete aftermath.saidKept;
     return;
   }
-  const kept = keptOf(away);
-  const enabled = away.filter(({ state }) => state !== 'disabled').map(({ job }) => job);
-  const parts = (
-    [
-      ['replication disabled', kept.disabled],
-      ['replication enabled', enabled],
-      ['ran before it was disabled', kept.overwritten],
-      ['HA failback off', kept.staying],
-      ['HA failback on', kept.homeward],
-    ] as const
-  ).flatMap(([words, all]) => (all.length > 0 ? [`${words}: ${someOf(all.map(String), NAMED)}`] : []));
+  const protection = summarizeProtection(statuses);
+  const enabled = statuses.filter(({ state }) => state !== 'disabled').map(({ job }) => job);
+  const lists = {
+    'replication disabled': protection.disabled,
+    'replication enabled': enabled,
+    'ran before it was disabled': protection.overwritten,
+    'HA failback off': protection.staying,
+    'HA failback on': protection.homeward,
+  };
+  const parts = Object.entries(lists)
+    .filter(([, items]) => items.length > 0)
+    .map(([label, items]) => `${label}: ${someOf(items.map(String), MAX_NAMED)}`);
   const text = `For the lost changes on ${node}, ${parts.join('; ')}`;
-  // The news of a failover know only the failback that a guest has as a setting of its own.
-  const isAsTold = away.every(({ job, guest, state, isHomeward }) => {
-    const isOwnSetting = memory.services[sidOf(memory, guest.vmid)]?.failback === true;
-    return state !== 'disabled' && (!aftermath.jobs[job]!.failback || (isHomeward && isOwnSetting));
-  });
-  if (text === aftermath.saidKept || (aftermath.saidKept === undefined && isAsTold)) return;
-  aftermath.saidKept = text;
-  const incident = `node/${node}`;
-  const about = { incident, phase: 'goes-on', from: node, at } as const;
-  say({ kind: 'replication-followup-of-failover', severity: 'info', ...about, text, facts: { kept } });
-}
 
-const NAMED = 20;
+  const isAsFailoverSaid = statuses.every(({ job, guest, state, isHomeward }) => {
+    if (state === 'disabled') return false;
+    // The news of a failover know only the failback that a guest has as a setting of its own.
+    const isOwnSetting = memory.services[sidOf(memory, guest.vmid)]?.failback === true;
+    return !aftermath.jobs[job]?.failback || (isHomeward && isOwnSetting);
+  });
+  if (text === aftermath.saidKept || (aftermath.saidKept === undefined && isAsFailoverSaid)) return;
+  aftermath.saidKept = text;
+  context.say({
+    kind: 'replication-followup-of-failover',
+    severity: 'info',
+    incident: `node/${node}`,
+    phase: 'goes-on',
+    from: node,
+    at,
+    text,
+    facts: { kept: protection },
+  });
+}

@@ -12,35 +12,35 @@ import {
 import { entries, name, ofType, once, onceInSteps, pathOf, rows, rowsInSteps } from '../read.ts';
 import { taskRows } from '../task-rows.ts';
 
-/** The answers that say what HA and the cluster believe, each with the quorum of the node that was asked. */
+/** Reads the answers about the state of HA and the cluster. Each also says whether the node that was asked has quorum. */
 
-/** Asked most often of all. */
+/** This endpoint is asked most often of all. */
 export const HA = '/cluster/ha/status/current';
 
 export interface LrmRow {
   readonly node: string;
   readonly mode?: string;
-  /** The display says only that its stamp is old or ahead: `maintenance` and `disarm` it would still say (PVE 9.2). */
+  /** Its status says only that its timestamp is old or ahead. It would still name `maintenance` and `disarm` (PVE 9.2). */
   readonly masked?: boolean;
-  /** Epoch seconds by the node's clock. */
+  /** It is in epoch seconds, by the node's clock. */
   readonly timestamp?: number;
 }
 
 export interface ServiceRow {
   readonly failback?: boolean;
-  /** Of Proxmox VE 8. */
+  /** Only Proxmox VE 8 has groups. */
   readonly group?: string;
   readonly sid: string;
   readonly node: string;
-  /** Absent while queued. */
+  /** This is its state at the CRM, which is absent while it is queued. */
   readonly crm?: string;
-  /** The display: `starting` until the LRM has confirmed it. */
+  /** This is the state on display, which is `starting` until the LRM has confirmed it. */
   readonly state: string;
-  /** What people asked for. */
+  /** This is the state that people asked for. */
   readonly request?: string;
 }
 
-/** What {@link HA} answers. */
+/** This is the answer of `/cluster/ha/status/current`. */
 export interface HaCurrent {
   readonly quorate?: boolean;
   readonly master?: {
@@ -55,33 +55,34 @@ export interface HaCurrent {
   readonly services: readonly ServiceRow[];
 }
 
-/** `/cluster/ha/status/manager_status`. */
+/** This is the answer of `/cluster/ha/status/manager_status`. */
 export interface HaManager {
   readonly quorate?: boolean;
   readonly timestamp?: number;
-  readonly nodes: readonly (readonly [string, string])[];
-  /** Nodes somebody asked into maintenance; undefined when the answer does not say. */
+  readonly nodes: readonly (readonly [node: string, state: string])[];
+  /** Somebody asked these nodes into maintenance. */
   readonly requested: readonly string[];
   readonly disarm?: { readonly mode?: string | undefined; readonly state?: string | undefined };
-  readonly failed: readonly (readonly [string, readonly string[]])[];
-  /** Services that left a node for its maintenance, and that node. */
-  readonly evacuated: readonly (readonly [string, string])[];
-  /** Services on their way, and where to. */
-  readonly targets: readonly (readonly [string, string])[];
+  /** These services failed to start on those nodes. */
+  readonly failed: readonly (readonly [sid: string, nodes: readonly string[]])[];
+  /** These services left that node for its maintenance. */
+  readonly evacuated: readonly (readonly [sid: string, node: string])[];
+  /** These services are on their way to that node. */
+  readonly targets: readonly (readonly [sid: string, node: string])[];
   readonly lrms: readonly LrmRow[];
 }
 
-/** `/cluster/status`. */
+/** This is the answer of `/cluster/status`. */
 export interface ClusterStatus {
   readonly quorate?: boolean;
   readonly nodes: readonly { readonly name: string; readonly online: boolean }[];
 }
 
-export const readCurrent = onceInSteps(currentIn);
-export const readManager = once(managerIn);
-export const readClusterStatus = once(statusIn);
+export const readCurrent = onceInSteps(parseCurrent);
+export const readManager = once(parseManagerStatus);
+export const readClusterStatus = once(parseClusterStatus);
 
-function* currentIn(data: unknown): Stepwise<HaCurrent> {
+function* parseCurrent(data: unknown): Stepwise<HaCurrent> {
   const allRows = yield* rowsInSteps(HaStatusRow, data);
   const {
     quorum = [],
@@ -109,7 +110,7 @@ function readMaster(row: HaStatusRow | undefined): HaCurrent['master'] {
 
 function readLrm({ node, status = '', timestamp }: HaStatusRow): LrmRow | undefined {
   if (node === undefined) return undefined;
-  return { node, mode: modeIn(status), timestamp, masked: /\((old timestamp|detected time)/.test(status) };
+  return { node, mode: parseLrmMode(status), timestamp, masked: /\((old timestamp|detected time)/.test(status) };
 }
 
 function readService({
@@ -125,34 +126,36 @@ function readService({
   return { sid, node, state, failback, group, crm: crm_state, request: request_state };
 }
 
-/** `ovh2 (restart mode, watchdog standby, …)` → `restart`; a dead one's text hides its mode (PVE 9.2). */
-function modeIn(status: string): string | undefined {
+/** Reads `restart` from `ovh2 (restart mode, watchdog standby, …)`. The status of a dead LRM hides its mode (PVE 9.2). */
+function parseLrmMode(status: string): string | undefined {
   const words = stateInHaStatus(status)?.trim();
   if (!words || /^(old timestamp|unable to read|detected time)/.test(words)) return undefined;
   return words.endsWith(' mode') ? words.slice(0, -' mode'.length) : 'active';
 }
 
-function managerIn(data: unknown): HaManager | undefined {
-  const read = HaManagerStatus.safeParse(data);
-  if (!read.success) return undefined;
-  const { manager_status: manager, quorum, lrm_status } = read.data;
+function parseManagerStatus(data: unknown): HaManager | undefined {
+  const { manager_status: manager, quorum, lrm_status } = HaManagerStatus.safeParse(data).data ?? {};
   if (!manager) return undefined;
-  const services = entries(HaServiceStatusEntry, manager.service_status).filter(
-    ([, one]) => one.failed_nodes ?? one.maintenance_node ?? one.target,
-  );
+  const failed: [string, string[]][] = [];
+  const evacuated: [string, string][] = [];
+  const targets: [string, string][] = [];
+  for (const [sid, service] of entries(HaServiceStatusEntry, manager.service_status)) {
+    const { node, target, failed_nodes, maintenance_node } = service;
+    if (failed_nodes) failed.push([sid, failed_nodes]);
+    if (node && maintenance_node && node !== maintenance_node) evacuated.push([sid, maintenance_node]);
+    if (target) targets.push([sid, target]);
+  }
   return {
-    ...(quorum?.quorate === undefined ? {} : { quorate: quorum.quorate }),
-    ...(manager.timestamp === undefined ? {} : { timestamp: manager.timestamp }),
+    quorate: quorum?.quorate,
+    timestamp: manager.timestamp,
     nodes: entries(name, manager.node_status),
     requested: entries(HaNodeRequestEntry, manager.node_request)
-      .filter(([, asked]) => asked.maintenance === true)
+      .filter(([, request]) => request.maintenance === true)
       .map(([node]) => node),
-    ...(manager.disarm ? { disarm: manager.disarm } : {}),
-    failed: services.flatMap(([sid, { failed_nodes }]) => (failed_nodes ? [[sid, failed_nodes] as const] : [])),
-    evacuated: services.flatMap(([sid, { node, maintenance_node: left }]) =>
-      node && left && node !== left ? [[sid, left] as const] : [],
-    ),
-    targets: services.flatMap(([sid, { target }]) => (target ? [[sid, target] as const] : [])),
+    disarm: manager.disarm,
+    failed,
+    evacuated,
+    targets,
     lrms: entries(HaLrmStatusEntry, lrm_status).map(([node, { mode, timestamp }]) => ({ node, mode, timestamp })),
   };
 }
@@ -164,15 +167,15 @@ export const memberRows = once((data) =>
   ),
 );
 
-function statusIn(data: unknown): ClusterStatus {
+function parseClusterStatus(data: unknown): ClusterStatus {
   const nodes = memberRows(data).flatMap(({ name, online }) => (online === undefined ? [] : [{ name, online }]));
   // A host that stands alone has no cluster row, and has quorum (PVE 9.2).
   const isAlone = nodes.length === 1 && (data as unknown[]).length === 1;
   const quorate = isAlone || rows(ClusterStatusRow, ofType(data, 'cluster'))[0]?.quorate;
-  return { ...(quorate === undefined ? {} : { quorate }), nodes };
+  return { quorate, nodes };
 }
 
-/** What the answer says of the quorum of the node that was asked; undefined: nothing. */
+/** Says whether the node that was asked has quorum. It is undefined where the answer does not say. */
 export function quorumSaid({ endpoint, status, data }: Observation): boolean | undefined {
   if (status !== 200) return undefined;
   switch (pathOf(endpoint)) {
@@ -187,7 +190,7 @@ export function quorumSaid({ endpoint, status, data }: Observation): boolean | u
   }
 }
 
-/** A task that says where and when it began. Times are epoch seconds. */
+/** This is a task that says where and when it began. Times are epoch seconds. */
 export interface Task {
   node: string;
   type: string;
@@ -198,7 +201,7 @@ export interface Task {
   status?: string;
 }
 
-/** `/cluster/tasks`. */
+/** Reads the answer of `/cluster/tasks`. */
 export const readTasks = once((data): readonly Task[] => {
   const tasks: Task[] = [];
   for (const { node, type, id, user, starttime, endtime, status } of taskRows(data)) {

@@ -4,116 +4,135 @@ import type { GuestName } from '../../../core/news.ts';
 import { guestNames, someOf } from '../guest-names.ts';
 import type { Aftermath, Saying } from './memory.ts';
 
-/** The alert of what a failover has left to do once the node is back. It is open for as long as that is so. */
+/** Writes the alert about what a failover has left to do once the node is back. It stays open until that is done. */
 
-/** `facts.kept` of news: jobs that are disabled, of those the ones that ran all the same, and where HA takes guests. */
+/** This is `facts.kept` of news, which says how the lost changes on a node are protected. */
 export const keptFact = z.object({
+  /** These replication jobs are disabled. */
   disabled: z.array(z.string()),
+  /** These of the disabled jobs no longer protect anything: they have run, or their guest is home. */
   overwritten: z.array(z.string()),
+  /** The failback of these guests was switched off. */
   staying: z.array(z.number()),
+  /** HA will move these guests home. */
   homeward: z.array(z.number()),
 });
 export type Kept = z.output<typeof keptFact>;
 
-/** One job whose run deletes, or has deleted, what only the failed node had. */
+/** This is the status of a job whose run deletes, or has deleted, what only the failed node had. */
 export interface Left {
   readonly job: string;
   readonly guest: GuestName;
   readonly since: number;
-  /** The alert of the node itself is over. */
+  /** The alert of the node itself has ended. */
   readonly isBack: boolean;
-  /** waiting: it is enabled again, and has not run yet. */
+  /** `waiting` means that it is enabled again, and has not run yet. */
   readonly state: 'disabled' | 'waiting' | 'running';
+  /** The lost changes are gone: the job has run, or its guest is home. */
   readonly isOverwritten: boolean;
+  /** Somebody has switched off the failback of its guest. */
   readonly isStaying: boolean;
+  /** HA will move its guest home. */
   readonly isHomeward: boolean;
 }
 
-const NAMED = 8;
+const MAX_NAMED_JOBS = 8;
 
-const guestsOf = (some: readonly Left[]) => [...new Map(some.map(({ guest }) => [guest.vmid, guest])).values()];
-const namesOf = (some: readonly Left[]): string => guestNames(guestsOf(some));
-const jobsOf = (some: readonly Left[]): string =>
-  someOf(
-    some.map(({ job }) => job),
-    NAMED,
-  );
-const lineOf = (some: readonly Left[], line: (some: readonly Left[]) => string) =>
-  some.length > 0 ? [line(some)] : [];
+const distinctGuests = (jobs: readonly Left[]) => [...new Map(jobs.map(({ guest }) => [guest.vmid, guest])).values()];
+const listGuests = (jobs: readonly Left[]): string => guestNames(distinctGuests(jobs));
 
-export function sayCleanup(saying: Saying, node: string, aftermath: Aftermath, open: readonly Left[], kept: Kept) {
-  const { memory, at, say } = saying;
+export function sayCleanup(context: Saying, node: string, aftermath: Aftermath, jobs: readonly Left[], kept: Kept) {
+  const { memory, at } = context;
   const isMember = node in memory.nodes;
-  const disabled = open.filter(({ state }) => state === 'disabled');
-  const waiting = open.filter(({ state }) => state === 'waiting');
-  const staying = open.filter(({ isStaying }) => isStaying);
-  const holding = disabled.filter(({ isOverwritten }) => isMember && !isOverwritten);
-  const copied = new Set(Object.values(memory.jobs).flatMap((job) => (job.disabled ? [] : [job.guest])));
-  const uncopied = disabled.filter(({ guest }) => !copied.has(guest.vmid));
-  const { next, offers } = isMember ? stepOf(node, holding, disabled, staying) : stepWithout(node);
-  const text = [
-    `Left to do after the outage of ${node}: ${stateOf(disabled, waiting, staying)}`,
-    ...lineOf(uncopied, (some) => `NOT replicated: ${namesOf(some)}. No copy gets new changes.`),
-    ...lineOf(holding, (some) => `${node} still has the lost changes of ${namesOf(some)}, until replication runs.`),
-    ...lineOf(waiting, (some) => `Enabled again, and not run yet: replication ${jobsOf(some)}.`),
-    ...lineOf(staying, (some) => `HA does not move ${namesOf(some)} home to ${node}: failback is OFF.`),
-    ...(next ? [`Next: ${next}`] : []),
-  ].join('\n');
+  const disabled = jobs.filter(({ state }) => state === 'disabled');
+  const waiting = jobs.filter(({ state }) => state === 'waiting');
+  const staying = jobs.filter(({ isStaying }) => isStaying);
+  const protecting = disabled.filter(({ isOverwritten }) => isMember && !isOverwritten);
+  const enabledJobs = Object.values(memory.jobs).filter((job) => !job.disabled);
+  const replicatedVmids = new Set(enabledJobs.map((job) => job.guest));
+  const unreplicated = disabled.filter(({ guest }) => !replicatedVmids.has(guest.vmid));
+  const { next, offers } = isMember ? nextAction(node, protecting, disabled, staying) : actionAfterRemoval(node);
+
+  const lines = [`Left to do after the outage of ${node}: ${mainProblem(disabled, waiting, staying)}`];
+  if (unreplicated.length > 0) lines.push(`NOT replicated: ${listGuests(unreplicated)}. No copy gets new changes.`);
+  if (protecting.length > 0) {
+    lines.push(`${node} still has the lost changes of ${listGuests(protecting)}, until replication runs.`);
+  }
+  if (waiting.length > 0) {
+    const ids = waiting.map(({ job }) => job);
+    lines.push(`Enabled again, and not run yet: replication ${someOf(ids, MAX_NAMED_JOBS)}.`);
+  }
+  if (staying.length > 0) lines.push(`HA does not move ${listGuests(staying)} home to ${node}: failback is OFF.`);
+  if (next) lines.push(`Next: ${next}`);
+  const text = lines.join('\n');
+
   if (text === aftermath.saidCleanup) return;
   const phase = aftermath.saidCleanup === undefined ? 'opens' : 'goes-on';
   aftermath.saidCleanup = text;
-  say({
+  context.say({
     kind: 'failover-cleanup',
     severity: 'warning',
     incident: `failover/${node}`,
     phase,
     from: node,
-    guests: guestsOf(open),
+    guests: distinctGuests(jobs),
     at,
-    startedAt: Math.min(...open.map(({ since }) => since)),
+    startedAt: Math.min(...jobs.map(({ since }) => since)),
     text,
     offers,
     facts: { kept },
   });
 }
 
-function stateOf(disabled: readonly Left[], waiting: readonly Left[], staying: readonly Left[]): string {
-  if (disabled.length > 0) return `replication of ${namesOf(disabled)} is DISABLED`;
-  if (staying.length > 0) return `HA failback of ${namesOf(staying)} is OFF`;
-  return `replication of ${namesOf(waiting)} has not run yet`;
+function mainProblem(disabled: readonly Left[], waiting: readonly Left[], staying: readonly Left[]): string {
+  if (disabled.length > 0) return `replication of ${listGuests(disabled)} is DISABLED`;
+  if (staying.length > 0) return `HA failback of ${listGuests(staying)} is OFF`;
+  return `replication of ${listGuests(waiting)} has not run yet`;
 }
 
-interface Step {
+interface NextAction {
   readonly next?: string;
   readonly offers: readonly Offer[];
 }
 
 /** First what only the node has is copied out, then replication runs again, and last the guest may go home. */
-function stepOf(node: string, holding: readonly Left[], disabled: readonly Left[], staying: readonly Left[]): Step {
-  const leaving = guestsOf(holding.filter(({ isHomeward }) => isHomeward));
-  if (leaving.length > 0)
+function nextAction(
+  node: string,
+  protecting: readonly Left[],
+  disabled: readonly Left[],
+  staying: readonly Left[],
+): NextAction {
+  const goingHome = distinctGuests(protecting.filter(({ isHomeward }) => isHomeward));
+  if (goingHome.length > 0) {
     return {
-      next: `stop the HA failback of ${guestNames(leaving)} NOW, or that move deletes them.`,
-      offers: leaving.map(({ vmid }) => failbackOffer(vmid, false)),
+      next: `stop the HA failback of ${guestNames(goingHome)} NOW, or that move deletes them.`,
+      offers: goingHome.map(({ vmid }) => failbackOffer(vmid, false)),
     };
-  const [first] = [...holding, ...disabled];
-  if (first) {
-    const enable = `{root}replication enable job:${first.job}`;
-    const offers = disabled.flatMap((one) => [
-      ...(holding.includes(one) && one.guest.type !== 'qemu' ? [restoreOffer(one.guest.vmid, node)] : []),
-      enableOffer(one.job),
-    ]);
-    return { next: holding.length > 0 ? `copy what you need from ${node}, then ${enable}` : enable, offers };
   }
-  const guests = guestsOf(staying);
-  if (!guests[0]) return { offers: [] };
+
+  const [firstToEnable] = [...protecting, ...disabled];
+  if (firstToEnable) {
+    const offers: Offer[] = [];
+    for (const status of disabled) {
+      const { guest, job } = status;
+      if (protecting.includes(status) && guest.type !== 'qemu') offers.push(restoreOffer(guest.vmid, node));
+      offers.push(enableOffer(job));
+    }
+    const enable = `{root}replication enable job:${firstToEnable.job}`;
+    if (protecting.length === 0) return { next: enable, offers };
+    return { next: `copy what you need from ${node}, then ${enable}`, offers };
+  }
+
+  const stayingGuests = distinctGuests(staying);
+  const [firstStaying] = stayingGuests;
+  if (!firstStaying) return { offers: [] };
   return {
-    next: `{root}ha set vmid:${guests[0].vmid} failback:yes`,
-    offers: guests.map(({ vmid }) => failbackOffer(vmid, true)),
+    next: `{root}ha set vmid:${firstStaying.vmid} failback:yes`,
+    offers: stayingGuests.map(({ vmid }) => failbackOffer(vmid, true)),
   };
 }
 
-const stepWithout = (node: string): Step => ({
+const actionAfterRemoval = (node: string): NextAction => ({
   next: `remove these jobs and replicate to another node, since ${node} has left the cluster: {root}replication list`,
   offers: [],
 });
@@ -131,27 +150,27 @@ export const restoreOffer = (vmid: number, node: string): Offer => ({
   options: { vmid: String(vmid), from: `${node}:live`, path: '' },
 });
 
-export const failbackOffer = (vmid: number, isAllowed: boolean): Offer => ({
-  label: `${isAllowed ? 'Allow' : 'Stop'} failback of ${vmid}`,
-  ...(isAllowed ? {} : { style: 'danger' }),
-  command: 'ha set',
-  options: { vmid: String(vmid), failback: isAllowed ? 'yes' : 'no' },
-});
+export function failbackOffer(vmid: number, isAllowed: boolean): Offer {
+  const command = 'ha set';
+  const options = (failback: 'yes' | 'no') => ({ vmid: String(vmid), failback });
+  if (isAllowed) return { label: `Allow failback of ${vmid}`, command, options: options('yes') };
+  return { label: `Stop failback of ${vmid}`, style: 'danger', command, options: options('no') };
+}
 
-export function sayCleanupOver({ at, say }: Saying, node: string, aftermath: Aftermath): void {
+export function sayCleanupOver(context: Saying, node: string, aftermath: Aftermath): void {
   const { saidCleanup, unproven } = aftermath;
   delete aftermath.saidCleanup;
   delete aftermath.unproven;
   if (saidCleanup === undefined) return;
-  say({
+  context.say({
     kind: 'failover-cleanup',
     severity: 'info',
     incident: `failover/${node}`,
     phase: 'ends',
-    ...(unproven ? { unseen: true } : {}),
+    unseen: unproven ? true : undefined,
     from: node,
-    at,
-    endedAt: at,
+    at: context.at,
+    endedAt: context.at,
     text: unproven ?? `nothing is left to do after the outage of ${node}`,
   });
 }

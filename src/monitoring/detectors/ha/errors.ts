@@ -1,131 +1,150 @@
 import { duration } from '../../../core/text/format.ts';
+import { MINUTE } from '../../../core/time-units.ts';
 import { guestName } from '../guest-names.ts';
+import type { DetectedNews, NewsFacts } from '../step.ts';
 import type { ServiceRow } from './answers.ts';
 import { wayToDisks, whereDisksAre } from './copies.ts';
 import { AFTER_ERROR, disksToSay, NEEDS_MANUAL, sayFailover } from './failover.ts';
-import { guestOf, type Saying, type ServiceMemory } from './memory.ts';
+import { guestOf, isConfirmedRunning, type Saying, type ServiceMemory } from './memory.ts';
 
-/** Services that HA gave up, or has no node for. */
+/** Reports the services that HA has given up (state `error`), or finds no node for (state `recovery`). */
 
-export function seeError(saying: Saying, sid: string, service: ServiceMemory): void {
+/** Disabling a guest is the first step of its repair. One that stays so for longer than this is meant to be off. */
+const REPAIR_TAKES = 15 * MINUTE;
+/** The state `recovery` lasts one round of HA, and so fewer seconds than these, unless there is nowhere to go. */
+const RECOVERY_TAKES = 20;
+
+export function seeError(context: Saying, sid: string, service: ServiceMemory): void {
   delete service.errorLeftAt;
   if (service.error !== undefined) return;
-  service.error = saying.at;
+  service.error = context.at;
   const { move } = service;
   if (move?.kind !== 'failover' || move.endedAt !== undefined) {
-    sayError(saying, sid, service, 'opens');
+    sayError(context, sid, service, 'opens');
     return;
   }
   move.failed = true;
-  const { open, unsolved } = saying.memory.nodes[move.from] ?? {};
-  const trouble = open ?? unsolved;
-  if (trouble && !trouble.givenUp?.includes(sid)) trouble.givenUp = [...(trouble.givenUp ?? []), sid];
-  sayFailover(saying, sid, move);
+  const { open, unsolved } = context.memory.nodes[move.from] ?? {};
+  const outage = open ?? unsolved;
+  if (outage && !outage.givenUp?.includes(sid)) outage.givenUp = [...(outage.givenUp ?? []), sid];
+  sayFailover(context, sid, move);
 }
 
-export function sayError(saying: Saying, sid: string, service: ServiceMemory, phase: 'opens' | 'goes-on'): void {
-  const { say, world } = saying;
+function errorSince(sid: string, { error }: ServiceMemory): number {
+  if (error === undefined) throw new Error(`HA service ${sid} is not known to be in error`);
+  return error;
+}
+
+export function sayError(context: Saying, sid: string, service: ServiceMemory, phase: 'opens' | 'goes-on'): void {
+  const { world } = context;
   const guest = guestOf(sid, world);
-  const missing = disksToSay(saying, sid);
-  const state =
-    world.guests[guest.vmid]?.status === 'running'
-      ? 'It was last seen running, but HA no longer protects it.'
-      : 'HA does not start it again by itself.';
-  say({
+  const since = errorSince(sid, service);
+  const lines = [`HA ERROR: ${guestName(guest)} on ${service.node}, HA gave up`];
+  const facts: NewsFacts = { needsManual: NEEDS_MANUAL };
+  const missing = disksToSay(context, sid);
+  if (missing) {
+    lines.push(whereDisksAre(guest, missing), ...wayToDisks(guest, missing));
+    facts.missingDisks = missing;
+  } else {
+    const isRunning = world.guests[guest.vmid]?.status === 'running';
+    if (isRunning) lines.push('It was last seen running, but HA no longer protects it.');
+    else lines.push('HA does not start it again by itself.');
+    lines.push(`Next: ${AFTER_ERROR}.`);
+  }
+  context.say({
     kind: 'service-error',
     severity: 'critical',
     incident: `ha/${sid}`,
     phase,
     guest,
     node: service.node,
-    at: service.error!,
-    startedAt: service.error!,
-    text: [
-      `HA ERROR: ${guestName(guest)} on ${service.node}, HA gave up`,
-      ...(missing ? [whereDisksAre(guest, missing), ...wayToDisks(guest, missing)] : [state, `Next: ${AFTER_ERROR}.`]),
-    ].join('\n'),
-    facts: { needsManual: NEEDS_MANUAL, ...(missing ? { missingDisks: missing } : {}) },
+    at: since,
+    startedAt: since,
+    text: lines.join('\n'),
+    facts,
   });
 }
 
-/** Seconds for which a guest may be disabled as the first step of its repair, before that is taken to be meant. */
-const REPAIR = 900;
-
-/** It has left the state error. Only a guest that runs again is well. */
-export function seeAfterError(saying: Saying, row: ServiceRow, service: ServiceMemory): void {
-  const { at, world } = saying;
-  const guest = guestName(guestOf(row.sid, world));
-  const isUp = row.crm === 'started' && row.state === 'started';
+/** The service has left the state `error`. Its alert is resolved only when the guest runs again. */
+export function seeAfterError(context: Saying, row: ServiceRow, service: ServiceMemory): void {
+  const { at, world } = context;
+  const { sid, request = 'started' } = row;
+  const name = guestName(guestOf(sid, world));
   service.errorLeftAt ??= at;
-  if (isUp || service.move?.failed) {
-    endError(
-      saying,
-      row.sid,
-      service,
-      `${guest} is no longer in HA error, after ${duration(at - service.error!)}`,
-      true,
-    );
-  } else if ((row.request ?? 'started') !== 'started' && at - service.errorLeftAt >= REPAIR)
-    endError(
-      saying,
-      row.sid,
-      service,
-      `${guest} is set to ${row.request ?? 'stopped'} in HA, and was not started again`,
-      false,
-    );
+  if (isConfirmedRunning(row) || service.move?.failed) {
+    const text = `${name} is no longer in HA error, after ${duration(at - errorSince(sid, service))}`;
+    endError(context, sid, service, text, true);
+  } else if (request !== 'started' && at - service.errorLeftAt >= REPAIR_TAKES) {
+    endError(context, sid, service, `${name} is set to ${request} in HA, and was not started again`, false);
+  }
 }
 
-export function endError(saying: Saying, sid: string, service: ServiceMemory, text: string, isWell: boolean): void {
-  const { at, say, world } = saying;
-  const startedAt = service.error!;
+export function endError(context: Saying, sid: string, service: ServiceMemory, text: string, isResolved: boolean) {
+  const startedAt = errorSince(sid, service);
   delete service.error;
   delete service.errorLeftAt;
+  // A failed failover has no alert of its own: it is part of its node's.
   if (service.move?.failed) return;
-  say({
+  context.say({
     kind: 'service-error',
     severity: 'critical',
     incident: `ha/${sid}`,
     phase: 'ends',
-    ...(isWell ? {} : { unseen: true }),
-    guest: guestOf(sid, world),
+    unseen: isResolved ? undefined : true,
+    guest: guestOf(sid, context.world),
     node: service.node,
     at: startedAt,
     startedAt,
-    endedAt: at,
+    endedAt: context.at,
     text,
     facts: { needsManual: NEEDS_MANUAL },
   });
 }
 
-export function sayRecovery({ at, say, world }: Saying, sid: string, service: ServiceMemory, endedAt?: number): void {
-  const guest = guestOf(sid, world);
-  const since = service.recoverySince!;
-  say({
-    kind: 'recovery-stalled',
-    severity: 'critical',
-    incident: `node/${service.node}`,
-    phase: 'goes-on',
-    guest,
-    node: service.node,
-    from: service.node,
-    at: since,
-    startedAt: since,
-    ...(endedAt === undefined ? {} : { endedAt }),
-    text:
-      endedAt === undefined
-        ? [
-            `Failover WAITS: ${guestName(guest)}, for ${duration(at - since)}`,
-            'HA finds no other node on which its rules allow it to run.',
-            'Next: bring a node back, or change its rules under Datacenter → HA.',
-          ].join('\n')
-        : `HA found a node for ${guestName(guest)}, after ${duration(endedAt - since)}`,
-  });
+/** The service is in the state `recovery`. That is reported once, if it lasts. */
+export function seeServiceInRecovery(context: Saying, sid: string, service: ServiceMemory): void {
+  const { at, world } = context;
+  service.recoverySince ??= at;
+  const since = service.recoverySince;
+  if (at - since <= RECOVERY_TAKES || service.stalled) return;
+  service.stalled = true;
+  const text = [
+    `Failover WAITS: ${guestName(guestOf(sid, world))}, for ${duration(at - since)}`,
+    'HA finds no other node on which its rules allow it to run.',
+    'Next: bring a node back, or change its rules under Datacenter → HA.',
+  ].join('\n');
+  context.say({ ...stalledRecoveryFields(context, sid, service.node, since), text });
 }
 
-/** Said once more, with its end, if it was said at all. */
-export function endRecovery(saying: Saying, sid: string, service: ServiceMemory): void {
-  const from = service.move?.kind === 'failover' ? service.move.from : service.node;
-  if (service.stalled) sayRecovery(saying, sid, { ...service, node: from }, saying.at);
+/** A recovery that was reported as stalled is reported once more, with its end. */
+export function endRecovery(context: Saying, sid: string, service: ServiceMemory): void {
+  const { at, world } = context;
+  const { recoverySince: since, move } = service;
+  if (since === undefined) return;
+  if (service.stalled) {
+    const failedNode = move?.kind === 'failover' ? move.from : service.node;
+    const text = `HA found a node for ${guestName(guestOf(sid, world))}, after ${duration(at - since)}`;
+    context.say({ ...stalledRecoveryFields(context, sid, failedNode, since), endedAt: at, text });
+  }
   delete service.recoverySince;
   delete service.stalled;
+}
+
+function stalledRecoveryFields(
+  { world }: Saying,
+  sid: string,
+  node: string,
+  since: number,
+): Omit<DetectedNews, 'text'> {
+  return {
+    kind: 'recovery-stalled',
+    severity: 'critical',
+    incident: `node/${node}`,
+    phase: 'goes-on',
+    guest: guestOf(sid, world),
+    node,
+    from: node,
+    at: since,
+    startedAt: since,
+  };
 }

@@ -3,7 +3,7 @@ import { HaGroupRow } from '../../../core/pve/answers/ha.ts';
 import { rows } from '../read.ts';
 import type { HaMemory } from './memory.ts';
 
-/** Whether HA takes a guest home. On Proxmox VE 9 the guest says so itself, on 8 its group does. */
+/** Finds out whether HA will move a guest home. On Proxmox VE 9 that is a setting of the guest, on 8 one of its group. */
 
 export const GROUPS = '/cluster/ha/groups';
 
@@ -19,7 +19,7 @@ export function failsBack(memory: HaMemory, vmid: number, home: string): boolean
   if (group.nofailback) return false;
   // A node outside the group ranks below all that are in it (pve-ha-manager 4.0).
   const rank = (node: string) => group.priorities[node] ?? -1;
-  return rank(home) > rank(service.node) || undefined;
+  return rank(home) > rank(service.node) ? true : undefined;
 }
 
 export function seeGroups(memory: HaMemory, data: unknown): void {
@@ -32,15 +32,16 @@ export function seeGroups(memory: HaMemory, data: unknown): void {
   memory.groups = Object.fromEntries(groups);
 }
 
-/** Seconds. */
-const ASK_AGAIN = 30;
+/** It is in seconds. */
+const ASK_GROUPS_EVERY = 30;
 
 /** Groups are read only while a guest in one has changes to lose. */
 export function groupsToAsk(memory: HaMemory, at: number): string[] {
-  const jobs = Object.values(memory.aftermath ?? {}).flatMap(({ jobs }) => Object.values(jobs));
-  const isInGroup = jobs.some(({ vmid }) => {
+  const endangeredJobs = Object.values(memory.aftermath ?? {}).flatMap(({ jobs }) => Object.values(jobs));
+  const isAnyInGroup = endangeredJobs.some(({ vmid }) => {
     const service = memory.services[sidOf(memory, vmid)];
     return service?.group !== undefined && service.failback === undefined;
   });
-  return isInGroup && Math.abs(at - (memory.groupsAskedAt ?? 0)) >= ASK_AGAIN ? [GROUPS] : [];
+  const isDue = Math.abs(at - (memory.groupsAskedAt ?? 0)) >= ASK_GROUPS_EVERY;
+  return isAnyInGroup && isDue ? [GROUPS] : [];
 }

@@ -1,41 +1,48 @@
 import { duration } from '../../../core/text/format.ts';
+import { MINUTE } from '../../../core/time-units.ts';
 import { guestName } from '../guest-names.ts';
 import type { ServiceRow } from './answers.ts';
 import { guestOf, type Saying, type ServiceMemory } from './memory.ts';
 
-/** A guest that HA wants elsewhere and cannot move: it tries again and again, and the guest runs where it is. */
+/** Detects a guest that HA wants elsewhere and cannot move. HA tries again and again, and the guest runs where it is. */
 
-/** Moves in a row that failed before it is news; one may fail by chance. */
-const TRIES = 3;
-/** Seconds without another try after which HA has given it up. */
-const CALM = 600;
+/** This many moves in a row must fail before that is news, since one may fail by chance. */
+const FAILURES_TO_REPORT = 3;
+/** After this time without another try, HA has given it up. */
+const GIVEN_UP_AFTER = 10 * MINUTE;
 
-/** Before the row is noted: a move that ends on the node where it began has failed. */
-export function seeTries(saying: Saying, { sid }: ServiceRow, service: ServiceMemory, leaving: boolean): void {
-  const { at } = saying;
-  const { tries } = service;
-  if (!leaving && service.leaving) {
-    const { at: begun } = service.leaving;
-    service.tries = { ...tries, count: (tries?.count ?? 0) + 1, since: tries?.since ?? begun, last: at };
-    if (service.tries.count < TRIES || service.tries.told) return;
-    service.tries.told = true;
-    sayFailing(saying, sid, service, service.tries);
-  } else if (!leaving && tries && at - tries.last > CALM) endTries(saying, sid, service);
+/** A move that ends on the node where it began has failed. This must run before `service.leaving` is cleared. */
+export function seeTries(context: Saying, { sid }: ServiceRow, service: ServiceMemory, isLeaving: boolean): void {
+  if (isLeaving) return;
+  const { at } = context;
+  const { tries, leaving } = service;
+  if (!leaving) {
+    if (tries && at - tries.last > GIVEN_UP_AFTER) endTries(context, sid, service);
+    return;
+  }
+  service.tries = { ...tries, count: (tries?.count ?? 0) + 1, since: tries?.since ?? leaving.at, last: at };
+  if (service.tries.count < FAILURES_TO_REPORT || service.tries.told) return;
+  service.tries.told = true;
+  reportFailingMove(context, sid, service, service.tries);
 }
 
-function sayFailing(
-  saying: Saying,
+function reportFailingMove(
+  context: Saying,
   sid: string,
-  service: ServiceMemory,
+  { node, target }: ServiceMemory,
   { since, count }: { since: number; count: number },
-) {
-  const { at, say, world } = saying;
-  const guest = guestOf(sid, world);
-  const { node, target } = service;
-  const to = target !== undefined && target !== node ? target : undefined;
-  const other = to === undefined ? companion(saying, sid, node, since) : undefined;
-  const where = to ?? other?.to;
-  say({
+): void {
+  const guest = guestOf(sid, context.world);
+  const knownTarget = target === node ? undefined : target;
+  const companion = knownTarget === undefined ? findCompanion(context, sid, node, since) : undefined;
+  const direction = knownTarget ? `to ${knownTarget}` : `away from ${node}`;
+  const lines = [
+    `HA FAILS to move ${guestName(guest)} ${direction}, ${count} times`,
+    `It stays on ${node}. HA tries again and again, and does not stop by itself.`,
+  ];
+  if (companion) lines.push(`It probably should go to ${companion.to}, as ${companion.name} did at the same time.`);
+  lines.push(`Next: read the log of its failed migration on ${node}, and fix what that names.`);
+  context.say({
     kind: 'ha-move-failing',
     severity: 'warning',
     incident: `ha/${sid}/move`,
@@ -43,51 +50,49 @@ function sayFailing(
     guest,
     node,
     from: node,
-    ...(where ? { to: where } : {}),
-    at,
+    to: knownTarget ?? companion?.to,
+    at: context.at,
     startedAt: since,
-    text: [
-      `HA FAILS to move ${guestName(guest)} ${to ? `to ${to}` : `away from ${node}`}, ${count} times`,
-      `It stays on ${node}. HA tries again and again, and does not stop by itself.`,
-      ...(other ? [`It probably should go to ${other.to}, as ${other.name} did at the same time.`] : []),
-      `Next: read the log of its failed migration on ${node}, and fix what that names.`,
-    ].join('\n'),
+    text: lines.join('\n'),
     facts: { tries: count },
   });
 }
 
-/** Another guest that left the same node at the same time, and arrived. */
-function companion({ memory, world }: Saying, sid: string, node: string, since: number) {
-  for (const [other, { move }] of Object.entries(memory.services))
-    if (other !== sid && move?.from === node && Math.abs(move.startedAt - since) <= 60)
-      return { to: move.to, name: guestName(guestOf(other, world)) };
+/** Finds another guest that left the same node at the same time, and arrived. */
+function findCompanion({ memory, world }: Saying, sid: string, node: string, since: number) {
+  for (const [otherSid, { move }] of Object.entries(memory.services)) {
+    if (otherSid !== sid && move?.from === node && Math.abs(move.startedAt - since) <= MINUTE) {
+      return { to: move.to, name: guestName(guestOf(otherSid, world)) };
+    }
+  }
   return undefined;
 }
 
-/** It arrived on `to`, HA no longer tries, or it was removed from HA. */
-export function endTries({ at, say, world }: Saying, sid: string, service: ServiceMemory, to?: string): void {
+/** The guest has arrived on `to`, or HA no longer tries, or the guest was removed from HA. */
+export function endTries(context: Saying, sid: string, service: ServiceMemory, to?: string): void {
+  const { at, world } = context;
   const { tries, node } = service;
   delete service.tries;
   delete service.target;
   if (!tries?.told) return;
   const guest = guestOf(sid, world);
-  const stays = service.missed
-    ? `${guestName(guest)} was removed from HA`
-    : `HA no longer tries to move ${guestName(guest)}: it stays on ${node}`;
-  say({
+  let text = `HA no longer tries to move ${guestName(guest)}: it stays on ${node}`;
+  if (to) text = `${guestName(guest)} moved to ${to}, after ${duration(at - tries.since)}`;
+  else if (service.missed) text = `${guestName(guest)} was removed from HA`;
+  context.say({
     kind: 'ha-move-failing',
     severity: 'warning',
     incident: `ha/${sid}/move`,
     phase: 'ends',
-    // That it could be moved is proven only by a move.
-    ...(to ? {} : { unseen: true }),
+    // Only a move proves that the guest can be moved.
+    unseen: to ? undefined : true,
     guest,
     node,
     from: node,
-    ...(to ? { to } : {}),
+    to,
     at,
     startedAt: tries.since,
     endedAt: at,
-    text: to ? `${guestName(guest)} moved to ${to}, after ${duration(at - tries.since)}` : stays,
+    text,
   });
 }

@@ -1,191 +1,209 @@
-import type { DataLoss, GuestName, News, Severity } from '../../../core/news.ts';
+import type { DataLoss, GuestName } from '../../../core/news.ts';
 import { duration, sentence } from '../../../core/text/format.ts';
 import { guestName } from '../guest-names.ts';
 import { byOurClock } from '../nodes/evidence.ts';
+import type { NewsFacts } from '../step.ts';
 import { noteEndangered } from './aftermath.ts';
-import type { Task } from './answers.ts';
 import { type MissingDisks, missingDisks, whereDisksAre } from './copies.ts';
 import { lossByDisk, lossText, noReplica } from './data-loss.ts';
-import { guestOf, type HaMemory, type Move, type NodeMemory, type Saying } from './memory.ts';
+import {
+  guestOf,
+  type HaMemory,
+  type Move,
+  type NodeMemory,
+  type RescueJob,
+  type Saying,
+  vmidInSid,
+} from './memory.ts';
 
-/** What a guest lost and where it went, as news. */
+/** Follows the failover of one guest, and reports where it went and what it lost. */
 
-/** A guest died within one round of its node's last sign of life … */
-const ROUND = 10;
-/** … or ran on, cut off, until the watchdog reset the node. */
-const WATCHDOG = 70;
+/** A guest dies within one round of HA after its node's last sign of life. This is its length in seconds. */
+const HA_ROUND = 10;
+/** On a node that is cut off, it runs on until the watchdog resets the node, which takes up to these seconds. */
+const WATCHDOG_RESETS_WITHIN = 70;
 
-/** Between which two times the guest stopped writing. */
-function diedBetween(node: NodeMemory, alive: number): readonly [number, number] {
-  if (node.open?.kind === 'node-shutdown') return [Math.min(node.open.startedAt, alive), alive + ROUND];
-  if (node.cutSince === undefined) return [alive, alive + ROUND];
-  const refused = node.refusedAt !== undefined && node.refusedAt > node.cutSince ? node.refusedAt : Infinity;
-  return [alive, Math.min(alive + WATCHDOG, Math.max(refused, alive + ROUND))];
+/** Returns the earliest and the latest time at which the guests of the node stopped writing. */
+function diedBetween({ open, cutSince, refusedAt }: NodeMemory, aliveAt: number): readonly [number, number] {
+  if (open?.kind === 'node-shutdown') return [Math.min(open.startedAt, aliveAt), aliveAt + HA_ROUND];
+  if (cutSince === undefined) return [aliveAt, aliveAt + HA_ROUND];
+  const resetAt = aliveAt + WATCHDOG_RESETS_WITHIN;
+  if (refusedAt === undefined || refusedAt <= cutSince) return [aliveAt, resetAt];
+  return [aliveAt, Math.min(resetAt, Math.max(refusedAt, aliveAt + HA_ROUND))];
 }
 
-/** When the guest last wrote, against when the replica on `to` was last synced; null seconds: nobody can tell. */
-export function dataLossOf(memory: HaMemory, vmid: number, from: string, to: string, alive: number): DataLoss {
+/** Compares when the guest last wrote with when its replica on `to` was last synced. `seconds` is null where that is unknown. */
+export function dataLossOf(memory: HaMemory, vmid: number, from: string, to: string, aliveAt: number): DataLoss {
   const node = memory.nodes[from] ?? {};
-  const cutOff = node.cutSince !== undefined && node.answeredAt !== undefined;
-  const lastAlive = cutOff ? Math.max(alive, node.answeredAt!) : alive;
-  const job = jobTo(memory, vmid, to);
+  let lastAlive = aliveAt;
+  if (node.cutSince !== undefined && node.answeredAt !== undefined) lastAlive = Math.max(aliveAt, node.answeredAt);
+  const job = findJobTo(memory, vmid, to);
   if (!job) {
-    const others = Object.values(memory.jobs).some((one) => one.guest === vmid);
-    const basis = others ? noReplica(to) : 'no replication job, and its disks are not known';
+    const hasOtherJobs = Object.values(memory.jobs).some(({ guest }) => guest === vmid);
+    const basis = hasOtherJobs ? noReplica(to) : 'no replication job, and its disks are not known';
     return { basis, lastAlive, seconds: null };
   }
   const basis = `replication job ${job} -> ${to}`;
   const replica = memory.replicas[job];
   if (replica?.target !== to) return { basis, lastAlive, seconds: null };
+
   const lastSync = byOurClock(memory, from, replica.lastSync);
-  const [low, high] = diedBetween(node, alive);
-  const most = Math.max(0, high - lastSync);
-  // Nobody saw whether that run came to its end; it may have begun late, as jobs of a node wait for each other.
+  const [earliestDeath, latestDeath] = diedBetween(node, aliveAt);
+  const atMost = Math.max(0, latestDeath - lastSync);
   // A node that is up again before HA takes the guest replicates what that last wrote.
-  const ranUntil = node.open?.up === undefined ? alive + ROUND : memory.currentAt!;
-  if (replica.due !== undefined && byOurClock(memory, from, replica.due) <= ranUntil)
-    return { basis, lastSync, orNewer: true, lastAlive, seconds: [0, most] };
-  return { basis, lastSync, lastAlive, seconds: [Math.max(0, low - lastSync), most] };
+  const replicatedUntil = node.open?.up === undefined ? aliveAt + HA_ROUND : memory.currentAt;
+  const nextRunAt = replica.due === undefined ? undefined : byOurClock(memory, from, replica.due);
+  if (nextRunAt !== undefined && replicatedUntil !== undefined && nextRunAt <= replicatedUntil) {
+    // It was not seen whether that run came to its end. It may have begun late, as the jobs of a node wait for each other.
+    return { basis, lastSync, orNewer: true, lastAlive, seconds: [0, atMost] };
+  }
+  return { basis, lastSync, lastAlive, seconds: [Math.max(0, earliestDeath - lastSync), atMost] };
 }
 
-/** The job whose replica lies on that node; a guest may have several, one per target. */
-function jobTo(memory: HaMemory, vmid: number, target: string): string | undefined {
-  const lies = ([, job]: readonly [string, { readonly guest: number; readonly target: string }]) =>
+/** Finds the job whose replica lies on that node. A guest may have several, one for each target. */
+function findJobTo(memory: HaMemory, vmid: number, target: string): string | undefined {
+  const leadsThere = ([, job]: readonly [string, { readonly guest: number; readonly target: string }]) =>
     job.guest === vmid && job.target === target;
-  return (Object.entries(memory.replicas).find(lies) ?? Object.entries(memory.jobs).find(lies))?.[0];
+  const [id] = Object.entries(memory.replicas).find(leadsThere) ?? Object.entries(memory.jobs).find(leadsThere) ?? [];
+  return id;
 }
 
-/** A fresh move after the guest's node went away. */
-export function failoverMove(saying: Saying, sid: string, from: string, to: string): Move {
-  const { memory, at } = saying;
+/** Makes the move of a guest whose node went away. */
+export function failoverMove({ memory, at }: Saying, sid: string, from: string, to: string): Move {
   const node = memory.nodes[from] ?? {};
-  const seen = node.alive ?? node.lastOnline ?? node.open?.startedAt ?? memory.currentAt ?? at;
-  const alive = node.open?.diedAt ?? seen;
-  const { vmid } = guestOf(sid, saying.world);
-  const dataLoss = dataLossOf(memory, vmid, from, to, alive);
+  const lastSeenAt = node.alive ?? node.lastOnline ?? node.open?.startedAt ?? memory.currentAt ?? at;
+  const aliveAt = node.open?.diedAt ?? lastSeenAt;
+  const vmid = vmidInSid(sid);
+  const dataLoss = dataLossOf(memory, vmid, from, to, aliveAt);
   const ordered = node.open?.kind === 'node-shutdown' || node.mode === 'shutdown';
   return {
     kind: 'failover',
     from,
     to,
     tried: [to],
-    startedAt: ordered ? Math.min(node.open?.startedAt ?? alive, alive) : alive,
+    startedAt: ordered ? Math.min(node.open?.startedAt ?? aliveAt, aliveAt) : aliveAt,
     movedAt: at,
-    ...(ordered ? {} : { fencedAt: memory.master?.wroteAt ?? at }),
+    fencedAt: ordered ? undefined : (memory.master?.wroteAt ?? at),
     ordered,
-    cause: causeOf(node, ordered),
+    cause: failoverCause(node, ordered),
     dataLoss,
-    rescue: rescueOf(memory, vmid, from, to, dataLoss),
+    rescue: findOverwritingJobs(memory, vmid, from, to, dataLoss),
   };
 }
 
-/** The job that overwrites on the old node what the new one never got. */
-function rescueOf(
-  memory: HaMemory,
-  vmid: number,
-  from: string,
-  to: string,
-  loss: DataLoss,
-): NonNullable<Move['rescue']> {
-  const job = jobTo(memory, vmid, to);
-  return job && loss.seconds?.[1] !== 0 ? [{ job, returns: from }] : [];
+/** Finds the job that would overwrite on the old node what the new one never got. */
+function findOverwritingJobs(memory: HaMemory, vmid: number, from: string, to: string, loss: DataLoss): RescueJob[] {
+  const job = findJobTo(memory, vmid, to);
+  const isNothingLost = loss.seconds?.[1] === 0;
+  if (!job || isNothingLost) return [];
+  return [{ job, returns: from }];
 }
 
-/** HA, or after a failure a person, sent it on before it ran: still the same outage. */
-export function moveOn(saying: Saying, sid: string, move: Move, to: string): void {
-  const { memory } = saying;
+/** HA, or a person after a failure, has sent the guest to yet another node before it ran. That is still the same outage. */
+export function moveOn(context: Saying, sid: string, move: Move, to: string): void {
+  const { memory } = context;
   const { from, startedAt, rescue = [] } = move;
-  const alive = (move.ordered ? move.dataLoss?.lastAlive : undefined) ?? startedAt;
-  const vmid = Number(sid.slice(3));
+  const aliveAt = move.ordered ? (move.dataLoss?.lastAlive ?? startedAt) : startedAt;
+  const vmid = vmidInSid(sid);
   move.to = to;
   move.tried.push(to);
   // HA itself takes the disks along, from the copy that it started from.
   if (!move.failed && move.dataLoss?.seconds) {
-    sayFailover(saying, sid, move);
+    sayFailover(context, sid, move);
     return;
   }
-  if (to === from)
-    move.dataLoss =
-      rescue.length > 0
-        ? { basis: `replication may have overwritten ${from}`, seconds: null }
-        : { basis: 'its own disks', seconds: [0, 0] };
-  else {
-    move.dataLoss = dataLossOf(memory, vmid, from, to, alive);
-    move.rescue = [...rescue, ...rescueOf(memory, vmid, from, to, move.dataLoss)];
-    weighDisks(saying, sid, move);
-    noteEndangered(saying, from, move.rescue);
+  if (to !== from) {
+    move.dataLoss = dataLossOf(memory, vmid, from, to, aliveAt);
+    move.rescue = [...rescue, ...findOverwritingJobs(memory, vmid, from, to, move.dataLoss)];
+    weighDisks(context, sid, move);
+    noteEndangered(context, from, move.rescue);
+  } else if (rescue.length > 0) {
+    move.dataLoss = { basis: `replication may have overwritten ${from}`, seconds: null };
+  } else {
+    move.dataLoss = { basis: 'its own disks', seconds: [0, 0] };
   }
-  if (!move.failed) sayFailover(saying, sid, move);
+  if (!move.failed) sayFailover(context, sid, move);
 }
 
 export const ORDERED = 'node was shut down in order';
 
-export function causeOf(node: NodeMemory, ordered = false): string {
-  if (ordered) return ORDERED;
+function failoverCause(node: NodeMemory, wasShutDown: boolean): string {
+  if (wasShutDown) return ORDERED;
   if (node.cutSince !== undefined) return 'network partition, node reset by its watchdog';
   return 'node lost';
 }
 
-/** Where its disks lie is known now, or it was sent on; true when that tells something new. */
-export function weighDisks(saying: Saying, sid: string, move: Move): boolean {
+/** Refines the data loss of a move by where its disks lie, once that is known. It returns whether the loss has changed. */
+export function weighDisks({ memory }: Saying, sid: string, move: Move): boolean {
   const { disks, to, dataLoss } = move;
   if (!disks || !dataLoss) return false;
-  const vmid = Number(sid.slice(3));
-  const replica = jobTo(saying.memory, vmid, to) !== undefined;
-  const weighed = lossByDisk(dataLoss, disks, to, replica);
-  if (weighed === dataLoss) return false;
-  move.dataLoss = weighed;
-  return true;
+  const hasReplica = findJobTo(memory, vmidInSid(sid), to) !== undefined;
+  move.dataLoss = lossByDisk(dataLoss, disks, to, hasReplica);
+  return move.dataLoss !== dataLoss;
 }
 
-/** The failover as it stands: moved, running again, or failed. */
-export function sayFailover(saying: Saying, sid: string, move: Move): void {
-  const guest = guestOf(sid, saying.world);
+type FailoverState = 'starting' | 'running' | 'failed';
+
+function failoverState({ endedAt, failed }: Move): FailoverState {
+  if (endedAt !== undefined) return 'running';
+  return failed ? 'failed' : 'starting';
+}
+
+/** Reports the failover as it stands: the guest is starting, runs again, or has failed. */
+export function sayFailover(context: Saying, sid: string, move: Move): void {
+  const guest = guestOf(sid, context.world);
   const { from, to, startedAt, endedAt, dataLoss } = move;
-  const failed = move.failed === true && endedAt === undefined;
-  const rescue = move.rescue?.length ? move.rescue : undefined;
-  const { used, total } = saying.world.memory[to] ?? {};
-  const missing = disksToSay(saying, sid);
-  const { failback } = saying.memory.services[sid] ?? {};
-  saying.say({
-    kind: failed ? 'ha-failover-failed' : 'ha-failover',
-    severity: move.ordered && !failed ? 'warning' : 'critical',
+  const missing = disksToSay(context, sid);
+  const hasFailed = failoverState(move) === 'failed';
+  const [firstTarget] = move.tried;
+  context.say({
+    kind: hasFailed ? 'ha-failover-failed' : 'ha-failover',
+    severity: move.ordered && !hasFailed ? 'warning' : 'critical',
     incident: `node/${from}`,
     phase: 'goes-on',
     guest,
     from,
-    to: failed || to === from ? move.tried[0]! : to,
-    at: failed ? saying.at : move.movedAt,
+    to: hasFailed || to === from ? firstTarget : to,
+    at: hasFailed ? context.at : move.movedAt,
     startedAt,
-    ...(failed ? { node: to } : {}),
-    ...(endedAt === undefined ? {} : { endedAt }),
-    ...(dataLoss ? { dataLoss } : {}),
-    text: failoverText(guest, move, failed, missing),
-    facts: {
-      cause: move.cause ?? 'node lost',
-      state: failed ? 'failed' : endedAt === undefined ? 'starting' : 'running',
-      ...(move.fencedAt === undefined ? {} : { fencedAt: move.fencedAt }),
-      ...(move.tried.length > 1 || failed ? { tried: move.tried } : {}),
-      ...(endedAt === undefined ? {} : { downtime: Math.max(0, endedAt - startedAt) }),
-      ...(rescue ? { rescue } : {}),
-      ...(missing ? { missingDisks: missing } : {}),
-      ...(used === undefined || total === undefined ? {} : { memory: { node: to, used, total } }),
-      ...(failback ? { failback } : {}),
-      ...(failed ? { instead: ['ha-failover'], needsManual: NEEDS_MANUAL } : {}),
-      ...(move.failed && !failed ? { instead: ['ha-failover-failed'] } : {}),
-      ...(saying.memory.nodes[from]?.cutSince === undefined && dataLoss?.seconds && !move.ordered
-        ? { note: 'if the node was only cut off, its guests wrote up to 60 s longer' }
-        : {}),
-    },
+    node: hasFailed ? to : undefined,
+    endedAt,
+    dataLoss,
+    text: failoverLines(guest, move, missing).join('\n'),
+    facts: failoverFacts(context, sid, move, missing),
   });
 }
 
-/** Where the disks of a service are that has none; that this is said now is remembered. */
+function failoverFacts({ memory, world }: Saying, sid: string, move: Move, missing: MissingDisks | undefined) {
+  const state = failoverState(move);
+  const facts: NewsFacts = { cause: move.cause ?? 'node lost', state };
+  if (move.fencedAt !== undefined) facts.fencedAt = move.fencedAt;
+  if (move.tried.length > 1 || state === 'failed') facts.tried = move.tried;
+  if (move.endedAt !== undefined) facts.downtime = Math.max(0, move.endedAt - move.startedAt);
+  if (move.rescue?.length) facts.rescue = move.rescue;
+  if (missing) facts.missingDisks = missing;
+  const ram = world.memory[move.to];
+  if (ram) facts.memory = { node: move.to, used: ram.used, total: ram.total };
+  if (memory.services[sid]?.failback) facts.failback = true;
+  if (state === 'failed') {
+    facts.instead = ['ha-failover'];
+    facts.needsManual = NEEDS_MANUAL;
+  } else if (move.failed) {
+    facts.instead = ['ha-failover-failed'];
+  }
+  if (memory.nodes[move.from]?.cutSince === undefined && move.dataLoss?.seconds && !move.ordered) {
+    facts.note = 'if the node was only cut off, its guests wrote up to 60 s longer';
+  }
+  return facts;
+}
+
+/** Returns where the disks of a service are if it lacks them, and remembers that as reported. */
 export function disksToSay({ memory }: Saying, sid: string): MissingDisks | undefined {
   const service = memory.services[sid];
-  const missing = service && missingDisks(memory, Number(sid.slice(3)), service);
+  if (!service) return undefined;
+  const missing = missingDisks(memory, vmidInSid(sid), service);
   if (missing) service.saidDisks = JSON.stringify(missing);
-  else delete service?.saidDisks;
+  else delete service.saidDisks;
   return missing;
 }
 
@@ -194,87 +212,19 @@ export const NEEDS_MANUAL = 'set state disabled, fix, set state started';
 /** HA leaves `error` only when the guest was disabled once. */
 export const AFTER_ERROR = 'under Datacenter → HA set it to disabled, fix the cause, then set it to started';
 
-function failoverText(guest: GuestName, move: Move, failed: boolean, missing: MissingDisks | undefined): string {
+function failoverLines(guest: GuestName, move: Move, missing: MissingDisks | undefined): string[] {
   const { from, to, startedAt, endedAt, dataLoss } = move;
-  const disks = missing ? [whereDisksAre(guest, missing), ...(missing.fromIsUp ? [`${from} is up again.`] : [])] : [];
-  if (failed) {
+  const diskLines: string[] = [];
+  if (missing) diskLines.push(whereDisksAre(guest, missing));
+  if (missing?.fromIsUp) diskLines.push(`${from} is up again.`);
+
+  if (failoverState(move) === 'failed') {
     const next = missing ? 'give it to a node that has its disks, as the card of this alert says' : AFTER_ERROR;
-    return [`Failover FAILED: ${guestName(guest)} from ${from}, in error on ${to}`, ...disks, `Next: ${next}.`].join(
-      '\n',
-    );
+    return [`Failover FAILED: ${guestName(guest)} from ${from}, in error on ${to}`, ...diskLines, `Next: ${next}.`];
   }
-  const where = to === from ? `back on ${from}` : `from ${from} to ${to}`;
-  const how = endedAt === undefined ? 'starting' : `was down ${duration(endedAt - startedAt)}`;
-  return [
-    `Failover: ${guestName(guest)} ${where}, ${how}`,
-    ...(dataLoss && !missing ? [sentence(`${lossText(dataLoss)}.`)] : []),
-    ...disks,
-  ].join('\n');
-}
-
-const CLEAN = 'clean shutdown and final replication run (container) / live migration (VM)';
-
-const quiet: Record<'planned' | 'failback' | 'relocated', [News['kind'], Severity]> = {
-  planned: ['planned-migration', 'info'],
-  failback: ['ha-failback', 'info'],
-  relocated: ['service-relocated-after-start-failure', 'warning'],
-};
-
-/** A move that nobody has to get up for. */
-export function sayMove(saying: Saying, sid: string, move: Move): void {
-  if (move.kind !== 'planned' && move.kind !== 'failback' && move.kind !== 'relocated') return;
-  const guest = guestOf(sid, saying.world);
-  const [kind, severity] = quiet[move.kind];
-  const { from, to, startedAt, endedAt, by, live } = move;
-  const off = /^(stopped|disabled)$/.test(saying.memory.services[sid]?.request ?? '');
-  const done = off ? ', stopped as before' : endedAt === undefined ? '' : live ? ', live' : ', runs again';
-  const missing = move.kind === 'relocated' ? disksToSay(saying, sid) : undefined;
-  const disks = missing ? `\n${whereDisksAre(guest, missing)}` : '';
-  const asked = by ? ` by ${by}` : '';
-  saying.say({
-    kind,
-    severity,
-    incident: move.kind === 'failback' ? `node/${to}` : `ha/${sid}`,
-    phase: move.kind !== 'relocated' ? 'note' : endedAt === undefined ? 'opens' : 'goes-on',
-    guest,
-    from,
-    to,
-    startedAt,
-    at: move.at ?? move.movedAt,
-    ...(endedAt === undefined || move.kind === 'relocated' ? {} : { endedAt }),
-    ...(move.kind === 'relocated' ? {} : { dataLoss: { basis: CLEAN, seconds: [0, 0] as const } }),
-    text:
-      move.kind === 'relocated'
-        ? `Start FAILED: ${guestName(guest)} on ${from}, ${endedAt === undefined ? 'HA tries' : 'now runs on'} ${to}${disks}`
-        : `${guestName(guest)} moved ${move.kind === 'failback' ? 'back ' : ''}from ${from} to ${to}${asked}${done}`,
-    facts: {
-      ...(by ? { by } : {}),
-      ...(move.kind === 'relocated' && endedAt !== undefined ? { runningAgain: endedAt } : {}),
-    },
-  });
-}
-
-/** Finer times from the tasks of the new node: HA itself shows them up to 10 s late; true when something changed. */
-export function refine(vmid: number, move: Move, tasks: readonly Task[]): boolean {
-  const mine = tasks.filter((task) => task.id === String(vmid));
-  let changed = false;
-  const asked = mine.find(
-    ({ type, starttime }) =>
-      type === 'hamigrate' && starttime >= move.startedAt - 30 && starttime <= move.movedAt && move.by === undefined,
-  );
-  if (move.kind === 'planned' && asked) {
-    move.startedAt = Math.min(move.startedAt, asked.starttime);
-    move.by = asked.user;
-    changed = true;
-  }
-  if (move.endedAt === undefined || move.endedAtTask || move.live) return changed;
-  const starts = mine
-    .filter(({ type, node }) => (type === 'vzstart' || type === 'qmstart') && node === move.to)
-    .filter(({ starttime }) => starttime >= move.movedAt - 30 && starttime <= move.endedAt!)
-    .filter(({ status }) => status === undefined || /^(OK|RUNNING|WARNINGS: \d+)$/.test(status))
-    .map(({ starttime }) => starttime);
-  if (starts.length === 0) return changed;
-  move.endedAt = Math.min(...starts);
-  move.endedAtTask = true;
-  return true;
+  const route = to === from ? `back on ${from}` : `from ${from} to ${to}`;
+  const progress = endedAt === undefined ? 'starting' : `was down ${duration(endedAt - startedAt)}`;
+  const title = `Failover: ${guestName(guest)} ${route}, ${progress}`;
+  if (dataLoss && !missing) return [title, sentence(`${lossText(dataLoss)}.`)];
+  return [title, ...diskLines];
 }

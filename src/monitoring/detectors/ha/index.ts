@@ -1,118 +1,106 @@
 import type { Detector, DetectorWorld, Observation } from '../../../core/news.ts';
-import { duration } from '../../../core/text/format.ts';
-import { byOurClock, seeAsked, seeLrm, seeManager, seeQuorate, seeStatus } from '../nodes/evidence.ts';
+import { seeAsked, seeLrm, seeManager, seeQuorate, seeStatus } from '../nodes/evidence.ts';
 import { judgeNodes } from '../nodes/index.ts';
 import { pathOf } from '../read.ts';
-import { wholeJobs } from '../replication/configured.ts';
-import { type JobRow, readJobRows } from '../replication/job.ts';
 import { GUEST_CONFIG } from '../resources.ts';
-import { stepped } from '../step.ts';
-import { countMissedJobs, followAftermath } from './aftermath.ts';
-import {
-  HA,
-  type HaCurrent,
-  quorumSaid,
-  readClusterStatus,
-  readCurrent,
-  readManager,
-  readTasks,
-  type Task,
-} from './answers.ts';
-import { NO_VOLUME } from './copies.ts';
-import { GROUPS, seeGroups, sidOf } from './failback.ts';
+import { type DetectedNews, stepped } from '../step.ts';
+import { followAftermath } from './aftermath.ts';
+import { HA, type HaCurrent, quorumSaid, readClusterStatus, readCurrent, readManager } from './answers.ts';
+import { seeFailoverConfig } from './disk-checks.ts';
+import { GROUPS, seeGroups } from './failback.ts';
+import { seeHaArmedState, seeHaMaster } from './master.ts';
 import { guestOf, type HaMemory, type NodeMemory, type Saying } from './memory.ts';
-import { reviewAllDisks, seeDisks, seeNoVolume, seeServices, seeTasks } from './services.ts';
+import { seeConfiguredReplicas, seeReplicaStates } from './replicas.ts';
+import { seeServices } from './services.ts';
+import { seeClusterTasks } from './tasks.ts';
 
-/** Nodes and HA: which node lives, which guest went where and why. Times and states of HA: docs/internals/proxmox-behaviour.md. */
+/**
+ * Detects which nodes are alive, and which guest HA moved where and why. docs/internals/proxmox-behaviour.md describes
+ * the times and states of HA.
+ */
 
-const paths = [
-  '/cluster/status',
-  HA,
-  '/cluster/ha/status/manager_status',
-  '/cluster/tasks',
-  '/cluster/replication',
-  GROUPS,
-];
+const MANAGER_STATUS = '/cluster/ha/status/manager_status';
+const CLUSTER_PATHS = ['/cluster/status', HA, MANAGER_STATUS, '/cluster/tasks', '/cluster/replication', GROUPS];
+const NODE_REPLICATION_PATH = /^\/nodes\/([^/]+)\/replication$/;
 
-/** A pause between two trusted answers after which silence proves nothing yet. */
-const PAUSE = 30;
+/** More seconds than these between two answers with quorum are a pause, after which a node's silence proves nothing yet. */
+const LONGEST_GAP = 30;
+/** An answer is outdated if it shows a node's timestamp more than these seconds behind what is known. */
+const OUTDATED_BY = 30;
 
 export const haDetector: Detector<HaMemory> = {
   name: 'ha',
   blank: { nodes: {}, services: {}, replicas: {}, jobs: {}, failed: {} },
   frozen: true,
   wants: (endpoint) =>
-    paths.includes(pathOf(endpoint)) ||
+    CLUSTER_PATHS.includes(pathOf(endpoint)) ||
     GUEST_CONFIG.test(endpoint) ||
-    /^\/nodes\/[^/]+\/replication$/.test(pathOf(endpoint)),
+    NODE_REPLICATION_PATH.test(pathOf(endpoint)),
   see(before, observation, world) {
     return stepped(before, world, (memory) => {
-      const news: Parameters<Saying['say']>[0][] = [];
-      const { at, via, status } = observation;
-      const said = quorumSaid(observation);
-      seeAsked(memory, via, status, said, at);
-      const frozen = said === false || (said === undefined && memory.nodes[via]?.cutSince !== undefined);
-      const answered = status === 200 || (status >= 400 && GUEST_CONFIG.test(observation.endpoint));
-      const saying = (clusterNow: number): Saying => ({
-        memory,
-        world,
-        at,
-        clusterNow,
-        say: (told) => void news.push(told),
-      });
-      if (observation.endpoint === GROUPS) memory.groupsAskedAt = at;
-      if (answered && !frozen) seeTrusted(memory, observation, said, saying);
-      // What one node tells of its guests and jobs changes nothing of who is there.
-      if (!observation.endpoint.startsWith('/nodes/')) tables.delete(memory);
-      return news;
+      const { endpoint, at, via, status } = observation;
+      const allNews: DetectedNews[] = [];
+      const context: Saying = { memory, world, at, clusterNow: at, say: (news) => void allNews.push(news) };
+      const quorate = quorumSaid(observation);
+      seeAsked(memory, via, status, quorate, at);
+      const isFrozen = quorate === false || (quorate === undefined && memory.nodes[via]?.cutSince !== undefined);
+      const isAnswered = status === 200 || (status >= 400 && GUEST_CONFIG.test(endpoint));
+      if (endpoint === GROUPS) memory.groupsAskedAt = at;
+      if (isAnswered && !isFrozen) seeTrustedAnswer(context, observation, quorate);
+      // What one node says of its guests and jobs changes nothing about which nodes are there.
+      if (!endpoint.startsWith('/nodes/')) cachedTables.delete(memory);
+      return allNews;
     });
   },
 };
 
-function seeTrusted(
-  memory: HaMemory,
-  observation: Observation,
-  quorate: boolean | undefined,
-  saying: (clusterNow: number) => Saying,
-): void {
-  const { endpoint, data, at } = observation;
+function seeTrustedAnswer(context: Saying, { endpoint, data }: Observation, quorate: boolean | undefined): void {
+  const { memory } = context;
   const path = pathOf(endpoint);
-  if (GUEST_CONFIG.test(path)) seeDisks(saying(at), path, data);
-  else if (path === '/cluster/tasks') seeTasks(saying(at), tasksIn(memory, data));
-  else if (path === '/cluster/replication') seeJobs(saying(at), data);
+  const [, replicatingNode] = NODE_REPLICATION_PATH.exec(path) ?? [];
+  if (replicatingNode) seeReplicaStates(context, replicatingNode, data);
+  else if (GUEST_CONFIG.test(path)) seeFailoverConfig(context, path, data);
+  else if (path === '/cluster/tasks') seeClusterTasks(context, data);
+  else if (path === '/cluster/replication') seeConfiguredReplicas(context, data);
   else if (path === GROUPS) seeGroups(memory, data);
-  else if (path.startsWith('/nodes/')) seeReplicas(saying(at), path.split('/')[2]!, data);
-  else if (quorate === true && !isPast(memory, path, data)) {
-    if (memory.quorateAt === undefined || at - memory.quorateAt > PAUSE || at < memory.quorateAt) memory.resumedAt = at;
-    memory.quorateAt = at;
-    seeQuorate(memory);
-    if (path === '/cluster/status') seeStatus(memory, readClusterStatus(data), at);
-    else if (path === '/cluster/ha/status/manager_status') seeManagerStatus(saying(at), data);
-    else seeHa(memory, readCurrent(data), at, saying);
-    judgeNodes(saying(clusterNow(memory, at)));
-  }
-  if (memory.aftermath) followAftermath(saying(at));
+  else if (quorate === true && !isOutdated(memory, path, data)) seeQuorateStatus(context, path, data);
+  if (memory.aftermath) followAftermath(context);
 }
 
-/** A node may have quorum and yet tell what others told long ago: nobody wrote since, and somebody wrote less. */
-function isPast({ nodes }: HaMemory, path: string, data: unknown): boolean {
+function seeQuorateStatus(context: Saying, path: string, data: unknown): void {
+  const { memory, at } = context;
+  const { quorateAt } = memory;
+  if (quorateAt === undefined || at - quorateAt > LONGEST_GAP || at < quorateAt) memory.resumedAt = at;
+  memory.quorateAt = at;
+  seeQuorate(memory);
+  if (path === '/cluster/status') seeStatus(memory, readClusterStatus(data), at);
+  else if (path === MANAGER_STATUS) seeManagerStatus(context, data);
+  else seeCurrentStatus(context, readCurrent(data));
+  judgeNodes(withClusterTime(context));
+}
+
+/** A node may have quorum and yet answer with an old state. Then no timestamp is newer than the known one, and some is older. */
+function isOutdated({ nodes }: HaMemory, path: string, data: unknown): boolean {
   if (path === '/cluster/status') return false;
-  const { lrms = [] } = (path === HA ? readCurrent(data) : readManager(data)) ?? {};
-  const behind = lrms
-    .filter(({ timestamp }) => timestamp !== undefined)
-    .map(({ node, timestamp }) => (nodes[node]?.stamp ?? 0) - timestamp!);
-  return behind.length > 1 && behind.every((seconds) => seconds >= 0) && behind.some((seconds) => seconds > 30);
+  const status = path === HA ? readCurrent(data) : readManager(data);
+  const secondsBehind: number[] = [];
+  for (const { node, timestamp } of status?.lrms ?? []) {
+    if (timestamp !== undefined) secondsBehind.push((nodes[node]?.stamp ?? 0) - timestamp);
+  }
+  const isNoneNewer = secondsBehind.every((seconds) => seconds >= 0);
+  return secondsBehind.length > 1 && isNoneNewer && secondsBehind.some((seconds) => seconds > OUTDATED_BY);
 }
 
 function seeManagerStatus({ memory, world, at }: Saying, data: unknown): void {
   const manager = readManager(data);
-  // What a master wrote that writes no more is the past.
+  // The file of a master that no longer writes is the past.
   if (!manager || (memory.master?.fresh === false && manager.timestamp === memory.master.stamp)) return;
   seeManager(memory, manager, at);
-  for (const [sid, node] of manager.evacuated) {
-    const left = memory.nodes[node];
-    if (left?.mode === 'maintenance' || left?.state === 'maintenance')
-      left.evacuated = { ...left.evacuated, [sid]: guestOf(sid, world) };
+  for (const [sid, name] of manager.evacuated) {
+    const node = memory.nodes[name];
+    if (node?.mode === 'maintenance' || node?.state === 'maintenance') {
+      node.evacuated = { ...node.evacuated, [sid]: guestOf(sid, world) };
+    }
   }
   for (const [sid, target] of manager.targets) {
     const service = memory.services[sid];
@@ -122,192 +110,53 @@ function seeManagerStatus({ memory, world, at }: Saying, data: unknown): void {
   if (manager.disarm?.mode && memory.disarm) memory.disarm.mode ??= manager.disarm.mode;
 }
 
-function seeHa(memory: HaMemory, current: HaCurrent, at: number, saying: (clusterNow: number) => Saying): void {
+function seeCurrentStatus(context: Saying, current: HaCurrent): void {
+  const { memory, at } = context;
   for (const lrm of current.lrms) seeLrm(memory, lrm, at);
-  const now = saying(clusterNow(memory, at));
-  if (seeMaster(now, current)) {
-    seeArmed(now, current);
-    seeServices(now, current.services);
-    memory.currentAt = at;
-  }
+  const clusterContext = withClusterTime(context);
+  const isMasterFresh = seeHaMaster(clusterContext, current);
+  if (!isMasterFresh) return;
+  seeHaArmedState(clusterContext, current);
+  seeServices(clusterContext, current.services);
+  memory.currentAt = at;
 }
 
-/** The latest sign of life of any node: our own clock may be ahead. */
-function clusterNow(memory: HaMemory, at: number): number {
+/** The cluster's time is the latest sign of life of any node, since the bot's own clock may be ahead. */
+function withClusterTime(context: Saying): Saying {
+  const { nodes, master } = context.memory;
   let latest = Number.NEGATIVE_INFINITY;
-  for (const node in memory.nodes) latest = Math.max(latest, memory.nodes[node]!.alive ?? latest);
-  return Number.isFinite(latest) ? Math.max(latest, memory.master?.wroteAt ?? 0) : at;
+  for (const name in nodes) latest = Math.max(latest, nodes[name]?.alive ?? latest);
+  if (!Number.isFinite(latest)) return { ...context, clusterNow: context.at };
+  return { ...context, clusterNow: Math.max(latest, master?.wroteAt ?? 0) };
 }
 
-/** Whether the master writes; a stale one's file says nothing of the services. An idle one is old by design. */
-function seeMaster(saying: Saying, { master }: HaCurrent): boolean {
-  const { memory, at } = saying;
-  if (!master) return true;
-  const known = memory.master;
-  const moved = known === undefined || known.node !== master.node || known.stamp !== master.timestamp;
-  const wroteAt = master.timestamp === undefined ? undefined : byOurClock(memory, master.node, master.timestamp);
-  const age = Math.max(0, at - (wroteAt ?? at));
-  const writing = known !== undefined && moved && at - known.lookedAt >= 0 && at - known.lookedAt <= 25;
-  const next = {
-    node: master.node,
-    ...(master.timestamp === undefined ? {} : { stamp: master.timestamp }),
-    ...(wroteAt === undefined ? {} : { wroteAt }),
-    movedAt: moved ? at : known.movedAt,
-    lookedAt: at,
-    age: moved ? (writing ? Math.min(age, at - known.lookedAt) : age) : known.age,
-  };
-  const still = wroteAt !== undefined && Math.max(0, at - next.movedAt) + next.age > 30;
-  const stale = still || (master.old && !writing);
-  const fresh = master.idle || !stale;
-  memory.master = { ...next, fresh };
-  if (fresh && known && known.node !== master.node) {
-    const lost = memory.nodes[known.node]?.open !== undefined;
-    saying.say({
-      kind: 'ha-master-changed',
-      severity: 'info',
-      incident: lost ? `node/${known.node}` : 'ha/master',
-      phase: 'note',
-      from: known.node,
-      to: master.node,
-      node: master.node,
-      at,
-      text: `HA master is now ${master.node}, was ${known.node}`,
-    });
-  }
-  return fresh;
-}
+type NodeSummary = DetectorWorld['nodes'][string];
 
-function seeArmed({ memory, at, say }: Saying, { armed, disarmMode }: HaCurrent): void {
-  if (!armed) return;
-  const disarming = armed === 'disarming' || armed === 'disarmed';
-  if (disarming) {
-    memory.disarm ??= { startedAt: at };
-    const { disarm } = memory;
-    if (armed === 'disarmed') disarm.disarmedAt ??= at;
-    if (disarmMode) disarm.mode ??= disarmMode;
-    const said = `${armed} ${disarm.mode ?? ''}`;
-    if (said === disarm.said) return;
-    const opens = disarm.said === undefined;
-    disarm.said = said;
-    say({
-      kind: 'ha-disarmed',
-      severity: 'notice',
-      incident: 'ha/armed',
-      phase: opens ? 'opens' : 'goes-on',
-      at,
-      startedAt: disarm.startedAt,
-      text: `HA ${armed}: if a node fails, its guests are NOT started elsewhere`,
-      facts: {
-        ...(disarm.disarmedAt === undefined ? {} : { disarmedAt: disarm.disarmedAt }),
-        ...(disarm.mode ? { mode: disarm.mode } : {}),
-      },
-    });
-  } else if (memory.disarm) {
-    const { startedAt } = memory.disarm;
-    delete memory.disarm;
-    say({
-      kind: 'ha-armed',
-      severity: 'info',
-      incident: 'ha/armed',
-      phase: 'ends',
-      at,
-      startedAt,
-      endedAt: at,
-      text: `HA is armed again, after ${duration(at - startedAt)}`,
-    });
-  }
-}
-
-function tasksIn(memory: HaMemory, data: unknown): Task[] {
-  return readTasks(data).map((task) => ({
-    ...task,
-    starttime: byOurClock(memory, task.node, task.starttime),
-    ...(task.endtime === undefined ? {} : { endtime: byOurClock(memory, task.node, task.endtime) }),
-  }));
-}
-
-function seeJobs(saying: Saying, data: unknown): void {
-  if (!Array.isArray(data)) return;
-  const { memory } = saying;
-  const [told, known] = [wholeJobs(data), memory.jobs];
-  const isKnown = told.every((job) => {
-    const { guest, target, disabled = false } = known[job.id] ?? {};
-    return guest === job.guest && target === job.target && disabled === isPaused(job);
-  });
-  if (!isKnown || told.length !== Object.keys(known).length) {
-    const jobOf = (job: (typeof told)[number]) => ({
-      guest: job.guest,
-      target: job.target,
-      ...(isPaused(job) ? { disabled: true as const } : {}),
-    });
-    memory.jobs = Object.fromEntries(told.map((job) => [job.id, jobOf(job)]));
-    reviewAllDisks(saying);
-  }
-  countMissedJobs(memory);
-}
-
-/** A job that is being removed deletes its copy, also if it is disabled (pve-guest-common 6.0). */
-const isPaused = ({ disable, remove_job }: Pick<JobRow, 'disable' | 'remove_job'>): boolean =>
-  disable && remove_job === undefined;
-
-/** What goes wrong on the target comes through ssh. */
-const isSourceMissing = (error = ''): boolean => NO_VOLUME.test(error) && !/\bssh\b/.test(error);
-
-/** A reversed job has last_sync 0: its forward replica, the one a failover starts from, stays remembered. */
-function seeReplicas(saying: Saying, node: string, data: unknown): void {
-  const { memory } = saying;
-  for (const row of readJobRows(data)) {
-    const { id, guest, source, target, last_sync } = row;
-    if (guest === undefined) continue;
-    memory.jobs[id] ??= { guest, target };
-    if (isPaused(row)) memory.jobs[id].disabled = true;
-    else if (memory.jobs[id].disabled) delete memory.jobs[id].disabled;
-    if (row.fail_count > 0 && isSourceMissing(row.error)) seeNoVolume(saying, sidOf(memory, guest), node);
-    if (last_sync <= 0) continue;
-    const next = row.pid !== undefined ? row.last_try : row.disable ? 0 : row.next_sync;
-    const due = next > last_sync ? next : undefined;
-    const known = memory.replicas[id];
-    // Most tell the same as before.
-    if (known?.lastSync === last_sync && known.due === due && known.source === source && known.target === target)
-      continue;
-    memory.replicas[id] = {
-      guest,
-      target,
-      ...(source ? { source } : {}),
-      lastSync: last_sync,
-      ...(due === undefined ? {} : { due }),
-    };
-  }
-}
-
-type SeenNode = DetectorWorld['nodes'][string];
-
-function seenNode({ online, open, alive, lastOnline, skew }: NodeMemory): SeenNode {
-  const gone = open !== undefined && (open.kind === 'node-lost' || open.wasAway === true);
+function summarizeNode({ online, open: outage, alive, lastOnline, skew }: NodeMemory): NodeSummary {
+  const isAway = outage !== undefined && (outage.kind === 'node-lost' || outage.wasAway === true);
   const lastAlive = Math.max(alive ?? 0, lastOnline ?? 0) || undefined;
-  return { online: !gone && online !== false, lastAlive, skew: skew || undefined, state: open?.kind };
+  return { online: !isAway && online !== false, lastAlive, skew: skew || undefined, state: outage?.kind };
 }
 
-type Tables = Pick<DetectorWorld, 'nodes' | 'trouble'>;
+type NodeTables = Pick<DetectorWorld, 'nodes' | 'trouble'>;
 
-/** Kept until an answer changes them: there may be hundreds of nodes, and an answer from each. */
-const tables = new WeakMap<HaMemory, Tables>();
+/** The tables are kept until an answer changes them, since there may be hundreds of nodes, and an answer from each. */
+const cachedTables = new WeakMap<HaMemory, NodeTables>();
 
-function tablesOf(memory: HaMemory): Tables {
-  const kept = tables.get(memory);
-  if (kept) return kept;
-  const nodes: Record<string, SeenNode> = {};
+function nodeTables(memory: HaMemory): NodeTables {
+  const cached = cachedTables.get(memory);
+  if (cached) return cached;
+  const nodes: Record<string, NodeSummary> = {};
   const trouble: Record<string, number> = {};
-  for (const node in memory.nodes) {
-    const known = memory.nodes[node]!;
-    nodes[node] = seenNode(known);
-    if (known.open) trouble[node] = known.open.startedAt;
+  for (const [name, node] of Object.entries(memory.nodes)) {
+    nodes[name] = summarizeNode(node);
+    if (node.open) trouble[name] = node.open.startedAt;
   }
-  tables.set(memory, { nodes, trouble });
+  cachedTables.set(memory, { nodes, trouble });
   return { nodes, trouble };
 }
 
-export const nodesOf = (memory: HaMemory): DetectorWorld['nodes'] => tablesOf(memory).nodes;
+export const nodesOf = (memory: HaMemory): DetectorWorld['nodes'] => nodeTables(memory).nodes;
 
-/** Nodes with an open incident, and since when. */
-export const troubleOf = (memory: HaMemory): DetectorWorld['trouble'] => tablesOf(memory).trouble;
+/** Returns the nodes with an open incident, each with its start. */
+export const troubleOf = (memory: HaMemory): DetectorWorld['trouble'] => nodeTables(memory).trouble;

@@ -1,171 +1,208 @@
 import type { DataLoss, DetectorWorld, GuestName, News } from '../../../core/news.ts';
-
+import type { DetectedNews } from '../step.ts';
 import type { Disk } from './data-loss.ts';
 
-/** What is remembered of nodes and HA services. Plain JSON; times are epoch seconds. */
+/**
+ * This is what monitoring stores about nodes and HA services. It is plain JSON. Times are epoch seconds, by the bot's
+ * clock unless a comment names another.
+ */
 
 export interface NodeMemory {
-  /** As its LRM last wrote it, by the node's clock. */
+  /** This is the timestamp that its LRM last wrote, by the node's clock. */
   stamp?: number;
-  /** When `stopall` last stopped all its guests, as each shutdown in order does. */
+  /** This is when `stopall` last stopped all its guests, as each shutdown in order does. */
   stoppedAll?: number;
-  /** The last sign of life, by ours. */
+  /** This is its last sign of life: `stamp` by the bot's clock. */
   alive?: number;
-  /** When we saw the stamp move, and when we last looked. */
+  /** This is when `stamp` was last seen to change. */
   movedAt?: number;
+  /** This is when `stamp` was last read. */
   lookedAt?: number;
-  /** How far its clock is behind ours, when it is wrong. */
+  /** Its clock is this many seconds behind the bot's, where it is wrong. */
   skew?: number;
-  /** active, restart, shutdown, maintenance, disarm; and the first and last time it was seen. */
+  /** The mode of its LRM is active, restart, shutdown, maintenance or disarm. */
   mode?: string;
+  /** This is when that mode was first seen. */
   modeAt?: number;
-  /** Online by /cluster/status: now, when told, when last told online. */
+  /** This is what `/cluster/status` says of it. */
   online?: boolean;
+  /** This is when `online` was last read, whether true or false. */
   onlineAt?: number;
+  /** This is when `online` was last true. */
   lastOnline?: number;
-  /** Answers in a row of /cluster/status without it. */
+  /** This counts the answers of `/cluster/status` in a row that lacked it. */
   missed?: number;
-  /** node_status of the HA manager, when told, and since when by the manager's clock. */
+  /** This is its `node_status` at the HA manager. */
   state?: string;
+  /** This is when `state` was last read. */
   stateAt?: number;
+  /** This is since when it has that state, going by the manager's timestamp. */
   stateSince?: number;
   /** A person asked it into maintenance. */
   requested?: boolean;
-  /** Its own answers: the last one, and the first failure after it. */
+  /** This is when the node itself last answered. */
   answeredAt?: number;
+  /** This is the first time after that at which it took no connection. */
   refusedAt?: number;
-  /** It says itself that it has no quorum: since when. */
+  /** Since then, it says itself that it has no quorum. */
   cutSince?: number;
-  /** Another node had quorum after that; and then this one still had none. */
+  /** Another node had quorum after `cutSince`. */
   othersQuorate?: boolean;
+  /** After that, this node still had none: it is cut off. */
   cut?: boolean;
-  /** Since then it gave no answer at least once: it may have been reset. */
+  /** It gave no answer at least once after `cutSince`, so it may have been reset. */
   cutSilent?: boolean;
+  /** This is when its last outage or maintenance ended. */
   backAt?: number;
-  /** Its trouble, while a guest is still down whose failover failed, though the node is back. */
+  /** The node is back, but this outage stays open while a guest is down whose failover failed. */
   unsolved?: NodeTrouble;
-  /** Guests that left for its maintenance, by sid, until they are back. */
+  /** These guests left for its maintenance and are not back yet, by sid. */
   evacuated?: Record<string, GuestName>;
+  /** These guests have returned after its maintenance, by sid. */
   movedBack?: Record<string, GuestName>;
+  /** This is its current outage or maintenance. */
   open?: NodeTrouble;
 }
 
+/** A run of this replication job overwrites the lost changes on the node `returns`, once that is back. */
+export type RescueJob = { job: string; returns: string };
+
+/** This is a time in which a node is unreachable, reboots, is shut down or is in maintenance. */
 export interface NodeTrouble {
   kind: 'node-lost' | 'node-reboot' | 'node-shutdown' | 'node-maintenance';
   startedAt: number;
-  /** When HA or the cluster gave it up. */
+  /** This is when HA or the cluster gave the node up. */
   at?: number;
-  /** The milestone last told; nothing is told twice. */
+  /** This sums up what was last reported, so that nothing is reported twice. */
   said?: string;
+  /** It has lasted too long, or gone too far, to be a short interruption. */
   confirmed?: boolean;
   wasAway?: boolean;
-  /** Nobody saw it away: only its failover was found, when it was up again. */
+  /** The node was never seen away: only its failover was found, when it was up again. */
   isFoundLate?: true;
-  /** There again since, but HA has not done with it; and the last sign of life before that, when its guests died. */
+  /** Since then the node is up again, but HA has not finished with it. */
   up?: number;
+  /** This is its last sign of life before it came up again, and so when its guests died. */
   diedAt?: number;
   fenceSince?: number;
   fencedAt?: number;
+  /** This is when its fencing was reported as stuck. */
   stalledSince?: number;
   cause?: string;
-  /** Kinds this one replaces, told once. */
+  /** These are the kinds of news that this one replaces. They are reported once. */
   instead?: News['kind'][];
-  /** Running there when it began. */
+  /** These guests were running there when it began. */
   guests: GuestName[];
   /** It began before its guests were read. */
   early?: true;
-  /** Of those, not managed by HA: nobody starts them elsewhere. */
+  /** These of its guests are not managed by HA, so nothing starts them elsewhere. */
   stillDown: GuestName[];
-  /** Stopped services whose config was moved away: no outage. */
+  /** These services were stopped and only their config was moved away, so they had no outage. */
   movedStopped: GuestName[];
-  rescue: { job: string; returns: string }[];
+  rescue: RescueJob[];
+  /** This counts its failovers. */
   moved: number;
-  /** Started elsewhere by a person, where, and what its copy there lacks, and since when it runs. */
+  /** A person started these guests elsewhere. Each says where, what its copy there lacks, and since when it runs. */
   recovered?: (GuestName & { to: string; dataLoss: DataLoss; upAt?: number })[];
-  /** Services whose failover failed, and that have not run since. */
+  /** The failover of these services failed, and they have not run since. */
   givenUp?: string[];
 }
 
-/** What follows from the lost changes that a node has; it outlasts the trouble of the node. */
+/** This is what follows from the lost changes that a node has. It outlasts the outage of the node. */
 export interface Aftermath {
   jobs: Record<string, EndangeredJob>;
-  /** The texts last told: in the thread of the node, and in the alert of what is left to do. */
+  /** This text was last reported in the thread of the node. */
   saidKept?: string;
+  /** This text was last reported in the alert about what is left to do. */
   saidCleanup?: string;
-  /** Why a job left without proof that it replicates again. */
+  /** This says why a job is no longer followed without proof that it replicates again. */
   unproven?: string;
 }
 
 export interface EndangeredJob {
   vmid: number;
-  /** When its guest was seen elsewhere. */
+  /** This is when its guest was seen elsewhere. */
   since: number;
   /** HA was seen to want its guest back on the node. */
   failback?: true;
   disabled?: boolean;
-  /** When the alert of the node was over; and whether the job was disabled then, or later. */
+  /** This is when the alert of the node ended. */
   backAt?: number;
+  /** The job was disabled then, or later. */
   wasLeftDisabled?: true;
-  /** Lists of jobs in a row without it. */
+  /** This counts the lists of jobs in a row that lacked it. */
   missed?: number;
 }
 
 export interface ServiceMemory {
   node: string;
+  /** These three are as in the last row of the service: the state at the CRM, the state on display, and the requested one. */
   crm?: string;
   state: string;
   request?: string;
   /** It goes home when its node is back, if a rule prefers that node. */
   failback?: boolean;
   group?: string;
-  /** The node that it was on before, until it runs on this one. */
+  /** This is the node that it was on before. It is set until the service runs on the new one. */
   cameFrom?: string;
   /** A start or a replication did not find its volumes on that node. */
   noDisksOn?: string;
-  /** Where its disks were last said to be, as JSON. */
+  /** This is the JSON of what was last reported about its missing disks. */
   saidDisks?: string;
-  /** Not confirmed running on this node since. */
+  /** Since then it is starting on this node, and was not confirmed running. */
   starting?: number;
-  /** migrate or relocate first seen. */
+  /** It is set from when the state `migrate` or `relocate` was first seen. */
   leaving?: { at: number; state: string; startFailed: boolean };
-  /** Where HA wants it, as the manager last said. */
+  /** HA wants it on this node, as the manager last said. */
   target?: string;
-  /** Moves in a row that ended where they began. */
+  /** These are the moves in a row that ended where they began. `told` is set while their alert is open. */
   tries?: { count: number; since: number; last: number; told?: true };
   recoverySince?: number;
+  /** It was reported that HA finds no node for it. */
   stalled?: boolean;
+  /** This is when it entered the state `error`. */
   error?: number;
-  /** It is no longer in that state since then, and has not run yet. */
+  /** Since then it is no longer in that state, but it has not run yet. */
   errorLeftAt?: number;
   move?: Move;
-  /** Where a failover took it from. */
+  /** A failover took it from this node. */
   home?: string;
+  /** This counts the answers in a row that lacked it. */
   missed?: number;
 }
 
 export interface Move {
+  /**
+   * `relocated` follows a failed start. `evacuated` leaves a node for its maintenance, and `back` returns from that.
+   * `undecided` happened in a gap between two polls, and the tasks must show what it was.
+   */
   kind: 'failover' | 'planned' | 'failback' | 'relocated' | 'evacuated' | 'back' | 'undecided';
   from: string;
   to: string;
-  /** Every node it was sent to, in order. */
+  /** These are all nodes that it was sent to, in order. */
   tried: string[];
   startedAt: number;
-  /** When the new node was first seen. */
+  /** This is when it was first seen on the new node. */
   movedAt: number;
+  /** This is when it was first seen leaving. */
   at?: number;
   fencedAt?: number;
+  /** Its node was shut down in order. */
   ordered?: boolean;
-  /** HA gave it up; a person has to get the guest to run. */
+  /** HA gave it up, so a person has to get the guest to run. */
   failed?: boolean;
   cause?: string;
   dataLoss?: DataLoss;
-  /** Of a failover: where its disks lie, and when that was last asked. */
+  /** In a failover, these are the disks of the guest, and when its config was last asked for them. */
   disks?: Disk[];
   disksAskedAt?: number;
-  rescue?: { job: string; returns: string }[];
+  rescue?: RescueJob[];
   live?: boolean;
+  /** This user asked for the move. */
   by?: string;
+  /** Since then the guest runs again. */
   endedAt?: number;
+  /** `endedAt` comes from the start task, which is more exact than HA. */
   endedAtTask?: boolean;
 }
 
@@ -173,57 +210,85 @@ export interface HaMemory {
   nodes: Record<string, NodeMemory>;
   services: Record<string, ServiceMemory>;
   /**
-   * By job: its last good sync, to which node, and when the next run begins or has begun, by the source's clock; kept
-   * when a failover turns the job around.
+   * This holds for each job its last successful sync, to which node that went, and when the next run begins or has begun,
+   * by the source's clock. It is kept when a failover reverses the job.
    */
   replicas: Record<string, { guest: number; source?: string; target: string; lastSync: number; due?: number }>;
-  /** Jobs as configured: id to guest and target. */
+  /** These are the replication jobs as they are configured, by id. */
   jobs: Record<string, { guest: number; target: string; disabled?: true }>;
-  /** By node. */
+  /** Its keys are nodes. */
   aftermath?: Record<string, Aftermath>;
-  /** The HA groups of Proxmox VE 8, as last read. */
+  /** These are the HA groups of Proxmox VE 8, as they were last read. */
   groups?: Record<string, { nofailback: boolean; priorities: Record<string, number> }>;
   groupsAskedAt?: number;
   master?: {
     node: string;
-    /** As it last wrote it, by its clock; and by ours. */
+    /** This is the timestamp that it last wrote, by its own clock. */
     stamp?: number;
+    /** This is the same by the bot's clock. */
     wroteAt?: number;
+    /** This is when `stamp` was last seen to change. */
     movedAt: number;
+    /** This is when `stamp` was last read. */
     lookedAt: number;
+    /** It still writes, or is idle. */
     fresh: boolean;
+    /** At `movedAt`, the stamp was this many seconds old. */
     age: number;
   };
   armed?: string;
+  /** It is set while HA is disarmed. `said` sums up what was last reported. */
   disarm?: { startedAt: number; disarmedAt?: number; mode?: string; said?: string };
+  /** These are the nodes on which each service has failed to start, by sid. */
   failed: Record<string, string[]>;
-  /** The last trusted look at the services. */
+  /** This is when the services were last read from a master that writes. */
   currentAt?: number;
-  /** The last quorate answer of anybody. */
+  /** This is when any node last answered with quorum. */
   quorateAt?: number;
-  /** The first trusted answer after a pause. */
+  /** This is the first such answer after a pause. */
   resumedAt?: number;
 }
 
-/** What one step may change and say. */
+/** This is what the HA detector works with while it takes in one answer. */
 export interface Saying {
   readonly memory: HaMemory;
   readonly world: Readonly<DetectorWorld>;
   readonly at: number;
-  /** The latest time any node wrote in this answer: our own clock may be wrong. */
+  /** This is the latest time that any node wrote, since the bot's own clock may be wrong. */
   readonly clusterNow: number;
-  say(news: Omit<News, 'cluster'>): void;
+  say(news: DetectedNews): void;
 }
 
-/** `ct:103` with its name, as far as known. */
+/** A sid is the id of an HA service, such as `ct:103` or `vm:200`. */
+export const vmidInSid = (sid: string): number => Number(sid.slice('ct:'.length));
+
+export const guestTypeInSid = (sid: string): 'lxc' | 'qemu' => (sid.startsWith('vm:') ? 'qemu' : 'lxc');
+
+/** Returns the guest of a service, with its name as far as that is known. */
 export function guestOf(sid: string, world: Readonly<DetectorWorld>): GuestName {
-  const [kind, id] = sid.split(':');
-  const vmid = Number(id);
-  const called = world.guests[vmid]?.name;
-  return { vmid, type: kind === 'vm' ? 'qemu' : 'lxc', ...(called ? { name: called } : {}), sid };
+  const vmid = vmidInSid(sid);
+  return { vmid, type: guestTypeInSid(sid), name: world.guests[vmid]?.name, sid };
 }
 
-/** Seconds since a node's last sign of life, by whichever clock makes it younger: neither can be trusted alone. */
+/** A service without a requested state is meant to run. */
+export const isRequestedToRun = ({ request = 'started' }: { readonly request?: string }): boolean =>
+  request === 'started';
+
+/** The CRM wants the service started, and its LRM has confirmed that it is. */
+export const isConfirmedRunning = ({ crm, state }: Pick<ServiceMemory, 'crm' | 'state'>): boolean =>
+  crm === 'started' && state === 'started';
+
+/** Returns the services whose move is still remembered, in the order of their sids. */
+export function servicesWithMove({ services }: Pick<HaMemory, 'services'>): { sid: string; move: Move }[] {
+  const moving: { sid: string; move: Move }[] = [];
+  for (const sid in services) {
+    const move = services[sid]?.move;
+    if (move) moving.push({ sid, move });
+  }
+  return moving.sort((a, b) => (a.sid < b.sid ? -1 : 1));
+}
+
+/** Returns the seconds since a node's last sign of life, by whichever clock gives fewer: neither can be trusted alone. */
 export function ageOf(node: NodeMemory | undefined, { at, clusterNow }: Pick<Saying, 'at' | 'clusterNow'>): number {
   if (node?.alive === undefined) return 0;
   return Math.max(0, Math.min(at, clusterNow) - node.alive);

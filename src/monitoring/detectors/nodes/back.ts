@@ -3,12 +3,13 @@ import { duration } from '../../../core/text/format.ts';
 import { guestNames } from '../guest-names.ts';
 import { noteEndangered } from '../ha/aftermath.ts';
 import type { NodeMemory, NodeTrouble, Saying } from '../ha/memory.ts';
+import type { NewsFacts } from '../step.ts';
 import { forgetCut, isCutOff } from './evidence.ts';
 import { plain, sayTrouble } from './news.ts';
 
-/** What is said of a node that is there again. */
+/** Reports that a node is back. */
 
-/** Whether a guest of that node is still down because its failover failed. */
+/** Says whether a guest of that node is still down because its failover failed. */
 export function hasFailed({ memory }: Saying, name: string): boolean {
   return Object.values(memory.services).some(
     ({ move, request = '' }) =>
@@ -16,68 +17,72 @@ export function hasFailed({ memory }: Saying, name: string): boolean {
   );
 }
 
-/** A lost or shut down node is there again; said once more when the last of its guests runs that HA gave up. */
+/**
+ * Reports that an unreachable or shut down node is back. With `staysOpen`, its alert does not end yet, and this is
+ * reported once more when the last guest runs that HA gave up.
+ */
 export function sayBack(
-  saying: Saying,
+  context: Saying,
   name: string,
   node: NodeMemory,
-  trouble: NodeTrouble,
-  failed = hasFailed(saying, name),
+  outage: NodeTrouble,
+  staysOpen = hasFailed(context, name),
 ): void {
-  const at = trouble === node.unsolved ? node.backAt! : saying.at;
-  const { startedAt, kind, confirmed, moved } = trouble;
-  const brief = kind === 'node-lost' && !confirmed && moved === 0;
-  if (trouble.said === undefined && !brief) sayTrouble(saying, name, node, trouble);
-  noteEndangered(saying, name, trouble.rescue);
-  const away = `${trouble.isFoundLate ? 'at most ' : ''}${duration(at - startedAt)}`;
-  const ran = kind === 'node-lost' && moved === 0 && !node.cutSilent && isCutOff(node, at);
-  saying.say({
-    kind: brief ? 'node-unreachable-brief' : 'node-back',
-    severity: brief ? 'warning' : 'info',
+  const wasBackBefore = outage === node.unsolved;
+  const at = wasBackBefore ? node.backAt : context.at;
+  if (at === undefined) throw new Error(`node ${name} is back, but it is not known since when`);
+  const { startedAt } = outage;
+  const wasLostWithoutFailover = outage.kind === 'node-lost' && outage.moved === 0;
+  const wasBrief = wasLostWithoutFailover && !outage.confirmed;
+  if (outage.said === undefined && !wasBrief) sayTrouble(context, name, node, outage);
+  noteEndangered(context, name, outage.rescue);
+
+  const ranAllTheTime = wasLostWithoutFailover && !node.cutSilent && isCutOff(node, at);
+  let awayFor = duration(at - startedAt);
+  if (outage.isFoundLate) awayFor = `at most ${awayFor}`;
+  let text = `${name} is back, after ${awayFor}`;
+  if (wasBrief) text = `${name} answers again, after at most ${awayFor}; nothing was moved`;
+  else if (ranAllTheTime) text = `${name} has quorum again, after ${awayFor}; it ran all the time`;
+
+  const facts: NewsFacts = {};
+  if (wasBrief) facts.instead = ['node-lost'] satisfies News['kind'][];
+  if (outage.rescue.length > 0) facts.rescue = outage.rescue;
+  if (context.memory.aftermath?.[name]) facts.followed = true;
+  if (staysOpen || ranAllTheTime) facts.stillDown = [];
+  if (staysOpen) facts.up = at;
+  context.say({
+    kind: wasBrief ? 'node-unreachable-brief' : 'node-back',
+    severity: wasBrief ? 'warning' : 'info',
     incident: `node/${name}`,
-    phase: failed ? 'goes-on' : 'ends',
-    ...(!failed && trouble.givenUp?.length ? { unseen: true } : {}),
+    phase: staysOpen ? 'goes-on' : 'ends',
+    unseen: !staysOpen && outage.givenUp?.length ? true : undefined,
     node: name,
     at,
     startedAt,
     endedAt: at,
-    text: brief
-      ? `${name} answers again, after at most ${away}; nothing was moved`
-      : ran
-        ? `${name} has quorum again, after ${away}; it ran all the time`
-        : `${name} is back, after ${away}`,
-    facts: {
-      ...(brief ? { instead: ['node-lost'] satisfies News['kind'][] } : {}),
-      ...(trouble.rescue.length ? { rescue: trouble.rescue } : {}),
-      ...(saying.memory.aftermath?.[name] ? { followed: true } : {}),
-      ...(failed || ran ? { stillDown: [] } : {}),
-      ...(failed ? { up: at } : {}),
-    },
+    text,
+    facts,
   });
-  if (trouble !== node.unsolved) end(node, at);
-  if (failed) node.unsolved = trouble;
+  if (!wasBackBefore) closeOutage(node, at);
+  if (staysOpen) node.unsolved = outage;
   else delete node.unsolved;
 }
 
-/** The end of a reboot or a maintenance. */
-export function leave(
-  saying: Saying,
-  name: string,
-  node: NodeMemory,
-  kind: 'node-reboot' | 'node-back-from-maintenance',
-): void {
-  const { at } = saying;
-  const trouble = node.open!;
-  const { startedAt } = trouble;
-  if (kind === 'node-back-from-maintenance') {
-    end(node, at);
-    // A slow client sees them home in the same look.
-    node.movedBack ??= {};
-    sayMovedBack(saying, name, node);
-    return;
-  }
-  saying.say({
-    kind,
+export function endNodeMaintenance(context: Saying, name: string, node: NodeMemory): void {
+  closeOutage(node, context.at);
+  // A client that polls slowly sees the guests at home in the same poll.
+  node.movedBack ??= {};
+  sayMovedBack(context, name, node);
+}
+
+export function endNodeReboot(context: Saying, name: string, node: NodeMemory, reboot: NodeTrouble): void {
+  const { at } = context;
+  const { startedAt, guests, instead } = reboot;
+  const facts: NewsFacts = { movedGuests: [] };
+  if (context.memory.aftermath?.[name]) facts.followed = true;
+  if (instead) facts.instead = instead;
+  context.say({
+    kind: 'node-reboot',
     severity: 'notice',
     incident: `node/${name}`,
     phase: 'ends',
@@ -85,33 +90,31 @@ export function leave(
     at,
     startedAt,
     endedAt: at,
-    guests: trouble.guests,
+    guests,
     text: `${name} has rebooted, in ${duration(at - startedAt)}`,
-    facts: {
-      movedGuests: [],
-      ...(saying.memory.aftermath?.[name] ? { followed: true } : {}),
-      ...(trouble.instead ? { instead: trouble.instead } : {}),
-    },
+    facts,
   });
-  end(node, at);
+  closeOutage(node, at);
 }
 
-/** Back from maintenance, and which of its guests are home again. */
-export function sayMovedBack(saying: Saying, name: string, node: NodeMemory): void {
-  const home = Object.values(node.movedBack ?? {});
-  saying.say({
+/** Reports that a node is back from maintenance, and which of its guests are home again. */
+export function sayMovedBack(context: Saying, name: string, node: NodeMemory): void {
+  const guests = Object.values(node.movedBack ?? {});
+  const lines = [`${name} is back from maintenance`];
+  if (guests.length > 0) lines.push(`Moved back: ${guestNames(guests)}`);
+  context.say({
     kind: 'node-back-from-maintenance',
     severity: 'info',
     incident: `node/${name}`,
     phase: 'ends',
     node: name,
-    at: node.backAt ?? saying.at,
-    text: [`${name} is back from maintenance`, ...(home.length ? [`Moved back: ${guestNames(home)}`] : [])].join('\n'),
-    facts: { movedBack: plain(home) },
+    at: node.backAt ?? context.at,
+    text: lines.join('\n'),
+    facts: { movedBack: plain(guests) },
   });
 }
 
-function end(node: NodeMemory, at: number): void {
+function closeOutage(node: NodeMemory, at: number): void {
   delete node.open;
   forgetCut(node);
   node.backAt = at;

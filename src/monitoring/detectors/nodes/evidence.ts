@@ -1,40 +1,59 @@
+import { MINUTE } from '../../../core/time-units.ts';
 import type { ClusterStatus, HaManager, LrmRow } from '../ha/answers.ts';
 import { ageOf, type HaMemory, type NodeMemory, type Saying } from '../ha/memory.ts';
 
-/** What is known of each node, from whom, and since when; and whether it is away. */
+/** Collects what each source says of each node and when, and weighs whether the node is away. Lengths are seconds. */
 
-/** An LRM that wrote longer ago is silent. */
-const SILENT = 40;
-/** How long after a pause between trusted answers silence proves nothing. */
-const PAUSE = 30;
+/** An LRM that wrote longer ago than this is silent. */
+const SILENT_AFTER = 40;
+/** For this long after a pause between trusted answers, silence proves nothing. */
+const GRACE_AFTER_PAUSE = 30;
+/** The timestamp of an LRM may reach the bot this much later than in its round. */
+const STAMP_DELAY = 5;
+/** A timestamp that changed between two polls at most this far apart was written just now. */
+const MAX_POLL_GAP = 25;
+/** A node that the others miss is asked itself every 20 s, so its answer counts for this long. */
+const ANSWER_VALID_FOR = MINUTE;
 
-export function nodeOf(memory: HaMemory, node: string): NodeMemory {
-  memory.nodes[node] ??= {};
-  return memory.nodes[node];
+/** Returns the memory of a node, and makes it if there is none. */
+export function nodeOf(memory: HaMemory, name: string): NodeMemory {
+  memory.nodes[name] ??= {};
+  return memory.nodes[name];
 }
 
-/** How much later than in its round an LRM's stamp may reach us, in seconds. */
-const LATE = 5;
-
-/** The LRM's stamp moved: the node lived then. Its clock may be wrong; ours rules when the two cannot both be right. */
+/** A new timestamp of its LRM shows that the node was alive then. */
 export function seeLrm(memory: HaMemory, { node: name, mode, masked, timestamp }: LrmRow, at: number): void {
   const node = nodeOf(memory, name);
-  const gap = node.lookedAt === undefined ? undefined : at - node.lookedAt;
-  if (timestamp !== undefined && (node.stamp === undefined || timestamp > node.stamp || timestamp < node.stamp - 60)) {
-    // It wrote again after a silence; the last stamp before its death may reach a slow client late, too.
-    const again = node.stamp !== undefined && Math.abs(timestamp - node.stamp) > SILENT;
-    if (node.open?.kind === 'node-lost' && again) node.open.diedAt ??= node.alive!;
-    const age = at - timestamp;
-    const wroteJustNow = node.stamp !== undefined && gap !== undefined && gap >= 0 && gap <= 25;
-    const skew = node.skew ?? 0;
-    if (age < skew - 2 || (wroteJustNow && age > skew + gap + LATE)) node.skew = age;
+  if (timestamp !== undefined && isNewStamp(timestamp, node.stamp)) {
+    // Only a long jump is a return: the last timestamp before its death may reach a slow client late, too.
+    const isBackFromSilence = node.stamp !== undefined && Math.abs(timestamp - node.stamp) > SILENT_AFTER;
+    if (node.open?.kind === 'node-lost' && isBackFromSilence) node.open.diedAt ??= node.alive;
+    updateSkew(node, timestamp, at);
     node.stamp = timestamp;
     node.alive = timestamp + (node.skew ?? 0);
     node.movedAt = at;
-    const over = masked && (again || node.mode === 'maintenance' || node.mode === 'disarm');
-    setMode(node, over ? 'active' : mode, at);
-  } else if (mode && mode !== 'active') setMode(node, mode, at);
-  if (gap !== 0) node.lookedAt = at;
+    const hasModeEnded = masked && (isBackFromSilence || node.mode === 'maintenance' || node.mode === 'disarm');
+    setMode(node, hasModeEnded ? 'active' : mode, at);
+  } else if (mode !== 'active') {
+    setMode(node, mode, at);
+  }
+  node.lookedAt = at;
+}
+
+/** A timestamp that is much older than the known one is new as well: the node's clock was put back. */
+const isNewStamp = (timestamp: number, known: number | undefined): boolean =>
+  known === undefined || timestamp > known || timestamp < known - MINUTE;
+
+/** The node's clock may be wrong. Where it and the bot's cannot both be right, the bot's counts. */
+function updateSkew(node: NodeMemory, timestamp: number, at: number): void {
+  const { skew = 0, lookedAt } = node;
+  const age = at - timestamp;
+  const isFromTheFuture = age < skew - 2;
+  if (isFromTheFuture) node.skew = age;
+  if (node.stamp === undefined || lookedAt === undefined) return;
+  const pollGap = at - lookedAt;
+  const wroteJustNow = pollGap >= 0 && pollGap <= MAX_POLL_GAP;
+  if (wroteJustNow && age > skew + pollGap + STAMP_DELAY) node.skew = age;
 }
 
 function setMode(node: NodeMemory, mode: string | undefined, at: number): void {
@@ -43,66 +62,65 @@ function setMode(node: NodeMemory, mode: string | undefined, at: number): void {
   node.modeAt = at;
 }
 
-/** What that node's clock called so: each node stamps by its own, its HA state, its replication and its tasks. */
+/** Converts a time of that node to the bot's clock. Each node stamps its HA state, replication and tasks by its own. */
 export function byOurClock({ nodes }: HaMemory, node: string | undefined, time: number): number {
   return time + (nodes[node ?? '']?.skew ?? 0);
 }
 
-export function seeStatus(memory: HaMemory, { nodes }: ClusterStatus, at: number): void {
-  if (nodes.length === 0) return;
-  for (const { name, online } of nodes) {
+export function seeStatus(memory: HaMemory, { nodes: members }: ClusterStatus, at: number): void {
+  if (members.length === 0) return;
+  for (const { name, online } of members) {
     const node = nodeOf(memory, name);
     node.online = online;
     node.onlineAt = at;
     if (online) node.lastOnline = at;
     if (node.missed) delete node.missed;
   }
-  const there = new Set(nodes.map(({ name }) => name));
-  for (const name in memory.nodes) {
-    if (there.has(name)) continue;
-    const node = memory.nodes[name]!;
-    node.missed = (node.missed ?? 0) + 1;
+  const memberNames = new Set(members.map(({ name }) => name));
+  for (const [name, node] of Object.entries(memory.nodes)) {
+    if (!memberNames.has(name)) node.missed = (node.missed ?? 0) + 1;
   }
 }
 
 export function seeManager(memory: HaMemory, manager: HaManager, at: number): void {
-  const told = manager.timestamp === undefined ? at : byOurClock(memory, memory.master?.node, manager.timestamp);
-  const lrms = new Map(manager.lrms.map((one) => [one.node, one]));
+  const { timestamp } = manager;
+  const writtenAt = timestamp === undefined ? at : byOurClock(memory, memory.master?.node, timestamp);
+  const lrmByNode = new Map(manager.lrms.map((lrm) => [lrm.node, lrm]));
   for (const [name, state] of manager.nodes) {
     const node = nodeOf(memory, name);
-    if (node.state !== state) node.stateSince = Math.min(told, at);
+    if (node.state !== state) node.stateSince = Math.min(writtenAt, at);
     node.state = state;
     node.stateAt = at;
     node.requested = manager.requested.includes(name);
-    // The manager file keeps the mode that the display hides behind `old timestamp`.
-    const lrm = lrms.get(name);
+    // The manager's file keeps the mode that the status text hides behind `old timestamp`.
+    const lrm = lrmByNode.get(name);
     if (lrm) seeLrm(memory, lrm, at);
   }
 }
 
-/** The node itself was asked: it answered, refused, or said that it has no quorum. */
+/** The node itself was asked. It has answered, taken no connection, or said that it has no quorum. */
 export function seeAsked(memory: HaMemory, name: string, status: number, quorate: boolean | undefined, at: number) {
-  const known = memory.nodes[name];
-  if (!known) return;
+  const node = memory.nodes[name];
+  if (!node) return;
   if (status > 0) {
-    known.answeredAt = at;
-    delete known.refusedAt;
+    node.answeredAt = at;
+    delete node.refusedAt;
   } else {
-    known.refusedAt ??= at;
-    if (known.cutSince !== undefined) known.cutSilent = true;
+    node.refusedAt ??= at;
+    if (node.cutSince !== undefined) node.cutSilent = true;
   }
   if (quorate === false) {
-    known.cutSince ??= at;
-    if (known.othersQuorate) known.cut = true;
+    node.cutSince ??= at;
+    if (node.othersQuorate) node.cut = true;
   }
-  if (quorate === true && !known.open) {
-    forgetCut(known);
-  }
+  if (quorate === true && !node.open) forgetCut(node);
 }
 
-/** A quorate answer: who has had no quorum until now is cut off, if it goes on saying so. */
+/** Some node has answered with quorum. A node that has had none until now is cut off, if it goes on saying so. */
 export function seeQuorate({ nodes }: HaMemory): void {
-  for (const name in nodes) if (nodes[name]!.cutSince !== undefined) nodes[name]!.othersQuorate = true;
+  for (const node of Object.values(nodes)) {
+    if (node.cutSince !== undefined) node.othersQuorate = true;
+  }
 }
 
 export function forgetCut(node: NodeMemory): void {
@@ -112,43 +130,60 @@ export function forgetCut(node: NodeMemory): void {
   delete node.cutSilent;
 }
 
-/** Seconds; a node that the others miss is asked itself every 20 s. */
-const ANSWERED = 60;
-
-/** It still answers, and says that it has no quorum: its guests may run. */
+/** The node still answers, and says that it has no quorum. Its guests may run. */
 export function isCutOff({ cutSince, answeredAt, refusedAt }: NodeMemory, at: number): boolean {
-  return cutSince !== undefined && refusedAt === undefined && at - (answeredAt ?? 0) <= ANSWERED;
+  return cutSince !== undefined && refusedAt === undefined && at - (answeredAt ?? 0) <= ANSWER_VALID_FOR;
 }
 
 export interface Absence {
-  readonly away: boolean;
-  /** By more than silence. */
-  readonly sure: boolean;
-  readonly age: number;
-  /** The newest evidence of life, and of absence. */
-  readonly on: number;
-  readonly off: number;
+  readonly isAway: boolean;
+  /** More than the silence of its LRM shows that it is away. */
+  readonly isProven: boolean;
+  /** These are the seconds since its last sign of life. */
+  readonly silentFor: number;
+  /** This is the time of the newest evidence that it is alive, or 0 without any. */
+  readonly seenAliveAt: number;
+  /** This is the time of the newest evidence that it is away, or 0 without any. */
+  readonly seenAwayAt: number;
 }
 
 export const isGone = ({ state }: NodeMemory) => state === 'unknown' || state === 'fence';
 
-/** Evidence against evidence, the newer one wins. */
-export function absence(node: NodeMemory, saying: Saying): Absence {
-  // HA keeps `fence` until it has fenced the node, also when that is there again.
-  const goneAt = node.state === 'fence' ? node.stateSince! : node.stateAt!;
-  const off = Math.max(node.online === false ? node.onlineAt! : 0, isGone(node) ? goneAt : 0);
-  const on = Math.max(
-    node.online ? node.onlineAt! : 0,
-    // What it wrote proves that it lived then, not when we read it: it may have died in between.
-    Math.min(node.movedAt ?? 0, node.alive ?? 0),
-    node.state === 'online' ? (node.stateSince ?? 0) : 0,
-  );
-  const age = ageOf(node, saying);
-  const saysOnline = node.online === true && node.onlineAt! > (node.alive ?? 0) + 15;
-  // After a pause (no quorum anywhere, or the bot was away) old stamps prove nothing yet.
-  const settled = saying.at - (saying.memory.resumedAt ?? 0) >= PAUSE;
-  const silent = age > SILENT && !saysOnline && settled;
-  const cut = node.cut === true && on <= node.cutSince! + 5 && !saysOnline;
-  const refused = (node.refusedAt ?? 0) > on;
-  return { away: off > on || silent || cut, sure: off > on || cut || refused, age, on, off };
+/** Weighs the evidence that a node is alive against the evidence that it is away. The newer one wins. */
+export function absence(node: NodeMemory, context: Saying): Absence {
+  const seenAliveAt = newestSignOfLife(node);
+  const seenAwayAt = newestSignOfAbsence(node);
+  const isReportedAway = seenAwayAt > seenAliveAt;
+  const silentFor = ageOf(node, context);
+  const { online, onlineAt, alive = 0, cut, cutSince, refusedAt = 0 } = node;
+  const isOnlineAfterLastStamp = online === true && onlineAt !== undefined && onlineAt > alive + 15;
+  // After a pause, in which there was no quorum anywhere or the bot was away, old timestamps prove nothing yet.
+  const isGraceOver = context.at - (context.memory.resumedAt ?? 0) >= GRACE_AFTER_PAUSE;
+  const isSilent = silentFor > SILENT_AFTER && !isOnlineAfterLastStamp && isGraceOver;
+  const isStillCut = cut === true && cutSince !== undefined && seenAliveAt <= cutSince + 5 && !isOnlineAfterLastStamp;
+  const takesNoConnection = refusedAt > seenAliveAt;
+  return {
+    isAway: isReportedAway || isSilent || isStillCut,
+    isProven: isReportedAway || isStillCut || takesNoConnection,
+    silentFor,
+    seenAliveAt,
+    seenAwayAt,
+  };
+}
+
+function newestSignOfLife({ movedAt = 0, alive = 0, online, onlineAt, state, stateSince }: NodeMemory): number {
+  // What it wrote proves that it lived then, not when the bot read it: it may have died in between.
+  const times = [0, Math.min(movedAt, alive)];
+  if (online && onlineAt !== undefined) times.push(onlineAt);
+  if (state === 'online' && stateSince !== undefined) times.push(stateSince);
+  return Math.max(...times);
+}
+
+function newestSignOfAbsence({ online, onlineAt, state, stateAt, stateSince }: NodeMemory): number {
+  const times = [0];
+  if (online === false && onlineAt !== undefined) times.push(onlineAt);
+  if (state === 'unknown' && stateAt !== undefined) times.push(stateAt);
+  // HA keeps `fence` until it has fenced the node, also when that is back. So only the start of this state counts.
+  if (state === 'fence' && stateSince !== undefined) times.push(stateSince);
+  return Math.max(...times);
 }

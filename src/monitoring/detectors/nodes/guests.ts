@@ -1,82 +1,74 @@
 import type { GuestName } from '../../../core/news.ts';
 import { sidOf } from '../ha/failback.ts';
 import { dataLossOf } from '../ha/failover.ts';
-import type { NodeTrouble, Saying } from '../ha/memory.ts';
+import { guestOf, isRequestedToRun, type NodeTrouble, type Saying } from '../ha/memory.ts';
 
-/** What becomes of the guests of a node that is away. */
+/** Follows what becomes of the guests of a node that is away. */
 
-/** Running guests of a node, and its services that should run, by vmid. */
-function guestsOn(saying: Saying, name: string): GuestName[] {
-  const { memory, world } = saying;
-  const found = new Map<number, GuestName>();
-  for (const { vmid, node, status, type, name: words } of Object.values(world.guests)) {
-    if (node !== name || status !== 'running') continue;
-    const sid = `${type === 'qemu' ? 'vm' : 'ct'}:${vmid}`;
-    const managed = memory.services[sid] !== undefined;
-    found.set(vmid, {
-      vmid,
-      ...(type ? { type } : {}),
-      ...(words ? { name: words } : {}),
-      ...(managed ? { sid } : {}),
-    });
+/** Returns the running guests of a node, and then its services that should run. A guest may be among both. */
+function guestsExpectedOn({ memory, world }: Saying, nodeName: string): GuestName[] {
+  const guests: GuestName[] = [];
+  for (const { vmid, node, status, type, name } of Object.values(world.guests)) {
+    if (node !== nodeName || status !== 'running') continue;
+    const sid = type === 'qemu' ? `vm:${vmid}` : `ct:${vmid}`;
+    guests.push({ vmid, type, name, sid: memory.services[sid] ? sid : undefined });
   }
-  for (const [sid, { node, request }] of Object.entries(memory.services)) {
-    if (node !== name || (request ?? 'started') !== 'started') continue;
-    const vmid = Number(sid.slice(3));
-    const words = world.guests[vmid]?.name;
-    found.set(vmid, { vmid, type: sid.startsWith('vm') ? 'qemu' : 'lxc', ...(words ? { name: words } : {}), sid });
+  for (const [sid, service] of Object.entries(memory.services)) {
+    if (service.node === nodeName && isRequestedToRun(service)) guests.push(guestOf(sid, world));
   }
-  return [...found.values()].sort((a, b) => a.vmid - b.vmid);
+  return guests;
 }
 
-/** At the first look of all the node may be gone before its guests are read, or their names. */
-export function seeGuests(saying: Saying, name: string, trouble: NodeTrouble): void {
-  const { memory, world } = saying;
-  const found = new Map([...trouble.guests, ...guestsOn(saying, name)].map((guest) => [guest.vmid, guest]));
-  trouble.guests = [...found.values()].sort((a, b) => a.vmid - b.vmid);
-  if (memory.currentAt !== undefined && Object.keys(world.guests).length > 0) delete trouble.early;
+/** When monitoring starts, the node may be gone before its guests or their names are read. So they are added later. */
+export function seeGuests(context: Saying, name: string, outage: NodeTrouble): void {
+  const { memory, world } = context;
+  const byVmid = new Map([...outage.guests, ...guestsExpectedOn(context, name)].map((guest) => [guest.vmid, guest]));
+  outage.guests = [...byVmid.values()].sort((a, b) => a.vmid - b.vmid);
+  if (memory.currentAt !== undefined && Object.keys(world.guests).length > 0) delete outage.early;
 }
 
-/** Guests of the node that HA does not start elsewhere. */
+/** Returns the guests of the node that HA does not start elsewhere. */
 export function stillDownOf({ memory, world }: Saying, name: string, { guests }: NodeTrouble): GuestName[] {
   return guests.filter(({ vmid, sid }) => {
-    const managed = memory.services[sid ?? ''] || memory.services[`ct:${vmid}`] || memory.services[`vm:${vmid}`];
-    const seen = world.guests[vmid];
-    return !managed && seen?.hastate === undefined && seen?.node === name;
+    const service = memory.services[sid ?? ''] ?? memory.services[sidOf(memory, vmid)];
+    const listed = world.guests[vmid];
+    return !service && listed?.hastate === undefined && listed?.node === name;
   });
 }
 
 /**
- * Guests that a person started elsewhere, since HA did not: their replication turns round, and would delete on this node
- * what the replica lacked (PVE 9.2).
+ * Notes the guests that a person started elsewhere, since HA did not. Their replication is reversed, and would delete on
+ * this node what the replica lacked (PVE 9.2).
  */
-export function seeRecovered({ memory, world, at }: Saying, name: string, trouble: NodeTrouble): void {
-  for (const guest of trouble.stillDown) {
+export function seeRecovered({ memory, world, at }: Saying, name: string, outage: NodeTrouble): void {
+  for (const guest of outage.stillDown) {
     const to = world.guests[guest.vmid]?.node;
     if (to === undefined || to === name) continue;
-    const alive = trouble.diedAt ?? memory.nodes[name]?.alive ?? trouble.startedAt;
-    const recovered = { ...guest, to, dataLoss: dataLossOf(memory, guest.vmid, name, to, alive) };
-    trouble.recovered = [...(trouble.recovered ?? []).filter(({ vmid }) => vmid !== guest.vmid), recovered];
-    for (const [job, { guest: vmid, target }] of Object.entries(memory.jobs))
-      if (vmid === guest.vmid && (target === to || target === name) && !trouble.rescue.some((one) => one.job === job))
-        trouble.rescue.push({ job, returns: name });
+    const aliveAt = outage.diedAt ?? memory.nodes[name]?.alive ?? outage.startedAt;
+    const recovered = { ...guest, to, dataLoss: dataLossOf(memory, guest.vmid, name, to, aliveAt) };
+    outage.recovered = [...(outage.recovered ?? []).filter(({ vmid }) => vmid !== guest.vmid), recovered];
+    for (const [id, job] of Object.entries(memory.jobs)) {
+      const isBetweenBothNodes = job.guest === guest.vmid && (job.target === to || job.target === name);
+      const isKnown = outage.rescue.some((rescue) => rescue.job === id);
+      if (isBetweenBothNodes && !isKnown) outage.rescue.push({ job: id, returns: name });
+    }
   }
-  for (const guest of trouble.recovered ?? []) {
+  for (const guest of outage.recovered ?? []) {
     const { node, status } = world.guests[guest.vmid] ?? {};
     if (node === guest.to && status === 'running') guest.upAt ??= at;
     if (node !== name || guest.upAt !== undefined) continue;
-    // It did not start there, and was given back.
-    trouble.recovered = trouble.recovered?.filter((other) => other !== guest);
-    trouble.rescue = trouble.rescue.filter(({ job }) => !job.startsWith(`${guest.vmid}-`));
+    // The guest did not start there, and was given back.
+    outage.recovered = outage.recovered?.filter((other) => other !== guest);
+    outage.rescue = outage.rescue.filter(({ job }) => !job.startsWith(`${guest.vmid}-`));
   }
 }
 
-/** Whether HA is about to start a guest of the node from a replica, after which the node must stay off. */
+/** Says whether HA is about to start a guest of the node from a replica, after which the node must stay off. */
 export function isSoonOff({ memory }: Saying, name: string, { kind, up }: NodeTrouble): boolean {
   if (kind !== 'node-lost' || up !== undefined || memory.disarm) return false;
   return Object.values(memory.jobs).some(({ guest }) => {
     const service = memory.services[sidOf(memory, guest)];
-    if (service?.node !== name || service.stalled || (service.request ?? 'started') !== 'started') return false;
-    return !/^(freeze|error)$/.test(service.crm ?? '');
+    if (service?.node !== name || service.stalled || !isRequestedToRun(service)) return false;
+    return service.crm !== 'freeze' && service.crm !== 'error';
   });
 }

@@ -1,253 +1,277 @@
-import type { News } from '../../../core/news.ts';
-import { ageOf, type Move, type NodeMemory, type NodeTrouble, type Saying, type ServiceMemory } from '../ha/memory.ts';
-import { hasFailed, leave, sayBack } from './back.ts';
+import { MINUTE } from '../../../core/time-units.ts';
+import {
+  ageOf,
+  isRequestedToRun,
+  type Move,
+  type NodeMemory,
+  type NodeTrouble,
+  type Saying,
+  type ServiceMemory,
+} from '../ha/memory.ts';
+import type { NewsFacts } from '../step.ts';
+import { endNodeMaintenance, endNodeReboot, hasFailed, sayBack } from './back.ts';
 import { type Absence, absence, isGone, nodeOf } from './evidence.ts';
 import { seeGuests } from './guests.ts';
 import { sayTrouble } from './news.ts';
 
-/** Which node lives, and what kind of absence it is. */
+/** Decides for each node whether it is away, what kind of outage that is, and when it has ended. Lengths are seconds. */
 
-/** Absent longer, with evidence: lost. HA gives a node up at the same time. */
-const LOST = 60;
-/** Only silent so long, with nobody else to ask: lost as well. */
-const LOST_UNASKED = 180;
-/** Seconds after which what the LRMs last wrote was read too long ago to count somebody's silence from. */
-const LOOKED = 30;
-/** A reboot that takes longer will not come back by itself. */
-const REBOOT = 900;
-/** A failover that was found late stays open so long: an alert that ends at once is posted nowhere. */
-const FOUND_LATE = 600;
+/** A node that is proven away for this long counts as lost. HA gives a node up at the same time. */
+const LOST_AFTER = MINUTE;
+/** A node that is only silent, with no other evidence, counts as lost after this time. */
+const LOST_BY_SILENCE_AFTER = 3 * MINUTE;
+/** Silence is not counted from a timestamp that was last read longer ago than this. */
+const STAMP_VALID_FOR = 30;
+/** A node whose reboot takes longer will not come back by itself. */
+const LONGEST_REBOOT = 15 * MINUTE;
+/** A failover that was found late stays open this long, since an alert that ends at once is posted nowhere. */
+const KEEP_LATE_ALERT_FOR = 10 * MINUTE;
+/** A node may still show signs of life this long after `stopall`, since what else has to end takes its time. */
+const SHUTDOWN_TAKES = 5 * MINUTE;
+const MISSES_TO_COUNT_AS_REMOVED = 2;
 
-/** What each node's state has become; says what is new. */
-export function judgeNodes(saying: Saying): void {
-  const { nodes } = saying.memory;
-  for (const name of Object.keys(nodes).sort()) {
-    const node = nodes[name]!;
-    if (!node.open && node.unsolved && isSolved(saying, name, node)) sayBack(saying, name, node, node.unsolved);
-    if (node.open) follow(saying, name, node);
-    else begin(saying, name, node);
-    if ((node.missed ?? 0) >= 2) forget(saying, name, node);
+/** Opens, updates and ends the outage of each node, and reports what is new. */
+export function judgeNodes(context: Saying): void {
+  const { memory } = context;
+  for (const name of Object.keys(memory.nodes).sort()) {
+    const node = nodeOf(memory, name);
+    if (!node.open && node.unsolved && isSolved(context, name, node)) sayBack(context, name, node, node.unsolved);
+    const outage = node.open ?? openOutageIfAny(context, name, node);
+    if (outage) followOutage(context, name, node, outage);
+    if ((node.missed ?? 0) >= MISSES_TO_COUNT_AS_REMOVED) forgetNode(context, name, node);
   }
 }
 
-function isSolved(saying: Saying, name: string, { unsolved, backAt = 0 }: NodeMemory): boolean {
-  if (hasFailed(saying, name)) return false;
+function isSolved(context: Saying, name: string, { unsolved, backAt = 0 }: NodeMemory): boolean {
+  if (hasFailed(context, name)) return false;
   if (!unsolved?.isFoundLate) return true;
-  return Math.abs(saying.at - backAt) >= FOUND_LATE && !Object.values(saying.memory.services).some(isHeld(name));
+  return Math.abs(context.at - backAt) >= KEEP_LATE_ALERT_FOR && !hasPendingFailover(context, name);
 }
 
-/** The node of this failover failed and returned while nobody looked. Its alert learns that it is up, and can end. */
-export function noteFoundLate(saying: Saying, { from, startedAt, rescue = [] }: Move): void {
-  const node = nodeOf(saying.memory, from);
+/** The node of this failover failed and returned between two polls. Its alert learns that it is up, and can end. */
+export function noteFoundLate(context: Saying, { from, startedAt, rescue = [] }: Move): void {
+  const node = nodeOf(context.memory, from);
   if (node.open) return;
-  const trouble = node.unsolved ?? {
-    kind: 'node-lost',
-    startedAt,
-    said: 'found late',
-    isFoundLate: true,
-    guests: [],
-    stillDown: [],
-    movedStopped: [],
-    rescue: [],
-    moved: 0,
-  };
-  trouble.moved += 1;
-  trouble.rescue.push(...rescue);
-  if (!node.unsolved) sayBack(saying, from, node, trouble, true);
+  const outage = node.unsolved ?? { ...blankOutage('node-lost', startedAt), said: 'found late', isFoundLate: true };
+  outage.moved += 1;
+  outage.rescue.push(...rescue);
+  if (!node.unsolved) sayBack(context, from, node, outage, true);
 }
 
-function begin(saying: Saying, name: string, node: NodeMemory): void {
-  const { away } = absence(node, saying);
-  const { at } = saying;
-  const asked = node.state === 'maintenance' && (node.backAt === undefined || node.stateAt! > node.backAt + 30);
-  if (node.mode === 'maintenance' || asked) {
-    open(saying, name, node, 'node-maintenance', Math.min(at, node.modeAt ?? node.stateSince ?? at));
+function blankOutage(kind: NodeTrouble['kind'], startedAt: number): NodeTrouble {
+  return { kind, startedAt, guests: [], stillDown: [], movedStopped: [], rescue: [], moved: 0 };
+}
+
+const lastSeenAlive = ({ alive, lastOnline }: NodeMemory, at: number): number => alive ?? lastOnline ?? at;
+
+function openOutageIfAny(context: Saying, name: string, node: NodeMemory): NodeTrouble | undefined {
+  const { at } = context;
+  const open = (kind: NodeTrouble['kind'], startedAt: number) => openOutage(context, name, node, kind, startedAt);
+  if (node.mode === 'maintenance' || isInMaintenanceByManager(node)) {
+    const maintenance = open('node-maintenance', Math.min(at, node.modeAt ?? node.stateSince ?? at));
     node.evacuated ??= {};
     delete node.movedBack;
-  } else if (node.mode === 'shutdown') open(saying, name, node, 'node-shutdown', node.modeAt ?? at);
-  else if (away && node.mode === 'restart') open(saying, name, node, 'node-reboot', node.modeAt ?? at);
-  else if (away && isOrdered(saying, name, node)) open(saying, name, node, 'node-shutdown', node.stoppedAll!);
-  else if (away) open(saying, name, node, 'node-lost', node.alive ?? node.lastOnline ?? at);
-  else return;
-  follow(saying, name, node);
+    return maintenance;
+  }
+  if (node.mode === 'shutdown') return open('node-shutdown', node.modeAt ?? at);
+  if (!absence(node, context).isAway) return undefined;
+  if (node.mode === 'restart') return open('node-reboot', node.modeAt ?? at);
+  const shutdownAt = orderlyShutdownTime(context, name, node);
+  if (shutdownAt !== undefined) return open('node-shutdown', shutdownAt);
+  return open('node-lost', lastSeenAlive(node, at));
 }
 
-function open(saying: Saying, name: string, node: NodeMemory, kind: NodeTrouble['kind'], startedAt: number) {
-  // Another outage is another incident.
-  if (node.unsolved) sayBack(saying, name, node, node.unsolved, false);
-  node.open = {
-    kind,
-    startedAt,
-    guests: [],
-    early: true,
-    stillDown: [],
-    movedStopped: [],
-    rescue: [],
-    moved: 0,
-  };
-  seeGuests(saying, name, node.open);
+/** What the manager said up to 30 s after the node's return does not count. */
+function isInMaintenanceByManager({ state, stateAt, backAt }: NodeMemory): boolean {
+  if (state !== 'maintenance') return false;
+  return backAt === undefined || (stateAt !== undefined && stateAt > backAt + 30);
 }
 
-/** The node's open trouble; opened when HA takes a service from a node of which nothing was told yet. */
-export function openLost(saying: Saying, name: string): NodeTrouble {
-  const node = nodeOf(saying.memory, name);
-  if (!node.open) {
-    const kind = node.mode === 'shutdown' ? 'node-shutdown' : 'node-lost';
-    open(saying, name, node, kind, node.alive ?? node.lastOnline ?? saying.at);
-  } else if (node.open.kind === 'node-maintenance') loseInMaintenance(saying, name, node);
-  return node.open!;
+function openOutage(context: Saying, name: string, node: NodeMemory, kind: NodeTrouble['kind'], startedAt: number) {
+  // Another outage is another incident, so the earlier one ends.
+  if (node.unsolved) sayBack(context, name, node, node.unsolved, false);
+  const outage: NodeTrouble = { ...blankOutage(kind, startedAt), early: true };
+  node.open = outage;
+  seeGuests(context, name, outage);
+  return outage;
 }
 
-function loseInMaintenance(saying: Saying, name: string, node: NodeMemory): void {
-  const { said } = node.open!;
-  open(saying, name, node, 'node-lost', node.alive ?? node.lastOnline ?? saying.at);
-  Object.assign(node.open!, { said, cause: 'it was in maintenance, but not empty yet', confirmed: true });
+/** Returns the outage of a node that HA takes a service from, and opens one if none was noticed yet. */
+export function openLost(context: Saying, name: string): NodeTrouble {
+  const node = nodeOf(context.memory, name);
+  if (node.open?.kind === 'node-maintenance') return turnMaintenanceIntoLoss(context, name, node, node.open);
+  if (node.open) return node.open;
+  const kind = node.mode === 'shutdown' ? 'node-shutdown' : 'node-lost';
+  return openOutage(context, name, node, kind, lastSeenAlive(node, context.at));
+}
+
+function turnMaintenanceIntoLoss(context: Saying, name: string, node: NodeMemory, maintenance: NodeTrouble) {
+  const outage = openOutage(context, name, node, 'node-lost', lastSeenAlive(node, context.at));
+  outage.said = maintenance.said;
+  outage.cause = 'it was in maintenance, but not empty yet';
+  outage.confirmed = true;
+  return outage;
 }
 
 export const isFenced = ({ crm }: ServiceMemory) => crm === 'fence' || crm === 'recovery';
 
-/** Whether HA still has to take a guest from that node, or to get it to run elsewhere. */
-const isHeld = (name: string) => (service: ServiceMemory) => {
-  const { node, move, request } = service;
-  if (node === name) return isFenced(service);
-  const unfinished = move?.kind === 'failover' && move.from === name && !move.failed && move.endedAt === undefined;
-  return unfinished && (request ?? 'started') === 'started';
-};
-
-/** Whether guests that should run were still on the node when it had been silent for long. */
-function diedWithGuests({ memory, clusterNow }: Saying, node: NodeMemory, services: readonly ServiceMemory[]): boolean {
-  const silent = ageOf(node, { at: memory.currentAt ?? 0, clusterNow }) >= LOST;
-  return services.some(
-    (service) =>
-      isFenced(service) ||
-      (silent && !/^(error|freeze)$/.test(service.crm ?? '') && (service.request ?? 'started') === 'started'),
-  );
+/** Says whether HA still has to take a guest from that node, or to get one to run elsewhere. */
+function hasPendingFailover({ memory }: Saying, name: string): boolean {
+  return Object.values(memory.services).some((service) => {
+    const { node, move } = service;
+    if (node === name) return isFenced(service);
+    const isUnfinished = move?.kind === 'failover' && move.from === name && !move.failed && move.endedAt === undefined;
+    return isUnfinished && isRequestedToRun(service);
+  });
 }
 
-function follow(saying: Saying, name: string, node: NodeMemory): void {
-  const { at, memory } = saying;
+/** Says whether guests that should run were still on the node when it had been silent for long. */
+function diedWithGuests({ memory, clusterNow }: Saying, node: NodeMemory, services: readonly ServiceMemory[]): boolean {
+  if (services.some(isFenced)) return true;
+  const isSilent = ageOf(node, { at: memory.currentAt ?? 0, clusterNow }) >= LOST_AFTER;
+  const shouldRun = (service: ServiceMemory) =>
+    service.crm !== 'error' && service.crm !== 'freeze' && isRequestedToRun(service);
+  return isSilent && services.some(shouldRun);
+}
+
+function followOutage(context: Saying, name: string, node: NodeMemory, current: NodeTrouble): void {
+  const { at, memory } = context;
   const services = Object.values(memory.services).filter((service) => service.node === name);
-  if (node.open!.kind === 'node-maintenance' && diedWithGuests(saying, node, services))
-    loseInMaintenance(saying, name, node);
-  const trouble = node.open!;
-  if (trouble.early) seeGuests(saying, name, trouble);
-  const absent = absence(node, saying);
-  if (trouble.diedAt && !absent.away) trouble.up ??= at;
-  else delete trouble.up;
-  if (absent.away) {
-    // It was there again since it was fenced, so its guests may run.
-    if ((node.alive ?? 0) > (trouble.fencedAt ?? Number.POSITIVE_INFINITY)) {
-      delete trouble.fencedAt;
-      delete trouble.fenceSince;
-    }
-    // Its last stamp may reach us after the first sign of its absence.
-    if (trouble.kind === 'node-lost' && !trouble.diedAt && node.alive !== undefined) trouble.startedAt = node.alive;
-    trouble.wasAway = true;
-    if (isGone(node)) trouble.at = node.stateSince!;
-    else if (absent.off > absent.on) trouble.at ??= absent.off;
+  let outage = current;
+  if (outage.kind === 'node-maintenance' && diedWithGuests(context, node, services)) {
+    outage = turnMaintenanceIntoLoss(context, name, node, outage);
   }
-  if (node.state === 'fence' || services.some(({ crm }) => crm === 'fence')) trouble.fenceSince ??= at;
-  if (trouble.kind === 'node-lost') rename(saying, name, node, trouble);
-  const held = Object.values(memory.services).some(isHeld(name));
-  if (!held && over(node, trouble, absent, services)) {
-    if (trouble.kind === 'node-reboot') leave(saying, name, node, 'node-reboot');
-    else if (trouble.kind === 'node-maintenance') leave(saying, name, node, 'node-back-from-maintenance');
-    else sayBack(saying, name, node, trouble);
+  if (outage.early) seeGuests(context, name, outage);
+
+  const evidence = absence(node, context);
+  if (outage.diedAt && !evidence.isAway) outage.up ??= at;
+  else delete outage.up;
+  if (evidence.isAway) noteAway(node, outage, evidence);
+  if (node.state === 'fence' || services.some(({ crm }) => crm === 'fence')) outage.fenceSince ??= at;
+  if (outage.kind === 'node-lost') reclassifyIfPlanned(context, name, node, outage);
+
+  if (hasPendingFailover(context, name) || !hasEnded(node, outage, evidence, services)) {
+    escalate(context, node, outage, evidence);
+    sayTrouble(context, name, node, outage);
     return;
   }
-  deepen(saying, node, trouble, absent);
-  sayTrouble(saying, name, node, trouble);
+  if (outage.kind === 'node-reboot') endNodeReboot(context, name, node, outage);
+  else if (outage.kind === 'node-maintenance') endNodeMaintenance(context, name, node);
+  else sayBack(context, name, node, outage);
 }
 
-const PLANNED = { restart: 'node-reboot', shutdown: 'node-shutdown', maintenance: 'node-maintenance' } as const;
+function noteAway(node: NodeMemory, outage: NodeTrouble, { seenAliveAt, seenAwayAt }: Absence): void {
+  // The node was up again after it was fenced, so its guests may run.
+  if (outage.fencedAt !== undefined && (node.alive ?? 0) > outage.fencedAt) {
+    delete outage.fencedAt;
+    delete outage.fenceSince;
+  }
+  // Its last timestamp may reach the bot after the first sign of its absence.
+  if (outage.kind === 'node-lost' && !outage.diedAt && node.alive !== undefined) outage.startedAt = node.alive;
+  outage.wasAway = true;
+  if (isGone(node)) outage.at = node.stateSince;
+  else if (seenAwayAt > seenAliveAt) outage.at ??= seenAwayAt;
+}
 
-/** Seconds between the end of `stopall` and the last sign of life: what else has to end takes its time. */
-const GOODBYE = 300;
-
-/** Without HA on it nothing says that a node shuts down or reboots, but Proxmox stops all its guests first. */
-function isOrdered({ memory }: Saying, name: string, node: NodeMemory): boolean {
+/**
+ * Without HA services on it, nothing says that a node shuts down or reboots, but Proxmox stops all its guests first.
+ * This returns when it did so, if that explains the node's absence.
+ */
+function orderlyShutdownTime({ memory }: Saying, name: string, node: NodeMemory): number | undefined {
   const { stoppedAll, alive = 0, lastOnline = 0, backAt = 0 } = node;
-  if (stoppedAll === undefined || stoppedAll <= backAt || Math.max(alive, lastOnline) - stoppedAll > GOODBYE)
-    return false;
-  return !Object.values(memory.services).some((one) => one.node === name && (one.request ?? 'started') === 'started');
+  if (stoppedAll === undefined || stoppedAll <= backAt) return undefined;
+  if (Math.max(alive, lastOnline) - stoppedAll > SHUTDOWN_TAKES) return undefined;
+  const hasServices = Object.values(memory.services).some(
+    (service) => service.node === name && isRequestedToRun(service),
+  );
+  return hasServices ? undefined : stoppedAll;
 }
 
-/** The LRM said goodbye, or `stopall` ran, and we heard it late. */
-function rename(saying: Saying, name: string, node: NodeMemory, trouble: NodeTrouble): void {
-  const kind =
-    PLANNED[node.mode as keyof typeof PLANNED] ?? (isOrdered(saying, name, node) ? 'node-shutdown' : undefined);
-  if (!kind || trouble.cause) return;
-  trouble.kind = kind;
-  trouble.startedAt = Math.min(node.modeAt ?? trouble.startedAt, trouble.startedAt);
-  trouble.instead = ['node-lost'];
+function plannedKind(context: Saying, name: string, node: NodeMemory): NodeTrouble['kind'] | undefined {
+  if (node.mode === 'restart') return 'node-reboot';
+  if (node.mode === 'maintenance') return 'node-maintenance';
+  if (node.mode === 'shutdown' || orderlyShutdownTime(context, name, node) !== undefined) return 'node-shutdown';
+  return undefined;
 }
 
-function over(node: NodeMemory, { kind, startedAt, wasAway }: NodeTrouble, absent: Absence, services: ServiceMemory[]) {
-  if (absent.away) return false;
-  switch (kind) {
-    case 'node-lost':
-      return absent.on > absent.off && (node.stamp === undefined || node.alive! > startedAt);
+/** The bot may learn only late that the LRM announced the outage, or that `stopall` ran before it. */
+function reclassifyIfPlanned(context: Saying, name: string, node: NodeMemory, outage: NodeTrouble): void {
+  const kind = plannedKind(context, name, node);
+  if (!kind || outage.cause) return;
+  outage.kind = kind;
+  outage.startedAt = Math.min(node.modeAt ?? outage.startedAt, outage.startedAt);
+  outage.instead = ['node-lost'];
+}
+
+function hasEnded(node: NodeMemory, outage: NodeTrouble, evidence: Absence, services: ServiceMemory[]): boolean {
+  if (evidence.isAway) return false;
+  const isSeenAlive = evidence.seenAliveAt > evidence.seenAwayAt;
+  switch (outage.kind) {
+    case 'node-lost': {
+      const hasWrittenSince = node.alive !== undefined && node.alive > outage.startedAt;
+      return isSeenAlive && (node.stamp === undefined || hasWrittenSince);
+    }
     case 'node-reboot':
-      return wasAway === true && absent.on > absent.off && services.every(settledAgain);
+      return outage.wasAway === true && isSeenAlive && services.every(hasSettled);
     case 'node-shutdown':
       return node.mode !== 'shutdown';
-    case 'node-maintenance':
-      // Whoever reboots or powers off a node in maintenance has not ended that.
-      return (
-        !/^(maintenance|restart|shutdown)$/.test(node.mode ?? '') &&
-        !(node.state === 'maintenance' && node.stateAt! > (node.modeAt ?? 0))
-      );
+    case 'node-maintenance': {
+      // A reboot or a shutdown of a node in maintenance does not end the maintenance.
+      if (/^(maintenance|restart|shutdown)$/.test(node.mode ?? '')) return false;
+      const isStateNewer = node.stateAt !== undefined && node.stateAt > (node.modeAt ?? 0);
+      return !(node.state === 'maintenance' && isStateNewer);
+    }
   }
 }
 
-function settledAgain({ state, request }: ServiceMemory): boolean {
-  return state === 'started' || state === 'error' || (request ?? 'started') !== 'started';
+function hasSettled(service: ServiceMemory): boolean {
+  return service.state === 'started' || service.state === 'error' || !isRequestedToRun(service);
 }
 
-/** What makes it worse, or says why. */
-function deepen(saying: Saying, node: NodeMemory, trouble: NodeTrouble, absent: Absence): void {
-  const { at } = saying;
-  const gone = Math.max(absent.age, at - (node.lastOnline ?? trouble.startedAt));
-  switch (trouble.kind) {
-    case 'node-lost':
-      // A slow client has its last stamp still to read in this look.
-      if (at - (node.lookedAt ?? at) >= LOOKED) break;
-      if (
-        trouble.fenceSince !== undefined ||
-        (at - trouble.startedAt >= (absent.sure ? LOST : LOST_UNASKED) && gone >= LOST)
-      )
-        trouble.confirmed = true;
+/** Notes what makes an outage worse, or explains it. */
+function escalate({ at }: Saying, node: NodeMemory, outage: NodeTrouble, evidence: Absence): void {
+  switch (outage.kind) {
+    case 'node-lost': {
+      // A client that polls slowly has yet to read the node's last timestamp in this poll.
+      if (at - (node.lookedAt ?? at) >= STAMP_VALID_FOR) break;
+      const awayFor = Math.max(evidence.silentFor, at - (node.lastOnline ?? outage.startedAt));
+      const timeLimit = evidence.isProven ? LOST_AFTER : LOST_BY_SILENCE_AFTER;
+      const isOverdue = at - outage.startedAt >= timeLimit && awayFor >= LOST_AFTER;
+      if (outage.fenceSince !== undefined || isOverdue) outage.confirmed = true;
       break;
+    }
     case 'node-reboot':
-      if (!absent.away || at - trouble.startedAt <= REBOOT) break;
-      trouble.kind = 'node-lost';
-      trouble.cause = 'did not come back from its reboot';
-      trouble.confirmed = true;
+      if (!evidence.isAway || at - outage.startedAt <= LONGEST_REBOOT) break;
+      outage.kind = 'node-lost';
+      outage.cause = 'did not come back from its reboot';
+      outage.confirmed = true;
       break;
     case 'node-maintenance':
-      if (node.requested) trouble.cause ??= 'crm-command node-maintenance enable';
-      else if (absent.off > absent.on) trouble.cause ??= 'shutdown with policy migrate';
+      if (node.requested) outage.cause ??= 'crm-command node-maintenance enable';
+      else if (evidence.seenAwayAt > evidence.seenAliveAt) outage.cause ??= 'shutdown with policy migrate';
       break;
   }
 }
 
-/** No longer a member: whatever was open ends, without proof of anything. */
-function forget(saying: Saying, name: string, node: NodeMemory): void {
-  const trouble = node.open ?? node.unsolved;
-  if (trouble) {
-    saying.say({
-      kind: 'node-back',
-      severity: 'info',
-      incident: `node/${name}`,
-      phase: 'ends',
-      unseen: true,
-      node: name,
-      at: saying.at,
-      startedAt: trouble.startedAt,
-      endedAt: saying.at,
-      text: `${name} is no longer a member of the cluster`,
-      facts: { removed: true, ...(saying.memory.aftermath?.[name] ? { followed: true } : {}) },
-    } satisfies Omit<News, 'cluster'>);
-  }
-  delete saying.memory.nodes[name];
+/** The node is no longer a member. Its open alert ends, without proof of anything. */
+function forgetNode(context: Saying, name: string, node: NodeMemory): void {
+  const { memory, at } = context;
+  const outage = node.open ?? node.unsolved;
+  delete memory.nodes[name];
+  if (!outage) return;
+  const facts: NewsFacts = { removed: true };
+  if (memory.aftermath?.[name]) facts.followed = true;
+  context.say({
+    kind: 'node-back',
+    severity: 'info',
+    incident: `node/${name}`,
+    phase: 'ends',
+    unseen: true,
+    node: name,
+    at,
+    startedAt: outage.startedAt,
+    endedAt: at,
+    text: `${name} is no longer a member of the cluster`,
+    facts,
+  });
 }

@@ -3,125 +3,152 @@ import { duration } from '../../../core/text/format.ts';
 import { guestName } from '../guest-names.ts';
 import { noteEndangered } from '../ha/aftermath.ts';
 import type { NodeMemory, NodeTrouble, Saying } from '../ha/memory.ts';
+import type { DetectedNews, NewsFacts } from '../step.ts';
 import { isCutOff } from './evidence.ts';
 import { isSoonOff, seeRecovered, stillDownOf } from './guests.ts';
 import { textOf } from './words.ts';
 
-/** What is said of a node that is away, each milestone once. */
+/** Reports a node that is away, once for each stage of its outage. */
 
-/** A fence that takes longer is stuck: 50 to 70 s are normal (pve-ha-manager 5.2). */
-const FENCE_STALLED = 150;
+/** Fencing that takes more seconds than these is stuck: 50 to 70 s are normal (pve-ha-manager 5.2). */
+const FENCING_STUCK_AFTER = 150;
 
-const list = (guests: readonly GuestName[]) => guests.map(guestName).join(', ');
+/** Reports the outage as it stands, unless that was reported already. */
+export function sayTrouble(context: Saying, name: string, node: NodeMemory, outage: NodeTrouble): void {
+  const isMaintenance = outage.kind === 'node-maintenance';
+  if (!isMaintenance) seeRecovered(context, name, outage);
+  noteEndangered(context, name, outage.rescue);
+  const mustSoonStayOff = outage.rescue.length === 0 && isSoonOff(context, name, outage);
+  outage.stillDown = isMaintenance || outage.up ? [] : stillDownOf(context, name, outage);
+  const state = outageState(node, outage, context.at);
 
-/** Says the node's trouble as it stands, unless that was said. */
-export function sayTrouble(saying: Saying, name: string, node: NodeMemory, trouble: NodeTrouble): void {
-  if (trouble.kind !== 'node-maintenance') seeRecovered(saying, name, trouble);
-  noteEndangered(saying, name, trouble.rescue);
-  const soonOff = trouble.rescue.length === 0 && isSoonOff(saying, name, trouble);
-  trouble.stillDown = trouble.kind === 'node-maintenance' || trouble.up ? [] : stillDownOf(saying, name, trouble);
-  const state = stateOf(node, trouble, saying.at);
-  const evacuated = Object.values(node.evacuated ?? {});
-  const { kind, startedAt, guests, stillDown, rescue, movedStopped, instead, cause } = trouble;
-  const down = stillDown.map(({ vmid }) => vmid).join();
-  const said = [
-    kind,
-    state,
-    trouble.fencedAt !== undefined,
-    cause,
-    list(evacuated),
-    rescue.length,
-    movedStopped.length,
-    down,
-    list(guests),
-    ...(soonOff ? ['soon off'] : []),
-    ...(trouble.recovered ?? []).map(({ upAt }) => upAt),
-  ].join(' ');
-  if (said !== trouble.said) {
-    const opens = trouble.said === undefined;
-    trouble.said = said;
-    delete trouble.instead;
-    saying.say({
-      kind,
-      severity: severityOf(trouble),
+  const summary = summarizeOutage(node, outage, state, mustSoonStayOff);
+  if (summary !== outage.said) {
+    context.say({
+      kind: outage.kind,
+      severity: outageSeverity(outage),
       incident: `node/${name}`,
-      phase: opens ? 'opens' : 'goes-on',
+      phase: outage.said === undefined ? 'opens' : 'goes-on',
       node: name,
-      at: trouble.at ?? saying.at,
-      startedAt,
-      guests,
-      text: textOf(saying, name, node, trouble, state, soonOff),
-      facts: {
-        state,
-        ...(cause || kind === 'node-lost' ? { cause: cause ?? causeWords(node) } : {}),
-        ...(kind === 'node-maintenance' ? {} : { stillDown: plain(stillDown) }),
-        ...(movedStopped.length ? { movedStopped: plain(movedStopped) } : {}),
-        ...(rescue.length ? { rescue } : {}),
-        ...(soonOff ? { soonOff } : {}),
-        ...(trouble.recovered
-          ? { recovered: trouble.recovered.map((guest) => ({ ...guest, dataLoss: { ...guest.dataLoss } })) }
-          : {}),
-        ...(trouble.fencedAt === undefined ? {} : { fencedAt: trouble.fencedAt }),
-        ...(trouble.up === undefined ? {} : { up: trouble.up }),
-        ...(kind === 'node-maintenance' ? { evacuated: plain(evacuated).map((guest) => ({ guest })) } : {}),
-        ...(saying.memory.disarm && kind === 'node-lost' ? { disarmed: true } : {}),
-        ...(instead ? { instead } : {}),
-      },
+      at: outage.at ?? context.at,
+      startedAt: outage.startedAt,
+      guests: outage.guests,
+      text: textOf(context, name, node, outage, state, mustSoonStayOff),
+      facts: outageFacts(context, node, outage, state, mustSoonStayOff),
     });
+    outage.said = summary;
+    delete outage.instead;
   }
-  sayStalled(saying, name, node, trouble);
+  checkStuckFencing(context, name, node, outage);
 }
 
-function severityOf({ kind, confirmed, recovered = [] }: NodeTrouble): Severity {
+/** The outage is reported again whenever this text changes. It is stored, so its form must stay. */
+function summarizeOutage(node: NodeMemory, outage: NodeTrouble, state: string, mustSoonStayOff: boolean): string {
+  const listAll = (guests: readonly GuestName[]) => guests.map(guestName).join(', ');
+  const parts = [
+    outage.kind,
+    state,
+    outage.fencedAt !== undefined,
+    outage.cause,
+    listAll(Object.values(node.evacuated ?? {})),
+    outage.rescue.length,
+    outage.movedStopped.length,
+    outage.stillDown.map(({ vmid }) => vmid).join(),
+    listAll(outage.guests),
+  ];
+  if (mustSoonStayOff) parts.push('soon off');
+  for (const { upAt } of outage.recovered ?? []) parts.push(upAt);
+  return parts.join(' ');
+}
+
+function outageFacts(
+  { memory }: Saying,
+  node: NodeMemory,
+  outage: NodeTrouble,
+  state: string,
+  mustSoonStayOff: boolean,
+): NewsFacts {
+  const { kind, cause, stillDown, movedStopped, rescue, recovered, fencedAt, up, instead } = outage;
+  const facts: NewsFacts = { state };
+  if (cause || kind === 'node-lost') facts.cause = cause ?? defaultCause(node);
+  if (kind !== 'node-maintenance') facts.stillDown = plain(stillDown);
+  if (movedStopped.length > 0) facts.movedStopped = plain(movedStopped);
+  if (rescue.length > 0) facts.rescue = rescue;
+  if (mustSoonStayOff) facts.soonOff = true;
+  if (recovered) facts.recovered = recovered.map((guest) => ({ ...guest, dataLoss: { ...guest.dataLoss } }));
+  if (fencedAt !== undefined) facts.fencedAt = fencedAt;
+  if (up !== undefined) facts.up = up;
+  if (kind === 'node-maintenance') {
+    facts.evacuated = plain(Object.values(node.evacuated ?? {})).map((guest) => ({ guest }));
+  }
+  if (memory.disarm && kind === 'node-lost') facts.disarmed = true;
+  if (instead) facts.instead = instead;
+  return facts;
+}
+
+function outageSeverity({ kind, confirmed, recovered = [] }: NodeTrouble): Severity {
   if (kind === 'node-lost') return confirmed ? 'critical' : 'warning';
   return recovered.length > 0 ? 'warning' : 'notice';
 }
 
+/** TypeScript takes a copy as `Json`, but not a value whose type is an interface. */
 export const plain = (guests: readonly GuestName[]) => guests.map((guest) => ({ ...guest }));
 
-function causeWords(node: NodeMemory): string {
+function defaultCause(node: NodeMemory): string {
   return node.cutSince === undefined ? 'no sign of life' : 'cut off: it answers, but has no quorum';
 }
 
-function stateOf(node: NodeMemory, trouble: NodeTrouble, at: number): string {
-  if (trouble.kind !== 'node-lost') return trouble.wasAway ? 'away' : 'begins';
-  if (trouble.up) return 'up';
-  if (trouble.fencedAt !== undefined) return 'fenced';
+function outageState(node: NodeMemory, outage: NodeTrouble, at: number): string {
+  if (outage.kind !== 'node-lost') return outage.wasAway ? 'away' : 'begins';
+  if (outage.up) return 'up';
+  if (outage.fencedAt !== undefined) return 'fenced';
   if (isCutOff(node, at)) return 'cut off';
-  if (trouble.fenceSince !== undefined) return 'fencing';
-  return trouble.confirmed ? 'lost' : 'silent';
+  if (outage.fenceSince !== undefined) return 'fencing';
+  return outage.confirmed ? 'lost' : 'silent';
 }
 
-function sayStalled(saying: Saying, name: string, node: NodeMemory, trouble: NodeTrouble): void {
-  const services = Object.values(saying.memory.services).filter((service) => service.node === name);
-  const held = services.some(({ crm }) => crm === 'fence') || (services.length === 0 && node.state === 'fence');
-  const fencing = trouble.fencedAt === undefined && held;
-  const { at } = saying;
-  if (trouble.stalledSince === undefined) {
-    if (!fencing || trouble.fenceSince === undefined || at - trouble.fenceSince <= FENCE_STALLED) return;
-    trouble.stalledSince = at;
-  } else if (fencing || trouble.fencedAt === undefined) return;
-  const over = !fencing;
-  const since = trouble.fenceSince ?? trouble.stalledSince;
-  if (over) delete trouble.stalledSince;
-  if (over) trouble.fenceSince = at;
-  saying.say({
+/** Reports once that fencing is stuck, and once more when the node is fenced after all. */
+function checkStuckFencing(context: Saying, name: string, node: NodeMemory, outage: NodeTrouble): void {
+  const { memory, at } = context;
+  const { fenceSince, fencedAt, stalledSince } = outage;
+  if (stalledSince !== undefined) {
+    if (fencedAt === undefined) return;
+    const since = fenceSince ?? stalledSince;
+    delete outage.stalledSince;
+    outage.fenceSince = at;
+    const text = `Node ${name} is fenced now, after ${duration(at - since)}`;
+    context.say(stuckFencingNews(name, outage, { at, startedAt: since, endedAt: at }, text));
+    return;
+  }
+
+  if (fencedAt !== undefined || fenceSince === undefined || at - fenceSince <= FENCING_STUCK_AFTER) return;
+  const services = Object.values(memory.services).filter((service) => service.node === name);
+  const isFencing = services.some(({ crm }) => crm === 'fence') || (services.length === 0 && node.state === 'fence');
+  if (!isFencing) return;
+  outage.stalledSince = at;
+  const text = [
+    `Fencing STUCK: ${name}, for ${duration(at - fenceSince)}`,
+    'HA starts its guests on no other node until it is fenced.',
+    `Next: make sure that ${name} is off.`,
+  ].join('\n');
+  context.say(stuckFencingNews(name, outage, { at, startedAt: fenceSince }, text));
+}
+
+function stuckFencingNews(
+  name: string,
+  { guests }: NodeTrouble,
+  times: Pick<DetectedNews, 'at' | 'startedAt' | 'endedAt'>,
+  text: string,
+): DetectedNews {
+  return {
     kind: 'fencing-stalled',
     severity: 'critical',
     incident: `node/${name}`,
     phase: 'goes-on',
     node: name,
-    at,
-    startedAt: since,
-    ...(over ? { endedAt: at } : {}),
-    guests: trouble.guests.filter(({ sid }) => sid !== undefined),
-    text: over
-      ? `Node ${name} is fenced now, after ${duration(at - since)}`
-      : [
-          `Fencing STUCK: ${name}, for ${duration(at - since)}`,
-          'HA starts its guests on no other node until it is fenced.',
-          `Next: make sure that ${name} is off.`,
-        ].join('\n'),
+    ...times,
+    guests: guests.filter(({ sid }) => sid !== undefined),
+    text,
     facts: {},
-  });
+  };
 }

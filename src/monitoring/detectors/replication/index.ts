@@ -1,206 +1,232 @@
 import type { Detector, DetectorWorld, Observation, Step } from '../../../core/news.ts';
+import { HOUR } from '../../../core/time-units.ts';
 import { guestName } from '../guest-names.ts';
 import { isWebhook } from '../notification-text.ts';
 import { pathOf } from '../read.ts';
-import { stepped } from '../step.ts';
+import { type DetectedNews, stepped } from '../step.ts';
 import { logTexts } from '../task-rows.ts';
 import { configuredJobs } from './configured.ts';
 import { type JobRow, readJobRows, stateOf } from './job.ts';
-import { mailed } from './mail.ts';
-import { about, failing, guestOf, incidentOf, judged, type Known, type Untold } from './news.ts';
+import { type MailMemory, mailed } from './mail.ts';
+import { about, failing, guestOf, incidentOf, judged, type Known, vmidOfReplicationJob } from './news.ts';
 
-/** Replication jobs: made, switched, failing, overdue, gone. A dead node's jobs belong to the node's own incident. */
+/**
+ * Detects replication jobs that were added, reversed or removed, and those that fail or are late. What happens to the
+ * jobs of an unreachable node belongs to the incident of that node.
+ */
 
-export interface ReplicationMemory {
-  jobs: Record<string, Known>;
-  /** Whether a whole list was ever seen: from then on, what is new is new. */
+export interface ReplicationMemory extends MailMemory {
+  /** The list of all jobs was read at least once. From then on, a job that is not known is new. */
   begun: boolean;
-  mailed: Record<string, NonNullable<Known['open']>>;
-  /** Notifications that were told, by job and count. */
-  heard: string[];
 }
 
-const NODE = /^\/nodes\/([^/]+)\/replication$/;
-const STATUS = /^\/nodes\/[^/]+\/replication\/(\d+-\d+)\/status$/;
-const LOG = /^\/nodes\/[^/]+\/replication\/(\d+-\d+)\/log$/;
+const NODE_PATH = /^\/nodes\/([^/]+)\/replication$/;
+const STATUS_PATH = /^\/nodes\/[^/]+\/replication\/(\d+-\d+)\/status$/;
+const LOG_PATH = /^\/nodes\/[^/]+\/replication\/(\d+-\d+)\/log$/;
+
+/** More seconds than these between two sightings of a job are a pause in monitoring. */
+const LONGEST_GAP = 150;
+const MISSES_TO_COUNT_AS_REMOVED = 2;
+const LOG_LINES_KEPT = 30;
+const MAX_LOG_LINE_LENGTH = 300;
 
 export const replicationDetector: Detector<ReplicationMemory> = {
   name: 'replication',
   blank: { jobs: {}, begun: false, mailed: {}, heard: [] },
   wants(endpoint) {
     const path = pathOf(endpoint);
-    return isWebhook(path) || path === '/cluster/replication' || [NODE, STATUS, LOG].some((known) => known.test(path));
+    if (isWebhook(path) || path === '/cluster/replication') return true;
+    return [NODE_PATH, STATUS_PATH, LOG_PATH].some((pattern) => pattern.test(path));
   },
   see(before, observation, world): Step<ReplicationMemory> {
-    if (observation.status !== 200) return { memory: unread(before, observation), news: [] };
-    return stepped(before, world, (memory) => seen(memory, observation, world));
+    if (observation.status !== 200) return { memory: withUnreadableLog(before, observation), news: [] };
+    return stepped(before, world, (memory) => seeAnswer(memory, observation, world));
   },
 };
 
-/** A log that cannot be read is not asked for again before the next try. */
-function unread(memory: ReplicationMemory, { endpoint }: Observation): ReplicationMemory {
-  const known = memory.jobs[LOG.exec(pathOf(endpoint))?.[1] ?? ''];
-  if (!known) return memory;
-  const { log: _, ...rest } = known;
-  return { ...memory, jobs: { ...memory.jobs, [known.row.id]: { ...rest, logTry: known.row.last_try } } };
+/** A log that cannot be read is not asked for again before the job's next try. */
+function withUnreadableLog(memory: ReplicationMemory, { endpoint }: Observation): ReplicationMemory {
+  const job = memory.jobs[LOG_PATH.exec(pathOf(endpoint))?.[1] ?? ''];
+  if (!job) return memory;
+  const { log: _, ...withoutLog } = job;
+  return { ...memory, jobs: { ...memory.jobs, [job.row.id]: { ...withoutLog, logTry: job.row.last_try } } };
 }
 
-function seen(memory: ReplicationMemory, observation: Observation, world: DetectorWorld): Untold[] {
+function seeAnswer(memory: ReplicationMemory, observation: Observation, world: DetectorWorld): DetectedNews[] {
   const { endpoint, data, at } = observation;
   const path = pathOf(endpoint);
   if (isWebhook(path)) return mailed(memory, observation, world);
-  const log = LOG.exec(path);
-  if (log) return logged(memory, log[1]!, data, at, world);
-  if (path === '/cluster/replication') return listed(memory, data, at);
-  // A node lists only what runs from it, and may leave out that it does.
-  const source = NODE.exec(path)?.[1];
-  const told = readJobRows(STATUS.test(path) ? [data] : data).map((row) => (row.source ? row : { ...row, source }));
-  const switched: { job: string; from: string; to: string; row: JobRow }[] = [];
-  const news: Untold[] = [];
-  for (const row of told) {
-    const known = memory.jobs[row.id];
-    if (!known) {
-      const open = memory.mailed[row.id];
-      memory.jobs[row.id] = { row, since: at, seenAt: at, looks: 1, missed: 0, ...(open ? { open } : {}) };
-      delete memory.mailed[row.id];
-      news.push(...created(memory, row, at, world));
+  const [, jobOfLog] = LOG_PATH.exec(path) ?? [];
+  if (jobOfLog) return seeJobLog(memory, jobOfLog, data, at, world);
+  if (path === '/cluster/replication') return seeConfiguredJobs(memory, data, at);
+  return seeJobStates(memory, path, data, at, world);
+}
+
+/** This job now runs from another node. */
+interface MovedJob {
+  readonly from: string;
+  readonly to: string;
+  readonly row: JobRow;
+}
+
+function seeJobStates(memory: ReplicationMemory, path: string, data: unknown, at: number, world: DetectorWorld) {
+  const isSingleJob = STATUS_PATH.test(path);
+  // A node lists only the jobs that run from it, and may leave out their source.
+  const source = NODE_PATH.exec(path)?.[1];
+  const listed = readJobRows(isSingleJob ? [data] : data).map((row) => (row.source ? row : { ...row, source }));
+  const news: DetectedNews[] = [];
+  const jobs: Known[] = [];
+  const movedJobs: MovedJob[] = [];
+  for (const row of listed) {
+    const job = memory.jobs[row.id];
+    if (job) {
+      const moved = updateJob(job, row, at);
+      if (moved) movedJobs.push(moved);
+      jobs.push(job);
     } else {
-      const from = known.row.source;
-      // On another node it begins anew, late or not.
-      const isMoved = from !== undefined && row.source !== undefined && from !== row.source;
-      if (isMoved || (known.row.disable && !row.disable)) known.resumedAt = at;
-      if (isMoved) {
-        switched.push({ job: row.id, from, to: row.source!, row });
-        known.since = at;
-      }
-      known.row = row;
-      if (at - (known.seenAt ?? at) > 150) known.resumedAt = at;
-      known.seenAt = at;
-      known.looks += 1;
-      known.missed = 0;
+      jobs.push(addJob(memory, row, at));
+      if (wasJustCreated(memory, row)) news.push(createdNews(row, at, world));
     }
   }
-  if (switched.length > 0) news.push(...turned(switched, at, world));
-  // A node's own answer has all its jobs; the sum over those of every node would be made once for each node.
-  const mine = STATUS.test(path) ? Object.values(memory.jobs).map((job) => job.row) : told;
-  const round = roundOf(mine, told[0]?.source);
-  for (const row of told) news.push(...judged(memory.jobs[row.id]!, at, world, round));
+  news.push(...movedJobsNews(movedJobs, at, world));
+
+  // A node's own answer has all its jobs. Summing over the jobs of all nodes would be repeated for each node.
+  const candidates = isSingleJob ? Object.values(memory.jobs).map((job) => job.row) : listed;
+  const roundSeconds = totalDuration(candidates, listed[0]?.source);
+  for (const job of jobs) news.push(...judged(job, at, world, roundSeconds));
   return news;
 }
 
-/** Seconds that all jobs of a node take together: it runs one after the other. */
-function roundOf(jobs: readonly JobRow[], source: string | undefined): number {
-  return jobs.reduce((sum, row) => (row.source === source ? sum + row.duration : sum), 0);
+function addJob(memory: ReplicationMemory, row: JobRow, at: number): Known {
+  const job = { row, since: at, seenAt: at, looks: 1, missed: 0, open: memory.mailed[row.id] };
+  memory.jobs[row.id] = job;
+  delete memory.mailed[row.id];
+  return job;
 }
 
-/** On the first look everything is old, except what would have run within the hour. */
-function created(memory: ReplicationMemory, row: JobRow, at: number, world: DetectorWorld): Untold[] {
-  const neverTried = row.last_sync === 0 && row.last_try === 0 && row.fail_count === 0;
-  if (!neverTried || row.disable || row.remove_job !== undefined) return [];
-  if (!memory.begun && row.next_sync > 3600) return [];
-  const { guest, ...rest } = about(row, at, world);
-  return [
-    {
-      kind: 'replication-job-created',
-      severity: 'info',
-      phase: 'note',
-      ...rest,
-      guest,
-      text: `Replication added: ${guestName(guest)} to ${row.target}, no copy before its first run`,
-    },
-  ];
+function updateJob(job: Known, row: JobRow, at: number): MovedJob | undefined {
+  const from = job.row.source;
+  const to = row.source;
+  const wasEnabled = job.row.disable && !row.disable;
+  if (wasEnabled || at - (job.seenAt ?? at) > LONGEST_GAP) job.resumedAt = at;
+  job.row = row;
+  job.seenAt = at;
+  job.looks += 1;
+  job.missed = 0;
+  if (from === undefined || to === undefined || from === to) return undefined;
+  // On another node the job begins anew, late or not.
+  job.resumedAt = at;
+  job.since = at;
+  return { from, to, row };
 }
 
-/** Jobs that now run from another node: one news for all that moved together. */
-function turned(
-  switched: readonly { job: string; from: string; to: string; row: JobRow }[],
-  at: number,
-  world: DetectorWorld,
-): Untold[] {
-  const groups = new Map<string, (typeof switched)[number][]>();
-  for (const one of switched) {
-    const key = JSON.stringify([one.from, one.to, one.row.target, one.row.last_sync > 0]);
-    groups.set(key, [...(groups.get(key) ?? []), one]);
-  }
-  return [...groups.values()].map((group): Untold => {
+/** Returns the seconds that all jobs of a node take together, since it runs one after the other. */
+function totalDuration(jobs: readonly JobRow[], source: string | undefined): number {
+  return jobs.filter((row) => row.source === source).reduce((sum, row) => sum + row.duration, 0);
+}
+
+/**
+ * When monitoring starts every job counts as old, except one that would have run within the hour. For a job that never
+ * ran, `next_sync` counts from 1970.
+ */
+function wasJustCreated({ begun }: ReplicationMemory, row: JobRow): boolean {
+  const wasNeverTried = row.last_sync === 0 && row.last_try === 0 && row.fail_count === 0;
+  if (!wasNeverTried || row.disable || row.remove_job !== undefined) return false;
+  return begun || row.next_sync <= HOUR;
+}
+
+function createdNews(row: JobRow, at: number, world: DetectorWorld): DetectedNews {
+  const common = about(row, at, world);
+  return {
+    kind: 'replication-job-created',
+    severity: 'info',
+    phase: 'note',
+    ...common,
+    text: `Replication added: ${guestName(common.guest)} to ${row.target}, no copy before its first run`,
+  };
+}
+
+/** Jobs that moved together share one piece of news. */
+function movedJobsNews(movedJobs: readonly MovedJob[], at: number, world: DetectorWorld): DetectedNews[] {
+  const groups = Map.groupBy(movedJobs, ({ from, to, row }) =>
+    JSON.stringify([from, to, row.target, row.last_sync > 0]),
+  );
+  return [...groups.values()].map((group): DetectedNews => {
+    // `groupBy` makes no empty group.
     const { from, to, row } = group[0]!;
-    const kept = row.last_sync > 0;
-    // Who leaves a node in maintenance takes the last minutes along, as in every planned move (PVE 9.2).
-    const died = from in world.trouble && world.nodes[from]?.state !== 'node-maintenance';
-    // What never ran has nothing to lose.
-    const lost = died || (!kept && group.some(({ job }) => job in world.syncs));
-    const jobs = group.map(({ job }) => job);
-    const overwrites = lost && row.target === from;
+    const jobs = group.map((moved) => moved.row.id);
+    const lastSyncKept = row.last_sync > 0;
+    const isOldNodeAway = from in world.trouble;
+    // A guest that leaves a node in maintenance takes its last changes along, as in every planned move (PVE 9.2).
+    const hasOldNodeFailed = isOldNodeAway && world.nodes[from]?.state !== 'node-maintenance';
+    // A job that never ran has no sync to lose.
+    const isFailover = hasOldNodeFailed || (!lastSyncKept && jobs.some((job) => job in world.syncs));
+
+    const lines = [`Replication now runs from ${to} to ${row.target}: ${jobs.join(', ')}`];
+    if (!isFailover) lines.push(jobs.length === 1 ? 'Its guest was moved.' : 'Their guests were moved.');
+    else if (row.target === from)
+      lines.push(`When ${from} starts, it deletes the changes that only ${from} still has.`);
     return {
       kind: 'replication-direction-switched',
-      severity: lost ? 'notice' : 'info',
-      incident: from in world.trouble ? `node/${from}` : incidentOf(jobs[0]!),
-      phase: from in world.trouble ? 'goes-on' : 'note',
+      severity: isFailover ? 'notice' : 'info',
+      incident: isOldNodeAway ? `node/${from}` : incidentOf(row.id),
+      phase: isOldNodeAway ? 'goes-on' : 'note',
       from,
       to,
       at,
-      jobId: jobs.length === 1 ? jobs[0]! : null,
-      guests: group.map((one) => guestOf(one.row, world)),
-      text: [
-        `Replication now runs from ${to} to ${row.target}: ${jobs.join(', ')}`,
-        ...(lost ? [] : [`${jobs.length === 1 ? 'Its guest was' : 'Their guests were'} moved.`]),
-        ...(overwrites ? [`When ${from} starts, it deletes the changes that only ${from} still has.`] : []),
-      ].join('\n'),
-      facts: { jobs, newTarget: row.target, lastSyncKept: kept, cause: lost ? 'failover' : 'planned migration' },
+      jobId: jobs.length === 1 ? row.id : null,
+      guests: group.map((moved) => guestOf(moved.row, world)),
+      text: lines.join('\n'),
+      facts: { jobs, newTarget: row.target, lastSyncKept, cause: isFailover ? 'failover' : 'planned migration' },
     };
   });
 }
 
-/** The configured jobs: what is in no list any more was removed; an empty list once may be a service that restarts. */
-function listed(memory: ReplicationMemory, data: unknown, at: number): Untold[] {
+/** A job that is no longer listed was removed. But a list that is empty once may come from a service that restarts. */
+function seeConfiguredJobs(memory: ReplicationMemory, data: unknown, at: number): DetectedNews[] {
   if (!Array.isArray(data)) return [];
   memory.begun = true;
-  const there = new Set(configuredJobs(data).map(({ id }) => id));
-  const news: Untold[] = [];
-  for (const id in memory.jobs) {
-    const known = memory.jobs[id]!;
-    if (there.has(id)) {
-      known.missed = 0;
+  const listedIds = new Set(configuredJobs(data).map(({ id }) => id));
+  const news: DetectedNews[] = [];
+  for (const [id, job] of Object.entries(memory.jobs)) {
+    if (listedIds.has(id)) {
+      job.missed = 0;
       continue;
     }
-    known.missed += 1;
-    if (!known.removing && known.missed < 2) continue;
+    job.missed += 1;
+    if (!job.removing && job.missed < MISSES_TO_COUNT_AS_REMOVED) continue;
     delete memory.jobs[id];
-    const { source, target } = known.row;
-    news.push({
-      kind: 'replication-job-removed',
-      severity: 'info',
-      incident: incidentOf(id),
-      phase: known.open ? 'ends' : 'note',
-      ...(known.open ? { unseen: true } : {}),
-      jobId: id,
-      guest: { vmid: known.row.guest ?? Number(id.split('-')[0]) },
-      ...(source ? { from: source } : {}),
-      to: target,
-      at,
-      text: known.open ? `Replication ${id} to ${target} was removed` : `Replication removed: ${id} to ${target}`,
-    });
+    news.push(removedNews(job, at));
   }
   return news;
 }
 
-function logged(memory: ReplicationMemory, id: string, data: unknown, at: number, world: DetectorWorld): Untold[] {
-  const known = memory.jobs[id];
-  if (!known) return [];
-  known.log = logTexts(data)
-    .map((line) => line.slice(0, 300))
-    .slice(-30);
-  known.logTry = known.row.last_try;
-  return stateOf(known.row, at).state === 'failing' ? failing(known, at, world) : [];
+function removedNews({ row, open }: Known, at: number): DetectedNews {
+  const { id, source, target } = row;
+  const subject = { kind: 'replication-job-removed', severity: 'info', incident: incidentOf(id) } as const;
+  const details = { jobId: id, guest: { vmid: vmidOfReplicationJob(row) }, from: source, to: target, at };
+  if (!open) return { ...subject, phase: 'note', ...details, text: `Replication removed: ${id} to ${target}` };
+  return { ...subject, phase: 'ends', unseen: true, ...details, text: `Replication ${id} to ${target} was removed` };
 }
 
-/** Logs of failing jobs whose last try was not read yet. */
+function seeJobLog(memory: ReplicationMemory, id: string, data: unknown, at: number, world: DetectorWorld) {
+  const job = memory.jobs[id];
+  if (!job) return [];
+  job.log = logTexts(data)
+    .map((line) => line.slice(0, MAX_LOG_LINE_LENGTH))
+    .slice(-LOG_LINES_KEPT);
+  job.logTry = job.row.last_try;
+  if (stateOf(job.row, at).state !== 'failing') return [];
+  return failing(job, at, world);
+}
+
+/** Returns the endpoints of the logs of failing jobs whose last try was not read yet. */
 export function replicationsToAsk(memory: ReplicationMemory): string[] {
-  const logs: string[] = [];
-  for (const id in memory.jobs) {
-    const { row, logTry } = memory.jobs[id]!;
-    if (row.fail_count > 0 && row.source && logTry !== row.last_try)
-      logs.push(`/nodes/${row.source}/replication/${id}/log?limit=0`);
+  const endpoints: string[] = [];
+  for (const { row, logTry } of Object.values(memory.jobs)) {
+    if (row.fail_count > 0 && row.source && logTry !== row.last_try) {
+      endpoints.push(`/nodes/${row.source}/replication/${row.id}/log?limit=0`);
+    }
   }
-  return logs;
+  return endpoints;
 }

@@ -2,7 +2,7 @@ import { ReplicationStateRow } from '../../../core/pve/answers/replication.ts';
 import { isRealTime, type ReplicationHealth, replicationHealth } from '../../../core/pve/replication.ts';
 import { once, rows } from '../read.ts';
 
-/** One row of `/nodes/N/replication` and what it means at a time. Pure. */
+/** Reads the rows of `/nodes/N/replication`, and says what state a job is in and why it fails. */
 
 /** A job that has not run yet has a duration of 0. */
 export type JobRow = ReplicationStateRow & { target: string; duration: number };
@@ -18,13 +18,13 @@ export const readJobRows = once((data): readonly JobRow[] => {
 
 export interface JobState {
   readonly state: ReplicationHealth;
-  /** Epoch seconds; absent when it is not tried: the target is offline. */
+  /** It is in epoch seconds, and absent while the job is not tried because its target is offline. */
   readonly nextTry?: number;
   readonly rootCause?: string;
 }
 
-/** `lines`: the job's log, if read. */
-export function stateOf(job: JobRow, now: number, lines: readonly string[] = []): JobState {
+/** `log` is the log of the job's last try, where that was read. */
+export function stateOf(job: JobRow, now: number, log: readonly string[] = []): JobState {
   const row = {
     removing: job.remove_job !== undefined,
     disabled: job.disable,
@@ -36,17 +36,17 @@ export function stateOf(job: JobRow, now: number, lines: readonly string[] = [])
   };
   const state = replicationHealth(row, now);
   if (job.fail_count <= 0) return { state };
-  const cause = rootCause(lines, job);
-  return {
-    state,
-    ...(isRealTime(job.next_sync) ? { nextTry: job.next_sync } : {}),
-    ...(cause ? { rootCause: cause } : {}),
-  };
+  const nextTry = isRealTime(job.next_sync) ? job.next_sync : undefined;
+  return { state, nextTry, rootCause: rootCause(log, job) };
 }
 
-type Ends = Pick<JobRow, 'source' | 'target' | 'error'>;
+type FailedRun = Pick<JobRow, 'source' | 'target' | 'error'>;
 
-const CAUSES: readonly (readonly [RegExp, (ends: Ends, found: RegExpExecArray) => string])[] = [
+/** It gets the first two groups that its pattern captured. */
+type DescribeCause = (run: FailedRun, first: string, second: string) => string;
+
+/** The first pattern that matches any line counts. */
+const CAUSES: readonly (readonly [RegExp, DescribeCause])[] = [
   [/cannot receive.*(out of space|no space left)|cannot receive.*quota/i, ({ target }) => `out of space on ${target}`],
   [/cannot create snapshot.*(out of space|no space)/i, ({ source }) => `out of space on ${source ?? 'the source'}`],
   [/out of space|no space left on device|quota exceeded/i, ({ target }) => `out of space on ${target}`],
@@ -60,16 +60,19 @@ const CAUSES: readonly (readonly [RegExp, (ends: Ends, found: RegExpExecArray) =
     /no route to host|connection (refused|timed out)|network is unreachable/i,
     ({ target }) => `no connection to ${target}`,
   ],
-  [/volume '([^']+)' already exists/i, ({ target }, found) => `volume ${found[1]!} already exists on ${target}`],
+  [/volume '([^']+)' already exists/i, ({ target }, volume) => `volume ${volume} already exists on ${target}`],
   [/dataset is busy|target is busy/i, ({ target }) => `dataset busy on ${target}`],
-  [/destination '?([^' ]+)'? exists/i, ({ target }, found) => `volume ${found[1]!} already exists on ${target}`],
+  [/destination '?([^' ]+)'? exists/i, ({ target }, volume) => `volume ${volume} already exists on ${target}`],
   [/destination .* has been modified/i, ({ target }) => `dataset on ${target} was changed there`],
   [/encrypted dataset .* may not be sent/i, () => 'its dataset is encrypted: Proxmox cannot replicate that'],
   [
     /storage '([^']+)' is not available on node '([^']+)'/i,
-    (_, found) => `storage ${found[1]!} is not available on ${found[2]!}`,
+    (_, storage, node) => `storage ${storage} is not available on ${node}`,
   ],
-  [/dataset does not exist|no such (volume|storage)|storage '[^']*' does not exist/i, missingPart],
+  [
+    /dataset does not exist|no such (volume|storage)|storage '[^']*' does not exist/i,
+    ({ target }) => `volume or storage missing (source or ${target})`,
+  ],
   [/i\/o error|input\/output error|pool.*suspended/i, () => 'I/O error in the pool'],
   [
     /^command 'zfs [^|]*failed: got timeout/i,
@@ -77,49 +80,50 @@ const CAUSES: readonly (readonly [RegExp, (ends: Ends, found: RegExpExecArray) =
   ],
   [/unable to acquire|got timeout|lock request/i, () => 'a lock was not free in time'],
   [/no quorum|cluster not ready/i, () => 'no quorum'],
-  // Also what the sending side says when the other end gave up: any other reason comes first.
+  // The sending side also says this when the other end gave up, so any other reason comes first.
   [/connection (closed|reset)|broken pipe/i, ({ target }) => `connection to ${target} broke`],
 ];
 
-function missingPart({ target }: Ends): string {
-  return `volume or storage missing (source or ${target})`;
-}
-
-/** Whether the other node may simply be away. */
+/** Says whether the target may simply be unreachable. */
 export const isOutOfReach = (cause = ''): boolean => /^(no connection|command over SSH) to /.test(cause);
 
-/** One thing to do by hand; where the cause does not say it, the log of the job may. */
+/** Names one thing to do by hand. Where the cause suggests none, the log of the job may. */
 export function nextStep(cause = ''): string {
-  const [, full] = /^out of space on (.+)$/.exec(cause) ?? [];
-  if (full) return `Next: free space on ${full}, then run it again.`;
-  const [, away] = /^no connection to (.+)$/.exec(cause) ?? [];
-  if (away) return `Next: check power and network of ${away}.`;
+  const [, fullNode] = /^out of space on (.+)$/.exec(cause) ?? [];
+  if (fullNode) return `Next: free space on ${fullNode}, then run it again.`;
+  const [, unreachableNode] = /^no connection to (.+)$/.exec(cause) ?? [];
+  if (unreachableNode) return `Next: check power and network of ${unreachableNode}.`;
   const [, volume, target] = /^volume (.+) already exists on (.+)$/.exec(cause) ?? [];
-  if (volume) return `Next: if nothing uses ${volume} on ${target!}, rename or delete it there, then run it again.`;
+  if (volume && target) {
+    return `Next: if nothing uses ${volume} on ${target}, rename or delete it there, then run it again.`;
+  }
   if (/^no common snapshot/.test(cause))
     return 'Next: {root}replication renew deletes the old copy there, and copies everything.';
   return 'Next: read its log in Proxmox, under Replication.';
 }
 
 /**
- * Why it fails, in a few words; undefined when neither log nor error says. Most errors only repeat a long command, or
- * name the snapshot of that one try.
+ * Says in a few words why a job fails. It is undefined when neither its log nor its error does: most errors only repeat a
+ * long command, or name the snapshot of that one try.
  */
-export function rootCause(lines: readonly string[], ends: Ends): string | undefined {
-  const last = lines.slice(lastStart(lines)).map((line) => line.replace(/^\S+ \S+ \d+-\d+: /, ''));
-  const told = [...last.filter((line) => !/^(end replication job|command '|\(remote)/.test(line)), ends.error ?? ''];
-  for (const [pattern, words] of CAUSES) {
-    const found = told.map((line) => pattern.exec(line)).find((one) => one !== null);
-    if (found) return words(ends, found);
+export function rootCause(log: readonly string[], run: FailedRun): string | undefined {
+  const { error = '', target } = run;
+  const lines = [...messagesOfLastTry(log), error];
+  for (const [pattern, describe] of CAUSES) {
+    const match = lines.map((line) => pattern.exec(line)).find((result) => result !== null);
+    if (!match) continue;
+    const [, first = '', second = ''] = match;
+    return describe(run, first, second);
   }
-  // 255 comes from ssh itself, and also from a program that died on the other node.
-  if (/ssh .*failed: exit code 255\s*$/.test(ends.error ?? '')) return `command over SSH to ${ends.target} failed`;
-  return /^(?!command |.*__replicate_)\S.{0,149}/.exec(ends.error ?? '')?.[0];
+  // The exit code 255 comes from ssh itself, and also from a program that died on the other node.
+  if (/ssh .*failed: exit code 255\s*$/.test(error)) return `command over SSH to ${target} failed`;
+  return /^(?!command |.*__replicate_)\S.{0,149}/.exec(error)?.[0];
 }
 
-function lastStart(lines: readonly string[]): number {
-  return Math.max(
-    0,
-    lines.findLastIndex((line) => /: start replication job/.test(line)),
-  );
+function messagesOfLastTry(log: readonly string[]): string[] {
+  const startIndex = log.findLastIndex((line) => /: start replication job/.test(line));
+  return log
+    .slice(Math.max(0, startIndex))
+    .map((line) => line.replace(/^\S+ \S+ \d+-\d+: /, ''))
+    .filter((line) => !/^(end replication job|command '|\(remote)/.test(line));
 }

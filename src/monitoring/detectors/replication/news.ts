@@ -1,255 +1,267 @@
 import type { DetectorWorld, GuestName, News } from '../../../core/news.ts';
 import { longestGap } from '../../../core/pve/backup-jobs.ts';
 import { duration, sentence } from '../../../core/text/format.ts';
+import { HOUR, MINUTE } from '../../../core/time-units.ts';
 import { guestName } from '../guest-names.ts';
-import { isOutOfReach, type JobRow, nextStep, stateOf } from './job.ts';
+import type { DetectedNews, NewsFacts } from '../step.ts';
+import { isOutOfReach, type JobRow, type JobState, nextStep, stateOf } from './job.ts';
 
-/** What a replication job's row says now, against what was told of it before. */
+/** Compares the row of a replication job with what was reported of it before, and writes the news. */
+
+export interface ReplicationAlert {
+  kind: 'replication-failed' | 'replication-overdue' | 'replication-never-run';
+  /** This is when it opened. */
+  at: number;
+  /** This is the reason that was last reported. */
+  cause?: string;
+}
 
 export interface Known {
   row: JobRow;
-  /** First seen, and first seen never to have run. */
+  /** This is when it was first seen on its current source. */
   since: number;
+  /** This counts the polls that showed it. */
   looks: number;
-  /** Last seen, and first seen again after a pause in which nothing ran or nobody looked. */
+  /** This is when it was last seen. */
   seenAt?: number;
+  /** This is when it was first seen again after a pause, in which it could not run or was not polled. */
   resumedAt?: number;
-  /** The end of its last log. */
+  /** These are the last lines of its log. */
   log?: string[];
+  /** This is the `last_try` for which the log was last asked. */
   logTry?: number;
-  /** The incident that is open, and how far it was told. */
-  open?: { kind: 'replication-failed' | 'replication-overdue' | 'replication-never-run'; at: number; cause?: string };
-  /** Its target was in trouble until then. */
+  open?: ReplicationAlert;
+  /** Its failures are not reported until then, since its target was away. */
   heldUntil?: number;
+  /** Its failure was reported as a consequence of a failover. */
   folded?: true;
-  /** It fails, and the digest knows. */
+  /** Its failure is not serious yet, and was noted for the daily report. */
   noted?: true;
   removing?: true;
+  /** This counts the lists of all jobs in a row that lacked it. */
   missed: number;
 }
 
-/** Seconds that a job may need to find its target again after that was away. */
-const SETTLE = 600;
-const NEVER_RUN_LIMIT = 7200;
-
-export type Untold = Omit<News, 'cluster'>;
+/** A job may need this long to find its target again after that was away. */
+const GRACE_AFTER_TARGET_RETURNS = 10 * MINUTE;
+const GRACE_AFTER_PAUSE = 2 * MINUTE;
+const TOLERATED_DELAY = 5 * MINUTE;
+const MIN_WAIT_FOR_FIRST_RUN = 2 * HOUR;
 
 export function incidentOf(id: string): string {
   return `replication/${id}`;
 }
 
+/** The id of a job begins with the vmid: `103-0`. */
+export const vmidOfReplicationJob = ({ id, guest }: Pick<JobRow, 'id' | 'guest'>): number =>
+  guest ?? Number(id.split('-')[0]);
+
 export function guestOf(row: Pick<JobRow, 'id' | 'guest'>, world: Pick<DetectorWorld, 'guests'>): GuestName {
-  const vmid = row.guest ?? Number(row.id.split('-')[0]);
-  const known = world.guests[vmid];
-  return { vmid, ...(known?.name ? { name: known.name } : {}), ...(known?.type ? { type: known.type } : {}) };
+  const vmid = vmidOfReplicationJob(row);
+  const guest = world.guests[vmid];
+  return { vmid, name: guest?.name, type: guest?.type };
 }
 
-/** What every news of a job says. */
+/** Returns the fields that all news about a job have. */
 export function about(row: JobRow, at: number, world: DetectorWorld) {
-  return {
-    incident: incidentOf(row.id),
-    jobId: row.id,
-    guest: guestOf(row, world),
-    ...(row.source ? { from: row.source } : {}),
-    to: row.target,
-    at,
-  };
+  const guest = guestOf(row, world);
+  return { incident: incidentOf(row.id), jobId: row.id, from: row.source, to: row.target, at, guest };
 }
 
-/** Now, by the clock of the node that runs the job: all times of its row are. */
-function nowOf({ source }: JobRow, at: number, { nodes }: DetectorWorld): number {
+/** All times in the row of a job are by the clock of the node that runs it. */
+function bySourceClock({ source }: JobRow, at: number, { nodes }: DetectorWorld): number {
   return at - (nodes[source ?? '']?.skew ?? 0);
 }
 
-/** A job's state now against what was told of it. `round`: seconds that all jobs of its node take together. */
-export function judged(known: Known, at: number, world: DetectorWorld, round: number): Untold[] {
-  const { row } = known;
-  const state = stateOf(row, nowOf(row, at, world), known.logTry === row.last_try ? known.log : []);
-  if (state.state === 'being-removed') known.removing = true;
-  if (row.target in world.trouble) known.heldUntil = at + SETTLE;
-  if (state.state === 'failing') return failing(known, at, world);
-  if (state.state === 'running') return [];
-  delete known.folded;
-  delete known.noted;
-  if (known.open && state.state !== 'overdue' && state.state !== 'never-synced')
-    return recovered(known, at, world, state.state);
-  if (state.state === 'overdue') return late(known, at, world, round);
-  if (state.state === 'never-synced') return neverRun(known, at, world);
-  return [];
+const logOfLastTry = ({ row, log, logTry }: Known) => (logTry === row.last_try ? log : []);
+
+/** Reports what has changed about a job. `roundSeconds` is how long all jobs of its node take together. */
+export function judged(job: Known, at: number, world: DetectorWorld, roundSeconds: number): DetectedNews[] {
+  const { row } = job;
+  const { state } = stateOf(row, bySourceClock(row, at, world), logOfLastTry(job));
+  if (state === 'being-removed') job.removing = true;
+  if (row.target in world.trouble) job.heldUntil = at + GRACE_AFTER_TARGET_RETURNS;
+  if (state === 'failing') return failing(job, at, world);
+  if (state === 'running') return [];
+  delete job.folded;
+  delete job.noted;
+  if (state === 'overdue') return reportIfLate(job, at, world, roundSeconds);
+  if (state === 'never-synced') return reportIfNeverRun(job, at, world);
+  const alert = job.open;
+  if (!alert) return [];
+  delete job.open;
+  return [endNews(row, alert, state, at, world)];
 }
 
-export function failing(known: Known, at: number, world: DetectorWorld): Untold[] {
-  const { row } = known;
-  const { target } = row;
-  const now = nowOf(row, at, world);
-  if (target in world.trouble) return folded(known, at, world);
-  if (known.heldUntil !== undefined && at < known.heldUntil) return [];
+export function failing(job: Known, at: number, world: DetectorWorld): DetectedNews[] {
+  const { row, open: alert } = job;
+  if (row.target in world.trouble) return reportAsFollowUp(job, at, world);
+  if (job.heldUntil !== undefined && at < job.heldUntil) return [];
+  const now = bySourceClock(row, at, world);
   const lastSync = row.last_sync || world.syncs[row.id]?.lastSync || 0;
-  const exposure = lastSync > 0 ? Math.max(0, now - lastSync) : undefined;
-  const grave = row.fail_count >= world.limits.replicationMisses || (exposure ?? 0) >= world.limits.replicationSeconds;
-  const state = stateOf({ ...row, last_sync: lastSync }, now, known.logTry === row.last_try ? known.log : []);
-  if (turnedRound(row, state.rootCause, world)) return folded(known, at, world);
-  const before = known.open;
-  if (before?.kind === 'replication-failed') {
-    // Until the log of this try is read, its error alone knows less than the log of the last one.
-    const isUnread = before.cause !== undefined && known.logTry !== undefined && known.logTry !== row.last_try;
-    if (isUnread || (before.cause ?? '') === (state.rootCause ?? before.cause ?? '')) return [];
+  const state = stateOf({ ...row, last_sync: lastSync }, now, logOfLastTry(job));
+  if (wasJustReversed(row, state.rootCause, world)) return reportAsFollowUp(job, at, world);
+  if (alert?.kind === 'replication-failed' && !hasNewCause(job, alert, state.rootCause)) return [];
+
+  const copyAge = lastSync > 0 ? Math.max(0, now - lastSync) : undefined;
+  const { replicationMisses, replicationSeconds } = world.limits;
+  const isSerious = row.fail_count >= replicationMisses || (copyAge ?? 0) >= replicationSeconds;
+  let phase: News['phase'] = 'note';
+  if (isSerious || alert) {
+    phase = alert ? 'goes-on' : 'opens';
+    job.open = { kind: 'replication-failed', at: alert?.at ?? at, cause: state.rootCause };
+  } else {
+    if (job.noted) return [];
+    job.noted = true;
   }
-  const early = !grave && !before;
-  if (early && known.noted) return [];
-  if (early) known.noted = true;
-  else
-    known.open = {
-      kind: 'replication-failed',
-      at: before?.at ?? at,
-      ...(state.rootCause ? { cause: state.rootCause } : {}),
-    };
-  const { guest, ...rest } = about(row, at, world);
+
+  const common = about(row, at, world);
+  const lines = [`Replication ${failedText(row.fail_count)}: ${guestName(common.guest)} to ${row.target}`];
+  if (state.rootCause) lines.push(sentence(state.rootCause));
+  lines.push(describeCopy(row, state.rootCause, copyAge, world));
+  lines.push(phase === 'note' ? 'It tries again by itself.' : nextStep(state.rootCause));
   return [
     {
       kind: 'replication-failed',
       severity: 'error',
-      phase: early ? 'note' : before ? 'goes-on' : 'opens',
+      phase,
       ...causeOf(state.rootCause, row.source),
-      ...rest,
-      guest,
-      text: [
-        `Replication ${failedText(row.fail_count)}: ${guestName(guest)} to ${target}`,
-        ...(state.rootCause ? [sentence(state.rootCause)] : []),
-        goodCopyLine(row, state.rootCause, world) ??
-          (exposure === undefined ? `${target} has no copy yet.` : lossIfFails(row, exposure)),
-        early ? 'It tries again by itself.' : nextStep(state.rootCause),
-      ].join('\n'),
-      facts: {
-        failCount: row.fail_count,
-        ...(lastSync > 0 ? { lastSync } : {}),
-        ...(exposure === undefined ? {} : { exposureSeconds: exposure }),
-        ...(state.nextTry === undefined ? {} : { nextTry: state.nextTry }),
-        ...(state.rootCause ? { rootCause: state.rootCause } : {}),
-        ...(row.error ? { error: row.error.slice(0, 500) } : {}),
-      },
+      ...common,
+      text: lines.join('\n'),
+      facts: failureFacts(row, state, lastSync, copyAge),
     },
   ];
 }
 
-/** HA may have put the guest on a node without its disks. Its job then fails there, and its copy is the best there is. */
-function goodCopyLine({ id, source, target }: JobRow, cause = '', { syncs }: DetectorWorld): string | undefined {
-  const from = syncs[id]?.target === target ? syncs[id].source : undefined;
-  if (!cause.startsWith('volume or storage missing') || from === undefined || from === source) return undefined;
-  return `It last ran from ${from}. If the guest is on ${source ?? 'another node'} without its disks, ${target} has the good copy: do not remove or renew this job.`;
+function hasNewCause({ row, logTry }: Known, alert: ReplicationAlert, cause: string | undefined): boolean {
+  // Until the log of this try is read, its error alone knows less than the log of the last one.
+  const waitsForLog = alert.cause !== undefined && logTry !== undefined && logTry !== row.last_try;
+  return !waitsForLog && cause !== undefined && cause !== alert.cause;
 }
 
-/** Jobs that fail for the same reason share a card. A reason that names no node is one of the node that runs them. */
+function failureFacts(row: JobRow, state: JobState, lastSync: number, copyAge: number | undefined): NewsFacts {
+  const facts: NewsFacts = { failCount: row.fail_count };
+  if (lastSync > 0) facts.lastSync = lastSync;
+  if (copyAge !== undefined) facts.exposureSeconds = copyAge;
+  if (state.nextTry !== undefined) facts.nextTry = state.nextTry;
+  if (state.rootCause) facts.rootCause = state.rootCause;
+  if (row.error) facts.error = row.error.slice(0, 500);
+  return facts;
+}
+
+function describeCopy(row: JobRow, cause: string | undefined, copyAge: number | undefined, world: DetectorWorld) {
+  const { id, source, target } = row;
+  const lastSync = world.syncs[id];
+  const formerSource = lastSync?.target === target ? lastSync.source : undefined;
+  // HA may have put the guest on a node without its disks. Its job then fails there, and its copy is the best there is.
+  if (cause?.startsWith('volume or storage missing') && formerSource !== undefined && formerSource !== source) {
+    return `It last ran from ${formerSource}. If the guest is on ${source ?? 'another node'} without its disks, ${target} has the good copy: do not remove or renew this job.`;
+  }
+  if (copyAge === undefined) return `${target} has no copy yet.`;
+  return describePossibleLoss(row, copyAge);
+}
+
+/** Jobs that fail for the same reason share a card. A reason that names no node belongs to the node that runs them. */
 export function causeOf(reason: string | undefined, source = ''): Pick<News, 'cause'> {
   if (reason === undefined) return {};
-  const isOfNamedNode = /^(out of space on|no connection to|command over SSH to|no quorum)/.test(reason);
-  return { cause: `replication/${isOfNamedNode ? '' : `${source}/`}${reason}` };
+  const isIndependentOfSource = /^(out of space on|no connection to|command over SSH to|no quorum)/.test(reason);
+  if (isIndependentOfSource) return { cause: `replication/${reason}` };
+  return { cause: `replication/${source}/${reason}` };
 }
 
-export const failedText = (count: number): string => `FAILED ${count === 1 ? 'once' : `${count} times`}`;
+export const failedText = (count: number): string => (count === 1 ? 'FAILED once' : `FAILED ${count} times`);
 
-const lossIfFails = ({ source }: JobRow, seconds: number): string =>
+const describePossibleLoss = ({ source }: JobRow, seconds: number): string =>
   `If ${source ?? 'its node'} fails now, ${duration(seconds)} of changes are lost.`;
 
 /**
- * A failover turned it round, and it tried the dead node once: since then its own node knows that one to be offline,
+ * A job that a failover has reversed tries the dead node once. From then on its own node knows that one to be offline,
  * and tries no more (PVE 9.1).
  */
-function turnedRound(row: JobRow, cause: string | undefined, { syncs }: DetectorWorld): boolean {
-  const ranFromThere = syncs[row.id]?.source === row.target;
-  const first = row.last_sync === 0 && row.fail_count === 1;
-  return first && (ranFromThere || row.next_sync === 0) && isOutOfReach(cause);
+function wasJustReversed(row: JobRow, cause: string | undefined, { syncs }: DetectorWorld): boolean {
+  const ranFromTarget = syncs[row.id]?.source === row.target;
+  const isFirstTry = row.last_sync === 0 && row.fail_count === 1;
+  return isFirstTry && (ranFromTarget || row.next_sync === 0) && isOutOfReach(cause);
 }
 
-/** It fails because its target is the node that is gone: nobody is told twice. */
-function folded(known: Known, at: number, world: DetectorWorld): Untold[] {
-  if (known.folded) return [];
-  known.folded = true;
-  const { guest, ...rest } = about(known.row, at, world);
-  const away = known.row.target in world.trouble;
-  return [
-    {
-      kind: 'replication-followup-of-failover',
-      severity: 'info',
-      phase: away ? 'goes-on' : 'note',
-      ...rest,
-      guest,
-      ...(away ? { incident: `node/${known.row.target}` } : {}),
-      text: `Replication of ${guestName(guest)} waits for ${known.row.target}`,
-      facts: { failCount: known.row.fail_count },
-    },
-  ];
+/** The job fails because its target is away. That gets no alert of its own, so that nobody is notified twice. */
+function reportAsFollowUp(job: Known, at: number, world: DetectorWorld): DetectedNews[] {
+  if (job.folded) return [];
+  job.folded = true;
+  const { row } = job;
+  const common = about(row, at, world);
+  const news: DetectedNews = {
+    kind: 'replication-followup-of-failover',
+    severity: 'info',
+    phase: 'note',
+    ...common,
+    text: `Replication of ${guestName(common.guest)} waits for ${row.target}`,
+    facts: { failCount: row.fail_count },
+  };
+  if (row.target in world.trouble) return [{ ...news, phase: 'goes-on', incident: `node/${row.target}` }];
+  return [news];
 }
 
-function recovered(known: Known, at: number, world: DetectorWorld, state: string): Untold[] {
-  const { row, open } = known;
-  delete known.open;
-  const { guest, ...rest } = about(row, at, world);
-  const job = `Replication of ${guestName(guest)} to ${row.target}`;
-  const age = duration(nowOf(row, at, world) - row.last_sync);
-  const how =
-    state === 'ok' ? `works again, last run ${age} ago` : `is ${state.replace('-', ' ')}, and makes no more copies`;
-  return [
-    {
-      kind: 'replication-recovered',
-      severity: 'info',
-      phase: 'ends',
-      // A job that was disabled or is being removed has not run.
-      ...(state === 'ok' ? {} : { unseen: true }),
-      ...rest,
-      guest,
-      startedAt: open!.at,
-      endedAt: at,
-      text: `${job} ${how}`,
-      facts: { ...(row.last_sync > 0 ? { lastSync: row.last_sync } : {}), state },
-    },
-  ];
+function endNews(row: JobRow, alert: ReplicationAlert, state: string, at: number, world: DetectorWorld): DetectedNews {
+  const common = about(row, at, world);
+  const subject = `Replication of ${guestName(common.guest)} to ${row.target}`;
+  const end = { kind: 'replication-recovered', severity: 'info', phase: 'ends' } as const;
+  const details = { ...common, startedAt: alert.at, endedAt: at };
+  const facts: NewsFacts = row.last_sync > 0 ? { lastSync: row.last_sync, state } : { state };
+  if (state === 'ok') {
+    const age = duration(bySourceClock(row, at, world) - row.last_sync);
+    return { ...end, ...details, text: `${subject} works again, last run ${age} ago`, facts };
+  }
+  // A job that was disabled or is being removed has not run.
+  const text = `${subject} is ${state.replace('-', ' ')}, and makes no more copies`;
+  return { ...end, unseen: true, ...details, text, facts };
 }
 
-function late(known: Known, at: number, world: DetectorWorld, round: number): Untold[] {
-  const { row } = known;
-  const now = nowOf(row, at, world);
-  // Jobs of a node run one after the other; and our clock may be ahead for a moment.
-  if (known.open || now < row.next_sync + 2 * round + 300 || known.looks === 2) return [];
-  if ((row.source ?? '') in world.trouble || at - (known.resumedAt ?? 0) < 120) return [];
-  const { guest, ...rest } = about(row, at, world);
-  known.open = { kind: 'replication-overdue', at };
+function reportIfLate(job: Known, at: number, world: DetectorWorld, roundSeconds: number): DetectedNews[] {
+  const { row } = job;
+  const now = bySourceClock(row, at, world);
+  // The jobs of a node run one after the other, and the bot's clock may be ahead for a moment.
+  const lateFrom = row.next_sync + 2 * roundSeconds + TOLERATED_DELAY;
+  if (job.open || now < lateFrom || job.looks === 2) return [];
+  if ((row.source ?? '') in world.trouble || at - (job.resumedAt ?? 0) < GRACE_AFTER_PAUSE) return [];
+  job.open = { kind: 'replication-overdue', at };
+  const common = about(row, at, world);
   return [
     {
       kind: 'replication-overdue',
       ...causeOf('late', row.source),
       severity: 'warning',
       phase: 'opens',
-      ...rest,
-      guest,
+      ...common,
       text: [
-        `Replication LATE: ${guestName(guest)} to ${row.target}, by ${duration(now - row.next_sync)}`,
-        lossIfFails(row, now - row.last_sync),
+        `Replication LATE: ${guestName(common.guest)} to ${row.target}, by ${duration(now - row.next_sync)}`,
+        describePossibleLoss(row, now - row.last_sync),
       ].join('\n'),
       facts: { lastSync: row.last_sync, exposureSeconds: Math.max(0, now - row.last_sync), due: row.next_sync },
     },
   ];
 }
 
-function neverRun(known: Known, at: number, world: DetectorWorld): Untold[] {
-  const { row } = known;
-  // A switched job begins again at 0; its own failures tell more.
-  const limit = Math.max(
-    NEVER_RUN_LIMIT,
-    /^\*\/\d+$/.test(row.schedule ?? '*/15') ? 0 : longestGap(row.schedule) + 3600,
-  );
-  if (known.open || at - known.since < limit || row.target in world.trouble) return [];
-  const { guest, ...rest } = about(row, at, world);
-  known.open = { kind: 'replication-never-run', at };
+function waitForFirstRun({ schedule = '*/15' }: JobRow): number {
+  const runsEveryFewMinutes = /^\*\/\d+$/.test(schedule);
+  if (runsEveryFewMinutes) return MIN_WAIT_FOR_FIRST_RUN;
+  return Math.max(MIN_WAIT_FOR_FIRST_RUN, longestGap(schedule) + HOUR);
+}
+
+function reportIfNeverRun(job: Known, at: number, world: DetectorWorld): DetectedNews[] {
+  const { row } = job;
+  // A reversed job also begins again at 0, and its own failures say more than this alert would.
+  if (job.open || at - job.since < waitForFirstRun(row) || row.target in world.trouble) return [];
+  job.open = { kind: 'replication-never-run', at };
+  const common = about(row, at, world);
   return [
     {
       kind: 'replication-never-run',
       severity: 'warning',
       phase: 'opens',
-      ...rest,
-      guest,
-      text: `Replication has NEVER run: ${guestName(guest)} to ${row.target}\n${row.target} has no copy of it.`,
-      facts: { watchedSeconds: at - known.since },
+      ...common,
+      text: `Replication has NEVER run: ${guestName(common.guest)} to ${row.target}\n${row.target} has no copy of it.`,
+      facts: { watchedSeconds: at - job.since },
     },
   ];
 }

@@ -1,0 +1,74 @@
+import { MINUTE } from '../../../core/time-units.ts';
+import { GUEST_CONFIG } from '../resources.ts';
+import { missingDisks } from './copies.ts';
+import { disksOf } from './data-loss.ts';
+import { sayError } from './errors.ts';
+import { sayFailover, weighDisks } from './failover.ts';
+import {
+  guestTypeInSid,
+  type HaMemory,
+  isConfirmedRunning,
+  type Saying,
+  type ServiceMemory,
+  servicesWithMove,
+  vmidInSid,
+} from './memory.ts';
+import { reportHaMove } from './move-news.ts';
+
+/** Learns where the disks of a moved guest lie, and reports its move or its error again when that changes. */
+
+/** After a failover, the config of the guest is asked for this often and this long, in seconds. */
+const ASK_CONFIG_EVERY = 20;
+const ASK_CONFIG_FOR = 10 * MINUTE;
+
+/** That its disks are missing may show before HA gives up or after it, and changes when a node returns. */
+export function recheckDisks(context: Saying, sid: string, service: ServiceMemory): void {
+  const { move, errorLeftAt, saidDisks } = service;
+  const isMoving = move !== undefined && move.endedAt === undefined;
+  const isInError = service.error !== undefined;
+  if (!isMoving && !isInError) return;
+  // Somebody who has moved its config is about to start it.
+  if (errorLeftAt !== undefined || (move?.failed && !isInError && move.to !== service.noDisksOn)) return;
+  if (JSON.stringify(missingDisks(context.memory, vmidInSid(sid), service)) === saidDisks) return;
+  if (isMoving && move.kind === 'failover') sayFailover(context, sid, move);
+  else if (isInError) sayError(context, sid, service, 'goes-on');
+  else if (move?.kind === 'relocated') reportHaMove(context, sid, move);
+}
+
+export function recheckAllDisks(context: Saying): void {
+  for (const [sid, service] of Object.entries(context.memory.services)) recheckDisks(context, sid, service);
+}
+
+/** A start or a replication on that node has not found a volume of the guest. */
+export function seeMissingVolume(context: Saying, sid: string, node: string): void {
+  const service = context.memory.services[sid];
+  if (service?.node !== node || isConfirmedRunning(service)) return;
+  service.noDisksOn = node;
+  recheckDisks(context, sid, service);
+}
+
+/** Returns the endpoints of the configs of guests in a failover whose disks are not known yet. */
+export function failoverConfigsToAsk(memory: Pick<HaMemory, 'services'>, at: number): string[] {
+  const endpoints: string[] = [];
+  for (const { sid, move } of servicesWithMove(memory)) {
+    if (move.kind !== 'failover' || move.disks || at - move.movedAt > ASK_CONFIG_FOR) continue;
+    if (at - (move.disksAskedAt ?? 0) < ASK_CONFIG_EVERY) continue;
+    endpoints.push(`/nodes/${move.to}/${guestTypeInSid(sid)}/${vmidInSid(sid)}/config`);
+  }
+  return endpoints;
+}
+
+export function seeFailoverConfig(context: Saying, path: string, data: unknown): void {
+  const [, type, vmid] = GUEST_CONFIG.exec(path) ?? [];
+  if (vmid === undefined) return;
+  const sid = type === 'qemu' ? `vm:${vmid}` : `ct:${vmid}`;
+  const service = context.memory.services[sid];
+  const move = service?.move;
+  if (!service || move?.kind !== 'failover' || move.disks) return;
+  move.disksAskedAt = context.at;
+  const disks = disksOf(data, context.world.storages);
+  if (!disks) return;
+  move.disks = disks;
+  if (weighDisks(context, sid, move)) sayFailover(context, sid, move);
+  else recheckDisks(context, sid, service);
+}

@@ -1,0 +1,101 @@
+import { duration } from '../../../core/text/format.ts';
+import { byOurClock } from '../nodes/evidence.ts';
+import type { NewsFacts } from '../step.ts';
+import type { HaCurrent } from './answers.ts';
+import type { Saying } from './memory.ts';
+
+/** Follows the HA master: which node it is, whether it still writes, and whether HA is armed. */
+
+/** A master that has not written for these seconds is stale. */
+const STALE_AFTER = 30;
+/** A timestamp that changed between two polls at most these seconds apart was written just now. */
+const MAX_POLL_GAP = 25;
+
+/** Returns whether the services can be believed: the file of a stale master is the past. An idle one is old by design. */
+export function seeHaMaster(context: Saying, { master }: HaCurrent): boolean {
+  const { memory, at } = context;
+  if (!master) return true;
+  const { node, timestamp: stamp } = master;
+  const previous = memory.master;
+  const wroteAt = stamp === undefined ? undefined : byOurClock(memory, node, stamp);
+  let movedAt = at;
+  let age = Math.max(0, at - (wroteAt ?? at));
+  let wasSeenWriting = false;
+  if (previous?.node === node && previous.stamp === stamp) {
+    movedAt = previous.movedAt;
+    age = previous.age;
+  } else if (previous) {
+    const pollGap = at - previous.lookedAt;
+    wasSeenWriting = pollGap >= 0 && pollGap <= MAX_POLL_GAP;
+    if (wasSeenWriting) age = Math.min(age, pollGap);
+  }
+  const hasStoodStill = wroteAt !== undefined && Math.max(0, at - movedAt) + age > STALE_AFTER;
+  const isStale = hasStoodStill || (master.old && !wasSeenWriting);
+  const fresh = master.idle || !isStale;
+  memory.master = { node, stamp, wroteAt, movedAt, lookedAt: at, age, fresh };
+  if (fresh && previous && previous.node !== node) reportNewMaster(context, previous.node, node);
+  return fresh;
+}
+
+function reportNewMaster(context: Saying, from: string, to: string): void {
+  const isOldMasterAway = context.memory.nodes[from]?.open !== undefined;
+  context.say({
+    kind: 'ha-master-changed',
+    severity: 'info',
+    incident: isOldMasterAway ? `node/${from}` : 'ha/master',
+    phase: 'note',
+    from,
+    to,
+    node: to,
+    at: context.at,
+    text: `HA master is now ${to}, was ${from}`,
+  });
+}
+
+export function seeHaArmedState(context: Saying, { armed, disarmMode }: HaCurrent): void {
+  if (armed === 'disarming' || armed === 'disarmed') reportDisarmed(context, armed, disarmMode);
+  else if (armed) endDisarmed(context);
+}
+
+function reportDisarmed(context: Saying, state: 'disarming' | 'disarmed', mode: string | undefined): void {
+  const { memory, at } = context;
+  memory.disarm ??= { startedAt: at };
+  const { disarm } = memory;
+  if (state === 'disarmed') disarm.disarmedAt ??= at;
+  if (mode) disarm.mode ??= mode;
+  const summary = `${state} ${disarm.mode ?? ''}`;
+  if (summary === disarm.said) return;
+  const phase = disarm.said === undefined ? 'opens' : 'goes-on';
+  disarm.said = summary;
+
+  const facts: NewsFacts = {};
+  if (disarm.disarmedAt !== undefined) facts.disarmedAt = disarm.disarmedAt;
+  if (disarm.mode) facts.mode = disarm.mode;
+  context.say({
+    kind: 'ha-disarmed',
+    severity: 'notice',
+    incident: 'ha/armed',
+    phase,
+    at,
+    startedAt: disarm.startedAt,
+    text: `HA ${state}: if a node fails, its guests are NOT started elsewhere`,
+    facts,
+  });
+}
+
+function endDisarmed(context: Saying): void {
+  const { memory, at } = context;
+  if (!memory.disarm) return;
+  const { startedAt } = memory.disarm;
+  delete memory.disarm;
+  context.say({
+    kind: 'ha-armed',
+    severity: 'info',
+    incident: 'ha/armed',
+    phase: 'ends',
+    at,
+    startedAt,
+    endedAt: at,
+    text: `HA is armed again, after ${duration(at - startedAt)}`,
+  });
+}

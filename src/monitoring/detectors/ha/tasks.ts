@@ -1,0 +1,104 @@
+import { byOurClock } from '../nodes/evidence.ts';
+import { noteFoundLate } from '../nodes/index.ts';
+import { readTasks, type Task } from './answers.ts';
+import { NO_VOLUME } from './copies.ts';
+import { seeMissingVolume } from './disk-checks.ts';
+import { failoverMove } from './failover.ts';
+import { type HaMemory, type Move, type Saying, servicesWithMove, vmidInSid } from './memory.ts';
+import { reportHaMove } from './move-news.ts';
+
+/** The tasks of the cluster give more exact times than HA, say who asked for a move, and show what happened between polls. */
+
+/** A task belongs to a move even if it began up to these seconds before the move was seen. */
+const TASK_LEAD = 30;
+
+const isStart = ({ type }: Task): boolean => type === 'vzstart' || type === 'qmstart';
+
+/** Takes in the answer of `/cluster/tasks`. */
+export function seeClusterTasks(context: Saying, data: unknown): void {
+  const { memory } = context;
+  const tasks = readTasks(data).map((task) => withBotClock(memory, task));
+  for (const { type, node: name, starttime, endtime } of tasks) {
+    const node = memory.nodes[name];
+    if (node && type === 'stopall') node.stoppedAll = Math.max(node.stoppedAll ?? 0, endtime ?? starttime);
+  }
+
+  const starts = tasks.filter(isStart).sort((a, b) => a.starttime - b.starttime);
+  const newestStartByGuest = new Map(starts.map((task) => [task.id, task]));
+  for (const { id, type, node, status = '' } of newestStartByGuest.values()) {
+    const sid = type === 'qmstart' ? `vm:${id}` : `ct:${id}`;
+    if (NO_VOLUME.test(status)) seeMissingVolume(context, sid, node);
+  }
+
+  for (const { sid, move } of servicesWithMove(memory)) {
+    const guestTasks = tasks.filter(({ id }) => id === String(vmidInSid(sid)));
+    if (move.kind === 'undecided') decideKind(context, sid, move, guestTasks);
+    else if (refineMove(move, guestTasks) && move.endedAt !== undefined) reportHaMove(context, sid, move);
+  }
+}
+
+function withBotClock(memory: HaMemory, task: Task): Task {
+  const { node, starttime, endtime } = task;
+  return {
+    ...task,
+    starttime: byOurClock(memory, node, starttime),
+    endtime: endtime === undefined ? undefined : byOurClock(memory, node, endtime),
+  };
+}
+
+/** A start on the new node without a migration before it was a failover (pve-ha-manager 5.2). */
+function decideKind(context: Saying, sid: string, move: Move, guestTasks: readonly Task[]): void {
+  const recent = guestTasks.filter(({ starttime }) => starttime >= move.startedAt - TASK_LEAD);
+  if (recent.some(({ type }) => /^(vz|q)migrate$|^hamigrate$/.test(type))) {
+    move.kind = 'planned';
+    refineMove(move, guestTasks);
+    if (move.endedAt !== undefined) reportHaMove(context, sid, move);
+    return;
+  }
+  if (!recent.some((task) => isStart(task) && task.node === move.to)) return;
+
+  const failover = failoverMove(context, sid, move.from, move.to);
+  Object.assign(move, failover, {
+    startedAt: move.startedAt,
+    movedAt: move.movedAt,
+    cause: 'found after the bot was away',
+    dataLoss: failover.dataLoss && { ...failover.dataLoss, seconds: null },
+  });
+  refineMove(move, guestTasks);
+  reportHaMove(context, sid, move);
+  noteFoundLate(context, move);
+}
+
+/** Returns whether the tasks have changed anything about the move. */
+function refineMove(move: Move, guestTasks: readonly Task[]): boolean {
+  const hasNewRequester = takeRequester(move, guestTasks);
+  const hasNewEnd = takeEndFromStartTask(move, guestTasks);
+  return hasNewRequester || hasNewEnd;
+}
+
+function takeRequester(move: Move, guestTasks: readonly Task[]): boolean {
+  if (move.kind !== 'planned' || move.by !== undefined) return false;
+  const request = guestTasks.find(
+    ({ type, starttime }) =>
+      type === 'hamigrate' && starttime >= move.startedAt - TASK_LEAD && starttime <= move.movedAt,
+  );
+  if (!request) return false;
+  move.startedAt = Math.min(move.startedAt, request.starttime);
+  move.by = request.user;
+  return true;
+}
+
+/** HA itself shows that a guest runs up to 10 s after its start task. */
+function takeEndFromStartTask(move: Move, guestTasks: readonly Task[]): boolean {
+  const { endedAt } = move;
+  if (endedAt === undefined || move.endedAtTask || move.live) return false;
+  const startTimes = guestTasks
+    .filter((task) => isStart(task) && task.node === move.to)
+    .filter(({ status }) => status === undefined || /^(OK|RUNNING|WARNINGS: \d+)$/.test(status))
+    .map(({ starttime }) => starttime)
+    .filter((starttime) => starttime >= move.movedAt - TASK_LEAD && starttime <= endedAt);
+  if (startTimes.length === 0) return false;
+  move.endedAt = Math.min(...startTimes);
+  move.endedAtTask = true;
+  return true;
+}
