@@ -1,13 +1,13 @@
-import { type Alias, shownName } from '../src/core/command.ts';
+import { type CommandAlias, shownCommandName } from '../src/core/command.ts';
 import { commands } from './index.ts';
 
 /**
  * This file turns what an admin types out of habit into a command of the bot, or into a hint. Commands declare their own
  * aliases; here are only tools and verbs that no command stands for. Only what means exactly the same is translated.
  */
-export type Aliases = { readonly text: string } | { readonly hint: string };
+export type AliasTranslation = { readonly text: string } | { readonly hint: string };
 
-export function aliases(words: readonly string[]): Aliases | undefined {
+export function translateAlias(words: readonly string[]): AliasTranslation | undefined {
   const typed = normalizeWords(words);
   const [first = '', second = '', ...rest] = typed;
   if (first === '') return undefined;
@@ -47,7 +47,11 @@ const TOOL_OF: Readonly<Record<string, Tool | undefined>> = Object.assign(Object
 const isCommand = (name: string): boolean => commands.some((command) => command.name === name.toLowerCase());
 const isNoun = (word: string): boolean => commands.some(({ name }) => name.split(' ')[0] === word);
 
-function translateVmidFirst({ name, noun }: Tool, vmid: string, verbs: readonly string[]): Aliases | undefined {
+function translateVmidFirst(
+  { name, noun }: Tool,
+  vmid: string,
+  verbs: readonly string[],
+): AliasTranslation | undefined {
   if (verbs.length > 1) return undefined;
   const verb = verbs[0]?.toLowerCase() ?? 'show';
   if (takesGuest(`${noun} ${verb}`)) return { text: `${noun} ${verb} vmid:${vmid}` };
@@ -59,23 +63,23 @@ const aliasTable = commands.flatMap((command) =>
   (command.aliases ?? []).map((alias) => ({ command, pattern: patternOf(alias), sets: setsOf(alias) })),
 );
 
-function patternOf(alias: Alias): readonly string[] {
+function patternOf(alias: CommandAlias): readonly string[] {
   return (typeof alias === 'string' ? alias : alias.typed).split(' ');
 }
 
-function setsOf(alias: Alias): readonly string[] {
+function setsOf(alias: CommandAlias): readonly string[] {
   if (typeof alias === 'string') return [];
   return Object.entries(alias.sets).map(([name, value]) => `${name}:${value}`);
 }
 
-function translateExactly(typed: readonly string[]): Aliases | undefined {
+function translateExactly(typed: readonly string[]): AliasTranslation | undefined {
   for (const { command, pattern: whole, sets } of aliasTable) {
     const takesMore = whole.at(-1) === '…';
     const pattern = takesMore ? whole.slice(0, -1) : whole;
     if (!takesMore && typed.length > pattern.length) continue;
     const options = pattern.map((word, index) => optionsIn(word, typed[index]));
     if (options.every((filled) => filled !== undefined))
-      return { text: [shownName(command), ...options.flat(), ...sets].join(' ') };
+      return { text: [shownCommandName(command), ...options.flat(), ...sets].join(' ') };
   }
   return undefined;
 }
@@ -103,14 +107,14 @@ function optionNames(pattern: string): readonly string[] {
  * An alias with too many or too few words gets its command as a hint, with gaps for what was not given. The hint has the
  * typed vmid or none: a person who copies it must not hit another guest. There is none where several commands are as near.
  */
-function nearestAliasHint(typed: readonly string[]): Aliases | undefined {
+function nearestAliasHint(typed: readonly string[]): AliasTranslation | undefined {
   const fitting = aliasTable.map((entry) => ({ ...entry, known: countMatchingWords(entry.pattern, typed) }));
   const most = Math.max(...fitting.map(({ known }) => known));
   const nearest = fitting.filter(({ known }) => known === most);
   const [near] = nearest;
   if (!near || most === 0 || nearest.some(({ command }) => command !== near.command)) return undefined;
   const gaps = near.pattern.flatMap((word, index) => optionsIn(word, typed[index]) ?? gapsIn(word));
-  return { hint: `{root}${[shownName(near.command), ...gaps].join(' ')}, with nothing else` };
+  return { hint: `{root}${[shownCommandName(near.command), ...gaps].join(' ')}, with nothing else` };
 }
 
 /** The count is 0 where a fixed word differs from the pattern, or too few words say what is meant. */
@@ -129,7 +133,7 @@ function countMatchingWords(pattern: readonly string[], typed: readonly string[]
 
 const gapsIn = (pattern: string): readonly string[] => optionNames(pattern).map((name) => `${name}:…`);
 
-function fixedHint(typed: readonly string[]): Aliases | undefined {
+function fixedHint(typed: readonly string[]): AliasTranslation | undefined {
   const forVerb = fixedVerbHint(typed);
   if (forVerb) return forVerb;
   const [tool = ''] = typed;
@@ -156,7 +160,7 @@ function missingNounHint([verb = '', ...words]: readonly string[]): string | und
     const command = commands.find(({ name }) => name === `${noun} ${SAME_VERB[verb] ?? verb}`);
     if (!command || (noun === 'node' && isNumber)) continue;
     const [first, ...others] = command.positional ?? [];
-    const line = [shownName(command)];
+    const line = [shownCommandName(command)];
     if (first) line.push(`${first}:${valueOrGap(words[0])}`);
     for (const [index, name] of others.slice(0, words.length - 1).entries())
       line.push(`${name}:${valueOrGap(words[index + 1])}`);
@@ -169,7 +173,7 @@ function missingNounHint([verb = '', ...words]: readonly string[]): string | und
 const takesGuest = (name: string): boolean =>
   commands.some((command) => command.name === name && command.positional?.[0] === 'vmid');
 
-function fixedVerbHint([tool = '', verb = '']: readonly string[]): Aliases | undefined {
+function fixedVerbHint([tool = '', verb = '']: readonly string[]): AliasTranslation | undefined {
   let hint = HINTS[`${tool} ${verb}`];
   if (tool === 'pct' || tool === 'qm') hint ??= GUEST_HINTS[verb];
   return hint === undefined ? undefined : { hint };

@@ -1,7 +1,7 @@
 import { defineCommand } from '../src/core/command.ts';
 import { fail } from '../src/core/failure.ts';
-import { needLine } from '../src/core/policy.ts';
-import { guest, option, optional, person } from './parts/options.ts';
+import { describePolicyNeed } from '../src/core/policy.ts';
+import { defineOption, guestOption, optional, personOption } from './parts/options.ts';
 
 const TONES = { allowed: 'good', needs: 'warning', denied: 'bad' } as const;
 
@@ -10,20 +10,20 @@ export const can = defineCommand({
   summary: 'Whether you, or somebody else, may run a command, and which approvals it needs',
   examples: ['can action:ct.stop vmid:104', 'can person:@alice action:ct.destroy vmid:104'],
   options: {
-    action: option({
+    action: defineOption({
       summary: 'The command, for example ct.destroy',
       example: 'action:ct.destroy',
       completes: 'command',
       read: (text) => ({ value: text.toLowerCase().replace('.', ' ') }),
     }),
-    vmid: optional(guest, 'About this guest: its tags, pool and protection count'),
-    person: optional(person, 'Who; default: you'),
+    vmid: optional(guestOption, 'About this guest: its tags, pool and protection count'),
+    person: optional(personOption, 'Who; default: you'),
   },
   positional: ['action', 'vmid'],
   action: 'can',
   risk: 'read',
   private: true,
-  async answer({ action, vmid, person: wanted }, { asker, could, findPerson, may, root, reader }) {
+  async answer({ action, vmid, person: wanted }, { asker, verdictFor, findPerson, may, root, reader }) {
     const who = wanted === undefined ? asker : await findPerson(wanted);
     if (!who)
       return fail('not-found', {
@@ -38,9 +38,9 @@ export const can = defineCommand({
         next: 'leave person: out to ask about yourself, or ask an operator',
       });
     const subject = vmid === undefined ? undefined : await reader.guestDetail(await reader.findGuest(vmid));
-    const verdict = await could(action, who.id, subject);
+    const verdict = await verdictFor(action, who.id, subject);
     const what = subject ? `${action} ${subject.vmid} ${subject.name}` : action;
-    const needs = verdict.needs.map((need) => needLine(need, who.name));
+    const needs = verdict.needs.map((need) => describePolicyNeed(need, who.name));
     const title = {
       allowed: `Yes: ${who.name} may ${what}`,
       needs: `Yes, with conditions: ${who.name} may ask for ${what}`,

@@ -2,7 +2,7 @@ import type { Card } from '../src/core/card.ts';
 import type { MenuEntry, MenuOption } from '../src/core/chat.ts';
 import { defineCommand, type ReadContext } from '../src/core/command.ts';
 import { fail } from '../src/core/failure.ts';
-import { option, optional } from './parts/options.ts';
+import { defineOption, optional } from './parts/options.ts';
 
 export const help = defineCommand({
   name: 'help',
@@ -10,7 +10,7 @@ export const help = defineCommand({
   examples: ['help', 'help ct', 'help ct create'],
   options: {
     command: optional(
-      option({
+      defineOption({
         summary: 'A command, or its first word',
         example: 'command:"ct create"',
         completes: 'command',

@@ -3,17 +3,20 @@ import type { Membership } from '../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../src/core/command.ts';
 import type { Incident } from '../src/core/incident.ts';
 import type { QuorumFacts } from '../src/core/nodes.ts';
-import { count, timeOfDay } from '../src/core/text/format.ts';
+import { countOf, formatTimeOfDay } from '../src/core/text/format.ts';
 import { answerOf, attempt } from './parts/attempt.ts';
-import { type DownLink, linksAlerted, linksDown } from './parts/corosync-links.ts';
-import { cluster, optional, yesNo } from './parts/options.ts';
-import { linkCut, spareNodes } from './parts/quorum.ts';
+import { type DownLink, downLinksInAlerts, downLinksSeenFrom } from './parts/corosync-links.ts';
+import { clusterOption, optional, yesNoOption } from './parts/options.ts';
+import { forecastLinkCut, nodesThatMayFail } from './parts/quorum.ts';
 
 export const quorum = defineCommand({
   name: 'quorum',
   summary: 'Whether the cluster has quorum, and how many more nodes it can lose',
   examples: ['quorum', 'quorum off', 'quorum details:yes'],
-  options: { cluster, details: optional(yesNo('details', 'Also the votes of each node; default: no')) },
+  options: {
+    cluster: clusterOption,
+    details: optional(yesNoOption('details', 'Also the votes of each node; default: no')),
+  },
   positional: ['cluster'],
   action: 'quorum.show',
   aliases: ['votes', 'pvecm', 'pvecm status', 'corosync-quorumtool …'],
@@ -75,9 +78,12 @@ async function readVotes(
 }
 
 function downLinks(membership: Membership, votes: Votes, open: readonly Incident[]): DownLink[] {
-  if (!('facts' in votes) || !votes.facts.links) return linksAlerted(open, undefined);
-  const seen = linksDown(votes.node, votes.facts, membership);
-  return [...seen, ...linksAlerted(open, votes.node).filter(({ link }) => !seen.some((other) => other.link === link))];
+  if (!('facts' in votes) || !votes.facts.links) return downLinksInAlerts(open, undefined);
+  const seen = downLinksSeenFrom(votes.node, votes.facts, membership);
+  return [
+    ...seen,
+    ...downLinksInAlerts(open, votes.node).filter(({ link }) => !seen.some((other) => other.link === link)),
+  ];
 }
 
 /** A link that is down changes no vote, so without this line the card would seem to vouch for them. */
@@ -97,7 +103,7 @@ interface QuorumState {
 
 function quorumCard(state: QuorumState, details: boolean, { reader, sites, zone }: ReadContext): Card {
   const { membership, votes, down } = state;
-  const cut = linkCut(membership, sites);
+  const cut = forecastLinkCut(membership, sites);
   // What corosync itself says decides, whatever the API believes.
   const blocked = 'facts' in votes && (votes.facts.blocked || !votes.facts.quorate) ? votes.node : undefined;
   const next = blocked ? CHECK_NETWORK : (nextStep(membership) ?? repairStep(down));
@@ -108,7 +114,7 @@ function quorumCard(state: QuorumState, details: boolean, { reader, sites, zone 
     ...reliabilityLines(membership),
     ...disagreementLines(membership, votes),
   ];
-  const detailLines = [`Asked ${membership.asked} at ${timeOfDay(membership.at, zone)}`];
+  const detailLines = [`Asked ${membership.asked} at ${formatTimeOfDay(membership.at, zone)}`];
   if (cut) {
     lines.push(cut.says);
     detailLines.push(`Votes by site: ${cut.sides.map((side) => `${side.name} ${side.votes}`).join(', ')}`);
@@ -130,16 +136,16 @@ function titleOf({ membership, down }: QuorumState, cluster: string): string {
     return `NO quorum: cluster ${cluster}`;
   }
   if (members.length <= 1) return `Quorum OK, this host is alone: cluster ${cluster}`;
-  const spare = spareNodes(membership);
-  const but = down.length > 0 ? `, but ${count(down.length, 'link')} DOWN` : '';
-  const canLose = spare === 0 ? 'NO more nodes' : count(spare, 'more node');
+  const spare = nodesThatMayFail(membership);
+  const but = down.length > 0 ? `, but ${countOf(down.length, 'link')} DOWN` : '';
+  const canLose = spare === 0 ? 'NO more nodes' : countOf(spare, 'more node');
   return `Quorum OK${but}, can lose ${canLose}: cluster ${cluster}`;
 }
 
 /** The text reads `3 of 4 votes, 3 needed.` */
 function votesText({ expected, needed, members, present }: Membership): string {
   const heavy = members.filter(({ votes }) => votes > 1).map(({ name, votes }) => `${name} has ${votes}`);
-  const text = `${present} of ${count(expected, 'vote')}, ${needed} needed`;
+  const text = `${present} of ${countOf(expected, 'vote')}, ${needed} needed`;
   if (heavy.length === 0) return `${text}.`;
   return `${text} (${heavy.join(', ')}).`;
 }
@@ -155,7 +161,7 @@ function qdeviceText(
   corosync: Votes,
 ): string {
   if (qdevice) {
-    const votes = count(qdevice.votes, 'vote');
+    const votes = countOf(qdevice.votes, 'vote');
     const text = qdevice.connected ? `QDevice connected, ${votes}.` : `QDevice NOT connected: its ${votes} missing.`;
     if (!qdevice.stoppedOn) return text;
     return `${text} Its service has STOPPED on ${qdevice.stoppedOn}.`;
@@ -228,7 +234,7 @@ const membersTable = ({ members }: QuorumFacts): Card['table'] => ({
 function toneOf({ membership, down }: QuorumState): Card['tone'] {
   if (!membership.quorate) return 'bad';
   const isAlone = membership.members.length <= 1;
-  if (!isAlone && spareNodes(membership) === 0) return 'warning';
+  if (!isAlone && nodesThatMayFail(membership) === 0) return 'warning';
   const lacksNode = membership.cutOff.length > 0 || membership.members.some((member) => !member.online);
   if (lacksNode || down.length > 0 || membership.qdevice?.connected === false) return 'warning';
   return 'good';

@@ -1,6 +1,6 @@
 import { defineCommand } from '../src/core/command.ts';
-import { count } from '../src/core/text/format.ts';
-import { moment } from './parts/time-limits.ts';
+import { countOf } from '../src/core/text/format.ts';
+import { fullDateText } from './parts/time-limits.ts';
 
 export const whoami = defineCommand({
   name: 'whoami',
@@ -22,7 +22,7 @@ export const whoami = defineCommand({
     const lines: string[] = [];
     if (asker.roles.length === 0)
       lines.push('You have no role. Next: ask an admin to add you under people: in the config');
-    if (changes.length > 0) lines.push(`You may look, and ask for changes (${count(changes.length, 'command')}).`);
+    if (changes.length > 0) lines.push(`You may look, and ask for changes (${countOf(changes.length, 'command')}).`);
     else if (asker.roles.length > 0) lines.push('You may look, not ask for changes.');
     const details = [
       `Person ${asker.id}, accounts: ${accounts.join(', ') || 'only this one'}`,
@@ -36,7 +36,7 @@ export const whoami = defineCommand({
       facts: [
         { label: 'Roles', value: asker.roles.join(', ') || 'none' },
         { label: 'Clusters', value: clusters.join(', ') || 'none' },
-        { label: 'Second factor', value: enrolled ? `since ${moment(enrolled.at, zone)}` : 'none' },
+        { label: 'Second factor', value: enrolled ? `since ${fullDateText(enrolled.at, zone)}` : 'none' },
       ],
       details,
       footer: `${root}help explains the commands`,

@@ -1,4 +1,4 @@
-import type { Question } from '../src/core/policy.ts';
+import type { PolicyQuestion } from '../src/core/policy.ts';
 import { appliesToAction, dependsOnResource } from './inspect.ts';
 import type { Policy } from './read.ts';
 import { actionAndGroups, type PolicyAction } from './schema.ts';
@@ -15,7 +15,7 @@ export class AnswerCache {
   readonly actionsIgnoringResource: ReadonlySet<string>;
   readonly #answers = new Map<string, boolean>();
   /** A list asks with the very same person and context for each guest, so its key is made once. */
-  #previous: { readonly question: Question; readonly key: string } | undefined;
+  #previous: { readonly question: PolicyQuestion; readonly key: string } | undefined;
 
   constructor(policies: readonly Policy[], actions: readonly PolicyAction[]) {
     const dependent = policies.filter(({ json }) => dependsOnResource(json));
@@ -27,7 +27,7 @@ export class AnswerCache {
   }
 
   /** Returns the cached answer, or else that of `ask`. */
-  answer(question: Question, ask: () => boolean): boolean {
+  answer(question: PolicyQuestion, ask: () => boolean): boolean {
     if (!this.actionsIgnoringResource.has(question.action)) return ask();
     const key = this.#keyOf(question);
     const cached = this.#answers.get(key);
@@ -38,7 +38,7 @@ export class AnswerCache {
     return answer;
   }
 
-  #keyOf(question: Question): string {
+  #keyOf(question: PolicyQuestion): string {
     if (this.#previous && hasSameKey(this.#previous.question, question)) return this.#previous.key;
     const { person, action, resource, context } = question;
     const key = JSON.stringify([person.id, person.automation, person.roles, action, resource.type, context]);
@@ -47,7 +47,7 @@ export class AnswerCache {
   }
 }
 
-function hasSameKey(a: Question, b: Question): boolean {
+function hasSameKey(a: PolicyQuestion, b: PolicyQuestion): boolean {
   return (
     a.person === b.person && a.context === b.context && a.action === b.action && a.resource.type === b.resource.type
   );

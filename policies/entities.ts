@@ -1,20 +1,20 @@
 // Translates a question into Cedar's entities and context.
 import type { Context, EntityJson, EntityUid } from '@cedar-policy/cedar-wasm/nodejs';
-import type { Circumstances, Question, Resource } from '../src/core/policy.ts';
+import type { PolicyCircumstances, PolicyQuestion, PolicyResource } from '../src/core/policy.ts';
 
 /**
  * Cedar gets only the entities that one question needs, because its cost grows with what it is given (235 µs against
  * 58 ms for 10,000 guests). Every ancestor must be among them: with one missing, `resource in Cluster::"x"` is silently
  * false, and a forbid that relies on it is skipped.
  */
-export function entitiesFor(question: Question, roles: ReadonlyMap<string, readonly string[]>): EntityJson[] {
+export function entitiesFor(question: PolicyQuestion, roles: ReadonlyMap<string, readonly string[]>): EntityJson[] {
   return [principalEntity(question.person, roles), ...resourceEntities(question.resource)];
 }
 
 type TypeAndId = { type: string; id: string };
 
 /** Node names and vmids repeat between clusters, so ids begin with the cluster: `Guest::"ovh/103"`, `Node::"ovh/ovh1"`. */
-export function resourceUid(resource: Resource): TypeAndId {
+export function resourceUid(resource: PolicyResource): TypeAndId {
   switch (resource.type) {
     case 'Cluster':
       return clusterUid(resource.cluster);
@@ -33,13 +33,13 @@ const clusterUid = (cluster: string): TypeAndId => ({ type: 'Cluster', id: clust
 const nodeUid = (cluster: string, node: string): TypeAndId => ({ type: 'Node', id: `${cluster}/${node}` });
 export const actionUid = (id: string): EntityUid => ({ type: 'Action', id });
 
-export function principalUid({ id, automation }: Question['person']): EntityUid {
+export function principalUid({ id, automation }: PolicyQuestion['person']): EntityUid {
   if (automation !== undefined) return { type: 'Automation', id: automation };
   return { type: 'Person', id };
 }
 
 /** Roles that are not in the config are left out: no policy can name them. Included roles are added. */
-function principalEntity(person: Question['person'], roles: ReadonlyMap<string, readonly string[]>): EntityJson {
+function principalEntity(person: PolicyQuestion['person'], roles: ReadonlyMap<string, readonly string[]>): EntityJson {
   const uid = principalUid(person);
   if (person.automation !== undefined) return { uid, attrs: { id: person.id }, parents: [] };
   const heldRoles = new Set(person.roles.flatMap((role) => roles.get(role) ?? []));
@@ -50,7 +50,7 @@ function principalEntity(person: Question['person'], roles: ReadonlyMap<string, 
   };
 }
 
-function resourceEntities(resource: Resource): EntityJson[] {
+function resourceEntities(resource: PolicyResource): EntityJson[] {
   const uid = resourceUid(resource);
   switch (resource.type) {
     case 'Bot':
@@ -81,7 +81,7 @@ function resourceEntities(resource: Resource): EntityJson[] {
 }
 
 /** Cedar has no loops, so it gets sets. A guest without a pool counts as `""`, so that `pools == ["dev"]` is false with it. */
-function guestAttributes({ guests = [] }: Extract<Resource, { readonly type: 'Request' }>) {
+function guestAttributes({ guests = [] }: Extract<PolicyResource, { readonly type: 'Request' }>) {
   const tags = [...new Set(guests.flatMap((guest) => guest.tags))];
   return {
     vmids: guests.map(({ vmid }) => vmid),
@@ -100,12 +100,12 @@ const nodeEntity = (cluster: string, name: string): EntityJson => ({
 });
 
 /** `Object.hasOwn` keeps a role with a name such as `constructor` from finding what every object has. */
-export function approvalsFrom({ approvals }: Circumstances, role: string): number {
+export function approvalsFrom({ approvals }: PolicyCircumstances, role: string): number {
   return Object.hasOwn(approvals, role) ? approvals[role]! : 0;
 }
 
 /** Cedar's context has a count of approvals for every role, which is 0 where nobody voted. */
-export function contextFor(circumstances: Circumstances, roles: Iterable<string>): Context {
+export function contextFor(circumstances: PolicyCircumstances, roles: Iterable<string>): Context {
   const approvals = [...roles].map((role) => [role, approvalsFrom(circumstances, role)] as const);
   return {
     platform: circumstances.platform,

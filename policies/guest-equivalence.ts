@@ -1,4 +1,4 @@
-import type { Resource } from '../src/core/policy.ts';
+import type { PolicyResource } from '../src/core/policy.ts';
 import { attributesRead, mentionsOf } from './inspect.ts';
 import type { Policy } from './read.ts';
 
@@ -19,7 +19,7 @@ export class GuestEquivalence {
   }
 
   /** Leaves out of a guest what no policy reads. Two guests with the same relevant part get the same answers. */
-  relevantPart(resource: Resource): object {
+  relevantPart(resource: PolicyResource): object {
     if (resource.type !== 'Guest') return resource;
     const { cluster, node, vmid } = resource;
     const attributes = Object.entries(resource).filter(([name]) => this.#attributesRead.has(name));
@@ -30,7 +30,7 @@ export class GuestEquivalence {
   }
 
   /** Where a guest's protection is unknown, the stricter answer counts. So both cases are asked if a policy reads it. */
-  variantsToAsk(resource: Resource): readonly Resource[] {
+  variantsToAsk(resource: PolicyResource): readonly PolicyResource[] {
     if (resource.type !== 'Guest' || resource.protected !== 'unknown') return [resource];
     const variants = [{ ...resource, protected: true }];
     if (this.#attributesRead.has('protected')) variants.push({ ...resource, protected: false });

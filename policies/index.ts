@@ -1,16 +1,16 @@
-import type { Judge } from '../src/core/policy.ts';
+import type { PolicyJudge } from '../src/core/policy.ts';
 import { CedarJudge } from './judge.ts';
-import { lint, type Remark } from './lint.ts';
-import { type LoadedPolicies, readPolicies, shippedFiles, siteFiles } from './read.ts';
+import { lint, type PolicyRemark } from './lint.ts';
+import { type LoadedPolicies, readPolicies, shippedPolicyFiles, sitePolicyFiles } from './read.ts';
 import { expandRoles, type RoleConfig } from './roles.ts';
-import { allActions, type PolicyAction, schemaFor } from './schema.ts';
-import { readUnchanged } from './shipped.ts';
-import type { Known } from './unknown-names.ts';
+import { allPolicyActions, buildPolicySchema, type PolicyAction } from './schema.ts';
+import { readPreparsedPolicies } from './shipped.ts';
+import type { ConfiguredNames } from './unknown-names.ts';
 
-export type { Remark } from './lint.ts';
+export type { PolicyRemark } from './lint.ts';
 export { expandRoles, type RoleConfig } from './roles.ts';
 export { BUILT_IN_ACTIONS, type PolicyAction } from './schema.ts';
-export type { Known } from './unknown-names.ts';
+export type { ConfiguredNames } from './unknown-names.ts';
 
 export interface PolicyOptions {
   readonly preset: 'team' | 'strict' | 'solo';
@@ -26,22 +26,22 @@ export interface PolicyOptions {
  * Loads and checks the policies. Throws Failed bad-input with `file:line` and the validator's words when one does
  * not parse or does not fit the roles and actions that exist.
  */
-export function loadPolicies(options: PolicyOptions): Judge {
+export function loadPolicies(options: PolicyOptions): PolicyJudge {
   return new CedarJudge(load(options));
 }
 
 /** Remarks on the site's own policies that are valid but probably not meant. Throws like {@link loadPolicies}. */
-export function lintPolicies(options: PolicyOptions, configuredNames: Known = {}): readonly Remark[] {
+export function lintPolicies(options: PolicyOptions, configuredNames: ConfiguredNames = {}): readonly PolicyRemark[] {
   return lint(load(options), configuredNames);
 }
 
 function load(options: PolicyOptions): LoadedPolicies {
   const roles = expandRoles(options.roles);
-  const actions = allActions(options.actions);
-  const schema = schemaFor([...roles.keys()], actions);
-  const site = options.siteDir === undefined ? [] : siteFiles(options.siteDir);
-  const shipped = shippedFiles(options.preset);
-  const alreadyParsed = site.length === 0 ? readUnchanged(shipped) : undefined;
+  const actions = allPolicyActions(options.actions);
+  const schema = buildPolicySchema([...roles.keys()], actions);
+  const site = options.siteDir === undefined ? [] : sitePolicyFiles(options.siteDir);
+  const shipped = shippedPolicyFiles(options.preset);
+  const alreadyParsed = site.length === 0 ? readPreparsedPolicies(shipped) : undefined;
   const policies = alreadyParsed ?? readPolicies(shipped, site, schema);
   return { policies, roles, actions, schema, siteFiles: site };
 }

@@ -1,12 +1,12 @@
 // Answers "may this person do this, here and now?" by asking Cedar.
 import type { AuthorizationAnswer } from '@cedar-policy/cedar-wasm/nodejs';
 import {
-  type Aspect,
-  type Circumstances,
-  type Judge,
-  NOTHING_GIVEN,
-  type Question,
-  type Verdict,
+  NOTHING_APPROVED,
+  type PolicyAspect,
+  type PolicyCircumstances,
+  type PolicyJudge,
+  type PolicyQuestion,
+  type PolicyVerdict,
 } from '../src/core/policy.ts';
 import { AnswerCache } from './answer-cache.ts';
 import { cedar } from './cedar.ts';
@@ -28,21 +28,21 @@ interface Answer {
 }
 
 /** Asks the same question under other circumstances. */
-type Ask = (circumstances: Circumstances) => Answer;
+type Ask = (circumstances: PolicyCircumstances) => Answer;
 
 /** One aspect of a decision. Its `ask` takes the circumstances that all aspects share. */
-interface AspectQuestion<A extends Aspect> {
+interface AspectQuestion<A extends PolicyAspect> {
   readonly aspect: A;
-  readonly question: Question;
+  readonly question: PolicyQuestion;
   readonly ask: Ask;
 }
 
-interface Decision<A extends Aspect> {
-  readonly verdict: Verdict;
+interface Decision<A extends PolicyAspect> {
+  readonly verdict: PolicyVerdict;
   readonly refused?: A;
 }
 
-const WARM_UP_QUESTION: Question = {
+const WARM_UP_QUESTION: PolicyQuestion = {
   person: { id: '', roles: ['viewer'] },
   action: 'cluster.see',
   resource: { type: 'Cluster', cluster: '' },
@@ -53,7 +53,7 @@ const WARM_UP_QUESTION: Question = {
     riskCodes: [],
     weekday: 1,
     minuteOfDay: 0,
-    ...NOTHING_GIVEN,
+    ...NOTHING_APPROVED,
     readonly: false,
     early: false,
   },
@@ -62,7 +62,7 @@ const WARM_UP_QUESTION: Question = {
 /** The search for missing approvals asks about each aspect some ten times, so beyond this number it takes samples. */
 const MAX_SEARCHED_ASPECTS = 40;
 
-export class CedarJudge implements Judge {
+export class CedarJudge implements PolicyJudge {
   readonly pools: readonly string[];
   readonly #policies: ReadonlyMap<string, Policy>;
   readonly #roles: ReadonlyMap<string, readonly string[]>;
@@ -100,13 +100,13 @@ export class CedarJudge implements Judge {
     this.#prepare(WARM_UP_QUESTION)(WARM_UP_QUESTION.context);
   }
 
-  decide(question: Question): Verdict {
+  decide(question: PolicyQuestion): PolicyVerdict {
     const { action, resource, context } = question;
     return this.decideAll(question, [{ action, resource, context: { risk: context.risk } }]).verdict;
   }
 
-  decideAll<A extends Aspect>(
-    { person, context }: Pick<Question, 'person' | 'context'>,
+  decideAll<A extends PolicyAspect>(
+    { person, context }: Pick<PolicyQuestion, 'person' | 'context'>,
     aspects: readonly [A, ...A[]],
   ): Decision<A> {
     const parts = this.#distinctAspects(aspects).map((aspect): AspectQuestion<A> => {
@@ -142,7 +142,7 @@ export class CedarJudge implements Judge {
     return this.#riskByAction.get(action);
   }
 
-  allows(question: Question): boolean {
+  allows(question: PolicyQuestion): boolean {
     const { context } = question;
     return this.#cache.answer(question, () => {
       const circumstances = context.early ? withEverythingGiven(context, this.#roles.keys()) : context;
@@ -150,7 +150,7 @@ export class CedarJudge implements Judge {
     });
   }
 
-  isBlind(action: string): boolean {
+  ignoresResource(action: string): boolean {
     return this.#cache.actionsIgnoringResource.has(action);
   }
 
@@ -159,15 +159,15 @@ export class CedarJudge implements Judge {
   }
 
   /** Of aspects that must get the same answer, only the first is kept. */
-  #distinctAspects<A extends Aspect>(aspects: readonly A[]): readonly A[] {
+  #distinctAspects<A extends PolicyAspect>(aspects: readonly A[]): readonly A[] {
     return firstOfEach(aspects, ({ action, resource, context, permitted }) =>
       JSON.stringify([action, this.#equivalence.relevantPart(resource), context, permitted]),
     );
   }
 
-  #firstDenial<A extends Aspect>(
+  #firstDenial<A extends PolicyAspect>(
     parts: readonly AspectQuestion<A>[],
-    shared: Circumstances,
+    shared: PolicyCircumstances,
     isDenial: (answer: Answer) => boolean,
   ): Decision<A> | undefined {
     const part = parts.find(({ ask }) => isDenial(ask(shared)));
@@ -175,7 +175,7 @@ export class CedarJudge implements Judge {
     return { verdict: this.#explainDenial(part.question, part.ask(shared)), refused: part.aspect };
   }
 
-  #explainDenial(question: Question, { policies, errors }: Answer): Verdict {
+  #explainDenial(question: PolicyQuestion, { policies, errors }: Answer): PolicyVerdict {
     const denied = { answer: 'denied', needs: [], policies } as const;
     if (errors.length > 0) return { ...denied, why: joinDistinct(errors) };
     if (policies.length === 0) return { ...denied, why: describeMissingPermit(question), unpermitted: true };
@@ -184,7 +184,7 @@ export class CedarJudge implements Judge {
   }
 
   /** The least powerful role whose members may approve such a request. */
-  #weakestApprover({ resource, action }: Aspect, context: Circumstances): string {
+  #weakestApprover({ resource, action }: PolicyAspect, context: PolicyCircumstances): string {
     const bestCase = withEverythingGiven(context, this.#roles.keys());
     const cluster = resource.type === 'Bot' ? '' : resource.cluster;
     const request = { id: '', requester: 'somebody', command: '', risk: context.risk, cluster, action, person: '' };
@@ -205,7 +205,7 @@ export class CedarJudge implements Judge {
    * Prepares a question that can then be asked under several circumstances. With `isPermitted`, the permit of another
    * aspect covers it, so it is allowed unless a forbid applies.
    */
-  #prepare(question: Question, isPermitted = false): Ask {
+  #prepare(question: PolicyQuestion, isPermitted = false): Ask {
     const variants = this.#equivalence
       .variantsToAsk(question.resource)
       .map((resource) => this.#prepareVariant({ ...question, resource }));
@@ -222,7 +222,7 @@ export class CedarJudge implements Judge {
   }
 
   /** The question is turned into Cedar's entities once, however often it is asked. */
-  #prepareVariant(question: Question): Ask {
+  #prepareVariant(question: PolicyQuestion): Ask {
     const call = {
       principal: principalUid(question.person),
       action: actionUid(question.action),
@@ -246,7 +246,7 @@ export class CedarJudge implements Judge {
   }
 
   /** An emergency override replaces every approval. A permit for all actions at once is hardly meant to grant that. */
-  #isAccidentalOverride({ action }: Question, { policies }: Answer): boolean {
+  #isAccidentalOverride({ action }: PolicyQuestion, { policies }: Answer): boolean {
     return action === 'break-glass' && !policies.some((id) => this.#overridePolicies.has(id));
   }
 }
@@ -259,9 +259,9 @@ const joinDistinct = (sentences: readonly string[]): string => [...new Set(sente
  * Among very many guests, one stands for all that the same policies hold back. That only shapes what the card asks
  * for: each vote is still judged for all guests.
  */
-function aspectsToSearch<A extends Aspect>(
+function aspectsToSearch<A extends PolicyAspect>(
   parts: readonly AspectQuestion<A>[],
-  context: Circumstances,
+  context: PolicyCircumstances,
 ): readonly AspectQuestion<A>[] {
   if (parts.length <= MAX_SEARCHED_ASPECTS) return parts;
   return firstOfEach(parts, ({ aspect, ask }) => `${aspect.action} ${ask(context).policies.toSorted().join()}`);
@@ -288,7 +288,7 @@ function memoise(ask: Ask): Ask {
 }
 
 /** Explains a no that comes from no forbid. */
-function describeMissingPermit({ action, person: { automation, roles } }: Question): string {
+function describeMissingPermit({ action, person: { automation, roles } }: PolicyQuestion): string {
   if (automation !== undefined) return `No policy permits ${action} for Automation::"${automation}" here.`;
   if (roles.length === 0) return `You hold no role here, and no policy permits ${action} without one.`;
   const noun = roles.length === 1 ? 'role' : 'roles';

@@ -1,5 +1,5 @@
 import type { PolicyJson } from '@cedar-policy/cedar-wasm/nodejs';
-import type { Circumstances, Question } from '../src/core/policy.ts';
+import type { PolicyCircumstances, PolicyQuestion } from '../src/core/policy.ts';
 import { cedar } from './cedar.ts';
 import { actionUid, contextFor, entitiesFor, principalUid, resourceUid } from './entities.ts';
 import { appliesToAction, constrainsOnlyType } from './inspect.ts';
@@ -7,11 +7,11 @@ import { MAX_VOTES, withEverythingGiven } from './needs.ts';
 import { preparseSchema } from './preparsed.ts';
 import type { LoadedPolicies, Policy } from './read.ts';
 import { SampleQuestions, schedulesNamedIn } from './sample-questions.ts';
-import { groupsOf } from './schema.ts';
-import { type Known, remarksOnUnknownNames } from './unknown-names.ts';
+import { actionGroupsOf } from './schema.ts';
+import { type ConfiguredNames, remarksOnUnknownNames } from './unknown-names.ts';
 
 /** Something in a policy that is valid but probably not meant. */
-export interface Remark {
+export interface PolicyRemark {
   readonly file: string;
   readonly line: number;
   /** The policy's `@id`. */
@@ -20,7 +20,7 @@ export interface Remark {
 }
 
 /** Returns the ids of all policies that apply to a question, permits and forbids alike. */
-type FindApplying = (question: Question) => readonly string[];
+type FindApplying = (question: PolicyQuestion) => readonly string[];
 
 /** A policy is called useless only after this many questions. Most show their use within a dozen. */
 const MAX_QUESTIONS = 1000;
@@ -32,12 +32,12 @@ const MAX_QUESTIONS = 1000;
  *
  * Only the site's own policies are checked: tests cover the shipped ones.
  */
-export function lint(loaded: LoadedPolicies, configuredNames: Known): readonly Remark[] {
+export function lint(loaded: LoadedPolicies, configuredNames: ConfiguredNames): readonly PolicyRemark[] {
   const { policies, roles, actions, siteFiles } = loaded;
   const findApplying = prepareFindApplying(loaded);
   const effects = new Map(policies.map(({ id, json }) => [id, json.effect]));
   const schedules = schedulesNamedIn(policies);
-  const remarks: Remark[] = [];
+  const remarks: PolicyRemark[] = [];
   for (const policy of policies) {
     const { file, line, id, json } = policy;
     if (!siteFiles.includes(file)) continue;
@@ -79,7 +79,7 @@ function prepareFindApplying({ policies, roles, schema }: LoadedPolicies): FindA
 
 function remarkOnUnlimitedPermit({ effect, principal, action, resource, conditions }: PolicyJson): string | undefined {
   if (effect !== 'permit' || conditions.length > 0) return undefined;
-  const permitsChanges = appliesToAction(action, new Set(['changes', ...groupsOf('destructive')]));
+  const permitsChanges = appliesToAction(action, new Set(['changes', ...actionGroupsOf('destructive')]));
   const isForReading = !permitsChanges && appliesToAction(action, new Set(['read', 'help', 'whoami']));
   if (constrainsOnlyType(principal) && !isForReading)
     return 'permits this to everybody, also to people without any role: name who, principal in Role::"…"';
@@ -105,7 +105,7 @@ function remarkOnTooManyApprovals(
   for (let asked = 0; asked < MAX_QUESTIONS / 10; asked += 1) {
     const question = samples.next();
     const bestCase = withEverythingGiven({ ...question.context, ...votes(0) }, roles);
-    const applies = (context: Circumstances) => findApplying({ ...question, context }).includes(id);
+    const applies = (context: PolicyCircumstances) => findApplying({ ...question, context }).includes(id);
     if (applies(bestCase) && !applies({ ...bestCase, ...votes(1000) }))
       return `no approvals lift it: it wants more than ${MAX_VOTES}, and no more are ever counted`;
   }

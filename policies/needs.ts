@@ -1,13 +1,13 @@
 // Finds out what a request still needs by asking the policies again with more. A policy says
 // `forbid … unless { context.approvals.sre >= 2 }` and nothing else knows that number, so what the card asks for is
 // always what the policies want.
-import type { Circumstances, Need } from '../src/core/policy.ts';
+import type { PolicyCircumstances, PolicyNeed } from '../src/core/policy.ts';
 import { approvalsFrom } from './entities.ts';
 
 /** What the search needs to know of the policies. */
 export interface NeedsSearch {
   /** Asks the same question under other circumstances. An answer with an evaluation error is a no. */
-  readonly isAllowed: (circumstances: Circumstances) => boolean;
+  readonly isAllowed: (circumstances: PolicyCircumstances) => boolean;
   /** Every role, with all roles that it includes. */
   readonly roles: ReadonlyMap<string, readonly string[]>;
   /** The roles whose votes some policy counts. */
@@ -35,7 +35,11 @@ const REASON = 4;
 const SECOND_FACTOR = 8;
 const ALL_INPUTS = CONFIRMATION | TYPING | REASON | SECOND_FACTOR;
 
-const REQUESTER_INPUTS: readonly { bit: number; need: Need; isGiven: (circumstances: Circumstances) => boolean }[] = [
+const REQUESTER_INPUTS: readonly {
+  bit: number;
+  need: PolicyNeed;
+  isGiven: (circumstances: PolicyCircumstances) => boolean;
+}[] = [
   { bit: CONFIRMATION, need: { kind: 'confirmation' }, isGiven: ({ confirmed }) => confirmed },
   { bit: TYPING, need: { kind: 'typed-confirmation' }, isGiven: ({ typed }) => typed },
   { bit: REASON, need: { kind: 'reason' }, isGiven: ({ reason }) => reason !== '' },
@@ -45,7 +49,7 @@ const REQUESTER_INPUTS: readonly { bit: number; need: Need; isGiven: (circumstan
 const hasBit = (bits: number, bit: number): boolean => (bits & bit) !== 0;
 
 /** Adds everything that people could still give. If the policies refuse even this, nothing on a card can help. */
-export function withEverythingGiven(circumstances: Circumstances, roles: Iterable<string>): Circumstances {
+export function withEverythingGiven(circumstances: PolicyCircumstances, roles: Iterable<string>): PolicyCircumstances {
   const allVotes = new Map([...roles].map((role) => [role, MAX_VOTES]));
   return withProof(withInputs(withVotes(circumstances, allVotes, MAX_VOTES), ALL_INPUTS));
 }
@@ -55,7 +59,7 @@ export function withEverythingGiven(circumstances: Circumstances, roles: Iterabl
  * it names both. It asks for a proof alone only where nothing else will do. Call it only when the policies allow
  * {@link withEverythingGiven}.
  */
-export function findNeeds(circumstances: Circumstances, search: NeedsSearch): readonly Need[] {
+export function findNeeds(circumstances: PolicyCircumstances, search: NeedsSearch): readonly PolicyNeed[] {
   const needs = leastNeeds(circumstances, search);
   if (circumstances.proven) return needs ?? [];
   if (!needs) {
@@ -69,15 +73,15 @@ export function findNeeds(circumstances: Circumstances, search: NeedsSearch): re
   return needs.map((need) => (isApprovals(need) ? { ...need, orProof: true } : need));
 }
 
-const isApprovals = (need: Need): boolean => need.kind === 'approvals';
-const isSecondFactor = (need: Need): boolean => need.kind === 'second-factor';
+const isApprovals = (need: PolicyNeed): boolean => need.kind === 'approvals';
+const isSecondFactor = (need: PolicyNeed): boolean => need.kind === 'second-factor';
 
 /**
  * Finds the least that turns the no into a yes without adding a proof: no votes if that works, else the fewest, and of
  * the requester's inputs only those that cannot be left out. Returns undefined when only a proof would help, or when a
  * policy refuses something for having more approvals, which defeats the search.
  */
-function leastNeeds(circumstances: Circumstances, search: NeedsSearch): readonly Need[] | undefined {
+function leastNeeds(circumstances: PolicyCircumstances, search: NeedsSearch): readonly PolicyNeed[] | undefined {
   const withAllInputs = withInputs(circumstances, ALL_INPUTS);
   let votes = NO_VOTES;
   let people = 0;
@@ -101,9 +105,9 @@ function leastNeeds(circumstances: Circumstances, search: NeedsSearch): readonly
   return [...withoutFactor, ...approvals, { kind: 'second-factor', of: 'approvers' }];
 }
 
-const withProof = (circumstances: Circumstances): Circumstances => ({ ...circumstances, proven: true });
+const withProof = (circumstances: PolicyCircumstances): PolicyCircumstances => ({ ...circumstances, proven: true });
 
-function withInputs(circumstances: Circumstances, inputs: number): Circumstances {
+function withInputs(circumstances: PolicyCircumstances, inputs: number): PolicyCircumstances {
   const addsReason = circumstances.reason === '' && hasBit(inputs, REASON);
   return {
     ...circumstances,
@@ -115,7 +119,7 @@ function withInputs(circumstances: Circumstances, inputs: number): Circumstances
   };
 }
 
-function withVotes(circumstances: Circumstances, votes: Votes, people: number): Circumstances {
+function withVotes(circumstances: PolicyCircumstances, votes: Votes, people: number): PolicyCircumstances {
   const approvals = { ...circumstances.approvals };
   for (const [role, count] of votes) approvals[role] = approvalsFrom(circumstances, role) + count;
   return { ...circumstances, approvals, approvers: circumstances.approvers + people };
@@ -135,7 +139,7 @@ const totalOf = (votes: Votes): number => [...votes.values()].reduce((sum, count
 /** Both ends are included. */
 const range = (from: number, to: number): number[] => Array.from({ length: to - from + 1 }, (_, index) => from + index);
 
-function fewestVotes(circumstances: Circumstances, search: NeedsSearch): Votes | undefined {
+function fewestVotes(circumstances: PolicyCircumstances, search: NeedsSearch): Votes | undefined {
   const powerOf = (role: string): number => search.roles.get(role)?.length ?? 1;
   const weakestFirst = search.countedRoles.toSorted().sort((a, b) => powerOf(a) - powerOf(b));
   // This assumes plenty of people of any role. `fewestPeople` finds out afterwards how many are needed.
@@ -188,14 +192,14 @@ function votesWithNoneSpare(weakestFirst: readonly string[], areEnough: (votes: 
 }
 
 /** Finds how many more people must vote, for policies that count `approvers`. They are at least as many as the votes. */
-function fewestPeople(circumstances: Circumstances, votes: Votes, search: NeedsSearch): number {
+function fewestPeople(circumstances: PolicyCircumstances, votes: Votes, search: NeedsSearch): number {
   const counts = withIncludedRoles(votes, search.roles);
   const least = totalOf(votes);
   const most = least + MAX_VOTES;
   return range(least, most).find((people) => search.isAllowed(withVotes(circumstances, counts, people))) ?? most;
 }
 
-function fewestInputs(circumstances: Circumstances, search: NeedsSearch): number | undefined {
+function fewestInputs(circumstances: PolicyCircumstances, search: NeedsSearch): number | undefined {
   const given = REQUESTER_INPUTS.filter(({ isGiven }) => isGiven(circumstances));
   return range(0, ALL_INPUTS).find((inputs) => {
     const repeatsGiven = given.some(({ bit }) => hasBit(inputs, bit));
@@ -205,11 +209,11 @@ function fewestInputs(circumstances: Circumstances, search: NeedsSearch): number
 }
 
 function approvalNeeds(
-  circumstances: Circumstances,
+  circumstances: PolicyCircumstances,
   votes: Votes,
   people: number,
   search: NeedsSearch,
-): readonly Need[] {
+): readonly PolicyNeed[] {
   const afterVotes = withVotes(circumstances, withIncludedRoles(votes, search.roles), people);
   const byRole = [...votes.keys()].map((role) =>
     approvalNeed(role, approvalsFrom(circumstances, role), approvalsFrom(afterVotes, role)),

@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
 import type { CheckParseAnswer, SchemaJson } from '@cedar-policy/cedar-wasm/nodejs';
-import { isAbove } from '../src/core/changes/risk.ts';
-import type { Risk } from '../src/core/command.ts';
+import { isRiskAbove } from '../src/core/changes/risk.ts';
+import type { RiskLevel } from '../src/core/command.ts';
 import { fail } from '../src/core/failure.ts';
 import { cedar } from './cedar.ts';
 import { appliesToAction, mentionsOf } from './inspect.ts';
 import type { Policy } from './read.ts';
-import { actionAndGroups, groupsOf, type SchemaAction, schemaFor } from './schema.ts';
+import { actionAndGroups, actionGroupsOf, buildPolicySchema, type SchemaAction } from './schema.ts';
 
 /** The names under which Cedar keeps a schema and a set of policies that it has parsed. */
 interface PreparsedNames {
@@ -25,7 +25,7 @@ export class PreparsedPolicies {
   readonly #actions: readonly SchemaAction[];
   /** These belong in every schema, since a condition may ask which group another action is in. */
   readonly #actionsInConditions: ReadonlySet<string>;
-  readonly #policySetByRisk = new Map<Risk, string>();
+  readonly #policySetByRisk = new Map<RiskLevel, string>();
   readonly #namesByActionAndRisk = new Map<string, PreparsedNames>();
 
   constructor(policies: readonly Policy[], roles: readonly string[], actions: readonly SchemaAction[]) {
@@ -47,7 +47,7 @@ export class PreparsedPolicies {
     const action = this.#actions.find((candidate) => candidate.action === name);
     // An unknown action is in no schema and has no permit, so Cedar refuses it.
     if (!action) return this.#withSchema(undefined, preparsePolicySet([]));
-    const risk = isAbove(askedRisk, action.risk) ? (askedRisk as Risk) : action.risk;
+    const risk = isRiskAbove(askedRisk, action.risk) ? (askedRisk as RiskLevel) : action.risk;
     const key = `${name} ${risk}`;
     let names = this.#namesByActionAndRisk.get(key);
     if (!names) {
@@ -58,21 +58,21 @@ export class PreparsedPolicies {
   }
 
   /** An action that is asked at a higher risk than its own is in the group of that risk. */
-  #policySetFor(action: SchemaAction, risk: Risk): string {
+  #policySetFor(action: SchemaAction, risk: RiskLevel): string {
     if (risk === action.risk) return this.#policySetForRisk(risk);
     const names = actionAndGroups({ ...action, risk });
     return preparsePolicySet(this.#policies.filter(({ json }) => appliesToAction(json.action, names)));
   }
 
-  #policySetForRisk(risk: Risk): string {
+  #policySetForRisk(risk: RiskLevel): string {
     const name = this.#policySetByRisk.get(risk) ?? preparsePolicySet(this.#policiesForRisk(risk));
     this.#policySetByRisk.set(risk, name);
     return name;
   }
 
-  #policiesForRisk(risk: Risk): readonly Policy[] {
+  #policiesForRisk(risk: RiskLevel): readonly Policy[] {
     const actions = this.#actions.filter((action) => action.risk === risk);
-    const names = new Set([...groupsOf(risk), ...actions.map(({ action }) => action)]);
+    const names = new Set([...actionGroupsOf(risk), ...actions.map(({ action }) => action)]);
     return this.#policies.filter(({ json }) => appliesToAction(json.action, names));
   }
 
@@ -81,7 +81,7 @@ export class PreparsedPolicies {
       ({ action }) => this.#actionsInConditions.has(action) && action !== asked?.action,
     );
     if (asked) actions.unshift(asked);
-    return { preparsedSchemaName: preparseSchema(schemaFor(this.#roles, actions)), preparsedPolicySetId };
+    return { preparsedSchemaName: preparseSchema(buildPolicySchema(this.#roles, actions)), preparsedPolicySetId };
   }
 }
 

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { DetailedError, PolicyJson, SchemaJson } from '@cedar-policy/cedar-wasm/nodejs';
 import { fail } from '../src/core/failure.ts';
-import { fileProblem } from '../src/core/text/file-problem.ts';
+import { describeFileError } from '../src/core/text/file-problem.ts';
 import { cedar } from './cedar.ts';
 import { countedRoles } from './inspect.ts';
 import type { SchemaAction } from './schema.ts';
@@ -33,12 +33,12 @@ export interface LoadedPolicies {
   readonly siteFiles: readonly string[];
 }
 
-export function shippedFiles(preset: string): readonly string[] {
+export function shippedPolicyFiles(preset: string): readonly string[] {
   return ['common', preset].map((name) => join(import.meta.dirname, `${name}.cedar`));
 }
 
 /** Lists every `*.cedar` directly in a site's folder, sorted. Throws Failed bad-input when the folder cannot be read. */
-export function siteFiles(folder: string): readonly string[] {
+export function sitePolicyFiles(folder: string): readonly string[] {
   const names = readOrFail(folder, () => readdirSync(folder)).filter((name) => name.endsWith('.cedar'));
   return names.sort().map((name) => join(folder, name));
 }
@@ -51,7 +51,7 @@ function readOrFail<T>(path: string, read: () => T): T {
       'bad-input',
       {
         what: 'the policies were not loaded',
-        why: fileProblem(path, cause),
+        why: describeFileError(path, cause),
         next: 'correct the path of the site policies in the config, or the rights of the files',
       },
       cause,

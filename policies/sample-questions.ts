@@ -1,5 +1,5 @@
 import type { PolicyJson } from '@cedar-policy/cedar-wasm/nodejs';
-import type { Circumstances, Question, Resource } from '../src/core/policy.ts';
+import type { PolicyCircumstances, PolicyQuestion, PolicyResource } from '../src/core/policy.ts';
 import { DAY, HOUR, MINUTE } from '../src/core/time-units.ts';
 import { appliesToAction, countedRoles, mentionsOf, type PolicyMentions } from './inspect.ts';
 import type { Policy } from './read.ts';
@@ -65,7 +65,7 @@ export class SampleQuestions {
     this.#actions = candidates;
   }
 
-  next(): Question {
+  next(): PolicyQuestion {
     const schedule = this.#oneIn(2) ? this.#pickIfAny(this.#schedules) : undefined;
     // A schedule may do very few things, so it is asked about those where it has any.
     const ofSchedule = this.#actions.filter(({ action }) => schedule?.mentions.entities('Action').includes(action));
@@ -80,7 +80,7 @@ export class SampleQuestions {
     return { person, action, resource, context: { ...context, riskCodes } };
   }
 
-  #person(schedule: NamedSchedule | undefined, isFavourable: boolean): Question['person'] {
+  #person(schedule: NamedSchedule | undefined, isFavourable: boolean): PolicyQuestion['person'] {
     if (schedule) return { id: schedule.name, roles: [], automation: schedule.name };
     const id = this.#pick(['somebody', ...this.#mentions.entities('Person')]);
     if (isFavourable) return { id, roles: [this.#pick(['admin', ...this.#mentions.entities('Role')])] };
@@ -92,7 +92,7 @@ export class SampleQuestions {
     return this.#pick([...this.#mentions.entities('Role'), ...this.#roles.keys()]);
   }
 
-  #resource(type: Resource['type'], askerId: string): Resource {
+  #resource(type: PolicyResource['type'], askerId: string): PolicyResource {
     // The id of a guest is `cluster/vmid`, and that of a node `cluster/node`.
     const entityId = this.#pickIfAny([...this.#mentions.entities('Guest'), ...this.#mentions.entities('Node')]) ?? '';
     const [itsCluster, vmidOrNode] = entityId.split('/');
@@ -110,7 +110,7 @@ export class SampleQuestions {
     return { type, cluster, vmid, name, node, tags, pool, protected: this.#oneIn(2) };
   }
 
-  #request(cluster: string, askerId: string): Resource {
+  #request(cluster: string, askerId: string): PolicyResource {
     const requester = this.#oneIn(3) ? askerId : this.#text('requester', 'another');
     return {
       type: 'Request',
@@ -131,7 +131,7 @@ export class SampleQuestions {
     };
   }
 
-  #context(risk: string, isFavourable: boolean): Circumstances {
+  #context(risk: string, isFavourable: boolean): PolicyCircumstances {
     const votes = isFavourable ? this.#favourableVotes() : this.#randomVotes();
     const isGiven = (): boolean => (isFavourable ? !this.#oneIn(6) : this.#oneIn(2));
     return {
@@ -158,7 +158,7 @@ export class SampleQuestions {
   }
 
   /** Three people of every role approve. Only the roles that the policy itself counts may be short. */
-  #favourableVotes(): Pick<Circumstances, 'approvals' | 'approvers'> {
+  #favourableVotes(): Pick<PolicyCircumstances, 'approvals' | 'approvers'> {
     const approvers = 3;
     const approvals = Object.fromEntries([...this.#roles.keys()].map((role) => [role, approvers]));
     for (const role of this.#countedRoles) {
@@ -168,7 +168,7 @@ export class SampleQuestions {
   }
 
   /** People vote, not roles: the vote of an admin counts as that of an operator too. */
-  #randomVotes(): Pick<Circumstances, 'approvals' | 'approvers'> {
+  #randomVotes(): Pick<PolicyCircumstances, 'approvals' | 'approvers'> {
     const approvers = this.#pick([0, 1, 2, 3]);
     const approvals: Record<string, number> = {};
     for (let voter = 0; voter < approvers; voter += 1) {

@@ -1,12 +1,12 @@
 // The Cedar schema says what a policy may name: roles, actions, entities and the context.
 import type { ActionType, SchemaJson, Type } from '@cedar-policy/cedar-wasm/nodejs';
-import type { Risk } from '../src/core/command.ts';
+import type { RiskLevel } from '../src/core/command.ts';
 import { fail } from '../src/core/failure.ts';
 
 /** An action as policies name it: `Action::"ct.create"`, a child of the group of its risk. */
 export interface PolicyAction {
   readonly action: string;
-  readonly risk: Risk;
+  readonly risk: RiskLevel;
 }
 
 /**
@@ -17,13 +17,13 @@ const GROUPS = ['read', 'changes', 'routine', 'disruptive', 'destructive', 'cont
 const CHANGING_RISKS: readonly string[] = ['routine', 'disruptive', 'destructive'];
 
 /** The groups an action of this risk is in, directly or through another. */
-export function groupsOf(risk: Risk): readonly string[] {
+export function actionGroupsOf(risk: RiskLevel): readonly string[] {
   return CHANGING_RISKS.includes(risk) ? [risk, 'changes'] : [risk];
 }
 
 /** The names by which the head of a policy can mean this action: its own, and those of its groups. */
 export function actionAndGroups({ action, risk }: PolicyAction): ReadonlySet<string> {
-  return new Set([action, ...groupsOf(risk)]);
+  return new Set([action, ...actionGroupsOf(risk)]);
 }
 
 type ResourceType = 'Cluster' | 'Node' | 'Guest' | 'Request' | 'Bot';
@@ -81,7 +81,7 @@ export const BUILT_IN_ACTIONS: readonly SchemaAction[] = [
  * Lists the built-in actions and those of the commands, each once and sorted by name. Throws Failed internal when a
  * command gives a built-in action another risk, or when two commands disagree about the risk of one action.
  */
-export function allActions(commands: readonly PolicyAction[]): readonly SchemaAction[] {
+export function allPolicyActions(commands: readonly PolicyAction[]): readonly SchemaAction[] {
   const byName = new Map(BUILT_IN_ACTIONS.map((action) => [action.action, action]));
   for (const { action, risk } of commands) {
     const earlier = byName.get(action);
@@ -113,7 +113,7 @@ const record = (attributes: Readonly<Record<string, Type<string> & { required?: 
  * The schema every policy is checked against, from the roles and actions that exist here. `Role` is a closed list,
  * so a misspelt role is an error and not a rule that never applies.
  */
-export function schemaFor(roles: readonly string[], actions: readonly SchemaAction[]): SchemaJson<string> {
+export function buildPolicySchema(roles: readonly string[], actions: readonly SchemaAction[]): SchemaJson<string> {
   return {
     '': { entityTypes: entityTypes(roles), actions: { ...groupDeclarations(), ...actionDeclarations(roles, actions) } },
   };

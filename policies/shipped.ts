@@ -16,7 +16,7 @@ export const PARSED_POLICIES_FILE = join(import.meta.dirname, 'parsed.jsonl');
 export const hashPolicyFile = (text: string): string => createHash('sha256').update(text).digest('hex');
 
 /** Returns undefined unless each file is there and exactly as it was shipped. */
-export function readUnchanged(files: readonly string[]): readonly Policy[] | undefined {
+export function readPreparsedPolicies(files: readonly string[]): readonly Policy[] | undefined {
   const lines = readFileSync(PARSED_POLICIES_FILE, 'utf8').trim().split('\n');
   const parsedByHash = new Map<string, readonly PolicyJson[]>(lines.map((line) => JSON.parse(line)));
   const policies: Policy[] = [];

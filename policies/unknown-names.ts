@@ -4,10 +4,10 @@ import { mentionsOf } from './inspect.ts';
 const ENTITY_TYPES = ['Cluster', 'Person', 'Automation'] as const;
 
 /** The names of the config's clusters, people and schedules. Names of a type that is left out are not checked. */
-export type Known = Partial<Readonly<Record<(typeof ENTITY_TYPES)[number], readonly string[]>>>;
+export type ConfiguredNames = Partial<Readonly<Record<(typeof ENTITY_TYPES)[number], readonly string[]>>>;
 
 /** Remarks on each name in a policy that the config does not have, since a forbid for such a name protects nothing. */
-export function remarksOnUnknownNames(policy: PolicyJson, configuredNames: Known): readonly string[] {
+export function remarksOnUnknownNames(policy: PolicyJson, configuredNames: ConfiguredNames): readonly string[] {
   const mentions = mentionsOf(policy);
   const guestsAndNodes = [...mentions.entities('Guest'), ...mentions.entities('Node')];
   const theirClusters = guestsAndNodes.map((id) => id.split('/')[0] ?? id);

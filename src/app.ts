@@ -1,25 +1,25 @@
 import { Settings } from 'luxon';
 import { Agent, getGlobalDispatcher, setGlobalDispatcher } from 'undici';
 import { openGithub } from '../adapters/github/index.ts';
-import { hasKey, openKey } from '../adapters/key-files/index.ts';
+import { hasKeyFile, openKeyFile } from '../adapters/key-files/index.ts';
 import { connectProxmox } from '../adapters/proxmox/index.ts';
 import { connectPbs } from '../adapters/proxmox/pbs.ts';
-import { askAddress } from '../adapters/sites/index.ts';
+import { probeAddress } from '../adapters/sites/index.ts';
 import { openEnrolments } from '../adapters/store/enrolments.ts';
-import type { SealerOf } from '../adapters/store/index.ts';
-import { lineOver } from '../adapters/store/terminal.ts';
+import type { AuditSealerFactory } from '../adapters/store/index.ts';
+import { selftestChannelOver } from '../adapters/store/terminal.ts';
 import { SecondFactors } from '../adapters/totp/index.ts';
-import { aliases } from '../handlers/aliases.ts';
+import { translateAlias } from '../handlers/aliases.ts';
 import { checks } from '../handlers/checks/index.ts';
 import { automations, commands } from '../handlers/index.ts';
 import { sharedOptions } from '../handlers/parts/options.ts';
-import { type Known, loadPolicies, type PolicyOptions } from '../policies/index.ts';
+import { type ConfiguredNames, loadPolicies, type PolicyOptions } from '../policies/index.ts';
 import { roleTable } from './access/people.ts';
 import { Bot } from './bot.ts';
 import { readDefaults } from './config/defaults.ts';
 import type { ClusterConfig, Config } from './config/schema.ts';
-import { readAuthority } from './config/secret-files.ts';
-import { sealer } from './core/audit-chain.ts';
+import { readCaCertificate } from './config/secret-files.ts';
+import { createAuditSealer } from './core/audit-chain.ts';
 import type { Chat } from './core/chat.ts';
 import type { Clock } from './core/clock.ts';
 import type { ClusterConnection } from './core/cluster.ts';
@@ -27,7 +27,7 @@ import type { KubernetesConnection } from './core/kubernetes.ts';
 import type { Log } from './core/log.ts';
 import type { SshConnection } from './core/nodes.ts';
 import type { PbsConnection } from './core/pbs.ts';
-import type { Judge } from './core/policy.ts';
+import type { PolicyJudge } from './core/policy.ts';
 import type { Schedule } from './core/schedule.ts';
 import type { Store } from './core/store.ts';
 
@@ -39,7 +39,7 @@ Settings.defaultLocale = 'en-US';
 if (getGlobalDispatcher() instanceof Agent) setGlobalDispatcher(new Agent({ allowH2: false }));
 
 /** Loads the policies for the actions of all commands. Throws Failed when one does not validate. */
-export function judgeFor(config: Pick<Config, 'policy' | 'roles'>): Judge {
+export function loadJudge(config: Pick<Config, 'policy' | 'roles'>): PolicyJudge {
   return loadPolicies(policyOptions(config));
 }
 
@@ -53,7 +53,7 @@ export function policyOptions(config: Pick<Config, 'policy' | 'roles'>): PolicyO
 }
 
 /** The names that exist, so that a policy that mentions another one gets a remark. */
-export const knownNames = ({ clusters, people }: Pick<Config, 'clusters' | 'people'>): Known => ({
+export const namesKnownToPolicies = ({ clusters, people }: Pick<Config, 'clusters' | 'people'>): ConfiguredNames => ({
   Cluster: Object.keys(clusters),
   Person: Object.keys(people),
   Automation: automations.map(({ name }) => name),
@@ -81,13 +81,15 @@ export function connectBackupServers(config: Config, clock: Clock): PbsConnectio
 function tlsOptions({ ca, fingerprints }: Pick<ClusterConfig, 'ca' | 'fingerprints'>) {
   const tls: { fingerprints?: string[]; ca?: string } = {};
   if (fingerprints) tls.fingerprints = fingerprints;
-  if (ca) tls.ca = readAuthority(ca);
+  if (ca) tls.ca = readCaCertificate(ca);
   return tls;
 }
 
 /** The adapter is loaded at the first read. A CA that cannot be read throws Failed at once. */
-export function kubernetesOf(entry: NonNullable<ClusterConfig['systems']['kubernetes']>): KubernetesConnection {
-  const options = { ...entry, ca: entry.ca && readAuthority(entry.ca) };
+export function lazyKubernetesConnection(
+  entry: NonNullable<ClusterConfig['systems']['kubernetes']>,
+): KubernetesConnection {
+  const options = { ...entry, ca: entry.ca && readCaCertificate(entry.ca) };
   let opened: Promise<KubernetesConnection> | undefined;
   return {
     async read(topic) {
@@ -99,26 +101,26 @@ export function kubernetesOf(entry: NonNullable<ClusterConfig['systems']['kubern
 }
 
 /** Opens no file or database yet. The bot and a terminal may both use the second factors at once. */
-export function openFactors({ keys, store }: Pick<Config, 'keys' | 'store'>): SecondFactors {
+export function openSecondFactors({ keys, store }: Pick<Config, 'keys' | 'store'>): SecondFactors {
   const adviceIfLost =
     'if it is lost: run bascule enrol PERSON --remove for everybody in bascule enrol --list, then enrol them again';
   return new SecondFactors({
     enrolments: openEnrolments(store),
-    key: (used) => openKey(keys, 'factor', used, adviceIfLost),
+    key: (used) => openKeyFile(keys, 'factor', used, adviceIfLost),
   });
 }
 
 /** Seals the audit with the key in the folder `keys`, which is created there at the first start. */
-export function auditSealer(keys: string): SealerOf {
+export function auditSealer(keys: string): AuditSealerFactory {
   const adviceIfLost =
     'if it is lost: bascule audit rotate makes a new one, but nobody can check the old seals any more';
   return (used) => {
-    const fresh = !hasKey(keys, 'audit');
-    return { ...sealer(openKey(keys, 'audit', used, adviceIfLost)), fresh };
+    const fresh = !hasKeyFile(keys, 'audit');
+    return { ...createAuditSealer(openKeyFile(keys, 'audit', used, adviceIfLost)), fresh };
   };
 }
 
-export interface OpenParts {
+export interface AssemblyParts {
   readonly config: Config;
   readonly chats: readonly Chat[];
   readonly store: Store;
@@ -136,11 +138,11 @@ export interface OpenParts {
   readonly onBroken: (error: unknown) => void;
 }
 
-function connectGithub({ config, store, clock, log, wires }: OpenParts) {
+function connectGithub({ config, store, clock, log, wires }: AssemblyParts) {
   const timeoutClock = wires ?? clock;
   return openGithub({
     ...config.github,
-    ca: config.github.ca && readAuthority(config.github.ca),
+    ca: config.github.ca && readCaCertificate(config.github.ca),
     clock: { now: () => clock.now(), wait: (ms, signal) => timeoutClock.wait(ms, signal) },
     remember: {
       async read(login) {
@@ -156,28 +158,28 @@ function connectGithub({ config, store, clock, log, wires }: OpenParts) {
 function kubernetesByCluster({ clusters }: Config): ReadonlyMap<string, KubernetesConnection> {
   const connections = new Map<string, KubernetesConnection>();
   for (const [name, { systems }] of Object.entries(clusters))
-    if (systems.kubernetes) connections.set(name, kubernetesOf(systems.kubernetes));
+    if (systems.kubernetes) connections.set(name, lazyKubernetesConnection(systems.kubernetes));
   return connections;
 }
 
 /** Builds the bot with all its commands and policies. It is not started yet. */
-export function assemble(parts: OpenParts): Bot {
+export function assembleBot(parts: AssemblyParts): Bot {
   const { config, store } = parts;
   const github = connectGithub(parts);
   return new Bot({
     ...parts,
     ssh: parts.ssh ?? [],
     kubernetes: kubernetesByCluster(config),
-    askAddress,
-    wished: lineOver(config.store, store).wished,
+    askAddress: probeAddress,
+    wished: selftestChannelOver(config.store, store).readRequest,
     github,
-    factors: openFactors(config),
+    factors: openSecondFactors(config),
     defaults: readDefaults(config),
-    judge: judgeFor(config),
+    judge: loadJudge(config),
     commands,
     checks,
     automations: parts.automations ?? automations,
     sharedOptions,
-    aliases,
+    aliases: translateAlias,
   });
 }

@@ -1,11 +1,11 @@
 import { People } from './access/people.ts';
-import { ReadOnly, saysWhoHolds } from './access/read-only.ts';
+import { ReadOnlyMode, withReadOnlyReason } from './access/read-only.ts';
 import { SecondFactor } from './access/second-factor.ts';
 import { SeenNames } from './access/seen-names.ts';
-import type { Aliases } from './commands/parse.ts';
+import type { AliasResolver } from './commands/parse.ts';
 import { makeRegistry, type SharedOptions } from './commands/registry.ts';
 import type { Config } from './config/schema.ts';
-import type { Check } from './core/changes/check.ts';
+import type { PlanCheck } from './core/changes/check.ts';
 import type { Chat } from './core/chat.ts';
 import type { Clock } from './core/clock.ts';
 import type { ClusterConnection } from './core/cluster.ts';
@@ -16,19 +16,19 @@ import type { KubernetesConnection } from './core/kubernetes.ts';
 import type { Log } from './core/log.ts';
 import type { SshConnection } from './core/nodes.ts';
 import type { PbsConnection } from './core/pbs.ts';
-import type { Judge } from './core/policy.ts';
+import type { PolicyJudge } from './core/policy.ts';
 import type { Schedule } from './core/schedule.ts';
-import type { Factors } from './core/second-factors.ts';
+import type { SecondFactorChecker } from './core/second-factors.ts';
 import type { Store } from './core/store.ts';
-import type { AskAddress } from './core/web.ts';
-import { storedOrders } from './incidents/node-orders.ts';
+import type { ProbeAddress } from './core/web.ts';
+import { loadKeepOffOrders } from './incidents/node-orders.ts';
 import { Notices } from './messages/notices.ts';
 import type { Outbox } from './messages/outbox.ts';
 import { RequestMessages } from './requests/messages.ts';
-import { Override } from './requests/override.ts';
+import { EmergencyOverride } from './requests/override.ts';
 import { Planning, type PlanningParts } from './requests/planning.ts';
 import { Requests } from './requests/requests.ts';
-import { guardingOldPrograms } from './runs/old-programs.ts';
+import { withOldProgramGuard } from './runs/old-programs.ts';
 
 /** What a bot is built from. When it stops, it closes the chats, the connections, the second factors and the store. */
 export interface BotParts {
@@ -36,23 +36,23 @@ export interface BotParts {
   readonly chats: readonly Chat[];
   readonly clusters: readonly ClusterConnection[];
   readonly store: Store;
-  readonly judge: Judge;
+  readonly judge: PolicyJudge;
   readonly commands: readonly Command[];
-  readonly checks: readonly Check[];
+  readonly checks: readonly PlanCheck[];
   readonly automations: readonly Schedule[];
   readonly sharedOptions: SharedOptions;
-  readonly aliases: Aliases;
+  readonly aliases: AliasResolver;
   readonly clock: Clock;
   readonly log: Log;
   readonly github: Github;
   /** SSH to the nodes of the clusters that have it, from `connectNodes` in adapters/ssh. */
   readonly ssh: readonly SshConnection[];
   readonly defaults: ReadonlyMap<string, Defaults>;
-  readonly factors: Factors;
+  readonly factors: SecondFactorChecker;
   readonly pbs?: readonly PbsConnection[];
   /** The key is the name of the Proxmox cluster. */
   readonly kubernetes?: ReadonlyMap<string, KubernetesConnection>;
-  readonly askAddress?: AskAddress;
+  readonly askAddress?: ProbeAddress;
   /** Reads the latest request for a selftest, which `bascule selftest` writes into the store. */
   readonly wished: () => Promise<string | undefined>;
   /** With `by hand`, which tests use, no cluster is polled until `poller.poll` is called. */
@@ -61,10 +61,10 @@ export interface BotParts {
   readonly onBroken: (error: unknown) => void;
 }
 
-export type RequestSide = ReturnType<typeof requestSide>;
+export type RequestPipeline = ReturnType<typeof buildRequestPipeline>;
 
 /** Builds all that a request passes through before it runs: people and their roles, planning, votes and cards. */
-export function requestSide(parts: BotParts, outbox: Outbox, systems: PlanningParts['systems']) {
+export function buildRequestPipeline(parts: BotParts, outbox: Outbox, systems: PlanningParts['systems']) {
   const { config, chats, store, clock, log, defaults, github } = parts;
   const clusters = new Map(parts.clusters.map((connection) => [connection.name, connection]));
   const ssh = new Map(
@@ -72,15 +72,15 @@ export function requestSide(parts: BotParts, outbox: Outbox, systems: PlanningPa
       const cluster = clusters.get(connection.cluster);
       if (!cluster)
         throw new Error(`there is SSH access to cluster ${connection.cluster}, but no connection to its API`);
-      return [connection.cluster, guardingOldPrograms(connection, cluster)];
+      return [connection.cluster, withOldProgramGuard(connection, cluster)];
     }),
   );
   const registry = makeRegistry(parts.commands, [...clusters.keys()], parts.sharedOptions);
   const names = new SeenNames({ store, log });
   const people = new People(config, chats, names);
-  const readOnly = new ReadOnly({ config, store, clock, nameOf: (id) => people.nameOf(id) });
-  const judge = saysWhoHolds(parts.judge, readOnly);
-  const orders = (cluster: string) => storedOrders({ config, store, clock }, cluster);
+  const readOnly = new ReadOnlyMode({ config, store, clock, nameOf: (id) => people.nameOf(id) });
+  const judge = withReadOnlyReason(parts.judge, readOnly);
+  const orders = (cluster: string) => loadKeepOffOrders({ config, store, clock }, cluster);
   const notices = new Notices({ config, store, outbox, clock, orders });
   const secondFactor = new SecondFactor({ config, factors: parts.factors, store, notices, clock, log });
   const factor = (person: string) => secondFactor.enrolled(person);
@@ -100,7 +100,7 @@ export function requestSide(parts: BotParts, outbox: Outbox, systems: PlanningPa
     factor,
   };
   const planning = new Planning({ ...planningParts, systems, orders });
-  const override = new Override({ config, store, people, planning, outbox, clock });
+  const override = new EmergencyOverride({ config, store, people, planning, outbox, clock });
   const messages = new RequestMessages({ config, store, people, registry, planning, override, outbox, clock, log });
   const requests = new Requests({ override, config, store, people, planning, messages, clock });
   return { ...planningParts, orders, names, registry, notices, secondFactor, planning, messages, override, requests };

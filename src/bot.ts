@@ -1,8 +1,8 @@
 import type { People } from './access/people.ts';
-import type { ReadOnly } from './access/read-only.ts';
+import type { ReadOnlyMode } from './access/read-only.ts';
 import type { SecondFactor } from './access/second-factor.ts';
 import type { SeenNames } from './access/seen-names.ts';
-import { type BotParts, type RequestSide, requestSide } from './bot-parts.ts';
+import { type BotParts, buildRequestPipeline, type RequestPipeline } from './bot-parts.ts';
 import { connectChats } from './chat/connect.ts';
 import { ChatReceiver } from './chat/receive.ts';
 import type { Platform } from './core/chat.ts';
@@ -14,28 +14,28 @@ import { Heartbeat } from './health/heartbeat.ts';
 import { metricsText } from './health/metrics.ts';
 import { Incidents } from './incidents/incidents.ts';
 import { Pagers } from './incidents/pagers.ts';
-import { type Seen, seenBy } from './incidents/seen.ts';
+import { type MonitoringFacts, monitoringFactsFrom } from './incidents/seen.ts';
 import { chatWithPrefix } from './messages/command-prefix.ts';
-import { elsewhere } from './messages/fallback.ts';
+import { createFallbackFinder } from './messages/fallback.ts';
 import { changedKeyNotice } from './messages/host-key-notice.ts';
 import { linkFinder } from './messages/links.ts';
 import type { Notices } from './messages/notices.ts';
 import { Outbox } from './messages/outbox.ts';
 import { Poller } from './monitoring/poller.ts';
 import { serveWebhooks, type Webhooks } from './monitoring/webhooks.ts';
-import { Lapses } from './requests/lapses.ts';
+import { ResultRechecks } from './requests/lapses.ts';
 import type { RequestMessages } from './requests/messages.ts';
-import type { Override } from './requests/override.ts';
-import { type Planning, rootOf } from './requests/planning.ts';
+import type { EmergencyOverride } from './requests/override.ts';
+import { commandPrefixAt, type Planning } from './requests/planning.ts';
 import { LastCheck } from './requests/recheck.ts';
 import { Reminders } from './requests/reminders.ts';
 import type { Requests } from './requests/requests.ts';
-import { Alive, type Gap, gapNotice } from './runs/downtime.ts';
-import type { RunnerSide } from './runs/parts.ts';
+import { DowntimeTracker, type MonitoringGap, monitoringGapNotice } from './runs/downtime.ts';
+import type { RunnerHooks } from './runs/parts.ts';
 import { Runner } from './runs/runner.ts';
 import { Schedules } from './schedules/schedules.ts';
 import { Selftests } from './selftest/selftests.ts';
-import { type LeaderSide, readLeftLetters } from './spread/leader.ts';
+import { type LeaderSide, readLeftoverLetters } from './spread/leader.ts';
 import { Spread } from './spread/spread.ts';
 
 /** How often deadlines are checked. */
@@ -63,16 +63,16 @@ export class Bot {
   readonly recheck: LastCheck;
   readonly runner: Runner;
   readonly outbox: Outbox;
-  readonly automations: Schedules;
+  readonly schedules: Schedules;
   readonly selftests: Selftests;
   readonly incidents: Incidents;
   readonly poller: Poller;
   readonly #parts: BotParts;
   readonly #messages: RequestMessages;
-  readonly #readOnly: ReadOnly;
-  readonly #override: Override;
+  readonly #readOnly: ReadOnlyMode;
+  readonly #override: EmergencyOverride;
   readonly #reminders: Reminders;
-  readonly #lapses: Lapses;
+  readonly #lapses: ResultRechecks;
   readonly #anchors: AuditAnchors;
   readonly #secondFactor: SecondFactor;
   readonly #names: SeenNames;
@@ -86,14 +86,14 @@ export class Bot {
   #unreachablePlatforms: ReadonlySet<Platform> | undefined;
   readonly #stopping = new AbortController();
   #tickLoop: Promise<void> = Promise.resolve();
-  readonly #downtime: Alive;
+  readonly #downtime: DowntimeTracker;
   readonly #notices: Notices;
   #leading = false;
 
   constructor(given: BotParts) {
     const nameOf = (id: string) => side.people.nameOf(id);
     const links = linkFinder(given);
-    const chats = given.chats.map((chat) => chatWithPrefix(chat, rootOf(chat, given.config), nameOf, links));
+    const chats = given.chats.map((chat) => chatWithPrefix(chat, commandPrefixAt(chat, given.config), nameOf, links));
     const parts = { ...given, chats };
     this.#parts = parts;
     const { config, store, clock, log, onBroken } = parts;
@@ -103,9 +103,9 @@ export class Bot {
       clock,
       log,
       limit: toMs(config.undelivered),
-      elsewhere: elsewhere(config),
+      elsewhere: createFallbackFinder(config),
     });
-    const side = requestSide(parts, outbox, (cluster) => this.incidents.systems(cluster));
+    const side = buildRequestPipeline(parts, outbox, (cluster) => this.incidents.systems(cluster));
     const { people, planning, messages, requests, notices } = side;
     this.outbox = outbox;
     this.requests = requests;
@@ -115,9 +115,9 @@ export class Bot {
     this.#names = side.names;
     this.#secondFactor = side.secondFactor;
     this.#override = side.override;
-    this.#downtime = new Alive(store, clock);
+    this.#downtime = new DowntimeTracker(store, clock);
     this.#reminders = new Reminders({ config, store, people, planning, messages, clock });
-    this.#lapses = new Lapses({ ...side, config, store, outbox, clock, log, onBroken });
+    this.#lapses = new ResultRechecks({ ...side, config, store, outbox, clock, log, onBroken });
     this.recheck = new LastCheck({ ...side, store, clock, log });
     const runnerHooks = this.#runnerSide(people, planning);
     const leader = this.#leaderSide(runnerHooks, notices);
@@ -144,12 +144,12 @@ export class Bot {
     this.runner = new Runner({ ...side, store, clock, log, side: runnerHooks, leaves: isLeftToOwner, onBroken });
     requests.onApproved = () => void (spread ?? this.runner).wake();
     this.#anchors = new AuditAnchors({ config, store, outbox, notices, clock, log });
-    messages.onChanged = () => this.#anchors.soon();
+    messages.onChanged = () => this.#anchors.anchorNow();
     for (const connection of parts.ssh)
       connection.onChangedKey?.((changed) => {
         (spread ?? leader).hostKey(connection.cluster, changed).catch(onBroken);
       });
-    const incidents = this.#makeIncidents(side, spread?.summaries.seen ?? seenBy(this.poller));
+    const incidents = this.#makeIncidents(side, spread?.summaries.seen ?? monitoringFactsFrom(this.poller));
     this.incidents = incidents;
     this.pagers = new Pagers({
       config,
@@ -161,39 +161,39 @@ export class Bot {
     });
     incidents.pagers = this.pagers;
     const leading = () => this.connected && !spread?.stalled.length;
-    const looks = () => this.#totalPolls();
-    this.#heartbeat = config.deadMan && new Heartbeat({ ...config.deadMan, clock, log, leading, looks });
+    const checkCount = () => this.#totalPolls();
+    this.#heartbeat = config.deadMan && new Heartbeat({ ...config.deadMan, clock, log, leading, checkCount });
     const chatParts = { ...side, incidents, log };
     const isStillOffered = async (offer: StoredOffer) =>
-      (await incidents.stands(offer)) || (await this.#messages.stands(offer)) || notices.stands(offer);
+      (await incidents.showsOffer(offer)) || (await this.#messages.stillShowsOffer(offer)) || notices.stillShows(offer);
     const selftests = new Selftests({ ...side, log, wished: parts.wished, onBroken });
     this.selftests = selftests;
     this.receiver = new ChatReceiver({
       ...chatParts,
-      notices: { stands: isStillOffered },
+      notices: { stillShows: isStillOffered },
       selftests,
       aliases: parts.aliases,
     });
-    this.automations = new Schedules({ ...chatParts, automations: parts.automations, onBroken });
+    this.schedules = new Schedules({ ...chatParts, automations: parts.automations, onBroken });
   }
 
   /** What the runner needs from the rest of the bot. */
-  #runnerSide(people: People, planning: Planning): RunnerSide {
+  #runnerSide(people: People, planning: Planning): RunnerHooks {
     const messages = this.#messages;
     return {
       lastCheck: (request) => this.recheck.check(request),
       changed: async (id, line) => {
         if (line !== undefined) return messages.draw(id, line);
         await messages.changed(id);
-        await this.automations.changed(id);
+        await this.schedules.changed(id);
       },
       stepEnded: (request, step, lines) => messages.stepEnded(request, step, lines),
-      mayRunAgain: (cluster, off, unseen) => planning.mayRunAgain(cluster, off, unseen),
+      whyNodeMayBeOn: (cluster, off, unseen) => planning.whyNodeMayBeOn(cluster, off, unseen),
       nameOf: (id) => people.nameOf(id),
     };
   }
 
-  #leaderSide(runnerHooks: RunnerSide, notices: Notices): LeaderSide {
+  #leaderSide(runnerHooks: RunnerHooks, notices: Notices): LeaderSide {
     return {
       ...runnerHooks,
       news: (cluster, news) => this.incidents.take(cluster, news),
@@ -202,7 +202,7 @@ export class Bot {
     };
   }
 
-  #makeIncidents({ people, registry }: Pick<RequestSide, 'people' | 'registry'>, seen: Seen): Incidents {
+  #makeIncidents({ people, registry }: Pick<RequestPipeline, 'people' | 'registry'>, seen: MonitoringFacts): Incidents {
     const { config, store, clock, log } = this.#parts;
     return new Incidents({
       config,
@@ -223,14 +223,16 @@ export class Bot {
   /** This process is the leader, and every chat platform is connected. */
   get connected(): boolean {
     return (
-      this.#leading && this.#unreachablePlatforms?.size === 0 && this.#parts.chats.every((chat) => !chat.ended?.())
+      this.#leading &&
+      this.#unreachablePlatforms?.size === 0 &&
+      this.#parts.chats.every((chat) => !chat.connectionFailure?.())
     );
   }
 
   /** The lines of `/healthz`: each platform from which nothing arrives, and what waits to be posted. */
   async status(): Promise<readonly string[]> {
     const disconnected = this.#parts.chats.flatMap((chat) => {
-      const failure = chat.ended?.();
+      const failure = chat.connectionFailure?.();
       if (!failure) return [];
       return [`${chat.platform} is disconnected: ${failure.why}. Next: ${failure.next}`];
     });
@@ -276,14 +278,14 @@ export class Bot {
     this.#leading = true;
     this.runner.absence = await this.#downtime.absence();
     const gap = await this.#downtime.gapBeforeStart();
-    await this.#downtime.sign();
+    await this.#downtime.writeSignOfLife();
     await store.beginSealing(clock.now());
     await this.#readOnly.load();
     await this.#names.load();
     await this.#spread?.refresh();
     this.#unreachablePlatforms = await connectChats({
       chats,
-      desk: this.receiver,
+      receiver: this.receiver,
       clock,
       log,
       signal: this.#stopping.signal,
@@ -296,7 +298,9 @@ export class Bot {
     await this.requests.recount();
     if (this.#spread) await this.#spread.lead();
     else
-      await readLeftLetters({ ...this.#parts, leader: this.#leader }, (observation) => this.poller.hear(observation));
+      await readLeftoverLetters({ ...this.#parts, leader: this.#leader }, (observation) =>
+        this.poller.hear(observation),
+      );
     await this.runner.wake();
     await this.#downtime.started();
     this.#tickLoop = this.#tickUntilStopped();
@@ -306,10 +310,10 @@ export class Bot {
     this.#anchors.start();
   }
 
-  async #postMonitoringGap(gap: Gap | undefined): Promise<void> {
+  async #postMonitoringGap(gap: MonitoringGap | undefined): Promise<void> {
     if (!gap) return;
     for (const [name, { zone, watch }] of Object.entries(this.#parts.config.clusters))
-      if (watch.enabled) await this.#notices.post(name, gapNotice(name, gap, zone));
+      if (watch.enabled) await this.#notices.post(name, monitoringGapNotice(name, gap, zone));
   }
 
   async #tryToLead(): Promise<boolean> {
@@ -340,8 +344,8 @@ export class Bot {
     let cleanedUpAt = Number.NEGATIVE_INFINITY;
     while (!this.#stopping.signal.aborted) {
       try {
-        await this.#postMonitoringGap(this.#downtime.standstill());
-        await this.#downtime.sign();
+        await this.#postMonitoringGap(this.#downtime.gapSinceLastTick());
+        await this.#downtime.writeSignOfLife();
         if (await this.#readOnly.tick()) await this.#messages.redraw();
         await this.requests.expire();
         await this.requests.recount();
@@ -349,9 +353,9 @@ export class Bot {
         this.#lapses.tick();
         await this.#override.tick();
         await this.runner.wake();
-        this.automations.tick();
+        this.schedules.tick();
         await this.selftests.tick();
-        await this.#webhooks?.takeUp();
+        await this.#webhooks?.processStored();
         await this.#spread?.refresh();
         await this.incidents.tick();
         await this.#secondFactor.tick();
@@ -378,7 +382,7 @@ export class Bot {
     await this.pagers.stop();
     await this.#spread?.stop();
     await this.poller.stop();
-    await this.automations.stop();
+    await this.schedules.stop();
     await this.selftests.stop();
     await this.runner.stop();
     await this.#tickLoop;

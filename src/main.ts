@@ -2,7 +2,7 @@
 // The program `bascule`: it reads the command line and runs one verb.
 import { readArguments } from './cli/arguments.ts';
 import { print } from './cli/print.ts';
-import { systemError } from './cli/system-errors.ts';
+import { asSystemFailure } from './cli/system-errors.ts';
 import { Failed } from './core/failure.ts';
 import { withRoot } from './messages/command-prefix.ts';
 
@@ -15,7 +15,7 @@ async function main(argv: readonly string[]): Promise<void> {
 
 /** An expected failure says what, why and what next. Anything else is a bug, and shows its stack. */
 function describeError(error: unknown): string {
-  const failure = error instanceof Failed ? error.failure : systemError(error);
+  const failure = error instanceof Failed ? error.failure : asSystemFailure(error);
   if (!failure) return String((error as Error)?.stack ?? error);
   return [failure.what, ...failure.why.split('\n'), `Next: ${withRoot(failure.next, '')}`].join('\n  ');
 }

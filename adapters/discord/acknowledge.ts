@@ -1,6 +1,6 @@
 import { MessageFlags, type RepliableInteraction } from 'discord.js';
 import type { Clock } from '../../src/core/clock.ts';
-import { codeOf } from './errors.ts';
+import { discordErrorCode } from './errors.ts';
 import { ALREADY_ACKNOWLEDGED } from './refusals.ts';
 import type { Deferral } from './replies.ts';
 
@@ -26,7 +26,7 @@ export async function acknowledge<T>(firstAnswer: Promise<T>): Promise<T | undef
   try {
     return await firstAnswer;
   } catch (error) {
-    if (codeOf(error) === ALREADY_ACKNOWLEDGED) return undefined;
+    if (discordErrorCode(error) === ALREADY_ACKNOWLEDGED) return undefined;
     throw error;
   }
 }

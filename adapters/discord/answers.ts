@@ -2,7 +2,7 @@ import { type BaseInteraction, PermissionFlagsBits } from 'discord.js';
 import type { Card } from '../../src/core/card.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
-import type { Handle } from './api.ts';
+import type { InteractionHandle } from './api.ts';
 
 /**
  * Commands also work in channels that the bot cannot view. There only the token of an interaction can edit a message,
@@ -13,8 +13,8 @@ import type { Handle } from './api.ts';
 const TOKEN_LIFE_MS = toMs(15 * MINUTE);
 
 /** The way to edit one message with the token of an interaction. */
-export interface Answer {
-  readonly interaction: Handle;
+export interface EditToken {
+  readonly interaction: InteractionHandle;
   /** What the routes of that token call the message: `@original`, or the id of a follow-up. */
   readonly name: string;
   /** The bot cannot view the channel, so nothing but this token can edit the message. */
@@ -22,18 +22,18 @@ export interface Answer {
 }
 
 /** The tokens, by the id of the message that each can edit. */
-export interface Answers {
+export interface EditTokens {
   /** Each new interaction with a message makes it editable for another 15 minutes. */
-  remember(message: string, token: Answer): void;
-  get(message: string): Answer | undefined;
+  remember(message: string, token: EditToken): void;
+  get(message: string): EditToken | undefined;
   /** Notes that Discord has refused the bot itself, because its permissions changed after the interaction. */
   markBlind(message: string): void;
   forget(message: string): void;
 }
 
 /** The tokens stay in memory, since they are secrets and expire soon. */
-export function answers(clock: Pick<Clock, 'now'>): Answers {
-  const entries = new Map<string, { readonly token: Answer; readonly expiresAt: number }>();
+export function createEditTokens(clock: Pick<Clock, 'now'>): EditTokens {
+  const entries = new Map<string, { readonly token: EditToken; readonly expiresAt: number }>();
   return {
     remember(message, token) {
       const now = clock.now();
@@ -58,7 +58,7 @@ export function answers(clock: Pick<Clock, 'now'>): Answers {
 }
 
 /** Whether the bot cannot view the channel in which the interaction happened. An administrator can view every one. */
-export function isBlind({ appPermissions }: Pick<BaseInteraction, 'appPermissions'>): boolean {
+export function cannotViewChannel({ appPermissions }: Pick<BaseInteraction, 'appPermissions'>): boolean {
   return !appPermissions.has(PermissionFlagsBits.ViewChannel);
 }
 
@@ -66,7 +66,7 @@ const UPDATES_END =
   'The bot cannot view this channel, so this card stops changing 15 minutes after the last command or click. A server admin can allow it: Edit Channel, Permissions, View Channel.';
 
 /** Adds to a card that is still going to change that its updates will end. */
-export function soonStill(card: Card): Card {
+export function withEndOfUpdatesNote(card: Card): Card {
   if (card.tone !== 'busy' && !card.actions?.length) return card;
   return { ...card, lines: [...(card.lines ?? []), UPDATES_END] };
 }

@@ -10,34 +10,34 @@ import {
   Routes,
 } from 'discord.js';
 import { fail } from '../../src/core/failure.ts';
-import type { Draw } from '../../src/core/picture.ts';
-import type { Log } from './events.ts';
-import { illustrated } from './pictures.ts';
-import type { Body } from './render.ts';
+import type { DrawPicture } from '../../src/core/picture.ts';
+import type { DiscordLog } from './events.ts';
+import { drawAndAttachPicture } from './pictures.ts';
+import type { DiscordMessageBody } from './render.ts';
 import { closeRest, logRateLimits, newRest } from './rest.ts';
 
 /** What is needed of an interaction to send and edit its answers, once it has been acknowledged. */
-export type Handle = Pick<BaseInteraction, 'id' | 'token' | 'applicationId'>;
+export type InteractionHandle = Pick<BaseInteraction, 'id' | 'token' | 'applicationId'>;
 
 /** The calls of Discord's HTTP API that the running bot makes. All reject with what discord.js throws. */
-export type Calls = ReturnType<typeof discordCalls>;
+export type DiscordApi = ReturnType<typeof createDiscordApi>;
 
 /**
  * Messages go through REST clients of their own, and not through the gateway's client: they must also work while that
  * one is not logged in, and a follow-up must never be repeated.
  */
-export function discordCalls(apiUrl: string, botToken: string, log: Log, draw?: Draw) {
+export function createDiscordApi(apiUrl: string, botToken: string, log: DiscordLog, draw?: DrawPicture) {
   // This client repeats a call after a 5xx or a reset, which is safe for edits and for posts that carry a nonce.
   const rest = newRest(apiUrl, botToken);
   // Follow-ups have no nonce.
   const restWithoutRetries = newRest(apiUrl, botToken, 0);
   logRateLimits(rest, log);
 
-  const encode = async (message: Body) => encodeMessage(await illustrated(message, draw, log));
+  const encode = async (message: DiscordMessageBody) => encodeMessage(await drawAndAttachPicture(message, draw, log));
 
   /** The token of an interaction is in the path. The bot's own stays out, since a 401 would make discord.js forget it. */
   const withoutBotToken = { auth: false } as const;
-  const answerRoute = ({ applicationId, token }: Handle, name: string) =>
+  const answerRoute = ({ applicationId, token }: InteractionHandle, name: string) =>
     Routes.webhookMessage(applicationId, token, name);
 
   /** discord.js forgets the token after any 401 and would stay mute for ever, even if Discord was only confused. */
@@ -52,46 +52,50 @@ export function discordCalls(apiUrl: string, botToken: string, log: Log, draw?: 
 
   return {
     /** `name` is `@original`, or the id of a follow-up. */
-    async editAnswer(interaction: Handle, name: string, message: Body): Promise<APIMessage> {
+    async editAnswer(interaction: InteractionHandle, name: string, message: DiscordMessageBody): Promise<APIMessage> {
       const request = { ...withoutBotToken, ...(await encode(message)) };
       return (await rest.patch(answerRoute(interaction, name), request)) as APIMessage;
     },
-    async deleteOriginal(interaction: Handle): Promise<void> {
+    async deleteOriginal(interaction: InteractionHandle): Promise<void> {
       await rest.delete(answerRoute(interaction, '@original'), withoutBotToken);
     },
-    async followUp(interaction: Handle, message: Body, shownTo: 'asker' | 'everyone' = 'asker'): Promise<APIMessage> {
+    async followUp(
+      interaction: InteractionHandle,
+      message: DiscordMessageBody,
+      shownTo: 'asker' | 'everyone' = 'asker',
+    ): Promise<APIMessage> {
       const flags = shownTo === 'asker' ? MessageFlags.Ephemeral : undefined;
       const query = new URLSearchParams({ wait: 'true' });
       const request = { ...withoutBotToken, query, ...(await encode({ ...message, flags })) };
       const route = Routes.webhook(interaction.applicationId, interaction.token);
       return (await restWithoutRetries.post(route, request)) as APIMessage;
     },
-    async create(channel: string, message: Body, nonce: string): Promise<APIMessage> {
+    async create(channel: string, message: DiscordMessageBody, nonce: string): Promise<APIMessage> {
       const request = await encode({ ...message, nonce, enforce_nonce: true });
-      return asBot(rest.post(Routes.channelMessages(snowflake(channel)), request));
+      return asBot(rest.post(Routes.channelMessages(checkSnowflake(channel)), request));
     },
-    async edit(channel: string, id: string, message: Body): Promise<APIMessage> {
+    async edit(channel: string, id: string, message: DiscordMessageBody): Promise<APIMessage> {
       const request = await encode(message);
-      return asBot(rest.patch(Routes.channelMessage(snowflake(channel), snowflake(id)), request));
+      return asBot(rest.patch(Routes.channelMessage(checkSnowflake(channel), checkSnowflake(id)), request));
     },
     /** Reads a channel or a thread. */
-    channel: (id: string) => asBot<APIChannel>(rest.get(Routes.channel(snowflake(id)))),
+    channel: (id: string) => asBot<APIChannel>(rest.get(Routes.channel(checkSnowflake(id)))),
     message: (channel: string, id: string) =>
-      asBot<APIMessage>(rest.get(Routes.channelMessage(snowflake(channel), snowflake(id)))),
+      asBot<APIMessage>(rest.get(Routes.channelMessage(checkSnowflake(channel), checkSnowflake(id)))),
     /** Lists the newest messages first; `before` is the id of a message. */
     recentMessages(channel: string, limit: number, before?: string): Promise<readonly APIMessage[]> {
       const query = new URLSearchParams({ limit: String(limit) });
       if (before) query.set('before', before);
-      return asBot(rest.get(Routes.channelMessages(snowflake(channel)), { query }));
+      return asBot(rest.get(Routes.channelMessages(checkSnowflake(channel)), { query }));
     },
     /** The new thread gets the id of the message that it starts from. */
     startThread: (channel: string, message: string, name: string) =>
-      asBot<unknown>(rest.post(Routes.threads(snowflake(channel), snowflake(message)), { body: { name } })),
+      asBot<unknown>(rest.post(Routes.threads(checkSnowflake(channel), checkSnowflake(message)), { body: { name } })),
     unarchiveThread: (thread: string) =>
-      asBot<unknown>(rest.patch(Routes.channel(snowflake(thread)), { body: { archived: false } })),
+      asBot<unknown>(rest.patch(Routes.channel(checkSnowflake(thread)), { body: { archived: false } })),
     botUser: () => asBot<APIUser>(rest.get(Routes.user('@me'))),
     member: (guild: string, user: string) =>
-      asBot<APIGuildMember>(rest.get(Routes.guildMember(snowflake(guild), snowflake(user)))),
+      asBot<APIGuildMember>(rest.get(Routes.guildMember(checkSnowflake(guild), checkSnowflake(user)))),
     close(): void {
       closeRest(rest);
       closeRest(restWithoutRetries);
@@ -100,7 +104,7 @@ export function discordCalls(apiUrl: string, botToken: string, log: Log, draw?: 
 }
 
 /** A message with files is encoded here: discord.js 14.28 cannot send the form that it makes with Node's `FormData`. */
-async function encodeMessage({ files, ...json }: Body): Promise<RequestData> {
+async function encodeMessage({ files, ...json }: DiscordMessageBody): Promise<RequestData> {
   if (!files?.length) return { body: json };
   const form = new FormData();
   form.set('payload_json', JSON.stringify(json));
@@ -117,7 +121,7 @@ async function encodeMessage({ files, ...json }: Body): Promise<RequestData> {
 }
 
 /** Checks an id that comes from outside, before it becomes part of a path. */
-export function snowflake(id: string): string {
+export function checkSnowflake(id: string): string {
   if (/^\d{17,20}$/.test(id)) return id;
   return fail('bad-input', {
     what: 'Discord was not asked',

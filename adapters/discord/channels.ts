@@ -9,10 +9,10 @@ import {
   type REST,
   Routes,
 } from 'discord.js';
-import type { Finding } from '../../src/core/finding.ts';
-import { snowflake } from './api.ts';
-import { explained } from './errors.ts';
-import { NEEDED, USEFUL } from './invitation.ts';
+import type { DoctorFinding } from '../../src/core/finding.ts';
+import { checkSnowflake } from './api.ts';
+import { explainDiscordError } from './errors.ts';
+import { OPTIONAL_PERMISSIONS, REQUIRED_PERMISSIONS } from './invitation.ts';
 
 /** Checks whether the bot can post in the channels of the config, by their type and by its permissions there. */
 
@@ -47,7 +47,7 @@ export async function examineChannels(
   rest: REST,
   guildId: string,
   channels: readonly string[],
-): Promise<readonly Finding[]> {
+): Promise<readonly DoctorFinding[]> {
   if (channels.length === 0) return [];
   const bot = fetchBotMember(rest, guildId);
   // The finding of each channel reports this error. If no channel can be read, nobody would await it.
@@ -56,10 +56,10 @@ export async function examineChannels(
     channels.map(async (id) => {
       const about = `Discord: channel ${id}`;
       try {
-        const channel = (await rest.get(Routes.channel(snowflake(id)))) as APIChannel;
+        const channel = (await rest.get(Routes.channel(checkSnowflake(id)))) as APIChannel;
         return { about, ...judgeChannel(channel, guildId, await bot) };
       } catch (error) {
-        const { why, next } = explained(error, about).failure;
+        const { why, next } = explainDiscordError(error, about).failure;
         return { about, state: 'wrong', says: why, remedy: next };
       }
     }),
@@ -68,7 +68,7 @@ export async function examineChannels(
 
 async function fetchBotMember(rest: REST, guildId: string): Promise<BotMember> {
   const { id } = (await rest.get(Routes.user('@me'))) as APIUser;
-  const { roles } = (await rest.get(Routes.guildMember(snowflake(guildId), id))) as APIGuildMember;
+  const { roles } = (await rest.get(Routes.guildMember(checkSnowflake(guildId), id))) as APIGuildMember;
   const serverRoles = (await rest.get(Routes.guildRoles(guildId))) as APIRole[];
   // Everybody has the role that carries the server's own id.
   const botRoles = serverRoles.filter((role) => role.id === guildId || roles.includes(role.id));
@@ -78,16 +78,16 @@ async function fetchBotMember(rest: REST, guildId: string): Promise<BotMember> {
 const channelName = ({ id, name }: APIChannel): string => `#${name ?? id}`;
 
 /** Says why nothing can be posted in the channel (`#cases is a forum, …`); undefined where something can. */
-export function takesNoMessages(channel: APIChannel): string | undefined {
+export function whyChannelTakesNoMessages(channel: APIChannel): string | undefined {
   const why = NO_MESSAGES.get(channel.type);
   return why && `${channelName(channel)} ${why}`;
 }
 
-function judgeChannel(channel: APIChannel, guildId: string, bot: BotMember): Omit<Finding, 'about'> {
+function judgeChannel(channel: APIChannel, guildId: string, bot: BotMember): Omit<DoctorFinding, 'about'> {
   const name = channelName(channel);
   if (!('guild_id' in channel) || channel.guild_id !== guildId)
     return { state: 'wrong', says: `${name} is not on the server that the config names`, remedy: NAME_A_TEXT_CHANNEL };
-  const says = takesNoMessages(channel);
+  const says = whyChannelTakesNoMessages(channel);
   if (says) return { state: 'wrong', says, remedy: NAME_A_TEXT_CHANNEL };
   const threadless = NO_THREADS.get(channel.type);
   if (threadless)
@@ -101,8 +101,8 @@ function judgeChannel(channel: APIChannel, guildId: string, bot: BotMember): Omi
     Object.entries(wanted)
       .filter(([, bit]) => (granted & bit) === 0n)
       .map(([permission]) => permission);
-  const needed = lacking(NEEDED);
-  const useful = lacking(USEFUL);
+  const needed = lacking(REQUIRED_PERMISSIONS);
+  const useful = lacking(OPTIONAL_PERMISSIONS);
   if (needed.length + useful.length === 0) return { state: 'ok', says: `the bot can post in ${name}` };
   const lacks = `the bot lacks ${[...needed, ...useful].join(', ')} in ${name}`;
   return {

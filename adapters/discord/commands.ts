@@ -1,7 +1,7 @@
 import { ApplicationCommandOptionType, ApplicationCommandType, InteractionContextType } from 'discord.js';
 import type { MenuEntry, MenuOption } from '../../src/core/chat.ts';
 import { fail } from '../../src/core/failure.ts';
-import { cut, visible } from '../../src/core/text/untrusted.ts';
+import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
 import {
   CHOICE_MAX,
   COMMAND_CHOICES_MAX,
@@ -62,9 +62,9 @@ export function discordCommands(menu: readonly MenuEntry[]): DiscordCommand[] {
 
 /** The context menu of a person opens the form of this command, with that person filled in. */
 export const PERSON_COMMAND = 'ssh grant';
-export const PERSON_MENU = 'SSH access…';
+export const PERSON_MENU_LABEL = 'SSH access…';
 const PERSON_MENU_COMMAND: DiscordCommand = {
-  name: PERSON_MENU,
+  name: PERSON_MENU_LABEL,
   type: ApplicationCommandType.User,
   description: '',
   default_member_permissions: 0,
@@ -72,7 +72,9 @@ const PERSON_MENU_COMMAND: DiscordCommand = {
 };
 
 /** Finds a menu entry by what Discord calls it: the root command and its subcommand, if any. */
-export function finder(menu: readonly MenuEntry[]): (root: string, verb?: string) => MenuEntry | undefined {
+export function createCommandFinder(
+  menu: readonly MenuEntry[],
+): (root: string, verb?: string) => MenuEntry | undefined {
   const joinWords = (root: string, verb?: string) => (verb === undefined ? root : `${root} ${verb}`);
   const entries = new Map(commandPaths(menu).map((path) => [joinWords(path.root, path.verb), path.entry]));
   return (root, verb) => entries.get(joinWords(root, verb));
@@ -105,7 +107,7 @@ function buildRootCommand(root: string, paths: readonly CommandPath[]): DiscordC
     default_member_permissions: 0,
     contexts: [InteractionContextType.Guild],
   };
-  const size = weight(command);
+  const size = countCommandCharacters(command);
   if (size > COMMAND_TOTAL_MAX) failAsUnfit(root, `holds ${size} characters, Discord allows ${COMMAND_TOTAL_MAX}`);
   return command;
 }
@@ -164,20 +166,23 @@ function fixedChoices({ choices }: MenuOption): readonly string[] | undefined {
 }
 
 /** Counts the characters of a root command as Discord does: every name, description and choice value in it. */
-export function weight(part: DiscordCommand | Subcommand | StringOption): number {
+export function countCommandCharacters(part: DiscordCommand | Subcommand | StringOption): number {
   let characters = part.name.length + part.description.length;
-  if ('options' in part) for (const option of part.options ?? []) characters += weight(option);
+  if ('options' in part) for (const option of part.options ?? []) characters += countCommandCharacters(option);
   if ('choices' in part) for (const { name, value } of part.choices ?? []) characters += name.length + value.length;
   return characters;
 }
 
 function checkName(name: string, owner: string): string {
   if (COMMAND_NAME.test(name) && name === name.toLowerCase()) return name;
-  return failAsUnfit(owner, `cannot be called "${visible(name)}" on Discord: 1 to 32 small letters, digits, - or _`);
+  return failAsUnfit(
+    owner,
+    `cannot be called "${visibleLine(name)}" on Discord: 1 to 32 small letters, digits, - or _`,
+  );
 }
 
 const fitDescription = (summary: string, fallback: string): string =>
-  cut(visible(summary).trim() || fallback, COMMAND_DESCRIPTION_MAX);
+  truncate(visibleLine(summary).trim() || fallback, COMMAND_DESCRIPTION_MAX);
 
 function checkCount<T>(list: readonly T[], max: number, owner: string): T[] {
   if (list.length > max) failAsUnfit(owner, `has ${list.length} parts, Discord allows ${max}`);

@@ -1,11 +1,11 @@
 import type { ApplicationCommandOptionChoiceData, AutocompleteInteraction } from 'discord.js';
-import type { Choice } from '../../src/core/chat.ts';
-import { visible } from '../../src/core/text/untrusted.ts';
+import type { CompletionChoice } from '../../src/core/chat.ts';
+import { visibleLine } from '../../src/core/text/untrusted.ts';
 import { beforeDeadline } from './acknowledge.ts';
-import { wordsOf } from './inputs.ts';
+import { readSlashCommand } from './inputs.ts';
 import type { InteractionContext } from './interaction-context.ts';
 import { CHOICE_MAX, COMMAND_CHOICES_MAX } from './limits.ts';
-import { plain } from './markdown.ts';
+import { unformattedText } from './markdown.ts';
 
 /** Offers values for the option of a slash command that somebody is typing. */
 export async function completeOption(context: InteractionContext, interaction: AutocompleteInteraction): Promise<void> {
@@ -17,9 +17,9 @@ export async function completeOption(context: InteractionContext, interaction: A
 async function findChoices(
   context: InteractionContext,
   interaction: AutocompleteInteraction,
-): Promise<readonly Choice[]> {
+): Promise<readonly CompletionChoice[]> {
   const { clock, findCommand, origin, receiver, warn } = context;
-  const { root, verb, options, focused } = wordsOf(interaction);
+  const { root, verb, options, focused } = readSlashCommand(interaction);
   const command = findCommand(root, verb);
   if (!command || !focused) return [];
   const option = command.options.find(({ name }) => name === focused.name);
@@ -33,14 +33,17 @@ async function findChoices(
   return (await beforeDeadline(search, clock)) ?? [];
 }
 
-function matchingChoices(values: readonly string[], typed: string): Choice[] {
+function matchingChoices(values: readonly string[], typed: string): CompletionChoice[] {
   const matching = values.filter((value) => value.toLowerCase().includes(typed.toLowerCase()));
   return matching.map((value) => ({ label: value, value }));
 }
 
 /** A value that is cut would be another value, so one that is too long is not offered. */
-const isOfferable = ({ value }: Choice): boolean => value !== '' && value.length <= CHOICE_MAX;
+const isOfferable = ({ value }: CompletionChoice): boolean => value !== '' && value.length <= CHOICE_MAX;
 
-function renderChoice({ label, value }: Choice): ApplicationCommandOptionChoiceData<string> {
-  return { name: plain(label, CHOICE_MAX) || plain(value, CHOICE_MAX) || visible(value), value };
+function renderChoice({ label, value }: CompletionChoice): ApplicationCommandOptionChoiceData<string> {
+  return {
+    name: unformattedText(label, CHOICE_MAX) || unformattedText(value, CHOICE_MAX) || visibleLine(value),
+    value,
+  };
 }

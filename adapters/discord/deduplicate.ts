@@ -3,7 +3,7 @@ import { forgetOldest } from '../../src/core/forget-oldest.ts';
 const MAX_IDS = 5000;
 
 /** Remembers the ids of the latest interactions, far more than a resumed gateway session replays. */
-export class Recent {
+export class RecentIds {
   readonly #ids = new Set<string>();
 
   /** Returns true only the first time that it is given an id. */

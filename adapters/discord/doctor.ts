@@ -7,10 +7,10 @@ import {
   Routes,
 } from 'discord.js';
 import type { MenuEntry } from '../../src/core/chat.ts';
-import type { Finding } from '../../src/core/finding.ts';
-import { snowflake } from './api.ts';
+import type { DoctorFinding } from '../../src/core/finding.ts';
+import { checkSnowflake } from './api.ts';
 import { examineChannels } from './channels.ts';
-import { explained } from './errors.ts';
+import { explainDiscordError } from './errors.ts';
 import { inviteUrl } from './invitation.ts';
 import { compareCommands } from './register.ts';
 import { closeRest, newRest } from './rest.ts';
@@ -29,7 +29,7 @@ export interface DiscordToExamine {
 export async function examineDiscord(
   { botToken, guildId, apiUrl, channels, roles }: DiscordToExamine,
   menu: readonly MenuEntry[],
-): Promise<readonly Finding[]> {
+): Promise<readonly DoctorFinding[]> {
   const rest = newRest(apiUrl, botToken, 0);
   try {
     const about = 'Discord: bot token';
@@ -39,7 +39,9 @@ export async function examineDiscord(
     } catch (error) {
       return [failedFinding(about, error)];
     }
-    const findings: Finding[] = [{ about, state: 'ok', says: `accepted as ${application.name ?? 'an application'}` }];
+    const findings: DoctorFinding[] = [
+      { about, state: 'ok', says: `accepted as ${application.name ?? 'an application'}` },
+    ];
     if (!application.id) return findings;
     findings.push(await examineServer(rest, application.id, guildId));
     findings.push(await examineCommands(rest, application.id, guildId, menu));
@@ -52,15 +54,15 @@ export async function examineDiscord(
   }
 }
 
-function failedFinding(about: string, error: unknown): Finding {
-  const { why, next } = explained(error, about).failure;
+function failedFinding(about: string, error: unknown): DoctorFinding {
+  const { why, next } = explainDiscordError(error, about).failure;
   return { about, state: 'wrong', says: why, remedy: next };
 }
 
-async function examineServer(rest: REST, application: string, guildId: string): Promise<Finding> {
+async function examineServer(rest: REST, application: string, guildId: string): Promise<DoctorFinding> {
   const about = 'Discord: server';
   try {
-    await rest.get(Routes.guild(snowflake(guildId)));
+    await rest.get(Routes.guild(checkSnowflake(guildId)));
     return { about, state: 'ok', says: 'the bot is on it' };
   } catch (error) {
     return { ...failedFinding(about, error), remedy: `invite it: ${inviteUrl(application)}` };
@@ -72,7 +74,7 @@ async function examineCommands(
   application: string,
   guildId: string,
   menu: readonly MenuEntry[],
-): Promise<Finding> {
+): Promise<DoctorFinding> {
   const about = 'Discord: commands';
   try {
     const { changed, added, altered, removed } = await compareCommands(rest, application, guildId, menu);
@@ -89,12 +91,12 @@ async function examineRoles(
   guildId: string,
   botId: string,
   roleIds: readonly string[],
-): Promise<Finding[]> {
+): Promise<DoctorFinding[]> {
   let serverRoles: APIRole[];
   let botRoles: readonly string[];
   try {
-    serverRoles = (await rest.get(Routes.guildRoles(snowflake(guildId)))) as APIRole[];
-    botRoles = ((await rest.get(Routes.guildMember(snowflake(guildId), botId))) as APIGuildMember).roles;
+    serverRoles = (await rest.get(Routes.guildRoles(checkSnowflake(guildId)))) as APIRole[];
+    botRoles = ((await rest.get(Routes.guildMember(checkSnowflake(guildId), botId))) as APIGuildMember).roles;
   } catch (error) {
     return [failedFinding('Discord: roles', error)];
   }

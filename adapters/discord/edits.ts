@@ -1,5 +1,5 @@
 import type { Card } from '../../src/core/card.ts';
-import type { Posted } from '../../src/core/chat.ts';
+import type { PostedMessage } from '../../src/core/chat.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import { isTransient } from './errors.ts';
 
@@ -10,7 +10,7 @@ const RETRY_PAUSES_MS = [2000, 4000, 8000, 16_000];
 
 /** The edits that one message is waiting for. */
 interface Slot {
-  readonly posted: Posted;
+  readonly posted: PostedMessage;
   next?: Card;
   waiting: Waiter[];
 }
@@ -20,9 +20,9 @@ interface Waiter {
   reject(error: unknown): void;
 }
 
-export interface Edits {
+export interface EditQueue {
   /** Resolves once this content or later content stands in the message. */
-  update(posted: Posted, card: Card): Promise<void>;
+  update(posted: PostedMessage, card: Card): Promise<void>;
   /** Sends what is waiting without further delay, and resolves when it is out. */
   flush(): Promise<void>;
 }
@@ -31,7 +31,7 @@ export interface Edits {
  * Edits messages: content that comes while an edit is under way replaces what was waiting, and the last content
  * always goes out. `send` may reject with what discord.js throws; a broken connection is tried again.
  */
-export function edits(send: (posted: Posted, card: Card) => Promise<void>, clock: Clock): Edits {
+export function createEditQueue(send: (posted: PostedMessage, card: Card) => Promise<void>, clock: Clock): EditQueue {
   const slots = new Map<string, Slot>();
   const running = new Set<Promise<void>>();
   const flushing = new AbortController();

@@ -1,29 +1,36 @@
 import { DiscordAPIError, HTTPError } from 'discord.js';
-import { Failed, type Failure, failure, type Sent } from '../../src/core/failure.ts';
-import { tlsProblem } from '../../src/core/text/tls-problem.ts';
-import { INVALID_WEBHOOK_TOKEN, MISSING_ACCESS, MISSING_PERMISSIONS, refusal, UNKNOWN_WEBHOOK } from './refusals.ts';
+import { Failed, type Failure, failure, type SentState } from '../../src/core/failure.ts';
+import { explainTlsError } from '../../src/core/text/tls-problem.ts';
+import {
+  discordRefusal,
+  INVALID_WEBHOOK_TOKEN,
+  MISSING_ACCESS,
+  MISSING_PERMISSIONS,
+  UNKNOWN_WEBHOOK,
+} from './refusals.ts';
 
 /** Discord's own number of what went wrong, if it answered with one. */
-export function codeOf(error: unknown): number | undefined {
+export function discordErrorCode(error: unknown): number | undefined {
   return error instanceof DiscordAPIError && typeof error.code === 'number' ? error.code : undefined;
 }
 
 /** After 15 minutes Discord forgets an interaction; its message can then be edited only as the bot's own. */
-export function interactionIsOver(error: unknown): boolean {
-  const code = codeOf(error);
+export function isInteractionExpired(error: unknown): boolean {
+  const code = discordErrorCode(error);
   if (code === INVALID_WEBHOOK_TOKEN || code === UNKNOWN_WEBHOOK) return true;
   return error instanceof DiscordAPIError && error.status === 401;
 }
 
 /** The bot itself may not do this there; an interaction's own token may. */
-export function isBarred(error: unknown): boolean {
-  const code = codeOf(error);
+export function isMissingPermission(error: unknown): boolean {
+  const code = discordErrorCode(error);
   return code === MISSING_ACCESS || code === MISSING_PERMISSIONS;
 }
 
 /** Whether another try may work: the request was fine, but Discord or the way to it was broken. */
 export function isTransient(error: unknown): boolean {
-  if (error instanceof DiscordAPIError) return error.status === 429 || refusal(codeOf(error))?.kind === 'unavailable';
+  if (error instanceof DiscordAPIError)
+    return error.status === 429 || discordRefusal(discordErrorCode(error))?.kind === 'unavailable';
   return error instanceof HTTPError || isNetworkError(error) || isTokenForgotten(error);
 }
 
@@ -42,12 +49,12 @@ function isTokenForgotten(error: unknown): boolean {
  * Turns any error into a failure for people. The cause is left out on purpose: discord.js errors carry the URL of the call, and
  * with it the token of the interaction.
  */
-export function explained(error: unknown, what: string): Failed {
+export function explainDiscordError(error: unknown, what: string): Failed {
   if (error instanceof Failed) return error;
   if (error instanceof DiscordAPIError) return new Failed(explainApiError(error, what));
   if (error instanceof HTTPError)
     return new Failed(outage(what, `Discord answered ${error.status}`, 'unknown', error.status));
-  const tls = tlsProblem(networkCode(error));
+  const tls = explainTlsError(networkCode(error));
   if (tls)
     return new Failed(
       failure('unavailable', { what, why: `Discord was not asked: ${tls.why}`, next: tls.next, sent: 'no' }),
@@ -59,7 +66,7 @@ export function explained(error: unknown, what: string): Failed {
   return new Failed(failure('internal', { what, why, next: 'report this with the log', sent: 'unknown' }));
 }
 
-function outage(what: string, why: string, sent: Sent, status?: number): Failure {
+function outage(what: string, why: string, sent: SentState, status?: number): Failure {
   return failure('unavailable', {
     what,
     why,
@@ -70,14 +77,14 @@ function outage(what: string, why: string, sent: Sent, status?: number): Failure
 }
 
 function explainApiError(error: DiscordAPIError, what: string): Failure {
-  const listed = refusal(codeOf(error));
+  const listed = discordRefusal(discordErrorCode(error));
   const common = { what, sent: 'refused' as const, status: error.status };
   if (listed) {
     const why = `${listed.why} (Discord: ${error.message}, ${error.code})`;
     return failure(listed.kind, { ...common, why, next: listed.next });
   }
   const text = { ...common, why: `Discord says: ${error.message} (${error.code})` };
-  if (interactionIsOver(error) && error.code !== 0) {
+  if (isInteractionExpired(error) && error.code !== 0) {
     return failure('refused', { ...text, next: 'ask again: an answer must come within 15 minutes' });
   }
   if (error.status === 401) return failure('refused', { ...text, next: 'check the bot token in the config' });
@@ -88,7 +95,7 @@ function explainApiError(error: DiscordAPIError, what: string): Failure {
 /** With these codes no connection was ever made; after any other, the call may have reached Discord. */
 const NEVER_CONNECTED = new Set(['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'ENETUNREACH', 'UND_ERR_CONNECT_TIMEOUT']);
 
-function wasSent(error: unknown): Sent {
+function wasSent(error: unknown): SentState {
   return isTokenForgotten(error) || NEVER_CONNECTED.has(networkCode(error)) ? 'no' : 'unknown';
 }
 
@@ -101,8 +108,8 @@ export function networkCode(error: unknown): string {
 }
 
 /** The log gets our explanation of an error and, for a bug of ours, its stack. */
-export function logged(error: unknown, what: string): { reason: string; stack?: string } {
-  const { kind, why } = explained(error, what).failure;
+export function errorLogFields(error: unknown, what: string): { reason: string; stack?: string } {
+  const { kind, why } = explainDiscordError(error, what).failure;
   const isOurBug = kind === 'internal' && error instanceof Error && !(error instanceof Failed);
   if (isOurBug && error.stack) return { reason: why, stack: error.stack };
   return { reason: why };

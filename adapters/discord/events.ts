@@ -5,4 +5,4 @@ export interface DiscordEvent {
   readonly [fact: string]: unknown;
 }
 
-export type Log = (event: DiscordEvent) => void;
+export type DiscordLog = (event: DiscordEvent) => void;

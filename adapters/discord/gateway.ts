@@ -11,14 +11,14 @@ import {
   Options,
   Partials,
 } from 'discord.js';
-import { RECONNECT_MS } from '../../src/core/chat.ts';
+import { RECONNECT_GRACE_MS } from '../../src/core/chat.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import { Failed, type Failure, failure } from '../../src/core/failure.ts';
-import { explained, networkCode } from './errors.ts';
-import type { Log } from './events.ts';
+import { explainDiscordError, networkCode } from './errors.ts';
+import type { DiscordLog } from './events.ts';
 import { inviteUrl } from './invitation.ts';
 import { restOptions } from './rest.ts';
-import type { sessionPauses } from './session-pauses.ts';
+import type { createIdentifyThrottler } from './session-pauses.ts';
 
 /** The gateway is the WebSocket over which Discord sends commands and clicks. */
 
@@ -49,7 +49,10 @@ const WITHOUT_CACHES = Options.cacheWithLimits({
   UserManager: 0,
 });
 
-export function newClient(apiUrl: string, identifyThrottler: ReturnType<typeof sessionPauses>): Client {
+export function createGatewayClient(
+  apiUrl: string,
+  identifyThrottler: ReturnType<typeof createIdentifyThrottler>,
+): Client {
   return new Client({
     // Interactions need no intent. This one reports that the bot was removed from its server.
     intents: [GatewayIntentBits.Guilds],
@@ -68,7 +71,7 @@ export function newClient(apiUrl: string, identifyThrottler: ReturnType<typeof s
  * Logs in and resolves once the client is ready; throws Failed with what to do. Afterwards discord.js keeps the
  * connection: it resumes after op 7, op 9 and dropped sockets, and Discord replays the interactions that were missed.
  */
-export async function connect(client: Client, botToken: string, guildId: string, clock: Clock): Promise<void> {
+export async function connectGateway(client: Client, botToken: string, guildId: string, clock: Clock): Promise<void> {
   const settled = new AbortController();
   const ready = new Promise<Client<true>>((resolve) => client.once(Events.ClientReady, resolve));
   const refused = new Promise<Failure>((resolve) =>
@@ -83,7 +86,7 @@ export async function connect(client: Client, botToken: string, guildId: string,
       throw new Failed(notAMember(outcome.application.id, guildId, NOT_CONNECTED));
   } catch (error) {
     if (isBadToken(error)) throw new Failed(badToken(NOT_CONNECTED));
-    throw explained(error, NOT_CONNECTED);
+    throw explainDiscordError(error, NOT_CONNECTED);
   } finally {
     settled.abort();
   }
@@ -101,7 +104,7 @@ function notAMember(application: string, guildId: string, what: string): Failure
 export function watchMembership(
   client: Client,
   guildId: string,
-  log: Log,
+  log: DiscordLog,
   onChange: (why: Failure | undefined) => void,
 ): void {
   let application = '';
@@ -174,7 +177,7 @@ const CLOSE_REASONS: Readonly<Record<number, string>> = {
  * Logs what happens to the connection; without listeners an `error` event would end the process. The returned function
  * says why no command or click arrives: Discord has ended the connection for good, or it stays cut.
  */
-export function watch(client: Client, log: Log, clock: Clock): () => Failure | undefined {
+export function watchConnection(client: Client, log: DiscordLog, clock: Clock): () => Failure | undefined {
   let cutAt: number | undefined;
   let ended: Failure | undefined;
 
@@ -201,7 +204,7 @@ export function watch(client: Client, log: Log, clock: Clock): () => Failure | u
 
   return () => {
     if (ended) return ended;
-    if (cutAt !== undefined && clock.now() - cutAt >= RECONNECT_MS) return STILL_DISCONNECTED;
+    if (cutAt !== undefined && clock.now() - cutAt >= RECONNECT_GRACE_MS) return STILL_DISCONNECTED;
     return undefined;
   };
 }

@@ -1,29 +1,29 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, Events, type Interaction } from 'discord.js';
-import type { Chat, Receiver } from '../../src/core/chat.ts';
+import type { Chat, ChatListener } from '../../src/core/chat.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import type { Failure } from '../../src/core/failure.ts';
-import type { Draw } from '../../src/core/picture.ts';
-import { answers } from './answers.ts';
-import { discordCalls } from './api.ts';
+import type { DrawPicture } from '../../src/core/picture.ts';
+import { createEditTokens } from './answers.ts';
+import { createDiscordApi } from './api.ts';
 import { examineChannels } from './channels.ts';
-import { Recent } from './deduplicate.ts';
-import { edits } from './edits.ts';
-import { explained, logged } from './errors.ts';
-import type { Log } from './events.ts';
-import { connect, newClient, watch, watchMembership } from './gateway.ts';
+import { RecentIds } from './deduplicate.ts';
+import { createEditQueue } from './edits.ts';
+import { errorLogFields, explainDiscordError } from './errors.ts';
+import type { DiscordLog } from './events.ts';
+import { connectGateway, createGatewayClient, watchConnection, watchMembership } from './gateway.ts';
 import { interactionHandler } from './interactions.ts';
-import { membership } from './members.ts';
-import { roomOf } from './posted.ts';
-import { poster } from './posts.ts';
+import { createRoleLookup } from './members.ts';
+import { discordChannelId } from './posted.ts';
+import { createDiscordPoster } from './posts.ts';
 import { closeRest, DISCORD_API, logRateLimits, newRest } from './rest.ts';
-import { sessionPauses } from './session-pauses.ts';
-import { updater } from './updates.ts';
+import { createIdentifyThrottler } from './session-pauses.ts';
+import { createMessageUpdater } from './updates.ts';
 
 export { discordCommands } from './commands.ts';
-export type { DiscordEvent, Log } from './events.ts';
+export type { DiscordEvent, DiscordLog } from './events.ts';
 export { inviteUrl } from './invitation.ts';
-export { type Registered, type RegisterOptions, register, told } from './register.ts';
+export { describeCommandChanges, type Registered, type RegisterOptions, registerCommands } from './register.ts';
 
 export interface DiscordOptions {
   readonly botToken: string;
@@ -35,9 +35,9 @@ export interface DiscordOptions {
   readonly channels?: readonly string[];
   /** The address of the API without its version, for proxies and test servers. */
   readonly apiUrl?: string;
-  readonly log: Log;
+  readonly log: DiscordLog;
   /** Without it, cards show the description of a picture instead of the picture. */
-  readonly draw?: Draw;
+  readonly draw?: DrawPicture;
   readonly clock?: Clock;
 }
 
@@ -55,20 +55,20 @@ const DRAIN_MS = 10_000;
  */
 export function createDiscord(options: DiscordOptions): Chat {
   const { botToken, guildId, log, apiUrl = DISCORD_API, clock = realClock } = options;
-  const api = discordCalls(apiUrl, botToken, log, options.draw);
-  const post = poster(api, clock);
-  const tokens = answers(clock);
-  const editQueue = edits(updater(api, tokens), clock);
-  const warn = (says: string, error: unknown) => log({ level: 'warn', says, ...logged(error, says) });
+  const api = createDiscordApi(apiUrl, botToken, log, options.draw);
+  const post = createDiscordPoster(api, clock);
+  const tokens = createEditTokens(clock);
+  const editQueue = createEditQueue(createMessageUpdater(api, tokens), clock);
+  const warn = (says: string, error: unknown) => log({ level: 'warn', says, ...errorLogFields(error, says) });
   const underWay = new Set<Promise<void>>();
-  const recentInteractions = new Recent();
-  const identifyThrottler = sessionPauses(clock);
+  const recentInteractions = new RecentIds();
+  const identifyThrottler = createIdentifyThrottler(clock);
   let client: Client | undefined;
   let connectionFailure: (() => Failure | undefined) | undefined;
   let removed: Failure | undefined;
   let stopping: Promise<void> | undefined;
 
-  function interactionListener(receiver: Receiver): (interaction: Interaction) => void {
+  function interactionListener(receiver: ChatListener): (interaction: Interaction) => void {
     const handle = interactionHandler({ receiver, api, post, tokens, guildId, clock, warn });
     return (interaction) => {
       // A resumed session may replay what we have answered: answering again would show the person an error.
@@ -101,20 +101,20 @@ export function createDiscord(options: DiscordOptions): Chat {
   return {
     platform: 'discord',
     async start(receiver) {
-      const gateway = newClient(apiUrl, identifyThrottler);
+      const gateway = createGatewayClient(apiUrl, identifyThrottler);
       removed = undefined;
       // Our own disconnect would be logged as a cut connection.
-      const connectionLog: Log = (event) => {
+      const connectionLog: DiscordLog = (event) => {
         if (!stopping) log(event);
       };
-      connectionFailure = watch(gateway, connectionLog, clock);
+      connectionFailure = watchConnection(gateway, connectionLog, clock);
       watchMembership(gateway, guildId, log, (why) => {
         removed = why;
       });
       logRateLimits(gateway.rest, log);
       gateway.on(Events.InteractionCreate, interactionListener(receiver));
       client = gateway;
-      await connect(gateway, botToken, guildId, clock).catch(async (error: unknown) => {
+      await connectGateway(gateway, botToken, guildId, clock).catch(async (error: unknown) => {
         await gateway.destroy();
         throw error;
       });
@@ -123,12 +123,12 @@ export function createDiscord(options: DiscordOptions): Chat {
     post,
     async update(posted, card) {
       await editQueue.update(posted, card).catch((error: unknown) => {
-        throw explained(error, 'The message was not updated');
+        throw explainDiscordError(error, 'The message was not updated');
       });
     },
-    linkTo: (message) => `https://discord.com/channels/${guildId}/${roomOf(message)}/${message.message}`,
-    ...membership(api, guildId, clock),
-    ended: () => connectionFailure?.() ?? removed,
+    linkTo: (message) => `https://discord.com/channels/${guildId}/${discordChannelId(message)}/${message.message}`,
+    ...createRoleLookup(api, guildId, clock),
+    connectionFailure: () => connectionFailure?.() ?? removed,
     stop: () => {
       stopping ??= stop();
       return stopping;

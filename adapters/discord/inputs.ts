@@ -5,11 +5,11 @@ import {
   type Interaction,
   type ModalSubmitInteraction,
 } from 'discord.js';
-import type { Actor, Place } from '../../src/core/chat.ts';
+import type { Actor, ChatPlace } from '../../src/core/chat.ts';
 
 /** Reads an interaction into our own types. Everything in it but the ids is text that a person may have typed. */
 
-export function actorOf(interaction: Interaction): Actor {
+export function discordActor(interaction: Interaction): Actor {
   const { user } = interaction;
   return { platform: 'discord', id: user.id, name: nicknameOf(interaction) ?? user.globalName ?? user.username };
 }
@@ -21,7 +21,7 @@ function nicknameOf({ member }: Interaction): string | null | undefined {
 }
 
 /** A thread is a channel of its own on Discord; its parent is what people call the channel. */
-export function placeOf({ channel, channelId }: Interaction): Place | undefined {
+export function discordPlace({ channel, channelId }: Interaction): ChatPlace | undefined {
   if (channelId === null) return undefined;
   if (channel?.isThread() && channel.parentId) {
     return { platform: 'discord', channel: channel.parentId, thread: channelId };
@@ -30,7 +30,7 @@ export function placeOf({ channel, channelId }: Interaction): Place | undefined 
 }
 
 /** A slash command as somebody typed it, or is typing it. */
-export interface Words {
+export interface SlashCommandInput {
   readonly root: string;
   readonly verb?: string;
   readonly options: Readonly<Record<string, string>>;
@@ -38,11 +38,13 @@ export interface Words {
   readonly focused?: { readonly name: string; readonly value: string };
 }
 
-export function wordsOf(interaction: ChatInputCommandInteraction | AutocompleteInteraction): Words {
+export function readSlashCommand(
+  interaction: ChatInputCommandInteraction | AutocompleteInteraction,
+): SlashCommandInput {
   const topLevel = interaction.options.data;
   const subcommand = topLevel.find((option) => option.type === ApplicationCommandOptionType.Subcommand);
   const options: Record<string, string> = {};
-  let focused: Words['focused'];
+  let focused: SlashCommandInput['focused'];
   for (const option of subcommand?.options ?? topLevel) {
     if (option.value === undefined) continue;
     // All our options are text. Any other value is passed on as JSON, so that the command refuses it and shows it.
@@ -54,7 +56,7 @@ export function wordsOf(interaction: ChatInputCommandInteraction | AutocompleteI
 }
 
 /** What was typed into a form, by the custom ids of its fields. */
-export function answersIn({ fields }: ModalSubmitInteraction): Readonly<Record<string, string>> {
+export function readModalAnswers({ fields }: ModalSubmitInteraction): Readonly<Record<string, string>> {
   const answers = new Map<string, string>();
   for (const [customId, field] of fields.fields) {
     if ('value' in field && typeof field.value === 'string') answers.set(customId, field.value);

@@ -1,15 +1,15 @@
-import type { Ask, MenuEntry, Receiver } from '../../src/core/chat.ts';
+import type { ChatListener, IncomingCommand, MenuEntry } from '../../src/core/chat.ts';
 import type { Clock } from '../../src/core/clock.ts';
-import type { Answers } from './answers.ts';
-import type { Calls } from './api.ts';
-import type { Poster } from './posts.ts';
+import type { EditTokens } from './answers.ts';
+import type { DiscordApi } from './api.ts';
+import type { PostCard } from './posts.ts';
 
 /** The parts of the adapter that every interaction is handled with. */
 export interface InteractionParts {
-  readonly receiver: Receiver;
-  readonly api: Calls;
-  readonly post: Poster;
-  readonly tokens: Answers;
+  readonly receiver: ChatListener;
+  readonly api: DiscordApi;
+  readonly post: PostCard;
+  readonly tokens: EditTokens;
   readonly guildId: string;
   readonly clock: Clock;
   readonly warn: (what: string, error: unknown) => void;
@@ -19,5 +19,5 @@ export interface InteractionParts {
 export interface InteractionContext extends InteractionParts {
   readonly findCommand: (root: string, verb?: string) => MenuEntry | undefined;
   /** Who sent the interaction, and where. */
-  readonly origin: Pick<Ask, 'actor' | 'place'>;
+  readonly origin: Pick<IncomingCommand, 'actor' | 'place'>;
 }

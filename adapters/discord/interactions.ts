@@ -8,16 +8,16 @@ import {
   type UserContextMenuCommandInteraction,
 } from 'discord.js';
 import type { Card } from '../../src/core/card.ts';
-import type { Ask } from '../../src/core/chat.ts';
+import type { IncomingCommand } from '../../src/core/chat.ts';
 import { acknowledge, beforeDeadline, deferAnswer } from './acknowledge.ts';
-import { isBlind } from './answers.ts';
-import { finder, PERSON_COMMAND } from './commands.ts';
+import { cannotViewChannel } from './answers.ts';
+import { createCommandFinder, PERSON_COMMAND } from './commands.ts';
 import { completeOption } from './completion.ts';
-import { actorOf, answersIn, placeOf, wordsOf } from './inputs.ts';
+import { discordActor, discordPlace, readModalAnswers, readSlashCommand } from './inputs.ts';
 import type { InteractionContext, InteractionParts } from './interaction-context.ts';
-import { personForm, personOf } from './person-form.ts';
-import { body, form, refOf } from './render.ts';
-import { asides, repliesTo } from './replies.ts';
+import { personOfForm, renderPersonForm } from './person-form.ts';
+import { refInCustomId, renderEmbedMessage, renderModal } from './render.ts';
+import { createClickReply, createCommandReply } from './replies.ts';
 
 /** Acknowledges commands, clicks and forms, and hands them to the core. */
 
@@ -41,12 +41,12 @@ const FORM_TOO_LATE: Card = {
 
 /** The handler resolves when the interaction has been answered, and never rejects. */
 export function interactionHandler(parts: InteractionParts): (interaction: Interaction) => Promise<void> {
-  const findCommand = finder(parts.receiver.menu);
+  const findCommand = createCommandFinder(parts.receiver.menu);
   return async (interaction) => {
     try {
-      const place = placeOf(interaction);
+      const place = discordPlace(interaction);
       if (!place) return;
-      await route({ ...parts, findCommand, origin: { actor: actorOf(interaction), place } }, interaction);
+      await route({ ...parts, findCommand, origin: { actor: discordActor(interaction), place } }, interaction);
     } catch (error) {
       parts.warn(`an interaction of type ${interaction.type} was not answered`, error);
     }
@@ -69,11 +69,11 @@ async function refuseOtherServer(interaction: Interaction): Promise<void> {
 }
 
 async function replyPrivately(interaction: RepliableInteraction, card: Card): Promise<void> {
-  await interaction.reply({ embeds: body(card).embeds, flags: MessageFlags.Ephemeral });
+  await interaction.reply({ embeds: renderEmbedMessage(card).embeds, flags: MessageFlags.Ephemeral });
 }
 
 async function handleSlashCommand(context: InteractionContext, interaction: ChatInputCommandInteraction) {
-  const { root, verb, options } = wordsOf(interaction);
+  const { root, verb, options } = readSlashCommand(interaction);
   const entry = context.findCommand(root, verb);
   const command = entry?.name ?? [root, verb].filter(Boolean).join(' ');
   // The core refuses a command that we no longer have, and only the asker needs to see that.
@@ -84,25 +84,25 @@ async function handleSlashCommand(context: InteractionContext, interaction: Chat
 async function openPersonForm(context: InteractionContext, interaction: UserContextMenuCommandInteraction) {
   const person = interaction.targetId;
   const fields = await context.receiver.form(`${PERSON_COMMAND} person:<@${person}>`, context.origin);
-  if (fields) await acknowledge(interaction.showModal(personForm(person, fields)));
+  if (fields) await acknowledge(interaction.showModal(renderPersonForm(person, fields)));
   else await replyPrivately(interaction, NO_FORM);
 }
 
 async function runCommand(
   { api, origin, post, receiver, tokens, warn }: InteractionContext,
   interaction: RepliableInteraction,
-  input: Ask['input'],
+  input: IncomingCommand['input'],
   isPrivate: boolean,
 ): Promise<void> {
   const deferral = await deferAnswer(interaction, isPrivate);
-  const reply = repliesTo({
+  const reply = createCommandReply({
     interaction,
     place: origin.place,
     deferral,
     api,
     post,
     tokens,
-    isBlind: isBlind(interaction),
+    isBlind: cannotViewChannel(interaction),
     warn,
   });
   await receiver.command({ ...origin, delivery: interaction.id, input, reply });
@@ -111,7 +111,7 @@ async function runCommand(
 /** A form must be the very first answer to a click, so the core has to say quickly whether the button has one. */
 async function handleClick(context: InteractionContext, interaction: MessageComponentInteraction): Promise<void> {
   const { api, clock, origin, receiver } = context;
-  const ref = refOf(interaction.customId);
+  const ref = refInCustomId(interaction.customId);
   if (!ref) {
     await deferUpdate(context, interaction);
     return;
@@ -119,11 +119,11 @@ async function handleClick(context: InteractionContext, interaction: MessageComp
   const lookup = receiver.prompt({ ...origin, ref });
   const promptInTime = await beforeDeadline(lookup, clock);
   if (promptInTime) {
-    await acknowledge(interaction.showModal(form(ref, promptInTime)));
+    await acknowledge(interaction.showModal(renderModal(ref, promptInTime)));
     return;
   }
   await deferUpdate(context, interaction);
-  const reply = asides(interaction, api);
+  const reply = createClickReply(interaction, api);
   const latePrompt = await lookup;
   if (latePrompt) await reply(FORM_TOO_LATE);
   else await receiver.click({ ...origin, delivery: interaction.id, ref, reply });
@@ -136,12 +136,12 @@ async function deferUpdate(
 ): Promise<void> {
   await acknowledge(interaction.deferUpdate());
   if (!interaction.message) return;
-  tokens.remember(interaction.message.id, { interaction, name: '@original', isBlind: isBlind(interaction) });
+  tokens.remember(interaction.message.id, { interaction, name: '@original', isBlind: cannotViewChannel(interaction) });
 }
 
 async function handleForm(context: InteractionContext, interaction: ModalSubmitInteraction): Promise<void> {
-  const answers = answersIn(interaction);
-  const person = personOf(interaction.customId);
+  const answers = readModalAnswers(interaction);
+  const person = personOfForm(interaction.customId);
   if (person !== undefined) {
     const filled = Object.entries(answers).filter(([, value]) => value.trim() !== '');
     const options = { person: `<@${person}>`, ...Object.fromEntries(filled) };
@@ -151,8 +151,8 @@ async function handleForm(context: InteractionContext, interaction: ModalSubmitI
   // A form that came from no message has nothing to update, so its answer is a message of its own.
   if (interaction.message) await deferUpdate(context, interaction);
   else await deferAnswer(interaction, true);
-  const ref = refOf(interaction.customId);
+  const ref = refInCustomId(interaction.customId);
   if (!ref) return;
-  const reply = asides(interaction, context.api);
+  const reply = createClickReply(interaction, context.api);
   await context.receiver.click({ ...context.origin, delivery: interaction.id, ref, answers, reply });
 }

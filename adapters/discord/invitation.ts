@@ -1,7 +1,7 @@
 import { PermissionFlagsBits } from 'discord.js';
 
 /** If the bot lacks one of these permissions, no card appears. The keys are their names in Discord's settings. */
-export const NEEDED = {
+export const REQUIRED_PERMISSIONS = {
   'View Channel': PermissionFlagsBits.ViewChannel,
   'Send Messages': PermissionFlagsBits.SendMessages,
 };
@@ -9,7 +9,7 @@ export const NEEDED = {
  * Without these, cards are plain text, pictures and files or threads with details are missing, or a message waits
  * after a lost answer.
  */
-export const USEFUL = {
+export const OPTIONAL_PERMISSIONS = {
   'Embed Links': PermissionFlagsBits.EmbedLinks,
   'Attach Files': PermissionFlagsBits.AttachFiles,
   'Read Message History': PermissionFlagsBits.ReadMessageHistory,
@@ -17,7 +17,10 @@ export const USEFUL = {
   'Send Messages in Threads': PermissionFlagsBits.SendMessagesInThreads,
 };
 
-const PERMISSION_BITS = Object.values({ ...NEEDED, ...USEFUL }).reduce((bits, bit) => bits | bit, 0n);
+const PERMISSION_BITS = Object.values({ ...REQUIRED_PERMISSIONS, ...OPTIONAL_PERMISSIONS }).reduce(
+  (bits, bit) => bits | bit,
+  0n,
+);
 
 /** The link with which an admin adds the bot to a server, with no more permissions than it needs. */
 export const inviteUrl = (application: string): string =>

@@ -1,6 +1,6 @@
-import type { Part, Text } from '../../src/core/card.ts';
-import { partsOf, wordsOf } from '../../src/core/text/said.ts';
-import { cut, visible, visibleBlock } from '../../src/core/text/untrusted.ts';
+import type { CardText, CardTextPart } from '../../src/core/card.ts';
+import { cardTextAsString, cardTextParts } from '../../src/core/text/said.ts';
+import { truncate, visibleBlock, visibleLine } from '../../src/core/text/untrusted.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
 
 /** This invisible character breaks up a mention or a fence in places where a backslash would be shown. */
@@ -16,8 +16,8 @@ const AT_LINE_START = /^(\s*)([#+-]|\d+(?=\.\s))/;
  * escapeMarkdown, which leaves headings, lists and masked links alone by default and never touches the underscores
  * of a URL. Discord takes a backslash before any punctuation as "literally".
  */
-export function escaped(text: string): string {
-  return visible(text)
+export function escapeForDiscord(text: string): string {
+  return visibleLine(text)
     .replace(INLINE_MARKUP, '\\$&')
     .replace(AT_LINE_START, (_, indent: string, mark: string) => indent + escapeLineMark(mark))
     .replace(/:\/\//g, '\\://')
@@ -28,28 +28,28 @@ export function escaped(text: string): string {
 const escapeLineMark = (mark: string): string => (/\d/.test(mark) ? `${mark}\\` : `\\${mark}`);
 
 /** Escapes the text and cuts it to at most `max` characters, never within an escape. */
-export function escapedTo(text: string, max: number): string {
+export function escapeForDiscordWithin(text: string, max: number): string {
   for (let room = max; room > 0; room = Math.floor(room * 0.9)) {
-    const candidate = escaped(cut(text, room));
+    const candidate = escapeForDiscord(truncate(text, room));
     if (candidate.length <= max) return candidate;
   }
   return '';
 }
 
 /** Renders a line with its times and links. Where that is longer than `max`, only its words are shown. */
-export function lineTo(line: Text, max: number): string {
+export function renderLineWithin(line: CardText, max: number): string {
   if (typeof line !== 'string') {
-    const markdown = partsOf(line).map(renderPart).join('');
+    const markdown = cardTextParts(line).map(renderPart).join('');
     if (markdown.length <= max) return markdown;
   }
-  return escapedTo(wordsOf(line), max);
+  return escapeForDiscordWithin(cardTextAsString(line), max);
 }
 
-function renderPart(part: Part): string {
-  if (typeof part === 'string') return escaped(part);
+function renderPart(part: CardTextPart): string {
+  if (typeof part === 'string') return escapeForDiscord(part);
   if ('says' in part) {
-    if (part.url === undefined) return escaped(part.says);
-    return `[${escaped(part.says)}](${part.url})`;
+    if (part.url === undefined) return escapeForDiscord(part.says);
+    return `[${escapeForDiscord(part.says)}](${part.url})`;
   }
   const at = Math.floor(toSeconds(part.at));
   if (part.left === undefined) return `<t:${at}:f>`;
@@ -64,16 +64,16 @@ function renderPart(part: Part): string {
 export function fencedLines(text: string, lineMax: number): string[] {
   return visibleBlock(text)
     .split('\n')
-    .map((line) => cut(line.replace(/``(?=`)/g, `\`\`${WORD_JOINER}`), lineMax));
+    .map((line) => truncate(line.replace(/``(?=`)/g, `\`\`${WORD_JOINER}`), lineMax));
 }
 
 /**
  * Prepares text for places that know no markup (footers, button labels, forms). Mentions and masked links are broken up
  * all the same, in case a client ever reads them as markup.
  */
-export function plain(text: string, max: number): string {
-  return cut(
-    visible(text)
+export function unformattedText(text: string, max: number): string {
+  return truncate(
+    visibleLine(text)
       .trim()
       .replace(/<(?=[@#/:at])|@(?=everyone|here)|\](?=\()/gi, `$&${WORD_JOINER}`),
     max,

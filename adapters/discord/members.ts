@@ -1,7 +1,7 @@
-import { type Chat, REMEMBERED_MS } from '../../src/core/chat.ts';
+import { type Chat, GROUP_MEMORY_MS } from '../../src/core/chat.ts';
 import type { Clock } from '../../src/core/clock.ts';
-import { type Calls, snowflake } from './api.ts';
-import { codeOf, explained } from './errors.ts';
+import { checkSnowflake, type DiscordApi } from './api.ts';
+import { discordErrorCode, explainDiscordError } from './errors.ts';
 import { UNKNOWN_MEMBER, UNKNOWN_USER } from './refusals.ts';
 
 /** An approval never counts by a membership older than this. */
@@ -14,7 +14,11 @@ interface Lookup {
 }
 
 /** Looks up which roles people have on the server: once in 10 s for each person, shared by all who ask. */
-export function membership(api: Calls, guildId: string, clock: Clock): Pick<Chat, 'groupsOf' | 'lastGroupsOf'> {
+export function createRoleLookup(
+  api: DiscordApi,
+  guildId: string,
+  clock: Clock,
+): Pick<Chat, 'groupsOf' | 'lastKnownGroupsOf'> {
   const lookups = new Map<string, Lookup>();
   const lastAnswers = new Map<string, { readonly at: number; readonly roles: ReadonlySet<string> }>();
 
@@ -27,31 +31,31 @@ export function membership(api: Calls, guildId: string, clock: Clock): Pick<Chat
       lastAnswers.set(userId, { at, roles: held });
       return held;
     } catch (error) {
-      const code = codeOf(error);
+      const code = discordErrorCode(error);
       if (code === UNKNOWN_MEMBER || code === UNKNOWN_USER) {
         lastAnswers.delete(userId);
         return new Set();
       }
       lookups.delete(userId);
-      throw explained(error, 'Discord roles of this person not read');
+      throw explainDiscordError(error, 'Discord roles of this person not read');
     }
   }
 
   function forgetExpired(): void {
     for (const [user, { at }] of lookups) if (clock.now() - at > FRESH_MS) lookups.delete(user);
-    for (const [user, { at }] of lastAnswers) if (clock.now() - at > REMEMBERED_MS) lastAnswers.delete(user);
+    for (const [user, { at }] of lastAnswers) if (clock.now() - at > GROUP_MEMORY_MS) lastAnswers.delete(user);
   }
 
   return {
     async groupsOf(userId, groups) {
-      snowflake(userId);
+      checkSnowflake(userId);
       forgetExpired();
       const lookup = lookups.get(userId) ?? { at: clock.now(), roles: fetchRoles(userId) };
       lookups.set(userId, lookup);
       const roles = await lookup.roles;
       return groups.filter((group) => roles.has(group));
     },
-    lastGroupsOf(userId, groups) {
+    lastKnownGroupsOf(userId, groups) {
       forgetExpired();
       const roles = lastAnswers.get(userId)?.roles;
       return groups.filter((group) => roles?.has(group));

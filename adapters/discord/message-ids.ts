@@ -12,4 +12,4 @@ export const nonceOf = (key: string): string => sha256(key).slice(0, NONCE_MAX);
  * The footer of a message carries this mark of its key. Discord does not give a nonce back later, so a message from
  * before a restart is found by its mark. With 48 bits, no two messages of a channel share one by chance.
  */
-export const markOf = (key: string): string => sha256(key).slice(0, MARK_LENGTH);
+export const footerMarkOf = (key: string): string => sha256(key).slice(0, MARK_LENGTH);

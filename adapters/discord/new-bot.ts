@@ -7,10 +7,10 @@ import {
   type RESTAPIPartialCurrentUserGuild,
   Routes,
 } from 'discord.js';
-import { visible } from '../../src/core/text/untrusted.ts';
-import { snowflake } from './api.ts';
+import { visibleLine } from '../../src/core/text/untrusted.ts';
+import { checkSnowflake } from './api.ts';
 import { examineChannels } from './channels.ts';
-import { explained } from './errors.ts';
+import { explainDiscordError } from './errors.ts';
 import { closeRest, newRest } from './rest.ts';
 
 /** What `bascule init` asks Discord, so that nobody has to copy an id. */
@@ -29,7 +29,7 @@ export interface DiscordSelf {
 }
 
 /** Every method throws Failed when Discord cannot be asked. */
-export interface NewBot {
+export interface DiscordSetupClient {
   self(): Promise<DiscordSelf>;
   /** The servers that the bot has been invited to. */
   servers(): Promise<readonly DiscordNamed[]>;
@@ -42,7 +42,7 @@ export interface NewBot {
   close(): void;
 }
 
-export function newBot(botToken: string, apiUrl: string): NewBot {
+export function createDiscordSetupClient(botToken: string, apiUrl: string): DiscordSetupClient {
   const rest = newRest(apiUrl, botToken, 0);
   return {
     self: () =>
@@ -52,14 +52,14 @@ export function newBot(botToken: string, apiUrl: string): NewBot {
     servers: () =>
       explainErrors(async () => {
         const listed = (await rest.get(Routes.userGuilds())) as RESTAPIPartialCurrentUserGuild[];
-        return listed.map(({ id, name }) => ({ id, name: visible(name) }));
+        return listed.map(({ id, name }) => ({ id, name: visibleLine(name) }));
       }),
     channels: (server) =>
       explainErrors(async () => {
-        const listed = (await rest.get(Routes.guildChannels(snowflake(server)))) as APIChannel[];
+        const listed = (await rest.get(Routes.guildChannels(checkSnowflake(server)))) as APIChannel[];
         return listed
           .filter(({ type }) => type === ChannelType.GuildText || type === ChannelType.GuildAnnouncement)
-          .map(({ id, name }) => ({ id, name: visible(name ?? id) }));
+          .map(({ id, name }) => ({ id, name: visibleLine(name ?? id) }));
       }),
     async problemIn(server, channel) {
       const [finding] = await examineChannels(rest, server, [channel]);
@@ -69,7 +69,9 @@ export function newBot(botToken: string, apiUrl: string): NewBot {
     members: (server, name) =>
       explainErrors(async () => {
         const query = new URLSearchParams({ query: name.slice(0, 100), limit: '25' });
-        const listed = (await rest.get(Routes.guildMembersSearch(snowflake(server)), { query })) as APIGuildMember[];
+        const listed = (await rest.get(Routes.guildMembersSearch(checkSnowflake(server)), {
+          query,
+        })) as APIGuildMember[];
         return listed.filter(({ user }) => !user.bot).map(({ user, nick }) => readPerson(user, nick ?? undefined));
       }),
     close: () => closeRest(rest),
@@ -78,21 +80,21 @@ export function newBot(botToken: string, apiUrl: string): NewBot {
 
 const readApplication = ({ id = '', name = 'the bot', owner, team }: Partial<APIApplication>): DiscordSelf => ({
   application: id,
-  name: visible(name),
+  name: visibleLine(name),
   owner: team ? undefined : owner?.username,
 });
 
 const readPerson = ({ id, username, global_name }: APIUser, nick?: string): DiscordNamed => ({
   id,
-  name: visible(nick ?? global_name ?? username),
-  handle: visible(username),
+  name: visibleLine(nick ?? global_name ?? username),
+  handle: visibleLine(username),
 });
 
 async function explainErrors<T>(work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {
-    throw explained(error, 'Discord was not asked');
+    throw explainDiscordError(error, 'Discord was not asked');
   }
 }
 
@@ -104,7 +106,7 @@ const LOOKALIKES: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Says what was pasted instead of a bot token; undefined where the text has the form of one. */
-export function notABotToken(text: string): string | undefined {
+export function botTokenProblem(text: string): string | undefined {
   if (/^[\w-]{20,}\.[\w.-]{10,}$/.test(text)) return undefined;
   const [, kind = 'not a bot token'] = LOOKALIKES.find(([pattern]) => pattern.test(text)) ?? [];
   return `This is ${kind}. The bot token has three parts with dots between them: on the page Bot, press Reset Token`;

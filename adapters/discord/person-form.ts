@@ -1,6 +1,6 @@
-import type { Form } from '../../src/core/chat.ts';
+import type { CommandForm } from '../../src/core/chat.ts';
 import { MODAL_FIELDS_MAX } from './limits.ts';
-import { form } from './render.ts';
+import { renderModal } from './render.ts';
 
 /**
  * Discord shows our command in the context menu of a person. It opens a form, whose fields become the command's
@@ -10,9 +10,9 @@ import { form } from './render.ts';
 const PERSON_PREFIX = 'person.';
 
 /** The form has as many fields as Discord has room for; the required ones come first. */
-export function personForm(person: string, { fields, title }: Form) {
+export function renderPersonForm(person: string, { fields, title }: CommandForm) {
   const shown = fields.filter(({ name }) => name !== 'person').slice(0, MODAL_FIELDS_MAX);
-  return form(PERSON_PREFIX + person, {
+  return renderModal(PERSON_PREFIX + person, {
     title,
     fields: shown.map(({ name, required, summary, value }) => ({
       name,
@@ -25,4 +25,4 @@ export function personForm(person: string, { fields, title }: Form) {
 }
 
 /** The id of the person whom a submitted form is about; undefined for any other form. */
-export const personOf = (customId: string): string | undefined => /^f:person\.(\d{17,20})$/.exec(customId)?.[1];
+export const personOfForm = (customId: string): string | undefined => /^f:person\.(\d{17,20})$/.exec(customId)?.[1];

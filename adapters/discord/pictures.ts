@@ -1,11 +1,15 @@
-import { type Draw, pictureName } from '../../src/core/picture.ts';
-import type { Log } from './events.ts';
+import { type DrawPicture, pictureFileName } from '../../src/core/picture.ts';
+import type { DiscordLog } from './events.ts';
 import { ALT_MAX, EMBED_DESCRIPTION_MAX } from './limits.ts';
-import { escapedTo, plain } from './markdown.ts';
-import type { Body } from './render.ts';
+import { escapeForDiscordWithin, unformattedText } from './markdown.ts';
+import type { DiscordMessageBody } from './render.ts';
 
 /** Draws the picture of a message and attaches it. Where it cannot be drawn, its description is shown instead. */
-export async function illustrated(body: Body, draw: Draw | undefined, log: Log): Promise<Body> {
+export async function drawAndAttachPicture(
+  body: DiscordMessageBody,
+  draw: DrawPicture | undefined,
+  log: DiscordLog,
+): Promise<DiscordMessageBody> {
   if (!body.picture) return body;
   const png = await draw?.(body.picture).catch((error: unknown) => {
     log({ level: 'warn', says: 'a picture was not drawn, its words are shown', reason: String(error) });
@@ -18,13 +22,16 @@ export async function illustrated(body: Body, draw: Draw | undefined, log: Log):
  * The picture stands at the end of the embed. Discord reads its description aloud from the image of the embed, and from the
  * attachment where the embed is missing. Without `png` the description ends the text.
  */
-export function withPicture({ picture, ...body }: Body, png: ArrayLike<number> | undefined): Body {
+export function withPicture(
+  { picture, ...body }: DiscordMessageBody,
+  png: ArrayLike<number> | undefined,
+): DiscordMessageBody {
   if (!picture) return body;
   if (!png) return withAltText(body, picture.alt);
   const [embed, ...others] = body.embeds;
   const { attachments = [], files = [] } = body;
-  const name = pictureName(picture);
-  const description = plain(picture.alt, ALT_MAX);
+  const name = pictureFileName(picture);
+  const description = unformattedText(picture.alt, ALT_MAX);
   const image = { url: `attachment://${name}`, description };
   return {
     ...body,
@@ -34,13 +41,13 @@ export function withPicture({ picture, ...body }: Body, png: ArrayLike<number> |
   };
 }
 
-function withAltText(body: Body, alt: string): Body {
+function withAltText(body: DiscordMessageBody, alt: string): DiscordMessageBody {
   const [embed, ...others] = body.embeds;
   if (!embed) return body;
   const { description = '' } = embed;
   const room = EMBED_DESCRIPTION_MAX - description.length - '\n-# '.length;
   const lines: string[] = [];
   if (description) lines.push(description);
-  if (room > 0) lines.push(`-# ${escapedTo(alt, room)}`);
+  if (room > 0) lines.push(`-# ${escapeForDiscordWithin(alt, room)}`);
   return { ...body, embeds: [{ ...embed, description: lines.join('\n') }, ...others] };
 }

@@ -1,19 +1,19 @@
 import type { Card } from '../../src/core/card.ts';
-import type { Place, Posted } from '../../src/core/chat.ts';
+import type { ChatPlace, PostedMessage } from '../../src/core/chat.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import { forgetOldest } from '../../src/core/forget-oldest.ts';
-import { cut, visible } from '../../src/core/text/untrusted.ts';
+import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
-import type { Calls } from './api.ts';
-import { takesNoMessages } from './channels.ts';
-import { codeOf, explained, isBarred } from './errors.ts';
+import type { DiscordApi } from './api.ts';
+import { whyChannelTakesNoMessages } from './channels.ts';
+import { discordErrorCode, explainDiscordError, isMissingPermission } from './errors.ts';
 import { THREAD_NAME_MAX } from './limits.ts';
-import { markOf } from './message-ids.ts';
-import { createCard, editAsBot, posted, roomOf } from './posted.ts';
+import { footerMarkOf } from './message-ids.ts';
+import { createCard, discordChannelId, editAsBot, toPosted } from './posted.ts';
 import {
-  isWithoutText,
-  refusal,
+  discordRefusal,
+  isNoTextChannelCode,
   THREAD_ARCHIVED,
   THREAD_EXISTS,
   THREAD_LOCKED,
@@ -40,38 +40,38 @@ const NONCE_LIFE_MS = toMs(2 * MINUTE);
 /** The failed tries of this many keys are remembered. */
 const MAX_FAILED_KEYS = 1000;
 
-export type Poster = (place: Place, card: Card, key: string, perhaps: boolean) => Promise<Posted>;
+export type PostCard = (place: ChatPlace, card: Card, key: string, perhaps: boolean) => Promise<PostedMessage>;
 
 /** Posts once per key: by nonce for the next few minutes, by the mark in the footer after that. */
-export function poster(api: Calls, clock: Pick<Clock, 'now'>): Poster {
+export function createDiscordPoster(api: DiscordApi, clock: Pick<Clock, 'now'>): PostCard {
   let botId: string | undefined;
   /** By key: when this process tried first, and whether a try may have arrived. */
   const failedTries = new Map<string, { readonly at: number; readonly mayHaveArrived: boolean }>();
   /** For each closed thread, this has the message of ours whose thread continues it. */
   const threadSuccessors = new Map<string, string>();
 
-  async function send(place: Place, card: Card, key: string): Promise<Posted> {
+  async function send(place: ChatPlace, card: Card, key: string): Promise<PostedMessage> {
     const first = failedTries.get(key) ?? { at: clock.now(), mayHaveArrived: false };
     try {
-      const message = await createCard(api, roomOf(place), card, key);
+      const message = await createCard(api, discordChannelId(place), card, key);
       failedTries.delete(key);
-      return posted(place, message);
+      return toPosted(place, message);
     } catch (error) {
-      const mayHaveArrived = first.mayHaveArrived || explained(error, NOT_POSTED).failure.sent === 'unknown';
+      const mayHaveArrived = first.mayHaveArrived || explainDiscordError(error, NOT_POSTED).failure.sent === 'unknown';
       failedTries.set(key, { ...first, mayHaveArrived });
       forgetOldest(failedTries, MAX_FAILED_KEYS);
       throw error;
     }
   }
 
-  async function findEarlierTry(place: Place, card: Card, key: string): Promise<Posted | undefined> {
+  async function findEarlierTry(place: ChatPlace, card: Card, key: string): Promise<PostedMessage | undefined> {
     botId ??= (await api.botUser()).id;
     let before: string | undefined;
     for (let page = 0; page < MAX_PAGES; page++) {
-      const messages = await api.recentMessages(roomOf(place), PAGE_SIZE, before);
-      const match = messages.find((message) => message.author.id === botId && carriesMark(message, markOf(key)));
-      if (match) return posted(place, match);
-      if (page === 0 && messages.length === 0 && (await isHistoryHidden(api, roomOf(place))))
+      const messages = await api.recentMessages(discordChannelId(place), PAGE_SIZE, before);
+      const match = messages.find((message) => message.author.id === botId && carriesMark(message, footerMarkOf(key)));
+      if (match) return toPosted(place, match);
+      if (page === 0 && messages.length === 0 && (await isHistoryHidden(api, discordChannelId(place))))
         return await sendWithoutHistory(place, card, key);
       const oldestOfFullPage = messages[PAGE_SIZE - 1];
       if (!oldestOfFullPage) return undefined;
@@ -84,7 +84,7 @@ export function poster(api: Calls, clock: Pick<Clock, 'now'>): Poster {
    * Without the history, a message is sent again only if no earlier try can have arrived, or Discord still knows its
    * nonce.
    */
-  async function sendWithoutHistory(place: Place, card: Card, key: string): Promise<Posted> {
+  async function sendWithoutHistory(place: ChatPlace, card: Card, key: string): Promise<PostedMessage> {
     const earlier = failedTries.get(key);
     if (earlier && (!earlier.mayHaveArrived || clock.now() - earlier.at < NONCE_LIFE_MS))
       return await send(place, card, key);
@@ -97,13 +97,13 @@ export function poster(api: Calls, clock: Pick<Clock, 'now'>): Poster {
   }
 
   /** The card may have changed since the earlier try, so the message that is found is edited to show this one. */
-  async function updateEarlierTry(place: Place, card: Card, key: string): Promise<Posted | undefined> {
+  async function updateEarlierTry(place: ChatPlace, card: Card, key: string): Promise<PostedMessage | undefined> {
     const message = await findEarlierTry(place, card, key);
-    if (message) await editAsBot(api, message, card, markOf(key));
+    if (message) await editAsBot(api, message, card, footerMarkOf(key));
     return message;
   }
 
-  async function postOnce(place: Place, card: Card, key: string, perhaps: boolean): Promise<Posted> {
+  async function postOnce(place: ChatPlace, card: Card, key: string, perhaps: boolean): Promise<PostedMessage> {
     if (perhaps) {
       const existing = await guardLookup(() => updateEarlierTry(place, card, key), place);
       if (existing) return existing;
@@ -138,60 +138,63 @@ export function poster(api: Calls, clock: Pick<Clock, 'now'>): Poster {
 }
 
 /** Names a channel that takes no messages. A forbidden thread counts as not found, so that the outbox gives it up. */
-async function explainRefusal(api: Calls, { channel, thread }: Place, error: unknown): Promise<Failed> {
-  const { failure } = explained(error, NOT_POSTED);
+async function explainRefusal(api: DiscordApi, { channel, thread }: ChatPlace, error: unknown): Promise<Failed> {
+  const { failure } = explainDiscordError(error, NOT_POSTED);
   if (thread !== undefined && failure.status === 403) return new Failed({ ...failure, kind: 'not-found' });
-  if (thread !== undefined || !isWithoutText(codeOf(error))) return new Failed(failure);
-  const why = await api.channel(channel).then(takesNoMessages, () => undefined);
+  if (thread !== undefined || !isNoTextChannelCode(discordErrorCode(error))) return new Failed(failure);
+  const why = await api.channel(channel).then(whyChannelTakesNoMessages, () => undefined);
   return new Failed({ ...failure, why: why ?? failure.why });
 }
 
 /** Without Read Message History Discord lists nothing, whatever there is. */
-async function isHistoryHidden(api: Calls, channelId: string): Promise<boolean> {
+async function isHistoryHidden(api: DiscordApi, channelId: string): Promise<boolean> {
   const channel = await api.channel(channelId);
   if (!('last_message_id' in channel) || !channel.last_message_id) return false;
   try {
     await api.message(channelId, channel.last_message_id);
     return false;
   } catch (error) {
-    if (codeOf(error) === UNKNOWN_MESSAGE) return false;
-    if (isBarred(error)) return true;
+    if (discordErrorCode(error) === UNKNOWN_MESSAGE) return false;
+    if (isMissingPermission(error)) return true;
     throw error;
   }
 }
 
 /** A thread that does not exist yet holds nothing; a lookup that fails otherwise leaves it open whether we posted. */
-async function guardLookup(lookup: () => Promise<Posted | undefined>, place: Place): Promise<Posted | undefined> {
+async function guardLookup(
+  lookup: () => Promise<PostedMessage | undefined>,
+  place: ChatPlace,
+): Promise<PostedMessage | undefined> {
   try {
     return await lookup();
   } catch (error) {
     if (isThreadMissing(error, place)) return undefined;
     if (isThreadClosed(error)) throw error;
-    const { failure } = explained(error, NOT_POSTED);
+    const { failure } = explainDiscordError(error, NOT_POSTED);
     throw new Failed({ ...failure, sent: 'unknown' });
   }
 }
 
 /** A thread that hangs on a message has that message's id, and exists only once somebody started it. */
-function isThreadMissing(error: unknown, place: Place): place is Place & { readonly thread: string } {
-  return codeOf(error) === UNKNOWN_CHANNEL && place.thread !== undefined && place.thread !== place.channel;
+function isThreadMissing(error: unknown, place: ChatPlace): place is ChatPlace & { readonly thread: string } {
+  return discordErrorCode(error) === UNKNOWN_CHANNEL && place.thread !== undefined && place.thread !== place.channel;
 }
 
 /** A moderator locked the thread, or the message that it hangs on was deleted. */
 function isThreadClosed(error: unknown): boolean {
-  const code = codeOf(error);
+  const code = discordErrorCode(error);
   return code === THREAD_LOCKED || code === THREAD_ARCHIVED || code === UNKNOWN_MESSAGE;
 }
 
 /** Where no thread can be started, the reply may be given up: the card above it says the same in short. */
-async function startThread(api: Calls, place: Required<Place>, card: Card): Promise<void> {
-  const name = cut(visible(card.title).trim(), THREAD_NAME_MAX) || 'Details';
+async function startThread(api: DiscordApi, place: Required<ChatPlace>, card: Card): Promise<void> {
+  const name = truncate(visibleLine(card.title).trim(), THREAD_NAME_MAX) || 'Details';
   try {
     await api.startThread(place.channel, place.thread, name);
   } catch (error) {
-    const code = codeOf(error);
+    const code = discordErrorCode(error);
     if (code === THREAD_EXISTS) return;
-    if (refusal(code)?.kind !== 'refused') throw error;
-    throw new Failed({ ...explained(error, 'The details were not posted').failure, kind: 'not-found' });
+    if (discordRefusal(code)?.kind !== 'refused') throw error;
+    throw new Failed({ ...explainDiscordError(error, 'The details were not posted').failure, kind: 'not-found' });
   }
 }

@@ -20,20 +20,20 @@ export const THREAD_EXISTS = 160004;
 export const THREAD_LOCKED = 160005;
 
 /** What becomes of a call that Discord refuses. */
-export interface Refusal {
+export interface DiscordRefusal {
   /** `unavailable`: worth another try. `not-found`: deleted. `conflict`: it stands, but cannot be edited any more. */
   readonly kind: FailureKind;
   readonly why: string;
   readonly next: string;
 }
 
-const temporary = (why: string): Refusal => ({ kind: 'unavailable', why, next: 'nothing: the bot tries again' });
-const deleted = (why: string): Refusal => ({
+const temporary = (why: string): DiscordRefusal => ({ kind: 'unavailable', why, next: 'nothing: the bot tries again' });
+const deleted = (why: string): DiscordRefusal => ({
   kind: 'not-found',
   why,
   next: 'check whether it was deleted, and its id in the config',
 });
-const refused = (why: string, next: string): Refusal => ({ kind: 'refused', why, next });
+const refused = (why: string, next: string): DiscordRefusal => ({ kind: 'refused', why, next });
 
 const GIVE_PERMISSIONS =
   'give the bot View Channel, Send Messages, Send Messages in Threads, Create Public Threads, Embed Links and Read Message History there';
@@ -50,7 +50,7 @@ const BLOCKED_BY_AUTOMOD = refused(
  * Every refusal that a message, an edit or a new thread can meet, by Discord's error code. A code that is not listed means
  * a mistake in the request, which neither another try nor anybody on the server can fix.
  */
-const REFUSALS: ReadonlyMap<number, Refusal> = new Map([
+const REFUSALS: ReadonlyMap<number, DiscordRefusal> = new Map([
   [UNKNOWN_CHANNEL, deleted('the channel or thread does not exist')],
   [UNKNOWN_GUILD, deleted('the server does not exist, or the bot is not on it')],
   [UNKNOWN_MESSAGE, deleted('the message was deleted')],
@@ -93,7 +93,7 @@ const REFUSALS: ReadonlyMap<number, Refusal> = new Map([
 ]);
 
 /** The channel is of a type that holds no messages. */
-export const isWithoutText = (code: number | undefined): boolean => code === 40058 || code === 50008;
+export const isNoTextChannelCode = (code: number | undefined): boolean => code === 40058 || code === 50008;
 
-export const refusal = (code: number | undefined): Refusal | undefined =>
+export const discordRefusal = (code: number | undefined): DiscordRefusal | undefined =>
   code === undefined ? undefined : REFUSALS.get(code);

@@ -1,10 +1,10 @@
 import { ApplicationCommandType, type REST, Routes } from 'discord.js';
 import type { MenuEntry } from '../../src/core/chat.ts';
 import { fail } from '../../src/core/failure.ts';
-import { canonical } from '../../src/core/plan.ts';
-import { snowflake } from './api.ts';
-import { type DiscordCommand, discordCommands, PERSON_MENU } from './commands.ts';
-import { explained } from './errors.ts';
+import { canonicalJson } from '../../src/core/plan.ts';
+import { checkSnowflake } from './api.ts';
+import { type DiscordCommand, discordCommands, PERSON_MENU_LABEL } from './commands.ts';
+import { explainDiscordError } from './errors.ts';
 import { closeRest, DISCORD_API, newRest } from './rest.ts';
 
 export interface RegisterOptions {
@@ -16,14 +16,14 @@ export interface RegisterOptions {
 }
 
 /** The sorted names of the root commands that differ. `changed` is false when Discord had everything and was left alone. */
-export interface Difference {
+export interface CommandChanges {
   readonly changed: boolean;
   readonly added: readonly string[];
   readonly altered: readonly string[];
   readonly removed: readonly string[];
 }
 
-export interface Registered extends Difference {
+export interface Registered extends CommandChanges {
   readonly application: string;
 }
 
@@ -33,7 +33,7 @@ type StoredCommand = Partial<DiscordCommand> & { readonly name: string };
  * Makes the server's commands those of the menu: one bulk overwrite, and only when something differs, since Discord
  * allows 200 new commands a day (test/oracles/limits.json, discord.128). Throws Failed.
  */
-export async function register(options: RegisterOptions, menu: readonly MenuEntry[]): Promise<Registered> {
+export async function registerCommands(options: RegisterOptions, menu: readonly MenuEntry[]): Promise<Registered> {
   const rest = newRest(options.apiUrl ?? DISCORD_API, options.botToken);
   try {
     const application = options.applicationId ?? (await fetchApplicationId(rest));
@@ -42,14 +42,14 @@ export async function register(options: RegisterOptions, menu: readonly MenuEntr
       await rest.put(commandsRoute(application, options.guildId), { body: discordCommands(menu) });
     return { ...difference, application };
   } catch (error) {
-    throw explained(error, 'Slash commands NOT registered on Discord');
+    throw explainDiscordError(error, 'Slash commands NOT registered on Discord');
   } finally {
     closeRest(rest);
   }
 }
 
 const commandsRoute = (application: string, guild: string) =>
-  Routes.applicationGuildCommands(snowflake(application), snowflake(guild));
+  Routes.applicationGuildCommands(checkSnowflake(application), checkSnowflake(guild));
 
 /** How the server's commands differ from those of the menu. */
 export async function compareCommands(
@@ -57,7 +57,7 @@ export async function compareCommands(
   application: string,
   guild: string,
   menu: readonly MenuEntry[],
-): Promise<Difference> {
+): Promise<CommandChanges> {
   return diffCommands((await rest.get(commandsRoute(application, guild))) as StoredCommand[], discordCommands(menu));
 }
 
@@ -71,7 +71,7 @@ async function fetchApplicationId(rest: REST): Promise<string> {
   });
 }
 
-function diffCommands(stored: readonly StoredCommand[], wanted: readonly DiscordCommand[]): Difference {
+function diffCommands(stored: readonly StoredCommand[], wanted: readonly DiscordCommand[]): CommandChanges {
   const old = new Map(stored.map((command) => [command.name, comparable(command)]));
   const names = new Set(wanted.map((command) => command.name));
   const added = [...names].filter((name) => !old.has(name)).sort();
@@ -91,7 +91,7 @@ function comparable(command: StoredCommand): string {
   const { name, type = ApplicationCommandType.ChatInput, description, options = [] } = command;
   // Discord answers with the bit set as text, and with no contexts for a server's own commands.
   const permissions = String(command.default_member_permissions);
-  return canonical(withoutDefaults({ name, type, description, options, permissions }));
+  return canonicalJson(withoutDefaults({ name, type, description, options, permissions }));
 }
 
 function withoutDefaults(value: unknown): unknown {
@@ -105,11 +105,11 @@ const isDefault = (value: unknown): boolean =>
   value === null || value === false || (Array.isArray(value) && value.length === 0);
 
 /** Describes the difference for the person at the terminal, with one line for each kind of change. */
-export function told({ changed, added, altered, removed }: Difference): string[] {
+export function describeCommandChanges({ changed, added, altered, removed }: CommandChanges): string[] {
   if (!changed) return ['Discord already has these commands. Nothing was changed.'];
   return Object.entries({ added, changed: altered, removed })
     .filter(([, names]) => names.length > 0)
     .map(([change, names]) => `${change}: ${names.map(asPeopleSeeIt).join(' ')}`);
 }
 
-const asPeopleSeeIt = (name: string): string => (name === PERSON_MENU ? name : `/${name}`);
+const asPeopleSeeIt = (name: string): string => (name === PERSON_MENU_LABEL ? name : `/${name}`);

@@ -9,10 +9,19 @@ import {
   type MessageFlags,
   TextInputStyle,
 } from 'discord.js';
-import type { Action, Card, CardFile, Progress, Prompt, PromptField, ShownFact, Tone } from '../../src/core/card.ts';
+import type {
+  ButtonForm,
+  ButtonFormField,
+  Card,
+  CardButton,
+  CardFact,
+  CardFile,
+  CardProgress,
+  Tone,
+} from '../../src/core/card.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { Picture } from '../../src/core/picture.ts';
-import { cut, more } from '../../src/core/text/untrusted.ts';
+import { moreItemsNote, truncate } from '../../src/core/text/untrusted.ts';
 import {
   BUTTON_LABEL_MAX,
   BUTTONS_PER_ROW,
@@ -29,8 +38,8 @@ import {
   MODAL_TITLE_MAX,
   ROWS_MAX,
 } from './limits.ts';
-import { escapedTo, lineTo, plain } from './markdown.ts';
-import { blockSection, type Section, section, squeezed, tableSection } from './section.ts';
+import { escapeForDiscordWithin, renderLineWithin, unformattedText } from './markdown.ts';
+import { codeSection, type EmbedSection, embedSection, renderSectionsWithin, tableSection } from './section.ts';
 
 /**
  * Cards are rendered as classic embeds with action rows, not Components V2: an embed may hold 6,000 characters instead of 4,000,
@@ -64,7 +73,7 @@ const BUTTON_PREFIX = 'b:';
 const FORM_PREFIX = 'f:';
 
 /** A message as Discord's API takes it; only `files` and `picture` are ours. */
-export interface Body {
+export interface DiscordMessageBody {
   readonly embeds: APIEmbed[];
   readonly components: Row[];
   /** The mentions stand here, since one within an embed notifies nobody. */
@@ -99,8 +108,8 @@ interface Button {
  * The message body of a card, for creating and for editing alike. `mark` goes into the footer as `ref …`, so that
  * the message can be found again by what it was posted for.
  */
-export function body(card: Card, mark?: string): Body {
-  const description = squeezed(cardSections(card), EMBED_DESCRIPTION_MAX);
+export function renderEmbedMessage(card: Card, mark?: string): DiscordMessageBody {
+  const description = renderSectionsWithin(cardSections(card), EMBED_DESCRIPTION_MAX);
   const footer = renderFooter(card.footer, mark);
   const embed: APIEmbed = {
     title: renderTitle(card),
@@ -121,27 +130,27 @@ export function body(card: Card, mark?: string): Body {
  * The same card without an embed, for channels where the bot lacks Embed Links: Discord then leaves embeds out, often
  * without a word. It is shorter, and has no colour.
  */
-export function textBody(card: Card, mark?: string): Body {
-  const { content, embeds, ...rest } = body(card, mark);
+export function renderTextMessage(card: Card, mark?: string): DiscordMessageBody {
+  const { content, embeds, ...rest } = renderEmbedMessage(card, mark);
   const footer = embeds[0]?.footer?.text;
   const title = `**${renderTitle(card)}**`;
-  const footerLine = smallPrint(escapedTo(footer ?? '', FOOTER_MAX));
+  const footerLine = smallPrint(escapeForDiscordWithin(footer ?? '', FOOTER_MAX));
   const joinLines = (...lines: (string | undefined)[]) => lines.filter(Boolean).join('\n');
   const room = CONTENT_MAX - joinLines(content, title, footerLine).length - 2;
-  const description = squeezed(cardSections(card), room);
+  const description = renderSectionsWithin(cardSections(card), room);
   return { ...rest, embeds: [], content: joinLines(content, title, description, footerLine) };
 }
 
-const renderTitle = ({ title }: Card): string => escapedTo(title, EMBED_TITLE_MAX).trim() || PLACEHOLDER;
+const renderTitle = ({ title }: Card): string => escapeForDiscordWithin(title, EMBED_TITLE_MAX).trim() || PLACEHOLDER;
 
 /** The mentions in the first line of a message's text. Whatever else the text holds is the card in its text form. */
-export function callsIn(content: string): string {
+export function leadingMentions(content: string): string {
   const [firstLine = ''] = content.split('\n');
   return /^(<@&?\d+> ?)*$/.test(firstLine) ? firstLine : '';
 }
 
 /** Only ids from the config become mentions; nothing in the text of a card ever notifies anybody. */
-function renderMentions(mentions: readonly string[]): Pick<Body, 'content' | 'allowed_mentions'> {
+function renderMentions(mentions: readonly string[]): Pick<DiscordMessageBody, 'content' | 'allowed_mentions'> {
   const users = mentions.filter((id) => /^\d{17,20}$/.test(id));
   const roles = mentions.filter((id) => /^role:\d{17,20}$/.test(id)).map((id) => id.slice('role:'.length));
   if (users.length + roles.length === 0) return { allowed_mentions: { parse: [] } };
@@ -151,7 +160,7 @@ function renderMentions(mentions: readonly string[]): Pick<Body, 'content' | 'al
 
 const isTooLarge = ({ text }: CardFile): boolean => Buffer.byteLength(text) > FILE_MAX;
 
-function renderAttachments({ files }: Card): Pick<Body, 'attachments' | 'files'> {
+function renderAttachments({ files }: Card): Pick<DiscordMessageBody, 'attachments' | 'files'> {
   if (!files) return {};
   const fitting = files.filter((file) => !isTooLarge(file));
   return {
@@ -164,7 +173,7 @@ const markText = (mark: string): string => `ref ${mark}`;
 
 function renderFooter(text: string | undefined, mark: string | undefined): string {
   const reference = mark ? markText(mark) : '';
-  const cardFooter = plain(text ?? '', FOOTER_MAX - reference.length - 3);
+  const cardFooter = unformattedText(text ?? '', FOOTER_MAX - reference.length - 3);
   return [cardFooter, reference].filter(Boolean).join(' · ');
 }
 
@@ -174,42 +183,44 @@ export function carriesMark({ content, embeds }: Pick<APIMessage, 'content' | 'e
 }
 
 /** Discord refuses a message in which one custom id appears twice, and one with too many buttons. */
-function limitButtons({ actions = [] }: Card): { readonly shown: readonly Action[]; readonly hidden: number } {
+function limitButtons({ actions = [] }: Card): { readonly shown: readonly CardButton[]; readonly hidden: number } {
   const all = [...new Map(actions.map((action) => [action.ref, action])).values()];
   const shown = all.slice(0, ROWS_MAX * BUTTONS_PER_ROW);
   return { shown, hidden: all.length - shown.length };
 }
 
-function cardSections(card: Card): Section[] {
-  const all = [section(card.lines ?? [], 'line', (text) => lineTo(text, LINE_MAX))];
-  if (card.progress) all.push(section([card.progress], 'line', renderProgress));
-  all.push(section(card.facts ?? [], 'fact', renderFact));
+function cardSections(card: Card): EmbedSection[] {
+  const all = [embedSection(card.lines ?? [], 'line', (text) => renderLineWithin(text, LINE_MAX))];
+  if (card.progress) all.push(embedSection([card.progress], 'line', renderProgress));
+  all.push(embedSection(card.facts ?? [], 'fact', renderFact));
   if (card.table) all.push(tableSection(card.table));
-  all.push(...(card.code ?? []).map(blockSection));
-  all.push(section(card.details ?? [], 'line', (text) => smallPrint(lineTo(text, LINE_MAX))));
+  all.push(...(card.code ?? []).map(codeSection));
+  all.push(embedSection(card.details ?? [], 'line', (text) => smallPrint(renderLineWithin(text, LINE_MAX))));
   const tooLarge = (card.files ?? []).filter(isTooLarge);
   all.push(
-    section(tooLarge, 'line', ({ name }) => escapedTo(`${name} is missing: it is too large for Discord.`, LINE_MAX)),
+    embedSection(tooLarge, 'line', ({ name }) =>
+      escapeForDiscordWithin(`${name} is missing: it is too large for Discord.`, LINE_MAX),
+    ),
   );
   const { hidden } = limitButtons(card);
-  if (hidden > 0) all.push(section([hidden], 'line', (count) => more(count, 'button')));
+  if (hidden > 0) all.push(embedSection([hidden], 'line', (count) => moreItemsNote(count, 'button')));
   return all.filter(({ items }) => items.some((item) => item.trim() !== ''));
 }
 
 /** Discord's small print, `-# `, wants something behind it. */
 const smallPrint = (text: string): string => (text.trim() === '' ? '' : `-# ${text.trim()}`);
 
-function renderFact({ label, value }: ShownFact): string {
-  return `**${escapedTo(label, LABEL_MAX).trim() || PLACEHOLDER}:** ${lineTo(value, VALUE_MAX)}`;
+function renderFact({ label, value }: CardFact): string {
+  return `**${escapeForDiscordWithin(label, LABEL_MAX).trim() || PLACEHOLDER}:** ${renderLineWithin(value, VALUE_MAX)}`;
 }
 
-function renderProgress({ done, total, says }: Progress): string {
+function renderProgress({ done, total, says }: CardProgress): string {
   const share = total > 0 ? Math.min(1, Math.max(0, done / total)) : 0;
   const filledWidth = Math.round(share * BAR_WIDTH);
-  return `${'▰'.repeat(filledWidth)}${'▱'.repeat(BAR_WIDTH - filledWidth)} ${done}/${total} ${escapedTo(says, LINE_MAX)}`;
+  return `${'▰'.repeat(filledWidth)}${'▱'.repeat(BAR_WIDTH - filledWidth)} ${done}/${total} ${escapeForDiscordWithin(says, LINE_MAX)}`;
 }
 
-function renderButtonRows(actions: readonly Action[]): Row[] {
+function renderButtonRows(actions: readonly CardButton[]): Row[] {
   const rows: Row[] = [];
   for (let start = 0; start < actions.length; start += BUTTONS_PER_ROW) {
     const components = actions.slice(start, start + BUTTONS_PER_ROW).map(renderButton);
@@ -218,11 +229,11 @@ function renderButtonRows(actions: readonly Action[]): Row[] {
   return rows;
 }
 
-function renderButton(action: Action): Button {
+function renderButton(action: CardButton): Button {
   return {
     type: ComponentType.Button,
     style: BUTTON_STYLES[action.style ?? 'plain'],
-    label: plain(action.label, BUTTON_LABEL_MAX) || PLACEHOLDER,
+    label: unformattedText(action.label, BUTTON_LABEL_MAX) || PLACEHOLDER,
     custom_id: customId(BUTTON_PREFIX, action.ref),
   };
 }
@@ -238,14 +249,14 @@ function customId(prefix: string, ref: string): string {
 }
 
 /** The reference in a button's or form's custom id, or undefined when it is none of ours. */
-export function refOf(id: string): string | undefined {
+export function refInCustomId(id: string): string | undefined {
   const prefix = [BUTTON_PREFIX, FORM_PREFIX].find((candidate) => id.startsWith(candidate));
   if (prefix === undefined || id === prefix) return undefined;
   return id.slice(prefix.length);
 }
 
 /** Renders the form that a button opens: text fields, whose custom ids are the names of their answers. */
-export function form(ref: string, { title, fields }: Prompt) {
+export function renderModal(ref: string, { title, fields }: ButtonForm) {
   if (fields.length < 1 || fields.length > MODAL_FIELDS_MAX)
     return fail('internal', {
       what: 'The form was not shown',
@@ -254,12 +265,12 @@ export function form(ref: string, { title, fields }: Prompt) {
     });
   return {
     custom_id: customId(FORM_PREFIX, ref),
-    title: plain(title, MODAL_TITLE_MAX) || PLACEHOLDER,
+    title: unformattedText(title, MODAL_TITLE_MAX) || PLACEHOLDER,
     components: fields.map(renderField),
   } satisfies APIModalInteractionResponseCallbackData;
 }
 
-function renderField(field: PromptField): APILabelComponent {
+function renderField(field: ButtonFormField): APILabelComponent {
   const { name, label, hint, optional = false, long = false, most = MODAL_INPUT_MAX, value } = field;
   const maxLength = Math.min(most, MODAL_INPUT_MAX);
   const input: APITextInputComponent = {
@@ -269,9 +280,12 @@ function renderField(field: PromptField): APILabelComponent {
     required: !optional,
     max_length: maxLength,
   };
-  const shownHint = hint?.trim() && plain(hint, MODAL_HINT_MAX);
-  const labelled = { type: ComponentType.Label, label: plain(label, MODAL_LABEL_MAX) || PLACEHOLDER } as const;
-  if (value) input.value = cut(value, maxLength);
+  const shownHint = hint?.trim() && unformattedText(hint, MODAL_HINT_MAX);
+  const labelled = {
+    type: ComponentType.Label,
+    label: unformattedText(label, MODAL_LABEL_MAX) || PLACEHOLDER,
+  } as const;
+  if (value) input.value = truncate(value, maxLength);
   // A placeholder cannot be read once something stands in the field.
   if (shownHint && value) return { ...labelled, description: shownHint, component: input };
   if (shownHint) input.placeholder = shownHint;

@@ -1,14 +1,14 @@
 import type { Card } from '../../src/core/card.ts';
-import type { Place, Posted, Reply } from '../../src/core/chat.ts';
+import type { ChatPlace, PostedMessage, Reply } from '../../src/core/chat.ts';
 import { Failed } from '../../src/core/failure.ts';
-import { type Answers, soonStill } from './answers.ts';
-import type { Calls, Handle } from './api.ts';
-import { codeOf, explained, interactionIsOver } from './errors.ts';
-import { markOf } from './message-ids.ts';
-import { editAsBot, posted } from './posted.ts';
-import type { Poster } from './posts.ts';
+import { type EditTokens, withEndOfUpdatesNote } from './answers.ts';
+import type { DiscordApi, InteractionHandle } from './api.ts';
+import { discordErrorCode, explainDiscordError, isInteractionExpired } from './errors.ts';
+import { footerMarkOf } from './message-ids.ts';
+import { editAsBot, toPosted } from './posted.ts';
+import type { PostCard } from './posts.ts';
 import { UNKNOWN_MESSAGE } from './refusals.ts';
-import { body } from './render.ts';
+import { renderEmbedMessage } from './render.ts';
 
 const NOT_SHOWN = 'The answer was not shown';
 
@@ -23,12 +23,12 @@ export interface Deferral {
 }
 
 interface Conversation {
-  readonly interaction: Handle;
-  readonly place: Place;
+  readonly interaction: InteractionHandle;
+  readonly place: ChatPlace;
   readonly deferral: Deferral;
-  readonly api: Calls;
-  readonly post: Poster;
-  readonly tokens: Answers;
+  readonly api: DiscordApi;
+  readonly post: PostCard;
+  readonly tokens: EditTokens;
   /** The bot cannot view the channel. */
   readonly isBlind: boolean;
   readonly warn: (what: string, error: unknown) => void;
@@ -38,7 +38,16 @@ interface Conversation {
  * Answers a command. The first answer takes the place of "thinking…" when both are public or both private. Otherwise
  * that message is removed, since who sees it cannot be changed. Later public answers are messages of their own.
  */
-export function repliesTo({ api, deferral, interaction, isBlind, place, post, tokens, warn }: Conversation): Reply {
+export function createCommandReply({
+  api,
+  deferral,
+  interaction,
+  isBlind,
+  place,
+  post,
+  tokens,
+  warn,
+}: Conversation): Reply {
   let isThinking = true;
   let answerCount = 0;
   let previousAnswer: Promise<unknown> = Promise.resolve();
@@ -47,30 +56,30 @@ export function repliesTo({ api, deferral, interaction, isBlind, place, post, to
     try {
       await api.deleteOriginal(interaction);
     } catch (error) {
-      if (codeOf(error) !== UNKNOWN_MESSAGE) warn('the first message of an answer was not removed', error);
+      if (discordErrorCode(error) !== UNKNOWN_MESSAGE) warn('the first message of an answer was not removed', error);
     }
   }
 
   async function answerPrivately(card: Card): Promise<undefined> {
     if (!isThinking) {
-      await api.followUp(interaction, body(card));
+      await api.followUp(interaction, renderEmbedMessage(card));
       return;
     }
     if (deferral.private) {
-      await api.editAnswer(interaction, '@original', body(card));
+      await api.editAnswer(interaction, '@original', renderEmbedMessage(card));
       isThinking = false;
       return;
     }
     // The first follow-up would fill the public "thinking…" message, for all to read. So a placeholder fills it first,
     // and the answer stays private even if that message cannot be removed afterwards.
-    await api.editAnswer(interaction, '@original', body(ANSWERED_PRIVATELY));
+    await api.editAnswer(interaction, '@original', renderEmbedMessage(ANSWERED_PRIVATELY));
     isThinking = false;
-    await api.followUp(interaction, body(card));
+    await api.followUp(interaction, renderEmbedMessage(card));
     await removeThinking();
   }
 
-  async function answerPublicly(card: Card, key: string, willBeUpdated: boolean): Promise<Posted> {
-    const shown = isBlind && willBeUpdated ? soonStill(card) : card;
+  async function answerPublicly(card: Card, key: string, willBeUpdated: boolean): Promise<PostedMessage> {
+    const shown = isBlind && willBeUpdated ? withEndOfUpdatesNote(card) : card;
     if (isThinking && !deferral.private) return await fillThinking(shown, key);
     const message = await postNewMessage(shown, key);
     if (isThinking) await removeThinking();
@@ -78,21 +87,21 @@ export function repliesTo({ api, deferral, interaction, isBlind, place, post, to
     return message;
   }
 
-  async function fillThinking(card: Card, key: string): Promise<Posted> {
+  async function fillThinking(card: Card, key: string): Promise<PostedMessage> {
     let id: string;
     try {
-      ({ id } = await api.editAnswer(interaction, '@original', body(card, markOf(key))));
+      ({ id } = await api.editAnswer(interaction, '@original', renderEmbedMessage(card, footerMarkOf(key))));
     } catch (error) {
-      if (!interactionIsOver(error) || deferral.message === undefined) throw error;
+      if (!isInteractionExpired(error) || deferral.message === undefined) throw error;
       id = deferral.message;
-      await editAsBot(api, posted(place, { id }), card, markOf(key));
+      await editAsBot(api, toPosted(place, { id }), card, footerMarkOf(key));
     }
     isThinking = false;
     tokens.remember(id, { interaction, name: '@original', isBlind });
-    return posted(place, { id });
+    return toPosted(place, { id });
   }
 
-  async function postNewMessage(card: Card, key: string): Promise<Posted> {
+  async function postNewMessage(card: Card, key: string): Promise<PostedMessage> {
     if (isBlind) return await postByToken(card, key);
     try {
       return await post(place, card, key, false);
@@ -102,12 +111,12 @@ export function repliesTo({ api, deferral, interaction, isBlind, place, post, to
     }
   }
 
-  async function postByToken(card: Card, key: string): Promise<Posted> {
+  async function postByToken(card: Card, key: string): Promise<PostedMessage> {
     // The first follow-up would fill the private "thinking…" message.
-    if (isThinking) await api.editAnswer(interaction, '@original', body(ANSWERED_PUBLICLY));
-    const message = await api.followUp(interaction, body(card, markOf(key)), 'everyone');
+    if (isThinking) await api.editAnswer(interaction, '@original', renderEmbedMessage(ANSWERED_PUBLICLY));
+    const message = await api.followUp(interaction, renderEmbedMessage(card, footerMarkOf(key)), 'everyone');
     tokens.remember(message.id, { interaction, name: message.id, isBlind });
-    return posted(place, message);
+    return toPosted(place, message);
   }
 
   return (card, key) => {
@@ -119,7 +128,7 @@ export function repliesTo({ api, deferral, interaction, isBlind, place, post, to
     });
     previousAnswer = answer.catch(() => {});
     return answer.catch((error: unknown) => {
-      throw explained(error, NOT_SHOWN);
+      throw explainDiscordError(error, NOT_SHOWN);
     });
   };
 }
@@ -129,12 +138,12 @@ const isForbidden = (error: unknown): boolean =>
   error instanceof Failed && error.failure.sent === 'refused' && error.failure.status === 403;
 
 /** Answers a click or a form, so that only the person who clicked sees it. */
-export function asides(interaction: Handle, api: Calls): Reply {
+export function createClickReply(interaction: InteractionHandle, api: DiscordApi): Reply {
   return async (card) => {
     try {
-      await api.followUp(interaction, body(card));
+      await api.followUp(interaction, renderEmbedMessage(card));
     } catch (error) {
-      throw explained(error, NOT_SHOWN);
+      throw explainDiscordError(error, NOT_SHOWN);
     }
     return undefined;
   };

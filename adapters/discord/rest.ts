@@ -1,5 +1,5 @@
 import { REST } from 'discord.js';
-import type { Log } from './events.ts';
+import type { DiscordLog } from './events.ts';
 
 export const DISCORD_API = 'https://discord.com/api';
 
@@ -18,7 +18,7 @@ export function newRest(apiUrl: string, botToken: string, retries = RETRIES): RE
   return new REST(restOptions(apiUrl, retries)).setToken(botToken);
 }
 
-export function logRateLimits(rest: REST, log: Log): void {
+export function logRateLimits(rest: REST, log: DiscordLog): void {
   rest.on('rateLimited', ({ route, retryAfter }) =>
     log({ level: 'info', says: 'Discord asks us to wait', route, retryAfter }),
   );

@@ -1,10 +1,10 @@
 import type { Table } from '../../src/core/card.ts';
-import { tableTexts } from '../../src/core/text/table.ts';
-import { cut, more } from '../../src/core/text/untrusted.ts';
+import { layOutTable } from '../../src/core/text/table.ts';
+import { moreItemsNote, truncate } from '../../src/core/text/untrusted.ts';
 import { fencedLines } from './markdown.ts';
 
 /** A part of a card that can be shortened by leaving out whole items at its end. */
-export interface Section {
+export interface EmbedSection {
   readonly items: readonly string[];
   readonly noun: 'row' | 'line' | 'fact';
   /** How many leading items always stay and are not counted, such as the column names of a table. */
@@ -19,7 +19,11 @@ export interface Section {
 const ITEMS_MAX = 400;
 
 /** Makes a section of the first {@link ITEMS_MAX} items. */
-export function section<T>(items: readonly T[], noun: Section['noun'], render: (item: T) => string): Section {
+export function embedSection<T>(
+  items: readonly T[],
+  noun: EmbedSection['noun'],
+  render: (item: T) => string,
+): EmbedSection {
   return { items: items.slice(0, ITEMS_MAX).map(render), noun, omitted: Math.max(0, items.length - ITEMS_MAX) };
 }
 
@@ -30,33 +34,33 @@ const CODE_LINE_MAX = 1000;
 /** More parts than this would each get too little room to say anything. */
 const SECTIONS_MAX = 16;
 
-export function tableSection({ columns, rows }: Table): Section {
-  const texts = tableTexts({ columns, rows: rows.slice(0, ITEMS_MAX) });
+export function tableSection({ columns, rows }: Table): EmbedSection {
+  const texts = layOutTable({ columns, rows: rows.slice(0, ITEMS_MAX) });
   return {
-    ...section(texts, 'row', (text) => fencedLines(text, CODE_LINE_MAX).join('\n')),
+    ...embedSection(texts, 'row', (text) => fencedLines(text, CODE_LINE_MAX).join('\n')),
     omitted: Math.max(0, rows.length + 1 - ITEMS_MAX),
     head: 1,
     fenced: true,
   };
 }
 
-export const blockSection = (text: string): Section => ({
-  ...section(fencedLines(text.replace(/\s+$/, ''), CODE_LINE_MAX), 'line', (line) => line),
+export const codeSection = (text: string): EmbedSection => ({
+  ...embedSection(fencedLines(text.replace(/\s+$/, ''), CODE_LINE_MAX), 'line', (line) => line),
   fenced: true,
 });
 
 /** Renders all sections in at most `max` characters. Small ones stay whole, and the large ones share what is left. */
-export function squeezed(sections: readonly Section[], max: number): string {
+export function renderSectionsWithin(sections: readonly EmbedSection[], max: number): string {
   const kept = sections.slice(0, SECTIONS_MAX);
   const droppedCount = sections.length - kept.length;
-  const ending = droppedCount > 0 ? SEPARATOR + more(droppedCount, 'block') : '';
+  const ending = droppedCount > 0 ? SEPARATOR + moreItemsNote(droppedCount, 'block') : '';
   const room = max - ending.length - SEPARATOR.length * Math.max(0, kept.length - 1);
   const texts = shareRoom(kept, room).map(({ part, share }) => renderWithin(part, share));
   return texts.join(SEPARATOR) + ending;
 }
 
 /** A section that needs less than an even share of `room` gets all that it needs; the others share the rest evenly. */
-function shareRoom(sections: readonly Section[], room: number): readonly { part: Section; share: number }[] {
+function shareRoom(sections: readonly EmbedSection[], room: number): readonly { part: EmbedSection; share: number }[] {
   const claims = sections.map((part) => ({ part, needed: renderWhole(part).length, share: 0 }));
   let left = room;
   for (const [served, claim] of claims.toSorted((a, b) => a.needed - b.needed).entries()) {
@@ -66,22 +70,22 @@ function shareRoom(sections: readonly Section[], room: number): readonly { part:
   return claims;
 }
 
-const withFence = (part: Section, text: string): string => (part.fenced ? FENCE_OPEN + text + FENCE_CLOSE : text);
+const withFence = (part: EmbedSection, text: string): string => (part.fenced ? FENCE_OPEN + text + FENCE_CLOSE : text);
 
-const renderWhole = (part: Section): string => withFence(part, renderItems(part, part.items.length));
+const renderWhole = (part: EmbedSection): string => withFence(part, renderItems(part, part.items.length));
 
-function renderWithin(part: Section, max: number): string {
+function renderWithin(part: EmbedSection, max: number): string {
   const whole = renderWhole(part);
   if (whole.length <= max) return whole;
   const room = max - withFence(part, '').length;
   const keptCount = countFitting(part, room);
-  if (keptCount <= (part.head ?? 0)) return withFence(part, cut(part.items.join('\n'), room));
+  if (keptCount <= (part.head ?? 0)) return withFence(part, truncate(part.items.join('\n'), room));
   return withFence(part, renderItems(part, keptCount));
 }
 
 /** How many items fit into `room` together with the line that counts the others. */
-function countFitting(part: Section, room: number): number {
-  let length = more(countLeftOut(part, 0), part.noun).length;
+function countFitting(part: EmbedSection, room: number): number {
+  let length = moreItemsNote(countLeftOut(part, 0), part.noun).length;
   for (const [index, item] of part.items.entries()) {
     length += item.length + 1;
     if (length > room) return index;
@@ -89,11 +93,12 @@ function countFitting(part: Section, room: number): number {
   return part.items.length;
 }
 
-const countLeftOut = (part: Section, keptCount: number): number => part.items.length - keptCount + (part.omitted ?? 0);
+const countLeftOut = (part: EmbedSection, keptCount: number): number =>
+  part.items.length - keptCount + (part.omitted ?? 0);
 
-function renderItems(part: Section, keptCount: number): string {
+function renderItems(part: EmbedSection, keptCount: number): string {
   const lines = part.items.slice(0, keptCount);
   const leftOut = countLeftOut(part, keptCount);
-  if (leftOut > 0) lines.push(more(leftOut, part.noun));
+  if (leftOut > 0) lines.push(moreItemsNote(leftOut, part.noun));
   return lines.join('\n');
 }

@@ -11,7 +11,7 @@ const USUAL_SESSIONS = 5;
  * Makes the pauses between new sessions longer and longer: discord.js asks for the next one at once, and Discord resets the token of
  * a bot that begins 1,000 within a day (docs, "Gateway", Identifying). Resumed sessions do not count.
  */
-export function sessionPauses(clock: Clock) {
+export function createIdentifyThrottler(clock: Clock) {
   let startTimes: readonly number[] = [];
   return {
     async waitForIdentify(_shard: number, signal: AbortSignal): Promise<void> {

@@ -1,14 +1,17 @@
 import type { Card } from '../../src/core/card.ts';
-import type { Posted } from '../../src/core/chat.ts';
-import { type Answer, type Answers, soonStill } from './answers.ts';
-import type { Calls } from './api.ts';
-import { interactionIsOver, isBarred } from './errors.ts';
+import type { PostedMessage } from '../../src/core/chat.ts';
+import { type EditToken, type EditTokens, withEndOfUpdatesNote } from './answers.ts';
+import type { DiscordApi } from './api.ts';
+import { isInteractionExpired, isMissingPermission } from './errors.ts';
 import { editAsBot, editCard } from './posted.ts';
 
 /** Edits a message as the bot or, where the bot may not, with the token of the last command or click on that message. */
-export function updater(api: Calls, tokens: Answers): (message: Posted, card: Card) => Promise<void> {
-  const editByToken = ({ interaction, name }: Answer, card: Card) =>
-    editCard((content) => api.editAnswer(interaction, name, content), soonStill(card));
+export function createMessageUpdater(
+  api: DiscordApi,
+  tokens: EditTokens,
+): (message: PostedMessage, card: Card) => Promise<void> {
+  const editByToken = ({ interaction, name }: EditToken, card: Card) =>
+    editCard((content) => api.editAnswer(interaction, name, content), withEndOfUpdatesNote(card));
 
   return async (posted, card) => {
     const token = tokens.get(posted.message);
@@ -17,14 +20,14 @@ export function updater(api: Calls, tokens: Answers): (message: Posted, card: Ca
         await editByToken(token, card);
         return;
       } catch (error) {
-        if (!interactionIsOver(error)) throw error;
+        if (!isInteractionExpired(error)) throw error;
         tokens.forget(posted.message);
       }
     }
     try {
       await editAsBot(api, posted, card);
     } catch (error) {
-      if (!token || token.isBlind || !isBarred(error)) throw error;
+      if (!token || token.isBlind || !isMissingPermission(error)) throw error;
       await editByToken(token, card);
       tokens.markBlind(posted.message);
     }

@@ -2,11 +2,11 @@ import { z } from 'zod';
 import type { Clock } from '../../src/core/clock.ts';
 import type { HttpAnswer } from '../../src/core/http.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
-import { MAX_KEYS, type Remembered } from './cache.ts';
-import { isOut, type Line, type Out } from './http.ts';
+import { type CachedLogin, MAX_KEYS_PER_LOGIN } from './cache.ts';
+import { type GithubHttp, type GithubUnavailable, isGithubUnavailable } from './http.ts';
 
 /** Who a login belongs to now. The id stays when an account is renamed; the login may then go to somebody else. */
-export interface Account {
+export interface GithubAccount {
   readonly id: number;
   /** The login as GitHub spells it. */
   readonly login: string;
@@ -16,20 +16,20 @@ export interface Account {
 }
 
 /** Keys as GitHub wrote them, not yet checked. */
-export interface Listed {
+export interface GithubKeyList {
   readonly texts: readonly string[];
   readonly etag?: string;
 }
 
 /** GitHub has nothing by that name. */
-export interface Gone {
+export interface GithubNotFound {
   readonly gone: true;
 }
 
-export const isGone = (answer: object): answer is Gone => 'gone' in answer;
+export const isGithubNotFound = (answer: object): answer is GithubNotFound => 'gone' in answer;
 
 const PAGE_SIZE = 100;
-const MAX_PAGES = MAX_KEYS / PAGE_SIZE;
+const MAX_PAGES = MAX_KEYS_PER_LOGIN / PAGE_SIZE;
 
 const accountSchema = z.object({
   id: z.int().positive(),
@@ -42,8 +42,8 @@ const keysSchema = z.array(z.object({ key: z.string() })).max(PAGE_SIZE);
 const UNREADABLE = { out: 'sent an answer that cannot be read' };
 
 /** Reads GitHub's REST API. It waits out a rate limit, since GitHub blocks a client for longer if it goes on asking. */
-export class Api {
-  readonly #http: Line;
+export class GithubApi {
+  readonly #http: GithubHttp;
   readonly #clock: Clock;
   readonly #base: string;
   readonly #token: string | undefined;
@@ -51,7 +51,7 @@ export class Api {
   /** It counts the refusals in a row that named no time to wait. */
   #refusalsWithoutTime = 0;
 
-  constructor(http: Line, clock: Clock, base: string, token?: string) {
+  constructor(http: GithubHttp, clock: Clock, base: string, token?: string) {
     this.#http = http;
     this.#clock = clock;
     this.#base = base;
@@ -61,9 +61,9 @@ export class Api {
   /**
    * GET /users/{login}. With a token, an unchanged answer (304) costs nothing of the rate limit; without one it counts.
    */
-  async account(login: string, cached?: Remembered): Promise<Account | Gone | Out> {
+  async account(login: string, cached?: CachedLogin): Promise<GithubAccount | GithubNotFound | GithubUnavailable> {
     const reply = await this.#get(`/users/${login}`, cached?.accountEtag);
-    if (isOut(reply) || isGone(reply)) return reply;
+    if (isGithubUnavailable(reply) || isGithubNotFound(reply)) return reply;
     if (reply.status === 304) {
       if (!cached?.accountEtag) return UNREADABLE;
       return { id: cached.id, login: cached.login, type: 'User', etag: cached.accountEtag };
@@ -77,19 +77,19 @@ export class Api {
   /** GET /user/{id} gives the login that an account has now. */
   async loginOf(id: number): Promise<string | undefined> {
     const reply = await this.#get(`/user/${id}`);
-    if (isOut(reply) || isGone(reply)) return undefined;
+    if (isGithubUnavailable(reply) || isGithubNotFound(reply)) return undefined;
     const account = accountSchema.safeParse(parseJson(reply.text));
     if (!account.success || account.data.id !== id) return undefined;
     return account.data.login;
   }
 
   /** Reads all pages of GET /users/{login}/keys. The result is undefined when nothing has changed since `etag`. */
-  async keys(login: string, etag?: string): Promise<Listed | undefined | Gone | Out> {
+  async keys(login: string, etag?: string): Promise<GithubKeyList | undefined | GithubNotFound | GithubUnavailable> {
     const texts: string[] = [];
     for (let page = 1; page <= MAX_PAGES; page++) {
       const pageEtag = page === 1 ? etag : undefined;
       const reply = await this.#get(`/users/${login}/keys?per_page=${PAGE_SIZE}&page=${page}`, pageEtag);
-      if (isOut(reply) || isGone(reply)) return reply;
+      if (isGithubUnavailable(reply) || isGithubNotFound(reply)) return reply;
       if (reply.status === 304) return pageEtag === undefined ? UNREADABLE : undefined;
       const keys = keysSchema.safeParse(parseJson(reply.text));
       if (!keys.success) return UNREADABLE;
@@ -101,10 +101,10 @@ export class Api {
       if (page > 1) return { texts };
       return { texts, etag: etagOf(reply) };
     }
-    return { out: `lists more than ${MAX_KEYS} keys` };
+    return { out: `lists more than ${MAX_KEYS_PER_LOGIN} keys` };
   }
 
-  async #get(path: string, etag?: string): Promise<HttpAnswer | Gone | Out> {
+  async #get(path: string, etag?: string): Promise<HttpAnswer | GithubNotFound | GithubUnavailable> {
     if (this.#clock.now() < this.#limitEndsAt) return this.#rateLimited();
     const headers: Record<string, string> = {
       accept: 'application/vnd.github+json',
@@ -113,7 +113,7 @@ export class Api {
     if (this.#token !== undefined) headers['authorization'] = `Bearer ${this.#token}`;
     if (etag !== undefined) headers['if-none-match'] = etag;
     const reply = await this.#http.get(`${this.#base}${path}`, headers);
-    if (isOut(reply)) return reply;
+    if (isGithubUnavailable(reply)) return reply;
     if (reply.status === 200 || reply.status === 304) {
       this.#refusalsWithoutTime = 0;
       return reply;
@@ -138,7 +138,7 @@ export class Api {
     return FIRST_BACKOFF_MS * 2 ** doublings;
   }
 
-  #rateLimited(): Out {
+  #rateLimited(): GithubUnavailable {
     return { out: `is rate-limited until ${new Date(this.#limitEndsAt).toISOString().slice(11, 16)} UTC` };
   }
 }

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { fail } from '../../src/core/failure.ts';
 
 /** No source may give a login more keys than this: they would fill the store and every authorized_keys file. */
-export const MAX_KEYS = 1000;
+export const MAX_KEYS_PER_LOGIN = 1000;
 
 const line = z.string().max(8_192);
 const refused = z.object({
@@ -16,7 +16,7 @@ const etag = z
   .optional();
 
 /** What is stored about a login, so that the bot works while GitHub is down. It holds no secret. */
-export const rememberedSchema = z.object({
+export const cachedLoginSchema = z.object({
   /** The URL of the API that it came from. On another GitHub the same ids are other people. */
   from: z.string().max(500),
   login: z.string().regex(/^[A-Za-z0-9][A-Za-z0-9_-]{0,38}$/),
@@ -24,29 +24,33 @@ export const rememberedSchema = z.object({
   /** When GitHub last confirmed it, in epoch milliseconds. */
   at: z.number(),
   /** Whole keys as `type base64`, weak ones too, since the rules are applied anew each time. */
-  lines: z.array(line).max(MAX_KEYS).readonly(),
+  lines: z.array(line).max(MAX_KEYS_PER_LOGIN).readonly(),
   /** What GitHub listed that is no valid key. */
-  broken: z.array(refused).max(MAX_KEYS).readonly(),
+  broken: z.array(refused).max(MAX_KEYS_PER_LOGIN).readonly(),
   accountEtag: etag,
   keysEtag: etag,
 });
 
-export type Remembered = Readonly<z.infer<typeof rememberedSchema>>;
+export type CachedLogin = Readonly<z.infer<typeof cachedLoginSchema>>;
 
 /** Stores the entries by login in lower case. To link a login anew on purpose, its entry is removed. */
-export interface Remember {
-  read(login: string): Promise<Remembered | undefined>;
-  write(login: string, entry: Remembered): Promise<void>;
+export interface LoginCache {
+  read(login: string): Promise<CachedLogin | undefined>;
+  write(login: string, entry: CachedLogin): Promise<void>;
 }
 
 /**
  * Reads a login's entry. Throws Failed when it is unreadable or from another GitHub, since a guess could be the wrong
  * person.
  */
-export async function recall(cache: Remember, login: string, apiUrl: string): Promise<Remembered | undefined> {
+export async function readCachedLogin(
+  cache: LoginCache,
+  login: string,
+  apiUrl: string,
+): Promise<CachedLogin | undefined> {
   const stored: unknown = await cache.read(login.toLowerCase());
   if (stored === undefined) return undefined;
-  const entry = rememberedSchema.safeParse(stored);
+  const entry = cachedLoginSchema.safeParse(stored);
   if (!entry.success)
     return fail('internal', {
       what: `GitHub keys not read: ${login}`,

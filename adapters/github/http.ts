@@ -3,12 +3,12 @@ import { type HttpAnswer, HttpClient } from '../../src/core/http.ts';
 import { toMs } from '../../src/core/time-units.ts';
 
 /** There was no usable answer. */
-export interface Out {
+export interface GithubUnavailable {
   /** The reason, worded to follow "GitHub's API " or "its web page ". */
   readonly out: string;
 }
 
-export const isOut = (answer: object): answer is Out => 'out' in answer;
+export const isGithubUnavailable = (answer: object): answer is GithubUnavailable => 'out' in answer;
 
 /** A login's keys take a few kB, and 100 keys of the longest kind stay below this. */
 const MAX_ANSWER_BYTES = 1024 * 1024;
@@ -19,7 +19,7 @@ const ANSWER_TIMEOUT = 15;
 const TOO_SLOW = `did not answer within ${ANSWER_TIMEOUT} s`;
 
 /** Makes requests to GitHub, and turns every failure of the connection into a reason for people. */
-export class Line {
+export class GithubHttp {
   readonly #http: HttpClient;
   readonly #clock: Clock;
   readonly #closing = new AbortController();
@@ -36,7 +36,7 @@ export class Line {
   }
 
   /** Tries once more when a reused connection was cut. Nothing that the other side does makes it throw. */
-  async get(url: string, headers: Readonly<Record<string, string>>): Promise<HttpAnswer | Out> {
+  async get(url: string, headers: Readonly<Record<string, string>>): Promise<HttpAnswer | GithubUnavailable> {
     const timeout = new AbortController();
     const finished = new AbortController();
     void this.#clock.wait(toMs(ANSWER_TIMEOUT), finished.signal).then(() => timeout.abort());

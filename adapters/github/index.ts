@@ -1,17 +1,33 @@
 import type { Clock } from '../../src/core/clock.ts';
 import { fail } from '../../src/core/failure.ts';
-import { type Account, Api, isGone } from './api.ts';
-import { type Remember, type Remembered, recall } from './cache.ts';
-import { isOut, Line } from './http.ts';
-import { type Judged, judge, type KeyRules, type Offer, type Refused, readOffer, type SshKey } from './keys.ts';
-import { ago, nobody, noKeys, notPerson, renamed, somebodyElse, unreachable } from './messages.ts';
-import { signerOf } from './signature.ts';
-import { addresses, checkLogin } from './urls.ts';
-import { Page } from './web-pages.ts';
+import { type GithubAccount, GithubApi, isGithubNotFound } from './api.ts';
+import { type CachedLogin, type LoginCache, readCachedLogin } from './cache.ts';
+import { GithubHttp, isGithubUnavailable } from './http.ts';
+import {
+  applyKeyRules,
+  type CheckedKeys,
+  type KeyRules,
+  type ParsedKeyList,
+  parseKeyList,
+  type RefusedSshKey,
+  type SshKey,
+} from './keys.ts';
+import {
+  describeKeyAge,
+  failGithubUnreachable,
+  failLoginChangedHands,
+  failLoginGone,
+  failNoSuchLogin,
+  failNotAPerson,
+  failNoUsableKey,
+} from './messages.ts';
+import { verifySshSignature } from './signature.ts';
+import { checkGithubLogin, resolveGithubUrls } from './urls.ts';
+import { GithubWebPages } from './web-pages.ts';
 
-export { type Remember, type Remembered, rememberedSchema } from './cache.ts';
-export { type KeyDiff, keyDiff, type Refused, readKey, type SshKey } from './keys.ts';
-export { checkLogin } from './urls.ts';
+export { type CachedLogin, cachedLoginSchema, type LoginCache } from './cache.ts';
+export { diffSshKeys, type KeyDiff, parseSshKey, type RefusedSshKey, type SshKey } from './keys.ts';
+export { checkGithubLogin } from './urls.ts';
 
 /** An event for the log. It never holds the token. */
 export interface GithubEvent {
@@ -30,18 +46,18 @@ export interface GithubOptions extends KeyRules {
   /** PEM of a private CA, for GitHub Enterprise. */
   readonly ca?: string;
   readonly clock: Clock;
-  readonly remember: Remember;
+  readonly remember: LoginCache;
   readonly log: (event: GithubEvent) => void;
 }
 
 /** A login's keys, with where and when they were confirmed. */
-export interface KeysOf {
+export interface GithubLoginKeys {
   /** The login as GitHub spells it, or as it was typed when only the web page answered and nothing was stored. */
   readonly login: string;
   /** The id of the account, which stays when the account is renamed. */
   readonly id: number;
   readonly keys: readonly SshKey[];
-  readonly refused: readonly Refused[];
+  readonly refused: readonly RefusedSshKey[];
   /** When GitHub last confirmed it, in epoch milliseconds. */
   readonly at: number;
   /** Whether GitHub has just confirmed both the keys and whose they are. */
@@ -52,13 +68,13 @@ export interface KeysOf {
   readonly via: 'api' | 'page' | 'store';
 }
 
-export interface Github {
+export interface GithubClient {
   /**
    * The keys of a login. Throws Failed: bad-input (no login at all; an organization), not-found (no such login, or
    * no usable key), conflict (the login is somebody else's by now), unavailable (GitHub is out of reach and nothing
    * is stored). With `mayBeEmpty`, a login without a usable key is no failure, as the check for key drift needs.
    */
-  keys(login: string, options?: { readonly mayBeEmpty?: boolean }): Promise<KeysOf>;
+  keys(login: string, options?: { readonly mayBeEmpty?: boolean }): Promise<GithubLoginKeys>;
   /**
    * Returns the fingerprint of the key that signed `message`, or undefined for an invalid signature. It never throws.
    */
@@ -66,13 +82,18 @@ export interface Github {
   close(): Promise<void>;
 }
 
-export function openGithub(options: GithubOptions): Github {
-  const { api, web } = addresses(options.apiUrl, options.webUrl);
-  const http = new Line(options.clock, options.ca);
-  const lookup = new KeyLookup(options, api, new Api(http, options.clock, api, options.token), new Page(http, web));
-  const pending = new Map<string, Promise<KeysOf>>();
+export function openGithub(options: GithubOptions): GithubClient {
+  const { api, web } = resolveGithubUrls(options.apiUrl, options.webUrl);
+  const http = new GithubHttp(options.clock, options.ca);
+  const lookup = new KeyLookup(
+    options,
+    api,
+    new GithubApi(http, options.clock, api, options.token),
+    new GithubWebPages(http, web),
+  );
+  const pending = new Map<string, Promise<GithubLoginKeys>>();
   /** Callers who ask about the same login at the same time share one lookup. */
-  const lookUpOnce = (login: string): Promise<KeysOf> => {
+  const lookUpOnce = (login: string): Promise<GithubLoginKeys> => {
     const name = login.toLowerCase();
     const result = pending.get(name) ?? lookup.keysOf(login).finally(() => pending.delete(name));
     pending.set(name, result);
@@ -80,11 +101,11 @@ export function openGithub(options: GithubOptions): Github {
   };
   return {
     async keys(login, { mayBeEmpty = false } = {}) {
-      const found = await lookUpOnce(checkLogin(login));
-      if (found.keys.length === 0 && !mayBeEmpty) noKeys(found);
+      const found = await lookUpOnce(checkGithubLogin(login));
+      if (found.keys.length === 0 && !mayBeEmpty) failNoUsableKey(found);
       return found;
     },
-    signer: signerOf,
+    signer: verifySshSignature,
     close: () => http.close(),
   };
 }
@@ -93,7 +114,7 @@ export function openGithub(options: GithubOptions): Github {
 interface Confirmed {
   readonly id: number;
   readonly login: string;
-  readonly offer: Offer;
+  readonly offer: ParsedKeyList;
   readonly accountEtag?: string;
   readonly keysEtag?: string;
 }
@@ -101,28 +122,28 @@ interface Confirmed {
 class KeyLookup {
   readonly #options: GithubOptions;
   readonly #apiUrl: string;
-  readonly #api: Api;
-  readonly #page: Page;
+  readonly #api: GithubApi;
+  readonly #page: GithubWebPages;
 
-  constructor(options: GithubOptions, apiUrl: string, api: Api, page: Page) {
+  constructor(options: GithubOptions, apiUrl: string, api: GithubApi, page: GithubWebPages) {
     this.#options = options;
     this.#apiUrl = apiUrl;
     this.#api = api;
     this.#page = page;
   }
 
-  async keysOf(login: string): Promise<KeysOf> {
-    const cached = await recall(this.#options.remember, login, this.#apiUrl);
+  async keysOf(login: string): Promise<GithubLoginKeys> {
+    const cached = await readCachedLogin(this.#options.remember, login, this.#apiUrl);
     const account = await this.#api.account(login, cached);
-    if (isGone(account)) return this.#failGone(login, cached);
-    if (isOut(account)) return this.#readWebPage(login, cached, undefined, account.out);
-    if (account.type !== 'User') notPerson(account.login, account.type);
+    if (isGithubNotFound(account)) return this.#failGone(login, cached);
+    if (isGithubUnavailable(account)) return this.#readWebPage(login, cached, undefined, account.out);
+    if (account.type !== 'User') failNotAPerson(account.login, account.type);
     await this.#assertSameAccount(cached, account.login, account.id);
     const listed = await this.#api.keys(account.login, cached?.keysEtag);
     if (listed === undefined) return this.#save({ ...requireCached(cached), ...identity(account) }, 'api');
-    if (isGone(listed)) return this.#failGone(login, cached);
-    if (isOut(listed)) return this.#readWebPage(login, cached, account, listed.out);
-    return this.#save({ ...identity(account), offer: readOffer(listed.texts), keysEtag: listed.etag }, 'api');
+    if (isGithubNotFound(listed)) return this.#failGone(login, cached);
+    if (isGithubUnavailable(listed)) return this.#readWebPage(login, cached, account, listed.out);
+    return this.#save({ ...identity(account), offer: parseKeyList(listed.texts), keysEtag: listed.etag }, 'api');
   }
 
   /**
@@ -132,22 +153,22 @@ class KeyLookup {
    */
   async #readWebPage(
     login: string,
-    cached: Remembered | undefined,
-    account: Account | undefined,
+    cached: CachedLogin | undefined,
+    account: GithubAccount | undefined,
     apiProblem: string,
-  ): Promise<KeysOf> {
+  ): Promise<GithubLoginKeys> {
     const { log } = this.#options;
     log({ level: 'warn', says: `GitHub's API ${apiProblem}; asking its web page`, login });
     const useStored = (pageProblem: string) =>
       this.#useStored(login, cached, `GitHub's API ${apiProblem}, and its web page ${pageProblem}`);
 
     const texts = await this.#page.keys(login);
-    if (isOut(texts)) return useStored(texts.out);
-    if (isGone(texts)) {
-      if (!cached) return nobody(login);
+    if (isGithubUnavailable(texts)) return useStored(texts.out);
+    if (isGithubNotFound(texts)) {
+      if (!cached) return failNoSuchLogin(login);
       return useStored(`has no ${login}`);
     }
-    const offer = readOffer(texts);
+    const offer = parseKeyList(texts);
     if (texts.length > 0 && offer.lines.length === 0 && offer.broken.length > 0)
       return useStored('has no readable keys');
 
@@ -159,7 +180,7 @@ class KeyLookup {
     return this.#save({ id: id ?? requireCached(cached).id, login: name, offer }, 'page');
   }
 
-  async #save(confirmed: Confirmed, via: 'api' | 'page'): Promise<KeysOf> {
+  async #save(confirmed: Confirmed, via: 'api' | 'page'): Promise<GithubLoginKeys> {
     const { clock, remember } = this.#options;
     const at = clock.now();
     const { id, login, offer, accountEtag, keysEtag } = confirmed;
@@ -169,10 +190,10 @@ class KeyLookup {
     return { login, id, ...this.#applyRules(offer), at, fresh: true, via };
   }
 
-  #useStored(login: string, cached: Remembered | undefined, why: string): KeysOf {
+  #useStored(login: string, cached: CachedLogin | undefined, why: string): GithubLoginKeys {
     const { clock, log } = this.#options;
-    if (!cached) return unreachable(login, why);
-    const stale = `${why}; these are the keys from ${ago(clock.now() - cached.at)}`;
+    if (!cached) return failGithubUnreachable(login, why);
+    const stale = `${why}; these are the keys from ${describeKeyAge(clock.now() - cached.at)}`;
     log({ level: 'warn', says: stale, login });
     return {
       login: cached.login,
@@ -185,12 +206,12 @@ class KeyLookup {
     };
   }
 
-  async #failGone(login: string, cached: Remembered | undefined): Promise<never> {
-    if (!cached) return nobody(login);
-    return renamed(login, cached.id, await this.#api.loginOf(cached.id));
+  async #failGone(login: string, cached: CachedLogin | undefined): Promise<never> {
+    if (!cached) return failNoSuchLogin(login);
+    return failLoginGone(login, cached.id, await this.#api.loginOf(cached.id));
   }
 
-  async #assertSameAccount(cached: Remembered | undefined, login: string, id: number | undefined): Promise<void> {
+  async #assertSameAccount(cached: CachedLogin | undefined, login: string, id: number | undefined): Promise<void> {
     if (!cached || id === undefined || cached.id === id) return;
     this.#options.log({
       level: 'error',
@@ -198,18 +219,18 @@ class KeyLookup {
       was: cached.id,
       is: id,
     });
-    somebodyElse(login, cached.id, id, await this.#api.loginOf(cached.id));
+    failLoginChangedHands(login, cached.id, id, await this.#api.loginOf(cached.id));
   }
 
-  #applyRules(offer: Offer): Judged {
-    return judge(offer, { weakRsa: this.#options.weakRsa });
+  #applyRules(offer: ParsedKeyList): CheckedKeys {
+    return applyKeyRules(offer, { weakRsa: this.#options.weakRsa });
   }
 }
 
-const identity = ({ id, login, etag }: Account) => ({ id, login, accountEtag: etag });
+const identity = ({ id, login, etag }: GithubAccount) => ({ id, login, accountEtag: etag });
 
 /** It is called only after GitHub has confirmed something that is stored. */
-function requireCached(cached: Remembered | undefined): Confirmed {
+function requireCached(cached: CachedLogin | undefined): Confirmed {
   if (cached) return { id: cached.id, login: cached.login, offer: cached, keysEtag: cached.keysEtag };
   return fail('internal', {
     what: 'GitHub keys not read',
@@ -218,7 +239,7 @@ function requireCached(cached: Remembered | undefined): Confirmed {
   });
 }
 
-function hasSameKeys(cached: Remembered, offer: Offer): boolean {
+function hasSameKeys(cached: CachedLogin, offer: ParsedKeyList): boolean {
   return (
     cached.lines.length === offer.lines.length && new Set([...cached.lines, ...offer.lines]).size === offer.lines.length
   );

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import { cut, visible } from '../../src/core/text/untrusted.ts';
-import { keyTypes, Malformed, measure } from './ssh-key-blob.ts';
+import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
+import { ACCEPTED_KEY_TYPES, MalformedSshData, parseKeyBlob } from './ssh-key-blob.ts';
 
 /** A key that may be written into an authorized_keys file. */
 export interface SshKey {
@@ -17,7 +17,7 @@ export interface SshKey {
 }
 
 /** A listed key that is never used. It is safe to print: of a malformed key it holds only the first word, escaped. */
-export interface Refused {
+export interface RefusedSshKey {
   readonly why: string;
   readonly type: string;
   readonly fingerprint?: string;
@@ -29,14 +29,14 @@ export interface KeyRules {
 }
 
 /** A parsed list of keys: the valid ones as `type base64` lines, weak ones included, and the malformed ones. */
-export interface Offer {
+export interface ParsedKeyList {
   readonly lines: readonly string[];
-  readonly broken: readonly Refused[];
+  readonly broken: readonly RefusedSshKey[];
 }
 
-export interface Judged {
+export interface CheckedKeys {
   readonly keys: readonly SshKey[];
-  readonly refused: readonly Refused[];
+  readonly refused: readonly RefusedSshKey[];
 }
 
 /** An RSA key of 16,384 bits takes 2.8 kB. */
@@ -46,7 +46,7 @@ const RSA_MIN_BITS = 2_048;
 const MAX_TYPE_LENGTH = 40;
 
 /** Reads one key as it is written in authorized_keys, without options; a comment is dropped. It never throws. */
-export function readKey(text: string): SshKey | Refused {
+export function parseSshKey(text: string): SshKey | RefusedSshKey {
   if (text.length > MAX_KEY_LENGTH) return { why: 'it is too long', type: shownType(text) };
   // A line break would let one key bring a second line along, with any options.
   if (/[\p{Cc}\p{Zl}\p{Zp}]/u.test(text))
@@ -54,28 +54,28 @@ export function readKey(text: string): SshKey | Refused {
   const [type = '', base64 = ''] = text.split(' ', 2);
   if (/["=,\\]/.test(type)) return { why: 'it begins with options, which are not allowed', type: shownType(text) };
   const blob = decodeStrictly(base64);
-  const fingerprint = blob && fingerprintOf(blob);
-  const refused = (why: string): Refused => {
+  const fingerprint = blob && sshKeyFingerprint(blob);
+  const refused = (why: string): RefusedSshKey => {
     if (!fingerprint) return { why, type: shownType(text) };
     return { why, type: shownType(text), fingerprint };
   };
-  if (!keyTypes.includes(type)) return refused(whyTypeIsRefused(type));
+  if (!ACCEPTED_KEY_TYPES.includes(type)) return refused(whyTypeIsRefused(type));
   if (!blob || !fingerprint) return refused('its base64 is not valid');
   try {
-    const { bits } = measure(type, blob);
+    const { bits } = parseKeyBlob(type, blob);
     return { type, base64, fingerprint, bits, line: `${type} ${base64}` };
   } catch (error) {
-    if (error instanceof Malformed) return refused(error.message);
+    if (error instanceof MalformedSshData) return refused(error.message);
     throw error;
   }
 }
 
 /** Parses a list of keys. A key that is listed twice counts once, even with different comments. */
-export function readOffer(texts: readonly string[]): Offer {
+export function parseKeyList(texts: readonly string[]): ParsedKeyList {
   const lines = new Set<string>();
-  const broken: Refused[] = [];
+  const broken: RefusedSshKey[] = [];
   for (const text of texts) {
-    const key = readKey(text);
+    const key = parseSshKey(text);
     if ('line' in key) lines.add(key.line);
     else broken.push(key);
   }
@@ -83,11 +83,11 @@ export function readOffer(texts: readonly string[]): Offer {
 }
 
 /** Sorts the keys into those that may be used and those that are refused. */
-export function judge(offer: Offer, rules: KeyRules = {}): Judged {
+export function applyKeyRules(offer: ParsedKeyList, rules: KeyRules = {}): CheckedKeys {
   const keys: SshKey[] = [];
-  const refused: Refused[] = [];
+  const refused: RefusedSshKey[] = [];
   for (const line of offer.lines) {
-    const key = readKey(line);
+    const key = parseSshKey(line);
     if (!('line' in key)) {
       refused.push(key);
       continue;
@@ -107,7 +107,7 @@ export interface KeyDiff {
 }
 
 /** What became of a person's keys, by fingerprint. Order and repeats do not matter; `same` is as in `after`. */
-export function keyDiff(before: readonly SshKey[], after: readonly SshKey[]): KeyDiff {
+export function diffSshKeys(before: readonly SshKey[], after: readonly SshKey[]): KeyDiff {
   const oldKeys = byFingerprint(before);
   const newKeys = byFingerprint(after);
   return {
@@ -119,7 +119,7 @@ export function keyDiff(before: readonly SshKey[], after: readonly SshKey[]): Ke
 
 const byFingerprint = (keys: readonly SshKey[]) => new Map(keys.map((key) => [key.fingerprint, key]));
 
-export function fingerprintOf(blob: Buffer): string {
+export function sshKeyFingerprint(blob: Buffer): string {
   return `SHA256:${createHash('sha256').update(blob).digest('base64').replaceAll('=', '')}`;
 }
 
@@ -148,4 +148,5 @@ function whyWeak(key: SshKey, rules: KeyRules): string | undefined {
   return `RSA of ${key.bits ?? 'too few'} bits is weak; ${RSA_STRONG_BITS} or ssh-ed25519 is needed`;
 }
 
-const shownType = (text: string): string => cut(visible(text.slice(0, 200).split(' ', 1)[0] ?? ''), MAX_TYPE_LENGTH);
+const shownType = (text: string): string =>
+  truncate(visibleLine(text.slice(0, 200).split(' ', 1)[0] ?? ''), MAX_TYPE_LENGTH);

@@ -2,11 +2,11 @@
 
 import { fail } from '../../src/core/failure.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
-import type { Refused } from './keys.ts';
+import type { RefusedSshKey } from './keys.ts';
 
 const keysNotRead = (login: string) => `GitHub keys not read: ${login}`;
 
-export function nobody(login: string): never {
+export function failNoSuchLogin(login: string): never {
   return fail('not-found', {
     what: keysNotRead(login),
     why: `GitHub has no user ${login}`,
@@ -16,7 +16,7 @@ export function nobody(login: string): never {
 }
 
 /** The login is gone. `newLogin` is the account's login now, if the account still exists. */
-export function renamed(login: string, id: number, newLogin: string | undefined): never {
+export function failLoginGone(login: string, id: number, newLogin: string | undefined): never {
   let why = `the login ${login} (account ${id}) no longer exists on GitHub`;
   let next = 'remove the person, or link them with another login';
   if (newLogin) {
@@ -27,7 +27,12 @@ export function renamed(login: string, id: number, newLogin: string | undefined)
 }
 
 /** The login was given up and another account took it. That account's keys must open nothing here. */
-export function somebodyElse(login: string, oldId: number, newId: number, newLogin: string | undefined): never {
+export function failLoginChangedHands(
+  login: string,
+  oldId: number,
+  newId: number,
+  newLogin: string | undefined,
+): never {
   let why = `the login now belongs to somebody else: account ${newId}, before ${oldId}`;
   let next = 'ask the person for their new login, and link it';
   if (newLogin) {
@@ -37,7 +42,7 @@ export function somebodyElse(login: string, oldId: number, newId: number, newLog
   return fail('conflict', { what: `GitHub login CHANGED HANDS: ${login}, keys not used`, why, next });
 }
 
-export function notPerson(login: string, type: string): never {
+export function failNotAPerson(login: string, type: string): never {
   const article = /^[aeiou]/i.test(type) ? 'an' : 'a';
   return fail('bad-input', {
     what: keysNotRead(login),
@@ -46,13 +51,13 @@ export function notPerson(login: string, type: string): never {
   });
 }
 
-export function noKeys({
+export function failNoUsableKey({
   login,
   refused,
   stale,
 }: {
   readonly login: string;
-  readonly refused: readonly Refused[];
+  readonly refused: readonly RefusedSshKey[];
   readonly stale?: string;
 }): never {
   let why = whyNoKeys(login, refused);
@@ -64,14 +69,14 @@ export function noKeys({
   });
 }
 
-function whyNoKeys(login: string, refused: readonly Refused[]): string {
+function whyNoKeys(login: string, refused: readonly RefusedSshKey[]): string {
   const [first] = refused;
   if (!first) return `${login} has no SSH keys on GitHub`;
   const subject = refused.length === 1 ? 'its one key' : `each of its ${refused.length} keys`;
   return `${subject} was refused: ${first.type} ${first.fingerprint ?? ''}, ${first.why}`;
 }
 
-export function unreachable(login: string, why: string): never {
+export function failGithubUnreachable(login: string, why: string): never {
   return fail('unavailable', {
     what: keysNotRead(login),
     why: `${why}; nothing is stored about ${login} yet`,
@@ -80,7 +85,7 @@ export function unreachable(login: string, why: string): never {
 }
 
 /** An age as people say it: `12 min ago`, `3 h 5 min ago`, `2 days ago`. */
-export function ago(ms: number): string {
+export function describeKeyAge(ms: number): string {
   const minutes = Math.max(0, Math.floor(ms / toMs(MINUTE)));
   if (minutes < 1) return 'less than a minute ago';
   if (minutes < 60) return `${minutes} min ago`;

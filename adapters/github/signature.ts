@@ -1,6 +1,6 @@
 import { createHash, createPublicKey, type KeyObject, verify } from 'node:crypto';
-import { fingerprintOf } from './keys.ts';
-import { Blob, Malformed, measure } from './ssh-key-blob.ts';
+import { sshKeyFingerprint } from './keys.ts';
+import { MalformedSshData, parseKeyBlob, SshBlobReader } from './ssh-key-blob.ts';
 
 /**
  * Signatures as `ssh-keygen -Y sign` makes them (OpenSSH PROTOCOL.sshsig, PROTOCOL.u2f; RFC 8332 for RSA, RFC 5656
@@ -14,42 +14,42 @@ const MAX_BYTES = 8_192;
 const USER_PRESENT = 0x01;
 
 /** Returns the fingerprint of the key that signed `message`, or undefined for an invalid signature. It never throws. */
-export function signerOf(message: string, signature: string): string | undefined {
+export function verifySshSignature(message: string, signature: string): string | undefined {
   try {
     return verifySignature(message, signature);
   } catch (error) {
-    if (error instanceof Malformed) return undefined;
+    if (error instanceof MalformedSshData) return undefined;
     throw error;
   }
 }
 
 function verifySignature(message: string, armoured: string): string | undefined {
-  const outer = new Blob(decodeArmour(armoured));
-  if (outer.bytes(MAGIC.length).toString('latin1') !== MAGIC) throw new Malformed('it is not a signature');
-  if (outer.bytes(4).readUInt32BE() !== 1) throw new Malformed('its version is unknown');
+  const outer = new SshBlobReader(decodeArmour(armoured));
+  if (outer.bytes(MAGIC.length).toString('latin1') !== MAGIC) throw new MalformedSshData('it is not a signature');
+  if (outer.bytes(4).readUInt32BE() !== 1) throw new MalformedSshData('its version is unknown');
   const key = outer.string();
   const namespace = outer.text();
   const reserved = outer.string();
   const hash = outer.text();
   const signature = outer.string();
   outer.end();
-  if (namespace !== NAMESPACE) throw new Malformed('it was made for another purpose');
-  if (hash !== 'sha256' && hash !== 'sha512') throw new Malformed('its hash is not accepted');
+  if (namespace !== NAMESPACE) throw new MalformedSshData('it was made for another purpose');
+  if (hash !== 'sha256' && hash !== 'sha512') throw new MalformedSshData('its hash is not accepted');
   const digest = createHash(hash).update(message).digest();
   const signed = Buffer.concat([Buffer.from(MAGIC), ...[namespace, reserved, hash, digest].map(sshString)]);
-  return isValidSignature(key, signed, signature) ? fingerprintOf(key) : undefined;
+  return isValidSignature(key, signed, signature) ? sshKeyFingerprint(key) : undefined;
 }
 
 /** Takes base64 with or without its two armour lines. Chats turn line ends into blanks, and two hyphens into a dash. */
 function decodeArmour(text: string): Buffer {
-  if (text.length > MAX_BYTES * 2) throw new Malformed('it is too long');
+  if (text.length > MAX_BYTES * 2) throw new MalformedSshData('it is too long');
   const bare = text
     .trim()
     .replace(/^[-–—]+\s?BEGIN SSH SIGNATURE[-–—]+/, '')
     .replace(/[-–—]+\s?END SSH SIGNATURE[-–—]+$/, '')
     .replaceAll(/\s/g, '');
   const bytes = Buffer.from(bare, 'base64');
-  if (bare === '' || bytes.toString('base64') !== bare) throw new Malformed('its base64 is not valid');
+  if (bare === '' || bytes.toString('base64') !== bare) throw new MalformedSshData('its base64 is not valid');
   return bytes;
 }
 
@@ -70,10 +70,10 @@ const CURVES: Readonly<Record<string, { jwk: string; hash: string; size: number 
 };
 
 function isValidSignature(key: Buffer, signed: Buffer, signature: Buffer): boolean {
-  const blob = new Blob(key);
+  const blob = new SshBlobReader(key);
   const type = blob.text();
-  measure(type, key); // It throws for a malformed key.
-  const signatureBlob = new Blob(signature);
+  parseKeyBlob(type, key); // It throws for a malformed key.
+  const signatureBlob = new SshBlobReader(signature);
   const algorithm = signatureBlob.text();
   const bytes = signatureBlob.string();
   if (type === 'ssh-rsa') {
@@ -91,7 +91,7 @@ function isValidSignature(key: Buffer, signed: Buffer, signature: Buffer): boole
     return verify(null, securityKeyMessage(blob, signatureBlob, signed), point, bytes);
   }
   const curve = CURVES[blob.text()];
-  if (!curve) throw new Malformed('its curve is not known');
+  if (!curve) throw new MalformedSshData('its curve is not known');
   const { jwk, hash, size } = curve;
   const point = blob.string();
   const x = point.subarray(1, 1 + size).toString('base64url');
@@ -103,19 +103,19 @@ function isValidSignature(key: Buffer, signed: Buffer, signature: Buffer): boole
 }
 
 /** What a hardware key signs: the application, whether somebody touched it, a counter, and what was to be signed. */
-function securityKeyMessage(key: Blob, signatureBlob: Blob, signed: Buffer): Buffer {
+function securityKeyMessage(key: SshBlobReader, signatureBlob: SshBlobReader, signed: Buffer): Buffer {
   const flags = signatureBlob.bytes(1);
   const counter = signatureBlob.bytes(4);
   signatureBlob.end();
-  if ((flags.readUInt8() & USER_PRESENT) === 0) throw new Malformed('nobody touched the key');
+  if ((flags.readUInt8() & USER_PRESENT) === 0) throw new MalformedSshData('nobody touched the key');
   const hash = (bytes: Buffer) => createHash('sha256').update(bytes).digest();
   return Buffer.concat([hash(key.string()), flags, counter, hash(signed)]);
 }
 
-const ed25519Key = (blob: Blob): KeyObject =>
+const ed25519Key = (blob: SshBlobReader): KeyObject =>
   importJwk({ kty: 'OKP', crv: 'Ed25519', x: blob.string().toString('base64url') });
 
-function rsaKey(blob: Blob): KeyObject {
+function rsaKey(blob: SshBlobReader): KeyObject {
   const [e, n] = [blob.positive(), blob.positive()].map((number) => number.toString('base64url'));
   return importJwk({ kty: 'RSA', n, e });
 }
@@ -124,25 +124,25 @@ function importJwk(key: Record<string, string | undefined>): KeyObject {
   try {
     return createPublicKey({ key: key as Record<string, string>, format: 'jwk' });
   } catch {
-    throw new Malformed('it is no key');
+    throw new MalformedSshData('it is no key');
   }
 }
 
 /** OpenSSH leaves out leading zero bytes, which RSA counts. */
 function padRsaSignature(signature: Buffer, key: Buffer): Buffer {
-  const blob = new Blob(key);
+  const blob = new SshBlobReader(key);
   blob.text();
   blob.positive();
   const size = blob.positive().length;
-  if (signature.length > size) throw new Malformed('it is longer than its key');
+  if (signature.length > size) throw new MalformedSshData('it is longer than its key');
   return Buffer.concat([Buffer.alloc(size - signature.length), signature]);
 }
 
 /** SSH writes r and s as two numbers, and Node takes them side by side at a fixed length. */
 function ecdsaSignature(signature: Buffer, size: number): Buffer {
-  const blob = new Blob(signature);
+  const blob = new SshBlobReader(signature);
   const halves = [blob.positive(), blob.positive()];
   blob.end();
-  if (halves.some((half) => half.length > size)) throw new Malformed('a number in it is too long');
+  if (halves.some((half) => half.length > size)) throw new MalformedSshData('a number in it is too long');
   return Buffer.concat(halves.map((half) => Buffer.concat([Buffer.alloc(size - half.length), half])));
 }

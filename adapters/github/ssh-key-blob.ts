@@ -7,17 +7,17 @@ import { createPublicKey } from 'node:crypto';
  */
 
 /** The blob is no key of the type it was said to be; the message says why, without any of its bytes. */
-export class Malformed extends Error {
+export class MalformedSshData extends Error {
   override readonly name = 'Malformed';
 }
 
-export interface Measured {
+export interface SshKeySize {
   /** The size as `ssh-keygen -l` prints it: that of the modulus for RSA, and of the curve otherwise. */
   readonly bits: number;
 }
 
 /** Reads the fields of a blob one after the other. Its methods throw {@link Malformed}. */
-export class Blob {
+export class SshBlobReader {
   readonly #bytes: Buffer;
   #offset = 0;
 
@@ -27,16 +27,16 @@ export class Blob {
 
   /** Reads bytes that have no length in front of them. */
   bytes(length: number): Buffer {
-    if (length > this.#bytes.length - this.#offset) throw new Malformed('it is cut off');
+    if (length > this.#bytes.length - this.#offset) throw new MalformedSshData('it is cut off');
     this.#offset += length;
     return this.#bytes.subarray(this.#offset - length, this.#offset);
   }
 
   string(): Buffer {
     const left = this.#bytes.length - this.#offset;
-    if (left < 4) throw new Malformed('it is cut off');
+    if (left < 4) throw new MalformedSshData('it is cut off');
     const length = this.#bytes.readUInt32BE(this.#offset);
-    if (length > left - 4) throw new Malformed('it is cut off');
+    if (length > left - 4) throw new MalformedSshData('it is cut off');
     this.#offset += 4 + length;
     return this.#bytes.subarray(this.#offset - length, this.#offset);
   }
@@ -45,10 +45,10 @@ export class Blob {
   positive(): Buffer {
     const bytes = this.string();
     const [first, second] = bytes;
-    if (first === undefined) throw new Malformed('a number in it is zero');
-    if (first >= 0x80) throw new Malformed('a number in it is negative');
+    if (first === undefined) throw new MalformedSshData('a number in it is zero');
+    if (first >= 0x80) throw new MalformedSshData('a number in it is negative');
     if (first !== 0) return bytes;
-    if (second === undefined || second < 0x80) throw new Malformed('a number in it is padded');
+    if (second === undefined || second < 0x80) throw new MalformedSshData('a number in it is padded');
     return bytes.subarray(1);
   }
 
@@ -57,12 +57,12 @@ export class Blob {
   }
 
   end(): void {
-    if (this.#offset !== this.#bytes.length) throw new Malformed('bytes follow its end');
+    if (this.#offset !== this.#bytes.length) throw new MalformedSshData('bytes follow its end');
   }
 }
 
 /** Reads the fields of one type of key, and returns its size in bits. */
-type Reader = (blob: Blob) => number;
+type Reader = (blob: SshBlobReader) => number;
 
 const readers: Readonly<Record<string, Reader>> = {
   'ssh-ed25519': readEd25519,
@@ -75,21 +75,21 @@ const readers: Readonly<Record<string, Reader>> = {
 };
 
 /** The types of key we take. ssh-dss is out of OpenSSH since 10.0, and certificates are no keys of a person. */
-export const keyTypes: readonly string[] = Object.keys(readers);
+export const ACCEPTED_KEY_TYPES: readonly string[] = Object.keys(readers);
 
 /** Parses a blob as a key of `type`, which must be one of {@link keyTypes}. Throws {@link Malformed}. */
-export function measure(type: string, bytes: Buffer): Measured {
-  const blob = new Blob(bytes);
-  if (blob.text() !== type) throw new Malformed('the type inside is another one');
+export function parseKeyBlob(type: string, bytes: Buffer): SshKeySize {
+  const blob = new SshBlobReader(bytes);
+  if (blob.text() !== type) throw new MalformedSshData('the type inside is another one');
   const read = Object.hasOwn(readers, type) ? readers[type] : undefined;
-  if (!read) throw new Malformed('its type is not known');
+  if (!read) throw new MalformedSshData('its type is not known');
   const bits = read(blob);
   blob.end();
   return { bits };
 }
 
-function readEd25519(blob: Blob): number {
-  if (blob.string().length !== 32) throw new Malformed('its point has the wrong length');
+function readEd25519(blob: SshBlobReader): number {
+  if (blob.string().length !== 32) throw new MalformedSshData('its point has the wrong length');
   return 256;
 }
 
@@ -99,25 +99,27 @@ const curves = {
   nistp521: { jwk: 'P-521', bits: 521 },
 } as const;
 
-function readEcdsa(blob: Blob, name: keyof typeof curves): number {
-  if (blob.text() !== name) throw new Malformed('the curve inside is another one');
+function readEcdsa(blob: SshBlobReader, name: keyof typeof curves): number {
+  if (blob.text() !== name) throw new MalformedSshData('the curve inside is another one');
   const { jwk, bits } = curves[name];
   const size = Math.ceil(bits / 8);
   const point = blob.string();
-  if (point.length !== 1 + 2 * size || point[0] !== 4) throw new Malformed('its point is not spelled out in full');
+  if (point.length !== 1 + 2 * size || point[0] !== 4)
+    throw new MalformedSshData('its point is not spelled out in full');
   const [x, y] = [point.subarray(1, 1 + size), point.subarray(1 + size)].map((half) => half.toString('base64url'));
   try {
     createPublicKey({ key: { kty: 'EC', crv: jwk, x, y }, format: 'jwk' });
   } catch {
-    throw new Malformed('its point is not on the curve');
+    throw new MalformedSshData('its point is not on the curve');
   }
   return bits;
 }
 
 /** Hardware keys name the application they were made for; ssh-keygen makes none that does not begin with `ssh:`. */
-function readSecurityKey(blob: Blob, inner: Reader): number {
+function readSecurityKey(blob: SshBlobReader, inner: Reader): number {
   const bits = inner(blob);
-  if (!/^ssh:[\x21-\x7e]{0,124}$/.test(blob.text())) throw new Malformed('it was made for another purpose, not SSH');
+  if (!/^ssh:[\x21-\x7e]{0,124}$/.test(blob.text()))
+    throw new MalformedSshData('it was made for another purpose, not SSH');
   return bits;
 }
 
@@ -125,16 +127,16 @@ function readSecurityKey(blob: Blob, inner: Reader): number {
 const RSA_MAX_BITS = 16_384;
 const RSA_MAX_EXPONENT_BYTES = 8;
 
-function readRsa(blob: Blob): number {
+function readRsa(blob: SshBlobReader): number {
   const exponent = blob.positive();
   const modulus = blob.positive();
   // With the exponent 1 a signature is its own message: anyone could make one.
   if (!isOdd(exponent) || (exponent.length === 1 && exponent[0] === 1))
-    throw new Malformed('its exponent is not valid');
-  if (exponent.length > RSA_MAX_EXPONENT_BYTES) throw new Malformed('its exponent is too long');
-  if (!isOdd(modulus)) throw new Malformed('its modulus is even');
+    throw new MalformedSshData('its exponent is not valid');
+  if (exponent.length > RSA_MAX_EXPONENT_BYTES) throw new MalformedSshData('its exponent is too long');
+  if (!isOdd(modulus)) throw new MalformedSshData('its modulus is even');
   const bits = modulus.length * 8 - Math.clz32(modulus[0] ?? 0) + 24;
-  if (bits > RSA_MAX_BITS) throw new Malformed(`it has more than ${RSA_MAX_BITS} bits`);
+  if (bits > RSA_MAX_BITS) throw new MalformedSshData(`it has more than ${RSA_MAX_BITS} bits`);
   return bits;
 }
 

@@ -1,7 +1,7 @@
 import { fail } from '../../src/core/failure.ts';
 
 /** The base URLs of GitHub, both without a slash at the end. */
-export interface Addresses {
+export interface GithubUrls {
   readonly api: string;
   readonly web: string;
 }
@@ -10,7 +10,7 @@ export interface Addresses {
  * Checks the two base URLs. An Enterprise API without its web address gets the one beside it, never github.com:
  * the same login there is somebody else.
  */
-export function addresses(apiUrl = 'https://api.github.com', webUrl?: string): Addresses {
+export function resolveGithubUrls(apiUrl = 'https://api.github.com', webUrl?: string): GithubUrls {
   const api = parseBaseUrl(apiUrl, 'https://api.github.com or https://github.example/api/v3');
   const web = parseBaseUrl(webUrl ?? webUrlFor(api), 'https://github.com');
   return { api: withoutFinalSlash(api), web: withoutFinalSlash(web) };
@@ -54,7 +54,7 @@ function failBadUrl(text: string, why: string, example: string): never {
  * accounts with doubled or final hyphens still exist. Nothing else may ever reach an address or a Linux user name.
  * Throws Failed bad-input.
  */
-export function checkLogin(login: string): string {
+export function checkGithubLogin(login: string): string {
   if (/^[A-Za-z0-9][A-Za-z0-9_-]{0,38}$/.test(login)) return login;
   return fail('bad-input', {
     what: 'GitHub was not asked',

@@ -1,31 +1,31 @@
-import type { Gone } from './api.ts';
-import { MAX_KEYS } from './cache.ts';
-import { isOut, type Line, type Out } from './http.ts';
+import type { GithubNotFound } from './api.ts';
+import { MAX_KEYS_PER_LOGIN } from './cache.ts';
+import { type GithubHttp, type GithubUnavailable, isGithubUnavailable } from './http.ts';
 
 /**
  * GitHub's web pages about a login, for when the API is out of reach: they have no rate limit of 60 an hour.
  * They get no token.
  */
-export class Page {
-  readonly #http: Line;
+export class GithubWebPages {
+  readonly #http: GithubHttp;
   readonly #base: string;
 
-  constructor(http: Line, base: string) {
+  constructor(http: GithubHttp, base: string) {
     this.#http = http;
     this.#base = base;
   }
 
   /** Reads {web}/{login}.keys, which has one key on each line. */
-  async keys(login: string): Promise<readonly string[] | Gone | Out> {
+  async keys(login: string): Promise<readonly string[] | GithubNotFound | GithubUnavailable> {
     const reply = await this.#http.get(`${this.#base}/${login}.keys`, { accept: 'text/plain' });
-    if (isOut(reply)) return reply;
+    if (isGithubUnavailable(reply)) return reply;
     if (reply.status === 404) return { gone: true };
     if (reply.status !== 200) return { out: `answered ${reply.status}` };
     // A login page of a private Enterprise or a captive portal is no list of keys.
     if (!/^text\/plain\b/i.test(reply.header('content-type') ?? ''))
       return { out: 'sent an answer that cannot be read' };
     const lines = reply.text.split(/\r?\n/).filter((line) => line !== '');
-    if (lines.length > MAX_KEYS) return { out: `lists more than ${MAX_KEYS} keys` };
+    if (lines.length > MAX_KEYS_PER_LOGIN) return { out: `lists more than ${MAX_KEYS_PER_LOGIN} keys` };
     return lines;
   }
 
@@ -35,7 +35,7 @@ export class Page {
    */
   async accountId(login: string): Promise<number | undefined> {
     const reply = await this.#http.get(`${this.#base}/${login}.png`, { accept: 'image/png' });
-    if (isOut(reply) || reply.status < 300 || reply.status > 399) return undefined;
+    if (isGithubUnavailable(reply) || reply.status < 300 || reply.status > 399) return undefined;
     const id = /\/u\/([1-9]\d{0,14})(?:[?#]|$)/.exec(reply.header('location') ?? '')?.[1];
     return id === undefined ? undefined : Number(id);
   }

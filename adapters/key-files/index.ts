@@ -16,7 +16,7 @@ import { join } from 'node:path';
 import { fail } from '../../src/core/failure.ts';
 
 /** What a key is for; each purpose has a file of its own, `<purpose>.key`. */
-export type Purpose = 'factor' | 'audit';
+export type KeyPurpose = 'factor' | 'audit';
 
 const KEY_BYTES = 32;
 
@@ -26,7 +26,7 @@ const KEY_BYTES = 32;
  * (`isInUse`): a new key could not read that, and would hide that the old one is lost. Throws Failed when the key is
  * missing, damaged, or open to other accounts of the machine. `adviceIfLost` says what to do when no backup has it.
  */
-export function openKey(directory: string, purpose: Purpose, isInUse = false, adviceIfLost = ''): Buffer {
+export function openKeyFile(directory: string, purpose: KeyPurpose, isInUse = false, adviceIfLost = ''): Buffer {
   const file = keyFile(directory, purpose);
   const key = readKey(directory, file);
   if (key) return key;
@@ -35,15 +35,15 @@ export function openKey(directory: string, purpose: Purpose, isInUse = false, ad
 }
 
 /** Unlike {@link openKey}, this never makes a key. */
-export const hasKey = (directory: string, purpose: Purpose): boolean => existsSync(keyFile(directory, purpose));
+export const hasKeyFile = (directory: string, purpose: KeyPurpose): boolean => existsSync(keyFile(directory, purpose));
 
-const PURPOSES: readonly Purpose[] = ['factor', 'audit'];
+const PURPOSES: readonly KeyPurpose[] = ['factor', 'audit'];
 
-const keyFile = (directory: string, purpose: Purpose): string => join(directory, `${purpose}.key`);
+const keyFile = (directory: string, purpose: KeyPurpose): string => join(directory, `${purpose}.key`);
 
 /** Returns the existing keys in hex, for a backup that is kept apart from that of the store. */
-export function keysIn(directory: string): Readonly<Partial<Record<Purpose, string>>> {
-  const keys: Partial<Record<Purpose, string>> = {};
+export function exportKeyFiles(directory: string): Readonly<Partial<Record<KeyPurpose, string>>> {
+  const keys: Partial<Record<KeyPurpose, string>> = {};
   for (const purpose of PURPOSES) {
     const key = readKey(directory, keyFile(directory, purpose));
     if (key) keys[purpose] = key.toString('hex');
@@ -52,8 +52,8 @@ export function keysIn(directory: string): Readonly<Partial<Record<Purpose, stri
 }
 
 /** Restores the keys that are missing. When a different key is there, it throws Failed before it changes anything. */
-export function putKeys(directory: string, keys: Readonly<Partial<Record<Purpose, string>>>): void {
-  const existing = keysIn(directory);
+export function restoreKeyFiles(directory: string, keys: Readonly<Partial<Record<KeyPurpose, string>>>): void {
+  const existing = exportKeyFiles(directory);
   for (const purpose of PURPOSES)
     if (keys[purpose] !== undefined && existing[purpose] !== undefined && keys[purpose] !== existing[purpose])
       refuse(keyFile(directory, purpose), 'another key is there already', 'move it away if nothing needs it');

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { HttpClient } from '../../src/core/http.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
 
-export interface ApiOptions {
+export interface KubernetesApiOptions {
   /** For example `https://k8s.example:6443`, with a path where a proxy such as Rancher is in front. */
   readonly url: string;
   readonly token: string;
@@ -15,7 +15,7 @@ export interface ApiOptions {
 }
 
 /** A read failed. `status` is 0 when no whole answer came, and 502 when the answer is not one of Kubernetes. */
-export class Unread extends Error {
+export class KubernetesReadError extends Error {
   readonly status: number;
   constructor(status: number, why: string) {
     super(why);
@@ -27,13 +27,13 @@ const PAGE_SIZE = 500;
 const MAX_PAGES = 100;
 const MAX_ANSWER_BYTES = 32 * 1024 * 1024;
 
-export const UNKNOWN_FORM = 'its answer has a form that Bascule does not know';
+export const UNKNOWN_ANSWER_FORM = 'its answer has a form that Bascule does not know';
 
 const pageSchema = z.object({ metadata: z.object({ continue: z.string().optional() }), items: z.array(z.unknown()) });
 const refusalSchema = z.object({ message: z.string() });
 
 /** Reads the Kubernetes API over verified TLS. It sends only GET, and follows no redirect. Throws Unread. */
-export class Api {
+export class KubernetesApi {
   /** The earliest expiry in the chain that the server last showed, in epoch seconds. */
   certificateEnds: number | undefined;
   readonly #base: string;
@@ -41,7 +41,7 @@ export class Api {
   readonly #timeoutMs: number;
   readonly #http: HttpClient;
 
-  constructor({ url, token, ca, patience = toMs(30) }: ApiOptions) {
+  constructor({ url, token, ca, patience = toMs(30) }: KubernetesApiOptions) {
     this.#base = url.replace(/\/+$/, '');
     this.#token = token;
     this.#timeoutMs = patience;
@@ -66,9 +66,9 @@ export class Api {
       });
       return { status, text: text.replaceAll(this.#token, '***') };
     } catch (error) {
-      if (signal.aborted) throw new Unread(0, `no answer within ${toSeconds(this.#timeoutMs)} s`);
+      if (signal.aborted) throw new KubernetesReadError(0, `no answer within ${toSeconds(this.#timeoutMs)} s`);
       const { message, code } = error as NodeJS.ErrnoException;
-      throw new Unread(0, message || String(code));
+      throw new KubernetesReadError(0, message || String(code));
     }
   }
 
@@ -79,13 +79,13 @@ export class Api {
     let continuation = '';
     for (let pages = 0; pages < MAX_PAGES && all.length < PAGE_SIZE * MAX_PAGES; pages += 1) {
       const answer = await this.get(`${path}?limit=${PAGE_SIZE}${continuation}`, signal);
-      if (answer.status !== 200) throw refused(answer);
+      if (answer.status !== 200) throw kubernetesRefusal(answer);
       const { metadata, items } = parseWith(pageSchema, parseJson(answer.text));
       for (const item of items) all.push(parseWith(itemSchema, item));
       if (!metadata.continue) return all;
       continuation = `&${new URLSearchParams({ continue: metadata.continue }).toString()}`;
     }
-    throw new Unread(502, `the list is longer than ${MAX_PAGES} pages of ${PAGE_SIZE}`);
+    throw new KubernetesReadError(502, `the list is longer than ${MAX_PAGES} pages of ${PAGE_SIZE}`);
   }
 
   close(): Promise<void> {
@@ -93,12 +93,12 @@ export class Api {
   }
 }
 
-export const refused = ({ status, text }: { status: number; text: string }): Unread =>
-  new Unread(status, refusalSchema.safeParse(parseJson(text)).data?.message ?? `HTTP ${status}`);
+export const kubernetesRefusal = ({ status, text }: { status: number; text: string }): KubernetesReadError =>
+  new KubernetesReadError(status, refusalSchema.safeParse(parseJson(text)).data?.message ?? `HTTP ${status}`);
 
 function parseWith<T>(schema: z.ZodType<T>, data: unknown): T {
   const result = schema.safeParse(data);
-  if (!result.success) throw new Unread(502, UNKNOWN_FORM);
+  if (!result.success) throw new KubernetesReadError(502, UNKNOWN_ANSWER_FORM);
   return result.data;
 }
 

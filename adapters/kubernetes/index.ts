@@ -1,23 +1,36 @@
 import {
-  isServing,
+  isPodServing,
   type KubernetesConnection,
   type KubernetesFacts,
   type KubernetesTopic,
 } from '../../src/core/kubernetes.ts';
-import { Api, type ApiOptions, refused, UNKNOWN_FORM, Unread } from './api.ts';
-import { attachment, cronJob, node, pod, snapshotFile, volume } from './objects.ts';
+import {
+  KubernetesApi,
+  type KubernetesApiOptions,
+  KubernetesReadError,
+  kubernetesRefusal,
+  UNKNOWN_ANSWER_FORM,
+} from './api.ts';
+import {
+  cronJobObjectSchema,
+  etcdSnapshotFileSchema,
+  nodeObjectSchema,
+  persistentVolumeSchema,
+  podObjectSchema,
+  volumeAttachmentSchema,
+} from './objects.ts';
 
-export interface KubernetesOptions extends ApiOptions {
+export interface KubernetesOptions extends KubernetesApiOptions {
   /** The namespaces whose pods are read; by default all, or the token's own where it may see no others. */
   readonly namespaces?: readonly string[];
 }
 
 /** Gives read-only access to a Kubernetes cluster. It makes no request until a topic is read. */
 export function connectKubernetes(options: KubernetesOptions): KubernetesConnection {
-  const api = new Api(options);
+  const api = new KubernetesApi(options);
   const readers: { [T in KubernetesTopic]: () => Promise<KubernetesFacts[T]> } = {
     health: () => readHealth(api),
-    nodes: () => api.list('/api/v1/nodes', node),
+    nodes: () => api.list('/api/v1/nodes', nodeObjectSchema),
     pods: () => readVisiblePods(api, options),
     volumes: () => readVolumes(api),
     snapshots: () => readEtcdSnapshots(api),
@@ -27,7 +40,7 @@ export function connectKubernetes(options: KubernetesOptions): KubernetesConnect
       try {
         return { status: 200, data: await readers[topic]() };
       } catch (error) {
-        if (!(error instanceof Unread)) throw error;
+        if (!(error instanceof KubernetesReadError)) throw error;
         return { status: error.status, error: error.message.replaceAll(options.token, '***').slice(0, 200) };
       }
     },
@@ -35,19 +48,23 @@ export function connectKubernetes(options: KubernetesOptions): KubernetesConnect
   };
 }
 
-const hasStatus = (error: unknown, status: number): boolean => error instanceof Unread && error.status === status;
+const hasStatus = (error: unknown, status: number): boolean =>
+  error instanceof KubernetesReadError && error.status === status;
 
-async function readHealth(api: Api): Promise<KubernetesFacts['health']> {
+async function readHealth(api: KubernetesApi): Promise<KubernetesFacts['health']> {
   const answer = await api.get('/readyz?verbose');
   const failing = [...answer.text.matchAll(/^\[-\](\S{1,100}) failed/gm)]
     .flatMap((match) => match.slice(1))
     .slice(0, 50);
-  if (failing.length === 0 && answer.status !== 200) throw refused(answer);
-  if (!/^\w+ check (passed|failed)$/m.test(answer.text)) throw new Unread(502, UNKNOWN_FORM);
+  if (failing.length === 0 && answer.status !== 200) throw kubernetesRefusal(answer);
+  if (!/^\w+ check (passed|failed)$/m.test(answer.text)) throw new KubernetesReadError(502, UNKNOWN_ANSWER_FORM);
   return { failing, certificateEnds: api.certificateEnds };
 }
 
-async function readVisiblePods(api: Api, { namespaces, token }: KubernetesOptions): Promise<KubernetesFacts['pods']> {
+async function readVisiblePods(
+  api: KubernetesApi,
+  { namespaces, token }: KubernetesOptions,
+): Promise<KubernetesFacts['pods']> {
   try {
     return await readPods(api, namespaces && [...new Set(namespaces)]);
   } catch (error) {
@@ -63,17 +80,17 @@ function namespaceOfToken(token: string): string | undefined {
   return /"sub":\s*"system:serviceaccount:([a-z0-9-]+):/.exec(claims)?.[1];
 }
 
-async function readPods(api: Api, namespaces: string[] | undefined): Promise<KubernetesFacts['pods']> {
+async function readPods(api: KubernetesApi, namespaces: string[] | undefined): Promise<KubernetesFacts['pods']> {
   const paths = namespaces?.map((namespace) => `/api/v1/namespaces/${namespace}/pods`) ?? ['/api/v1/pods'];
-  const lists = await Promise.all(paths.map((path) => api.list(path, pod)));
+  const lists = await Promise.all(paths.map((path) => api.list(path, podObjectSchema)));
   const pods = lists.flat().filter((listed) => listed !== undefined);
   const podsByNode = Map.groupBy(pods, (listed) => listed.node ?? '');
   return {
     namespaces,
     total: pods.length,
     perNode: [...podsByNode].map(([name, { length }]) => [name, length]),
-    notable: pods.filter((listed) => !isServing(listed) || listed.restarts > 0),
-    serving: [...new Set(pods.filter(isServing).map(({ workload }) => workload))],
+    notable: pods.filter((listed) => !isPodServing(listed) || listed.restarts > 0),
+    serving: [...new Set(pods.filter(isPodServing).map(({ workload }) => workload))],
   };
 }
 
@@ -81,9 +98,9 @@ async function readPods(api: Api, namespaces: string[] | undefined): Promise<Kub
  * Lists where the volumes are attached that only one node can use. The event “Multi-Attach error” would not do: it is
  * gone after an hour, and a StatefulSet has none.
  */
-async function readVolumes(api: Api): Promise<KubernetesFacts['volumes']> {
-  const attachments = await api.list('/apis/storage.k8s.io/v1/volumeattachments', attachment);
-  const volumes = await api.list('/api/v1/persistentvolumes', volume);
+async function readVolumes(api: KubernetesApi): Promise<KubernetesFacts['volumes']> {
+  const attachments = await api.list('/apis/storage.k8s.io/v1/volumeattachments', volumeAttachmentSchema);
+  const volumes = await api.list('/api/v1/persistentvolumes', persistentVolumeSchema);
   const singleNodeVolumes = volumes.filter(({ spec }) => !spec.accessModes.some((mode) => mode.endsWith('Many')));
   const claims = new Map(singleNodeVolumes.map(({ metadata, spec }) => [metadata.name, spec.claimRef]));
   return attachments.flatMap(({ spec, status }) => {
@@ -94,15 +111,15 @@ async function readVolumes(api: Api): Promise<KubernetesFacts['volumes']> {
 }
 
 /** One forbidden source does no harm while the other shows snapshots. To say that there are none, both must be read. */
-async function readEtcdSnapshots(api: Api): Promise<KubernetesFacts['snapshots']> {
+async function readEtcdSnapshots(api: KubernetesApi): Promise<KubernetesFacts['snapshots']> {
   const forbidden: unknown[] = [];
   const treatAsEmpty = (error: unknown) => {
     if (hasStatus(error, 403)) forbidden.push(error);
     else if (!hasStatus(error, 404)) throw error;
     return [];
   };
-  const files = await api.list('/apis/k3s.cattle.io/v1/etcdsnapshotfiles', snapshotFile).catch(treatAsEmpty);
-  const jobs = await api.list('/apis/batch/v1/cronjobs', cronJob).catch(treatAsEmpty);
+  const files = await api.list('/apis/k3s.cattle.io/v1/etcdsnapshotfiles', etcdSnapshotFileSchema).catch(treatAsEmpty);
+  const jobs = await api.list('/apis/batch/v1/cronjobs', cronJobObjectSchema).catch(treatAsEmpty);
 
   const sources: { by: string; newest: number | undefined }[] = [];
   for (const { status } of files) {

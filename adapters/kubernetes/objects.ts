@@ -21,7 +21,7 @@ const conditions = z
 
 const PRESSURES = /^(MemoryPressure|DiskPressure|PIDPressure|NetworkUnavailable)$/;
 
-export const node = z
+export const nodeObjectSchema = z
   .object({
     metadata: z.object({ name }),
     spec: z.object({ unschedulable: z.boolean().default(false) }),
@@ -70,7 +70,7 @@ const rawPodSchema = z.object({
 });
 
 /** A pod that has ended, or is held back on purpose, becomes undefined. */
-export const pod = rawPodSchema.transform((rawPod): KubernetesPod | undefined => {
+export const podObjectSchema = rawPodSchema.transform((rawPod): KubernetesPod | undefined => {
   const { metadata, spec, status } = rawPod;
   const unscheduled = status.conditions.find(
     (condition) => condition.type === 'PodScheduled' && condition.status === 'False',
@@ -120,12 +120,12 @@ function workloadOf({
   return owner.name;
 }
 
-export const attachment = z.object({
+export const volumeAttachmentSchema = z.object({
   spec: z.object({ nodeName: name, source: z.object({ persistentVolumeName: name.optional() }) }),
   status: z.object({ attached: z.boolean() }),
 });
 
-export const volume = z.object({
+export const persistentVolumeSchema = z.object({
   metadata: z.object({ name }),
   spec: z.object({
     accessModes: z.array(z.string()).default([]),
@@ -134,11 +134,11 @@ export const volume = z.object({
 });
 
 /** ETCDSnapshotFile of k3s and RKE2, which list failed ones too. */
-export const snapshotFile = z.object({
+export const etcdSnapshotFileSchema = z.object({
   status: z.object({ creationTime: time, readyToUse: z.boolean().optional() }).optional(),
 });
 
-export const cronJob = z.object({
+export const cronJobObjectSchema = z.object({
   metadata: z.object({ name, namespace: name }),
   status: z.object({ lastSuccessfulTime: time }).optional(),
 });

@@ -1,7 +1,7 @@
 import { DateTime } from 'luxon';
 import type { BackupCalendar } from '../../src/core/picture.ts';
-import { count } from '../../src/core/text/format.ts';
-import { type Drawing, INK, MARGIN, path, rect, round, text, WIDTH } from './svg.ts';
+import { countOf } from '../../src/core/text/format.ts';
+import { type Drawing, INK, MARGIN, roundCoordinate, svgPath, svgRect, svgText, WIDTH } from './svg.ts';
 
 /** The backup calendar has a row for each guest and a column for each night. */
 
@@ -29,11 +29,11 @@ export function drawCalendar({ last, rows, left }: BackupCalendar): Drawing {
   const parts: string[] = [];
   for (const [index, day] of days.entries())
     if (isLabelled(day, index, nights))
-      parts.push(text(columnAt(columns, index), 15, day.toFormat('d LLL', EN), SMALL));
+      parts.push(svgText(columnAt(columns, index), 15, day.toFormat('d LLL', EN), SMALL));
   for (const [index, row] of rows.entries()) parts.push(...drawRow(row, HEADER_HEIGHT + index * ROW_HEIGHT, columns));
   let legendTop = foot;
   if (left > 0) {
-    parts.push(text(MARGIN, foot + 14, `and ${count(left, 'more guest')}`, SMALL));
+    parts.push(svgText(MARGIN, foot + 14, `and ${countOf(left, 'more guest')}`, SMALL));
     legendTop += 16;
   }
   parts.push(...drawLegend(legendTop + 15));
@@ -59,15 +59,15 @@ function columnsOf(days: readonly DateTime[]): readonly number[] {
   let weeks = 0;
   return days.map(({ weekday }, index) => {
     if (weekday === 1 && index > 0) weeks += 1;
-    return round(NAMES_WIDTH + index * step + weeks * WEEK_GAP);
+    return roundCoordinate(NAMES_WIDTH + index * step + weeks * WEEK_GAP);
   });
 }
 
 function drawRow({ name, nights }: BackupCalendar['rows'][number], y: number, columns: readonly number[]): string[] {
   return [
-    text(MARGIN, y + 10, name, { most: 17 }),
+    svgText(MARGIN, y + 10, name, { most: 17 }),
     // This covers the end of a name whose wide letters would run into the cells.
-    rect(NAMES_WIDTH - 3, y, WIDTH - NAMES_WIDTH, ROW_HEIGHT, INK.ground),
+    svgRect(NAMES_WIDTH - 3, y, WIDTH - NAMES_WIDTH, ROW_HEIGHT, INK.ground),
     ...[...nights].map((night, index) => drawCell(night, columnAt(columns, index), y)),
   ];
 }
@@ -76,19 +76,30 @@ function drawRow({ name, nights }: BackupCalendar['rows'][number], y: number, co
 function drawCell(night: string, x: number, y: number): string {
   const { width, height } = CELL;
   const [centreX, centreY] = [x + width / 2, y + height / 2];
-  if (night === 'f') return rect(x, y, width, height, INK.good, ' rx="1"');
+  if (night === 'f') return svgRect(x, y, width, height, INK.good, ' rx="1"');
   if (night === 'w')
-    return rect(x, y, width, height, INK.warning, ' rx="1"') + rect(centreX - 1, y + 2, 2, height - 4, INK.ground);
+    return (
+      svgRect(x, y, width, height, INK.warning, ' rx="1"') + svgRect(centreX - 1, y + 2, 2, height - 4, INK.ground)
+    );
   if (night === 'x') {
     const inset = 1.6;
-    const [left, right] = [round(x + inset), round(x + width - inset)];
-    const [top, bottom] = [round(y + 2.4), round(y + (height - 2.4))];
+    const [left, right] = [roundCoordinate(x + inset), roundCoordinate(x + width - inset)];
+    const [top, bottom] = [roundCoordinate(y + 2.4), roundCoordinate(y + (height - 2.4))];
     const cross = `M${left} ${top}L${right} ${bottom}M${right} ${top}L${left} ${bottom}`;
-    return rect(x, y, width, height, INK.bad, ' rx="1"') + path(cross, `stroke="${INK.ground}" stroke-width="1.8"`);
+    return (
+      svgRect(x, y, width, height, INK.bad, ' rx="1"') + svgPath(cross, `stroke="${INK.ground}" stroke-width="1.8"`)
+    );
   }
   if (night === '-')
-    return rect(x + 0.6, y + 0.6, width - 1.2, height - 1.2, 'none', ` rx="1" stroke="${INK.text}" stroke-width="1.2"`);
-  return rect(centreX - 0.8, centreY - 0.8, 1.6, 1.6, INK.quiet);
+    return svgRect(
+      x + 0.6,
+      y + 0.6,
+      width - 1.2,
+      height - 1.2,
+      'none',
+      ` rx="1" stroke="${INK.text}" stroke-width="1.2"`,
+    );
+  return svgRect(centreX - 0.8, centreY - 0.8, 1.6, 1.6, INK.quiet);
 }
 
 function drawLegend(y: number): string[] {
@@ -96,6 +107,6 @@ function drawLegend(y: number): string[] {
   return LEGEND.flatMap(([night, says]) => {
     const at = x;
     x += 24 + says.length * 6;
-    return [drawCell(night, at, y - 9), text(at + 12, y, says, SMALL)];
+    return [drawCell(night, at, y - 9), svgText(at + 12, y, says, SMALL)];
   });
 }

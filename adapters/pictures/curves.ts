@@ -1,8 +1,8 @@
-import type { Chart, Curve, Curves } from '../../src/core/picture.ts';
-import { amount } from '../../src/core/text/curves.ts';
-import { date, dayAndTime, zoneName } from '../../src/core/text/format.ts';
+import type { Chart, Curve, CurvesPicture } from '../../src/core/picture.ts';
+import { formatChartValue } from '../../src/core/text/curves.ts';
+import { formatDate, formatWeekdayAndTime, formatZoneName } from '../../src/core/text/format.ts';
 import { DAY, toMs } from '../../src/core/time-units.ts';
-import { type Drawing, INK, MARGIN, path, round, text, WIDTH } from './svg.ts';
+import { type Drawing, INK, MARGIN, roundCoordinate, svgPath, svgText, WIDTH } from './svg.ts';
 
 /** Values over time are drawn as one chart below the other, above a shared time axis. */
 
@@ -18,7 +18,7 @@ const THREE_DAYS = 3 * DAY;
 
 type Scale = (value: number) => number;
 
-export function drawCurves(picture: Curves): Drawing {
+export function drawCurves(picture: CurvesPicture): Drawing {
   const { from, to, charts } = picture;
   const x: Scale = (at) => LEFT + ((Math.min(Math.max(at, from), to) - from) / Math.max(to - from, 1)) * (RIGHT - LEFT);
   const foot = charts.length * CHART_HEIGHT;
@@ -35,24 +35,24 @@ function drawChart(chart: Chart, top: number, x: Scale): string[] {
   const most = topValue(chart);
   const y: Scale = (value) => top + TITLE_HEIGHT + PLOT_HEIGHT * (1 - Math.min(Math.max(value / most, 0), 1));
   const grid = [0, most / 2, most].map((value) =>
-    path(`M${LEFT} ${round(y(value))}H${RIGHT}`, `stroke="${INK.line}" stroke-width="1"`),
+    svgPath(`M${LEFT} ${roundCoordinate(y(value))}H${RIGHT}`, `stroke="${INK.line}" stroke-width="1"`),
   );
   const titleLength = chart.curves.length > 1 ? 30 : 56;
   return [
-    text(MARGIN, top + 16, chart.title, { size: 13, most: titleLength }),
+    svgText(MARGIN, top + 16, chart.title, { size: 13, most: titleLength }),
     ...drawLegend(chart.curves, top + 16),
     ...grid,
     ...drawValueLabels(chart, most, y),
-    ...chart.curves.map((curve, index) => path(lineThrough(curve, x, y), strokeOf(curve, index))),
+    ...chart.curves.map((curve, index) => svgPath(lineThrough(curve, x, y), strokeOf(curve, index))),
   ];
 }
 
 function drawValueLabels(chart: Chart, most: number, y: Scale): string[] {
   const isEmpty = chart.curves.every(({ points }) => points.every(([, value]) => value === null));
-  if (isEmpty) return [text((LEFT + RIGHT) / 2, y(most / 2) - 5, 'no data', { ...SMALL, anchor: 'middle' })];
+  if (isEmpty) return [svgText((LEFT + RIGHT) / 2, y(most / 2) - 5, 'no data', { ...SMALL, anchor: 'middle' })];
   return [
-    text(LEFT - 5, y(most) + 8, amount(most, chart.unit), { ...SMALL, anchor: 'end' }),
-    text(LEFT - 5, y(0), '0', { ...SMALL, anchor: 'end' }),
+    svgText(LEFT - 5, y(most) + 8, formatChartValue(most, chart.unit), { ...SMALL, anchor: 'end' }),
+    svgText(LEFT - 5, y(0), '0', { ...SMALL, anchor: 'end' }),
   ];
 }
 
@@ -68,7 +68,7 @@ function lineThrough({ points }: Curve, x: Scale, y: Scale): string {
   return points
     .map(([at, value], index) => {
       if (value === null) return '';
-      const point = `${round(x(at))} ${round(y(value))}`;
+      const point = `${roundCoordinate(x(at))} ${roundCoordinate(y(value))}`;
       const isAfterGap = (points[index - 1]?.[1] ?? null) === null;
       return isAfterGap ? `M${point}h0` : `L${point}`;
     })
@@ -88,23 +88,24 @@ function drawLegend(curves: readonly Curve[], y: number): string[] {
   return curves.flatMap((curve, index) => {
     const left = RIGHT - (curves.length - index) * 78;
     return [
-      path(`M${left} ${y - 4}h16`, strokeOf(curve, index)),
-      text(left + 21, y, curve.name ?? '', { ...SMALL, most: 10 }),
+      svgPath(`M${left} ${y - 4}h16`, strokeOf(curve, index)),
+      svgText(left + 21, y, curve.name ?? '', { ...SMALL, most: 10 }),
     ];
   });
 }
 
-function drawTimeAxis({ from, to, zone = 'UTC' }: Curves, y: number): string[] {
+function drawTimeAxis({ from, to, zone = 'UTC' }: CurvesPicture, y: number): string[] {
   const showsTimeOfDay = to - from <= THREE_DAYS;
   const label = (at: number) => {
-    if (showsTimeOfDay) return dayAndTime(toMs(at), zone);
-    return date(toMs(at), zone);
+    if (showsTimeOfDay) return formatWeekdayAndTime(toMs(at), zone);
+    return formatDate(toMs(at), zone);
   };
   const labels = [
-    text(LEFT, y, label(from), SMALL),
-    text((LEFT + RIGHT) / 2, y, label((from + to) / 2), { ...SMALL, anchor: 'middle' }),
-    text(RIGHT, y, label(to), { ...SMALL, anchor: 'end' }),
+    svgText(LEFT, y, label(from), SMALL),
+    svgText((LEFT + RIGHT) / 2, y, label((from + to) / 2), { ...SMALL, anchor: 'middle' }),
+    svgText(RIGHT, y, label(to), { ...SMALL, anchor: 'end' }),
   ];
-  if (showsTimeOfDay) labels.push(text(LEFT - 8, y, zoneName(toMs(to), zone), { ...SMALL, anchor: 'end', most: 9 }));
+  if (showsTimeOfDay)
+    labels.push(svgText(LEFT - 8, y, formatZoneName(toMs(to), zone), { ...SMALL, anchor: 'end', most: 9 }));
   return labels;
 }

@@ -1,8 +1,8 @@
 import { Worker } from 'node:worker_threads';
-import type { Draw, Picture } from '../../src/core/picture.ts';
+import type { DrawPicture, Picture } from '../../src/core/picture.ts';
 import { drawCalendar } from './calendar.ts';
 import { drawCurves } from './curves.ts';
-import { svg } from './svg.ts';
+import { svgDocument } from './svg.ts';
 import { drawTimeline } from './timeline.ts';
 
 /** Draws the pictures of cards as PNG. */
@@ -19,11 +19,11 @@ interface WorkerReply {
   readonly error?: string;
 }
 
-export function openPictures(): Draw {
+export function openPictures(): DrawPicture {
   const cache = new Map<string, Promise<Uint8Array>>();
   const drawer = new DrawingWorker();
   return (picture) => {
-    const source = sourceOf(picture);
+    const source = pictureAsSvg(picture);
     const cached = cache.get(source);
     if (cached) return cached;
     const png = drawer.draw(source);
@@ -35,14 +35,14 @@ export function openPictures(): Draw {
   };
 }
 
-export function sourceOf(picture: Picture): string {
+export function pictureAsSvg(picture: Picture): string {
   switch (picture.kind) {
     case 'backup-calendar':
-      return svg(drawCalendar(picture));
+      return svgDocument(drawCalendar(picture));
     case 'failover-timeline':
-      return svg(drawTimeline(picture));
+      return svgDocument(drawTimeline(picture));
     case 'curves':
-      return svg(drawCurves(picture));
+      return svgDocument(drawCurves(picture));
   }
 }
 

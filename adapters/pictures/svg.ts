@@ -1,4 +1,4 @@
-import { cut, visible } from '../../src/core/text/untrusted.ts';
+import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
 
 /**
  * All pictures bring their own dark background, so that they read alike in a light and in a dark chat, and are as wide
@@ -24,7 +24,7 @@ export interface Drawing {
   readonly parts: readonly string[];
 }
 
-export const svg = ({ height, parts }: Drawing): string =>
+export const svgDocument = ({ height, parts }: Drawing): string =>
   `<svg xmlns="http://www.w3.org/2000/svg" width="${WIDTH}" height="${height}" font-family="Atkinson Hyperlegible">` +
   `<rect width="${WIDTH}" height="${height}" rx="6" fill="${INK.ground}"/>${parts.join('')}</svg>`;
 
@@ -37,19 +37,19 @@ interface TextOptions {
 }
 
 /** `y` is the position of the baseline. */
-export function text(x: number, y: number, content: string, options: TextOptions = {}): string {
+export function svgText(x: number, y: number, content: string, options: TextOptions = {}): string {
   const { size = 12, ink = INK.text, anchor = 'start', most = 80 } = options;
-  const at = `x="${round(x)}" y="${round(y)}" font-size="${size}" fill="${ink}" text-anchor="${anchor}"`;
-  return `<text ${at}>${escapeXml(cut(visible(content), most))}</text>`;
+  const at = `x="${roundCoordinate(x)}" y="${roundCoordinate(y)}" font-size="${size}" fill="${ink}" text-anchor="${anchor}"`;
+  return `<text ${at}>${escapeXml(truncate(visibleLine(content), most))}</text>`;
 }
 
 function escapeXml(value: string): string {
   return value.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;');
 }
 
-export const rect = (x: number, y: number, width: number, height: number, fill: string, attributes = ''): string =>
-  `<rect x="${round(x)}" y="${round(y)}" width="${round(width)}" height="${round(height)}" fill="${fill}"${attributes}/>`;
+export const svgRect = (x: number, y: number, width: number, height: number, fill: string, attributes = ''): string =>
+  `<rect x="${roundCoordinate(x)}" y="${roundCoordinate(y)}" width="${roundCoordinate(width)}" height="${roundCoordinate(height)}" fill="${fill}"${attributes}/>`;
 
-export const path = (d: string, attributes: string): string => `<path d="${d}" ${attributes}/>`;
+export const svgPath = (d: string, attributes: string): string => `<path d="${d}" ${attributes}/>`;
 
-export const round = (value: number): number => Math.round(value * 100) / 100;
+export const roundCoordinate = (value: number): number => Math.round(value * 100) / 100;

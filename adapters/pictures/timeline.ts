@@ -1,7 +1,7 @@
 import type { FailoverRow, FailoverTimeline } from '../../src/core/picture.ts';
-import { clock, count } from '../../src/core/text/format.ts';
+import { countOf, formatClockTime } from '../../src/core/text/format.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
-import { type Drawing, INK, MARGIN, path, rect, round, text, WIDTH } from './svg.ts';
+import { type Drawing, INK, MARGIN, roundCoordinate, svgPath, svgRect, svgText, WIDTH } from './svg.ts';
 
 /** The timeline shows what HA did with each guest, from the copy that it was started from until it ran again. */
 
@@ -20,15 +20,27 @@ export function drawTimeline(picture: FailoverTimeline): Drawing {
   const { rows, left, aliveAt, fencedAt, zone, node } = picture;
   const scale = scaleOf(picture);
   const foot = HEADER_HEIGHT + rows.length * ROW_HEIGHT;
-  const parts = drawTimeMark(scale(aliveAt), 15, foot, `${node}: last sign of life ${clock(aliveAt, zone)}`, '');
+  const parts = drawTimeMark(
+    scale(aliveAt),
+    15,
+    foot,
+    `${node}: last sign of life ${formatClockTime(aliveAt, zone)}`,
+    '',
+  );
   if (fencedAt !== undefined)
     parts.push(
-      ...drawTimeMark(scale(fencedAt), 31, foot, `fenced ${clock(fencedAt, zone)}`, ' stroke-dasharray="3 2"'),
+      ...drawTimeMark(
+        scale(fencedAt),
+        31,
+        foot,
+        `fenced ${formatClockTime(fencedAt, zone)}`,
+        ' stroke-dasharray="3 2"',
+      ),
     );
   for (const [index, row] of rows.entries()) parts.push(...drawRow(row, HEADER_HEIGHT + index * ROW_HEIGHT, scale));
   let legendTop = foot;
   if (left > 0) {
-    parts.push(text(MARGIN, foot + 12, `and ${count(left, 'more guest')}`, SMALL));
+    parts.push(svgText(MARGIN, foot + 12, `and ${countOf(left, 'more guest')}`, SMALL));
     legendTop += 16;
   }
   parts.push(...drawLegend(legendTop + 17));
@@ -46,9 +58,9 @@ function scaleOf({ rows, aliveAt, fencedAt = aliveAt }: FailoverTimeline): Scale
 
 /** Draws a line through all rows, with its label on the side that has room. */
 function drawTimeMark(x: number, y: number, foot: number, says: string, dashes: string): string[] {
-  const line = path(`M${round(x)} ${y + 3}V${foot}`, `stroke="${INK.quiet}" stroke-width="1"${dashes}`);
-  if (x > WIDTH / 2) return [line, text(x + 3, y, says, { ...SMALL, ink: INK.text, anchor: 'end' })];
-  return [line, text(x - 3, y, says, { ...SMALL, ink: INK.text, anchor: 'start' })];
+  const line = svgPath(`M${roundCoordinate(x)} ${y + 3}V${foot}`, `stroke="${INK.quiet}" stroke-width="1"${dashes}`);
+  if (x > WIDTH / 2) return [line, svgText(x + 3, y, says, { ...SMALL, ink: INK.text, anchor: 'end' })];
+  return [line, svgText(x - 3, y, says, { ...SMALL, ink: INK.text, anchor: 'start' })];
 }
 
 function drawRow({ name, says, copiedAt, aliveAt, upAt }: FailoverRow, y: number, scale: Scale): string[] {
@@ -57,13 +69,13 @@ function drawRow({ name, says, copiedAt, aliveAt, upAt }: FailoverRow, y: number
   const upX = upAt === undefined ? RIGHT : scale(upAt);
   const parts = [
     // This hides the node's time marks behind the words.
-    rect(MARGIN, y + 2, WIDTH - 2 * MARGIN, 14, INK.ground),
-    text(MARGIN, y + 13, name, { most: 20 }),
-    text(WIDTH - MARGIN, y + 13, says, { ...SMALL, ink: INK.text, anchor: 'end', most: 46 }),
+    svgRect(MARGIN, y + 2, WIDTH - 2 * MARGIN, 14, INK.ground),
+    svgText(MARGIN, y + 13, name, { most: 20 }),
+    svgText(WIDTH - MARGIN, y + 13, says, { ...SMALL, ink: INK.text, anchor: 'end', most: 46 }),
   ];
   if (copiedAt !== undefined) parts.push(...drawLostChanges(scale(copiedAt), aliveX, top));
   parts.push(
-    rect(
+    svgRect(
       aliveX,
       top + 0.6,
       Math.max(upX - aliveX, 1),
@@ -80,36 +92,36 @@ function drawRow({ name, says, copiedAt, aliveAt, upAt }: FailoverRow, y: number
 function drawLostChanges(copiedX: number, aliveX: number, top: number): string[] {
   const width = Math.max(aliveX - copiedX, 1);
   const stripes = Array.from({ length: Math.floor(width / 6) }, (_, n) => {
-    const x = round(copiedX + 4 + n * 6);
-    return `M${x} ${top + BAR_HEIGHT}L${round(Math.min(x + 4, aliveX))} ${top}`;
+    const x = roundCoordinate(copiedX + 4 + n * 6);
+    return `M${x} ${top + BAR_HEIGHT}L${roundCoordinate(Math.min(x + 4, aliveX))} ${top}`;
   }).join('');
-  const parts = [rect(copiedX, top, width, BAR_HEIGHT, INK.bad)];
-  if (stripes) parts.push(path(stripes, `stroke="${INK.ground}" stroke-width="1.4"`));
+  const parts = [svgRect(copiedX, top, width, BAR_HEIGHT, INK.bad)];
+  if (stripes) parts.push(svgPath(stripes, `stroke="${INK.ground}" stroke-width="1.4"`));
   parts.push(drawCopyMarker(copiedX, top));
   return parts;
 }
 
 const drawCopyMarker = (x: number, top: number): string => {
   const half = BAR_HEIGHT / 2;
-  return path(
-    `M${round(x)} ${top - 1}l${half} ${half + 1}l-${half} ${half + 1}l-${half} -${half + 1}z`,
+  return svgPath(
+    `M${roundCoordinate(x)} ${top - 1}l${half} ${half + 1}l-${half} ${half + 1}l-${half} -${half + 1}z`,
     `fill="${INK.warning}" stroke="${INK.ground}"`,
   );
 };
 
 const drawRunningMarker = (x: number, top: number): string =>
-  path(`M${round(x)} ${top - 1}l6 ${BAR_HEIGHT + 1}h-12z`, `fill="${INK.good}" stroke="${INK.ground}"`);
+  svgPath(`M${roundCoordinate(x)} ${top - 1}l6 ${BAR_HEIGHT + 1}h-12z`, `fill="${INK.good}" stroke="${INK.ground}"`);
 
 function drawLegend(y: number): string[] {
   const top = y - 9;
   return [
     drawCopyMarker(MARGIN + 6, top),
-    text(MARGIN + 15, y, 'last copy', SMALL),
+    svgText(MARGIN + 15, y, 'last copy', SMALL),
     ...drawLostChanges(MARGIN + 80, MARGIN + 98, top).slice(0, -1),
-    text(MARGIN + 102, y, 'lost changes', SMALL),
-    rect(MARGIN + 186, top + 0.6, 18, BAR_HEIGHT - 1.2, INK.ground, ` stroke="${INK.quiet}" stroke-width="1.2"`),
-    text(MARGIN + 208, y, 'down', SMALL),
+    svgText(MARGIN + 102, y, 'lost changes', SMALL),
+    svgRect(MARGIN + 186, top + 0.6, 18, BAR_HEIGHT - 1.2, INK.ground, ` stroke="${INK.quiet}" stroke-width="1.2"`),
+    svgText(MARGIN + 208, y, 'down', SMALL),
     drawRunningMarker(MARGIN + 256, top),
-    text(MARGIN + 266, y, 'runs again', SMALL),
+    svgText(MARGIN + 266, y, 'runs again', SMALL),
   ];
 }

@@ -2,18 +2,18 @@ import { fail } from '../../src/core/failure.ts';
 
 /** These functions check base URLs, the token and paths before anything is sent with them. */
 
-export function baseUrl(text: string): string {
+export function parseBaseUrl(text: string): string {
   const url = URL.parse(text);
-  if (!url) return badAddress(text, 'it is not an URL');
+  if (!url) return failOnBadAddress(text, 'it is not an URL');
   if (url.protocol !== 'https:')
-    return badAddress(text, 'only https:// is spoken, since the token travels with each call');
-  if (url.username || url.password) return badAddress(url.host, 'it holds a login; only tokens are used');
+    return failOnBadAddress(text, 'only https:// is spoken, since the token travels with each call');
+  if (url.username || url.password) return failOnBadAddress(url.host, 'it holds a login; only tokens are used');
   if (url.pathname.replace(/\/$/, '') !== '' || url.search || url.hash)
-    return badAddress(text, 'it must end after the port');
+    return failOnBadAddress(text, 'it must end after the port');
   return url.origin;
 }
 
-export function badAddress(text: string, why: string): never {
+export function failOnBadAddress(text: string, why: string): never {
   return fail('bad-input', {
     what: `the address ${JSON.stringify(text.slice(0, 200))} cannot be used`,
     why,
@@ -21,7 +21,7 @@ export function badAddress(text: string, why: string): never {
   });
 }
 
-export function checkToken(token: string): void {
+export function assertTokenForm(token: string): void {
   if (/^[^\s:/!=]+@[^\s:/!=]+![A-Za-z][\w.-]+=[\x21-\x7e]+$/.test(token)) return;
   fail('bad-input', {
     what: 'the API token cannot be used',
@@ -30,11 +30,11 @@ export function checkToken(token: string): void {
   });
 }
 
-export const isClean = (path: string): boolean =>
+export const isCleanApiPath = (path: string): boolean =>
   /^(\/[A-Za-z0-9\-_.!~*'()%:@]+)+$/.test(path) && !/(^|\/)\.{1,2}(\/|$)/.test(path);
 
-export function checkPath(path: string): void {
-  if (isClean(path)) return;
+export function assertCleanApiPath(path: string): void {
+  if (isCleanApiPath(path)) return;
   fail('internal', {
     what: 'the call was not sent',
     why: `its path is not clean: ${path}`,

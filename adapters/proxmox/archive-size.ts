@@ -1,21 +1,21 @@
 import { createHash } from 'node:crypto';
 import { createTarDecoder, type ParsedTarEntry } from 'modern-tar';
-import type { BackupWeight } from '../../src/core/cluster.ts';
+import type { BackupArchiveSummary } from '../../src/core/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
-import { ARCHIVE_LIMIT, MOST_LISTED } from '../../src/core/nodes.ts';
+import { MAX_ARCHIVE_BYTES, MAX_FOLDER_ENTRIES } from '../../src/core/nodes.ts';
 import type { BackupSource } from '../../src/core/plan.ts';
-import { brokeOff } from './backup-archive.ts';
+import { brokenDownloadError } from './backup-archive.ts';
 
 /** Weights are cached by connection: nobody changes a backup, so what is planned twice is read once. */
-const caches = new WeakMap<object, Map<string, Promise<BackupWeight>>>();
+const caches = new WeakMap<object, Map<string, Promise<BackupArchiveSummary>>>();
 const CACHE_SIZE = 100;
 
-export function weighOnce(
+export function weighBackupOnce(
   connection: object,
   source: BackupSource,
   openArchive: (source: BackupSource) => AsyncIterable<Uint8Array>,
-): Promise<BackupWeight> {
-  const cache = caches.get(connection) ?? new Map<string, Promise<BackupWeight>>();
+): Promise<BackupArchiveSummary> {
+  const cache = caches.get(connection) ?? new Map<string, Promise<BackupArchiveSummary>>();
   caches.set(connection, cache);
   const key = JSON.stringify(source);
   const cached = cache.get(key);
@@ -29,7 +29,7 @@ export function weighOnce(
     },
     (error: unknown) => {
       cache.delete(key);
-      throw error instanceof Failed ? error : brokeOff(error);
+      throw error instanceof Failed ? error : brokenDownloadError(error);
     },
   );
   cache.set(key, weighing);
@@ -40,7 +40,7 @@ export function weighOnce(
 const END_BYTES = 1024;
 
 /** This reads an archive to its end, or to the limit. */
-async function weigh(archive: AsyncIterable<Uint8Array>): Promise<BackupWeight> {
+async function weigh(archive: AsyncIterable<Uint8Array>): Promise<BackupArchiveSummary> {
   const hash = createHash('sha256');
   const decoder = createTarDecoder();
   const counted = countEntries(decoder.readable as unknown as AsyncIterable<ParsedTarEntry>);
@@ -51,7 +51,7 @@ async function weigh(archive: AsyncIterable<Uint8Array>): Promise<BackupWeight> 
   let tail = Buffer.alloc(0);
   for await (const piece of archive) {
     bytes += piece.length;
-    if (bytes > ARCHIVE_LIMIT) {
+    if (bytes > MAX_ARCHIVE_BYTES) {
       await writer.abort();
       return { bytes, sha256: '', ...NOTHING_COUNTED, whole: false };
     }
@@ -68,7 +68,7 @@ async function weigh(archive: AsyncIterable<Uint8Array>): Promise<BackupWeight> 
   return { bytes, sha256: hash.digest('hex'), ...(await counted), whole };
 }
 
-type Counted = Pick<BackupWeight, 'entries' | 'empty' | 'owner' | 'below'>;
+type Counted = Pick<BackupArchiveSummary, 'entries' | 'empty' | 'owner' | 'below'>;
 const NOTHING_COUNTED: Counted = { entries: 0, empty: 0, owner: { uid: 0, gid: 0, mode: 0 } };
 
 async function countEntries(entries: AsyncIterable<ParsedTarEntry>): Promise<Counted> {
@@ -78,7 +78,7 @@ async function countEntries(entries: AsyncIterable<ParsedTarEntry>): Promise<Cou
     const { type, size, uid = 0, gid = 0, mode = 0 } = header;
     if (entryCount === 0) owner = { uid, gid, mode: mode & 0o7777 };
     // Every name begins with that of the folder.
-    else if (entryCount <= MOST_LISTED) below.push(header.name.replace(/^(?:\.?\/)?[^/]+\/|\/$/g, ''));
+    else if (entryCount <= MAX_FOLDER_ENTRIES) below.push(header.name.replace(/^(?:\.?\/)?[^/]+\/|\/$/g, ''));
     if (type === 'file' && size === 0) empty += 1;
     entryCount += 1;
     await body.cancel();

@@ -1,12 +1,17 @@
 import type { ArchivedCard, ArchivedDisk, ArchivedGuest } from '../../src/core/backups.ts';
 import type { Volume } from '../../src/core/guests.ts';
-import { configIn, fromConfig, parts, tagsOf } from '../../src/core/pve/guest-config.ts';
+import {
+  parseGuestConfigFile,
+  parseGuestSetup,
+  parsePropertyString,
+  parseTags,
+} from '../../src/core/pve/guest-config.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 
 /** This reads the configuration in a backup: `key: value` lines, notes behind `#`, and snapshots behind `[name]`. */
-export function archivedIn(file: string): ArchivedGuest {
-  const config = configIn(file);
-  const setup = fromConfig(config);
+export function parseArchivedConfig(file: string): ArchivedGuest {
+  const config = parseGuestConfigFile(file);
+  const setup = parseGuestSetup(config);
   const { hostname, name, tags, args = '', rng0 = '' } = config;
   const cards = Object.entries(config)
     .filter(([key]) => /^net\d+$/.test(key))
@@ -22,7 +27,7 @@ export function archivedIn(file: string): ArchivedGuest {
   return {
     name: (hostname ?? name) || undefined,
     mac: setup.mac || undefined,
-    tags: tags ? tagsOf(tags) : undefined,
+    tags: tags ? parseTags(tags) : undefined,
     setup,
     argsUseNode: OPENS_NODE_RESOURCE.test(args) ? true : undefined,
     hardwareRandom: rng0.includes('/dev/hwrng') ? true : undefined,
@@ -40,7 +45,7 @@ const ADDRESS_KEYS = new Set(['ip', 'gw', 'ip6', 'gw6', 'hwaddr', 'macaddr', 'li
 
 /** A VM's card begins with its model, `virtio=BC:24:…`; without the address that is the model alone. */
 function readCard(key: string, property: string): ArchivedCard {
-  const { ip, gw: gateway } = parts(property);
+  const { ip, gw: gateway } = parsePropertyString(property);
   const rest = property.split(',').flatMap((part) => {
     const [name = '', value = ''] = part.split('=');
     if (ADDRESS_KEYS.has(name)) return [];
@@ -50,7 +55,9 @@ function readCard(key: string, property: string): ArchivedCard {
 }
 
 function readDisk({ key, storage, mountpoint, bytes = 0, notBackedUp }: Volume, property: string): ArchivedDisk {
-  const rest = Object.entries(parts(property)).filter(([name]) => !['', 'volume', 'file', 'size'].includes(name));
+  const rest = Object.entries(parsePropertyString(property)).filter(
+    ([name]) => !['', 'volume', 'file', 'size'].includes(name),
+  );
   return {
     key,
     storage: storage || undefined,

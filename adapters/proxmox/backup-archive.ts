@@ -10,7 +10,7 @@ import { toMs } from '../../src/core/time-units.ts';
  * This turns what file-restore downloads into a tar archive. Proxmox sends a folder as tar.zst, with the name of the
  * folder first. It never packs a single file (`cannot extract single files as archive`), so that is packed here.
  */
-export async function* archiveOfBackup(
+export async function* backupDownloadAsTar(
   source: BackupSource,
   download: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
@@ -18,7 +18,7 @@ export async function* archiveOfBackup(
     if (source.file) yield* packFile(source, source.file, download);
     else yield* decompressFolder(download);
   } catch (error) {
-    throw error instanceof Failed ? error : brokeOff(error);
+    throw error instanceof Failed ? error : brokenDownloadError(error);
   }
 }
 
@@ -48,7 +48,7 @@ function packFile(
 }
 
 /** Proxmox gives the reason only in its task. */
-export function brokeOff(error: unknown): Failed {
+export function brokenDownloadError(error: unknown): Failed {
   return new Failed(
     failure('unavailable', {
       what: 'the backup was not read',

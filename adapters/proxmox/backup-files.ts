@@ -1,9 +1,9 @@
 import type { z } from 'zod';
 import type { BackupFile } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { BackupFiles } from './schema.ts';
+import type { BackupFilesAnswer } from './schema.ts';
 
-type FileRows = z.output<typeof BackupFiles>;
+type FileRows = z.output<typeof BackupFilesAnswer>;
 
 const decodePath = (base64: string): string => Buffer.from(base64, 'base64').toString();
 const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
@@ -12,7 +12,7 @@ const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
  * A container's backup is one archive (`root.pxar.didx`, or `root.mpxar.didx` with split metadata); a VM's holds
  * images.
  */
-export function archiveOf(rows: FileRows, volid: string): string {
+export function findContainerArchive(rows: FileRows, volid: string): string {
   const names = rows.map((row) => baseName(decodePath(row.filepath))).filter((name) => /\.m?pxar\.didx$/.test(name));
   const archive = names.find((name) => name.startsWith('root.')) ?? names[0];
   if (archive !== undefined) return archive;
@@ -24,7 +24,7 @@ export function archiveOf(rows: FileRows, volid: string): string {
 }
 
 /** The API names a path of the container by base64 of the path below the archive. */
-export function inArchive(archive: string, path: string): string {
+export function encodeArchivePath(archive: string, path: string): string {
   let fullPath = `/${archive}`;
   if (path !== '/') fullPath += path;
   return Buffer.from(fullPath).toString('base64');
@@ -41,7 +41,7 @@ const FILE_TYPES: Readonly<Record<string, string>> = {
   c: 'character-device',
 };
 
-export function filesOf(rows: FileRows): readonly BackupFile[] {
+export function backupFilesFrom(rows: FileRows): readonly BackupFile[] {
   return rows.map(({ filepath, type, size, mtime }) => ({
     name: baseName(decodePath(filepath)),
     type: FILE_TYPES[type ?? ''] ?? 'unknown',

@@ -1,13 +1,13 @@
 import type { z } from 'zod';
 import type { BackupJob, RunningBackup } from '../../src/core/cluster.ts';
 import { isVzdumpJob } from '../../src/core/pve/answers/backup-jobs.ts';
-import { keepFrom } from '../../src/core/pve/retention.ts';
+import { retentionFromProxmox } from '../../src/core/pve/retention.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
-import type { BackupDefaults, BackupJobs, Tasks } from './schema.ts';
+import type { BackupDefaultsAnswer, BackupJobsAnswer, TasksAnswer } from './schema.ts';
 
 /** A job without a schedule has an old `starttime` and runs daily. */
-export function backupJobsFrom(rows: z.output<typeof BackupJobs>): readonly BackupJob[] {
+export function backupJobsFrom(rows: z.output<typeof BackupJobsAnswer>): readonly BackupJob[] {
   return rows
     .filter(isVzdumpJob)
     .map((row) => ({
@@ -24,13 +24,13 @@ export function backupJobsFrom(rows: z.output<typeof BackupJobs>): readonly Back
       comment: row.comment,
       nextRun: row['next-run'] || undefined,
       neverPrunes: row.remove ? undefined : (true as const),
-      keep: keepFrom(row['prune-backups']),
+      keep: retentionFromProxmox(row['prune-backups']),
     }))
     .sort((a, b) => naturalOrder(a.id, b.id));
 }
 
 /** The task id of a backup of several guests names none of them. */
-export function runningBackupsFrom(rows: z.output<typeof Tasks>, tokenId: string): readonly RunningBackup[] {
+export function runningBackupsFrom(rows: z.output<typeof TasksAnswer>, tokenId: string): readonly RunningBackup[] {
   const backups: RunningBackup[] = [];
   for (const { upid } of rows) {
     const task = readUpid(upid);
@@ -44,7 +44,9 @@ export function runningBackupsFrom(rows: z.output<typeof Tasks>, tokenId: string
  * The limit is the sum of all that is to be kept: vzdump refuses one more backup when it may not delete any (PVE 9.2,
  * source). The result is undefined when there is no limit.
  */
-export function limitFrom({ 'prune-backups': rule = '' }: z.output<typeof BackupDefaults>): number | undefined {
+export function backupLimitFrom({
+  'prune-backups': rule = '',
+}: z.output<typeof BackupDefaultsAnswer>): number | undefined {
   let limit = 0;
   for (const [, kind, digits] of rule.matchAll(/keep-(\w+)=(\d+)/g)) {
     const count = Number(digits);

@@ -1,6 +1,6 @@
 import type { z } from 'zod';
-import type { Ceph } from '../../src/core/ceph.ts';
-import type { CephPools, CephStatusAnswer } from './schema.ts';
+import type { CephSummary } from '../../src/core/ceph.ts';
+import type { CephPoolsAnswer, CephStatusAnswer } from './schema.ts';
 
 /** A placement group that is clean and active has all its copies, also while it is scrubbed. */
 const isWhole = (state: string): boolean => /(?:^|\+)active(?:\+|$)/.test(state) && /(?:^|\+)clean(?:\+|$)/.test(state);
@@ -8,9 +8,9 @@ const isWhole = (state: string): boolean => /(?:^|\+)active(?:\+|$)/.test(state)
 /** `crushMap` is the map as text. Where it names no rule for a pool, that pool counts as not spread. */
 export function cephFrom(
   { health, monmap, pgmap, quorum_names: agreeing = [] }: z.output<typeof CephStatusAnswer>,
-  pools: z.output<typeof CephPools>,
+  pools: z.output<typeof CephPoolsAnswer>,
   crushMap: string,
-): Ceph {
+): CephSummary {
   const wholeStates = (pgmap.pgs_by_state ?? []).filter(({ state_name }) => isWhole(state_name));
   const wholeGroups = wholeStates.reduce((total, { count }) => total + count, 0);
   const hostsWithDisks = crushBlocks(crushMap, 'host').filter(([, body]) => /^\s*item osd\./m.test(body));

@@ -1,17 +1,31 @@
 import { Agent, type Dispatcher } from 'undici';
 import { Failed, fail } from '../../src/core/failure.ts';
-import type { Call } from '../../src/core/plan.ts';
-import { badAddress, baseUrl, checkPath, checkToken, isClean } from './addresses.ts';
-import { type Read, reads } from './endpoints.ts';
-import { type Attempt, closed, messageOf, refused, unanswered, unreadable } from './errors.ts';
-import { encode, exchange, type Params, parseBody, type Raw, statusOf } from './http.ts';
-import { type Held, heldOf, missingRight, tokenId } from './missing-privileges.ts';
-import { cannotBegin, entryBroken, sentOf, wasCut } from './retry.ts';
-import { Permissions } from './schema.ts';
-import { connectorFor, NotConnected, PinMismatch, type Trust } from './tls.ts';
+import type { ApiCall } from '../../src/core/plan.ts';
+import { assertCleanApiPath, assertTokenForm, failOnBadAddress, isCleanApiPath, parseBaseUrl } from './addresses.ts';
+import { type ApiRead, apiReads } from './endpoints.ts';
+import {
+  type ApiAttempt,
+  closedConnectionFailure,
+  failureFromRefusal,
+  refusalMessage,
+  unansweredCallFailure,
+  unreadableAnswerFailure,
+} from './errors.ts';
+import {
+  type ApiParams,
+  type ApiResponse,
+  dispatchApiCall,
+  encodeApiParams,
+  parseApiBody,
+  statusLineOf,
+} from './http.ts';
+import { type PrivilegesByPath, parsePermissionError, privilegesByPathFrom, tokenIdOf } from './missing-privileges.ts';
+import { isEntryNodeBroken, isPmxcfsDown, sentStateOf, wasConnectionCut } from './retry.ts';
+import { PermissionsAnswer } from './schema.ts';
+import { createTlsConnector, NotConnected, PinMismatch, type TlsTrust } from './tls.ts';
 
 /** All timeouts are in milliseconds. */
-export interface Timings {
+export interface ProxmoxTimeouts {
   readonly connect: number;
   /** An answer that the asked node gives by itself, which is everything outside /nodes, must begin within this time. */
   readonly local: number;
@@ -23,7 +37,7 @@ export interface Timings {
   readonly write: number;
 }
 
-export const usualTimings: Timings = { connect: 5_000, local: 10_000, read: 35_000, write: 65_000 };
+export const DEFAULT_PROXMOX_TIMEOUTS: ProxmoxTimeouts = { connect: 5_000, local: 10_000, read: 35_000, write: 65_000 };
 
 /** The connection reports these events for logs and metrics. They hold no secrets. */
 export type ProxmoxEvent =
@@ -31,17 +45,17 @@ export type ProxmoxEvent =
   | { readonly kind: 'switched'; readonly from: string; readonly to: string }
   | { readonly kind: 'pin-mismatch'; readonly url: string; readonly seen: string };
 
-export interface ClientOptions {
+export interface ProxmoxClientOptions {
   readonly name: string;
   readonly urls: readonly string[];
   readonly token: string;
-  readonly tls: Trust;
-  readonly timings?: Partial<Timings>;
+  readonly tls: TlsTrust;
+  readonly timings?: Partial<ProxmoxTimeouts>;
   readonly onEvent?: (event: ProxmoxEvent) => void;
 }
 
 /** A successful answer has `data`, and a paged list has `total` beside it. */
-export interface Answered {
+export interface SuccessfulAnswer {
   readonly data: unknown;
   readonly total?: unknown;
   /** This is the base URL that answered. */
@@ -55,9 +69,9 @@ const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
  * when the server cut a kept-alive connection (it does after every answer from 400 on). Writes use a fresh connection
  * each, so that a stale one can never leave them in doubt, and go to the next URL only if nothing of them left.
  */
-export class Client {
-  readonly #options: ClientOptions;
-  readonly #timings: Timings;
+export class ProxmoxClient {
+  readonly #options: ProxmoxClientOptions;
+  readonly #timings: ProxmoxTimeouts;
   readonly #urls: readonly string[];
   readonly #readAgent: Agent;
   readonly #writeAgent: Agent;
@@ -67,14 +81,14 @@ export class Client {
   /** This is the base URL that answered last. */
   #preferredUrl: string;
 
-  constructor(options: ClientOptions) {
+  constructor(options: ProxmoxClientOptions) {
     this.#options = options;
-    this.#timings = { ...usualTimings, ...options.timings };
-    this.#urls = options.urls.map(baseUrl);
-    this.#preferredUrl = this.#urls[0] ?? badAddress('', 'no address is given');
-    checkToken(options.token);
+    this.#timings = { ...DEFAULT_PROXMOX_TIMEOUTS, ...options.timings };
+    this.#urls = options.urls.map(parseBaseUrl);
+    this.#preferredUrl = this.#urls[0] ?? failOnBadAddress('', 'no address is given');
+    assertTokenForm(options.token);
     const common = {
-      connect: connectorFor(options.tls, this.#timings.connect),
+      connect: createTlsConnector(options.tls, this.#timings.connect),
       bodyTimeout: this.#timings.read,
       maxResponseSize: MAX_ANSWER_BYTES,
     };
@@ -100,7 +114,7 @@ export class Client {
 
   /** The id is `user@realm!id`, without the secret. */
   get tokenId(): string {
-    return tokenId(this.#options.token);
+    return tokenIdOf(this.#options.token);
   }
 
   /** The signal aborts when the connection is closed: nobody should wait for it any longer. */
@@ -121,13 +135,13 @@ export class Client {
     this.#preferredUrl = url;
   }
 
-  attempt(read: Read): Attempt {
+  attempt(read: ApiRead): ApiAttempt {
     const { name, token } = this.#options;
     return { cluster: name, method: 'GET', path: read.path, says: read.says, token };
   }
 
   /** This reads one answer, or throws Failed. With `url`, only that address is asked. */
-  async get(read: Read, url?: string): Promise<Answered> {
+  async get(read: ApiRead, url?: string): Promise<SuccessfulAnswer> {
     const { answer, base } = await this.#askInTurn(read, url, (base, attempt) =>
       this.#readWithRetry(base, attempt, read.query),
     );
@@ -135,7 +149,7 @@ export class Client {
   }
 
   /** This returns at most `limit` bytes of a file, or throws Failed. */
-  async download(read: Read, limit: number): Promise<Uint8Array> {
+  async download(read: ApiRead, limit: number): Promise<Uint8Array> {
     const { answer } = await this.#askInTurn(read, undefined, (base, attempt) =>
       this.#readBytes(base, attempt, read.query, limit),
     );
@@ -143,40 +157,40 @@ export class Client {
   }
 
   /** This yields the bytes of a file of any size as they come. It may throw Failed half way too. */
-  async *stream(read: Read): AsyncIterable<Uint8Array> {
+  async *stream(read: ApiRead): AsyncIterable<Uint8Array> {
     const { answer, base } = await this.#askInTurn(read, undefined, (base, attempt) =>
       this.#openStream(base, attempt, read.query),
     );
     try {
       yield* answer.pieces;
     } catch (error) {
-      throw new Failed(unanswered(this.attempt(read), base, error, 'unknown'), { cause: error });
+      throw new Failed(unansweredCallFailure(this.attempt(read), base, error, 'unknown'), { cause: error });
     }
   }
 
   /** One base URL after the other is asked, until one gives an answer of its own. */
-  async #askInTurn<T extends Raw>(
-    read: Read,
+  async #askInTurn<T extends ApiResponse>(
+    read: ApiRead,
     url: string | undefined,
-    ask: (base: string, attempt: Attempt) => Promise<T>,
+    ask: (base: string, attempt: ApiAttempt) => Promise<T>,
   ): Promise<{ readonly answer: T; readonly base: string }> {
-    checkPath(read.path);
+    assertCleanApiPath(read.path);
     const attempt = this.attempt(read);
     const urls = url === undefined ? this.urls : [url];
     for (const [index, base] of urls.entries()) {
       const isLast = index === urls.length - 1;
       try {
         const answer = await ask(base, attempt);
-        const isBroken = entryBroken(answer, read.path);
+        const isBroken = isEntryNodeBroken(answer, read.path);
         if (url === undefined && !isBroken) this.prefer(base);
         if (answer.status === 200) return { answer, base };
         if (isLast || !isBroken) throw await this.#refusalError(attempt, answer, base);
         this.#reportUnreachable(base, new Error(`${answer.status} ${answer.reason}`));
       } catch (error) {
         if (error instanceof Failed) throw error;
-        if (this.#closing.signal.aborted) throw new Failed(closed(attempt), { cause: error });
+        if (this.#closing.signal.aborted) throw new Failed(closedConnectionFailure(attempt), { cause: error });
         this.#reportUnreachable(base, error);
-        if (isLast) throw new Failed(unanswered(attempt, base, error, sentOf(error)), { cause: error });
+        if (isLast) throw new Failed(unansweredCallFailure(attempt, base, error, sentStateOf(error)), { cause: error });
       }
     }
     return fail('internal', { what: 'nothing was asked', why: 'no address', next: 'configure one' });
@@ -187,16 +201,16 @@ export class Client {
    * Without such an answer it returns what went wrong at the first URL, and it never throws. An answer must begin within
    * `timeoutMs`.
    */
-  async raw(read: Read, skip: ReadonlySet<string>, timeoutMs: number, mayPreferUrl = true): Promise<RawAnswer> {
-    if (!isClean(read.path))
+  async raw(read: ApiRead, skip: ReadonlySet<string>, timeoutMs: number, mayPreferUrl = true): Promise<AnswerOrError> {
+    if (!isCleanApiPath(read.path))
       return { url: this.#preferredUrl, error: `the path is not clean: ${read.path.slice(0, 200)}` };
     const attempt = this.attempt(read);
-    let firstFailure: RawAnswer | undefined;
+    let firstFailure: AnswerOrError | undefined;
     for (const base of this.urls) {
       if (skip.has(base)) continue;
       try {
         const answer = await this.#readWithRetry(base, attempt, read.query, timeoutMs);
-        if (!entryBroken(answer, read.path)) {
+        if (!isEntryNodeBroken(answer, read.path)) {
           if (mayPreferUrl) this.prefer(base);
           return { url: base, answer };
         }
@@ -204,7 +218,7 @@ export class Client {
         firstFailure ??= { url: base, answer };
       } catch (error) {
         this.#reportUnreachable(base, error);
-        const { why } = unanswered(attempt, base, error, sentOf(error));
+        const { why } = unansweredCallFailure(attempt, base, error, sentStateOf(error));
         firstFailure ??= { url: base, error: why };
       }
       if (this.#closing.signal.aborted) break;
@@ -213,15 +227,15 @@ export class Client {
   }
 
   /** This changes something, or throws Failed, whose `sent` says how far the call got. */
-  async send(call: Call): Promise<Answered> {
-    checkPath(call.path);
+  async send(call: ApiCall): Promise<SuccessfulAnswer> {
+    assertCleanApiPath(call.path);
     const { name, token } = this.#options;
-    const attempt: Attempt = { cluster: name, method: call.method, path: call.path, token, params: call.params };
+    const attempt: ApiAttempt = { cluster: name, method: call.method, path: call.path, token, params: call.params };
     const urls = this.urls;
     for (const [index, base] of urls.entries()) {
       try {
         const answer = await this.#exchange(base, attempt, call.params, this.#writeAgent);
-        if (cannotBegin(answer) && index < urls.length - 1) {
+        if (isPmxcfsDown(answer) && index < urls.length - 1) {
           this.#reportUnreachable(base, new Error(answer.reason));
           continue;
         }
@@ -233,7 +247,7 @@ export class Client {
         this.#reportUnreachable(base, error);
         const wasNotSent = error instanceof NotConnected;
         if (!wasNotSent || index === urls.length - 1)
-          throw new Failed(unanswered(attempt, base, error, sentOf(error)), { cause: error });
+          throw new Failed(unansweredCallFailure(attempt, base, error, sentStateOf(error)), { cause: error });
       }
     }
     return fail('internal', { what: 'nothing was sent', why: 'no address', next: 'configure one', sent: 'no' });
@@ -245,45 +259,51 @@ export class Client {
   }
 
   /** The line that grants a right on guests must repeat what the token has from `/`, so its rights are read for that. */
-  async #refusalError(attempt: Attempt, answer: Raw, base: string): Promise<Failed> {
-    const isOfGuests = missingRight(messageOf(answer))?.path?.startsWith('/vms');
-    if (!isOfGuests) return new Failed(refused(attempt, answer));
-    return new Failed(refused({ ...attempt, held: await this.#readPrivileges(base) }, answer));
+  async #refusalError(attempt: ApiAttempt, answer: ApiResponse, base: string): Promise<Failed> {
+    const isOfGuests = parsePermissionError(refusalMessage(answer))?.path?.startsWith('/vms');
+    if (!isOfGuests) return new Failed(failureFromRefusal(attempt, answer));
+    return new Failed(failureFromRefusal({ ...attempt, held: await this.#readPrivileges(base) }, answer));
   }
 
   /** It never throws: the refusal is certain, whatever becomes of this question. */
-  async #readPrivileges(base: string): Promise<Held | undefined> {
-    const read = reads.permissions();
+  async #readPrivileges(base: string): Promise<PrivilegesByPath | undefined> {
+    const read = apiReads.permissions();
     const answer = await this.#readWithRetry(base, this.attempt(read), read.query).catch(() => undefined);
-    const rights = Permissions.safeParse((answer?.body as { data?: unknown } | null | undefined)?.data).data;
-    return rights && heldOf(rights);
+    const rights = PermissionsAnswer.safeParse((answer?.body as { data?: unknown } | null | undefined)?.data).data;
+    return rights && privilegesByPathFrom(rights);
   }
 
   /** A read is repeated once on the same URL when its connection was cut. */
-  async #readWithRetry(base: string, attempt: Attempt, query: Params, timeoutMs?: number): Promise<Raw> {
+  async #readWithRetry(base: string, attempt: ApiAttempt, query: ApiParams, timeoutMs?: number): Promise<ApiResponse> {
     try {
       return await this.#exchange(base, attempt, query, this.#readAgent, timeoutMs);
     } catch (error) {
-      if (!wasCut(error)) throw error;
+      if (!wasConnectionCut(error)) throw error;
       return await this.#exchange(base, attempt, query, this.#readAgent, timeoutMs);
     }
   }
 
-  #exchange(base: string, attempt: Attempt, params: Params, dispatcher: Dispatcher, timeoutMs?: number): Promise<Raw> {
-    return exchange(dispatcher, this.#requestOptions(base, attempt, params, timeoutMs));
+  #exchange(
+    base: string,
+    attempt: ApiAttempt,
+    params: ApiParams,
+    dispatcher: Dispatcher,
+    timeoutMs?: number,
+  ): Promise<ApiResponse> {
+    return dispatchApiCall(dispatcher, this.#requestOptions(base, attempt, params, timeoutMs));
   }
 
   /** What comes after the limit is not waited for. */
   async #readBytes(
     base: string,
-    attempt: Attempt,
-    params: Params,
+    attempt: ApiAttempt,
+    params: ApiParams,
     limit: number,
-  ): Promise<Raw & { bytes: Uint8Array }> {
+  ): Promise<ApiResponse & { bytes: Uint8Array }> {
     const response = await this.#readAgent.request(this.#requestOptions(base, attempt, params));
-    const status = statusOf(response);
+    const status = statusLineOf(response);
     if (status.status !== 200)
-      return { ...status, body: parseBody(await response.body.text()), bytes: new Uint8Array() };
+      return { ...status, body: parseApiBody(await response.body.text()), bytes: new Uint8Array() };
     const chunks: Buffer[] = [];
     let length = 0;
     for await (const chunk of response.body) {
@@ -296,18 +316,23 @@ export class Client {
 
   async #openStream(
     base: string,
-    attempt: Attempt,
-    params: Params,
-  ): Promise<Raw & { readonly pieces: AsyncIterable<Uint8Array> }> {
+    attempt: ApiAttempt,
+    params: ApiParams,
+  ): Promise<ApiResponse & { readonly pieces: AsyncIterable<Uint8Array> }> {
     const response = await this.#streamAgent.request(this.#requestOptions(base, attempt, params));
-    const status = statusOf(response);
+    const status = statusLineOf(response);
     if (status.status === 200) return { ...status, body: undefined, pieces: response.body };
-    return { ...status, body: parseBody(await response.body.text()), pieces: response.body };
+    return { ...status, body: parseApiBody(await response.body.text()), pieces: response.body };
   }
 
-  #requestOptions(base: string, attempt: Attempt, params: Params, timeoutMs?: number): Dispatcher.DispatchOptions {
+  #requestOptions(
+    base: string,
+    attempt: ApiAttempt,
+    params: ApiParams,
+    timeoutMs?: number,
+  ): Dispatcher.DispatchOptions {
     const { method, path, token } = attempt;
-    const form = encode(params);
+    const form = encodeApiParams(params);
     // Proxmox answers 501 to a body in GET or DELETE, and to a chunked one. So those use the query, and bodies are strings.
     const inBody = method === 'POST' || method === 'PUT';
     const query = !inBody && form ? `?${form}` : '';
@@ -326,10 +351,10 @@ export class Client {
     };
   }
 
-  #unwrap(attempt: Attempt, answer: Raw, url: string): Answered {
+  #unwrap(attempt: ApiAttempt, answer: ApiResponse, url: string): SuccessfulAnswer {
     const body = answer.body as { data?: unknown; total?: unknown } | null | undefined;
     if (body === null || typeof body !== 'object' || !('data' in body))
-      throw new Failed(unreadable(attempt, 'no JSON with data'));
+      throw new Failed(unreadableAnswerFailure(attempt, 'no JSON with data'));
     return { data: body.data, total: body.total, url };
   }
 
@@ -344,14 +369,14 @@ export class Client {
 }
 
 /** This part of a client only reads. */
-export type Asker = Pick<
-  Client,
+export type ReadOnlyClient = Pick<
+  ProxmoxClient,
   'name' | 'tokenId' | 'urls' | 'closing' | 'prefer' | 'attempt' | 'get' | 'download' | 'stream'
 >;
 
 /** The answer may have any status. Without one, `error` says why. */
-export interface RawAnswer {
+export interface AnswerOrError {
   readonly url: string;
-  readonly answer?: Raw;
+  readonly answer?: ApiResponse;
   readonly error?: string;
 }

@@ -1,10 +1,10 @@
-import { type Privileges, shownName } from '../../src/core/command.ts';
+import { type RequiredPrivileges, shownCommandName } from '../../src/core/command.ts';
 
 /** Each command declares what it needs of Proxmox. The functions here add that up for a token. */
-export interface Needing {
+export interface CommandWithPrivileges {
   readonly name: string;
   readonly shownAs?: string;
-  readonly privileges?: readonly Privileges[];
+  readonly privileges?: readonly RequiredPrivileges[];
 }
 
 const AUDIT_PRIVILEGES: Readonly<Record<string, string>> = {
@@ -15,19 +15,24 @@ const AUDIT_PRIVILEGES: Readonly<Record<string, string>> = {
 };
 
 /** This returns the privilege to read at a path. A role replaces those given higher up, so each role repeats it. */
-export function looking(path: string): readonly string[] {
+export function auditPrivilegesAt(path: string): readonly string[] {
   const [, top = ''] = path.split('/');
   const privilege = AUDIT_PRIVILEGES[top];
   return privilege === undefined ? [] : [privilege];
 }
 
 /** The privileges of such a command are given only when somebody asks for it by name. */
-export const isOnRequest = ({ privileges = [] }: Needing): boolean => privileges.some(({ onRequest }) => onRequest);
+export const hasPrivilegesOnRequest = ({ privileges = [] }: CommandWithPrivileges): boolean =>
+  privileges.some(({ onRequest }) => onRequest);
 
 /** The result has one entry for each path on which these commands need privileges in that major version. */
-export function privilegesFor(commands: readonly Needing[], major: number, replicates = true): readonly Privileges[] {
+export function privilegesForCommands(
+  commands: readonly CommandWithPrivileges[],
+  major: number,
+  replicates = true,
+): readonly RequiredPrivileges[] {
   const supportedMajor = major >= 9 ? 9 : 8;
-  const paths = new Map<Privileges['path'], Set<string>>();
+  const paths = new Map<RequiredPrivileges['path'], Set<string>>();
   for (const { path, privileges, only, replicated } of commands.flatMap((command) => command.privileges ?? [])) {
     if (replicated && !replicates) continue;
     if (only !== undefined && only !== supportedMajor) continue;
@@ -36,8 +41,8 @@ export function privilegesFor(commands: readonly Needing[], major: number, repli
   return [...paths].sort().map(([path, privileges]) => ({ path, privileges: [...privileges].sort() }));
 }
 
-export interface Lack {
-  readonly path: Privileges['path'];
+export interface LackingPrivilege {
+  readonly path: RequiredPrivileges['path'];
   readonly privilege: string;
   /** These commands are refused without the privilege. The names are those that people read. */
   readonly commands: readonly string[];
@@ -46,28 +51,28 @@ export interface Lack {
 }
 
 /** This lists what a token lacks for these commands. `held` has its privileges by path, as `/access/permissions` does. */
-export function lacks(
+export function findLackingPrivileges(
   held: ReadonlyMap<string, ReadonlySet<string>>,
-  commands: readonly Needing[],
+  commands: readonly CommandWithPrivileges[],
   major: number,
   replicates = true,
-): readonly Lack[] {
+): readonly LackingPrivilege[] {
   // A privilege counts when it is held from above or on something below: a token for some guests only is meant so.
   const isHeld = (path: string, privilege: string) =>
     [...held].some(
       ([at, names]) =>
         names.has(privilege) && (at === '/' || `${path}/`.startsWith(`${at}/`) || at.startsWith(`${path}/`)),
     );
-  return privilegesFor(commands, major, replicates).flatMap(({ path, privileges }) =>
+  return privilegesForCommands(commands, major, replicates).flatMap(({ path, privileges }) =>
     privileges.filter((privilege) => !isHeld(path, privilege)).map((privilege) => describeLack(path, privilege)),
   );
 
-  function describeLack(path: Privileges['path'], privilege: string): Lack {
-    const isThisNeed = (need: Privileges) => need.path === path && need.privileges.includes(privilege);
-    const needing = commands.filter((command) => privilegesFor([command], major, replicates).some(isThisNeed));
+  function describeLack(path: RequiredPrivileges['path'], privilege: string): LackingPrivilege {
+    const isThisNeed = (need: RequiredPrivileges) => need.path === path && need.privileges.includes(privilege);
+    const needing = commands.filter((command) => privilegesForCommands([command], major, replicates).some(isThisNeed));
     const needs = needing.flatMap(({ privileges = [] }) => privileges.filter(isThisNeed));
     const without = needs[0]?.without;
-    const lack = { path, privilege, commands: needing.map(shownName) };
+    const lack = { path, privilege, commands: needing.map(shownCommandName) };
     const allWorkWithout = without !== undefined && needs.every((need) => need.without === without);
     return allWorkWithout ? { ...lack, without } : lack;
   }

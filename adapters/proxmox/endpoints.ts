@@ -1,4 +1,4 @@
-import type { Period } from '../../src/core/history.ts';
+import type { HistoryPeriod } from '../../src/core/history.ts';
 import type { GuestType } from '../../src/core/plan.ts';
 import { apiPath } from '../../src/core/pve/api-path.ts';
 
@@ -6,7 +6,7 @@ import { apiPath } from '../../src/core/pve/api-path.ts';
  * This file lists every read that commands make. A test holds each of them against the API description of 8.4 and of
  * 9.2, so a path or parameter that one of them does not know must name its version in `only`.
  */
-export interface Read {
+export interface ApiRead {
   /** A failure names the read by these words: `the guests` could not be read. */
   readonly says: string;
   /** The path is below /api2/json, and encoded. */
@@ -16,16 +16,16 @@ export interface Read {
   readonly only?: 8 | 9;
 }
 
-const read = (says: string, segments: readonly (string | number)[], query: Read['query'] = {}): Read => ({
+const read = (says: string, segments: readonly (string | number)[], query: ApiRead['query'] = {}): ApiRead => ({
   says,
   path: apiPath(...segments),
   query,
 });
 
 /** Texts say `CT 103` or `VM 200` of a guest whose name is not at hand. */
-export const guestWord = (type: GuestType, vmid: number): string => `${type === 'lxc' ? 'CT' : 'VM'} ${vmid}`;
+export const guestTypeAndVmid = (type: GuestType, vmid: number): string => `${type === 'lxc' ? 'CT' : 'VM'} ${vmid}`;
 
-export const reads = {
+export const apiReads = {
   version: () => read('the version', ['version']),
   permissions: () => read('our own rights', ['access', 'permissions']),
   clusterStatus: () => read('the cluster status', ['cluster', 'status']),
@@ -38,10 +38,10 @@ export const reads = {
   haManagerStatus: () => read('the state of the HA manager', ['cluster', 'ha', 'status', 'manager_status']),
   haStatus: () => read('the HA status', ['cluster', 'ha', 'status', 'current']),
   haResources: () => read('the guests under HA', ['cluster', 'ha', 'resources']),
-  haRules: (): Read => ({ ...read('the HA rules', ['cluster', 'ha', 'rules']), only: 9 }),
+  haRules: (): ApiRead => ({ ...read('the HA rules', ['cluster', 'ha', 'rules']), only: 9 }),
   /** In Proxmox VE 9 the groups are gone, once they were made into rules. */
   haGroups: () => read('the HA groups', ['cluster', 'ha', 'groups']),
-  haEntry: (collection: 'resources' | 'rules' | 'groups', id: string): Read => ({
+  haEntry: (collection: 'resources' | 'rules' | 'groups', id: string): ApiRead => ({
     ...read(`${id} in HA`, ['cluster', 'ha', collection, id]),
     only: collection === 'rules' ? 9 : undefined,
   }),
@@ -52,11 +52,11 @@ export const reads = {
   replicationJobs: () => read('the replication jobs', ['cluster', 'replication']),
   replicationJob: (id: string) => read(`replication job ${id}`, ['cluster', 'replication', id]),
   nodeStatus: (node: string) => read(`the status of ${node}`, ['nodes', node, 'status']),
-  nodeHistory: (node: string, timeframe: Period) =>
+  nodeHistory: (node: string, timeframe: HistoryPeriod) =>
     read(`the history of ${node}`, ['nodes', node, 'rrddata'], { timeframe }),
-  guestHistory: (node: string, type: GuestType, vmid: number, timeframe: Period) =>
-    read(`the history of ${guestWord(type, vmid)}`, ['nodes', node, type, vmid, 'rrddata'], { timeframe }),
-  migrationAbilities: (node: string): Read => ({
+  guestHistory: (node: string, type: GuestType, vmid: number, timeframe: HistoryPeriod) =>
+    read(`the history of ${guestTypeAndVmid(type, vmid)}`, ['nodes', node, type, vmid, 'rrddata'], { timeframe }),
+  migrationAbilities: (node: string): ApiRead => ({
     ...read(`what VMs of ${node} can take along`, ['nodes', node, 'capabilities', 'qemu', 'migration']),
     only: 9,
   }),
@@ -66,9 +66,9 @@ export const reads = {
   bridges: (node: string) => read(`the bridges of ${node}`, ['nodes', node, 'network'], { type: 'any_bridge' }),
   vnets: () => read('the vnets of SDN', ['cluster', 'sdn', 'vnets']),
   machineMove: (node: string, vmid: number) =>
-    read(`where ${guestWord('qemu', vmid)} can move`, ['nodes', node, 'qemu', vmid, 'migrate']),
-  containerMove: (node: string, vmid: number): Read => ({
-    ...read(`where ${guestWord('lxc', vmid)} can move`, ['nodes', node, 'lxc', vmid, 'migrate']),
+    read(`where ${guestTypeAndVmid('qemu', vmid)} can move`, ['nodes', node, 'qemu', vmid, 'migrate']),
+  containerMove: (node: string, vmid: number): ApiRead => ({
+    ...read(`where ${guestTypeAndVmid('lxc', vmid)} can move`, ['nodes', node, 'lxc', vmid, 'migrate']),
     only: 9,
   }),
   interfaces: (node: string) => read(`the interfaces of ${node}`, ['nodes', node, 'network']),
@@ -115,15 +115,15 @@ export const reads = {
     read(`the state of replication job ${id}`, ['nodes', node, 'replication', id, 'status']),
   /** This is what the guest has now, without what is pending. */
   currentConfig: (node: string, type: GuestType, vmid: number) =>
-    read(`the configuration of ${guestWord(type, vmid)}`, ['nodes', node, type, vmid, 'config'], { current: 1 }),
+    read(`the configuration of ${guestTypeAndVmid(type, vmid)}`, ['nodes', node, type, vmid, 'config'], { current: 1 }),
   /** What is pending stands here as if it were so. */
   guestConfig: (node: string, type: GuestType, vmid: number) =>
-    read(`the configuration of ${guestWord(type, vmid)}`, ['nodes', node, type, vmid, 'config']),
+    read(`the configuration of ${guestTypeAndVmid(type, vmid)}`, ['nodes', node, type, vmid, 'config']),
   guestSettings: (node: string, type: GuestType, vmid: number) =>
-    read(`the settings of ${guestWord(type, vmid)}`, ['nodes', node, type, vmid, 'pending']),
+    read(`the settings of ${guestTypeAndVmid(type, vmid)}`, ['nodes', node, type, vmid, 'pending']),
   snapshotConfig: (node: string, type: GuestType, vmid: number, snapshot: string) =>
     read(
-      `the configuration of ${guestWord(type, vmid)} in snapshot ${snapshot}`,
+      `the configuration of ${guestTypeAndVmid(type, vmid)} in snapshot ${snapshot}`,
       ['nodes', node, type, vmid, 'config'],
       {
         snapshot,
@@ -131,11 +131,11 @@ export const reads = {
     ),
   nodeGuests: (node: string, type: GuestType) => read(`the guests of ${node}`, ['nodes', node, type]),
   guestStatus: (node: string, type: GuestType, vmid: number) =>
-    read(`the status of ${guestWord(type, vmid)}`, ['nodes', node, type, vmid, 'status', 'current']),
+    read(`the status of ${guestTypeAndVmid(type, vmid)}`, ['nodes', node, type, vmid, 'status', 'current']),
   snapshots: (node: string, type: GuestType, vmid: number) =>
-    read(`the snapshots of ${guestWord(type, vmid)}`, ['nodes', node, type, vmid, 'snapshot']),
+    read(`the snapshots of ${guestTypeAndVmid(type, vmid)}`, ['nodes', node, type, vmid, 'snapshot']),
   canSnapshot: (node: string, type: GuestType, vmid: number) =>
-    read(`whether ${guestWord(type, vmid)} can be snapshotted`, ['nodes', node, type, vmid, 'feature'], {
+    read(`whether ${guestTypeAndVmid(type, vmid)} can be snapshotted`, ['nodes', node, type, vmid, 'feature'], {
       feature: 'snapshot',
     }),
   /** Without `source=all` Proxmox shows no running task. `since` is in seconds of the node's clock. */

@@ -1,11 +1,17 @@
-import { type Failure, type FailureKind, failure, type Sent } from '../../src/core/failure.ts';
-import { sentence } from '../../src/core/text/format.ts';
-import { grantLine, type Held, type MissingRight, missingRight, tokenId } from './missing-privileges.ts';
-import { cannotBegin } from './retry.ts';
+import { type Failure, type FailureKind, failure, type SentState } from '../../src/core/failure.ts';
+import { capitalize } from '../../src/core/text/format.ts';
+import {
+  type FailedPermissionCheck,
+  grantPrivilegeLine,
+  type PrivilegesByPath,
+  parsePermissionError,
+  tokenIdOf,
+} from './missing-privileges.ts';
+import { isPmxcfsDown } from './retry.ts';
 import { PinMismatch } from './tls.ts';
 
 /** An attempt says what was tried, so that a failure can name it. Only the id of `token` is ever shown. */
-export interface Attempt {
+export interface ApiAttempt {
   /** This is Bascule's name for the cluster. */
   readonly cluster: string;
   readonly method: string;
@@ -14,35 +20,35 @@ export interface Attempt {
   readonly says?: string;
   readonly token: string;
   /** The token's privileges are here if they were read for the line that grants one more. */
-  readonly held?: Held | undefined;
+  readonly held?: PrivilegesByPath | undefined;
   readonly params?: Readonly<Record<string, string | number | boolean>>;
 }
 
 /** Proxmox answered, but not with a success. */
-export interface Refusal {
+export interface ProxmoxRefusal {
   readonly status: number;
   readonly reason: string;
   readonly body: unknown;
 }
 
-const isWrite = (attempt: Attempt) => attempt.method !== 'GET';
+const isWrite = (attempt: ApiAttempt) => attempt.method !== 'GET';
 
 /** This words the title of the card. `sent` is `unknown` where a write may have taken effect. */
-function describeAttempt({ cluster, method, path, says = path }: Attempt, sent: Sent = 'refused'): string {
+function describeAttempt({ cluster, method, path, says = path }: ApiAttempt, sent: SentState = 'refused'): string {
   if (method !== 'GET') {
     const result = sent === 'unknown' ? 'Result UNKNOWN' : 'Not done';
     return `${result} on cluster ${cluster}: ${method} ${path}`;
   }
   const verb = says.startsWith('whether ') ? 'checked' : 'read';
-  return `${sentence(says)} could not be ${verb}: cluster ${cluster}`;
+  return `${capitalize(says)} could not be ${verb}: cluster ${cluster}`;
 }
 
 /** What a write did is unknown once it may have left; for a read only the answer is missing. */
-const kindWithoutAnswer = (attempt: Attempt, sent: Sent): FailureKind =>
+const kindWithoutAnswer = (attempt: ApiAttempt, sent: SentState): FailureKind =>
   isWrite(attempt) && sent === 'unknown' ? 'in-doubt' : 'unavailable';
 
 /** The message is the first line of the body's message, or the reason phrase (before PVE 8.4 there is no body). */
-export function messageOf({ reason, body }: Refusal): string {
+export function refusalMessage({ reason, body }: ProxmoxRefusal): string {
   const inBody = (body as { message?: unknown } | null | undefined)?.message;
   const text = typeof inBody === 'string' && inBody.trim() !== '' ? inBody : reason;
   const [firstLine = ''] = text.trim().split('\n', 1);
@@ -67,8 +73,8 @@ function asOneLine(message: unknown): string {
 }
 
 /** This takes the token's secret, and values of parameters that are secrets, out of a text. */
-function maskSecrets(text: string, attempt: Attempt): string {
-  const secrets = [attempt.token.slice(tokenId(attempt.token).length + 1)];
+function maskSecrets(text: string, attempt: ApiAttempt): string {
+  const secrets = [attempt.token.slice(tokenIdOf(attempt.token).length + 1)];
   for (const [name, value] of Object.entries(attempt.params ?? {}))
     if (/password|secret|token/i.test(name)) secrets.push(String(value));
   return secrets.filter((secret) => secret.length > 2).reduce((rest, secret) => rest.replaceAll(secret, '***'), text);
@@ -116,20 +122,20 @@ function classifyMessage(message: string): { readonly kind: FailureKind; readonl
 }
 
 /** This turns an answer that is not a success into one of our failures. */
-export function refused(attempt: Attempt, answer: Refusal): Failure {
+export function failureFromRefusal(attempt: ApiAttempt, answer: ProxmoxRefusal): Failure {
   const refusal = classifyRefusal(attempt, answer);
   const isNeedless = isWrite(attempt) && (refusal.kind === 'not-found' || ALREADY_SO.test(refusal.why));
   return isNeedless ? { ...refusal, needless: true } : refusal;
 }
 
-function classifyRefusal(attempt: Attempt, answer: Refusal): Failure {
-  const message = maskSecrets(messageOf(answer), attempt) || `HTTP ${answer.status}`;
+function classifyRefusal(attempt: ApiAttempt, answer: ProxmoxRefusal): Failure {
+  const message = maskSecrets(refusalMessage(answer), attempt) || `HTTP ${answer.status}`;
   const given = readParameterErrors(answer.body);
   const parameters =
     given && Object.fromEntries(Object.entries(given).map(([name, text]) => [name, maskSecrets(text, attempt)]));
   const base = { what: describeAttempt(attempt), why: message, status: answer.status, sent: 'refused' as const };
   if (/list not finished in time/.test(message)) return failure('unavailable', { ...base, next: WAIT_FOR_BACKUP });
-  if (cannotBegin({ ...answer, reason: message }))
+  if (isPmxcfsDown({ ...answer, reason: message }))
     return failure('unavailable', { ...base, next: 'on the node that answers: systemctl status pve-cluster' });
   // The call had its lock and had begun: Proxmox stops such work after 60 s (PVE 9.2, source).
   if (isWrite(attempt) && /-locked command timed out/.test(message))
@@ -142,7 +148,7 @@ function classifyRefusal(attempt: Attempt, answer: Refusal): Failure {
   if (answer.status >= 595 || [502, 503, 504].includes(answer.status))
     return unreachableNodeFailure(attempt, answer.status, message);
   if (answer.status === 401) return failure('no-privilege', { ...base, ...explainBadToken(attempt, message) });
-  const right = missingRight(message);
+  const right = parsePermissionError(message);
   if (right) return failure('no-privilege', { ...base, next: grantHint(right, attempt) });
   if (parameters) return badParametersFailure(base, parameters);
   const known = classifyMessage(message);
@@ -160,7 +166,7 @@ function classifyRefusal(attempt: Attempt, answer: Refusal): Failure {
  * 595…599 are the entry node's words about the node it asked for us. What was asked for may still be done, even
  * after the answer (PVE 8.4), so a write is in doubt.
  */
-function unreachableNodeFailure(attempt: Attempt, status: number, message: string): Failure {
+function unreachableNodeFailure(attempt: ApiAttempt, status: number, message: string): Failure {
   const node = /^\/nodes\/([^/]+)/.exec(attempt.path)?.[1];
   const who = node ? decodeURIComponent(node) : 'the entry node';
   const trouble = status === 596 ? 'did not answer in time, or its certificate is wrong' : 'cannot be reached';
@@ -173,9 +179,9 @@ function unreachableNodeFailure(attempt: Attempt, status: number, message: strin
   });
 }
 
-function explainBadToken(attempt: Attempt, message: string) {
+function explainBadToken(attempt: ApiAttempt, message: string) {
   return {
-    why: `Proxmox does not accept the token ${tokenId(attempt.token)}: ${message}`,
+    why: `Proxmox does not accept the token ${tokenIdOf(attempt.token)}: ${message}`,
     next: 'check that the token exists, has not expired and its user is enabled: pveum user token list',
   };
 }
@@ -190,24 +196,24 @@ function badParametersFailure(
   return failure(kind, { ...base, why: list.join(' · '), next, parameters });
 }
 
-function grantHint(right: MissingRight, { token, held }: Attempt): string {
+function grantHint(right: FailedPermissionCheck, { token, held }: ApiAttempt): string {
   if (right.path === undefined || right.privileges.length === 0)
     return 'give the token this right on the guest, or name a pool where it has it';
-  return `on a node, as root: ${grantLine(right.path, right.privileges, token, held)}`;
+  return `on a node, as root: ${grantPrivilegeLine(right.path, right.privileges, token, held)}`;
 }
 
 /** Where rights are missing, Proxmox answers some lists with 200 and no rows instead of 403. */
-export function nothingVisible(attempt: Attempt, path: string, privilege: string): Failure {
+export function hiddenListFailure(attempt: ApiAttempt, path: string, privilege: string): Failure {
   return failure('no-privilege', {
     what: describeAttempt(attempt),
-    why: `the list is empty and the token ${tokenId(attempt.token)} lacks ${privilege} on ${path}`,
-    next: `on a node, as root: ${grantLine(path, [privilege], attempt.token, attempt.held)}`,
+    why: `the list is empty and the token ${tokenIdOf(attempt.token)} lacks ${privilege} on ${path}`,
+    next: `on a node, as root: ${grantPrivilegeLine(path, [privilege], attempt.token, attempt.held)}`,
     sent: 'refused',
   });
 }
 
 /** The answer is a success, but cannot be read. A write was executed all the same. */
-export function unreadable(attempt: Attempt, why: string): Failure {
+export function unreadableAnswerFailure(attempt: ApiAttempt, why: string): Failure {
   const details = {
     what: describeAttempt(attempt, 'unknown'),
     why: `unexpected answer: ${maskSecrets(why, attempt)}`,
@@ -219,7 +225,7 @@ export function unreadable(attempt: Attempt, why: string): Failure {
 }
 
 /** There was no answer at all. `sent` is `no` only when it is certain that nothing of the request was written. */
-export function unanswered(attempt: Attempt, url: string, error: unknown, sent: Sent): Failure {
+export function unansweredCallFailure(attempt: ApiAttempt, url: string, error: unknown, sent: SentState): Failure {
   if (error instanceof PinMismatch) return wrongCertificateFailure(attempt, url, error);
   const { code = '', message } = error as NodeJS.ErrnoException;
   if (UNKNOWN_AUTHORITY.has(code) || code === 'ERR_TLS_CERT_ALTNAME_INVALID')
@@ -234,7 +240,7 @@ export function unanswered(attempt: Attempt, url: string, error: unknown, sent: 
   });
 }
 
-function nextStep(attempt: Attempt, sent: Sent): string {
+function nextStep(attempt: ApiAttempt, sent: SentState): string {
   if (sent === 'no') return 'check the address, and whether a node of the cluster is up';
   if (isWrite(attempt)) return 'check in Proxmox whether it was done';
   return 'try again in a minute';
@@ -249,7 +255,7 @@ const UNKNOWN_AUTHORITY = new Set([
   'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
 ]);
 
-function untrustedCertificateFailure(attempt: Attempt, url: string, code: string): Failure {
+function untrustedCertificateFailure(attempt: ApiAttempt, url: string, code: string): Failure {
   const notSent = { what: describeAttempt(attempt), sent: 'no' as const };
   if (UNKNOWN_AUTHORITY.has(code))
     return failure('unavailable', {
@@ -265,7 +271,7 @@ function untrustedCertificateFailure(attempt: Attempt, url: string, code: string
 }
 
 /** We hung up ourselves: the bot is going down. */
-export function closed(attempt: Attempt): Failure {
+export function closedConnectionFailure(attempt: ApiAttempt): Failure {
   return failure('internal', {
     what: describeAttempt(attempt, 'unknown'),
     why: 'the connection to the cluster was closed',
@@ -274,7 +280,7 @@ export function closed(attempt: Attempt): Failure {
   });
 }
 
-function wrongCertificateFailure(attempt: Attempt, url: string, error: PinMismatch): Failure {
+function wrongCertificateFailure(attempt: ApiAttempt, url: string, error: PinMismatch): Failure {
   return failure('unavailable', {
     what: describeAttempt(attempt),
     why: `${url} has another certificate than the config expects (${error.expected.join(' or ')}): ${error.seen}; nothing was sent`,

@@ -1,9 +1,9 @@
 import type { z } from 'zod';
-import type { Guest, GuestDetail, MoveObjections, Node } from '../../src/core/cluster.ts';
+import type { Guest, GuestDetail, MigrationObstacles, Node } from '../../src/core/cluster.ts';
 import type { GuestResource } from '../../src/core/pve/answers/resources.ts';
-import { type Config, fromConfig, tagsOf } from '../../src/core/pve/guest-config.ts';
+import { type GuestConfig, parseGuestSetup, parseTags } from '../../src/core/pve/guest-config.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
-import type { GuestStatus, MovePrecondition, ResourceRow } from './schema.ts';
+import type { GuestStatusAnswer, MovePreconditionAnswer, ResourceRow } from './schema.ts';
 
 export function nodesFrom(rows: readonly ResourceRow[]): readonly Node[] {
   return rows
@@ -37,7 +37,7 @@ export function guestsFrom(rows: readonly ResourceRow[], names: Map<number, stri
   const guests: Guest[] = [];
   for (const row of rows.filter(isGuestResource)) {
     if (row.template) continue;
-    if (!tagLists.has(row.tags)) tagLists.set(row.tags, tagsOf(row.tags));
+    if (!tagLists.has(row.tags)) tagLists.set(row.tags, parseTags(row.tags));
     guests.push(guestFrom(row, onlineNodes, names, tagLists.get(row.tags)));
   }
   return guests.sort((a, b) => a.vmid - b.vmid);
@@ -55,7 +55,7 @@ function guestFrom(
   row: GuestResource,
   onlineNodes: ReadonlySet<string>,
   names: Map<number, string>,
-  tags = tagsOf(row.tags),
+  tags = parseTags(row.tags),
 ): Guest {
   const { vmid } = row;
   if (row.name) names.set(vmid, row.name);
@@ -64,7 +64,7 @@ function guestFrom(
     type: row.type,
     name: row.name || (names.get(vmid) ?? ''),
     node: row.node,
-    status: onlineNodes.has(row.node) ? statusOf(row.status, undefined) : 'unknown',
+    status: onlineNodes.has(row.node) ? guestStatusFrom(row.status, undefined) : 'unknown',
     tags,
     pool: row.pool,
     lock: row.lock,
@@ -83,28 +83,28 @@ function guestFrom(
  * `qmp` is what QEMU says of a VM; the list of resources has that in `status`. With any other word, from `io-error` to
  * `prelaunch`, the VM's process is there and its processor stands still (PVE 9.2, source).
  */
-export function statusOf(status: string | undefined, qmp: string | undefined): Guest['status'] {
+export function guestStatusFrom(status: string | undefined, qmp: string | undefined): Guest['status'] {
   const reported = status === 'running' ? (qmp ?? status) : status;
   if (reported === 'running' || reported === 'stopped') return reported;
   if (reported === undefined || reported === 'unknown') return 'unknown';
   return 'paused';
 }
 
-function setupAtNextStart(now: Config, next: Config): GuestDetail['next'] {
+function setupAtNextStart(now: GuestConfig, next: GuestConfig): GuestDetail['next'] {
   const hasPendingChanges = Object.keys({ ...now, ...next }).some((key) => now[key] !== next[key]);
-  return hasPendingChanges ? fromConfig(next) : undefined;
+  return hasPendingChanges ? parseGuestSetup(next) : undefined;
 }
 
-function haStateOf({ ha }: z.output<typeof GuestStatus>, row: Guest | undefined): string | undefined {
+function haStateOf({ ha }: z.output<typeof GuestStatusAnswer>, row: Guest | undefined): string | undefined {
   if (!ha?.managed) return undefined;
   return ha.state ?? row?.hastate ?? 'unknown';
 }
 
 /** The details come from the status and from the current and the next configuration. `row` adds the pool and HA. */
-export function detailFrom(
+export function guestDetailFrom(
   guest: Pick<Guest, 'vmid' | 'node' | 'type'>,
-  status: z.output<typeof GuestStatus>,
-  { now: config, next }: { readonly now: Config; readonly next: Config },
+  status: z.output<typeof GuestStatusAnswer>,
+  { now: config, next }: { readonly now: GuestConfig; readonly next: GuestConfig },
   row: Guest | undefined,
 ): GuestDetail {
   return {
@@ -112,8 +112,8 @@ export function detailFrom(
     type: guest.type,
     node: guest.node,
     name: status.name ?? config['hostname'] ?? config['name'] ?? row?.name ?? '',
-    status: statusOf(status.status, status.qmpstatus),
-    tags: tagsOf(config['tags'] ?? status.tags),
+    status: guestStatusFrom(status.status, status.qmpstatus),
+    tags: parseTags(config['tags'] ?? status.tags),
     pool: row?.pool,
     lock: config['lock'] ?? status.lock,
     hastate: haStateOf(status, row),
@@ -124,12 +124,12 @@ export function detailFrom(
     disk: status.disk,
     diskTotal: status.maxdisk,
     uptime: status.uptime,
-    ...fromConfig(config),
+    ...parseGuestSetup(config),
     next: setupAtNextStart(config, next),
   };
 }
 
-export function objectionsFrom(answer: z.output<typeof MovePrecondition>): MoveObjections {
+export function moveObjectionsFrom(answer: z.output<typeof MovePreconditionAnswer>): MigrationObstacles {
   const mapped = Object.entries(answer['mapped-resource-info']);
   const nodes = Object.entries({ ...answer.not_allowed_nodes, ...answer['not-allowed-nodes'] });
   return {

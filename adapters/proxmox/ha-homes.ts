@@ -1,27 +1,34 @@
 import type { z } from 'zod';
-import { type HaHome, type HaManager, type HaPart, type HaRule, type HaSetup, rankedNodes } from '../../src/core/ha.ts';
+import {
+  type HaDaemon,
+  type HaManager,
+  type HaPlacement,
+  type HaRule,
+  type HaSetup,
+  parseRankedNodes,
+} from '../../src/core/ha.ts';
 import { stateInHaStatus } from '../../src/core/pve/answers/ha.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
-import type { HaGroups, HaResources, HaRows, HaRules } from './schema.ts';
+import type { HaGroupsAnswer, HaResourcesAnswer, HaRulesAnswer, HaStatusAnswer } from './schema.ts';
 
 /** Rules say where HA lets its guests run in Proxmox VE 9, and groups in 8. Both are read into the same form. */
 
-type Resource = z.output<typeof HaResources>[number];
-type Rule = z.output<typeof HaRules>[number];
-type Group = z.output<typeof HaGroups>[number];
+type Resource = z.output<typeof HaResourcesAnswer>[number];
+type Rule = z.output<typeof HaRulesAnswer>[number];
+type Group = z.output<typeof HaGroupsAnswer>[number];
 
 const splitList = (text = ''): readonly string[] => text.split(/[,;\s]+/).filter(Boolean);
 
-export function homesFrom(
+export function haHomesFrom(
   resources: readonly Resource[],
   rules: readonly Rule[],
   groups: readonly Group[],
-): readonly HaHome[] {
+): readonly HaPlacement[] {
   const enabledRules = rules.filter(({ disable }) => !disable);
   return resources.map((resource) => homeOf(resource, enabledRules, groups)).sort((a, b) => naturalOrder(a.sid, b.sid));
 }
 
-function homeOf(resource: Resource, rules: readonly Rule[], groups: readonly Group[]): HaHome {
+function homeOf(resource: Resource, rules: readonly Rule[], groups: readonly Group[]): HaPlacement {
   const { sid, failback } = resource;
   const ownRules = rules.filter((rule) => splitList(rule.resources).includes(sid));
   const guestsWithAffinity = (affinity: string) =>
@@ -32,15 +39,15 @@ function homeOf(resource: Resource, rules: readonly Rule[], groups: readonly Gro
 
   const rule = ownRules.find(({ type }) => type === 'node-affinity');
   if (rule)
-    return { sid, rule: rule.rule, nodes: rankedNodes(rule.nodes), strict: rule.strict, failback, ...neighbours };
+    return { sid, rule: rule.rule, nodes: parseRankedNodes(rule.nodes), strict: rule.strict, failback, ...neighbours };
 
   const group = groups.find((row) => row.group === resource.group);
   if (!group) return { sid, nodes: [], strict: false, failback, ...neighbours };
-  const nodes = rankedNodes(group.nodes);
+  const nodes = parseRankedNodes(group.nodes);
   return { sid, rule: group.group, nodes, strict: group.restricted, failback: !group.nofailback, ...neighbours };
 }
 
-export function setupFrom(
+export function haSetupFrom(
   resources: readonly Resource[],
   rules: readonly Rule[],
   groups: readonly Group[],
@@ -51,7 +58,7 @@ export function setupFrom(
     .map(
       ({ rule, nodes, strict, resources: guests, disable }): HaRule => ({
         name: rule,
-        nodes: rankedNodes(nodes),
+        nodes: parseRankedNodes(nodes),
         strict,
         failback: true,
         guests: splitList(guests),
@@ -61,7 +68,7 @@ export function setupFrom(
   const ofGroups = groups.map(
     ({ group, nodes, restricted, nofailback }): HaRule => ({
       name: group,
-      nodes: rankedNodes(nodes),
+      nodes: parseRankedNodes(nodes),
       strict: restricted,
       failback: !nofailback,
       guests: resources
@@ -75,8 +82,8 @@ export function setupFrom(
   return { kind: groups.length > 0 ? 'migrating' : 'rules', rules: ofRules };
 }
 
-export function managerFrom(rows: z.output<typeof HaRows>): HaManager {
-  const partsOfType = (wanted: string): readonly HaPart[] =>
+export function haManagerFrom(rows: z.output<typeof HaStatusAnswer>): HaManager {
+  const partsOfType = (wanted: string): readonly HaDaemon[] =>
     rows
       .filter(({ type, node }) => type === wanted && node !== undefined)
       .map(({ node = '', status }) => ({ node, state: stateInHaStatus(status) ?? 'unknown' }));

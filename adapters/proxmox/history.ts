@@ -1,9 +1,9 @@
 import type { z } from 'zod';
-import type { Sample } from '../../src/core/history.ts';
+import type { LoadSample } from '../../src/core/history.ts';
 import type * as schema from './schema.ts';
 
 /** Guests and nodes have different names for the same values. */
-export function samplesFrom(rows: z.output<typeof schema.History>): readonly Sample[] {
+export function historySamplesFrom(rows: z.output<typeof schema.RrdAnswer>): readonly LoadSample[] {
   const samples = rows.map((row) => ({
     at: row.time,
     cpu: row.cpu,

@@ -2,16 +2,16 @@ import type { Dispatcher } from 'undici';
 
 /** This file puts the parameters of a call on the wire, and takes its answer off it. */
 
-export interface Raw {
+export interface ApiResponse {
   readonly status: number;
   readonly reason: string;
   readonly body: unknown;
 }
 
-export type Params = Readonly<Record<string, string | number | boolean>>;
+export type ApiParams = Readonly<Record<string, string | number | boolean>>;
 
 /** Booleans are sent as 1 and 0, since Proxmox refuses `True`. */
-export function encode(params: Params): string {
+export function encodeApiParams(params: ApiParams): string {
   const form = new URLSearchParams();
   for (const [name, value] of Object.entries(params))
     form.append(name, String(typeof value === 'boolean' ? Number(value) : value));
@@ -21,7 +21,7 @@ export function encode(params: Params): string {
 /**
  * The result is undefined for what is not JSON: 401 and 595 to 599 have none, and the caller refuses a 200 without it.
  */
-export function parseBody(text: string): unknown {
+export function parseApiBody(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
@@ -34,7 +34,7 @@ const decoder = new TextDecoder();
 /**
  * This collects the whole answer to a call without a stream between: most answers are smaller than what a stream costs.
  */
-export function exchange(dispatcher: Dispatcher, call: Dispatcher.DispatchOptions): Promise<Raw> {
+export function dispatchApiCall(dispatcher: Dispatcher, call: Dispatcher.DispatchOptions): Promise<ApiResponse> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     let status = 0;
@@ -49,7 +49,7 @@ export function exchange(dispatcher: Dispatcher, call: Dispatcher.DispatchOption
         chunks.push(chunk);
       },
       onResponseEnd() {
-        const body = parseBody(decoder.decode(Buffer.concat(chunks)));
+        const body = parseApiBody(decoder.decode(Buffer.concat(chunks)));
         resolve({ status, reason: status === 200 ? reason : rereadAsUtf8(reason), body });
       },
       onResponseError: (_, error) => reject(error),
@@ -57,7 +57,7 @@ export function exchange(dispatcher: Dispatcher, call: Dispatcher.DispatchOption
   });
 }
 
-export const statusOf = (response: Dispatcher.ResponseData) => ({
+export const statusLineOf = (response: Dispatcher.ResponseData) => ({
   status: response.statusCode,
   reason: rereadAsUtf8(response.statusText),
 });

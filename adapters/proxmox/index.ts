@@ -1,12 +1,12 @@
 import type { Clock } from '../../src/core/clock.ts';
 import type { ClusterConnection } from '../../src/core/cluster.ts';
-import { Client, type ProxmoxEvent, type Timings } from './client.ts';
-import { guestNow, wasDestroyed } from './guest-now.ts';
+import { ProxmoxClient, type ProxmoxEvent, type ProxmoxTimeouts } from './client.ts';
+import { readGuestNow, wasGuestDestroyed } from './guest-now.ts';
 import { RawReader } from './raw-reader.ts';
-import { View } from './reader.ts';
-import { type Patience, usualPatience } from './tasks.ts';
-import type { Trust } from './tls.ts';
-import { ClusterWriter } from './writer.ts';
+import { ProxmoxReader } from './reader.ts';
+import { DEFAULT_TASK_POLLING, type TaskPolling } from './tasks.ts';
+import type { TlsTrust } from './tls.ts';
+import { ProxmoxWriter } from './writer.ts';
 
 export type { ProxmoxEvent } from './client.ts';
 
@@ -17,12 +17,12 @@ export interface ProxmoxOptions {
   readonly urls: readonly string[];
   /** The token reads `user@realm!id=secret`. */
   readonly token: string;
-  readonly tls: Trust;
+  readonly tls: TlsTrust;
   readonly clock: Clock;
   readonly onEvent?: (event: ProxmoxEvent) => void;
   /** Network timeouts count real milliseconds. The pauses while a task is followed count those of `clock`. */
-  readonly timings?: Partial<Timings>;
-  readonly patience?: Partial<Patience>;
+  readonly timings?: Partial<ProxmoxTimeouts>;
+  readonly patience?: Partial<TaskPolling>;
 }
 
 /**
@@ -30,18 +30,18 @@ export interface ProxmoxOptions {
  * address, token or fingerprint that cannot be right.
  */
 export function connectProxmox(options: ProxmoxOptions): ClusterConnection {
-  const client = new Client(options);
+  const client = new ProxmoxClient(options);
   const guestNames = new Map<number, string>();
   const rawReader = new RawReader(client, options.clock);
   return {
     name: options.name,
-    reader: () => new View(client, options.clock, guestNames),
-    look: (endpoint, lookOptions) => rawReader.look(endpoint, lookOptions),
-    lookEverywhere: (endpoint) => rawReader.lookEverywhere(endpoint),
-    writer: new ClusterWriter(client, options.clock, { ...usualPatience, ...options.patience }),
-    lookout: {
-      now: (expected) => guestNow(client, expected),
-      wasDestroyed: (spot, since) => wasDestroyed(client, spot, { intentAt: since, now: options.clock.now() }),
+    reader: () => new ProxmoxReader(client, options.clock, guestNames),
+    observe: (endpoint, lookOptions) => rawReader.look(endpoint, lookOptions),
+    observeAllNodes: (endpoint) => rawReader.observeAllNodes(endpoint),
+    writer: new ProxmoxWriter(client, options.clock, { ...DEFAULT_TASK_POLLING, ...options.patience }),
+    guestLookup: {
+      find: (expected) => readGuestNow(client, expected),
+      wasDestroyed: (spot, since) => wasGuestDestroyed(client, spot, { intentAt: since, now: options.clock.now() }),
     },
     close: () => client.close(),
   };

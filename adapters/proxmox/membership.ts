@@ -1,13 +1,13 @@
 import type { Clock } from '../../src/core/clock.ts';
-import type { Member, Membership } from '../../src/core/cluster.ts';
+import type { ClusterMember, Membership } from '../../src/core/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
-import { perObject } from '../../src/core/per-object.ts';
+import { cachePerObject } from '../../src/core/per-object.ts';
 import { type ClusterStatusRow, type CorosyncNodeRow, QdeviceStatus } from '../../src/core/pve/answers/cluster.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
-import type { Asker } from './client.ts';
-import { reads } from './endpoints.ts';
+import type { ReadOnlyClient } from './client.ts';
+import { apiReads } from './endpoints.ts';
 import { fetchAnswer } from './fetch-answer.ts';
-import { ClusterNodes, ClusterStatus } from './schema.ts';
+import { ClusterNodesAnswer, ClusterStatusAnswer } from './schema.ts';
 
 type NodeRow = ClusterStatusRow & { readonly name: string };
 
@@ -29,7 +29,7 @@ interface NodeReport {
  * call. A cut-off node answers 200 with frozen data: when the first one lacks quorum, the other addresses are asked
  * too.
  */
-export async function membership(client: Asker, clock: Clock): Promise<Membership> {
+export async function readMembership(client: ReadOnlyClient, clock: Clock): Promise<Membership> {
   const witness = askWitness(client);
   const first = await firstToAnswer(client);
   if (isQuorate(first)) return membershipFrom(await confirmQdevice(client, first, witness), clock, []);
@@ -44,7 +44,7 @@ export async function membership(client: Asker, clock: Clock): Promise<Membershi
 }
 
 /** A witness is the other address that a client needed last time to learn whether there is a QDevice. */
-const WITNESSES = new WeakMap<Asker, string>();
+const WITNESSES = new WeakMap<ReadOnlyClient, string>();
 
 interface QdeviceOpinion {
   readonly url: string;
@@ -56,13 +56,13 @@ interface PendingOpinion {
   readonly answer: Promise<QdeviceOpinion | undefined>;
 }
 
-async function askAboutQdevice(client: Asker, url: string): Promise<QdeviceOpinion | undefined> {
-  const qdevice = await orFallback(fetchAnswer(client, reads.qdevice(), QdeviceStatus, url), undefined);
+async function askAboutQdevice(client: ReadOnlyClient, url: string): Promise<QdeviceOpinion | undefined> {
+  const qdevice = await orFallback(fetchAnswer(client, apiReads.qdevice(), QdeviceStatus, url), undefined);
   return qdevice && { url, qdevice };
 }
 
 /** The witness is asked beside the first node instead of after it. Only whom to ask is remembered, never what it said. */
-function askWitness(client: Asker): PendingOpinion | undefined {
+function askWitness(client: ReadOnlyClient): PendingOpinion | undefined {
   const url = WITNESSES.get(client);
   WITNESSES.delete(client);
   if (url === undefined) return undefined;
@@ -73,7 +73,7 @@ function askWitness(client: Asker): PendingOpinion | undefined {
  * Where corosync-qdevice has stopped, a node answers as if there were no QDevice (9.2): the next one to answer decides.
  */
 async function confirmQdevice(
-  client: Asker,
+  client: ReadOnlyClient,
   report: NodeReport,
   witness: PendingOpinion | undefined,
 ): Promise<NodeReport> {
@@ -95,7 +95,7 @@ async function confirmQdevice(
  * nothing.
  */
 async function firstOpinion(
-  client: Asker,
+  client: ReadOnlyClient,
   urls: readonly string[],
   witness: PendingOpinion | undefined,
 ): Promise<QdeviceOpinion | undefined> {
@@ -114,7 +114,7 @@ async function firstDefined<T>(answers: readonly Promise<T | undefined>[]): Prom
 
 const NO_QDEVICE: QdeviceStatus = { State: undefined, Algorithm: undefined };
 
-async function firstToAnswer(client: Asker): Promise<NodeReport> {
+async function firstToAnswer(client: ReadOnlyClient): Promise<NodeReport> {
   let firstError: unknown;
   for (const url of client.urls) {
     try {
@@ -129,16 +129,16 @@ async function firstToAnswer(client: Asker): Promise<NodeReport> {
   throw firstError;
 }
 
-async function askNode(client: Asker, url: string): Promise<NodeReport> {
+async function askNode(client: ReadOnlyClient, url: string): Promise<NodeReport> {
   const votes = orFallback<readonly CorosyncNodeRow[]>(
-    fetchAnswer(client, reads.clusterNodes(), ClusterNodes, url),
+    fetchAnswer(client, apiReads.clusterNodes(), ClusterNodesAnswer, url),
     [],
   );
   const qdevice = orFallback<NodeReport['qdevice']>(
-    fetchAnswer(client, reads.qdevice(), QdeviceStatus, url),
+    fetchAnswer(client, apiReads.qdevice(), QdeviceStatus, url),
     'unknown',
   );
-  const status = await fetchAnswer(client, reads.clusterStatus(), ClusterStatus, url);
+  const status = await fetchAnswer(client, apiReads.clusterStatus(), ClusterStatusAnswer, url);
   // A stand-alone host has no corosync configuration to read.
   if (!status.some((row) => row.type === 'cluster')) return { url, status, votes: [], qdevice: NO_QDEVICE };
   return { url, status, votes: await votes, qdevice: await qdevice };
@@ -194,12 +194,12 @@ function membershipFrom(report: NodeReport, clock: Clock, cutOff: readonly strin
   return result;
 }
 
-const sumVotes = (members: readonly Member[]) => members.reduce((total, { votes }) => total + votes, 0);
+const sumVotes = (members: readonly ClusterMember[]) => members.reduce((total, { votes }) => total + votes, 0);
 
-const groupByName = perObject((rows: readonly CorosyncNodeRow[]) => Map.groupBy(rows, (row) => row.name));
+const groupByName = cachePerObject((rows: readonly CorosyncNodeRow[]) => Map.groupBy(rows, (row) => row.name));
 const findCorosyncNode = (name: string, rows: readonly CorosyncNodeRow[]) => groupByName(rows).get(name)?.[0];
 
-function memberFrom({ name, online, ip }: NodeRow, votes: readonly CorosyncNodeRow[]): Member {
+function memberFrom({ name, online, ip }: NodeRow, votes: readonly CorosyncNodeRow[]): ClusterMember {
   const configured = findCorosyncNode(name, votes);
   return { name, online: online === true, votes: configured?.votes ?? 1, address: ip ?? configured?.address };
 }

@@ -18,7 +18,7 @@ export class MigrationLog {
   #copyEndedAt?: number;
   #bytes = 0;
 
-  hear(line: string): void {
+  readLine(line: string): void {
     const [, year, month, day, hour, minute, second, text = ''] = LINE.exec(line) ?? [];
     if (year === undefined) return;
     const at = toSeconds(

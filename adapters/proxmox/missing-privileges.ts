@@ -1,7 +1,7 @@
-import { looking } from './command-privileges.ts';
+import { auditPrivilegesAt } from './command-privileges.ts';
 
 /** Proxmox says `Permission check failed (/vms/103, VM.PowerMgmt)`. Where `|` parts several privileges, one is enough. */
-export interface MissingRight {
+export interface FailedPermissionCheck {
   readonly path?: string;
   readonly privileges: readonly string[];
 }
@@ -10,7 +10,7 @@ export interface MissingRight {
  * This reads the message of a 403, and takes only what is safe to paste into a root shell. Some 500s hold the same
  * text, as when a guest is added to a pool.
  */
-export function missingRight(message: string): MissingRight | undefined {
+export function parsePermissionError(message: string): FailedPermissionCheck | undefined {
   if (!/permission check failed/i.test(message)) return undefined;
   const [, path, privileges] = /permission check failed \((\/[\w./:-]*), ([A-Za-z.|]+)\)/i.exec(message) ?? [];
   if (privileges === undefined) return { privileges: [] };
@@ -18,7 +18,7 @@ export function missingRight(message: string): MissingRight | undefined {
 }
 
 /** The id of `bot@pve!chatops=secret` is `bot@pve!chatops`. */
-export const tokenId = (token: string): string => token.replace(/=.*/s, '');
+export const tokenIdOf = (token: string): string => token.replace(/=.*/s, '');
 
 /**
  * This writes the shell line that grants a missing privilege. A token with privilege separation has the intersection of
@@ -26,14 +26,19 @@ export const tokenId = (token: string): string => token.replace(/=.*/s, '');
  * guest it would take all other rights there away. So it is given where the roles of README.md are, beside them, with
  * the right to look and with what the token has there from `/`, where its rights are known.
  */
-export function grantLine(path: string, privileges: readonly string[], token: string, held: Held = new Map()): string {
+export function grantPrivilegeLine(
+  path: string,
+  privileges: readonly string[],
+  token: string,
+  held: PrivilegesByPath = new Map(),
+): string {
   const audit = privileges.find((name) => name.endsWith('.Audit'));
   const wanted = audit ? [audit] : privileges;
   const role = `Bascule-${wanted.join('-').replaceAll('.', '')}`.slice(0, 64);
-  const id = tokenId(token);
+  const id = tokenIdOf(token);
   const user = id.replace(/!.*/s, '');
   const at = pathToGrantOn(path, privileges);
-  const given = [...new Set([...looking(at), ...inheritedPrivileges(held, at), ...wanted])].sort();
+  const given = [...new Set([...auditPrivilegesAt(at), ...inheritedPrivileges(held, at), ...wanted])].sort();
   return (
     `pveum role add ${role} --privs '${given.join(',')}' && ` +
     `pveum acl modify ${at} --roles ${role} --users '${user}' --tokens '${id}'`
@@ -50,14 +55,14 @@ function pathToGrantOn(path: string, privileges: readonly string[]): string {
 }
 
 /** This holds the names of a token's privileges by path. */
-export type Held = ReadonlyMap<string, ReadonlySet<string>>;
+export type PrivilegesByPath = ReadonlyMap<string, ReadonlySet<string>>;
 
 /**
  * These are the privileges of `/` that reach this path and mean something there, such as `VM.GuestAgent.Audit` on
  * `/vms`.
  */
-function inheritedPrivileges(held: Held, path: string): readonly string[] {
-  const [family] = looking(path).map((name) => name.slice(0, name.indexOf('.') + 1));
+function inheritedPrivileges(held: PrivilegesByPath, path: string): readonly string[] {
+  const [family] = auditPrivilegesAt(path).map((name) => name.slice(0, name.indexOf('.') + 1));
   const heldThere = held.get(path) ?? held.get(path.split('/', 2).join('/'));
   if (family === undefined || !heldThere) return [];
   return [...(held.get('/') ?? [])].filter(
@@ -65,14 +70,14 @@ function inheritedPrivileges(held: Held, path: string): readonly string[] {
   );
 }
 
-export const heldOf = (rights: Rights): Held =>
+export const privilegesByPathFrom = (rights: PermissionTable): PrivilegesByPath =>
   new Map(Object.entries(rights).map(([path, privileges]) => [path, new Set(Object.keys(privileges))]));
 
 /** Proxmox lists rights by path and then by privilege. The value is 1 where it reaches the paths below, else 0. */
-export type Rights = Readonly<Record<string, Readonly<Record<string, unknown>>>>;
+export type PermissionTable = Readonly<Record<string, Readonly<Record<string, unknown>>>>;
 
 /** A privilege counts when it is held at `path` or from above. With `orBelow`, it also counts on anything below. */
-export function holds(rights: Rights, privilege: string, path: string, orBelow = false): boolean {
+export function holdsPrivilege(rights: PermissionTable, privilege: string, path: string, orBelow = false): boolean {
   return Object.entries(rights).some(([at, privileges]) => {
     if (!(privilege in privileges)) return false;
     if (at === path || (orBelow && at.startsWith(`${path}/`))) return true;

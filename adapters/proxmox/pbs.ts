@@ -4,7 +4,7 @@ import { type HttpAnswer, HttpClient } from '../../src/core/http.ts';
 import type { Observation } from '../../src/core/news.ts';
 import type { PbsConnection } from '../../src/core/pbs.ts';
 import { DAY, toSeconds } from '../../src/core/time-units.ts';
-import { connectorFor, PinMismatch, type Trust } from './tls.ts';
+import { createTlsConnector, PinMismatch, type TlsTrust } from './tls.ts';
 
 export interface PbsOptions {
   /** This is the name that the config gives the server. */
@@ -13,7 +13,7 @@ export interface PbsOptions {
   readonly url: string;
   /** `user@realm!id:secret`. */
   readonly token: string;
-  readonly tls: Trust;
+  readonly tls: TlsTrust;
   readonly clock: Clock;
   /** These are the timeouts in milliseconds: until the connection stands, and until an answer begins. */
   readonly timings?: { readonly connect: number; readonly read: number };
@@ -45,7 +45,7 @@ export function connectPbs({ name, url, token, tls, clock, timings }: PbsOptions
     });
   const base = new URL(url).origin;
   const http = new HttpClient({
-    connect: connectorFor(tls, connect),
+    connect: createTlsConnector(tls, connect),
     silenceTimeoutMs: read,
     maxBodyBytes: MAX_BODY_BYTES,
   });
@@ -71,7 +71,7 @@ export function connectPbs({ name, url, token, tls, clock, timings }: PbsOptions
 
   return {
     name,
-    async look() {
+    async observe() {
       const since = Math.floor(toSeconds(clock.now())) - TASK_HISTORY_SECONDS;
       const tasks = `/nodes/localhost/tasks?limit=${MAX_TASKS_PER_TYPE}&since=${since}`;
       const byType = Promise.all(TASK_TYPES.map((type) => get(`${tasks}&typefilter=${type}`)));

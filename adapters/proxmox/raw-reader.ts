@@ -2,22 +2,22 @@ import type { Clock } from '../../src/core/clock.ts';
 import type { Observation } from '../../src/core/news.ts';
 import { ClusterStatusRow } from '../../src/core/pve/answers/cluster.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
-import type { Client, RawAnswer } from './client.ts';
-import { reads } from './endpoints.ts';
-import { messageOf } from './errors.ts';
-import type { Raw } from './http.ts';
+import type { AnswerOrError, ProxmoxClient } from './client.ts';
+import { apiReads } from './endpoints.ts';
+import { refusalMessage } from './errors.ts';
+import type { ApiResponse } from './http.ts';
 
 /** If monitoring waits longer than this for one node, it misses what happens to the others. */
 const TIMEOUT_MS = 8_000;
 
 /** Monitoring gets answers from here as they come, with the name of the node that gave them. */
 export class RawReader {
-  readonly #client: Pick<Client, 'name' | 'raw' | 'urls'>;
+  readonly #client: Pick<ProxmoxClient, 'name' | 'raw' | 'urls'>;
   readonly #clock: Clock;
   /** This names the node behind each base URL. */
   readonly #nodeNames = new Map<string, string>();
 
-  constructor(client: Pick<Client, 'name' | 'raw' | 'urls'>, clock: Clock) {
+  constructor(client: Pick<ProxmoxClient, 'name' | 'raw' | 'urls'>, clock: Clock) {
     this.#client = client;
     this.#clock = clock;
   }
@@ -27,7 +27,7 @@ export class RawReader {
     return this.#toObservation(endpoint, await this.#client.raw(parseEndpoint(endpoint), skip, TIMEOUT_MS));
   }
 
-  lookEverywhere(endpoint: string): Promise<readonly Observation[]> {
+  observeAllNodes(endpoint: string): Promise<readonly Observation[]> {
     const { urls } = this.#client;
     return Promise.all(
       urls.map(async (url) => {
@@ -40,7 +40,7 @@ export class RawReader {
     );
   }
 
-  async #toObservation(endpoint: string, { url, answer, error }: RawAnswer): Promise<Observation> {
+  async #toObservation(endpoint: string, { url, answer, error }: AnswerOrError): Promise<Observation> {
     const { name: cluster } = this.#client;
     const at = toSeconds(this.#clock.now());
     if (!answer)
@@ -53,7 +53,7 @@ export class RawReader {
    * The name is learnt from passing answers, or asked for once. A node that gets another address is known again by
    * `/cluster/status`.
    */
-  async #nodeAt(url: string, endpoint: string, answer: Raw): Promise<string> {
+  async #nodeAt(url: string, endpoint: string, answer: ApiResponse): Promise<string> {
     if (endpoint === '/cluster/status') {
       const name = localNode(answer);
       if (name !== undefined) this.#nodeNames.set(url, name);
@@ -61,7 +61,7 @@ export class RawReader {
     const known = this.#nodeNames.get(url);
     if (known !== undefined) return known;
     const others = new Set(this.#client.urls.filter((other) => other !== url));
-    const asked = await this.#client.raw(reads.clusterStatus(), others, TIMEOUT_MS);
+    const asked = await this.#client.raw(apiReads.clusterStatus(), others, TIMEOUT_MS);
     const node = asked.answer && localNode(asked.answer);
     if (node !== undefined) this.#nodeNames.set(url, node);
     return node ?? hostOf(url);
@@ -74,15 +74,15 @@ function parseEndpoint(endpoint: string) {
   return { path, query: Object.fromEntries(new URLSearchParams(query)), says: path };
 }
 
-function contentOf(answer: Raw): Pick<Observation, 'status' | 'data' | 'error'> {
+function contentOf(answer: ApiResponse): Pick<Observation, 'status' | 'data' | 'error'> {
   const { status, body } = answer;
-  if (status !== 200) return { status, error: messageOf(answer) || `HTTP ${status}` };
+  if (status !== 200) return { status, error: refusalMessage(answer) || `HTTP ${status}` };
   if (typeof body === 'object' && body !== null && 'data' in body) return { status, data: body.data };
   return { status, error: 'the answer is not JSON with data: something other than Proxmox VE may be in front of it' };
 }
 
 /** The node that answers marks its own row. */
-function localNode({ status, body }: Raw): string | undefined {
+function localNode({ status, body }: ApiResponse): string | undefined {
   const rows = (body as { data?: unknown } | null | undefined)?.data;
   if (status !== 200 || !Array.isArray(rows)) return undefined;
   const readable = rows.map((row) => ClusterStatusRow.safeParse(row).data);

@@ -1,16 +1,16 @@
-import type { Ceph } from '../../src/core/ceph.ts';
+import type { CephSummary } from '../../src/core/ceph.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import type {
   BackupJob,
   ClusterReader,
   Guest,
   GuestDetail,
-  HaHome,
   HaManager,
+  HaPlacement,
   HaService,
   HaSetup,
   Membership,
-  MoveObjections,
+  MigrationObstacles,
   NodeDetail,
   PveVersion,
   ReplicationJob,
@@ -20,32 +20,32 @@ import type {
   Volume,
 } from '../../src/core/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
-import type { Settings } from '../../src/core/guest-settings.ts';
+import type { GuestSettings } from '../../src/core/guest-settings.ts';
 import type { GuestSetup } from '../../src/core/guests.ts';
-import type { Period, Sample } from '../../src/core/history.ts';
-import { perObject } from '../../src/core/per-object.ts';
-import { fromConfig, tagsOf } from '../../src/core/pve/guest-config.ts';
+import type { HistoryPeriod, LoadSample } from '../../src/core/history.ts';
+import { cachePerObject } from '../../src/core/per-object.ts';
+import { parseGuestSetup, parseTags } from '../../src/core/pve/guest-config.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 import { toMs } from '../../src/core/time-units.ts';
 import { backupJobsFrom, runningBackupsFrom } from './backup-jobs.ts';
 import { cephFrom } from './ceph.ts';
-import type { Asker } from './client.ts';
-import { reads } from './endpoints.ts';
-import { detailFrom, guestsFrom, guestTemplatesFrom, isGuestResource, objectionsFrom } from './guests.ts';
-import { homesFrom, managerFrom, setupFrom } from './ha-homes.ts';
-import { samplesFrom } from './history.ts';
-import { membership } from './membership.ts';
-import { heldOf } from './missing-privileges.ts';
-import { unlessMissing } from './probes/lookups.ts';
-import { jobFrom, stateFrom } from './replication.ts';
+import type { ReadOnlyClient } from './client.ts';
+import { apiReads } from './endpoints.ts';
+import { guestDetailFrom, guestsFrom, guestTemplatesFrom, isGuestResource, moveObjectionsFrom } from './guests.ts';
+import { haHomesFrom, haManagerFrom, haSetupFrom } from './ha-homes.ts';
+import { historySamplesFrom } from './history.ts';
+import { readMembership } from './membership.ts';
+import { privilegesByPathFrom } from './missing-privileges.ts';
+import { unlessNotFound } from './probes/lookups.ts';
+import { replicationJobFrom, replicationStateFrom } from './replication.ts';
 import * as schema from './schema.ts';
-import { settingsFrom } from './settings.ts';
+import { guestSettingsFrom } from './settings.ts';
 import { snapshotsFrom } from './snapshots.ts';
-import { stillAnswers } from './still-answers.ts';
+import { nodeStillAnswers } from './still-answers.ts';
 import { StorageReader } from './storage-reader.ts';
-import { tasksOf } from './tasks.ts';
-import { nextVmid } from './vmids.ts';
+import { listGuestTasks } from './tasks.ts';
+import { findFreeVmid } from './vmids.ts';
 
 type GuestAddress = Pick<Guest, 'vmid' | 'node' | 'type'>;
 
@@ -56,11 +56,11 @@ type GuestAddress = Pick<Guest, 'vmid' | 'node' | 'type'>;
 const FURTHER_ADDRESS = /(?:^address|\bip (?:-[46] )?a(?:ddr(?:ess)?)? add) +([\da-f.:]+)/i;
 
 /** Commands ask everything about a cluster through this reader. */
-export class View extends StorageReader implements ClusterReader {
+export class ProxmoxReader extends StorageReader implements ClusterReader {
   /** This map outlives the reader, and keeps the names of guests whose node is unreachable. */
   readonly #guestNames: Map<number, string>;
 
-  constructor(client: Asker, clock: Clock, names: Map<number, string>) {
+  constructor(client: ReadOnlyClient, clock: Clock, names: Map<number, string>) {
     super(client, clock);
     this.#guestNames = names;
   }
@@ -77,31 +77,31 @@ export class View extends StorageReader implements ClusterReader {
       this.permissions(),
       this.replicationJobs(),
       this.haServices(),
-      this.haHomes(),
+      this.haPlacements(),
       this.backupJobs(),
-      this.backupPlaces(),
-      this.workers(),
+      this.backupStorages(),
+      this.maxWorkers(),
     ]);
   }
 
   async version(): Promise<PveVersion> {
-    const { version: text } = await this.get(reads.version(), schema.Version);
+    const { version: text } = await this.get(apiReads.version(), schema.VersionAnswer);
     const [major, minor] = text.split(/[.-]/).map(Number);
     return { major: major || 0, minor: minor || 0, text };
   }
 
   membership(): Promise<Membership> {
-    return this.askOnce('membership', () => membership(this.client, this.clock));
+    return this.askOnce('membership', () => readMembership(this.client, this.clock));
   }
 
   async stillAnswers(name: string): Promise<boolean> {
     const { members } = await this.membership();
-    return stillAnswers(this.client, name, members.find((member) => member.name === name)?.address);
+    return nodeStillAnswers(this.client, name, members.find((member) => member.name === name)?.address);
   }
 
   async node(name: string): Promise<NodeDetail> {
     const node = await this.findNode(name);
-    const status = await this.get(reads.nodeStatus(node.name), schema.NodeStatus);
+    const status = await this.get(apiReads.nodeStatus(node.name), schema.NodeStatusAnswer);
     return {
       ...node,
       pveVersion: status.pveversion?.split('/')[1] ?? status.pveversion,
@@ -113,23 +113,23 @@ export class View extends StorageReader implements ClusterReader {
     };
   }
 
-  async nodeHistory(name: string, period: Period): Promise<readonly Sample[]> {
+  async nodeHistory(name: string, period: HistoryPeriod): Promise<readonly LoadSample[]> {
     const node = await this.findNode(name);
-    return samplesFrom(await this.get(reads.nodeHistory(node.name, period), schema.History));
+    return historySamplesFrom(await this.get(apiReads.nodeHistory(node.name, period), schema.RrdAnswer));
   }
 
-  async guestHistory({ node, type, vmid }: GuestAddress, period: Period): Promise<readonly Sample[]> {
-    return samplesFrom(await this.get(reads.guestHistory(node, type, vmid, period), schema.History));
+  async guestHistory({ node, type, vmid }: GuestAddress, period: HistoryPeriod): Promise<readonly LoadSample[]> {
+    return historySamplesFrom(await this.get(apiReads.guestHistory(node, type, vmid, period), schema.RrdAnswer));
   }
 
-  async movesConnections(node: string): Promise<boolean> {
+  async canMigrateConntrack(node: string): Promise<boolean> {
     if ((await this.version()).major < 9) return false;
     const { name } = await this.findNode(node);
-    return (await this.get(reads.migrationAbilities(name), schema.MigrationAbilities))['has-dbus-vmstate'];
+    return (await this.get(apiReads.migrationAbilities(name), schema.MigrationAbilitiesAnswer))['has-dbus-vmstate'];
   }
 
-  async workers(): Promise<number> {
-    return (await this.get(reads.options(), schema.Options)).max_workers;
+  async maxWorkers(): Promise<number> {
+    return (await this.get(apiReads.options(), schema.DatacenterOptionsAnswer)).max_workers;
   }
 
   #listGuests(): Promise<readonly Guest[]> {
@@ -139,7 +139,7 @@ export class View extends StorageReader implements ClusterReader {
   async guests(): Promise<readonly Guest[]> {
     const guests = await this.#listGuests();
     if (guests.length === 0 && !(await this.resources()).some(isGuestResource))
-      await this.assertMayList(reads.resources(), ['VM.Audit'], ['/vms', '/pool']);
+      await this.assertMayList(apiReads.resources(), ['VM.Audit'], ['/vms', '/pool']);
     return guests;
   }
 
@@ -150,8 +150,8 @@ export class View extends StorageReader implements ClusterReader {
   async guestsOf(node: string): Promise<readonly Guest[]> {
     const [all, containers, machines] = await Promise.all([
       this.guests(),
-      this.get(reads.nodeGuests(node, 'lxc'), schema.NodeGuests),
-      this.get(reads.nodeGuests(node, 'qemu'), schema.NodeGuests),
+      this.get(apiReads.nodeGuests(node, 'lxc'), schema.NodeGuestsAnswer),
+      this.get(apiReads.nodeGuests(node, 'qemu'), schema.NodeGuestsAnswer),
     ]);
     const runningRows = [...containers, ...machines].filter(({ status }) => status === 'running');
     const runningVmids = new Set(runningRows.map(({ vmid }) => vmid));
@@ -163,9 +163,9 @@ export class View extends StorageReader implements ClusterReader {
       });
   }
 
-  async cardsOn(node: string): Promise<readonly number[]> {
+  async vmidsWithInterfacesOn(node: string): Promise<readonly number[]> {
     const { name } = await this.findNode(node);
-    const rows = await this.get(reads.guestCards(name), schema.GuestCards);
+    const rows = await this.get(apiReads.guestCards(name), schema.GuestCardsAnswer);
     return [...new Set(rows.map(({ vmid }) => vmid))];
   }
 
@@ -173,29 +173,29 @@ export class View extends StorageReader implements ClusterReader {
     const { node, type, vmid } = guest;
     // The list of pending settings would tell both, but lacks the raw lines of a container (PVE 9.2, source).
     const [status, now, next, listed] = await Promise.all([
-      this.get(reads.guestStatus(node, type, vmid), schema.GuestStatus),
-      this.get(reads.currentConfig(node, type, vmid), schema.GuestConfigAnswer),
-      this.get(reads.guestConfig(node, type, vmid), schema.GuestConfigAnswer),
+      this.get(apiReads.guestStatus(node, type, vmid), schema.GuestStatusAnswer),
+      this.get(apiReads.currentConfig(node, type, vmid), schema.GuestConfigAnswer),
+      this.get(apiReads.guestConfig(node, type, vmid), schema.GuestConfigAnswer),
       this.#listGuests(),
     ]);
     const row = byVmid(listed).get(vmid)?.[0];
-    return detailFrom(guest, status, { now, next }, row);
+    return guestDetailFrom(guest, status, { now, next }, row);
   }
 
-  async guestConfigured(guest: Guest): Promise<GuestDetail> {
+  async guestDetailFromConfig(guest: Guest): Promise<GuestDetail> {
     const { node, type, vmid, status } = guest;
     if (status === 'unknown') return this.guestDetail(guest);
-    const config = await this.get(reads.currentConfig(node, type, vmid), schema.GuestConfigAnswer);
-    return { ...guest, tags: tagsOf(config['tags']), lock: config['lock'], ...fromConfig(config) };
+    const config = await this.get(apiReads.currentConfig(node, type, vmid), schema.GuestConfigAnswer);
+    return { ...guest, tags: parseTags(config['tags']), lock: config['lock'], ...parseGuestSetup(config) };
   }
 
-  async settings({ node, type, vmid }: GuestAddress): Promise<Settings> {
-    return settingsFrom(await this.get(reads.guestSettings(node, type, vmid), schema.Pending));
+  async settings({ node, type, vmid }: GuestAddress): Promise<GuestSettings> {
+    return guestSettingsFrom(await this.get(apiReads.guestSettings(node, type, vmid), schema.PendingSettingsAnswer));
   }
 
   async bridges(node: string): Promise<readonly string[]> {
     const { name } = await this.findNode(node);
-    const rows = await this.get(reads.bridges(name), schema.Interfaces);
+    const rows = await this.get(apiReads.bridges(name), schema.InterfacesAnswer);
     return rows
       .filter((row) => row.type === undefined || /bridge|vnet/i.test(row.type))
       .map((row) => row.iface)
@@ -203,18 +203,18 @@ export class View extends StorageReader implements ClusterReader {
   }
 
   async vnetZones(): Promise<ReadonlyMap<string, string>> {
-    return new Map((await this.get(reads.vnets(), schema.Vnets)).map(({ vnet, zone }) => [vnet, zone]));
+    return new Map((await this.get(apiReads.vnets(), schema.VnetsAnswer)).map(({ vnet, zone }) => [vnet, zone]));
   }
 
-  async moveObjections({ node, type, vmid }: GuestAddress): Promise<MoveObjections> {
+  async migrationObstacles({ node, type, vmid }: GuestAddress): Promise<MigrationObstacles> {
     if (type === 'lxc' && (await this.version()).major < 9) return { notAlive: [], alive: [], nodes: new Map() };
-    const read = type === 'lxc' ? reads.containerMove : reads.machineMove;
-    return objectionsFrom(await this.get(read(node, vmid), schema.MovePrecondition));
+    const read = type === 'lxc' ? apiReads.containerMove : apiReads.machineMove;
+    return moveObjectionsFrom(await this.get(read(node, vmid), schema.MovePreconditionAnswer));
   }
 
   async nodeAddresses(node: string): Promise<readonly string[]> {
     const { name } = await this.findNode(node);
-    const rows = await this.get(reads.interfaces(name), schema.Interfaces);
+    const rows = await this.get(apiReads.interfaces(name), schema.InterfacesAnswer);
     return rows.flatMap(({ address, address6, options = [], options6 = [] }) => [
       ...[address, address6].filter((found) => found !== undefined),
       ...[...options, ...options6].flatMap((line) => FURTHER_ADDRESS.exec(line)?.[1] ?? []),
@@ -223,15 +223,15 @@ export class View extends StorageReader implements ClusterReader {
 
   async nextVmid(skip: ReadonlySet<number>, range?: readonly [number, number]): Promise<number> {
     const taken = new Set((await this.resources()).filter(isGuestResource).map(({ vmid }) => vmid));
-    const first = range?.[0] ?? (await this.get(reads.nextVmid(), schema.NextVmid));
-    return nextVmid({ first, last: range?.[1], unwanted: (vmid) => skip.has(vmid) || taken.has(vmid) }, (vmid) =>
+    const first = range?.[0] ?? (await this.get(apiReads.nextVmid(), schema.NextVmidAnswer));
+    return findFreeVmid({ first, last: range?.[1], unwanted: (vmid) => skip.has(vmid) || taken.has(vmid) }, (vmid) =>
       this.vmidFree(vmid),
     );
   }
 
   async vmidFree(vmid: number): Promise<boolean> {
     try {
-      await this.get(reads.vmidFree(vmid), schema.NextVmid);
+      await this.get(apiReads.vmidFree(vmid), schema.NextVmidAnswer);
       return true;
     } catch (error) {
       if (error instanceof Failed && error.failure.kind === 'conflict') return false;
@@ -240,22 +240,22 @@ export class View extends StorageReader implements ClusterReader {
   }
 
   async replicationJobs(): Promise<readonly ReplicationJob[]> {
-    const read = reads.replicationJobs();
-    const rows = await this.get(read, schema.ReplicationJobs);
+    const read = apiReads.replicationJobs();
+    const rows = await this.get(read, schema.ReplicationJobsAnswer);
     if (rows.length === 0) await this.assertMayList(read, ['VM.Audit'], ['/vms', '/pool']);
-    return rows.map(jobFrom).sort((a, b) => naturalOrder(a.id, b.id));
+    return rows.map(replicationJobFrom).sort((a, b) => naturalOrder(a.id, b.id));
   }
 
   async replicationState(node: string): Promise<readonly ReplicationState[]> {
     const { name } = await this.findNode(node);
-    const read = reads.replicationState(name);
-    const rows = await this.get(read, schema.ReplicationStates);
+    const read = apiReads.replicationState(name);
+    const rows = await this.get(read, schema.ReplicationStatesAnswer);
     if (rows.length === 0) await this.assertMayList(read, ['VM.Audit'], ['/vms', '/pool']);
-    return rows.map(stateFrom).sort((a, b) => naturalOrder(a.id, b.id));
+    return rows.map(replicationStateFrom).sort((a, b) => naturalOrder(a.id, b.id));
   }
 
   async haServices(): Promise<readonly HaService[]> {
-    const rows = await this.get(reads.haStatus(), schema.HaRows);
+    const rows = await this.get(apiReads.haStatus(), schema.HaStatusAnswer);
     const services: HaService[] = [];
     for (const { type, sid, node = '', crm_state, state, request_state } of rows) {
       if (type !== 'service' || sid === undefined) continue;
@@ -264,18 +264,18 @@ export class View extends StorageReader implements ClusterReader {
     return services.sort((a, b) => naturalOrder(a.sid, b.sid));
   }
 
-  async haHomes(): Promise<readonly HaHome[]> {
+  async haPlacements(): Promise<readonly HaPlacement[]> {
     const { resources, rules, groups } = await this.#readHaConfig();
-    return homesFrom(resources, rules, groups);
+    return haHomesFrom(resources, rules, groups);
   }
 
   async haSetup(): Promise<HaSetup> {
     const { resources, rules, groups, major } = await this.#readHaConfig();
-    return setupFrom(resources, rules, groups, major);
+    return haSetupFrom(resources, rules, groups, major);
   }
 
-  async haTakenFrom(): Promise<ReadonlyMap<string, string>> {
-    const services = await this.get(reads.haManagerStatus(), schema.HaServiceStatuses);
+  async haMaintenanceOrigins(): Promise<ReadonlyMap<string, string>> {
+    const services = await this.get(apiReads.haManagerStatus(), schema.HaServiceStatusesAnswer);
     const nodesInMaintenance = new Map<string, string>();
     for (const [sid, { maintenance_node: node }] of Object.entries(services))
       if (node) nodesInMaintenance.set(sid, node);
@@ -283,68 +283,68 @@ export class View extends StorageReader implements ClusterReader {
   }
 
   async haManager(): Promise<HaManager> {
-    return managerFrom(await this.get(reads.haStatus(), schema.HaRows));
+    return haManagerFrom(await this.get(apiReads.haStatus(), schema.HaStatusAnswer));
   }
 
   async #readHaConfig() {
     const [{ major }, resources] = await Promise.all([
       this.version(),
-      this.get(reads.haResources(), schema.HaResources),
+      this.get(apiReads.haResources(), schema.HaResourcesAnswer),
     ]);
-    const rules = major >= 9 ? await this.get(reads.haRules(), schema.HaRules) : [];
+    const rules = major >= 9 ? await this.get(apiReads.haRules(), schema.HaRulesAnswer) : [];
     // An upgrade from 8 has both for a while.
     const hasGroups = major < 9 || resources.some(({ group }) => group !== undefined);
-    const groups = hasGroups ? await this.get(reads.haGroups(), schema.HaGroups) : [];
+    const groups = hasGroups ? await this.get(apiReads.haGroups(), schema.HaGroupsAnswer) : [];
     return { major, resources, rules, groups };
   }
 
-  ceph(): Promise<Ceph | undefined> {
+  ceph(): Promise<CephSummary | undefined> {
     return this.askOnce('ceph', () => this.#readCeph());
   }
 
-  async #readCeph(): Promise<Ceph | undefined> {
-    const nooutFlag = unlessMissing(this.get(reads.cephNoout(), schema.CephFlag));
+  async #readCeph(): Promise<CephSummary | undefined> {
+    const nooutFlag = unlessNotFound(this.get(apiReads.cephNoout(), schema.CephFlagAnswer));
     // Without Ceph nobody waits for the flag, and its failure says nothing.
     nooutFlag.catch(() => undefined);
-    const status = await unlessMissing(this.get(reads.ceph(), schema.CephStatusAnswer));
+    const status = await unlessNotFound(this.get(apiReads.ceph(), schema.CephStatusAnswer));
     if (!status) return undefined;
     const noout = await nooutFlag;
     // Only a node that has Ceph can say the rest; monitors are named after theirs.
     const node = (await this.nodes()).find(({ name, online }) => online && status.quorum_names?.includes(name));
     if (!node) return { ...cephFrom(status, [], ''), noout };
     const [pools, crushMap] = await Promise.all([
-      this.get(reads.cephPools(node.name), schema.CephPools),
-      this.get(reads.cephMap(node.name), schema.CephMap),
+      this.get(apiReads.cephPools(node.name), schema.CephPoolsAnswer),
+      this.get(apiReads.cephMap(node.name), schema.CrushMapAnswer),
     ]);
     return { ...cephFrom(status, pools, crushMap), noout };
   }
 
   async backupJobs(): Promise<readonly BackupJob[]> {
-    return backupJobsFrom(await this.get(reads.backupJobs(), schema.BackupJobs));
+    return backupJobsFrom(await this.get(apiReads.backupJobs(), schema.BackupJobsAnswer));
   }
 
   async runningBackups(node: string): Promise<readonly RunningBackup[]> {
     const { name } = await this.findNode(node);
-    return runningBackupsFrom(await this.get(reads.runningBackups(name), schema.Tasks), this.client.tokenId);
+    return runningBackupsFrom(await this.get(apiReads.runningBackups(name), schema.TasksAnswer), this.client.tokenId);
   }
 
-  async madeAt({ node, vmid }: Pick<Guest, 'vmid' | 'node'>, since: number): Promise<number | undefined> {
+  async guestCreatedAt({ node, vmid }: Pick<Guest, 'vmid' | 'node'>, since: number): Promise<number | undefined> {
     // The task of a clone has the number of its original.
     const types = ['vzcreate', 'vzrestore', 'qmcreate', 'qmrestore'];
-    const [newest] = await tasksOf(this.client, node, vmid, types, toMs(since));
+    const [newest] = await listGuestTasks(this.client, node, vmid, types, toMs(since));
     return readUpid(newest)?.start;
   }
 
   async snapshots({ node, type, vmid }: GuestAddress): Promise<Snapshots> {
-    return snapshotsFrom(await this.get(reads.snapshots(node, type, vmid), schema.SnapshotRows));
+    return snapshotsFrom(await this.get(apiReads.snapshots(node, type, vmid), schema.SnapshotsAnswer));
   }
 
   async canSnapshot({ node, type, vmid }: GuestAddress): Promise<boolean> {
-    return (await this.get(reads.canSnapshot(node, type, vmid), schema.Feature)).hasFeature;
+    return (await this.get(apiReads.canSnapshot(node, type, vmid), schema.FeatureAnswer)).hasFeature;
   }
 
   async snapshotSetup({ node, type, vmid }: GuestAddress, name: string): Promise<GuestSetup> {
-    return fromConfig(await this.get(reads.snapshotConfig(node, type, vmid, name), schema.GuestConfigAnswer));
+    return parseGuestSetup(await this.get(apiReads.snapshotConfig(node, type, vmid, name), schema.GuestConfigAnswer));
   }
 
   async snapshotVolumes(guest: GuestAddress): Promise<readonly Volume[]> {
@@ -352,24 +352,27 @@ export class View extends StorageReader implements ClusterReader {
     const { all } = await this.snapshots(guest);
     const lists = await Promise.all(
       all.map(async ({ name }) => {
-        const config = await this.get(reads.snapshotConfig(node, type, vmid, name), schema.GuestConfigAnswer);
-        return fromConfig(config).volumes.map((volume) => ({ ...volume, key: `${volume.key} in snapshot ${name}` }));
+        const config = await this.get(apiReads.snapshotConfig(node, type, vmid, name), schema.GuestConfigAnswer);
+        return parseGuestSetup(config).volumes.map((volume) => ({
+          ...volume,
+          key: `${volume.key} in snapshot ${name}`,
+        }));
       }),
     );
     return lists.flat();
   }
 
-  async clockAhead(node: string): Promise<number> {
+  async clockAheadMs(node: string): Promise<number> {
     const { name } = await this.findNode(node);
     return this.askOnce(`clock of ${name}`, async () => {
-      const { time } = await this.get(reads.nodeTime(name), schema.NodeTime);
+      const { time } = await this.get(apiReads.nodeTime(name), schema.NodeTimeAnswer);
       return toMs(time) - this.clock.now();
     });
   }
 
   async permissions(): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
-    return heldOf(await this.get(reads.permissions(), schema.Permissions));
+    return privilegesByPathFrom(await this.get(apiReads.permissions(), schema.PermissionsAnswer));
   }
 }
 
-const byVmid = perObject((guests: readonly Guest[]) => Map.groupBy(guests, ({ vmid }) => vmid));
+const byVmid = cachePerObject((guests: readonly Guest[]) => Map.groupBy(guests, ({ vmid }) => vmid));

@@ -6,7 +6,7 @@ const vmidOf = (row: { readonly id: string; readonly guest?: number }) =>
   row.guest ?? (Number.parseInt(row.id, 10) || 0);
 
 /** A job without a schedule runs every 15 minutes. */
-export function jobFrom(row: ReplicationJobRow): ReplicationJob {
+export function replicationJobFrom(row: ReplicationJobRow): ReplicationJob {
   return {
     id: row.id,
     guest: vmidOf(row),
@@ -20,7 +20,7 @@ export function jobFrom(row: ReplicationJobRow): ReplicationJob {
   };
 }
 
-export function stateFrom(row: ReplicationStateRow): ReplicationState {
+export function replicationStateFrom(row: ReplicationStateRow): ReplicationState {
   return {
     id: row.id,
     guest: vmidOf(row),

@@ -1,4 +1,4 @@
-import type { Raw } from './http.ts';
+import type { ApiResponse } from './http.ts';
 import { NotConnected } from './tls.ts';
 
 /** These functions decide whether a call is tried again, at the same address or at the next one. */
@@ -7,23 +7,23 @@ import { NotConnected } from './tls.ts';
  * The node cannot read /etc/pve, since pmxcfs is down there: it refuses each call before it begins, also those that it
  * would only pass on (PVE 9.2, source).
  */
-export const cannotBegin = ({ status, reason }: Pick<Raw, 'status' | 'reason'>): boolean =>
+export const isPmxcfsDown = ({ status, reason }: Pick<ApiResponse, 'status' | 'reason'>): boolean =>
   status === 500 && reason.startsWith('RPCEnvironment init request failed');
 
 /**
  * The daemons behind the entry node are down when it answers 595 to 599 for a path that no other node had to answer. A
  * refused connection looks the same whichever node refused it, and is quickly tried again elsewhere.
  */
-export function entryBroken(answer: Raw, path: string): boolean {
-  if (cannotBegin(answer)) return true;
+export function isEntryNodeBroken(answer: ApiResponse, path: string): boolean {
+  if (isPmxcfsDown(answer)) return true;
   // There a 503 is the backup's own slowness, which is the same behind every address.
   if (path.endsWith('/file-restore/list') && answer.status < 595) return false;
   if (answer.status >= 595) return !path.startsWith('/nodes/') || answer.reason === 'Connection refused';
   return [502, 503, 504].includes(answer.status);
 }
 
-export const wasCut = (error: unknown) =>
+export const wasConnectionCut = (error: unknown) =>
   !(error instanceof NotConnected) &&
   ['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET'].includes((error as NodeJS.ErrnoException).code ?? '');
 
-export const sentOf = (error: unknown) => (error instanceof NotConnected ? 'no' : 'unknown');
+export const sentStateOf = (error: unknown) => (error instanceof NotConnected ? 'no' : 'unknown');

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { readerOf } from '../../src/core/compiled-schema.ts';
+import { schemaForRows } from '../../src/core/compiled-schema.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { BackupJobRow } from '../../src/core/pve/answers/backup-jobs.ts';
 import { CephPoolRow } from '../../src/core/pve/answers/ceph.ts';
@@ -13,7 +13,7 @@ import { RrdRow } from '../../src/core/pve/answers/rrd.ts';
 import { StorageConfigRow, StorageContentRow } from '../../src/core/pve/answers/storage.ts';
 import { TaskLogRow, TaskRow } from '../../src/core/pve/answers/tasks.ts';
 import { inSlices } from '../../src/core/slices.ts';
-import { type Attempt, unreadable } from './errors.ts';
+import { type ApiAttempt, unreadableAnswerFailure } from './errors.ts';
 
 /**
  * These schemas hold what commands read of Proxmox's answers, and nothing else. A list with one unreadable row is
@@ -26,29 +26,29 @@ export { TaskStatus } from '../../src/core/pve/answers/tasks.ts';
 
 // Monitoring reads the following answers too, so their rows are defined in src/core/pve/answers.
 
-export const BackupJobs = z.array(
+export const BackupJobsAnswer = z.array(
   // Only commands read the retention, and must not take one that is unreadable for none.
   BackupJobRow.extend({ 'prune-backups': z.union([z.string(), z.record(z.string(), z.unknown())]).optional() }),
 );
-export const CephPools = z.array(CephPoolRow);
-export const ClusterNodes = z.array(CorosyncNodeRow);
-export const ClusterStatus = z.array(ClusterStatusRow);
-export const Content = z.array(StorageContentRow);
-export const GuestCards = z.array(GuestCardRow);
-export const HaGroups = z.array(HaGroupRow);
-export const HaRows = z.array(HaStatusRow);
-export const History = z.array(RrdRow);
-export const Interfaces = z.array(NetworkInterfaceRow);
-export const ReplicationJobs = z.array(ReplicationJobRow);
-export const ReplicationStates = z.array(ReplicationStateRow);
-export const StorageConfig = z.array(StorageConfigRow);
-export const TaskLog = z.array(TaskLogRow);
-export const Tasks = z.array(TaskRow);
+export const CephPoolsAnswer = z.array(CephPoolRow);
+export const ClusterNodesAnswer = z.array(CorosyncNodeRow);
+export const ClusterStatusAnswer = z.array(ClusterStatusRow);
+export const StorageContentAnswer = z.array(StorageContentRow);
+export const GuestCardsAnswer = z.array(GuestCardRow);
+export const HaGroupsAnswer = z.array(HaGroupRow);
+export const HaStatusAnswer = z.array(HaStatusRow);
+export const RrdAnswer = z.array(RrdRow);
+export const InterfacesAnswer = z.array(NetworkInterfaceRow);
+export const ReplicationJobsAnswer = z.array(ReplicationJobRow);
+export const ReplicationStatesAnswer = z.array(ReplicationStateRow);
+export const StorageConfigAnswer = z.array(StorageConfigRow);
+export const TaskLogAnswer = z.array(TaskLogRow);
+export const TasksAnswer = z.array(TaskRow);
 
 /** Of the HA manager's status, commands read the entries by service. */
-export const HaServiceStatuses = HaManagerStatus.transform((answer) => answer.manager_status?.service_status).pipe(
-  z.record(z.string(), HaServiceStatusEntry).default({}),
-);
+export const HaServiceStatusesAnswer = HaManagerStatus.transform(
+  (answer) => answer.manager_status?.service_status,
+).pipe(z.record(z.string(), HaServiceStatusEntry).default({}));
 
 /** Commands read nothing of storages, pools and networks here. A guest or a node must never pass as one of those. */
 const OtherResource = z
@@ -61,15 +61,17 @@ function describeBadResource({ input }: { readonly input?: unknown }): string {
   return type === 'node' ? 'a node without name' : 'a guest without vmid';
 }
 
-export const Resources = z.array(z.union([GuestResource, NodeResource, OtherResource], { error: describeBadResource }));
-export type ResourceRow = z.output<typeof Resources>[number];
+export const ResourcesAnswer = z.array(
+  z.union([GuestResource, NodeResource, OtherResource], { error: describeBadResource }),
+);
+export type ResourceRow = z.output<typeof ResourcesAnswer>[number];
 
 // Only commands read the following answers.
 
-export const Version = z.object({ version: name });
+export const VersionAnswer = z.object({ version: name });
 
 /** Load averages arrive as text. */
-export const NodeStatus = z.object({
+export const NodeStatusAnswer = z.object({
   pveversion: maybe(text),
   kversion: maybe(text),
   'current-kernel': maybe(z.object({ release: maybe(text) })),
@@ -78,15 +80,15 @@ export const NodeStatus = z.object({
   cpuinfo: maybe(z.object({ model: maybe(name) })),
 });
 
-export const MigrationAbilities = z.object({ 'has-dbus-vmstate': orElse(flag, false) });
+export const MigrationAbilitiesAnswer = z.object({ 'has-dbus-vmstate': orElse(flag, false) });
 
 /** Proxmox runs four workers unless the datacenter's options say otherwise (PVE 8.4 and 9.2). */
-export const Options = z.object({ max_workers: z.coerce.number().int().positive().catch(4) });
+export const DatacenterOptionsAnswer = z.object({ max_workers: z.coerce.number().int().positive().catch(4) });
 
 /** The time is in epoch seconds. */
-export const NodeTime = z.object({ time: num });
+export const NodeTimeAnswer = z.object({ time: num });
 
-export const Storages = z.array(
+export const StoragesAnswer = z.array(
   z.object({
     storage: name,
     type: maybe(text),
@@ -99,17 +101,17 @@ export const Storages = z.array(
 );
 
 /** `location` is where a template is downloaded from. `section` is `system` for plain distributions. */
-export const Appliances = z.array(z.object({ template: name, location: maybe(text), section: maybe(text) }));
+export const AppliancesAnswer = z.array(z.object({ template: name, location: maybe(text), section: maybe(text) }));
 
 /** `filepath` is base64 of the whole path. Only files have a size and an mtime. */
-export const BackupFiles = z.array(
+export const BackupFilesAnswer = z.array(
   z.object({ filepath: name, type: maybe(text), size: maybe(num), mtime: maybe(num) }),
 );
 
 /** The answer is the text of a configuration file. */
-export const BackupConfig = name;
+export const BackupConfigAnswer = name;
 
-export const Vnets = z.array(z.object({ vnet: name, zone: name }));
+export const VnetsAnswer = z.array(z.object({ vnet: name, zone: name }));
 
 const names = z.array(name).catch([]);
 const objectionsByNode = z
@@ -124,17 +126,17 @@ const objectionsByNode = z
   .catch({});
 
 /** The answer for a container has only the nodes, and spells their key with hyphens. */
-export const MovePrecondition = z.object({
+export const MovePreconditionAnswer = z.object({
   local_resources: names,
   'mapped-resource-info': z.record(z.string(), z.object({ 'live-migration': orElse(flag, false) })).catch({}),
   not_allowed_nodes: objectionsByNode,
   'not-allowed-nodes': objectionsByNode,
 });
 
-export const HaResources = z.array(z.object({ sid: name, group: maybe(text), failback: orElse(flag, true) }));
+export const HaResourcesAnswer = z.array(z.object({ sid: name, group: maybe(text), failback: orElse(flag, true) }));
 
 /** `nodes` reads `ovh1:2,ovh2`, and `resources` reads `ct:103,vm:200`. */
-export const HaRules = z.array(
+export const HaRulesAnswer = z.array(
   z.object({
     rule: name,
     type: maybe(text),
@@ -146,9 +148,9 @@ export const HaRules = z.array(
   }),
 );
 
-export const NodeGuests = z.array(z.object({ vmid: maybe(num), status: maybe(text) }));
+export const NodeGuestsAnswer = z.array(z.object({ vmid: maybe(num), status: maybe(text) }));
 
-export const GuestStatus = z.object({
+export const GuestStatusAnswer = z.object({
   status: maybe(text),
   qmpstatus: maybe(text),
   name: maybe(text),
@@ -166,10 +168,12 @@ export const GuestStatus = z.object({
 });
 
 /** `delete` is 1, or 2 when it is forced. */
-export const Pending = z.array(z.object({ key: name, value: maybe(text), pending: maybe(text), delete: maybe(num) }));
+export const PendingSettingsAnswer = z.array(
+  z.object({ key: name, value: maybe(text), pending: maybe(text), delete: maybe(num) }),
+);
 
 /** The last row is `current`, which is no snapshot but the guest as it is. */
-export const SnapshotRows = z.array(
+export const SnapshotsAnswer = z.array(
   z.object({
     name,
     snaptime: maybe(num),
@@ -181,28 +185,28 @@ export const SnapshotRows = z.array(
 );
 
 /** The answer is the CRUSH map as text. */
-export const CephMap = name;
+export const CrushMapAnswer = name;
 
 /** Unlike with other flags, an empty text is refused here: it must not pass for “not set”. */
-export const CephFlag = z.literal([0, 1, '0', '1', false, true]).transform((value) => Number(value) === 1);
+export const CephFlagAnswer = z.literal([0, 1, '0', '1', false, true]).transform((value) => Number(value) === 1);
 
-export const Feature = z.object({ hasFeature: orElse(flag, false) });
+export const FeatureAnswer = z.object({ hasFeature: orElse(flag, false) });
 
-export const NextVmid = vmid;
+export const NextVmidAnswer = vmid;
 
-export const BackupDefaults = z.object({ 'prune-backups': maybe(text) });
+export const BackupDefaultsAnswer = z.object({ 'prune-backups': maybe(text) });
 
 /** The keys are paths and then privileges. The value is 1 with propagation, and 0 without. */
-export const Permissions = z.record(z.string(), z.record(z.string(), z.unknown()));
+export const PermissionsAnswer = z.record(z.string(), z.record(z.string(), z.unknown()));
 
 /** This reads an answer or throws Failed. The message says where the answer is odd, and never what it holds. */
-export function readAs<S extends z.ZodType>(schema: S, data: unknown, attempt: Attempt): z.output<S> {
-  const reader = Array.isArray(data) ? readerOf(schema, data.length) : schema;
+export function parseProxmoxAnswer<S extends z.ZodType>(schema: S, data: unknown, attempt: ApiAttempt): z.output<S> {
+  const reader = Array.isArray(data) ? schemaForRows(schema, data.length) : schema;
   const result = reader.safeParse(data);
   if (result.success) return result.data;
   const [issue] = result.error.issues;
   const where = ['data', ...(issue?.path ?? [])].map(String).join('.').slice(0, 100);
-  throw new Failed(unreadable(attempt, `${where}: ${issue?.message ?? 'odd'}`));
+  throw new Failed(unreadableAnswerFailure(attempt, `${where}: ${issue?.message ?? 'odd'}`));
 }
 
 const ROWS_PER_SLICE = 1000;
@@ -211,15 +215,15 @@ const ROWS_PER_SLICE = 1000;
  * This is {@link readAs}, but other commands get their turn within a long list. So a list may have rules for single
  * rows only.
  */
-export async function readInSlices<S extends z.ZodType>(
+export async function parseProxmoxAnswerInSlices<S extends z.ZodType>(
   schema: S,
   data: unknown,
-  attempt: Attempt,
+  attempt: ApiAttempt,
 ): Promise<z.output<S>> {
   const isLongList = schema instanceof z.ZodArray && Array.isArray(data) && data.length > ROWS_PER_SLICE;
-  if (!isLongList) return readAs(schema, data, attempt);
+  if (!isLongList) return parseProxmoxAnswer(schema, data, attempt);
   // When a slice is refused, reading the whole list throws, and names the odd row by its number there.
   const readSlice = (slice: readonly unknown[]) =>
-    readerOf(schema, slice.length).safeParse(slice).data ?? readAs(schema, data, attempt);
+    schemaForRows(schema, slice.length).safeParse(slice).data ?? parseProxmoxAnswer(schema, data, attempt);
   return (await inSlices(data, readSlice, ROWS_PER_SLICE)) as z.output<S>;
 }

@@ -1,6 +1,6 @@
 import type { z } from 'zod';
-import type { Settings, StoredVolume } from '../../src/core/guest-settings.ts';
-import type { Content, Pending } from './schema.ts';
+import type { GuestSettings, StoredVolume } from '../../src/core/guest-settings.ts';
+import type { PendingSettingsAnswer, StorageContentAnswer } from './schema.ts';
 
 /** A VM's memory is written as `4096` or `current=4096`. */
 function normalise(key: string, value: string | undefined): string | undefined {
@@ -8,7 +8,7 @@ function normalise(key: string, value: string | undefined): string | undefined {
 }
 
 /** `next` is null for a setting that goes away at the next start. */
-export const settingsFrom = (rows: z.output<typeof Pending>): Settings =>
+export const guestSettingsFrom = (rows: z.output<typeof PendingSettingsAnswer>): GuestSettings =>
   new Map(
     rows.map(({ key, value, pending, delete: isRemoved }) => {
       const now = normalise(key, value);
@@ -17,7 +17,7 @@ export const settingsFrom = (rows: z.output<typeof Pending>): Settings =>
     }),
   );
 
-export const contentsFrom = (rows: z.output<typeof Content>): readonly StoredVolume[] =>
+export const storedVolumesFrom = (rows: z.output<typeof StorageContentAnswer>): readonly StoredVolume[] =>
   rows.map(({ volid, content = '', vmid, size = 0, ctime = 0, protected: isProtected }) => ({
     volid,
     content,

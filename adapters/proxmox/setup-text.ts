@@ -1,7 +1,12 @@
-import { shownName } from '../../src/core/command.ts';
-import { sentence } from '../../src/core/text/format.ts';
-import { isOnRequest, lacks, type Needing, privilegesFor } from './command-privileges.ts';
-import { AGENTS, BACKUPS, backupStorage, changingRoles, roleLine, WATCH } from './rights.ts';
+import { shownCommandName } from '../../src/core/command.ts';
+import { capitalize } from '../../src/core/text/format.ts';
+import {
+  type CommandWithPrivileges,
+  findLackingPrivileges,
+  hasPrivilegesOnRequest,
+  privilegesForCommands,
+} from './command-privileges.ts';
+import { AGENTS_ROLE, addRoleLine, BACKUPS_ROLE, backupStorageRole, changingRoles, WATCH_ROLE } from './rights.ts';
 
 /**
  * `bascule setup pve` prints what an administrator pastes on a node so that Proxmox VE speaks to the bot. It changes
@@ -17,7 +22,7 @@ export interface PveSetup {
   /** It says whether other machines can reach the address. */
   readonly reachable: boolean;
   /** These commands change something and shall be possible. A bot that only reads has none. */
-  readonly changes: readonly Needing[];
+  readonly changes: readonly CommandWithPrivileges[];
   /** This is the major version of Proxmox VE. */
   readonly major: number;
   /** It says whether new containers are replicated. */
@@ -66,7 +71,7 @@ function warningsText({ cluster, url, hasSecret, reachable }: PveSetup): readonl
 function readingText(): readonly string[] {
   return [
     '# 1. Rights: looking only.',
-    roleLine(WATCH),
+    addRoleLine(WATCH_ROLE),
     `pveum user add bascule@pve --comment 'Bascule, the chat bot'`,
     'pveum user token add bascule@pve watch --privsep 1',
     `pveum acl modify / --roles BasculeWatch --users 'bascule@pve' --tokens 'bascule@pve!watch'`,
@@ -74,8 +79,8 @@ function readingText(): readonly string[] {
     '#    monitors the backup jobs, but not how old the last successful backup of a guest is:',
     '#    Write the storage of your backups instead of NAS. Not one that holds disks of guests: there, this token could',
     '#    also restore a backup over a guest.',
-    roleLine(BACKUPS),
-    roleLine(backupStorage('NAS')),
+    addRoleLine(BACKUPS_ROLE),
+    addRoleLine(backupStorageRole('NAS')),
     `pveum acl modify /vms --roles BasculeBackups --users 'bascule@pve' --tokens 'bascule@pve!watch'`,
     `pveum acl modify /storage/NAS --roles BasculeBackupStorage --users 'bascule@pve' --tokens 'bascule@pve!watch'`,
   ];
@@ -122,20 +127,20 @@ function agentsText(major: number): readonly string[] {
     return ['#    Disks in VMs are read by the program on the nodes. Do not give VM.Monitor: it is root in every VM.'];
   return [
     '#    How full the disks in VMs are, from their guest agents. Proxmox VE 8 does not know this right:',
-    roleLine(AGENTS),
-    `pveum acl modify ${AGENTS.path} --roles ${AGENTS.name} --users 'bascule@pve' --tokens 'bascule@pve!watch'`,
+    addRoleLine(AGENTS_ROLE),
+    `pveum acl modify ${AGENTS_ROLE.path} --roles ${AGENTS_ROLE.name} --users 'bascule@pve' --tokens 'bascule@pve!watch'`,
   ];
 }
 
 /** Changes get a second token, with one role for each path that it works on. */
-function changesText(changes: readonly Needing[], major: number, replicates: boolean): readonly string[] {
-  const wanted = changes.filter((command) => !isOnRequest(command));
+function changesText(changes: readonly CommandWithPrivileges[], major: number, replicates: boolean): readonly string[] {
+  const wanted = changes.filter((command) => !hasPrivilegesOnRequest(command));
   const roles = changingRoles(changes, major, replicates);
-  const rights = privilegesFor(wanted, major, replicates);
+  const rights = privilegesForCommands(wanted, major, replicates);
   const given = new Map(rights.map(({ path, privileges }) => [path, new Set(privileges)]));
-  const onRequest = changes.filter(isOnRequest).flatMap((command) => onRequestText(command, major));
+  const onRequest = changes.filter(hasPrivilegesOnRequest).flatMap((command) => onRequestText(command, major));
   const caveat = major >= 9 ? '' : ', which also allows to change storage definitions';
-  const replication = lacks(given, wanted, major).flatMap(({ path, privilege, commands }) => [
+  const replication = findLackingPrivileges(given, wanted, major).flatMap(({ path, privilege, commands }) => [
     `#    Where containers are replicated, ${commands.join(' and ')} need ${privilege} on ${path} too${caveat}.`,
     '#    house.ct.replicateTo is empty, so it is left out. If you want it:',
     `#    pveum role add BasculeReplicate --privs '${privilege}'`,
@@ -146,24 +151,25 @@ function changesText(changes: readonly Needing[], major: number, replicates: boo
   const lines = [
     '',
     `#    Rights to change, for a second token, on Proxmox VE ${version}. These commands need them:`,
-    `#    ${wanted.map(shownName).join(', ')}`,
+    `#    ${wanted.map(shownCommandName).join(', ')}`,
     '#    Fewer: print this again with --for "ct start" --for snapshot, and so on. Nothing here may change users, rights or the settings of nodes.',
-    ...roles.map(roleLine),
+    ...roles.map(addRoleLine),
     'pveum user token add bascule@pve operate --privsep 1',
     `pveum acl modify / --roles BasculeWatch --tokens 'bascule@pve!operate'`,
   ];
-  if (major >= 9) lines.push(`pveum acl modify ${AGENTS.path} --roles ${AGENTS.name} --tokens 'bascule@pve!operate'`);
+  if (major >= 9)
+    lines.push(`pveum acl modify ${AGENTS_ROLE.path} --roles ${AGENTS_ROLE.name} --tokens 'bascule@pve!operate'`);
   for (const { name, path } of roles)
     lines.push(`pveum acl modify ${path} --roles ${name} --users 'bascule@pve' --tokens 'bascule@pve!operate'`);
   return [...lines, ...replication, ...onRequest];
 }
 
-function onRequestText(command: Needing, major: number): readonly string[] {
+function onRequestText(command: CommandWithPrivileges, major: number): readonly string[] {
   const verb = command.name.slice(command.name.lastIndexOf(' ') + 1);
-  const role = `Bascule${sentence(verb)}`;
+  const role = `Bascule${capitalize(verb)}`;
   return [
-    `#    ${shownName(command)} deletes newer data by its nature, so it is left out. If you want it:`,
-    ...privilegesFor([command], major).flatMap(({ path, privileges }) => [
+    `#    ${shownCommandName(command)} deletes newer data by its nature, so it is left out. If you want it:`,
+    ...privilegesForCommands([command], major).flatMap(({ path, privileges }) => [
       `#    pveum role add ${role} --privs '${privileges.join(',')}'`,
       `#    pveum acl modify ${path} --roles ${role} --users 'bascule@pve' --tokens 'bascule@pve!operate'`,
     ]),

@@ -1,9 +1,9 @@
 import type { z } from 'zod';
 import type { Snapshot, Snapshots } from '../../src/core/cluster.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
-import type { SnapshotRows } from './schema.ts';
+import type { SnapshotsAnswer } from './schema.ts';
 
-type Row = z.output<typeof SnapshotRows>[number];
+type Row = z.output<typeof SnapshotsAnswer>[number];
 
 /** The row `current` is no snapshot, but its parent is where the guest has gone on from. */
 export function snapshotsFrom(rows: readonly Row[]): Snapshots {

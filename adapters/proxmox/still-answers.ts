@@ -1,19 +1,23 @@
 import { Failed } from '../../src/core/failure.ts';
-import type { Asker } from './client.ts';
-import { reads } from './endpoints.ts';
+import type { ReadOnlyClient } from './client.ts';
+import { apiReads } from './endpoints.ts';
 import { fetchAnswer } from './fetch-answer.ts';
-import { ClusterStatus } from './schema.ts';
+import { ClusterStatusAnswer } from './schema.ts';
 
 /**
  * A node that is only cut off still answers, whatever the others say of it, and its guests run. So every address is
  * asked. Each answer names the node that gave it. An error names nobody, and then the address decides.
  */
-export async function stillAnswers(client: Asker, node: string, address: string | undefined): Promise<boolean> {
-  const read = reads.clusterStatus();
+export async function nodeStillAnswers(
+  client: ReadOnlyClient,
+  node: string,
+  address: string | undefined,
+): Promise<boolean> {
+  const read = apiReads.clusterStatus();
   const answers = client.urls.map(async (url) => {
     const isItsAddress = isAddressOf(new URL(url).hostname, node, address);
     try {
-      const rows = await fetchAnswer(client, read, ClusterStatus, url);
+      const rows = await fetchAnswer(client, read, ClusterStatusAnswer, url);
       const local = rows.find((row) => row.type === 'node' && row.local);
       if (!local) return isItsAddress;
       return local.name === node;

@@ -1,61 +1,61 @@
 import type { ArchivedGuest } from '../../src/core/backups.ts';
 import type {
   Backup,
+  BackupArchiveSummary,
   BackupFile,
-  BackupPlace,
-  BackupWeight,
+  BackupStorage,
   ClusterReader,
+  CtTemplate,
   Guest,
   OfferedTemplate,
   Storage,
-  Template,
 } from '../../src/core/cluster.ts';
 import type { StoredVolume } from '../../src/core/guest-settings.ts';
 import type { BackupSource } from '../../src/core/plan.ts';
-import { ownerIn } from '../../src/core/pve/guest-config.ts';
-import { type Keep, keepFrom } from '../../src/core/pve/retention.ts';
-import { diskContent } from '../../src/core/pve/volumes.ts';
+import { hostnameAndMacIn } from '../../src/core/pve/guest-config.ts';
+import { type BackupRetention, retentionFromProxmox } from '../../src/core/pve/retention.ts';
+import { diskContentType } from '../../src/core/pve/volumes.ts';
 import { inSlices } from '../../src/core/slices.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
-import { weighOnce } from './archive-size.ts';
-import { archivedIn } from './archived-guest.ts';
-import { archiveOfBackup } from './backup-archive.ts';
-import { archiveOf, filesOf, inArchive } from './backup-files.ts';
-import { limitFrom } from './backup-jobs.ts';
-import { reads } from './endpoints.ts';
-import { Questions } from './questions.ts';
+import { weighBackupOnce } from './archive-size.ts';
+import { parseArchivedConfig } from './archived-guest.ts';
+import { backupDownloadAsTar } from './backup-archive.ts';
+import { backupFilesFrom, encodeArchivePath, findContainerArchive } from './backup-files.ts';
+import { backupLimitFrom } from './backup-jobs.ts';
+import { apiReads } from './endpoints.ts';
+import { CachingReader } from './questions.ts';
 import * as schema from './schema.ts';
-import { contentsFrom } from './settings.ts';
-import { backupsOf, offeredTemplateFrom, placesOf, storageFrom, templatesOf } from './storages.ts';
+import { storedVolumesFrom } from './settings.ts';
+import { backupPlacesFrom, backupsFrom, offeredTemplateFrom, storageFrom, templatesFrom } from './storages.ts';
 
 const newestFirst = (a: { readonly name: string }, b: { readonly name: string }): number =>
   naturalOrder(b.name, a.name);
 
 /** This part of the reader asks what storages hold: disks, templates, and backups with what is in them. */
-export class StorageReader extends Questions {
+export class StorageReader extends CachingReader {
   async storages(node: string): Promise<readonly Storage[]> {
     const { name } = await this.findNode(node);
-    const read = reads.storages(name);
-    const rows = await this.get(read, schema.Storages);
+    const read = apiReads.storages(name);
+    const rows = await this.get(read, schema.StoragesAnswer);
     if (rows.length === 0) await this.assertMayList(read, ['Datastore.Audit', 'Datastore.AllocateSpace'], ['/storage']);
     return rows.map(storageFrom).sort((a, b) => a.id.localeCompare(b.id, 'en'));
   }
 
   async contents(node: string, storage: string): Promise<readonly StoredVolume[]> {
     const { name } = await this.findNode(node);
-    return contentsFrom(await this.get(reads.contents(name, storage), schema.Content));
+    return storedVolumesFrom(await this.get(apiReads.contents(name, storage), schema.StorageContentAnswer));
   }
 
-  async templates(node: string): Promise<readonly Template[]> {
+  async templates(node: string): Promise<readonly CtTemplate[]> {
     const { name } = await this.findNode(node);
     const storages = (await this.storages(name)).filter(({ active, content }) => active && content.includes('vztmpl'));
     const lists = await Promise.all(
       storages.map(async ({ id }) => {
-        const read = reads.content(name, id, 'vztmpl');
-        const rows = await this.get(read, schema.Content);
+        const read = apiReads.content(name, id, 'vztmpl');
+        const rows = await this.get(read, schema.StorageContentAnswer);
         // With Datastore.AllocateSpace alone the list is there and empty (PVE 8.4 and 9.2).
         if (rows.length === 0) await this.assertMayList(read, ['Datastore.Audit'], [`/storage/${id}`], false);
-        return templatesOf(id, rows);
+        return templatesFrom(id, rows);
       }),
     );
     return lists.flat().sort(newestFirst);
@@ -63,7 +63,7 @@ export class StorageReader extends Questions {
 
   async offeredTemplates(node: string): Promise<readonly OfferedTemplate[]> {
     const { name } = await this.findNode(node);
-    const rows = await this.get(reads.offeredTemplates(name), schema.Appliances);
+    const rows = await this.get(apiReads.offeredTemplates(name), schema.AppliancesAnswer);
     // Whoever asks for `debian-13` wants Debian, and no appliance that is built on it.
     const distributions = rows.filter(({ section }) => section === 'system').map(offeredTemplateFrom);
     const appliances = rows.filter(({ section }) => section !== 'system').map(offeredTemplateFrom);
@@ -72,10 +72,10 @@ export class StorageReader extends Questions {
 
   async disksOf({ node, vmid, type = 'lxc' }: Parameters<ClusterReader['disksOf']>[0]): Promise<readonly string[]> {
     const { name } = await this.findNode(node);
-    const kind = diskContent(type);
+    const kind = diskContentType(type);
     const storages = (await this.storages(name)).filter(({ active, content }) => active && content.includes(kind));
     const lists = await Promise.all(
-      storages.map(({ id }) => this.getIfAllowed(reads.disks(name, id, vmid), schema.Content)),
+      storages.map(({ id }) => this.getIfAllowed(apiReads.disks(name, id, vmid), schema.StorageContentAnswer)),
     );
     return lists
       .flat()
@@ -89,8 +89,8 @@ export class StorageReader extends Questions {
     const storages = (await this.storages(name)).filter(({ active, content }) => active && content.includes('backup'));
     const lists = await Promise.all(
       storages.map(async ({ id }) => {
-        const rows = await this.getIfAllowed(reads.backups(name, id, guest.vmid), schema.Content);
-        return backupsOf(id, rows);
+        const rows = await this.getIfAllowed(apiReads.backups(name, id, guest.vmid), schema.StorageContentAnswer);
+        return backupsFrom(id, rows);
       }),
     );
     // Proxmox filters by vmid itself; one that names another guest is dropped all the same.
@@ -100,71 +100,77 @@ export class StorageReader extends Questions {
 
   async storedBackups(node: string, storage: string): Promise<readonly Backup[]> {
     const { name } = await this.findNode(node);
-    const rows = await this.get(reads.storedBackups(name, storage), schema.Content);
-    return inSlices(rows, (slice) => backupsOf(storage, slice), 1000);
+    const rows = await this.get(apiReads.storedBackups(name, storage), schema.StorageContentAnswer);
+    return inSlices(rows, (slice) => backupsFrom(storage, slice), 1000);
   }
 
-  async backupPlaces(): Promise<readonly BackupPlace[]> {
-    return placesOf(await this.get(reads.storageConfig(), schema.StorageConfig));
+  async backupStorages(): Promise<readonly BackupStorage[]> {
+    return backupPlacesFrom(await this.get(apiReads.storageConfig(), schema.StorageConfigAnswer));
   }
 
   async zfsPools(): Promise<ReadonlyMap<string, string>> {
-    const rows = await this.get(reads.storageConfig(), schema.StorageConfig);
+    const rows = await this.get(apiReads.storageConfig(), schema.StorageConfigAnswer);
     const pools = new Map<string, string>();
     for (const { storage, type, pool } of rows) if (type === 'zfspool' && pool) pools.set(storage, pool);
     return pools;
   }
 
-  async backupRule(node: string, storage: string): Promise<Keep> {
+  async storageRetention(node: string, storage: string): Promise<BackupRetention> {
     const { name } = await this.findNode(node);
-    const defaults = await this.get(reads.backupDefaults(name, storage), schema.BackupDefaults);
-    return keepFrom(defaults['prune-backups']) ?? 'all';
+    const defaults = await this.get(apiReads.backupDefaults(name, storage), schema.BackupDefaultsAnswer);
+    return retentionFromProxmox(defaults['prune-backups']) ?? 'all';
   }
 
   async backupLimit(node: string, storage: string): Promise<number | undefined> {
     const { name } = await this.findNode(node);
-    return limitFrom(await this.get(reads.backupDefaults(name, storage), schema.BackupDefaults));
+    return backupLimitFrom(await this.get(apiReads.backupDefaults(name, storage), schema.BackupDefaultsAnswer));
   }
 
   async backupFiles(node: string, storage: string, volid: string, path: string): Promise<readonly BackupFile[]> {
     const { name } = await this.findNode(node);
     const archive = await this.#findArchive(name, storage, volid);
-    return filesOf(
-      await this.get(reads.backupFiles(name, storage, volid, inArchive(archive, path)), schema.BackupFiles),
+    return backupFilesFrom(
+      await this.get(
+        apiReads.backupFiles(name, storage, volid, encodeArchivePath(archive, path)),
+        schema.BackupFilesAnswer,
+      ),
     );
   }
 
   async backupOwner(node: string, volid: string): Promise<{ readonly name?: string; readonly mac?: string }> {
     const { name } = await this.findNode(node);
-    return ownerIn(await this.get(reads.backupConfig(name, volid), schema.BackupConfig));
+    return hostnameAndMacIn(await this.get(apiReads.backupConfig(name, volid), schema.BackupConfigAnswer));
   }
 
   async backupGuest(node: string, volid: string): Promise<ArchivedGuest> {
     const { name } = await this.findNode(node);
-    return archivedIn(await this.get(reads.backupConfig(name, volid), schema.BackupConfig));
+    return parseArchivedConfig(await this.get(apiReads.backupConfig(name, volid), schema.BackupConfigAnswer));
   }
 
   /** Each download is a task of its own in Proxmox's list, and one that is cut short fails there. */
   async backupFile(node: string, storage: string, volid: string, path: string, limit: number): Promise<Uint8Array> {
     const { name } = await this.findNode(node);
     const archive = await this.#findArchive(name, storage, volid);
-    return this.client.download(reads.backupFile(name, storage, volid, inArchive(archive, path)), limit);
+    return this.client.download(apiReads.backupFile(name, storage, volid, encodeArchivePath(archive, path)), limit);
   }
 
   async *backupArchive(source: BackupSource): AsyncGenerator<Uint8Array> {
     const { node, storage, volid, pathBase64, file } = source;
     const { name } = await this.findNode(node);
-    const path = inArchive(await this.#findArchive(name, storage, volid), Buffer.from(pathBase64, 'base64').toString());
-    const read = (file ? reads.backupFile : reads.backupFolder)(name, storage, volid, path);
-    yield* archiveOfBackup(source, this.client.stream(read));
+    const path = encodeArchivePath(
+      await this.#findArchive(name, storage, volid),
+      Buffer.from(pathBase64, 'base64').toString(),
+    );
+    const read = (file ? apiReads.backupFile : apiReads.backupFolder)(name, storage, volid, path);
+    yield* backupDownloadAsTar(source, this.client.stream(read));
   }
 
-  weighBackup(source: BackupSource): Promise<BackupWeight> {
-    return weighOnce(this.client, source, (wanted) => this.backupArchive(wanted));
+  summarizeBackupArchive(source: BackupSource): Promise<BackupArchiveSummary> {
+    return weighBackupOnce(this.client, source, (wanted) => this.backupArchive(wanted));
   }
 
   async #findArchive(node: string, storage: string, volid: string): Promise<string> {
-    const read = reads.backupFiles(node, storage, volid, '/');
-    return archiveOf(await this.get(read, schema.BackupFiles), volid);
+    const read = apiReads.backupFiles(node, storage, volid, '/');
+    return findContainerArchive(await this.get(read, schema.BackupFilesAnswer), volid);
   }
 }

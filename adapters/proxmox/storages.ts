@@ -1,7 +1,7 @@
 import type { z } from 'zod';
-import type { Backup, BackupPlace, OfferedTemplate, Storage, Template } from '../../src/core/cluster.ts';
+import type { Backup, BackupStorage, CtTemplate, OfferedTemplate, Storage } from '../../src/core/cluster.ts';
 import { StorageLocation, vmidOfBackup } from '../../src/core/pve/answers/storage.ts';
-import type { Appliances, Content, StorageConfig, Storages } from './schema.ts';
+import type { AppliancesAnswer, StorageConfigAnswer, StorageContentAnswer, StoragesAnswer } from './schema.ts';
 
 function splitContent(content = ''): string[] {
   return content
@@ -10,7 +10,7 @@ function splitContent(content = ''): string[] {
     .filter(Boolean);
 }
 
-export function storageFrom(row: z.output<typeof Storages>[number]): Storage {
+export function storageFrom(row: z.output<typeof StoragesAnswer>[number]): Storage {
   return {
     id: row.storage,
     type: row.type ?? '',
@@ -23,7 +23,7 @@ export function storageFrom(row: z.output<typeof Storages>[number]): Storage {
   };
 }
 
-export function placesOf(rows: z.output<typeof StorageConfig>): readonly BackupPlace[] {
+export function backupPlacesFrom(rows: z.output<typeof StorageConfigAnswer>): readonly BackupStorage[] {
   return rows
     .filter(({ content }) => splitContent(content).includes('backup'))
     .map((row) => ({
@@ -36,7 +36,7 @@ export function placesOf(rows: z.output<typeof StorageConfig>): readonly BackupP
     .sort((a, b) => a.id.localeCompare(b.id, 'en'));
 }
 
-function locationSettings(row: z.output<typeof StorageConfig>[number]): Record<string, string> {
+function locationSettings(row: z.output<typeof StorageConfigAnswer>[number]): Record<string, string> {
   const settings: Record<string, string> = {};
   for (const key of StorageLocation.keyof().options) {
     const value = row[key];
@@ -45,9 +45,9 @@ function locationSettings(row: z.output<typeof StorageConfig>[number]): Record<s
   return settings;
 }
 
-type Rows = Readonly<z.output<typeof Content>>;
+type Rows = Readonly<z.output<typeof StorageContentAnswer>>;
 
-export function templatesOf(storage: string, rows: Rows): readonly Template[] {
+export function templatesFrom(storage: string, rows: Rows): readonly CtTemplate[] {
   return rows
     .filter((row) => row.volid.includes(':vztmpl/'))
     .map(({ volid }) => ({
@@ -62,14 +62,14 @@ const templateName = (file: string): string => file.replace(/\.tar(\.(gz|xz|zst|
 export const offeredTemplateFrom = ({
   template,
   location = '',
-}: z.output<typeof Appliances>[number]): OfferedTemplate => ({
+}: z.output<typeof AppliancesAnswer>[number]): OfferedTemplate => ({
   file: template,
   name: templateName(template),
   from: URL.parse(location)?.hostname ?? 'its makers',
 });
 
 /** A backup whose guest is named nowhere is left out. */
-export function backupsOf(storage: string, rows: Rows): readonly Backup[] {
+export function backupsFrom(storage: string, rows: Rows): readonly Backup[] {
   return rows.flatMap((row) => {
     const vmid = vmidOfBackup(row);
     if (vmid === undefined) return [];

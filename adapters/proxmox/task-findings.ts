@@ -1,4 +1,4 @@
-import { idMapFault } from '../../src/core/pve/id-map.ts';
+import { explainIdMapError } from '../../src/core/pve/id-map.ts';
 
 /** Migrations put the node's time in front of each line, and backups a level (PVE 8.4 and 9.2). */
 const PREFIX = /^(?:\d{4}-\d\d-\d\d \d\d:\d\d:\d\d )?(?:INFO: )?/;
@@ -29,13 +29,13 @@ export class TaskFindings {
   #lastLines: string[] = [];
   #position: 'outside' | 'after-warning' | 'between-rules' = 'outside';
 
-  hear(line: string): void {
+  readLine(line: string): void {
     const text = line.replace(PREFIX, '').trim();
     if (text === '' || this.#collectWarning(text) || NO_CAUSE.test(text)) return;
     this.#lastLines = [...this.#lastLines, text].slice(-LAST_LINES);
     // What follows the first error is the clean-up, and what fails in that.
     if (this.#firstError !== undefined) return;
-    this.#idMapFault ??= idMapFault(text);
+    this.#idMapFault ??= explainIdMapError(text);
     if (text.startsWith(ERROR)) this.#firstError = text.slice(ERROR.length).replace(ABORTED, '');
     else if (FAILURE_WORDS.test(text) && this.#suspectLines.length < MAX_SUSPECT_LINES) this.#suspectLines.push(text);
   }

@@ -1,19 +1,19 @@
 import type { Clock } from '../../src/core/clock.ts';
-import type { TaskEnd } from '../../src/core/cluster.ts';
+import type { TaskResult } from '../../src/core/cluster.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import { num } from '../../src/core/pve/answers/fields.ts';
-import { withoutRawSecret } from '../../src/core/pve/raw-lines.ts';
-import { readUpid, succeeded, type Upid, wasKilled } from '../../src/core/pve/upid.ts';
+import { maskRawLxcLineInLog } from '../../src/core/pve/raw-lines.ts';
+import { readUpid, taskSucceeded, taskWasKilled, type Upid } from '../../src/core/pve/upid.ts';
 import { MINUTE, toMs, toSeconds } from '../../src/core/time-units.ts';
-import type { Asker } from './client.ts';
-import { reads } from './endpoints.ts';
+import type { ReadOnlyClient } from './client.ts';
+import { apiReads } from './endpoints.ts';
 import { fetchAnswer } from './fetch-answer.ts';
 import { MigrationLog } from './migration-log.ts';
-import { readAs, TaskLog, TaskStatus, Tasks } from './schema.ts';
+import { parseProxmoxAnswer, TaskLogAnswer, TaskStatus, TasksAnswer } from './schema.ts';
 import { TaskFindings } from './task-findings.ts';
 
 /** These times, in milliseconds, set how a task is followed. */
-export interface Patience {
+export interface TaskPolling {
   /** The pauses between polls begin at `first`, and grow by half each time up to `longest`. */
   readonly first: number;
   readonly longest: number;
@@ -21,7 +21,7 @@ export interface Patience {
   readonly tolerance: number;
 }
 
-export const usualPatience: Patience = { first: 500, longest: 2_000, tolerance: toMs(2 * MINUTE) };
+export const DEFAULT_TASK_POLLING: TaskPolling = { first: 500, longest: 2_000, tolerance: toMs(2 * MINUTE) };
 
 /** Only the tail of a log is kept. It is read a page at a time. */
 const TAIL_LINES = 40;
@@ -35,8 +35,8 @@ export interface TaskState {
 }
 
 /** The status of the task itself decides: after a node crash the list still says RUNNING (PVE 8.4). */
-export async function taskState(client: Asker, upid: string, node: string): Promise<TaskState> {
-  const read = reads.taskStatus(node, upid);
+export async function fetchTaskState(client: ReadOnlyClient, upid: string, node: string): Promise<TaskState> {
+  const read = apiReads.taskStatus(node, upid);
   const { status, exitstatus } = await fetchAnswer(client, read, TaskStatus);
   if (status === 'running') return { running: true, exit: exitstatus ?? '' };
   return { running: false, exit: exitstatus ?? 'unknown' };
@@ -44,19 +44,19 @@ export async function taskState(client: Asker, upid: string, node: string): Prom
 
 /** A task is followed at the node in its UPID, which may not be the node that was asked. */
 export async function followTask(
-  client: Asker,
+  client: ReadOnlyClient,
   clock: Clock,
-  patience: Patience,
+  patience: TaskPolling,
   upid: string,
   onLog?: (line: string) => void,
-): Promise<TaskEnd> {
+): Promise<TaskResult> {
   const { node } = requireUpid(upid);
   const log = new LogReader(client, upid, onLog);
   let pauseMs = patience.first;
   let unreachableSince: number | undefined;
   for (;;) {
     try {
-      const state = await taskState(client, upid, node);
+      const state = await fetchTaskState(client, upid, node);
       unreachableSince = undefined;
       if (!state.running) return await log.finish(state.exit);
       if (onLog) await log.passOnNewLines();
@@ -72,7 +72,7 @@ export async function followTask(
 }
 
 /** This reads the log of a task whose exit status is known already. */
-export const endOf = (client: Asker, upid: string, exit: string): Promise<TaskEnd> =>
+export const readTaskEnd = (client: ReadOnlyClient, upid: string, exit: string): Promise<TaskResult> =>
   new LogReader(client, upid).finish(exit);
 
 /** The node may come back, and a task just started may not be known yet (400 `no such task`). */
@@ -105,7 +105,7 @@ const AFTER_EVERY_ERROR = 'error before or during data restore';
 
 /** This reads a log from the front, as far as somebody listens, and its end in any case. */
 class LogReader {
-  readonly #client: Asker;
+  readonly #client: ReadOnlyClient;
   readonly #node: string;
   readonly #upid: string;
   readonly #onLog: ((line: string) => void) | undefined;
@@ -115,7 +115,7 @@ class LogReader {
   #totalLines = 0;
   #tail: string[] = [];
 
-  constructor(client: Asker, upid: string, onLog?: (line: string) => void) {
+  constructor(client: ReadOnlyClient, upid: string, onLog?: (line: string) => void) {
     const { node, type } = requireUpid(upid);
     this.#client = client;
     this.#node = node;
@@ -137,15 +137,15 @@ class LogReader {
     for (let page = 0; page < PAGES_PER_POLL; page++) if ((await this.#readPage()) < PAGE_LINES) return;
   }
 
-  async finish(exit: string): Promise<TaskEnd> {
+  async finish(exit: string): Promise<TaskResult> {
     const unread = await this.#readToEnd();
-    const ok = succeeded(exit);
+    const ok = taskSucceeded(exit);
     const result = this.#migration?.result();
     return {
       ok,
       warnings: Number(/^WARNINGS: (\d+)$/.exec(exit)?.[1] ?? 0),
       exit,
-      killed: wasKilled(exit),
+      killed: taskWasKilled(exit),
       log: [...this.#tail, ...unread],
       warned: this.#findings.warnings,
       cause: ok ? [] : [...this.#findings.cause(exit), ...unread],
@@ -175,36 +175,36 @@ class LogReader {
     this.#tail = [...this.#tail, ...lines].slice(-TAIL_LINES);
     for (const line of lines) {
       this.#onLog?.(line);
-      this.#migration?.hear(line);
-      this.#findings.hear(line);
+      this.#migration?.readLine(line);
+      this.#findings.readLine(line);
     }
     return page.length;
   }
 
   async #fetchLines(start: number, limit: number): Promise<string[]> {
-    const read = reads.taskLog(this.#node, this.#upid, start, limit);
+    const read = apiReads.taskLog(this.#node, this.#upid, start, limit);
     const { data, total } = await this.#client.get(read);
-    const rows = readAs(TaskLog, data, this.#client.attempt(read));
+    const rows = parseProxmoxAnswer(TaskLogAnswer, data, this.#client.attempt(read));
     this.#totalLines = num.safeParse(total).data ?? 0;
     // An empty log has one line, `no content`.
     const isEmpty = rows.length === 1 && rows[0]?.t === 'no content' && this.#totalLines <= 1;
     if (isEmpty) return [];
-    return rows.map((row) => withoutRawSecret(row.t ?? '').slice(0, 1_000));
+    return rows.map((row) => maskRawLxcLineInLog(row.t ?? '').slice(0, 1_000));
   }
 }
 
 /** A task is ours when it has our token and the right guest, and began no earlier than `sinceMs` by its node's clock. */
-export const ourTasks = (
-  client: Asker,
+export const listOurTasks = (
+  client: ReadOnlyClient,
   node: string,
   vmid: number,
   types: readonly string[],
   sinceMs: number,
-): Promise<readonly string[]> => tasksOf(client, node, vmid, types, sinceMs, client.tokenId);
+): Promise<readonly string[]> => listGuestTasks(client, node, vmid, types, sinceMs, client.tokenId);
 
 /** This lists UPIDs, the newest first, of anybody whose tasks we may see, or of `who` alone. */
-export async function tasksOf(
-  client: Asker,
+export async function listGuestTasks(
+  client: ReadOnlyClient,
   node: string,
   vmid: number,
   types: readonly string[],
@@ -212,8 +212,8 @@ export async function tasksOf(
   who?: string,
 ): Promise<readonly string[]> {
   const since = Math.max(0, Math.floor(toSeconds(sinceMs)));
-  const read = reads.tasks(node, vmid, since);
-  const rows = await fetchAnswer(client, read, Tasks);
+  const read = apiReads.tasks(node, vmid, since);
+  const rows = await fetchAnswer(client, read, TasksAnswer);
   const tasks: { upid: string; start: number }[] = [];
   for (const { upid } of rows) {
     const task = readUpid(upid);

@@ -4,7 +4,7 @@ import { fail } from '../../src/core/failure.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
 
 /** This says how the right server is recognised. With neither field, the system's certificate authorities decide. */
-export interface Trust {
+export interface TlsTrust {
   /** Each is a SHA-256 of the server's certificate, as `AA:BB…` or plain hex. One of them must match. */
   readonly fingerprints?: readonly string[];
   /**
@@ -61,7 +61,7 @@ const SESSION_LIFETIME_MS = toMs(10 * MINUTE);
  * only sessions of a connection that was verified are offered, to the same address. Every error is a {@link
  * NotConnected}.
  */
-export function connectorFor(trust: Trust, timeoutMs: number): buildConnector.connector {
+export function createTlsConnector(trust: TlsTrust, timeoutMs: number): buildConnector.connector {
   const pins = (trust.fingerprints ?? []).map(readFingerprint);
   const pinned = pins.length > 0;
   const common = { allowH2: false, timeout: timeoutMs, maxCachedSessions: 0 };

@@ -4,7 +4,7 @@ import { fail } from '../../src/core/failure.ts';
 const MAX_TRIES = 300;
 const HIGHEST_VMID = 999_999_999;
 
-export interface Wanted {
+export interface VmidSearch {
   readonly first: number;
   /** It is part of the range. Without it, the range goes as far as vmids do. */
   readonly last: number | undefined;
@@ -16,7 +16,7 @@ export interface Wanted {
  * This finds the smallest free vmid. Guests may be hidden from our token, so Proxmox has the last word. Its `nextid`
  * reserves nothing.
  */
-export async function nextVmid(wanted: Wanted, isFree: (vmid: number) => Promise<boolean>): Promise<number> {
+export async function findFreeVmid(wanted: VmidSearch, isFree: (vmid: number) => Promise<boolean>): Promise<number> {
   const last = wanted.last ?? HIGHEST_VMID;
   let tries = 0;
   for (let vmid = Math.max(100, wanted.first); vmid <= last; vmid++) {

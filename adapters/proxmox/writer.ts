@@ -1,24 +1,24 @@
 import type { Clock } from '../../src/core/clock.ts';
-import type { Answer, Cluster, ProbeAnswer, TaskEnd, Trace } from '../../src/core/cluster.ts';
+import type { CallResult, ClusterWriter, ProbeAnswer, StepTrace, TaskResult } from '../../src/core/cluster.ts';
 import { Failed, fail, failure } from '../../src/core/failure.ts';
 import { asText } from '../../src/core/json.ts';
-import { type Call, type Effect, isApiCall, type Probe } from '../../src/core/plan.ts';
+import { type ApiCall, type Effect, isApiCall, type Probe } from '../../src/core/plan.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
-import type { Client } from './client.ts';
-import { changeMembers } from './job-members.ts';
-import { probe } from './probes/index.ts';
-import { followTask, type Patience } from './tasks.ts';
+import type { ProxmoxClient } from './client.ts';
+import { changeBackupJobMembers } from './job-members.ts';
+import { probeCluster } from './probes/index.ts';
+import { followTask, type TaskPolling } from './tasks.ts';
 
 const WITHOUT_TASK = /\/schedule_now$|^\/nodes\/[^/]+\/status$/;
 
 /** Only this class changes a cluster. It remembers nothing: answers, tasks and probes say what happened. */
-export class ClusterWriter implements Cluster {
+export class ProxmoxWriter implements ClusterWriter {
   readonly name: string;
-  readonly #client: Client;
+  readonly #client: ProxmoxClient;
   readonly #clock: Clock;
-  readonly #patience: Patience;
+  readonly #patience: TaskPolling;
 
-  constructor(client: Client, clock: Clock, patience: Patience) {
+  constructor(client: ProxmoxClient, clock: Clock, patience: TaskPolling) {
     this.name = client.name;
     this.#client = client;
     this.#clock = clock;
@@ -30,9 +30,9 @@ export class ClusterWriter implements Cluster {
    * work of a task, except for `schedule_now` and the power of the node. Without its UPID nobody knows whether that task
    * has ended, so the call is in doubt.
    */
-  async send(call: Effect): Promise<Answer> {
+  async send(call: Effect): Promise<CallResult> {
     if (!isApiCall(call)) throw notAnApiCallError(this.name);
-    if (call.members) return changeMembers(this.#client, call, call.members);
+    if (call.members) return changeBackupJobMembers(this.#client, call, call.members);
     const { data } = await this.#client.send(call);
     if (readUpid(data)) return { upid: data as string };
     if (data === 'OK' && call.path.endsWith('/vzdump')) failAsNotBackedUp(this.name, call);
@@ -47,17 +47,17 @@ export class ClusterWriter implements Cluster {
     return {};
   }
 
-  followTask(upid: string, onLog?: (line: string) => void): Promise<TaskEnd> {
+  followTask(upid: string, onLog?: (line: string) => void): Promise<TaskResult> {
     return followTask(this.#client, this.#clock, this.#patience, upid, onLog);
   }
 
-  probe(wanted: Probe, trace: Trace): Promise<ProbeAnswer> {
-    return probe(this.#client, this.#clock, wanted, trace);
+  probe(wanted: Probe, trace: StepTrace): Promise<ProbeAnswer> {
+    return probeCluster(this.#client, this.#clock, wanted, trace);
   }
 }
 
 /** vzdump answers `OK` and no task when no guest of the list is on that node; nothing was done. */
-function failAsNotBackedUp(cluster: string, { path, params }: Call): never {
+function failAsNotBackedUp(cluster: string, { path, params }: ApiCall): never {
   return fail('refused', {
     what: `${cluster}: nothing was backed up`,
     why: `guest ${asText(params['vmid'])} is not on ${path.split('/')[2] ?? 'its node'} any more`,

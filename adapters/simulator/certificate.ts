@@ -1,7 +1,7 @@
 import { generateKeyPairSync, type KeyObject, randomBytes, sign, X509Certificate } from 'node:crypto';
 import { DAY, toMs } from '../../src/core/time-units.ts';
 
-export interface Certificate {
+export interface TlsKeyPair {
   key: string;
   cert: string;
   /** SHA-256 over the certificate, `AA:BB:…`. */
@@ -56,7 +56,7 @@ function issueCertificate({
   extensions,
   days,
   signer,
-}: CertificateRequest): Certificate & { readonly asSigner: Signer } {
+}: CertificateRequest): TlsKeyPair & { readonly asSigner: Signer } {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const name = sequence(attribute(commonName, subject), attribute(organization, 'Proxmox VE Simulator'));
   const asSigner = { name, key: privateKey };
@@ -89,7 +89,7 @@ function issueCertificate({
 }
 
 /** A fresh certificate for these names and IPv4 addresses, good for two years as Proxmox's are; signed by itself without `signer`. */
-export function makeCertificate(names: string[], addresses: string[], signer?: Signer): Certificate {
+export function makeCertificate(names: string[], addresses: string[], signer?: Signer): TlsKeyPair {
   const alternatives = sequence(
     ...names.map((value) => der(0x82, Buffer.from(value))),
     ...addresses.map((value) => der(0x87, Buffer.from(value.split('.').map(Number)))),
@@ -107,11 +107,11 @@ export function makeCertificate(names: string[], addresses: string[], signer?: S
 }
 
 /** The cluster's own authority, and the certificate of its nodes, which all share one here. */
-export class Certificates {
+export class ClusterCertificates {
   /** The authority's certificate in PEM, as in `/etc/pve/pve-root-ca.pem`. */
   readonly authority: string;
   /** The certificate that the nodes present now. */
-  node: Certificate;
+  node: TlsKeyPair;
   readonly #signer: Signer;
   readonly #names: string[];
   readonly #addresses: string[];

@@ -1,13 +1,13 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Simulator } from './index.ts';
-import { troubles } from './troubles.ts';
+import { demoTroubles } from './troubles.ts';
 
 /**
  * A test aid, not part of Proxmox: a plain HTTP port on loopback through which a test in another process looks at
  * the world and breaks things. See README.md for the list.
  */
-export interface Control {
+export interface ControlServer {
   url: string;
   close(): Promise<void>;
 }
@@ -52,12 +52,12 @@ const queries: Record<string, (simulator: Simulator) => unknown> = {
       quorate: simulator.world.quorate(name),
     })),
   '/tasks': (simulator) => simulator.nodes.flatMap((node) => simulator.tasks.of(node)),
-  '/troubles': (simulator) => troubles.map(({ id, label, isWell }) => ({ id, label, well: isWell(simulator) })),
+  '/troubles': (simulator) => demoTroubles.map(({ id, label, isWell }) => ({ id, label, well: isWell(simulator) })),
 };
 
 function switchTrouble(simulator: Simulator, body: Body): void {
-  const found = troubles.find(({ id }) => id === requireText(body, 'id'));
-  if (!found) throw new TypeError(`no such trouble; there are ${troubles.map(({ id }) => id).join(', ')}`);
+  const found = demoTroubles.find(({ id }) => id === requireText(body, 'id'));
+  if (!found) throw new TypeError(`no such trouble; there are ${demoTroubles.map(({ id }) => id).join(', ')}`);
   if (body.well === true) found.end(simulator);
   else found.begin(simulator);
 }
@@ -125,7 +125,7 @@ function serializeCollections(_key: string, value: unknown): unknown {
   return value;
 }
 
-export async function startControl(simulator: Simulator): Promise<Control> {
+export async function startControlServer(simulator: Simulator): Promise<ControlServer> {
   const server: Server = createServer((request: IncomingMessage, response: ServerResponse) => {
     answer(simulator, request).then(
       ({ status, body }) =>

@@ -59,7 +59,7 @@ const textAnswer = (status: number, text: string): GithubAnswer => ({
 });
 
 /** Shortens a public key to what GitHub prints: type and base64, without the comment. */
-export const bare = (line: string): string => line.trim().split(' ').slice(0, 2).join(' ');
+export const withoutKeyComment = (line: string): string => line.trim().split(' ').slice(0, 2).join(' ');
 
 /** Accounts are kept by their login in lower case. */
 type Accounts = Map<string, Account>;
@@ -71,12 +71,12 @@ export async function startGithub(host = '127.0.0.1'): Promise<SimulatedGithub> 
   const addAccount = (login: string, keys: readonly string[], secret?: string) =>
     accounts.set(login.toLowerCase(), { id: FIRST_ACCOUNT_ID + accounts.size, login, keys, private: secret });
   for (const [login, more] of [
-    ['alice', [bare(newSshKey().public)]],
+    ['alice', [withoutKeyComment(newSshKey().public)]],
     ['oscar', []],
     ['nina', [weakKey]],
   ] as const) {
     const key = newSshKey();
-    addAccount(login, [bare(key.public), ...more], key.private);
+    addAccount(login, [withoutKeyComment(key.public), ...more], key.private);
   }
 
   const requireAccount = (login: string): Account => {
@@ -111,8 +111,8 @@ export async function startGithub(host = '127.0.0.1'): Promise<SimulatedGithub> 
     keys: (login) => requireAccount(login).keys,
     setKeys(login, lines) {
       const account = accounts.get(login.toLowerCase());
-      if (account) account.keys = lines.map(bare);
-      else addAccount(login, lines.map(bare));
+      if (account) account.keys = lines.map(withoutKeyComment);
+      else addAccount(login, lines.map(withoutKeyComment));
     },
     privateKey(login) {
       const { private: secret } = requireAccount(login);

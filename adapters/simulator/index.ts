@@ -1,7 +1,7 @@
 import { accessRoutes } from './api/access.ts';
 import { applianceRoutes } from './api/appliances.ts';
-import { backupRoutes } from './api/backup.ts';
-import type { Route } from './api/call.ts';
+import { backupJobRoutes } from './api/backup.ts';
+import type { ApiRoute } from './api/call.ts';
 import { cephRoutes } from './api/ceph.ts';
 import { clusterRoutes } from './api/cluster.ts';
 import { fileRestoreRoutes } from './api/file-restore.ts';
@@ -10,7 +10,7 @@ import { guestAgentRoutes } from './api/guest-agent.ts';
 import { haRoutes } from './api/ha.ts';
 import { healthRoutes } from './api/health.ts';
 import { historyRoutes } from './api/history.ts';
-import { createRoutes } from './api/lxc-restore.ts';
+import { containerCreateRoutes } from './api/lxc-restore.ts';
 import { migrateRoutes } from './api/migrate.ts';
 import { nodeRoutes } from './api/node.ts';
 import { poolRoutes } from './api/pool.ts';
@@ -19,25 +19,25 @@ import { qemuRoutes } from './api/qemu.ts';
 import { qemuRestoreRoutes } from './api/qemu-restore.ts';
 import { replicationRoutes } from './api/replication.ts';
 import { resizeRoutes } from './api/resize.ts';
-import { Router } from './api/router.ts';
+import { ApiRouter } from './api/router.ts';
 import { snapshotRoutes } from './api/snapshot.ts';
 import { storageRoutes } from './api/storage.ts';
 import { taskRoutes } from './api/task.ts';
 import { vzdumpRoutes } from './api/vzdump.ts';
-import { Certificates } from './certificate.ts';
+import { ClusterCertificates } from './certificate.ts';
 import { buildWorld } from './cluster/build-world.ts';
 import { realClock } from './cluster/clock.ts';
-import { addHiddenSnapshots, addPbs, handMade } from './cluster/demo-past.ts';
+import { addHiddenSnapshots, addPbs, handMadeAccounts } from './cluster/demo-past.ts';
 import { demoWorld } from './cluster/demo-world.ts';
-import { Effects, Faults } from './cluster/faults.ts';
-import { Access } from './cluster/privileges.ts';
-import { Tasks } from './cluster/tasks.ts';
-import type { Clock, Pve, WorldSpec } from './cluster/types.ts';
-import { Disks } from './disks/index.ts';
-import { Listener, type SeenRequest } from './server.ts';
+import { EffectLog, Faults } from './cluster/faults.ts';
+import { AccessControl } from './cluster/privileges.ts';
+import { SimulatedTasks } from './cluster/tasks.ts';
+import type { SimulatedPveVersion, SimulatorClock, WorldSpec } from './cluster/types.ts';
+import { SimulatedDisks } from './disks/index.ts';
+import { ApiListener, type SeenRequest } from './server.ts';
 import { Simulation } from './simulation.ts';
 import { Simulator } from './simulator.ts';
-import type { SshOptions, SshSide } from './ssh-nodes.ts';
+import type { SimulatedSshOptions, SshNodes } from './ssh-nodes.ts';
 import { addCeph } from './systems/ceph.ts';
 import { addSyncoid } from './systems/copies.ts';
 import { addBonds } from './systems/network.ts';
@@ -46,28 +46,28 @@ import { addShare } from './systems/shares.ts';
 import { addTunnels } from './systems/vpn.ts';
 import { addSites } from './systems/web.ts';
 
-export { HandClock } from './cluster/clock.ts';
+export { ManualClock } from './cluster/clock.ts';
 export { basculeRights, demoWorld } from './cluster/demo-world.ts';
 export type {
-  Effect,
   RequestFault,
   RequestMatch,
+  SimulatedEffect,
   SshFault,
   SshMatch,
   TaskFault,
   TaskMatch,
 } from './cluster/faults.ts';
-export type { Clock, Pve, WorldSpec } from './cluster/types.ts';
+export type { SimulatedPveVersion, SimulatorClock, WorldSpec } from './cluster/types.ts';
 export type { SimulatedGithub } from './github.ts';
-export type { AgentConfig, AgentLogLine, ScriptEnd } from './node-agent/call.ts';
+export type { AgentConfig, AgentLogLine, ScriptResult } from './node-agent/call.ts';
 export type { NodeAgent } from './node-agent/index.ts';
 export type { SeenRequest } from './server.ts';
 export { Simulator } from './simulator.ts';
-export type { SshOptions } from './ssh-nodes.ts';
-export type { SeenCall, SshAddress } from './ssh-server.ts';
+export type { SimulatedSshOptions } from './ssh-nodes.ts';
+export type { SeenSshCall, SshAddress } from './ssh-server.ts';
 
 export interface SimulatorOptions {
-  pve: Pve;
+  pve: SimulatedPveVersion;
   /** Port of the first node's listener; 0 takes any. The other nodes always take any. */
   port?: number;
   host?: string;
@@ -77,7 +77,7 @@ export interface SimulatorOptions {
   world?: WorldSpec;
   /** How long a usual task takes. Default 400. */
   taskMs?: number;
-  clock?: Clock;
+  clock?: SimulatorClock;
   /**
    * HA's and the replication scheduler's time constants are divided by this. Default 10: a round every 6 s, a dead
    * node's guests back after about 15 s. 0 stops both; then only haRound() and replicationRound() move them.
@@ -88,7 +88,7 @@ export interface SimulatorOptions {
   /** How long a call passed on to an unreachable node takes. Proxmox: about 3000; default 0. */
   unreachableMs?: number;
   /** Also opens an sshd for every node, with the stand-in of bascule-node behind it. */
-  ssh?: SshOptions;
+  ssh?: SimulatedSshOptions;
   /** Also starts a small GitHub on loopback where alice, oscar and nina have keys. */
   github?: boolean;
   /** A Proxmox Backup Server as storage `pbs`, with container backups that can be looked into. */
@@ -100,21 +100,21 @@ export interface SimulatorOptions {
 }
 
 /** Lists every API route that the simulator serves, for both versions of Proxmox. */
-export const routes = (certificates?: Certificates): Route[] => [
+export const simulatorRoutes = (certificates?: ClusterCertificates): ApiRoute[] => [
   ...clusterRoutes,
   ...accessRoutes,
   ...nodeRoutes(() => certificates?.node.fingerprint ?? ''),
   ...storageRoutes,
   ...applianceRoutes,
   ...guestRoutes,
-  ...createRoutes,
+  ...containerCreateRoutes,
   ...powerRoutes,
   ...migrateRoutes,
   ...taskRoutes,
   ...replicationRoutes,
   ...haRoutes,
   ...poolRoutes,
-  ...backupRoutes,
+  ...backupJobRoutes,
   ...snapshotRoutes,
   ...historyRoutes,
   ...vzdumpRoutes,
@@ -133,31 +133,31 @@ export async function startSimulator(options: SimulatorOptions): Promise<Simulat
   const host = options.host ?? '127.0.0.1';
   const world = buildWorld(options.world ?? demoWorld(options.pve), options.pve, clock);
   const faults = new Faults();
-  const effects = new Effects();
+  const effects = new EffectLog();
   if (options.pbs) addPbs(world);
   if (options.systems)
     for (const add of [addCeph, addBonds, addTunnels, addShare, addSan, addSites, addSyncoid]) add(world);
   if (options.past) addHiddenSnapshots(world);
   const github = options.github ? await (await import('./github.ts')).startGithub() : undefined;
-  const disks = new Disks(world, options.past ? ({ vmid }) => handMade(vmid, github) : undefined);
+  const disks = new SimulatedDisks(world, options.past ? ({ vmid }) => handMadeAccounts(vmid, github) : undefined);
   const taskMs = options.taskMs ?? 400;
-  const tasks = new Tasks(world, faults, taskMs);
-  const sim = new Simulation({ world, tasks, access: new Access(clock), faults, effects, disks });
+  const tasks = new SimulatedTasks(world, faults, taskMs);
+  const sim = new Simulation({ world, tasks, access: new AccessControl(clock), faults, effects, disks });
   const names = [...world.nodes.keys()];
   const ownAddressAt = (index: number) => (options.ownAddresses ? `127.0.0.${11 + index}` : undefined);
   const addresses = ['127.0.0.1', host, ...names.map((_, index) => ownAddressAt(index) ?? host)];
-  const certificates = new Certificates(
+  const certificates = new ClusterCertificates(
     [...names, 'localhost'],
     [...new Set(addresses)].filter((address) => /^\d+(\.\d+){3}$/.test(address)),
   );
-  const router = new Router(sim, routes(certificates));
+  const router = new ApiRouter(sim, simulatorRoutes(certificates));
   const requests: SeenRequest[] = [];
-  const listeners = new Map<string, Listener>();
+  const listeners = new Map<string, ApiListener>();
   let port = options.port ?? 0;
   for (const [index, name] of names.entries()) {
     const ownAddress = ownAddressAt(index);
     if (ownAddress) world.node(name).ip = ownAddress;
-    const listener = new Listener(name, sim, router, {
+    const listener = new ApiListener(name, sim, router, {
       host: ownAddress ?? host,
       port: index === 0 || ownAddress ? port : 0,
       certificate: certificates.node,
@@ -183,8 +183,8 @@ export async function startSimulator(options: SimulatorOptions): Promise<Simulat
 }
 
 /** SSH is loaded only on request, because its library is as large as all of the rest. */
-async function openSsh(sim: Simulation, host: string, options: SshOptions): Promise<SshSide> {
-  const sshNodes = new (await import('./ssh-nodes.ts')).SshSide(sim, host, options);
+async function openSsh(sim: Simulation, host: string, options: SimulatedSshOptions): Promise<SshNodes> {
+  const sshNodes = new (await import('./ssh-nodes.ts')).SshNodes(sim, host, options);
   await sshNodes.listen();
   return sshNodes;
 }

@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util';
-import { startControl } from './control.ts';
-import { type Pve, type Simulator, startSimulator } from './index.ts';
+import { startControlServer } from './control.ts';
+import { type SimulatedPveVersion, type Simulator, startSimulator } from './index.ts';
 
 const usage = `npm run simulator -- [--pve 8.4|9.2] [--port 0] [--host 127.0.0.1] [--own-addresses] [--task-ms 400] [--speed 10] [--json] [--control]
 
@@ -35,7 +35,7 @@ function readOptions() {
   if (values.pve !== '8.4' && values.pve !== '9.2') throw new Error('--pve must be 8.4 or 9.2');
   return {
     ...values,
-    pve: values.pve as Pve,
+    pve: values.pve as SimulatedPveVersion,
     port: readNumber('port'),
     taskMs: readNumber('task-ms'),
     speed: readNumber('speed'),
@@ -66,7 +66,7 @@ async function main(): Promise<void> {
   }
   const { pve, port, host, taskMs, speed } = options;
   const simulator = await startSimulator({ pve, port, host, taskMs, speed, ownAddresses: options['own-addresses'] });
-  const control = options.control ? await startControl(simulator) : undefined;
+  const control = options.control ? await startControlServer(simulator) : undefined;
   if (options.json) {
     const urls = Object.fromEntries(simulator.nodes.map((node) => [node, simulator.url(node)]));
     console.log(

@@ -1,7 +1,7 @@
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 
 /** A TCP port that can stop answering (refuse or hang) and come back on the same number. */
-export class Door {
+export class SwitchablePort {
   readonly #host: string;
   readonly #onConnection: (socket: Socket) => void;
   readonly #sockets = new Set<Socket>();

@@ -1,10 +1,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer as createHttps, type Server as HttpsServer } from 'node:https';
 import { ApiError } from './api/call.ts';
-import { type Answer, errorAnswer, type Router } from './api/router.ts';
-import type { Certificate } from './certificate.ts';
+import { type ApiRouter, errorAnswer, type RouterAnswer } from './api/router.ts';
+import type { TlsKeyPair } from './certificate.ts';
 import type { RequestFault } from './cluster/faults.ts';
-import { Door } from './port.ts';
+import { SwitchablePort } from './port.ts';
 import type { Simulation } from './simulation.ts';
 
 /** One request as it came in, for tests. */
@@ -23,10 +23,10 @@ export interface SeenRequest {
   status?: number;
 }
 
-export interface ListenerSettings {
+export interface ApiListenerSettings {
   host: string;
   port: number;
-  certificate: Certificate;
+  certificate: TlsKeyPair;
   /** How long a refused login is held back; Proxmox takes 3000. */
   authDelayMs: number;
   /** How long a passed-on call to an unreachable node takes; Proxmox takes about 3000. */
@@ -37,15 +37,15 @@ export interface ListenerSettings {
 const MAX_BODY_BYTES = 512 * 1024;
 
 /** The HTTPS listener of one node. It can go dark (refuse or hang) and come back on the same port. */
-export class Listener {
+export class ApiListener {
   readonly node: string;
   readonly #sim: Simulation;
-  readonly #router: Router;
-  readonly #settings: ListenerSettings;
+  readonly #router: ApiRouter;
+  readonly #settings: ApiListenerSettings;
   readonly #https: HttpsServer;
-  readonly #port: Door;
+  readonly #port: SwitchablePort;
 
-  constructor(node: string, sim: Simulation, router: Router, settings: ListenerSettings) {
+  constructor(node: string, sim: Simulation, router: ApiRouter, settings: ApiListenerSettings) {
     this.node = node;
     this.#sim = sim;
     this.#router = router;
@@ -60,7 +60,7 @@ export class Listener {
       },
     );
     this.#https.on('tlsClientError', (_error, socket) => socket.destroy());
-    this.#port = new Door(settings.host, settings.port, (socket) => this.#https.emit('connection', socket));
+    this.#port = new SwitchablePort(settings.host, settings.port, (socket) => this.#https.emit('connection', socket));
   }
 
   get url(): string {
@@ -72,7 +72,7 @@ export class Listener {
   }
 
   /** Presents this certificate from the next connection on. */
-  show({ key, cert }: Certificate): void {
+  show({ key, cert }: TlsKeyPair): void {
     this.#https.setSecureContext({ key, cert });
   }
 
@@ -126,7 +126,7 @@ export class Listener {
     path: string,
     params: Record<string, string>,
     fault?: RequestFault,
-  ): Promise<Answer | 'silence' | 'drop'> {
+  ): Promise<RouterAnswer | 'silence' | 'drop'> {
     if (fault?.kind === 'drop') return 'drop';
     if (fault?.kind === 'hang' && !fault.execute) return 'silence';
     if (fault?.kind === 'answer') return { status: fault.status, reason: fault.reason, body: fault.body };
@@ -141,13 +141,13 @@ export class Listener {
     return new Promise((resolve) => this.#sim.world.clock.after(ms, resolve));
   }
 
-  async #delayRefusal(answer: Answer): Promise<void> {
+  async #delayRefusal(answer: RouterAnswer): Promise<void> {
     if (answer.status === 401 && this.#settings.authDelayMs > 0) await this.#sleep(this.#settings.authDelayMs);
     if (answer.status === 595 && this.#settings.unreachableMs > 0) await this.#sleep(this.#settings.unreachableMs);
   }
 
   /** The connection is closed after any error. */
-  #send(response: ServerResponse, seen: SeenRequest, answer: Answer): void {
+  #send(response: ServerResponse, seen: SeenRequest, answer: RouterAnswer): void {
     seen.status = answer.status;
     if (response.destroyed) return;
     const close = answer.status >= 400;

@@ -1,20 +1,20 @@
 import { ApiError } from './api/call.ts';
-import type { Effects, Faults } from './cluster/faults.ts';
-import type { Access } from './cluster/privileges.ts';
+import type { EffectLog, Faults } from './cluster/faults.ts';
+import type { AccessControl } from './cluster/privileges.ts';
 import type { ClusterState } from './cluster/state.ts';
-import type { Tasks } from './cluster/tasks.ts';
-import type { Caller } from './cluster/types.ts';
+import type { SimulatedTasks } from './cluster/tasks.ts';
+import type { ApiCaller } from './cluster/types.ts';
 import type { World } from './cluster/world.ts';
-import type { Disks } from './disks/index.ts';
+import type { SimulatedDisks } from './disks/index.ts';
 
 /** The state and services that the listeners of all nodes share. */
 export class Simulation {
   readonly world: World;
-  readonly tasks: Tasks;
-  readonly access: Access;
+  readonly tasks: SimulatedTasks;
+  readonly access: AccessControl;
   readonly faults: Faults;
-  readonly effects: Effects;
-  readonly disks: Disks;
+  readonly effects: EffectLog;
+  readonly disks: SimulatedDisks;
   /** By node, the error that other nodes get when they proxy a call to it while it is up (595 refused, 596 hangs). */
   readonly proxyTrouble = new Map<string, { status: number; reason: string }>();
 
@@ -27,7 +27,7 @@ export class Simulation {
     this.disks = parts.disks;
   }
 
-  login(state: ClusterState, authorization: string | undefined): Caller {
+  login(state: ClusterState, authorization: string | undefined): ApiCaller {
     if (!authorization?.startsWith('PVEAPIToken=')) throw new ApiError(401, 'No ticket', { bare: true });
     const caller = this.access.login(state, authorization);
     if (!caller) throw new ApiError(401, 'Authentication failed!', { bare: true });

@@ -1,9 +1,9 @@
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
 import { BackupScheduler } from './api/backup-jobs.ts';
-import type { Certificates } from './certificate.ts';
-import { seconds } from './cluster/clock.ts';
+import type { ClusterCertificates } from './certificate.ts';
+import { nowInSeconds } from './cluster/clock.ts';
 import type {
-  Effects,
+  EffectLog,
   Faults,
   RequestFault,
   RequestMatch,
@@ -12,53 +12,53 @@ import type {
   TaskFault,
   TaskMatch,
 } from './cluster/faults.ts';
-import { crmRoundMs, HaManager } from './cluster/ha.ts';
+import { CRM_ROUND_MS, SimulatedHaManager } from './cluster/ha.ts';
 import { ReplicationScheduler } from './cluster/replication.ts';
-import { stopAll } from './cluster/shutdown.ts';
-import type { Guest, LrmMode, NodeState } from './cluster/state.ts';
-import type { Tasks } from './cluster/tasks.ts';
-import type { Pve } from './cluster/types.ts';
+import { stopNodeGuests } from './cluster/shutdown.ts';
+import type { LrmMode, NodeState, SimulatedGuest } from './cluster/state.ts';
+import type { SimulatedTasks } from './cluster/tasks.ts';
+import type { SimulatedPveVersion } from './cluster/types.ts';
 import type { World } from './cluster/world.ts';
-import type { Disks } from './disks/index.ts';
+import type { SimulatedDisks } from './disks/index.ts';
 import type { SimulatedGithub } from './github.ts';
 import type { NodeAgent } from './node-agent/index.ts';
-import { type Notice, noticeBody, sendNotice } from './notifications/index.ts';
-import type { Listener, SeenRequest } from './server.ts';
+import { notificationBody, type PveNotification, postNotification } from './notifications/index.ts';
+import type { ApiListener, SeenRequest } from './server.ts';
 import type { Simulation } from './simulation.ts';
-import type { SshSide } from './ssh-nodes.ts';
-import type { SeenCall, SshAddress, SshListener } from './ssh-server.ts';
+import type { SshNodes } from './ssh-nodes.ts';
+import type { SeenSshCall, SshAddress, SshListener } from './ssh-server.ts';
 
 /** A running simulated cluster, with the controls through which tests and the demo inspect and break it. */
 export class Simulator {
-  readonly pve: Pve;
+  readonly pve: SimulatedPveVersion;
   readonly world: World;
-  readonly tasks: Tasks;
+  readonly tasks: SimulatedTasks;
   readonly faults: Faults;
-  readonly effects: Effects;
+  readonly effects: EffectLog;
   /** Every request that came in, oldest first. */
   readonly requests: SeenRequest[];
-  readonly #certificates: Certificates;
-  readonly #listeners: Map<string, Listener>;
+  readonly #certificates: ClusterCertificates;
+  readonly #listeners: Map<string, ApiListener>;
   readonly #sim: Simulation;
-  readonly #ha: HaManager;
+  readonly #ha: SimulatedHaManager;
   readonly #scheduler: ReplicationScheduler;
   /** `round()` starts the backup jobs that have become due; nothing else does. */
   readonly backupJobs: BackupScheduler;
   readonly #cancelRounds: (() => void)[] = [];
   /** The files of the containers. */
-  readonly disks: Disks;
-  readonly #ssh: SshSide | undefined;
+  readonly disks: SimulatedDisks;
+  readonly #ssh: SshNodes | undefined;
   readonly #github: SimulatedGithub | undefined;
   #outageMode: 'refuse' | 'hang' = 'refuse';
 
   constructor(parts: {
     sim: Simulation;
-    listeners: Map<string, Listener>;
+    listeners: Map<string, ApiListener>;
     requests: SeenRequest[];
-    certificates: Certificates;
+    certificates: ClusterCertificates;
     taskMs: number;
     speed: number;
-    ssh?: SshSide;
+    ssh?: SshNodes;
     github?: SimulatedGithub;
   }) {
     this.#sim = parts.sim;
@@ -70,7 +70,7 @@ export class Simulator {
     this.effects = parts.sim.effects;
     this.requests = parts.requests;
     this.#certificates = parts.certificates;
-    this.#ha = new HaManager(this.world, this.tasks, this.effects, parts.speed || 10);
+    this.#ha = new SimulatedHaManager(this.world, this.tasks, this.effects, parts.speed || 10);
     this.#scheduler = new ReplicationScheduler(this.world, { runMs: parts.taskMs });
     this.backupJobs = new BackupScheduler(parts.sim);
     this.disks = parts.sim.disks;
@@ -82,7 +82,7 @@ export class Simulator {
       this.#logFailure(this.#runPowerCommand(node, command, parts.taskMs)),
     );
     if (parts.speed > 0) {
-      this.#every(crmRoundMs / parts.speed, () => this.#ha.round());
+      this.#every(CRM_ROUND_MS / parts.speed, () => this.#ha.round());
       this.#every(toMs(MINUTE) / parts.speed, () => this.#scheduler.round());
     }
   }
@@ -169,7 +169,7 @@ export class Simulator {
     return `${id}=${token.secret}`;
   }
 
-  #listener(node: string): Listener {
+  #listener(node: string): ApiListener {
     const listener = this.#listeners.get(node);
     if (!listener) throw new Error(`this world has no node ${node}`);
     return listener;
@@ -183,7 +183,7 @@ export class Simulator {
     await Promise.all([this.#listener(node).comeBack(), this.#ssh?.of(node).comeBack()]);
   }
 
-  #requireSsh(): SshSide {
+  #requireSsh(): SshNodes {
     if (!this.#ssh) throw new Error('this simulator was started without ssh');
     return this.#ssh;
   }
@@ -207,7 +207,7 @@ export class Simulator {
   readonly sshUser = 'bascule';
 
   /** Every request over SSH, oldest first. */
-  get sshCalls(): SeenCall[] {
+  get sshCalls(): SeenSshCall[] {
     return this.#requireSsh().calls;
   }
 
@@ -232,9 +232,9 @@ export class Simulator {
   }
 
   /** Sends one notification, and resolves with the answer's HTTP status, or 0 without an answer. */
-  notify(url: string, secret: string, notice: Notice): Promise<number> {
+  notify(url: string, secret: string, notice: PveNotification): Promise<number> {
     const { cluster, clock } = this.world;
-    return sendNotice(url, secret, noticeBody(cluster ?? '', notice, seconds(clock)));
+    return postNotification(url, secret, notificationBody(cluster ?? '', notice, nowInSeconds(clock)));
   }
 
   /** A node's sshd, which tests break with `changeHostKey`, `refuseSessions` and `cut`. */
@@ -256,7 +256,7 @@ export class Simulator {
     return snapshot.folder;
   }
 
-  #requireGuest(vmid: number): Guest {
+  #requireGuest(vmid: number): SimulatedGuest {
     const guest = this.world.guest(vmid);
     if (!guest) throw new Error(`this world has no guest ${vmid}`);
     return guest;
@@ -280,7 +280,7 @@ export class Simulator {
    */
   async shutDown(node: string, mode: LrmMode = 'shutdown'): Promise<void> {
     const { world, tasks, effects } = this;
-    await stopAll({ world, tasks, effects }, node, mode);
+    await stopNodeGuests({ world, tasks, effects }, node, mode);
     await this.unplug(node);
   }
 

@@ -1,10 +1,10 @@
 import { NodeAgent } from './node-agent/index.ts';
-import { pretendScript } from './node-agent/script.ts';
-import { verbs } from './node-agent/verbs.ts';
+import { simulateScript } from './node-agent/script.ts';
+import { AGENT_VERBS } from './node-agent/verbs.ts';
 import type { Simulation } from './simulation.ts';
-import { fingerprintOf, newSshKey, type SeenCall, type SshAddress, SshListener } from './ssh-server.ts';
+import { newSshKey, type SeenSshCall, type SshAddress, SshListener, simulatedKeyFingerprint } from './ssh-server.ts';
 
-export interface SshOptions {
+export interface SimulatedSshOptions {
   /** The checksum (hex) that `hello` reports on every node. Only the caller knows the real program's. */
   readonly programSha256: string;
   /** Decides how a post-install script ends; by default {@link pretendScript} does. */
@@ -15,14 +15,14 @@ export interface SshOptions {
 export const sshUser = 'bascule';
 
 /** SSH to all nodes of a world: one key, one listener each, the stand-in of bascule-node behind it. */
-export class SshSide {
+export class SshNodes {
   /** Private key as text. */
   readonly key: string;
   /** Every request that came in, oldest first. */
-  readonly calls: SeenCall[] = [];
+  readonly calls: SeenSshCall[] = [];
   readonly #listeners: Map<string, SshListener>;
 
-  constructor(sim: Simulation, host: string, options: SshOptions) {
+  constructor(sim: Simulation, host: string, options: SimulatedSshOptions) {
     const key = newSshKey();
     this.key = key.private;
     const { world, tasks, effects, faults, disks } = sim;
@@ -31,11 +31,11 @@ export class SshSide {
       tasks,
       effects,
       disks,
-      verbs,
+      verbs: AGENT_VERBS,
       sha256: options.programSha256,
-      keyFingerprint: fingerprintOf(key.public),
+      keyFingerprint: simulatedKeyFingerprint(key.public),
     };
-    const script = options.script ?? pretendScript;
+    const script = options.script ?? simulateScript;
     this.#listeners = new Map(
       [...world.nodes.keys()].map((node) => {
         const agent = new NodeAgent({ ...common, node, script });

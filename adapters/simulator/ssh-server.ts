@@ -2,12 +2,12 @@ import { createHash } from 'node:crypto';
 import type { Socket } from 'node:net';
 import ssh2, { type Connection, type ServerChannel } from 'ssh2';
 import type { Faults, SshFault } from './cluster/faults.ts';
-import { encode, exits, type Kind } from './node-agent/answer.ts';
-import { type AgentAnswer, framed, type NodeAgent } from './node-agent/index.ts';
-import { Door } from './port.ts';
+import { encodeAnswer, FAULT_EXIT_CODES, type FaultKind } from './node-agent/answer.ts';
+import { type AgentAnswer, type NodeAgent, splitRequestAndArchive } from './node-agent/index.ts';
+import { SwitchablePort } from './port.ts';
 
 /** One request that came in over SSH, for tests. */
-export interface SeenCall {
+export interface SeenSshCall {
   /** Epoch milliseconds. */
   readonly at: number;
   readonly node: string;
@@ -46,17 +46,17 @@ const MAX_SESSIONS = 10;
 export class SshListener {
   readonly agent: NodeAgent;
   readonly #faults: Faults;
-  readonly #seen: SeenCall[];
+  readonly #seen: SeenSshCall[];
   readonly #user: string;
   readonly #authorized: ssh2.ParsedKey;
-  readonly #port: Door;
+  readonly #port: SwitchablePort;
   #hostKey: string;
   #sessionsToRefuse = 0;
 
   constructor(parts: {
     agent: NodeAgent;
     faults: Faults;
-    seen: SeenCall[];
+    seen: SeenSshCall[];
     host: string;
     user: string;
     /** The public key that may log in, in OpenSSH's one-line form. */
@@ -68,11 +68,11 @@ export class SshListener {
     this.#user = parts.user;
     this.#authorized = parseKey(parts.authorized);
     this.#hostKey = newSshKey().private;
-    this.#port = new Door(parts.host, 0, (socket) => this.#accept(socket));
+    this.#port = new SwitchablePort(parts.host, 0, (socket) => this.#accept(socket));
   }
 
   get address(): SshAddress {
-    return { host: this.#port.host, port: this.#port.port, hostKey: fingerprintOf(this.#hostKey) };
+    return { host: this.#port.host, port: this.#port.port, hostKey: simulatedKeyFingerprint(this.#hostKey) };
   }
 
   listen(): Promise<void> {
@@ -154,7 +154,7 @@ export class SshListener {
     const { agent } = this;
     const request = parseRequest(input);
     const { verb = '', mode = 'run' } = request ?? {};
-    const seen: SeenCall = { at: agent.world.clock.now(), node: agent.node, original, request };
+    const seen: SeenSshCall = { at: agent.world.clock.now(), node: agent.node, original, request };
     this.#seen.push(seen);
     const fault = this.#faults.takeSsh(agent.node, verb, mode);
     if (fault?.kind === 'drop') cut();
@@ -178,8 +178,8 @@ export class SshListener {
     const { helper } = this.agent;
     if (fault?.kind === 'answer') return fault;
     if (fault?.kind === 'fail') {
-      const code = exits[fault.failure.kind as Kind] ?? exits.internal;
-      return { stdout: encode({ v: 1, id, ok: false, error: fault.failure }), code };
+      const code = FAULT_EXIT_CODES[fault.failure.kind as FaultKind] ?? FAULT_EXIT_CODES.internal;
+      return { stdout: encodeAnswer({ v: 1, id, ok: false, error: fault.failure }), code };
     }
     // These messages are those of sudo 1.9.13.
     if (helper === 'missing')
@@ -190,7 +190,7 @@ export class SshListener {
 }
 
 /** Returns the fingerprint of a public or private key, as `ssh-keygen -l` prints it. */
-export function fingerprintOf(key: string): string {
+export function simulatedKeyFingerprint(key: string): string {
   const sum = createHash('sha256').update(parseKey(key).getPublicSSH()).digest('base64');
   return `SHA256:${sum.replace(/=+$/, '')}`;
 }
@@ -201,9 +201,9 @@ function parseKey(key: string): ssh2.ParsedKey {
   return Array.isArray(parsed) ? parsed[0] : parsed;
 }
 
-function parseRequest(input: Buffer): SeenCall['request'] {
+function parseRequest(input: Buffer): SeenSshCall['request'] {
   try {
-    const value: unknown = JSON.parse(framed(input).text.toString('utf8'));
+    const value: unknown = JSON.parse(splitRequestAndArchive(input).text.toString('utf8'));
     if (value === null || typeof value !== 'object' || Array.isArray(value)) return undefined;
     return value;
   } catch {

@@ -1,21 +1,21 @@
 import { MINUTE, toSeconds } from '../../src/core/time-units.ts';
-import { seconds } from './cluster/clock.ts';
-import { stateOn } from './cluster/replication.ts';
+import { nowInSeconds } from './cluster/clock.ts';
+import { replicationStateOn } from './cluster/replication.ts';
 import type { World } from './cluster/world.ts';
 import type { Simulator } from './simulator.ts';
-import { addCeph, cephDisk, setCephDisk } from './systems/ceph.ts';
+import { addCeph, lastCephDiskState, setCephDisk } from './systems/ceph.ts';
 import { addBonds, isBondLegUp, setBondLeg } from './systems/network.ts';
 import { addShare, isShareHanging, setShareHanging } from './systems/shares.ts';
 import { addTunnels, isTunnelUp, setTunnel } from './systems/vpn.ts';
-import { copies } from './troubles/copies.ts';
-import { drives } from './troubles/drives.ts';
-import { externalCephDisk } from './troubles/external-ceph.ts';
-import { serviceTroubles } from './troubles/services.ts';
-import { spaceTroubles } from './troubles/space.ts';
-import type { Trouble } from './troubles/trouble.ts';
-import { webTroubles } from './troubles/web.ts';
+import { syncoidDemoTroubles } from './troubles/copies.ts';
+import { driveDemoTroubles } from './troubles/drives.ts';
+import { externalCephDemoTrouble } from './troubles/external-ceph.ts';
+import { serviceDemoTroubles } from './troubles/services.ts';
+import { spaceDemoTroubles } from './troubles/space.ts';
+import type { DemoTrouble } from './troubles/trouble.ts';
+import { webDemoTroubles } from './troubles/web.ts';
 
-export type { Trouble };
+export type { DemoTrouble };
 
 /** A guest keeps this lock when the deletion of a snapshot was interrupted. */
 const LOCK = 'snapshot-delete';
@@ -37,12 +37,12 @@ function replicateNow(simulator: Simulator, target: string): void {
   const { nodes, state } = simulator.world;
   for (const job of state.jobs.values()) {
     const source = nodes.get(state.guests.get(job.guest)?.node ?? '');
-    if (job.target === target && source) stateOn(source, job.id).lastTry = 0;
+    if (job.target === target && source) replicationStateOn(source, job.id).lastTry = 0;
   }
   simulator.replicationRound();
 }
 
-const backupTroubles: readonly Trouble[] = [
+const backupTroubles: readonly DemoTrouble[] = [
   {
     id: 'backup-storage',
     group: 'Backups',
@@ -76,7 +76,7 @@ const backupTroubles: readonly Trouble[] = [
   },
 ];
 
-const diskTroubles: readonly Trouble[] = [
+const diskTroubles: readonly DemoTrouble[] = [
   {
     id: 'replica-space',
     group: 'Disks and certificates',
@@ -126,7 +126,7 @@ const diskTroubles: readonly Trouble[] = [
     isWell: ({ world }) =>
       (world.node('ovh4').certificateEnds ?? Number.POSITIVE_INFINITY) > toSeconds(world.clock.now()),
     begin({ world }) {
-      world.node('ovh4').certificateEnds = seconds(world.clock) - MINUTE;
+      world.node('ovh4').certificateEnds = nowInSeconds(world.clock) - MINUTE;
     },
     end({ world }) {
       delete world.node('ovh4').certificateEnds;
@@ -152,7 +152,7 @@ function switchCable(simulator: Simulator, cable: Cable, on: boolean): void {
   else simulator.partition(...cut.map((cutCable) => [...CABLES[cutCable]]));
 }
 
-const networkTroubles: readonly Trouble[] = [
+const networkTroubles: readonly DemoTrouble[] = [
   {
     id: 'site-link',
     group: 'Network',
@@ -196,7 +196,7 @@ function systemSwitches(add: (world: World) => void, set: (world: World, isWell:
   return { group: 'What the guests stand on', begin: switchTo(false), end: switchTo(true) };
 }
 
-const systemTroubles: readonly Trouble[] = [
+const systemTroubles: readonly DemoTrouble[] = [
   {
     id: 'bond-leg',
     label: 'Bond of ovh1',
@@ -210,10 +210,10 @@ const systemTroubles: readonly Trouble[] = [
     label: 'Ceph disk of ovh3',
     breaks: 'Fill it to 95 %',
     mends: 'Full. Free the space again',
-    isWell: ({ world }) => cephDisk(world) === 'ok',
+    isWell: ({ world }) => lastCephDiskState(world) === 'ok',
     ...systemSwitches(addCeph, (world, isWell) => setCephDisk(world, isWell ? 'ok' : 'full')),
   },
-  externalCephDisk,
+  externalCephDemoTrouble,
   {
     id: 'tunnel',
     label: 'VPN between the two sites',
@@ -232,14 +232,14 @@ const systemTroubles: readonly Trouble[] = [
   },
 ];
 
-export const troubles: readonly Trouble[] = [
+export const demoTroubles: readonly DemoTrouble[] = [
   ...backupTroubles,
-  ...copies,
+  ...syncoidDemoTroubles,
   ...diskTroubles,
-  ...spaceTroubles,
-  ...drives,
+  ...spaceDemoTroubles,
+  ...driveDemoTroubles,
   ...networkTroubles,
   ...systemTroubles,
-  ...webTroubles,
-  ...serviceTroubles,
+  ...webDemoTroubles,
+  ...serviceDemoTroubles,
 ];

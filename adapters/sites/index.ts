@@ -1,7 +1,7 @@
 import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { toMs } from '../../src/core/time-units.ts';
-import { type Address, type AskAddress, readAddress, type Visit } from '../../src/core/web.ts';
+import { type ProbeAddress, parseWebAddress, type WebAddress, type WebVisit } from '../../src/core/web.ts';
 
 /**
  * Checks a site or a port once. It reads only the status line of an answer, so it follows no redirect and keeps no
@@ -9,8 +9,8 @@ import { type Address, type AskAddress, readAddress, type Visit } from '../../sr
  * trusted.
  */
 
-type Answer = Awaited<ReturnType<AskAddress>>;
-type Outcome = Pick<Visit, 'status' | 'failure'>;
+type Answer = Awaited<ReturnType<ProbeAddress>>;
+type Outcome = Pick<WebVisit, 'status' | 'failure'>;
 
 /** It covers everything from the look-up of the name to the status line, however slowly the bytes come. */
 const TIMEOUT_MS = toMs(10);
@@ -18,8 +18,8 @@ const TIMEOUT_MS = toMs(10);
 const STATUS = /^HTTP\/1\.[01] ([1-5]\d\d)/;
 const STATUS_LENGTH = 'HTTP/1.1 200'.length;
 
-export function askAddress(text: string, timeoutMs = TIMEOUT_MS): Promise<Answer> {
-  const address = readAddress(text);
+export function probeAddress(text: string, timeoutMs = TIMEOUT_MS): Promise<Answer> {
+  const address = parseWebAddress(text);
   if (!address) throw new Error('the config let through an address that cannot be read');
   const { promise, resolve } = Promise.withResolvers<Answer>();
   const socket = open(address).unref();
@@ -49,13 +49,13 @@ export function askAddress(text: string, timeoutMs = TIMEOUT_MS): Promise<Answer
 }
 
 /** A certificate that is self-signed or has expired must be read all the same. No password is sent. */
-function open({ protocol, host, port }: Address): Socket {
+function open({ protocol, host, port }: WebAddress): Socket {
   if (protocol !== 'https') return connect({ host, port });
   const servername = isIP(host) ? undefined : host;
   return connectTls({ host, port, servername, rejectUnauthorized: false });
 }
 
-const requestFor = ({ path, shown }: Address): string =>
+const requestFor = ({ path, shown }: WebAddress): string =>
   `GET ${path} HTTP/1.1\r\nHost: ${new URL(shown).host}\r\nUser-Agent: bascule\r\nConnection: close\r\n\r\n`;
 
 function certificateOf(socket: TLSSocket): Pick<Answer, 'certificate' | 'untrusted'> {

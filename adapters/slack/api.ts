@@ -1,12 +1,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { webApi } from '@slack/bolt';
 import { Failed, type Failure, failure } from '../../src/core/failure.ts';
-import { tlsProblem } from '../../src/core/text/tls-problem.ts';
+import { explainTlsError } from '../../src/core/text/tls-problem.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
 import { httpPost } from './http-post.ts';
-import { boltLogger, type Log, reasonOf } from './log.ts';
+import { boltLogger, redactedReason, type SlackLog } from './log.ts';
 import type { MovedChannels } from './moved-channels.ts';
-import { refusal } from './refusals.ts';
+import { slackRefusal } from './refusals.ts';
 
 /**
  * Calls to Slack's Web API that are never repeated blindly: the client of the SDK retries posts after lost answers
@@ -14,9 +14,9 @@ import { refusal } from './refusals.ts';
  */
 export interface SlackApi {
   /** Calls once. Throws {@link Failed}: sent `no`, `refused` or `unknown`; a 429 is `refused` with status 429. */
-  once<T extends object>(method: string, args: Args): Promise<T>;
+  call<T extends object>(method: string, args: Args): Promise<T>;
   /** As `once`, but waits out 429s, which are certain not to have been executed, for up to two minutes. */
-  patient<T extends object>(method: string, args: Args): Promise<T>;
+  callWithRateLimit<T extends object>(method: string, args: Args): Promise<T>;
   /** Rejects the calls that are waiting, and all later ones. */
   stop(): void;
   /** Waits; throws when stopped. */
@@ -30,7 +30,7 @@ const LONGEST_WAIT_MS = toMs(2 * MINUTE);
 /** The seconds to wait where Slack names no time. */
 const DEFAULT_RETRY_AFTER = 5;
 
-export function slackApi(token: string, apiUrl: string, log: Log, channels?: MovedChannels): SlackApi {
+export function slackApi(token: string, apiUrl: string, log: SlackLog, channels?: MovedChannels): SlackApi {
   const client = new webApi.WebClient(token, {
     slackApiUrl: apiUrl,
     retryConfig: { retries: 0 },
@@ -43,7 +43,7 @@ export function slackApi(token: string, apiUrl: string, log: Log, channels?: Mov
   });
   const stopping = new AbortController();
 
-  const once = async <T extends object>(method: string, args: Args): Promise<T> => {
+  const call = async <T extends object>(method: string, args: Args): Promise<T> => {
     if (stopping.signal.aborted) throw stoppedError(method);
     const request = { ...args };
     if (channels && typeof args.channel === 'string') request.channel = channels.current(args.channel);
@@ -54,7 +54,7 @@ export function slackApi(token: string, apiUrl: string, log: Log, channels?: Mov
       const newId = newChannelOf(error);
       if (channels && typeof oldId === 'string' && newId !== undefined && newId !== oldId) {
         channels.noteMove(oldId, newId);
-        if (channels.current(oldId) === newId) return once<T>(method, args);
+        if (channels.current(oldId) === newId) return call<T>(method, args);
       }
       throw new Failed(explainError(error, method), { cause: error });
     }
@@ -68,12 +68,12 @@ export function slackApi(token: string, apiUrl: string, log: Log, channels?: Mov
   };
 
   return {
-    once,
+    call,
     wait,
-    async patient<T extends object>(method: string, args: Args): Promise<T> {
+    async callWithRateLimit<T extends object>(method: string, args: Args): Promise<T> {
       for (let waitedMs = 0; ; ) {
         try {
-          return await once<T>(method, args);
+          return await call<T>(method, args);
         } catch (error) {
           const pauseMs = retryAfterMs(error);
           if (pauseMs === undefined || waitedMs + pauseMs > LONGEST_WAIT_MS) throw error;
@@ -91,7 +91,7 @@ export function retryAfterMs(error: unknown): number | undefined {
   const cause = error instanceof Failed ? error.cause : error;
   if (cause instanceof webApi.WebAPIRateLimitedError) return toMs(Math.max(cause.retryAfter, 1));
   // Slack also says it in an answer 200, without a time.
-  if (/^rate_?limited$/.test(refusalOf(cause) ?? '')) return toMs(DEFAULT_RETRY_AFTER);
+  if (/^rate_?limited$/.test(slackErrorCode(cause) ?? '')) return toMs(DEFAULT_RETRY_AFTER);
   return undefined;
 }
 
@@ -104,7 +104,7 @@ function newChannelOf(error: unknown): string | undefined {
 }
 
 /** Slack's error code, such as `not_in_channel`. */
-export function refusalOf(error: unknown): string | undefined {
+export function slackErrorCode(error: unknown): string | undefined {
   const cause = error instanceof Failed ? error.cause : error;
   return cause instanceof webApi.WebAPIPlatformError ? cause.data.error : undefined;
 }
@@ -151,7 +151,7 @@ function explainError(error: unknown, method: string): Failure {
   if (error instanceof webApi.WebAPIPlatformError && /^[a-z0-9_]{1,80}$/.test(error.data.error)) {
     const code = error.data.error;
     const messages = error.data.response_metadata?.messages?.join('; ') ?? '';
-    const { kind = 'refused', why, next = 'check the log of the bot', unsure } = refusal(code) ?? {};
+    const { kind = 'refused', why, next = 'check the log of the bot', mayHaveWorked } = slackRefusal(code) ?? {};
     let reason = `Slack says ${code}`;
     if (why) reason = `${why} (${reason})`;
     if (messages) reason += `: ${messages.slice(0, 300)}`;
@@ -159,7 +159,7 @@ function explainError(error: unknown, method: string): Failure {
       what,
       why: reason,
       next,
-      sent: unsure ? 'unknown' : 'refused',
+      sent: mayHaveWorked ? 'unknown' : 'refused',
     });
   }
   if (error instanceof webApi.WebAPIHTTPError)
@@ -170,14 +170,14 @@ function explainError(error: unknown, method: string): Failure {
       sent: error.statusCode < 500 ? 'refused' : 'unknown',
       status: error.statusCode,
     });
-  const tls = tlsProblem(networkCodeOf(error));
+  const tls = explainTlsError(networkCodeOf(error));
   if (tls) return failure('unavailable', { what, why: `Slack was not asked: ${tls.why}`, next: tls.next, sent: 'no' });
   const next = 'check the network between the bot and Slack';
   if (NEVER_CONNECTED.has(networkCodeOf(error)))
     return failure('unavailable', { what, why: `Slack cannot be reached (${networkCodeOf(error)})`, next, sent: 'no' });
   return failure('unavailable', {
     what,
-    why: `the answer of Slack was lost (${reasonOf(error)})`,
+    why: `the answer of Slack was lost (${redactedReason(error)})`,
     next,
     sent: 'unknown',
   });

@@ -1,11 +1,11 @@
 import type { types } from '@slack/bolt';
-import type { Card, Progress, ShownFact, Table, Text } from '../../src/core/card.ts';
-import { wordsOf } from '../../src/core/text/said.ts';
-import { more, visible } from '../../src/core/text/untrusted.ts';
+import type { Card, CardFact, CardProgress, CardText, Table } from '../../src/core/card.ts';
+import { cardTextAsString } from '../../src/core/text/said.ts';
+import { moreItemsNote, visibleLine } from '../../src/core/text/untrusted.ts';
 import { LINE_MAX } from './limits.ts';
-import { lengthOf, lineElements, textElements } from './line.ts';
+import { elementLength, lineElements, textElements } from './line.ts';
 import { cellElements, tableBlock, tableText } from './table.ts';
-import { fitting, fittingCode, plain, progressBar } from './text.ts';
+import { fitCode, fitLines, fitPlainText, progressBar } from './text.ts';
 
 /** Renders what stands between the title and the buttons of a card. */
 
@@ -21,7 +21,7 @@ export function cardBodyBlocks(card: Card, room: number, tableStyle: TableStyle)
   return groupIntoBlocks(bodyParts(card, room, tableStyle));
 }
 
-export const visibleWords = (text: Text): string => visible(wordsOf(text));
+export const visibleWords = (text: CardText): string => visibleLine(cardTextAsString(text));
 
 const section = (...elements: types.RichTextElement[]): types.RichTextSection => ({
   type: 'rich_text_section',
@@ -93,21 +93,21 @@ function countCharacters(parts: readonly Part[]): number {
   let characters = 0;
   for (const part of parts) {
     const elements = part.type === 'table' ? cellElements(part) : part.elements;
-    for (const element of elements) characters += lengthOf(element);
+    for (const element of elements) characters += elementLength(element);
   }
   return characters;
 }
 
-function linesPart(lines: readonly Text[], share: number): RichElement[] {
+function linesPart(lines: readonly CardText[], share: number): RichElement[] {
   const shown = lineElements(lines, share);
   if (shown.length === 0) return [];
   return [section(...shown)];
 }
 
-function factsPart(facts: readonly ShownFact[], share: number): RichElement[] {
-  const labels = facts.map(({ label }) => plain(label, 80, '–'));
+function factsPart(facts: readonly CardFact[], share: number): RichElement[] {
+  const labels = facts.map(({ label }) => fitPlainText(label, 80, '–'));
   const lines = facts.map(({ value }, index) => `${labels[index] ?? ''}: ${visibleWords(value)}`);
-  const shown = fitting(lines, share, LINE_MAX, 'fact');
+  const shown = fitLines(lines, share, LINE_MAX, 'fact');
   const elements = shown.flatMap((line, index): types.RichTextElement[] => {
     const label = labels[index] ?? '';
     const value = facts[index]?.value ?? '';
@@ -122,8 +122,8 @@ function factsPart(facts: readonly ShownFact[], share: number): RichElement[] {
   return [section(...elements)];
 }
 
-function progressPart(progress: Progress, share: number): RichElement[] {
-  const says = plain(progress.says, Math.min(LINE_MAX, share - 60), '');
+function progressPart(progress: CardProgress, share: number): RichElement[] {
+  const says = fitPlainText(progress.says, Math.min(LINE_MAX, share - 60), '');
   return [
     section({ type: 'text', text: `${progressBar(progress.done, progress.total)} ${says}`.trimEnd().concat('\n') }),
   ];
@@ -136,7 +136,7 @@ function tablePart(table: Table, share: number, tableStyle: TableStyle): Part[] 
     return [preformatted(text.trim() === '' ? 'nothing' : text)];
   }
   if (native.left === 0) return [native.block];
-  return [native.block, section({ type: 'text', text: `${more(native.left, 'row')}\n` })];
+  return [native.block, section({ type: 'text', text: `${moreItemsNote(native.left, 'row')}\n` })];
 }
 
 function codePart(code: readonly string[], share: number): RichElement[] {
@@ -146,10 +146,10 @@ function codePart(code: readonly string[], share: number): RichElement[] {
   for (const [index, block] of blocks.entries()) {
     const room = Math.floor(left / Math.min(blocks.length - index, 4));
     if (room < 80) {
-      elements.push(section({ type: 'text', text: `${more(blocks.length - index, 'block')}\n` }));
+      elements.push(section({ type: 'text', text: `${moreItemsNote(blocks.length - index, 'block')}\n` }));
       break;
     }
-    const text = fittingCode(block, room);
+    const text = fitCode(block, room);
     elements.push(preformatted(text));
     left -= text.length;
   }

@@ -6,7 +6,7 @@ import { MINUTE, toMs } from '../../src/core/time-units.ts';
  * first answer and not handled a second time. This covers some minutes of one process. Beyond that, the core
  * recognises a repeat by its `delivery`.
  */
-export function onceOnly(now: () => number): (event: ReceiverEvent, handle: EventHandler) => Promise<void> {
+export function createDeduplicator(now: () => number): (event: ReceiverEvent, handle: EventHandler) => Promise<void> {
   const seen = new Map<string, { at: number; answer: Promise<unknown> }>();
   const forgetExpired = () => {
     const expiredBefore = now() - REMEMBERED_MS;

@@ -1,5 +1,5 @@
-import { visible } from '../../src/core/text/untrusted.ts';
-import { refusalOf, type SlackApi } from './api.ts';
+import { visibleLine } from '../../src/core/text/untrusted.ts';
+import { type SlackApi, slackErrorCode } from './api.ts';
 import { withSlack } from './new-app.ts';
 
 /** Finds channels and people by name for `bascule init`, so that nobody has to look for an id. */
@@ -25,7 +25,7 @@ async function fetchAllPages<T>(api: SlackApi, method: string, args: object): Pr
   const pages: T[] = [];
   let cursor: string | undefined;
   do {
-    const page = await api.patient<T & { response_metadata?: { next_cursor?: string } }>(method, {
+    const page = await api.callWithRateLimit<T & { response_metadata?: { next_cursor?: string } }>(method, {
       ...args,
       limit: PAGE_SIZE,
       cursor,
@@ -46,13 +46,17 @@ export const slackChannels = (token: string, apiUrl: string): Promise<readonly S
     const filter = { types: 'public_channel,private_channel', exclude_archived: true };
     const pages = await fetchAllPages<ChannelPage>(api, 'conversations.list', filter);
     const channels = pages.flatMap((page) => page.channels ?? []);
-    return channels.map(({ id, name = id, is_member }) => ({ id, name: visible(name), isMember: is_member === true }));
+    return channels.map(({ id, name = id, is_member }) => ({
+      id,
+      name: visibleLine(name),
+      isMember: is_member === true,
+    }));
   });
 
 export const slackChannelName = (token: string, apiUrl: string, channel: string): Promise<string | undefined> =>
   withSlack(token, apiUrl, async (api) => {
-    const found = await api.patient<{ channel?: { name?: string } }>('conversations.info', { channel });
-    return found.channel?.name === undefined ? undefined : visible(found.channel.name);
+    const found = await api.callWithRateLimit<{ channel?: { name?: string } }>('conversations.info', { channel });
+    return found.channel?.name === undefined ? undefined : visibleLine(found.channel.name);
   });
 
 interface Member {
@@ -70,7 +74,11 @@ export const slackPeople = (token: string, apiUrl: string): Promise<readonly Sla
     return pages
       .flatMap((page) => page.members ?? [])
       .filter(({ id, deleted, is_bot }) => !deleted && !is_bot && id !== 'USLACKBOT')
-      .map(({ id, name, profile }) => ({ id, handle: visible(name), name: visible(profile?.real_name || name) }));
+      .map(({ id, name, profile }) => ({
+        id,
+        handle: visibleLine(name),
+        name: visibleLine(profile?.real_name || name),
+      }));
   });
 
 /**
@@ -80,11 +88,11 @@ export const slackPeople = (token: string, apiUrl: string): Promise<readonly Sla
 export const joinChannel = (token: string, apiUrl: string, channel: string): Promise<boolean> =>
   withSlack(token, apiUrl, async (api) => {
     try {
-      await api.patient('conversations.join', { channel });
+      await api.callWithRateLimit('conversations.join', { channel });
       return true;
     } catch (error) {
       // The scope is missing, or the workspace lets no app join: then somebody has to invite it.
-      if (refusalOf(error) === undefined) throw error;
+      if (slackErrorCode(error) === undefined) throw error;
       return false;
     }
   });

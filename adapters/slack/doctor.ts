@@ -1,7 +1,7 @@
 import { Failed } from '../../src/core/failure.ts';
-import type { Finding } from '../../src/core/finding.ts';
-import { refusalOf, type SlackApi, slackApi } from './api.ts';
-import { HELPFUL_SCOPES, SCOPES } from './manifest.ts';
+import type { DoctorFinding } from '../../src/core/finding.ts';
+import { type SlackApi, slackApi, slackErrorCode } from './api.ts';
+import { OPTIONAL_SCOPES, REQUIRED_SCOPES } from './manifest.ts';
 
 export interface SlackToExamine {
   readonly botToken: string;
@@ -20,14 +20,14 @@ export async function examineSlack({
   apiUrl,
   channels,
   groups,
-}: SlackToExamine): Promise<readonly Finding[]> {
+}: SlackToExamine): Promise<readonly DoctorFinding[]> {
   const api = slackApi(botToken, apiUrl, () => undefined);
   try {
-    const identity = await api.once<{ team?: string; response_metadata?: { scopes?: readonly string[] } }>(
+    const identity = await api.call<{ team?: string; response_metadata?: { scopes?: readonly string[] } }>(
       'auth.test',
       {},
     );
-    const findings: Finding[] = [
+    const findings: DoctorFinding[] = [
       { about: 'Slack: bot token', state: 'ok', says: `accepted by ${identity.team ?? 'Slack'}` },
       examineScopes(identity.response_metadata?.scopes),
     ];
@@ -42,14 +42,14 @@ export async function examineSlack({
 
 const FILES_SCOPE = 'files:write';
 
-function examineScopes(granted: readonly string[] | undefined): Finding {
+function examineScopes(granted: readonly string[] | undefined): DoctorFinding {
   const about = 'Slack: scopes';
   if (!granted) return { about, state: 'unknown', says: 'Slack did not say which scopes the token has' };
-  const all = [...SCOPES, ...HELPFUL_SCOPES];
+  const all = [...REQUIRED_SCOPES, ...OPTIONAL_SCOPES];
   const missing = all.filter((scope) => !granted.includes(scope));
   if (missing.length === 0) return { about, state: 'ok', says: 'all that the bot needs' };
   const remedy = 'put what `bascule setup slack` prints into App Manifest, and install the app again';
-  if (missing.some((scope) => SCOPES.includes(scope)))
+  if (missing.some((scope) => REQUIRED_SCOPES.includes(scope)))
     return { about, state: 'wrong', says: `missing: ${missing.join(', ')}`, remedy };
   const consequences: string[] = [];
   if (missing.some((scope) => scope !== FILES_SCOPE))
@@ -59,11 +59,11 @@ function examineScopes(granted: readonly string[] | undefined): Finding {
 }
 
 /** Asks for an address to connect to, and does not connect: a second connection would take events from the bot. */
-async function examineAppToken(appToken: string, apiUrl: string): Promise<Finding> {
+async function examineAppToken(appToken: string, apiUrl: string): Promise<DoctorFinding> {
   const about = 'Slack: app token';
   const api = slackApi(appToken, apiUrl, () => undefined);
   try {
-    await api.once('apps.connections.open', {});
+    await api.call('apps.connections.open', {});
     return { about, state: 'ok', says: 'opens Socket Mode' };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
@@ -83,9 +83,9 @@ interface Channel {
 }
 
 /** An archived channel can still be read, so only its description tells that nothing can be posted there. */
-async function examineChannel(api: SlackApi, channel: string): Promise<Finding> {
+async function examineChannel(api: SlackApi, channel: string): Promise<DoctorFinding> {
   const about = `Slack: channel ${channel}`;
-  const wrong = (says: string, remedy: string): Finding => ({ about, state: 'wrong', says, remedy });
+  const wrong = (says: string, remedy: string): DoctorFinding => ({ about, state: 'wrong', says, remedy });
   return reportFailure(about, async () => {
     const info = await fetchChannel(api, channel);
     const name = info.name ? `#${info.name}` : 'the channel';
@@ -99,7 +99,7 @@ async function examineChannel(api: SlackApi, channel: string): Promise<Finding> 
     if (info.is_member === false) return wrong(`the app is not in ${name}`, 'type /invite @bascule in that channel');
     if (info.is_read_only)
       return wrong(`${name} is read-only for the app`, 'ask a manager of that channel to let the app post');
-    await api.once('conversations.history', { channel, limit: 1 });
+    await api.call('conversations.history', { channel, limit: 1 });
     return { about, state: 'ok', says: 'the bot is in it' };
   });
 }
@@ -107,23 +107,25 @@ async function examineChannel(api: SlackApi, channel: string): Promise<Finding> 
 /** Returns nothing where an older app lacks the scope for it, which `examineScopes` reports. */
 async function fetchChannel(api: SlackApi, channel: string): Promise<Channel> {
   try {
-    return (await api.patient<{ channel?: Channel }>('conversations.info', { channel })).channel ?? {};
+    return (await api.callWithRateLimit<{ channel?: Channel }>('conversations.info', { channel })).channel ?? {};
   } catch (error) {
-    if (refusalOf(error) !== 'missing_scope') throw error;
+    if (slackErrorCode(error) !== 'missing_scope') throw error;
     return {};
   }
 }
 
-async function examineGroup(api: SlackApi, usergroup: string): Promise<Finding> {
+async function examineGroup(api: SlackApi, usergroup: string): Promise<DoctorFinding> {
   const about = `Slack: group ${usergroup}`;
   return reportFailure(about, async () => {
-    const { users = [] } = await api.patient<{ users?: readonly string[] }>('usergroups.users.list', { usergroup });
+    const { users = [] } = await api.callWithRateLimit<{ users?: readonly string[] }>('usergroups.users.list', {
+      usergroup,
+    });
     if (users.length > 0) return { about, state: 'ok', says: `${users.length} in it` };
     return { about, state: 'warning', says: 'nobody is in it', remedy: 'add its members in Slack' };
   });
 }
 
-async function reportFailure(about: string, examine: () => Promise<Finding>): Promise<Finding> {
+async function reportFailure(about: string, examine: () => Promise<DoctorFinding>): Promise<DoctorFinding> {
   try {
     return await examine();
   } catch (error) {

@@ -1,10 +1,10 @@
 import type { Card } from '../../src/core/card.ts';
-import type { Posted } from '../../src/core/chat.ts';
+import type { PostedMessage } from '../../src/core/chat.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { toMs } from '../../src/core/time-units.ts';
 import { retryAfterMs, type SlackApi } from './api.ts';
 import { resultWithin } from './deadline.ts';
-import type { Log } from './log.ts';
+import type { SlackLog } from './log.ts';
 import type { SlackPictures } from './pictures.ts';
 import { NO_MARKUP } from './posting.ts';
 import { sendCard } from './sending.ts';
@@ -31,11 +31,17 @@ interface PendingEdit {
  * Edits messages, each at most once in `everyMs`. The latest content wins, and the final content always arrives. An edit
  * may be repeated after a lost answer, since it sets the whole content.
  */
-export function editor(api: SlackApi, now: () => number, everyMs: number, log: Log, pictures?: SlackPictures) {
+export function createMessageEditor(
+  api: SlackApi,
+  now: () => number,
+  everyMs: number,
+  log: SlackLog,
+  pictures?: SlackPictures,
+) {
   const messages = new Map<string, MessageEdits>();
 
   /** Sends the newest content until there is none. Only one of these runs for a message. */
-  async function sendAll(edits: MessageEdits, posted: Posted): Promise<void> {
+  async function sendAll(edits: MessageEdits, posted: PostedMessage): Promise<void> {
     try {
       while (edits.next) {
         const elapsedMs = now() - edits.lastSentAt;
@@ -54,13 +60,13 @@ export function editor(api: SlackApi, now: () => number, everyMs: number, log: L
   }
 
   /** Sends one content until Slack has it, refuses it, or there is a newer one. */
-  async function send({ card, waiters }: PendingEdit, edits: MessageEdits, posted: Posted): Promise<void> {
+  async function send({ card, waiters }: PendingEdit, edits: MessageEdits, posted: PostedMessage): Promise<void> {
     const target = { channel: posted.channel, ts: posted.message };
     for (let tries = 1; ; tries++) {
       try {
         await sendCard(
           card,
-          (message) => api.once('chat.update', { ...target, ...message, ...NO_MARKUP }),
+          (message) => api.call('chat.update', { ...target, ...message, ...NO_MARKUP }),
           log,
           pictures,
         );
@@ -94,7 +100,7 @@ export function editor(api: SlackApi, now: () => number, everyMs: number, log: L
 
   return {
     /** Resolves once this content, or a later one, is what people see. */
-    update(posted: Posted, card: Card): Promise<void> {
+    update(posted: PostedMessage, card: Card): Promise<void> {
       const key = `${posted.channel} ${posted.message}`;
       const edits = messages.get(key) ?? { lastSentAt: Number.NEGATIVE_INFINITY };
       messages.set(key, edits);

@@ -1,24 +1,24 @@
 import { createHash } from 'node:crypto';
 import type { Card, CardFile } from '../../src/core/card.ts';
-import type { Posted } from '../../src/core/chat.ts';
+import type { PostedMessage } from '../../src/core/chat.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import { forgetOldest } from '../../src/core/forget-oldest.ts';
 import type { SlackApi } from './api.ts';
 import { httpPost } from './http-post.ts';
-import { type Log, reasonOf } from './log.ts';
+import { redactedReason, type SlackLog } from './log.ts';
 
 const MAX_TRIES = 3;
 const PAUSE_MS = 1_000;
 const TIMEOUT_MS = 30_000;
 const MAX_MESSAGES = 1_000;
 
-export type Attach = (posted: Posted, card: Card) => Promise<void>;
+export type AttachFiles = (posted: PostedMessage, card: Card) => Promise<void>;
 
 /**
  * Puts the files of a card into its thread, since Slack attaches none to a message with blocks. Never throws: the card
  * stands, and where its files cannot, the thread says why.
  */
-export function attacher(api: SlackApi, log: Log): Attach {
+export function createFileAttacher(api: SlackApi, log: SlackLog): AttachFiles {
   /** A hash of the files of each message, so that an edit of the card alone does not attach them again. */
   const attached = new Map<string, string>();
 
@@ -31,22 +31,22 @@ export function attacher(api: SlackApi, log: Log): Attach {
     forgetOldest(attached, MAX_MESSAGES);
     const thread = { channel: posted.channel, thread_ts: posted.thread ?? posted.message };
     try {
-      const ids = await Promise.all(files.map((file) => upload(api, file)));
+      const ids = await Promise.all(files.map((file) => uploadSlackFile(api, file)));
       // This call is not repeated: after a lost answer the files may be there.
-      await api.patient('files.completeUploadExternal', {
+      await api.callWithRateLimit('files.completeUploadExternal', {
         files: files.map(({ name }, index) => ({ id: ids[index], title: name })),
         channel_id: thread.channel,
         thread_ts: thread.thread_ts,
       });
     } catch (error) {
-      log({ level: 'warn', says: 'the files of a message were not attached', reason: reasonOf(error) });
-      const { why, next } = error instanceof Failed ? error.failure : { why: reasonOf(error), next: 'ask again' };
+      log({ level: 'warn', says: 'the files of a message were not attached', reason: redactedReason(error) });
+      const { why, next } = error instanceof Failed ? error.failure : { why: redactedReason(error), next: 'ask again' };
       const text = `Files are MISSING here: ${files.map(({ name }) => name).join(', ')}. ${why}. Next: ${next}`;
       const blocks = [{ type: 'section', text: { type: 'plain_text', text, emoji: false } }];
       await api
-        .patient('chat.postMessage', { ...thread, text, blocks, parse: 'none' })
+        .callWithRateLimit('chat.postMessage', { ...thread, text, blocks, parse: 'none' })
         .catch((postError: unknown) =>
-          log({ level: 'warn', says: 'nor could its thread say so', reason: reasonOf(postError) }),
+          log({ level: 'warn', says: 'nor could its thread say so', reason: redactedReason(postError) }),
         );
     }
   };
@@ -65,13 +65,14 @@ async function withRetries<T>(api: SlackApi, work: () => Promise<T>): Promise<T>
 }
 
 /** Uploads a file, and returns its id. `alt` is the description of an image. */
-export const upload = (api: SlackApi, file: Upload): Promise<string> => withRetries(api, () => uploadOnce(api, file));
+export const uploadSlackFile = (api: SlackApi, file: Upload): Promise<string> =>
+  withRetries(api, () => uploadOnce(api, file));
 
 type Upload = Omit<CardFile, 'text'> & { readonly text: string | Uint8Array; readonly alt?: string };
 
 async function uploadOnce(api: SlackApi, { name, type, text, alt }: Upload): Promise<string> {
   const bytes = Buffer.from(text);
-  const target = await api.patient<{ upload_url: string; file_id: string }>('files.getUploadURLExternal', {
+  const target = await api.callWithRateLimit<{ upload_url: string; file_id: string }>('files.getUploadURLExternal', {
     filename: name,
     length: bytes.length,
     alt_txt: alt || undefined,
@@ -82,7 +83,7 @@ async function uploadOnce(api: SlackApi, { name, type, text, alt }: Upload): Pro
     headers: { 'content-type': type },
     body: bytes,
     signal: AbortSignal.timeout(TIMEOUT_MS),
-  }).catch((error: unknown) => failUpload(`Slack did not take the file (${reasonOf(error)})`, error));
+  }).catch((error: unknown) => failUpload(`Slack did not take the file (${redactedReason(error)})`, error));
   if (!response.ok) return failUpload(`Slack answered HTTP ${response.status}`);
   return target.file_id;
 }

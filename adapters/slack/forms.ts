@@ -1,7 +1,7 @@
 import type { types } from '@slack/bolt';
-import type { Prompt, PromptField } from '../../src/core/card.ts';
-import type { Choice, Form } from '../../src/core/chat.ts';
-import { cut } from '../../src/core/text/untrusted.ts';
+import type { ButtonForm, ButtonFormField } from '../../src/core/card.ts';
+import type { CommandForm, CompletionChoice } from '../../src/core/chat.ts';
+import { truncate } from '../../src/core/text/untrusted.ts';
 import {
   INPUT_TEXT_MAX,
   OPTION_TEXT_MAX,
@@ -13,10 +13,10 @@ import {
   VIEW_BLOCKS_MAX,
   VIEW_TITLE_MAX,
 } from './limits.ts';
-import { plain } from './text.ts';
+import { fitPlainText } from './text.ts';
 
 /** What a modal remembers between opening and submitting, as `private_metadata`, which Slack keeps and signs. */
-export interface Memory {
+export interface ModalMetadata {
   readonly channel: string;
   readonly thread?: string;
   readonly responseUrl?: string;
@@ -29,16 +29,16 @@ export interface Memory {
 export const COMMAND_FORM = 'command-form';
 export const PROMPT_FORM = 'prompt-form';
 /** Block and action ids of form fields are these plus the option's name. */
-export const FIELD = 'field-';
+export const FIELD_ID_PREFIX = 'field-';
 
 const plainText = (value: string, max: number, otherwise: string): types.PlainTextElement => ({
   type: 'plain_text',
-  text: plain(value, max, otherwise),
+  text: fitPlainText(value, max, otherwise),
   emoji: false,
 });
 
 /** The form of a command with what was typed already filled in. */
-export function commandView(form: Form, memory: Memory): types.ModalView {
+export function commandView(form: CommandForm, memory: ModalMetadata): types.ModalView {
   return {
     type: 'modal',
     callback_id: COMMAND_FORM,
@@ -51,7 +51,7 @@ export function commandView(form: Form, memory: Memory): types.ModalView {
 }
 
 /** The form of a button, whose fields are all text. */
-export function promptView(prompt: Prompt, memory: Memory): types.ModalView {
+export function promptView(prompt: ButtonForm, memory: ModalMetadata): types.ModalView {
   return {
     type: 'modal',
     callback_id: PROMPT_FORM,
@@ -63,12 +63,12 @@ export function promptView(prompt: Prompt, memory: Memory): types.ModalView {
   };
 }
 
-function promptInput(field: PromptField): types.InputBlock {
+function promptInput(field: ButtonFormField): types.InputBlock {
   const { name, label, hint, optional = false, long = false, most = TYPED_MAX, value } = field;
-  const id = `${FIELD}${name}`;
+  const id = `${FIELD_ID_PREFIX}${name}`;
   const max_length = Math.min(most, TYPED_MAX);
   const input: types.PlainTextInput = { type: 'plain_text_input', action_id: id, max_length, multiline: long };
-  if (value) input.initial_value = cut(value, max_length);
+  if (value) input.initial_value = truncate(value, max_length);
   return {
     type: 'input',
     block_id: id,
@@ -79,12 +79,12 @@ function promptInput(field: PromptField): types.InputBlock {
   };
 }
 
-type Field = Form['fields'][number];
+type Field = CommandForm['fields'][number];
 
 function optionInput(field: Field): types.InputBlock {
   return {
     type: 'input',
-    block_id: `${FIELD}${field.name}`,
+    block_id: `${FIELD_ID_PREFIX}${field.name}`,
     label: plainText(field.name, INPUT_TEXT_MAX, 'Option'),
     hint: plainText(field.summary, INPUT_TEXT_MAX, field.name),
     optional: !field.required,
@@ -94,7 +94,7 @@ function optionInput(field: Field): types.InputBlock {
 
 /** A closed list that fits is a menu, values the bot knows are looked up while typing, all else is typed. */
 function inputElement(field: Field): types.InputBlock['element'] {
-  const action_id = `${FIELD}${field.name}`;
+  const action_id = `${FIELD_ID_PREFIX}${field.name}`;
   const { choices = [], value } = field;
   const fitsMenu = choices.length > 0 && choices.length <= OPTIONS_MAX && choices.every(fitsOption);
   if (fitsMenu && (value === undefined || choices.includes(value))) {
@@ -109,7 +109,7 @@ function inputElement(field: Field): types.InputBlock['element'] {
     return search;
   }
   const textInput: types.PlainTextInput = { type: 'plain_text_input', action_id, max_length: TYPED_MAX };
-  if (value) textInput.initial_value = cut(value, TYPED_MAX);
+  if (value) textInput.initial_value = truncate(value, TYPED_MAX);
   return textInput;
 }
 
@@ -117,18 +117,18 @@ const optionOfValue = (value: string): types.PlainTextOption => renderOption({ l
 
 const fitsOption = (value: string): boolean => value.trim() !== '' && value.length <= OPTION_VALUE_MAX;
 
-const renderOption = ({ label, value }: Choice): types.PlainTextOption => ({
+const renderOption = ({ label, value }: CompletionChoice): types.PlainTextOption => ({
   text: plainText(label, OPTION_TEXT_MAX, value),
   value,
 });
 
 /** Slack takes at most a hundred choices, and each value once. A value too long for Slack cannot be offered. */
-export function options(choices: readonly Choice[]): types.PlainTextOption[] {
+export function renderSelectOptions(choices: readonly CompletionChoice[]): types.PlainTextOption[] {
   const byValue = new Map(choices.filter(({ value }) => fitsOption(value)).map((choice) => [choice.value, choice]));
   return [...byValue.values()].slice(0, OPTIONS_MAX).map(renderOption);
 }
 
-function encodeMetadata(memory: Memory): string {
+function encodeMetadata(memory: ModalMetadata): string {
   const json = JSON.stringify(memory);
   if (json.length <= PRIVATE_METADATA_MAX) return json;
   // The address is the only long part, and answers find another way without it.
@@ -136,9 +136,9 @@ function encodeMetadata(memory: Memory): string {
 }
 
 /** Reads back what {@link commandView} or {@link promptView} stored; undefined for anything else. */
-export function memoryOf(metadata: string): Memory | undefined {
+export function readModalMetadata(metadata: string): ModalMetadata | undefined {
   try {
-    const value = JSON.parse(metadata) as Memory;
+    const value = JSON.parse(metadata) as ModalMetadata;
     return typeof value?.channel === 'string' ? value : undefined;
   } catch {
     return undefined;
@@ -152,13 +152,15 @@ interface FieldState {
 }
 
 /** What stands in a form: values of filled fields by option name. */
-export function filled(values: Readonly<Record<string, Readonly<Record<string, FieldState>>>>): Record<string, string> {
+export function readFilledFields(
+  values: Readonly<Record<string, Readonly<Record<string, FieldState>>>>,
+): Record<string, string> {
   const filledValues: Record<string, string> = {};
   for (const fields of Object.values(values))
     for (const [action, state] of Object.entries(fields ?? {})) {
       const value: unknown = state?.selected_option?.value ?? state?.value;
-      if (action.startsWith(FIELD) && typeof value === 'string' && value.trim() !== '')
-        filledValues[action.slice(FIELD.length)] = value.trim();
+      if (action.startsWith(FIELD_ID_PREFIX) && typeof value === 'string' && value.trim() !== '')
+        filledValues[action.slice(FIELD_ID_PREFIX.length)] = value.trim();
     }
   return filledValues;
 }

@@ -1,8 +1,8 @@
-import { REMEMBERED_MS } from '../../src/core/chat.ts';
+import { GROUP_MEMORY_MS } from '../../src/core/chat.ts';
 import { fail } from '../../src/core/failure.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
 import { retryAfterMs, type SlackApi } from './api.ts';
-import { reasonOf } from './log.ts';
+import { redactedReason } from './log.ts';
 
 const FRESH_MS = 10_000;
 const LOOKUPS_A_MINUTE = 20;
@@ -25,7 +25,7 @@ export function groupLookup(api: SlackApi, now: () => number) {
     if (now() < rateLimitedUntil) return failAsRateLimited(group);
     const at = now();
     try {
-      const { users } = await api.once<{ users?: readonly string[] }>('usergroups.users.list', { usergroup: group });
+      const { users } = await api.call<{ users?: readonly string[] }>('usergroups.users.list', { usergroup: group });
       const members = new Set(users ?? []);
       lastAnswers.set(group, { at, members });
       return members;
@@ -37,7 +37,7 @@ export function groupLookup(api: SlackApi, now: () => number) {
           'unavailable',
           {
             what: `Members of the Slack group ${group} not read`,
-            why: reasonOf(error),
+            why: redactedReason(error),
             next: 'try again, or list the people in the config',
           },
           error,
@@ -67,10 +67,10 @@ export function groupLookup(api: SlackApi, now: () => number) {
       const isMember = await Promise.all(groups.map(async (group) => (await membersOf(group)).has(userId)));
       return groups.filter((_, index) => isMember[index]);
     },
-    lastGroupsOf(userId: string, groups: readonly string[]): readonly string[] {
+    lastKnownGroupsOf(userId: string, groups: readonly string[]): readonly string[] {
       return groups.filter((group) => {
         const last = lastAnswers.get(group);
-        return last !== undefined && now() - last.at <= REMEMBERED_MS && last.members.has(userId);
+        return last !== undefined && now() - last.at <= GROUP_MEMORY_MS && last.members.has(userId);
       });
     },
   };

@@ -2,11 +2,11 @@ import { createHmac, timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { ReceiverEvent } from '@slack/bolt';
-import { seldom } from '../../src/core/clock.ts';
+import { createThrottle } from '../../src/core/clock.ts';
 import { MINUTE, toMs, toSeconds } from '../../src/core/time-units.ts';
-import type { OwnReceiver, Processor } from './ack-first.ts';
-import { onceOnly } from './deduplicate.ts';
-import { type Log, reasonOf } from './log.ts';
+import type { EventProcessor, SlackReceiver } from './ack-first.ts';
+import { createDeduplicator } from './deduplicate.ts';
+import { redactedReason, type SlackLog } from './log.ts';
 
 /**
  * This receiver takes signed requests over HTTP. Bolt's own accepts a timestamp of tomorrow and an exact replay, and refuses a
@@ -18,11 +18,11 @@ export interface HttpOptions {
   readonly signingSecret: string;
   readonly port: number;
   readonly host: string;
-  readonly log: Log;
+  readonly log: SlackLog;
   readonly now: () => number;
 }
 
-export interface HttpReceiver extends OwnReceiver {
+export interface HttpReceiver extends SlackReceiver {
   /** Where it listens, `http://127.0.0.1:34567/slack/events`; undefined before start. */
   readonly url: string | undefined;
 }
@@ -36,11 +36,11 @@ const DEADLINE_MS = 3_000;
 
 export function httpReceiver(options: HttpOptions): HttpReceiver {
   const { log, now } = options;
-  const handleOnce = onceOnly(now);
+  const handleOnce = createDeduplicator(now);
   const isNewSignature = signatureMemory(now);
-  const isTimeToLog = seldom(now);
+  const isTimeToLog = createThrottle(now);
   let refusedCount = 0;
-  let app: Processor | undefined;
+  let app: EventProcessor | undefined;
   let server: Server | undefined;
 
   const serve = async (request: IncomingMessage, response: ServerResponse) => {
@@ -51,7 +51,7 @@ export function httpReceiver(options: HttpOptions): HttpReceiver {
     const type = request.headers['content-type'] ?? '';
     const why = signatureProblem(request, raw, options.signingSecret, now());
     if (why) {
-      if (isCertificateCheck(decoded(raw.toString(), type))) return respond(response, 200);
+      if (isCertificateCheck(decodeSlackBody(raw.toString(), type))) return respond(response, 200);
       refusedCount += 1;
       if (isTimeToLog())
         log({ level: 'warn', says: 'requests that are not Slack’s are refused', reason: why, refused: refusedCount });
@@ -61,7 +61,7 @@ export function httpReceiver(options: HttpOptions): HttpReceiver {
       log({ level: 'warn', says: 'a signed request came a second time' });
       return respond(response, 409, 'This request was already delivered');
     }
-    const body = decoded(raw.toString(), type);
+    const body = decodeSlackBody(raw.toString(), type);
     if (!body) return respond(response, 400, 'The body is neither JSON nor a form');
     if (isCertificateCheck(body)) return respond(response, 200);
     if (body.type === 'url_verification') return respond(response, 200, { challenge: body.challenge });
@@ -101,7 +101,7 @@ export function httpReceiver(options: HttpOptions): HttpReceiver {
     async start() {
       const created = createServer((request, response) => {
         serve(request, response).catch((error: unknown) => {
-          log({ level: 'error', says: 'a delivery of Slack was not handled', reason: reasonOf(error) });
+          log({ level: 'error', says: 'a delivery of Slack was not handled', reason: redactedReason(error) });
           respond(response, 500, 'Internal error');
         });
       });
@@ -184,7 +184,7 @@ function readBody(request: IncomingMessage): Promise<Buffer | undefined> {
 }
 
 /** Commands come as a form, interactions as JSON inside a form, events as JSON. */
-export function decoded(raw: string, type: string): ReceiverEvent['body'] | undefined {
+export function decodeSlackBody(raw: string, type: string): ReceiverEvent['body'] | undefined {
   try {
     if (type.split(';')[0]?.trim().toLowerCase() === 'application/json') return asBody(JSON.parse(raw));
     const form = Object.fromEntries(new URLSearchParams(raw));

@@ -1,24 +1,24 @@
 import { App } from '@slack/bolt';
-import type { Chat, Posted } from '../../src/core/chat.ts';
+import type { Chat, PostedMessage } from '../../src/core/chat.ts';
 import { type Failed, fail } from '../../src/core/failure.ts';
-import type { Draw } from '../../src/core/picture.ts';
+import type { DrawPicture } from '../../src/core/picture.ts';
 import { ackFirst } from './ack-first.ts';
 import { type SlackApi, slackApi } from './api.ts';
-import { editor } from './edits.ts';
-import { type Attach, attacher } from './files.ts';
+import { createMessageEditor } from './edits.ts';
+import { type AttachFiles, createFileAttacher } from './files.ts';
 import { groupLookup } from './groups.ts';
 import { httpReceiver } from './http.ts';
-import { listen } from './listeners.ts';
-import { boltLogger, type Log, reasonOf } from './log.ts';
+import { registerListeners } from './listeners.ts';
+import { boltLogger, redactedReason, type SlackLog } from './log.ts';
 import { MovedChannels } from './moved-channels.ts';
 import { SlackPictures } from './pictures.ts';
-import { poster } from './posting.ts';
-import { replies } from './replies.ts';
+import { createSlackPoster } from './posting.ts';
+import { createReplies } from './replies.ts';
 import { socketReceiver } from './socket.ts';
 
-export type { Log, SlackEvent } from './log.ts';
-export { type Mode, type SlackManifest, slackManifest } from './manifest.ts';
-export { type Rendered, renderCard } from './render.ts';
+export type { SlackEvent, SlackLog } from './log.ts';
+export { type SlackConnectionMode, type SlackManifest, slackManifest } from './manifest.ts';
+export { renderCard, type SlackMessageBody } from './render.ts';
 
 export interface SlackOptions {
   readonly botToken: string;
@@ -31,9 +31,9 @@ export interface SlackOptions {
   readonly apiUrl?: string;
   /** The slash command: `/pve`. */
   readonly root: string;
-  readonly log: Log;
+  readonly log: SlackLog;
   /** Without it, cards show the description of a picture instead of the picture. */
-  readonly draw?: Draw;
+  readonly draw?: DrawPicture;
   /** Milliseconds since the epoch; default Date.now. */
   readonly now?: () => number;
   /** The least time between two edits of one message; by default 2000. */
@@ -72,14 +72,14 @@ export function createSlack(options: SlackOptions): SlackChat {
   const socket = socketReceiver({ address: () => openSocketAddress(appApi), log, now });
   const receiver = http ?? socket;
   const pictures = new SlackPictures(api, log, options.draw);
-  const edits = editor(api, now, editEveryMs, log, pictures);
-  const attachFiles = attacher(api, log);
-  const attach: Attach = async (posted, card) => {
+  const edits = createMessageEditor(api, now, editEveryMs, log, pictures);
+  const attachFiles = createFileAttacher(api, log);
+  const attach: AttachFiles = async (posted, card) => {
     // Nobody waits for a picture: the card shows its description until it is there.
     void pictures.show(posted, card, edits.update);
     await attachFiles(posted, card);
   };
-  const { post } = poster(api, log, attach, pictures);
+  const { post } = createSlackPoster(api, log, attach, pictures);
   const groups = groupLookup(api, now);
   let botIdentity: Identity | undefined;
   let isRunning = false;
@@ -90,7 +90,7 @@ export function createSlack(options: SlackOptions): SlackChat {
       return http?.url;
     },
     async start(core) {
-      const identity = await api.patient<Identity>('auth.test', {}).catch(failToStart);
+      const identity = await api.callWithRateLimit<Identity>('auth.test', {}).catch(failToStart);
       botIdentity = identity;
       // The identity is known, so Bolt neither asks for it at start nor, as with an unverified token, per event.
       const authorize = async () => ({ botToken, botId: identity.bot_id, botUserId: identity.user_id });
@@ -103,10 +103,17 @@ export function createSlack(options: SlackOptions): SlackChat {
       });
       receiver.init(ackFirst(app, root));
       app.error(async (error) =>
-        log({ level: 'error', says: 'a delivery of Slack was not handled', reason: reasonOf(error) }),
+        log({ level: 'error', says: 'a delivery of Slack was not handled', reason: redactedReason(error) }),
       );
-      const answers = replies({ api, post, log, pictures, appName: () => botIdentity?.user ?? 'bascule' });
-      listen(app, { receiver: channels.withConfiguredIds(core), api, replies: answers, root, log, channels });
+      const answers = createReplies({ api, post, log, pictures, appName: () => botIdentity?.user ?? 'bascule' });
+      registerListeners(app, {
+        receiver: channels.withConfiguredIds(core),
+        api,
+        replies: answers,
+        root,
+        log,
+        channels,
+      });
       await receiver.start().catch(failToStart);
       isRunning = true;
       log({ level: 'info', says: 'Slack is connected', mode: http ? 'http' : 'socket', as: identity.user });
@@ -121,7 +128,7 @@ export function createSlack(options: SlackOptions): SlackChat {
       return permalink(botIdentity.url, posted);
     },
     ...groups,
-    ended: () => socket.lost(),
+    connectionFailure: () => socket.lost(),
     async stop() {
       if (isRunning) await receiver.stop();
       isRunning = false;
@@ -133,7 +140,7 @@ export function createSlack(options: SlackOptions): SlackChat {
 }
 
 /** Builds the link that `chat.getPermalink` would answer, which saves a call each time. */
-function permalink(workspace: string, { channel, message, thread }: Posted): string {
+function permalink(workspace: string, { channel, message, thread }: PostedMessage): string {
   const url = new URL(`archives/${channel}/p${message.replace('.', '')}`, workspace);
   if (thread !== undefined && thread !== message)
     url.search = String(new URLSearchParams({ thread_ts: thread, cid: channel }));
@@ -161,14 +168,14 @@ function httpReceiverIfConfigured({ appToken, signingSecret, http, log }: SlackO
 
 async function openSocketAddress(appApi: SlackApi | undefined): Promise<string> {
   if (!appApi) throw new Error('Socket Mode needs an app token');
-  const { url } = await appApi.patient<{ url: string }>('apps.connections.open', {});
+  const { url } = await appApi.callWithRateLimit<{ url: string }>('apps.connections.open', {});
   return url;
 }
 
 const failToStart = (error: unknown): never => {
   const {
     kind = 'unavailable',
-    why = reasonOf(error),
+    why = redactedReason(error),
     next = 'check the log of the bot',
   } = (error as Partial<Failed>).failure ?? {};
   return fail(kind, { what: 'Slack was not started', why, next }, error);

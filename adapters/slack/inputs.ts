@@ -1,4 +1,4 @@
-import type { Actor, Place } from '../../src/core/chat.ts';
+import type { Actor, ChatPlace } from '../../src/core/chat.ts';
 
 /** Slack has the name of a user under `name` in some payloads, under `username` in others, and in events not at all. */
 export function slackActor(user: { readonly id: string; readonly name?: string; readonly username?: string }): Actor {
@@ -6,7 +6,7 @@ export function slackActor(user: { readonly id: string; readonly name?: string; 
 }
 
 /** With the id of a user as `channel`, this is their direct messages with the bot. */
-export function slackPlace(channel: string, thread?: string): Place {
+export function slackPlace(channel: string, thread?: string): ChatPlace {
   if (thread === undefined) return { platform: 'slack', channel };
   return { platform: 'slack', channel, thread };
 }

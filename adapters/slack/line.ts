@@ -1,10 +1,10 @@
 import type { types } from '@slack/bolt';
-import type { Part, Text } from '../../src/core/card.ts';
-import { partsOf, wordsOf } from '../../src/core/text/said.ts';
-import { visible } from '../../src/core/text/untrusted.ts';
+import type { CardText, CardTextPart } from '../../src/core/card.ts';
+import { cardTextAsString, cardTextParts } from '../../src/core/text/said.ts';
+import { visibleLine } from '../../src/core/text/untrusted.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
 import { LINE_MAX } from './limits.ts';
-import { fitting } from './text.ts';
+import { fitLines } from './text.ts';
 
 /** Renders the lines of a card as rich text, with their links and times. */
 
@@ -14,21 +14,21 @@ type Element = types.RichTextElement;
 const TIME_FORMAT = '{date_short_pretty} {time}';
 
 /** As many of the lines as fit into `room`, each ended by a line break. A line that was cut loses its links and times. */
-export function lineElements(lines: readonly Text[], room: number): Element[] {
-  const linesByWords = new Map(lines.map((line) => [visible(wordsOf(line)), line]));
-  const shown = fitting([...linesByWords.keys()], room, LINE_MAX, 'line');
+export function lineElements(lines: readonly CardText[], room: number): Element[] {
+  const linesByWords = new Map(lines.map((line) => [visibleLine(cardTextAsString(line)), line]));
+  const shown = fitLines([...linesByWords.keys()], room, LINE_MAX, 'line');
   return mergeTexts(shown.flatMap((words) => [...textElements(linesByWords.get(words) ?? words), text('\n')]));
 }
 
-export const textElements = (shown: Text): Element[] => mergeTexts(partsOf(shown).flatMap(partElements));
+export const textElements = (shown: CardText): Element[] => mergeTexts(cardTextParts(shown).flatMap(partElements));
 
 const text = (words: string): types.RichTextText => ({ type: 'text', text: words });
 
-function partElements(part: Part): Element[] {
+function partElements(part: CardTextPart): Element[] {
   if (part === '') return [];
-  if (typeof part === 'string') return [text(visible(part))];
+  if (typeof part === 'string') return [text(visibleLine(part))];
   if ('says' in part) {
-    const says = visible(part.says);
+    const says = visibleLine(part.says);
     if (says === '') return [];
     if (part.url === undefined) return [text(says)];
     return [{ type: 'link', url: part.url, text: says }];
@@ -56,7 +56,7 @@ function mergeTexts(elements: readonly Element[]): Element[] {
 }
 
 /** How many characters of a message the element uses up. */
-export function lengthOf(element: Element): number {
+export function elementLength(element: Element): number {
   if (element.type === 'date') return element.fallback?.length ?? 0;
   if ('text' in element) return element.text?.length ?? 0;
   return 0;

@@ -1,35 +1,35 @@
 import type { App, types } from '@slack/bolt';
-import type { Actor, FieldErrors, Receiver } from '../../src/core/chat.ts';
+import type { Actor, ChatListener, FieldErrors } from '../../src/core/chat.ts';
 import { isThanks } from '../../src/core/text/addressed.ts';
 import type { SlackApi } from './api.ts';
 import { resultWithin } from './deadline.ts';
 import {
   COMMAND_FORM,
   commandView,
-  FIELD,
-  filled,
-  type Memory,
-  memoryOf,
-  options,
+  FIELD_ID_PREFIX,
+  type ModalMetadata,
   PROMPT_FORM,
   promptView,
+  readFilledFields,
+  readModalMetadata,
+  renderSelectOptions,
 } from './forms.ts';
 import { slackActor, slackPlace } from './inputs.ts';
 import { FIELD_ERROR_MAX, OPTIONS_MAX } from './limits.ts';
-import { type Log, reasonOf } from './log.ts';
+import { redactedReason, type SlackLog } from './log.ts';
 import type { MovedChannels } from './moved-channels.ts';
-import { BUTTON_ID, homeBlocks } from './render.ts';
-import type { Origin, replies } from './replies.ts';
-import { shortcuts } from './shortcuts.ts';
-import { plain, typedText } from './text.ts';
-import { userNames } from './user-names.ts';
+import { BUTTON_ID_PREFIX, homeBlocks } from './render.ts';
+import type { createReplies, ReplyOrigin } from './replies.ts';
+import { listenToShortcuts } from './shortcuts.ts';
+import { fitPlainText, typedText } from './text.ts';
+import { createUserNameLookup } from './user-names.ts';
 
-export interface Listening {
-  readonly receiver: Receiver;
+export interface ListenerParts {
+  readonly receiver: ChatListener;
   readonly api: SlackApi;
-  readonly replies: ReturnType<typeof replies>;
+  readonly replies: ReturnType<typeof createReplies>;
   readonly root: string;
-  readonly log: Log;
+  readonly log: SlackLog;
   readonly channels: MovedChannels;
 }
 
@@ -37,16 +37,16 @@ export interface Listening {
 const ANSWER_WITHIN_MS = 2_500;
 
 /** Hands all that Slack sends to the core, as commands and clicks. Each listener acknowledges before it works. */
-export function listen(app: App, parts: Listening): void {
+export function registerListeners(app: App, parts: ListenerParts): void {
   listenToCommands(app, parts);
   listenToButtons(app, parts);
   listenToForms(app, parts);
   listenToSuggestions(app, parts);
   listenToEvents(app, parts);
-  shortcuts(app, { ...parts, openView: (trigger, view) => openView(parts.api, trigger, view, parts.log) });
+  listenToShortcuts(app, { ...parts, openView: (trigger, view) => openView(parts.api, trigger, view, parts.log) });
 }
 
-function listenToCommands(app: App, { receiver, api, replies, root, log }: Listening): void {
+function listenToCommands(app: App, { receiver, api, replies, root, log }: ListenerParts): void {
   app.command(root, async ({ ack, command }) => {
     await ack();
     const text = typedText(command.text ?? '').trim();
@@ -54,7 +54,7 @@ function listenToCommands(app: App, { receiver, api, replies, root, log }: Liste
     const actor = slackActor({ id: command.user_id, name: command.user_name });
     const form = await receiver.form(text, { actor, place });
     if (form) {
-      const metadata: Memory = { channel: place.channel, responseUrl: command.response_url };
+      const metadata: ModalMetadata = { channel: place.channel, responseUrl: command.response_url };
       const opened = await openView(api, command.trigger_id, commandView(form, metadata), log);
       // Without a form the answer names what is missing.
       if (opened) return;
@@ -69,26 +69,34 @@ function listenToCommands(app: App, { receiver, api, replies, root, log }: Liste
   });
 }
 
-function listenToButtons(app: App, { receiver, api, replies, log }: Listening): void {
-  app.action({ type: 'block_actions', action_id: new RegExp(`^${BUTTON_ID}`) }, async ({ ack, action, body }) => {
-    await ack();
-    if (body.type !== 'block_actions' || action.type !== 'button' || !action.value) return;
-    const { channel, thread } = locateButton(body);
-    const place = slackPlace(channel, thread);
-    const origin: Origin = { delivery: body.trigger_id, user: body.user.id, place, responseUrl: body.response_url };
-    const ref = action.value;
-    const actor = slackActor(body.user);
-    const prompt = await receiver.prompt({ actor, place, ref });
-    if (prompt) {
-      const metadata: Memory = { channel, thread, responseUrl: body.response_url, ref };
-      if (await openView(api, body.trigger_id, promptView(prompt, metadata), log)) return;
-      const lines = ['Slack did not open it: often it was too late.', 'Next: press the button again'];
-      await replies.privately(origin, { title: 'The form did not open', tone: 'bad', lines });
-      return;
-    }
-    await receiver.click({ delivery: origin.delivery, actor, place, ref, reply: replies.toClick(origin) });
-    if (body.view?.type === 'home') await publishHome(receiver, api, actor);
-  });
+function listenToButtons(app: App, { receiver, api, replies, log }: ListenerParts): void {
+  app.action(
+    { type: 'block_actions', action_id: new RegExp(`^${BUTTON_ID_PREFIX}`) },
+    async ({ ack, action, body }) => {
+      await ack();
+      if (body.type !== 'block_actions' || action.type !== 'button' || !action.value) return;
+      const { channel, thread } = locateButton(body);
+      const place = slackPlace(channel, thread);
+      const origin: ReplyOrigin = {
+        delivery: body.trigger_id,
+        user: body.user.id,
+        place,
+        responseUrl: body.response_url,
+      };
+      const ref = action.value;
+      const actor = slackActor(body.user);
+      const prompt = await receiver.prompt({ actor, place, ref });
+      if (prompt) {
+        const metadata: ModalMetadata = { channel, thread, responseUrl: body.response_url, ref };
+        if (await openView(api, body.trigger_id, promptView(prompt, metadata), log)) return;
+        const lines = ['Slack did not open it: often it was too late.', 'Next: press the button again'];
+        await replies.privately(origin, { title: 'The form did not open', tone: 'bad', lines });
+        return;
+      }
+      await receiver.click({ delivery: origin.delivery, actor, place, ref, reply: replies.toClick(origin) });
+      if (body.view?.type === 'home') await publishHome(receiver, api, actor);
+    },
+  );
 }
 
 /** The channel and thread of a button. One in the home tab is answered in the person's direct messages. */
@@ -100,11 +108,11 @@ function locateButton(
   return { channel: body.channel?.id ?? body.user.id, thread };
 }
 
-function listenToForms(app: App, { receiver, api, replies }: Listening): void {
+function listenToForms(app: App, { receiver, api, replies }: ListenerParts): void {
   app.view(COMMAND_FORM, async ({ ack, body, view }) => {
-    const metadata = memoryOf(view.private_metadata);
+    const metadata = readModalMetadata(view.private_metadata);
     if (!metadata?.command) return await ack();
-    const values = filled(view.state.values);
+    const values = readFilledFields(view.state.values);
     const { command } = metadata;
     const origin = originOfForm(view.id, body.user.id, metadata);
     const asker = { actor: slackActor(body.user), place: origin.place };
@@ -122,8 +130,8 @@ function listenToForms(app: App, { receiver, api, replies }: Listening): void {
   });
 
   app.view(PROMPT_FORM, async ({ ack, body, view }) => {
-    const answers = filled(view.state.values);
-    const metadata = memoryOf(view.private_metadata);
+    const answers = readFilledFields(view.state.values);
+    const metadata = readModalMetadata(view.private_metadata);
     if (!metadata?.ref) return await ack();
     const origin = originOfForm(view.id, body.user.id, metadata);
     const { delivery, place } = origin;
@@ -137,32 +145,32 @@ function listenToForms(app: App, { receiver, api, replies }: Listening): void {
   });
 }
 
-function listenToSuggestions(app: App, { receiver, log }: Listening): void {
+function listenToSuggestions(app: App, { receiver, log }: ListenerParts): void {
   app.options<'block_suggestion'>(
-    { type: 'block_suggestion', action_id: new RegExp(`^${FIELD}`) },
+    { type: 'block_suggestion', action_id: new RegExp(`^${FIELD_ID_PREFIX}`) },
     async ({ ack, body }) => {
-      const metadata = memoryOf(body.view?.private_metadata ?? '');
+      const metadata = readModalMetadata(body.view?.private_metadata ?? '');
       if (!metadata?.command) return await ack({ options: [] });
       const query = {
         actor: slackActor(body.user),
         place: slackPlace(metadata.channel, metadata.thread),
         command: metadata.command,
-        option: body.action_id.slice(FIELD.length),
+        option: body.action_id.slice(FIELD_ID_PREFIX.length),
         typed: typedText(body.value),
-        options: filled(body.view?.state.values ?? {}),
+        options: readFilledFields(body.view?.state.values ?? {}),
         limit: OPTIONS_MAX,
       };
       const search = receiver.complete(query).catch((error: unknown) => {
-        log({ level: 'error', says: 'completion failed', reason: reasonOf(error) });
+        log({ level: 'error', says: 'completion failed', reason: redactedReason(error) });
         return [];
       });
-      await ack({ options: options(await resultWithin(search, ANSWER_WITHIN_MS, [])) });
+      await ack({ options: renderSelectOptions(await resultWithin(search, ANSWER_WITHIN_MS, [])) });
     },
   );
 }
 
 /** A form that is submitted twice is the same delivery. */
-const originOfForm = (view: string, user: string, { channel, thread, responseUrl }: Memory): Origin => ({
+const originOfForm = (view: string, user: string, { channel, thread, responseUrl }: ModalMetadata): ReplyOrigin => ({
   delivery: `view-${view}`,
   user,
   place: slackPlace(channel, thread),
@@ -180,7 +188,7 @@ async function findFormErrors(
   const blockIds = new Set(blocks.map((block) => block.block_id));
   const errorsByName = await resultWithin(check(), ANSWER_WITHIN_MS, {});
   const shown = Object.entries(errorsByName)
-    .map(([name, text]) => [`${FIELD}${name}`, plain(text, FIELD_ERROR_MAX, 'Not right')] as const)
+    .map(([name, text]) => [`${FIELD_ID_PREFIX}${name}`, fitPlainText(text, FIELD_ERROR_MAX, 'Not right')] as const)
     .filter(([id]) => blockIds.has(id));
   if (shown.length === 0) return undefined;
   return Object.fromEntries(shown);
@@ -193,18 +201,18 @@ function findBlankFields(
 ): Record<string, string> {
   const required = blocks.filter((block) => block.type === 'input' && !('optional' in block && block.optional));
   const empty = (required as types.InputBlock[]).filter(
-    ({ block_id = '' }) => values[block_id.slice(FIELD.length)] === undefined,
+    ({ block_id = '' }) => values[block_id.slice(FIELD_ID_PREFIX.length)] === undefined,
   );
   return Object.fromEntries(empty.map(({ block_id = '', label }) => [block_id, `Fill in: ${label.text}`]));
 }
 
 /** Takes commands from direct messages and mentions. Inside a thread, Slack runs no slash commands. */
-function listenToEvents(app: App, { receiver, api, replies, log, channels }: Listening): void {
-  const nameOf = userNames(api, log);
+function listenToEvents(app: App, { receiver, api, replies, log, channels }: ListenerParts): void {
+  const nameOf = createUserNameLookup(api, log);
   const runTypedCommand = async (delivery: string, user: string, channel: string, raw: string, thread?: string) => {
     const text = typedText(raw.replace(/^\s*<@[^<>]+>/, '')).trim();
     const place = slackPlace(channel, thread);
-    const origin: Origin = { delivery, user, place };
+    const origin: ReplyOrigin = { delivery, user, place };
     const actor = slackActor({ id: user, name: await nameOf(user) });
     await receiver.command({ delivery, actor, place, input: { text }, reply: replies.toAsk(origin) });
   };
@@ -225,23 +233,23 @@ function listenToEvents(app: App, { receiver, api, replies, log, channels }: Lis
   app.event('app_home_opened', async ({ event }) => {
     if (event.tab !== 'home') return;
     await publishHome(receiver, api, slackActor({ id: event.user })).catch((error: unknown) =>
-      log({ level: 'error', says: 'the home tab was not shown', reason: reasonOf(error) }),
+      log({ level: 'error', says: 'the home tab was not shown', reason: redactedReason(error) }),
     );
   });
 }
 
-async function publishHome(receiver: Receiver, api: SlackApi, actor: Actor): Promise<void> {
+async function publishHome(receiver: ChatListener, api: SlackApi, actor: Actor): Promise<void> {
   const blocks = homeBlocks(await receiver.home(actor));
-  await api.patient('views.publish', { user_id: actor.id, view: { type: 'home', blocks } });
+  await api.callWithRateLimit('views.publish', { user_id: actor.id, view: { type: 'home', blocks } });
 }
 
 /** A trigger is good for three seconds and one view; false when Slack did not open it. */
-async function openView(api: SlackApi, trigger_id: string, view: types.ModalView, log: Log): Promise<boolean> {
+async function openView(api: SlackApi, trigger_id: string, view: types.ModalView, log: SlackLog): Promise<boolean> {
   try {
-    await api.once('views.open', { trigger_id, view });
+    await api.call('views.open', { trigger_id, view });
     return true;
   } catch (error) {
-    log({ level: 'warn', says: 'a form did not open', reason: reasonOf(error) });
+    log({ level: 'warn', says: 'a form did not open', reason: redactedReason(error) });
     return false;
   }
 }

@@ -7,7 +7,7 @@ export interface SlackEvent {
   readonly [fact: string]: unknown;
 }
 
-export type Log = (event: SlackEvent) => void;
+export type SlackLog = (event: SlackEvent) => void;
 
 /** This matches tokens, and the addresses that let anyone who has them write or listen in our name. */
 const SECRETS = /\bx(?:ox[a-z]|app)-[\w-]+|\b(?:https|wss?):\/\/\S+/g;
@@ -15,10 +15,11 @@ const SECRETS = /\bx(?:ox[a-z]|app)-[\w-]+|\b(?:https|wss?):\/\/\S+/g;
 const redact = (text: string): string => text.replace(SECRETS, '[hidden]');
 
 /** What an unknown error says, without secrets. */
-export const reasonOf = (error: unknown): string => redact(error instanceof Error ? error.message : String(error));
+export const redactedReason = (error: unknown): string =>
+  redact(error instanceof Error ? error.message : String(error));
 
 /** Passes on only Bolt's warnings and errors, since its debug lines print whole bodies. */
-export function boltLogger(log: Log): Logger {
+export function boltLogger(log: SlackLog): Logger {
   const logAt =
     (level: 'warn' | 'error') =>
     (first: unknown, ...rest: unknown[]) => {

@@ -1,15 +1,15 @@
 import type { MenuEntry } from '../../src/core/chat.ts';
-import { cut } from '../../src/core/text/untrusted.ts';
+import { truncate } from '../../src/core/text/untrusted.ts';
 import { SHORTCUTS } from './shortcuts.ts';
 
 /** How Slack reaches the bot: over Socket Mode, or at a public address ending in `/slack/events`. */
-export type Mode = { readonly socket: true } | { readonly url: string };
+export type SlackConnectionMode = { readonly socket: true } | { readonly url: string };
 
 /**
  * `chat:write.public` is left out on purpose: a channel the app may write to but not read could not be searched for a message whose
  * answer was lost, so the app has to be invited.
  */
-export const SCOPES: readonly string[] = [
+export const REQUIRED_SCOPES: readonly string[] = [
   'app_mentions:read', // commands inside threads, where Slack runs no slash commands
   'channels:history', // finding our own message by its key after a lost answer
   'chat:write',
@@ -21,7 +21,7 @@ export const SCOPES: readonly string[] = [
 ];
 
 /** The bot works without these, and `doctor` notices less. */
-export const HELPFUL_SCOPES: readonly string[] = [
+export const OPTIONAL_SCOPES: readonly string[] = [
   'channels:read', // whether a channel is archived, and its name
   'groups:read', // the same of private ones, and their new id when they are shared
   'files:write', // the recovery plan as a page to print, and pictures
@@ -32,7 +32,7 @@ export const HELPFUL_SCOPES: readonly string[] = [
 const SETUP_SCOPES: readonly string[] = ['channels:join'];
 
 /** The app manifest that `bascule setup slack` prints, to be pasted at api.slack.com/apps. */
-export function slackManifest(menu: readonly MenuEntry[], root: string, mode: Mode): SlackManifest {
+export function slackManifest(menu: readonly MenuEntry[], root: string, mode: SlackConnectionMode): SlackManifest {
   // In Socket Mode there is no address, and the manifest's JSON leaves its fields out.
   const url = 'url' in mode ? mode.url : undefined;
   const nouns = [...new Set(menu.map(({ name }) => name.split(' ')[0]))].join(', ');
@@ -49,14 +49,14 @@ export function slackManifest(menu: readonly MenuEntry[], root: string, mode: Mo
       slash_commands: [
         {
           command: root,
-          description: cut(`Proxmox VE: ${nouns}`, 2000),
-          usage_hint: cut(menu[0]?.examples[0] ?? 'help', 1000),
+          description: truncate(`Proxmox VE: ${nouns}`, 2000),
+          usage_hint: truncate(menu[0]?.examples[0] ?? 'help', 1000),
           should_escape: true,
           url,
         },
       ],
     },
-    oauth_config: { scopes: { bot: [...SCOPES, ...HELPFUL_SCOPES, ...SETUP_SCOPES] } },
+    oauth_config: { scopes: { bot: [...REQUIRED_SCOPES, ...OPTIONAL_SCOPES, ...SETUP_SCOPES] } },
     settings: {
       event_subscriptions: {
         request_url: url,

@@ -1,5 +1,5 @@
-import type { Place, Receiver } from '../../src/core/chat.ts';
-import type { Log } from './log.ts';
+import type { ChatListener, ChatPlace } from '../../src/core/chat.ts';
+import type { SlackLog } from './log.ts';
 
 /**
  * Slack gives a private channel another id for good when it is shared with another organization (docs.slack.dev, event
@@ -7,11 +7,11 @@ import type { Log } from './log.ts';
  * the old one, until the config is changed and the bot restarted.
  */
 export class MovedChannels {
-  readonly #log: Log;
+  readonly #log: SlackLog;
   /** The new id of each channel, by its old one. */
   readonly #newIds = new Map<string, string>();
 
-  constructor(log: Log) {
+  constructor(log: SlackLog) {
     this.#log = log;
   }
 
@@ -29,14 +29,14 @@ export class MovedChannels {
   }
 
   /** The place with the id that the config has for its channel. */
-  #configuredPlace({ channel, ...place }: Place): Place {
+  #configuredPlace({ channel, ...place }: ChatPlace): ChatPlace {
     const oldestId = [...this.#newIds.keys()].find((old) => this.current(old) === channel);
     return { ...place, channel: oldestId ?? channel };
   }
 
   /** Wraps the core, so that it goes on seeing the channels by their old ids. */
-  withConfiguredIds(receiver: Receiver): Receiver {
-    const translate = <T extends { readonly place: Place }>(input: T): T => ({
+  withConfiguredIds(receiver: ChatListener): ChatListener {
+    const translate = <T extends { readonly place: ChatPlace }>(input: T): T => ({
       ...input,
       place: this.#configuredPlace(input.place),
     });

@@ -1,7 +1,7 @@
 import { Failed } from '../../src/core/failure.ts';
-import { sentence } from '../../src/core/text/format.ts';
-import { refusalOf, type SlackApi, slackApi } from './api.ts';
-import { HELPFUL_SCOPES, SCOPES, type SlackManifest } from './manifest.ts';
+import { capitalize } from '../../src/core/text/format.ts';
+import { type SlackApi, slackApi, slackErrorCode } from './api.ts';
+import { OPTIONAL_SCOPES, REQUIRED_SCOPES, type SlackManifest } from './manifest.ts';
 
 /** What `bascule init` needs to make the app: a link with the manifest in it, and the tokens tried one by one. */
 
@@ -21,7 +21,7 @@ export function newAppLink(manifest: SlackManifest): string | undefined {
 const appIdIn = (appToken: string): string | undefined => /^xapp-\d+-(A[A-Z0-9]+)-/.exec(appToken)?.[1];
 
 /** The link to a page of the app's settings. */
-export function appPage(appToken: string, page: 'oauth' | 'general' | 'install-on-team'): string {
+export function appSettingsLink(appToken: string, page: 'oauth' | 'general' | 'install-on-team'): string {
   const app = appIdIn(appToken);
   if (app === undefined) return 'https://api.slack.com/apps';
   return `https://api.slack.com/apps/${app}/${page}`;
@@ -53,13 +53,13 @@ export async function appTokenProblem(token: string, apiUrl: string): Promise<st
   if (wrongPaste !== undefined) return wrongPaste;
   return withSlack(token, apiUrl, async (api) => {
     try {
-      await api.once('apps.connections.open', {});
+      await api.call('apps.connections.open', {});
       return undefined;
     } catch (error) {
-      if (refusalOf(error) === 'missing_scope')
-        return `This token lacks the scope connections:write. Make another one with it: ${appPage(token, 'general')}`;
-      if (refusalOf(error) === 'invalid_auth')
-        return `Slack does not know this token. Copy it again: ${appPage(token, 'general')}`;
+      if (slackErrorCode(error) === 'missing_scope')
+        return `This token lacks the scope connections:write. Make another one with it: ${appSettingsLink(token, 'general')}`;
+      if (slackErrorCode(error) === 'invalid_auth')
+        return `Slack does not know this token. Copy it again: ${appSettingsLink(token, 'general')}`;
       return describeFailure(error);
     }
   });
@@ -80,7 +80,7 @@ export interface SlackSelf {
 }
 
 /** Says who the bot is, or what is wrong with its token. `appToken` must belong to the same app. */
-export async function slackSelf(
+export async function identifySlackBot(
   token: string,
   { apiUrl, appToken }: { readonly apiUrl: string; readonly appToken: string },
 ): Promise<SlackSelf | { readonly problem: string }> {
@@ -88,23 +88,23 @@ export async function slackSelf(
   if (wrongPaste !== undefined) return { problem: wrongPaste };
   return withSlack(token, apiUrl, async (api) => {
     try {
-      const identity = await api.once<AuthTest>('auth.test', {});
+      const identity = await api.call<AuthTest>('auth.test', {});
       const granted = identity.response_metadata?.scopes;
-      const missing = [...SCOPES, ...HELPFUL_SCOPES].filter((scope) => granted && !granted.includes(scope));
+      const missing = [...REQUIRED_SCOPES, ...OPTIONAL_SCOPES].filter((scope) => granted && !granted.includes(scope));
       if (missing.length > 0)
         return {
-          problem: `The app lacks ${missing.join(', ')}. Add this under Bot Token Scopes, press Reinstall, and copy the token again: ${appPage(appToken, 'oauth')}`,
+          problem: `The app lacks ${missing.join(', ')}. Add this under Bot Token Scopes, press Reinstall, and copy the token again: ${appSettingsLink(appToken, 'oauth')}`,
         };
       if (await isOtherApp(api, identity.bot_id, appToken))
         return {
-          problem: `This token belongs to another app than the first one. Copy it here: ${appPage(appToken, 'oauth')}`,
+          problem: `This token belongs to another app than the first one. Copy it here: ${appSettingsLink(appToken, 'oauth')}`,
         };
       return { workspace: identity.team ?? 'Slack', bot: identity.user ?? 'bascule' };
     } catch (error) {
-      const code = refusalOf(error) ?? '';
+      const code = slackErrorCode(error) ?? '';
       if (/^(invalid_auth|token_revoked|account_inactive|token_expired)$/.test(code))
         return {
-          problem: `Slack does not accept this token (${code}). Install the app and copy it again: ${appPage(appToken, 'install-on-team')}`,
+          problem: `Slack does not accept this token (${code}). Install the app and copy it again: ${appSettingsLink(appToken, 'install-on-team')}`,
         };
       return { problem: describeFailure(error) };
     }
@@ -116,10 +116,10 @@ async function isOtherApp(api: SlackApi, bot: string | undefined, appToken: stri
   const expectedApp = appIdIn(appToken);
   if (expectedApp === undefined || bot === undefined) return false;
   try {
-    const { bot: found } = await api.once<{ bot?: { app_id?: string } }>('bots.info', { bot });
+    const { bot: found } = await api.call<{ bot?: { app_id?: string } }>('bots.info', { bot });
     return found?.app_id !== undefined && found.app_id !== expectedApp;
   } catch (error) {
-    if (refusalOf(error) === undefined) throw error;
+    if (slackErrorCode(error) === undefined) throw error;
     return false;
   }
 }
@@ -137,5 +137,5 @@ export async function withSlack<T>(token: string, apiUrl: string, work: (api: Sl
 function describeFailure(error: unknown): string {
   if (!(error instanceof Failed)) throw error;
   const { why, next } = error.failure;
-  return `${sentence(why)}. Next: ${next}`;
+  return `${capitalize(why)}. Next: ${next}`;
 }

@@ -1,15 +1,15 @@
 import { createHash } from 'node:crypto';
 import type { Card } from '../../src/core/card.ts';
-import type { Posted } from '../../src/core/chat.ts';
+import type { PostedMessage } from '../../src/core/chat.ts';
 import { forgetOldest } from '../../src/core/forget-oldest.ts';
-import { type Draw, type Picture, pictureName } from '../../src/core/picture.ts';
-import { cut, visible } from '../../src/core/text/untrusted.ts';
-import { refusalOf, type SlackApi } from './api.ts';
-import { upload } from './files.ts';
+import { type DrawPicture, type Picture, pictureFileName } from '../../src/core/picture.ts';
+import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
+import { type SlackApi, slackErrorCode } from './api.ts';
+import { uploadSlackFile } from './files.ts';
 import { ALT_MAX } from './limits.ts';
-import { type Log, reasonOf } from './log.ts';
-import { refusal } from './refusals.ts';
-import { type Rendered, renderCard } from './render.ts';
+import { redactedReason, type SlackLog } from './log.ts';
+import { slackRefusal } from './refusals.ts';
+import { renderCard, type SlackMessageBody } from './render.ts';
 
 /** A file can be shown only some seconds after its upload: until then Slack refuses the message (`invalid slack file`). */
 const PAUSES_MS = [500, 1_000, 2_000, 4_000, 8_000];
@@ -24,15 +24,15 @@ interface UploadedFile {
 /** Uploads the pictures of cards as files, which an image block can then show. */
 export class SlackPictures {
   readonly #api: SlackApi;
-  readonly #log: Log;
-  readonly #draw: Draw | undefined;
+  readonly #log: SlackLog;
+  readonly #draw: DrawPicture | undefined;
   /** Both of these are by the hash of a picture. */
   readonly #uploads = new Map<string, Promise<UploadedFile>>();
   readonly #uploadedFiles = new Map<string, UploadedFile>();
   /** The newest card of each message, so that a picture that comes late brings back no older card. */
   readonly #newestCards = new Map<string, Card>();
 
-  constructor(api: SlackApi, log: Log, draw: Draw | undefined) {
+  constructor(api: SlackApi, log: SlackLog, draw: DrawPicture | undefined) {
     this.#api = api;
     this.#log = log;
     this.#draw = draw;
@@ -50,7 +50,11 @@ export class SlackPictures {
   }
 
   /** Edits the picture into its card as soon as Slack can show it. Never throws. */
-  async show(posted: Posted, card: Card, update: (posted: Posted, card: Card) => Promise<void>): Promise<void> {
+  async show(
+    posted: PostedMessage,
+    card: Card,
+    update: (posted: PostedMessage, card: Card) => Promise<void>,
+  ): Promise<void> {
     const message = `${posted.channel} ${posted.message}`;
     this.#newestCards.delete(message);
     this.#newestCards.set(message, card);
@@ -76,7 +80,7 @@ export class SlackPictures {
    * A private answer cannot be edited, so it waits for its picture. Returns false where nothing was sent; the
    * caller then sends the card with the picture's description.
    */
-  async sendWithPicture(card: Card, send: (message: Rendered) => Promise<unknown>): Promise<boolean> {
+  async sendWithPicture(card: Card, send: (message: SlackMessageBody) => Promise<unknown>): Promise<boolean> {
     const { picture } = card;
     if (!picture || !this.#draw) return false;
     const file = await this.#uploadOnce(picture, this.#draw).catch((error: unknown) => this.#giveUp(error));
@@ -87,21 +91,21 @@ export class SlackPictures {
         await send(renderCard(card, file.id));
         return true;
       } catch (error) {
-        const code = refusalOf(error);
+        const code = slackErrorCode(error);
         // Without a refusal nobody knows whether it arrived, and a second one might show it twice.
         if (code === undefined) throw error;
-        if (!refusal(code)?.form) return this.#giveUp(error);
+        if (!slackRefusal(code)?.isAboutBlocks) return this.#giveUp(error);
       }
     }
     return this.#giveUp(new Error('Slack refused the file'));
   }
 
   #giveUp(error: unknown): false {
-    this.#log({ level: 'warn', says: 'a picture was not shown, its words are', reason: reasonOf(error) });
+    this.#log({ level: 'warn', says: 'a picture was not shown, its words are', reason: redactedReason(error) });
     return false;
   }
 
-  #uploadOnce(picture: Picture, draw: Draw): Promise<UploadedFile> {
+  #uploadOnce(picture: Picture, draw: DrawPicture): Promise<UploadedFile> {
     const hash = hashOf(picture);
     const earlier = this.#uploads.get(hash);
     if (earlier) return earlier;
@@ -117,11 +121,11 @@ export class SlackPictures {
   }
 
   /** The file is shared with nobody; people see it only as part of the message. */
-  async #upload(picture: Picture, draw: Draw): Promise<UploadedFile> {
-    const name = pictureName(picture);
-    const alt = cut(visible(picture.alt), ALT_MAX);
-    const id = await upload(this.#api, { name, type: 'image/png', text: await draw(picture), alt });
-    await this.#api.patient('files.completeUploadExternal', { files: [{ id, title: name }] });
+  async #upload(picture: Picture, draw: DrawPicture): Promise<UploadedFile> {
+    const name = pictureFileName(picture);
+    const alt = truncate(visibleLine(picture.alt), ALT_MAX);
+    const id = await uploadSlackFile(this.#api, { name, type: 'image/png', text: await draw(picture), alt });
+    await this.#api.callWithRateLimit('files.completeUploadExternal', { files: [{ id, title: name }] });
     return { id, usable: false };
   }
 }

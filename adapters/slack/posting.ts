@@ -1,12 +1,12 @@
 import type { Card } from '../../src/core/card.ts';
-import type { Place, Posted } from '../../src/core/chat.ts';
+import type { ChatPlace, PostedMessage } from '../../src/core/chat.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import { forgetOldest } from '../../src/core/forget-oldest.ts';
 import { KeyedQueue } from '../../src/core/keyed-queue.ts';
-import { refusalOf, type SlackApi } from './api.ts';
-import type { Attach } from './files.ts';
+import { type SlackApi, slackErrorCode } from './api.ts';
+import type { AttachFiles } from './files.ts';
 import { slackPlace } from './inputs.ts';
-import type { Log } from './log.ts';
+import type { SlackLog } from './log.ts';
 import type { SlackPictures } from './pictures.ts';
 import { takesNoReplies } from './refusals.ts';
 import { sendCard } from './sending.ts';
@@ -33,17 +33,17 @@ const MAX_PAGES = 20;
 const MAX_KEYS = 2_000;
 
 /** Posts once per key, one post at a time per channel, so that a 429 holds up only its own channel. */
-export function poster(api: SlackApi, log: Log, attach: Attach, pictures?: SlackPictures) {
+export function createSlackPoster(api: SlackApi, log: SlackLog, attach: AttachFiles, pictures?: SlackPictures) {
   const channelQueues = new KeyedQueue();
   /** For each thread whose first message was deleted, this has the message that its replies go below since. */
   const threadSuccessors = new Map<string, string>();
 
-  const send = async (place: Place, card: Card, key: string): Promise<Posted> => {
+  const send = async (place: ChatPlace, card: Card, key: string): Promise<PostedMessage> => {
     const thread = place.thread && (threadSuccessors.get(`${place.channel} ${place.thread}`) ?? place.thread);
     const { answer, note } = await sendCard(
       card,
       ({ text, blocks }) =>
-        api.patient<PostAnswer>('chat.postMessage', {
+        api.callWithRateLimit<PostAnswer>('chat.postMessage', {
           channel: place.channel,
           thread_ts: thread,
           text,
@@ -58,7 +58,7 @@ export function poster(api: SlackApi, log: Log, attach: Attach, pictures?: Slack
     ).catch((error: unknown) => {
       throw thread ? explainClosedThread(error) : error;
     });
-    let posted: Posted = { platform: 'slack', channel: answer.channel, message: answer.ts };
+    let posted: PostedMessage = { platform: 'slack', channel: answer.channel, message: answer.ts };
     if (note) posted = { ...posted, note };
     if (!thread) return posted;
     // Slack posts a reply to a deleted message in the channel and says so only by leaving out `thread_ts`. One is enough:
@@ -69,15 +69,15 @@ export function poster(api: SlackApi, log: Log, attach: Attach, pictures?: Slack
   };
 
   /** What this process has posted, so that a key asked for twice is one message without asking Slack. */
-  const postedByKey = new Map<string, Posted>();
-  const remember = (key: string, posted: Posted) => {
+  const postedByKey = new Map<string, PostedMessage>();
+  const remember = (key: string, posted: PostedMessage) => {
     postedByKey.set(key, posted);
     forgetOldest(postedByKey, MAX_KEYS);
     return posted;
   };
 
   return {
-    async post(place: Place, card: Card, key: string, perhaps: boolean): Promise<Posted> {
+    async post(place: ChatPlace, card: Card, key: string, perhaps: boolean): Promise<PostedMessage> {
       const posted = await channelQueues.run(place.channel, async () => {
         let message = postedByKey.get(key);
         if (perhaps) message ??= await findByKey(api, place, key);
@@ -93,7 +93,7 @@ export function poster(api: SlackApi, log: Log, attach: Attach, pictures?: Slack
 
 /** A thread that is locked, or cannot exist, counts as not found, so that the outbox gives the reply up. */
 function explainClosedThread(error: unknown): unknown {
-  if (!(error instanceof Failed) || !takesNoReplies(refusalOf(error))) return error;
+  if (!(error instanceof Failed) || !takesNoReplies(slackErrorCode(error))) return error;
   return new Failed({ ...error.failure, kind: 'not-found' }, { cause: error.cause });
 }
 
@@ -101,12 +101,12 @@ function explainClosedThread(error: unknown): unknown {
 export const NO_MARKUP = { parse: 'none', link_names: false } as const;
 
 /** Looks a key up among the messages of the channel or thread, newest first. */
-async function findByKey(api: SlackApi, place: Place, key: string): Promise<Posted | undefined> {
+async function findByKey(api: SlackApi, place: ChatPlace, key: string): Promise<PostedMessage | undefined> {
   const method = place.thread ? 'conversations.replies' : 'conversations.history';
   let cursor: string | undefined;
   for (let page = 0; page < MAX_PAGES; page++) {
     const history = await api
-      .patient<HistoryPage>(method, {
+      .callWithRateLimit<HistoryPage>(method, {
         channel: place.channel,
         ts: place.thread,
         include_all_metadata: true,
@@ -115,7 +115,7 @@ async function findByKey(api: SlackApi, place: Place, key: string): Promise<Post
       })
       .catch((error: unknown) => {
         // The reply to a deleted message stands in the channel.
-        if (place.thread && refusalOf(error) === 'thread_not_found') return undefined;
+        if (place.thread && slackErrorCode(error) === 'thread_not_found') return undefined;
         return fail(
           'in-doubt',
           {
@@ -132,7 +132,7 @@ async function findByKey(api: SlackApi, place: Place, key: string): Promise<Post
       ({ metadata }) => metadata?.event_type === METADATA_TYPE && metadata.event_payload?.key === key,
     );
     if (match?.ts) {
-      const posted: Posted = { platform: 'slack', channel: place.channel, message: match.ts };
+      const posted: PostedMessage = { platform: 'slack', channel: place.channel, message: match.ts };
       return place.thread ? { ...posted, thread: place.thread } : posted;
     }
     cursor = history.response_metadata?.next_cursor || undefined;

@@ -4,29 +4,29 @@ import type { FailureKind } from '../../src/core/failure.ts';
  * What becomes of a call that Slack refuses, by its error code. `why` is for people. A code that is not listed counts
  * as refused, and is shown as it is.
  */
-export interface Refusal {
+export interface SlackRefusal {
   /** `unavailable`: worth another try. `not-found`: deleted. `conflict`: it stands, but cannot be edited any more. */
   readonly kind: FailureKind;
   readonly why?: string;
   readonly next?: string;
   /** Nobody can read an answer in that place, so the asker gets it privately. */
-  readonly closed?: true;
+  readonly isPlaceClosed?: true;
   /** Slack does not take the form of the message: its text alone may pass. */
-  readonly form?: true;
+  readonly isAboutBlocks?: true;
   /** Slack may have done it all the same. */
-  readonly unsure?: true;
+  readonly mayHaveWorked?: true;
 }
 
-const temporary = (why: string): Refusal => ({ kind: 'unavailable', why, next: 'try again later' });
-const UNKNOWN_OUTCOME: Refusal = { kind: 'unavailable', next: 'try again later', unsure: true };
-const closedPlace = (why: string, next: string): Refusal => ({ kind: 'refused', why, next, closed: true });
-const BAD_BLOCKS: Refusal = { kind: 'refused', next: 'report this with the log', form: true };
-const badSetup = (next: string): Refusal => ({ kind: 'refused', next });
+const temporary = (why: string): SlackRefusal => ({ kind: 'unavailable', why, next: 'try again later' });
+const UNKNOWN_OUTCOME: SlackRefusal = { kind: 'unavailable', next: 'try again later', mayHaveWorked: true };
+const closedPlace = (why: string, next: string): SlackRefusal => ({ kind: 'refused', why, next, isPlaceClosed: true });
+const BAD_BLOCKS: SlackRefusal = { kind: 'refused', next: 'report this with the log', isAboutBlocks: true };
+const badSetup = (next: string): SlackRefusal => ({ kind: 'refused', next });
 
 const ASK_MANAGER = 'ask a manager of that channel to let the app post, or use another channel';
 const INVITE = 'invite the app into that channel';
 
-export const REFUSALS: Readonly<Record<string, Refusal>> = {
+export const REFUSALS: Readonly<Record<string, SlackRefusal>> = {
   fatal_error: UNKNOWN_OUTCOME,
   internal_error: UNKNOWN_OUTCOME,
   request_timeout: UNKNOWN_OUTCOME,
@@ -87,7 +87,7 @@ const NO_REPLIES = new Set([
 
 export const takesNoReplies = (code: string | undefined): boolean => code !== undefined && NO_REPLIES.has(code);
 
-export function refusal(code: string | undefined): Refusal | undefined {
+export function slackRefusal(code: string | undefined): SlackRefusal | undefined {
   if (code === undefined || !Object.hasOwn(REFUSALS, code)) return undefined;
   return REFUSALS[code];
 }

@@ -1,7 +1,7 @@
 import type { types } from '@slack/bolt';
-import { type Action, type Card, inWords, type Tone } from '../../src/core/card.ts';
+import { type Card, type CardButton, type Tone, withPictureAsText } from '../../src/core/card.ts';
 import type { Picture } from '../../src/core/picture.ts';
-import { cut, more, visible } from '../../src/core/text/untrusted.ts';
+import { moreItemsNote, truncate, visibleLine } from '../../src/core/text/untrusted.ts';
 import { cardBodyBlocks, type TableStyle, visibleWords } from './card-body.ts';
 import {
   ALT_MAX,
@@ -16,7 +16,7 @@ import {
   VIEW_BLOCKS_MAX,
 } from './limits.ts';
 import { tableLines } from './table.ts';
-import { escapedWithin, fitting, plain, progressBar } from './text.ts';
+import { escapeEntitiesWithin, fitLines, fitPlainText, progressBar } from './text.ts';
 
 /**
  * Renders cards as Block Kit. Card text stands only in plain_text and in rich_text text elements, neither of which Slack
@@ -26,20 +26,20 @@ import { escapedWithin, fitting, plain, progressBar } from './text.ts';
 
 type Block = types.KnownBlock;
 
-export interface Rendered {
+export interface SlackMessageBody {
   /** Notifications and screen readers use this text. */
   readonly text: string;
   readonly blocks: Block[];
 }
 
 /** Action ids of card buttons are these plus a number; the value is the reference. */
-export const BUTTON_ID = 'card-button-';
+export const BUTTON_ID_PREFIX = 'card-button-';
 
 const TONE_MARKS: Record<Tone, string> = { plain: '', good: '✅ ', warning: '⚠️ ', bad: '🔴 ', busy: '⏳ ' };
 
 /** `file` is the id of the card's picture at Slack. Without it, the card shows the description of the picture. */
-export function renderCard(card: Card, file?: string, tableStyle: TableStyle = 'native'): Rendered {
-  const shown = file === undefined ? inWords(card) : card;
+export function renderCard(card: Card, file?: string, tableStyle: TableStyle = 'native'): SlackMessageBody {
+  const shown = file === undefined ? withPictureAsText(card) : card;
   return { text: fallbackText(shown), blocks: cardBlocks(shown, tableStyle, '', file) };
 }
 
@@ -47,7 +47,7 @@ export function renderCard(card: Card, file?: string, tableStyle: TableStyle = '
 export function homeBlocks(cards: readonly Card[]): Block[] {
   const blocks: Block[] = [];
   for (const [index, card] of cards.entries()) {
-    const next = cardBlocks(inWords(card), 'text', `${index}-`);
+    const next = cardBlocks(withPictureAsText(card), 'text', `${index}-`);
     if (blocks.length + next.length + 2 > VIEW_BLOCKS_MAX) {
       blocks.push(smallPrint(`… ${cards.length - index} more cards`));
       break;
@@ -71,7 +71,7 @@ function cardBlocks(card: Card, tableStyle: TableStyle, prefix: string, file?: s
   blocks.push(...cardBodyBlocks(card, MESSAGE_BUDGET - reserved, tableStyle));
   if (card.picture && file !== undefined) blocks.push(imageBlock(card.picture, file));
   if (buttons.length > 0) {
-    const elements = buttons.map((action, index) => buttonElement(action, `${BUTTON_ID}${prefix}${index}`));
+    const elements = buttons.map((action, index) => buttonElement(action, `${BUTTON_ID_PREFIX}${prefix}${index}`));
     blocks.push({ type: 'actions', elements });
   }
   blocks.push(...notes.map(smallPrint));
@@ -82,16 +82,16 @@ function cardBlocks(card: Card, tableStyle: TableStyle, prefix: string, file?: s
 
 function smallPrintTexts({ actions = [], details = [], footer = '' }: Card): string[] {
   const texts: string[] = [];
-  if (actions.length > BUTTONS_MAX) texts.push(more(actions.length - BUTTONS_MAX, 'button'));
-  texts.push(fitting(details.map(visibleWords), DETAILS_MAX, LINE_MAX, 'line').join('\n'));
-  texts.push(plain(footer, FOOTER_MAX, ''));
+  if (actions.length > BUTTONS_MAX) texts.push(moreItemsNote(actions.length - BUTTONS_MAX, 'button'));
+  texts.push(fitLines(details.map(visibleWords), DETAILS_MAX, LINE_MAX, 'line').join('\n'));
+  texts.push(fitPlainText(footer, FOOTER_MAX, ''));
   return texts.filter(Boolean);
 }
 
 const imageBlock = ({ alt }: Picture, id: string): types.ImageBlock => ({
   type: 'image',
   slack_file: { id },
-  alt_text: plain(alt, ALT_MAX, 'Picture'),
+  alt_text: fitPlainText(alt, ALT_MAX, 'Picture'),
 });
 
 /** Only ids from the config become mentions, as elements of their own; no text of a card ever does. */
@@ -106,15 +106,15 @@ function mentionElements(id: string): types.RichTextSection['elements'] {
 /** A notification or a screen reader gets this many rows of a table. */
 const FALLBACK_ROWS = 10;
 
-const heading = (card: Card): string => TONE_MARKS[card.tone] + plain(card.title, HEADER_MAX - 4, 'No title');
+const heading = (card: Card): string => TONE_MARKS[card.tone] + fitPlainText(card.title, HEADER_MAX - 4, 'No title');
 
 const smallPrint = (text: string): types.ContextBlock => ({
   type: 'context',
   elements: [{ type: 'plain_text', text, emoji: false }],
 });
 
-function buttonElement(action: Action, id: string): types.Button {
-  const text = { type: 'plain_text', text: plain(action.label, BUTTON_LABEL_MAX, 'Go'), emoji: false } as const;
+function buttonElement(action: CardButton, id: string): types.Button {
+  const text = { type: 'plain_text', text: fitPlainText(action.label, BUTTON_LABEL_MAX, 'Go'), emoji: false } as const;
   const element: types.Button = { type: 'button', action_id: id, text, value: action.ref };
   if (action.style) element.style = action.style;
   return element;
@@ -124,11 +124,11 @@ function buttonElement(action: Action, id: string): types.Button {
 function fallbackText(card: Card): string {
   const { details = [], lines = [], facts = [], progress, footer, table } = card;
   const parts = [heading(card)];
-  if (progress) parts.push(`${progressBar(progress.done, progress.total)} ${visible(progress.says)}`);
-  for (const line of lines) parts.push(cut(visibleWords(line), LINE_MAX));
-  for (const { label, value } of facts) parts.push(cut(`${visible(label)}: ${visibleWords(value)}`, LINE_MAX));
+  if (progress) parts.push(`${progressBar(progress.done, progress.total)} ${visibleLine(progress.says)}`);
+  for (const line of lines) parts.push(truncate(visibleWords(line), LINE_MAX));
+  for (const { label, value } of facts) parts.push(truncate(`${visibleLine(label)}: ${visibleWords(value)}`, LINE_MAX));
   if (table) parts.push(...tableLines(table, FALLBACK_ROWS));
-  for (const line of details) parts.push(cut(visibleWords(line), LINE_MAX));
-  if (footer) parts.push(cut(visible(footer), FOOTER_MAX));
-  return escapedWithin(parts.filter((part) => part.trim() !== '').join('\n'), FALLBACK_MAX);
+  for (const line of details) parts.push(truncate(visibleWords(line), LINE_MAX));
+  if (footer) parts.push(truncate(visibleLine(footer), FOOTER_MAX));
+  return escapeEntitiesWithin(parts.filter((part) => part.trim() !== '').join('\n'), FALLBACK_MAX);
 }

@@ -1,30 +1,30 @@
 import { webApi } from '@slack/bolt';
 import { z } from 'zod';
 import type { Card } from '../../src/core/card.ts';
-import type { Place, Posted, Reply } from '../../src/core/chat.ts';
+import type { ChatPlace, PostedMessage, Reply } from '../../src/core/chat.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
-import { refusalOf, type SlackApi } from './api.ts';
+import { type SlackApi, slackErrorCode } from './api.ts';
 import { httpPost } from './http-post.ts';
 import { slackPlace } from './inputs.ts';
-import { type Log, reasonOf } from './log.ts';
+import { redactedReason, type SlackLog } from './log.ts';
 import type { SlackPictures } from './pictures.ts';
 import { NO_MARKUP } from './posting.ts';
-import { refusal } from './refusals.ts';
-import type { Rendered } from './render.ts';
+import { slackRefusal } from './refusals.ts';
+import type { SlackMessageBody } from './render.ts';
 import { sendCard } from './sending.ts';
 
 /** Where an answer can go. `responseUrl` works for half an hour and five answers, also where the app is no member. */
-export interface Origin {
+export interface ReplyOrigin {
   readonly delivery: string;
   readonly user: string;
-  readonly place: Place;
+  readonly place: ChatPlace;
   readonly responseUrl?: string;
 }
 
 interface ReplyParts {
   readonly api: SlackApi;
-  readonly post: (place: Place, card: Card, key: string, perhaps: boolean) => Promise<Posted>;
-  readonly log: Log;
+  readonly post: (place: ChatPlace, card: Card, key: string, perhaps: boolean) => Promise<PostedMessage>;
+  readonly log: SlackLog;
   readonly pictures: SlackPictures;
   /** The app's name, for `/invite @name`. */
   readonly appName: () => string;
@@ -34,15 +34,15 @@ interface ReplyParts {
 const UNINVITED = new Set(['not_in_channel', 'channel_not_found']);
 const TIMEOUT_MS = 10_000;
 
-export function replies({ api, post, log, appName, pictures }: ReplyParts) {
+export function createReplies({ api, post, log, appName, pictures }: ReplyParts) {
   /** Sends a card that only the person sees. */
-  const privately = async (origin: Origin, card: Card): Promise<void> => {
+  const privately = async (origin: ReplyOrigin, card: Card): Promise<void> => {
     const { place, user } = origin;
     // In a conversation with the app itself there is nobody else to hide from.
     const isDirectMessage = place.channel === user || place.channel.startsWith('D');
     const method = isDirectMessage ? 'chat.postMessage' : 'chat.postEphemeral';
-    const send = (message: Rendered) =>
-      api.patient(method, {
+    const send = (message: SlackMessageBody) =>
+      api.callWithRateLimit(method, {
         channel: place.channel,
         user: isDirectMessage ? undefined : user,
         thread_ts: place.thread,
@@ -55,25 +55,29 @@ export function replies({ api, post, log, appName, pictures }: ReplyParts) {
     try {
       await sendCard(card, send, log);
     } catch (error) {
-      if (isDirectMessage || !refusal(refusalOf(error))?.closed) throw error;
+      if (isDirectMessage || !slackRefusal(slackErrorCode(error))?.isPlaceClosed) throw error;
       await privately(toDirectMessages(origin), card);
     }
   };
 
-  const toDirectMessages = (origin: Origin): Origin => ({
+  const toDirectMessages = (origin: ReplyOrigin): ReplyOrigin => ({
     ...origin,
     responseUrl: undefined,
     place: slackPlace(origin.user),
   });
 
   /** Posts in the asker's direct messages, where the card can be edited; undefined where they are switched off. */
-  const postInDirectMessages = async (origin: Origin, card: Card, key: string): Promise<Posted | undefined> => {
+  const postInDirectMessages = async (
+    origin: ReplyOrigin,
+    card: Card,
+    key: string,
+  ): Promise<PostedMessage | undefined> => {
     try {
       return await post(toDirectMessages(origin).place, card, key, false);
     } catch (error) {
       // Whether it arrived is not known: a second copy would have the same buttons.
       if (!(error instanceof Failed) || error.failure.sent === 'unknown') throw error;
-      log({ level: 'warn', says: 'an answer did not go into direct messages', reason: reasonOf(error) });
+      log({ level: 'warn', says: 'an answer did not go into direct messages', reason: redactedReason(error) });
       return undefined;
     }
   };
@@ -84,16 +88,16 @@ export function replies({ api, post, log, appName, pictures }: ReplyParts) {
    * their direct messages, since only a message can be edited.
    */
   const answerOutsideChannel = async (
-    origin: Origin,
+    origin: ReplyOrigin,
     card: Card,
     key: string,
     code: string,
-  ): Promise<Posted | undefined> => {
+  ): Promise<PostedMessage | undefined> => {
     const needsInvitation = UNINVITED.has(code);
-    let hint = `I cannot post here: ${refusal(code)?.why ?? code}`;
+    let hint = `I cannot post here: ${slackRefusal(code)?.why ?? code}`;
     if (needsInvitation) hint = `I am not in this channel: type /invite @${appName()}`;
     const isFinal = !card.actions?.length && card.tone !== 'busy' && !card.progress;
-    let moved: Posted | undefined;
+    let moved: PostedMessage | undefined;
     if (!isFinal && !needsInvitation) moved = await postInDirectMessages(origin, card, key);
 
     const { title, tone, footer } = card;
@@ -110,7 +114,7 @@ export function replies({ api, post, log, appName, pictures }: ReplyParts) {
     privately,
     /** Answers a command: private cards for the person alone, all others as a message of the channel. */
     toAsk:
-      (origin: Origin): Reply =>
+      (origin: ReplyOrigin): Reply =>
       async (card, key = `reply-${origin.delivery}`) => {
         if (card.private) {
           await privately(origin, card);
@@ -119,14 +123,14 @@ export function replies({ api, post, log, appName, pictures }: ReplyParts) {
         try {
           return await post(origin.place, card, key, false);
         } catch (error) {
-          const code = refusalOf(error);
-          if (code === undefined || !refusal(code)?.closed) throw error;
+          const code = slackErrorCode(error);
+          if (code === undefined || !slackRefusal(code)?.isPlaceClosed) throw error;
           return answerOutsideChannel(origin, card, key, code);
         }
       },
     /** Answers a click: only the person who clicked sees it. */
     toClick:
-      (origin: Origin): Reply =>
+      (origin: ReplyOrigin): Reply =>
       async (card) => {
         await privately(origin, card);
         return undefined;
@@ -139,12 +143,12 @@ export function replies({ api, post, log, appName, pictures }: ReplyParts) {
  * Returns false when it is certain that nothing appeared (expired, used up, never reached). A lost answer throws,
  * since a second try might show the card twice.
  */
-async function respond(url: string, card: Card, type: 'ephemeral' | 'in_channel', log: Log): Promise<boolean> {
+async function respond(url: string, card: Card, type: 'ephemeral' | 'in_channel', log: SlackLog): Promise<boolean> {
   try {
     await sendCard(card, (message) => postToResponseUrl(url, message, type), log);
     return true;
   } catch (error) {
-    const reason = refusalOf(error);
+    const reason = slackErrorCode(error);
     if (reason === undefined) throw error;
     log({ level: 'warn', says: 'a response_url took no answer', reason });
     return false;
@@ -154,7 +158,7 @@ async function respond(url: string, card: Card, type: 'ephemeral' | 'in_channel'
 /** Throws what the Web API throws where Slack refuses the message. */
 async function postToResponseUrl(
   url: string,
-  { text, blocks }: Rendered,
+  { text, blocks }: SlackMessageBody,
   type: 'ephemeral' | 'in_channel',
 ): Promise<void> {
   const body = JSON.stringify({ response_type: type, replace_original: false, text, blocks });
@@ -171,12 +175,12 @@ async function postToResponseUrl(
   } catch (error) {
     return fail(
       'unavailable',
-      { what: 'An answer may not have arrived', why: reasonOf(error), next: 'ask again', sent: 'unknown' },
+      { what: 'An answer may not have arrived', why: redactedReason(error), next: 'ask again', sent: 'unknown' },
       error,
     );
   }
   const code = readErrorCode(status, answer);
-  if (status >= 500 || refusal(code)?.unsure)
+  if (status >= 500 || slackRefusal(code)?.mayHaveWorked)
     return fail('unavailable', {
       what: 'An answer may not have arrived',
       why: `Slack answered ${code ?? status}`,

@@ -1,13 +1,13 @@
 import type { Card } from '../../src/core/card.ts';
-import { wordsOf } from '../../src/core/text/said.ts';
-import { cut, visible } from '../../src/core/text/untrusted.ts';
-import { refusalOf } from './api.ts';
-import { type Log, reasonOf } from './log.ts';
+import { cardTextAsString } from '../../src/core/text/said.ts';
+import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
+import { slackErrorCode } from './api.ts';
+import { redactedReason, type SlackLog } from './log.ts';
 import type { SlackPictures } from './pictures.ts';
-import { refusal } from './refusals.ts';
-import { type Rendered, renderCard } from './render.ts';
+import { slackRefusal } from './refusals.ts';
+import { renderCard, type SlackMessageBody } from './render.ts';
 
-export interface Sent<T> {
+export interface SentCard<T> {
   readonly answer: T;
   /** What is missing from the card as it was sent, and why. */
   readonly note?: string;
@@ -26,30 +26,30 @@ const HERE_REFUSED = '@here is missing: the workspace does not let the app use i
  */
 export async function sendCard<T>(
   card: Card,
-  send: (message: Rendered) => Promise<T>,
-  log: Log,
+  send: (message: SlackMessageBody) => Promise<T>,
+  log: SlackLog,
   pictures?: SlackPictures,
-): Promise<Sent<T>> {
+): Promise<SentCard<T>> {
   const file = card.picture && pictures?.fileOf(card.picture);
   if (card.picture && file !== undefined)
     try {
       return { answer: await send(renderCard(card, file)) };
     } catch (error) {
-      if (!refusal(refusalOf(error))?.form) throw error;
+      if (!slackRefusal(slackErrorCode(error))?.isAboutBlocks) throw error;
       pictures?.markRefused(card.picture);
     }
   const mentionsHere = card.mentions?.includes('here');
   try {
     return { answer: await send(renderCard(card)) };
   } catch (error) {
-    const code = refusalOf(error);
-    if (refusal(code)?.form) {
+    const code = slackErrorCode(error);
+    if (slackRefusal(code)?.isAboutBlocks) {
       const withTextTable = card.table && (await sendWithTextTable(card, send, log));
       if (withTextTable) return withTextTable;
       log({
         level: 'error',
         says: 'Slack refused the form of a message; its text is sent alone',
-        reason: reasonOf(error),
+        reason: redactedReason(error),
       });
       return { answer: await send(renderTextOnly(card)), note: 'buttons and tables are missing: Slack refused them' };
     }
@@ -63,22 +63,25 @@ export async function sendCard<T>(
 /** Not every Slack takes its own tables: the same card with the table as text keeps its buttons. */
 async function sendWithTextTable<T>(
   card: Card,
-  send: (message: Rendered) => Promise<T>,
-  log: Log,
-): Promise<Sent<T> | undefined> {
+  send: (message: SlackMessageBody) => Promise<T>,
+  log: SlackLog,
+): Promise<SentCard<T> | undefined> {
   try {
     const answer = await send(renderCard(card, undefined, 'text'));
     log({ level: 'warn', says: 'Slack refused a table, and took it as text' });
     return { answer };
   } catch (error) {
-    if (refusal(refusalOf(error))?.form) return undefined;
+    if (slackRefusal(slackErrorCode(error))?.isAboutBlocks) return undefined;
     throw error;
   }
 }
 
-function renderTextOnly(card: Card): Rendered {
+function renderTextOnly(card: Card): SlackMessageBody {
   const { title, tone, lines = [] } = card;
-  const shown = cut([title, ...lines.slice(0, 10)].map((line) => visible(wordsOf(line))).join('\n'), SECTION_MAX - 100);
+  const shown = truncate(
+    [title, ...lines.slice(0, 10)].map((line) => visibleLine(cardTextAsString(line))).join('\n'),
+    SECTION_MAX - 100,
+  );
   const text = `${shown}\n${BLOCKS_REFUSED}`;
   const { text: notification } = renderCard({ title, tone });
   return { text: notification, blocks: [{ type: 'section', text: { type: 'plain_text', text, emoji: false } }] };

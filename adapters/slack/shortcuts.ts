@@ -1,10 +1,10 @@
 import type { App, types } from '@slack/bolt';
-import type { Receiver } from '../../src/core/chat.ts';
-import { ACKNOWLEDGE } from '../../src/core/incident.ts';
-import { commandView, FIELD, filled, type Memory, promptView } from './forms.ts';
+import type { ChatListener } from '../../src/core/chat.ts';
+import { ACKNOWLEDGE_LABEL } from '../../src/core/incident.ts';
+import { commandView, FIELD_ID_PREFIX, type ModalMetadata, promptView, readFilledFields } from './forms.ts';
 import { slackActor, slackPlace } from './inputs.ts';
-import { BUTTON_ID } from './render.ts';
-import type { Origin, replies } from './replies.ts';
+import { BUTTON_ID_PREFIX } from './render.ts';
+import type { createReplies, ReplyOrigin } from './replies.ts';
 import { typedText } from './text.ts';
 
 /** What Slack offers without a command: in its menu of shortcuts, and on each message. */
@@ -18,7 +18,7 @@ const QUESTION = 'question';
 export const SHORTCUTS = [
   { name: 'Ask Bascule', type: 'global', callback_id: ASK, description: 'The answer comes in your direct messages' },
   {
-    name: ACKNOWLEDGE,
+    name: ACKNOWLEDGE_LABEL,
     type: 'message',
     callback_id: ACKNOWLEDGE_ALERT,
     description: 'Tell the others that you take care of this alert',
@@ -26,13 +26,13 @@ export const SHORTCUTS = [
 ] as const;
 
 interface ShortcutParts {
-  readonly receiver: Receiver;
-  readonly replies: ReturnType<typeof replies>;
+  readonly receiver: ChatListener;
+  readonly replies: ReturnType<typeof createReplies>;
   readonly root: string;
   readonly openView: (trigger: string, view: types.ModalView) => Promise<boolean>;
 }
 
-export function shortcuts(app: App, parts: ShortcutParts): void {
+export function listenToShortcuts(app: App, parts: ShortcutParts): void {
   app.shortcut({ type: 'shortcut', callback_id: ASK }, async ({ ack, shortcut }) => {
     await ack();
     await parts.openView(shortcut.trigger_id, questionView(shortcut.user.id));
@@ -49,19 +49,20 @@ function questionView(user: string): types.ModalView {
 
 function listenToQuestionForm(app: App, { receiver, replies, root }: ShortcutParts): void {
   app.view(ASK_FORM, async ({ ack, body, view }) => {
-    const typed = filled(view.state.values)[QUESTION] ?? '';
+    const typed = readFilledFields(view.state.values)[QUESTION] ?? '';
     const withoutRoot = typed.startsWith(`${root} `) ? typed.slice(root.length) : typed;
     const text = typedText(withoutRoot).trim();
-    if (text === '') return await ack({ response_action: 'errors', errors: { [FIELD + QUESTION]: 'Try: help' } });
+    if (text === '')
+      return await ack({ response_action: 'errors', errors: { [FIELD_ID_PREFIX + QUESTION]: 'Try: help' } });
     const actor = slackActor({ id: body.user.id, name: body.user.name });
     // This shortcut has no channel, so it is answered in the person's direct messages.
     const place = slackPlace(actor.id);
     const form = await receiver.form(text, { actor, place });
-    const metadata: Memory = { channel: actor.id };
+    const metadata: ModalMetadata = { channel: actor.id };
     // What is missing is asked for in the same window.
     if (form) return await ack({ response_action: 'update', view: commandView(form, metadata) });
     await ack();
-    const origin: Origin = { delivery: `view-${view.id}`, user: actor.id, place };
+    const origin: ReplyOrigin = { delivery: `view-${view.id}`, user: actor.id, place };
     await receiver.command({ delivery: origin.delivery, actor, place, input: { text }, reply: replies.toAsk(origin) });
   });
 }
@@ -74,7 +75,7 @@ function listenToAcknowledge(app: App, { receiver, replies, root }: ShortcutPart
     const { channel, message, response_url: responseUrl, trigger_id: delivery, user } = shortcut;
     const thread: unknown = message['thread_ts'];
     const place = slackPlace(channel.id, typeof thread === 'string' ? thread : undefined);
-    const origin: Origin = { delivery, user: user.id, place, responseUrl };
+    const origin: ReplyOrigin = { delivery, user: user.id, place, responseUrl };
     const ref = findAcknowledgeRef(message['blocks']);
     if (ref !== undefined) {
       const actor = slackActor({ id: user.id, name: user.name });
@@ -95,5 +96,7 @@ function findAcknowledgeRef(blocks: unknown): string | undefined {
   for (const block of blocks as readonly { readonly elements?: unknown }[]) {
     if (Array.isArray(block?.elements)) elements.push(...(block.elements as types.Button[]));
   }
-  return elements.find(({ action_id, text }) => action_id?.startsWith(BUTTON_ID) && text?.text === ACKNOWLEDGE)?.value;
+  return elements.find(
+    ({ action_id, text }) => action_id?.startsWith(BUTTON_ID_PREFIX) && text?.text === ACKNOWLEDGE_LABEL,
+  )?.value;
 }

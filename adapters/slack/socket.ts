@@ -3,12 +3,12 @@ import https from 'node:https';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ReceiverEvent } from '@slack/bolt';
 import { WebSocket } from 'ws';
-import { RECONNECT_MS } from '../../src/core/chat.ts';
+import { RECONNECT_GRACE_MS } from '../../src/core/chat.ts';
 import { type Failure, failure } from '../../src/core/failure.ts';
 import { toMs } from '../../src/core/time-units.ts';
-import type { OwnReceiver, Processor } from './ack-first.ts';
-import { onceOnly } from './deduplicate.ts';
-import { type Log, reasonOf } from './log.ts';
+import type { EventProcessor, SlackReceiver } from './ack-first.ts';
+import { createDeduplicator } from './deduplicate.ts';
+import { redactedReason, type SlackLog } from './log.ts';
 
 /**
  * This receiver loses nothing when Slack refreshes a Socket Mode connection. Bolt's own keeps one connection, is
@@ -21,7 +21,7 @@ import { type Log, reasonOf } from './log.ts';
 export interface SocketOptions {
   /** Asks Slack for the address of a new connection (apps.connections.open). */
   readonly address: () => Promise<string>;
-  readonly log: Log;
+  readonly log: SlackLog;
   readonly now: () => number;
   /** How long a connection may be silent, pings included, before it counts as dead. */
   readonly silenceMs?: number;
@@ -48,13 +48,13 @@ const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 export const socketReceiver = (options: SocketOptions): SocketReceiver => new SocketReceiver(options);
 
-class SocketReceiver implements OwnReceiver {
+class SocketReceiver implements SlackReceiver {
   readonly #options: SocketOptions;
   readonly #silenceMs: number;
-  readonly #handleOnce: ReturnType<typeof onceOnly>;
+  readonly #handleOnce: ReturnType<typeof createDeduplicator>;
   readonly #connections = new Set<Connection>();
   readonly #stopping = new AbortController();
-  #bolt: Processor | undefined;
+  #bolt: EventProcessor | undefined;
   #opening = 0;
   #failures = 0;
   /** How many connections in a row ended right after their hello. */
@@ -71,10 +71,10 @@ class SocketReceiver implements OwnReceiver {
   constructor(options: SocketOptions) {
     this.#options = options;
     this.#silenceMs = options.silenceMs ?? 30_000;
-    this.#handleOnce = onceOnly(options.now);
+    this.#handleOnce = createDeduplicator(options.now);
   }
 
-  init(bolt: Processor): void {
+  init(bolt: EventProcessor): void {
     this.#bolt = bolt;
   }
 
@@ -83,7 +83,7 @@ class SocketReceiver implements OwnReceiver {
     await this.#connect();
     this.#opening++;
     await this.#connect().catch((error: unknown) =>
-      this.#options.log({ level: 'warn', says: 'second connection failed', reason: reasonOf(error) }),
+      this.#options.log({ level: 'warn', says: 'second connection failed', reason: redactedReason(error) }),
     );
     this.#opening--;
     this.#replenish();
@@ -102,7 +102,7 @@ class SocketReceiver implements OwnReceiver {
   /** Why nothing arrives, once there has been no connection for longer than a routine reconnect takes. */
   lost(): Failure | undefined {
     if (this.#connectedSince !== undefined || this.#cutAt === undefined) return undefined;
-    if (this.#options.now() - this.#cutAt < RECONNECT_MS) return undefined;
+    if (this.#options.now() - this.#cutAt < RECONNECT_GRACE_MS) return undefined;
     const reason = this.#lastError ? ` (${this.#lastError})` : '';
     return failure('unavailable', {
       what: 'Slack sends no commands and clicks',
@@ -142,7 +142,7 @@ class SocketReceiver implements OwnReceiver {
     } catch (error) {
       if (signal.aborted) return;
       this.#failures++;
-      await this.#backOff(reasonOf(error), this.#failures);
+      await this.#backOff(redactedReason(error), this.#failures);
     } finally {
       this.#opening--;
     }
@@ -232,7 +232,7 @@ class SocketReceiver implements OwnReceiver {
     if (this.#staggerTimer || typeof seconds !== 'number' || !(seconds > 0) || this.#stopping.signal.aborted) return;
     const open = () =>
       void this.#connect().catch((error: unknown) => {
-        this.#options.log({ level: 'warn', says: 'Socket Mode connection failed', reason: reasonOf(error) });
+        this.#options.log({ level: 'warn', says: 'Socket Mode connection failed', reason: redactedReason(error) });
       });
     this.#staggerTimer = setTimeout(open, Math.min(toMs(seconds) / 2, LONGEST_TIMER_MS));
     this.#staggerTimer.unref();
@@ -251,7 +251,7 @@ class SocketReceiver implements OwnReceiver {
     try {
       await this.#handleOnce(event, (first) => this.#bolt?.processEvent(first) ?? Promise.resolve());
     } catch (error) {
-      this.#options.log({ level: 'error', says: 'a delivery of Slack was not handled', reason: reasonOf(error) });
+      this.#options.log({ level: 'error', says: 'a delivery of Slack was not handled', reason: redactedReason(error) });
     }
   }
 

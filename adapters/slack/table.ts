@@ -1,7 +1,7 @@
 import type { types } from '@slack/bolt';
 import type { Table } from '../../src/core/card.ts';
-import { foldedRow, isFolded, tableTexts } from '../../src/core/text/table.ts';
-import { cut, more, visible } from '../../src/core/text/untrusted.ts';
+import { foldTableRow, isTableFolded, layOutTable } from '../../src/core/text/table.ts';
+import { moreItemsNote, truncate, visibleLine } from '../../src/core/text/untrusted.ts';
 import { CELL_MAX, TABLE_CELLS_MAX, TABLE_ROWS_MAX } from './limits.ts';
 import { firstLinesWithin, NOTE_ROOM } from './text.ts';
 
@@ -47,10 +47,10 @@ export function tableBlock(table: Table, room: number): RenderedTable | undefine
 }
 
 function cellsOf(table: Table, row: readonly string[], isHead: boolean): string[] {
-  if (!isFolded(table)) return row.map((text) => cut(visible(text).trim(), CELL_MAX));
+  if (!isTableFolded(table)) return row.map((text) => truncate(visibleLine(text).trim(), CELL_MAX));
   const values = isHead ? row.slice(0, 2) : row;
-  const { first, second, rest } = foldedRow(table.columns, values);
-  return [first, [second, rest].filter(Boolean).join('\n')].map((text) => cut(text, CELL_MAX));
+  const { first, second, rest } = foldTableRow(table.columns, values);
+  return [first, [second, rest].filter(Boolean).join('\n')].map((text) => truncate(text, CELL_MAX));
 }
 
 /** A cell is rich text, since Slack does not parse that. */
@@ -67,20 +67,20 @@ export function cellElements({ rows }: types.TableBlock): types.RichTextElement[
 /** Renders a table as text of fixed width, for the home tab and wherever Slack takes no table. */
 export function tableText(table: Table, room: number): string {
   // Rows beyond these can never fit, since each takes at least its line break.
-  const [head = '', ...texts] = tableTexts({ ...table, rows: table.rows.slice(0, 1000) });
+  const [head = '', ...texts] = layOutTable({ ...table, rows: table.rows.slice(0, 1000) });
   const lines = firstLinesWithin(texts, room - head.length);
   const leftOut = table.rows.length - lines.length;
   if (head.trim() !== '') lines.unshift(head);
-  if (leftOut > 0) lines.push(more(leftOut, 'row'));
+  if (leftOut > 0) lines.push(moreItemsNote(leftOut, 'row'));
   return lines.join('\n');
 }
 
 /** Renders each of the first `most` rows as one line that can be read aloud. */
 export function tableLines(table: Table, most: number): string[] {
   const rows = table.rows.slice(0, most).map((row) => {
-    const { first, second, rest } = foldedRow(table.columns, row);
-    return cut([first, second, rest].filter(Boolean).join(' · '), CELL_MAX);
+    const { first, second, rest } = foldTableRow(table.columns, row);
+    return truncate([first, second, rest].filter(Boolean).join(' · '), CELL_MAX);
   });
-  if (table.rows.length > most) rows.push(more(table.rows.length - most, 'row'));
+  if (table.rows.length > most) rows.push(moreItemsNote(table.rows.length - most, 'row'));
   return rows;
 }

@@ -1,11 +1,11 @@
-import { cut, more, visible, visibleBlock } from '../../src/core/text/untrusted.ts';
+import { moreItemsNote, truncate, visibleBlock, visibleLine } from '../../src/core/text/untrusted.ts';
 
 /** This much is kept free for a note such as `… 123456 more columns`. */
 export const NOTE_ROOM = 32;
 
 /** Fits text into a plain_text field. Slack refuses empty and blank text, so `otherwise` stands in for that. */
-export function plain(text: string, max: number, otherwise: string): string {
-  const shown = cut(visible(text.trim()), max);
+export function fitPlainText(text: string, max: number, otherwise: string): string {
+  const shown = truncate(visibleLine(text.trim()), max);
   return shown === '' ? otherwise : shown;
 }
 
@@ -22,22 +22,22 @@ export function firstLinesWithin(lines: readonly string[], room: number): string
 }
 
 /** As many of `lines` as fit into `room`, each cut to `each`; the last line says how many are missing. */
-export function fitting(lines: readonly string[], room: number, lineMax: number, noun: 'line' | 'fact'): string[] {
-  const shown = lines.map((line) => cut(line, lineMax)).filter((line) => line.trim() !== '');
+export function fitLines(lines: readonly string[], room: number, lineMax: number, noun: 'line' | 'fact'): string[] {
+  const shown = lines.map((line) => truncate(line, lineMax)).filter((line) => line.trim() !== '');
   const total = shown.reduce((sum, line) => sum + line.length + 1, 0);
   if (total <= room) return shown;
   const kept = firstLinesWithin(shown, room);
-  return [...kept, more(shown.length - kept.length, noun)];
+  return [...kept, moreItemsNote(shown.length - kept.length, noun)];
 }
 
 /** Fits a block of code into `room`. It is cut after a whole line where there are several, with a note of what is left. */
-export function fittingCode(code: string, room: number): string {
+export function fitCode(code: string, room: number): string {
   const text = visibleBlock(code).replace(/\n+$/, '');
   if (text.length <= room) return text;
   const lines = text.split('\n');
   const kept = firstLinesWithin(lines, room);
-  if (kept.length === 0) return cut(text, room);
-  return [...kept, more(lines.length - kept.length, 'line')].join('\n');
+  if (kept.length === 0) return truncate(text, room);
+  return [...kept, moreItemsNote(lines.length - kept.length, 'line')].join('\n');
 }
 
 /** Draws `▓▓▓▓░░░░░░ 2/5`, and tolerates any numbers. */
@@ -48,17 +48,17 @@ export function progressBar(done: number, total: number): string {
 }
 
 /** Slack has only three entities; it takes everything else in a text as it is. */
-export function escaped(text: string): string {
+export function escapeEntities(text: string): string {
   return text.replace(/[&<>]/g, (character) => ({ '&': '&amp;', '<': '&lt;', '>': '&gt;' })[character] ?? character);
 }
 
 /** Escapes the text and cuts it to at most `max` characters, never within an entity. */
-export function escapedWithin(text: string, max: number): string {
-  let source = cut(text, max);
-  let encoded = escaped(source);
+export function escapeEntitiesWithin(text: string, max: number): string {
+  let source = truncate(text, max);
+  let encoded = escapeEntities(source);
   while (encoded.length > max) {
-    source = cut(source, Math.min(source.length - 1, Math.floor((source.length * max) / encoded.length)));
-    encoded = escaped(source);
+    source = truncate(source, Math.min(source.length - 1, Math.floor((source.length * max) / encoded.length)));
+    encoded = escapeEntities(source);
   }
   return encoded;
 }

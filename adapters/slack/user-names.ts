@@ -1,7 +1,7 @@
 import { forgetOldest } from '../../src/core/forget-oldest.ts';
-import { refusalOf, type SlackApi } from './api.ts';
+import { type SlackApi, slackErrorCode } from './api.ts';
 import { resultWithin } from './deadline.ts';
-import { type Log, reasonOf } from './log.ts';
+import { redactedReason, type SlackLog } from './log.ts';
 
 /** Nobody waits longer for a name. */
 const NAME_WITHIN_MS = 1_000;
@@ -11,17 +11,17 @@ const MAX_NAMES = 1_000;
  * Looks up a person's name for display, since events hold only their id. The id stands in where Slack does not answer in
  * time, or the app may not ask (`users:read`).
  */
-export function userNames(api: SlackApi, log: Log): (id: string) => Promise<string> {
+export function createUserNameLookup(api: SlackApi, log: SlackLog): (id: string) => Promise<string> {
   const names = new Map<string, string>();
   let mayAsk = true;
   const fetchName = async (id: string): Promise<void> => {
     try {
-      const { user } = await api.once<{ user?: { name?: string } }>('users.info', { user: id });
+      const { user } = await api.call<{ user?: { name?: string } }>('users.info', { user: id });
       if (user?.name) names.set(id, user.name);
       forgetOldest(names, MAX_NAMES);
     } catch (error) {
-      if (refusalOf(error) === 'missing_scope') mayAsk = false;
-      log({ level: 'info', says: 'the name of a person is not known', reason: reasonOf(error) });
+      if (slackErrorCode(error) === 'missing_scope') mayAsk = false;
+      log({ level: 'info', says: 'the name of a person is not known', reason: redactedReason(error) });
     }
   };
   return async (id) => {

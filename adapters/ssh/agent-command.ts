@@ -1,10 +1,10 @@
 import { HOUR } from '../../src/core/time-units.ts';
 
 /** The path of the node program, which is the only program that the bot ever starts on a node. */
-export const HELPER = '/usr/local/sbin/bascule-node';
+export const NODE_PROGRAM_PATH = '/usr/local/sbin/bascule-node';
 
 /** After this many seconds the node itself ends a request, even if the bot still waits. No request may ask for more. */
-export const NODE_SECONDS = HOUR;
+export const MAX_REQUEST_SECONDS = HOUR;
 
 /**
  * The command line on a node is always this one, and the request travels on standard input. The key's line in
@@ -15,4 +15,4 @@ export const NODE_SECONDS = HOUR;
  * OpenSSH 9.2 and sudo 1.9.13: TERM of `timeout` in front of sudo does reach the program behind it.
  * LC_ALL is set because sudo reports a refusal only in words.
  */
-export const COMMAND = `env LC_ALL=C timeout -k 10 ${NODE_SECONDS} sudo -n ${HELPER}`;
+export const FORCED_COMMAND = `env LC_ALL=C timeout -k 10 ${MAX_REQUEST_SECONDS} sudo -n ${NODE_PROGRAM_PATH}`;

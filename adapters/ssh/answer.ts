@@ -3,8 +3,8 @@
 import { z } from 'zod';
 import { Failed, type Failure, failure } from '../../src/core/failure.ts';
 import type { Json } from '../../src/core/plan.ts';
-import { HELPER } from './agent-command.ts';
-import { type Errand, lost, refused, words } from './errors.ts';
+import { NODE_PROGRAM_PATH } from './agent-command.ts';
+import { noAnswerFailure, type RequestSummary, refusedByNodeFailure, safeNodeText } from './errors.ts';
 
 /** What came back over one channel. */
 export interface ChannelOutput {
@@ -21,7 +21,7 @@ export interface ChannelOutput {
 }
 
 /** How deeply lists and objects may nest in an answer. */
-export const DEPTH = 32;
+export const MAX_ANSWER_DEPTH = 32;
 
 const RUN_SETUP = 'run what `bascule setup node` prints on that node';
 
@@ -57,7 +57,7 @@ const FAILURE_KINDS = [
   'in-doubt',
   'internal',
 ] as const;
-const text = z.string().transform(words);
+const text = z.string().transform(safeNodeText);
 const envelope = z.discriminatedUnion('ok', [
   z.object({
     v: z.literal(1),
@@ -76,15 +76,15 @@ const envelope = z.discriminatedUnion('ok', [
 type Envelope = z.infer<typeof envelope>;
 
 /** Returns the result in a node's answer. Throws Failed. */
-export function read(output: ChannelOutput, request: Errand): Json {
+export function readNodeResult(output: ChannelOutput, request: RequestSummary): Json {
   const { node } = request;
-  if (output.end === 'late') throw new Failed(lost(request, `${node} did not answer in time`));
-  if (output.end === 'flood') throw new Failed(lost(request, `${node} sent more data than allowed`));
+  if (output.end === 'late') throw new Failed(noAnswerFailure(request, `${node} did not answer in time`));
+  if (output.end === 'flood') throw new Failed(noAnswerFailure(request, `${node} sent more data than allowed`));
   const answer = parseEnvelope(output.stdout);
   if (typeof answer === 'string') throw new Failed(explainMissingAnswer(output, request, answer));
   const wasRequestUnreadable = answer.id === undefined && !answer.ok;
   if (answer.id !== request.id && !wasRequestUnreadable)
-    throw new Failed(lost(request, `${node} answered another request`));
+    throw new Failed(noAnswerFailure(request, `${node} answered another request`));
   if (answer.ok !== (output.code === 0))
     throw new Failed(explainMissingAnswer(output, request, 'an answer that does not fit its exit code'));
   if (!answer.ok) throw new Failed(reportedFailure(answer, request));
@@ -92,29 +92,41 @@ export function read(output: ChannelOutput, request: Errand): Json {
 }
 
 /** The node program itself reported a failure. It calls one `internal` when it died halfway through. */
-function reportedFailure({ error }: Extract<Envelope, { ok: false }>, request: Errand): Failure {
+function reportedFailure({ error }: Extract<Envelope, { ok: false }>, request: RequestSummary): Failure {
   const { kind, what, why, next } = error;
   const isResultUnknown = kind === 'in-doubt' || (kind === 'internal' && request.changes);
-  if (isResultUnknown) return { ...lost(request, `${request.node}: ${what}: ${why}`), next };
+  if (isResultUnknown) return { ...noAnswerFailure(request, `${request.node}: ${what}: ${why}`), next };
   return failure(kind, { what: `${request.node}: ${what}`, why, next, sent: 'refused' });
 }
 
 /** `instead` describes what came in the place of a readable answer. */
-function explainMissingAnswer(output: ChannelOutput, request: Errand, instead: string): Failure {
+function explainMissingAnswer(output: ChannelOutput, request: RequestSummary, instead: string): Failure {
   const { node } = request;
-  if (output.signal !== undefined) return lost(request, `${node} stopped the command with ${words(output.signal)}`);
-  if (output.code === undefined) return lost(request, `the connection to ${node} broke during the command`);
+  if (output.signal !== undefined)
+    return noAnswerFailure(request, `${node} stopped the command with ${safeNodeText(output.signal)}`);
+  if (output.code === undefined) return noAnswerFailure(request, `the connection to ${node} broke during the command`);
 
-  const stderr = output.stderr.trim() === '' ? '' : `: ${words(output.stderr)}`;
+  const stderr = output.stderr.trim() === '' ? '' : `: ${safeNodeText(output.stderr)}`;
   const cause = whyNeverStarted(output);
   if (cause === 'missing')
-    return refused(request, `${HELPER} cannot be started on ${node}${stderr}`, RUN_SETUP, 'unavailable');
+    return refusedByNodeFailure(
+      request,
+      `${NODE_PROGRAM_PATH} cannot be started on ${node}${stderr}`,
+      RUN_SETUP,
+      'unavailable',
+    );
   if (cause === 'refused')
-    return refused(request, `sudo on ${node} does not allow ${HELPER}${stderr}`, RUN_SETUP, 'no-privilege');
+    return refusedByNodeFailure(
+      request,
+      `sudo on ${node} does not allow ${NODE_PROGRAM_PATH}${stderr}`,
+      RUN_SETUP,
+      'no-privilege',
+    );
   // `timeout` exits with 124, or with 137 when TERM was not enough.
-  if (output.code === 124 || output.code === 137) return lost(request, `${node} stopped the command at its time limit`);
-  if (output.code === 0) return lost(request, `${node} answered with ${instead}${stderr}`);
-  return lost(request, `${node} ended with code ${output.code} and ${instead}${stderr}`);
+  if (output.code === 124 || output.code === 137)
+    return noAnswerFailure(request, `${node} stopped the command at its time limit`);
+  if (output.code === 0) return noAnswerFailure(request, `${node} answered with ${instead}${stderr}`);
+  return noAnswerFailure(request, `${node} ended with code ${output.code} and ${instead}${stderr}`);
 }
 
 function whyNeverStarted({ stdout, stderr }: ChannelOutput): 'missing' | 'refused' | undefined {
@@ -131,7 +143,7 @@ function parseEnvelope(stdout: Buffer): Envelope | string {
   } catch {
     return 'something that is not JSON';
   }
-  if (isDeeperThan(value, DEPTH)) return `JSON of more than ${DEPTH} levels`;
+  if (isDeeperThan(value, MAX_ANSWER_DEPTH)) return `JSON of more than ${MAX_ANSWER_DEPTH} levels`;
   const answer = envelope.safeParse(value);
   return answer.success ? answer.data : 'JSON that is not an answer';
 }

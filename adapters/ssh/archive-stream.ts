@@ -6,18 +6,22 @@ import type { ClientChannel } from 'ssh2';
 import type { Clock } from '../../src/core/clock.ts';
 import { Failed, type Failure } from '../../src/core/failure.ts';
 import { toMs } from '../../src/core/time-units.ts';
-import { COMMAND } from './agent-command.ts';
-import { type ChannelOutput, read } from './answer.ts';
-import type { Opener } from './connection.ts';
-import { type Errand, lost, refused, words } from './errors.ts';
-import type { Alarms } from './timeouts.ts';
+import { FORCED_COMMAND } from './agent-command.ts';
+import { type ChannelOutput, readNodeResult } from './answer.ts';
+import type { ChannelOpener } from './connection.ts';
+import { noAnswerFailure, type RequestSummary, refusedByNodeFailure, safeNodeText } from './errors.ts';
+import type { Timeouts } from './timeouts.ts';
 
 /**
  * Writes a request and the archive behind it, as fast as the node takes them. The request's length goes first, since
  * the node must not read a byte beyond it. This never throws: it resolves with the error that interrupted the archive,
  * if there was one, and the node then sees that the archive is too short.
  */
-export async function feed(stdin: Writable, request: string, archive: AsyncIterable<Uint8Array>): Promise<unknown> {
+export async function writeRequestAndArchive(
+  stdin: Writable,
+  request: string,
+  archive: AsyncIterable<Uint8Array>,
+): Promise<unknown> {
   const write = async (piece: string | Uint8Array): Promise<void> => {
     if (!stdin.write(piece)) await waitForDrain(stdin);
   };
@@ -47,28 +51,30 @@ function waitForDrain(stdin: Writable): Promise<void> {
 }
 
 /** When the node refuses an archive that ended early on our side, people need our reason and not the node's. */
-export function brokenOff(request: Errand, error: unknown, uploadError: unknown): unknown {
+export function explainBrokenUpload(request: RequestSummary, error: unknown, uploadError: unknown): unknown {
   const isRefusal = error instanceof Failed && error.failure.sent === 'refused';
   if (uploadError === undefined || !isRefusal) return error;
   const { why, next, kind } = describeUploadError(uploadError);
-  return new Failed(refused(request, `what was to be sent broke off: ${why}`, next, kind), { cause: uploadError });
+  return new Failed(refusedByNodeFailure(request, `what was to be sent broke off: ${why}`, next, kind), {
+    cause: uploadError,
+  });
 }
 
 function describeUploadError(error: unknown): Pick<Failure, 'why' | 'next' | 'kind'> {
   if (error instanceof Failed) return error.failure;
   const [firstLine = ''] = inspect(error, { depth: 0 }).split('\n');
-  return { why: words(firstLine), next: 'check the log of the bot, and report this', kind: 'internal' };
+  return { why: safeNodeText(firstLine), next: 'check the log of the bot, and report this', kind: 'internal' };
 }
 
 /**
  * Starts the node program for a download. This alone uses node-ssh's `connection`: `execCommand` keeps all output in
  * memory, and an archive can be larger than the bot's memory.
  */
-export const downloadOpener: Opener<ClientChannel> = {
+export const downloadOpener: ChannelOpener<ClientChannel> = {
   retriesWhenBusy: true,
   open: ({ client }) =>
     new Promise((resolve, reject) => {
-      client.exec(COMMAND, (error, channel) => {
+      client.exec(FORCED_COMMAND, (error, channel) => {
         if (error) reject(error);
         else resolve(channel);
       });
@@ -79,11 +85,11 @@ export const downloadOpener: Opener<ClientChannel> = {
 const MAX_ANSWER_BYTES = 64 * 1024;
 
 /** Yields the archive that follows the answer on a channel. Throws Failed for a refusal, and when it ends early. */
-export async function* behindAnswer(
+export async function* readDownload(
   channel: ClientChannel,
-  request: Errand,
+  request: RequestSummary,
   timeoutMs: number,
-  alarms: Alarms,
+  alarms: Timeouts,
 ): AsyncGenerator<Uint8Array> {
   const closed = waitForExit(channel);
   let stderr = '';
@@ -102,23 +108,28 @@ export async function* behindAnswer(
       head = Buffer.concat([head, piece]);
       const lineEnd = head.indexOf('\n') + 1;
       if (lineEnd === 0 && head.length > MAX_ANSWER_BYTES)
-        throw new Failed(lost(request, `${request.node} sent no answer first`));
+        throw new Failed(noAnswerFailure(request, `${request.node} sent no answer first`));
       // A refusal is read below, together with its exit code.
       if (lineEnd === 0 || !/"ok":true/.test(head.toString('latin1', 0, lineEnd))) continue;
-      read({ stdout: head.subarray(0, lineEnd), stderr, end: 'closed', code: 0 }, request);
+      readNodeResult({ stdout: head.subarray(0, lineEnd), stderr, end: 'closed', code: 0 }, request);
       isAnswered = true;
       const rest = head.subarray(lineEnd);
       if (rest.length > 0) yield rest;
     }
     const exit = await closed;
-    if (!isAnswered) read({ stdout: head, stderr, end: 'closed', ...exit }, request);
+    if (!isAnswered) readNodeResult({ stdout: head, stderr, end: 'closed', ...exit }, request);
     if (exit.code !== 0)
-      throw new Failed(lost(request, `${request.node} broke off in the middle${stderr && `: ${words(stderr)}`}`));
+      throw new Failed(
+        noAnswerFailure(request, `${request.node} broke off in the middle${stderr && `: ${safeNodeText(stderr)}`}`),
+      );
   } catch (error) {
     if (error instanceof Failed) throw error;
-    throw new Failed(lost(request, `the connection to ${request.node} died: ${words(String(error))}`), {
-      cause: error,
-    });
+    throw new Failed(
+      noAnswerFailure(request, `the connection to ${request.node} died: ${safeNodeText(String(error))}`),
+      {
+        cause: error,
+      },
+    );
   } finally {
     cancelTimeout();
     channel.destroy();
@@ -137,7 +148,7 @@ const PROGRESS_INTERVAL_MS = toMs(2);
 const MiB = 1024 * 1024;
 
 /** Passes the archive on unchanged, and logs now and then how much of it has been sent. */
-export async function* telling(
+export async function* withUploadProgress(
   archive: AsyncIterable<Uint8Array>,
   totalBytes: number,
   clock: Clock,

@@ -3,12 +3,12 @@
  * MaxSessions is 10. Of 400 sessions, OpenSSH 9.2 refused none with 4 open at once, 1 with 6, and 70 with 8; with 10
  * it refused every tenth.
  */
-export const CHANNELS = 4;
+export const MAX_CHANNELS = 4;
 /** Long jobs leave one channel free, so that a read never waits for a restore. */
 const CHANNELS_FOR_LONG_JOBS = 3;
 
 /** A request's place in the queue, which becomes its right to a channel. */
-export interface Place {
+export interface ChannelSlot {
   /** It is undefined when a channel is free at once. It rejects when the queue is closed first. */
   readonly ready: Promise<void> | undefined;
   /** Leaves the queue, or gives the channel back. */
@@ -22,13 +22,13 @@ interface Waiting {
 }
 
 /** Hands out channels in the order of asking, but a read may pass a long job that has to wait. */
-export class Slots {
+export class ChannelQueue {
   #inUse = 0;
   #longJobs = 0;
   #queue: Waiting[] = [];
   #closedBy: unknown;
 
-  take(isLongJob: boolean): Place {
+  take(isLongJob: boolean): ChannelSlot {
     if (this.#closedBy === undefined && this.#queue.length === 0 && this.#hasRoom(isLongJob)) {
       this.#start(isLongJob);
       return { ready: undefined, leave: this.#makeLeave(isLongJob) };
@@ -48,7 +48,7 @@ export class Slots {
   }
 
   #hasRoom(isLongJob: boolean): boolean {
-    return this.#inUse < CHANNELS && (!isLongJob || this.#longJobs < CHANNELS_FOR_LONG_JOBS);
+    return this.#inUse < MAX_CHANNELS && (!isLongJob || this.#longJobs < CHANNELS_FOR_LONG_JOBS);
   }
 
   #start(isLongJob: boolean): void {

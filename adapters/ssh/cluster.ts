@@ -1,10 +1,10 @@
 import type { Clock } from '../../src/core/clock.ts';
-import type { Ssh, SshConnection } from '../../src/core/nodes.ts';
+import type { NodeProgramTransport, SshConnection } from '../../src/core/nodes.ts';
 import { nodeReader } from './reader.ts';
 import { nodeWriter } from './writer.ts';
 
 /** Wraps SSH access to the nodes of one cluster in the reader and the writer that the rest of the bot uses. */
-export function connectNodes(cluster: string, ssh: Ssh, clock: Clock): SshConnection {
+export function connectNodes(cluster: string, ssh: NodeProgramTransport, clock: Clock): SshConnection {
   return {
     cluster,
     reader: nodeReader(ssh, cluster, clock),

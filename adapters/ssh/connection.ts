@@ -1,31 +1,38 @@
 import type { Duplex } from 'node:stream';
 import type { Clock } from '../../src/core/clock.ts';
-import type { ChangedKey } from '../../src/core/nodes.ts';
+import type { ChangedHostKey } from '../../src/core/nodes.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
-import { NoConnection, words } from './errors.ts';
-import { addressOf, dial, type Host, type Link, type Login, loadLibrary } from './login.ts';
-import type { Alarms } from './timeouts.ts';
+import { SshConnectionError, safeNodeText } from './errors.ts';
+import {
+  formatSshAddress,
+  type LoggedInConnection,
+  loadNodeSsh,
+  logInOverSsh,
+  type SshCredentials,
+  type SshHost,
+} from './login.ts';
+import type { Timeouts } from './timeouts.ts';
 
 /** All of these are milliseconds. */
-export interface Timings {
+export interface SshTimings {
   /** How long the login on one machine may take. */
-  readonly connect: number;
+  readonly connectMs: number;
   /** How long a connection may be silent before a keepalive is sent. */
-  readonly keepalive: number;
+  readonly keepaliveMs: number;
   /** How long a channel may take to open. */
-  readonly open: number;
+  readonly openMs: number;
   /** For how long a refused channel is asked for again. */
-  readonly refused: number;
+  readonly refusedMs: number;
   /** How long a request may wait for one of the four channels. */
-  readonly queue: number;
+  readonly queueMs: number;
 }
 
-export const usualTimings: Timings = {
-  connect: toMs(10),
-  keepalive: toMs(10),
-  open: toMs(15),
-  refused: toMs(10),
-  queue: toMs(MINUTE),
+export const DEFAULT_SSH_TIMINGS: SshTimings = {
+  connectMs: toMs(10),
+  keepaliveMs: toMs(10),
+  openMs: toMs(15),
+  refusedMs: toMs(10),
+  queueMs: toMs(MINUTE),
 };
 
 /** The part of pino's logger that this adapter uses. */
@@ -35,15 +42,15 @@ export interface SshLog {
   error(fields: object, text: string): void;
 }
 
-export interface LineOptions {
+export interface PersistentSshOptions {
   readonly name: string;
-  readonly host: Host;
-  readonly login: Login;
+  readonly host: SshHost;
+  readonly login: SshCredentials;
   readonly clock: Clock;
-  readonly alarms: Alarms;
+  readonly alarms: Timeouts;
   readonly log: SshLog;
-  readonly timings: Timings;
-  readonly onChangedKey?: (changed: ChangedKey) => void;
+  readonly timings: SshTimings;
+  readonly onChangedKey?: (changed: ChangedHostKey) => void;
   /** Opens the stream to dial through, instead of a socket of its own. */
   readonly through?: () => Promise<Duplex>;
 }
@@ -61,16 +68,16 @@ const CLOSE_TIMEOUT_MS = toMs(1);
  * One persistent connection to one machine. It is made when first needed and again when it was lost; while it is
  * being made, all requests wait for the same attempt.
  */
-export class Line {
-  readonly #options: LineOptions;
+export class PersistentSshConnection {
+  readonly #options: PersistentSshOptions;
   readonly #closing = new AbortController();
-  #connecting: Promise<Link> | undefined;
-  #live: Link | undefined;
+  #connecting: Promise<LoggedInConnection> | undefined;
+  #live: LoggedInConnection | undefined;
   #generation = 0;
 
-  constructor(options: LineOptions) {
+  constructor(options: PersistentSshOptions) {
     this.#options = options;
-    loadLibrary(); // Loading it at the start holds up no command.
+    loadNodeSsh(); // Loading it at the start holds up no command.
   }
 
   /** It counts the connections made so far, so a caller can tell that its connection was replaced. */
@@ -82,9 +89,9 @@ export class Line {
    * Opens a channel. A refused one is asked for again where that helps (sshd frees a session late), and one
    * connection that turns out to be dead is replaced: nothing was sent on it yet. Throws NoConnection.
    */
-  async channel<C extends Destroyable>(opener: Opener<C>): Promise<C> {
+  async openChannel<C extends Destroyable>(opener: ChannelOpener<C>): Promise<C> {
     const { clock, timings, name } = this.#options;
-    const giveUpAt = clock.now() + timings.refused;
+    const giveUpAt = clock.now() + timings.refusedMs;
     let pauseMs = FIRST_PAUSE_MS;
     let hasReconnected = false;
     for (;;) {
@@ -104,8 +111,8 @@ export class Line {
         this.#forget(link);
         continue;
       }
-      const why = words(message.replace('(SSH) Channel open failure: ', '')) || 'refused';
-      throw new NoConnection(
+      const why = safeNodeText(message.replace('(SSH) Channel open failure: ', '')) || 'refused';
+      throw new SshConnectionError(
         'unavailable',
         `${name} refuses a new session: ${why}`,
         'check the load and the sshd log of that machine',
@@ -127,7 +134,7 @@ export class Line {
     link.drop();
   }
 
-  #connectOnce(): Promise<Link> {
+  #connectOnce(): Promise<LoggedInConnection> {
     if (this.#closing.signal.aborted) return Promise.reject(closedError());
     this.#connecting ??= this.#connect().finally(() => {
       this.#connecting = undefined;
@@ -135,13 +142,13 @@ export class Line {
     return this.#connecting;
   }
 
-  async #connect(): Promise<Link> {
+  async #connect(): Promise<LoggedInConnection> {
     const { name, host, login, clock, log, timings, through } = this.#options;
     const stream = await through?.();
-    const link = await dial(host, login, {
+    const link = await logInOverSsh(host, login, {
       clock,
-      connect: timings.connect,
-      keepalive: timings.keepalive,
+      timeoutMs: timings.connectMs,
+      keepaliveMs: timings.keepaliveMs,
       through: stream,
       signal: this.#closing.signal,
       onChangedKey: (expected, seen) => {
@@ -160,27 +167,27 @@ export class Line {
       if (!this.#closing.signal.aborted) log.info({ node: name }, 'the connection was lost');
       this.#forget(link);
     });
-    log.info({ node: name, address: addressOf(host) }, 'connected');
+    log.info({ node: name, address: formatSshAddress(host) }, 'connected');
     return link;
   }
 
   /** ssh2 throws "Not connected" when its socket can no longer be written to, before any event says so. */
-  #isDead(link: Link, message: string): boolean {
+  #isDead(link: LoggedInConnection, message: string): boolean {
     return this.#live !== link || !link.isAlive() || message === 'Not connected';
   }
 
-  #forget(link: Link): void {
+  #forget(link: LoggedInConnection): void {
     if (this.#live !== link) return;
     this.#live = undefined;
     link.drop();
   }
 
   /** Tries once to open a channel. Throws NoConnection when it takes too long. */
-  async #open<C extends Destroyable>(link: Link, opener: Opener<C>): Promise<C | Refusal> {
+  async #open<C extends Destroyable>(link: LoggedInConnection, opener: ChannelOpener<C>): Promise<C | Refusal> {
     const { alarms, timings, name } = this.#options;
     const opening = opener.open(link).catch((error: Error) => new Refusal(error));
     const timeout = Promise.withResolvers<'late'>();
-    const cancelTimeout = alarms.set(timings.open, () => timeout.resolve('late'));
+    const cancelTimeout = alarms.set(timings.openMs, () => timeout.resolve('late'));
     const result = await Promise.race([opening, timeout.promise]);
     cancelTimeout();
     if (result !== 'late') return result;
@@ -188,7 +195,7 @@ export class Line {
     void opening.then((lateChannel) => {
       if (!(lateChannel instanceof Refusal)) lateChannel.destroy();
     });
-    throw new NoConnection('unavailable', `${name} starts no session in time`, 'check the load of that machine');
+    throw new SshConnectionError('unavailable', `${name} starts no session in time`, 'check the load of that machine');
   }
 }
 
@@ -205,22 +212,23 @@ class Refusal {
   }
 }
 
-const closedError = () => new NoConnection('internal', 'the connection to the nodes was closed', 'ask again later');
+const closedError = () =>
+  new SshConnectionError('internal', 'the connection to the nodes was closed', 'ask again later');
 
 export interface Destroyable {
   destroy(): void;
 }
 
 /** Opens one kind of channel: a command, a download or a tunnel. */
-export interface Opener<C extends Destroyable> {
+export interface ChannelOpener<C extends Destroyable> {
   /** Whether to ask again when sshd has no session free. */
   readonly retriesWhenBusy: boolean;
   /** It rejects, and never throws, when there is no channel. */
-  open(link: Link): Promise<C>;
+  open(link: LoggedInConnection): Promise<C>;
 }
 
 /** Opens a tunnel through a jump host to the SSH port of another machine. */
-export const forward = ({ host, port = 22 }: Host): Opener<Duplex> => ({
+export const tunnelTo = ({ host, port = 22 }: SshHost): ChannelOpener<Duplex> => ({
   retriesWhenBusy: false,
   open: async ({ ssh }) => ssh.forwardOut('127.0.0.1', 0, host, port),
 });

@@ -2,11 +2,11 @@
 
 import { z } from 'zod';
 import { Failed } from '../../src/core/failure.ts';
-import type { Finding } from '../../src/core/finding.ts';
-import type { Hello, Ssh } from '../../src/core/nodes.ts';
+import type { DoctorFinding } from '../../src/core/finding.ts';
+import type { NodeProgramInfo, NodeProgramTransport } from '../../src/core/nodes.ts';
 import { nodeProgramSha256, nodeVerbs } from './agent/program.ts';
 import { releasedAgent } from './agent/released.ts';
-import { COMMAND, HELPER } from './agent-command.ts';
+import { FORCED_COMMAND, NODE_PROGRAM_PATH } from './agent-command.ts';
 
 /** What the bot's config expects of a node. */
 export interface ExpectedNode {
@@ -40,10 +40,14 @@ const RUN_SETUP = 'run what `bascule setup node --script` prints on that node, a
  * Checks everything that `bascule setup node` set up on one node. Throws Failed only when the node cannot be asked at
  * all.
  */
-export async function examineNode(node: string, ssh: Ssh, expected: ExpectedNode): Promise<readonly Finding[]> {
+export async function checkNodeSetup(
+  node: string,
+  ssh: NodeProgramTransport,
+  expected: ExpectedNode,
+): Promise<readonly DoctorFinding[]> {
   const hello = await ssh.hello(node);
   const about = (what: string) => `node ${node}: ${what}`;
-  const findings: Finding[] = [
+  const findings: DoctorFinding[] = [
     {
       about: about('login'),
       state: 'ok',
@@ -65,7 +69,7 @@ export async function examineNode(node: string, ssh: Ssh, expected: ExpectedNode
   return [...findings, ...(await checkSetup(node, ssh, expected))];
 }
 
-function checkProgram(about: string, hello: Hello): Finding {
+function checkProgram(about: string, hello: NodeProgramInfo): DoctorFinding {
   const wanted = nodeProgramSha256();
   if (hello.sha256 === wanted) return { about, state: 'ok', says: `sha256 ${wanted}` };
   const earlier = releasedAgent(hello.sha256);
@@ -79,7 +83,7 @@ function checkProgram(about: string, hello: Hello): Finding {
   return { about, state: 'wrong', says, remedy: RUN_SETUP };
 }
 
-function checkVerbs(about: string, hello: Hello): Finding {
+function checkVerbs(about: string, hello: NodeProgramInfo): DoctorFinding {
   const knownVerbs = releasedAgent(hello.sha256)?.verbs ?? nodeVerbs();
   const missing = knownVerbs.filter((verb) => !hello.verbs.includes(verb));
   const guests = `guests ${hello.vmids.join(', ') || 'none'}`;
@@ -88,27 +92,31 @@ function checkVerbs(about: string, hello: Hello): Finding {
   return { about, state: 'warning', says: `not allowed: ${missing.join(', ')}; ${guests}`, remedy };
 }
 
-function checkSudo(about: string, hello: Hello, expected: ExpectedNode): Finding {
+function checkSudo(about: string, hello: NodeProgramInfo, expected: ExpectedNode): DoctorFinding {
   if (hello.sudo) return { about, state: 'ok', says: 'allowed' };
   if (!expected.sudo) return { about, state: 'ok', says: 'not allowed, nor asked for' };
   const remedy = 'set sudo to true in /etc/bascule-node.json, or house.ssh.sudo to false in the config';
   return { about, state: 'warning', says: 'the config offers it, the node refuses it', remedy };
 }
 
-function checkJumpAccount(about: string, hello: Hello, { jump }: ExpectedNode): Finding[] {
+function checkJumpAccount(about: string, hello: NodeProgramInfo, { jump }: ExpectedNode): DoctorFinding[] {
   if (jump === undefined) return [];
   if (hello.jump.includes(jump)) return [{ about, state: 'ok', says: jump }];
   const remedy = `add it to jump in /etc/bascule-node.json and make the account: ${RUN_SETUP}`;
   return [{ about, state: 'wrong', says: `the node does not let the keys of ${jump} be set`, remedy }];
 }
 
-function checkBindMounts(about: string, { binds: allowed }: Hello): Finding[] {
+function checkBindMounts(about: string, { binds: allowed }: NodeProgramInfo): DoctorFinding[] {
   if (allowed === undefined) return [];
   if (allowed.length > 0) return [{ about, state: 'ok', says: `file commands work in ${allowed.join(', ')}` }];
   return [{ about, state: 'ok', says: 'file commands work in none: `bascule setup node --binds` allows data sets' }];
 }
 
-async function checkSetup(node: string, ssh: Ssh, { account, jump }: ExpectedNode): Promise<readonly Finding[]> {
+async function checkSetup(
+  node: string,
+  ssh: NodeProgramTransport,
+  { account, jump }: ExpectedNode,
+): Promise<readonly DoctorFinding[]> {
   const about = (what: string) => `node ${node}: ${what}`;
   const args: Record<string, string> = { account };
   if (jump !== undefined) args['jump'] = jump;
@@ -131,17 +139,17 @@ async function checkSetup(node: string, ssh: Ssh, { account, jump }: ExpectedNod
   ];
 }
 
-function checkFile(about: string, file: z.infer<typeof setupSchema>['files'][number]): Finding {
+function checkFile(about: string, file: z.infer<typeof setupSchema>['files'][number]): DoctorFinding {
   if (!file.there) return { about, state: 'wrong', says: `${file.path} is missing`, remedy: RUN_SETUP };
   if (file.sound) return { about, state: 'ok', says: `${file.path}, root's, ${file.mode ?? ''}` };
   const says = `${file.path} can be changed by others than root (mode ${file.mode ?? 'unknown'})`;
   return { about, state: 'wrong', says, remedy: `find out who changed it, then: ${RUN_SETUP}` };
 }
 
-function checkKeys(about: string, keys: readonly { readonly options: string }[]): Finding {
+function checkKeys(about: string, keys: readonly { readonly options: string }[]): DoctorFinding {
   if (keys.length === 0)
     return { about, state: 'wrong', says: 'the account has no key file that can be read', remedy: RUN_SETUP };
-  const unrestricted = keys.filter(({ options }) => !options.startsWith(`restrict,command="${COMMAND}"`));
+  const unrestricted = keys.filter(({ options }) => !options.startsWith(`restrict,command="${FORCED_COMMAND}"`));
   if (unrestricted.length > 0) {
     const says = `${unrestricted.length} of its keys can do more than run bascule-node`;
     return { about, state: 'wrong', says, remedy: RUN_SETUP };
@@ -150,8 +158,8 @@ function checkKeys(about: string, keys: readonly { readonly options: string }[])
   return { about, state: 'ok', says: `${keyCount}, each can only run bascule-node` };
 }
 
-function checkSudoers(about: string, lines: readonly string[]): Finding {
-  const wanted = `(root) NOPASSWD: ${HELPER} ""`;
+function checkSudoers(about: string, lines: readonly string[]): DoctorFinding {
+  const wanted = `(root) NOPASSWD: ${NODE_PROGRAM_PATH} ""`;
   const extraRules = lines.filter((line) => line.trim() !== wanted);
   if (lines.length === 0) return { about, state: 'unknown', says: 'sudo does not show what the account may run' };
   if (extraRules.length === 0) return { about, state: 'ok', says: wanted };
@@ -165,12 +173,12 @@ function checkSudoers(about: string, lines: readonly string[]): Finding {
 
 type SshdFacts = z.infer<typeof sshdSettings>;
 
-function checkSshd(about: (what: string) => string, sshd: SshdFacts, jump: SshdFacts | null): Finding[] {
+function checkSshd(about: (what: string) => string, sshd: SshdFacts, jump: SshdFacts | null): DoctorFinding[] {
   if (sshd['unreadable'] !== undefined)
     return [{ about: about('sshd'), state: 'unknown', says: `sshd -T: ${sshd['unreadable']}` }];
-  const findings: Finding[] = [
+  const findings: DoctorFinding[] = [
     checkSshdSettings(about('sshd'), sshd, {
-      forcecommand: COMMAND,
+      forcecommand: FORCED_COMMAND,
       permittty: 'no',
       authorizedkeysfile: '/etc/ssh/bascule-keys/%u',
     }),
@@ -189,7 +197,7 @@ function checkSshd(about: (what: string) => string, sshd: SshdFacts, jump: SshdF
   return findings;
 }
 
-function checkSshdSettings(about: string, facts: SshdFacts, wanted: SshdFacts): Finding {
+function checkSshdSettings(about: string, facts: SshdFacts, wanted: SshdFacts): DoctorFinding {
   const differing = Object.entries(wanted).filter(([name, value]) => facts[name] !== value);
   if (differing.length === 0) return { about, state: 'ok', says: 'forces the one command, no terminal' };
   const says = differing.map(([name]) => `${name} is ${facts[name] ?? 'unknown'}`).join(', ');

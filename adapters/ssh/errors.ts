@@ -1,10 +1,10 @@
 /** The failures of a request to a node. Each says whether the request was sent, refused, or has an unknown result. */
 
 import { Failed, type Failure, type FailureKind, failure } from '../../src/core/failure.ts';
-import { cut, visible } from '../../src/core/text/untrusted.ts';
+import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
 
 /** What a failure needs to know about its request. */
-export interface Errand {
+export interface RequestSummary {
   readonly node: string;
   readonly verb: string;
   readonly id: string;
@@ -16,7 +16,7 @@ export interface Errand {
 const MAX_SHOWN_LENGTH = 500;
 
 /** Makes untrusted text safe to show: one short line, with no hidden characters. */
-export const words = (text: string): string => cut(visible(text.trim()), MAX_SHOWN_LENGTH);
+export const safeNodeText = (text: string): string => truncate(visibleLine(text.trim()), MAX_SHOWN_LENGTH);
 
 /** What each verb of bascule-node is about, for the title of a card. */
 // biome-ignore format: this is a table
@@ -67,23 +67,28 @@ const SUBJECTS: Readonly<Record<string, string | undefined>> = {
 
 const subjectOf = (verb: string): string => SUBJECTS[verb] ?? verb;
 
-function failureTitle({ node, verb, changes }: Errand): string {
+function failureTitle({ node, verb, changes }: RequestSummary): string {
   const result = changes ? 'Not done' : 'Not read';
   return `${result} on ${node}: ${subjectOf(verb)}`;
 }
 
 /** Nothing reached the node's program. */
-export function notSent(request: Errand, why: string, next: string, kind: FailureKind = 'unavailable'): Failure {
+export function notSentFailure(
+  request: RequestSummary,
+  why: string,
+  next: string,
+  kind: FailureKind = 'unavailable',
+): Failure {
   return failure(kind, { what: failureTitle(request), why, next, sent: 'no' });
 }
 
 /** The node said no before anything was done. */
-export function refused(request: Errand, why: string, next: string, kind: FailureKind): Failure {
+export function refusedByNodeFailure(request: RequestSummary, why: string, next: string, kind: FailureKind): Failure {
   return failure(kind, { what: failureTitle(request), why, next, sent: 'refused' });
 }
 
 /** The request was sent, and no usable answer came. That leaves the result unknown only if it changes something. */
-export function lost(request: Errand, why: string): Failure {
+export function noAnswerFailure(request: RequestSummary, why: string): Failure {
   if (!request.changes)
     return failure('unavailable', { what: failureTitle(request), why, next: 'try again', sent: 'unknown' });
   return failure('in-doubt', {
@@ -95,7 +100,7 @@ export function lost(request: Errand, why: string): Failure {
 }
 
 /** There is no connection or no channel, so no request has been sent. */
-export class NoConnection extends Error {
+export class SshConnectionError extends Error {
   override readonly name = 'NoConnection';
   readonly kind: FailureKind;
   readonly why: string;
@@ -109,12 +114,14 @@ export class NoConnection extends Error {
 }
 
 /** Turns an error from before the request was sent into that request's failure. A {@link Failed} stays as it is. */
-export function unconnected(request: Errand, error: unknown): Failed {
+export function toRequestError(request: RequestSummary, error: unknown): Failed {
   if (error instanceof Failed) return error;
-  if (error instanceof NoConnection)
-    return new Failed(notSent(request, error.why, error.next, error.kind), { cause: error });
-  const why = words(error instanceof Error ? error.message : String(error));
-  return new Failed(notSent(request, why, 'check the log of the bot, and report this', 'internal'), { cause: error });
+  if (error instanceof SshConnectionError)
+    return new Failed(notSentFailure(request, error.why, error.next, error.kind), { cause: error });
+  const why = safeNodeText(error instanceof Error ? error.message : String(error));
+  return new Failed(notSentFailure(request, why, 'check the log of the bot, and report this', 'internal'), {
+    cause: error,
+  });
 }
 
 // biome-ignore format: this is a table
@@ -130,13 +137,13 @@ const SOCKET_ERRORS: Readonly<Record<string, string>> = {
 };
 
 /** Explains ssh2's error for a failed login. Its `level` says how far the login came. */
-export function whyNoLogin(
+export function explainLoginError(
   error: Error & { level?: string; code?: unknown },
   where: string,
   user: string,
-): NoConnection {
+): SshConnectionError {
   if (error.level === 'client-authentication')
-    return new NoConnection(
+    return new SshConnectionError(
       'no-privilege',
       `${where} refuses the SSH key of ${user}`,
       // The client gets the same answer for a wrong key, a locked account, AllowUsers and an expired line (OpenSSH 9.2).
@@ -144,30 +151,30 @@ export function whyNoLogin(
       error,
     );
   if (error.level === 'agent' || /^Failed to (connect to agent|retrieve identities)/.test(error.message))
-    return new NoConnection(
+    return new SshConnectionError(
       'unavailable',
       'the SSH agent does not answer',
       'start it, or set shell.key in the config',
       error,
     );
   if (/privateKey/.test(error.message))
-    return new NoConnection(
+    return new SshConnectionError(
       'bad-input',
       'the private key for the nodes cannot be read',
       'use an OpenSSH private key without a passphrase, or an agent',
     );
   const socketError = SOCKET_ERRORS[String(error.code)];
   if (socketError !== undefined)
-    return new NoConnection('unavailable', `${where}: ${socketError}`, 'check the address and the node', error);
-  return new NoConnection(
+    return new SshConnectionError('unavailable', `${where}: ${socketError}`, 'check the address and the node', error);
+  return new SshConnectionError(
     'unavailable',
-    `${where}: ${words(error.message) || 'the connection was lost'}`,
+    `${where}: ${safeNodeText(error.message) || 'the connection was lost'}`,
     'check that sshd answers there',
     error,
   );
 }
 
 /** The request cannot be sent as it is. */
-export function unfit(request: Errand, why: string, next: string): Failed {
-  return new Failed(notSent(request, why, next, 'bad-input'));
+export function invalidRequestError(request: RequestSummary, why: string, next: string): Failed {
+  return new Failed(notSentFailure(request, why, next, 'bad-input'));
 }

@@ -1,49 +1,67 @@
 import type { Clock } from '../../src/core/clock.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { ChangedKey, Hello, NodeRequest, RequestLimits, Ssh } from '../../src/core/nodes.ts';
-import { forward, Line, type SshLog, type Timings, usualTimings } from './connection.ts';
-import type { Host } from './login.ts';
-import { Node } from './node.ts';
-import { Alarms } from './timeouts.ts';
+import type {
+  ChangedHostKey,
+  NodeProgramInfo,
+  NodeProgramTransport,
+  NodeRequest,
+  NodeRequestLimits,
+} from '../../src/core/nodes.ts';
+import { DEFAULT_SSH_TIMINGS, PersistentSshConnection, type SshLog, type SshTimings, tunnelTo } from './connection.ts';
+import type { SshHost } from './login.ts';
+import { NodeProgramClient } from './node.ts';
+import { Timeouts } from './timeouts.ts';
 
-export { COMMAND, HELPER, NODE_SECONDS } from './agent-command.ts';
+export { FORCED_COMMAND, MAX_REQUEST_SECONDS, NODE_PROGRAM_PATH } from './agent-command.ts';
 export { quoteArgs } from './quote.ts';
-export type { Hello, Host, NodeRequest, RequestLimits, Ssh, SshLog, Timings };
+export type { NodeProgramInfo, NodeProgramTransport, NodeRequest, NodeRequestLimits, SshHost, SshLog, SshTimings };
 
-export interface SshOptions {
+export interface SshAccessOptions {
   /** The keys are the nodes' own names. */
-  readonly nodes: Readonly<Record<string, Host>>;
+  readonly nodes: Readonly<Record<string, SshHost>>;
   readonly user: string;
   /** The private key as text. Give either this or `agent`. */
   readonly key?: string;
   /** The socket of an SSH agent. */
   readonly agent?: string;
   /** The jump host for all nodes. The same key or agent logs in there, as `jump.user`. */
-  readonly jump?: Host & { readonly user: string };
+  readonly jump?: SshHost & { readonly user: string };
   /** The node program's SHA-256 in hex. It is compared once per connection, before the first request. */
   readonly sha256?: string;
   readonly clock: Clock;
   readonly log: SshLog;
-  readonly timings?: Partial<Timings>;
+  readonly timings?: Partial<SshTimings>;
 }
 
 /** Connections are made when they are first needed. Throws Failed bad-input for options that cannot be right. */
-export function openSsh(options: SshOptions): Ssh {
+export function openSsh(options: SshAccessOptions): NodeProgramTransport {
   assertValidOptions(options);
   const { clock, log, user, key, agent, jump, sha256 } = options;
-  const timings = { ...usualTimings, ...options.timings };
-  const alarms = new Alarms(clock);
-  let changedKeyListener = (_changed: ChangedKey): void => undefined;
-  const common = { clock, alarms, log, timings, onChangedKey: (changed: ChangedKey) => changedKeyListener(changed) };
+  const timings = { ...DEFAULT_SSH_TIMINGS, ...options.timings };
+  const alarms = new Timeouts(clock);
+  let changedKeyListener = (_changed: ChangedHostKey): void => undefined;
+  const common = {
+    clock,
+    alarms,
+    log,
+    timings,
+    onChangedKey: (changed: ChangedHostKey) => changedKeyListener(changed),
+  };
   const jumpHost =
-    jump && new Line({ ...common, name: 'the jump host', host: jump, login: { user: jump.user, key, agent } });
+    jump &&
+    new PersistentSshConnection({
+      ...common,
+      name: 'the jump host',
+      host: jump,
+      login: { user: jump.user, key, agent },
+    });
   const nodes = new Map(
     Object.entries(options.nodes).map(([name, host]) => {
-      const through = jumpHost && (() => jumpHost.channel(forward(host)));
-      return [name, new Node({ ...common, name, host, login: { user, key, agent }, through, sha256 })];
+      const through = jumpHost && (() => jumpHost.openChannel(tunnelTo(host)));
+      return [name, new NodeProgramClient({ ...common, name, host, login: { user, key, agent }, through, sha256 })];
     }),
   );
-  const findNode = (name: string): Node => nodes.get(name) ?? failUnknownNode(name, [...nodes.keys()]);
+  const findNode = (name: string): NodeProgramClient => nodes.get(name) ?? failUnknownNode(name, [...nodes.keys()]);
   return {
     has: (name) => nodes.has(name),
     ask: async (name, request, limits, archive) => findNode(name).ask(request, limits, archive),
@@ -73,7 +91,7 @@ function failUnknownNode(name: string, nodeNames: readonly string[]): never {
   });
 }
 
-function assertValidOptions({ nodes, user, key, agent, jump, sha256 }: SshOptions): void {
+function assertValidOptions({ nodes, user, key, agent, jump, sha256 }: SshAccessOptions): void {
   for (const [name, host] of Object.entries(nodes)) assertValidHost(name, host);
   if (jump) assertValidHost('the jump host', jump);
   const accounts = [user];
@@ -92,7 +110,7 @@ function assertValidOptions({ nodes, user, key, agent, jump, sha256 }: SshOption
     failBadOptions('the expected sha256 is not valid', 'give 64 hex digits');
 }
 
-function assertValidHost(name: string, { host, port = 22, hostKeys }: Host): void {
+function assertValidHost(name: string, { host, port = 22, hostKeys }: SshHost): void {
   if (!/^[A-Za-z0-9][A-Za-z0-9.:_-]*$/.test(host))
     failBadOptions(`${name} has no usable address`, 'give a name or an address');
   if (!Number.isInteger(port) || port < 1 || port > 65_535)

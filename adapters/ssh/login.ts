@@ -5,10 +5,10 @@ import type { Duplex } from 'node:stream';
 import type { Config, NodeSSH } from 'node-ssh';
 import type { Client } from 'ssh2';
 import type { Clock } from '../../src/core/clock.ts';
-import { NoConnection, whyNoLogin } from './errors.ts';
+import { explainLoginError, SshConnectionError } from './errors.ts';
 
 /** A machine with sshd. */
-export interface Host {
+export interface SshHost {
   readonly host: string;
   /** The default is 22. */
   readonly port?: number;
@@ -17,18 +17,18 @@ export interface Host {
 }
 
 /** The account, with a private key as text, or the socket of an agent that holds one. */
-export interface Login {
+export interface SshCredentials {
   readonly user: string;
   readonly key?: string;
   readonly agent?: string;
 }
 
-export interface Dialling {
+export interface SshLoginOptions {
   readonly clock: Clock;
   /** How many milliseconds the login may take. */
-  readonly connect: number;
+  readonly timeoutMs: number;
   /** A silent connection gets a keepalive after this many milliseconds. Three without an answer end it. */
-  readonly keepalive: number;
+  readonly keepaliveMs: number;
   /** A stream through a jump host instead of a socket of our own. */
   readonly through?: Duplex;
   /** It cancels the login. */
@@ -37,7 +37,7 @@ export interface Dialling {
 }
 
 /** A connection that is logged in. */
-export interface Link {
+export interface LoggedInConnection {
   readonly ssh: NodeSSH;
   /** node-ssh's `connection`, which it forgets when the connection ends. Only this reports `close`. */
   readonly client: Client;
@@ -48,21 +48,25 @@ export interface Link {
 }
 
 /** node-ssh is not imported, so that a bot without SSH spends no time or memory on it. */
-export const loadLibrary = (): typeof import('node-ssh') => createRequire(import.meta.url)('node-ssh');
+export const loadNodeSsh = (): typeof import('node-ssh') => createRequire(import.meta.url)('node-ssh');
 
-export const addressOf = ({ host, port = 22 }: Host): string => (port === 22 ? host : `${host}:${port}`);
+export const formatSshAddress = ({ host, port = 22 }: SshHost): string => (port === 22 ? host : `${host}:${port}`);
 
 /**
  * Logs in, with the host key checked before anything of ours is shown. Throws {@link NoConnection}. The connection
  * has a listener for errors from its first moment: node-ssh takes its own away on `ready`, and an `error` without
  * listener would end the process. Callers need to listen only for `close`.
  */
-export async function dial(host: Host, login: Login, options: Dialling): Promise<Link> {
-  const { NodeSSH } = loadLibrary();
-  const where = addressOf(host);
+export async function logInOverSsh(
+  host: SshHost,
+  login: SshCredentials,
+  options: SshLoginOptions,
+): Promise<LoggedInConnection> {
+  const { NodeSSH } = loadNodeSsh();
+  const where = formatSshAddress(host);
   let unexpectedKey: string | undefined;
   const hostVerifier = (key: Buffer): boolean => {
-    const seen = fingerprintOf(key);
+    const seen = hostKeyFingerprint(key);
     if (host.hostKeys.includes(seen)) return true;
     unexpectedKey = `${seen} (${keyType(key)})`;
     return false;
@@ -84,13 +88,13 @@ export async function dial(host: Host, login: Login, options: Dialling): Promise
   const finished = new AbortController();
   const stopSignals = [finished.signal];
   if (options.signal) stopSignals.push(options.signal);
-  const late = options.clock.wait(options.connect, AbortSignal.any(stopSignals)).then(() => 'late' as const);
+  const late = options.clock.wait(options.timeoutMs, AbortSignal.any(stopSignals)).then(() => 'late' as const);
   try {
     if ((await Promise.race([connecting, late])) === 'late') {
       connecting.catch(() => {}); // The timeout is reported instead.
-      throw new NoConnection('unavailable', `${where}: no login in time`, 'check that sshd answers there');
+      throw new SshConnectionError('unavailable', `${where}: no login in time`, 'check that sshd answers there');
     }
-    if (!client) throw new NoConnection('unavailable', `${where}: the connection was lost`, 'try again');
+    if (!client) throw new SshConnectionError('unavailable', `${where}: the connection was lost`, 'try again');
     return { ssh, client, isAlive: () => !hasFailed && ssh.isConnected(), drop: () => stream.destroy() };
   } catch (error) {
     stream.on('error', () => {}); // The first error is reported below.
@@ -99,8 +103,8 @@ export async function dial(host: Host, login: Login, options: Dialling): Promise
       options.onChangedKey?.(host.hostKeys, unexpectedKey);
       throw changedKeyError(where, host.hostKeys, unexpectedKey);
     }
-    if (error instanceof NoConnection) throw error;
-    throw whyNoLogin(error as Error, where, login.user);
+    if (error instanceof SshConnectionError) throw error;
+    throw explainLoginError(error as Error, where, login.user);
   } finally {
     finished.abort();
   }
@@ -108,8 +112,8 @@ export async function dial(host: Host, login: Login, options: Dialling): Promise
 
 function connectConfig(
   stream: Duplex,
-  login: Login,
-  options: Dialling,
+  login: SshCredentials,
+  options: SshLoginOptions,
   hostVerifier: (key: Buffer) => boolean,
 ): Config {
   const common = {
@@ -117,7 +121,7 @@ function connectConfig(
     username: login.user,
     hostVerifier,
     readyTimeout: 0, // We keep that time limit ourselves, on our own clock.
-    keepaliveInterval: options.keepalive,
+    keepaliveInterval: options.keepaliveMs,
     keepaliveCountMax: 3,
   };
   // Only the one method is tried: no password, and no asking what the server would accept.
@@ -125,8 +129,8 @@ function connectConfig(
   return { ...common, privateKey: login.key, authHandler: ['publickey'] };
 }
 
-function changedKeyError(where: string, expected: readonly string[], seen: string): NoConnection {
-  return new NoConnection(
+function changedKeyError(where: string, expected: readonly string[], seen: string): SshConnectionError {
+  return new SshConnectionError(
     'unavailable',
     `${where} has another host key than the config expects (${expected.join(' or ')}): ${seen}; nothing was sent`,
     'this may be an attack: run `ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub` on the console of that machine, and put the fingerprint into the config only if it is the same',
@@ -134,7 +138,7 @@ function changedKeyError(where: string, expected: readonly string[], seen: strin
 }
 
 /** Returns the fingerprint as OpenSSH prints it, in base64 without padding. */
-export function fingerprintOf(key: Buffer): string {
+export function hostKeyFingerprint(key: Buffer): string {
   return `SHA256:${createHash('sha256').update(key).digest('base64').replace(/=+$/, '')}`;
 }
 

@@ -2,29 +2,29 @@ import { randomBytes } from 'node:crypto';
 import type { z } from 'zod';
 import type { Clock } from '../../src/core/clock.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
-import type { FilePath, NodeReader, Ssh } from '../../src/core/nodes.ts';
-import { fillHoles, type Json } from '../../src/core/plan.ts';
+import type { FilePath, NodeProgramTransport, NodeReader } from '../../src/core/nodes.ts';
+import { fillPlaceholders, type Json } from '../../src/core/plan.ts';
 import type { NodeAnswer, NodeQuestions } from '../../src/core/systems.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
 import { ProgramVersions } from './program-versions.ts';
 import {
-  fileFacts,
-  fileShown,
-  fileVersions,
-  folderContents,
-  jumpKeys,
-  lostGuest,
-  nodeLogins,
-  openPorts,
-  packed,
-  quorumFacts,
-  reached,
-  systemFacts,
-  users,
-  webSites,
-  zfsSnapshots,
+  containerUsersSchema,
+  domainReachSchema,
+  fileFactsSchema,
+  fileShownSchema,
+  fileVersionsSchema,
+  folderContentsSchema,
+  jumpKeysSchema,
+  lostGuestSchema,
+  nodeLoginsSchema,
+  openPortsSchema,
+  packedArchiveSchema,
+  quorumFactsSchema,
+  systemFactsSchema,
+  webSitesSchema,
+  zfsSnapshotsSchema,
 } from './schema.ts';
-import { withSureHashes } from './sure-hashes.ts';
+import { withoutUntrustedHashes } from './sure-hashes.ts';
 
 /** What each verb would show, for the message that a node has no SSH access. */
 // biome-ignore format: this is a table
@@ -58,8 +58,8 @@ const READ_LIMITS = {
 const DOWNLOAD_TIMEOUT = 40 * MINUTE;
 
 /** Reads from the nodes of one cluster. Every read throws for a node that has no SSH access. */
-export function nodeReader(ssh: Ssh | undefined, cluster: string, clock: Clock): NodeReader {
-  function requireAccess(node: string, wouldSee: string): Ssh {
+export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: string, clock: Clock): NodeReader {
+  function requireAccess(node: string, wouldSee: string): NodeProgramTransport {
     if (ssh?.has(node)) return ssh;
     return failNoAccess(cluster, node, wouldSee);
   }
@@ -83,7 +83,7 @@ export function nodeReader(ssh: Ssh | undefined, cluster: string, clock: Clock):
   /** An older program refuses the whole call for one question that it does not know, so the others are asked again. */
   async function askQuestions(node: string, ask: NodeQuestions): Promise<Readonly<Record<string, NodeAnswer>>> {
     try {
-      return (await read(node, 'system.facts', { ask }, systemFacts)).answers;
+      return (await read(node, 'system.facts', { ask }, systemFactsSchema)).answers;
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
       const unknown = /there is no question (\w+)/.exec(error.failure.why)?.[1];
@@ -96,35 +96,35 @@ export function nodeReader(ssh: Ssh | undefined, cluster: string, clock: Clock):
   return {
     has: (node) => ssh?.has(node) ?? false,
     hello,
-    zfsSnapshots: (node, vmid) => read(node, 'zfs.snapshots', { vmid }, zfsSnapshots),
-    users: async (node, vmid) => (await read(node, 'ct.users', { vmid }, users)).users,
-    jumpKeys: async (node, account) => (await read(node, 'jump.keys', { user: account }, jumpKeys)).keys,
-    quorumFacts: (node) => read(node, 'quorum.facts', {}, quorumFacts),
-    ports: async (node, vmid) => (await read(node, 'ct.ports', { vmid }, openPorts)).ports,
-    logins: (node) => read(node, 'node.logins', {}, nodeLogins),
+    zfsSnapshots: (node, vmid) => read(node, 'zfs.snapshots', { vmid }, zfsSnapshotsSchema),
+    users: async (node, vmid) => (await read(node, 'ct.users', { vmid }, containerUsersSchema)).users,
+    jumpKeys: async (node, account) => (await read(node, 'jump.keys', { user: account }, jumpKeysSchema)).keys,
+    quorumFacts: (node) => read(node, 'quorum.facts', {}, quorumFactsSchema),
+    ports: async (node, vmid) => (await read(node, 'ct.ports', { vmid }, openPortsSchema)).ports,
+    logins: (node) => read(node, 'node.logins', {}, nodeLoginsSchema),
     systemFacts: askQuestions,
-    lostGuest: (node, guest) => read(node, 'guest.lost', { ...guest }, lostGuest),
-    webSites: (node, vmid) => read(node, 'proxy.sites', { vmid }, webSites),
-    reached: (node, asked) => read(node, 'proxy.reach', { ...asked }, reached),
+    lostGuest: (node, guest) => read(node, 'guest.lost', { ...guest }, lostGuestSchema),
+    webSites: (node, vmid) => read(node, 'proxy.sites', { vmid }, webSitesSchema),
+    checkReach: (node, asked) => read(node, 'proxy.reach', { ...asked }, domainReachSchema),
     async versions(node, vmid, path, volume) {
-      const found = await read(node, 'file.versions', fileArgs(vmid, path, volume), fileVersions);
-      return withSureHashes(found, () => isVersion15OrLater(node));
+      const found = await read(node, 'file.versions', fileArgs(vmid, path, volume), fileVersionsSchema);
+      return withoutUntrustedHashes(found, () => isVersion15OrLater(node));
     },
     stat: (node, vmid, path, from, volume) =>
-      read(node, 'file.stat', { ...fileArgs(vmid, path, volume), from }, fileFacts),
+      read(node, 'file.stat', { ...fileArgs(vmid, path, volume), from }, fileFactsSchema),
     show: (node, vmid, path, from, volume) =>
-      read(node, 'file.show', { ...fileArgs(vmid, path, volume), from }, fileShown),
-    async below(node, vmid, path, from, volume) {
+      read(node, 'file.show', { ...fileArgs(vmid, path, volume), from }, fileShownSchema),
+    async folderContents(node, vmid, path, from, volume) {
       const args = { ...fileArgs(vmid, path, volume), from, list: true };
-      return (await read(node, 'file.stat', args, folderContents)).below ?? undefined;
+      return (await read(node, 'file.stat', args, folderContentsSchema)).below ?? undefined;
     },
-    closesCopies: isVersion13OrLater,
-    checksFolders: isVersion15OrLater,
-    tellsTies: isVersion13OrLater,
+    restrictsCopiesToRoot: isVersion13OrLater,
+    undoChecksFolders: isVersion15OrLater,
+    reportsNodeTies: isVersion13OrLater,
     knowsStorages: isVersion15OrLater,
     opensBindMounts: isVersion15OrLater,
-    packed: (node, args) => read(node, 'file.pack', args, packed),
-    async *pack(node, args) {
+    measureArchive: (node, args) => read(node, 'file.pack', args, packedArchiveSchema),
+    async *streamArchive(node, args) {
       const access = requireAccess(node, 'what a replica holds');
       yield* access.pull(node, { verb: 'file.pack', mode: 'run', id: randomId('pack'), args }, DOWNLOAD_TIMEOUT);
     },
@@ -132,7 +132,9 @@ export function nodeReader(ssh: Ssh | undefined, cluster: string, clock: Clock):
       const { node, verb } = call;
       const access = requireAccess(node, `what ${verb} would do`);
       const id = randomId('dry');
-      const { args } = fillHoles(call as unknown as Json, { run: id, approvedAt: clock.now() }) as { args: Json };
+      const { args } = fillPlaceholders(call as unknown as Json, { run: id, approvedAt: clock.now() }) as {
+        args: Json;
+      };
       return access.ask(node, { verb, mode: 'dry-run', id, args }, READ_LIMITS);
     },
   };

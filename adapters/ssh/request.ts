@@ -3,10 +3,10 @@
 import { PassThrough } from 'node:stream';
 import type { NodeSSH } from 'node-ssh';
 import type { ClientChannel } from 'ssh2';
-import { COMMAND } from './agent-command.ts';
+import { FORCED_COMMAND } from './agent-command.ts';
 import type { ChannelOutput } from './answer.ts';
-import { feed } from './archive-stream.ts';
-import type { Alarms } from './timeouts.ts';
+import { writeRequestAndArchive } from './archive-stream.ts';
+import type { Timeouts } from './timeouts.ts';
 
 /** How much of standard error is kept. People see less still. */
 const STDERR_KEPT_BYTES = 4096;
@@ -29,7 +29,7 @@ export interface WaitingProgram {
  * The result of `execCommand` is not used (node-ssh 13.2). It decodes each chunk by itself, which damages a character
  * that two chunks share, and it misses the exit code of a command that ends in the packet that starts it.
  */
-export async function startNodeProgram(ssh: NodeSSH, maxBytes: number, alarms: Alarms): Promise<WaitingProgram> {
+export async function startNodeProgram(ssh: NodeSSH, maxBytes: number, alarms: Timeouts): Promise<WaitingProgram> {
   const started = Promise.withResolvers<ClientChannel>();
   const ended = Promise.withResolvers<ChannelOutput['end']>();
   const stdin = new PassThrough();
@@ -48,11 +48,13 @@ export async function startNodeProgram(ssh: NodeSSH, maxBytes: number, alarms: A
     started.resolve(channel);
   }
 
-  ssh.execCommand(COMMAND, { stdin, onChannel, onStdout: stdout.add, onStderr: stderr.add }).catch(started.reject);
+  ssh
+    .execCommand(FORCED_COMMAND, { stdin, onChannel, onStdout: stdout.add, onStderr: stderr.add })
+    .catch(started.reject);
   const channel = await started.promise;
 
   async function sendArchive(request: string, archive: AsyncIterable<Uint8Array>): Promise<void> {
-    const uploadError = await feed(stdin, request, archive);
+    const uploadError = await writeRequestAndArchive(stdin, request, archive);
     if (uploadError !== undefined) exit.uploadError = uploadError;
   }
 

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import type { Clock } from '../../src/core/clock.ts';
 import { Failed } from '../../src/core/failure.ts';
-import type { Ssh } from '../../src/core/nodes.ts';
+import type { NodeProgramTransport } from '../../src/core/nodes.ts';
 import type { Json, NodeCall } from '../../src/core/plan.ts';
 import { toMs } from '../../src/core/time-units.ts';
 
@@ -15,15 +15,15 @@ const folderSize = z.object({ entries: z.number(), bytes: z.number(), complete: 
  * (agent/parts/86-restore.pl), so the size of that folder shows the progress. This never throws: a restore must not
  * fail because its progress cannot be read.
  */
-export async function restoreProgress(
-  ssh: Ssh,
+export async function logRestoreProgress(
+  ssh: NodeProgramTransport,
   call: NodeCall,
   run: string,
   clock: Clock,
   onLog: (line: string) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  const folder = temporaryFolder(call.args);
+  const folder = restoreTempFolder(call.args);
   if (!folder) return;
   const args = { vmid: call.args['vmid'] ?? null, ...folder, from: 'live' };
   let lastLine = '';
@@ -50,7 +50,7 @@ export async function restoreProgress(
 }
 
 /** Returns the folder's path as the node program names it, or undefined for arguments that it would refuse. */
-export function temporaryFolder(args: NodeCall['args']): Record<string, Json> | undefined {
+export function restoreTempFolder(args: NodeCall['args']): Record<string, Json> | undefined {
   const { run, stamp } = args;
   const bytes = pathBytes(args);
   const slash = bytes.lastIndexOf('/');

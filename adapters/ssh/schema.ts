@@ -1,14 +1,14 @@
 import { z } from 'zod';
 import type {
   CtUser,
+  DomainReach,
   FileFacts,
-  FileShown,
   FileVersions,
   LostGuest,
   NodeLogins,
-  Packed,
+  PackedArchive,
   QuorumFacts,
-  Reached,
+  ShownFileContent,
   WebSites,
   ZfsSnapshots,
 } from '../../src/core/nodes.ts';
@@ -38,7 +38,7 @@ const list = <T extends z.ZodType>(item: T) => z.array(item).max(100_000);
 const path = text(20_000);
 const name = text(400);
 
-export const zfsSnapshots: z.ZodType<ZfsSnapshots> = z.object({
+export const zfsSnapshotsSchema: z.ZodType<ZfsSnapshots> = z.object({
   vmid: count,
   here: z.boolean(),
   volumes: list(
@@ -68,13 +68,13 @@ export const zfsSnapshots: z.ZodType<ZfsSnapshots> = z.object({
   ),
 });
 
-export const lostGuest: z.ZodType<LostGuest> = z.object({
+export const lostGuestSchema: z.ZodType<LostGuest> = z.object({
   quorate: z.boolean(),
   member: z.boolean(),
   config: z.record(text(100), text(2000)),
 });
 
-export const webSites: z.ZodType<WebSites> = z.object({
+export const webSitesSchema: z.ZodType<WebSites> = z.object({
   sites: list(
     z.object({
       domain: name,
@@ -90,7 +90,7 @@ export const webSites: z.ZodType<WebSites> = z.object({
   names: list(z.object({ name, file: text(1000) })),
 });
 
-export const reached: z.ZodType<Reached> = z.object({ addresses: list(text(60)), open: z.boolean() });
+export const domainReachSchema: z.ZodType<DomainReach> = z.object({ addresses: list(text(60)), open: z.boolean() });
 
 const authorizedKey = z.object({
   line: count,
@@ -103,7 +103,7 @@ const authorizedKey = z.object({
   unreadable: optionalText(1000),
 });
 const key = authorizedKey.extend({ file: path });
-export const jumpKeys = z.object({ keys: list(authorizedKey) });
+export const jumpKeysSchema = z.object({ keys: list(authorizedKey) });
 
 const user: z.ZodType<CtUser> = z.object({
   name,
@@ -119,11 +119,11 @@ const user: z.ZodType<CtUser> = z.object({
   troubles: list(text(4000)),
   keys: list(key),
 });
-export const users = z.object({ users: list(user) });
+export const containerUsersSchema = z.object({ users: list(user) });
 
 const rootLogin = z.enum(['no', 'command', 'key', 'password']);
 /** Each monitored system checks the form of its own facts. */
-export const systemFacts = z.object({
+export const systemFactsSchema = z.object({
   answers: z.record(
     z.string(),
     z.union([
@@ -133,15 +133,15 @@ export const systemFacts = z.object({
   ),
 });
 
-export const nodeLogins: z.ZodType<NodeLogins> = z.object({
+export const nodeLoginsSchema: z.ZodType<NodeLogins> = z.object({
   outside: rootLogin,
   nodes: list(z.object({ node: name, address: text(45), login: rootLogin })),
   sudo: list(name),
 });
 
-export const openPorts = z.object({ ports: list(z.number().int().min(1).max(65_535)) });
+export const openPortsSchema = z.object({ ports: list(z.number().int().min(1).max(65_535)) });
 
-export const quorumFacts: z.ZodType<QuorumFacts> = z.object({
+export const quorumFactsSchema: z.ZodType<QuorumFacts> = z.object({
   quorate: z.boolean(),
   expected: count,
   total: count,
@@ -169,7 +169,7 @@ const bindMountFields = {
   sharers: list(z.object({ vmid: count.optional(), path: text(60_000) })).optional(),
 };
 
-export const fileVersions: z.ZodType<FileVersions> = z.object({
+export const fileVersionsSchema: z.ZodType<FileVersions> = z.object({
   ...bindMountFields,
   path,
   dataset: name,
@@ -201,19 +201,19 @@ const statFields = {
   bytes: count.optional(),
   complete: z.boolean().optional(),
 };
-export const fileFacts: z.ZodType<FileFacts> = z.object(statFields);
+export const fileFactsSchema: z.ZodType<FileFacts> = z.object(statFields);
 
-export const folderContents = z.object({
+export const folderContentsSchema = z.object({
   below: list(z.object({ path: text(60_000), target: optionalText(20_000) })).nullish(),
 });
 
-export const packed: z.ZodType<Packed> = z.object({
+export const packedArchiveSchema: z.ZodType<PackedArchive> = z.object({
   bytes: count.int(),
   sha256: z.string().regex(/^[0-9a-f]{64}$/),
   sockets: countOrZero,
 });
 
-export const fileShown: z.ZodType<FileShown> = z.object({
+export const fileShownSchema: z.ZodType<ShownFileContent> = z.object({
   ...statFields,
   text: text(400_000).optional(),
   binary: z.boolean().optional(),

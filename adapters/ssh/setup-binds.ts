@@ -4,10 +4,10 @@
  * A data set's name as ZFS and the node program take it. It can hold no quote, so it is safe between quotes in a
  * script.
  */
-export const DATASET = /^(?=.{1,255}$)[A-Za-z][\w.: -]*(?:\/[\w.: -]+)*$/;
+export const DATASET_NAME_PATTERN = /^(?=.{1,255}$)[A-Za-z][\w.: -]*(?:\/[\w.: -]+)*$/;
 
 /** This script is run as `perl - FILE DATASET…`. It prints a line if it has changed the file. */
-export const ADD_BINDS = String.raw`# Adds data sets to "binds" of the node's config, and keeps all else that it says.
+export const ADD_BINDS_SCRIPT = String.raw`# Adds data sets to "binds" of the node's config, and keeps all else that it says.
 use strict;
 use warnings;
 use JSON::PP;

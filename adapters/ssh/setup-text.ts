@@ -24,7 +24,7 @@ export function publicKeyOf(privateKey: string): string {
 }
 
 /** The text that an admin reads first: what is made on a node and why, and how to do it on one node or many. */
-export function setupText(setup: NodeSetup): string {
+export function describeNodeSetup(setup: NodeSetup): string {
   const section = (title: string, text: string) => `## ${title}\n${text.trimEnd()}\n`;
   return [
     'Bascule reaches a node as an account that can do one thing: hand one request to one program.',
@@ -49,7 +49,7 @@ export function setupText(setup: NodeSetup): string {
 }
 
 /** Writes the role's files below a folder, and returns their paths. */
-export function writeRole(setup: NodeSetup, folder: string): readonly string[] {
+export function writeAnsibleRole(setup: NodeSetup, folder: string): readonly string[] {
   return Object.entries(setup.ansible).map(([name, text]) => {
     const path = join(folder, name);
     mkdirSync(dirname(path), { recursive: true });

@@ -2,8 +2,8 @@
 
 import { fail } from '../../src/core/failure.ts';
 import { nodeProgram, nodeProgramSha256 } from './agent/program.ts';
-import { COMMAND, HELPER } from './agent-command.ts';
-import { ADD_BINDS, DATASET } from './setup-binds.ts';
+import { FORCED_COMMAND, NODE_PROGRAM_PATH } from './agent-command.ts';
+import { ADD_BINDS_SCRIPT, DATASET_NAME_PATTERN } from './setup-binds.ts';
 
 /** What one site wants of its nodes. Everything is checked, since it ends in a script that root runs. */
 export interface NodeSetupOptions {
@@ -95,11 +95,12 @@ function checkOptions(options: NodeSetupOptions): Site {
   }
   for (const verb of verbs) if (!/^[a-z]+(?:\.[a-z]+){0,2}$/.test(verb)) failBadOption(`"${verb}" is no verb`);
   for (const name of binds)
-    if (!DATASET.test(name)) failBadOption(`"${name}" is not the name of a ZFS data set, such as tank/photos`);
+    if (!DATASET_NAME_PATTERN.test(name))
+      failBadOption(`"${name}" is not the name of a ZFS data set, such as tank/photos`);
   for (const address of from)
     if (!/^[0-9A-Fa-f:.]+(?:\/\d{1,3})?$/.test(address)) failBadOption(`"${address}" is no address`);
 
-  const keyOptions = [`restrict,command="${COMMAND}"`];
+  const keyOptions = [`restrict,command="${FORCED_COMMAND}"`];
   if (from.length > 0) keyOptions.push(`from="${from.join(',')}"`);
   if (api) keyOptions.push('port-forwarding,permitopen="127.0.0.1:8006"');
   const keyLine = `${keyOptions.join(',')} ${publicKey}`;
@@ -116,8 +117,8 @@ function nodeConfig({ vmids, verbs, sudo, jump, binds }: Site): string {
 function sudoersFile({ account }: Site): string {
   return [
     `# ${account} may run the helper as root, without any argument, and nothing else.`,
-    `Defaults!${HELPER} env_reset, !setenv, !requiretty`,
-    `${account} ALL=(root) NOPASSWD: ${HELPER} ""`,
+    `Defaults!${NODE_PROGRAM_PATH} env_reset, !setenv, !requiretty`,
+    `${account} ALL=(root) NOPASSWD: ${NODE_PROGRAM_PATH} ""`,
     '',
   ].join('\n');
 }
@@ -141,7 +142,7 @@ function sshdConfig({ account, jump, api }: Site): string {
     `Match User ${account}`,
     `    AuthorizedKeysFile ${KEYS}/%u`,
     '    AuthenticationMethods publickey',
-    `    ForceCommand ${COMMAND}`,
+    `    ForceCommand ${FORCED_COMMAND}`,
     ...RESTRICTIONS,
     `    AllowTcpForwarding ${api ? 'local' : 'no'}`,
   ];
@@ -186,7 +187,7 @@ const hereDocument = (command: string, text: string): string => `${command} <<'B
 function bindsCommands({ binds }: Site): string {
   if (binds.length === 0) return '';
   const names = binds.map((name) => `'${name}'`).join(' ');
-  return `${hereDocument('cat > "$work/add-binds"', ADD_BINDS)}added=$(perl "$work/add-binds" /etc/bascule-node.json ${names})
+  return `${hereDocument('cat > "$work/add-binds"', ADD_BINDS_SCRIPT)}added=$(perl "$work/add-binds" /etc/bascule-node.json ${names})
 [ -z "$added" ] || { echo "$added"; changed=1; }
 `;
 }
@@ -228,7 +229,7 @@ put() {
 ${hereDocument('cat > "$work/helper"', helper)}
 echo '${helperSha256}  '"$work/helper" | sha256sum --check --quiet
 perl -Tc "$work/helper" 2>/dev/null || { echo 'this perl does not take the helper' >&2; exit 1; }
-put ${HELPER} 0755 < "$work/helper"
+put ${NODE_PROGRAM_PATH} 0755 < "$work/helper"
 
 # 2. what this node allows
 if [ ! -e /etc/bascule-node.json ]; then
@@ -275,9 +276,9 @@ function ansibleRole(
   const folderTasks = accounts.map(({ keyFolder }) => folderTask(keyFolder)).join('');
   const tasks = `---
 - name: The helper
-  ansible.builtin.copy: { src: bascule-node, dest: ${HELPER}, owner: root, group: root, mode: '0755', validate: perl -Tc %s }
+  ansible.builtin.copy: { src: bascule-node, dest: ${NODE_PROGRAM_PATH}, owner: root, group: root, mode: '0755', validate: perl -Tc %s }
 - name: The helper's checksum
-  ansible.builtin.stat: { path: ${HELPER}, checksum_algorithm: sha256 }
+  ansible.builtin.stat: { path: ${NODE_PROGRAM_PATH}, checksum_algorithm: sha256 }
   register: bascule_helper
   check_mode: false
 - name: The helper is the expected one
@@ -310,7 +311,7 @@ ${indented(`${keyLine}\n`, 6)}- name: The one sudoers line
     'files/bascule-node': helper,
     'files/bascule-node.json': config,
   };
-  if (site.binds.length > 0) role['files/add-binds.pl'] = ADD_BINDS;
+  if (site.binds.length > 0) role['files/add-binds.pl'] = ADD_BINDS_SCRIPT;
   role['files/sudoers'] = sudoers;
   role['files/sshd.conf'] = sshd;
   return role;

@@ -4,7 +4,7 @@ import type { FileVersion, FileVersions } from '../../src/core/nodes.ts';
  * A program from before 1.5.0 reads only the first of the versions that share a size and a time, and gives the others
  * its hash. That hash can be trusted only where the identity is the same too, so it is removed elsewhere.
  */
-export async function withSureHashes(
+export async function withoutUntrustedHashes(
   answer: FileVersions,
   hashesEveryVersion: () => Promise<boolean>,
 ): Promise<FileVersions> {

@@ -10,7 +10,7 @@ interface Timeout {
  * sleep costs more than the rest of a request. A sleep is never cut short: when it ends, it fires what is due, and
  * starts another sleep if any timeout is left.
  */
-export class Alarms {
+export class Timeouts {
   readonly #clock: Clock;
   readonly #timeouts = new Set<Timeout>();
   readonly #closing = new AbortController();

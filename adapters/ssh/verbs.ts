@@ -1,11 +1,11 @@
 import { z } from 'zod';
-import type { Answer } from '../../src/core/cluster.ts';
+import type { CallResult } from '../../src/core/cluster.ts';
 import { Failed, failure } from '../../src/core/failure.ts';
 import { asText } from '../../src/core/json.ts';
 import type { Json, NodeCall } from '../../src/core/plan.ts';
-import { count as plural } from '../../src/core/text/format.ts';
-import { Masker } from '../../src/core/text/mask-secrets.ts';
-import { cut, visible, visibleBlock } from '../../src/core/text/untrusted.ts';
+import { countOf as plural } from '../../src/core/text/format.ts';
+import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
+import { truncate, visibleBlock, visibleLine } from '../../src/core/text/untrusted.ts';
 
 /** Turns the node program's answer to each verb that changes something (agent/README.md) into the result of a step. */
 
@@ -13,23 +13,23 @@ import { cut, visible, visibleBlock } from '../../src/core/text/untrusted.ts';
 const MAX_LINE_LENGTH = 1000;
 /** So many lines of a script's output are kept. The node program sends the last 16 KiB of it. */
 const MAX_LINES = 1000;
-const text = z.string().transform((value) => cut(visible(value), MAX_LINE_LENGTH));
+const text = z.string().transform((value) => truncate(visibleLine(value), MAX_LINE_LENGTH));
 const count = z.number().int().nonnegative();
 const changed = z.boolean();
 /** A time in epoch seconds, up to the end of the year 9999. */
 const time = z.number().nonnegative().max(253_402_300_799);
 
-type Reader = (answer: Json, call: NodeCall) => Answer;
+type Reader = (answer: Json, call: NodeCall) => CallResult;
 
 const reader =
-  <S extends z.ZodType>(schema: S, describe: (answer: z.output<S>, call: NodeCall) => Answer): Reader =>
+  <S extends z.ZodType>(schema: S, describe: (answer: z.output<S>, call: NodeCall) => CallResult): Reader =>
   (answer, call) =>
     describe(schema.parse(answer), call);
 
 /** The step changed nothing, because all was as it should be. */
-const unchanged = (says: string): Answer => ({ says, already: true });
+const unchanged = (says: string): CallResult => ({ says, already: true });
 
-function alreadyUnless(changed: boolean): Pick<Answer, 'already'> {
+function alreadyUnless(changed: boolean): Pick<CallResult, 'already'> {
   return changed ? {} : { already: true };
 }
 
@@ -178,11 +178,11 @@ const REPEATABLE: ReadonlySet<string> = new Set([
   ...HA_VERBS,
 ]);
 
-export const isChange = (verb: string): boolean => Object.hasOwn(readers, verb);
-export const isRepeatable = (verb: string): boolean => REPEATABLE.has(verb);
+export const isChangingVerb = (verb: string): boolean => Object.hasOwn(readers, verb);
+export const isRepeatableVerb = (verb: string): boolean => REPEATABLE.has(verb);
 
 /** Throws Failed in-doubt for an answer that cannot be read: something was done, and we do not know what. */
-export function readAnswer(answer: Json, call: NodeCall): Answer {
+export function readChangeAnswer(answer: Json, call: NodeCall): CallResult {
   const { verb, node } = call;
   const read = readers[verb];
   if (!read) throw new Error(`there is no reader for the answer to ${verb}`);
@@ -229,8 +229,8 @@ export class ScriptFailed extends Failed {
   }
 }
 
-function describeScriptEnd({ sha256, exit, unready, stdout, stderr }: ScriptEnd, call: NodeCall): Answer {
-  const masker = new Masker();
+function describeScriptEnd({ sha256, exit, unready, stdout, stderr }: ScriptEnd, call: NodeCall): CallResult {
+  const masker = new SecretMasker();
   const log = [...outputLines(stdout, masker), ...outputLines(stderr, masker, 'on standard error:')];
   const note = unready ? `; begun although after a minute ${unready}` : '';
   if (exit !== 0) throw new ScriptFailed(call, exit, note, log);
@@ -238,12 +238,12 @@ function describeScriptEnd({ sha256, exit, unready, stdout, stderr }: ScriptEnd,
 }
 
 /** Secrets are masked here, because the lines go on into the journal, the audit, the card and the thread. */
-function outputLines(output: z.output<typeof scriptOutput>, masker: Masker, heading?: string): readonly string[] {
+function outputLines(output: z.output<typeof scriptOutput>, masker: SecretMasker, heading?: string): readonly string[] {
   if (output.text === '') return [];
   const printed = visibleBlock(masker.mask(output.text)).trimEnd().split('\n');
   const lines: string[] = [];
   if (heading) lines.push(heading);
   if (output.cut || printed.length > MAX_LINES) lines.push(`… only the end of ${output.bytes} bytes`);
-  for (const line of printed.slice(-MAX_LINES)) lines.push(cut(line, MAX_LINE_LENGTH));
+  for (const line of printed.slice(-MAX_LINES)) lines.push(truncate(line, MAX_LINE_LENGTH));
   return lines;
 }

@@ -2,24 +2,24 @@ import { z } from 'zod';
 import type { Clock } from '../../src/core/clock.ts';
 import type { ProbeAnswer } from '../../src/core/cluster.ts';
 import { Failed, failure } from '../../src/core/failure.ts';
-import type { NodeWriter, Ssh } from '../../src/core/nodes.ts';
+import type { NodeProgramTransport, NodeWriter } from '../../src/core/nodes.ts';
 import type { NodeCall } from '../../src/core/plan.ts';
-import { cut, visible } from '../../src/core/text/untrusted.ts';
+import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
-import { telling } from './archive-stream.ts';
-import { restoreProgress } from './restore-progress.ts';
-import { isChange, isRepeatable, readAnswer, ScriptFailed } from './verbs.ts';
+import { withUploadProgress } from './archive-stream.ts';
+import { logRestoreProgress } from './restore-progress.ts';
+import { isChangingVerb, isRepeatableVerb, readChangeAnswer, ScriptFailed } from './verbs.ts';
 
 const probeSchema = z.object({
   state: z.enum(['done', 'already', 'absent', 'partial', 'unknown']),
-  evidence: z.string().transform((text) => cut(visible(text), 500)),
+  evidence: z.string().transform((text) => truncate(visibleLine(text), 500)),
 });
 
 /** All changes over SSH to the nodes of a cluster go through this writer. */
-export function nodeWriter(ssh: Ssh, cluster: string, clock: Clock): NodeWriter {
+export function nodeWriter(ssh: NodeProgramTransport, cluster: string, clock: Clock): NodeWriter {
   function assertCanSend(call: NodeCall): void {
     if (call.cluster !== cluster) throw notDone(call, `it is for another cluster (${call.cluster})`);
-    if (!isChange(call.verb)) throw notDone(call, 'this Bascule knows no such change');
+    if (!isChangingVerb(call.verb)) throw notDone(call, 'this Bascule knows no such change');
   }
   return {
     async send(call, run, onLog, archive) {
@@ -27,17 +27,17 @@ export function nodeWriter(ssh: Ssh, cluster: string, clock: Clock): NodeWriter 
       const { node, verb, args, seconds } = call;
       const progress = new AbortController();
       // It is not awaited: it never throws, and it logs nothing after the abort.
-      if (verb === 'file.restore' && onLog) void restoreProgress(ssh, call, run, clock, onLog, progress.signal);
+      if (verb === 'file.restore' && onLog) void logRestoreProgress(ssh, call, run, clock, onLog, progress.signal);
       try {
         let upload = archive;
-        if (archive && onLog) upload = telling(archive, Number(args['bytes']), clock, onLog);
+        if (archive && onLog) upload = withUploadProgress(archive, Number(args['bytes']), clock, onLog);
         const answer = await ssh.ask(
           node,
           { verb, mode: 'run', id: run, args },
           { seconds: seconds ?? MINUTE },
           upload,
         );
-        return readAnswer(answer, call);
+        return readChangeAnswer(answer, call);
       } catch (error) {
         if (error instanceof ScriptFailed) for (const line of error.log) onLog?.(line);
         throw error;
@@ -61,7 +61,7 @@ export function nodeWriter(ssh: Ssh, cluster: string, clock: Clock): NodeWriter 
 function interpretProbe(verb: string, { state, evidence }: z.output<typeof probeSchema>): ProbeAnswer {
   // A copy under way and one that was cut off look alike.
   if ((verb === 'file.restore' || verb === 'file.unpack') && state === 'partial') return { state: 'unknown', evidence };
-  if (isRepeatable(verb) && (state === 'already' || state === 'partial')) return { state, evidence, again: true };
+  if (isRepeatableVerb(verb) && (state === 'already' || state === 'partial')) return { state, evidence, again: true };
   return { state, evidence };
 }
 

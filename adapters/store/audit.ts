@@ -1,17 +1,17 @@
 import { type Kysely, sql, type Transaction } from 'kysely';
 import {
   type AuditFilter,
-  filedUnder,
-  type Head,
-  linkHash,
-  type Sealer,
-  sealedHead,
-  sealedRecord,
-  UNPROVEN,
+  type AuditHead,
+  type AuditSealer,
+  auditEntryHash,
+  auditIndexColumns,
+  headTextToSeal,
+  recordTextToSeal,
+  UNPROVEN_AUDIT_KIND,
 } from '../../src/core/audit-chain.ts';
 import type { AuditEntry } from '../../src/core/request.ts';
-import type { NewAudit } from '../../src/core/store.ts';
-import { type Tables, text } from './schema.ts';
+import type { NewAuditEntry } from '../../src/core/store.ts';
+import { storableText, type Tables } from './schema.ts';
 
 /** This file appends to the audit, searches it and reads it in order. */
 
@@ -19,24 +19,30 @@ import { type Tables, text } from './schema.ts';
  * Appends to the chain. The head row is updated first, so that two writers queue behind its lock. Each seal vouches for
  * everything before it, so a head that our key did not seal is recorded as unproven before anything follows it.
  */
-export type Append = (tx: Transaction<Tables>, entries: readonly NewAudit[]) => Promise<void>;
+export type AppendAudit = (tx: Transaction<Tables>, entries: readonly NewAuditEntry[]) => Promise<void>;
 
-export function appender(sealer?: Sealer): Append {
+export function createAuditAppender(sealer?: AuditSealer): AppendAudit {
   const seal = (content: string): string => sealer?.seal(content) ?? '';
   let isKeyNew = sealer?.fresh ?? false;
   return async (tx, entries) => {
     const [first] = entries;
     if (!first) return;
-    const { rows } = await sql<Head & { readonly seal: string }>`
+    const { rows } = await sql<AuditHead & { readonly seal: string }>`
       update audit_head set seq = seq where one = 1 returning seq, hash, seal`.execute(tx);
     const head = rows[0];
     if (!head) throw new Error('the audit chain has no head row: the store is damaged');
     let seq = Number(head.seq);
     let previous = head.hash;
-    const isHeadOurs = !sealer || seq === 0 || isSealed({ ...head, seq }, sealer);
+    const isHeadOurs = !sealer || seq === 0 || isHeadSealedBy({ ...head, seq }, sealer);
     const isHeadTrusted = isHeadOurs || isKeyNew;
     if (isHeadOurs && seq > 0) isKeyNew = false;
-    const unproven = { at: first.at, id: 'bot', kind: UNPROVEN, who: 'bot', body: { end: `${seq}:${previous}` } };
+    const unproven = {
+      at: first.at,
+      id: 'bot',
+      kind: UNPROVEN_AUDIT_KIND,
+      who: 'bot',
+      body: { end: `${seq}:${previous}` },
+    };
     const toAppend = isHeadTrusted ? entries : [unproven, ...entries];
     for (const newEntry of toAppend) {
       seq += 1;
@@ -45,42 +51,42 @@ export function appender(sealer?: Sealer): Append {
       const entry = {
         seq,
         at: newEntry.at,
-        id: text(newEntry.id),
-        kind: text(newEntry.kind),
-        who: text(newEntry.who),
+        id: storableText(newEntry.id),
+        kind: storableText(newEntry.kind),
+        who: storableText(newEntry.who),
         previous,
       };
-      const hash = linkHash({ ...entry, body });
-      const { action, guest } = filedUnder({ body });
+      const hash = auditEntryHash({ ...entry, body });
+      const { action, guest } = auditIndexColumns({ body });
       await tx
         .insertInto('audit')
         .values({
           ...entry,
           body_json: JSON.stringify(body),
           hash,
-          seal: seal(sealedRecord({ hash })),
-          action: action && text(action),
-          guest: guest && text(guest),
+          seal: seal(recordTextToSeal({ hash })),
+          action: action && storableText(action),
+          guest: guest && storableText(guest),
         })
         .execute();
       previous = hash;
     }
-    const headSeal = seal(sealedHead({ seq, hash: previous }));
+    const headSeal = seal(headTextToSeal({ seq, hash: previous }));
     await sql`update audit_head set seq = ${seq}, hash = ${previous}, seal = ${headSeal} where one = 1`.execute(tx);
   };
 }
 
 /** Says whether the head of the chain was sealed with this key. */
-export const isSealed = (head: Head & { readonly seal: string }, sealer: Sealer): boolean =>
-  head.seal === sealer.seal(sealedHead(head));
+export const isHeadSealedBy = (head: AuditHead & { readonly seal: string }, sealer: AuditSealer): boolean =>
+  head.seal === sealer.seal(headTextToSeal(head));
 
 /** A store of an older version, as a backup may hold it, has no seals. */
-export function toEntry(row: Omit<Tables['audit'], 'seal'> & { readonly seal?: string }): AuditEntry {
+export function toAuditEntry(row: Omit<Tables['audit'], 'seal'> & { readonly seal?: string }): AuditEntry {
   const { seq, at, id, kind, who, previous, hash, seal = '' } = row;
   return { seq: Number(seq), at: Number(at), id, kind, who, body: JSON.parse(row.body_json), previous, hash, seal };
 }
 
-export async function headOf(db: Kysely<Tables>): Promise<Head & { readonly seal: string }> {
+export async function readAuditHead(db: Kysely<Tables>): Promise<AuditHead & { readonly seal: string }> {
   const head = await db.selectFrom('audit_head').selectAll().where('one', '=', 1).executeTakeFirstOrThrow();
   return { seq: Number(head.seq), hash: head.hash, seal: head.seal ?? '' };
 }
@@ -103,29 +109,29 @@ export async function searchAudit(db: Kysely<Tables>, filter: AuditFilter): Prom
     query = query.where(
       sql<boolean>`not exists (select 1 from audit as newer where newer.id = audit.id and newer.seq > audit.seq and ${filterCondition(filter, 'newer')})`,
     );
-  return (await query.execute()).map(toEntry);
+  return (await query.execute()).map(toAuditEntry);
 }
 
 function filterCondition({ who, guests, action, since, until }: AuditFilter, table: 'audit' | 'newer') {
   const column = (name: keyof Tables['audit']) => sql.ref(`${table}.${name}`);
   const conditions = [sql`1 = 1`];
-  if (who !== undefined) conditions.push(sql`${column('who')} = ${text(who)}`);
-  if (guests !== undefined) conditions.push(sql`${column('guest')} in (${sql.join(guests.map(text))})`);
-  if (action !== undefined) conditions.push(sql`${column('action')} = ${text(action)}`);
+  if (who !== undefined) conditions.push(sql`${column('who')} = ${storableText(who)}`);
+  if (guests !== undefined) conditions.push(sql`${column('guest')} in (${sql.join(guests.map(storableText))})`);
+  if (action !== undefined) conditions.push(sql`${column('action')} = ${storableText(action)}`);
   if (since !== undefined) conditions.push(sql`${column('at')} >= ${since}`);
   if (until !== undefined) conditions.push(sql`${column('at')} < ${until}`);
   return sql<boolean>`(${sql.join(conditions, sql` and `)})`;
 }
 
 /** Says whether the search columns of a row agree with its body. Rows of an older store have no such columns. */
-export function isFiled(row: Tables['audit']): boolean {
+export function hasCorrectIndexColumns(row: Tables['audit']): boolean {
   if (row.action === undefined) return true;
-  const { action, guest } = filedUnder({ body: JSON.parse(row.body_json) });
-  return row.action === (action && text(action)) && row.guest === (guest && text(guest));
+  const { action, guest } = auditIndexColumns({ body: JSON.parse(row.body_json) });
+  return row.action === (action && storableText(action)) && row.guest === (guest && storableText(guest));
 }
 
 /** Fills the search columns of all rows, for the migration that adds them. */
-export async function fileAll(db: Kysely<Tables>): Promise<void> {
+export async function fillAuditIndexColumns(db: Kysely<Tables>): Promise<void> {
   for (let after = 0; ; ) {
     const rows = await db
       .selectFrom('audit')
@@ -135,9 +141,9 @@ export async function fileAll(db: Kysely<Tables>): Promise<void> {
       .limit(2000)
       .execute();
     for (const { seq, body_json } of rows) {
-      const { action, guest } = filedUnder({ body: JSON.parse(body_json) });
+      const { action, guest } = auditIndexColumns({ body: JSON.parse(body_json) });
       if (action === null && guest === null) continue;
-      const indexColumns = { action: action && text(action), guest: guest && text(guest) };
+      const indexColumns = { action: action && storableText(action), guest: guest && storableText(guest) };
       await db.updateTable('audit').set(indexColumns).where('seq', '=', seq).execute();
     }
     const last = rows.at(-1);

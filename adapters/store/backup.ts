@@ -5,11 +5,11 @@ import { asText } from '../../src/core/json.ts';
 import type { StoredEnrolment } from '../../src/core/second-factors.ts';
 import { openDatabase } from './database.ts';
 import { enrolmentsFile, openEnrolments } from './enrolments.ts';
-import { type DatabaseKind, databaseKindOf, type Where } from './location.ts';
+import { type DatabaseKind, databaseKindOf, type StoreLocation } from './location.ts';
 import { migrate, schemaVersion } from './migrations.ts';
-import { holdSession } from './postgres.ts';
+import { acquireLeaderSession } from './postgres.ts';
 import type { Tables } from './schema.ts';
-import { holdFile } from './sqlite.ts';
+import { lockStoreFile } from './sqlite.ts';
 
 /**
  * A backup is the whole store as text, with one JSON object on each line: a header, every row, and the number of rows.
@@ -27,7 +27,7 @@ const PAGE_SIZE = 5000;
 const MAX_VALUES_PER_INSERT = 10_000;
 
 /** Writes a consistent snapshot, also while the bot works. Resolves to the number of rows. */
-export async function dumpStore(location: Where, write: (line: string) => Promise<void>): Promise<number> {
+export async function dumpStore(location: StoreLocation, write: (line: string) => Promise<void>): Promise<number> {
   if ('file' in location && !existsSync(location.file))
     return fail('not-found', {
       what: 'Nothing was backed up',
@@ -63,7 +63,7 @@ export async function dumpStore(location: Where, write: (line: string) => Promis
 }
 
 /** This never creates the file, which would then belong to the account that makes the backup. */
-async function readEnrolments(location: Where): Promise<readonly StoredEnrolment[]> {
+async function readEnrolments(location: StoreLocation): Promise<readonly StoredEnrolment[]> {
   if ('file' in location && !existsSync(enrolmentsFile(location.file))) return [];
   const enrolments = openEnrolments(location);
   try {
@@ -73,7 +73,7 @@ async function readEnrolments(location: Where): Promise<readonly StoredEnrolment
   }
 }
 
-async function restoreEnrolments(location: Where, rows: readonly Row[]): Promise<void> {
+async function restoreEnrolments(location: StoreLocation, rows: readonly Row[]): Promise<void> {
   if (rows.length === 0) return;
   const enrolments = openEnrolments(location);
   try {
@@ -115,8 +115,9 @@ async function readPage(db: Kysely<Tables>, table: string, page: number, kind: D
  * Fills an empty store with what {@link dumpStore} wrote, whole or not at all. Throws Failed when a bot uses the store,
  * when it is not empty, and when the lines are not all of a backup.
  */
-export async function loadStore(location: Where, lines: AsyncIterable<string>): Promise<number> {
-  const lock = 'url' in location ? await holdSession(location.url, () => undefined) : holdFile(location.file);
+export async function loadStore(location: StoreLocation, lines: AsyncIterable<string>): Promise<number> {
+  const lock =
+    'url' in location ? await acquireLeaderSession(location.url, () => undefined) : lockStoreFile(location.file);
   if (!lock) return refuse('a bot uses this store', 'stop it first');
   const kind = databaseKindOf(location);
   const db = openDatabase(location);
@@ -152,7 +153,7 @@ async function assertEmpty(db: Kysely<Tables>, kind: DatabaseKind): Promise<void
   }
 }
 
-async function insertRows(tx: Kysely<Tables>, reader: AsyncIterator<string>, location: Where): Promise<number> {
+async function insertRows(tx: Kysely<Tables>, reader: AsyncIterator<string>, location: StoreLocation): Promise<number> {
   const tables = new Set(await listTables(tx, databaseKindOf(location)));
   const enrolmentRows: Row[] = [];
   // A new store has rows of its own, such as the empty head of the audit.

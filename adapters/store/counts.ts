@@ -6,7 +6,11 @@ import type { Tables } from './schema.ts';
 type Counted = Pick<Tables['requests'], 'cluster' | 'command' | 'state'>;
 
 /** `sign` is 1 for requests that were added, and -1 for those that were removed. */
-export async function countRequests(tx: Kysely<Tables>, requests: readonly Counted[], sign: 1 | -1): Promise<void> {
+export async function adjustRequestCounts(
+  tx: Kysely<Tables>,
+  requests: readonly Counted[],
+  sign: 1 | -1,
+): Promise<void> {
   const groups = Map.groupBy(requests, ({ cluster, command, state }) => JSON.stringify([cluster, command, state]));
   for (const group of groups.values()) {
     const { cluster, command, state } = group[0]!; // Map.groupBy makes no empty groups.
@@ -23,7 +27,11 @@ export async function countRequests(tx: Kysely<Tables>, requests: readonly Count
   }
 }
 
-export async function countVotes(tx: Kysely<Tables>, votes: readonly { kind: string }[], sign: 1 | -1): Promise<void> {
+export async function adjustVoteCounts(
+  tx: Kysely<Tables>,
+  votes: readonly { kind: string }[],
+  sign: 1 | -1,
+): Promise<void> {
   // The rows are always locked in the same order, so that two transactions cannot deadlock.
   for (const [kind, group] of Map.groupBy(votes.map((vote) => vote.kind).sort(), String)) {
     const count = sign * group.length;
@@ -39,7 +47,7 @@ export async function countVotes(tx: Kysely<Tables>, votes: readonly { kind: str
  * Counts the rows themselves when a process takes the lead, because an older Bascule, or its backup, wrote without
  * counting. Others may write meanwhile.
  */
-export async function countAnew(db: Kysely<Tables>, kind: 'sqlite' | 'postgres'): Promise<void> {
+export async function recountRequestsAndVotes(db: Kysely<Tables>, kind: 'sqlite' | 'postgres'): Promise<void> {
   for (const [counts, rows, columns] of [
     [sql`request_counts`, sql`requests`, sql`command, cluster, state`],
     [sql`vote_counts`, sql`votes`, sql`kind`],

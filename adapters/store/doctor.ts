@@ -2,22 +2,22 @@ import { accessSync, constants, existsSync, statfsSync, statSync } from 'node:fs
 import { dirname } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { sql } from 'kysely';
-import type { Finding } from '../../src/core/finding.ts';
-import type { Where } from './location.ts';
+import type { DoctorFinding } from '../../src/core/finding.ts';
+import type { StoreLocation } from './location.ts';
 import { openPostgres } from './postgres.ts';
-import { demandSqlite, isNoStore } from './sqlite.ts';
+import { assertSqliteVersion, isDamagedStoreError } from './sqlite.ts';
 
 /** With less free space than this, the journal may soon fail to be written. */
 const MIN_FREE_BYTES = 200 * 1024 * 1024;
 const about = 'store';
 
 /** Looks at the store, also while the bot uses it; changes nothing. Throws Failed for an engine that is too old. */
-export async function examineStore(location: Where): Promise<readonly Finding[]> {
+export async function examineStore(location: StoreLocation): Promise<readonly DoctorFinding[]> {
   if ('url' in location) return [await examinePostgres(location.url)];
-  demandSqlite(process.versions['sqlite'] ?? '0');
+  assertSqliteVersion(process.versions['sqlite'] ?? '0');
   const { file } = location;
-  if (!existsSync(file)) return [toBeMade(about, file, `${file} will be created at the first start`)];
-  const findings: Finding[] = [];
+  if (!existsSync(file)) return [checkFileCanBeCreated(about, file, `${file} will be created at the first start`)];
+  const findings: DoctorFinding[] = [];
   if (statSync(file).mode & 0o077) {
     const says = `other accounts of this machine may read ${file}`;
     findings.push({ about, state: 'wrong', says, remedy: `chmod 600 ${file}` });
@@ -37,7 +37,7 @@ export async function examineStore(location: Where): Promise<readonly Finding[]>
 }
 
 /** Checks that this account could create a file that does not exist yet. `says` is the finding if it could. */
-export function toBeMade(about: string, path: string, says: string): Finding {
+export function checkFileCanBeCreated(about: string, path: string, says: string): DoctorFinding {
   let folder = dirname(path);
   while (!existsSync(folder)) folder = dirname(folder);
   try {
@@ -49,7 +49,7 @@ export function toBeMade(about: string, path: string, says: string): Finding {
   }
 }
 
-function checkIntegrity(file: string): Finding {
+function checkIntegrity(file: string): DoctorFinding {
   try {
     accessSync(file, constants.R_OK | constants.W_OK);
     const db = new DatabaseSync(file, { readOnly: true, timeout: 5000 });
@@ -67,7 +67,7 @@ function checkIntegrity(file: string): Finding {
       db.close();
     }
   } catch (error) {
-    if (isNoStore(error as Error)) {
+    if (isDamagedStoreError(error as Error)) {
       const remedy = 'restore your last backup, or correct store: in the config';
       return { about, state: 'wrong', says: `${file} is not a store, or damaged`, remedy };
     }
@@ -76,7 +76,7 @@ function checkIntegrity(file: string): Finding {
   }
 }
 
-async function examinePostgres(url: string): Promise<Finding> {
+async function examinePostgres(url: string): Promise<DoctorFinding> {
   const { db } = openPostgres(url);
   try {
     const { rows } = await sql<{ v: string }>`select current_setting('server_version') as v`.execute(db);

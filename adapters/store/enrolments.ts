@@ -1,6 +1,6 @@
 import { type Kysely, sql } from 'kysely';
-import type { Enrolment, Enrolments, StoredEnrolment } from '../../src/core/second-factors.ts';
-import type { Where } from './location.ts';
+import type { Enrolment, EnrolmentStore, StoredEnrolment } from '../../src/core/second-factors.ts';
+import type { StoreLocation } from './location.ts';
 import { openPostgres } from './postgres.ts';
 import { openSqlite } from './sqlite.ts';
 
@@ -27,7 +27,7 @@ export const enrolmentsFile = (store: string): string => {
 };
 
 /** The database is opened at the first query. */
-export function openEnrolments(location: Where): Enrolments {
+export function openEnrolments(location: StoreLocation): EnrolmentStore {
   let connection: Promise<Kysely<EnrolmentTables>> | undefined;
   const connect = () => {
     connection ??= open(location);
@@ -52,7 +52,7 @@ export function openEnrolments(location: Where): Enrolments {
         .onConflict((c) => c.column('person').doUpdateSet(row))
         .execute();
     },
-    async told({ person, id }) {
+    async markAudited({ person, id }) {
       const db = await connect();
       await db.updateTable('enrolments').set({ told: 1 }).where('person', '=', person).where('id', '=', id).execute();
     },
@@ -66,12 +66,12 @@ export function openEnrolments(location: Where): Enrolments {
   };
 }
 
-function openEnrolmentDatabase(location: Where) {
+function openEnrolmentDatabase(location: StoreLocation) {
   if ('url' in location) return openPostgres(location.url).db;
   return openSqlite(enrolmentsFile(location.file));
 }
 
-async function open(location: Where): Promise<Kysely<EnrolmentTables>> {
+async function open(location: StoreLocation): Promise<Kysely<EnrolmentTables>> {
   const db = openEnrolmentDatabase(location) as unknown as Kysely<EnrolmentTables>;
   try {
     await db.transaction().execute(async (tx) => {

@@ -2,7 +2,7 @@ import type { Kysely } from 'kysely';
 import { giveWay } from '../../src/core/give-way.ts';
 import * as deliveries from './deliveries.ts';
 import * as incidents from './incidents.ts';
-import { leftovers } from './leftovers.ts';
+import { findOrphanedRows } from './leftovers.ts';
 import * as requests from './requests.ts';
 import type { Tables } from './schema.ts';
 import { withoutSync } from './transactions.ts';
@@ -10,7 +10,7 @@ import type { WriteGate } from './write-gate.ts';
 
 /** Deletes what is old in small transactions, and gives way between them: SQLite blocks the process while it works. */
 
-export interface Forgetting {
+export interface RetentionContext {
   readonly kind: 'sqlite' | 'postgres';
   readonly db: Kysely<Tables>;
   readonly gate: WriteGate;
@@ -31,23 +31,23 @@ async function deleteInBatches(size: number, forget: (limit: number) => Promise<
   }
 }
 
-export function forgetDeliveries({ kind, db }: Forgetting, before: number): Promise<void> {
+export function forgetDeliveries({ kind, db }: RetentionContext, before: number): Promise<void> {
   return deleteInBatches(ROWS_PER_TRANSACTION.deliveries, (limit) =>
-    withoutSync(kind, db, (connection) => deliveries.forget(connection, before, limit)),
+    withoutSync(kind, db, (connection) => deliveries.deleteOldDeliveries(connection, before, limit)),
   );
 }
 
 /** Deletes the requests or incidents that ended before `before`, with their messages and offers. */
 export async function forgetEnded(
-  { kind, db, gate }: Forgetting,
+  { kind, db, gate }: RetentionContext,
   owner: 'requests' | 'incidents',
   before: number,
 ): Promise<void> {
-  const forget = owner === 'requests' ? requests.forget : incidents.forgetIncidents;
+  const forget = owner === 'requests' ? requests.deleteEndedRequests : incidents.forgetIncidents;
   await deleteInBatches(ROWS_PER_TRANSACTION[owner], (limit) => gate.asLeader((tx) => forget(tx, before, limit)));
   for (const table of ['messages', 'offers'] as const) {
     let transactions = 0;
-    for await (const deleteOrphans of leftovers(db, kind, table, owner, before)) {
+    for await (const deleteOrphans of findOrphanedRows(db, kind, table, owner, before)) {
       await gate.asLeader(deleteOrphans);
       if (++transactions === MAX_TRANSACTIONS) break;
     }

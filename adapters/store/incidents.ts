@@ -1,32 +1,32 @@
 import type { Kysely } from 'kysely';
 import type { Incident, IncidentFilter } from '../../src/core/incident.ts';
-import { type Tables, text } from './schema.ts';
+import { storableText, type Tables } from './schema.ts';
 
 /** Each incident is stored whole as JSON, beside the columns that it is searched by. */
 
 const toIncident = ({ incident_json }: Tables['incidents']): Incident => JSON.parse(incident_json);
 
 /** The newest incidents come first. */
-export async function incidents(
+export async function listStoredIncidents(
   db: Kysely<Tables>,
   { cluster, states, since, limit = 500 }: IncidentFilter,
 ): Promise<readonly Incident[]> {
   let query = db.selectFrom('incidents').selectAll().orderBy('opened_at', 'desc').orderBy('id').limit(limit);
-  if (cluster !== undefined) query = query.where('cluster', '=', text(cluster));
+  if (cluster !== undefined) query = query.where('cluster', '=', storableText(cluster));
   if (states !== undefined) query = query.where('state', 'in', states);
   if (since !== undefined) query = query.where('changed_at', '>=', since);
   return (await query.execute()).map(toIncident);
 }
 
-export async function incident(db: Kysely<Tables>, id: string): Promise<Incident | undefined> {
-  const row = await db.selectFrom('incidents').selectAll().where('id', '=', text(id)).executeTakeFirst();
+export async function readStoredIncident(db: Kysely<Tables>, id: string): Promise<Incident | undefined> {
+  const row = await db.selectFrom('incidents').selectAll().where('id', '=', storableText(id)).executeTakeFirst();
   return row && toIncident(row);
 }
 
 export async function saveIncident(db: Kysely<Tables>, incident: Incident): Promise<void> {
   const row = {
-    id: text(incident.id),
-    cluster: text(incident.cluster),
+    id: storableText(incident.id),
+    cluster: storableText(incident.cluster),
     state: incident.state,
     opened_at: incident.openedAt,
     changed_at: incident.changedAt,

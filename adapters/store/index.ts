@@ -1,31 +1,31 @@
 import type { Kysely } from 'kysely';
-import type { Sealer } from '../../src/core/audit-chain.ts';
+import type { AuditSealer } from '../../src/core/audit-chain.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
-import { headOf } from './audit.ts';
-import type { Where } from './location.ts';
+import { readAuditHead } from './audit.ts';
+import type { StoreLocation } from './location.ts';
 import { migrate } from './migrations.ts';
-import { holdSession, openPostgres } from './postgres.ts';
+import { acquireLeaderSession, openPostgres } from './postgres.ts';
 import type { Tables } from './schema.ts';
-import { type Hold, SqlStore } from './sql-store.ts';
-import { holdFile, openSqlite } from './sqlite.ts';
+import { type AcquireLead, SqlStore } from './sql-store.ts';
+import { lockStoreFile, openSqlite } from './sqlite.ts';
 
 export { SqlStore } from './sql-store.ts';
 
 /** `wasSealed` says that the audit was sealed before, so its key must exist. */
-export type SealerOf = (wasSealed: boolean) => Sealer;
-export type { Where };
+export type AuditSealerFactory = (wasSealed: boolean) => AuditSealer;
+export type { StoreLocation };
 
 /** Opens and migrates the store. Without a sealer the audit is chained, but not sealed. */
-export async function openStore(location: Where, sealerOf?: SealerOf): Promise<SqlStore> {
+export async function openStore(location: StoreLocation, sealerOf?: AuditSealerFactory): Promise<SqlStore> {
   if ('url' in location) return openPostgresStore(location.url, sealerOf);
   return openSqliteStore(location.file, sealerOf);
 }
 
-async function openPostgresStore(url: string, sealerOf?: SealerOf): Promise<SqlStore> {
+async function openPostgresStore(url: string, sealerOf?: AuditSealerFactory): Promise<SqlStore> {
   const { db } = openPostgres(url);
   try {
     await migrate(db, 'postgres');
-    const acquireLead: Hold = (onLost) => holdSession(url, onLost);
+    const acquireLead: AcquireLead = (onLost) => acquireLeaderSession(url, onLost);
     return new SqlStore('postgres', db, acquireLead, undefined, await sealerFor(db, sealerOf));
   } catch (error) {
     await db.destroy();
@@ -40,9 +40,9 @@ async function openPostgresStore(url: string, sealerOf?: SealerOf): Promise<SqlS
   }
 }
 
-async function openSqliteStore(file: string, sealerOf?: SealerOf): Promise<SqlStore> {
+async function openSqliteStore(file: string, sealerOf?: AuditSealerFactory): Promise<SqlStore> {
   // The lock comes first: a second process must not even migrate under a running one.
-  const fileLock = holdFile(file);
+  const fileLock = lockStoreFile(file);
   if (!fileLock)
     return fail('conflict', {
       what: 'The store was not opened',
@@ -54,7 +54,7 @@ async function openSqliteStore(file: string, sealerOf?: SealerOf): Promise<SqlSt
     db = openSqlite(file);
     await migrate(db, 'sqlite');
     // The process that has locked the file leads. The lock is released when the store closes, whether it led or not.
-    const acquireLead: Hold = async () => ({ release: () => undefined });
+    const acquireLead: AcquireLead = async () => ({ release: () => undefined });
     return new SqlStore('sqlite', db, acquireLead, fileLock.release, await sealerFor(db, sealerOf));
   } catch (error) {
     await db?.destroy();
@@ -63,8 +63,8 @@ async function openSqliteStore(file: string, sealerOf?: SealerOf): Promise<SqlSt
   }
 }
 
-async function sealerFor(db: Kysely<Tables>, sealerOf?: SealerOf): Promise<Sealer | undefined> {
+async function sealerFor(db: Kysely<Tables>, sealerOf?: AuditSealerFactory): Promise<AuditSealer | undefined> {
   if (!sealerOf) return undefined;
-  const head = await headOf(db);
+  const head = await readAuditHead(db);
   return sealerOf(head.seal !== '');
 }

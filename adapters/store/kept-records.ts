@@ -1,6 +1,6 @@
 import type { Kysely, Transaction } from 'kysely';
 import type { KeptRecord } from '../../src/core/records-kept.ts';
-import { type Tables, text } from './schema.ts';
+import { storableText, type Tables } from './schema.ts';
 
 /**
  * This file stores small records, such as who has SSH access where. The first release named their table `books`, and
@@ -17,7 +17,7 @@ const toRecord = (row: Tables['books']): KeptRecord => ({
 
 /** The records are sorted by key here, so that the order is the same with both databases. */
 export async function keptRecords(db: Kysely<Tables>, shelf: string): Promise<readonly KeptRecord[]> {
-  const rows = await db.selectFrom('books').selectAll().where('shelf', '=', text(shelf)).execute();
+  const rows = await db.selectFrom('books').selectAll().where('shelf', '=', storableText(shelf)).execute();
   return rows.map(toRecord).sort((a, b) => (a.key < b.key ? -1 : 1));
 }
 
@@ -25,21 +25,21 @@ export async function keptRecord(db: Kysely<Tables>, shelf: string, key: string)
   const row = await db
     .selectFrom('books')
     .selectAll()
-    .where('shelf', '=', text(shelf))
-    .where('key', '=', text(key))
+    .where('shelf', '=', storableText(shelf))
+    .where('key', '=', storableText(key))
     .executeTakeFirst();
   return row && toRecord(row);
 }
 
 /** A value of null removes the record. */
 export async function writeRecord(tx: Transaction<Tables>, record: KeptRecord): Promise<void> {
-  const shelf = text(record.shelf);
-  const key = text(record.key);
+  const shelf = storableText(record.shelf);
+  const key = storableText(record.key);
   if (record.value === null) {
     await tx.deleteFrom('books').where('shelf', '=', shelf).where('key', '=', key).execute();
     return;
   }
-  const row = { shelf, key, value_json: JSON.stringify(record.value), run: text(record.run), at: record.at };
+  const row = { shelf, key, value_json: JSON.stringify(record.value), run: storableText(record.run), at: record.at };
   await tx
     .insertInto('books')
     .values(row)

@@ -20,7 +20,7 @@ const PAGE_SIZE = 200;
  * Goes through the rows that were made before `before`, oldest first. For each page that has rows whose request or
  * incident is gone, it yields a function that deletes them.
  */
-export async function* leftovers(
+export async function* findOrphanedRows(
   db: Kysely<Tables>,
   kind: 'sqlite' | 'postgres',
   table: keyof typeof COLUMNS,

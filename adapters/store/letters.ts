@@ -1,12 +1,12 @@
 import { randomUUID } from 'node:crypto';
 import { type Kysely, sql } from 'kysely';
-import type { Address, LetterRows } from '../../src/core/spread.ts';
+import type { LetterAddress, LetterStore } from '../../src/core/spread.ts';
 import type { Tables } from './schema.ts';
 
 /** Letters are the messages that bots which share the clusters send to each other. */
 
 /** The letter is numbered after all that are waiting, because the clocks of two machines give no order. */
-export async function keepLetter(db: Kysely<Tables>, address: Address, body: object): Promise<void> {
+export async function queueLetter(db: Kysely<Tables>, address: LetterAddress, body: object): Promise<void> {
   const seq = sql<number>`(select coalesce(max(seq), 0) + 1 from letters)`;
   await db
     .insertInto('letters')
@@ -14,7 +14,7 @@ export async function keepLetter(db: Kysely<Tables>, address: Address, body: obj
     .execute();
 }
 
-export const letterRows = (db: Kysely<Tables>): LetterRows => ({
+export const createLetterStore = (db: Kysely<Tables>): LetterStore => ({
   addresses: () => db.selectFrom('letters').select(['reader', 'cluster', 'topic']).distinct().execute(),
   async next(address) {
     const waiting = db.selectFrom('letters').where((e) => e.and(address));

@@ -1,11 +1,18 @@
 import { randomInt } from 'node:crypto';
 import { type Kysely, sql, type Transaction } from 'kysely';
-import type { Address, Bell, Joining, Membership, Ownership, Roster } from '../../src/core/spread.ts';
+import type {
+  BotMembership,
+  BotRoster,
+  ClusterOwnership,
+  JoinOptions,
+  LetterAddress,
+  WakeUpBell,
+} from '../../src/core/spread.ts';
 import { LostLead, type Store } from '../../src/core/store.ts';
-import { keepLetter, letterRows } from './letters.ts';
-import { LEADER_LOCK, openSession, type Session } from './postgres.ts';
+import { createLetterStore, queueLetter } from './letters.ts';
+import { LEADER_LOCK, type LockSession, openLockSession } from './postgres.ts';
 import type { Tables } from './schema.ts';
-import { limitHanging } from './transactions.ts';
+import { limitIdleTransaction } from './transactions.ts';
 
 /**
  * Bots that share the clusters on one PostgreSQL. Each holds the leader's lock in shared mode. So a bot that would do
@@ -32,26 +39,26 @@ const silentFor = sql<number | null>`(
   where ${isMemberLock} and objid::bigint = members.id)`;
 
 /** Throws LostLead, or keeps the cluster from changing hands until the transaction ends. */
-export type Fence = (tx: Transaction<Tables>) => Promise<void>;
+export type OwnerFence = (tx: Transaction<Tables>) => Promise<void>;
 
-export interface Joined {
-  readonly membership: Membership<Store>;
+export interface JoinedMember {
+  readonly membership: BotMembership<Store>;
   /** Resolves false while another member leads. */
   lead(): Promise<boolean>;
   leave(): Promise<void>;
 }
 
 /** Resolves undefined while a bot leads alone. */
-export async function join(
+export async function joinMembers(
   db: Kysely<Tables>,
-  { url, clusters, lost, rung }: Joining,
-  createFencedStore: (fence: Fence) => Store,
-): Promise<Joined | undefined> {
+  { url, clusters, onSessionLost, onBell }: JoinOptions,
+  createFencedStore: (fence: OwnerFence) => Store,
+): Promise<JoinedMember | undefined> {
   const id = randomInt(1, 2 ** 31);
-  const enter = async (session: Session) => {
-    if (!(await session.takes('pg_try_advisory_lock_shared($1)', LEADER_LOCK))) return false;
-    if (!(await session.takes('pg_try_advisory_lock($1, $2)', MEMBER_LOCK, id))) return false;
-    await session.listen(BELL_CHANNEL, (bell) => rung(bell === 'work' ? bell : 'letters'));
+  const enter = async (session: LockSession) => {
+    if (!(await session.tryLock('pg_try_advisory_lock_shared($1)', LEADER_LOCK))) return false;
+    if (!(await session.tryLock('pg_try_advisory_lock($1, $2)', MEMBER_LOCK, id))) return false;
+    await session.listen(BELL_CHANNEL, (bell) => onBell(bell === 'work' ? bell : 'letters'));
     await db.deleteFrom('members').where('id', 'not in', livingMemberIds).execute();
     await db
       .insertInto('members')
@@ -59,12 +66,12 @@ export async function join(
       .execute();
     return true;
   };
-  const session = await openSession(url, enter, lost);
+  const session = await openLockSession(url, enter, onSessionLost);
   if (!session) return undefined;
-  session.signEvery(HEARTBEAT_MS);
+  session.startHeartbeat(HEARTBEAT_MS);
   return {
     membership: createMembership(db, id, createFencedStore),
-    lead: () => session.takes('pg_try_advisory_lock($1)', LEADING_MEMBER_LOCK),
+    lead: () => session.tryLock('pg_try_advisory_lock($1)', LEADING_MEMBER_LOCK),
     leave: session.release,
   };
 }
@@ -72,8 +79,8 @@ export async function join(
 function createMembership(
   db: Kysely<Tables>,
   id: number,
-  createFencedStore: (fence: Fence) => Store,
-): Membership<Store> {
+  createFencedStore: (fence: OwnerFence) => Store,
+): BotMembership<Store> {
   return {
     id,
     roster: () => roster(db),
@@ -99,7 +106,7 @@ function createMembership(
   };
 }
 
-async function roster(db: Kysely<Tables>): Promise<Roster> {
+async function roster(db: Kysely<Tables>): Promise<BotRoster> {
   const owners = await db.selectFrom('owners').select(['cluster', 'member']).where('member', '!=', NOBODY).execute();
   const members = await db
     .selectFrom('members')
@@ -120,7 +127,7 @@ async function roster(db: Kysely<Tables>): Promise<Roster> {
 
 function claim(db: Kysely<Tables>, cluster: string, id: number, hungMemberId?: number): Promise<boolean> {
   return db.transaction().execute(async (tx) => {
-    await limitHanging(tx);
+    await limitIdleTransaction(tx);
     const row = tx.selectFrom('owners').select('member').where('cluster', '=', cluster);
     if (!(await row.executeTakeFirst()))
       await tx
@@ -160,16 +167,16 @@ function createOwnership(
   db: Kysely<Tables>,
   cluster: string,
   id: number,
-  createFencedStore: (fence: Fence) => Store,
-): Ownership<Store> {
-  const fence: Fence = async (tx) => {
+  createFencedStore: (fence: OwnerFence) => Store,
+): ClusterOwnership<Store> {
+  const fence: OwnerFence = async (tx) => {
     const ownRow = tx.selectFrom('owners').select('cluster').where('cluster', '=', cluster).where('member', '=', id);
     if (!(await ownRow.forUpdate().executeTakeFirst()))
       throw new LostLead(`another process has cluster ${cluster} now; this one stops writing`);
   };
   const fenced = (work: (tx: Transaction<Tables>) => Promise<unknown>) =>
     db.transaction().execute(async (tx) => {
-      await limitHanging(tx);
+      await limitIdleTransaction(tx);
       await fence(tx);
       await work(tx);
     });
@@ -177,7 +184,7 @@ function createOwnership(
   return {
     store: createFencedStore(fence),
     // A former owner that wakes must not take away what the next one waits for.
-    letters: { ...letterRows(db), forget: (letter) => fenced((tx) => letterRows(tx).forget(letter)) },
+    letters: { ...createLetterStore(db), forget: (letter) => fenced((tx) => createLetterStore(tx).forget(letter)) },
     send: (address, body) => fenced((tx) => send(tx, address, body)),
     publish(pulse, guests) {
       if (guests === undefined) return fenced((tx) => row(tx).set({ pulse_json: pulse }).execute());
@@ -191,11 +198,11 @@ function createOwnership(
   };
 }
 
-async function send(db: Kysely<Tables>, address: Address, body: object): Promise<void> {
-  await keepLetter(db, address, body);
+async function send(db: Kysely<Tables>, address: LetterAddress, body: object): Promise<void> {
+  await queueLetter(db, address, body);
   await ring(db, 'letters');
 }
 
-async function ring(db: Kysely<Tables>, bell: Bell): Promise<void> {
+async function ring(db: Kysely<Tables>, bell: WakeUpBell): Promise<void> {
   await sql`select pg_notify(${BELL_CHANNEL}, ${bell})`.execute(db);
 }

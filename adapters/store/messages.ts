@@ -1,8 +1,8 @@
 import type { Kysely } from 'kysely';
 import type { Card } from '../../src/core/card.ts';
-import type { Place, Posted } from '../../src/core/chat.ts';
+import type { ChatPlace, PostedMessage } from '../../src/core/chat.ts';
 import { giveWay } from '../../src/core/give-way.ts';
-import type { Message } from '../../src/core/store.ts';
+import type { OutboxMessage } from '../../src/core/store.ts';
 import { toMessage } from './rows.ts';
 import type { Tables } from './schema.ts';
 
@@ -11,9 +11,9 @@ import type { Tables } from './schema.ts';
 /** Above this many characters, encoding, writing and reading a card each get their own turn of the event loop. */
 const LARGE_CARD_LENGTH = 250_000;
 
-export async function wish(
+export async function queueOutboxMessage(
   db: Kysely<Tables>,
-  message: { readonly key: string; readonly place: Place; readonly card: Card; readonly at: number },
+  message: { readonly key: string; readonly place: ChatPlace; readonly card: Card; readonly at: number },
 ): Promise<void> {
   // The recovery plan of hundreds of nodes has megabytes.
   const isLarge = message.card.files?.some(({ text }) => text.length > LARGE_CARD_LENGTH);
@@ -43,12 +43,12 @@ export async function wish(
   if (isLarge) await giveWay();
 }
 
-export async function undelivered(db: Kysely<Tables>): Promise<readonly Message[]> {
+export async function readUndeliveredMessages(db: Kysely<Tables>): Promise<readonly OutboxMessage[]> {
   const outdated = db.selectFrom('messages').selectAll().whereRef('delivered', '<', 'version').orderBy('at');
   return (await outdated.execute()).map(toMessage);
 }
 
-export async function message(db: Kysely<Tables>, key: string): Promise<Message | undefined> {
+export async function readOutboxMessage(db: Kysely<Tables>, key: string): Promise<OutboxMessage | undefined> {
   const row = await db.selectFrom('messages').selectAll().where('key', '=', key).executeTakeFirst();
   if (!row) return undefined;
   if (row.card_json.length <= LARGE_CARD_LENGTH) return toMessage(row);
@@ -58,16 +58,25 @@ export async function message(db: Kysely<Tables>, key: string): Promise<Message 
   return parsed;
 }
 
-export async function deadLetters(db: Kysely<Tables>, before: number, limit: number): Promise<readonly Message[]> {
+export async function deadLetters(
+  db: Kysely<Tables>,
+  before: number,
+  limit: number,
+): Promise<readonly OutboxMessage[]> {
   const neverPosted = db.selectFrom('messages').selectAll().where('posted_json', 'is', null).where('at', '<', before);
   return (await neverPosted.orderBy('at').limit(limit).execute()).map(toMessage);
 }
 
-export async function sending(db: Kysely<Tables>, key: string): Promise<void> {
+export async function markSending(db: Kysely<Tables>, key: string): Promise<void> {
   await db.updateTable('messages').set({ sending: 1 }).where('key', '=', key).execute();
 }
 
-export async function delivered(db: Kysely<Tables>, key: string, posted: Posted, version: number): Promise<void> {
+export async function markDelivered(
+  db: Kysely<Tables>,
+  key: string,
+  posted: PostedMessage,
+  version: number,
+): Promise<void> {
   await db
     .updateTable('messages')
     .set({ posted_json: JSON.stringify(posted), delivered: version })

@@ -1,10 +1,10 @@
 import type { Kysely } from 'kysely';
 import type { RequestState } from '../../src/core/request.ts';
-import type { Figures } from '../../src/core/store.ts';
+import type { StoreCounts } from '../../src/core/store.ts';
 import type { Tables } from './schema.ts';
 
 /** Reads the counts for the metrics. They are converted to numbers, because PostgreSQL gives them as text. */
-export async function figures(db: Kysely<Tables>): Promise<Figures> {
+export async function readStoreCounts(db: Kysely<Tables>): Promise<StoreCounts> {
   const requests = await db
     .selectFrom('request_counts')
     .selectAll()

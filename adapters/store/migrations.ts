@@ -1,7 +1,7 @@
 import { type Kysely, sql } from 'kysely';
-import { fileAll } from './audit.ts';
+import { fillAuditIndexColumns } from './audit.ts';
 import type { Tables } from './schema.ts';
-import { letShrink } from './shrink.ts';
+import { enableAutoVacuum } from './shrink.ts';
 
 /**
  * Migrations run in order, each in one transaction with the change of the version, and are never edited after a
@@ -197,7 +197,7 @@ const addAuditSeals: Migration = async (db) => {
     .alterTable('audit_head')
     .addColumn('seal', 'text', (c) => c.notNull().defaultTo(''))
     .execute();
-  await fileAll(db);
+  await fillAuditIndexColumns(db);
   for (const column of ['who', 'action', 'guest'] as const)
     await schema.createIndex(`audit_by_${column}`).on('audit').columns([column, 'at', 'seq']).execute();
   await schema.createIndex('audit_by_time').on('audit').columns(['at', 'seq']).execute();
@@ -353,5 +353,5 @@ export async function migrate(
     });
     if (done) break;
   }
-  if (kind === 'sqlite') await letShrink(db);
+  if (kind === 'sqlite') await enableAutoVacuum(db);
 }

@@ -1,33 +1,39 @@
 import type { Kysely } from 'kysely';
-import type { Hint, StoredMonitoring } from '../../src/core/news.ts';
+import type { QueuedWebhook, StoredMonitoring } from '../../src/core/news.ts';
 import { toMs } from '../../src/core/time-units.ts';
-import { packed, unpacked } from './packed-json.ts';
-import { type Tables, text } from './schema.ts';
+import { packJson, unpackJson } from './packed-json.ts';
+import { storableText, type Tables } from './schema.ts';
 
 /**
  * This file stores the queued webhooks, and one row for each cluster with what monitoring remembers and the news that
  * is not posted yet.
  */
 
-export async function watchMemory(db: Kysely<Tables>, cluster: string): Promise<StoredMonitoring | undefined> {
-  const row = await db.selectFrom('watch_memory').selectAll().where('cluster', '=', text(cluster)).executeTakeFirst();
-  return row && { at: Number(row.at), memory: await unpacked(row.memory_json), untaken: JSON.parse(row.untaken_json) };
+export async function loadMonitoring(db: Kysely<Tables>, cluster: string): Promise<StoredMonitoring | undefined> {
+  const row = await db
+    .selectFrom('watch_memory')
+    .selectAll()
+    .where('cluster', '=', storableText(cluster))
+    .executeTakeFirst();
+  return (
+    row && { at: Number(row.at), memory: await unpackJson(row.memory_json), untaken: JSON.parse(row.untaken_json) }
+  );
 }
 
 /**
  * Packing takes many turns of the event loop in a large cluster, so the row is made before the transaction that others
  * wait for.
  */
-export async function rowOf(cluster: string, { at, memory, untaken }: StoredMonitoring) {
+export async function toMonitoringRow(cluster: string, { at, memory, untaken }: StoredMonitoring) {
   return {
-    cluster: text(cluster),
+    cluster: storableText(cluster),
     at,
-    memory_json: await packed(memory),
+    memory_json: await packJson(memory),
     untaken_json: JSON.stringify(untaken),
   };
 }
 
-export async function saveWatch(db: Kysely<Tables>, row: Tables['watch_memory']) {
+export async function saveMonitoring(db: Kysely<Tables>, row: Tables['watch_memory']) {
   await db
     .insertInto('watch_memory')
     .values(row)
@@ -41,13 +47,17 @@ export async function saveWatch(db: Kysely<Tables>, row: Tables['watch_memory'])
     .execute();
 }
 
-export async function newsTaken(db: Kysely<Tables>, cluster: string): Promise<void> {
-  await db.updateTable('watch_memory').set({ untaken_json: '[]' }).where('cluster', '=', text(cluster)).execute();
+export async function markNewsTaken(db: Kysely<Tables>, cluster: string): Promise<void> {
+  await db
+    .updateTable('watch_memory')
+    .set({ untaken_json: '[]' })
+    .where('cluster', '=', storableText(cluster))
+    .execute();
 }
 
-export async function keepHint(
+export async function queueWebhook(
   db: Kysely<Tables>,
-  { key, observation }: Hint,
+  { key, observation }: QueuedWebhook,
   limit: number,
 ): Promise<'kept' | 'known' | 'full'> {
   const waiting = await db
@@ -57,17 +67,21 @@ export async function keepHint(
   if (Number(waiting?.count ?? 0) >= limit) return 'full';
   const { numInsertedOrUpdatedRows } = await db
     .insertInto('hints')
-    .values({ key: text(key), at: Math.round(toMs(observation.at)), observation_json: JSON.stringify(observation) })
+    .values({
+      key: storableText(key),
+      at: Math.round(toMs(observation.at)),
+      observation_json: JSON.stringify(observation),
+    })
     .onConflict((c) => c.doNothing())
     .executeTakeFirst();
   return Number(numInsertedOrUpdatedRows ?? 0) > 0 ? 'kept' : 'known';
 }
 
-export async function nextHint(db: Kysely<Tables>): Promise<Hint | undefined> {
+export async function nextWebhook(db: Kysely<Tables>): Promise<QueuedWebhook | undefined> {
   const row = await db.selectFrom('hints').selectAll().orderBy('at').orderBy('key').limit(1).executeTakeFirst();
   return row && { key: row.key, observation: JSON.parse(row.observation_json) };
 }
 
-export async function forgetHint(db: Kysely<Tables>, key: string): Promise<void> {
-  await db.deleteFrom('hints').where('key', '=', text(key)).execute();
+export async function forgetWebhook(db: Kysely<Tables>, key: string): Promise<void> {
+  await db.deleteFrom('hints').where('key', '=', storableText(key)).execute();
 }

@@ -1,16 +1,16 @@
 import type { Kysely } from 'kysely';
 import type { StoredOffer } from '../../src/core/store.ts';
-import { type Tables, text } from './schema.ts';
+import { storableText, type Tables } from './schema.ts';
 
 /** The `offers` table holds the command behind each button of a notice. */
 
 export async function saveOffers(db: Kysely<Tables>, offers: readonly StoredOffer[]): Promise<void> {
   if (offers.length === 0) return;
   const rows = offers.map(({ ref, notice, cluster, command, options, at }) => ({
-    ref: text(ref),
-    notice: text(notice),
-    cluster: text(cluster),
-    command: text(command),
+    ref: storableText(ref),
+    notice: storableText(notice),
+    cluster: storableText(cluster),
+    command: storableText(command),
     options_json: JSON.stringify(options),
     at,
   }));
@@ -21,8 +21,8 @@ export async function saveOffers(db: Kysely<Tables>, offers: readonly StoredOffe
     .execute();
 }
 
-export async function offer(db: Kysely<Tables>, ref: string): Promise<StoredOffer | undefined> {
-  const row = await db.selectFrom('offers').selectAll().where('ref', '=', text(ref)).executeTakeFirst();
+export async function readOffer(db: Kysely<Tables>, ref: string): Promise<StoredOffer | undefined> {
+  const row = await db.selectFrom('offers').selectAll().where('ref', '=', storableText(ref)).executeTakeFirst();
   if (!row) return undefined;
   const { options_json, at, ...rest } = row;
   return { ...rest, options: JSON.parse(options_json), at: Number(at) };

@@ -14,7 +14,7 @@ const SPLIT_DEPTH = 3;
 const MAX_MEMBERS_TO_SPLIT = 50;
 
 /** Other work runs between the pieces, and must not change `value` meanwhile. */
-export async function packed(value: object): Promise<string> {
+export async function packJson(value: object): Promise<string> {
   const pieces = joinIntoPieces(jsonFragments(value, SPLIT_DEPTH));
   const first = pieces.next().value ?? '';
   if (first.length < PIECE_LENGTH) return first;
@@ -24,7 +24,7 @@ export async function packed(value: object): Promise<string> {
   return GZIP_PREFIX + Buffer.concat(chunks).toString('base64');
 }
 
-export async function unpacked(text: string): Promise<object> {
+export async function unpackJson(text: string): Promise<object> {
   if (!text.startsWith(GZIP_PREFIX)) return JSON.parse(text);
   return JSON.parse((await promisify(gunzip)(Buffer.from(text.slice(GZIP_PREFIX.length), 'base64'))).toString());
 }

@@ -33,29 +33,29 @@ export function openPostgres(url: string): { db: Kysely<Tables>; pool: pg.Pool }
   return { db: new Kysely<Tables>({ dialect: new PostgresDialect({ pool, onCreateConnection }) }), pool };
 }
 
-export interface Session {
+export interface LockSession {
   /** Calls one of the functions that try to take an advisory lock. */
-  takes(call: string, ...keys: number[]): Promise<boolean>;
+  tryLock(call: string, ...keys: number[]): Promise<boolean>;
   listen(channel: string, onNotification: (payload: string | undefined) => void): Promise<void>;
   /** Shows in `pg_stat_activity` that this process is at work: the kernel keeps the session of one that hangs. */
-  signEvery(intervalMs: number): void;
+  startHeartbeat(intervalMs: number): void;
   release(): Promise<void>;
 }
 
 /** Tries to take the leader's lock in exclusive mode. */
-export function holdSession(url: string, onLost: (why: string) => void): Promise<Session | undefined> {
-  return openSession(url, (session) => session.takes('pg_try_advisory_lock($1)', LEADER_LOCK), onLost);
+export function acquireLeaderSession(url: string, onLost: (why: string) => void): Promise<LockSession | undefined> {
+  return openLockSession(url, (session) => session.tryLock('pg_try_advisory_lock($1)', LEADER_LOCK), onLost);
 }
 
 /**
  * Opens a connection outside the pool, and keeps it if `acquireLocks` succeeds. The connection is the proof of life:
  * when it ends, PostgreSQL gives the locks to the next process, and `onLost` is called here.
  */
-export async function openSession(
+export async function openLockSession(
   url: string,
-  acquireLocks: (session: Session) => Promise<boolean>,
+  acquireLocks: (session: LockSession) => Promise<boolean>,
   onLost: (why: string) => void,
-): Promise<Session | undefined> {
+): Promise<LockSession | undefined> {
   const client = new (loadPg().Client)({
     connectionString: url,
     keepAlive: true,
@@ -69,13 +69,13 @@ export async function openSession(
   };
   client.on('error', (error: Error) => reportLost(error.message));
   client.on('end', () => reportLost('the session to PostgreSQL ended'));
-  const session: Session = {
-    takes: async (call, ...keys) => (await client.query(`select ${call} as held`, keys)).rows[0]?.held === true,
+  const session: LockSession = {
+    tryLock: async (call, ...keys) => (await client.query(`select ${call} as held`, keys)).rows[0]?.held === true,
     async listen(channel, onNotification) {
       client.on('notification', ({ payload }) => onNotification(payload));
       await client.query(`listen ${client.escapeIdentifier(channel)}`);
     },
-    signEvery(intervalMs) {
+    startHeartbeat(intervalMs) {
       const scheduleHeartbeat = () => setTimeout(sendHeartbeat, intervalMs).unref();
       const sendHeartbeat = () => {
         if (holdsLocks) client.query('select 1').then(scheduleHeartbeat, (error: Error) => reportLost(error.message));

@@ -1,10 +1,10 @@
 import type { Kysely, Transaction } from 'kysely';
 import { fail } from '../../src/core/failure.ts';
 import type { RequestRecord, RequestState } from '../../src/core/request.ts';
-import type { Button, MovePatch, NewRequest, RequestFilter } from '../../src/core/store.ts';
-import { countRequests, countVotes } from './counts.ts';
+import type { NewRequest, RequestButton, RequestFilter, RequestPatch } from '../../src/core/store.ts';
+import { adjustRequestCounts, adjustVoteCounts } from './counts.ts';
 import { fromRequest, toRequest, toVote } from './rows.ts';
-import { type Tables, text } from './schema.ts';
+import { storableText, type Tables } from './schema.ts';
 
 /** This file stores requests, their buttons and their slots. A slot is a reserved name or a lock. */
 
@@ -18,7 +18,7 @@ const COUNTED_COLUMNS = ['cluster', 'command', 'state'] as const;
 type Tx = Transaction<Tables>;
 
 /** This is thrown when another request has the slot. It is an error so that the transaction is rolled back. */
-export class Taken extends Error {
+export class SlotTaken extends Error {
   readonly slot: string;
   readonly by: string;
   constructor(slot: string, by: string) {
@@ -28,16 +28,16 @@ export class Taken extends Error {
   }
 }
 
-export async function stateOf(db: Kysely<Tables>, request: string): Promise<RequestState | undefined> {
+export async function readRequestState(db: Kysely<Tables>, request: string): Promise<RequestState | undefined> {
   const row = await db.selectFrom('requests').select('state').where('id', '=', request).executeTakeFirst();
   return row?.state as RequestState | undefined;
 }
 
 /** Throws {@link Taken}. */
-export async function create(tx: Tx, { record, buttons, replaces }: NewRequest): Promise<void> {
+export async function insertRequest(tx: Tx, { record, buttons, replaces }: NewRequest): Promise<void> {
   if (replaces) {
     await assertStillApproved(tx, replaces);
-    await end(tx, replaces, 'superseded', { endedAt: record.createdAt, note: `replaced by ${record.id}` });
+    await setRequestState(tx, replaces, 'superseded', { endedAt: record.createdAt, note: `replaced by ${record.id}` });
   }
   for (const name of [...record.plan.reserves].sort()) {
     const inserted = await tx
@@ -46,10 +46,10 @@ export async function create(tx: Tx, { record, buttons, replaces }: NewRequest):
       .onConflict((c) => c.doNothing())
       .executeTakeFirst();
     if (Number(inserted.numInsertedOrUpdatedRows ?? 0) === 0)
-      throw new Taken(name, (await holderOf(tx, name)) ?? 'another request');
+      throw new SlotTaken(name, (await holderOf(tx, name)) ?? 'another request');
   }
   await tx.insertInto('requests').values(fromRequest(record)).execute();
-  await countRequests(tx, [record], 1);
+  await adjustRequestCounts(tx, [record], 1);
   for (const button of buttons)
     await tx
       .insertInto('buttons')
@@ -59,7 +59,7 @@ export async function create(tx: Tx, { record, buttons, replaces }: NewRequest):
 
 /** A request that was withdrawn while it was planned again gets no successor. */
 async function assertStillApproved(tx: Tx, request: string): Promise<void> {
-  const state = await stateOf(tx, request);
+  const state = await readRequestState(tx, request);
   if (state === 'approved') return;
   fail('changed', {
     what: `${request} was not planned anew`,
@@ -73,14 +73,14 @@ async function holderOf(tx: Tx, name: string): Promise<string | undefined> {
 }
 
 /** Sets the state of a request, whatever it was, and releases the slots that the new state may not hold. */
-export async function end(tx: Tx, request: string, to: RequestState, patch: MovePatch): Promise<void> {
+export async function setRequestState(tx: Tx, request: string, to: RequestState, patch: RequestPatch): Promise<void> {
   const before = await tx.selectFrom('requests').select(COUNTED_COLUMNS).where('id', '=', request).execute();
   // Kysely leaves a column as it is when its value is undefined.
   const after = await tx
     .updateTable('requests')
     .set({
       state: to,
-      note: patch.note === undefined ? undefined : text(patch.note),
+      note: patch.note === undefined ? undefined : storableText(patch.note),
       approved_at: patch.approvedAt,
       started_at: patch.startedAt,
       ended_at: patch.endedAt,
@@ -89,8 +89,8 @@ export async function end(tx: Tx, request: string, to: RequestState, patch: Move
     .where('id', '=', request)
     .returning(COUNTED_COLUMNS)
     .execute();
-  await countRequests(tx, before, -1);
-  await countRequests(tx, after, 1);
+  await adjustRequestCounts(tx, before, -1);
+  await adjustRequestCounts(tx, after, 1);
   if (FINAL_STATES.includes(to)) await tx.deleteFrom('slots').where('request', '=', request).execute();
   // A request that waits for votes again keeps its reservations, but no other run should wait for its locks.
   else if (to === 'waiting')
@@ -110,8 +110,13 @@ export async function lostLocks(db: Kysely<Tables>, request: string): Promise<re
  * Takes all of the locks or none, leaving out those that were taken away from this request. Locks held by the requests
  * in `from` are taken over. Throws {@link Taken}.
  */
-export async function lock(tx: Tx, request: string, locks: readonly string[], from: readonly string[]): Promise<void> {
-  const state = await stateOf(tx, request);
+export async function acquireRequestLocks(
+  tx: Tx,
+  request: string,
+  locks: readonly string[],
+  from: readonly string[],
+): Promise<void> {
+  const state = await readRequestState(tx, request);
   // The request was cancelled or sent back meanwhile: no run begins, and nothing would release these locks.
   if (!state || !LOCKING_STATES.includes(state)) return;
   const lost = await lostLocks(tx, request);
@@ -119,7 +124,7 @@ export async function lock(tx: Tx, request: string, locks: readonly string[], fr
     const name = `lock:${lockName}`;
     const holder = await holderOf(tx, name);
     if (holder === request) continue;
-    if (holder !== undefined && !from.includes(holder)) throw new Taken(name, holder);
+    if (holder !== undefined && !from.includes(holder)) throw new SlotTaken(name, holder);
     if (holder !== undefined)
       await tx
         .updateTable('slots')
@@ -131,7 +136,10 @@ export async function lock(tx: Tx, request: string, locks: readonly string[], fr
 }
 
 /** Makes records of the rows, with their votes and the message that shows each. */
-export async function withVotes(db: Kysely<Tables>, rows: readonly Tables['requests'][]): Promise<RequestRecord[]> {
+export async function toRequestRecords(
+  db: Kysely<Tables>,
+  rows: readonly Tables['requests'][],
+): Promise<RequestRecord[]> {
   if (rows.length === 0) return [];
   const ids = rows.map((row) => row.id);
   const keys = ids.map((id) => `card/${id}`);
@@ -144,12 +152,12 @@ export async function withVotes(db: Kysely<Tables>, rows: readonly Tables['reque
   );
 }
 
-export async function byId(db: Kysely<Tables>, id: string): Promise<RequestRecord | undefined> {
+export async function readRequest(db: Kysely<Tables>, id: string): Promise<RequestRecord | undefined> {
   const rows = await db.selectFrom('requests').selectAll().where('id', '=', id).execute();
-  return (await withVotes(db, rows))[0];
+  return (await toRequestRecords(db, rows))[0];
 }
 
-export async function list(db: Kysely<Tables>, filter: RequestFilter): Promise<readonly RequestRecord[]> {
+export async function listRequests(db: Kysely<Tables>, filter: RequestFilter): Promise<readonly RequestRecord[]> {
   let query = db
     .selectFrom('requests')
     .selectAll()
@@ -159,42 +167,46 @@ export async function list(db: Kysely<Tables>, filter: RequestFilter): Promise<r
   if (filter.cluster !== undefined) query = query.where('cluster', '=', filter.cluster);
   if (filter.requester !== undefined) query = query.where('requester', '=', filter.requester);
   if (filter.since !== undefined) query = query.where('created_at', '>=', filter.since);
-  return withVotes(db, await query.execute());
+  return toRequestRecords(db, await query.execute());
 }
 
-export async function button(db: Kysely<Tables>, ref: string): Promise<Button | undefined> {
+export async function readRequestButton(db: Kysely<Tables>, ref: string): Promise<RequestButton | undefined> {
   const row = await db.selectFrom('buttons').selectAll().where('ref', '=', ref).executeTakeFirst();
   if (!row) return undefined;
   const { typed: _, verb, ...rest } = row;
-  return { ...rest, verb: verb as Button['verb'] };
+  return { ...rest, verb: verb as RequestButton['verb'] };
 }
 
-export async function reserved(db: Kysely<Tables>, cluster: string, except: string): Promise<ReadonlySet<string>> {
+export async function readReservedNames(
+  db: Kysely<Tables>,
+  cluster: string,
+  except: string,
+): Promise<ReadonlySet<string>> {
   const rows = await db.selectFrom('slots').select('name').where('request', '!=', except).execute();
   return new Set(rows.map((row) => row.name).filter((name) => name.split('/')[1] === cluster));
 }
 
 /** Returns false when the request is in none of the states in `from`. */
-export async function move(
+export async function changeRequestState(
   tx: Tx,
   request: string,
   from: readonly RequestState[],
   to: RequestState,
-  patch: MovePatch,
+  patch: RequestPatch,
 ): Promise<boolean> {
-  const current = await stateOf(tx, request);
+  const current = await readRequestState(tx, request);
   if (!current || !from.includes(current)) return false;
-  await end(tx, request, to, patch);
+  await setRequestState(tx, request, to, patch);
   const persons = patch.dropVotes ?? [];
   if (persons.length > 0) {
     const dropped = tx.deleteFrom('votes').where('request', '=', request).where('person', 'in', persons);
-    await countVotes(tx, await dropped.returning('kind').execute(), -1);
+    await adjustVoteCounts(tx, await dropped.returning('kind').execute(), -1);
   }
   return true;
 }
 
 /** Deletes requests that ended before `before`, and resolves to their number. */
-export async function forget(tx: Tx, before: number, limit: number): Promise<number> {
+export async function deleteEndedRequests(tx: Tx, before: number, limit: number): Promise<number> {
   const ended = tx
     .selectFrom('requests')
     .select('id')
@@ -204,8 +216,8 @@ export async function forget(tx: Tx, before: number, limit: number): Promise<num
   if (ids.length === 0) return 0;
   for (const table of ['steps', 'buttons'] as const) await tx.deleteFrom(table).where('request', 'in', ids).execute();
   const deletedVotes = await tx.deleteFrom('votes').where('request', 'in', ids).returning('kind').execute();
-  await countVotes(tx, deletedVotes, -1);
+  await adjustVoteCounts(tx, deletedVotes, -1);
   const deletedRequests = await tx.deleteFrom('requests').where('id', 'in', ids).returning(COUNTED_COLUMNS).execute();
-  await countRequests(tx, deletedRequests, -1);
+  await adjustRequestCounts(tx, deletedRequests, -1);
   return ids.length;
 }

@@ -1,6 +1,6 @@
 import type { RequestRecord, StepState, Vote } from '../../src/core/request.ts';
-import type { Message, StoredStep } from '../../src/core/store.ts';
-import { type Tables, text } from './schema.ts';
+import type { OutboxMessage, StoredStep } from '../../src/core/store.ts';
+import { storableText, type Tables } from './schema.ts';
 
 /** This file converts between the rows of the tables and the records that the rest of the bot uses. */
 
@@ -61,7 +61,7 @@ export function fromRequest(record: RequestRecord): Tables['requests'] {
     approved_at: record.approvedAt ?? null,
     started_at: record.startedAt ?? null,
     ended_at: record.endedAt ?? null,
-    note: text(record.note),
+    note: storableText(record.note),
     left_json: JSON.stringify(record.left),
     stop_asked: 0,
   };
@@ -93,7 +93,7 @@ export function fromVote(request: string, vote: Vote): Tables['votes'] {
     roles_json: JSON.stringify(vote.roles),
     typed: vote.typed ? 1 : 0,
     factor: vote.factor ? 1 : 0,
-    reason: text(vote.reason ?? ''),
+    reason: storableText(vote.reason ?? ''),
     at: vote.at,
   };
 }
@@ -120,19 +120,19 @@ export function fromStep(step: StoredStep): Tables['steps'] {
     request: step.request,
     n: step.n,
     name: step.name,
-    says: text(step.says),
+    says: storableText(step.says),
     state: step.state,
-    upid: step.upid === undefined ? null : text(step.upid),
+    upid: step.upid === undefined ? null : storableText(step.upid),
     started_at: step.startedAt ?? null,
     ended_at: step.endedAt ?? null,
-    note: text(step.note),
+    note: storableText(step.note),
     sent: step.sent,
     ours: step.ours ? 1 : 0,
     result_json: step.result === undefined ? null : JSON.stringify(step.result),
   };
 }
 
-export function toMessage(row: Tables['messages']): Message {
+export function toMessage(row: Tables['messages']): OutboxMessage {
   return {
     key: row.key,
     place: JSON.parse(row.place_json),

@@ -110,6 +110,6 @@ export interface Tables {
 }
 
 /** Makes a text storable in both databases: PostgreSQL takes no NUL, and UTF-8 has no lone surrogates. */
-export function text(value: string): string {
+export function storableText(value: string): string {
   return value.toWellFormed().replaceAll('\0', '\ufffd');
 }

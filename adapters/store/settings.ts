@@ -3,7 +3,7 @@ import type { Tables } from './schema.ts';
 
 /** The `settings` table holds single values that the bot remembers, by name. */
 
-export async function setting(db: Kysely<Tables>, name: string): Promise<string | undefined> {
+export async function readSetting(db: Kysely<Tables>, name: string): Promise<string | undefined> {
   return (await db.selectFrom('settings').select('value').where('name', '=', name).executeTakeFirst())?.value;
 }
 

@@ -1,36 +1,44 @@
 import { type Kysely, sql, type Transaction } from 'kysely';
-import type { AuditFilter, Sealer } from '../../src/core/audit-chain.ts';
+import type { AuditFilter, AuditSealer } from '../../src/core/audit-chain.ts';
 import type { Card } from '../../src/core/card.ts';
-import type { Place, Posted } from '../../src/core/chat.ts';
+import type { ChatPlace, PostedMessage } from '../../src/core/chat.ts';
 import type { Incident, IncidentFilter } from '../../src/core/incident.ts';
-import type { Hint, StoredMonitoring } from '../../src/core/news.ts';
+import type { QueuedWebhook, StoredMonitoring } from '../../src/core/news.ts';
 import type { KeptRecord } from '../../src/core/records-kept.ts';
 import type { RequestState, Vote } from '../../src/core/request.ts';
-import type { Joining, LetterRows } from '../../src/core/spread.ts';
+import type { JoinOptions, LetterStore } from '../../src/core/spread.ts';
 import type {
-  CodeBy,
-  MovePatch,
-  NewAudit,
+  CodeSender,
+  NewAuditEntry,
   NewRequest,
   RequestFilter,
+  RequestPatch,
   Store,
   StoredOffer,
   StoredStep,
-  VoteMore,
+  VoteExtras,
 } from '../../src/core/store.ts';
-import { type Append, appender, auditRows, headOf, isSealed, searchAudit, toEntry } from './audit.ts';
-import { checkAudit, readerOf } from './audit-reader.ts';
-import { firstSeen } from './deliveries.ts';
-import { type Forgetting, forgetDeliveries, forgetEnded } from './forgetting.ts';
+import {
+  type AppendAudit,
+  auditRows,
+  createAuditAppender,
+  isHeadSealedBy,
+  readAuditHead,
+  searchAudit,
+  toAuditEntry,
+} from './audit.ts';
+import { checkAudit, createAuditReader } from './audit-reader.ts';
+import { recordDelivery } from './deliveries.ts';
+import { forgetDeliveries, forgetEnded, type RetentionContext } from './forgetting.ts';
 import * as incidents from './incidents.ts';
 import * as keptRecords from './kept-records.ts';
-import { letterRows } from './letters.ts';
+import { createLetterStore } from './letters.ts';
 import * as messages from './messages.ts';
-import { figures } from './metrics.ts';
+import { readStoreCounts } from './metrics.ts';
 import * as monitoring from './monitoring.ts';
 import * as offers from './offers.ts';
 import * as requests from './requests.ts';
-import { Taken } from './requests.ts';
+import { SlotTaken } from './requests.ts';
 import * as schedules from './schedules.ts';
 import type { Tables } from './schema.ts';
 import * as settings from './settings.ts';
@@ -38,34 +46,34 @@ import * as journal from './steps.ts';
 import { withoutSync } from './transactions.ts';
 import * as codes from './used-codes.ts';
 import * as votes from './votes.ts';
-import { type Hold, WriteGate } from './write-gate.ts';
+import { type AcquireLead, WriteGate } from './write-gate.ts';
 
 type Tx = Transaction<Tables>;
 
-export type { Hold };
+export type { AcquireLead };
 
 /** This class implements the store for SQLite and PostgreSQL with the same queries. */
 export class SqlStore implements Store {
   readonly kind: 'sqlite' | 'postgres';
-  readonly letters: LetterRows;
+  readonly letters: LetterStore;
   readonly #db: Kysely<Tables>;
   readonly #onClosed: () => void;
-  readonly #sealer: Sealer | undefined;
-  #appendAudit: Append;
+  readonly #sealer: AuditSealer | undefined;
+  #appendAudit: AppendAudit;
   #gate: WriteGate;
 
   constructor(
     kind: 'sqlite' | 'postgres',
     db: Kysely<Tables>,
-    acquireLead: Hold,
+    acquireLead: AcquireLead,
     onClosed: () => void = () => undefined,
-    sealer?: Sealer,
+    sealer?: AuditSealer,
   ) {
     this.kind = kind;
     this.#sealer = sealer;
-    this.#appendAudit = appender(sealer);
+    this.#appendAudit = createAuditAppender(sealer);
     this.#db = db;
-    this.letters = letterRows(db);
+    this.letters = createLetterStore(db);
     this.#gate = new WriteGate(kind, db, acquireLead);
     this.#onClosed = onClosed;
   }
@@ -74,7 +82,7 @@ export class SqlStore implements Store {
     return this.#gate.lead(onLost);
   }
 
-  join(joining: Joining) {
+  join(joining: JoinOptions) {
     return this.#gate.join(joining, (gate) => {
       const store = new SqlStore(this.kind, this.#db, async () => undefined, undefined, this.#sealer);
       store.#appendAudit = this.#appendAudit;
@@ -83,7 +91,7 @@ export class SqlStore implements Store {
     });
   }
 
-  get #forgetting(): Forgetting {
+  get #forgetting(): RetentionContext {
     return { kind: this.kind, db: this.#db, gate: this.#gate };
   }
 
@@ -91,7 +99,7 @@ export class SqlStore implements Store {
    * Every write that a deposed leader must not make goes through here. The audit entries are appended in the same
    * transaction, unless `work` refuses by returning false.
    */
-  async #asLeader<T>(work: (tx: Tx) => Promise<T>, audit: readonly NewAudit[] = []): Promise<T> {
+  async #asLeader<T>(work: (tx: Tx) => Promise<T>, audit: readonly NewAuditEntry[] = []): Promise<T> {
     return this.#gate.asLeader(async (tx) => {
       const result = await work(tx);
       if (result !== false) await this.#appendAudit(tx, audit);
@@ -101,19 +109,19 @@ export class SqlStore implements Store {
 
   async beginSealing(at: number): Promise<void> {
     const sealer = this.#sealer;
-    if (!sealer || isSealed(await headOf(this.#db), sealer)) return;
+    if (!sealer || isHeadSealedBy(await readAuditHead(this.#db), sealer)) return;
     await this.audit([{ at, id: 'bot', kind: 'key', who: 'bot', body: { key: sealer.id } }]);
   }
 
   firstSeen(delivery: string, at: number) {
-    return withoutSync(this.kind, this.#db, (db) => firstSeen(db, delivery, at));
+    return withoutSync(this.kind, this.#db, (db) => recordDelivery(db, delivery, at));
   }
 
   forgetDeliveries(before: number) {
     return forgetDeliveries(this.#forgetting, before);
   }
 
-  async audit(entries: readonly NewAudit[]): Promise<void> {
+  async audit(entries: readonly NewAuditEntry[]): Promise<void> {
     const work = (db: Kysely<Tables>) => this.#gate.transaction((tx) => this.#appendAudit(tx, entries), db);
     const hasOnlyReads = entries.every((entry) => entry.kind === 'read');
     if (hasOnlyReads) await withoutSync(this.kind, this.#db, work);
@@ -122,12 +130,12 @@ export class SqlStore implements Store {
 
   async auditOf(id: string) {
     const rows = await this.#db.selectFrom('audit').selectAll().where('id', '=', id).orderBy('seq').execute();
-    return rows.map(toEntry);
+    return rows.map(toAuditEntry);
   }
 
   async auditFrom(after: number, limit: number) {
     const rows = await auditRows(this.#db, after, limit);
-    return rows.map(toEntry);
+    return rows.map(toAuditEntry);
   }
 
   searchAudit(filter: AuditFilter) {
@@ -135,30 +143,30 @@ export class SqlStore implements Store {
   }
 
   auditHead() {
-    return headOf(this.#db);
+    return readAuditHead(this.#db);
   }
 
   /** Resolves to the seq of the first record that does not fit the chain, or to undefined. */
   async brokenLink(): Promise<number | undefined> {
-    return (await checkAudit(readerOf(this.#db))).wrong[0]?.seq;
+    return (await checkAudit(createAuditReader(this.#db))).wrong[0]?.seq;
   }
 
   async createRequest(request: NewRequest) {
     return this.#asLeader(async (tx) => {
-      await requests.create(tx, request);
+      await requests.insertRequest(tx, request);
       return {};
     }, request.audit).catch((error: unknown) => {
-      if (error instanceof Taken) return { taken: { slot: error.slot, by: error.by } };
+      if (error instanceof SlotTaken) return { taken: { slot: error.slot, by: error.by } };
       throw error;
     });
   }
 
   request(id: string) {
-    return requests.byId(this.#db, id);
+    return requests.readRequest(this.#db, id);
   }
 
   requests(filter: RequestFilter) {
-    return requests.list(this.#db, filter);
+    return requests.listRequests(this.#db, filter);
   }
 
   forgetRequests(before: number) {
@@ -166,41 +174,41 @@ export class SqlStore implements Store {
   }
 
   button(ref: string) {
-    return requests.button(this.#db, ref);
+    return requests.readRequestButton(this.#db, ref);
   }
 
   reserved(cluster: string, except = '') {
-    return requests.reserved(this.#db, cluster, except);
+    return requests.readReservedNames(this.#db, cluster, except);
   }
 
-  async vote(request: string, vote: Vote, audit: readonly NewAudit[], extras: VoteMore = {}): Promise<boolean> {
-    return this.#asLeader((tx) => votes.vote(tx, request, vote, extras), audit);
+  async vote(request: string, vote: Vote, audit: readonly NewAuditEntry[], extras: VoteExtras = {}): Promise<boolean> {
+    return this.#asLeader((tx) => votes.recordVote(tx, request, vote, extras), audit);
   }
 
-  async tryCode(by: CodeBy, at: number) {
-    return this.#asLeader((tx) => codes.tryCode(tx, by, at));
+  async countCodeAttempt(by: CodeSender, at: number) {
+    return this.#asLeader((tx) => codes.countCodeAttempt(tx, by, at));
   }
 
-  async forgetTries(person: string): Promise<void> {
-    await this.#asLeader((tx) => codes.forgetTries(tx, person));
+  async forgetCodeAttempts(person: string): Promise<void> {
+    await this.#asLeader((tx) => codes.forgetCodeAttempts(tx, person));
   }
 
-  async move(
+  async changeRequestState(
     request: string,
     from: readonly RequestState[],
     to: RequestState,
-    patch: MovePatch,
-    audit: readonly NewAudit[],
+    patch: RequestPatch,
+    audit: readonly NewAuditEntry[],
   ): Promise<boolean> {
-    return this.#asLeader((tx) => requests.move(tx, request, from, to, patch), audit);
+    return this.#asLeader((tx) => requests.changeRequestState(tx, request, from, to, patch), audit);
   }
 
   async lock(request: string, locks: readonly string[], from: readonly string[] = []): Promise<string | undefined> {
     return this.#asLeader(async (tx) => {
-      await requests.lock(tx, request, locks, from);
+      await requests.acquireRequestLocks(tx, request, locks, from);
       return undefined;
     }).catch((error: unknown) => {
-      if (error instanceof Taken) return error.by;
+      if (error instanceof SlotTaken) return error.by;
       throw error;
     });
   }
@@ -210,18 +218,18 @@ export class SqlStore implements Store {
   }
 
   steps(request: string) {
-    return journal.steps(this.#db, request);
+    return journal.readSteps(this.#db, request);
   }
 
   hasTask(upid: string) {
     return journal.hasTask(this.#db, upid);
   }
 
-  async writeStep(step: StoredStep, audit: readonly NewAudit[]): Promise<void> {
+  async writeStep(step: StoredStep, audit: readonly NewAuditEntry[]): Promise<void> {
     await this.#asLeader((tx) => journal.writeStep(tx, step), audit);
   }
 
-  async askToStop(request: string, audit: readonly NewAudit[]): Promise<boolean> {
+  async askToStop(request: string, audit: readonly NewAuditEntry[]): Promise<boolean> {
     return this.#asLeader((tx) => journal.askToStop(tx, request), audit);
   }
 
@@ -229,32 +237,32 @@ export class SqlStore implements Store {
     return journal.stopAsked(this.#db, request);
   }
 
-  wish(message: { readonly key: string; readonly place: Place; readonly card: Card; readonly at: number }) {
-    return messages.wish(this.#db, message);
+  queueMessage(message: { readonly key: string; readonly place: ChatPlace; readonly card: Card; readonly at: number }) {
+    return messages.queueOutboxMessage(this.#db, message);
   }
 
   deadLetters(before: number, limit: number) {
     return messages.deadLetters(this.#db, before, limit);
   }
 
-  figures() {
-    return figures(this.#db);
+  counts() {
+    return readStoreCounts(this.#db);
   }
 
   undelivered() {
-    return messages.undelivered(this.#db);
+    return messages.readUndeliveredMessages(this.#db);
   }
 
   message(key: string) {
-    return messages.message(this.#db, key);
+    return messages.readOutboxMessage(this.#db, key);
   }
 
-  sending(key: string) {
-    return messages.sending(this.#db, key);
+  markSending(key: string) {
+    return messages.markSending(this.#db, key);
   }
 
-  delivered(key: string, posted: Posted, version: number) {
-    return messages.delivered(this.#db, key, posted, version);
+  markDelivered(key: string, posted: PostedMessage, version: number) {
+    return messages.markDelivered(this.#db, key, posted, version);
   }
 
   keptRecords(shelf: string) {
@@ -265,7 +273,7 @@ export class SqlStore implements Store {
     return keptRecords.keptRecord(this.#db, shelf, key);
   }
 
-  async keepRecord(entry: KeptRecord, audit: readonly NewAudit[]): Promise<void> {
+  async writeRecord(entry: KeptRecord, audit: readonly NewAuditEntry[]): Promise<void> {
     await this.#asLeader((tx) => keptRecords.writeRecord(tx, entry), audit);
   }
 
@@ -274,23 +282,23 @@ export class SqlStore implements Store {
   }
 
   offer(ref: string) {
-    return offers.offer(this.#db, ref);
+    return offers.readOffer(this.#db, ref);
   }
 
-  advance(schedule: string, due: number, next: number) {
-    return schedules.advance(this.#db, schedule, due, next);
+  advanceSchedule(schedule: string, due: number, next: number) {
+    return schedules.advanceSchedule(this.#db, schedule, due, next);
   }
 
-  due(schedule: string) {
-    return schedules.due(this.#db, schedule);
+  scheduleDueAt(schedule: string) {
+    return schedules.scheduleDueAt(this.#db, schedule);
   }
 
   incidents(filter: IncidentFilter) {
-    return incidents.incidents(this.#db, filter);
+    return incidents.listStoredIncidents(this.#db, filter);
   }
 
   incident(id: string) {
-    return incidents.incident(this.#db, id);
+    return incidents.readStoredIncident(this.#db, id);
   }
 
   async saveIncident(incident: Incident): Promise<void> {
@@ -301,40 +309,40 @@ export class SqlStore implements Store {
     return forgetEnded(this.#forgetting, 'incidents', before);
   }
 
-  watchMemory(cluster: string) {
-    return monitoring.watchMemory(this.#db, cluster);
+  loadMonitoring(cluster: string) {
+    return monitoring.loadMonitoring(this.#db, cluster);
   }
 
-  async saveWatch(cluster: string, stored: StoredMonitoring): Promise<void> {
-    const row = await monitoring.rowOf(cluster, stored);
-    await this.#gate.asWatcher((tx) => monitoring.saveWatch(tx, row));
+  async saveMonitoring(cluster: string, stored: StoredMonitoring): Promise<void> {
+    const row = await monitoring.toMonitoringRow(cluster, stored);
+    await this.#gate.asMonitor((tx) => monitoring.saveMonitoring(tx, row));
   }
 
-  async newsTaken(cluster: string): Promise<void> {
-    await this.#gate.asWatcher((tx) => monitoring.newsTaken(tx, cluster));
+  async markNewsTaken(cluster: string): Promise<void> {
+    await this.#gate.asMonitor((tx) => monitoring.markNewsTaken(tx, cluster));
   }
 
-  keepHint(hint: Hint, limit: number) {
-    return monitoring.keepHint(this.#db, hint, limit);
+  queueWebhook(hint: QueuedWebhook, limit: number) {
+    return monitoring.queueWebhook(this.#db, hint, limit);
   }
 
-  nextHint() {
-    return monitoring.nextHint(this.#db);
+  nextWebhook() {
+    return monitoring.nextWebhook(this.#db);
   }
 
-  async forgetHint(key: string): Promise<void> {
-    await this.#asLeader((tx) => monitoring.forgetHint(tx, key));
+  async forgetWebhook(key: string): Promise<void> {
+    await this.#asLeader((tx) => monitoring.forgetWebhook(tx, key));
   }
 
   setting(name: string) {
-    return settings.setting(this.#db, name);
+    return settings.readSetting(this.#db, name);
   }
 
   saveSetting(name: string, value: string) {
     return settings.saveSetting(this.#db, name, value);
   }
 
-  async answers(): Promise<boolean> {
+  async ping(): Promise<boolean> {
     await sql`select 1`.execute(this.#db);
     return true;
   }

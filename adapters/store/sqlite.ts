@@ -65,7 +65,7 @@ function isRecentEnough(version: string): boolean {
 }
 
 /** Throws Failed when this version of SQLite, written like `3.51.3`, could corrupt the journal in a crash. */
-export function demandSqlite(version: string): void {
+export function assertSqliteVersion(version: string): void {
   if (isRecentEnough(version)) return;
   fail('bad-input', {
     what: 'The store was not opened',
@@ -81,7 +81,7 @@ export function openSqlite(file: string): Kysely<Tables> {
     const db = new DatabaseSync(file, { timeout: 5000 });
     if (file !== ':memory:') chmodSync(file, 0o600);
     const { v } = db.prepare('select sqlite_version() as v').get() as { v: string };
-    demandSqlite(v);
+    assertSqliteVersion(v);
     // The file shrinks when rows are deleted. It can be asked for only before the first page is written.
     if (db.prepare('pragma page_count').get()?.['page_count'] === 0) db.exec('pragma auto_vacuum = full');
     db.exec(
@@ -99,19 +99,19 @@ function failToOpen(file: string, error: unknown): never {
   return fail('unavailable', {
     what: 'The store was not opened',
     why: `${file}: ${(error as Error).message}`,
-    next: isNoStore(error as Error)
+    next: isDamagedStoreError(error as Error)
       ? 'restore your last backup, or look whether store: in the config names the right file'
       : 'the account that runs Bascule must be able to write the file and its folder; store: in the config names it',
   });
 }
 
-export const isNoStore = ({ message }: Error): boolean => /not a database|malformed/.test(message);
+export const isDamagedStoreError = ({ message }: Error): boolean => /not a database|malformed/.test(message);
 
 /**
  * Opens the file read-only, also while a bot writes. A write-ahead log that another process left is read as well. Where
  * nothing can be written, as on a mounted backup, the file must be complete without such a log.
  */
-export function readSqlite(file: string): Kysely<Tables> {
+export function openSqliteReadOnly(file: string): Kysely<Tables> {
   const open = (path: string | URL): SqliteDatabase => {
     const db = new DatabaseSync(path, { readOnly: true, timeout: 5000 });
     db.prepare('select 1 from audit_head').get();
@@ -131,7 +131,7 @@ export function readSqlite(file: string): Kysely<Tables> {
  * Holds an exclusive lock on `<file>.lock` for the life of the process. The operating system drops it when the
  * process dies, also by kill -9. Returns undefined when another process holds it.
  */
-export function holdFile(file: string): { release(): void } | undefined {
+export function lockStoreFile(file: string): { release(): void } | undefined {
   if (file === ':memory:') return { release: () => undefined };
   let lock: DatabaseSync | undefined;
   try {

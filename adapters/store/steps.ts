@@ -5,7 +5,7 @@ import type { Tables } from './schema.ts';
 
 /** This file stores the steps of runs, and whether somebody asked a run to stop. */
 
-export async function steps(db: Kysely<Tables>, request: string): Promise<readonly StoredStep[]> {
+export async function readSteps(db: Kysely<Tables>, request: string): Promise<readonly StoredStep[]> {
   const rows = db.selectFrom('steps').selectAll().where('request', '=', request).orderBy('n');
   return (await rows.execute()).map(toStep);
 }

@@ -1,19 +1,19 @@
 import { randomUUID } from 'node:crypto';
 import { open, readFile, rename, rm } from 'node:fs/promises';
 import type { Store } from '../../src/core/store.ts';
-import type { Where } from './location.ts';
+import type { StoreLocation } from './location.ts';
 import { openPostgres } from './postgres.ts';
-import { saveSetting, setting } from './settings.ts';
-import { readSqlite } from './sqlite.ts';
+import { readSetting, saveSetting } from './settings.ts';
+import { openSqliteReadOnly } from './sqlite.ts';
 
 /**
  * Through this a terminal asks a running bot for a selftest. It reads the bot's settings and writes one short text, the
  * request. Only the bot may write an embedded store, so there the request is a file beside it.
  */
-export interface TerminalLine extends Pick<Store, 'setting'> {
-  readonly wished: () => Promise<string | undefined>;
+export interface SelftestChannel extends Pick<Store, 'setting'> {
+  readonly readRequest: () => Promise<string | undefined>;
   /** An empty text cancels the request. */
-  wish(text: string): Promise<void>;
+  writeRequest(text: string): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -22,20 +22,20 @@ type Settings = Pick<Store, 'setting' | 'saveSetting'>;
 const REQUEST_SETTING = 'selftest/wish';
 
 /** Uses a store that this process has open, and leaves it open. */
-export function lineOver(location: Where, store: Settings): TerminalLine {
+export function selftestChannelOver(location: StoreLocation, store: Settings): SelftestChannel {
   const shared = { setting: (name: string) => store.setting(name), close: async () => undefined };
   if ('url' in location || location.file === ':memory:')
     return {
       ...shared,
-      wished: () => store.setting(REQUEST_SETTING),
-      wish: (text) => store.saveSetting(REQUEST_SETTING, text),
+      readRequest: () => store.setting(REQUEST_SETTING),
+      writeRequest: (text) => store.saveSetting(REQUEST_SETTING, text),
     };
   const file = `${location.file}.selftest`;
   return {
     ...shared,
     // An unreadable file counts as no request, and is no reason for the bot to end.
-    wished: () => readFile(file, 'utf8').catch(() => undefined),
-    wish(text) {
+    readRequest: () => readFile(file, 'utf8').catch(() => undefined),
+    writeRequest(text) {
       if (text === '') return rm(file, { force: true });
       return replaceFile(file, text);
     },
@@ -43,13 +43,13 @@ export function lineOver(location: Where, store: Settings): TerminalLine {
 }
 
 /** Opens the store of a running bot. Nothing is locked or migrated. */
-export function openLine(location: Where): TerminalLine {
-  const db = 'url' in location ? openPostgres(location.url).db : readSqlite(location.file);
+export function openSelftestChannel(location: StoreLocation): SelftestChannel {
+  const db = 'url' in location ? openPostgres(location.url).db : openSqliteReadOnly(location.file);
   const settings: Settings = {
-    setting: (name) => setting(db, name),
+    setting: (name) => readSetting(db, name),
     saveSetting: (name, value) => saveSetting(db, name, value),
   };
-  return { ...lineOver(location, settings), close: () => db.destroy() };
+  return { ...selftestChannelOver(location, settings), close: () => db.destroy() };
 }
 
 /**

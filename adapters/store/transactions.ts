@@ -2,7 +2,7 @@ import { type Kysely, sql, type Transaction } from 'kysely';
 import type { Tables } from './schema.ts';
 
 /** Makes PostgreSQL end this transaction if the bot hangs in it, so that it cannot block the other bots forever. */
-export async function limitHanging(tx: Transaction<Tables>): Promise<void> {
+export async function limitIdleTransaction(tx: Transaction<Tables>): Promise<void> {
   await sql`set local idle_in_transaction_session_timeout = '30s'`.execute(tx);
 }
 

@@ -1,6 +1,6 @@
 import type { Transaction } from 'kysely';
 import { fail } from '../../src/core/failure.ts';
-import type { CodeBy } from '../../src/core/store.ts';
+import type { CodeSender } from '../../src/core/store.ts';
 import { DAY, MINUTE, toMs } from '../../src/core/time-units.ts';
 import type { Tables } from './schema.ts';
 
@@ -14,7 +14,7 @@ const LONGEST_LOCK_MS = toMs(DAY);
 type Tx = Transaction<Tables>;
 
 /** The leader's row is locked by now, so nobody reads what another one is about to write. */
-export async function tryCode(tx: Tx, { person, account }: CodeBy, at: number) {
+export async function countCodeAttempt(tx: Tx, { person, account }: CodeSender, at: number) {
   const before = await tx.selectFrom('code_tries').selectAll().where('account', '=', account).executeTakeFirst();
   const lockedUntil = Number(before?.locked_until ?? 0);
   if (lockedUntil > at) return { locked: lockedUntil };
@@ -38,7 +38,10 @@ function lockEndAfter(tries: number, at: number): number | undefined {
 }
 
 /** A code is accepted once, and no older code is accepted after it. Throws Failed otherwise. */
-export async function useCode(tx: Tx, { person, account, step }: CodeBy & { readonly step: number }): Promise<void> {
+export async function consumeCode(
+  tx: Tx,
+  { person, account, step }: CodeSender & { readonly step: number },
+): Promise<void> {
   const used = await tx
     .insertInto('used_codes')
     .values({ person, step })
@@ -53,6 +56,6 @@ export async function useCode(tx: Tx, { person, account, step }: CodeBy & { read
   await tx.deleteFrom('code_tries').where('account', '=', account).execute();
 }
 
-export async function forgetTries(tx: Tx, person: string): Promise<void> {
+export async function forgetCodeAttempts(tx: Tx, person: string): Promise<void> {
   await tx.deleteFrom('code_tries').where('person', '=', person).execute();
 }

@@ -1,21 +1,21 @@
 import type { Transaction } from 'kysely';
 import type { Vote } from '../../src/core/request.ts';
-import type { VoteMore } from '../../src/core/store.ts';
-import { countVotes } from './counts.ts';
-import { end, stateOf } from './requests.ts';
+import type { VoteExtras } from '../../src/core/store.ts';
+import { adjustVoteCounts } from './counts.ts';
+import { readRequestState, setRequestState } from './requests.ts';
 import { fromVote } from './rows.ts';
 import type { Tables } from './schema.ts';
-import { useCode } from './used-codes.ts';
+import { consumeCode } from './used-codes.ts';
 
 /** Returns false when the vote was there already, or the request no longer waits for votes. */
-export async function vote(
+export async function recordVote(
   tx: Transaction<Tables>,
   request: string,
   newVote: Vote,
-  { denied, code }: VoteMore,
+  { denied, code }: VoteExtras,
 ): Promise<boolean> {
-  if ((await stateOf(tx, request)) !== 'waiting') return false;
-  if (code) await useCode(tx, code);
+  if ((await readRequestState(tx, request)) !== 'waiting') return false;
+  if (code) await consumeCode(tx, code);
   const row = fromVote(request, newVote);
   const { person, kind, fingerprint } = row;
   const earlier = await tx
@@ -33,7 +33,7 @@ export async function vote(
     })
     .executeTakeFirst();
   if (Number(inserted.numInsertedOrUpdatedRows ?? 0) === 0) return false;
-  if (!earlier) await countVotes(tx, [row], 1);
-  if (denied) await end(tx, request, 'denied', denied);
+  if (!earlier) await adjustVoteCounts(tx, [row], 1);
+  if (denied) await setRequestState(tx, request, 'denied', denied);
   return true;
 }

@@ -1,26 +1,26 @@
 import { type Kysely, sql, type Transaction } from 'kysely';
-import type { Joining } from '../../src/core/spread.ts';
+import type { JoinOptions } from '../../src/core/spread.ts';
 import { LostLead, type Store } from '../../src/core/store.ts';
-import { countAnew } from './counts.ts';
-import type { Fence, Joined } from './members.ts';
+import { recountRequestsAndVotes } from './counts.ts';
+import type { JoinedMember, OwnerFence } from './members.ts';
 import type { Tables } from './schema.ts';
-import { limitHanging } from './transactions.ts';
+import { limitIdleTransaction } from './transactions.ts';
 
 type Tx = Transaction<Tables>;
 /** Takes the lead, or resolves undefined while another process has it. */
-export type Hold = (lost: (why: string) => void) => Promise<{ release(): void | Promise<void> } | undefined>;
+export type AcquireLead = (lost: (why: string) => void) => Promise<{ release(): void | Promise<void> } | undefined>;
 
 /** The gate decides who may write: the process that leads or, with a fence, the owner of a cluster. */
 export class WriteGate {
   readonly #kind: 'sqlite' | 'postgres';
   readonly #db: Kysely<Tables>;
-  readonly #acquireLead: Hold;
-  readonly #fence: Fence | undefined;
-  #leadLock: Awaited<ReturnType<Hold>>;
+  readonly #acquireLead: AcquireLead;
+  readonly #fence: OwnerFence | undefined;
+  #leadLock: Awaited<ReturnType<AcquireLead>>;
   #epoch = -1;
-  #joined: Joined | undefined;
+  #joined: JoinedMember | undefined;
 
-  constructor(kind: 'sqlite' | 'postgres', db: Kysely<Tables>, acquireLead: Hold, fence?: Fence) {
+  constructor(kind: 'sqlite' | 'postgres', db: Kysely<Tables>, acquireLead: AcquireLead, fence?: OwnerFence) {
     this.#kind = kind;
     this.#db = db;
     this.#acquireLead = acquireLead;
@@ -51,17 +51,17 @@ export class WriteGate {
   async #beginEpoch(): Promise<number> {
     const raiseEpoch = sql<{ epoch: number }>`update leader set epoch = epoch + 1 where one = 1 returning epoch`;
     const { rows } = await raiseEpoch.execute(this.#db);
-    await countAnew(this.#db, this.#kind);
+    await recountRequestsAndVotes(this.#db, this.#kind);
     return Number(rows[0]?.epoch);
   }
 
-  async join(joining: Joining, createStore: (gate: WriteGate) => Store) {
-    const { join } = await import('./members.ts');
-    const lost = (why: string) => {
+  async join(joining: JoinOptions, createStore: (gate: WriteGate) => Store) {
+    const { joinMembers } = await import('./members.ts');
+    const onSessionLost = (why: string) => {
       this.#epoch = -1;
-      joining.lost(why);
+      joining.onSessionLost(why);
     };
-    this.#joined = await join(this.#db, { ...joining, lost }, (fence) =>
+    this.#joined = await joinMembers(this.#db, { ...joining, onSessionLost }, (fence) =>
       createStore(new WriteGate(this.#kind, this.#db, async () => undefined, fence)),
     );
     return this.#joined?.membership;
@@ -72,7 +72,7 @@ export class WriteGate {
     let cause: unknown;
     try {
       return await db.transaction().execute(async (tx) => {
-        if (this.#fence || this.#joined) await limitHanging(tx);
+        if (this.#fence || this.#joined) await limitIdleTransaction(tx);
         return work(tx).catch((error: unknown) => {
           cause = error;
           throw error;
@@ -97,7 +97,7 @@ export class WriteGate {
   }
 
   /** Writes what monitoring remembers. Only the owner writes that, so it need not queue with the others. */
-  asWatcher(work: (tx: Tx) => Promise<void>): Promise<void> {
+  asMonitor(work: (tx: Tx) => Promise<void>): Promise<void> {
     return this.transaction(async (tx) => {
       await this.#assertMayWrite(tx);
       await work(tx);

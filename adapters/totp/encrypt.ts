@@ -8,7 +8,7 @@ import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 
-export function seal(secret: Uint8Array, key: Buffer, owner: string): string {
+export function encryptTotpSecret(secret: Uint8Array, key: Buffer, owner: string): string {
   const nonce = randomBytes(NONCE_BYTES);
   const cipher = createCipheriv('aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES }).setAAD(Buffer.from(owner));
   const encrypted = Buffer.concat([cipher.update(secret), cipher.final()]);
@@ -16,7 +16,7 @@ export function seal(secret: Uint8Array, key: Buffer, owner: string): string {
 }
 
 /** Throws when it was encrypted with another key, for somebody else, or changed since. */
-export function unseal(encrypted: string, key: Buffer, owner: string): Buffer {
+export function decryptTotpSecret(encrypted: string, key: Buffer, owner: string): Buffer {
   const bytes = Buffer.from(encrypted, 'base64');
   const nonce = bytes.subarray(0, NONCE_BYTES);
   const decipher = createDecipheriv('aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES })

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { Secret, TOTP } from 'otpauth';
 import { fail } from '../../src/core/failure.ts';
-import type { Enrolment, Enrolments, Factors, StoredEnrolment } from '../../src/core/second-factors.ts';
-import { seal, unseal } from './encrypt.ts';
+import type { Enrolment, EnrolmentStore, SecondFactorChecker, StoredEnrolment } from '../../src/core/second-factors.ts';
+import { decryptTotpSecret, encryptTotpSecret } from './encrypt.ts';
 
 /** Every authenticator app supports these settings. */
 const CODES = { algorithm: 'SHA1', digits: 6, period: 30 } as const;
@@ -12,8 +12,8 @@ const WINDOW = 1;
 /** At enrolment a code is recognised up to ten minutes off, so that we can say that the clock is wrong. */
 const DIAGNOSIS_WINDOW = 20;
 
-export interface FactorParts {
-  readonly enrolments: Enrolments;
+export interface SecondFactorsOptions {
+  readonly enrolments: EnrolmentStore;
   /**
    * It is called each time, since a terminal may make the key while the bot runs. `isInUse` says that secrets depend on
    * it.
@@ -22,17 +22,17 @@ export interface FactorParts {
 }
 
 /** What a terminal shows once: the same secret as a link for the QR code, and as text to type. */
-export interface Offered {
+export interface EnrolmentOffer {
   readonly person: string;
   readonly secret: Secret;
   readonly link: string;
 }
 
-export class SecondFactors implements Factors {
-  readonly #enrolments: Enrolments;
-  readonly #key: FactorParts['key'];
+export class SecondFactors implements SecondFactorChecker {
+  readonly #enrolments: EnrolmentStore;
+  readonly #key: SecondFactorsOptions['key'];
 
-  constructor({ enrolments, key }: FactorParts) {
+  constructor({ enrolments, key }: SecondFactorsOptions) {
     this.#enrolments = enrolments;
     this.#key = key;
   }
@@ -64,7 +64,7 @@ export class SecondFactors implements Factors {
   }
 
   /** Makes a new secret, which has no effect until {@link enrol}. */
-  async offer(person: string): Promise<Offered> {
+  async offer(person: string): Promise<EnrolmentOffer> {
     // A key that cannot be used must fail now, before the person scans anything.
     await this.#openOrMakeKey();
     const secret = new Secret({ size: SECRET_BYTES });
@@ -75,7 +75,12 @@ export class SecondFactors implements Factors {
    * Stores the secret once a code shows that the phone has it. Otherwise it returns by how many seconds the phone's
    * clock is off, or undefined for a code that is simply wrong.
    */
-  async enrol({ person, secret }: Offered, code: string, at: number, by: string): Promise<'kept' | number | undefined> {
+  async enrol(
+    { person, secret }: EnrolmentOffer,
+    code: string,
+    at: number,
+    by: string,
+  ): Promise<'kept' | number | undefined> {
     const offset = new TOTP({ ...CODES, secret }).validate({
       token: withoutBlanks(code),
       timestamp: at,
@@ -85,7 +90,7 @@ export class SecondFactors implements Factors {
     if (Math.abs(offset) > WINDOW) return offset * CODES.period;
     const key = await this.#openOrMakeKey();
     const id = randomUUID();
-    const sealed = seal(secret.bytes, key, ownerLabel({ person, id }));
+    const sealed = encryptTotpSecret(secret.bytes, key, ownerLabel({ person, id }));
     await this.#enrolments.write({ person, id, at, by, sealed, step: stepAt(at) + offset, told: false });
     return 'kept';
   }
@@ -95,15 +100,15 @@ export class SecondFactors implements Factors {
     await this.#enrolments.write({ person, id: randomUUID(), at, by, step: 0, told: false });
   }
 
-  async news(): Promise<readonly (Enrolment & { readonly removed: boolean })[]> {
+  async unaudited(): Promise<readonly (Enrolment & { readonly removed: boolean })[]> {
     const all = await this.#enrolments.all();
     return all
       .filter(({ told }) => !told)
       .map((enrolment) => ({ ...withoutSecret(enrolment), removed: enrolment.sealed === undefined }));
   }
 
-  told(enrolment: Enrolment): Promise<void> {
-    return this.#enrolments.told(enrolment);
+  markAudited(enrolment: Enrolment): Promise<void> {
+    return this.#enrolments.markAudited(enrolment);
   }
 
   forget(enrolment: Enrolment): Promise<void> {
@@ -122,7 +127,7 @@ export class SecondFactors implements Factors {
   #decrypt(enrolment: Enrolment, sealed: string): Uint8Array<ArrayBuffer> {
     const key = this.#key(true);
     try {
-      return new Uint8Array(unseal(sealed, key, ownerLabel(enrolment)));
+      return new Uint8Array(decryptTotpSecret(sealed, key, ownerLabel(enrolment)));
     } catch (error) {
       return fail(
         'internal',

@@ -2,7 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Failure } from '../../src/core/failure.ts';
 
 /** The page gets this when something is refused. Like a card, it says what, why and what to do next. */
-export type Refused = Pick<Failure, 'what' | 'why' | 'next'> & { readonly status: number; readonly reason: string };
+export type PageRefusal = Pick<Failure, 'what' | 'why' | 'next'> & { readonly status: number; readonly reason: string };
 
 const MAX_BODY_BYTES = 256 * 1024;
 
@@ -32,7 +32,7 @@ const SECURITY_HEADERS = {
   'cache-control': 'no-store',
 };
 
-export function secure(response: ServerResponse): void {
+export function setSecurityHeaders(response: ServerResponse): void {
   for (const [name, value] of Object.entries(SECURITY_HEADERS)) response.setHeader(name, value);
 }
 
@@ -40,14 +40,14 @@ export function sendJson(response: ServerResponse, status: number, body: unknown
   response.writeHead(status, { 'content-type': 'application/json; charset=utf-8' }).end(JSON.stringify(body));
 }
 
-export function sendRefusal(response: ServerResponse, { status, ...rest }: Refused): void {
+export function sendRefusal(response: ServerResponse, { status, ...rest }: PageRefusal): void {
   // After a body that is too large this connection ends.
   if (status === 413) response.setHeader('connection', 'close');
   sendJson(response, status, rest);
 }
 
 /** Resolves to the parsed body, or to the refusal that the request should get. */
-export async function readJson(request: IncomingMessage): Promise<{ readonly body: unknown } | Refused> {
+export async function readJson(request: IncomingMessage): Promise<{ readonly body: unknown } | PageRefusal> {
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of request.iterator({ destroyOnReturn: false })) {
@@ -55,17 +55,17 @@ export async function readJson(request: IncomingMessage): Promise<{ readonly bod
     if (size > MAX_BODY_BYTES) {
       // The rest is discarded as it comes: closing at once would reset the connection before the answer is read.
       request.resume();
-      return refused(413, 'size', `more than ${MAX_BODY_BYTES} bytes were sent`, 'send less');
+      return pageRefusal(413, 'size', `more than ${MAX_BODY_BYTES} bytes were sent`, 'send less');
     }
     chunks.push(chunk as Buffer);
   }
   try {
     return { body: JSON.parse(Buffer.concat(chunks).toString('utf8')) };
   } catch {
-    return refused(400, 'json', 'the body is not JSON', 'reload the page');
+    return pageRefusal(400, 'json', 'the body is not JSON', 'reload the page');
   }
 }
 
-export function refused(status: number, reason: string, why: string, next: string): Refused {
+export function pageRefusal(status: number, reason: string, why: string, next: string): PageRefusal {
   return { status, reason, what: 'Nothing was done', why, next };
 }

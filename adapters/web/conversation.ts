@@ -1,31 +1,31 @@
 import { randomUUID } from 'node:crypto';
 import type { Card } from '../../src/core/card.ts';
-import type { Actor, MenuEntry, Place, Posted, Receiver, Reply } from '../../src/core/chat.ts';
+import type { Actor, ChatListener, ChatPlace, MenuEntry, PostedMessage, Reply } from '../../src/core/chat.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Messages } from './messages.ts';
-import { type CardView, render, short } from './render.ts';
-import type { Press, Say } from './schema.ts';
+import type { PageMessages } from './messages.ts';
+import { type CardView, render, toShortLine } from './render.ts';
+import type { PressBody, SayBody } from './schema.ts';
 
 /** The page needs only this much of a logger; pino fits. */
-export interface Log {
+export interface PageLog {
   warn(details: object, message: string): void;
   error(details: object, message: string): void;
 }
 
 /** This turns what people do on the page into commands and clicks, and the bot's answers into messages. */
-export interface Talk {
-  say(say: Say, actor: Actor): void;
-  press(press: Press, actor: Actor): void;
-  post(place: Place, card: Card, key: string): Posted;
-  update(posted: Posted, card: Card): void;
+export interface PageConversation {
+  say(say: SayBody, actor: Actor): void;
+  press(press: PressBody, actor: Actor): void;
+  post(place: ChatPlace, card: Card, key: string): PostedMessage;
+  update(posted: PostedMessage, card: Card): void;
 }
 
-export function createTalk(
-  messages: Messages,
-  log: Log,
-  listener: () => Receiver,
+export function createPageConversation(
+  messages: PageMessages,
+  log: PageLog,
+  listener: () => ChatListener,
   renderCard: RenderCard = render,
-): Talk {
+): PageConversation {
   const isFirstDelivery = createRepeatFilter();
   const addCard = createCardAdder(messages, renderCard);
 
@@ -39,13 +39,13 @@ export function createTalk(
   return {
     say({ id, channel, input }, actor) {
       if (!isFirstDelivery(id)) return;
-      const place: Place = { platform: 'web', channel };
+      const place: ChatPlace = { platform: 'web', channel };
       const line = 'text' in input ? input.text : toCommandLine(input.command, input.options);
       const isPublic = isPublicCommand(line, listener().menu);
       const echo = messages.add({
         channel,
         from: actor.id,
-        text: short(line, 2_000),
+        text: toShortLine(line, 2_000),
         pending: true,
         only: isPublic ? undefined : actor.id,
       });
@@ -88,23 +88,23 @@ export function createTalk(
 }
 
 type RenderCard = (card: Card) => CardView;
-type AddCard = (place: Place, card: Card, key: string, only?: string) => Posted;
+type AddCard = (place: ChatPlace, card: Card, key: string, only?: string) => PostedMessage;
 
-function placeOf(channel: string, thread: string | undefined): Place {
+function placeOf(channel: string, thread: string | undefined): ChatPlace {
   if (thread === undefined) return { platform: 'web', channel };
   return { platform: 'web', channel, thread };
 }
 
-function createCardAdder(messages: Messages, renderCard: RenderCard): AddCard {
+function createCardAdder(messages: PageMessages, renderCard: RenderCard): AddCard {
   return (place, card, key, only) => {
     const added = messages.add({ channel: place.channel, thread: place.thread, only, card: renderCard(card) }, key);
-    const posted: Posted = { platform: 'web', channel: added.channel, message: added.id };
+    const posted: PostedMessage = { platform: 'web', channel: added.channel, message: added.id };
     if (added.thread === undefined) return posted;
     return { ...posted, thread: added.thread };
   };
 }
 
-function replyTo(addCard: AddCard, actor: Actor, place: Place, markAnswered: () => void): Reply {
+function replyTo(addCard: AddCard, actor: Actor, place: ChatPlace, markAnswered: () => void): Reply {
   return async (card, key) => {
     markAnswered();
     const name = key ?? randomUUID();

@@ -2,7 +2,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { extname } from 'node:path';
 
 /** The page's files are read once. Only what is in this table is served, so no path can lead elsewhere. */
-export type Files = ReadonlyMap<string, { readonly type: string; readonly body: Buffer }>;
+export type PageFiles = ReadonlyMap<string, { readonly type: string; readonly body: Buffer }>;
 
 const FOLDER = new URL('./page/', import.meta.url);
 const TYPES: Readonly<Record<string, string>> = {
@@ -12,7 +12,7 @@ const TYPES: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
 };
 
-export async function readFiles(): Promise<Files> {
+export async function readPageFiles(): Promise<PageFiles> {
   const files = new Map<string, { type: string; body: Buffer }>();
   for (const name of await readdir(FOLDER)) {
     const type = TYPES[extname(name)];

@@ -8,16 +8,16 @@ import { isIP } from 'node:net';
  * able to act here: the Host header stops DNS rebinding, Origin and the token stop posts from other sites (SameSite alone
  * does not: every port of 127.0.0.1 is the same site, and cookies do not know ports).
  */
-export interface Guard {
+export interface PageGuard {
   /** Returns the cookie for a browser that brings the key, and undefined for any other. */
-  admits(key: string): string | undefined;
+  cookieForKey(key: string): string | undefined;
   /** Returns the token that this browser's posts must carry, or undefined when it never brought the key. */
   token(request: IncomingMessage): string | undefined;
   /** Returns why this request is refused, or undefined when it is allowed. */
-  refuses(request: IncomingMessage): Refusal | undefined;
+  findRefusal(request: IncomingMessage): GuardRefusal | undefined;
 }
 
-export interface Refusal {
+export interface GuardRefusal {
   readonly status: 403 | 415 | 421;
   /** `session`: fetch a new token and try again. `key`: the printed address was never opened in this browser. */
   readonly reason: 'host' | 'origin' | 'type' | 'key' | 'session';
@@ -26,14 +26,14 @@ export interface Refusal {
 const TOKEN_HEADER = 'x-bascule-token';
 const COOKIE_PATTERN = /^([a-f0-9]{32})\.[a-f0-9]{64}$/;
 
-export const newKey = (): string => randomBytes(24).toString('base64url');
+export const newPageKey = (): string => randomBytes(24).toString('base64url');
 
-export function isLoopback(host: string): boolean {
+export function isLoopbackHost(host: string): boolean {
   return host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'));
 }
 
 /** `hosts` are the Host headers that we answer to, with the port and in lower case. */
-export function createGuard(hosts: ReadonlySet<string>, port: number, key: string): Guard {
+export function createPageGuard(hosts: ReadonlySet<string>, port: number, key: string): PageGuard {
   const cookieName = `bascule-${port}`;
   const sign = (purpose: 'cookie' | 'token', session: string) =>
     createHmac('sha256', key).update(`${purpose} ${session}`).digest('hex');
@@ -47,7 +47,7 @@ export function createGuard(hosts: ReadonlySet<string>, port: number, key: strin
   };
 
   return {
-    admits(given) {
+    cookieForKey(given) {
       if (!isSameSecret(given, key)) return undefined;
       return `${cookieName}=${cookieOf(randomBytes(16).toString('hex'))}; Path=/; HttpOnly; SameSite=Strict`;
     },
@@ -55,7 +55,7 @@ export function createGuard(hosts: ReadonlySet<string>, port: number, key: strin
       const session = sessionOf(request);
       return session === undefined ? undefined : sign('token', session);
     },
-    refuses(request) {
+    findRefusal(request) {
       const host = request.headers.host?.toLowerCase() ?? '';
       if (!hosts.has(host)) return { status: 421, reason: 'host' };
       if (isCrossSite(request)) return { status: 403, reason: 'origin' };

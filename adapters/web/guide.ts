@@ -1,5 +1,5 @@
 import { toMs } from '../../src/core/time-units.ts';
-import type { Log } from './conversation.ts';
+import type { PageLog } from './conversation.ts';
 
 /** One thing a newcomer may try. */
 export interface GuideStep {
@@ -33,21 +33,21 @@ export interface GuideView {
 }
 
 /** This tracks the progress through the guide. A step that was done stays done, even if it is undone later. */
-export interface GuideWatch {
+export interface GuideProgress {
   read(): GuideView;
   /** Checks the steps now, and never throws. They are also checked every second while somebody has the page open. */
-  look(): Promise<void>;
+  check(): Promise<void>;
   stop(): void;
 }
 
 const POLL_MS = toMs(1);
 
-export function watchGuide(
+export function trackGuideProgress(
   { steps, afterwards }: Guide,
   onChange: (view: GuideView) => void,
   hasListeners: () => boolean,
-  log: Log,
-): GuideWatch {
+  log: PageLog,
+): GuideProgress {
   const done = new Set<GuideStep>();
   const read = (): GuideView => ({
     steps: steps.map((step) => {
@@ -56,7 +56,7 @@ export function watchGuide(
     }),
     afterwards,
   });
-  const look = async () => {
+  const check = async () => {
     const doneBefore = done.size;
     try {
       let previous: GuideStep | undefined;
@@ -70,6 +70,6 @@ export function watchGuide(
     }
     if (done.size > doneBefore) onChange(read());
   };
-  const timer = setInterval(() => hasListeners() && look(), POLL_MS).unref();
-  return { read, look, stop: () => clearInterval(timer) };
+  const timer = setInterval(() => hasListeners() && check(), POLL_MS).unref();
+  return { read, check, stop: () => clearInterval(timer) };
 }

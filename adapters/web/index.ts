@@ -1,39 +1,39 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Card } from '../../src/core/card.ts';
-import type { Chat, Panel, Receiver } from '../../src/core/chat.ts';
+import type { Chat, ChatListener, DemoPanel } from '../../src/core/chat.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Draw } from '../../src/core/picture.ts';
-import { refused, sendRefusal } from './answers.ts';
-import { createTalk, type Log, type Talk } from './conversation.ts';
-import { readFiles } from './files.ts';
-import { createGuard, isLoopback, newKey } from './guard.ts';
-import { type Guide, type GuideWatch, watchGuide } from './guide.ts';
-import { createMessages, type Messages } from './messages.ts';
-import type { Channel, PersonOfDemo } from './parts.ts';
+import type { DrawPicture } from '../../src/core/picture.ts';
+import { pageRefusal, sendRefusal } from './answers.ts';
+import { createPageConversation, type PageConversation, type PageLog } from './conversation.ts';
+import { readPageFiles } from './files.ts';
+import { createPageGuard, isLoopbackHost, newPageKey } from './guard.ts';
+import { type Guide, type GuideProgress, trackGuideProgress } from './guide.ts';
+import { createPageMessages, type PageMessages } from './messages.ts';
+import type { DemoChannel, DemoPerson } from './parts.ts';
 import { createPictures, type Pictures } from './pictures.ts';
 import { render } from './render.ts';
-import { createRoutes } from './routes.ts';
-import { createStreams, type Streams } from './streams.ts';
-import { type PanelWatch, watchPanel } from './switches.ts';
+import { createPageRoutes } from './routes.ts';
+import { createEventStreams, type EventStreams } from './streams.ts';
+import { type PanelPoller, pollPanel } from './switches.ts';
 
-export type { Log } from './conversation.ts';
+export type { PageLog } from './conversation.ts';
 export type { Guide, GuideStep, GuideView } from './guide.ts';
-export type { Channel, PersonOfDemo } from './parts.ts';
+export type { DemoChannel, DemoPerson } from './parts.ts';
 
 export interface WebOptions {
   /** This must be a loopback address, because the page has no logins: a visitor can act as anybody. */
   readonly host: string;
   /** With 0, a free port is chosen. */
   readonly port: number;
-  readonly people: readonly PersonOfDemo[];
-  readonly channels: readonly Channel[];
-  readonly panel?: Panel;
+  readonly people: readonly DemoPerson[];
+  readonly channels: readonly DemoChannel[];
+  readonly panel?: DemoPanel;
   /** The guide lists what a newcomer may try. */
   readonly guide?: Guide;
-  readonly log: Log;
+  readonly log: PageLog;
   /** Without it, cards describe their pictures in words. */
-  readonly draw?: Draw;
+  readonly draw?: DrawPicture;
   /** This key gives access to the page. By default each start makes a new one. */
   readonly key?: string;
 }
@@ -48,18 +48,18 @@ export type Web = Chat & {
  * `perhaps` needs no look-up: a key that was posted is known. Throws Failed for a host that is not loopback.
  */
 export function createWeb(options: WebOptions): Web {
-  if (!isLoopback(options.host))
+  if (!isLoopbackHost(options.host))
     fail('bad-input', {
       what: 'The web chat was not started',
       why: `${options.host} can be reached from other machines, and the page has no logins`,
       next: 'use 127.0.0.1',
     });
-  const { channels, log, key = newKey() } = options;
-  const messages = createMessages();
+  const { channels, log, key = newPageKey() } = options;
+  const messages = createPageMessages();
   let running: Running | undefined;
   const pictures = options.draw && createPictures(options.draw);
   const view = (card: Card) => render(card, pictures?.addressOf);
-  const talk = createTalk(messages, log, () => assertRunning(running).desk, view);
+  const talk = createPageConversation(messages, log, () => assertRunning(running).desk, view);
 
   return {
     platform: 'web',
@@ -88,7 +88,7 @@ export function createWeb(options: WebOptions): Web {
     async groupsOf() {
       return [];
     },
-    lastGroupsOf: () => [],
+    lastKnownGroupsOf: () => [],
     async stop() {
       if (running) await stopServer(running);
       running = undefined;
@@ -97,46 +97,46 @@ export function createWeb(options: WebOptions): Web {
 }
 
 interface Running {
-  readonly desk: Receiver;
+  readonly desk: ChatListener;
   readonly url: string;
   readonly server: ReturnType<typeof createServer>;
-  readonly streams: Streams;
-  readonly panel: PanelWatch | undefined;
-  readonly guide: GuideWatch | undefined;
+  readonly streams: EventStreams;
+  readonly panel: PanelPoller | undefined;
+  readonly guide: GuideProgress | undefined;
 }
 
 async function startServer(
   options: WebOptions,
   key: string,
-  messages: Messages,
-  talk: Talk,
-  desk: Receiver,
+  messages: PageMessages,
+  conversation: PageConversation,
+  listener: ChatListener,
   pictures: Pictures | undefined,
 ): Promise<Running> {
   const { host, people, channels, log } = options;
-  const files = await readFiles();
-  const streams = createStreams(messages);
-  const broadcaster = (event: string) => (view: unknown) => streams.tell(event, view);
+  const files = await readPageFiles();
+  const streams = createEventStreams(messages);
+  const broadcaster = (event: string) => (view: unknown) => streams.broadcast(event, view);
   const hasListeners = () => streams.count() > 0;
-  const guide = options.guide && watchGuide(options.guide, broadcaster('guide'), hasListeners, log);
+  const guide = options.guide && trackGuideProgress(options.guide, broadcaster('guide'), hasListeners, log);
   const onPanelChanged = (view: unknown) => {
     broadcaster('panel')(view);
     // The guide is checked at once, so that it counts both steps when a switch is turned off and on again.
-    void guide?.look();
+    void guide?.check();
   };
-  const panel = options.panel && watchPanel(options.panel, onPanelChanged, hasListeners, log);
+  const panel = options.panel && pollPanel(options.panel, onPanelChanged, hasListeners, log);
   // Which names we answer to is known only once the port is, so the routes come after the socket.
   const server = createServer({ requestTimeout: 30_000, headersTimeout: 10_000 });
   const port = await listen(server, host, options.port);
-  const guard = createGuard(acceptedHosts(host, port), port, key);
-  const handleRequest = createRoutes({
+  const guard = createPageGuard(acceptedHosts(host, port), port, key);
+  const handleRequest = createPageRoutes({
     people,
     channels,
     guide,
-    desk,
+    listener,
     files,
     guard,
-    talk,
+    conversation,
     streams,
     panel,
     pictures,
@@ -146,11 +146,15 @@ async function startServer(
     handleRequest(request, response).catch((error: unknown) => {
       log.error({ err: error, path: request.url?.split('?')[0] }, 'a request of the page failed');
       if (response.headersSent) response.destroy();
-      else sendRefusal(response, refused(500, 'internal', 'there was an error in Bascule', 'check the log of the bot'));
+      else
+        sendRefusal(
+          response,
+          pageRefusal(500, 'internal', 'there was an error in Bascule', 'check the log of the bot'),
+        );
     });
   });
   return {
-    desk,
+    desk: listener,
     url: `http://${hostWithPort(host, port)}/?key=${encodeURIComponent(key)}`,
     server,
     streams,

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import type { CardView } from './render.ts';
 
 /** One entry of the stream, as it is kept and as the page gets it. */
-export interface Message {
+export interface PageMessage {
   /** The id is unique across restarts, so that an edit meant for a message of an earlier start finds nothing. */
   readonly id: string;
   /** This counts creations, and gives the message its position in the stream. */
@@ -25,34 +25,34 @@ export interface Message {
   readonly edited?: boolean;
 }
 
-export type NewMessage = Omit<Message, 'id' | 'order' | 'version' | 'at' | 'edited'>;
+export type NewPageMessage = Omit<PageMessage, 'id' | 'order' | 'version' | 'at' | 'edited'>;
 
 /** The newest messages are kept in memory, and end with the process. */
-export interface Messages {
+export interface PageMessages {
   /** This is new at each start. Versions from another epoch mean nothing here. */
   readonly epoch: string;
   /** Adds once per key; under a key that is known, answers what was added first, even when it has been dropped since. */
-  add(message: NewMessage, key?: string): Pick<Message, 'id' | 'channel' | 'thread'>;
-  find(id: string): Message | undefined;
+  add(message: NewPageMessage, key?: string): Pick<PageMessage, 'id' | 'channel' | 'thread'>;
+  find(id: string): PageMessage | undefined;
   /** Returns false when there is no such message (any more). */
-  edit(id: string, change: Partial<Pick<Message, 'card' | 'pending'>>): boolean;
+  edit(id: string, change: Partial<Pick<PageMessage, 'card' | 'pending'>>): boolean;
   /** Returns the messages that this person may see and that changed after `version`, oldest change first. */
-  since(person: string, version: number): readonly Message[];
+  since(person: string, version: number): readonly PageMessage[];
   /** Calls the listener with every new or changed message. Returns a function that unsubscribes it. */
-  watch(listener: (message: Message) => void): () => void;
+  subscribe(listener: (message: PageMessage) => void): () => void;
 }
 
 const MAX_KEYS = 20_000;
 
-export function createMessages(limit = 1_000, now: () => number = Date.now): Messages {
+export function createPageMessages(limit = 1_000, now: () => number = Date.now): PageMessages {
   const epoch = [...randomBytes(12)].map((byte) => String.fromCharCode(97 + (byte % 26))).join('');
-  const messages = new Map<string, Message>();
-  const keys = new Map<string, Pick<Message, 'id' | 'channel' | 'thread'>>();
-  const listeners = new Set<(message: Message) => void>();
+  const messages = new Map<string, PageMessage>();
+  const keys = new Map<string, Pick<PageMessage, 'id' | 'channel' | 'thread'>>();
+  const listeners = new Set<(message: PageMessage) => void>();
   let version = 0;
   let order = 0;
 
-  const put = (message: Message) => {
+  const put = (message: PageMessage) => {
     messages.set(message.id, message);
     dropOldest(messages, limit);
     for (const listener of listeners) listener(message);
@@ -87,14 +87,14 @@ export function createMessages(limit = 1_000, now: () => number = Date.now): Mes
       [...messages.values()]
         .filter((message) => message.version > after && maySee(person, message))
         .sort((a, b) => a.version - b.version),
-    watch(listener) {
+    subscribe(listener) {
       listeners.add(listener);
       return () => listeners.delete(listener);
     },
   };
 }
 
-export function maySee(person: string, message: Pick<Message, 'only'>): boolean {
+export function maySee(person: string, message: Pick<PageMessage, 'only'>): boolean {
   return message.only === undefined || message.only === person;
 }
 

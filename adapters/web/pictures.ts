@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { Draw, Picture } from '../../src/core/picture.ts';
+import type { DrawPicture, Picture } from '../../src/core/picture.ts';
 
 /** Each picture of a card has an address of its own, and is drawn when a browser asks for it. */
 export interface Pictures {
@@ -10,7 +10,7 @@ export interface Pictures {
 
 const MAX_PICTURES = 200;
 
-export function createPictures(draw: Draw): Pictures {
+export function createPictures(draw: DrawPicture): Pictures {
   const byAddress = new Map<string, Picture>();
   return {
     addressOf(picture) {

@@ -1,16 +1,16 @@
 import {
-  type Action,
   type Card,
+  type CardButton,
   type CardFile,
-  inWords,
-  type Moment,
-  type Text,
+  type CardText,
+  type CardTime,
   type Tone,
+  withPictureAsText,
 } from '../../src/core/card.ts';
 import type { Picture } from '../../src/core/picture.ts';
-import { wordsOf } from '../../src/core/text/said.ts';
-import { foldedRow, isFolded } from '../../src/core/text/table.ts';
-import { cut, more, visible, visibleBlock } from '../../src/core/text/untrusted.ts';
+import { cardTextAsString } from '../../src/core/text/said.ts';
+import { foldTableRow, isTableFolded } from '../../src/core/text/table.ts';
+import { moreItemsNote, truncate, visibleBlock, visibleLine } from '../../src/core/text/untrusted.ts';
 
 /**
  * A card as the page draws it: every text already made visible (control, bidi and zero-width characters) and cut.
@@ -36,7 +36,7 @@ export interface CardView {
 }
 
 /** The page writes times in the browser's zone. */
-export type TextView = string | readonly (string | Moment | { readonly says: string; readonly url: string })[];
+export type TextView = string | readonly (string | CardTime | { readonly says: string; readonly url: string })[];
 
 export interface TableView {
   readonly columns: readonly string[];
@@ -70,31 +70,31 @@ export const LIMITS = {
   actions: 25,
 } as const;
 
-type ItemKind = Parameters<typeof more>[1];
+type ItemKind = Parameters<typeof moreItemsNote>[1];
 
 type CardViewDraft = { -readonly [Key in keyof CardView]: CardView[Key] };
 
 export function render(original: Card, addressOf?: (picture: Picture) => string): CardView {
-  const card = addressOf ? original : inWords(original);
+  const card = addressOf ? original : withPictureAsText(original);
   const cuts: string[] = [];
   const takeAtMost = <T>(list: readonly T[] | undefined, limit: number, kind: ItemKind): readonly T[] => {
     const all = list ?? [];
-    if (all.length > limit) cuts.push(more(all.length - limit, kind));
+    if (all.length > limit) cuts.push(moreItemsNote(all.length - limit, kind));
     return all.slice(0, limit);
   };
   // The notes in `cuts` come in the order in which the parts are rendered here.
   const lines = takeAtMost(card.lines, LIMITS.lines, 'line').map(renderText);
   const facts = takeAtMost(card.facts, LIMITS.facts, 'fact').map(({ label, value }) => ({
-    label: short(label, LIMITS.label),
+    label: toShortLine(label, LIMITS.label),
     value: renderText(value),
   }));
   const table = card.table && renderTable(card.table, takeAtMost);
   const view: CardViewDraft = {
-    title: short(card.title, LIMITS.title),
+    title: toShortLine(card.title, LIMITS.title),
     tone: card.tone,
     lines,
     facts,
-    code: takeAtMost(card.code, LIMITS.code, 'block').map((block) => cut(visibleBlock(block), LIMITS.text)),
+    code: takeAtMost(card.code, LIMITS.code, 'block').map((block) => truncate(visibleBlock(block), LIMITS.text)),
     actions: takeAtMost(card.actions, LIMITS.actions, 'button').map(renderAction),
     details: takeAtMost(card.details, LIMITS.lines, 'line').map(renderText),
     cuts,
@@ -102,48 +102,52 @@ export function render(original: Card, addressOf?: (picture: Picture) => string)
   if (table) view.table = table;
   if (card.progress) view.progress = renderProgress(card.progress);
   if (card.picture && addressOf)
-    view.picture = { address: addressOf(card.picture), alt: short(card.picture.alt, LIMITS.text) };
-  if (card.footer !== undefined) view.footer = short(card.footer, LIMITS.text);
-  if (card.files?.length) view.files = card.files.map((file) => ({ ...file, name: short(file.name, LIMITS.label) }));
+    view.picture = { address: addressOf(card.picture), alt: toShortLine(card.picture.alt, LIMITS.text) };
+  if (card.footer !== undefined) view.footer = toShortLine(card.footer, LIMITS.text);
+  if (card.files?.length)
+    view.files = card.files.map((file) => ({ ...file, name: toShortLine(file.name, LIMITS.label) }));
   return view;
 }
 
 /** A text that has to be cut loses its times and links, and becomes plain words. */
-function renderText(line: Text): TextView {
-  const words = visible(wordsOf(line));
-  if (typeof line === 'string' || words.length > LIMITS.text) return cut(words, LIMITS.text);
+function renderText(line: CardText): TextView {
+  const words = visibleLine(cardTextAsString(line));
+  if (typeof line === 'string' || words.length > LIMITS.text) return truncate(words, LIMITS.text);
   return line.map((part) => {
-    if (typeof part === 'string') return visible(part);
+    if (typeof part === 'string') return visibleLine(part);
     if (!('says' in part)) return part;
-    if (part.url === undefined) return visible(part.says);
-    return { says: visible(part.says), url: part.url };
+    if (part.url === undefined) return visibleLine(part.says);
+    return { says: visibleLine(part.says), url: part.url };
   });
 }
 
 /** Makes one line of at most `limit` characters. */
-export function short(value: string, limit: number): string {
-  return cut(visible(value), limit);
+export function toShortLine(value: string, limit: number): string {
+  return truncate(visibleLine(value), limit);
 }
 
 function renderTable(
   { columns, rows }: NonNullable<Card['table']>,
   takeAtMost: <T>(list: readonly T[], limit: number, kind: ItemKind) => readonly T[],
 ): TableView {
-  const heads = takeAtMost(columns, LIMITS.columns, 'column').map((column) => short(column, LIMITS.label));
+  const heads = takeAtMost(columns, LIMITS.columns, 'column').map((column) => toShortLine(column, LIMITS.label));
   const shownRows = takeAtMost(rows, LIMITS.rows, 'row');
-  const view = { columns: heads, rows: shownRows.map((row) => heads.map((_, i) => short(row[i] ?? '', LIMITS.cell))) };
-  if (!isFolded({ columns: heads })) return view;
-  return { ...view, rest: shownRows.map((row) => foldedRow(heads, row.slice(0, heads.length)).rest) };
+  const view = {
+    columns: heads,
+    rows: shownRows.map((row) => heads.map((_, i) => toShortLine(row[i] ?? '', LIMITS.cell))),
+  };
+  if (!isTableFolded({ columns: heads })) return view;
+  return { ...view, rest: shownRows.map((row) => foldTableRow(heads, row.slice(0, heads.length)).rest) };
 }
 
 /** The values are clamped, so that the bar is never over-full and never divides by zero. */
 function renderProgress({ done, total, says }: NonNullable<Card['progress']>): NonNullable<CardView['progress']> {
   const whole = Number.isFinite(total) && total > 0 ? total : 1;
   const part = Number.isFinite(done) ? Math.min(Math.max(done, 0), whole) : 0;
-  return { done: part, total: whole, says: short(says, LIMITS.title) };
+  return { done: part, total: whole, says: toShortLine(says, LIMITS.title) };
 }
 
 /** A button without words is still a button that must be told apart: it shows its reference. */
-function renderAction({ ref, label, style }: Action): ActionView {
-  return { ref, label: short(label, LIMITS.label).trim() || ref, style: style ?? 'plain' };
+function renderAction({ ref, label, style }: CardButton): ActionView {
+  return { ref, label: toShortLine(label, LIMITS.label).trim() || ref, style: style ?? 'plain' };
 }

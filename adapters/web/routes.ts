@@ -1,10 +1,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { readJson, refused, secure, sendJson, sendRefusal } from './answers.ts';
-import type { Refusal } from './guard.ts';
-import type { Parts } from './parts.ts';
-import { createPosts, nobody, type Post } from './posts.ts';
+import { pageRefusal, readJson, sendJson, sendRefusal, setSecurityHeaders } from './answers.ts';
+import type { GuardRefusal } from './guard.ts';
+import type { PageContext } from './parts.ts';
+import { createPostHandlers, type PostHandler, unknownPersonRefusal } from './posts.ts';
 
-const REFUSALS: Readonly<Record<Refusal['reason'], readonly [why: string, next: string]>> = {
+const REFUSALS: Readonly<Record<GuardRefusal['reason'], readonly [why: string, next: string]>> = {
   host: ['the page was asked for under a name that is not its own', 'open the address that the bot printed'],
   origin: ['the request came from another site', 'use the page itself'],
   type: ['only JSON is taken', 'use the page itself'],
@@ -13,17 +13,19 @@ const REFUSALS: Readonly<Record<Refusal['reason'], readonly [why: string, next: 
 };
 
 /** Answers every request: guard first, then the page's files, the stream of events, and the posts. */
-export function createRoutes(context: Parts): (request: IncomingMessage, response: ServerResponse) => Promise<void> {
-  const posts = createPosts(context);
+export function createPageRoutes(
+  context: PageContext,
+): (request: IncomingMessage, response: ServerResponse) => Promise<void> {
+  const posts = createPostHandlers(context);
   return async (request, response) => {
-    secure(response);
-    const refusal = context.guard.refuses(request);
+    setSecurityHeaders(response);
+    const refusal = context.guard.findRefusal(request);
     if (refusal) return refuse(response, refusal);
     const url = URL.parse(request.url ?? '/', 'http://loopback');
-    if (!url) return sendRefusal(response, refused(400, 'path', 'the address cannot be read', 'open /'));
+    if (!url) return sendRefusal(response, pageRefusal(400, 'path', 'the address cannot be read', 'open /'));
     if (request.method === 'POST') return answerPost(posts.get(url.pathname), request, response);
     if (request.method !== 'GET' && request.method !== 'HEAD')
-      return sendRefusal(response, refused(405, 'method', 'only GET and POST are allowed', 'use the page itself'));
+      return sendRefusal(response, pageRefusal(405, 'method', 'only GET and POST are allowed', 'use the page itself'));
     const key = url.pathname === '/' ? url.searchParams.get('key') : null;
     if (key !== null) return exchangeKeyForCookie(context, key, response);
     // The page's own files say nothing of the cluster, and tell whoever lacks the key what to do.
@@ -35,7 +37,7 @@ export function createRoutes(context: Parts): (request: IncomingMessage, respons
     if (url.pathname === '/api/events' && request.method === 'GET') return openStream(context, url, request, response);
     const picture = context.pictures?.drawn(url.pathname);
     if (picture) return sendContent(request, response, 'image/png', await picture);
-    sendRefusal(response, refused(404, 'path', 'there is no such page', 'open /'));
+    sendRefusal(response, pageRefusal(404, 'path', 'there is no such page', 'open /'));
   };
 }
 
@@ -45,12 +47,16 @@ function sendContent(request: IncomingMessage, response: ServerResponse, type: s
   else response.end(body);
 }
 
-function refuse(response: ServerResponse, { status, reason }: Refusal): void {
-  sendRefusal(response, refused(status, reason, ...REFUSALS[reason]));
+function refuse(response: ServerResponse, { status, reason }: GuardRefusal): void {
+  sendRefusal(response, pageRefusal(status, reason, ...REFUSALS[reason]));
 }
 
-async function answerPost(post: Post | undefined, request: IncomingMessage, response: ServerResponse): Promise<void> {
-  if (!post) return sendRefusal(response, refused(404, 'path', 'there is no such request', 'reload the page'));
+async function answerPost(
+  post: PostHandler | undefined,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  if (!post) return sendRefusal(response, pageRefusal(404, 'path', 'there is no such request', 'reload the page'));
   const parsed = await readJson(request);
   const answer = 'reason' in parsed ? parsed : await post(parsed.body);
   if ('reason' in answer) sendRefusal(response, answer);
@@ -58,26 +64,26 @@ async function answerPost(post: Post | undefined, request: IncomingMessage, resp
 }
 
 /** Takes the key out of the address bar; without the right one the page says what is missing. */
-function exchangeKeyForCookie({ guard }: Parts, key: string, response: ServerResponse): void {
-  const setCookie = guard.admits(key);
+function exchangeKeyForCookie({ guard }: PageContext, key: string, response: ServerResponse): void {
+  const setCookie = guard.cookieForKey(key);
   if (setCookie) response.setHeader('set-cookie', setCookie);
   response.writeHead(303, { location: '/' }).end();
 }
 
-async function sendSession(context: Parts, token: string, response: ServerResponse): Promise<void> {
-  const { people, channels, guide, desk, panel } = context;
+async function sendSession(context: PageContext, token: string, response: ServerResponse): Promise<void> {
+  const { people, channels, guide, listener, panel } = context;
   sendJson(response, 200, {
     token,
     people,
     channels,
     guide: guide?.read() ?? null,
-    menu: desk.menu,
+    menu: listener.menu,
     panel: panel ? await panel.read() : null,
   });
 }
 
-function openStream(context: Parts, url: URL, request: IncomingMessage, response: ServerResponse): void {
+function openStream(context: PageContext, url: URL, request: IncomingMessage, response: ServerResponse): void {
   const person = url.searchParams.get('person') ?? '';
   if (context.people.some(({ id }) => id === person)) context.streams.open(request, response, person);
-  else sendRefusal(response, nobody());
+  else sendRefusal(response, unknownPersonRefusal());
 }

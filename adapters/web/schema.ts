@@ -13,25 +13,25 @@ const options = z
 /** The page makes the `id`, so that a post which is repeated after a lost answer is handled only once. */
 const delivery = { id, person: id, channel: id };
 
-export const Say = z.strictObject({
+export const SayBody = z.strictObject({
   ...delivery,
   input: z.union([z.strictObject({ text: typed }), z.strictObject({ command: id, options })]),
 });
-export type Say = z.infer<typeof Say>;
+export type SayBody = z.infer<typeof SayBody>;
 
-export const Press = z.strictObject({ ...delivery, message: id.optional(), ref: id, answers: options.optional() });
-export type Press = z.infer<typeof Press>;
+export const PressBody = z.strictObject({ ...delivery, message: id.optional(), ref: id, answers: options.optional() });
+export type PressBody = z.infer<typeof PressBody>;
 
-export const Flip = z.strictObject({ id, switch: id, on: z.boolean() });
-export const FormOf = z.strictObject({ person: id, channel: id, text: typed });
-export const PromptOf = z.strictObject({ person: id, channel: id, ref: id });
-export const Check = z.strictObject({
+export const FlipBody = z.strictObject({ id, switch: id, on: z.boolean() });
+export const FormBody = z.strictObject({ person: id, channel: id, text: typed });
+export const PromptBody = z.strictObject({ person: id, channel: id, ref: id });
+export const CheckBody = z.strictObject({
   person: id,
   channel: id,
   filled: z.union([z.strictObject({ command: id, options }), z.strictObject({ ref: id, answers: options })]),
 });
-export const HomeOf = z.strictObject({ person: id });
-export const Complete = z.strictObject({
+export const HomeBody = z.strictObject({ person: id });
+export const CompleteBody = z.strictObject({
   person: id,
   channel: id,
   command: id,

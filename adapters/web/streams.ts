@@ -1,16 +1,16 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { toMs } from '../../src/core/time-units.ts';
-import { type Message, type Messages, maySee } from './messages.ts';
+import { maySee, type PageMessage, type PageMessages } from './messages.ts';
 
 /** Each open page listens as one person, on a stream of server-sent events. */
-export interface Streams {
+export interface EventStreams {
   /**
    * Sends what this person has missed since the browser's Last-Event-ID, then everything new. Events:
    * `reset` (forget what you show), `message`, `ready` (caught up), `panel`.
    */
   open(request: IncomingMessage, response: ServerResponse, person: string): void;
   /** Sends an event that is a whole state and therefore is never replayed. */
-  tell(event: string, data: unknown): void;
+  broadcast(event: string, data: unknown): void;
   readonly count: () => number;
   closeAll(): void;
 }
@@ -19,7 +19,7 @@ const HEARTBEAT_MS = toMs(15);
 /** A page that falls this far behind is disconnected. It reconnects and gets only the newest state. */
 const MAX_UNSENT_BYTES = 4 * 1024 * 1024;
 
-export function createStreams(messages: Messages): Streams {
+export function createEventStreams(messages: PageMessages): EventStreams {
   const open = new Set<{ response: ServerResponse; person: string }>();
 
   const send = (response: ServerResponse, event: string, data: unknown, version?: number) => {
@@ -27,10 +27,10 @@ export function createStreams(messages: Messages): Streams {
     const id = version === undefined ? '' : `id: ${messages.epoch}.${version}\n`;
     response.write(`${id}event: ${event}\ndata: ${JSON.stringify(data)}\n\n`);
   };
-  const sendMessage = (response: ServerResponse, message: Message) =>
+  const sendMessage = (response: ServerResponse, message: PageMessage) =>
     send(response, 'message', message, message.version);
 
-  messages.watch((message) => {
+  messages.subscribe((message) => {
     for (const { response, person } of open) if (maySee(person, message)) sendMessage(response, message);
   });
   const heartbeat = setInterval(() => {
@@ -49,7 +49,7 @@ export function createStreams(messages: Messages): Streams {
       open.add(stream);
       response.on('close', () => open.delete(stream));
     },
-    tell(event, data) {
+    broadcast(event, data) {
       for (const { response } of open) send(response, event, data);
     },
     count: () => open.size,

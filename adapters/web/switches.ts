@@ -1,15 +1,15 @@
-import type { Panel } from '../../src/core/chat.ts';
+import type { DemoPanel } from '../../src/core/chat.ts';
 import { toMs } from '../../src/core/time-units.ts';
-import type { Log } from './conversation.ts';
-import { LIMITS, short } from './render.ts';
+import type { PageLog } from './conversation.ts';
+import { LIMITS, toShortLine } from './render.ts';
 
 export interface PanelView {
   readonly title: string;
-  readonly switches: Awaited<ReturnType<Panel['switches']>>;
+  readonly switches: Awaited<ReturnType<DemoPanel['switches']>>;
 }
 
 /** This keeps the panel's switches current on every page. They are polled, because somebody else may flip them. */
-export interface PanelWatch {
+export interface PanelPoller {
   read(): Promise<PanelView>;
   flip(id: string, on: boolean): Promise<void>;
   stop(): void;
@@ -17,21 +17,21 @@ export interface PanelWatch {
 
 const POLL_MS = toMs(1);
 
-export function watchPanel(
-  panel: Panel,
+export function pollPanel(
+  panel: DemoPanel,
   onChange: (view: PanelView) => void,
   hasListeners: () => boolean,
-  log: Log,
-): PanelWatch {
+  log: PageLog,
+): PanelPoller {
   let lastSentJson = '';
   const read = async (): Promise<PanelView> => ({
-    title: short(panel.title, LIMITS.label),
+    title: toShortLine(panel.title, LIMITS.label),
     switches: (await panel.switches()).map(({ id, label, on, hint, group }) => ({
       id,
-      label: short(label, LIMITS.label),
+      label: toShortLine(label, LIMITS.label),
       on,
-      hint: short(hint, LIMITS.title),
-      group: group === undefined ? undefined : short(group, LIMITS.label),
+      hint: toShortLine(hint, LIMITS.title),
+      group: group === undefined ? undefined : toShortLine(group, LIMITS.label),
     })),
   });
   const sendIfChanged = async () => {

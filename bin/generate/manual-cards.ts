@@ -2,14 +2,14 @@
 import { commands } from '../../handlers/index.ts';
 import type { Card } from '../../src/core/card.ts';
 import { NEWS_KINDS } from '../../src/core/news.ts';
-import { incidentCard, offersFor } from '../../src/incidents/card.ts';
+import { incidentCard, incidentOffers } from '../../src/incidents/card.ts';
 import { withRoot } from '../../src/messages/command-prefix.ts';
 import { failover, scene } from '../../test/incidents/samples.ts';
 
 /** The card of a node that failed: HA has started two of its guests elsewhere, and a third one waits. */
 export function failoverCard(): string {
   const commandExists = (name: string) => commands.some((command) => command.name === name);
-  const actions = offersFor(failover, scene, commandExists).map(({ label }) => ({ ref: '', label }));
+  const actions = incidentOffers(failover, scene, commandExists).map(({ label }) => ({ ref: '', label }));
   return asCodeBlock({ ...incidentCard(failover, scene), actions });
 }
 

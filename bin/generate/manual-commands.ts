@@ -1,5 +1,5 @@
 import { commands } from '../../handlers/index.ts';
-import { type Command, type Option, shownName } from '../../src/core/command.ts';
+import { type Command, type CommandOption, shownCommandName } from '../../src/core/command.ts';
 import { markdownTable } from './markdown-table.ts';
 
 /** The reference of commands: a table with one line for each, then a section for each with its options. */
@@ -9,13 +9,17 @@ export function commandsPage(): string {
 }
 
 function overviewRow(command: Command): readonly string[] {
-  const name = shownName(command);
+  const name = shownCommandName(command);
   const anchor = name.replaceAll(' ', '-');
   return [`[\`${name}\`](#${anchor})`, command.summary, command.risk];
 }
 
 function commandSection(command: Command): string {
-  const parts = [`## ${shownName(command)}`, `${command.summary}.`, `\`\`\`\n${command.examples.join('\n')}\n\`\`\``];
+  const parts = [
+    `## ${shownCommandName(command)}`,
+    `${command.summary}.`,
+    `\`\`\`\n${command.examples.join('\n')}\n\`\`\``,
+  ];
   const options = Object.entries(command.options).map(([name, option]) => optionRow(name, option));
   if (options.length > 0) parts.push(markdownTable(['Option', 'Needed', 'What it is'], options));
   const spellings = otherSpellings(command).map((text) => `\`${text}\``);
@@ -23,7 +27,7 @@ function commandSection(command: Command): string {
   return parts.join('\n\n');
 }
 
-function optionRow(name: string, option: Option): readonly string[] {
+function optionRow(name: string, option: CommandOption): readonly string[] {
   const isRequired = !option.schema.safeParse(undefined).success;
   let summary = option.summary;
   if (option.choices) summary += ` (${option.choices.join(', ')})`;

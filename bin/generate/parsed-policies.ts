@@ -1,8 +1,8 @@
 // Writes `policies/parsed.jsonl`: the shipped policies as Cedar has parsed them, once they have passed its validator.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { commands } from '../../handlers/index.ts';
-import { readPolicies, shippedFiles } from '../../policies/read.ts';
-import { allActions, schemaFor } from '../../policies/schema.ts';
+import { readPolicies, shippedPolicyFiles } from '../../policies/read.ts';
+import { allPolicyActions, buildPolicySchema } from '../../policies/schema.ts';
 import { hashPolicyFile, PARSED_POLICIES_FILE } from '../../policies/shipped.ts';
 
 /** Cedar's whole numbers are larger than JavaScript's, and a rounded one would change a policy. */
@@ -11,8 +11,8 @@ function refuseRoundedNumber(_key: string, value: unknown): unknown {
   return value;
 }
 
-const schema = schemaFor(['viewer', 'operator', 'admin'], allActions(commands));
-const files = new Set(['solo', 'strict', 'team'].flatMap(shippedFiles));
+const schema = buildPolicySchema(['viewer', 'operator', 'admin'], allPolicyActions(commands));
+const files = new Set(['solo', 'strict', 'team'].flatMap(shippedPolicyFiles));
 
 const lines = [...files].map((file) => {
   const hash = hashPolicyFile(readFileSync(file, 'utf8'));

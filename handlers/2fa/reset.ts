@@ -1,17 +1,17 @@
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { recordStep } from '../../src/core/pve/node-operations.ts';
-import { FACTOR_RESETS } from '../../src/core/records-kept.ts';
+import { FACTOR_RESET_RECORDS } from '../../src/core/records-kept.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
-import { person } from '../parts/options.ts';
-import { moment } from '../parts/time-limits.ts';
+import { personOption } from '../parts/options.ts';
+import { fullDateText } from '../parts/time-limits.ts';
 
 export const factorReset = defineCommand({
   name: 'factor reset',
   shownAs: '2fa reset',
   summary: 'Remove the second factor of somebody who lost their phone; two admins approve',
   examples: ['2fa reset person:@alice'],
-  options: { person },
+  options: { person: personOption },
   positional: ['person'],
   action: 'factor.reset',
   risk: 'disruptive',
@@ -51,13 +51,17 @@ async function plan(wanted: string, { factor, findPerson, root, zone }: PlanCont
     title: `Remove the second factor of ${owner.name}`,
     intent: {},
     guards: [{ code: `enrolled:${enrolled.id}`, says: 'It is still the one that was lost' }],
-    observations: [{ label: 'Enrolled', value: moment(enrolled.at, zone) }],
+    observations: [{ label: 'Enrolled', value: fullDateText(enrolled.at, zone) }],
     risks: [],
     steps: [
-      recordStep({ shelf: FACTOR_RESETS, key: owner.id, value: { person: owner.id, enrolment: enrolled.id } }, null, {
-        name: 'reset',
-        says: `Removing the second factor of ${owner.name}`,
-      }),
+      recordStep(
+        { shelf: FACTOR_RESET_RECORDS, key: owner.id, value: { person: owner.id, enrolment: enrolled.id } },
+        null,
+        {
+          name: 'reset',
+          says: `Removing the second factor of ${owner.name}`,
+        },
+      ),
     ],
     reserves: [],
     locks: [`factor/${owner.id}`],

@@ -1,17 +1,17 @@
 import { defineCommand } from '../../src/core/command.ts';
-import { incident } from '../parts/options.ts';
+import { alertIdOption } from '../parts/options.ts';
 
 export const alertAck = defineCommand({
   name: 'alert ack',
   summary: 'Acknowledge an alert: you take care of it, and reminders stop',
   examples: ['alert ack id:k3f9w'],
-  options: { id: incident },
+  options: { id: alertIdOption },
   positional: ['id'],
   action: 'alert.ack',
   risk: 'control',
   incident: 'id',
   needsCluster: false,
-  async tell(_options, { writer, incident }) {
+  async actOnAlerts(_options, { writer, incident }) {
     await writer.acknowledge();
     return {
       title: `Acknowledged: you take care of ${incident.id}`,

@@ -1,11 +1,11 @@
-import type { Card, Text, Tone } from '../../src/core/card.ts';
+import type { Card, CardText, Tone } from '../../src/core/card.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
-import { type Incident, type Silence, silenceText } from '../../src/core/incident.ts';
-import { orderLine } from '../../src/core/keep-off.ts';
+import { describeSilence, type Incident, type Silence } from '../../src/core/incident.ts';
+import { keepOffLine } from '../../src/core/keep-off.ts';
 import type { Severity } from '../../src/core/news.ts';
-import { count } from '../../src/core/text/format.ts';
-import { endMoment, momentNear, said } from '../../src/core/text/said.ts';
-import { cluster, oneOf, optional } from '../parts/options.ts';
+import { countOf } from '../../src/core/text/format.ts';
+import { cardEndTime, cardText, cardTimeNear } from '../../src/core/text/said.ts';
+import { choiceOption, clusterOption, optional } from '../parts/options.ts';
 
 const MAX_LISTED = 50;
 /** The end of a list longer than this may be cut off, so its next step stands right below the worst problem. */
@@ -18,8 +18,10 @@ export const alertList = defineCommand({
   summary: 'Open problems, and what is silenced',
   examples: ['alert list', 'alert list state:all'],
   options: {
-    state: optional(oneOf(['open', 'all'], { summary: 'open (default), or all of the latest', example: 'state:all' })),
-    cluster,
+    state: optional(
+      choiceOption(['open', 'all'], { summary: 'open (default), or all of the latest', example: 'state:all' }),
+    ),
+    cluster: clusterOption,
   },
   action: 'alert.list',
   risk: 'read',
@@ -57,7 +59,7 @@ async function answer(options: ListOptions, context: ReadContext): Promise<Card>
   const [worst] = incidents;
   const next = worst ? [`Next: ${root}alert show id:${worst.id}`] : [];
   const isLong = listed.length > SHORT_LIST;
-  const lines = [...listed.slice(0, 1), ...keepOff.map(orderLine)];
+  const lines = [...listed.slice(0, 1), ...keepOff.map(keepOffLine)];
   if (isLong) lines.push(...next);
   lines.push(...listed.slice(1));
   if (open.length > MAX_LISTED) lines.push(`and ${open.length - MAX_LISTED} more, none of them worse`);
@@ -65,7 +67,7 @@ async function answer(options: ListOptions, context: ReadContext): Promise<Card>
   for (const silence of silences) lines.push(silenceLine(silence, clock.now(), zone, nameOf));
   if (!isLong) lines.push(...next);
 
-  const title = open.length === 0 ? 'No open problems' : count(open.length, 'open problem');
+  const title = open.length === 0 ? 'No open problems' : countOf(open.length, 'open problem');
   const card = { title, tone: toneOf(open), lines };
   if (!showsAllClusters) return card;
   return { ...card, footer: `One cluster: ${root}alert list cluster:${worst?.cluster ?? clusters[0] ?? 'NAME'}` };
@@ -84,13 +86,17 @@ interface LineContext {
 }
 
 /** The title is a link to the card of the incident, where the buttons are. */
-function incidentLine(incident: Incident, title: string, { showsAllClusters, nameOf, now, zone }: LineContext): Text {
+function incidentLine(
+  incident: Incident,
+  title: string,
+  { showsAllClusters, nameOf, now, zone }: LineContext,
+): CardText {
   const { id, openedAt, severity } = incident;
   const state = describeState(incident, now, nameOf);
   const about: string[] = [severity];
   if (showsAllClusters) about.push(`cluster ${incident.cluster}`);
   if (state !== 'open') about.push(state);
-  return said`${{ says: title, to: { alert: id } }}: ${about.join(', ')}, since ${momentNear(openedAt, now, zone)} · ${id}`;
+  return cardText`${{ says: title, to: { alert: id } }}: ${about.join(', ')}, since ${cardTimeNear(openedAt, now, zone)} · ${id}`;
 }
 
 const SEVERITIES_WORST_FIRST: readonly Severity[] = ['critical', 'error', 'warning', 'notice', 'info'];
@@ -124,7 +130,7 @@ function clusterSummaryLines(clusters: readonly string[], open: readonly Inciden
       if (problems === 0) return `Cluster ${cluster}: no open problem`;
       const severity = SEVERITIES_WORST_FIRST[rank];
       if (severity === undefined) throw new Error(`No open problem of cluster ${cluster} has a known severity`);
-      return `Cluster ${cluster}: ${count(problems, 'open problem')}, ${severity}`;
+      return `Cluster ${cluster}: ${countOf(problems, 'open problem')}, ${severity}`;
     });
 }
 
@@ -138,8 +144,8 @@ function describeState({ state, held, acknowledged, snoozed }: Incident, now: nu
   return acknowledged ? `acknowledged by ${nameOf(acknowledged.by)}` : 'open';
 }
 
-function silenceLine(silence: Silence, now: number, zone: string, nameOf: NameOf): Text {
+function silenceLine(silence: Silence, now: number, zone: string, nameOf: NameOf): CardText {
   const { id, until, reason, by, cluster } = silence;
-  const end = until === undefined ? 'with no end' : said`until ${endMoment(until, now, zone)}`;
-  return said`Silenced ${end} on ${cluster}: ${silenceText(silence)} by ${nameOf(by)}: ${reason} (${id})`;
+  const end = until === undefined ? 'with no end' : cardText`until ${cardEndTime(until, now, zone)}`;
+  return cardText`Silenced ${end} on ${cluster}: ${describeSilence(silence)} by ${nameOf(by)}: ${reason} (${id})`;
 }

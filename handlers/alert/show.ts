@@ -1,9 +1,9 @@
 import { defineCommand } from '../../src/core/command.ts';
 import type { Incident } from '../../src/core/incident.ts';
-import { hasStep } from '../../src/core/keep-off.ts';
-import { dateTime } from '../../src/core/text/format.ts';
+import { hasNextStep } from '../../src/core/keep-off.ts';
+import { formatIsoDateTime } from '../../src/core/text/format.ts';
 import { toMs } from '../../src/core/time-units.ts';
-import { incident } from '../parts/options.ts';
+import { alertIdOption } from '../parts/options.ts';
 
 const MAX_NEWS = 30;
 
@@ -11,7 +11,7 @@ export const alertShow = defineCommand({
   name: 'alert show',
   summary: 'One alert: its state, and everything that was posted about it',
   examples: ['alert show id:k3f9w'],
-  options: { id: incident },
+  options: { id: alertIdOption },
   positional: ['id'],
   action: 'alert.show',
   risk: 'read',
@@ -30,9 +30,9 @@ export const alertShow = defineCommand({
 
 /** The next steps of earlier news are left out, since they may be wrong by now. The card says what to do now. */
 function newsLine(news: Incident['news'][number], zone: string): string {
-  const lines = news.text.split('\n').filter((line) => !hasStep(line));
+  const lines = news.text.split('\n').filter((line) => !hasNextStep(line));
   const text = lines.join(' / ');
   const at = news.endedAt ?? news.at ?? news.startedAt;
   if (at === undefined) return text;
-  return `${dateTime(toMs(at), zone)}  ${text}`;
+  return `${formatIsoDateTime(toMs(at), zone)}  ${text}`;
 }

@@ -1,11 +1,19 @@
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { SILENCES, silencesOf, silenceText } from '../../src/core/incident.ts';
+import { describeSilence, readActiveSilences, SILENCE_RECORDS } from '../../src/core/incident.ts';
 import type { Json } from '../../src/core/plan.ts';
 import { recordStep } from '../../src/core/pve/node-operations.ts';
-import { span } from '../../src/core/text/format.ts';
+import { formatAge } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
-import { guest, kind, node, optional, reason, silenceFor, storage } from '../parts/options.ts';
+import {
+  alertKindOption,
+  guestOption,
+  nodeOption,
+  optional,
+  reasonOption,
+  silenceForOption,
+  storageOption,
+} from '../parts/options.ts';
 import { silenceId } from './parts/silence-id.ts';
 
 /** A silence changes no cluster. It only changes what is posted, and only until it ends. */
@@ -26,12 +34,12 @@ export const alertSilence = defineCommand({
     'alert silence vmid:117 kind:backup-not-covered reason:"scratch"',
   ],
   options: {
-    node: optional(node),
-    vmid: optional(guest),
-    kind: optional(kind),
-    for: optional(silenceFor),
-    reason: optional(reason),
-    storage: optional(storage, 'Storage that may be away or full'),
+    node: optional(nodeOption),
+    vmid: optional(guestOption),
+    kind: optional(alertKindOption),
+    for: optional(silenceForOption),
+    reason: optional(reasonOption),
+    storage: optional(storageOption, 'Storage that may be away or full'),
   },
   action: 'alert.silence',
   risk: 'routine',
@@ -74,15 +82,15 @@ async function plan(wanted: SilenceOptions, context: PlanContext): Promise<PlanB
     });
   const scope = await resolveScope(wanted, reader);
   const id = silenceId({ cluster: reader.name, ...scope, seconds: seconds ?? null });
-  const existing = (await silencesOf(kept, reader.name, clock.now())).find((silence) => silence.id === id);
-  const before = await kept.entry(SILENCES, id);
+  const existing = (await readActiveSilences(kept, reader.name, clock.now())).find((silence) => silence.id === id);
+  const before = await kept.entry(SILENCE_RECORDS, id);
   if (existing)
     fail('conflict', {
       what: NOT_SILENCED,
       why: `It is silenced already (${id}, by ${existing.by})`,
       next: `to end that, {root}alert unsilence id:${id}`,
     });
-  const what = silenceText(scope as Parameters<typeof silenceText>[0]);
+  const what = describeSilence(scope as Parameters<typeof describeSilence>[0]);
   const until: { readonly [key: string]: Json } = seconds === undefined ? {} : { until: `{until:${seconds}}` };
   const value: Json = {
     id,
@@ -92,7 +100,7 @@ async function plan(wanted: SilenceOptions, context: PlanContext): Promise<PlanB
     reason: reason.replace(/[{}]/g, ''),
     by: asker.id,
   };
-  const length = seconds === undefined ? 'with no end' : `for ${span(seconds)}`;
+  const length = seconds === undefined ? 'with no end' : `for ${formatAge(seconds)}`;
   return {
     target: { kind: 'cluster', id: reader.name, name: reader.name },
     title: `Silence ${what} on cluster ${reader.name}, ${length}`,
@@ -101,7 +109,7 @@ async function plan(wanted: SilenceOptions, context: PlanContext): Promise<PlanB
     observations: reason === '' ? [] : [{ label: 'Reason', value: reason }],
     risks: seconds === undefined ? [{ code: 'no-end', says: 'It has no end.' }] : [],
     steps: [
-      recordStep({ shelf: SILENCES, key: id, value }, before?.value ?? null, {
+      recordStep({ shelf: SILENCE_RECORDS, key: id, value }, before?.value ?? null, {
         name: 'silence',
         says: 'Saving the silence',
       }),

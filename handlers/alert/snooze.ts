@@ -1,8 +1,8 @@
 import { DateTime } from 'luxon';
 import { defineCommand } from '../../src/core/command.ts';
-import { dayNear } from '../../src/core/text/format.ts';
+import { formatDayNear } from '../../src/core/text/format.ts';
 import { HOUR, toMs } from '../../src/core/time-units.ts';
-import { incident, optional, reason, snoozeFor } from '../parts/options.ts';
+import { alertIdOption, optional, reasonOption, snoozeForOption } from '../parts/options.ts';
 
 /** `for:morning` ends at this hour of the day. */
 const MORNING_HOUR = 8;
@@ -12,21 +12,21 @@ export const alertSnooze = defineCommand({
   summary: 'Snooze an alert: no reminders for an hour, or until morning',
   examples: ['alert snooze id:k3f9w for:1h', 'alert snooze id:k3f9w for:morning reason:"disk ordered"'],
   options: {
-    id: incident,
-    for: optional(snoozeFor, 'How long: 1h (default), 30min, 2d, or morning'),
-    reason: optional(reason),
+    id: alertIdOption,
+    for: optional(snoozeForOption, 'How long: 1h (default), 30min, 2d, or morning'),
+    reason: optional(reasonOption),
   },
   positional: ['id'],
   action: 'alert.snooze',
   risk: 'control',
   incident: 'id',
   needsCluster: false,
-  async tell({ for: length = HOUR, reason = '' }, { clock, writer, incident, zone }) {
+  async actOnAlerts({ for: length = HOUR, reason = '' }, { clock, writer, incident, zone }) {
     const now = clock.now();
     const until = length === 'morning' ? nextMorning(now, zone) : now + toMs(length);
     await writer.snooze(until, reason);
     return {
-      title: `Snoozed until ${dayNear(until, now, zone)}: ${incident.id}`,
+      title: `Snoozed until ${formatDayNear(until, now, zone)}: ${incident.id}`,
       tone: 'good',
       lines: ['Reminders start again then. Its card still shows what happens.'],
     };

@@ -1,6 +1,6 @@
 import { defineCommand } from '../../src/core/command.ts';
-import { count, dayNear } from '../../src/core/text/format.ts';
-import { oneOf, optional } from '../parts/options.ts';
+import { countOf, formatDayNear } from '../../src/core/text/format.ts';
+import { choiceOption, optional } from '../parts/options.ts';
 
 export const alertTest = defineCommand({
   name: 'alert test',
@@ -8,7 +8,7 @@ export const alertTest = defineCommand({
   examples: ['alert test', 'alert test severity:critical'],
   options: {
     severity: optional(
-      oneOf(['notice', 'warning', 'error', 'critical'], {
+      choiceOption(['notice', 'warning', 'error', 'critical'], {
         summary: 'How severe it is; default: warning',
         example: 'severity:critical',
       }),
@@ -16,17 +16,18 @@ export const alertTest = defineCommand({
   },
   action: 'alert.test',
   risk: 'control',
-  async tell({ severity = 'warning' }, { clock, cluster, test, zone }) {
+  async actOnAlerts({ severity = 'warning' }, { clock, cluster, test, zone }) {
     const sent = await test(severity);
     const posted = sent.filter(({ quietUntil, failed }) => quietUntil === undefined && failed === undefined);
     const failures = sent.filter(({ failed }) => failed !== undefined).length;
 
-    let title = `Test alert posted to ${count(posted.length, 'place')}`;
+    let title = `Test alert posted to ${countOf(posted.length, 'place')}`;
     if (posted.length === 0) title = 'Test alert NOT posted';
     else if (failures > 0) title += `, NOT to ${failures}`;
 
     const lines = sent.map(({ place, quietUntil, failed, note }) => {
-      if (quietUntil !== undefined) return `${place}: quiet hours until ${dayNear(quietUntil, clock.now(), zone)}`;
+      if (quietUntil !== undefined)
+        return `${place}: quiet hours until ${formatDayNear(quietUntil, clock.now(), zone)}`;
       if (failed !== undefined) return `${place}: NOT posted, ${failed}`;
       if (note !== undefined) return `${place}: posted, but ${note}`;
       return place;

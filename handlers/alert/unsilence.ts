@@ -1,10 +1,10 @@
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { SILENCES, silencesOf, silenceText } from '../../src/core/incident.ts';
+import { describeSilence, readActiveSilences, SILENCE_RECORDS } from '../../src/core/incident.ts';
 import { recordStep } from '../../src/core/pve/node-operations.ts';
 import { attempt } from '../parts/attempt.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
-import { silence } from '../parts/options.ts';
+import { silenceIdOption } from '../parts/options.ts';
 
 type UnsilenceIntent = { readonly id: string; readonly what: string };
 
@@ -12,7 +12,7 @@ export const alertUnsilence = defineCommand({
   name: 'alert unsilence',
   summary: 'End a silence early: alerts are posted again',
   examples: ['alert unsilence id:s7f3k2'],
-  options: { id: silence },
+  options: { id: silenceIdOption },
   positional: ['id'],
   action: 'alert.unsilence',
   risk: 'routine',
@@ -24,16 +24,16 @@ export const alertUnsilence = defineCommand({
 
 async function plan(id: string, context: PlanContext): Promise<PlanBody<UnsilenceIntent>> {
   const { kept, clock, root, reader } = context;
-  const silences = await silencesOf(kept, reader.name, clock.now());
+  const silences = await readActiveSilences(kept, reader.name, clock.now());
   const found = silences.find((candidate) => candidate.id === id);
-  const entry = await kept.entry(SILENCES, id);
+  const entry = await kept.entry(SILENCE_RECORDS, id);
   if (!found || !entry || (await isGuestHidden(found.vmid, context)))
     return fail('not-found', {
       what: 'No silence was ended',
       why: `There is no silence ${id} on ${reader.name}`,
       next: `${root}alert list shows them`,
     });
-  const what = silenceText(found);
+  const what = describeSilence(found);
   return {
     target: { kind: 'cluster', id: reader.name, name: reader.name },
     title: `End the silence about ${what} on cluster ${reader.name}`,
@@ -42,7 +42,10 @@ async function plan(id: string, context: PlanContext): Promise<PlanBody<Unsilenc
     observations: [{ label: 'Reason', value: found.reason || 'none given' }],
     risks: [],
     steps: [
-      recordStep({ shelf: SILENCES, key: id, value: null }, entry.value, { name: 'end', says: 'Ending the silence' }),
+      recordStep({ shelf: SILENCE_RECORDS, key: id, value: null }, entry.value, {
+        name: 'end',
+        says: 'Ending the silence',
+      }),
     ],
     reserves: [],
     locks: [`silence/${id}`],

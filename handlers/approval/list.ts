@@ -1,13 +1,13 @@
-import type { Text, Tone } from '../../src/core/card.ts';
+import type { CardText, Tone } from '../../src/core/card.ts';
 import { defineCommand } from '../../src/core/command.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
-import { count } from '../../src/core/text/format.ts';
-import { endMoment, momentNear, said } from '../../src/core/text/said.ts';
-import { oneOf, optional } from '../parts/options.ts';
-import { OPEN, stateText } from '../parts/requests.ts';
+import { countOf } from '../../src/core/text/format.ts';
+import { cardEndTime, cardText, cardTimeNear } from '../../src/core/text/said.ts';
+import { choiceOption, optional } from '../parts/options.ts';
+import { OPEN_REQUEST_STATES, requestStateText } from '../parts/requests.ts';
 
 const MAX_LISTED = 50;
-const STATE_FILTERS = { open: { states: OPEN }, waiting: { states: ['waiting'] }, all: {} } as const;
+const STATE_FILTERS = { open: { states: OPEN_REQUEST_STATES }, waiting: { states: ['waiting'] }, all: {} } as const;
 
 export const approvalList = defineCommand({
   name: 'approval list',
@@ -15,7 +15,7 @@ export const approvalList = defineCommand({
   examples: ['approval list', 'approval list state:all'],
   options: {
     state: optional(
-      oneOf(['open', 'waiting', 'all'], {
+      choiceOption(['open', 'waiting', 'all'], {
         summary: 'open (default), waiting, or all of the latest',
         example: 'state:waiting',
       }),
@@ -32,7 +32,7 @@ export const approvalList = defineCommand({
     const waiting = requests.filter((request) => request.state === 'waiting').length;
     const ofThem = waiting === requests.length ? '' : `, ${waiting}`;
     return {
-      title: `${count(requests.length, 'request')}${ofThem} waiting for approval`,
+      title: `${countOf(requests.length, 'request')}${ofThem} waiting for approval`,
       tone: toneOf(requests),
       lines: requests.map((request) =>
         requestLine(request, names.get(request.requester) ?? request.requester, clock.now(), zone),
@@ -54,9 +54,9 @@ function requestLine(
   name: string,
   now: number,
   zone: string,
-): Text {
+): CardText {
   const link = { says: plan.title, to: { request: id } };
-  const asked = said`asked by ${name} ${momentNear(createdAt, now, zone)}`;
-  if (state === 'waiting') return said`${link}: ${asked}, open until ${endMoment(expiresAt, now, zone)} · ${id}`;
-  return said`${link}: ${stateText(state)}, ${asked} · ${id}`;
+  const asked = cardText`asked by ${name} ${cardTimeNear(createdAt, now, zone)}`;
+  if (state === 'waiting') return cardText`${link}: ${asked}, open until ${cardEndTime(expiresAt, now, zone)} · ${id}`;
+  return cardText`${link}: ${requestStateText(state)}, ${asked} · ${id}`;
 }

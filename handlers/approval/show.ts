@@ -1,12 +1,12 @@
 import type { Card, Tone } from '../../src/core/card.ts';
 import { defineCommand } from '../../src/core/command.ts';
-import { planned } from '../../src/core/plan-title.ts';
+import { titleInSentence } from '../../src/core/plan-title.ts';
 import type { RequestState } from '../../src/core/request.ts';
-import { option, optional, request } from '../parts/options.ts';
+import { defineOption, optional, requestIdOption } from '../parts/options.ts';
 import { requestFacts, voteLines } from '../parts/requests.ts';
-import { effectText, inParts } from './parts/effects.ts';
+import { describeEffect, splitIntoCardParts } from './parts/effects.ts';
 
-const part = option<number>({
+const part = defineOption<number>({
   summary: 'Which part of a long plan; default: the first',
   example: 'part:2',
   read: (text) => (/^[1-9]\d{0,3}$/.test(text) ? { value: Number(text) } : { problem: 'part is a number from 1' }),
@@ -16,7 +16,7 @@ export const approvalShow = defineCommand({
   name: 'approval show',
   summary: 'One request: its whole plan, its risks, and who approved or denied it',
   examples: ['approval show id:2sjvpvxb', 'approval show id:2sjvpvxb part:2'],
-  options: { id: request, part: optional(part) },
+  options: { id: requestIdOption, part: optional(part) },
   positional: ['id'],
   action: 'approval.show',
   risk: 'read',
@@ -26,13 +26,15 @@ export const approvalShow = defineCommand({
     const found = await records.request(id);
     const { plan } = found;
     // This is what people approve, so it is split into parts that no card has to cut.
-    const parts = inParts(plan.steps.map(({ says, call }) => `${says}\n${effectText(call)}`).join('\n\n'));
+    const parts = splitIntoCardParts(
+      plan.steps.map(({ says, call }) => `${says}\n${describeEffect(call)}`).join('\n\n'),
+    );
     const shown = Math.min(wanted, parts.length);
     const more: string[] = [];
     if (parts.length > shown) more.push(`The plan goes on: ${root}approval show id:${found.id} part:${shown + 1}`);
     const position = parts.length > 1 ? ` (${shown} of ${parts.length})` : '';
     const card: Card = {
-      title: `${found.id}: ${planned(plan)}${position}`,
+      title: `${found.id}: ${titleInSentence(plan)}${position}`,
       tone: toneOf(found.state),
       lines: more,
       code: parts.slice(shown - 1, shown),

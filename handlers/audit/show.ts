@@ -3,14 +3,21 @@ import type { Card } from '../../src/core/card.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { AuditEntry } from '../../src/core/request.ts';
-import { count, dateTime, dayNear } from '../../src/core/text/format.ts';
-import { cut } from '../../src/core/text/untrusted.ts';
+import { countOf, formatDayNear, formatIsoDateTime } from '../../src/core/text/format.ts';
+import { truncate } from '../../src/core/text/untrusted.ts';
 import { toMs } from '../../src/core/time-units.ts';
-import { askedMoment } from '../parts/moment.ts';
-import { guest, moment, option, optional, person, request } from '../parts/options.ts';
-import { inLine } from '../parts/requests.ts';
-import { joined, kindText, upidsOf } from './parts/entries.ts';
-import { summaryOf } from './parts/summary.ts';
+import { requirePastTime } from '../parts/moment.ts';
+import {
+  defineOption,
+  guestOption,
+  optional,
+  pastTimeOption,
+  personOption,
+  requestIdOption,
+} from '../parts/options.ts';
+import { asOneLine } from '../parts/requests.ts';
+import { auditedUpids, auditFacts, describeAuditKind } from './parts/entries.ts';
+import { summarizeAudit } from './parts/summary.ts';
 
 const PAGE_SIZE = 20;
 const MAX_CELL_LENGTH = 200;
@@ -26,11 +33,14 @@ export const auditShow = defineCommand({
     'audit show since:2026-12-01 until:2026-12-02T08:00 page:2',
   ],
   options: {
-    id: optional(request, 'Everything recorded about this request, or about the record of that number, in order'),
-    person: optional(person, 'Only what this person did'),
-    vmid: optional(guest, 'Only what was about this guest'),
+    id: optional(
+      requestIdOption,
+      'Everything recorded about this request, or about the record of that number, in order',
+    ),
+    person: optional(personOption, 'Only what this person did'),
+    vmid: optional(guestOption, 'Only what was about this guest'),
     action: optional(
-      option<string>({
+      defineOption<string>({
         summary: 'Only this command, for example ct.destroy',
         example: 'action:ct.destroy',
         completes: 'command',
@@ -40,10 +50,10 @@ export const auditShow = defineCommand({
         },
       }),
     ),
-    since: optional(moment('since', 'From then on: a date, or an age such as 7d')),
-    until: optional(moment('until', 'Before then: a date, or an age such as 1h')),
+    since: optional(pastTimeOption('since', 'From then on: a date, or an age such as 7d')),
+    until: optional(pastTimeOption('until', 'Before then: a date, or an age such as 1h')),
     page: optional(
-      option({
+      defineOption({
         summary: 'Which page; the first is the newest',
         example: 'page:2',
         read: (text) =>
@@ -68,19 +78,19 @@ async function showRecords(id: string, { records, zone, root }: ReadContext): Pr
       why: 'Nothing that you may see is recorded under that id',
       next: `${root}approval list state:all shows the latest ids`,
     });
-  const upids = upidsOf(entries);
+  const upids = auditedUpids(entries);
   const isNumber = /^\d+$/.test(id) && last.id !== id;
   const others = entries.length > 1 ? ` and ${entries.length - 1} more of the same request` : '';
   return {
-    title: isNumber ? `Audit record ${id}${others}` : `${count(entries.length, 'audit record')} of ${id}`,
+    title: isNumber ? `Audit record ${id}${others}` : `${countOf(entries.length, 'audit record')} of ${id}`,
     tone: 'plain',
-    facts: joined(entries, zone),
+    facts: auditFacts(entries, zone),
     table: {
       columns: ['No.', 'When', 'What', 'Who', 'Details'],
       rows: entries.map((entry) => [
         String(entry.seq),
-        dateTime(entry.at, zone),
-        kindText(entry),
+        formatIsoDateTime(entry.at, zone),
+        describeAuditKind(entry),
         entry.who,
         describeBody(entry),
       ]),
@@ -119,15 +129,15 @@ async function search(wanted: SearchOptions, context: ReadContext): Promise<Card
   if (found.length > PAGE_SIZE) footer = `Older ones: ${root}audit show ${nextPageOptions(wanted, page, newest, zone)}`;
   const pageNumber = page > 1 ? `, page ${page}` : '';
   return {
-    title: `${count(shown.length, 'request')} in the audit, newest first${pageNumber}`,
+    title: `${countOf(shown.length, 'request')} in the audit, newest first${pageNumber}`,
     tone: 'plain',
     table: {
       columns: ['What', 'Result', 'Who', 'Approval', 'When', 'Id'],
       rows: await Promise.all(
         shown.map(async (entry) => {
-          const { what, result, who, approval, at } = summaryOf(entry, await records.audit(entry.id));
-          const texts = [what, result, who, approval].map((text) => cut(inLine(text), MAX_CELL_LENGTH));
-          return [...texts, dayNear(at, context.clock.now(), zone), shortId(entry)];
+          const { what, result, who, approval, at } = summarizeAudit(entry, await records.audit(entry.id));
+          const texts = [what, result, who, approval].map((text) => truncate(asOneLine(text), MAX_CELL_LENGTH));
+          return [...texts, formatDayNear(at, context.clock.now(), zone), shortId(entry)];
         }),
       ),
     },
@@ -146,14 +156,14 @@ async function searchFilter(
   if (person !== undefined) filter = { ...filter, who: await findPersonId(person, context) };
   if (vmid !== undefined) filter = { ...filter, guests: await guestNames(vmid, context) };
   if (action !== undefined) filter = { ...filter, action };
-  if (since !== undefined) filter = { ...filter, since: askedMoment('since', since, NOT_SEARCHED, context) };
-  if (until !== undefined) filter = { ...filter, until: askedMoment('until', until, NOT_SEARCHED, context) };
+  if (since !== undefined) filter = { ...filter, since: requirePastTime('since', since, NOT_SEARCHED, context) };
+  if (until !== undefined) filter = { ...filter, until: requirePastTime('until', until, NOT_SEARCHED, context) };
   return filter;
 }
 
 function nextPageOptions(wanted: SearchOptions, page: number, newest: AuditEntry, zone: string): string {
   // The end is fixed, so that what is recorded meanwhile, this search too, moves nothing from one page to the next.
-  const until = wanted.until ?? dateTime(newest.at + toMs(1), zone).replace(' ', 'T');
+  const until = wanted.until ?? formatIsoDateTime(newest.at + toMs(1), zone).replace(' ', 'T');
   return Object.entries({ ...wanted, until, page: page + 1 })
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `${name}:${String(value)}`)
@@ -204,5 +214,5 @@ function describeBody({ body }: AuditEntry): string {
     .filter(([, value]) => value !== undefined && value !== null && value !== '')
     .map(([name, value]) => `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`)
     .join(' ');
-  return cut(inLine(pairs), MAX_CELL_LENGTH);
+  return truncate(asOneLine(pairs), MAX_CELL_LENGTH);
 }

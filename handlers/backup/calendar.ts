@@ -1,17 +1,17 @@
-import { calendarPicture, type GuestNights, lastNights } from '../../src/core/backup-calendar.ts';
-import { nightOf, withResults } from '../../src/core/backup-nights.ts';
+import { backupCalendarPicture, type GuestBackupNights, lastBackupNights } from '../../src/core/backup-calendar.ts';
+import { backupNightOf, withNightResults } from '../../src/core/backup-nights.ts';
 import type { Backup, BackupJob } from '../../src/core/backups.ts';
-import type { Offer } from '../../src/core/card.ts';
+import type { CommandOffer } from '../../src/core/card.ts';
 import { defineCommand } from '../../src/core/command.ts';
 import { giveWay } from '../../src/core/give-way.ts';
 import type { Guest } from '../../src/core/guests.ts';
-import { covers } from '../../src/core/pve/backup-jobs.ts';
-import { count } from '../../src/core/text/format.ts';
+import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
+import { countOf } from '../../src/core/text/format.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
-import { isGood } from '../parts/backups.ts';
-import { readOutside } from '../parts/outside.ts';
-import { seeBackups } from '../parts/privileges.ts';
-import { LACKING, lookAt } from './parts/all-backups.ts';
+import { isUsableBackup } from '../parts/backups.ts';
+import { readBindMountWarning } from '../parts/outside.ts';
+import { SEE_BACKUPS_PRIVILEGES } from '../parts/privileges.ts';
+import { CANNOT_READ_BACKUPS, readBackupInventory } from './parts/all-backups.ts';
 
 export const backupCalendar = defineCommand({
   name: 'backup calendar',
@@ -19,33 +19,33 @@ export const backupCalendar = defineCommand({
   examples: ['backup calendar'],
   options: {},
   action: 'backup.calendar',
-  privileges: seeBackups,
+  privileges: SEE_BACKUPS_PRIVILEGES,
   risk: 'read',
   everyCluster: true,
   async answer(_, context) {
     const { alerts, reader, root, zone } = context;
     const [visible, inventory, recorded] = await Promise.all([
       reader.guests(),
-      lookAt(context),
+      readBackupInventory(context),
       alerts.backupNights(reader.name),
     ]);
     if (visible.length === 0) return { title: `No guest that you may see: cluster ${reader.name}`, tone: 'plain' };
     // The archives also show the nights before the bot was installed.
-    const nights = withResults(recorded, nightsOfArchives(inventory.backups, zone));
+    const nights = withNightResults(recorded, nightsOfArchives(inventory.backups, zone));
     // With thousands of guests each half takes long enough to hold up other commands.
     await giveWay();
-    const { last, guests } = lastNights(nights, visible);
+    const { last, guests } = lastBackupNights(nights, visible);
     const { says, tone } = summarizeLastNight(guests);
-    const outside = await readOutside(visible, 'backup', reader);
+    const outside = await readBindMountWarning(visible, 'backup', reader);
     const lines: string[] = [];
-    if (inventory.blind) lines.push(LACKING);
+    if (inventory.tokenCannotSee) lines.push(CANNOT_READ_BACKUPS);
     lines.push(...outside);
     if (tone !== 'good') lines.push(`Next: ${root}backup list`);
     return {
       title: `${says}: cluster ${reader.name}`,
       tone,
       lines,
-      picture: calendarPicture({ last, guests }),
+      picture: backupCalendarPicture({ last, guests }),
       offers: offersFor(guests, withoutJob(visible, inventory.jobs)).filter(({ command }) => context.mayRun(command)),
     };
   },
@@ -56,9 +56,9 @@ const QUARTER_HOUR = 15 * MINUTE;
 /** Thousands of guests have their backups at the same few times, so the night is worked out once per quarter of an hour. */
 function nightsOfArchives(backups: readonly Backup[], zone: string) {
   const nights = new Map<number, string>();
-  return backups.filter(isGood).map(({ vmid, at }) => {
+  return backups.filter(isUsableBackup).map(({ vmid, at }) => {
     const quarter = Math.floor(at / QUARTER_HOUR);
-    const night = nights.get(quarter) ?? nightOf(toMs(quarter * QUARTER_HOUR), zone);
+    const night = nights.get(quarter) ?? backupNightOf(toMs(quarter * QUARTER_HOUR), zone);
     nights.set(quarter, night);
     return { vmid, night, result: 'f' as const };
   });
@@ -67,16 +67,16 @@ function nightsOfArchives(backups: readonly Backup[], zone: string) {
 /** Where the bot may not see the jobs, no guest is said to lack one. */
 function withoutJob(guests: readonly Guest[], jobs: readonly BackupJob[] | undefined): readonly Guest[] {
   if (!jobs) return [];
-  return guests.filter((guest) => !jobs.some((job) => job.enabled && covers(job, guest)));
+  return guests.filter((guest) => !jobs.some((job) => job.enabled && backupJobIncludes(job, guest)));
 }
 
 const MAX_RETRY_BUTTONS = 3;
 
 /** The buttons retry what failed last night, and give a job to guests without one, which would never get better by itself. */
-function offersFor(guests: readonly GuestNights[], jobless: readonly Guest[]): readonly Offer[] {
+function offersFor(guests: readonly GuestBackupNights[], jobless: readonly Guest[]): readonly CommandOffer[] {
   const failed = guests.filter(({ nights }) => nights.endsWith('x')).slice(0, MAX_RETRY_BUTTONS);
   const offers = failed.map(
-    ({ vmid }): Offer => ({
+    ({ vmid }): CommandOffer => ({
       label: `Retry ${vmid}`,
       style: 'primary',
       command: 'backup run',
@@ -94,13 +94,13 @@ function offersFor(guests: readonly GuestNights[], jobless: readonly Guest[]): r
 const MAX_NAMED = 2;
 
 /** The title names only the worst result. */
-function summarizeLastNight(guests: readonly GuestNights[]): {
+function summarizeLastNight(guests: readonly GuestBackupNights[]): {
   readonly says: string;
   readonly tone: 'warning' | 'plain' | 'good';
 } {
   const withResult = (result: string) => guests.filter(({ nights }) => nights.endsWith(result));
-  const nameGuests = (affected: readonly GuestNights[]) => {
-    if (affected.length > MAX_NAMED) return `${affected.length} of ${count(guests.length, 'guest')}`;
+  const nameGuests = (affected: readonly GuestBackupNights[]) => {
+    if (affected.length > MAX_NAMED) return `${affected.length} of ${countOf(guests.length, 'guest')}`;
     return affected.map(({ name }) => name).join(', ');
   };
   const failed = withResult('x');
@@ -110,5 +110,5 @@ function summarizeLastNight(guests: readonly GuestNights[]): {
   if (none.length > 0) return { says: `NO backup last night, ${nameGuests(none)}`, tone: 'warning' };
   if (unknown.length > 0)
     return { says: `Last night’s backup is not known yet for ${nameGuests(unknown)}`, tone: 'plain' };
-  return { says: `Backups OK last night, ${count(guests.length, 'guest')}`, tone: 'good' };
+  return { says: `Backups OK last night, ${countOf(guests.length, 'guest')}`, tone: 'good' };
 }

@@ -1,23 +1,23 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import type { Plan } from '../../src/core/plan.ts';
-import { count } from '../../src/core/text/format.ts';
+import { countOf } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
-import { backupJob, guests, optional } from '../parts/options.ts';
-import { type CoverIntent, coverPlan } from './parts/cover-plan.ts';
+import { backupJobOption, guestsOption, optional } from '../parts/options.ts';
+import { type CoverIntent, planBackupCover } from './parts/cover-plan.ts';
 
 export const backupCover = defineCommand({
   name: 'backup cover',
   summary: 'Add guests to a backup job; by default all that have none',
   examples: ['backup cover', 'backup cover 110 nightly', 'backup cover vmid:110,115 job:nightly'],
   options: {
-    vmid: optional(guests, 'Numbers or names, with commas; default: all guests without a backup job'),
-    job: optional(backupJob, 'Backup job; default: the one that takes most guests'),
+    vmid: optional(guestsOption, 'Numbers or names, with commas; default: all guests without a backup job'),
+    job: optional(backupJobOption, 'Backup job; default: the one that takes most guests'),
   },
   positional: ['vmid', 'job'],
   action: 'backup.cover',
   risk: 'routine',
   version: 1,
-  plan: (wanted, context: PlanContext<CoverIntent>) => coverPlan(wanted, context),
+  plan: (wanted, context: PlanContext<CoverIntent>) => planBackupCover(wanted, context),
   preview: (plan) =>
     previewCard(plan, [
       `First backup: ${plan.intent.schedule}, to ${plan.intent.storage}. Kept of each: ${plan.intent.keep}.`,
@@ -32,6 +32,6 @@ export const backupCover = defineCommand({
 });
 
 function nameAddedGuests({ intent: { guests } }: Plan<CoverIntent>): string {
-  if (guests.length > 3) return count(guests.length, 'more guest');
+  if (guests.length > 3) return countOf(guests.length, 'more guest');
   return guests.join(', ');
 }

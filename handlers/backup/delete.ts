@@ -1,22 +1,22 @@
 import type { Backup } from '../../src/core/cluster.ts';
-import { defineCommand, type PlanBody, type PlanContext, type Values } from '../../src/core/command.ts';
+import { defineCommand, type ParsedOptions, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Risk } from '../../src/core/plan.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { deleteBackupStep } from '../../src/core/pve/restore-operations.ts';
-import { dateTimeWithZone, size } from '../../src/core/text/format.ts';
+import { formatBytes, formatIsoDateTimeWithZone } from '../../src/core/text/format.ts';
 import { toMs } from '../../src/core/time-units.ts';
-import { isGood } from '../parts/backups.ts';
+import { isUsableBackup } from '../parts/backups.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { knownNode, online } from '../parts/checks.ts';
-import { backupVolume, guest, node, optional } from '../parts/options.ts';
-import { seeBackups } from '../parts/privileges.ts';
-import { readArchive } from '../parts/restore/archive.ts';
+import { requireNode, requireNodeOnline } from '../parts/checks.ts';
+import { backupVolumeOption, guestOption, nodeOption, optional } from '../parts/options.ts';
+import { SEE_BACKUPS_PRIVILEGES } from '../parts/privileges.ts';
+import { readArchivedGuest } from '../parts/restore/archive.ts';
 
 const options = {
-  vmid: guest,
-  volume: backupVolume,
-  node: optional(node, 'Node whose storage has it; default: where the guest is'),
+  vmid: guestOption,
+  volume: backupVolumeOption,
+  node: optional(nodeOption, 'Node whose storage has it; default: where the guest is'),
 };
 
 type DeleteIntent = { readonly guest: string; readonly volume: string; readonly made: string };
@@ -28,7 +28,7 @@ export const backupDelete = defineCommand({
   options,
   positional: ['vmid'],
   action: 'backup.delete',
-  privileges: seeBackups,
+  privileges: SEE_BACKUPS_PRIVILEGES,
   risk: 'destructive',
   version: 1,
   plan,
@@ -38,7 +38,7 @@ export const backupDelete = defineCommand({
 });
 
 async function plan(
-  wanted: Values<typeof options>,
+  wanted: ParsedOptions<typeof options>,
   context: PlanContext<DeleteIntent>,
 ): Promise<PlanBody<DeleteIntent>> {
   const { reader, zone } = context;
@@ -46,8 +46,8 @@ async function plan(
   const label = guestLabel(found);
   const what = `The backup of ${label} was not deleted`;
   const nodes = await reader.nodes();
-  const storageNode = knownNode(nodes, wanted.node ?? found.node, what);
-  const onlineGuard = online(storageNode, nodes, what);
+  const storageNode = requireNode(nodes, wanted.node ?? found.node, what);
+  const onlineGuard = requireNodeOnline(storageNode, nodes, what);
   const backups = await reader.backups({ vmid: found.vmid, node: storageNode.name });
   const backup =
     backups.find(({ volid }) => volid === wanted.volume) ??
@@ -60,7 +60,7 @@ async function plan(
     fail('conflict', { what, why: 'It is protected', next: 'if you are sure, remove its protection in Proxmox' });
   const [detail, archived] = await Promise.all([
     reader.guestDetail(found),
-    readArchive(found, backup, storageNode.name, what, context),
+    readArchivedGuest(found, backup, storageNode.name, what, context),
   ]);
   // Policies are asked about the guest that has the vmid now. They say nothing about the data of an earlier one.
   const isSameGuest = archived.mac === undefined ? archived.name === found.name : archived.mac === detail.mac;
@@ -70,14 +70,14 @@ async function plan(
       why: `It may be of another guest that had the number ${found.vmid} before`,
       next: 'if you are sure, delete it in Proxmox',
     });
-  const made = dateTimeWithZone(toMs(backup.at), zone);
+  const made = formatIsoDateTimeWithZone(toMs(backup.at), zone);
   return {
     refusal: what,
     target: guestTarget(found, { identity: detail.mac, protected: detail.protection }),
     title: `Delete the backup of ${label} of ${made}`,
     intent: { guest: label, volume: backup.volid, made },
     guards: [onlineGuard, { code: `backup:${backup.volid}`, says: 'the backup is there and not protected' }],
-    observations: [{ label: 'Backup', value: `${backup.volid}, ${size(backup.size)}` }],
+    observations: [{ label: 'Backup', value: `${backup.volid}, ${formatBytes(backup.size)}` }],
     risks: lossRisks(backup, backups),
     steps: [deleteBackupStep(storageNode.name, backup)],
     reserves: [],
@@ -93,8 +93,8 @@ function suggestVolumes(backups: readonly Backup[]): string {
   return `name one, such as ${newest.map(({ volid }) => `volume:${volid}`).join(', ')}`;
 }
 
-function lossRisks(backup: Backup, backups: readonly Backup[]): readonly Risk[] {
-  const others = backups.filter((other) => other.volid !== backup.volid && isGood(other));
+function lossRisks(backup: Backup, backups: readonly Backup[]): readonly PlanRisk[] {
+  const others = backups.filter((other) => other.volid !== backup.volid && isUsableBackup(other));
   if (others.length === 0) return [{ code: 'last-backup', says: 'NO other usable backup of it was found.' }];
   if (others.every(({ at }) => at < backup.at)) return [{ code: 'newest-backup', says: 'It is its newest backup.' }];
   return [];

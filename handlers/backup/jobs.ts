@@ -1,12 +1,12 @@
 import type { Table } from '../../src/core/card.ts';
 import type { BackupJob, Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
-import { covers } from '../../src/core/pve/backup-jobs.ts';
-import { scheduleText } from '../../src/core/pve/calendar-event.ts';
-import { keepText } from '../../src/core/pve/retention.ts';
-import { count, dayNear } from '../../src/core/text/format.ts';
+import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
+import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
+import { describeBackupRetention } from '../../src/core/pve/retention.ts';
+import { countOf, formatDayNear } from '../../src/core/text/format.ts';
 import { toMs } from '../../src/core/time-units.ts';
-import { readOutside } from '../parts/outside.ts';
+import { readBindMountWarning } from '../parts/outside.ts';
 
 export const backupJobs = defineCommand({
   name: 'backup jobs',
@@ -19,19 +19,19 @@ export const backupJobs = defineCommand({
   async answer(_options, context) {
     const { reader, root } = context;
     const [jobs, guests] = await Promise.all([reader.backupJobs(), reader.guests()]);
-    const jobless = guests.filter((guest) => !jobs.some((job) => job.enabled && covers(job, guest)));
-    const outside = await readOutside(guests, 'backup', reader);
+    const jobless = guests.filter((guest) => !jobs.some((job) => job.enabled && backupJobIncludes(job, guest)));
+    const outside = await readBindMountWarning(guests, 'backup', reader);
     const table = jobsTable(jobs, guests, context);
     if (jobless.length > 0) {
       const verb = jobless.length === 1 ? 'has' : 'have';
-      const title = `${jobless.length} of ${count(guests.length, 'guest')} ${verb} NO backup job: cluster ${reader.name}`;
+      const title = `${jobless.length} of ${countOf(guests.length, 'guest')} ${verb} NO backup job: cluster ${reader.name}`;
       const lines = [`Nothing backs up ${nameGuests(jobless)}.`, ...outside];
       if (jobs.some(({ enabled }) => enabled)) lines.push(`Next: ${root}backup cover`);
       return { title, tone: 'warning', lines, table };
     }
     if (jobs.length === 0)
       return { title: `There is no backup job: cluster ${reader.name}`, tone: 'plain', lines: outside };
-    const title = `${count(jobs.length, 'backup job')}, every guest is in one: cluster ${reader.name}`;
+    const title = `${countOf(jobs.length, 'backup job')}, every guest is in one: cluster ${reader.name}`;
     return { title, tone: 'good', lines: outside, table };
   },
 });
@@ -40,7 +40,7 @@ function jobsTable(jobs: readonly BackupJob[], guests: readonly Guest[], context
   if (jobs.length === 0) return undefined;
   const rows = jobs.map((job) => {
     const name = job.comment ? `${job.id} (${job.comment})` : job.id;
-    const keeps = job.keep ? keepText(job.keep) : 'as its storage says';
+    const keeps = job.keep ? describeBackupRetention(job.keep) : 'as its storage says';
     return [name, describeNextRun(job, context), describeJobGuests(job, guests), job.storage ?? 'local', keeps];
   });
   return { columns: ['Job', 'Next run', 'Guests', 'Storage', 'Keeps of each'], rows };
@@ -56,7 +56,7 @@ function nameGuests(guests: readonly Guest[]): string {
 
 /** Only guests that the asker may see are named. */
 function describeJobGuests(job: BackupJob, guests: readonly Guest[]): string {
-  const taken = guests.filter((guest) => covers(job, guest));
+  const taken = guests.filter((guest) => backupJobIncludes(job, guest));
   const where = job.node ? ` on ${job.node}` : '';
   if (job.all) {
     const excluded = guests.filter(({ vmid }) => job.exclude.includes(vmid));
@@ -69,6 +69,6 @@ function describeJobGuests(job: BackupJob, guests: readonly Guest[]): string {
 
 function describeNextRun({ enabled, nextRun, schedule }: BackupJob, { clock, zone }: ReadContext): string {
   if (!enabled) return 'DISABLED';
-  if (nextRun === undefined) return scheduleText(schedule);
-  return dayNear(toMs(nextRun), clock.now(), zone);
+  if (nextRun === undefined) return describeSchedule(schedule);
+  return formatDayNear(toMs(nextRun), clock.now(), zone);
 }

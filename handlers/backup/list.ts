@@ -1,34 +1,41 @@
 import type { Card, Fact, Table } from '../../src/core/card.ts';
 import type { Backup, BackupJob, ClusterReader, Guest, GuestDetail } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
-import { perObject } from '../../src/core/per-object.ts';
-import { covers } from '../../src/core/pve/backup-jobs.ts';
+import { cachePerObject } from '../../src/core/per-object.ts';
+import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { fewAtOnce, inSlices } from '../../src/core/slices.ts';
-import { count, dateTime, sentence, size, span } from '../../src/core/text/format.ts';
+import { inSlices, mapWithLimit } from '../../src/core/slices.ts';
+import { capitalize, countOf, formatAge, formatBytes, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
 import { answerOf, attempt } from '../parts/attempt.ts';
-import { disksNotBackedUp, isFirstDue, isGood, newestGood, notBackedUp, tooOld } from '../parts/backups.ts';
-import { findOrGone } from '../parts/guests.ts';
-import { guest, optional } from '../parts/options.ts';
-import { outsideOf, outsideOfAll } from '../parts/outside.ts';
-import { seeBackups } from '../parts/privileges.ts';
-import { LACKING, type Look, lookAt } from './parts/all-backups.ts';
+import {
+  disksNotBackedUp,
+  isFirstBackupDue,
+  isUsableBackup,
+  maxBackupAge,
+  newestUsableBackup,
+  volumesNotBackedUp,
+} from '../parts/backups.ts';
+import { findGuestOrDestroyed } from '../parts/guests.ts';
+import { guestOption, optional } from '../parts/options.ts';
+import { bindMountWarning, bindMountWarningOfAll } from '../parts/outside.ts';
+import { SEE_BACKUPS_PRIVILEGES } from '../parts/privileges.ts';
+import { type BackupInventory, CANNOT_READ_BACKUPS, readBackupInventory } from './parts/all-backups.ts';
 
 export const backupList = defineCommand({
   name: 'backup list',
   summary: 'The last successful backup of every guest, and guests without a backup job',
   examples: ['backup list', 'backup list 103'],
-  options: { vmid: optional(guest, 'All backups of this guest') },
+  options: { vmid: optional(guestOption, 'All backups of this guest') },
   positional: ['vmid'],
   action: 'backup.list',
-  privileges: seeBackups,
+  privileges: SEE_BACKUPS_PRIVILEGES,
   risk: 'read',
   everyCluster: true,
   async answer({ vmid }, context) {
-    if (vmid === undefined) return overviewCard(await lookAt(context), context);
-    const { guest, gone } = await findOrGone(context, vmid);
-    const inventory = await lookAt(context);
+    if (vmid === undefined) return overviewCard(await readBackupInventory(context), context);
+    const { guest, gone } = await findGuestOrDestroyed(context, vmid);
+    const inventory = await readBackupInventory(context);
     if (gone) return destroyedGuestCard(guest, inventory, context);
     return guestCard(guest, inventory, context);
   },
@@ -47,13 +54,18 @@ interface GuestBackupState {
   readonly isNew: boolean;
 }
 
-const byGuest = perObject((backups: readonly Backup[]) => Map.groupBy(backups, ({ vmid }) => vmid));
+const byGuest = cachePerObject((backups: readonly Backup[]) => Map.groupBy(backups, ({ vmid }) => vmid));
 
-function backupStateOf(guest: Guest, { backups, jobs }: Look, now: number, isNew: boolean): GuestBackupState {
-  const last = newestGood(byGuest(backups).get(guest.vmid) ?? []);
-  const ownJobs = jobs?.filter((job) => covers(job, guest)) ?? [];
+function backupStateOf(
+  guest: Guest,
+  { backups, jobs }: BackupInventory,
+  now: number,
+  isNew: boolean,
+): GuestBackupState {
+  const last = newestUsableBackup(byGuest(backups).get(guest.vmid) ?? []);
+  const ownJobs = jobs?.filter((job) => backupJobIncludes(job, guest)) ?? [];
   const job = jobs ? describeJobs(ownJobs) : 'unknown';
-  const overdue = last ? now - last.at > tooOld(ownJobs) : !isNew;
+  const overdue = last ? now - last.at > maxBackupAge(ownJobs) : !isNew;
   const uncovered = jobs !== undefined && !ownJobs.some(({ enabled }) => enabled);
   return { guest, last, job, overdue, isNew, uncovered };
 }
@@ -64,18 +76,18 @@ const MAX_ASKED = 30;
 /** Returns the vmids of guests whose first backup was not due yet. A guest whose node does not say so is not new. */
 async function findNewGuests(
   guests: readonly Guest[],
-  inventory: Look,
+  inventory: BackupInventory,
   context: ReadContext,
 ): Promise<ReadonlySet<number>> {
-  if (inventory.blind) return new Set();
+  if (inventory.tokenCannotSee) return new Set();
   const now = toSeconds(context.clock.now());
   const withoutBackup = guests.filter(
     ({ vmid, status }) => status !== 'unknown' && !byGuest(inventory.backups).has(vmid),
   );
-  const vmids = await fewAtOnce(withoutBackup.slice(-MAX_ASKED), async (guest) => {
-    const jobs = inventory.jobs?.filter((job) => covers(job, guest)) ?? [];
-    const createdAt = answerOf(await attempt(() => context.reader.madeAt(guest, now - tooOld(jobs))));
-    if (createdAt === undefined || isFirstDue(createdAt, jobs, now, context.zone)) return [];
+  const vmids = await mapWithLimit(withoutBackup.slice(-MAX_ASKED), async (guest) => {
+    const jobs = inventory.jobs?.filter((job) => backupJobIncludes(job, guest)) ?? [];
+    const createdAt = answerOf(await attempt(() => context.reader.guestCreatedAt(guest, now - maxBackupAge(jobs))));
+    if (createdAt === undefined || isFirstBackupDue(createdAt, jobs, now, context.zone)) return [];
     return [guest.vmid];
   });
   return new Set(vmids.flat());
@@ -98,16 +110,16 @@ function nameGuests(rows: readonly GuestBackupState[]): string {
   return names.join(', ');
 }
 
-async function overviewCard(inventory: Look, context: ReadContext): Promise<Card> {
+async function overviewCard(inventory: BackupInventory, context: ReadContext): Promise<Card> {
   const { reader, clock, root } = context;
   const now = toSeconds(clock.now());
   const guests = await reader.guests();
   const [configured, newGuests] = await Promise.all([
-    fewAtOnce(guests, (guest) => readConfiguration(guest, reader)),
+    mapWithLimit(guests, (guest) => readConfiguration(guest, reader)),
     findNewGuests(guests, inventory, context),
   ]);
   const details = configured.filter((detail) => detail !== undefined);
-  const leftOutDisks = new Map(details.map((detail) => [detail.vmid, notBackedUp(detail.volumes)]));
+  const leftOutDisks = new Map(details.map((detail) => [detail.vmid, volumesNotBackedUp(detail.volumes)]));
   const rows = await inSlices(guests, (slice) =>
     slice.map((guest) => backupStateOf(guest, inventory, now, newGuests.has(guest.vmid))),
   );
@@ -129,64 +141,69 @@ async function overviewCard(inventory: Look, context: ReadContext): Promise<Card
 function overviewLines(
   rows: readonly GuestBackupState[],
   details: readonly GuestDetail[],
-  inventory: Look,
+  inventory: BackupInventory,
   root: string,
 ): string[] {
-  if (inventory.blind) return [LACKING];
+  if (inventory.tokenCannotSee) return [CANNOT_READ_BACKUPS];
   const overdue = rows.filter((row) => row.overdue);
   const missing = overdue.filter(({ last }) => !last);
   const late = overdue.filter(({ last }) => last);
   const lines: string[] = [];
   if (missing.length > 0) lines.push(`No backup found: ${nameGuests(missing)}`);
   if (late.length > 0) lines.push(`Last successful backup too old: ${nameGuests(late)}`);
-  lines.push(...outsideOfAll(details, 'backup'));
+  lines.push(...bindMountWarningOfAll(details, 'backup'));
   const [worst] = overdue;
   if (worst) lines.push(`Next: ${backupRunCommand(worst.guest, inventory, root)}`);
   return lines;
 }
 
-function overviewCells(row: GuestBackupState, leftOutDisks: readonly string[], inventory: Look, now: number): string[] {
+function overviewCells(
+  row: GuestBackupState,
+  leftOutDisks: readonly string[],
+  inventory: BackupInventory,
+  now: number,
+): string[] {
   const { guest, last, job, overdue, isNew } = row;
   const notes: string[] = [];
-  if (overdue && !inventory.blind) notes.push('OVERDUE');
+  if (overdue && !inventory.tokenCannotSee) notes.push('OVERDUE');
   if (isNew) notes.push(NOT_DUE);
   if (last?.protected) notes.push('protected');
   for (const disk of leftOutDisks) notes.push(`without ${disk}`);
   const name = `${guest.vmid} ${guest.name}`;
   const note = notes.join(', ');
-  if (last) return [name, `${span(now - last.at)} ago`, note, last.storage, size(last.size), job];
-  return [name, inventory.blind ? 'unknown' : 'none found', note, '', '', job];
+  if (last) return [name, `${formatAge(now - last.at)} ago`, note, last.storage, formatBytes(last.size), job];
+  return [name, inventory.tokenCannotSee ? 'unknown' : 'none found', note, '', '', job];
 }
 
 /** The configuration says which disks no backup holds. It is undefined where the node does not answer. */
 async function readConfiguration(guest: Guest, reader: ClusterReader): Promise<GuestDetail | undefined> {
   if (guest.status === 'unknown') return undefined;
-  return answerOf(await attempt(() => reader.guestConfigured(guest)));
+  return answerOf(await attempt(() => reader.guestDetailFromConfig(guest)));
 }
 
 /** The title names the worst finding. A missing job comes first, since that never gets better by itself. */
-function overviewTitle(rows: readonly GuestBackupState[], { blind, unread }: Look): string {
+function overviewTitle(rows: readonly GuestBackupState[], { tokenCannotSee, unread }: BackupInventory): string {
   const uncovered = rows.filter((row) => row.uncovered).length;
   const overdue = rows.filter((row) => row.overdue).length;
-  const ofAll = `of ${count(rows.length, 'guest')}`;
+  const ofAll = `of ${countOf(rows.length, 'guest')}`;
   if (uncovered > 0) return `${uncovered} ${ofAll} ${uncovered === 1 ? 'has' : 'have'} NO backup job`;
-  if (blind) return 'Backups cannot be read';
+  if (tokenCannotSee) return 'Backups cannot be read';
   if (overdue > 0) return `Backup OVERDUE for ${overdue} ${ofAll}`;
-  if (unread.length > 0) return `Backups OK, but ${count(unread.length, 'storage')} could not be read`;
+  if (unread.length > 0) return `Backups OK, but ${countOf(unread.length, 'storage')} could not be read`;
   const newGuests = rows.filter(({ isNew }) => isNew).length;
   if (newGuests > 0) return `No backup is overdue, ${newGuests} ${ofAll} ${newGuests === 1 ? 'is' : 'are'} new`;
-  return `Backups OK, ${count(rows.length, 'guest')}`;
+  return `Backups OK, ${countOf(rows.length, 'guest')}`;
 }
 
-const backupsOf = ({ vmid }: Guest, { backups }: Look): readonly Backup[] =>
+const backupsOf = ({ vmid }: Guest, { backups }: BackupInventory): readonly Backup[] =>
   backups.filter((backup) => backup.vmid === vmid).toSorted((a, b) => b.at - a.at);
 
 /** The card lists what is left of a destroyed guest, and says how to get it back. */
-function destroyedGuestCard(guest: Guest, inventory: Look, context: ReadContext): Card {
+function destroyedGuestCard(guest: Guest, inventory: BackupInventory, context: ReadContext): Card {
   const backups = backupsOf(guest, inventory);
   const noun = guest.type === 'lxc' ? 'ct' : 'vm';
   return {
-    title: `${count(backups.length, 'backup')} of ${guestLabel(guest)}, which this cluster no longer has`,
+    title: `${countOf(backups.length, 'backup')} of ${guestLabel(guest)}, which this cluster no longer has`,
     tone: 'plain',
     lines: [`Next, to restore it: ${context.root}${noun} restore vmid:${guest.vmid}`],
     facts: unreadFacts(inventory),
@@ -194,7 +211,7 @@ function destroyedGuestCard(guest: Guest, inventory: Look, context: ReadContext)
   };
 }
 
-async function guestCard(guest: Guest, inventory: Look, context: ReadContext): Promise<Card> {
+async function guestCard(guest: Guest, inventory: BackupInventory, context: ReadContext): Promise<Card> {
   const { clock, root } = context;
   const now = toSeconds(clock.now());
   const backups = backupsOf(guest, inventory);
@@ -206,12 +223,12 @@ async function guestCard(guest: Guest, inventory: Look, context: ReadContext): P
   const { last, job, overdue, uncovered } = row;
 
   const lines: string[] = [];
-  if (detail) lines.push(...outsideOf(detail, 'backup'));
-  if (inventory.blind) lines.push(LACKING);
+  if (detail) lines.push(...bindMountWarning(detail, 'backup'));
+  if (inventory.tokenCannotSee) lines.push(CANNOT_READ_BACKUPS);
   else if (overdue || uncovered) lines.push(`Next: ${backupRunCommand(guest, inventory, root)}`);
 
   const facts: Fact[] = [];
-  if (last) facts.push({ label: 'Last successful', value: `${span(now - last.at)} ago on ${last.storage}` });
+  if (last) facts.push({ label: 'Last successful', value: `${formatAge(now - last.at)} ago on ${last.storage}` });
   facts.push({ label: 'Job', value: job });
   const leftOutDisks = detail ? disksNotBackedUp(detail) : [];
   if (leftOutDisks.length > 0) facts.push({ label: 'NOT backed up', value: leftOutDisks.join(', ') });
@@ -227,28 +244,32 @@ async function guestCard(guest: Guest, inventory: Look, context: ReadContext): P
   };
 }
 
-function guestTitle({ isNew, overdue }: GuestBackupState, backups: number, { blind }: Look): string {
-  if (blind) return 'Backups cannot be read';
-  if (backups === 0) return isNew ? sentence(NOT_DUE) : 'NO backup found';
-  if (overdue) return `${count(backups, 'backup')}, the last successful one is too old`;
-  return count(backups, 'backup');
+function guestTitle(
+  { isNew, overdue }: GuestBackupState,
+  backups: number,
+  { tokenCannotSee }: BackupInventory,
+): string {
+  if (tokenCannotSee) return 'Backups cannot be read';
+  if (backups === 0) return isNew ? capitalize(NOT_DUE) : 'NO backup found';
+  if (overdue) return `${countOf(backups, 'backup')}, the last successful one is too old`;
+  return countOf(backups, 'backup');
 }
 
 function backupsTable(backups: readonly Backup[], { clock, zone }: ReadContext): Table {
   const rows = backups.map((backup) => [
-    dateTime(toMs(backup.at), zone).slice(0, 16),
+    formatIsoDateTime(toMs(backup.at), zone).slice(0, 16),
     backup.storage,
     backupNote(backup),
-    size(backup.size),
-    span(toSeconds(clock.now()) - backup.at),
+    formatBytes(backup.size),
+    formatAge(toSeconds(clock.now()) - backup.at),
   ]);
   return { columns: ['When', 'Storage', 'Note', 'Size', 'Age'], rows };
 }
 
 /** The command has to name a storage where no job does and the guest's node has several. */
-function backupRunCommand(guest: Guest, { jobs, places }: Look, root: string): string {
+function backupRunCommand(guest: Guest, { jobs, places }: BackupInventory, root: string): string {
   const command = `${root}backup run vmid:${guest.vmid}`;
-  const jobNamesStorage = jobs?.some((job) => covers(job, guest) && job.storage !== undefined) ?? true;
+  const jobNamesStorage = jobs?.some((job) => backupJobIncludes(job, guest) && job.storage !== undefined) ?? true;
   const reachable = [...places.values()].filter(({ node, storage }) => storage.shared || node === guest.node);
   const [preferred] = reachable.toSorted((a, b) => Number(b.storage.shared) - Number(a.storage.shared));
   if (jobNamesStorage || !preferred || reachable.length === 1) return command;
@@ -257,13 +278,13 @@ function backupRunCommand(guest: Guest, { jobs, places }: Look, root: string): s
 
 function backupNote(backup: Backup): string {
   const notes: string[] = [];
-  if (!isGood(backup)) notes.push('DAMAGED: its verification failed');
+  if (!isUsableBackup(backup)) notes.push('DAMAGED: its verification failed');
   if (backup.verified === 'ok') notes.push('verified');
   if (backup.protected) notes.push('protected');
   return notes.join(', ');
 }
 
-function unreadFacts({ unread }: Look): readonly Fact[] {
+function unreadFacts({ unread }: BackupInventory): readonly Fact[] {
   if (unread.length === 0) return [];
   return [{ label: 'Not read', value: unread.join('; ') }];
 }

@@ -2,18 +2,24 @@ import type { BackupJob, Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { isNodeCall, type Plan, type PlannedStep } from '../../src/core/plan.ts';
-import { covers } from '../../src/core/pve/backup-jobs.ts';
-import { scheduleText } from '../../src/core/pve/calendar-event.ts';
-import { type Keep, keepParameter, keepText } from '../../src/core/pve/retention.ts';
-import { count } from '../../src/core/text/format.ts';
+import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
+import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
+import { type BackupRetention, describeBackupRetention, retentionParameter } from '../../src/core/pve/retention.ts';
+import { countOf } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
-import { backupJob, retention } from '../parts/options.ts';
-import { seeBackups } from '../parts/privileges.ts';
-import { findBackupJob, jobPath, mayChange, nodeFor, type ThroughIntent } from './parts/job-changes.ts';
-import { lostBackups, withNewRule } from './parts/lost-backups.ts';
+import { backupJobOption, retentionOption } from '../parts/options.ts';
+import { SEE_BACKUPS_PRIVILEGES } from '../parts/privileges.ts';
+import {
+  backupJobPath,
+  findBackupJob,
+  findNodeForCall,
+  type ThroughNodeIntent,
+  tokenMayChangeJob,
+} from './parts/job-changes.ts';
+import { guestJobsWithRetention, predictLostBackups } from './parts/lost-backups.ts';
 
 /** `was` is the old rule as Proxmox writes it, `before` and `after` are for people. */
-type RetentionIntent = ThroughIntent & {
+type RetentionIntent = ThroughNodeIntent & {
   readonly job: string;
   readonly was: string;
   readonly before: string;
@@ -25,10 +31,10 @@ export const backupRetention = defineCommand({
   name: 'backup retention',
   summary: 'Change how many backups of each guest a job keeps; a smaller number deletes backups',
   examples: ['backup retention nightly keep:"7 daily, 4 weekly"', 'backup retention job:nightly keep:keep-last=3'],
-  options: { job: backupJob, keep: retention },
+  options: { job: backupJobOption, keep: retentionOption },
   positional: ['job', 'keep'],
   action: 'backup.retention',
-  privileges: seeBackups,
+  privileges: SEE_BACKUPS_PRIVILEGES,
   risk: 'destructive',
   version: 1,
   plan,
@@ -56,39 +62,43 @@ const deletesBackups = ({ risks }: Plan<RetentionIntent>): boolean =>
   risks.some(({ code }) => code === 'deletes-backups');
 
 async function plan(
-  { job: wanted, keep }: { readonly job: string; readonly keep: Keep },
+  { job: wanted, keep }: { readonly job: string; readonly keep: BackupRetention },
   context: PlanContext<RetentionIntent>,
 ): Promise<PlanBody<RetentionIntent>> {
   const { reader, everything } = context;
   const what = `Backup job ${wanted} was not changed`;
   const job = findBackupJob(await everything.backupJobs(), wanted, what);
-  const guests = (await withTemplates(everything)).filter((guest) => covers(job, guest));
+  const guests = (await withTemplates(everything)).filter((guest) => backupJobIncludes(job, guest));
   const visible = new Set((await withTemplates(reader)).map(({ vmid }) => vmid));
   if (guests.some(({ vmid }) => !visible.has(vmid)))
     fail('forbidden', { what, why: 'It also takes guests that you may not see', next: 'ask an admin' });
   const before = job.keep ?? (await readStorageRule(job, context));
-  const was = keepParameter(before);
-  if (job.keep !== undefined && was === keepParameter(keep))
-    fail('conflict', { what, why: `It already keeps ${keepText(keep)} of each guest`, next: 'nothing to do' });
+  const was = retentionParameter(before);
+  if (job.keep !== undefined && was === retentionParameter(keep))
+    fail('conflict', {
+      what,
+      why: `It already keeps ${describeBackupRetention(keep)} of each guest`,
+      next: 'nothing to do',
+    });
   const [{ known }, step] = await Promise.all([
-    withNewRule(job, keep, context).then((changes) => lostBackups(changes, context)),
+    guestJobsWithRetention(job, keep, context).then((changes) => predictLostBackups(changes, context)),
     retentionStep(job, keep, context, what),
   ]);
   const deletedAtOnce = known.reduce((sum, { first }) => sum + first.length, 0);
-  const verb = deletedAtOnce > 0 ? `DELETE ${count(deletedAtOnce, 'backup')}: keep` : 'Keep';
+  const verb = deletedAtOnce > 0 ? `DELETE ${countOf(deletedAtOnce, 'backup')}: keep` : 'Keep';
   return {
     refusal: what,
     target: { kind: 'cluster', id: reader.name, name: reader.name },
-    title: `${verb} ${keepText(keep)} in job ${job.id}`,
+    title: `${verb} ${describeBackupRetention(keep)} in job ${job.id}`,
     intent: {
       job: job.id,
       was,
-      before: keepText(before),
-      after: keepText(keep),
-      schedule: scheduleText(job.schedule),
+      before: describeBackupRetention(before),
+      after: describeBackupRetention(keep),
+      schedule: describeSchedule(job.schedule),
       through: isNodeCall(step.call) ? step.call.node : null,
     },
-    guards: [{ code: `backup-job:${job.id}`, says: `backup job ${job.id} keeps ${keepText(before)}` }],
+    guards: [{ code: `backup-job:${job.id}`, says: `backup job ${job.id} keeps ${describeBackupRetention(before)}` }],
     observations: [],
     risks: [],
     steps: [step],
@@ -102,25 +112,28 @@ const withTemplates = async (reader: PlanContext['everything']): Promise<readonl
   ...(await reader.guestTemplates()),
 ];
 
-async function readStorageRule({ storage = 'local' }: BackupJob, { everything }: PlanContext): Promise<Keep> {
+async function readStorageRule(
+  { storage = 'local' }: BackupJob,
+  { everything }: PlanContext,
+): Promise<BackupRetention> {
   const node = (await everything.nodes()).find(({ online }) => online);
   if (!node) return 'all';
-  return everything.backupRule(node.name, storage);
+  return everything.storageRetention(node.name, storage);
 }
 
 async function retentionStep(
   job: BackupJob,
-  keep: Keep,
-  context: PlanContext<ThroughIntent>,
+  keep: BackupRetention,
+  context: PlanContext<ThroughNodeIntent>,
   what: string,
 ): Promise<PlannedStep> {
-  const rule = keepParameter(keep);
-  const byHand = `pvesh set ${jobPath(job)} --prune-backups ${rule}`;
-  let call: PlannedStep['call'] = { method: 'PUT', path: jobPath(job), params: { 'prune-backups': rule } };
-  if (!(await mayChange(context, job))) {
+  const rule = retentionParameter(keep);
+  const byHand = `pvesh set ${backupJobPath(job)} --prune-backups ${rule}`;
+  let call: PlannedStep['call'] = { method: 'PUT', path: backupJobPath(job), params: { 'prune-backups': rule } };
+  if (!(await tokenMayChangeJob(context, job))) {
     const args: Record<string, string> = { job: job.id, keep: rule };
-    if (job.keep) args['was'] = keepParameter(job.keep);
-    call = await nodeFor({ verb: 'backup.retention', args }, context, what, byHand);
+    if (job.keep) args['was'] = retentionParameter(job.keep);
+    call = await findNodeForCall({ verb: 'backup.retention', args }, context, what, byHand);
   }
   const probe = { kind: 'backup-job-keeps', job: job.id, keep: rule } as const;
   return {

@@ -1,19 +1,25 @@
 import type { Backup, BackupJob, GuestDetail, Storage } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
-import type { Plan, Risk } from '../../src/core/plan.ts';
-import { covers } from '../../src/core/pve/backup-jobs.ts';
+import type { Plan, PlanRisk } from '../../src/core/plan.ts';
+import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { backupStep } from '../../src/core/pve/backup-step.ts';
-import { scheduleText } from '../../src/core/pve/calendar-event.ts';
+import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { size, span } from '../../src/core/text/format.ts';
+import { formatAge, formatBytes } from '../../src/core/text/format.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
 import { attempt } from '../parts/attempt.ts';
-import { disksNotBackedUp, jobsIfSeen, newestGood } from '../parts/backups.ts';
-import { guestTarget, previewCard, resultCard, STAYS_AS_IT_IS } from '../parts/cards.ts';
-import { reachable } from '../parts/checks.ts';
-import { guest, optional, storage } from '../parts/options.ts';
-import { seeBackups } from '../parts/privileges.ts';
-import { idle, mayAddOne, pickStorage, previous, roomFor } from './parts/place.ts';
+import { backupJobsIfPermitted, disksNotBackedUp, newestUsableBackup } from '../parts/backups.ts';
+import { guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard } from '../parts/cards.ts';
+import { requireGuestReachable } from '../parts/checks.ts';
+import { guestOption, optional, storageOption } from '../parts/options.ts';
+import { SEE_BACKUPS_PRIVILEGES } from '../parts/privileges.ts';
+import {
+  assertBelowBackupLimit,
+  assertNoBackupRuns,
+  assertRoomForBackup,
+  listStoredBackups,
+  pickBackupStorage,
+} from './parts/place.ts';
 
 interface Wanted {
   readonly vmid: string;
@@ -32,7 +38,10 @@ export const backupRun = defineCommand({
   name: 'backup run',
   summary: 'Back up a guest now, while it runs, to the storage of its backup job',
   examples: ['backup run 103', 'backup run vmid:103 storage:backups'],
-  options: { vmid: guest, storage: optional(storage, 'Storage to write to; default: that of its backup job') },
+  options: {
+    vmid: guestOption,
+    storage: optional(storageOption, 'Storage to write to; default: that of its backup job'),
+  },
   positional: ['vmid'],
   action: 'backup.run',
   aliases: [
@@ -44,14 +53,14 @@ export const backupRun = defineCommand({
     'ct backup {vmid}',
     'vm backup {vmid}',
   ],
-  privileges: seeBackups,
+  privileges: SEE_BACKUPS_PRIVILEGES,
   risk: 'routine',
   version: 1,
   plan,
   preview: (plan) =>
     previewCard(plan, [
       // A VM that is off is started paused for it and ended after; its system does not boot (qemu-server 9.2, source).
-      `${STAYS_AS_IT_IS} Other changes to it wait until the backup is done.`,
+      `${POWER_UNCHANGED_LINE} Other changes to it wait until the backup is done.`,
       'Older backups are kept.',
       ...leftOutLines(plan),
     ]),
@@ -69,28 +78,34 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
   const found = await reader.findGuest(wanted.vmid);
   const label = guestLabel(found);
   const what = `${label} was not backed up`;
-  await reachable(found, context, what);
+  await requireGuestReachable(found, context, what);
   const [detail, storages, canSnapshot, allJobs] = await Promise.all([
     reader.guestDetail(found),
     everything.storages(found.node),
     reader.canSnapshot(found),
-    jobsIfSeen(() => everything.backupJobs()),
+    backupJobsIfPermitted(() => everything.backupJobs()),
   ]);
-  const jobs = (allJobs ?? []).filter((job) => covers(job, found));
-  const chosen = pickStorage(wanted.storage ?? context.previous?.intent.storage, jobs, storages, found.node, what);
+  const jobs = (allJobs ?? []).filter((job) => backupJobIncludes(job, found));
+  const chosen = pickBackupStorage(
+    wanted.storage ?? context.previous?.intent.storage,
+    jobs,
+    storages,
+    found.node,
+    what,
+  );
   const [idleGuard, stored] = await Promise.all([
-    idle(found.node, context, what),
-    previous(found.vmid, found.node, chosen, context),
+    assertNoBackupRuns(found.node, context, what),
+    listStoredBackups(found.vmid, found.node, chosen, context),
     // The limit is needed below. Asking for it here saves a round trip.
     attempt(() => everything.backupLimit(found.node, chosen.id)),
   ]);
-  const last = newestGood(stored);
-  await mayAddOne(stored, found.node, chosen, context, what);
-  const guards = [idleGuard, ...roomFor(chosen, last, found.node, what)];
+  const last = newestUsableBackup(stored);
+  await assertBelowBackupLimit(stored, found.node, chosen, context, what);
+  const guards = [idleGuard, ...assertRoomForBackup(chosen, last, found.node, what)];
   const leftOut = disksNotBackedUp(detail);
   let intent: RunIntent = { guest: label, node: found.node, storage: chosen.id };
   if (leftOut.length > 0) intent = { ...intent, leftOut };
-  const free = chosen.free === undefined ? 'unknown' : `${size(chosen.free)} on ${chosen.id}`;
+  const free = chosen.free === undefined ? 'unknown' : `${formatBytes(chosen.free)} on ${chosen.id}`;
   return {
     refusal: what,
     target: guestTarget(found, { identity: detail.mac, protected: detail.protection }),
@@ -113,12 +128,12 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
 function describeJobs(jobs: readonly BackupJob[], canReadJobs: boolean): string {
   if (!canReadJobs) return 'unknown: the bot may not read them';
   if (jobs.length === 0) return 'no backup job';
-  return jobs.map((job) => `${job.id} (${job.enabled ? scheduleText(job.schedule) : 'DISABLED'})`).join(', ');
+  return jobs.map((job) => `${job.id} (${job.enabled ? describeSchedule(job.schedule) : 'DISABLED'})`).join(', ');
 }
 
 function describeLastBackup(last: Backup | undefined, chosen: Storage, { clock }: PlanContext): string {
   if (!last) return `none found on ${chosen.id}`;
-  return `${span(toSeconds(clock.now()) - last.at)} ago on ${chosen.id}, ${size(last.size)}`;
+  return `${formatAge(toSeconds(clock.now()) - last.at)} ago on ${chosen.id}, ${formatBytes(last.size)}`;
 }
 
 /** Storages on which a container's disks can be snapshotted. */
@@ -132,7 +147,7 @@ function suspensionRisks(
   { type, status, volumes }: GuestDetail,
   canSnapshot: boolean,
   storages: readonly Storage[],
-): readonly Risk[] {
+): readonly PlanRisk[] {
   if (type !== 'lxc' || canSnapshot || status !== 'running') return [];
   const taken = volumes.filter((volume) => !volume.notBackedUp && volume.storage !== undefined);
   const typeOf = (id: string | undefined) => storages.find((candidate) => candidate.id === id)?.type ?? '';

@@ -2,31 +2,31 @@ import type { Card, Fact } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { MARKER, type NodeCall, type Plan, type PlannedStep } from '../../src/core/plan.ts';
+import { type NodeCall, type Plan, type PlannedStep, RUN_MARKER } from '../../src/core/plan.ts';
 import { destroyStep } from '../../src/core/pve/create-destroy-steps.ts';
 import { type GuestRef, guestLabel } from '../../src/core/pve/guest-label.ts';
 import { startStep, stopStep } from '../../src/core/pve/guest-power-steps.ts';
-import { nodeStep } from '../../src/core/pve/node-operations.ts';
+import { nodeProgramStep } from '../../src/core/pve/node-operations.ts';
 import type { RunRecord } from '../../src/core/request.ts';
-import { dayNear, span } from '../../src/core/text/format.ts';
+import { formatAge, formatDayNear } from '../../src/core/text/format.ts';
 import { MINUTE, toMs, toSeconds } from '../../src/core/time-units.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { backup as from, guest, optional } from '../parts/options.ts';
-import { restoreCopy } from '../parts/privileges.ts';
+import { backupOption as from, guestOption, optional } from '../parts/options.ts';
+import { RESTORE_COPY_PRIVILEGES } from '../parts/privileges.ts';
 import {
-  type Chosen,
-  chooseCopy,
-  copySteps,
-  damaged,
-  heldFor,
-  intentOf,
-  observations,
+  copyGuardsAndLocks,
+  damagedBackupRisks,
+  type ResolvedCopy,
+  resolveRestoredCopy,
+  restoreCopySteps,
+  restoredCopyFacts,
+  restoredCopyIntent,
 } from '../parts/restore/beside.ts';
-import { lacks, linesBlock, restoredType } from '../parts/restore/cards.ts';
+import { missingFromCopyLines, rawLinesBlock, restoredGuestType } from '../parts/restore/cards.ts';
 import type { CopyIntent } from '../parts/restore/intent.ts';
-import { keysOf } from '../parts/restore/left-out.ts';
-import { type Doable, refusalOf } from '../parts/restore/on-node.ts';
-import { comparePorts, type Ports } from './parts/ports.ts';
+import { summarizeRawLineKeys } from '../parts/restore/left-out.ts';
+import { type StepOrReason, whyNodeWouldRefuse } from '../parts/restore/on-node.ts';
+import { type PortComparison, planPortComparison } from './parts/ports.ts';
 
 type TestIntent = CopyIntent & {
   /** When the backup was made, in words. */
@@ -43,10 +43,10 @@ export const backupTest = defineCommand({
   name: 'backup test',
   summary: 'Prove that a backup can be restored: start a copy without network, check it, remove it',
   examples: ['backup test 103', 'backup test vmid:103 from:yesterday'],
-  options: { vmid: guest, from: optional(from) },
+  options: { vmid: guestOption, from: optional(from) },
   positional: ['vmid', 'from'],
   action: 'backup.test',
-  privileges: restoreCopy,
+  privileges: RESTORE_COPY_PRIVILEGES,
   risk: 'routine',
   version: 1,
   plan: async ({ vmid, from }, context: PlanContext<TestIntent>) =>
@@ -63,7 +63,7 @@ async function plan(
   const label = guestLabel(guest);
   const wanted = { vmid: String(guest.vmid), from, start: true, brief: true };
   const what = `The backup of ${label} was not tested`;
-  const chosen = await chooseCopy(guest, wanted, context, what);
+  const chosen = await resolveRestoredCopy(guest, wanted, context, what);
   const { archived, backup, copy, detail, room } = chosen;
   // Proxmox says how full the disks are only for running containers. A test must not fill the storage of others.
   const full = detail?.disk ? undefined : room.risks[0];
@@ -73,9 +73,9 @@ async function plan(
   const isNewest = from === undefined || from === 'latest';
   const facts: Fact[] = [];
   const checks: PlannedStep[] = [];
-  let compared: Ports = { ports: [], steps: [] };
+  let compared: PortComparison = { ports: [], steps: [] };
   if ('step' in services) {
-    compared = await comparePorts(guest, copy, isNewest, context);
+    compared = await planPortComparison(guest, copy, isNewest, context);
     checks.push(services.step, ...compared.steps);
   } else {
     facts.push({ label: 'Services NOT checked', value: services.why });
@@ -86,22 +86,22 @@ async function plan(
     target: guestTarget(guest, { identity: detail?.mac ?? archived.mac ?? '' }),
     title: `Test the backup of ${label} on ${copy.node}`,
     intent: {
-      ...intentOf(label, chosen),
-      made: dayNear(toMs(backup.at), context.clock.now(), context.zone),
+      ...restoredCopyIntent(label, chosen),
+      made: formatDayNear(toMs(backup.at), context.clock.now(), context.zone),
       services: 'step' in services,
       hasSsh: context.nodes.has(copy.node),
       ports: [...compared.ports],
     },
-    observations: [...observations(chosen, context), ...facts],
-    risks: [...room.risks, ...damaged(backup)],
+    observations: [...restoredCopyFacts(chosen, context), ...facts],
+    risks: [...room.risks, ...damagedBackupRisks(backup)],
     steps: [
-      ...copySteps(guest, chosen, context),
+      ...restoreCopySteps(guest, chosen, context),
       startStep(copy, { undo: true, seconds: 180 }),
       ...checks,
       { ...stopStep(copy), own: true },
-      { ...destroyStep(copy, MARKER), says: `Removing the copy ${copy.vmid} again`, byHand: [], own: true },
+      { ...destroyStep(copy, RUN_MARKER), says: `Removing the copy ${copy.vmid} again`, byHand: [], own: true },
     ],
-    ...heldFor(chosen, context.reader.name),
+    ...copyGuardsAndLocks(chosen, context.reader.name),
   };
 }
 
@@ -110,14 +110,14 @@ const SHORTEST_TEST = 15 * MINUTE;
 const UNPACKED_BYTES_PER_SECOND = 50 * 1024 ** 2;
 
 /** A job that begins while the copy is there would back it up, and lock it meanwhile. */
-function assertNoJobStartsMeanwhile({ backup, jobs }: Chosen, { clock }: PlanContext, what: string): void {
+function assertNoJobStartsMeanwhile({ backup, jobs }: ResolvedCopy, { clock }: PlanContext, what: string): void {
   const now = toSeconds(clock.now());
   const endsAt = now + SHORTEST_TEST + backup.size / UNPACKED_BYTES_PER_SECOND;
   for (const { id, nextRun } of jobs) {
     if (nextRun !== undefined && nextRun > now && nextRun < endsAt)
       fail('conflict', {
         what,
-        why: `Backup job ${id} begins in ${span(nextRun - now)} and would back up the copy as well`,
+        why: `Backup job ${id} begins in ${formatAge(nextRun - now)} and would back up the copy as well`,
         next: 'ask again when that job has ended',
       });
   }
@@ -154,7 +154,7 @@ fi
 const IN_A_VM = 'the bot cannot look into a VM';
 
 /** Returns the step that checks the services in a container, or why its node cannot do that. */
-async function serviceCheckStep({ node, type, vmid }: GuestRef, context: PlanContext): Promise<Doable> {
+async function serviceCheckStep({ node, type, vmid }: GuestRef, context: PlanContext): Promise<StepOrReason> {
   if (type === 'qemu') return { why: IN_A_VM };
   const args = { vmid, run: '{run}', script: CHECK, minutes: 10 };
   const call: NodeCall = {
@@ -165,9 +165,9 @@ async function serviceCheckStep({ node, type, vmid }: GuestRef, context: PlanCon
     seconds: 740,
     asIs: ['script'],
   };
-  const why = await refusalOf(call, context);
+  const why = await whyNodeWouldRefuse(call, context);
   if (why !== undefined) return { why };
-  const step = nodeStep(call, { name: 'check', says: `Checking the services in the copy ${vmid}` });
+  const step = nodeProgramStep(call, { name: 'check', says: `Checking the services in the copy ${vmid}` });
   return { step: { ...step, goesWith: 'restore' } };
 }
 
@@ -178,9 +178,9 @@ function preview(plan: Plan<TestIntent>): Card {
     ...previewCard(plan, [
       `Restores it as ${vmid}, starts that copy without network, ${checking}and removes it again.`,
       `${guest} itself is not touched.`,
-      ...lacks(plan),
+      ...missingFromCopyLines(plan),
     ]),
-    ...linesBlock(rawLines),
+    ...rawLinesBlock(rawLines),
   };
 }
 
@@ -191,9 +191,9 @@ function result(plan: Plan<TestIntent>, run: RunRecord): Card {
   else lines.push(`The copy started. Its services were NOT checked: ${whyServicesUnchecked(plan)}.`);
   if (ports.length > 0)
     lines.push(`Its programs listen on the same ports as those of the original: ${ports.join(', ')}.`);
-  lines.push(...lacks(plan));
+  lines.push(...missingFromCopyLines(plan));
   if (rawLines.length > 0)
-    lines.push(`It was tested WITHOUT ${keysOf(rawLines)}: only a restore by root brings these back.`);
+    lines.push(`It was tested WITHOUT ${summarizeRawLineKeys(rawLines)}: only a restore by root brings these back.`);
   lines.push('The copy was removed again.');
   return {
     ...resultCard(`Backup test PASSED: ${guest}, backup of ${made}`, run, lines),
@@ -203,7 +203,7 @@ function result(plan: Plan<TestIntent>, run: RunRecord): Card {
 
 function whyServicesUnchecked(plan: Plan<TestIntent>): string {
   const { hasSsh, node } = plan.intent;
-  if (restoredType(plan) === 'qemu') return IN_A_VM;
+  if (restoredGuestType(plan) === 'qemu') return IN_A_VM;
   if (hasSsh === false) return `the bot has no SSH access to ${node}`;
   return `the program on ${node} could not look into it`;
 }

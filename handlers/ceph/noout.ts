@@ -1,16 +1,16 @@
 import type { Fact } from '../../src/core/card.ts';
-import { LONGEST_NOOUT } from '../../src/core/ceph.ts';
+import { MAX_NOOUT_SECONDS } from '../../src/core/ceph.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Risk } from '../../src/core/plan.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
 import { recordStep } from '../../src/core/pve/node-operations.ts';
-import { count, span } from '../../src/core/text/format.ts';
+import { countOf, formatAge } from '../../src/core/text/format.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
-import { duration, option } from '../parts/options/define.ts';
-import { optional, reason } from '../parts/options.ts';
-import { stampText } from '../parts/time-limits.ts';
-import { byHand, cephLock, flagStep, NO_CEPH, NOOUT, nooutOf } from './parts/flag.ts';
+import { defineOption, durationReader } from '../parts/options/define.ts';
+import { optional, reasonOption } from '../parts/options.ts';
+import { fullDateOfStamp } from '../parts/time-limits.ts';
+import { cephLock, NO_CEPH, NOOUT, nooutCommand, nooutStep, readNooutRecord } from './parts/flag.ts';
 
 const AT_ITS_END = 'At its end Bascule unsets it. If disks are still down then, it asks first.';
 
@@ -21,13 +21,13 @@ export const cephNoout = defineCommand({
   summary: 'Keep Ceph from copying the data of stopped disks, for the time of a maintenance',
   examples: ['ceph noout for:2h reason:"new RAM in ovh2"'],
   options: {
-    for: option({
+    for: defineOption({
       summary: 'How long from now, at most a day',
       example: 'for:2h',
       takes: 'words',
-      read: duration(MINUTE, LONGEST_NOOUT),
+      read: durationReader(MINUTE, MAX_NOOUT_SECONDS),
     }),
-    reason: optional(reason),
+    reason: optional(reasonOption),
   },
   positional: ['for'],
   action: 'ceph.noout',
@@ -40,7 +40,7 @@ export const cephNoout = defineCommand({
       AT_ITS_END,
     ]),
   result: (plan, run) =>
-    resultCard(`Ceph noout is set for ${span(plan.intent.seconds)} on cluster ${plan.cluster}`, run, [
+    resultCard(`Ceph noout is set for ${formatAge(plan.intent.seconds)} on cluster ${plan.cluster}`, run, [
       AT_ITS_END,
       'To end it sooner: {root}ceph unset',
       'For more time: {root}ceph noout for:2h',
@@ -52,23 +52,24 @@ async function plan(seconds: number, reason: string, context: PlanContext): Prom
   const what = 'noout was not set';
   const cluster = reader.name;
   const ceph = await reader.ceph();
-  if (!ceph) return fail('not-found', { what, why: NO_CEPH, next: `on a node with Ceph, as root: ${byHand(true)}` });
-  const record = await nooutOf(kept, cluster);
+  if (!ceph)
+    return fail('not-found', { what, why: NO_CEPH, next: `on a node with Ceph, as root: ${nooutCommand(true)}` });
+  const record = await readNooutRecord(kept, cluster);
   // The step is worked out even if the flag is set already: the bot promises no end that it could not bring about.
-  const { step, through } = await flagStep(true, context, what);
+  const { step, through } = await nooutStep(true, context, what);
   const value = { cluster, until: `{until:${seconds}}`, by: asker.id, reason: reason.replace(/[{}]/g, '') };
 
   const observations: Fact[] = [];
   if (ceph.noout) {
-    const end = record ? `until ${stampText(record.until, zone)}, by ${record.by}` : 'with no end';
+    const end = record ? `until ${fullDateOfStamp(record.until, zone)}, by ${record.by}` : 'with no end';
     observations.push({ label: 'Set now', value: end });
   }
   if (reason) observations.push({ label: 'Reason', value: reason });
-  const risks: Risk[] = [];
+  const risks: PlanRisk[] = [];
   if (ceph.disksDown)
     risks.push({
       code: 'disks-down',
-      says: `${count(ceph.disksDown, 'disk')} down now: some data keeps fewer copies for this time.`,
+      says: `${countOf(ceph.disksDown, 'disk')} down now: some data keeps fewer copies for this time.`,
     });
 
   // The end is saved first, so that the flag is never set without one.
@@ -79,7 +80,7 @@ async function plan(seconds: number, reason: string, context: PlanContext): Prom
   const verb = ceph.noout ? 'Keep' : 'Set';
   return {
     target: { kind: 'cluster', id: cluster, name: cluster },
-    title: `${verb} Ceph noout for ${span(seconds)} on cluster ${cluster}`,
+    title: `${verb} Ceph noout for ${formatAge(seconds)} on cluster ${cluster}`,
     intent: { seconds, reason, through },
     guards: [],
     observations,

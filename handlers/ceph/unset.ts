@@ -1,11 +1,19 @@
 import type { Fact } from '../../src/core/card.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { type Risk, stampTime } from '../../src/core/plan.ts';
+import { type PlanRisk, parseStamp } from '../../src/core/plan.ts';
 import { recordStep } from '../../src/core/pve/node-operations.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
-import { stampText } from '../parts/time-limits.ts';
-import { byHand, cephLock, dangerOf, flagStep, NO_CEPH, NOOUT, nooutOf } from './parts/flag.ts';
+import { fullDateOfStamp } from '../parts/time-limits.ts';
+import {
+  cephLock,
+  NO_CEPH,
+  NOOUT,
+  nooutCommand,
+  nooutStep,
+  readNooutRecord,
+  riskOfUnsettingNoout,
+} from './parts/flag.ts';
 
 const COPYING_RESUMES = 'Ceph again makes new copies of the data on disks that stay down.';
 
@@ -38,19 +46,20 @@ async function plan(context: PlanContext): Promise<PlanBody<UnsetIntent>> {
   const { clock, kept, reader, zone } = context;
   const what = 'Nothing was changed';
   const cluster = reader.name;
-  const [ceph, record] = await Promise.all([reader.ceph(), nooutOf(kept, cluster)]);
+  const [ceph, record] = await Promise.all([reader.ceph(), readNooutRecord(kept, cluster)]);
   if (!ceph && !record)
-    fail('not-found', { what, why: NO_CEPH, next: `on a node with Ceph, as root: ${byHand(false)}` });
+    fail('not-found', { what, why: NO_CEPH, next: `on a node with Ceph, as root: ${nooutCommand(false)}` });
   if (!ceph?.noout && !record) fail('conflict', { what, why: 'noout is not set', next: 'nothing to do' });
-  const flag = ceph?.noout ? await flagStep(false, context, what) : undefined;
-  const danger = dangerOf(ceph);
-  const hasEnded = record !== undefined && stampTime(record.until) <= clock.now();
-  const risks: Risk[] = [];
+  const flag = ceph?.noout ? await nooutStep(false, context, what) : undefined;
+  const danger = riskOfUnsettingNoout(ceph);
+  const hasEnded = record !== undefined && parseStamp(record.until) <= clock.now();
+  const risks: PlanRisk[] = [];
   if (danger) risks.push(danger);
   // The policies let the schedule ask only for a plan with the risk `ended`.
   else if (hasEnded && context.asker.automation) risks.push({ code: 'ended', says: 'Its time has ended.' });
   const observations: Fact[] = [];
-  if (record) observations.push({ label: 'Set', value: `until ${stampText(record.until, zone)}, by ${record.by}` });
+  if (record)
+    observations.push({ label: 'Set', value: `until ${fullDateOfStamp(record.until, zone)}, by ${record.by}` });
   const removeRecord =
     record &&
     recordStep({ shelf: NOOUT, key: cluster, value: null }, record, {

@@ -1,15 +1,15 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { BackupJob, Guest } from '../../src/core/cluster.ts';
-import type { Risk } from '../../src/core/plan.ts';
-import { covers } from '../../src/core/pve/backup-jobs.ts';
-import { endedJobs, type Storages } from '../backup/parts/ended-jobs.ts';
-import { storageOf } from '../backup/parts/stores.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
+import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
+import { jobsEndedByMove, type StoragesByNode } from '../backup/parts/ended-jobs.ts';
+import { backupJobStorage } from '../backup/parts/stores.ts';
 import { attempt } from '../parts/attempt.ts';
-import { ANYWHERE, type Home } from '../parts/failover.ts';
-import { perNode } from '../parts/per-node.ts';
-import { destinations } from './parts/destinations.ts';
-import { type HaChange, homesOf } from './parts/homes.ts';
+import { ANY_NODE, type NodePreference } from '../parts/failover.ts';
+import { askEachNode } from '../parts/per-node.ts';
+import { possibleDestinations } from './parts/destinations.ts';
+import { type HaChange, preferencesAfter } from './parts/homes.ts';
 
 /** A guest with the nodes that it goes to, or may go to when its node fails. */
 interface Relocation {
@@ -27,11 +27,11 @@ interface BackupGap {
 }
 
 /** A backup job may be bound to a node, and its storage to some. Elsewhere nothing backs the guest up, and nothing warns. */
-export const backupsEnd = defineCheck({
+export const backupsEndCheck = defineCheck({
   name: 'backups-end',
   kinds: ['move', 'recover', 'ha', 'ha-rule'],
   concerns: (change) => change.kind !== 'ha' || change.how !== 'remove',
-  async look(changes, context) {
+  async inspect(changes, context) {
     const { everything } = context;
     const moves = changes.filter((change) => change.kind === 'move' || change.kind === 'recover');
     const haChanges = changes.filter((change) => change.kind === 'ha' || change.kind === 'ha-rule');
@@ -46,10 +46,12 @@ export const backupsEnd = defineCheck({
       return { risks: [{ code: 'backup-jobs-unknown', says }] };
     }
     const enabled = jobs.value.filter((job) => job.enabled);
-    const relocations = [...moved.flat(), ...byHa].filter(({ guest }) => enabled.some((job) => covers(job, guest)));
+    const relocations = [...moved.flat(), ...byHa].filter(({ guest }) =>
+      enabled.some((job) => backupJobIncludes(job, guest)),
+    );
     const touched = new Set(relocations.flatMap((relocation) => [relocation.guest.node, ...relocation.nodes]));
     const onlineNodes = nodes.filter(({ name, online }) => online && touched.has(name)).map(({ name }) => name);
-    const storages = await perNode(onlineNodes, (node) => everything.storages(node));
+    const storages = await askEachNode(onlineNodes, (node) => everything.storages(node));
     const gaps = relocations.flatMap((relocation) => backupGaps(relocation, enabled, storages));
     return { risks: gapRisks(gaps, context) };
   },
@@ -61,7 +63,7 @@ async function relocationByMove(
 ): Promise<readonly Relocation[]> {
   const guest = context.guest(change.vmid);
   if (!guest) return [];
-  const nodes = await destinations(guest, change, context);
+  const nodes = await possibleDestinations(guest, change, context);
   return [{ guest, nodes, isSure: nodes.length === 1 }];
 }
 
@@ -69,8 +71,9 @@ async function relocationByMove(
 async function relocationsByHa(changes: readonly HaChange[], context: CheckContext): Promise<readonly Relocation[]> {
   const { everything } = context;
   const [setup, guests, nodes] = await Promise.all([everything.haSetup(), everything.guests(), everything.nodes()]);
-  const [before, after] = [homesOf(setup, []), homesOf(setup, changes)];
-  const namesIn = (home: Home = ANYWHERE) => (home.nodes.length > 0 ? home.nodes : nodes).map(({ name }) => name);
+  const [before, after] = [preferencesAfter(setup, []), preferencesAfter(setup, changes)];
+  const namesIn = (home: NodePreference = ANY_NODE) =>
+    (home.nodes.length > 0 ? home.nodes : nodes).map(({ name }) => name);
   const haChangesOfPlan = context.changes.filter((change) => change.kind === 'ha');
   const haChangeFor = (vmid: number) => haChangesOfPlan.find((haChange) => haChange.vmid === vmid)?.how;
   return guests
@@ -83,12 +86,16 @@ async function relocationsByHa(changes: readonly HaChange[], context: CheckConte
     .filter((relocation) => relocation.nodes.length > 0);
 }
 
-function backupGaps(relocation: Relocation, jobs: readonly BackupJob[], storages: Storages): readonly BackupGap[] {
+function backupGaps(
+  relocation: Relocation,
+  jobs: readonly BackupJob[],
+  storages: StoragesByNode,
+): readonly BackupGap[] {
   const found = relocation.nodes.flatMap((node) => {
-    const { ended, working } = endedJobs(relocation.guest, node, jobs, storages);
+    const { ended, working } = jobsEndedByMove(relocation.guest, node, jobs, storages);
     if (ended.length === 0) return [];
     let lack = 'NO backup job';
-    if (working.length > 0) lack = `NO backup to ${ended.map(storageOf).join(' or ')}`;
+    if (working.length > 0) lack = `NO backup to ${ended.map(backupJobStorage).join(' or ')}`;
     return [{ node, text: `${lack}: ${ended.map(whyJobEnds).join(', and ')}` }];
   });
   return [...Map.groupBy(found, ({ text }) => text)].map(([text, same]) => ({
@@ -99,7 +106,7 @@ function backupGaps(relocation: Relocation, jobs: readonly BackupJob[], storages
 }
 
 /** Each guest has a risk of its own. Those with the same reasons share its words, which a card shows once. */
-function gapRisks(gaps: readonly BackupGap[], context: CheckContext): readonly Risk[] {
+function gapRisks(gaps: readonly BackupGap[], context: CheckContext): readonly PlanRisk[] {
   const byGuest = Map.groupBy(gaps, ({ relocation }) => relocation.guest.vmid);
   const reasonKey = ({ relocation, text }: BackupGap) =>
     `${relocation.isSure} ${context.sees(relocation.guest.vmid)} ${text}`;
@@ -133,5 +140,5 @@ function describeGaps(gaps: readonly BackupGap[], { label }: CheckContext): stri
 
 function whyJobEnds(job: BackupJob): string {
   if (job.node) return `job ${job.id} only takes guests on ${job.node}`;
-  return `job ${job.id} cannot use ${storageOf(job)} there`;
+  return `job ${job.id} cannot use ${backupJobStorage(job)} there`;
 }

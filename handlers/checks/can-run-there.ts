@@ -1,20 +1,20 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Risk } from '../../src/core/plan.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
 import { allInSlices } from '../../src/core/slices.ts';
-import type { Verdict } from '../parts/fit/verdict.ts';
-import { madeThere, movedThere, recoveredThere } from './parts/arrivals.ts';
-import { refusalFor, risksOfGuest } from './parts/guests.ts';
+import type { PlacementVerdict } from '../parts/fit/verdict.ts';
+import { judgeCreatedGuest, judgeMovedGuest, judgeRecoveredGuest } from './parts/arrivals.ts';
+import { attributeRisksToGuest, refusalTitleFor } from './parts/guests.ts';
 
 type ArrivalChange = ChangeOf<'move' | 'recover' | 'create' | 'replace'>;
 
 /** Proxmox puts a guest on a node without looking whether it can start there. It then stays down. */
-export const canRunThere = defineCheck({
+export const canRunThereCheck = defineCheck({
   name: 'can-run-there',
   kinds: ['move', 'recover', 'create', 'replace'],
   concerns: (change) => change.kind !== 'move' || change.target !== undefined,
-  async look(changes, context) {
+  async inspect(changes, context) {
     const judged = await allInSlices(changes, async (change) => ({
       change,
       verdict: await judgeArrival(change, context),
@@ -27,26 +27,26 @@ export const canRunThere = defineCheck({
   },
 });
 
-function judgeArrival(change: ArrivalChange, context: CheckContext): Promise<Verdict> {
-  if (change.kind === 'move') return movedThere(change, context);
-  if (change.kind === 'recover') return recoveredThere(change, context);
-  return madeThere(change, context);
+function judgeArrival(change: ArrivalChange, context: CheckContext): Promise<PlacementVerdict> {
+  if (change.kind === 'move') return judgeMovedGuest(change, context);
+  if (change.kind === 'recover') return judgeRecoveredGuest(change, context);
+  return judgeCreatedGuest(change, context);
 }
 
 /** Throws where there is an obstacle. The reasons reveal a guest's disks and networks, so only who sees it reads them. */
 function risksOrRefusal(
   { vmid }: ArrivalChange,
-  verdict: Verdict,
+  verdict: PlacementVerdict,
   isVisible: boolean,
   context: CheckContext,
-): readonly Risk[] {
+): readonly PlanRisk[] {
   const { against, risks } = verdict;
   const guest = context.guest(vmid);
   if (against.length === 0) {
     if (!guest) return risks;
-    return risksOfGuest(guest, risks, isVisible, context);
+    return attributeRisksToGuest(guest, risks, isVisible, context);
   }
-  const what = guest ? refusalFor(guest, context) : context.what;
+  const what = guest ? refusalTitleFor(guest, context) : context.what;
   if (guest && !isVisible)
     return fail('conflict', { what, why: 'It cannot run where it would go', next: 'ask somebody who may see it' });
   const lacksRight = against.some(({ code }) => code.startsWith('right:'));

@@ -1,16 +1,16 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Risk } from '../../src/core/plan.ts';
-import { size } from '../../src/core/text/format.ts';
-import { sizeOf } from '../parts/resize/disk.ts';
-import { refusalFor } from './parts/guests.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
+import { formatBytes } from '../../src/core/text/format.ts';
+import { readDiskSize } from '../parts/resize/disk.ts';
+import { refusalTitleFor } from './parts/guests.ts';
 
 /** The disk of a container may have no limit. Proxmox counts that as 0, so any size is "larger" and caps it. */
-export const diskLimit = defineCheck({
+export const diskLimitCheck = defineCheck({
   name: 'disk-limit',
   kinds: ['resize-disk'],
-  async look(changes, context) {
+  async inspect(changes, context) {
     return { risks: (await Promise.all(changes.map((change) => capRisks(change, context)))).flat() };
   },
 });
@@ -18,16 +18,16 @@ export const diskLimit = defineCheck({
 /** On other storage types a disk without a limit is a plain folder, which has no quota (pve-storage 9, source). */
 const WITH_QUOTA = ['zfspool', 'btrfs'];
 
-async function capRisks(change: ChangeOf<'resize-disk'>, context: CheckContext): Promise<readonly Risk[]> {
+async function capRisks(change: ChangeOf<'resize-disk'>, context: CheckContext): Promise<readonly PlanRisk[]> {
   const { everything } = context;
   const { bytes, vmid } = change;
   const guest = context.guest(vmid);
   if (guest?.type !== 'lxc') return [];
-  const what = refusalFor(guest, context);
+  const what = refusalTitleFor(guest, context);
   const [detail, storages] = await Promise.all([everything.guestDetail(guest), everything.storages(guest.node)]);
   const disk = detail.volumes.find(({ key }) => key === change.disk);
   if (!disk) return [];
-  const currentSize = await sizeOf(guest, disk, everything);
+  const currentSize = await readDiskSize(guest, disk, everything);
   if (typeof currentSize === 'number') return [];
   const storage = storages.find(({ id }) => id === disk.storage);
   if (currentSize === 'unlimited' && storage && !WITH_QUOTA.includes(storage.type))
@@ -41,11 +41,11 @@ async function capRisks(change: ChangeOf<'resize-disk'>, context: CheckContext):
   if (used !== undefined && used >= bytes)
     fail('conflict', {
       what,
-      why: `Its ${disk.key} holds ${size(used)}, so it cannot be capped at ${size(bytes)}`,
+      why: `Its ${disk.key} holds ${formatBytes(used)}, so it cannot be capped at ${formatBytes(bytes)}`,
       next: 'choose a larger size, or leave it without a limit',
     });
   const limit = currentSize === 'unlimited' ? 'has NO limit now' : 'may have NO limit now';
-  const content = used === undefined ? 'How much is in it is not known' : `It holds ${size(used)}`;
-  const says = `Its ${disk.key} ${limit}. This caps it at ${size(bytes)}, and writes beyond that fail. ${content}.`;
+  const content = used === undefined ? 'How much is in it is not known' : `It holds ${formatBytes(used)}`;
+  const says = `Its ${disk.key} ${limit}. This caps it at ${formatBytes(bytes)}, and writes beyond that fail. ${content}.`;
   return [{ code: 'caps-disk', says, vmid }];
 }

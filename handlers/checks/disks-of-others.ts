@@ -1,27 +1,27 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { GuestDetail } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Risk } from '../../src/core/plan.ts';
-import { volumeName, volumeUse } from '../../src/core/pve/volume-use.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
+import { readVolumeUse, volumeName } from '../../src/core/pve/volume-use.ts';
 import { answerOf, attempt } from '../parts/attempt.ts';
-import { deletedWith } from '../parts/own-disks.ts';
-import { guestsOf, refusalFor } from './parts/guests.ts';
+import { volumesDeletedWithGuest } from '../parts/own-disks.ts';
+import { guestsOfChanges, refusalTitleFor } from './parts/guests.ts';
 
 /** With more guests than this in reach of a disk, what only their snapshots name is not read. */
 const FEW_GUESTS = 50;
 
 /** Proxmox deletes a disk with the guest whose vmid it has, and does not check who else uses it (pve-container 6.1, source). */
-export const disksOfOthers = defineCheck({
+export const disksOfOthersCheck = defineCheck({
   name: 'disks-of-others',
   kinds: ['destroy', 'replace'],
-  async look(changes, context) {
-    const details = guestsOf(changes, context).flatMap(({ vmid }) => context.configured(vmid) ?? []);
+  async inspect(changes, context) {
+    const details = guestsOfChanges(changes, context).flatMap(({ vmid }) => context.configured(vmid) ?? []);
     const risks = await Promise.all(details.map((guest) => checkOtherUsers(guest, context)));
     return { risks: risks.flat() };
   },
 });
 
-async function checkOtherUsers(guest: GuestDetail, context: CheckContext): Promise<readonly Risk[]> {
+async function checkOtherUsers(guest: GuestDetail, context: CheckContext): Promise<readonly PlanRisk[]> {
   const { everything, label } = context;
   const [guests, templates, storages] = await Promise.all([
     everything.guests(),
@@ -35,7 +35,7 @@ async function checkOtherUsers(guest: GuestDetail, context: CheckContext): Promi
   const others = [...guests, ...templates].filter(({ vmid }) => vmid !== guest.vmid);
   // HA moves only the configuration of a guest, which then stands stopped on another node while its disks are here.
   const inReach = others.filter(({ node, status }) => !isLocal || node === guest.node || status === 'stopped');
-  const { users, unread } = await volumeUse(inReach, everything, {
+  const { users, unread } = await readVolumeUse(inReach, everything, {
     storages: disks.map((volid) => volid.replace(/:.*/, '')),
     snapshots: inReach.length <= FEW_GUESTS,
   });
@@ -43,7 +43,7 @@ async function checkOtherUsers(guest: GuestDetail, context: CheckContext): Promi
     const [user] = users.get(volumeName(volid)) ?? [];
     if (!user) continue;
     fail('conflict', {
-      what: refusalFor(guest, context),
+      what: refusalTitleFor(guest, context),
       why: `Its disk ${volid} would be deleted, and the configuration of ${label(user)} names it too`,
       next: 'in Proxmox, take the disk from that guest, or give it to that guest: Volume Action → Reassign Owner',
     });
@@ -56,6 +56,6 @@ async function checkOtherUsers(guest: GuestDetail, context: CheckContext): Promi
 
 /** A create that was cut off leaves a configuration without disks, and then all that has its number goes with it. */
 async function disksToDelete(guest: GuestDetail, { everything }: CheckContext): Promise<readonly string[]> {
-  if (guest.volumes.length > 0) return deletedWith(guest).map(({ volid }) => volid);
+  if (guest.volumes.length > 0) return volumesDeletedWithGuest(guest).map(({ volid }) => volid);
   return answerOf(await attempt(() => everything.disksOf(guest))) ?? [];
 }

@@ -1,23 +1,23 @@
 import { defineCheck } from '../../src/core/changes/check.ts';
 import { allInSlices } from '../../src/core/slices.ts';
-import { hasItsDisks } from '../parts/disks.ts';
-import { guestsAtHome, refusalFor } from './parts/guests.ts';
+import { assertDisksOnItsNode } from '../parts/disks.ts';
+import { guestsNotRecovered, refusalTitleFor } from './parts/guests.ts';
 
 /** HA may have put a guest on a node without its disks. Its copies on other nodes are then all there is of it. */
-export const disksThere = defineCheck({
+export const disksThereCheck = defineCheck({
   name: 'disks-there',
   kinds: ['replace', 'destroy', 'start', 'move', 'rollback', 'snapshot', 'back-up', 'resize-disk', 'replication', 'ha'],
   concerns(change) {
     if (change.kind === 'replication') return change.how !== 'disable';
     return change.kind !== 'ha' || change.how === 'add';
   },
-  async look(changes, context) {
+  async inspect(changes, context) {
     const discarding = changes.filter(({ kind }) => kind === 'destroy' || kind === 'replace');
     const givenUp = new Set(discarding.map(({ vmid }) => vmid));
-    const readable = guestsAtHome(changes, context).filter(({ vmid }) => context.configured(vmid));
+    const readable = guestsNotRecovered(changes, context).filter(({ vmid }) => context.configured(vmid));
     await allInSlices(readable, async (guest) => {
       const detail = await context.everything.guestDetail(guest);
-      await hasItsDisks(detail, context, refusalFor(guest, context), { orGone: givenUp.has(guest.vmid) });
+      await assertDisksOnItsNode(detail, context, refusalTitleFor(guest, context), { orGone: givenUp.has(guest.vmid) });
     });
     return {};
   },

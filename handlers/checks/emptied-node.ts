@@ -1,27 +1,27 @@
-import type { Change, ChangeOf } from '../../src/core/changes/change.ts';
+import type { ChangeOf, PlanChange } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Risk } from '../../src/core/plan.ts';
-import { type EmptiedNode, emptiedNodes } from '../parts/emptied-nodes.ts';
-import { haStarts } from './parts/starts.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
+import { type EmptiedNode, readEmptiedNodes } from '../parts/emptied-nodes.ts';
+import { makesHaStart } from './parts/starts.ts';
 
 const KINDS = ['create', 'replace', 'move', 'start', 'recover', 'ha'] as const;
 type ArrivalChange = ChangeOf<(typeof KINDS)[number]>;
 
 /** People were told that an emptied node may go off, so no guest lands or is started there until it has returned. */
-export const emptiedNode = defineCheck({
+export const emptiedNodeCheck = defineCheck({
   name: 'emptied-node',
   kinds: KINDS,
   concerns(change) {
     // HA itself chooses no node that is in maintenance.
     if (change.kind === 'move') return change.target !== undefined;
-    return change.kind !== 'ha' || haStarts(change);
+    return change.kind !== 'ha' || makesHaStart(change);
   },
-  async look(changes, context) {
-    const emptied = await emptiedNodes(context);
+  async inspect(changes, context) {
+    const emptied = await readEmptiedNodes(context);
     const broughtBack = new Set(context.changes.flatMap(nodesBroughtBack));
     const recovered = new Set(changes.filter(({ kind }) => kind === 'recover').map(({ vmid }) => vmid));
-    const risks = changes.flatMap((change): readonly Risk[] => {
+    const risks = changes.flatMap((change): readonly PlanRisk[] => {
       const node = arrivalNode(change, context);
       if (node === undefined || broughtBack.has(node)) return [];
       const found = emptied.get(node);
@@ -36,7 +36,7 @@ export const emptiedNode = defineCheck({
 });
 
 /** A plan may itself return or reboot a node, and then start guests there. */
-function nodesBroughtBack(change: Change): readonly string[] {
+function nodesBroughtBack(change: PlanChange): readonly string[] {
   if (change.kind === 'node-returned') return [change.node];
   if (change.kind === 'maintenance' && !change.enable) return [change.node];
   if (change.kind === 'node-off' && change.reboot) return [change.node];

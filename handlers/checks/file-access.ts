@@ -1,17 +1,17 @@
 import { defineCheck } from '../../src/core/changes/check.ts';
 import type { NodeReader } from '../../src/core/nodes.ts';
-import { visible } from '../../src/core/text/untrusted.ts';
-import { shownPath } from '../parts/paths.ts';
-import { accessFilesElsewhere, isAboveAccessFiles, isAccessFile } from './parts/access-files.ts';
-import { type FileMove, fileMoves, type Item } from './parts/file-moves.ts';
-import { loadingFolder } from './parts/loading-folders.ts';
+import { visibleLine } from '../../src/core/text/untrusted.ts';
+import { displayPath } from '../parts/paths.ts';
+import { findIndirectAccessFiles, isAboveAccessFiles, isAccessFile } from './parts/access-files.ts';
+import { type FileMove, type MovedItem, readFileMoves } from './parts/file-moves.ts';
+import { autoloadedFolderOf } from './parts/loading-folders.ts';
 
 /** An old key file, sudo rule or job of root lets somebody in again, so it is approved as `ssh grant` is. */
-export const fileAccess = defineCheck({
+export const fileAccessCheck = defineCheck({
   name: 'file-access',
   kinds: ['restore-file', 'undo-file'],
-  async look(_changes, context) {
-    const pending = (await fileMoves(context)).map(async (move) => {
+  async inspect(_changes, context) {
+    const pending = (await readFileMoves(context)).map(async (move) => {
       const why = await whyItGivesAccess(move, context.nodes);
       if (why === undefined) return [];
       const { guest } = move;
@@ -38,10 +38,10 @@ async function whyItGivesAccess(
   { guest, path, arrives, aside }: FileMove,
   nodes: NodeReader,
 ): Promise<string | undefined> {
-  const shownName = shownPath(path);
+  const shownName = displayPath(path);
   if (!arrives) {
     // A copy under another name counts only where every name is read.
-    const folder = loadingFolder(shownName);
+    const folder = autoloadedFolderOf(shownName);
     if (aside && folder !== undefined && isAccessFile(folder)) return `every file in ${folder} ${DECIDES}`;
     return undefined;
   }
@@ -50,7 +50,7 @@ async function whyItGivesAccess(
     return `the link ${shownName} leads to what ${DECIDES}`;
   if (runsAsRoot(arrives)) return `${shownName} runs with the rights of root (mode ${arrives.mode})`;
   const [elsewhere, below] = await Promise.all([
-    accessFilesElsewhere(guest, nodes),
+    findIndirectAccessFiles(guest, nodes),
     arrives.type === 'directory' ? arrives.below() : [],
   ]);
   const decides = (file: string) => isAccessFile(file) || elsewhere.some((pattern) => pattern.test(file));
@@ -61,7 +61,7 @@ async function whyItGivesAccess(
   return `it holds ${summarizePaths(accessFiles)}`;
 }
 
-const runsAsRoot = ({ type, mode, uid, gid }: Item): boolean =>
+const runsAsRoot = ({ type, mode, uid, gid }: MovedItem): boolean =>
   type === 'file' && (Number.parseInt(mode, 8) & SETUID_OR_SETGID) !== 0 && (uid === 0 || gid === 0);
 
 const MOST_NAMED = 3;
@@ -70,7 +70,7 @@ const MOST_NAMED = 3;
 function summarizePaths(paths: readonly string[]): string {
   const folders = new Set(paths.map((path) => path.slice(0, path.lastIndexOf('/'))));
   const files = paths.filter((path) => !folders.has(path));
-  const names = files.slice(0, MOST_NAMED).map(visible).join(', ');
+  const names = files.slice(0, MOST_NAMED).map(visibleLine).join(', ');
   if (files.length <= MOST_NAMED) return names;
   return `${names} and ${files.length - MOST_NAMED} more such files`;
 }

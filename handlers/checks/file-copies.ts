@@ -1,30 +1,34 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { NodeReader } from '../../src/core/nodes.ts';
-import type { Risk } from '../../src/core/plan.ts';
-import { whyCopyStaysOpen } from '../file/parts/copy-beside.ts';
-import { refusedAs } from '../parts/attempt.ts';
-import { shownPath } from '../parts/paths.ts';
-import { type FileMove, fileMoves, type Item } from './parts/file-moves.ts';
-import { loadingFolder } from './parts/loading-folders.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
+import { whyCopyStaysReadable } from '../file/parts/copy-beside.ts';
+import { withRefusalTitle } from '../parts/attempt.ts';
+import { displayPath } from '../parts/paths.ts';
+import { type FileMove, type MovedItem, readFileMoves } from './parts/file-moves.ts';
+import { autoloadedFolderOf } from './parts/loading-folders.ts';
 
 /**
  * A restore and its undo leave one version beside the other, under a longer name. A web server sends
  * `wp-config.php.restored-…` as text, and nginx loads a second copy of a site and then does not start.
  */
-export const fileCopies = defineCheck({
+export const fileCopiesCheck = defineCheck({
   name: 'file-copies',
   kinds: ['restore-file', 'undo-file'],
-  async look(_changes, context) {
-    const pending = (await fileMoves(context)).map(async (move) => {
+  async inspect(_changes, context) {
+    const pending = (await readFileMoves(context)).map(async (move) => {
       if (!move.aside) return [];
       return [...(await readableCopyRisks(move, move.aside, context.nodes)), ...loadedCopyRisks(move, context)];
     });
-    return { risks: (await refusedAs(context.what, () => Promise.all(pending))).flat() };
+    return { risks: (await withRefusalTitle(context.what, () => Promise.all(pending))).flat() };
   },
 });
 
-async function readableCopyRisks({ guest }: FileMove, copy: Item, nodes: NodeReader): Promise<readonly Risk[]> {
-  const why = await whyCopyStaysOpen(copy, guest.node, nodes);
+async function readableCopyRisks(
+  { guest }: FileMove,
+  copy: MovedItem,
+  nodes: NodeReader,
+): Promise<readonly PlanRisk[]> {
+  const why = await whyCopyStaysReadable(copy, guest.node, nodes);
   const readers = describeReaders(copy);
   if (why === undefined || readers === undefined) return [];
   const says = `The copy beside it can be READ by ${readers}, since ${why}. A web server may send it as text.`;
@@ -32,7 +36,7 @@ async function readableCopyRisks({ guest }: FileMove, copy: Item, nodes: NodeRea
 }
 
 /** Says who can read it besides root. */
-function describeReaders({ type, mode, uid, gid }: Item): string | undefined {
+function describeReaders({ type, mode, uid, gid }: MovedItem): string | undefined {
   if (type === 'symlink') return 'all who can read what it leads to';
   const bits = Number.parseInt(mode, 8);
   // Whoever may enter a folder can read what is in it, by its name.
@@ -45,8 +49,8 @@ function describeReaders({ type, mode, uid, gid }: Item): string | undefined {
   return `${readers.join(' and ')} (mode ${mode})`;
 }
 
-function loadedCopyRisks({ guest, path }: FileMove, { label, plan, sees }: CheckContext): readonly Risk[] {
-  const folder = loadingFolder(shownPath(path));
+function loadedCopyRisks({ guest, path }: FileMove, { label, plan, sees }: CheckContext): readonly PlanRisk[] {
+  const folder = autoloadedFolderOf(displayPath(path));
   if (folder === undefined) return [];
   const visibleFolder = sees(guest.vmid) ? folder : 'a folder';
   const where = guest.vmid === plan.target.vmid ? folder : `${visibleFolder} of ${label(guest)}`;

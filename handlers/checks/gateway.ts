@@ -1,12 +1,12 @@
 import type { Fact } from '../../src/core/card.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { Guest, GuestDetail } from '../../src/core/cluster.ts';
-import type { Risk } from '../../src/core/plan.ts';
-import { count, sentence } from '../../src/core/text/format.ts';
-import { guestNames, type Named } from '../parts/guest-names.ts';
-import { addressesOn, connected, gatewaysOn, onOneNetwork } from './parts/cards.ts';
-import { INTERRUPTIONS, interruptedBy, mayInterrupt, onlyMoves } from './parts/interrupted.ts';
-import { addressesOfNode, hasAddress, readNeighbours } from './parts/neighbours.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
+import { capitalize, countOf } from '../../src/core/text/format.ts';
+import { type GuestNamer, visibleGuestNamer } from '../parts/guest-names.ts';
+import { addressesOfCard, areOnSameNetwork, connectedCards, gatewaysOfCard } from './parts/cards.ts';
+import { INTERRUPTING_KINDS, interruptedBy, isOnlyMoved, mayInterrupt } from './parts/interrupted.ts';
+import { nodeHasAddress, readNeighbours, readNodeAddresses } from './parts/neighbours.ts';
 
 /** At most this many guests are read. A gateway serves many, so a part of a large cluster mostly shows it. */
 const MOST_FOR_NODE = 300;
@@ -14,29 +14,29 @@ const MOST_FOR_GUEST = 200;
 const MOST_NAMED = 8;
 
 /** A node or a guest may be the gateway of other guests, which are cut off while it is away. */
-export const gateway = defineCheck({
+export const gatewayCheck = defineCheck({
   name: 'gateway',
-  kinds: INTERRUPTIONS,
+  kinds: INTERRUPTING_KINDS,
   concerns: mayInterrupt,
-  async look(changes, context) {
+  async inspect(changes, context) {
     const { guests, nodes } = interruptedBy(changes, context);
     const routers = guests
       .flatMap(({ vmid }) => context.configured(vmid) ?? [])
-      .filter((guest) => connected(guest).some((card) => addressesOn(card).length > 0));
+      .filter((guest) => connectedCards(guest).some((card) => addressesOfCard(card).length > 0));
     if (routers.length + nodes.length === 0) return {};
     const most = nodes.length > 0 ? MOST_FOR_NODE : MOST_FOR_GUEST;
     const [{ read, unreadable, skipped }, named, nodeAddresses] = await Promise.all([
       guestsStillRunning(context).then((running) => readNeighbours(running, most, context)),
-      guestNames(context.reader),
-      Promise.all(nodes.map((node) => addressesOfNode(node, context))),
+      visibleGuestNamer(context.reader),
+      Promise.all(nodes.map((node) => readNodeAddresses(node, context))),
     ]);
     const naming = { named, sees: context.sees };
     const ofNodes = nodes.map(async (node) =>
       gatewayRisks(node, await usersOfNode(node, read, context), false, naming),
     );
     const ofGuests = routers.flatMap((router) => {
-      const label = sentence(context.label(router));
-      const risks = gatewayRisks(label, usersOfGuest(router, read), onlyMoves(router.vmid, changes), naming);
+      const label = capitalize(context.label(router));
+      const risks = gatewayRisks(label, usersOfGuest(router, read), isOnlyMoved(router.vmid, changes), naming);
       return risks.map((risk) => ({ ...risk, vmid: router.vmid }));
     });
     const unread = nodes.filter((_, index) => !nodeAddresses[index]?.whole);
@@ -61,14 +61,14 @@ interface GatewayUse {
 }
 
 function usersOfGuest(router: GuestDetail, others: readonly GuestDetail[]): readonly GatewayUse[] {
-  const offered = connected(router).flatMap((card) => addressesOn(card).map((address) => ({ card, address })));
+  const offered = connectedCards(router).flatMap((card) => addressesOfCard(card).map((address) => ({ card, address })));
   return others
     .filter(({ vmid }) => vmid !== router.vmid)
     .flatMap((guest) =>
       offered
         .filter(({ card, address }) =>
-          connected(guest).some(
-            (guestCard) => onOneNetwork(guestCard, card) && gatewaysOn(guestCard).includes(address),
+          connectedCards(guest).some(
+            (guestCard) => areOnSameNetwork(guestCard, card) && gatewaysOfCard(guestCard).includes(address),
           ),
         )
         .map(({ address }) => ({ guest, address })),
@@ -81,19 +81,19 @@ async function usersOfNode(
   others: readonly GuestDetail[],
   context: CheckContext,
 ): Promise<readonly GatewayUse[]> {
-  const { addresses } = await addressesOfNode(node, context);
+  const { addresses } = await readNodeAddresses(node, context);
   const moves = context.changes.filter((change) => change.kind === 'move');
   const targets = new Map(moves.map(({ vmid, target }) => [vmid, target]));
   const uses = others.flatMap((guest) =>
-    connected(guest)
-      .flatMap(gatewaysOn)
+    connectedCards(guest)
+      .flatMap(gatewaysOfCard)
       .filter((address) => addresses.includes(address))
       .map((address) => ({ guest, address })),
   );
   const hasItsOwn = await Promise.all(
     uses.map(({ guest, address }) => {
       const nodeAfterwards = targets.has(guest.vmid) ? targets.get(guest.vmid) : guest.node;
-      return nodeAfterwards !== node && hasAddress(nodeAfterwards, address, context);
+      return nodeAfterwards !== node && nodeHasAddress(nodeAfterwards, address, context);
     }),
   );
   return uses.filter((_, index) => !hasItsOwn[index]);
@@ -103,8 +103,8 @@ function gatewayRisks(
   label: string,
   uses: readonly GatewayUse[],
   moves: boolean,
-  { named, sees }: Pick<CheckContext, 'sees'> & { readonly named: Named },
-): readonly Risk[] {
+  { named, sees }: Pick<CheckContext, 'sees'> & { readonly named: GuestNamer },
+): readonly PlanRisk[] {
   if (uses.length === 0) return [];
   const guests = [...new Set(uses.map(({ guest }) => guest))].toSorted((a, b) => a.vmid - b.vmid);
   const addresses = [...new Set(uses.map(({ address }) => address))].join(', ');
@@ -126,11 +126,11 @@ async function notCheckedFacts(
   const byNode = Map.groupBy(unreadable, ({ node }) => (down.includes(node) ? node : undefined));
   const unknown: string[] = [];
   for (const [offlineNode, guests] of byNode) {
-    const amount = count(guests.length, 'guest');
+    const amount = countOf(guests.length, 'guest');
     if (offlineNode) unknown.push(`${amount} on ${offlineNode}, which is unreachable`);
     else unknown.push(`${amount} that cannot be read`);
   }
-  if (skipped > 0) unknown.push(`${count(skipped, 'guest')} beyond those that were read`);
+  if (skipped > 0) unknown.push(`${countOf(skipped, 'guest')} beyond those that were read`);
   for (const node of nodes) unknown.push(`others, since the addresses of ${node} cannot be read`);
   if (unknown.length === 0) return [];
   return [{ label: 'Not checked', value: `whether it is the gateway of ${unknown.join(', or of ')}` }];

@@ -1,28 +1,28 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { GuestDetail } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Risk } from '../../src/core/plan.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
 import { allInSlices } from '../../src/core/slices.ts';
 import {
-  ANYWHERE,
-  failover,
-  type Holdings,
-  type Home,
-  isSameHome,
-  landings,
-  readWithHoldings,
-  WITH_OLD_DATA,
+  ANY_NODE,
+  type FailoverFacts,
+  failoverCandidates,
+  forecastFailover,
+  isSamePreference,
+  type NodePreference,
+  readGuestWithFailoverFacts,
+  STARTS_WITH_OLD_DATA,
 } from '../parts/failover.ts';
 import { haSid } from '../parts/risks.ts';
-import { risksOfGuest } from './parts/guests.ts';
-import { homesOf } from './parts/homes.ts';
+import { attributeRisksToGuest } from './parts/guests.ts';
+import { preferencesAfter } from './parts/homes.ts';
 
 /** When a node fails, HA takes its guests wherever their rules allow, and does not check whether they can start there. */
-export const haCanStart = defineCheck({
+export const haCanStartCheck = defineCheck({
   name: 'ha-can-start',
   kinds: ['ha', 'ha-rule'],
   concerns: (change) => change.kind === 'ha-rule' || (change.how !== 'remove' && change.state !== 'ignored'),
-  async look(changes, context) {
+  async inspect(changes, context) {
     const { everything, reader } = context;
     const [setup, services, guests, visible] = await Promise.all([
       everything.haSetup(),
@@ -30,7 +30,7 @@ export const haCanStart = defineCheck({
       everything.guests(),
       reader.guests(),
     ]);
-    const [before, after] = [homesOf(setup, []), homesOf(setup, changes)];
+    const [before, after] = [preferencesAfter(setup, []), preferencesAfter(setup, changes)];
     const haChanges = context.changes.filter((change) => change.kind === 'ha');
     const ignored = new Set(services.filter(({ requested }) => requested === 'ignored').map(({ sid }) => sid));
     const concerned = guests.filter((guest) => {
@@ -38,24 +38,25 @@ export const haCanStart = defineCheck({
       if (lastChange?.how === 'remove' || lastChange?.state === 'ignored') return false;
       if (ignored.has(haSid(guest)) && lastChange?.state === undefined) return false;
       return (
-        lastChange !== undefined || !isSameHome(before.get(guest.vmid) ?? ANYWHERE, after.get(guest.vmid) ?? ANYWHERE)
+        lastChange !== undefined ||
+        !isSamePreference(before.get(guest.vmid) ?? ANY_NODE, after.get(guest.vmid) ?? ANY_NODE)
       );
     });
     const risks = await allInSlices(concerned, async (listed) => {
-      const [guest, facts] = await readWithHoldings(listed, everything);
+      const [guest, facts] = await readGuestWithFailoverFacts(listed, everything);
       if (haChanges.some(({ vmid, how }) => vmid === guest.vmid && how === 'add'))
         assertCanRunElsewhere(guest, facts, context);
-      const ofGuest = failoverRisks(guest, after.get(guest.vmid) ?? ANYWHERE, facts);
+      const ofGuest = failoverRisks(guest, after.get(guest.vmid) ?? ANY_NODE, facts);
       const isVisible = visible.some(({ vmid }) => vmid === guest.vmid);
-      return risksOfGuest(guest, ofGuest, isVisible, context);
+      return attributeRisksToGuest(guest, ofGuest, isVisible, context);
     });
     return { risks: risks.flat() };
   },
 });
 
 /** Under HA a guest that can run on no other node only gains the dangers of fencing. */
-function assertCanRunElsewhere(guest: GuestDetail, facts: Holdings, { root, what }: CheckContext): void {
-  const others = landings(guest, facts).filter(({ node }) => node !== guest.node);
+function assertCanRunElsewhere(guest: GuestDetail, facts: FailoverFacts, { root, what }: CheckContext): void {
+  const others = failoverCandidates(guest, facts).filter(({ node }) => node !== guest.node);
   if (others.some(({ lacks }) => !lacks)) return;
   const isUp = (node: string) => facts.nodes.some(({ name, online }) => name === node && online);
   // The advice is for the node that lacks least.
@@ -74,11 +75,11 @@ function assertCanRunElsewhere(guest: GuestDetail, facts: Holdings, { root, what
   refuse(`replicate it first: ${root}replication add vmid:${guest.vmid} target:${nearest.node}`);
 }
 
-function failoverRisks(guest: GuestDetail, home: Home, facts: Holdings): readonly Risk[] {
-  const { astray, later, doubts } = failover(guest, home, facts);
-  const [badTarget] = [...astray, ...later];
-  if (!badTarget?.lacks) return doubts;
-  const outcome = badTarget.lacks.paused ? WITH_OLD_DATA : 'does NOT start';
+function failoverRisks(guest: GuestDetail, home: NodePreference, facts: FailoverFacts): readonly PlanRisk[] {
+  const { wouldNotStart, wouldNotStartLater, risks } = forecastFailover(guest, home, facts);
+  const [badTarget] = [...wouldNotStart, ...wouldNotStartLater];
+  if (!badTarget?.lacks) return risks;
+  const outcome = badTarget.lacks.paused ? STARTS_WITH_OLD_DATA : 'does NOT start';
   const says = `HA may move it to ${badTarget.node} when a node fails, and there it ${outcome}: ${badTarget.lacks.why}.`;
-  return [{ code: 'ha-no-disks', says }, ...doubts];
+  return [{ code: 'ha-no-disks', says }, ...risks];
 }

@@ -3,22 +3,22 @@ import { defineCheck } from '../../src/core/changes/check.ts';
 import type { Guest, HaService } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haGaveUp, haIsMoving, haServiceFor } from '../../src/core/ha.ts';
-import type { Risk } from '../../src/core/plan.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
 import { GUEST_TOOL } from '../parts/guest-words.ts';
-import { refusalFor } from './parts/guests.ts';
+import { refusalTitleFor } from './parts/guests.ts';
 
 /** HA acts on its guests by itself: it may be moving one, may have given up on it, and keeps a stopped one off. */
-export const haState = defineCheck({
+export const haStateCheck = defineCheck({
   name: 'ha-state',
   kinds: ['start', 'stop', 'move', 'rollback', 'replace', 'destroy'],
   concerns: (change) => change.kind !== 'stop' || change.how !== 'with-node',
-  async look(changes, context) {
+  async inspect(changes, context) {
     const services = await context.everything.haServices();
-    const risks = changes.flatMap((change): readonly Risk[] => {
+    const risks = changes.flatMap((change): readonly PlanRisk[] => {
       const guest = context.guest(change.vmid);
       const service = guest && haServiceFor(guest, services);
       if (!guest || !service) return [];
-      const what = refusalFor(guest, context);
+      const what = refusalTitleFor(guest, context);
       if (haIsMoving(service))
         fail('conflict', { what, why: 'HA is moving it to another node', next: 'try again when it has arrived' });
       if ((change.kind === 'start' || change.kind === 'stop') && haGaveUp(service))

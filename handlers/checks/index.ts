@@ -1,92 +1,92 @@
-import type { Check } from '../../src/core/changes/check.ts';
-import { backupsEnd } from './backups-end.ts';
-import { bindMounts } from './bind-mounts.ts';
-import { canRunThere } from './can-run-there.ts';
-import { diskLimit } from './disk-limit.ts';
-import { disksOfOthers } from './disks-of-others.ts';
-import { disksThere } from './disks-there.ts';
-import { emptiedNode } from './emptied-node.ts';
-import { failoverPrunes } from './failover-prunes.ts';
-import { fileAccess } from './file-access.ts';
-import { fileCopies } from './file-copies.ts';
-import { fileSharers } from './file-sharers.ts';
-import { gateway } from './gateway.ts';
-import { haCanStart } from './ha-can-start.ts';
-import { haState } from './ha-state.ts';
-import { keptOff } from './kept-off.ts';
-import { leavesGateway } from './leaves-gateway.ts';
-import { lock } from './lock.ts';
+import type { PlanCheck } from '../../src/core/changes/check.ts';
+import { backupsEndCheck } from './backups-end.ts';
+import { bindMountsCheck } from './bind-mounts.ts';
+import { canRunThereCheck } from './can-run-there.ts';
+import { diskLimitCheck } from './disk-limit.ts';
+import { disksOfOthersCheck } from './disks-of-others.ts';
+import { disksThereCheck } from './disks-there.ts';
+import { emptiedNodeCheck } from './emptied-node.ts';
+import { failoverPrunesCheck } from './failover-prunes.ts';
+import { fileAccessCheck } from './file-access.ts';
+import { fileCopiesCheck } from './file-copies.ts';
+import { fileSharersCheck } from './file-sharers.ts';
+import { gatewayCheck } from './gateway.ts';
+import { haCanStartCheck } from './ha-can-start.ts';
+import { haStateCheck } from './ha-state.ts';
+import { keptOffCheck } from './kept-off.ts';
+import { leavesGatewayCheck } from './leaves-gateway.ts';
+import { lockCheck } from './lock.ts';
 import { newerDataCheck } from './newer-data.ts';
-import { nodeBusy } from './node-busy.ts';
-import { nodeMissed } from './node-missed.ts';
-import { nodeOnline } from './node-online.ts';
-import { nodeSpare } from './node-spare.ts';
-import { oldDisks } from './old-disks.ts';
-import { production } from './production.ts';
-import { prunedBackups } from './pruned-backups.ts';
-import { quorum } from './quorum.ts';
-import { quorumMargin } from './quorum-margin.ts';
-import { rawLines } from './raw-lines.ts';
-import { restoredDisks } from './restored-disks.ts';
-import { rootOnly } from './root-only.ts';
-import { sameAddress } from './same-address.ts';
-import { secondCopy } from './second-copy.ts';
-import { sizesFit } from './sizes-fit.ts';
-import { sizesForHa } from './sizes-for-ha.ts';
-import { usedNumber } from './used-number.ts';
-import { vmLayout } from './vm-layout.ts';
-import { wayIn } from './way-in.ts';
+import { nodeBusyCheck } from './node-busy.ts';
+import { nodeMissedCheck } from './node-missed.ts';
+import { nodeOnlineCheck } from './node-online.ts';
+import { nodeSpareCheck } from './node-spare.ts';
+import { oldDisksCheck } from './old-disks.ts';
+import { productionCheck } from './production.ts';
+import { prunedBackupsCheck } from './pruned-backups.ts';
+import { quorumCheck } from './quorum.ts';
+import { quorumMarginCheck } from './quorum-margin.ts';
+import { rawLinesCheck } from './raw-lines.ts';
+import { restoredDisksCheck } from './restored-disks.ts';
+import { rootOnlyCheck } from './root-only.ts';
+import { sameAddressCheck } from './same-address.ts';
+import { secondCopyCheck } from './second-copy.ts';
+import { sizesFitCheck } from './sizes-fit.ts';
+import { sizesForHaCheck } from './sizes-for-ha.ts';
+import { usedNumberCheck } from './used-number.ts';
+import { vmLayoutCheck } from './vm-layout.ts';
+import { wayInCheck } from './way-in.ts';
 
 /** Every plan passes these, after its command has made it and again before its run. The first refusal is the one shown. */
-export const checks: readonly Check[] = [
+export const checks: readonly PlanCheck[] = [
   // Whether anything can be changed now.
-  quorum,
-  keptOff,
-  nodeSpare,
-  nodeBusy,
-  nodeMissed,
-  nodeOnline,
-  lock,
-  disksThere,
-  haState,
-  production,
-  quorumMargin,
+  quorumCheck,
+  keptOffCheck,
+  nodeSpareCheck,
+  nodeBusyCheck,
+  nodeMissedCheck,
+  nodeOnlineCheck,
+  lockCheck,
+  disksThereCheck,
+  haStateCheck,
+  productionCheck,
+  quorumMarginCheck,
 
   // Whether it can run with new sizes.
-  sizesFit,
-  vmLayout,
-  sizesForHa,
-  diskLimit,
+  sizesFitCheck,
+  vmLayoutCheck,
+  sizesForHaCheck,
+  diskLimitCheck,
 
   // Whether a guest can run where it is put.
-  emptiedNode,
-  canRunThere,
-  haCanStart,
+  emptiedNodeCheck,
+  canRunThereCheck,
+  haCanStartCheck,
 
   // Who else depends on a guest or a node.
-  gateway,
-  leavesGateway,
-  wayIn,
-  fileSharers,
+  gatewayCheck,
+  leavesGatewayCheck,
+  wayInCheck,
+  fileSharersCheck,
 
   // Which data is lost, now or later.
-  secondCopy,
+  secondCopyCheck,
   newerDataCheck,
-  oldDisks,
-  disksOfOthers,
-  usedNumber,
-  prunedBackups,
-  failoverPrunes,
-  backupsEnd,
-  bindMounts,
+  oldDisksCheck,
+  disksOfOthersCheck,
+  usedNumberCheck,
+  prunedBackupsCheck,
+  failoverPrunesCheck,
+  backupsEndCheck,
+  bindMountsCheck,
 
   // What a restore leaves out, and which addresses meet.
-  rootOnly,
-  rawLines,
-  restoredDisks,
-  sameAddress,
+  rootOnlyCheck,
+  rawLinesCheck,
+  restoredDisksCheck,
+  sameAddressCheck,
 
   // Who gets access.
-  fileAccess,
-  fileCopies,
+  fileAccessCheck,
+  fileCopiesCheck,
 ];

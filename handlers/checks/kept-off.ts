@@ -1,10 +1,10 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
-import { type KeepOff, orderLine } from '../../src/core/keep-off.ts';
-import { ANYWHERE, type Home, priorityOn } from '../parts/failover.ts';
-import { otherEnd } from '../parts/newer-data.ts';
-import { homesOf } from './parts/homes.ts';
+import { type KeepOffOrder, keepOffLine } from '../../src/core/keep-off.ts';
+import { ANY_NODE, haPriorityOf, type NodePreference } from '../parts/failover.ts';
+import { otherNodeOfJob } from '../parts/newer-data.ts';
+import { preferencesAfter } from './parts/homes.ts';
 
 const KINDS = [
   'create',
@@ -26,15 +26,15 @@ type NodeBoundChange = ChangeOf<(typeof KINDS)[number]>;
  * A node that an alert says must stay off gets no work, since people would switch it on for that. A change that only
  * waits for the node, a new replication job or a rule of HA, goes ahead, and its card repeats that the node must stay off.
  */
-export const keptOff = defineCheck({
+export const keptOffCheck = defineCheck({
   name: 'kept-off',
   kinds: KINDS,
   // Disabling a job is how the lost changes are kept, and the check newer-data judges its removal.
   concerns: (change) => change.kind !== 'replication' || !['disable', 'remove'].includes(change.how),
-  async look(changes, context) {
+  async inspect(changes, context) {
     const offlineNodes = (await context.everything.nodes()).filter(({ online }) => !online).map(({ name }) => name);
     if (offlineNodes.length === 0) return {};
-    const orders = (await context.keptOff()).filter(({ node }) => offlineNodes.includes(node));
+    const orders = (await context.keepOffOrders()).filter(({ node }) => offlineNodes.includes(node));
     if (orders.length === 0) return {};
     const neededNodes = await Promise.all(changes.map((change) => neededNode(change, context)));
     const violated = orders.find(({ node }) => neededNodes.includes(node));
@@ -51,7 +51,7 @@ async function neededNode(change: NodeBoundChange, context: CheckContext): Promi
     const job = (await context.everything.replicationJobs()).find(({ id }) => id === change.job);
     const guest = context.guest(change.vmid);
     if (!job || !guest || change.how === 'add') return undefined;
-    return otherEnd(job, guest);
+    return otherNodeOfJob(job, guest);
   }
   if (change.kind === 'move' || change.kind === 'recover') return change.target;
   if (change.kind === 'node-off' && !change.reboot) return undefined;
@@ -59,7 +59,7 @@ async function neededNode(change: NodeBoundChange, context: CheckContext): Promi
   return 'node' in change ? change.node : undefined;
 }
 
-function refuse({ node, alert, isSoon }: KeepOff, { what }: CheckContext): never {
+function refuse({ node, alert, isSoon }: KeepOffOrder, { what }: CheckContext): never {
   const order = isSoon ? 'must not be started yet' : 'must stay OFF';
   return fail('conflict', {
     what,
@@ -69,7 +69,7 @@ function refuse({ node, alert, isSoon }: KeepOff, { what }: CheckContext): never
 }
 
 async function warningLines(
-  order: KeepOff,
+  order: KeepOffOrder,
   changes: readonly NodeBoundChange[],
   context: CheckContext,
 ): Promise<string[]> {
@@ -79,7 +79,7 @@ async function warningLines(
   if (replicates) lines.push(`This replicates to ${node} as soon as that is up.`);
   if (await attractsGuests(node, changes, context))
     lines.push(`After this, HA may move guests to ${node} as soon as that is up.`);
-  if (lines.length > 0) lines.push(orderLine(order));
+  if (lines.length > 0) lines.push(keepOffLine(order));
   return lines;
 }
 
@@ -88,9 +88,9 @@ async function attractsGuests(node: string, changes: readonly NodeBoundChange[],
   const haChanges = changes.filter((change) => change.kind === 'ha' || change.kind === 'ha-rule');
   if (haChanges.length === 0) return false;
   const [setup, guests] = await Promise.all([everything.haSetup(), everything.guests()]);
-  const [before, after] = [homesOf(setup, []), homesOf(setup, haChanges)];
+  const [before, after] = [preferencesAfter(setup, []), preferencesAfter(setup, haChanges)];
   return guests.some((guest) => {
-    const prefers = (home: Home = ANYWHERE) => priorityOn(home, node) > priorityOn(home, guest.node);
+    const prefers = (home: NodePreference = ANY_NODE) => haPriorityOf(home, node) > haPriorityOf(home, guest.node);
     const failsBack = haChanges.some((change) => change.kind === 'ha' && change.vmid === guest.vmid && change.failback);
     return prefers(after.get(guest.vmid)) && (failsBack || !prefers(before.get(guest.vmid)));
   });

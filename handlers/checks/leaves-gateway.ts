@@ -1,15 +1,15 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
-import type { Risk } from '../../src/core/plan.ts';
-import { sentence } from '../../src/core/text/format.ts';
-import { connected, gatewaysOn } from './parts/cards.ts';
-import { addressesOfNode, hasAddress } from './parts/neighbours.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
+import { capitalize } from '../../src/core/text/format.ts';
+import { connectedCards, gatewaysOfCard } from './parts/cards.ts';
+import { nodeHasAddress, readNodeAddresses } from './parts/neighbours.ts';
 
 /** A guest whose gateway is its own node takes that address along, and then depends on a node that it is not on. */
-export const leavesGateway = defineCheck({
+export const leavesGatewayCheck = defineCheck({
   name: 'leaves-gateway',
   kinds: ['move'],
-  async look(changes, context) {
+  async inspect(changes, context) {
     return { risks: (await Promise.all(changes.map((move) => leavingRisks(move, context)))).flat() };
   },
 });
@@ -17,19 +17,19 @@ export const leavesGateway = defineCheck({
 async function leavingRisks(
   { running, target, vmid }: ChangeOf<'move'>,
   context: CheckContext,
-): Promise<readonly Risk[]> {
+): Promise<readonly PlanRisk[]> {
   const guest = context.configured(vmid);
   if (!guest) return [];
-  const gateways = connected(guest).flatMap(gatewaysOn);
+  const gateways = connectedCards(guest).flatMap(gatewaysOfCard);
   if (gateways.length === 0) return [];
   const { node } = guest;
   // The check `gateway` names in one sentence all running guests that depend on a node that is emptied.
   if (running && context.changes.some((change) => change.kind === 'node-emptied' && change.node === node)) return [];
-  const { addresses } = await addressesOfNode(node, context);
+  const { addresses } = await readNodeAddresses(node, context);
   const onOldNode = gateways.filter((address) => addresses.includes(address));
-  const isOnTarget = await Promise.all(onOldNode.map((address) => hasAddress(target, address, context)));
+  const isOnTarget = await Promise.all(onOldNode.map((address) => nodeHasAddress(target, address, context)));
   const leftBehind = onOldNode.filter((_, index) => !isOnTarget[index]);
   if (leftBehind.length === 0) return [];
-  const says = `${sentence(context.label(guest))} leaves ${node}, which is its GATEWAY (${leftBehind.join(', ')}). It then reaches other networks only through ${node}, or not at all.`;
+  const says = `${capitalize(context.label(guest))} leaves ${node}, which is its GATEWAY (${leftBehind.join(', ')}). It then reaches other networks only through ${node}, or not at all.`;
   return [{ code: 'leaves-gateway', says, vmid }];
 }

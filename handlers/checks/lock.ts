@@ -1,10 +1,10 @@
 import type { GuestChange } from '../../src/core/changes/change.ts';
 import { defineCheck } from '../../src/core/changes/check.ts';
-import { unlocked } from '../parts/checks.ts';
-import { guestsAtHome, refusalFor } from './parts/guests.ts';
+import { requireUnlocked } from '../parts/checks.ts';
+import { guestsNotRecovered, refusalTitleFor } from './parts/guests.ts';
 
 /** Proxmox locks a guest while it works on it, and refuses other work then. */
-export const lock = defineCheck({
+export const lockCheck = defineCheck({
   name: 'lock',
   kinds: [
     'replace',
@@ -24,13 +24,13 @@ export const lock = defineCheck({
     'run-script',
   ],
   concerns: (change) => change.kind !== 'ha' || change.how === 'add',
-  async look(changes, context) {
+  async inspect(changes, context) {
     const byGuest = Map.groupBy(changes, ({ vmid }) => vmid);
-    const guards = guestsAtHome(changes, context).flatMap((listed) => {
+    const guards = guestsNotRecovered(changes, context).flatMap((listed) => {
       // The list of the cluster is up to ten seconds old.
       const guest = context.configured(listed.vmid) ?? listed;
       const ofGuest = byGuest.get(guest.vmid) ?? [];
-      return ofGuest.map((change) => unlocked(guest, refusalFor(guest, context), harmlessLocks(change)));
+      return ofGuest.map((change) => requireUnlocked(guest, refusalTitleFor(guest, context), harmlessLocks(change)));
     });
     return { guards };
   },

@@ -2,11 +2,11 @@ import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Risk } from '../../src/core/plan.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
 import { allInSlices } from '../../src/core/slices.ts';
-import { type NewerData, newerData } from '../parts/newer-data.ts';
-import { destinations } from './parts/destinations.ts';
-import { guestsAtHome, refusalFor } from './parts/guests.ts';
+import { findNewerData, type NewerData } from '../parts/newer-data.ts';
+import { possibleDestinations } from './parts/destinations.ts';
+import { guestsNotRecovered, refusalTitleFor } from './parts/guests.ts';
 
 type OverwritingChange = ChangeOf<'replication' | 'replace' | 'rollback' | 'move'>;
 
@@ -16,10 +16,10 @@ export const newerDataCheck = defineCheck({
   kinds: ['replication', 'replace', 'rollback', 'move'],
   // The check old-disks judges the target of a new job.
   concerns: (change) => change.kind !== 'replication' || !['add', 'disable'].includes(change.how),
-  async look(changes, context) {
+  async inspect(changes, context) {
     const byGuest = Map.groupBy(changes, ({ vmid }) => vmid);
-    const found = await allInSlices(guestsAtHome(changes, context), async (guest) => {
-      const newer = await newerData(guest, context.everything);
+    const found = await allInSlices(guestsNotRecovered(changes, context), async (guest) => {
+      const newer = await findNewerData(guest, context.everything);
       const ofGuest = byGuest.get(guest.vmid) ?? [];
       const risks = await Promise.all(ofGuest.map((change) => lossRisks(change, guest, newer, context)));
       return { guest, risks: risks.flat() };
@@ -37,7 +37,7 @@ async function lossRisks(
   guest: Guest,
   newer: readonly NewerData[],
   context: CheckContext,
-): Promise<readonly Risk[]> {
+): Promise<readonly PlanRisk[]> {
   if (newer.length === 0) return [];
   const risksFor = (endangered: readonly NewerData[], code: string, fate: string) =>
     endangered.map((data) => ({
@@ -51,7 +51,7 @@ async function lossRisks(
     return risksFor(ofJob, code, 'This DELETES them');
   }
   if (change.kind === 'move') {
-    const nodes = await destinations(guest, change, context);
+    const nodes = await possibleDestinations(guest, change, context);
     const onTargets = newer.filter(({ node }) => nodes.includes(node));
     if (onTargets[0] && nodes.length === 1) refuseMove(onTargets[0], guest, context);
     return risksFor(onTargets, 'overwrites-target', 'If HA moves it there, that DELETES them');
@@ -75,15 +75,15 @@ function describeNewerData({ job, node, sign }: NewerData, guest: Guest, { label
 /** A move to the target of a job runs that job first, even a disabled one (Proxmox VE 9.2). */
 function refuseMove(newer: NewerData, guest: Guest, context: CheckContext): never {
   return fail('conflict', {
-    what: refusalFor(guest, context),
+    what: refusalTitleFor(guest, context),
     why: `${describeNewerData(newer, guest, context)}. A move there DELETES them`,
     next: `copy what you need from ${newer.node}, then enable or run its job: {root}replication list`,
   });
 }
 
 /** A plan has each code once for a guest, and a guest may have several jobs. */
-function mergeByCode(risks: readonly Risk[]): readonly Risk[] {
-  const byCode = new Map<string, Risk>();
+function mergeByCode(risks: readonly PlanRisk[]): readonly PlanRisk[] {
+  const byCode = new Map<string, PlanRisk>();
   for (const risk of risks) {
     const earlier = byCode.get(risk.code);
     if (earlier) byCode.set(risk.code, { ...earlier, says: `${earlier.says} ${risk.says}` });

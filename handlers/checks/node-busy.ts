@@ -1,17 +1,17 @@
-import type { Change } from '../../src/core/changes/change.ts';
+import type { PlanChange } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
-import { changesOf } from '../../src/core/changes/of-step.ts';
+import { changesOfPlan } from '../../src/core/changes/of-step.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
-import { isOnItsWay, stillThere, whyStillThere } from '../../src/core/pve/still-there.ts';
-import { guestNames } from '../parts/guest-names.ts';
+import { describeRemainingGuests, isGuestMigrating, remainingGuests } from '../../src/core/pve/still-there.ts';
+import { visibleGuestNamer } from '../parts/guest-names.ts';
 import { GUEST_TOOL } from '../parts/guest-words.ts';
 
 /** Work that is cut off half way leaves a lock and half a copy. So a node is left alone while any is under way there. */
-export const nodeBusy = defineCheck({
+export const nodeBusyCheck = defineCheck({
   name: 'node-busy',
   kinds: ['node-off', 'node-emptied'],
-  async look(changes, context) {
+  async inspect(changes, context) {
     await Promise.all(changes.map(({ node }) => assertIdle(node, context)));
     return {};
   },
@@ -23,10 +23,10 @@ async function assertIdle(node: string, context: CheckContext): Promise<void> {
     everything.guests(),
     everything.guestsOf(node),
     everything.haServices(),
-    guestNames(context.reader),
+    visibleGuestNamer(context.reader),
     context.underWay(),
   ]);
-  const moving = allGuests.filter((guest) => guest.node !== node && isOnItsWay(guest, services));
+  const moving = allGuests.filter((guest) => guest.node !== node && isGuestMigrating(guest, services));
   if (moving[0])
     fail('conflict', {
       what,
@@ -40,15 +40,15 @@ async function assertIdle(node: string, context: CheckContext): Promise<void> {
       why: `Nobody knows whether ${named(inUnknownState)} runs`,
       next: 'try again in a minute',
     });
-  const busy = stillThere(guestsOfNode, services).filter(({ because }) => because !== 'runs');
+  const busy = remainingGuests(guestsOfNode, services).filter(({ because }) => because !== 'runs');
   if (busy[0])
     fail('conflict', {
       what,
-      why: whyStillThere(node, busy, named).join('\n'),
+      why: describeRemainingGuests(node, busy, named).join('\n'),
       next: whenToRetry(busy[0].guest, context),
     });
   // A reboot starts its own guests again, and whoever comes next waits for its lock.
-  const otherRuns = plans.map(changesOf).filter((changes) => !changes.some(({ kind }) => kind === 'node-off'));
+  const otherRuns = plans.map(changesOfPlan).filter((changes) => !changes.some(({ kind }) => kind === 'node-off'));
   if (otherRuns.flat().some((change) => bringsGuest(change, node)))
     fail('conflict', {
       what,
@@ -57,7 +57,7 @@ async function assertIdle(node: string, context: CheckContext): Promise<void> {
     });
 }
 
-function bringsGuest(change: Change, node: string): boolean {
+function bringsGuest(change: PlanChange, node: string): boolean {
   if (change.kind === 'move' || change.kind === 'recover') return change.target === node;
   return (change.kind === 'create' || change.kind === 'replace' || change.kind === 'start') && change.node === node;
 }

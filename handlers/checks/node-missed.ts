@@ -1,29 +1,32 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Risk } from '../../src/core/plan.ts';
-import { cephWithout, quorumWithout } from '../../src/core/pve/node-leaves.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
+import { reasonsCephNeedsNode, reasonsQuorumNeedsNode } from '../../src/core/pve/node-leaves.ts';
 
 /** Ceph and the quorum must hold while a node is off. Without quorum, nodes with HA reset themselves. */
-export const nodeMissed = defineCheck({
+export const nodeMissedCheck = defineCheck({
   name: 'node-missed',
   kinds: ['node-off'],
-  async look(changes, context) {
+  async inspect(changes, context) {
     return { risks: (await Promise.all(changes.map((change) => absenceRisks(change, context)))).flat() };
   },
 });
 
-async function absenceRisks({ node, reboot }: ChangeOf<'node-off'>, context: CheckContext): Promise<readonly Risk[]> {
+async function absenceRisks(
+  { node, reboot }: ChangeOf<'node-off'>,
+  context: CheckContext,
+): Promise<readonly PlanRisk[]> {
   const { everything, what } = context;
   const [ceph, membership, services] = await Promise.all([
     everything.ceph(),
     everything.membership(),
     everything.haServices(),
   ]);
-  const lack = ceph && cephWithout(node, ceph)[0];
+  const lack = ceph && reasonsCephNeedsNode(node, ceph)[0];
   if (lack) fail('conflict', { what, why: `${lack.why}. Guests on it could stop`, next: 'mend Ceph first' });
   if (membership.members.length <= 1) return [];
-  const [need] = quorumWithout(node, membership);
+  const [need] = reasonsQuorumNeedsNode(node, membership);
   if (!need) return [];
   if (services.some(({ requested }) => requested === 'started'))
     fail('conflict', {

@@ -1,9 +1,9 @@
 import { defineCheck } from '../../src/core/changes/check.ts';
-import { reachable } from '../parts/checks.ts';
-import { guestsAtHome, refusalFor } from './parts/guests.ts';
+import { requireGuestReachable } from '../parts/checks.ts';
+import { guestsNotRecovered, refusalTitleFor } from './parts/guests.ts';
 
 /** The node of a guest does the work. While it is offline, nothing about the guest can be changed or believed. */
-export const nodeOnline = defineCheck({
+export const nodeOnlineCheck = defineCheck({
   name: 'node-online',
   kinds: [
     'replace',
@@ -26,8 +26,12 @@ export const nodeOnline = defineCheck({
   ],
   // A job is switched off and on in the cluster's configuration, and after a failover that must be possible.
   concerns: (change) => change.kind !== 'replication' || !['disable', 'enable'].includes(change.how),
-  async look(changes, context) {
-    const guests = guestsAtHome(changes, context);
-    return { guards: await Promise.all(guests.map((guest) => reachable(guest, context, refusalFor(guest, context)))) };
+  async inspect(changes, context) {
+    const guests = guestsNotRecovered(changes, context);
+    return {
+      guards: await Promise.all(
+        guests.map((guest) => requireGuestReachable(guest, context, refusalTitleFor(guest, context))),
+      ),
+    };
   },
 });

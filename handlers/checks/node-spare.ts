@@ -1,27 +1,27 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Guard } from '../../src/core/plan.ts';
-import { needsOf } from '../../src/core/pve/node-leaves.ts';
-import { emptiedNodes } from '../parts/emptied-nodes.ts';
+import type { PlanGuard } from '../../src/core/plan.ts';
+import { reasonsNodeIsNeeded } from '../../src/core/pve/node-leaves.ts';
+import { readEmptiedNodes } from '../parts/emptied-nodes.ts';
 
 /** An emptied node may go off at any time. So one is emptied at a time, and only while the rest can bear its loss. */
-export const nodeSpare = defineCheck({
+export const nodeSpareCheck = defineCheck({
   name: 'node-spare',
   kinds: ['node-emptied'],
-  look: async (changes, context) => ({
+  inspect: async (changes, context) => ({
     guards: await Promise.all(changes.map(({ node }) => assertNodeCanLeave(node, context))),
   }),
 });
 
-async function assertNodeCanLeave(node: string, context: CheckContext): Promise<Guard> {
+async function assertNodeCanLeave(node: string, context: CheckContext): Promise<PlanGuard> {
   const { everything, what } = context;
   const [nodes, membership, ceph, emptied] = await Promise.all([
     everything.nodes(),
     everything.membership(),
     everything.ceph(),
-    emptiedNodes(context),
+    readEmptiedNodes(context),
   ]);
-  const [need] = needsOf(node, { nodes, membership, ceph });
+  const [need] = reasonsNodeIsNeeded(node, { nodes, membership, ceph });
   if (need) {
     const next = need.code === 'quorum' ? 'add a node or a QDevice first' : 'mend that first: one node at a time';
     fail('conflict', { what, why: need.why, next });

@@ -1,18 +1,23 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
-import { fromConfig } from '../../src/core/pve/guest-config.ts';
-import { noOldDisks } from '../parts/newer-data.ts';
+import { parseGuestSetup } from '../../src/core/pve/guest-config.ts';
+import { assertNoOldDisks } from '../parts/newer-data.ts';
 
 /** A new replication job must find no disks with the guest's vmid on its target: they may be all that is left of something. */
-export const oldDisks = defineCheck({
+export const oldDisksCheck = defineCheck({
   name: 'old-disks',
   kinds: ['replication'],
   concerns: ({ how }) => how === 'add',
-  async look(changes, context) {
+  async inspect(changes, context) {
     const jobChanges = context.changes.filter((change) => change.kind === 'replication');
     const removed = new Set(jobChanges.filter(({ how }) => how === 'remove').map(({ job }) => job));
     const pending = changes.map(async ({ vmid, job, target }) => {
       if (target === undefined || removed.has(job)) return;
-      await noOldDisks({ vmid, node: target }, replicatedStorages(vmid, context), context.everything, context.what);
+      await assertNoOldDisks(
+        { vmid, node: target },
+        replicatedStorages(vmid, context),
+        context.everything,
+        context.what,
+      );
     });
     await Promise.all(pending);
     return {};
@@ -21,7 +26,7 @@ export const oldDisks = defineCheck({
 
 function replicatedStorages(vmid: number, { changes, configured }: CheckContext): readonly string[] {
   const creation = changes.filter((change) => change.kind === 'create').find((change) => change.vmid === vmid);
-  const setup = creation ? fromConfig(creation.given) : configured(vmid);
+  const setup = creation ? parseGuestSetup(creation.given) : configured(vmid);
   const replicated = (setup?.volumes ?? []).filter(({ replicate }) => replicate);
   return replicated.flatMap(({ storage }) => storage ?? []);
 }

@@ -1,9 +1,9 @@
 import { defineCheck } from '../../src/core/changes/check.ts';
-import { prodTag } from '../parts/risks.ts';
-import { guestsOf } from './parts/guests.ts';
+import { productionTagRisks } from '../parts/risks.ts';
+import { guestsOfChanges } from './parts/guests.ts';
 
 /** A person who approves an interruption or a loss should know that the guest is tagged as production. */
-export const production = defineCheck({
+export const productionCheck = defineCheck({
   name: 'production',
   kinds: [
     'replace',
@@ -18,13 +18,17 @@ export const production = defineCheck({
     'replication',
   ],
   concerns: (change) => change.kind !== 'replication' || change.how === 'remove',
-  async look(changes, context) {
-    const tagged = guestsOf(changes, context).filter((guest) => prodTag(guest).length > 0);
+  async inspect(changes, context) {
+    const tagged = guestsOfChanges(changes, context).filter((guest) => productionTagRisks(guest).length > 0);
     const isOnlyTarget = tagged.every(({ vmid }) => vmid === context.plan.target.vmid);
     const names = [...new Set(tagged.map(context.label))];
     const aboutAll = `People depend on what is tagged as production: ${names.join(', ')}.`;
     const risks = tagged.flatMap((guest) =>
-      prodTag(guest).map(({ code, says }) => ({ code, says: isOnlyTarget ? says : aboutAll, vmid: guest.vmid })),
+      productionTagRisks(guest).map(({ code, says }) => ({
+        code,
+        says: isOnlyTarget ? says : aboutAll,
+        vmid: guest.vmid,
+      })),
     );
     return { risks };
   },

@@ -1,24 +1,30 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
-import { type CheckContext, defineCheck, type Findings } from '../../src/core/changes/check.ts';
+import { type CheckContext, type CheckFindings, defineCheck } from '../../src/core/changes/check.ts';
 import type { Backup, BackupJob, Guest } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Risk } from '../../src/core/plan.ts';
-import { covers } from '../../src/core/pve/backup-jobs.ts';
-import { keepFrom } from '../../src/core/pve/retention.ts';
-import { count } from '../../src/core/text/format.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
+import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
+import { retentionFromProxmox } from '../../src/core/pve/retention.ts';
+import { countOf } from '../../src/core/text/format.ts';
 import {
+  backupsLostBy,
+  guestJobsWithRetention,
   type JobsOfGuest,
-  lostBackups,
-  lostOf,
+  type PruneRule,
   type Pruning,
-  type Rule,
+  predictLostBackups,
   type UnknownPruning,
-  withNewRule,
 } from '../backup/parts/lost-backups.ts';
 import { attempt } from '../parts/attempt.ts';
-import { comesBack } from '../parts/used-numbers.ts';
-import { destinations } from './parts/destinations.ts';
-import { briefText, listFacts, lossText, ownerText, ruleText } from './parts/pruning-text.ts';
+import { restoresOwnVmid } from '../parts/used-numbers.ts';
+import { possibleDestinations } from './parts/destinations.ts';
+import {
+  describeBackupOwner,
+  describePrunedBackups,
+  describePruneRule,
+  prunedBackupFacts,
+  summarizePruning,
+} from './parts/pruning-text.ts';
 
 type GuestJobChange = ChangeOf<'join-backup-job' | 'create' | 'move' | 'recover'>;
 
@@ -28,10 +34,10 @@ const HIDDEN_GUEST_LINE = 'A backup job DELETES backups of a guest that you may 
  * After each backup a job prunes all that the guest's number has on its storage, whoever made it (pve-manager 9.2,
  * source). So a change deletes backups whenever it gives a guest another job or a job another rule.
  */
-export const prunedBackups = defineCheck({
+export const prunedBackupsCheck = defineCheck({
   name: 'pruned-backups',
   kinds: ['join-backup-job', 'set-retention', 'create', 'move', 'recover'],
-  async look(changes, context) {
+  async inspect(changes, context) {
     const read = await attempt(() => context.everything.backupJobs());
     // The check backups-end reports that, and a command that changes a job has read the jobs already.
     if ('failed' in read) return {};
@@ -45,7 +51,7 @@ export const prunedBackups = defineCheck({
       Promise.all(retentionChanges.map((change) => jobsAfterNewRetention(change, jobs, context))),
       Promise.all([...byGuest].map(([vmid, ofVmid]) => jobsAfterGuestChanges(vmid, ofVmid, jobs, context))),
     ]);
-    const { known, unknown } = await lostBackups([...byRetention, ...byGuestChange].flat(), context);
+    const { known, unknown } = await predictLostBackups([...byRetention, ...byGuestChange].flat(), context);
     const ofChangedJob = byRetention.flat().map(({ guest }) => guest);
     if (ofChangedJob.length > 0 && unknown[0]) refuseUnknown(unknown[0], context);
     const damaged = known.find(({ leavesOnlyDamaged }) => leavesOnlyDamaged);
@@ -61,7 +67,7 @@ async function jobsAfterNewRetention(
 ) {
   const job = jobs.find(({ id }) => id === change.job);
   if (!job) return [];
-  return withNewRule(job, keepFrom(change.keep) ?? 'all', context);
+  return guestJobsWithRetention(job, retentionFromProxmox(change.keep) ?? 'all', context);
 }
 
 /** Returns one entry for each node on which the guest may be afterwards. */
@@ -79,11 +85,11 @@ async function jobsAfterGuestChanges(
   const moved = changes.findLast((change) => change.kind === 'move' || change.kind === 'recover');
   const pool = joins.find((join) => join.pool !== undefined)?.pool ?? guest.pool;
   const enabled = jobs.filter((job) => job.enabled);
-  const before = creation ? [] : enabled.filter((job) => covers(job, guest));
-  const nodes = moved ? await destinations(guest, moved, context) : [guest.node];
+  const before = creation ? [] : enabled.filter((job) => backupJobIncludes(job, guest));
+  const nodes = moved ? await possibleDestinations(guest, moved, context) : [guest.node];
   return nodes.map((node) => {
     const there = { ...guest, node, pool };
-    const after = enabled.filter((job) => covers(job, there) || joins.some((join) => join.job === job.id));
+    const after = enabled.filter((job) => backupJobIncludes(job, there) || joins.some((join) => join.job === job.id));
     return { guest: there, from: guest.node, before, after };
   });
 }
@@ -98,8 +104,8 @@ function pruningFindings(
   unknown: readonly UnknownPruning[],
   ofChangedJob: readonly Guest[],
   context: CheckContext,
-): Findings {
-  const losing = known.filter((pruning) => lostOf(pruning).length > 0);
+): CheckFindings {
+  const losing = known.filter((pruning) => backupsLostBy(pruning).length > 0);
   const usual = losing.filter((pruning) => goesOnAsBefore(pruning, context));
   const losses = losing.filter((pruning) => !usual.includes(pruning));
   const vmidsWithRealLoss = new Set(losses.filter(({ onlyRotates }) => !onlyRotates).map(({ guest }) => guest.vmid));
@@ -118,7 +124,7 @@ function pruningFindings(
     ],
     observations: [
       ...named.flatMap(({ facts }) => facts),
-      ...usual.flatMap((pruning) => listFacts('Expire as usual', pruning, context)),
+      ...usual.flatMap((pruning) => prunedBackupFacts('Expire as usual', pruning, context)),
     ],
     actions: guests.map((guest) => ({ guest, action: 'backup.retention', risk: 'destructive' })),
   };
@@ -127,12 +133,12 @@ function pruningFindings(
 /** The risks of these guests share one text, which a card shows once. */
 function describeDeletions(losses: readonly Pruning[], context: CheckContext) {
   const visible = losses.filter(({ guest }) => context.sees(guest.vmid));
-  const { says, facts } = lossText(visible, context);
-  const risks = [...Map.groupBy(losses, ({ guest }) => guest.vmid)].map(([vmid, ofVmid]): Risk => {
+  const { says, facts } = describePrunedBackups(visible, context);
+  const risks = [...Map.groupBy(losses, ({ guest }) => guest.vmid)].map(([vmid, ofVmid]): PlanRisk => {
     const items = ofVmid.flatMap((loss) => backupsToApprove(loss, context).map(riskItemOf));
     const risk = { code: 'deletes-backups', vmid, items };
     if (!context.sees(vmid)) return { ...risk, says: HIDDEN_GUEST_LINE };
-    return { ...risk, says, brief: ofVmid.map((loss) => briefText(loss, context)).join(' ') };
+    return { ...risk, says, brief: ofVmid.map((loss) => summarizePruning(loss, context)).join(' ') };
   });
   return { risks, facts };
 }
@@ -140,7 +146,7 @@ function describeDeletions(losses: readonly Pruning[], context: CheckContext) {
 /** A destroyed guest comes back, and each run of its job replaces one backup by a new one, as it did before. */
 const goesOnAsBefore = ({ guest, first }: Pruning, { changes }: CheckContext): boolean =>
   first.length <= 1 &&
-  changes.some((change) => change.kind === 'create' && change.vmid === guest.vmid && comesBack(change));
+  changes.some((change) => change.kind === 'create' && change.vmid === guest.vmid && restoresOwnVmid(change));
 
 const isMadeOrRecovered = ({ vmid }: Guest, { changes }: CheckContext): boolean =>
   changes.some((change) => (change.kind === 'create' || change.kind === 'recover') && change.vmid === vmid);
@@ -150,20 +156,20 @@ const riskItemOf = ({ storage, at }: Backup): string => `${storage}@${at}`;
 /** A job goes on while its new rule waits for approval. What it has added since then only expires by that rule. */
 function backupsToApprove(loss: Pruning, { changes, previous }: CheckContext): readonly Backup[] {
   const approved = previous?.risks.find(({ code, vmid }) => code === 'deletes-backups' && vmid === loss.guest.vmid);
-  if (!approved?.items || changes.every(({ kind }) => kind !== 'set-retention')) return lostOf(loss);
+  if (!approved?.items || changes.every(({ kind }) => kind !== 'set-retention')) return backupsLostBy(loss);
   const newest = Math.max(...approved.items.map((item) => Number(item.split('@')[1])));
   return [...loss.first, ...loss.later.filter(({ at }) => at <= newest)];
 }
 
-const unknownRisk = ({ guest, storage, failure }: UnknownPruning, context: CheckContext): Risk => ({
+const unknownRisk = ({ guest, storage, failure }: UnknownPruning, context: CheckContext): PlanRisk => ({
   code: 'may-delete-backups',
   vmid: guest.vmid,
-  says: `A backup job may DELETE backups of ${ownerText(guest, context)}, if there are any. ${storage} cannot be read: ${failure.why}.`,
+  says: `A backup job may DELETE backups of ${describeBackupOwner(guest, context)}, if there are any. ${storage} cannot be read: ${failure.why}.`,
 });
 
 /** Each job prunes the backups of the other too, so the one that keeps less decides. */
-function otherJobRisks(known: readonly Pruning[]): readonly Risk[] {
-  const byJob = new Map<string, { readonly rule: Rule; readonly storage: string; guests: number }>();
+function otherJobRisks(known: readonly Pruning[]): readonly PlanRisk[] {
+  const byJob = new Map<string, { readonly rule: PruneRule; readonly storage: string; guests: number }>();
   for (const { others, storage } of known) {
     for (const rule of others) {
       const entry = byJob.get(rule.job) ?? { rule, storage, guests: 0 };
@@ -172,7 +178,7 @@ function otherJobRisks(known: readonly Pruning[]): readonly Risk[] {
     }
   }
   return [...byJob.values()].map(({ rule, storage, guests }) => {
-    const says = `Backup ${ruleText(rule)} also prunes on ${storage}, for ${count(guests, 'guest')} of this plan. Only what both jobs keep stays.`;
+    const says = `Backup ${describePruneRule(rule)} also prunes on ${storage}, for ${countOf(guests, 'guest')} of this plan. Only what both jobs keep stays.`;
     return { code: `other-job-prunes:${rule.job}`, says };
   });
 }
@@ -186,7 +192,7 @@ function refuseUnknown({ storage, failure }: UnknownPruning, { what }: CheckCont
 function refuseLastGood({ guest }: Pruning, context: CheckContext): never {
   return fail('conflict', {
     what: context.what,
-    why: `The last good backup of ${ownerText(guest, context)} would be deleted: the backup server found those that stay DAMAGED`,
+    why: `The last good backup of ${describeBackupOwner(guest, context)} would be deleted: the backup server found those that stay DAMAGED`,
     next: 'protect that backup in Proxmox, or make a new one with {root}backup run; then ask again',
   });
 }

@@ -1,8 +1,8 @@
 import { defineCheck } from '../../src/core/changes/check.ts';
-import { spareNodes } from '../parts/quorum.ts';
+import { nodesThatMayFail } from '../parts/quorum.ts';
 
 /** Without quorum nothing starts. So a guest that is down for a moment stays down if one more node fails just then. */
-export const quorumMargin = defineCheck({
+export const quorumMarginCheck = defineCheck({
   name: 'quorum-margin',
   kinds: ['create', 'stop', 'move'],
   concerns(change) {
@@ -10,11 +10,11 @@ export const quorumMargin = defineCheck({
     if (change.kind === 'stop') return change.how !== 'with-node';
     return change.backup === undefined;
   },
-  async look(changes, { guest, reader }) {
+  async inspect(changes, { guest, reader }) {
     // A VM goes on running while it moves.
     const isDown = changes.some(({ kind, vmid }) => kind !== 'move' || guest(vmid)?.type === 'lxc');
     const membership = await reader.membership();
-    if (!isDown || membership.members.length <= 1 || spareNodes(membership) > 0) return {};
+    if (!isDown || membership.members.length <= 1 || nodesThatMayFail(membership) > 0) return {};
     const says = 'The cluster can lose no more nodes: if one fails now, it cannot be started again.';
     return { risks: [{ code: 'quorum-margin-0', says }] };
   },

@@ -1,4 +1,4 @@
-import type { Change } from '../../src/core/changes/change.ts';
+import type { PlanChange } from '../../src/core/changes/change.ts';
 import { defineCheck } from '../../src/core/changes/check.ts';
 import type { PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
@@ -30,13 +30,13 @@ const KINDS = [
   'node-emptied',
   'node-returned',
   'maintenance',
-] as const satisfies readonly Change['kind'][];
+] as const satisfies readonly PlanChange['kind'][];
 
 /** Without quorum Proxmox refuses every write, and nobody knows where a guest runs. */
-export const quorum = defineCheck({
+export const quorumCheck = defineCheck({
   name: 'quorum',
   kinds: KINDS,
-  async look(_changes, context) {
+  async inspect(_changes, context) {
     await assertQuorum(context, context.what);
     return { guards: [{ code: 'quorate', says: 'the cluster has quorum' }] };
   },

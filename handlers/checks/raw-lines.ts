@@ -1,18 +1,24 @@
 import { defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { RawLine } from '../../src/core/guests.ts';
-import type { Risk } from '../../src/core/plan.ts';
-import { isBind, mountOf } from '../../src/core/pve/raw-lines.ts';
-import { droppedLines, ID_MAP, keysOf, newerLines, shownLines } from '../parts/restore/left-out.ts';
-import { isRestore, type Restore, restoresOf } from './parts/restores.ts';
+import type { RawLxcLine } from '../../src/core/guests.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
+import { isBindOption, parseLxcMountEntry } from '../../src/core/pve/raw-lines.ts';
+import {
+  displayRawLines,
+  ID_MAP_LINE,
+  rawLinesAddedSince,
+  rawLinesNotRestored,
+  summarizeRawLineKeys,
+} from '../parts/restore/left-out.ts';
+import { isRestore, type PlannedRestore, readPlannedRestores } from './parts/restores.ts';
 
 /** Proxmox restores the raw `lxc.*` lines of a container only for root, never for a token (pve-container 6.1, source). */
-export const rawLines = defineCheck({
+export const rawLinesCheck = defineCheck({
   name: 'raw-lines',
   kinds: ['create', 'replace'],
   concerns: (change) => isRestore(change) && change.type === 'lxc',
-  async look(changes, context) {
-    const restores = await restoresOf(changes, context);
+  async inspect(changes, context) {
+    const restores = await readPlannedRestores(changes, context);
     for (const restore of restores) if (!restore.isCopy) assertCanDoWithoutRawLines(restore, context.what);
     const isStarted = (vmid: number) =>
       context.changes.some((change) => change.kind === 'start' && change.vmid === vmid);
@@ -21,10 +27,10 @@ export const rawLines = defineCheck({
 });
 
 /** What the guest has now counts too: the backup that is made first could not bring that back either. */
-function assertCanDoWithoutRawLines({ archived, asRoot, present }: Restore, what: string): void {
+function assertCanDoWithoutRawLines({ archived, asRoot, present }: PlannedRestore, what: string): void {
   const sources = [
-    { has: 'The backup has', lines: droppedLines(archived.setup) },
-    { has: 'It now has', lines: droppedLines(present) },
+    { has: 'The backup has', lines: rawLinesNotRestored(archived.setup) },
+    { has: 'It now has', lines: rawLinesNotRestored(present) },
   ];
   for (const { has, lines } of sources) {
     const harm = harmOfDropping(lines);
@@ -39,40 +45,43 @@ const FILE_SYSTEM = /^(ext\d|xfs|btrfs|zfs|nfs4?|cifs|smb3|ceph|vfat|ntfs3?)$/;
  * Returns the target of a line that mounts a folder of data. Devices and single files do not count: they can be added
  * afterwards, and nothing is written in their place.
  */
-function dataFolderOf(line: RawLine): readonly string[] {
-  const mount = mountOf(line);
+function dataFolderOf(line: RawLxcLine): readonly string[] {
+  const mount = parseLxcMountEntry(line);
   if (!mount || mount.options.includes('create=file')) return [];
-  const isBindMount = mount.options.some(isBind);
+  const isBindMount = mount.options.some(isBindOption);
   if (isBindMount && SYSTEM_PATH.test(mount.source)) return [];
   if (!isBindMount && !FILE_SYSTEM.test(mount.type)) return [];
   return [mount.target];
 }
 
 /** Files are unpacked with the owners of the map that holds then, so an id map cannot be added afterwards. */
-function harmOfDropping(lines: readonly RawLine[]): string | undefined {
-  if (lines.some(({ key }) => ID_MAP.test(key)))
+function harmOfDropping(lines: readonly RawLxcLine[]): string | undefined {
+  if (lines.some(({ key }) => ID_MAP_LINE.test(key)))
     return 'an id map of its own (lxc.idmap), which Proxmox restores only for root. Without it, its files would get other owners';
   const folders = lines.flatMap(dataFolderOf);
   if (folders.length === 0) return undefined;
   return `mounts in lxc.mount.entry (${folders.join(', ')}), which Proxmox restores only for root. Without them, it would run without that data`;
 }
 
-function rawLineRisks({ archived, change: { vmid }, isCopy, present }: Restore, isStarted: boolean): readonly Risk[] {
-  const dropped = shownLines(droppedLines(archived.setup));
-  const newer = shownLines(newerLines(present, archived.setup));
-  const risks: Risk[] = [];
+function rawLineRisks(
+  { archived, change: { vmid }, isCopy, present }: PlannedRestore,
+  isStarted: boolean,
+): readonly PlanRisk[] {
+  const dropped = displayRawLines(rawLinesNotRestored(archived.setup));
+  const newer = displayRawLines(rawLinesAddedSince(present, archived.setup));
+  const risks: PlanRisk[] = [];
   if (dropped.length > 0) {
-    let says = `NOT restored, since Proxmox lets only root do that: ${keysOf(dropped)}.`;
+    let says = `NOT restored, since Proxmox lets only root do that: ${summarizeRawLineKeys(dropped)}.`;
     if (isStarted) says += ' It is started without them, and what needs them may fail.';
     risks.push({ code: 'raw-lines', says, vmid });
   }
-  if (isCopy && dropped.some((line) => ID_MAP.test(line))) {
+  if (isCopy && dropped.some((line) => ID_MAP_LINE.test(line))) {
     const says =
       'The copy gets the standard id map. Owners inside stay the same, but one above 65535 fails the restore.';
     risks.push({ code: 'standard-id-map', says, vmid });
   }
   if (newer.length > 0) {
-    const says = `It LOSES what was added since that backup: ${keysOf(newer)}. Only root can bring that back from the new backup.`;
+    const says = `It LOSES what was added since that backup: ${summarizeRawLineKeys(newer)}. Only root can bring that back from the new backup.`;
     risks.push({ code: 'newer-raw-lines', says, vmid });
   }
   return risks;

@@ -1,16 +1,22 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Risk } from '../../src/core/plan.ts';
-import { diskLabel, emptyDisks, emptyDisksLines, lackingPaths, lackingPathsLines } from '../parts/restore/left-out.ts';
-import { isRestore, type Restore, restoresOf } from './parts/restores.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
+import {
+  diskLabel,
+  emptyDisks,
+  emptyDisksLines,
+  nodePathsNotRestored,
+  nodePathsNotRestoredLines,
+} from '../parts/restore/left-out.ts';
+import { isRestore, type PlannedRestore, readPlannedRestores } from './parts/restores.ts';
 
 /** A backup may lack the data of a disk, and never holds that of a bind mount. */
-export const restoredDisks = defineCheck({
+export const restoredDisksCheck = defineCheck({
   name: 'restored-disks',
   kinds: ['create', 'replace'],
   concerns: isRestore,
-  async look(changes, context) {
-    const restores = await restoresOf(changes, context);
+  async inspect(changes, context) {
+    const restores = await readPlannedRestores(changes, context);
     for (const restore of restores) if (!restore.isCopy) assertNoNodePaths(restore, context.what);
     await Promise.all(restores.map((restore) => assertDiskSizesKnown(restore, context)));
     return { risks: restores.flatMap(missingDataRisks) };
@@ -18,7 +24,7 @@ export const restoredDisks = defineCheck({
 });
 
 /** Without its paths of the node the guest would run, find its data gone, and write to its own disk in their place. */
-function assertNoNodePaths({ archived, asRoot, change, present }: Restore, what: string): void {
+function assertNoNodePaths({ archived, asRoot, change, present }: PlannedRestore, what: string): void {
   const inBackup = archived.disks.filter(({ storage }) => storage === undefined);
   const inUse = present?.volumes.filter(({ volid }) => volid.startsWith('/')) ?? [];
   const paths = [...new Set([...inBackup, ...inUse].map(diskLabel))];
@@ -33,7 +39,7 @@ const WITHOUT_LIMIT = ['zfspool', 'btrfs', 'dir', 'nfs', 'cifs', 'glusterfs'];
 
 /** On other types the restore fails, and Proxmox then deletes the configuration of a container that it was to replace. */
 async function assertDiskSizesKnown(
-  { archived, change: { given, node, type } }: Restore,
+  { archived, change: { given, node, type } }: PlannedRestore,
   context: CheckContext,
 ): Promise<void> {
   const unsized = archived.disks.filter(({ size, storage }) => type === 'lxc' && storage !== undefined && size === 0);
@@ -49,9 +55,13 @@ async function assertDiskSizesKnown(
   }
 }
 
-function missingDataRisks({ archived, change: { type, vmid } }: Restore): readonly Risk[] {
+function missingDataRisks({ archived, change: { type, vmid } }: PlannedRestore): readonly PlanRisk[] {
   return [
     ...emptyDisksLines(type, emptyDisks(archived)).map((says) => ({ code: 'not-in-backup', says, vmid })),
-    ...lackingPathsLines(type, lackingPaths(type, archived)).map((says) => ({ code: 'bind-mounts', says, vmid })),
+    ...nodePathsNotRestoredLines(type, nodePathsNotRestored(type, archived)).map((says) => ({
+      code: 'bind-mounts',
+      says,
+      vmid,
+    })),
   ];
 }

@@ -1,25 +1,25 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Device, GuestSetup, GuestType } from '../../src/core/guests.ts';
-import type { Risk } from '../../src/core/plan.ts';
-import { holds } from '../parts/token-rights.ts';
-import { isRestore, type Restore, restoresOf } from './parts/restores.ts';
+import type { GuestSetup, GuestType, PassthroughDevice } from '../../src/core/guests.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
+import { tokenHasPrivilege } from '../parts/token-rights.ts';
+import { isRestore, type PlannedRestore, readPlannedRestores } from './parts/restores.ts';
 
 /**
  * Some guests Proxmox does not restore for a token at all (pve-container 6.1, qemu-server 9.2, source). A hook script,
  * features, the devices of a container and the `args` of a VM come back unchecked.
  */
-export const rootOnly = defineCheck({
+export const rootOnlyCheck = defineCheck({
   name: 'root-only',
   kinds: ['create', 'replace'],
   concerns: isRestore,
-  async look(changes, context) {
-    const restores = await restoresOf(changes, context);
+  async inspect(changes, context) {
+    const restores = await readPlannedRestores(changes, context);
     return { risks: (await Promise.all(restores.map((restore) => rootOnlyRisks(restore, context)))).flat() };
   },
 });
 
-async function rootOnlyRisks(restore: Restore, context: CheckContext): Promise<readonly Risk[]> {
+async function rootOnlyRisks(restore: PlannedRestore, context: CheckContext): Promise<readonly PlanRisk[]> {
   const { archived, asRoot, change, present } = restore;
   const { type, vmid } = change;
   // A container that is privileged already may stay so.
@@ -42,7 +42,7 @@ async function whyTokenCannotRestore(
   hardwareRandom = false,
 ): Promise<string | undefined> {
   if (type === 'lxc') {
-    if (unprivileged || (await holds(context, 'Sys.Modify', '/'))) return undefined;
+    if (unprivileged || (await tokenHasPrivilege(context, 'Sys.Modify', '/'))) return undefined;
     return 'It is a privileged container, and only an admin of Proxmox may restore one';
   }
   const allDevices = [...devices];
@@ -62,11 +62,14 @@ const MAPPING_PATHS: Readonly<Record<string, string>> = {
   rng: '/mapping',
 };
 
-async function whyDeviceNeedsRoot({ key, mapping }: Device, context: CheckContext): Promise<string | undefined> {
+async function whyDeviceNeedsRoot(
+  { key, mapping }: PassthroughDevice,
+  context: CheckContext,
+): Promise<string | undefined> {
   const folder = MAPPING_PATHS[key.replace(/\d+$/, '')];
   if (folder === undefined) return undefined;
   if (mapping === undefined) return `It has a device of its node (${key}), and only root may restore that`;
   const path = `${folder}/${mapping}`;
-  if (await holds(context, 'Mapping.Use', path)) return undefined;
+  if (await tokenHasPrivilege(context, 'Mapping.Use', path)) return undefined;
   return `It has a device of its node (${key}), and the bot's token lacks Mapping.Use on ${path}`;
 }

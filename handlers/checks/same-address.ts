@@ -1,37 +1,37 @@
 import type { Fact } from '../../src/core/card.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
-import { changesOf } from '../../src/core/changes/of-step.ts';
+import { changesOfPlan } from '../../src/core/changes/of-step.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { haIsStarting, haServiceFor } from '../../src/core/ha.ts';
-import { fewAtOnce } from '../../src/core/slices.ts';
-import { count, sentence } from '../../src/core/text/format.ts';
+import { mapWithLimit } from '../../src/core/slices.ts';
+import { capitalize, countOf } from '../../src/core/text/format.ts';
 import { answerOf, attempt } from '../parts/attempt.ts';
-import { originalOf } from '../parts/restore/copy-mark.ts';
-import { connected } from './parts/cards.ts';
-import { clashOf } from './parts/clash.ts';
-import { type ComingUp, comingUp } from './parts/coming-up.ts';
+import { readOriginalOfCopy } from '../parts/restore/copy-mark.ts';
+import { connectedCards } from './parts/cards.ts';
+import { describeAddressClash } from './parts/clash.ts';
+import { readStartingGuest, type StartingGuest } from './parts/coming-up.ts';
 import { readNeighbours } from './parts/neighbours.ts';
-import { haStarts } from './parts/starts.ts';
+import { makesHaStart } from './parts/starts.ts';
 
 /** At most this many other guests are read, since a start is routine and each costs its node a question. */
 const MOST_GUESTS_READ = 200;
 
 /** Two guests with one address take each other's traffic. So the start of the second one is no routine. */
-export const sameAddress = defineCheck({
+export const sameAddressCheck = defineCheck({
   name: 'same-address',
   kinds: ['start', 'stop', 'ha', 'configure', 'create', 'replace', 'rollback', 'recover'],
   concerns(change) {
     // A reboot takes up what is pending.
     if (change.kind === 'stop') return change.how === 'reboot';
     if (change.kind === 'configure') return change.values['onboot'] === '1';
-    return change.kind !== 'ha' || haStarts(change);
+    return change.kind !== 'ha' || makesHaStart(change);
   },
-  async look(changes, context) {
+  async inspect(changes, context) {
     const byGuest = [...Map.groupBy(changes, ({ vmid }) => vmid).values()];
-    const answers = await fewAtOnce(byGuest, (ofGuest) => attempt(() => comingUp(ofGuest, context)));
+    const answers = await mapWithLimit(byGuest, (ofGuest) => attempt(() => readStartingGuest(ofGuest, context)));
     const startingGuests = answers
       .flatMap((answer) => answerOf(answer) ?? [])
-      .filter((starting) => connected(starting).length > 0);
+      .filter((starting) => connectedCards(starting).length > 0);
     const unknown = answers.filter((answer) => 'failed' in answer).length;
     if (startingGuests.length === 0) return { observations: notComparedFacts(unknown) };
     const { read, unreadable, skipped } = await readNeighbours(
@@ -40,7 +40,7 @@ export const sameAddress = defineCheck({
       context,
     );
     const others = read.map((guest) => ({ ...guest, guest }));
-    const found = await fewAtOnce(startingGuests, async (starting) => {
+    const found = await mapWithLimit(startingGuests, async (starting) => {
       const dangers = [
         ...(await clashLines(starting, others, startingGuests, context)),
         ...unreadOriginalLines(starting, unreadable, context),
@@ -61,11 +61,11 @@ const HARM = 'While both run, they take each other’s traffic.';
 
 /** Sorts the other guests by how likely they are to clash. A copy is called as its original is, with something added. */
 async function likeliestFirst(
-  startingGuests: readonly ComingUp[],
+  startingGuests: readonly StartingGuest[],
   { everything }: CheckContext,
 ): Promise<readonly Guest[]> {
   const stem = ({ name }: Guest) => name.toLowerCase().replace(/[-.][^-.]*$/, '');
-  const originals = new Set(startingGuests.map(({ description }) => originalOf(description)?.vmid));
+  const originals = new Set(startingGuests.map(({ description }) => readOriginalOfCopy(description)?.vmid));
   const ownGuests = startingGuests.map(({ guest }) => guest);
   const [vmids, nodes] = [new Set(ownGuests.map(({ vmid }) => vmid)), new Set(ownGuests.map(({ node }) => node))];
   const names = new Set(ownGuests.map(({ name }) => name.toLowerCase()));
@@ -84,24 +84,24 @@ async function likeliestFirst(
 
 /** Returns one sentence for each guest that has the same address, and runs or will run. */
 async function clashLines(
-  starting: ComingUp,
-  others: readonly ComingUp[],
-  startingGuests: readonly ComingUp[],
+  starting: StartingGuest,
+  others: readonly StartingGuest[],
+  startingGuests: readonly StartingGuest[],
   context: CheckContext,
 ): Promise<readonly string[]> {
   const sentences = [...others, ...startingGuests].map(async (other) => {
     if (other === starting) return [];
-    const shared = clashOf(starting, other);
+    const shared = describeAddressClash(starting, other);
     if (!shared) return [];
     const state = startingGuests.includes(other) ? 'is part of this plan too' : await whyItRuns(other, context);
     if (!state) return [];
-    const subject = sentence(context.label(starting.guest));
+    const subject = capitalize(context.label(starting.guest));
     return [`SAME ADDRESS: ${subject} ${shared} ${context.label(other.guest)}, which ${state}.`];
   });
   return (await Promise.all(sentences)).flat();
 }
 
-async function whyItRuns({ guest, onboot }: ComingUp, context: CheckContext): Promise<string | undefined> {
+async function whyItRuns({ guest, onboot }: StartingGuest, context: CheckContext): Promise<string | undefined> {
   const { everything } = context;
   // The list of the cluster is up to ten seconds old, and the two may be started one after the other.
   const [detail, services, plans] = await Promise.all([
@@ -112,26 +112,26 @@ async function whyItRuns({ guest, onboot }: ComingUp, context: CheckContext): Pr
   if ((answerOf(detail) ?? guest).status !== 'stopped') return 'runs';
   if (haIsStarting(haServiceFor(guest, services))) return 'HA starts';
   if (onboot) return 'starts at boot';
-  const starts = plans.flatMap(changesOf).filter((change) => change.kind === 'start' || haStarts(change));
+  const starts = plans.flatMap(changesOfPlan).filter((change) => change.kind === 'start' || makesHaStart(change));
   if (starts.some((change) => 'vmid' in change && change.vmid === guest.vmid)) return 'another run starts';
   return undefined;
 }
 
 /** A copy is often started just because the node of its original is away. That may still run, or come back. */
 function unreadOriginalLines(
-  starting: ComingUp,
+  starting: StartingGuest,
   unreadable: readonly Guest[],
   { label }: CheckContext,
 ): readonly string[] {
-  const original = unreadable.find(({ vmid }) => vmid === originalOf(starting.description)?.vmid);
+  const original = unreadable.find(({ vmid }) => vmid === readOriginalOfCopy(starting.description)?.vmid);
   if (!original) return [];
   return [
-    `${sentence(label(starting.guest))} may have the SAME ADDRESS as its original, ${label(original)}, which cannot be read.`,
+    `${capitalize(label(starting.guest))} may have the SAME ADDRESS as its original, ${label(original)}, which cannot be read.`,
   ];
 }
 
 /** Nobody asked for its start, so people would not know why it is named. */
-function rebootLines({ guest }: ComingUp, { changes, label }: CheckContext): readonly string[] {
+function rebootLines({ guest }: StartingGuest, { changes, label }: CheckContext): readonly string[] {
   const boots = changes.some((change) => change.kind === 'node-off' && change.reboot && change.node === guest.node);
   if (!boots) return [];
   return [`${guest.node} starts ${label(guest)} when it boots.`];
@@ -139,5 +139,5 @@ function rebootLines({ guest }: ComingUp, { changes, label }: CheckContext): rea
 
 function notComparedFacts(guests: number): readonly Fact[] {
   if (guests === 0) return [];
-  return [{ label: 'Addresses not compared', value: `${count(guests, 'guest')}, whose settings were not read` }];
+  return [{ label: 'Addresses not compared', value: `${countOf(guests, 'guest')}, whose settings were not read` }];
 }

@@ -1,26 +1,26 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
-import type { Guard } from '../../src/core/plan.ts';
-import { stopCopy } from '../../src/core/pve/second-copy.ts';
-import { otherEnd } from '../parts/newer-data.ts';
+import type { PlanGuard } from '../../src/core/plan.ts';
+import { stopSecondCopyCommand } from '../../src/core/pve/second-copy.ts';
+import { otherNodeOfJob } from '../parts/newer-data.ts';
 
 /**
  * A node that was cut off goes on running a guest that was started elsewhere meanwhile, also after its return. No list of
  * Proxmox shows that copy, but its node still has its network card (PVE 9.2). Replication would write over the disk that it
  * uses, and the newer data may be there.
  */
-export const secondCopy = defineCheck({
+export const secondCopyCheck = defineCheck({
   name: 'second-copy',
   kinds: ['replication'],
   concerns: ({ how }) => how !== 'disable',
-  async look(changes, context) {
+  async inspect(changes, context) {
     const jobs = await context.everything.replicationJobs();
     const guards = changes.map(async ({ vmid, job: id, how }) => {
       const [guest, job] = [context.guest(vmid), jobs.find((candidate) => candidate.id === id)];
       // A new job is refused wherever its target has a disk of the guest, so nothing can run there.
       if (!guest || !job) return [];
-      const node = otherEnd(job, guest);
+      const node = otherNodeOfJob(job, guest);
       await assertNoSecondCopy(guest, node, context);
       // Removing a job must also work while its target is away for ever.
       if (how === 'remove') return [];
@@ -38,12 +38,12 @@ async function assertNoSecondCopy(guest: Guest, node: string, context: CheckCont
   fail('conflict', {
     what,
     why: `A second copy of ${label(guest)} RUNS on ${node}. Its data there would be overwritten, and may be newer`,
-    next: `stop that copy on ${node}, as root: ${stopCopy(guest)}. Then compare the data of both copies of ${guest.vmid} before you ask again`,
+    next: `stop that copy on ${node}, as root: ${stopSecondCopyCommand(guest)}. Then compare the data of both copies of ${guest.vmid} before you ask again`,
   });
 }
 
 /** Refuses where nobody can know whether a second copy runs. */
-async function requireSecondCopyDetectable(guest: Guest, node: string, context: CheckContext): Promise<Guard> {
+async function requireSecondCopyDetectable(guest: Guest, node: string, context: CheckContext): Promise<PlanGuard> {
   const { configured, label, what } = context;
   const unknown = `so it is unknown whether a second copy of ${label(guest)} runs there`;
   if (!(await isOnline(node, context))) {
@@ -67,7 +67,7 @@ const isOnline = async (node: string, { everything }: CheckContext): Promise<boo
 
 async function vmidsWithCardOn(node: string, guest: Guest, { everything, label, what }: CheckContext) {
   try {
-    return await everything.cardsOn(node);
+    return await everything.vmidsWithInterfacesOn(node);
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
     const why = `Whether a second copy of ${label(guest)} runs on ${node} cannot be checked: ${error.failure.why}`;

@@ -1,28 +1,30 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { GuestDetail, Node } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Settings } from '../../src/core/guest-settings.ts';
-import type { Risk } from '../../src/core/plan.ts';
-import { count, mebibytes, size } from '../../src/core/text/format.ts';
+import type { GuestSettings } from '../../src/core/guest-settings.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
+import { countOf, formatBytes, formatMiB } from '../../src/core/text/format.ts';
 import { GUEST_NOUN } from '../parts/guest-words.ts';
-import { nextLayout } from '../parts/resize/vm-layout.ts';
-import { refusalFor } from './parts/guests.ts';
-import { type Resized, resized, setsSize } from './parts/resized.ts';
+import { nextVmLayout } from '../parts/resize/vm-layout.ts';
+import { refusalTitleFor } from './parts/guests.ts';
+import { type ResizedGuest, resizedGuests, setsCoresOrMemory } from './parts/resized.ts';
 
 /** New cores and memory must fit the node of the guest, and the memory must hold what runs in the guest now. */
-export const sizesFit = defineCheck({
+export const sizesFitCheck = defineCheck({
   name: 'sizes-fit',
   kinds: ['configure'],
-  concerns: setsSize,
-  async look(changes, context) {
-    const risks = await Promise.all(resized(changes, context).map((resizedGuest) => checkSizes(resizedGuest, context)));
+  concerns: setsCoresOrMemory,
+  async inspect(changes, context) {
+    const risks = await Promise.all(
+      resizedGuests(changes, context).map((resizedGuest) => checkSizes(resizedGuest, context)),
+    );
     return { risks: risks.flat() };
   },
 });
 
-async function checkSizes({ guest, values }: Resized, context: CheckContext): Promise<readonly Risk[]> {
+async function checkSizes({ guest, values }: ResizedGuest, context: CheckContext): Promise<readonly PlanRisk[]> {
   const { everything } = context;
-  const what = refusalFor(guest, context);
+  const what = refusalTitleFor(guest, context);
   const [detail, settings, nodes] = await Promise.all([
     everything.guestDetail(guest),
     everything.settings(guest),
@@ -43,15 +45,15 @@ async function checkSizes({ guest, values }: Resized, context: CheckContext): Pr
  */
 function assertCoresFit(
   { type }: GuestDetail,
-  values: Resized['values'],
-  settings: Settings,
+  values: ResizedGuest['values'],
+  settings: GuestSettings,
   node: Node,
   what: string,
 ) {
   if (type === 'lxc' && !values['cores']) return;
-  const { cores, sockets } = nextLayout(settings, values);
+  const { cores, sockets } = nextVmLayout(settings, values);
   if (node.cores === undefined || cores * sockets <= node.cores) return;
-  let why = `${node.name} has ${count(node.cores, 'core')}, not ${cores * sockets}`;
+  let why = `${node.name} has ${countOf(node.cores, 'core')}, not ${cores * sockets}`;
   if (sockets > 1) why += ` (${sockets} sockets with ${cores} each)`;
   fail('conflict', {
     what,
@@ -71,28 +73,28 @@ function assertMemoryFits(
   if (node.memoryTotal !== undefined && bytes > node.memoryTotal)
     fail('conflict', {
       what,
-      why: `${node.name} has ${size(node.memoryTotal)} memory in all, less than ${mebibytes(mib)}`,
+      why: `${node.name} has ${formatBytes(node.memoryTotal)} memory in all, less than ${formatMiB(mib)}`,
       next: 'choose less memory',
     });
   if (status === 'stopped' || bytes > memoryUsed) return;
   fail('conflict', {
     what,
-    why: `It uses ${size(memoryUsed)} memory now, not less than ${mebibytes(mib)}: its processes could be killed`,
+    why: `It uses ${formatBytes(memoryUsed)} memory now, not less than ${formatMiB(mib)}: its processes could be killed`,
     next: `choose more, or shut it down first: {root}${GUEST_NOUN[type]} shutdown vmid:${vmid}`,
   });
 }
 
 /** Warns where there is little room above what is in use now, or where more is promised than the node has free. */
-function memoryRisks({ memoryUsed = 0, status, vmid }: GuestDetail, mib: number, node: Node): readonly Risk[] {
+function memoryRisks({ memoryUsed = 0, status, vmid }: GuestDetail, mib: number, node: Node): readonly PlanRisk[] {
   const bytes = mib * 1024 ** 2;
   const free = (node.memoryTotal ?? Number.POSITIVE_INFINITY) - (node.memoryUsed ?? 0);
-  const risks: Risk[] = [];
+  const risks: PlanRisk[] = [];
   if (status !== 'stopped' && bytes < memoryUsed * 1.25) {
-    const says = `It uses ${size(memoryUsed)} now: if it needs more, its processes are killed.`;
+    const says = `It uses ${formatBytes(memoryUsed)} now: if it needs more, its processes are killed.`;
     risks.push({ code: 'memory-tight', says, vmid });
   }
   if (bytes - memoryUsed > free) {
-    const says = `${node.name} has only ${size(Math.max(0, free))} memory free: if the guest uses all of its own, the node runs out.`;
+    const says = `${node.name} has only ${formatBytes(Math.max(0, free))} memory free: if the guest uses all of its own, the node runs out.`;
     risks.push({ code: 'node-memory', says, vmid });
   }
   return risks;

@@ -1,33 +1,33 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { Guest, Node } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Risk } from '../../src/core/plan.ts';
-import { count, size } from '../../src/core/text/format.ts';
-import { type Layout, nextLayout } from '../parts/resize/vm-layout.ts';
-import { haServiceOf, haSid } from '../parts/risks.ts';
-import { refusalFor } from './parts/guests.ts';
-import { type Resized, resized, setsSize } from './parts/resized.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
+import { countOf, formatBytes } from '../../src/core/text/format.ts';
+import { nextVmLayout, type VmLayout } from '../parts/resize/vm-layout.ts';
+import { haSid, readHaService } from '../parts/risks.ts';
+import { refusalTitleFor } from './parts/guests.ts';
+import { type ResizedGuest, resizedGuests, setsCoresOrMemory } from './parts/resized.ts';
 
 /** HA may put a VM on a node with too few cores or too little memory, where it stays down. A container starts anywhere. */
-export const sizesForHa = defineCheck({
+export const sizesForHaCheck = defineCheck({
   name: 'sizes-for-ha',
   kinds: ['configure'],
-  concerns: setsSize,
-  async look(changes, context) {
-    const vms = resized(changes, context).filter(({ guest }) => guest.type === 'qemu');
+  concerns: setsCoresOrMemory,
+  async inspect(changes, context) {
+    const vms = resizedGuests(changes, context).filter(({ guest }) => guest.type === 'qemu');
     return { risks: (await Promise.all(vms.map((vm) => checkHaNodes(vm, context)))).flat() };
   },
 });
 
-async function checkHaNodes({ guest, values }: Resized, context: CheckContext): Promise<readonly Risk[]> {
+async function checkHaNodes({ guest, values }: ResizedGuest, context: CheckContext): Promise<readonly PlanRisk[]> {
   const { everything } = context;
   const { vmid } = guest;
-  if (!(await haServiceOf(context, guest))) return [];
+  if (!(await readHaService(context, guest))) return [];
   const [settings, { preferred, lastResort }] = await Promise.all([
     everything.settings(guest),
     readHaNodes(guest, context),
   ]);
-  const [before, after] = [nextLayout(settings), nextLayout(settings, values)];
+  const [before, after] = [nextVmLayout(settings), nextVmLayout(settings, values)];
   // Where it did not fit before, nothing gets worse.
   const newShortages = (nodes: readonly Node[]) =>
     nodes.filter((node) => !whyTooSmall(node, before)).flatMap((node) => whyTooSmall(node, after) ?? []);
@@ -35,11 +35,11 @@ async function checkHaNodes({ guest, values }: Resized, context: CheckContext): 
   const largeEnough = [guest.node, ...preferred.filter((node) => !whyTooSmall(node, after)).map(({ name }) => name)];
   if (shortage)
     fail('conflict', {
-      what: refusalFor(guest, context),
+      what: refusalTitleFor(guest, context),
       why: `HA may put it on a node where it would not start any more: ${shortage}`,
       next: `choose less, or first give HA only larger nodes: {root}ha set vmid:${vmid} nodes:${largeEnough.join(',')}`,
     });
-  const risks: Risk[] = [];
+  const risks: PlanRisk[] = [];
   const lastResortShortages = newShortages(lastResort);
   if (lastResortShortages.length > 0) {
     const says = `If all nodes of its HA rule fail, HA may put it where it does not start: ${lastResortShortages.join('; ')}.`;
@@ -58,7 +58,7 @@ async function checkHaNodes({ guest, values }: Resized, context: CheckContext): 
 async function readHaNodes(guest: Guest, { everything }: CheckContext) {
   const [nodes, homes, jobs] = await Promise.all([
     everything.nodes(),
-    everything.haHomes(),
+    everything.haPlacements(),
     everything.replicationJobs(),
   ]);
   const home = homes.find(({ sid }) => sid === haSid(guest));
@@ -72,8 +72,8 @@ async function readHaNodes(guest: Guest, { everything }: CheckContext) {
   return { preferred, lastResort: others.filter((node) => !isInRule(node)) };
 }
 
-function whyTooSmall({ name, cores, memoryTotal }: Node, layout: Layout): string | undefined {
-  if (cores && cores < layout.cores * layout.sockets) return `${name} has ${count(cores, 'core')}`;
-  if (memoryTotal && memoryTotal < layout.memory * 1024 ** 2) return `${name} has ${size(memoryTotal)} memory`;
+function whyTooSmall({ name, cores, memoryTotal }: Node, layout: VmLayout): string | undefined {
+  if (cores && cores < layout.cores * layout.sockets) return `${name} has ${countOf(cores, 'core')}`;
+  if (memoryTotal && memoryTotal < layout.memory * 1024 ** 2) return `${name} has ${formatBytes(memoryTotal)} memory`;
   return undefined;
 }

@@ -1,18 +1,18 @@
 import { defineCheck } from '../../src/core/changes/check.ts';
-import { count, dateWithYear } from '../../src/core/text/format.ts';
+import { countOf, formatDateWithYear } from '../../src/core/text/format.ts';
 import { toMs } from '../../src/core/time-units.ts';
-import { comesBack, type Trace, tracesOfNumbers } from '../parts/used-numbers.ts';
+import { readVmidTraces, restoresOwnVmid, type VmidTrace } from '../parts/used-numbers.ts';
 
 /** Commands avoid the vmid of a destroyed guest. Where it is asked for, or no other is free, the card says what is left of that guest. */
-export const usedNumber = defineCheck({
+export const usedNumberCheck = defineCheck({
   name: 'used-number',
   kinds: ['create'],
-  concerns: (change) => !comesBack(change),
-  async look(changes, context) {
+  concerns: (change) => !restoresOwnVmid(change),
+  async inspect(changes, context) {
     const replicas = context.changes
       .filter((change) => change.kind === 'replication')
       .flatMap(({ target }) => target ?? []);
-    const used = await tracesOfNumbers(context, [...changes.map(({ node }) => node), ...replicas]);
+    const used = await readVmidTraces(context, [...changes.map(({ node }) => node), ...replicas]);
     const risks = changes.flatMap(({ vmid }) => {
       const traces = used.get(vmid);
       if (!traces) return [];
@@ -27,7 +27,7 @@ export const usedNumber = defineCheck({
   },
 });
 
-function describePlace(trace: Trace): string {
+function describePlace(trace: VmidTrace): string {
   switch (trace.kind) {
     case 'backup':
       return `on ${trace.storage}`;
@@ -45,10 +45,10 @@ function describePlace(trace: Trace): string {
 }
 
 /** The traces of one place are all of one kind. */
-function describeTraces(place: string, traces: readonly Trace[], zone: string): string {
-  if (traces.some(({ kind }) => kind === 'disk')) return `${count(traces.length, 'disk')} ${place}`;
+function describeTraces(place: string, traces: readonly VmidTrace[], zone: string): string {
+  if (traces.some(({ kind }) => kind === 'disk')) return `${countOf(traces.length, 'disk')} ${place}`;
   const backups = traces.filter((trace) => trace.kind === 'backup');
   if (backups.length === 0) return place;
   const newest = Math.max(...backups.map(({ at }) => at));
-  return `${count(backups.length, 'backup')} ${place}, the last of ${dateWithYear(toMs(newest), zone)}`;
+  return `${countOf(backups.length, 'backup')} ${place}, the last of ${formatDateWithYear(toMs(newest), zone)}`;
 }

@@ -1,27 +1,33 @@
 import { defineCheck } from '../../src/core/changes/check.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Settings } from '../../src/core/guest-settings.ts';
-import { count, mebibytes } from '../../src/core/text/format.ts';
-import { builtIn, inModules, type Layout, layoutsFor, nextLayout } from '../parts/resize/vm-layout.ts';
-import { refusalFor } from './parts/guests.ts';
-import { resized, setsSize } from './parts/resized.ts';
+import type { GuestSettings } from '../../src/core/guest-settings.ts';
+import { countOf, formatMiB } from '../../src/core/text/format.ts';
+import {
+  builtInMemory,
+  layoutsToSuit,
+  nextVmLayout,
+  roundUpToModules,
+  type VmLayout,
+} from '../parts/resize/vm-layout.ts';
+import { refusalTitleFor } from './parts/guests.ts';
+import { resizedGuests, setsCoresOrMemory } from './parts/resized.ts';
 
 /**
  * Proxmox takes cores and memory that do not suit the other settings of a VM, and says so only when the VM is to start
  * (qemu-server 9.2, source). Settings that wait for that start count too.
  */
-export const vmLayout = defineCheck({
+export const vmLayoutCheck = defineCheck({
   name: 'vm-layout',
   kinds: ['configure'],
-  concerns: setsSize,
-  async look(changes, context) {
-    const vms = resized(changes, context).filter(({ guest }) => guest.type === 'qemu');
+  concerns: setsCoresOrMemory,
+  async inspect(changes, context) {
+    const vms = resizedGuests(changes, context).filter(({ guest }) => guest.type === 'qemu');
     const pending = vms.map(async ({ guest, values }) => {
       const { everything } = context;
       const [detail, settings] = await Promise.all([everything.guestDetail(guest), everything.settings(guest)]);
       const fault = findFault(detail, settings, values);
-      if (fault) fail('conflict', { what: refusalFor(guest, context), ...fault });
+      if (fault) fail('conflict', { what: refusalTitleFor(guest, context), ...fault });
     });
     await Promise.all(pending);
     return {};
@@ -30,9 +36,9 @@ export const vmLayout = defineCheck({
 
 type Fault = { readonly why: string; readonly next: string } | undefined;
 
-function findFault({ status }: Guest, settings: Settings, values: Readonly<Record<string, string>>): Fault {
-  const next = nextLayout(settings, values);
-  const layouts = layoutsFor(status !== 'stopped' && 'memory' in values, settings, next);
+function findFault({ status }: Guest, settings: GuestSettings, values: Readonly<Record<string, string>>): Fault {
+  const next = nextVmLayout(settings, values);
+  const layouts = layoutsToSuit(status !== 'stopped' && 'memory' in values, settings, next);
   return (
     coresFault(next) ??
     balloonFault(settings, next.memory) ??
@@ -41,55 +47,55 @@ function findFault({ status }: Guest, settings: Settings, values: Readonly<Recor
   );
 }
 
-function coresFault({ cores, sockets, vcpus, numa, numaNodes }: Layout): Fault {
+function coresFault({ cores, sockets, vcpus, numa, numaNodes }: VmLayout): Fault {
   const totalCores = cores * sockets;
   if (vcpus > totalCores)
     return {
-      why: `Its setting vcpus is ${vcpus}, and with ${count(totalCores, 'core')} it would not start any more`,
+      why: `Its setting vcpus is ${vcpus}, and with ${countOf(totalCores, 'core')} it would not start any more`,
       next: `choose more cores, or set VCPUs to ${totalCores} in Proxmox first`,
     };
   if (!numa) return undefined;
   const beyond = numaNodes.find(({ lastCpu }) => lastCpu >= totalCores);
   if (!beyond) return undefined;
   return {
-    why: `Its setting ${beyond.key} names CPU ${beyond.lastCpu}, and with ${count(totalCores, 'core')} it would not start any more`,
+    why: `Its setting ${beyond.key} names CPU ${beyond.lastCpu}, and with ${countOf(totalCores, 'core')} it would not start any more`,
     next: `choose more cores, or change ${beyond.key} with qm set first`,
   };
 }
 
 /** While it is pending that ballooning ends, Proxmox still goes by the present value. */
-function balloonFault(settings: Settings, mib: number): Fault {
+function balloonFault(settings: GuestSettings, mib: number): Fault {
   const { now, next } = settings.get('balloon') ?? {};
   const balloon = Number(next) || Number(now ?? 0);
   if (balloon <= mib) return undefined;
   return {
-    why: `Its minimum memory (balloon) is ${mebibytes(balloon)}, more than ${mebibytes(mib)}`,
+    why: `Its minimum memory (balloon) is ${formatMiB(balloon)}, more than ${formatMiB(mib)}`,
     next: 'lower the minimum memory in Proxmox first',
   };
 }
 
-function memoryModulesFault(layout: Layout, mib: number): Fault {
+function memoryModulesFault(layout: VmLayout, mib: number): Fault {
   if (!layout.hotplug) return undefined;
   if (!layout.numa || layout.numaNodes.length > 0)
     return {
       why: 'It would not start: its memory hotplug needs NUMA switched on, without NUMA nodes set by hand',
       next: 'in Proxmox, correct Hardware → Processors → NUMA, or untick Options → Hotplug → Memory',
     };
-  if (mib > layout.most)
+  if (mib > layout.maxMemory)
     return {
-      why: `With ${mebibytes(mib)} memory it would not start: with memory hotplug its CPU type takes ${mebibytes(layout.most)} at most`,
+      why: `With ${formatMiB(mib)} memory it would not start: with memory hotplug its CPU type takes ${formatMiB(layout.maxMemory)} at most`,
       next: 'choose less memory, or give it another CPU type in Proxmox first',
     };
-  const fitting = inModules(layout, mib);
+  const fitting = roundUpToModules(layout, mib);
   if (fitting === mib) return undefined;
-  const needs = mib < builtIn(layout) ? `at least ${mebibytes(fitting)}` : 'a size of whole memory modules';
+  const needs = mib < builtInMemory(layout) ? `at least ${formatMiB(fitting)}` : 'a size of whole memory modules';
   return {
     why: `With ${mib} MiB memory it would not start: with memory hotplug it needs ${needs}`,
     next: `choose memory:${fitting}`,
   };
 }
 
-function numaFault({ hotplug, memory, numa, numaNodes, page, sockets }: Layout): Fault {
+function numaFault({ hotplug, memory, numa, numaNodes, hugePageSize, sockets }: VmLayout): Fault {
   if (!numa || hotplug) return undefined;
   if (numaNodes.length > 0) {
     const total = numaNodes.reduce((sum, node) => sum + node.memory, 0);
@@ -100,11 +106,11 @@ function numaFault({ hotplug, memory, numa, numaNodes, page, sockets }: Layout):
       next: `change memory and ${keys} together, with qm set on its node`,
     };
   }
-  const step = sockets * page;
+  const step = sockets * hugePageSize;
   if (memory % step === 0) return undefined;
-  const pages = page > 1 ? ` in huge pages of ${mebibytes(page)}` : '';
+  const pages = hugePageSize > 1 ? ` in huge pages of ${formatMiB(hugePageSize)}` : '';
   return {
-    why: `With ${memory} MiB memory it may not start: that cannot be shared evenly among ${count(sockets, 'NUMA node')}${pages}`,
+    why: `With ${memory} MiB memory it may not start: that cannot be shared evenly among ${countOf(sockets, 'NUMA node')}${pages}`,
     next: `choose memory:${Math.ceil(memory / step) * step}`,
   };
 }

@@ -1,47 +1,52 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { Guest } from '../../src/core/cluster.ts';
-import type { Risk } from '../../src/core/plan.ts';
-import { sentence } from '../../src/core/text/format.ts';
-import { carriesBot, isSameHost } from '../parts/carries-bot.ts';
-import { addressesOn, plainAddress } from './parts/cards.ts';
-import { INTERRUPTIONS, interruptedBy, mayInterrupt, onlyMoves } from './parts/interrupted.ts';
-import { addressesOfNode } from './parts/neighbours.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
+import { capitalize } from '../../src/core/text/format.ts';
+import { hostsBot, isSameHost } from '../parts/carries-bot.ts';
+import { addressesOfCard, normalizeAddress } from './parts/cards.ts';
+import { INTERRUPTING_KINDS, interruptedBy, isOnlyMoved, mayInterrupt } from './parts/interrupted.ts';
+import { readNodeAddresses } from './parts/neighbours.ts';
 
 /** People reach the cluster through the bot, the jump host and the reverse proxy. Each runs on some node or guest. */
-export const wayIn = defineCheck({
+export const wayInCheck = defineCheck({
   name: 'way-in',
-  kinds: INTERRUPTIONS,
+  kinds: INTERRUPTING_KINDS,
   concerns: mayInterrupt,
-  async look(changes, context) {
+  async inspect(changes, context) {
     const { guests, nodes } = interruptedBy(changes, context);
     const ofNodes = await Promise.all(nodes.map((node) => risksOfNode(node, context)));
     return {
       risks: [
         ...ofNodes.flat(),
-        ...guests.flatMap((guest) => risksOfInterruptedGuest(guest, onlyMoves(guest.vmid, changes), context)),
+        ...guests.flatMap((guest) => risksOfInterruptedGuest(guest, isOnlyMoved(guest.vmid, changes), context)),
       ],
     };
   },
 });
 
-async function risksOfNode(node: string, context: CheckContext): Promise<readonly Risk[]> {
+async function risksOfNode(node: string, context: CheckContext): Promise<readonly PlanRisk[]> {
   const { bot, defaults } = context;
-  const { addresses } = await addressesOfNode(node, context);
+  const { addresses } = await readNodeAddresses(node, context);
   const isJumpHost = defaults.ssh.jump?.node.toLowerCase() === node.toLowerCase();
-  const risks: Risk[] = [];
+  const risks: PlanRisk[] = [];
   if (isJumpHost) {
     const says = `${node} is the JUMP HOST. Without it nobody with SSH access from outside reaches a container.`;
     risks.push({ code: 'jump-host', says });
   }
-  return [...risks, ...risksForBot({ label: node, name: node, addresses, runsBot: carriesBot(bot, node) }, context)];
+  return [...risks, ...risksForBot({ label: node, name: node, addresses, runsBot: hostsBot(bot, node) }, context)];
 }
 
-function risksOfInterruptedGuest(guest: Guest, moves: boolean, context: CheckContext): readonly Risk[] {
+function risksOfInterruptedGuest(guest: Guest, moves: boolean, context: CheckContext): readonly PlanRisk[] {
   const { name, vmid } = guest;
   const cards = context.configured(vmid)?.networks ?? [];
-  const label = sentence(context.label(guest));
-  const machine = { label, name, addresses: cards.flatMap(addressesOn), runsBot: carriesBot(context.bot, name, cards) };
-  const risks: Risk[] = [];
+  const label = capitalize(context.label(guest));
+  const machine = {
+    label,
+    name,
+    addresses: cards.flatMap(addressesOfCard),
+    runsBot: hostsBot(context.bot, name, cards),
+  };
+  const risks: PlanRisk[] = [];
   if (context.defaults.proxy?.vmid === vmid) {
     const when = moves ? 'While it moves,' : 'Without it';
     const says = `${label} is the REVERSE PROXY. ${when} all web sites that it serves are down.`;
@@ -61,7 +66,7 @@ interface Machine {
 
 const WITHOUT_BOT = 'Without it no command is answered and no alert is posted, and Bascule cannot start it again.';
 
-function risksForBot(machine: Machine, { bot, defaults }: CheckContext): readonly Risk[] {
+function risksForBot(machine: Machine, { bot, defaults }: CheckContext): readonly PlanRisk[] {
   const { label } = machine;
   const database = bot.database === undefined ? undefined : URL.parse(`postgres://${bot.database}`)?.hostname;
   if (machine.runsBot) return [{ code: 'carries-bot', says: `${label} seems to run BASCULE itself. ${WITHOUT_BOT}` }];
@@ -75,7 +80,7 @@ function risksForBot(machine: Machine, { bot, defaults }: CheckContext): readonl
 /** `host` is a name or an address, as the config has it. */
 function isHost({ addresses, name }: Machine, host: string | undefined): boolean {
   if (!host) return false;
-  const address = plainAddress(host.replace(/^\[|\]$/g, ''));
+  const address = normalizeAddress(host.replace(/^\[|\]$/g, ''));
   if (address === undefined) return isSameHost(name, host);
   return addresses.includes(address);
 }

@@ -1,12 +1,12 @@
 import type { Fact, Tone } from '../../src/core/card.ts';
 import type { Guest, HaService, Node, ReplicationJob, ReplicationState } from '../../src/core/cluster.ts';
 import { defineCommand } from '../../src/core/command.ts';
-import { count, timeOfDay, usedOf } from '../../src/core/text/format.ts';
+import { countOf, formatTimeOfDay, formatUsedOfTotal } from '../../src/core/text/format.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
-import { answerOf, attempt, describe } from '../parts/attempt.ts';
-import { cluster } from '../parts/options.ts';
-import { spareNodes } from '../parts/quorum.ts';
-import { jobState, replicationStates, type States } from '../parts/replication-state.ts';
+import { answerOf, attempt, describeAttempt } from '../parts/attempt.ts';
+import { clusterOption } from '../parts/options.ts';
+import { nodesThatMayFail } from '../parts/quorum.ts';
+import { describeJobState, type ReplicationJobStates, readReplicationJobStates } from '../parts/replication-state.ts';
 
 const MAX_NAMED_JOBS = 5;
 
@@ -14,7 +14,7 @@ export const clusterStatus = defineCommand({
   name: 'cluster status',
   summary: 'Quorum, nodes, guests, HA and replication at a glance',
   examples: ['cluster status', 'cluster status off'],
-  options: { cluster },
+  options: { cluster: clusterOption },
   positional: ['cluster'],
   action: 'cluster.status',
   aliases: ['status', 'cluster', 'pveversion …', 'ha-manager', 'ha-manager status …', 'ha-manager config …'],
@@ -30,7 +30,7 @@ export const clusterStatus = defineCommand({
       attempt(() => reader.haServices()),
       attempt(() => reader.replicationJobs()),
     ]);
-    const states = await replicationStates(nodes, context);
+    const states = await readReplicationJobStates(nodes, context);
     const down = nodes.filter((node) => !node.online);
     const unreachable = new Set(down.map((node) => node.name));
     const known = jobsWithKnownState(answerOf(jobs) ?? [], states);
@@ -42,20 +42,21 @@ export const clusterStatus = defineCommand({
     else if (down.length > 0 || troubles.length > 0 || jobsNotOk.length > 0) tone = 'warning';
     const quorum = membership.quorate ? 'Quorum OK' : 'NO quorum';
     const facts: Fact[] = [];
-    if (membership.quorate) facts.push({ label: 'Can lose', value: count(spareNodes(membership), 'more node') });
+    if (membership.quorate)
+      facts.push({ label: 'Can lose', value: countOf(nodesThatMayFail(membership), 'more node') });
     facts.push(
       ...nodes.map(nodeFact),
       { label: 'Guests', value: guestsText(guests, unreachable) },
-      { label: 'HA', value: describe(services, (all) => haText(all, unreachable)) },
-      { label: 'Replication', value: describe(jobs, () => replicationText(known.length, jobsNotOk, states)) },
-      { label: 'Version', value: describe(version, ({ text }) => text) },
+      { label: 'HA', value: describeAttempt(services, (all) => haText(all, unreachable)) },
+      { label: 'Replication', value: describeAttempt(jobs, () => replicationText(known.length, jobsNotOk, states)) },
+      { label: 'Version', value: describeAttempt(version, ({ text }) => text) },
     );
     return {
-      title: `${quorum}, ${nodes.length - down.length} of ${count(nodes.length, 'node')} up: cluster ${reader.name}`,
+      title: `${quorum}, ${nodes.length - down.length} of ${countOf(nodes.length, 'node')} up: cluster ${reader.name}`,
       tone,
       lines: troubles,
       facts,
-      details: [`Asked ${membership.asked} at ${timeOfDay(membership.at, zone)}`],
+      details: [`Asked ${membership.asked} at ${formatTimeOfDay(membership.at, zone)}`],
       footer: `${root}quorum shows what happens if a node or link fails`,
     };
   },
@@ -63,7 +64,7 @@ export const clusterStatus = defineCommand({
 
 function nodeFact(node: Node): Fact {
   if (!node.online) return { label: node.name, value: 'UNREACHABLE' };
-  return { label: node.name, value: `up, memory ${usedOf(node.memoryUsed, node.memoryTotal)}` };
+  return { label: node.name, value: `up, memory ${formatUsedOfTotal(node.memoryUsed, node.memoryTotal)}` };
 }
 
 function guestsText(guests: readonly Guest[], down: ReadonlySet<string>): string {
@@ -99,28 +100,37 @@ function failureLines(states: readonly ReplicationState[]): readonly string[] {
     .filter((state) => state.failCount > 0)
     .map(
       (state) =>
-        `Replication FAILED ${count(state.failCount, 'time')}: ${state.id} to ${state.target}. ${state.error ?? 'No reason given'}`,
+        `Replication FAILED ${countOf(state.failCount, 'time')}: ${state.id} to ${state.target}. ${state.error ?? 'No reason given'}`,
     );
 }
 
 /** A job counts if its node answered or is offline. Nothing is known about the others. */
-function jobsWithKnownState(jobs: readonly ReplicationJob[], { byJob, silent }: States): readonly ReplicationJob[] {
-  return jobs.filter(({ id, source }) => byJob.has(id) || silent.length === 0 || (source && !silent.includes(source)));
+function jobsWithKnownState(
+  jobs: readonly ReplicationJob[],
+  { byJob, unreachable }: ReplicationJobStates,
+): readonly ReplicationJob[] {
+  return jobs.filter(
+    ({ id, source }) => byJob.has(id) || unreachable.length === 0 || (source && !unreachable.includes(source)),
+  );
 }
 
 /** The jobs are judged as in `replication list`. Each text reads like `104-0 DISABLED`. */
-function describeJobsNotOk(jobs: readonly ReplicationJob[], { byJob }: States, now: number): readonly string[] {
+function describeJobsNotOk(
+  jobs: readonly ReplicationJob[],
+  { byJob }: ReplicationJobStates,
+  now: number,
+): readonly string[] {
   return jobs
-    .map((job) => ({ id: job.id, ...jobState(job, byJob.get(job.id), now) }))
+    .map((job) => ({ id: job.id, ...describeJobState(job, byJob.get(job.id), now) }))
     .filter(({ well }) => !well)
     .map(({ id, text }) => `${id} ${text.replace(/:.*/s, '')}`);
 }
 
-function replicationText(total: number, jobsNotOk: readonly string[], { silent }: States): string {
+function replicationText(total: number, jobsNotOk: readonly string[], { unreachable }: ReplicationJobStates): string {
   const texts: string[] = [];
   if (total === 0) texts.push('no job');
-  else texts.push(`${total - jobsNotOk.length} of ${count(total, 'job')} OK`, ...jobsNotOk.slice(0, MAX_NAMED_JOBS));
+  else texts.push(`${total - jobsNotOk.length} of ${countOf(total, 'job')} OK`, ...jobsNotOk.slice(0, MAX_NAMED_JOBS));
   if (jobsNotOk.length > MAX_NAMED_JOBS) texts.push(`${jobsNotOk.length - MAX_NAMED_JOBS} more`);
-  if (silent.length > 0) texts.push(`no answer from ${silent.join(', ')}`);
+  if (unreachable.length > 0) texts.push(`no answer from ${unreachable.join(', ')}`);
   return texts.join('; ');
 }

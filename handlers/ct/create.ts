@@ -1,65 +1,77 @@
-import { defineCommand, type PlanBody, type PlanContext, type Values } from '../../src/core/command.ts';
+import { defineCommand, type ParsedOptions, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { type Call, MARKER, type Plan, type PlannedStep, type Risk } from '../../src/core/plan.ts';
-import { readSchedule } from '../../src/core/pve/calendar-event.ts';
+import { type ApiCall, type Plan, type PlannedStep, type PlanRisk, RUN_MARKER } from '../../src/core/plan.ts';
+import { checkCalendarEvent } from '../../src/core/pve/calendar-event.ts';
 import { createCtStep } from '../../src/core/pve/create-destroy-steps.ts';
 import { startStep } from '../../src/core/pve/guest-power-steps.ts';
 import { addReplicationStep } from '../../src/core/pve/replication-steps.ts';
 import { downloadTemplateStep } from '../../src/core/pve/template-operations.ts';
-import { mebibytes, size, usedOf } from '../../src/core/text/format.ts';
-import { inside } from '../parts/address.ts';
+import { formatBytes, formatMiB, formatUsedOfTotal } from '../../src/core/text/format.ts';
+import { isInSameNetwork } from '../parts/address.ts';
 import {
-  backupOrNone,
-  cores,
-  disk,
-  expires,
-  hostname,
-  memory,
-  newVmid,
-  node,
+  backupJobOrNoneOption,
+  coresOption,
+  expiresOption,
+  hostnameOption,
+  memoryOption,
+  newVmidOption,
+  nodeOption,
   optional,
-  people,
-  replicate,
-  setup,
-  storage,
-  tags,
-  template,
-  yesNo,
+  peopleOption,
+  replicateOption,
+  rootDiskOption,
+  setupScriptOption,
+  storageOption,
+  tagsOption,
+  templateOption,
+  yesNoOption,
 } from '../parts/options.ts';
-import { diskSpace, onGuests, power, replicateIfReplicated } from '../parts/privileges.ts';
-import { freeJobId } from '../parts/replication-targets.ts';
-import { mayReplicate } from '../parts/token-rights.ts';
-import { usedNumbers } from '../parts/used-numbers.ts';
-import { type NewGuest, newcomers, newcomersIntent } from './parts/create-access.ts';
-import { backupOf } from './parts/create-backup.ts';
-import { newCtPreview, newCtResult } from './parts/create-cards.ts';
-import type { CreateIntent } from './parts/create-intent.ts';
-import { chooseNumber, freeHostname, macFor, takenAddresses } from './parts/create-names.ts';
-import { choosePlace } from './parts/create-placement.ts';
-import { findSetup, insideSteps, nodesAgree, setupIntent, unlockHint, verbsFor } from './parts/create-setup.ts';
+import {
+  DISK_SPACE_PRIVILEGE,
+  guestPrivileges,
+  POWER_PRIVILEGES,
+  PRIVILEGES_IF_REPLICATED,
+} from '../parts/privileges.ts';
+import { freeReplicationJobId } from '../parts/replication-targets.ts';
+import { checkReplicationRight } from '../parts/token-rights.ts';
+import { readUsedVmids } from '../parts/used-numbers.ts';
+import { initialAccessIntent, type PlannedContainer, resolveInitialAccess } from './parts/create-access.ts';
+import { planInitialBackupJob } from './parts/create-backup.ts';
+import { ctCreatePreview, ctCreateResult } from './parts/create-cards.ts';
+import type { CtCreateIntent } from './parts/create-intent.ts';
+import { assertHostnameFree, chooseFreeVmid, chooseMacAddress, readTakenAddresses } from './parts/create-names.ts';
+import { chooseContainerPlacement } from './parts/create-placement.ts';
+import {
+  containerSetupSteps,
+  createLockHint,
+  dryRunSetupSteps,
+  optionsNeedingSsh,
+  requireSetupScript,
+  setupScriptIntent,
+} from './parts/create-setup.ts';
 
 const options = {
-  hostname,
-  node: optional(node, 'Node to create it on; default: the one with most free memory'),
-  vmid: optional(newVmid),
-  template: optional(template),
-  storage: optional(storage),
-  disk: optional(disk),
-  cores: optional(cores),
-  memory: optional(memory),
-  start: optional(yesNo('start', 'Start it once it is created; default: yes')),
-  replicate: optional(replicate),
-  tags: optional(tags),
-  person: optional(people),
-  sudo: optional(yesNo('sudo', 'Whether these people may become root in it; default: no')),
-  expires: optional(expires, 'How long they have SSH access; default: as the config says'),
-  docker: optional(yesNo('docker', 'Allow Docker in it (nesting and keyctl); default: no')),
-  setup: optional(setup),
-  backup: optional(backupOrNone),
-  protection: optional(yesNo('protection', 'Protect it against removal; default: as the config says')),
+  hostname: hostnameOption,
+  node: optional(nodeOption, 'Node to create it on; default: the one with most free memory'),
+  vmid: optional(newVmidOption),
+  template: optional(templateOption),
+  storage: optional(storageOption),
+  disk: optional(rootDiskOption),
+  cores: optional(coresOption),
+  memory: optional(memoryOption),
+  start: optional(yesNoOption('start', 'Start it once it is created; default: yes')),
+  replicate: optional(replicateOption),
+  tags: optional(tagsOption),
+  person: optional(peopleOption),
+  sudo: optional(yesNoOption('sudo', 'Whether these people may become root in it; default: no')),
+  expires: optional(expiresOption, 'How long they have SSH access; default: as the config says'),
+  docker: optional(yesNoOption('docker', 'Allow Docker in it (nesting and keyctl); default: no')),
+  setup: optional(setupScriptOption),
+  backup: optional(backupJobOrNoneOption),
+  protection: optional(yesNoOption('protection', 'Protect it against removal; default: as the config says')),
 };
 
-type CreateRequest = Values<typeof options>;
+type CreateRequest = ParsedOptions<typeof options>;
 
 export const ctCreate = defineCommand({
   name: 'ct create',
@@ -74,7 +86,7 @@ export const ctCreate = defineCommand({
   positional: ['hostname', 'node'],
   action: 'ct.create',
   privileges: [
-    onGuests(
+    guestPrivileges(
       'VM.Allocate',
       'VM.Config.CPU',
       'VM.Config.Disk',
@@ -82,37 +94,37 @@ export const ctCreate = defineCommand({
       'VM.Config.Network',
       'VM.Config.Options',
     ),
-    ...power,
-    ...replicateIfReplicated,
-    diskSpace,
+    ...POWER_PRIVILEGES,
+    ...PRIVILEGES_IF_REPLICATED,
+    DISK_SPACE_PRIVILEGE,
     { path: '/storage', privileges: ['Datastore.AllocateTemplate'], without: 'cannot download a missing template' },
     { path: '/sdn/zones/localnetwork', privileges: ['SDN.Use'] },
   ],
   risk: 'disruptive',
   version: 2,
   plan,
-  preview: newCtPreview,
-  result: newCtResult,
+  preview: ctCreatePreview,
+  result: ctCreateResult,
 });
 
 /** Fills in from the config what was not asked for, and refuses the plan if anything is taken or impossible. */
-async function resolveContainer(wanted: CreateRequest, context: PlanContext<CreateIntent>, what: string) {
+async function resolveContainer(wanted: CreateRequest, context: PlanContext<CtCreateIntent>, what: string) {
   const { ct } = context.defaults;
   const { hostname } = wanted;
   const start = wanted.start ?? true;
-  const sshOptions = verbsFor(wanted, start, context, what);
-  const setup = wanted.setup === undefined ? undefined : findSetup(wanted.setup, context, what);
-  const access = await newcomers(wanted, context, what);
+  const sshOptions = optionsNeedingSsh(wanted, start, context, what);
+  const setup = wanted.setup === undefined ? undefined : requireSetupScript(wanted.setup, context, what);
+  const access = await resolveInitialAccess(wanted, context, what);
   const [place, taken] = await Promise.all([
-    choosePlace({ ...wanted, sshOptions }, context, what),
-    takenAddresses(context),
+    chooseContainerPlacement({ ...wanted, sshOptions }, context, what),
+    readTakenAddresses(context),
     // Most of this does not depend on the place, so it is read meanwhile.
-    usedNumbers(context),
+    readUsedVmids(context),
   ]);
   const nodesWithDisks = [place.node.name];
   if (place.replicaOn) nodesWithDisks.push(place.replicaOn);
-  const vmidsToAvoid = await usedNumbers(context, nodesWithDisks);
-  const { vmid, address } = await chooseNumber(wanted.vmid, taken, context, what, vmidsToAvoid);
+  const vmidsToAvoid = await readUsedVmids(context, nodesWithDisks);
+  const { vmid, address } = await chooseFreeVmid(wanted.vmid, taken, context, what, vmidsToAvoid);
   let job: PlannedJob | undefined;
   if (place.replicaOn !== undefined) job = await planReplicationJob(vmid, place.replicaOn, context, what);
   return {
@@ -130,7 +142,7 @@ async function resolveContainer(wanted: CreateRequest, context: PlanContext<Crea
     tags: [...new Set([...ct.tags, ...(wanted.tags ?? [])])],
     cores: wanted.cores ?? ct.cores,
     memoryMiB: wanted.memory ?? ct.memory,
-    mac: access && macFor(vmid, hostname, context),
+    mac: access && chooseMacAddress(vmid, hostname, context),
   };
 }
 
@@ -143,30 +155,30 @@ async function creationSteps(
 ): Promise<readonly PlannedStep[]> {
   const { access, address, docker, hostname, job, mac, place, setup, start, vmid } = container;
   const guest = { node: place.node.name, type: 'lxc', vmid, name: hostname } as const;
-  const newGuest: NewGuest = { ...guest, cluster: context.reader.name, mac: mac ?? '', ip: address.ip };
-  const { beforeStart, afterStart } = insideSteps(docker, setup, access, newGuest);
-  await nodesAgree([...beforeStart, ...afterStart], context, what);
+  const newGuest: PlannedContainer = { ...guest, cluster: context.reader.name, mac: mac ?? '', ip: address.ip };
+  const { beforeStart, afterStart } = containerSetupSteps(docker, setup, access, newGuest);
+  await dryRunSetupSteps([...beforeStart, ...afterStart], context, what);
   const create = createCtStep(guest.node, vmid, hostname, createParameters(container, context));
   const steps: PlannedStep[] = [];
   if (place.download) steps.push(downloadTemplateStep(guest.node, place.template.storage, place.download));
-  steps.push({ ...create, byHand: [...unlockHint(newGuest, context), ...(create.byHand ?? [])] });
+  steps.push({ ...create, byHand: [...createLockHint(newGuest, context), ...(create.byHand ?? [])] });
   steps.push(...beforeStart);
   if (start) steps.push(startStep(guest, { undo: true }));
   if (job) steps.push(addReplicationStep(job.id, job.target, job.schedule, `Replicating to ${job.target}`));
   return [...steps, ...afterStart];
 }
 
-async function plan(wanted: CreateRequest, context: PlanContext<CreateIntent>): Promise<PlanBody<CreateIntent>> {
+async function plan(wanted: CreateRequest, context: PlanContext<CtCreateIntent>): Promise<PlanBody<CtCreateIntent>> {
   const { reader, defaults } = context;
   const { hostname } = wanted;
   const what = `${hostname} was not created`;
-  await freeHostname(hostname, context, what);
+  await assertHostnameFree(hostname, context, what);
   const container = await resolveContainer(wanted, context, what);
   const { access, address, job, place, tags, vmid } = container;
   const node = place.node.name;
   const pool = defaults.ct.pool ? { pool: defaults.ct.pool } : {};
   const steps = await creationSteps(container, context, what);
-  const backup = await backupOf(wanted.backup, { vmid, node, ...pool }, context, what);
+  const backup = await planInitialBackupJob(wanted.backup, { vmid, node, ...pool }, context, what);
   const reserves = [
     `vmid/${reader.name}/${vmid}`,
     `address/${reader.name}/${address.ip}`,
@@ -203,7 +215,7 @@ async function plan(wanted: CreateRequest, context: PlanContext<CreateIntent>): 
   };
 }
 
-function createIntent(container: ResolvedContainer, { defaults: { ct }, zone }: PlanContext): CreateIntent {
+function createIntent(container: ResolvedContainer, { defaults: { ct }, zone }: PlanContext): CtCreateIntent {
   const { access, address, cores, docker, hostname, job, mac, memoryMiB, place, setup, start, tags, vmid } = container;
   return {
     node: place.node.name,
@@ -211,7 +223,7 @@ function createIntent(container: ResolvedContainer, { defaults: { ct }, zone }: 
     hostname,
     address: address.cidr,
     gateway: ct.gateway,
-    gatewayInside: inside(address, ct.gateway),
+    gatewayInside: isInSameNetwork(address, ct.gateway),
     bridge: place.bridge,
     template: place.template.volid,
     templateName: place.template.name,
@@ -231,15 +243,15 @@ function createIntent(container: ResolvedContainer, { defaults: { ct }, zone }: 
     replicationJob: job?.id ?? null,
     schedule: job?.schedule ?? null,
     mac: mac ?? null,
-    access: access ? newcomersIntent(access) : null,
+    access: access ? initialAccessIntent(access) : null,
     zone,
     docker,
-    setup: setup ? setupIntent(setup) : null,
+    setup: setup ? setupScriptIntent(setup) : null,
   };
 }
 
 /** No password is sent, since people log in with SSH keys. Proxmox takes switches as 1 and 0 only. */
-function createParameters(container: ResolvedContainer, { defaults, asker }: PlanContext): Call['params'] {
+function createParameters(container: ResolvedContainer, { defaults, asker }: PlanContext): ApiCall['params'] {
   const { address, cores, hostname, mac, memoryMiB, place, protection, tags } = container;
   const { ct } = defaults;
   let net0 = `name=eth0,bridge=${place.bridge},ip=${address.cidr},gw=${ct.gateway}`;
@@ -260,14 +272,14 @@ function createParameters(container: ResolvedContainer, { defaults, asker }: Pla
   params['protection'] = protection ? 1 : 0;
   if (tags.length > 0) params['tags'] = tags.join(';');
   if (ct.pool) params['pool'] = ct.pool;
-  return { ...params, description: `Made for ${asker.id} by Bascule\n${MARKER}`, start: 0 };
+  return { ...params, description: `Made for ${asker.id} by Bascule\n${RUN_MARKER}`, start: 0 };
 }
 
 type PlannedJob = Awaited<ReturnType<typeof planReplicationJob>>;
 
 async function planReplicationJob(vmid: number, target: string, context: PlanContext, what: string) {
   const { defaults, reader, everything, reserved } = context;
-  const schedule = readSchedule(defaults.ct.replicateSchedule);
+  const schedule = checkCalendarEvent(defaults.ct.replicateSchedule);
   if ('problem' in schedule) {
     return fail('bad-input', {
       what,
@@ -275,20 +287,20 @@ async function planReplicationJob(vmid: number, target: string, context: PlanCon
       next: 'an admin corrects the config',
     });
   }
-  const unchecked = await mayReplicate(context, { vmid, pool: defaults.ct.pool }, what);
+  const unchecked = await checkReplicationRight(context, { vmid, pool: defaults.ct.pool }, what);
   const jobs = await everything.replicationJobs();
   return {
-    id: freeJobId(vmid, jobs, reserved, reader.name),
+    id: freeReplicationJobId(vmid, jobs, reserved, reader.name),
     target,
     schedule: schedule.value,
     unchecked: unchecked && `right to replicate not checked: ${unchecked}`,
   };
 }
 
-function addressRisks({ address, unreadNodes }: ResolvedContainer, { defaults }: PlanContext): readonly Risk[] {
+function addressRisks({ address, unreadNodes }: ResolvedContainer, { defaults }: PlanContext): readonly PlanRisk[] {
   const { gateway } = defaults.ct;
-  const risks: Risk[] = [];
-  if (!inside(address, gateway)) {
+  const risks: PlanRisk[] = [];
+  if (!isInSameNetwork(address, gateway)) {
     const says = `Gateway ${gateway} is outside ${address.cidr}: it works only where the network routes it on-link.`;
     risks.push({ code: 'gateway-outside', says });
   }
@@ -300,18 +312,18 @@ function addressRisks({ address, unreadNodes }: ResolvedContainer, { defaults }:
 }
 
 /** Proxmox creates a container with more memory than its node has. What it then takes, the other guests lose. */
-function memoryRisks({ memoryMiB, place }: ResolvedContainer): readonly Risk[] {
+function memoryRisks({ memoryMiB, place }: ResolvedContainer): readonly PlanRisk[] {
   const { name, memoryTotal } = place.node;
   if (memoryTotal === undefined || memoryMiB * 1024 ** 2 <= memoryTotal) return [];
-  const says = `It may take ${mebibytes(memoryMiB)} of memory, and ${name} has ${size(memoryTotal)}.`;
+  const says = `It may take ${formatMiB(memoryMiB)} of memory, and ${name} has ${formatBytes(memoryTotal)}.`;
   return [{ code: 'more-memory-than-node', says }];
 }
 
 function creationFacts({ job, place: { node, storage } }: ResolvedContainer): Plan['observations'] {
-  const free = storage.free === undefined ? 'unknown' : size(storage.free);
+  const free = storage.free === undefined ? 'unknown' : formatBytes(storage.free);
   const facts = [
     { label: `Free on ${storage.id}`, value: free },
-    { label: `Memory of ${node.name}`, value: `${usedOf(node.memoryUsed, node.memoryTotal)} used` },
+    { label: `Memory of ${node.name}`, value: `${formatUsedOfTotal(node.memoryUsed, node.memoryTotal)} used` },
   ];
   if (job?.unchecked) facts.push({ label: 'Token rights', value: job.unchecked });
   return facts;

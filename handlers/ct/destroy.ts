@@ -2,26 +2,26 @@ import type { Fact } from '../../src/core/card.ts';
 import type { Backup, Guest, GuestDetail, Node, ReplicationJob, Volume } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Plan, PlannedStep, Risk } from '../../src/core/plan.ts';
+import type { Plan, PlannedStep, PlanRisk } from '../../src/core/plan.ts';
 import { destroyStep } from '../../src/core/pve/create-destroy-steps.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { deleteReplicaStep } from '../../src/core/pve/replication-steps.ts';
 import type { RunRecord } from '../../src/core/request.ts';
-import { begun } from '../../src/core/slices.ts';
-import { span } from '../../src/core/text/format.ts';
+import { awaitLater } from '../../src/core/slices.ts';
+import { formatAge } from '../../src/core/text/format.ts';
 import { HOUR, toSeconds } from '../../src/core/time-units.ts';
-import { type Attempt, answerOf, attempt, describe } from '../parts/attempt.ts';
-import { newestGood, notBackedUp } from '../parts/backups.ts';
+import { type Attempt, answerOf, attempt, describeAttempt } from '../parts/attempt.ts';
+import { newestUsableBackup, volumesNotBackedUp } from '../parts/backups.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { reachable } from '../parts/checks.ts';
-import { backupText } from '../parts/guests.ts';
-import { confirm, ct, oneOf, optional } from '../parts/options.ts';
-import { deletedWith } from '../parts/own-disks.ts';
-import { onGuests, replicateIfReplicated } from '../parts/privileges.ts';
-import { haServiceOf } from '../parts/risks.ts';
-import { publishedFact } from '../proxy/parts/published.ts';
+import { requireGuestReachable } from '../parts/checks.ts';
+import { describeLastBackup } from '../parts/guests.ts';
+import { choiceOption, confirmOption, ctOption, optional } from '../parts/options.ts';
+import { volumesDeletedWithGuest } from '../parts/own-disks.ts';
+import { guestPrivileges, PRIVILEGES_IF_REPLICATED } from '../parts/privileges.ts';
+import { readHaService } from '../parts/risks.ts';
+import { publishedSitesFacts } from '../proxy/parts/published.ts';
 
-const replicasOption = oneOf(['delete', 'leave'], {
+const replicasOption = choiceOption(['delete', 'leave'], {
   summary: 'What becomes of its replicas on other nodes; default: delete',
   example: 'replicas:leave',
 });
@@ -42,11 +42,11 @@ export const ctDestroy = defineCommand({
   name: 'ct destroy',
   summary: 'Destroy a stopped container with its disks; this cannot be undone',
   examples: ['ct destroy 103', 'ct destroy 103 reason:"moved to 104"'],
-  options: { vmid: ct, confirm: optional(confirm), replicas: optional(replicasOption) },
+  options: { vmid: ctOption, confirm: optional(confirmOption), replicas: optional(replicasOption) },
   positional: ['vmid'],
   action: 'ct.destroy',
   aliases: ['pct destroy {vmid}'],
-  privileges: [onGuests('VM.Allocate', 'VM.Config.Options'), ...replicateIfReplicated],
+  privileges: [guestPrivileges('VM.Allocate', 'VM.Config.Options'), ...PRIVILEGES_IF_REPLICATED],
   risk: 'destructive',
   version: 1,
   plan,
@@ -95,13 +95,13 @@ async function plan(
       next: `type its number again: confirm:${guest.vmid}`,
     });
   }
-  await reachable(guest, context, what);
+  await requireGuestReachable(guest, context, what);
   // Listing its backups and its disks needs the storages, so they are asked for early.
-  begun(reader.storages(guest.node));
+  awaitLater(reader.storages(guest.node));
   const detail = await reader.guestDetail(guest);
   assertStoppedAndUnprotected(detail, context, what);
   const [service, jobs, nodes, backups, strays] = await Promise.all([
-    haServiceOf(context, guest),
+    readHaService(context, guest),
     reader.replicationJobs(),
     context.everything.nodes(),
     attempt(() => reader.backups(guest)),
@@ -116,7 +116,7 @@ async function plan(
   let backupsStay = 'failed' in backups || backups.value.length > 0;
   // Only the result shows this, so a first backup meanwhile asks for no new approval.
   if (context.previous) backupsStay = context.previous.intent.backupsStay === true;
-  const risks: Risk[] = [];
+  const risks: PlanRisk[] = [];
   if (service) risks.push({ code: 'ha-managed', says: 'It is removed from HA as well.' });
   risks.push(
     ...replicaRisks(ownJobs, leavesReplicas),
@@ -146,7 +146,7 @@ async function plan(
       ...diskFacts(detail, strays),
       ...backupFacts(backups, now),
       { label: 'Network card', value: detail.mac ?? 'none' },
-      ...(await publishedFact(guest, context)),
+      ...(await publishedSitesFacts(guest, context)),
     ],
     risks,
     steps,
@@ -173,7 +173,7 @@ function assertStoppedAndUnprotected(detail: GuestDetail, context: PlanContext, 
 }
 
 function diskFacts(detail: GuestDetail, strays: StrayDisks): readonly Fact[] {
-  const deleted = deletedWith(detail);
+  const deleted = volumesDeletedWithGuest(detail);
   const facts = [{ label: 'Disks', value: [...deleted.map(diskText), ...strays.deleted].join(', ') || 'none' }];
   if (strays.kept.length > 0)
     facts.push({ label: 'NOT deleted', value: `${strays.kept.join(', ')}: not in its configuration` });
@@ -193,7 +193,7 @@ function diskText({ key, volid, size }: Volume): string {
 function backupFacts(backups: Attempt<readonly Backup[]>, now: number): readonly Fact[] {
   // Where there is no backup, a risk says so already.
   if ('value' in backups && backups.value.length === 0) return [];
-  return [{ label: 'Last successful backup', value: describe(backups, (all) => backupText(all, now)) }];
+  return [{ label: 'Last successful backup', value: describeAttempt(backups, (all) => describeLastBackup(all, now)) }];
 }
 
 /** Disks that have the guest's vmid in their name, but that its configuration does not name. */
@@ -229,15 +229,15 @@ function assertReplicasReachable(
   });
 }
 
-function replicaRisks(jobs: readonly ReplicationJob[], leavesReplicas: boolean): readonly Risk[] {
+function replicaRisks(jobs: readonly ReplicationJob[], leavesReplicas: boolean): readonly PlanRisk[] {
   if (jobs.length === 0) return [];
   const targets = [...new Set(jobs.map((job) => job.target))].join(' and ');
   if (leavesReplicas) return [{ code: 'replica-stays', says: `Its replica on ${targets} stays: delete it by hand.` }];
   return [{ code: 'replicated', says: `Its replica on ${targets} is deleted first, which takes a few minutes.` }];
 }
 
-function notInBackupRisks(detail: GuestDetail): readonly Risk[] {
-  const disks = notBackedUp(deletedWith(detail));
+function notInBackupRisks(detail: GuestDetail): readonly PlanRisk[] {
+  const disks = volumesNotBackedUp(volumesDeletedWithGuest(detail));
   if (disks.length === 0) return [];
   return [{ code: 'not-in-backup', says: `Backups leave out ${disks.join(', ')}: that data is lost.` }];
 }
@@ -246,13 +246,13 @@ function notInBackupRisks(detail: GuestDetail): readonly Risk[] {
 const RECENT_SECONDS = 26 * HOUR;
 
 /** `backups` is undefined where they could not be read. */
-function backupAgeRisks(backups: readonly Backup[] | undefined, now: number): readonly Risk[] {
+function backupAgeRisks(backups: readonly Backup[] | undefined, now: number): readonly PlanRisk[] {
   const code = 'no-recent-backup';
   if (!backups) return [{ code, says: 'Whether there is a backup is unknown.' }];
   if (backups.length === 0) return [{ code, says: 'NO backup was found.' }];
-  const newest = newestGood(backups);
+  const newest = newestUsableBackup(backups);
   if (!newest) return [{ code, says: 'NO usable backup was found.' }];
   const age = now - newest.at;
   if (age <= RECENT_SECONDS) return [];
-  return [{ code, says: `The last successful backup is ${span(age)} old.` }];
+  return [{ code, says: `The last successful backup is ${formatAge(age)} old.` }];
 }

@@ -1,12 +1,12 @@
 import { defineCommand } from '../../src/core/command.ts';
 import { listGuests } from '../parts/guests.ts';
-import { node, optional, tag } from '../parts/options.ts';
+import { nodeOption, optional, tagOption } from '../parts/options.ts';
 
 export const ctList = defineCommand({
   name: 'ct list',
   summary: 'The containers you may see, where they are and whether they run',
   examples: ['ct list', 'ct list node:ovh1', 'ct list tag:prod'],
-  options: { node: optional(node, 'Only containers on this node'), tag: optional(tag) },
+  options: { node: optional(nodeOption, 'Only containers on this node'), tag: optional(tagOption) },
   positional: ['node'],
   action: 'ct.list',
   aliases: ['ct', 'ct ls', 'cts', 'lxc', 'lxc ls', 'pct list'],

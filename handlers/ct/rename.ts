@@ -1,12 +1,12 @@
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Call, Probe } from '../../src/core/plan.ts';
+import type { ApiCall, Probe } from '../../src/core/plan.ts';
 import { apiPath } from '../../src/core/pve/api-path.ts';
-import { guestTarget, previewCard, resultCard, STAYS_AS_IT_IS } from '../parts/cards.ts';
-import { reachable } from '../parts/checks.ts';
-import { ct, hostname } from '../parts/options.ts';
-import { onGuests } from '../parts/privileges.ts';
-import { freeHostname } from './parts/create-names.ts';
+import { guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard } from '../parts/cards.ts';
+import { requireGuestReachable } from '../parts/checks.ts';
+import { ctOption, hostnameOption } from '../parts/options.ts';
+import { guestPrivileges } from '../parts/privileges.ts';
+import { assertHostnameFree } from './parts/create-names.ts';
 
 type RenameIntent = { readonly node: string; readonly vmid: number; readonly from: string; readonly hostname: string };
 
@@ -14,17 +14,17 @@ export const ctRename = defineCommand({
   name: 'ct rename',
   summary: 'Give a container another name; inside it, the name changes at its next start',
   examples: ['ct rename 103 diet'],
-  options: { vmid: ct, hostname: { ...hostname, summary: 'Its new name: letters, digits, hyphens' } },
+  options: { vmid: ctOption, hostname: { ...hostnameOption, summary: 'Its new name: letters, digits, hyphens' } },
   positional: ['vmid', 'hostname'],
   aliases: ['pct set {vmid} --hostname {hostname}'],
   action: 'ct.rename',
-  privileges: [onGuests('VM.Config.Network')],
+  privileges: [guestPrivileges('VM.Config.Network')],
   risk: 'routine',
   version: 1,
   plan: ({ vmid, hostname }, context: PlanContext<RenameIntent>) => plan(vmid, hostname, context),
   preview: (plan) =>
     previewCard(plan, [
-      `${STAYS_AS_IT_IS} Inside it, the name changes at its next start.`,
+      `${POWER_UNCHANGED_LINE} Inside it, the name changes at its next start.`,
       'DNS, backups and monitoring elsewhere may still use the old name.',
     ]),
   result: (plan, run) =>
@@ -39,10 +39,10 @@ async function plan(wanted: string, hostname: string, context: PlanContext): Pro
   const { node, vmid, name } = guest;
   const what = `${vmid} ${name} was not renamed`;
   if (name === hostname) fail('conflict', { what, why: `It is already called ${hostname}`, next: 'nothing to do' });
-  await reachable(guest, context, what);
-  await freeHostname(hostname, context, what, vmid);
+  await requireGuestReachable(guest, context, what);
+  await assertHostnameFree(hostname, context, what, vmid);
   const { mac, protection } = await reader.guestDetail(guest);
-  const setHostname = (name: string): Call => ({
+  const setHostname = (name: string): ApiCall => ({
     method: 'PUT',
     path: apiPath('nodes', node, 'lxc', vmid, 'config'),
     params: { hostname: name },

@@ -1,13 +1,13 @@
 import { defineCommand } from '../../src/core/command.ts';
-import { graph } from '../parts/graphs.ts';
+import { graphOption } from '../parts/graphs.ts';
 import { showGuest } from '../parts/guests.ts';
-import { ct } from '../parts/options.ts';
+import { ctOption } from '../parts/options.ts';
 
 export const ctShow = defineCommand({
   name: 'ct show',
   summary: 'One container: state, size, addresses, disks, HA, replication, backup',
   examples: ['ct show 103', 'ct show 103 graph:week'],
-  options: { vmid: ct, graph },
+  options: { vmid: ctOption, graph: graphOption },
   positional: ['vmid'],
   action: 'ct.show',
   aliases: ['pct config {vmid}', 'pct status {vmid}', 'pct show {vmid}'],

@@ -1,14 +1,14 @@
 import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { MARKER, type NodeCall } from '../../src/core/plan.ts';
+import { type NodeCall, RUN_MARKER } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { nodeStep } from '../../src/core/pve/node-operations.ts';
+import { nodeProgramStep } from '../../src/core/pve/node-operations.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
-import { dateTime } from '../../src/core/text/format.ts';
+import { formatIsoDateTime } from '../../src/core/text/format.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { reachable } from '../parts/checks.ts';
-import { ct } from '../parts/options.ts';
+import { requireGuestReachable } from '../parts/checks.ts';
+import { ctOption } from '../parts/options.ts';
 
 /** `run` and `upid` are those of the create that left the lock. */
 type UnlockIntent = {
@@ -23,7 +23,7 @@ export const ctUnlock = defineCommand({
   name: 'ct unlock',
   summary: 'Remove the lock of an interrupted ct create, so that the container can be destroyed',
   examples: ['ct unlock 112'],
-  options: { vmid: ct },
+  options: { vmid: ctOption },
   positional: ['vmid'],
   action: 'ct.unlock',
   risk: 'disruptive',
@@ -46,13 +46,13 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody<Unlo
   const guest = await reader.findGuest(wanted, 'lxc');
   const label = guestLabel(guest);
   const what = `${label} was not unlocked`;
-  await reachable(guest, context, what);
+  await requireGuestReachable(guest, context, what);
   assertLockedByCreate(guest, what);
   assertSshAccess(guest, context, what);
   const creation = await findInterruptedCreate(guest, context, what);
   const args: Record<string, string | number> = {
     vmid: guest.vmid,
-    marker: MARKER.replace('{run}', creation.request.id),
+    marker: RUN_MARKER.replace('{run}', creation.request.id),
   };
   if (creation.upid !== undefined) args['upid'] = creation.upid;
   const call: NodeCall = { cluster: reader.name, node: guest.node, verb: 'ct.unlock', args };
@@ -75,13 +75,16 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody<Unlo
     ],
     observations: [
       { label: 'Created by', value: `run ${creation.request.id} for ${creation.request.requester}` },
-      { label: 'When', value: dateTime(creation.request.startedAt ?? creation.request.createdAt, context.zone) },
+      {
+        label: 'When',
+        value: formatIsoDateTime(creation.request.startedAt ?? creation.request.createdAt, context.zone),
+      },
       { label: 'How it ended', value: creation.request.note || creation.request.state },
       { label: 'Task', value: creation.upid ?? 'unknown: its answer was lost' },
     ],
     risks: [],
     steps: [
-      nodeStep(call, {
+      nodeProgramStep(call, {
         name: 'unlock',
         says: `Unlocking ${label}`,
         byHand: [`ssh root@${guest.node} pct config ${guest.vmid}`, `ssh root@${guest.node} pct unlock ${guest.vmid}`],

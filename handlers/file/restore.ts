@@ -2,23 +2,29 @@ import type { Card } from '../../src/core/card.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { FilePath, FileVersion } from '../../src/core/nodes.ts';
-import type { Guard, NodeCall, Plan, Risk } from '../../src/core/plan.ts';
+import type { NodeCall, Plan, PlanGuard, PlanRisk } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { nodeStep, nodeUndo } from '../../src/core/pve/node-operations.ts';
+import { nodeProgramStep, nodeProgramUndo } from '../../src/core/pve/node-operations.ts';
 import type { RunRecord } from '../../src/core/request.ts';
-import { count, dateTime, fileSize, span } from '../../src/core/text/format.ts';
+import { countOf, formatAge, formatFileSize, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { MINUTE, toMs, toSeconds } from '../../src/core/time-units.ts';
-import { refusedAs } from '../parts/attempt.ts';
+import { withRefusalTitle } from '../parts/attempt.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { reachable } from '../parts/checks.ts';
-import { ct, from, optional, overwrite, path } from '../parts/options.ts';
-import { asked, shownPath, split, typedPath } from '../parts/paths.ts';
-import { seeBackups } from '../parts/privileges.ts';
-import { prodTag } from '../parts/risks.ts';
-import { holdsSecrets, mindingBindMounts } from './parts/bind-mounts.ts';
-import { copyMayBeLoaded, whyCopyStaysOpen } from './parts/copy-beside.ts';
-import { containerOf } from './parts/find-versions.ts';
-import { lookByHand, type Restorable, type RestoreIntent, restorable, restoredNames } from './parts/restorable.ts';
+import { requireGuestReachable } from '../parts/checks.ts';
+import { ctOption, fileVersionOption, optional, overwriteOption, pathOption } from '../parts/options.ts';
+import { displayPath, pathForPlan, splitPath, typedPath } from '../parts/paths.ts';
+import { SEE_BACKUPS_PRIVILEGES } from '../parts/privileges.ts';
+import { productionTagRisks } from '../parts/risks.ts';
+import { mayHoldSecrets, withBindMountCheck } from './parts/bind-mounts.ts';
+import { loadedCopyWarnings, whyCopyStaysReadable } from './parts/copy-beside.ts';
+import { requireContainer } from './parts/find-versions.ts';
+import {
+  type FileRestoreIntent,
+  findRestorableVersion,
+  type RestorableVersion,
+  restoreCheckCommands,
+  restoredFileNames,
+} from './parts/restorable.ts';
 
 interface RestoreOptions {
   readonly vmid: string;
@@ -35,10 +41,10 @@ export const fileRestore = defineCommand({
     'file restore vmid:103 path:/etc/nginx from:before-upgrade overwrite:yes',
     'file restore vmid:103 path:/etc/nginx/nginx.conf from:pbs:2026-11-12T01:00:01Z',
   ],
-  options: { vmid: ct, path, from, overwrite: optional(overwrite) },
+  options: { vmid: ctOption, path: pathOption, from: fileVersionOption, overwrite: optional(overwriteOption) },
   positional: ['vmid', 'path', 'from'],
   action: 'file.restore',
-  privileges: seeBackups,
+  privileges: SEE_BACKUPS_PRIVILEGES,
   risk: 'routine',
   version: 1,
   plan,
@@ -51,7 +57,7 @@ const NEEDS_RESTART = 'A service that uses the old one needs a restart to see th
 /** The node program copies for at most half an hour, and then puts the copy in place. */
 const TIMEOUT = 40 * MINUTE;
 
-function preview(plan: Plan<RestoreIntent>): Card {
+function preview(plan: Plan<FileRestoreIntent>): Card {
   const { intent } = plan;
   const lines = [describePlacement(intent)];
   if (intent.onNode !== undefined)
@@ -62,22 +68,22 @@ function preview(plan: Plan<RestoreIntent>): Card {
   return previewCard(plan, lines);
 }
 
-function result(plan: Plan<RestoreIntent>, run: RunRecord): Card {
+function result(plan: Plan<FileRestoreIntent>, run: RunRecord): Card {
   const { intent } = plan;
-  const lines = [...resultLines(plan, run), ...copyMayBeLoaded(plan)];
+  const lines = [...resultLines(plan, run), ...loadedCopyWarnings(plan)];
   if (intent.replaces) lines.push(NEEDS_RESTART);
   return resultCard(`Restored: ${intent.path} in ${intent.guest}, from ${intent.from}`, run, lines);
 }
 
-async function plan(wanted: RestoreOptions, context: PlanContext): Promise<PlanBody<RestoreIntent>> {
+async function plan(wanted: RestoreOptions, context: PlanContext): Promise<PlanBody<FileRestoreIntent>> {
   const { reader, nodes } = context;
-  const shown = shownPath(wanted.path);
+  const shown = displayPath(wanted.path);
   const what = `${shown} was not restored`;
-  const guest = await containerOf(wanted.vmid, what, context);
+  const guest = await requireContainer(wanted.vmid, what, context);
   const label = guestLabel(guest);
-  await reachable(guest, context, what);
-  const found = await mindingBindMounts({ guest, path: wanted.path, from: wanted.from, what }, context, () =>
-    restorable(guest, wanted.path, wanted.from, what, context),
+  await requireGuestReachable(guest, context, what);
+  const found = await withBindMountCheck({ guest, path: wanted.path, from: wanted.from, what }, context, () =>
+    findRestorableVersion(guest, wanted.path, wanted.from, what, context),
   );
   const { version, live, archive } = found;
   // Where nothing is, nothing can be in the way: a deleted file comes back under its own name.
@@ -92,9 +98,10 @@ async function plan(wanted: RestoreOptions, context: PlanContext): Promise<PlanB
   const location = { cluster: reader.name, node: guest.node };
   const call: NodeCall = { ...location, ...restoreCall(found, guest.vmid, wanted.path, inPlace) };
   const detail = await reader.guestDetail(guest);
-  await refusedAs(what, () => nodes.dryRun(call), live ? undefined : missingFolderHint(wanted.path));
+  await withRefusalTitle(what, () => nodes.dryRun(call), live ? undefined : missingFolderHint(wanted.path));
   const leftBeside = inPlace ? live : { type: version.type };
-  const isRootOnly = leftBeside !== undefined && (await whyCopyStaysOpen(leftBeside, guest.node, nodes)) === undefined;
+  const isRootOnly =
+    leftBeside !== undefined && (await whyCopyStaysReadable(leftBeside, guest.node, nodes)) === undefined;
   const undo: NodeCall = { ...location, verb: 'file.undo', args: { vmid: guest.vmid, run: '{run}' } };
   return {
     refusal: what,
@@ -116,13 +123,13 @@ async function plan(wanted: RestoreOptions, context: PlanContext): Promise<PlanB
     },
     guards: [sourceGuard(found), targetGuard(shown, inPlace, live !== undefined)],
     observations: restoreObservations(found, guest.status, context),
-    risks: restoreRisks(holdsSecrets(wanted.path, found), replaces, shown, prodTag(guest)),
+    risks: restoreRisks(mayHoldSecrets(wanted.path, found), replaces, shown, productionTagRisks(guest)),
     steps: [
-      nodeStep(call, {
+      nodeProgramStep(call, {
         name: 'restore',
         says: `Restoring ${shown} in ${label}`,
-        byHand: lookByHand(guest, wanted.path, '{run}'),
-        undo: [nodeUndo(undo, `Moving the restored ${shown} aside`)],
+        byHand: restoreCheckCommands(guest, wanted.path, '{run}'),
+        undo: [nodeProgramUndo(undo, `Moving the restored ${shown} aside`)],
       }),
     ],
     reserves: [],
@@ -130,7 +137,7 @@ async function plan(wanted: RestoreOptions, context: PlanContext): Promise<PlanB
   };
 }
 
-function sourceGuard({ version, archive }: Restorable): Guard {
+function sourceGuard({ version, archive }: RestorableVersion): PlanGuard {
   if (archive) return { code: `archive:${archive.sha256}`, says: `${version.from} holds the same as when it was read` };
   return {
     code: `snapshot:${version.from}@${version.guid}`,
@@ -138,18 +145,18 @@ function sourceGuard({ version, archive }: Restorable): Guard {
   };
 }
 
-function targetGuard(shown: string, inPlace: boolean, exists: boolean): Guard {
+function targetGuard(shown: string, inPlace: boolean, exists: boolean): PlanGuard {
   if (inPlace && !exists) return { code: 'target-free', says: `there is no ${shown} now` };
   return { code: 'target-as-seen', says: `${shown} is as it was seen: ${exists ? 'there' : 'not there'}` };
 }
 
 function restoreCall(
-  { version, archive }: Restorable,
+  { version, archive }: RestorableVersion,
   vmid: number,
   path: FilePath,
   overwrite: boolean,
 ): Omit<NodeCall, 'cluster' | 'node'> {
-  const file = { vmid, run: '{run}', ...asked(path), from: version.from };
+  const file = { vmid, run: '{run}', ...pathForPlan(path), from: version.from };
   const placement = { overwrite, stamp: '{stamp}' };
   if (!archive) return { verb: 'file.restore', args: { ...file, guid: version.guid, ...placement }, seconds: TIMEOUT };
   return {
@@ -162,30 +169,35 @@ function restoreCall(
 
 /** The folder of a deleted file may be gone with it. */
 function missingFolderHint(path: FilePath): string | undefined {
-  const parent = split(path);
+  const parent = splitPath(path);
   return parent && `if its folder is gone too, restore that: path:${typedPath(parent.folder)}`;
 }
 
 /** A single file that only root may read has nothing left of its owner and mode. */
-function describeKeptMetadata({ version, archive }: Restorable, isRootOnly: boolean): string {
+function describeKeptMetadata({ version, archive }: RestorableVersion, isRootOnly: boolean): string {
   if (isRootOnly && version.type === 'file') return 'Its content and time are restored';
   return archive?.keeps ?? 'Owner, mode, times, ACLs and links are restored too';
 }
 
-function rootOnlyLines({ inPlace, owner, rootOnly: isRootOnly }: RestoreIntent): readonly string[] {
+function rootOnlyLines({ inPlace, owner, rootOnly: isRootOnly }: FileRestoreIntent): readonly string[] {
   if (!isRootOnly) return [];
   if (inPlace) return ['Only root can read the one that is kept. An undo gives it its owner and mode back.'];
   return [`Only root can read the copy. Before it is used, give it ${owner ?? 'its owner and mode'}.`];
 }
 
-function describePlacement({ path, inPlace, replaces }: RestoreIntent): string {
+function describePlacement({ path, inPlace, replaces }: FileRestoreIntent): string {
   if (!inPlace) return `The current one stays. The restored one is put beside it: ${path}.restored-<time of approval>`;
   if (!replaces) return `Puts it back in its place: there is no ${path} now.`;
   return `The current one is kept as ${path}.before-restore-<time of approval>`;
 }
 
-function restoreRisks(isSecret: boolean, replaces: boolean, shown: string, prod: readonly Risk[]): readonly Risk[] {
-  const risks: Risk[] = [];
+function restoreRisks(
+  isSecret: boolean,
+  replaces: boolean,
+  shown: string,
+  prod: readonly PlanRisk[],
+): readonly PlanRisk[] {
+  const risks: PlanRisk[] = [];
   if (replaces) risks.push({ code: 'overwrites', says: `REPLACES the current ${shown}.` }, ...prod);
   if (isSecret)
     risks.push({
@@ -196,11 +208,11 @@ function restoreRisks(isSecret: boolean, replaces: boolean, shown: string, prod:
 }
 
 function restoreObservations(
-  { version, live, weight, archive }: Restorable,
+  { version, live, weight, archive }: RestorableVersion,
   status: string,
   { clock, zone }: PlanContext,
 ): Plan['observations'] {
-  const current = live ? `${describeType(live)}, changed ${dateTime(toMs(live.mtime), zone)}` : 'none';
+  const current = live ? `${describeType(live)}, changed ${formatIsoDateTime(toMs(live.mtime), zone)}` : 'none';
   const facts = [
     { label: 'Version', value: describeAge(version, clock.now(), zone) },
     { label: 'Type', value: describeType(version, weight) },
@@ -217,9 +229,9 @@ function restoreObservations(
 function describeAge(version: FileVersion, now: number, zone: string): string {
   if (version.class === 'live') {
     const [node = version.from] = version.from.split(':');
-    return `as it is on ${node}, changed ${dateTime(toMs(version.mtime), zone)}`;
+    return `as it is on ${node}, changed ${formatIsoDateTime(toMs(version.mtime), zone)}`;
   }
-  return `${dateTime(toMs(version.taken), zone)}, ${span(toSeconds(now) - version.taken)} old`;
+  return `${formatIsoDateTime(toMs(version.taken), zone)}, ${formatAge(toSeconds(now) - version.taken)} old`;
 }
 
 const ownerText = ({ uid, gid, mode }: FileVersion): string => `uid ${uid}, gid ${gid}, mode ${mode}`;
@@ -228,16 +240,19 @@ const ownerText = ({ uid, gid, mode }: FileVersion): string => `uid ${uid}, gid 
 const lostOwnerAndMode = (version: FileVersion): string =>
   version.uid === 0 && version.gid === 0 ? `mode ${version.mode}` : ownerText(version);
 
-function describeType({ type, size }: Pick<FileVersion, 'type' | 'size'>, weight?: Restorable['weight']): string {
-  if (type === 'file') return `file, ${fileSize(size)}`;
+function describeType(
+  { type, size }: Pick<FileVersion, 'type' | 'size'>,
+  weight?: RestorableVersion['weight'],
+): string {
+  if (type === 'file') return `file, ${formatFileSize(size)}`;
   if (type !== 'directory') return type;
   if (!weight) return 'folder';
   const moreThan = weight.complete === false ? 'more than ' : '';
-  return `folder, ${moreThan}${count(weight.entries ?? 0, 'name')}, ${fileSize(weight.bytes ?? 0)}`;
+  return `folder, ${moreThan}${countOf(weight.entries ?? 0, 'name')}, ${formatFileSize(weight.bytes ?? 0)}`;
 }
 
-function resultLines(plan: Plan<RestoreIntent>, run: RunRecord): readonly string[] {
-  const names = restoredNames(plan, run);
+function resultLines(plan: Plan<FileRestoreIntent>, run: RunRecord): readonly string[] {
+  const names = restoredFileNames(plan, run);
   if (!names) return [];
   const until = new Date(toMs(names.undoUntil)).toISOString().slice(0, 16).replace('T', ' ');
   const lines = [`The restored one is ${names.restored}`];

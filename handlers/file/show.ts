@@ -3,19 +3,19 @@ import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import type { FilePath } from '../../src/core/nodes.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { count, dateTime, fileSize } from '../../src/core/text/format.ts';
-import { Masker } from '../../src/core/text/mask-secrets.ts';
-import { visible } from '../../src/core/text/untrusted.ts';
+import { countOf, formatFileSize, formatIsoDateTime } from '../../src/core/text/format.ts';
+import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
+import { visibleLine } from '../../src/core/text/untrusted.ts';
 import { toMs } from '../../src/core/time-units.ts';
-import { attempt, refusedAs } from '../parts/attempt.ts';
-import { ct, from, optional, path } from '../parts/options.ts';
-import { isProtected, quoted, shownPath, typedPath } from '../parts/paths.ts';
-import { seeBackups } from '../parts/privileges.ts';
-import { holdsSecrets, mindingBindMounts } from './parts/bind-mounts.ts';
-import { type Seen, see } from './parts/contents.ts';
-import { beginning, difference } from './parts/diff.ts';
-import { containerOf } from './parts/find-versions.ts';
-import { type Picked, pick } from './parts/pick-version.ts';
+import { attempt, withRefusalTitle } from '../parts/attempt.ts';
+import { ctOption, fileVersionOption, optional, pathOption } from '../parts/options.ts';
+import { displayPath, isSecretPath, quoteIfNeeded, typedPath } from '../parts/paths.ts';
+import { SEE_BACKUPS_PRIVILEGES } from '../parts/privileges.ts';
+import { mayHoldSecrets, withBindMountCheck } from './parts/bind-mounts.ts';
+import { type FileContents, readFileVersion } from './parts/contents.ts';
+import { diffTexts, firstLinesForCard } from './parts/diff.ts';
+import { requireContainer } from './parts/find-versions.ts';
+import { type PickedVersion, pickFileVersion } from './parts/pick-version.ts';
 
 export const fileShow = defineCommand({
   name: 'file show',
@@ -24,10 +24,14 @@ export const fileShow = defineCommand({
     'file show vmid:103 path:/etc/nginx/nginx.conf',
     'file show vmid:103 path:/etc/nginx/nginx.conf from:autodaily261114020001',
   ],
-  options: { vmid: ct, path, from: optional(from, 'Which version; default: the current one') },
+  options: {
+    vmid: ctOption,
+    path: pathOption,
+    from: optional(fileVersionOption, 'Which version; default: the current one'),
+  },
   positional: ['vmid', 'path', 'from'],
   action: 'file.show',
-  privileges: seeBackups,
+  privileges: SEE_BACKUPS_PRIVILEGES,
   risk: 'read',
   private: true,
   answer: (options, context) => answer(options.vmid, options.path, options.from ?? 'live', context),
@@ -36,18 +40,18 @@ export const fileShow = defineCommand({
 const MAX_NAMES = 60;
 
 async function answer(wanted: string, path: FilePath, from: string, context: ReadContext): Promise<Card> {
-  const what = `${shownPath(path)} was not shown`;
-  const guest = await containerOf(wanted, what, context);
-  const mayRead = !isProtected(path) && context.may('file.contents', guest);
+  const what = `${displayPath(path)} was not shown`;
+  const guest = await requireContainer(wanted, what, context);
+  const mayRead = !isSecretPath(path) && context.may('file.contents', guest);
   const versionsCommand = `${context.root}file versions vmid:${guest.vmid} path:${typedPath(path)}`;
-  const { picked, file } = await mindingBindMounts({ guest, path, from, what }, context, async () => {
-    const chosen = await pick(guest, path, from, what, context);
-    const read = () => see(guest, chosen, path, mayRead, context);
-    return { picked: chosen, file: await refusedAs(what, read, `${versionsCommand} lists what there is`) };
+  const { picked, file } = await withBindMountCheck({ guest, path, from, what }, context, async () => {
+    const chosen = await pickFileVersion(guest, path, from, what, context);
+    const read = () => readFileVersion(guest, chosen, path, mayRead, context);
+    return { picked: chosen, file: await withRefusalTitle(what, read, `${versionsCommand} lists what there is`) };
   });
-  const isSecret = holdsSecrets(path, file);
+  const isSecret = mayHoldSecrets(path, file);
   const showsContents = mayRead && !isSecret;
-  const masker = new Masker();
+  const masker = new SecretMasker();
   const sections: Section[] = [];
   if (showsContents)
     sections.push(await compareWithCurrent(guest, picked, path, file, masker, context), contentSection(file, masker));
@@ -55,15 +59,15 @@ async function answer(wanted: string, path: FilePath, from: string, context: Rea
   const notes: string[] = [];
   if (isSecret) notes.push('Its contents are never shown: it may hold passwords or keys.');
   else if (!showsContents && file.type === 'file') notes.push('You may not see its contents (file.contents).');
-  if (masker.count > 0) notes.push(`${count(masker.count, 'secret')} hidden; the same number is the same secret.`);
+  if (masker.count > 0) notes.push(`${countOf(masker.count, 'secret')} hidden; the same number is the same secret.`);
 
   const code = sections.flatMap((section) => section.code);
   const version = picked.source === 'live' ? '' : `, ${from}`;
   let footer = versionsCommand;
   if (picked.source === 'snapshot' || picked.source === 'replica')
-    footer = `${context.root}file restore vmid:${guest.vmid} path:${typedPath(path)} from:${quoted(from)}`;
+    footer = `${context.root}file restore vmid:${guest.vmid} path:${typedPath(path)} from:${quoteIfNeeded(from)}`;
   return {
-    title: `${shownPath(path)} in ${guestLabel(guest)}${version}`,
+    title: `${displayPath(path)} in ${guestLabel(guest)}${version}`,
     tone: isSecret ? 'warning' : 'plain',
     lines: [...notes, ...sections.flatMap((section) => section.lines)],
     facts: fileFacts(file, context.zone),
@@ -73,17 +77,17 @@ async function answer(wanted: string, path: FilePath, from: string, context: Rea
   };
 }
 
-function fileFacts(file: Seen, zone: string): readonly Fact[] {
+function fileFacts(file: FileContents, zone: string): readonly Fact[] {
   const { type, size, mode, uid, gid, mtime, links, entries, bytes, complete, target } = file;
   const moreThan = complete === false ? 'more than ' : '';
   const facts: Fact[] = [{ label: 'Type', value: type }];
-  if (target !== undefined) facts.push({ label: 'Link to', value: visible(target) });
-  if (type === 'file' && size !== undefined) facts.push({ label: 'Size', value: fileSize(size) });
+  if (target !== undefined) facts.push({ label: 'Link to', value: visibleLine(target) });
+  if (type === 'file' && size !== undefined) facts.push({ label: 'Size', value: formatFileSize(size) });
   if (entries !== undefined)
-    facts.push({ label: 'Contains', value: `${moreThan}${entries} names, ${fileSize(bytes ?? 0)}` });
+    facts.push({ label: 'Contains', value: `${moreThan}${entries} names, ${formatFileSize(bytes ?? 0)}` });
   if (mode !== undefined) facts.push({ label: 'Mode', value: mode });
   if (uid !== undefined) facts.push({ label: 'Owner', value: `uid ${uid}, gid ${gid ?? 'unknown'}` });
-  if (mtime !== undefined) facts.push({ label: 'Changed', value: dateTime(toMs(mtime), zone) });
+  if (mtime !== undefined) facts.push({ label: 'Changed', value: formatIsoDateTime(toMs(mtime), zone) });
   if (type === 'file' && (links ?? 1) > 1) facts.push({ label: 'Hard links', value: String(links) });
   return facts;
 }
@@ -93,24 +97,24 @@ interface Section {
   readonly code: readonly string[];
 }
 
-function contentSection(file: Seen, masker: Masker): Section {
+function contentSection(file: FileContents, masker: SecretMasker): Section {
   if (file.names) return folderSection(file.names, file.whole !== false);
   if (file.type !== 'file') return { lines: [], code: [] };
   if (file.binary) return { lines: ['It is not a text file.'], code: [] };
   if (file.text === undefined) return { lines: ['It is too large to show.'], code: [] };
   if (file.text === '') return { lines: ['It is empty'], code: [] };
-  const first = beginning(masker.mask(file.text));
+  const first = firstLinesForCard(masker.mask(file.text));
   const code = [first.text];
   if (first.more === 0 && file.whole !== false) return { lines: [], code };
-  return { lines: [`Only its first ${count(first.text.split('\n').length, 'line')} are shown.`], code };
+  return { lines: [`Only its first ${countOf(first.text.split('\n').length, 'line')} are shown.`], code };
 }
 
-function folderSection(names: NonNullable<Seen['names']>, whole: boolean): Section {
+function folderSection(names: NonNullable<FileContents['names']>, whole: boolean): Section {
   if (names.length === 0) return { lines: ['It is empty'], code: [] };
   const rows = names.slice(0, MAX_NAMES).map(({ name, type, size }) => {
-    if (type === 'directory') return `${visible(name)}/`;
-    if (type === 'file') return `${visible(name)}  ${fileSize(size)}`;
-    return `${visible(name)}  (${type})`;
+    if (type === 'directory') return `${visibleLine(name)}/`;
+    if (type === 'file') return `${visibleLine(name)}  ${formatFileSize(size)}`;
+    return `${visibleLine(name)}  (${type})`;
   });
   const code = [rows.join('\n')];
   const notShown = names.length - rows.length;
@@ -122,15 +126,15 @@ function folderSection(names: NonNullable<Seen['names']>, whole: boolean): Secti
 /** One masker masks both sides, so that the same secret reads the same in both. */
 async function compareWithCurrent(
   guest: Guest,
-  picked: Picked,
+  picked: PickedVersion,
   path: FilePath,
-  file: Seen,
-  masker: Masker,
+  file: FileContents,
+  masker: SecretMasker,
   context: ReadContext,
 ): Promise<Section> {
   if (picked.source === 'live' || file.text === undefined) return { lines: [], code: [] };
   const current = await attempt(() =>
-    see(guest, { source: 'live', node: guest.node, from: 'live', path }, path, true, context),
+    readFileVersion(guest, { source: 'live', node: guest.node, from: 'live', path }, path, true, context),
   );
   if ('failed' in current) return { lines: [`Not compared with the current one: ${current.failed}`], code: [] };
   if (current.value.text === undefined)
@@ -139,11 +143,11 @@ async function compareWithCurrent(
     if (file.whole === false) return { lines: ['Its beginning is the same as in the current one.'], code: [] };
     return { lines: ['Same content as the current one.'], code: [] };
   }
-  const diff = difference(masker.mask(file.text), masker.mask(current.value.text));
+  const diff = diffTexts(masker.mask(file.text), masker.mask(current.value.text));
   if (!diff) return { lines: ['Too many lines have changed since then to show them.'], code: [] };
-  const more = diff.more > 0 ? `, ${count(diff.more, 'line')} not shown` : '';
+  const more = diff.more > 0 ? `, ${countOf(diff.more, 'line')} not shown` : '';
   return {
-    lines: [`Changed since then: ${count(diff.added, 'line')} added (+), ${diff.removed} removed (-)${more}.`],
+    lines: [`Changed since then: ${countOf(diff.added, 'line')} added (+), ${diff.removed} removed (-)${more}.`],
     code: [diff.text],
   };
 }

@@ -1,23 +1,28 @@
 import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
-import { pathIn } from '../../src/core/effects.ts';
+import { filePathIn } from '../../src/core/effects.ts';
 import { fail } from '../../src/core/failure.ts';
 import { asText } from '../../src/core/json.ts';
 import { isNodeCall, type NodeCall, type Plan } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { nodeStep } from '../../src/core/pve/node-operations.ts';
+import { nodeProgramStep } from '../../src/core/pve/node-operations.ts';
 import type { RequestRecord, RunRecord } from '../../src/core/request.ts';
-import { dateTime } from '../../src/core/text/format.ts';
+import { formatIsoDateTime } from '../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
-import { refusedAs } from '../parts/attempt.ts';
+import { withRefusalTitle } from '../parts/attempt.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { reachable } from '../parts/checks.ts';
-import { option } from '../parts/options.ts';
-import { stateText } from '../parts/requests.ts';
-import { copyMayBeLoaded } from './parts/copy-beside.ts';
-import { lookByHand, type Restored, type RestoreIntent, restoredNames } from './parts/restorable.ts';
+import { requireGuestReachable } from '../parts/checks.ts';
+import { defineOption } from '../parts/options.ts';
+import { requestStateText } from '../parts/requests.ts';
+import { loadedCopyWarnings } from './parts/copy-beside.ts';
+import {
+  type FileRestoreIntent,
+  type RestoredFileNames,
+  restoreCheckCommands,
+  restoredFileNames,
+} from './parts/restorable.ts';
 
-const run = option<string>({
+const run = defineOption<string>({
   summary: 'Id of the restore, as its card shows it',
   example: 'run:2sjvpvxb',
   completes: 'request',
@@ -59,7 +64,7 @@ export const fileUndo = defineCommand({
   result: (plan, runRecord) =>
     resultCard(`The restore of ${plan.intent.path} in ${plan.intent.guest} is undone`, runRecord, [
       ...movedFileLines(runRecord),
-      ...copyMayBeLoaded(plan),
+      ...loadedCopyWarnings(plan),
     ]),
 });
 
@@ -77,16 +82,17 @@ async function plan({ run: wanted }: { readonly run: string }, context: PlanCont
   const { request, restore, call, names } = await findUndoableRestore(wanted, context, what);
   const guest = await findRestoredContainer(request, call, context, what, manualUndoHint(names));
   const label = guestLabel(guest);
-  await reachable(guest, context, what);
+  await requireGuestReachable(guest, context, what);
   const undo: NodeCall = {
     cluster: reader.name,
     node: guest.node,
     verb: 'file.undo',
     args: { vmid: guest.vmid, run: request.id },
   };
-  const dryRun = await refusedAs(what, () => nodes.dryRun(undo));
+  const dryRun = await withRefusalTitle(what, () => nodes.dryRun(undo));
   if (hasNothingToDo(dryRun)) fail('conflict', { what, why: 'It was undone already', next: 'nothing to do' });
-  const unchecked = restore.type === 'directory' && !(await refusedAs(what, () => nodes.checksFolders(guest.node)));
+  const unchecked =
+    restore.type === 'directory' && !(await withRefusalTitle(what, () => nodes.undoChecksFolders(guest.node)));
   const { identity, protected: isProtected } = guest;
   return {
     refusal: what,
@@ -108,15 +114,15 @@ async function plan({ run: wanted }: { readonly run: string }, context: PlanCont
       },
     ],
     observations: [
-      { label: 'Restored', value: dateTime(request.endedAt ?? request.createdAt, zone) },
+      { label: 'Restored', value: formatIsoDateTime(request.endedAt ?? request.createdAt, zone) },
       { label: 'From', value: restore.from },
     ],
     risks: [],
     steps: [
-      nodeStep(undo, {
+      nodeProgramStep(undo, {
         name: 'undo',
         says: `Undoing restore ${request.id} in ${label}`,
-        byHand: lookByHand(guest, pathIn(call.args), request.id),
+        byHand: restoreCheckCommands(guest, filePathIn(call.args), request.id),
       }),
     ],
     reserves: [],
@@ -126,15 +132,15 @@ async function plan({ run: wanted }: { readonly run: string }, context: PlanCont
 
 interface UndoableRestore {
   readonly request: RequestRecord;
-  readonly restore: RestoreIntent;
+  readonly restore: FileRestoreIntent;
   /** The call that restored it. */
   readonly call: NodeCall;
-  readonly names: Restored;
+  readonly names: RestoredFileNames;
 }
 
-const isRestore = (plan: Plan): plan is Plan<RestoreIntent> => plan.command === 'file restore';
+const isRestore = (plan: Plan): plan is Plan<FileRestoreIntent> => plan.command === 'file restore';
 
-const manualUndoHint = ({ kept, restored }: Restored): string =>
+const manualUndoHint = ({ kept, restored }: RestoredFileNames): string =>
   `move the files by hand: ${restored}${kept ? ` and ${kept}` : ''}`;
 
 /** Finds the restore. Throws unless the request is one, was done, and can still be undone. */
@@ -169,19 +175,19 @@ async function findUndoableRestore(wanted: string, context: PlanContext, what: s
       next: `check the file, close the restore with ${root}run cancel id:${request.id}, then undo it if it was done`,
     });
   const runRecord = await records.run(request.id);
-  const names = restoredNames(restored, runRecord);
+  const names = restoredFileNames(restored, runRecord);
   // If its result was unknown and a person closed it, its node knows whether there is something to undo.
   const wasClosedByHand = request.state === 'failed' && runRecord.steps[0]?.state === 'in-doubt';
   if ((request.state !== 'done' && !wasClosedByHand) || !names)
     return fail('conflict', {
       what,
-      why: `That restore is ${stateText(request.state)}, so there is nothing to undo`,
+      why: `That restore is ${requestStateText(request.state)}, so there is nothing to undo`,
       next: `see what it did: ${root}run show id:${request.id}`,
     });
   if (toSeconds(clock.now()) >= names.undoUntil)
     return fail('conflict', {
       what,
-      why: `It could be undone until ${dateTime(toMs(names.undoUntil), zone)}`,
+      why: `It could be undone until ${formatIsoDateTime(toMs(names.undoUntil), zone)}`,
       next: manualUndoHint(names),
     });
   return { request, restore: restored.intent, call, names };

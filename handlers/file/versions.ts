@@ -1,26 +1,43 @@
-import type { Offer } from '../../src/core/card.ts';
+import type { CommandOffer } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
-import { type Answered, defineCommand, type ReadContext } from '../../src/core/command.ts';
+import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/core/command.ts';
 import type { FilePath } from '../../src/core/nodes.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { count, dateTime, dayNear, fileSize } from '../../src/core/text/format.ts';
+import { countOf, formatDayNear, formatFileSize, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
-import { askedMoment } from '../parts/moment.ts';
-import { ct, moment, optional, path } from '../parts/options.ts';
-import { quoted, shownPath, typedPath } from '../parts/paths.ts';
-import { seeBackups } from '../parts/privileges.ts';
-import { bindMountLines, holdsSecrets, mindingBindMounts } from './parts/bind-mounts.ts';
-import { containerOf, everyVersion, type Found, nowhere, olderOnes } from './parts/find-versions.ts';
-import { contentNames, eachContent, notCompared, shorten, type Version, withLabels } from './parts/group-versions.ts';
+import { requirePastTime } from '../parts/moment.ts';
+import { ctOption, optional, pastTimeOption, pathOption } from '../parts/options.ts';
+import { displayPath, quoteIfNeeded, typedPath } from '../parts/paths.ts';
+import { SEE_BACKUPS_PRIVILEGES } from '../parts/privileges.ts';
+import { fileInBindMountLines, mayHoldSecrets, withBindMountCheck } from './parts/bind-mounts.ts';
+import {
+  type FoundVersions,
+  findAllVersions,
+  olderVersionsCommand,
+  refuseWithoutVersions,
+  requireContainer,
+} from './parts/find-versions.ts';
+import {
+  labelContents,
+  notComparedLines,
+  oneVersionPerContent,
+  type SourcedVersion,
+  thinOutVersions,
+  withLabels,
+} from './parts/group-versions.ts';
 
 export const fileVersions = defineCommand({
   name: 'file versions',
   summary: 'All versions of a file: current, in snapshots, replicas and backups',
   examples: ['file versions vmid:103 path:/etc/nginx/nginx.conf', 'file versions 103 /srv/app before:7d'],
-  options: { vmid: ct, path, before: optional(moment('before', 'Only older ones: a date, or an age such as 7d')) },
+  options: {
+    vmid: ctOption,
+    path: pathOption,
+    before: optional(pastTimeOption('before', 'Only older ones: a date, or an age such as 7d')),
+  },
   positional: ['vmid', 'path'],
   action: 'file.versions',
-  privileges: seeBackups,
+  privileges: SEE_BACKUPS_PRIVILEGES,
   risk: 'read',
   private: true,
   answer: (options, context) => answer(options, context),
@@ -35,44 +52,44 @@ interface VersionsOptions {
 /** A card lists so many versions, and only counts the rest. */
 const MAX_LISTED = 24;
 
-async function answer({ vmid, path, before }: VersionsOptions, context: ReadContext): Promise<Answered> {
+async function answer({ vmid, path, before }: VersionsOptions, context: ReadContext): Promise<CardWithOffers> {
   const what = 'No versions found';
-  const guest = await containerOf(vmid, what, context);
-  const end = before === undefined ? undefined : toSeconds(askedMoment('before', before, what, context));
-  const found = await mindingBindMounts(
+  const guest = await requireContainer(vmid, what, context);
+  const end = before === undefined ? undefined : toSeconds(requirePastTime('before', before, what, context));
+  const found = await withBindMountCheck(
     { guest, path, what: 'Versions not checked' },
     context,
-    () => everyVersion(guest, path, context, end),
+    () => findAllVersions(guest, path, context, end),
     ({ failure }) => failure,
   );
   const versions = found.versions.filter(({ source, taken }) => !end || (source !== 'live' && taken < end));
-  const limit = end === undefined ? '' : ` before ${dateTime(toMs(end), context.zone)}`;
-  if (versions.length === 0) nowhere(found, path, what, context, limit);
+  const limit = end === undefined ? '' : ` before ${formatIsoDateTime(toMs(end), context.zone)}`;
+  if (versions.length === 0) refuseWithoutVersions(found, path, what, context, limit);
 
-  const labels = contentNames(versions);
-  const { kept, alike } = shorten(labels, MAX_LISTED);
+  const labels = labelContents(versions);
+  const { kept, alike } = thinOutVersions(labels, MAX_LISTED);
   const listed = withLabels(versions, labels).filter((_, index) => kept.includes(index));
   const listedVersions = listed.map(([version]) => version);
-  const perContent = eachContent(
+  const perContent = oneVersionPerContent(
     listedVersions,
     listed.map(([, label]) => label),
   );
   const tooOld = versions.length - kept.length - alike;
   const firstTooOld = tooOld > 0 ? versions[Math.max(...kept) + 1] : undefined;
   const newestLeftOut = Math.max(firstTooOld?.taken ?? 0, found.unopened ?? 0);
-  const lines = [...searchLines(found), ...notCompared(listedVersions, perContent)];
-  if (newestLeftOut > 0) lines.push(`Older versions: ${olderOnes(guest, path, newestLeftOut + 1, context)}`);
+  const lines = [...searchLines(found), ...notComparedLines(listedVersions, perContent)];
+  if (newestLeftOut > 0) lines.push(`Older versions: ${olderVersionsCommand(guest, path, newestLeftOut + 1, context)}`);
 
-  const mayReadContents = context.may('file.contents', guest) && !holdsSecrets(path, found);
+  const mayReadContents = context.may('file.contents', guest) && !mayHoldSecrets(path, found);
   // A hash lets people guess what is in a small file.
   const showsHashes = mayReadContents && versions.some((version) => version.sha256);
   const details = listed.map(([version, label]) => detailLine(version, label, showsHashes, context.zone));
   if (alike + tooOld > 0) details.push(`Not listed: ${describeUnlisted(alike, tooOld)}`);
   if (found.absent > 0)
-    details.push(`Without it: ${count(found.absent, 'snapshot')} or ${found.absent === 1 ? 'backup' : 'backups'}`);
+    details.push(`Without it: ${countOf(found.absent, 'snapshot')} or ${found.absent === 1 ? 'backup' : 'backups'}`);
 
   return {
-    title: `${countVersions(labels)} of ${shownPath(path)} in ${guestLabel(guest)}${limit}`,
+    title: `${countVersions(labels)} of ${displayPath(path)} in ${guestLabel(guest)}${limit}`,
     tone: found.missing.length > 0 || found.versions[0]?.source !== 'live' ? 'warning' : 'plain',
     lines,
     table: {
@@ -80,7 +97,7 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
       rows: perContent.map(([version, label]) => tableRow(version, label, context)),
     },
     details,
-    footer: `${context.root}file show vmid:${guest.vmid} path:${typedPath(path)} from:${quoted(suggestedVersion(versions, labels))}`,
+    footer: `${context.root}file show vmid:${guest.vmid} path:${typedPath(path)} from:${quoteIfNeeded(suggestedVersion(versions, labels))}`,
     offers: versionOffers(perContent, { guest, path, mayReadContents }, context),
     private: true,
   };
@@ -89,15 +106,15 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
 /** Counts the contents that surely differ or, when none could be compared, all versions. */
 function countVersions(labels: readonly string[]): string {
   const different = new Set(labels.filter((label) => label !== '' && !label.endsWith('?'))).size;
-  if (different > 0) return count(different, 'version');
-  return count(labels.length, 'possible version');
+  if (different > 0) return countOf(different, 'version');
+  return countOf(labels.length, 'possible version');
 }
 
 /** These lines say what the search ran into, and what it could not check. */
-function searchLines(found: Found): readonly string[] {
+function searchLines(found: FoundVersions): readonly string[] {
   const lines: string[] = [];
   if (isDeleted(found)) lines.push('There is no current version.');
-  lines.push(...bindMountLines(found));
+  lines.push(...fileInBindMountLines(found));
   for (const { from, why, real } of found.troubles.slice(0, 3)) {
     const realPath = real ? `, real path ${real}` : '';
     lines.push(`${from}: ${why}${realPath}`);
@@ -111,14 +128,14 @@ const MAX_OFFERED = 2;
 
 /** The buttons compare and restore the newest older contents, as far as the asker may and the bot can. */
 function versionOffers(
-  perContent: readonly (readonly [Version, string])[],
+  perContent: readonly (readonly [SourcedVersion, string])[],
   {
     guest,
     path,
     mayReadContents,
   }: { readonly guest: Guest; readonly path: FilePath; readonly mayReadContents: boolean },
   { mayRun, nodes }: ReadContext,
-): readonly Offer[] {
+): readonly CommandOffer[] {
   const [current] = perContent;
   const older = perContent.filter(
     ([{ source, type }, label]) => source !== 'live' && type !== 'unread' && label !== '',
@@ -132,7 +149,7 @@ function versionOffers(
       path: 'path' in path ? path.path : `base64:${path.pathBase64}`,
       from: name,
     };
-    const offers: Offer[] = [];
+    const offers: CommandOffer[] = [];
     if (canCompare)
       offers.push({ label: version ? `Compare${version}` : 'Show difference', command: 'file show', options });
     if (canRestore) offers.push({ label: `Restore${version}…`, command: 'file restore', options });
@@ -141,34 +158,35 @@ function versionOffers(
 }
 
 /** Each content has one row, which says where to take it from. A version that cannot be compared has its own. */
-function tableRow(version: Version, label: string, { clock, zone }: ReadContext): readonly string[] {
+function tableRow(version: SourcedVersion, label: string, { clock, zone }: ReadContext): readonly string[] {
   const { mtime, source } = version;
   return [
     label || fallbackLabel(version),
-    mtime === undefined ? '' : dayNear(toMs(mtime), clock.now(), zone),
+    mtime === undefined ? '' : formatDayNear(toMs(mtime), clock.now(), zone),
     sizeOf(version),
     source === 'live' ? '' : version.name,
   ];
 }
 
 /** Gives `by-hand older 1, saved …, snapshot`. The table says when the content changed. */
-function detailLine(version: Version, label: string, showsHashes: boolean, zone: string): string {
+function detailLine(version: SourcedVersion, label: string, showsHashes: boolean, zone: string): string {
   const { name, taken, mtime, kind, sha256, source } = version;
   const hash = showsHashes && sha256 ? `, SHA-256 ${sha256.slice(0, 8)}` : '';
   if (source === 'live') {
     if (mtime === undefined) return `current ${fallbackLabel(version)}${hash}`;
-    return `current changed ${dateTime(toMs(mtime), zone)}${hash}`;
+    return `current changed ${formatIsoDateTime(toMs(mtime), zone)}${hash}`;
   }
-  const saved = taken > 0 ? `, saved ${dateTime(toMs(taken), zone)}` : '';
+  const saved = taken > 0 ? `, saved ${formatIsoDateTime(toMs(taken), zone)}` : '';
   return `${name} ${label || fallbackLabel(version)}${saved}, ${kind}${hash}`;
 }
 
-function fallbackLabel({ type }: Version): string {
+function fallbackLabel({ type }: SourcedVersion): string {
   if (type === 'unread') return 'not checked';
   return type === 'file' ? '?' : type;
 }
 
-const sizeOf = ({ size, type }: Version): string => (size === undefined || type === 'directory' ? '' : fileSize(size));
+const sizeOf = ({ size, type }: SourcedVersion): string =>
+  size === undefined || type === 'directory' ? '' : formatFileSize(size);
 
 function describeUnlisted(alike: number, tooOld: number): string {
   if (alike === 0) return `${tooOld} older`;
@@ -177,7 +195,7 @@ function describeUnlisted(alike: number, tooOld: number): string {
 }
 
 /** Whether the container's node was asked, and has no current version. */
-function isDeleted({ versions, failure, troubles }: Found): boolean {
+function isDeleted({ versions, failure, troubles }: FoundVersions): boolean {
   return (
     failure === undefined &&
     !troubles.some(({ from }) => from === 'live') &&
@@ -187,7 +205,7 @@ function isDeleted({ versions, failure, troubles }: Found): boolean {
 }
 
 /** The footer suggests the newest version that differs from the first, or else the last in the list. */
-function suggestedVersion(versions: readonly Version[], labels: readonly string[]): string {
+function suggestedVersion(versions: readonly SourcedVersion[], labels: readonly string[]): string {
   const differing = versions.find(({ source }, index) => source !== 'live' && labels[index] !== labels[0]);
   const version = differing ?? versions.at(-1);
   if (!version) throw new Error('There is no version to suggest');

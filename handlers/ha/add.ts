@@ -1,33 +1,43 @@
 import type { GuestDetail } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { PlannedStep, Risk } from '../../src/core/plan.ts';
-import { scheduleText } from '../../src/core/pve/calendar-event.ts';
+import type { PlannedStep, PlanRisk } from '../../src/core/plan.ts';
+import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { HaSettings } from '../../src/core/pve/ha-operations.ts';
-import { addToHa, haStep, removeFromHa } from '../../src/core/pve/ha-operations.ts';
+import { addToHaCall, haStep, removeFromHaCall } from '../../src/core/pve/ha-operations.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { reachable } from '../parts/checks.ts';
-import { failover, type Holdings, homeText, readWithHoldings } from '../parts/failover.ts';
-import { guest, homeOptions } from '../parts/options.ts';
-import { haSid } from '../parts/risks.ts';
-import { haDoer, notMigrating, outlivesItsNode, rehearsed } from './parts/doer.ts';
+import { requireGuestReachable } from '../parts/checks.ts';
 import {
-  causing,
-  groupFor,
+  describePreference,
+  type FailoverFacts,
+  forecastFailover,
+  readGuestWithFailoverFacts,
+} from '../parts/failover.ts';
+import { guestOption, haRuleOptions } from '../parts/options.ts';
+import { haSid } from '../parts/risks.ts';
+import {
+  assertHaGroupsMigrated,
+  chooseHaChannel,
+  dryRunFirstHaStep,
+  requireQuorumWithoutItsNode,
+} from './parts/doer.ts';
+import {
+  assertHaKeepsNewerData,
   type HaIntent,
-  type HomeWish,
-  homeFor,
-  moveByHa,
-  ruleSteps,
-  sparesNewerData,
+  haRuleSteps,
+  type NodePreferenceRequest,
+  planHaGroup,
+  predictHaMove,
+  resolveNodePreference,
+  withCausesOnLastStep,
 } from './parts/home.ts';
 
 export const haAdd = defineCommand({
   name: 'ha add',
   summary: 'Put a guest under HA: when its node fails, it starts on another one that has its disks',
   examples: ['ha add 103', 'ha add vmid:103 nodes:ovh1,ovh3 strict:yes'],
-  options: { vmid: guest, ...homeOptions },
+  options: { vmid: guestOption, ...haRuleOptions },
   positional: ['vmid'],
   action: 'ha.add',
   aliases: ['ha-manager add {vmid}', 'ha-manager add ct:{vmid}', 'ha-manager add vm:{vmid}'],
@@ -45,7 +55,7 @@ export const haAdd = defineCommand({
     ]),
 });
 
-interface HaAddRequest extends HomeWish {
+interface HaAddRequest extends NodePreferenceRequest {
   readonly vmid: string;
 }
 
@@ -56,8 +66,8 @@ async function plan({ vmid, ...request }: HaAddRequest, context: PlanContext): P
   const label = guestLabel(found);
   const what = `${label} was not put under HA`;
   const membership = await reader.membership();
-  await reachable(found, context, what);
-  const guards = [outlivesItsNode(membership, found, what)];
+  await requireGuestReachable(found, context, what);
+  const guards = [requireQuorumWithoutItsNode(membership, found, what)];
   const sid = haSid(found);
   const services = await everything.haServices();
   if (services.some((service) => service.sid === sid))
@@ -66,26 +76,29 @@ async function plan({ vmid, ...request }: HaAddRequest, context: PlanContext): P
       why: 'It is under HA already',
       next: `change it: ${context.root}ha set vmid:${found.vmid} nodes:…`,
     });
-  const [[detail, facts], setup] = await Promise.all([readWithHoldings(found, everything), everything.haSetup()]);
-  notMigrating(setup, what);
+  const [[detail, facts], setup] = await Promise.all([
+    readGuestWithFailoverFacts(found, everything),
+    everything.haSetup(),
+  ]);
+  assertHaGroupsMigrated(setup, what);
   const state = initialHaState(detail, what);
-  const home = homeFor(detail, request, { facts, setup }, what);
-  sparesNewerData(detail, home, facts, failback, what);
+  const home = resolveNodePreference(detail, request, { facts, setup }, what);
+  assertHaKeepsNewerData(detail, home, facts, failback, what);
   const manualCommand = `ha-manager add ${sid} --state ${state}`;
-  const channel = await haDoer(context, found, what, manualCommand);
-  const group = setup.kind === 'groups' ? groupFor(detail, home, failback, setup, channel) : undefined;
+  const channel = await chooseHaChannel(context, found, what, manualCommand);
+  const group = setup.kind === 'groups' ? planHaGroup(detail, home, failback, setup, channel) : undefined;
   let settings: HaSettings & { readonly state: string } = { state };
   if (group) settings = { ...settings, ...group.settings };
   else if (!failback) settings = { ...settings, failback };
-  const add = haStep('add', `Putting ${label} under HA`, addToHa(sid, settings, channel), {
+  const add = haStep('add', `Putting ${label} under HA`, addToHaCall(sid, settings, channel), {
     says: `Taking ${label} out of HA`,
-    work: removeFromHa(sid, channel),
+    work: removeFromHaCall(sid, channel),
   });
   const steps: readonly PlannedStep[] = group
     ? [...group.steps, add]
-    : [add, ...ruleSteps(detail, home, setup, channel)];
-  await rehearsed(steps, context, what, manualCommand);
-  const move = moveByHa(detail, home, facts, failback);
+    : [add, ...haRuleSteps(detail, home, setup, channel)];
+  await dryRunFirstHaStep(steps, context, what, manualCommand);
+  const move = predictHaMove(detail, home, facts, failback);
   const risks = [...move.risks];
   const nodeHasHaGuest = services.some(({ node, requested }) => node === found.node && requested !== 'ignored');
   if (!nodeHasHaGuest) risks.push(firstOnNodeRisk(found.node));
@@ -93,11 +106,11 @@ async function plan({ vmid, ...request }: HaAddRequest, context: PlanContext): P
     refusal: what,
     target: guestTarget(found, { identity: detail.mac, protected: detail.protection }),
     title: `Put ${label} under HA`,
-    intent: { node: found.node, vmid: found.vmid, state, home: homeText(home), failback },
+    intent: { node: found.node, vmid: found.vmid, state, home: describePreference(home), failback },
     guards: [...guards, { code: 'not-in-ha', says: 'it is not under HA' }],
-    observations: failoverFacts(detail, failover(detail, home, facts).to, facts),
+    observations: failoverFacts(detail, forecastFailover(detail, home, facts).to, facts),
     risks,
-    steps: causing(steps, move.causes),
+    steps: withCausesOnLastStep(steps, move.causes),
     reserves: [],
     locks: [`guest/${reader.name}/${found.vmid}`, `ha/${reader.name}`],
   };
@@ -111,17 +124,17 @@ function initialHaState({ status }: GuestDetail, what: string): string {
 }
 
 /** This must be the first observation of the plan, since the result repeats that one. */
-function failoverFacts({ vmid, node }: GuestDetail, targets: readonly string[], { jobs }: Holdings) {
+function failoverFacts({ vmid, node }: GuestDetail, targets: readonly string[], { jobs }: FailoverFacts) {
   const label = `If ${node} fails`;
   if (targets.length === 0) return [{ label, value: `stays down until ${node} is back` }];
   let value = `starts on ${targets.join(' or ')} after about 2 min`;
   const job = jobs.find(({ guest, target, removing }) => guest === vmid && targets.includes(target) && !removing);
-  if (job) value += `; changes since the last replication (${scheduleText(job.schedule)}) are lost`;
+  if (job) value += `; changes since the last replication (${describeSchedule(job.schedule)}) are lost`;
   return [{ label, value }];
 }
 
 /** HA arms the watchdog of a node with its first guest there. */
-const firstOnNodeRisk = (node: string): Risk => ({
+const firstOnNodeRisk = (node: string): PlanRisk => ({
   code: 'ha-first-on-node',
   says: `It is the first guest under HA on ${node}: from now on ${node} resets itself, with all its guests, after 60 s without quorum.`,
 });

@@ -1,13 +1,20 @@
 import type { Fact } from '../../src/core/card.ts';
-import type { GuestDetail, HaHome, HaManager, HaService } from '../../src/core/cluster.ts';
+import type { GuestDetail, HaManager, HaPlacement, HaService } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
-import { atNextStart } from '../../src/core/guests.ts';
+import { setupAtNextStart } from '../../src/core/guests.ts';
 import { allInSlices, inSlices } from '../../src/core/slices.ts';
-import { count } from '../../src/core/text/format.ts';
+import { countOf } from '../../src/core/text/format.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 import { answerOf, attempt } from '../parts/attempt.ts';
-import { type Failover, failover, type Holdings, homeText, readHoldings, WITH_OLD_DATA } from '../parts/failover.ts';
-import { withFiles } from '../parts/fit/files.ts';
+import {
+  describePreference,
+  type FailoverFacts,
+  type FailoverForecast,
+  forecastFailover,
+  readFailoverFacts,
+  STARTS_WITH_OLD_DATA,
+} from '../parts/failover.ts';
+import { addStoredFiles } from '../parts/fit/files.ts';
 import { haSid } from '../parts/risks.ts';
 
 export const haList = defineCommand({
@@ -22,7 +29,7 @@ export const haList = defineCommand({
     const { reader, root } = context;
     const [services, homes, manager, membership] = await Promise.all([
       reader.haServices(),
-      reader.haHomes(),
+      reader.haPlacements(),
       reader.haManager(),
       reader.membership(),
     ]);
@@ -37,7 +44,7 @@ export const haList = defineCommand({
     }
     const rows = await readRows(services, homes, context);
     const unprotected = rows.filter(({ rank }) => rank < PROTECTED);
-    const total = count(rows.length, 'guest');
+    const total = countOf(rows.length, 'guest');
     let summary = `HA protects ${total}`;
     if (unprotected.length > 0) summary = `HA: ${unprotected.length} of ${total} NOT protected`;
     const lines = [...problems];
@@ -99,30 +106,32 @@ const PROTECTED = 10;
 
 async function readRows(
   services: readonly HaService[],
-  homes: readonly HaHome[],
+  homes: readonly HaPlacement[],
   { reader, root }: ReadContext,
 ): Promise<readonly Row[]> {
   const guests = Map.groupBy(await reader.guests(), haSid);
   const managed = services.flatMap(({ sid }) => guests.get(sid) ?? []);
   const homeNodes = services.map(({ node }) => node).filter((name) => name !== '');
   const [facts, read] = await Promise.all([
-    readHoldings(reader, homeNodes),
+    readFailoverFacts(reader, homeNodes),
     allInSlices(managed, async (guest) => [guest, answerOf(await attempt(() => reader.guestDetail(guest)))] as const),
   ]);
   const details = new Map(read);
-  const readable = [...details.values()].filter((detail) => detail !== undefined).map((detail) => atNextStart(detail));
-  const factsWithFiles = await withFiles(facts, readable, reader);
+  const readable = [...details.values()]
+    .filter((detail) => detail !== undefined)
+    .map((detail) => setupAtNextStart(detail));
+  const factsWithFiles = await addStoredFiles(facts, readable, reader);
   const rowOf = (service: HaService): Row => {
     const guest = guests.get(service.sid)?.[0];
     if (!guest) return { rank: 0, cells: [service.sid, 'its guest is gone', '', service.node, ''] };
     const home = homes.find(({ sid }) => sid === service.sid) ?? { nodes: [], strict: false };
     const detail = details.get(guest);
     let forecast = UNKNOWN;
-    if (detail) forecast = failoverCell(detail, failover(detail, home, factsWithFiles), root);
+    if (detail) forecast = failoverCell(detail, forecastFailover(detail, home, factsWithFiles), root);
     const state = stateCell(service, facts);
     return {
       rank: Math.min(state.rank, forecast.rank),
-      cells: [`${guest.vmid} ${guest.name}`, forecast.says, state.says, service.node, homeText(home)],
+      cells: [`${guest.vmid} ${guest.name}`, forecast.says, state.says, service.node, describePreference(home)],
       next: state.next ?? forecast.next,
     };
   };
@@ -139,7 +148,7 @@ interface Cell {
 
 const UNKNOWN: Cell = { rank: PROTECTED - 1, says: 'unknown: its node does not answer' };
 
-function stateCell({ sid, node, crmState, state = 'queued', requested }: HaService, { nodes }: Holdings): Cell {
+function stateCell({ sid, node, crmState, state = 'queued', requested }: HaService, { nodes }: FailoverFacts): Cell {
   if (crmState === 'error' || state === 'error') {
     const next = `find out why ${sid} does not start, then {root}ha set vmid:${sid.slice(3)} state:disabled, and after that state:started`;
     return { rank: 1, says: 'ERROR: HA gave up on it', next };
@@ -154,26 +163,30 @@ function stateCell({ sid, node, crmState, state = 'queued', requested }: HaServi
 }
 
 /** Says what becomes of a guest if its node fails now. */
-function failoverCell(guest: GuestDetail, { to, astray, later, doubts }: Failover, root: string): Cell {
+function failoverCell(
+  guest: GuestDetail,
+  { to, wouldNotStart, wouldNotStartLater, risks }: FailoverForecast,
+  root: string,
+): Cell {
   const { vmid } = guest;
   const [firstTarget] = to;
   if (firstTarget === undefined) return { rank: 4, says: 'waits: no other node may take it now' };
-  const lack = astray[0]?.lacks;
-  if (lack && astray.length === to.length) {
-    const outcome = lack.paused ? WITH_OLD_DATA : 'does NOT start';
+  const lack = wouldNotStart[0]?.lacks;
+  if (lack && wouldNotStart.length === to.length) {
+    const outcome = lack.paused ? STARTS_WITH_OLD_DATA : 'does NOT start';
     const cell = { rank: 5, says: `${outcome}: ${lack.why}` };
     if (lack.kind !== 'disk') return { ...cell, next: `make ${vmid} able to run elsewhere: ${lack.why}` };
     if (lack.paused) return { ...cell, next: `${root}replication enable job:${lack.paused}` };
     return { ...cell, next: `${root}replication add vmid:${vmid} target:${firstTarget}` };
   }
   if (lack) {
-    const workingNodes = to.filter((target) => !astray.some(({ node }) => node === target));
+    const workingNodes = to.filter((target) => !wouldNotStart.some(({ node }) => node === target));
     const next = `${root}ha set vmid:${vmid} nodes:${[guest.node, ...workingNodes].join(',')} strict:yes`;
     const outcome = lack.paused ? 'start with OLD data' : 'NOT start';
     return { rank: 6, says: `may ${outcome}: ${lack.why}`, next };
   }
   let says = `starts on ${to.join(' or ')}`;
-  if (doubts.length > 0) says += ', if that has what it takes from its node';
-  if (later.length > 0) says += `; not on ${later.map(({ node }) => node).join(', ')}`;
+  if (risks.length > 0) says += ', if that has what it takes from its node';
+  if (wouldNotStartLater.length > 0) says += `; not on ${wouldNotStartLater.map(({ node }) => node).join(', ')}`;
   return { rank: PROTECTED + 2, says };
 }

@@ -2,14 +2,14 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import type { PlannedStep } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { haStep, removeFromHa, setHaGroup } from '../../src/core/pve/ha-operations.ts';
+import { haStep, removeFromHaCall, setHaGroupCall } from '../../src/core/pve/ha-operations.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { reachable } from '../parts/checks.ts';
-import { ANYWHERE, homeText } from '../parts/failover.ts';
-import { guest } from '../parts/options.ts';
+import { requireGuestReachable } from '../parts/checks.ts';
+import { ANY_NODE, describePreference } from '../parts/failover.ts';
+import { guestOption } from '../parts/options.ts';
 import { haSid } from '../parts/risks.ts';
-import { haDoer, rehearsed } from './parts/doer.ts';
-import { currentRule } from './parts/home.ts';
+import { chooseHaChannel, dryRunFirstHaStep } from './parts/doer.ts';
+import { currentHaRule } from './parts/home.ts';
 
 type RemoveIntent = { readonly node: string; readonly vmid: number };
 
@@ -17,7 +17,7 @@ export const haRemove = defineCommand({
   name: 'ha remove',
   summary: 'Take a guest out of HA; it goes on running, but stays down if its node fails',
   examples: ['ha remove 103'],
-  options: { vmid: guest },
+  options: { vmid: guestOption },
   positional: ['vmid'],
   action: 'ha.remove',
   aliases: ['ha-manager remove {vmid}', 'ha-manager remove ct:{vmid}', 'ha-manager remove vm:{vmid}'],
@@ -43,20 +43,20 @@ async function plan(
   const label = guestLabel(found);
   const sid = haSid(found);
   const what = `${label} was not taken out of HA`;
-  await reachable(found, context, what);
+  await requireGuestReachable(found, context, what);
   const [services, setup] = await Promise.all([everything.haServices(), everything.haSetup()]);
   const service = services.find((entry) => entry.sid === sid);
   if (!service) return fail('conflict', { what, why: 'It is not under HA', next: 'nothing to do' });
   const manualCommand = `ha-manager remove ${sid}`;
-  const channel = await haDoer(context, found, what, manualCommand);
-  const rule = currentRule(setup, sid);
-  const steps: PlannedStep[] = [haStep('remove', `Taking ${label} out of HA`, removeFromHa(sid, channel))];
+  const channel = await chooseHaChannel(context, found, what, manualCommand);
+  const rule = currentHaRule(setup, sid);
+  const steps: PlannedStep[] = [haStep('remove', `Taking ${label} out of HA`, removeFromHaCall(sid, channel))];
   // Rules of Proxmox VE 9 lose the guest by themselves; a group of 8 that was made for it alone would stay.
   if (setup.kind === 'groups' && rule?.guests.length === 1 && `${rule.name}-`.startsWith(`home-${found.vmid}-`)) {
-    const removal = setHaGroup({ name: rule.name, strict: false, failback: true, there: true }, channel);
+    const removal = setHaGroupCall({ name: rule.name, strict: false, failback: true, there: true }, channel);
     steps.push({ ...haStep('group', `Removing HA group ${rule.name}`, removal), alone: true, needs: ['remove'] });
   }
-  await rehearsed(steps, context, what, manualCommand);
+  await dryRunFirstHaStep(steps, context, what, manualCommand);
   return {
     refusal: what,
     target: guestTarget(found),
@@ -65,7 +65,7 @@ async function plan(
     guards: [{ code: 'in-ha', says: 'it is under HA' }],
     observations: [
       { label: 'State', value: found.status },
-      { label: 'HA may run it on', value: homeText(rule ?? ANYWHERE) },
+      { label: 'HA may run it on', value: describePreference(rule ?? ANY_NODE) },
     ],
     risks: [],
     steps,

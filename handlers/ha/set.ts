@@ -1,35 +1,40 @@
 import type { Fact } from '../../src/core/card.ts';
-import type { GuestDetail, HaHome, HaService, HaSetup } from '../../src/core/cluster.ts';
+import type { GuestDetail, HaPlacement, HaService, HaSetup } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Plan, PlannedStep, Risk } from '../../src/core/plan.ts';
+import type { Plan, PlannedStep, PlanRisk } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { type HaDoer, type HaSettings, haStep, setInHa } from '../../src/core/pve/ha-operations.ts';
+import { type HaExecutingNode, type HaSettings, haStep, setHaResourceCall } from '../../src/core/pve/ha-operations.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { reachable } from '../parts/checks.ts';
-import { failover, type Home, homeText, readWithHoldings } from '../parts/failover.ts';
-import { guest, haState, homeOptions, optional } from '../parts/options.ts';
-import { haSid } from '../parts/risks.ts';
-import { haDoer, notMigrating, rehearsed } from './parts/doer.ts';
+import { requireGuestReachable } from '../parts/checks.ts';
 import {
-  agreesWithNeighbours,
-  causing,
-  currentRule,
-  groupFor,
+  describePreference,
+  forecastFailover,
+  type NodePreference,
+  readGuestWithFailoverFacts,
+} from '../parts/failover.ts';
+import { guestOption, haRuleOptions, haStateOption, optional } from '../parts/options.ts';
+import { haSid } from '../parts/risks.ts';
+import { assertHaGroupsMigrated, chooseHaChannel, dryRunFirstHaStep } from './parts/doer.ts';
+import {
+  assertFitsAffinityRules,
+  assertHaKeepsNewerData,
+  currentHaRule,
   type HaIntent,
-  type HomeWish,
-  homeFor,
-  moveByHa,
-  mustBeEqual,
-  ruleSteps,
-  sparesNewerData,
+  haRuleSteps,
+  type NodePreferenceRequest,
+  needsEqualPriorities,
+  planHaGroup,
+  predictHaMove,
+  resolveNodePreference,
+  withCausesOnLastStep,
 } from './parts/home.ts';
 
 export const haSet = defineCommand({
   name: 'ha set',
   summary: 'Change on which nodes HA may run a guest, or whether HA keeps it started',
   examples: ['ha set vmid:103 nodes:ovh1,ovh3 strict:yes', 'ha set vmid:103 state:started'],
-  options: { vmid: guest, ...homeOptions, state: optional(haState) },
+  options: { vmid: guestOption, ...haRuleOptions, state: optional(haStateOption) },
   positional: ['vmid'],
   action: 'ha.set',
   aliases: [
@@ -63,7 +68,7 @@ const STATE_LINES: Readonly<Record<string, string | undefined>> = {
 const WHY_EQUAL_PRIORITY =
   'Proxmox allows that for no guest that a rule keeps apart from others, or together with them';
 
-interface HaSetRequest extends HomeWish {
+interface HaSetRequest extends NodePreferenceRequest {
   readonly vmid: string;
   readonly state?: 'started' | 'stopped' | 'disabled' | 'ignored' | undefined;
 }
@@ -75,29 +80,29 @@ async function plan({ vmid, state, ...request }: HaSetRequest, context: PlanCont
   const label = guestLabel(found);
   const sid = haSid(found);
   const what = `HA of ${label} was not changed`;
-  await reachable(found, context, what);
+  await requireGuestReachable(found, context, what);
   const [services, homes, setup] = await Promise.all([
     everything.haServices(),
-    everything.haHomes(),
+    everything.haPlacements(),
     everything.haSetup(),
   ]);
   const service = services.find((entry) => entry.sid === sid);
   const current = homes.find((entry) => entry.sid === sid);
   if (!service || !current)
     return fail('conflict', { what, why: 'It is not under HA', next: `${root}ha add vmid:${found.vmid}` });
-  notMigrating(setup, what);
+  assertHaGroupsMigrated(setup, what);
   if (failback === undefined && state === undefined && request.nodes === undefined && request.strict === undefined)
     fail('bad-input', { what, why: 'Nothing to change was named', next: 'give nodes:, strict:, failback: or state:' });
   const states = resolveState(service, state, what, root);
-  const [detail, facts] = await readWithHoldings(found, everything);
-  const home = homeFor(detail, request, { facts, setup, current }, what);
-  agreesWithNeighbours(home, current, homes, what);
+  const [detail, facts] = await readGuestWithFailoverFacts(found, everything);
+  const home = resolveNodePreference(detail, request, { facts, setup, current }, what);
+  assertFitsAffinityRules(home, current, homes, what);
   const newFailback = failback ?? current.failback;
   // An order to stop the guest must not be refused because of a preference that HA has already.
   const mayAttractGuest = request.nodes !== undefined || request.strict !== undefined || failback === true;
-  if (mayAttractGuest && states.after !== 'ignored') sparesNewerData(detail, home, facts, newFailback, what);
+  if (mayAttractGuest && states.after !== 'ignored') assertHaKeepsNewerData(detail, home, facts, newFailback, what);
   const manualCommand = `ha-manager set ${sid} --state ${states.after}`;
-  const channel = await haDoer(context, found, what, manualCommand);
+  const channel = await chooseHaChannel(context, found, what, manualCommand);
   if (setup.kind === 'groups' && failback !== undefined && home.nodes.length === 0)
     fail('bad-input', {
       what,
@@ -106,17 +111,17 @@ async function plan({ vmid, state, ...request }: HaSetRequest, context: PlanCont
     });
   const steps = updateSteps({ detail, home, failback: newFailback, current, state: states }, setup, channel, label);
   if (steps.length === 0) fail('conflict', { what, why: 'It is so already', next: 'nothing to do' });
-  await rehearsed(steps, context, what, manualCommand);
-  const targets = failover(detail, home, facts).to;
+  await dryRunFirstHaStep(steps, context, what, manualCommand);
+  const targets = forecastFailover(detail, home, facts).to;
   let ifNodeFails = `it stays down until ${found.node} is back`;
   if (targets.length > 0) ifNodeFails = `HA takes it to ${targets.join(' or ')}`;
   const observations: Fact[] = [
-    { label: 'So far', value: `${states.before}; ${homeText(current)}` },
+    { label: 'So far', value: `${states.before}; ${describePreference(current)}` },
     { label: `If ${found.node} fails`, value: ifNodeFails },
   ];
-  if (mustBeEqual(current) && (request.nodes?.length ?? 0) > 1)
+  if (needsEqualPriorities(current) && (request.nodes?.length ?? 0) > 1)
     observations.push({ label: 'No node is preferred', value: WHY_EQUAL_PRIORITY });
-  const move = states.after === 'started' ? moveByHa(detail, home, facts, newFailback) : { risks: [], causes: [] };
+  const move = states.after === 'started' ? predictHaMove(detail, home, facts, newFailback) : { risks: [], causes: [] };
   const causes = [...move.causes];
   // With groups the failback of a guest is that of its group, so no call names both.
   if (setup.kind === 'groups' && newFailback !== current.failback)
@@ -125,11 +130,17 @@ async function plan({ vmid, state, ...request }: HaSetRequest, context: PlanCont
     refusal: what,
     target: guestTarget(found, { identity: detail.mac, protected: detail.protection }),
     title: `Change HA of ${label}`,
-    intent: { node: found.node, vmid: found.vmid, state: states.after, home: homeText(home), failback: newFailback },
+    intent: {
+      node: found.node,
+      vmid: found.vmid,
+      state: states.after,
+      home: describePreference(home),
+      failback: newFailback,
+    },
     guards: [{ code: 'in-ha', says: 'it is under HA' }],
     observations,
     risks: [...move.risks, ...stateRisks(states.after, states.before, detail.status), ...togetherRisks(current)],
-    steps: causing(steps, causes),
+    steps: withCausesOnLastStep(steps, causes),
     reserves: [],
     locks: [`guest/${reader.name}/${found.vmid}`, `ha/${reader.name}`],
   };
@@ -137,20 +148,20 @@ async function plan({ vmid, state, ...request }: HaSetRequest, context: PlanCont
 
 interface HaUpdate {
   readonly detail: GuestDetail;
-  readonly home: Home;
+  readonly home: NodePreference;
   readonly failback: boolean;
-  readonly current: HaHome;
+  readonly current: HaPlacement;
   readonly state: { readonly before: string; readonly after: string };
 }
 
 function updateSteps(
   { detail, home, failback: newFailback, current, state }: HaUpdate,
   setup: HaSetup,
-  channel: HaDoer,
+  channel: HaExecutingNode,
   label: string,
 ): readonly PlannedStep[] {
   const { sid } = current;
-  const group = setup.kind === 'groups' ? groupFor(detail, home, newFailback, setup, channel) : undefined;
+  const group = setup.kind === 'groups' ? planHaGroup(detail, home, newFailback, setup, channel) : undefined;
   // Both name only what changes.
   let settings: HaSettings = {};
   let oldSettings: HaSettings = {};
@@ -160,17 +171,17 @@ function updateSteps(
   }
   if (group?.settings.group !== undefined) {
     settings = { ...settings, ...group.settings };
-    oldSettings = { ...oldSettings, group: currentRule(setup, sid)?.name ?? null };
+    oldSettings = { ...oldSettings, group: currentHaRule(setup, sid)?.name ?? null };
   }
   if (!group && newFailback !== current.failback) {
     settings = { ...settings, failback: newFailback };
     oldSettings = { ...oldSettings, failback: current.failback };
   }
-  const preferenceSteps = group?.steps ?? ruleSteps(detail, home, setup, channel);
+  const preferenceSteps = group?.steps ?? haRuleSteps(detail, home, setup, channel);
   if (Object.keys(settings).length === 0) return preferenceSteps;
-  const settingsStep = haStep('set', `Changing what HA does with ${label}`, setInHa(sid, settings, channel), {
+  const settingsStep = haStep('set', `Changing what HA does with ${label}`, setHaResourceCall(sid, settings, channel), {
     says: `Restoring what HA did with ${label}`,
-    work: setInHa(sid, oldSettings, channel),
+    work: setHaResourceCall(sid, oldSettings, channel),
   });
   return [...preferenceSteps, settingsStep];
 }
@@ -192,7 +203,7 @@ function resolveState(
   return { before, after: state ?? before };
 }
 
-function stateRisks(after: string, before: string, status: string): readonly Risk[] {
+function stateRisks(after: string, before: string, status: string): readonly PlanRisk[] {
   if (after === before) return [];
   if ((after === 'stopped' || after === 'disabled') && status !== 'stopped')
     return [{ code: 'ha-stops', says: 'HA shuts it down now.' }];
@@ -201,7 +212,7 @@ function stateRisks(after: string, before: string, status: string): readonly Ris
   return [];
 }
 
-function togetherRisks({ together }: HaHome): readonly Risk[] {
+function togetherRisks({ together }: HaPlacement): readonly PlanRisk[] {
   if (together.length === 0) return [];
   return [{ code: 'ha-together', says: 'HA moves along with it the guests that a rule keeps together with it.' }];
 }

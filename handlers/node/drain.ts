@@ -1,56 +1,56 @@
-import type { Change } from '../../src/core/changes/change.ts';
+import type { PlanChange } from '../../src/core/changes/change.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { PlannedStep, Risk } from '../../src/core/plan.ts';
+import type { PlannedStep, PlanRisk } from '../../src/core/plan.ts';
 import { shutdownStep } from '../../src/core/pve/guest-power-steps.ts';
 import { migrateStep } from '../../src/core/pve/migration-step.ts';
 import { recordStep } from '../../src/core/pve/node-operations.ts';
-import { DRAINS } from '../../src/core/records-kept.ts';
+import { DRAIN_RECORDS } from '../../src/core/records-kept.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
-import { knownNode, online } from '../parts/checks.ts';
-import { keepsConnections } from '../parts/migration/plan.ts';
-import { besideOthers, meanwhile, secondsToMove } from '../parts/migration/time.ts';
-import { node, optional, silenceFor, untilTime } from '../parts/options.ts';
-import { onGuests } from '../parts/privileges.ts';
+import { requireNode, requireNodeOnline } from '../parts/checks.ts';
+import { canMigrateConnections } from '../parts/migration/plan.ts';
+import { migrationConcurrency, migrationTimeout, summarizeDowntime } from '../parts/migration/time.ts';
+import { nodeOption, optional, silenceForOption, untilTimeOption } from '../parts/options.ts';
+import { guestPrivileges } from '../parts/privileges.ts';
 import { type DrainIntent, drainPreview, drainResult } from './parts/drain-cards.ts';
 import {
-  copiesStop,
-  down,
-  type GuestsOn,
-  guestsOn,
-  HIDDEN,
-  nodesLock,
-  noneUnclear,
-  ofEach,
+  assertNoNodeRunInDoubt,
+  factPerGuest,
+  guestsDownOption,
+  HIDDEN_GUESTS_LABEL,
+  type NodeGuests,
+  nodeMaintenanceLock,
+  pausedReplicationFacts,
+  readNodeGuests,
 } from './parts/guests-on.ts';
-import { mustStayOn } from './parts/lapse.ts';
-import { maintenanceStep } from './parts/maintenance.ts';
-import { placed } from './parts/placed.ts';
-import type { Move, Stuck } from './parts/placement.ts';
-import { quietStep, quietTime } from './parts/quiet.ts';
-import { readAheadToLeave, readAheadToMove } from './parts/read-ahead.ts';
+import { whyNodeMustStayOn } from './parts/lapse.ts';
+import { planHaMaintenanceStep } from './parts/maintenance.ts';
+import { chooseDrainTargets } from './parts/placed.ts';
+import type { DrainMove, StuckGuest } from './parts/placement.ts';
+import { drainSilenceStep, resolveDrainSilence } from './parts/quiet.ts';
+import { prefetchForDrainMoves, prefetchForNodeChecks } from './parts/read-ahead.ts';
 
 export const nodeDrain = defineCommand({
   name: 'node drain',
   summary: 'Move all running guests off a node, so that it can be rebooted or switched off',
   examples: ['node drain ovh2', 'node drain ovh2 for:4h'],
   options: {
-    node,
-    for: optional(silenceFor, 'How long it may be unreachable without an alert; default: an alert at once'),
-    until: optional(untilTime),
-    down: optional(down),
+    node: nodeOption,
+    for: optional(silenceForOption, 'How long it may be unreachable without an alert; default: an alert at once'),
+    until: optional(untilTimeOption),
+    down: optional(guestsDownOption),
   },
   positional: ['node'],
   action: 'node.drain',
-  privileges: [onGuests('VM.Migrate', 'VM.PowerMgmt')],
+  privileges: [guestPrivileges('VM.Migrate', 'VM.PowerMgmt')],
   risk: 'disruptive',
   version: 1,
   plan: (wanted, context) => plan(wanted, context),
   preview: drainPreview,
   result: drainResult,
-  until: 'node return',
-  watch: { shelf: DRAINS, look: ({ intent }, context) => mustStayOn(intent.node, context) },
+  endedBy: 'node return',
+  recheck: { collection: DRAIN_RECORDS, findLapse: ({ intent }, context) => whyNodeMustStayOn(intent.node, context) },
 });
 
 interface DrainRequest {
@@ -63,16 +63,16 @@ interface DrainRequest {
 async function plan(wanted: DrainRequest, context: PlanContext<DrainIntent>): Promise<PlanBody<DrainIntent>> {
   const { reader, everything } = context;
   const nodes = await reader.nodes();
-  const drainedNode = knownNode(nodes, wanted.node, `${wanted.node} was not emptied`);
+  const drainedNode = requireNode(nodes, wanted.node, `${wanted.node} was not emptied`);
   const { name } = drainedNode;
   const what = `${name} was not emptied`;
-  const guards = [online(drainedNode, nodes, what)];
-  const silence = quietTime(wanted, context, what);
-  readAheadToLeave(name, everything);
-  readAheadToMove(name, everything);
-  await noneUnclear(context, what);
-  const guests = await guestsOn(name, context);
-  const { moves, stuck, off: stoppedMoves, stay } = await placed(name, guests, context);
+  const guards = [requireNodeOnline(drainedNode, nodes, what)];
+  const silence = resolveDrainSilence(wanted, context, what);
+  prefetchForNodeChecks(name, everything);
+  prefetchForDrainMoves(name, everything);
+  await assertNoNodeRunInDoubt(context, what);
+  const guests = await readNodeGuests(name, context);
+  const { moves, stuck, off: stoppedMoves, stay } = await chooseDrainTargets(name, guests, context);
   if (stuck.length > 0) assertMayShutDown(stuck, guests, wanted.down ?? false, what);
   const steps = await leavingSteps(moves, stuck, stoppedMoves, context);
   const byHa = moves.filter(({ pinned }) => pinned);
@@ -80,12 +80,12 @@ async function plan(wanted: DrainRequest, context: PlanContext<DrainIntent>): Pr
   // Where the maintenance has begun before, HA is at its moves already.
   const beginsMaintenance = isHaUsed && drainedNode.hastate !== 'maintenance';
   if (beginsMaintenance) {
-    const step = await maintenanceStep(name, true, waitUntilEmpty(name, byHa, false), context, what);
+    const step = await planHaMaintenanceStep(name, true, waitUntilEmpty(name, byHa, false), context, what);
     steps.push({ ...step, alone: true, needs: requiredStepNames(steps, stoppedMoves), causes: byHa.map(causedMove) });
   }
   const isEmpty = waitUntilEmpty(name, beginsMaintenance ? [] : byHa, true);
   steps.push(await finalCheckStep(name, requiredStepNames(steps, stoppedMoves), isEmpty, context));
-  if (silence) steps.push(quietStep(name, silence, context));
+  if (silence) steps.push(drainSilenceStep(name, silence, context));
   const { running, stopped } = guests;
   return {
     refusal: what,
@@ -104,15 +104,15 @@ async function plan(wanted: DrainRequest, context: PlanContext<DrainIntent>): Pr
     },
     guards,
     observations: [
-      ...ofEach([...moves, ...stoppedMoves], guests, moveText, 'move to other nodes'),
-      ...ofEach(stay, guests, ({ why }) => `is off, and stays there: ${why}`, 'are off, and stay there'),
-      ...copiesStop(guests),
+      ...factPerGuest([...moves, ...stoppedMoves], guests, moveText, 'move to other nodes'),
+      ...factPerGuest(stay, guests, ({ why }) => `is off, and stays there: ${why}`, 'are off, and stay there'),
+      ...pausedReplicationFacts(guests),
     ],
     risks: drainRisks(moves, stuck, guests),
     steps,
     reserves: [],
     locks: [
-      nodesLock(reader.name),
+      nodeMaintenanceLock(reader.name),
       `node/${reader.name}/${name}`,
       ...[...running, ...stopped].map(({ vmid }) => `guest/${reader.name}/${vmid}`),
     ],
@@ -120,16 +120,21 @@ async function plan(wanted: DrainRequest, context: PlanContext<DrainIntent>): Pr
 }
 
 /** Guests with the same reason share a line. */
-function stuckReasons(stuck: readonly Stuck[], { named, sees }: GuestsOn): readonly string[] {
+function stuckReasons(stuck: readonly StuckGuest[], { named, sees }: NodeGuests): readonly string[] {
   const visible = stuck.filter(({ guest }) => sees(guest));
   const lines: string[] = [];
   for (const [why, group] of Map.groupBy(visible, ({ why }) => why))
     lines.push(`${named(group.map(({ guest }) => guest))} cannot move. ${why}`);
-  if (visible.length < stuck.length) lines.push(`${HIDDEN} cannot move`);
+  if (visible.length < stuck.length) lines.push(`${HIDDEN_GUESTS_LABEL} cannot move`);
   return lines;
 }
 
-function assertMayShutDown(stuck: readonly Stuck[], guests: GuestsOn, isDownAllowed: boolean, what: string): void {
+function assertMayShutDown(
+  stuck: readonly StuckGuest[],
+  guests: NodeGuests,
+  isDownAllowed: boolean,
+  what: string,
+): void {
   const hasHaGuest = stuck.some(({ managed }) => managed);
   if (isDownAllowed && !hasHaGuest) return;
   const next = hasHaGuest ? 'change that first' : 'change that, or add down:yes, and it is shut down instead';
@@ -137,19 +142,19 @@ function assertMayShutDown(stuck: readonly Stuck[], guests: GuestsOn, isDownAllo
 }
 
 /** These steps must have worked before the node counts as empty. Guests that are off may stay. */
-const requiredStepNames = (steps: readonly PlannedStep[], stoppedMoves: readonly Move[]): readonly string[] =>
+const requiredStepNames = (steps: readonly PlannedStep[], stoppedMoves: readonly DrainMove[]): readonly string[] =>
   steps.map(({ name }) => name).filter((name) => !stoppedMoves.some(({ guest }) => name === moveStepName(guest)));
 
 const moveStepName = ({ vmid }: Pick<Guest, 'vmid'>): string => `move-${vmid}`;
 
 async function leavingSteps(
-  moves: readonly Move[],
-  stuck: readonly Stuck[],
-  stoppedMoves: readonly Move[],
+  moves: readonly DrainMove[],
+  stuck: readonly StuckGuest[],
+  stoppedMoves: readonly DrainMove[],
   context: PlanContext,
 ): Promise<PlannedStep[]> {
-  const maxWorkers = await context.everything.workers();
-  const stepsFor = (some: readonly Move[]) => Promise.all(some.map((move) => moveStep(move, maxWorkers, context)));
+  const maxWorkers = await context.everything.maxWorkers();
+  const stepsFor = (some: readonly DrainMove[]) => Promise.all(some.map((move) => moveStep(move, maxWorkers, context)));
   const runningSteps = await stepsFor(moves.filter(({ pinned }) => !pinned));
   const stoppedSteps = await stepsFor(stoppedMoves);
   const shutdownSteps = stuck.map(shutdownInsteadStep);
@@ -164,7 +169,7 @@ async function leavingSteps(
 }
 
 /** The move has no target where HA may choose among several nodes. */
-function causedMove({ guest, place, unsure }: Move): Change {
+function causedMove({ guest, place, unsure }: DrainMove): PlanChange {
   const move = { kind: 'move', vmid: guest.vmid, running: true } as const;
   if (unsure) return move;
   return { ...move, target: place.node };
@@ -173,27 +178,28 @@ function causedMove({ guest, place, unsure }: Move): Change {
 type Settle = NonNullable<PlannedStep['settle']>;
 
 /** The step waits for as long as HA may need for the guests that it moves by itself. */
-function waitUntilEmpty(node: string, byHa: readonly Move[], mustBeSpare: boolean): Settle {
+function waitUntilEmpty(node: string, byHa: readonly DrainMove[], mustBeSpare: boolean): Settle {
   const probe = { kind: 'node-empty', node, spare: mustBeSpare } as const;
   const baseSeconds = mustBeSpare ? MINUTE : 2 * MINUTE;
   if (byHa.length === 0) return { probe, seconds: baseSeconds };
-  const movingSeconds = byHa.reduce((total, { place }) => total + secondsToMove(place, true), 0);
+  const movingSeconds = byHa.reduce((total, { place }) => total + migrationTimeout(place, true), 0);
   return { probe: { ...probe, arrive: byHa.map(({ guest }) => guest.vmid) }, seconds: baseSeconds + movingSeconds };
 }
 
 async function moveStep(
-  { guest, managed, place }: Move,
+  { guest, managed, place }: DrainMove,
   maxWorkers: number,
   context: PlanContext,
 ): Promise<PlannedStep> {
   const running = guest.status !== 'stopped';
-  const connections = running && guest.type === 'qemu' && (await keepsConnections([guest.node, place.node], context));
-  const seconds = secondsToMove(place, managed);
+  const connections =
+    running && guest.type === 'qemu' && (await canMigrateConnections([guest.node, place.node], context));
+  const seconds = migrationTimeout(place, managed);
   const step = migrateStep(guest, { target: place.node, running, managed, connections, seconds });
-  return { ...step, name: moveStepName(guest), alone: true, beside: besideOthers(guest, place, maxWorkers) };
+  return { ...step, name: moveStepName(guest), alone: true, beside: migrationConcurrency(guest, place, maxWorkers) };
 }
 
-const shutdownInsteadStep = ({ guest }: Stuck): PlannedStep => ({
+const shutdownInsteadStep = ({ guest }: StuckGuest): PlannedStep => ({
   ...shutdownStep(guest, 3 * MINUTE),
   name: `shutdown-${guest.vmid}`,
   alone: true,
@@ -209,8 +215,8 @@ async function finalCheckStep(
   const { kept, reader } = context;
   const key = `${reader.name}/${name}`;
   const value = { cluster: reader.name, node: name };
-  const old = (await kept.entry(DRAINS, key))?.value ?? null;
-  const { undo: _, ...step } = recordStep({ shelf: DRAINS, key, value }, old, {
+  const old = (await kept.entry(DRAIN_RECORDS, key))?.value ?? null;
+  const { undo: _, ...step } = recordStep({ shelf: DRAIN_RECORDS, key, value }, old, {
     name: 'check',
     says: `Checking whether ${name} is empty`,
   });
@@ -225,15 +231,19 @@ async function finalCheckStep(
   };
 }
 
-function moveText({ guest, place, why, pinned }: Move): string {
-  const text = `to ${place.node}, ${meanwhile(guest, place)}: ${why}`;
+function moveText({ guest, place, why, pinned }: DrainMove): string {
+  const text = `to ${place.node}, ${summarizeDowntime(guest, place)}: ${why}`;
   if (!pinned) return text;
   return `${text}, and takes it home when ${guest.node} returns`;
 }
 
-function drainRisks(moves: readonly Move[], stuck: readonly Stuck[], guests: GuestsOn): readonly Risk[] {
+function drainRisks(
+  moves: readonly DrainMove[],
+  stuck: readonly StuckGuest[],
+  guests: NodeGuests,
+): readonly PlanRisk[] {
   const { named, sees } = guests;
-  const risks: Risk[] = [];
+  const risks: PlanRisk[] = [];
   if (stuck.length > 0) {
     const names = named(stuck.map(({ guest }) => guest));
     const says = `DOWN until it returns: ${names}. ${stuckReasons(stuck, guests).join('. ')}.`;

@@ -1,6 +1,6 @@
 import type { Guest, Node } from '../../src/core/cluster.ts';
 import { defineCommand } from '../../src/core/command.ts';
-import { count, percent, span, usedOf } from '../../src/core/text/format.ts';
+import { countOf, formatAge, formatPercent, formatUsedOfTotal } from '../../src/core/text/format.ts';
 
 export const nodeList = defineCommand({
   name: 'node list',
@@ -16,7 +16,7 @@ export const nodeList = defineCommand({
     if (!firstNode) return { title: `No node that you may see: cluster ${reader.name}`, tone: 'plain' };
     const guestsByNode = Map.groupBy(guests, ({ node }) => node);
     const unreachable = nodes.filter(({ online }) => !online).map(({ name }) => name);
-    const total = count(nodes.length, 'node');
+    const total = countOf(nodes.length, 'node');
     const table = {
       columns: ['Node', 'State', 'CPU', 'Memory', 'Up', 'Guests'],
       rows: nodes.map((node) => nodeRow(node, guestsByNode.get(node.name) ?? [])),
@@ -39,9 +39,9 @@ function nodeRow(node: Node, guests: readonly Guest[]): readonly string[] {
   return [
     node.name,
     'up',
-    percent(node.cpu),
-    usedOf(node.memoryUsed, node.memoryTotal),
-    node.uptime === undefined ? '' : span(node.uptime),
+    formatPercent(node.cpu),
+    formatUsedOfTotal(node.memoryUsed, node.memoryTotal),
+    node.uptime === undefined ? '' : formatAge(node.uptime),
     `${running}/${guests.length} running`,
   ];
 }

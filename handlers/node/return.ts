@@ -2,37 +2,37 @@ import type { Fact } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { SILENCES, silencesOf } from '../../src/core/incident.ts';
+import { readActiveSilences, SILENCE_RECORDS } from '../../src/core/incident.ts';
 import type { Plan, PlannedStep } from '../../src/core/plan.ts';
 import { startStep } from '../../src/core/pve/guest-power-steps.ts';
 import { recordStep } from '../../src/core/pve/node-operations.ts';
-import { stayedAway } from '../../src/core/pve/node-power.ts';
-import { DRAINS } from '../../src/core/records-kept.ts';
+import { guestsNotMovedBack } from '../../src/core/pve/node-power.ts';
+import { DRAIN_RECORDS } from '../../src/core/records-kept.ts';
 import type { RunRecord } from '../../src/core/request.ts';
-import { fewAtOnce } from '../../src/core/slices.ts';
-import { count, sentence } from '../../src/core/text/format.ts';
+import { mapWithLimit } from '../../src/core/slices.ts';
+import { capitalize, countOf } from '../../src/core/text/format.ts';
 import { HOUR, MINUTE } from '../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
-import { knownNode, online } from '../parts/checks.ts';
-import { guestNames } from '../parts/guest-names.ts';
-import { paceOf } from '../parts/migration/time.ts';
-import { node } from '../parts/options.ts';
-import { onGuests } from '../parts/privileges.ts';
-import { drained, EMPTIED } from './parts/drained.ts';
-import { drawnHome } from './parts/drawn-home.ts';
-import { nodesLock, noneUnclear } from './parts/guests-on.ts';
-import { homeward } from './parts/homeward.ts';
-import { haSparesData } from './parts/kept-data.ts';
-import { maintenanceStep } from './parts/maintenance.ts';
+import { requireNode, requireNodeOnline } from '../parts/checks.ts';
+import { visibleGuestNamer } from '../parts/guest-names.ts';
+import { describeConcurrency } from '../parts/migration/time.ts';
+import { nodeOption } from '../parts/options.ts';
+import { guestPrivileges } from '../parts/privileges.ts';
+import { DRAIN_SILENCE_REASON, readLastDrain } from './parts/drained.ts';
+import { guestsHaMovesHome } from './parts/drawn-home.ts';
+import { assertNoNodeRunInDoubt, nodeMaintenanceLock } from './parts/guests-on.ts';
+import { planMoveHome } from './parts/homeward.ts';
+import { assertReturnKeepsNewerData } from './parts/kept-data.ts';
+import { planHaMaintenanceStep } from './parts/maintenance.ts';
 
 export const nodeReturn = defineCommand({
   name: 'node return',
   summary: 'End the maintenance of a node, and bring home the guests that node drain moved away',
   examples: ['node return ovh2'],
-  options: { node },
+  options: { node: nodeOption },
   positional: ['node'],
   action: 'node.return',
-  privileges: [onGuests('VM.Migrate', 'VM.PowerMgmt')],
+  privileges: [guestPrivileges('VM.Migrate', 'VM.PowerMgmt')],
   risk: 'disruptive',
   version: 1,
   plan: ({ node: wanted }, context) => plan(wanted, context),
@@ -45,7 +45,7 @@ function preview(plan: Plan<ReturnIntent>) {
   const haMoves = (plan.intent.byHa ?? []).length > 0;
   if (!botMoves && !haMoves) return previewCard(plan, ['No guest has to move.']);
   const lines: string[] = [];
-  if (botMoves) lines.push(...paceOf(plan, 'Moves its guests home'));
+  if (botMoves) lines.push(...describeConcurrency(plan, 'Moves its guests home'));
   if (haMoves) lines.push('HA moves its own guests home as soon as the maintenance ends.');
   const downtime = 'Containers are down meanwhile, VMs go on running.';
   lines.push(botMoves ? `${downtime} You can stop it at any time.` : downtime);
@@ -56,12 +56,12 @@ function result({ intent, steps }: Plan<ReturnIntent>, run: RunRecord) {
   const { byHa = [] } = intent;
   const done = new Set(run.steps.filter(({ state }) => state === 'done').map(({ name }) => name));
   const movedCount = steps.filter(({ name, probe }) => probe.kind === 'guest-moved' && done.has(name)).length;
-  const stayedVmids = run.steps.flatMap((step) => stayedAway(step.result));
+  const stayedVmids = run.steps.flatMap((step) => guestsNotMovedBack(step.result));
   const namesOf = (guests: typeof byHa) => [...new Set(guests.map(({ guest }) => guest))].join(', ');
   const arrived = namesOf(byHa.filter(({ vmid }) => !stayedVmids.includes(vmid)));
   const stayed = namesOf(byHa.filter(({ vmid }) => stayedVmids.includes(vmid)));
   const lines: string[] = [];
-  if (movedCount > 0) lines.push(`${count(movedCount, 'guest')} moved home.`);
+  if (movedCount > 0) lines.push(`${countOf(movedCount, 'guest')} moved home.`);
   if (arrived) lines.push(`HA moved home: ${arrived}.`);
   if (stayed) lines.push(`HA did NOT move home: ${stayed}. Its rules may be against it: {root}ha list`);
   if (movedCount + byHa.length === 0) lines.push('Bascule moved no guest.');
@@ -80,30 +80,30 @@ type ReturnIntent = {
 async function plan(wanted: string, context: PlanContext): Promise<PlanBody<ReturnIntent>> {
   const { reader, everything } = context;
   const nodes = await reader.nodes();
-  const found = knownNode(nodes, wanted, `${wanted} did not return`);
+  const found = requireNode(nodes, wanted, `${wanted} did not return`);
   const { name, hastate } = found;
   const what = `${name} did not return`;
-  const guards = [online(found, nodes, what)];
-  await noneUnclear(context, what);
-  const lastDrain = await drained(name, context);
+  const guards = [requireNodeOnline(found, nodes, what)];
+  await assertNoNodeRunInDoubt(context, what);
+  const lastDrain = await readLastDrain(name, context);
   const inMaintenance = hastate === 'maintenance' || lastDrain.maintenance;
   const [guests, named, returningByHa] = await Promise.all([
     everything.guests(),
-    guestNames(reader),
-    inMaintenance ? drawnHome(name, context) : [],
+    visibleGuestNamer(reader),
+    inMaintenance ? guestsHaMovesHome(name, context) : [],
   ]);
   const up = new Set(nodes.filter((candidate) => candidate.online).map((candidate) => candidate.name));
   const movedByBot = lastDrain.moved.filter(({ vmid }) => !returningByHa.some((guest) => guest.vmid === vmid));
   const [homeMoves] = await Promise.all([
-    fewAtOnce(movedByBot, (move) => homeward(move, name, { guests, up }, context)),
-    haSparesData(name, returningByHa, context, what),
+    mapWithLimit(movedByBot, (move) => planMoveHome(move, name, { guests, up }, context)),
+    assertReturnKeepsNewerData(name, returningByHa, context, what),
   ]);
   const forgetSteps = await forgetDrainSteps(name, context);
   const steps: PlannedStep[] = [];
   if (inMaintenance) {
     // The last step waits for HA's guests, so that ours move meanwhile.
     const settle = waitUntilReady(name, forgetSteps.length > 0 ? [] : returningByHa);
-    const step = await maintenanceStep(name, false, settle, context, what);
+    const step = await planHaMaintenanceStep(name, false, settle, context, what);
     steps.push({
       ...step,
       causes: returningByHa.map(({ vmid }) => ({ kind: 'move', vmid, target: name, running: true })),
@@ -131,13 +131,13 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody<Retu
     guards,
     observations: withoutRepeats([
       ...homeMoves.map(({ fact }) => fact),
-      ...byHa.map(({ guest }) => ({ label: sentence(guest), value: 'HA takes it home by itself' })),
+      ...byHa.map(({ guest }) => ({ label: capitalize(guest), value: 'HA takes it home by itself' })),
     ]),
     risks: [],
     steps,
     reserves: [],
     locks: [
-      nodesLock(reader.name),
+      nodeMaintenanceLock(reader.name),
       `node/${reader.name}/${name}`,
       ...lockedVmids.map((vmid) => `guest/${reader.name}/${vmid}`),
     ],
@@ -169,17 +169,17 @@ function withWaitForHa(step: PlannedStep, node: string, returningByHa: readonly 
 /** These steps delete the record of the drain and its silences, so that the node's next absence raises an alarm. */
 async function forgetDrainSteps(name: string, { kept, reader, clock }: PlanContext): Promise<readonly PlannedStep[]> {
   const key = `${reader.name}/${name}`;
-  const drain = await kept.entry(DRAINS, key);
-  const silences = (await silencesOf(kept, reader.name, clock.now())).filter(
-    (silence) => silence.node === name && silence.kind === 'node-lost' && silence.reason === EMPTIED,
+  const drain = await kept.entry(DRAIN_RECORDS, key);
+  const silences = (await readActiveSilences(kept, reader.name, clock.now())).filter(
+    (silence) => silence.node === name && silence.kind === 'node-lost' && silence.reason === DRAIN_SILENCE_REASON,
   );
-  const records = await Promise.all(silences.map(({ id }) => kept.entry(SILENCES, id)));
+  const records = await Promise.all(silences.map(({ id }) => kept.entry(SILENCE_RECORDS, id)));
   if (drain) records.unshift(drain);
   return records.flatMap((entry, index) => {
     if (!entry) return [];
     const { undo: _, ...step } = recordStep({ shelf: entry.shelf, key: entry.key, value: null }, entry.value, {
       name: `forget-${index + 1}`,
-      says: entry.shelf === SILENCES ? `Raising alarms about ${name} again` : `Noting that ${name} has returned`,
+      says: entry.shelf === SILENCE_RECORDS ? `Raising alarms about ${name} again` : `Noting that ${name} has returned`,
     });
     return [{ ...step, alone: true }];
   });

@@ -1,18 +1,18 @@
 import type { Card, Fact } from '../../src/core/card.ts';
 import type { Guest, Node, NodeDetail, Storage } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
-import { count, percent, size, span, usedOf } from '../../src/core/text/format.ts';
+import { countOf, formatAge, formatBytes, formatPercent, formatUsedOfTotal } from '../../src/core/text/format.ts';
 import type { Attempt } from '../parts/attempt.ts';
-import { attempt, describe } from '../parts/attempt.ts';
-import { knownNode } from '../parts/checks.ts';
-import { graph, graphCard, graphOffers } from '../parts/graphs.ts';
-import { node } from '../parts/options.ts';
+import { attempt, describeAttempt } from '../parts/attempt.ts';
+import { requireNode } from '../parts/checks.ts';
+import { graphCard, graphOffers, graphOption } from '../parts/graphs.ts';
+import { nodeOption } from '../parts/options.ts';
 
 export const nodeShow = defineCommand({
   name: 'node show',
   summary: 'One node: load, memory, versions, storages and its guests',
   examples: ['node show ovh1', 'node show ovh1 graph:day'],
-  options: { node, graph },
+  options: { node: nodeOption, graph: graphOption },
   positional: ['node'],
   action: 'node.show',
   aliases: ['node {node}'],
@@ -20,7 +20,7 @@ export const nodeShow = defineCommand({
   async answer({ node: wanted, graph: period }, context) {
     const { reader } = context;
     const [nodes, guests] = await Promise.all([reader.nodes(), reader.guests()]);
-    const found = knownNode(nodes, wanted, `Node ${wanted} was not shown`);
+    const found = requireNode(nodes, wanted, `Node ${wanted} was not shown`);
     const guestsOfNode = guests.filter((guest) => guest.node === found.name);
     if (!found.online) return unreachableCard(found.name, guestsOfNode, context);
     const shown = { command: 'node show', options: { node: found.name } };
@@ -31,13 +31,13 @@ export const nodeShow = defineCommand({
       attempt(() => reader.storages(found.name)),
     ]);
     let title = `Node ${found.name} is up`;
-    if (found.uptime !== undefined) title += ` for ${span(found.uptime)}`;
+    if (found.uptime !== undefined) title += ` for ${formatAge(found.uptime)}`;
     return {
       title,
       tone: 'good',
       facts: [
         { label: 'CPU', value: cpuText(found) },
-        { label: 'Memory', value: usedOf(found.memoryUsed, found.memoryTotal) },
+        { label: 'Memory', value: formatUsedOfTotal(found.memoryUsed, found.memoryTotal) },
         ...detailFacts(detail),
         ...storageFacts(storages),
         { label: 'Guests', value: guestsText(guestsOfNode) },
@@ -60,31 +60,31 @@ function unreachableCard(name: string, guests: readonly Guest[], { root }: ReadC
 }
 
 function cpuText({ cpu, cores }: Node): string {
-  if (!cores) return percent(cpu);
-  return `${percent(cpu)} of ${count(cores, 'core')}`;
+  if (!cores) return formatPercent(cpu);
+  return `${formatPercent(cpu)} of ${countOf(cores, 'core')}`;
 }
 
 function detailFacts(detail: Attempt<NodeDetail>): readonly Fact[] {
-  if ('failed' in detail) return [{ label: 'Details', value: describe(detail, () => '') }];
+  if ('failed' in detail) return [{ label: 'Details', value: describeAttempt(detail, () => '') }];
   const { kernel, load, pveVersion, rootTotal, rootUsed } = detail.value;
   const facts: Fact[] = [];
   if (load) facts.push({ label: 'Load', value: load.join(' ') });
   if (pveVersion) facts.push({ label: 'Proxmox VE', value: pveVersion });
   if (kernel) facts.push({ label: 'Kernel', value: kernel });
-  facts.push({ label: 'Root disk', value: usedOf(rootUsed, rootTotal) });
+  facts.push({ label: 'Root disk', value: formatUsedOfTotal(rootUsed, rootTotal) });
   return facts;
 }
 
 function storageFacts(storages: Attempt<readonly Storage[]>): readonly Fact[] {
-  if ('failed' in storages) return [{ label: 'Storages', value: describe(storages, () => '') }];
+  if ('failed' in storages) return [{ label: 'Storages', value: describeAttempt(storages, () => '') }];
   return storages.value.map((storage) => ({ label: storage.id, value: `${storage.type}, ${spaceText(storage)}` }));
 }
 
 function spaceText({ active, free, total }: Storage): string {
   if (!active) return 'NOT ACTIVE';
   if (free === undefined) return 'free unknown';
-  if (!total) return `${size(free)} free`;
-  return `${size(free)} free of ${size(total)}`;
+  if (!total) return `${formatBytes(free)} free`;
+  return `${formatBytes(free)} free of ${formatBytes(total)}`;
 }
 
 function guestsText(guests: readonly Guest[]): string {

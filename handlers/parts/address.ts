@@ -1,6 +1,6 @@
 /** The IPv4 address of a container is derived from its vmid, by a pattern such as `10.1.0.{vmid}/24`. */
 
-export interface Address {
+export interface GuestAddress {
   /** `10.1.0.112/24` */
   readonly cidr: string;
   /** `10.1.0.112` */
@@ -9,7 +9,7 @@ export interface Address {
 }
 
 /** The address of a vmid, or why it has none. */
-export function deriveAddress(pattern: string, vmid: number): Address | { readonly problem: string } {
+export function deriveAddress(pattern: string, vmid: number): GuestAddress | { readonly problem: string } {
   const cidr = pattern.replaceAll('{vmid}', String(vmid));
   const [ip, prefixText] = cidr.split('/');
   const prefix = Number(prefixText);
@@ -29,7 +29,7 @@ const endsWithVmid = (pattern: string): boolean => /\.\{vmid\}\//.test(pattern);
 /** An octet holds three digits at most, so no larger vmid can be part of one. */
 export const LARGEST_IN_OCTET = 255;
 
-export function inside(address: Address, otherIp: string): boolean {
+export function isInSameNetwork(address: GuestAddress, otherIp: string): boolean {
   const own = parseIp(address.ip);
   const other = parseIp(otherIp);
   if (own === undefined || other === undefined) return false;

@@ -20,13 +20,13 @@ export function answerOf<T>(result: Attempt<T>): T | undefined {
   return 'value' in result ? result.value : undefined;
 }
 
-export function describe<T>(result: Attempt<T>, format: (value: T) => string): string {
+export function describeAttempt<T>(result: Attempt<T>, format: (value: T) => string): string {
   if ('failed' in result) return `cannot be read: ${result.failed}`;
   return format(result.value);
 }
 
 /** Makes a node's refusal that of the command. `nextIfMissing` is what to try when something is not found. */
-export async function refusedAs<T>(what: string, work: () => Promise<T>, nextIfMissing?: string): Promise<T> {
+export async function withRefusalTitle<T>(what: string, work: () => Promise<T>, nextIfMissing?: string): Promise<T> {
   try {
     return await work();
   } catch (error) {

@@ -1,6 +1,6 @@
-import type { Card, Fact, Text } from '../../src/core/card.ts';
+import type { Card, CardText, Fact } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
-import type { Plan, Target } from '../../src/core/plan.ts';
+import type { Plan, PlanTarget } from '../../src/core/plan.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 
 /** Most changes share this preview. The pipeline adds the risks, and what the request still waits for. */
@@ -13,7 +13,7 @@ export function previewCard(plan: Plan, lines: readonly string[], facts: readonl
   };
 }
 
-export function resultCard(title: string, run: RunRecord, lines: readonly Text[] = []): Card {
+export function resultCard(title: string, run: RunRecord, lines: readonly CardText[] = []): Card {
   return { title, tone: 'good', lines, footer: `Run ${run.id}` };
 }
 
@@ -21,8 +21,8 @@ export function resultCard(title: string, run: RunRecord, lines: readonly Text[]
 export function guestTarget(
   guest: Guest,
   extra: { readonly identity?: string; readonly protected?: boolean } = {},
-): Target {
-  let target: Target = {
+): PlanTarget {
+  let target: PlanTarget = {
     kind: 'guest',
     id: String(guest.vmid),
     name: guest.name,
@@ -38,4 +38,4 @@ export function guestTarget(
 }
 
 /** A preview shows this line when the change leaves the guest running or stopped, as it finds it. */
-export const STAYS_AS_IT_IS = 'It is not stopped or started for this.';
+export const POWER_UNCHANGED_LINE = 'It is not stopped or started for this.';

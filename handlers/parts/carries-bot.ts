@@ -1,5 +1,5 @@
 import type { NetworkCard } from '../../src/core/cluster.ts';
-import type { BotHome } from '../../src/core/command.ts';
+import type { BotLocation } from '../../src/core/command.ts';
 
 /** Whether two host names mean the same machine, with or without its domain. */
 export const isSameHost = (host: string, other: string): boolean => shortName(host) === shortName(other);
@@ -7,6 +7,6 @@ export const isSameHost = (host: string, other: string): boolean => shortName(ho
 const shortName = (host: string): string => host.toLowerCase().split('.')[0] ?? '';
 
 /** Guesses by name or MAC address whether the bot runs on this machine. Inside Docker the bot sees neither of them. */
-export function carriesBot({ host, macs = [] }: BotHome, name: string, cards: readonly NetworkCard[] = []): boolean {
+export function hostsBot({ host, macs = [] }: BotLocation, name: string, cards: readonly NetworkCard[] = []): boolean {
   return isSameHost(name, host) || cards.some(({ mac }) => mac !== undefined && macs.includes(mac));
 }

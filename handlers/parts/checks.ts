@@ -1,15 +1,15 @@
 import type { Guest, Node, Storage } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Guard } from '../../src/core/plan.ts';
-import { sentence, size } from '../../src/core/text/format.ts';
+import type { PlanGuard } from '../../src/core/plan.ts';
+import { capitalize, formatBytes } from '../../src/core/text/format.ts';
 
 /**
  * These are the preconditions of a change. Each throws a refusal, or returns the guard that says that it holds. `what`
  * is the first part of the refusal: `robotoff was not created`.
  */
 
-export function knownNode(nodes: readonly Node[], wanted: string, what: string, option = 'node'): Node {
+export function requireNode(nodes: readonly Node[], wanted: string, what: string, option = 'node'): Node {
   const found = nodes.find((node) => node.name.toLowerCase() === wanted.toLowerCase());
   if (found) return found;
   const choices = nodes.map((node) => `${option}:${node.name}`);
@@ -20,7 +20,7 @@ export function knownNode(nodes: readonly Node[], wanted: string, what: string, 
   });
 }
 
-export function online(node: Node, nodes: readonly Node[], what: string, option = 'node'): Guard {
+export function requireNodeOnline(node: Node, nodes: readonly Node[], what: string, option = 'node'): PlanGuard {
   if (node.online) return { code: `node-online:${node.name}`, says: `${node.name} is online` };
   const others = nodes.filter((other) => other.online).map((other) => `${option}:${other.name}`);
   return fail('unavailable', {
@@ -31,7 +31,11 @@ export function online(node: Node, nodes: readonly Node[], what: string, option 
 }
 
 /** The guest's own node must be up. A command calls this before it reads the guest, which would otherwise time out. */
-export async function reachable(guest: Guest, { everything }: PlanContext, what: string): Promise<Guard> {
+export async function requireGuestReachable(
+  guest: Guest,
+  { everything }: PlanContext,
+  what: string,
+): Promise<PlanGuard> {
   const node = (await everything.nodes()).find((candidate) => candidate.name === guest.node);
   if (node?.online) return { code: `node-online:${node.name}`, says: `${node.name} is online` };
   return fail('unavailable', {
@@ -42,7 +46,7 @@ export async function reachable(guest: Guest, { everything }: PlanContext, what:
 }
 
 /** `harmlessLocks` are those that Proxmox itself does not mind for this change. */
-export function unlocked(guest: Guest, what: string, harmlessLocks: readonly string[] = []): Guard {
+export function requireUnlocked(guest: Guest, what: string, harmlessLocks: readonly string[] = []): PlanGuard {
   const { lock } = guest;
   if (!lock) return { code: 'unlocked', says: 'no lock is held' };
   if (harmlessLocks.includes(lock)) return { code: 'unlocked', says: `its lock (${lock}) is not in the way` };
@@ -62,13 +66,13 @@ function howToUnlock({ node, type, vmid }: Guest, lock: string): string {
 }
 
 /** The storage must exist, be active, take root disks and have `gib` free. */
-export function roomOn(
+export function requireRootDiskSpace(
   storages: readonly Storage[],
   id: string,
   node: string,
   gib: number,
   what: string,
-): { readonly storage: Storage; readonly guards: readonly Guard[] } {
+): { readonly storage: Storage; readonly guards: readonly PlanGuard[] } {
   const storage = storages.find((candidate) => candidate.id === id);
   const next = suggestStorages(storages, node);
   if (!storage) return fail('not-found', { what, why: `${node} has no storage ${id}`, next });
@@ -83,11 +87,11 @@ export function roomOn(
   if (storage.free !== undefined && storage.free < gib * 1024 ** 3) {
     return fail('conflict', {
       what,
-      why: `${gib} GiB do not fit: ${size(storage.free)} free on ${id} of ${node}`,
+      why: `${gib} GiB do not fit: ${formatBytes(storage.free)} free on ${id} of ${node}`,
       next: 'choose a smaller disk, another storage or another node',
     });
   }
-  const guards: Guard[] = [
+  const guards: PlanGuard[] = [
     { code: `storage:${node}/${id}`, says: `storage ${id} of ${node} is active and takes containers` },
   ];
   if (storage.free !== undefined) {
@@ -104,7 +108,7 @@ function suggestStorages(storages: readonly Storage[], node: string): string {
 }
 
 /** Refuses what another open request has reserved. `key` is as in `vmid/off/112`, and `label` says it in words. */
-export function notReserved(context: PlanContext, key: string, label: string, what: string, next: string): void {
+export function assertNotReserved(context: PlanContext, key: string, label: string, what: string, next: string): void {
   if (!context.reserved.has(key)) return;
-  fail('conflict', { what, why: `${sentence(label)} is reserved by another request that is still open`, next });
+  fail('conflict', { what, why: `${capitalize(label)} is reserved by another request that is still open`, next });
 }

@@ -10,7 +10,11 @@ export interface DownLink {
 }
 
 /** A peer that no link reaches is unreachable, which is not the fault of one link. */
-export function linksDown(node: string, { links = [], members }: QuorumFacts, membership: Membership): DownLink[] {
+export function downLinksSeenFrom(
+  node: string,
+  { links = [], members }: QuorumFacts,
+  membership: Membership,
+): DownLink[] {
   const connectedPeers = links.flatMap(({ peers }) => peers).filter(({ connected }) => connected);
   const reached = new Set(connectedPeers.map(({ nodeid }) => nodeid));
   const nameOf = (nodeid: number) => {
@@ -35,7 +39,7 @@ export function linksDown(node: string, { links = [], members }: QuorumFacts, me
  * Monitoring asks every node, but its answers are minutes old. So they count only for the cuts that the node which was
  * asked just now cannot see.
  */
-export function linksAlerted(openIncidents: readonly Incident[], askedNode: string | undefined): DownLink[] {
+export function downLinksInAlerts(openIncidents: readonly Incident[], askedNode: string | undefined): DownLink[] {
   const linkNews = openIncidents
     .flatMap(({ news }) => news)
     .filter(({ kind }) => kind === 'link-down' || kind === 'link-up');

@@ -2,10 +2,10 @@ import type { GuestDetail, Volume } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { diskContent } from '../../src/core/pve/volumes.ts';
+import { diskContentType } from '../../src/core/pve/volumes.ts';
 import { attempt } from './attempt.ts';
-import { haServiceOf } from './risks.ts';
-import { holds } from './token-rights.ts';
+import { readHaService } from './risks.ts';
+import { tokenHasPrivilege } from './token-rights.ts';
 
 /** This file finds out whether the disks of a guest are really on its node, and where else they are. */
 
@@ -24,7 +24,7 @@ interface MissingDisks {
  * Until it has them again, its replication jobs and the copies on other nodes may be all there is of it, so whatever
  * could delete them is refused. With `orGone`, a guest whose disks are on no node at all passes: it may be destroyed.
  */
-export async function hasItsDisks(
+export async function assertDisksOnItsNode(
   detail: GuestDetail,
   context: PlanContext,
   what: string,
@@ -56,7 +56,7 @@ export async function hasItsDisks(
 }
 
 /** Names the disks that are not on the guest's node, for a command that skips the guest instead of refusing. */
-export async function disksAway(detail: GuestDetail, context: Context): Promise<string | undefined> {
+export async function describeMissingDisks(detail: GuestDetail, context: Context): Promise<string | undefined> {
   const found = await locateMissingDisks(detail, context);
   return found && `${found.missing.map(({ volid }) => volid).join(', ')} not on ${detail.node}`;
 }
@@ -66,7 +66,7 @@ async function howToReturnToDisks(detail: GuestDetail, to: string, context: Plan
   const folder = type === 'lxc' ? 'lxc' : 'qemu-server';
   const file = (onNode: string) => `/etc/pve/nodes/${onNode}/${folder}/${vmid}.conf`;
   const move = `run on a node: mv ${file(node)} ${file(to)}`;
-  const managed = await attempt(() => haServiceOf(context, detail));
+  const managed = await attempt(() => readHaService(context, detail));
   if ('value' in managed && managed.value === undefined) return `${move}, then start ${vmid}`;
   return `set ${vmid} to disabled under Datacenter → HA, ${move}, then set ${vmid} to started`;
 }
@@ -95,7 +95,7 @@ async function locateMissingDisks(detail: GuestDetail, context: Context): Promis
 
 /** Returns the attached disks that the local storages of the guest's own node should have, and do not. */
 async function missingOnOwnNode(detail: GuestDetail, { everything }: Context): Promise<readonly Volume[]> {
-  const kind = diskContent(detail.type);
+  const kind = diskContentType(detail.type);
   const storages = await everything.storages(detail.node);
   const localStorages = storages.filter(({ active, shared, content }) => active && !shared && content.includes(kind));
   const localIds = new Set(localStorages.map(({ id }) => id));
@@ -119,8 +119,10 @@ function withoutBaseDisk(volid: string): string {
 }
 
 async function maySeeDisks(detail: GuestDetail, missing: readonly Volume[], context: Context): Promise<boolean> {
-  if (await holds(context, 'Datastore.Allocate', '/storage')) return true;
+  if (await tokenHasPrivilege(context, 'Datastore.Allocate', '/storage')) return true;
   const storages = [...new Set(missing.flatMap(({ storage }) => storage ?? []))];
-  const audits = await Promise.all(storages.map((id) => holds(context, 'Datastore.Audit', `/storage/${id}`)));
-  return audits.every(Boolean) && holds(context, 'VM.Config.Disk', `/vms/${detail.vmid}`, detail.pool);
+  const audits = await Promise.all(
+    storages.map((id) => tokenHasPrivilege(context, 'Datastore.Audit', `/storage/${id}`)),
+  );
+  return audits.every(Boolean) && tokenHasPrivilege(context, 'VM.Config.Disk', `/vms/${detail.vmid}`, detail.pool);
 }

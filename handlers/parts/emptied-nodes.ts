@@ -1,6 +1,6 @@
-import { changesOf } from '../../src/core/changes/of-step.ts';
+import { changesOfPlan } from '../../src/core/changes/of-step.ts';
 import type { PlanContext } from '../../src/core/command.ts';
-import { DRAINS, drainSchema, readRecords } from '../../src/core/records-kept.ts';
+import { DRAIN_RECORDS, drainSchema, readRecords } from '../../src/core/records-kept.ts';
 
 /** A node that takes no guests, since it may go off at any time. */
 export interface EmptiedNode {
@@ -15,13 +15,17 @@ export interface EmptiedNode {
 type Context = Pick<PlanContext, 'everything' | 'kept' | 'underWay'>;
 
 /** Reads the nodes that are emptied or being emptied, by name, no matter who asked for that or who may see it. */
-export async function emptiedNodes({ everything, kept, underWay }: Context): Promise<ReadonlyMap<string, EmptiedNode>> {
+export async function readEmptiedNodes({
+  everything,
+  kept,
+  underWay,
+}: Context): Promise<ReadonlyMap<string, EmptiedNode>> {
   const [nodes, drains, plans] = await Promise.all([
     everything.nodes(),
-    readRecords(kept, DRAINS, drainSchema),
+    readRecords(kept, DRAIN_RECORDS, drainSchema),
     underWay(),
   ]);
-  const changes = plans.flatMap(changesOf);
+  const changes = plans.flatMap(changesOfPlan);
   // Of several reasons for one node, the last counts.
   const emptied = new Map<string, EmptiedNode>();
   const mark = (node: string, state: EmptiedNode['state']) => emptied.set(node, describeEmptied(node, state));

@@ -1,14 +1,14 @@
-import type { ClusterReader, GuestDetail, HaHome, Node, ReplicationJob, Volume } from '../../src/core/cluster.ts';
-import { atNextStart } from '../../src/core/guests.ts';
-import type { Risk } from '../../src/core/plan.ts';
-import { isMedium } from '../../src/core/pve/volumes.ts';
+import type { ClusterReader, GuestDetail, HaPlacement, Node, ReplicationJob, Volume } from '../../src/core/cluster.ts';
+import { setupAtNextStart } from '../../src/core/guests.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
+import { isCdOrCloudInit } from '../../src/core/pve/volumes.ts';
 import { allInSlices } from '../../src/core/slices.ts';
 import { answerOf, attempt } from './attempt.ts';
-import { type Arrival, mappedBy, restarted } from './fit/arrival.ts';
-import { canRunOn } from './fit/can-run.ts';
-import { type Equipment, readEquipment } from './fit/equipment.ts';
-import { withFiles } from './fit/files.ts';
-import { kindOf, type Obstacle } from './fit/verdict.ts';
+import { type ArrivingGuest, arrivingRestarted, mappedDeviceLookup } from './fit/arrival.ts';
+import { checkCanRunOn } from './fit/can-run.ts';
+import { type NodeEquipment, readNodeEquipment } from './fit/equipment.ts';
+import { addStoredFiles } from './fit/files.ts';
+import { obstacleKind, type PlacementObstacle } from './fit/verdict.ts';
 
 /**
  * This file forecasts what HA does for a guest whose node fails. HA moves only the configuration and does not check
@@ -16,20 +16,20 @@ import { kindOf, type Obstacle } from './fit/verdict.ts';
  * bring it back.
  */
 
-export interface Holdings extends Equipment {
+export interface FailoverFacts extends NodeEquipment {
   readonly jobs: readonly ReplicationJob[];
   /** The ids of the jobs that have copied everything at least once. */
   readonly synced: ReadonlySet<string>;
   /** Nodes whose replication could not be read: nothing is known of the copies of their guests. */
-  readonly silent: ReadonlySet<string>;
+  readonly unreachable: ReadonlySet<string>;
   /** It says which nodes have the mapped devices, and is set only where the facts were read for one guest. */
-  readonly mappedOn?: Arrival['mappedOn'];
+  readonly mappedOn?: ArrivingGuest['mappedOn'];
 }
 
 /** The reader must see everything. `guestNodes` are the nodes of the guests in question. */
-export async function readHoldings(reader: ClusterReader, guestNodes: readonly string[]): Promise<Holdings> {
+export async function readFailoverFacts(reader: ClusterReader, guestNodes: readonly string[]): Promise<FailoverFacts> {
   const [equipment, jobs, states] = await Promise.all([
-    readEquipment(reader),
+    readNodeEquipment(reader),
     reader.replicationJobs(),
     allInSlices(
       [...new Set(guestNodes)],
@@ -41,34 +41,34 @@ export async function readHoldings(reader: ClusterReader, guestNodes: readonly s
     ...equipment,
     jobs,
     synced: new Set(jobStates.filter(({ lastSync }) => lastSync > 0).map(({ id }) => id)),
-    silent: new Set(states.filter(([, answer]) => 'failed' in answer).map(([name]) => name)),
+    unreachable: new Set(states.filter(([, answer]) => 'failed' in answer).map(([name]) => name)),
   };
 }
 
 /** Reads one guest in full, with all that is needed to say where it would start. */
-export async function readWithHoldings(
+export async function readGuestWithFailoverFacts(
   guest: Pick<GuestDetail, 'vmid' | 'node' | 'type'>,
   reader: ClusterReader,
-): Promise<readonly [GuestDetail, Holdings]> {
-  const [detail, facts] = await Promise.all([reader.guestDetail(guest), readHoldings(reader, [guest.node])]);
+): Promise<readonly [GuestDetail, FailoverFacts]> {
+  const [detail, facts] = await Promise.all([reader.guestDetail(guest), readFailoverFacts(reader, [guest.node])]);
   const hasMappedDevices = detail.devices?.some(({ mapping }) => mapping);
   const [equipped, objections] = await Promise.all([
-    withFiles(facts, [atNextStart(detail)], reader),
-    hasMappedDevices ? attempt(() => reader.moveObjections(guest)) : undefined,
+    addStoredFiles(facts, [setupAtNextStart(detail)], reader),
+    hasMappedDevices ? attempt(() => reader.migrationObstacles(guest)) : undefined,
   ]);
-  const mappedOn = mappedBy(detail, objections && answerOf(objections));
+  const mappedOn = mappedDeviceLookup(detail, objections && answerOf(objections));
   return [detail, { ...equipped, mappedOn }];
 }
 
-export interface Landing {
+export interface FailoverCandidate {
   readonly node: string;
   /** Why the guest would not start there. It is undefined when nothing that the guest needs is known to be missing. */
   readonly lacks?: Lack;
   /** What may keep it from starting there. */
-  readonly doubts: readonly Risk[];
+  readonly risks: readonly PlanRisk[];
 }
 
-interface Lack extends Obstacle {
+interface Lack extends PlacementObstacle {
   /** The kind `disk` means that the node has no copy of a disk. */
   readonly kind: string;
   /** The disabled replication job that would bring it there. */
@@ -76,30 +76,35 @@ interface Lack extends Obstacle {
 }
 
 /** HA does not ask how old the disks are that a disabled job has left. Where there are none, the guest stays down. */
-export const WITH_OLD_DATA = 'starts with OLD data, or not at all';
+export const STARTS_WITH_OLD_DATA = 'starts with OLD data, or not at all';
 
 /** Judges every node as a place for the guest. Its own node comes first. */
-export function landings(guest: GuestDetail, facts: Holdings): readonly Landing[] {
+export function failoverCandidates(guest: GuestDetail, facts: FailoverFacts): readonly FailoverCandidate[] {
   const others = facts.nodes.filter(({ name }) => name !== guest.node);
   const ownFacts = { ...facts, jobs: facts.jobs.filter((job) => job.guest === guest.vmid) };
   // How much memory is free on the day of a failure, nobody knows today.
-  const starting = { ...restarted(guest, false), mappedOn: facts.mappedOn };
-  return [{ node: guest.node, doubts: [] }, ...others.map((node) => judgeCandidate(guest, starting, node, ownFacts))];
+  const starting = { ...arrivingRestarted(guest, false), mappedOn: facts.mappedOn };
+  return [{ node: guest.node, risks: [] }, ...others.map((node) => judgeCandidate(guest, starting, node, ownFacts))];
 }
 
-function judgeCandidate(guest: GuestDetail, starting: Arrival, node: Node, facts: Holdings): Landing {
+function judgeCandidate(
+  guest: GuestDetail,
+  starting: ArrivingGuest,
+  node: Node,
+  facts: FailoverFacts,
+): FailoverCandidate {
   const disks = starting.setup.volumes.filter(({ key }) => !key.startsWith('unused'));
   const uncopied = disks.map((disk) => missingCopy(disk, guest, node.name, facts)).find((lack) => lack !== undefined);
-  if (uncopied) return { node: node.name, lacks: uncopied, doubts: [] };
-  const { against, risks } = canRunOn(starting, node, facts);
+  if (uncopied) return { node: node.name, lacks: uncopied, risks: [] };
+  const { against, risks } = checkCanRunOn(starting, node, facts);
   const [first] = against;
-  return { node: node.name, lacks: first && { ...first, kind: kindOf(first) }, doubts: risks };
+  return { node: node.name, lacks: first && { ...first, kind: obstacleKind(first) }, risks: risks };
 }
 
-function missingCopy(disk: Volume, guest: GuestDetail, node: string, facts: Holdings): Lack | undefined {
+function missingCopy(disk: Volume, guest: GuestDetail, node: string, facts: FailoverFacts): Lack | undefined {
   const { key, volid, storage, owner = guest.vmid } = disk;
   const isShared = facts.storages.get(guest.node)?.find(({ id }) => id === storage)?.shared;
-  if (storage === undefined || isShared || isMedium(volid)) return undefined;
+  if (storage === undefined || isShared || isCdOrCloudInit(volid)) return undefined;
   const code = `disk:${key}`;
   if (owner !== guest.vmid) {
     const why = `${key} belongs to the number ${owner}, and replication copies only a guest's own disks`;
@@ -117,7 +122,7 @@ function hasCopy(
   { replicate }: Volume,
   guest: GuestDetail,
   node: string,
-  { jobs, synced, silent: unreachable }: Holdings,
+  { jobs, synced, unreachable }: FailoverFacts,
 ): boolean {
   // What a disabled job copied once is old by now, and HA would start it without a question.
   const isActive = ({ disabled, removing }: ReplicationJob) => !disabled && !removing;
@@ -127,57 +132,57 @@ function hasCopy(
   return replicate && job !== undefined && (synced.has(job.id) || unreachable.has(guest.node));
 }
 
-export type Home = Pick<HaHome, 'nodes' | 'strict'>;
+export type NodePreference = Pick<HaPlacement, 'nodes' | 'strict'>;
 
-export const ANYWHERE: Home = { nodes: [], strict: false };
+export const ANY_NODE: NodePreference = { nodes: [], strict: false };
 
 /** Only the order of the priorities counts, and not their numbers. */
-export function isSameHome(preference: Home, other: Home): boolean {
-  const ranks = ({ nodes }: Home) =>
+export function isSamePreference(preference: NodePreference, other: NodePreference): boolean {
+  const ranks = ({ nodes }: NodePreference) =>
     nodes.map(({ name, priority }) => `${name}:${nodes.filter((node) => node.priority > priority).length}`).sort();
   return preference.strict === other.strict && ranks(preference).join() === ranks(other).join();
 }
 
-export interface Failover {
+export interface FailoverForecast {
   /** HA chooses among these nodes if the guest's own fails now. Without any, it waits until one is back. */
   readonly to: readonly string[];
   /** The nodes of `to` on which the guest would not start. */
-  readonly astray: readonly Landing[];
+  readonly wouldNotStart: readonly FailoverCandidate[];
   /** The guest may get to these nodes when those of `to` fail as well, and would lack something there. */
-  readonly later: readonly Landing[];
+  readonly wouldNotStartLater: readonly FailoverCandidate[];
   /** What may keep the guest from starting on a node of `to` that lacks nothing; the first such node counts. */
-  readonly doubts: readonly Risk[];
+  readonly risks: readonly PlanRisk[];
 }
 
 /** HA takes the best nodes that are up, whatever they have. */
-export function failover(guest: GuestDetail, home: Home, facts: Holdings): Failover {
-  const candidates = landings(guest, facts).filter(({ node }) => node !== guest.node);
-  const priority = ({ node }: Landing) => priorityOn(home, node);
+export function forecastFailover(guest: GuestDetail, home: NodePreference, facts: FailoverFacts): FailoverForecast {
+  const candidates = failoverCandidates(guest, facts).filter(({ node }) => node !== guest.node);
+  const priority = ({ node }: FailoverCandidate) => haPriorityOf(home, node);
   const allowed = candidates.filter(({ node }) => !home.strict || home.nodes.some(({ name }) => name === node));
-  const startingGuests = new Set(facts.nodes.filter(takesGuests).map(({ name }) => name));
+  const startingGuests = new Set(facts.nodes.filter(haStartsGuestsOn).map(({ name }) => name));
   const up = allowed.filter(({ node }) => startingGuests.has(node));
   const bestPriority = Math.max(...up.map(priority));
   const preferred = up.filter((candidate) => priority(candidate) === bestPriority);
   return {
     to: preferred.map(({ node }) => node),
-    astray: preferred.filter(({ lacks }) => lacks),
-    later: allowed.filter(
+    wouldNotStart: preferred.filter(({ lacks }) => lacks),
+    wouldNotStartLater: allowed.filter(
       (candidate) => candidate.lacks && !(startingGuests.has(candidate.node) && priority(candidate) === bestPriority),
     ),
-    doubts: preferred.find(({ lacks, doubts }) => !lacks && doubts.length > 0)?.doubts ?? [],
+    risks: preferred.find(({ lacks, risks }) => !lacks && risks.length > 0)?.risks ?? [],
   };
 }
 
 /** Whether HA starts guests there now. */
-export const takesGuests = ({ online, hastate }: Node): boolean =>
+export const haStartsGuestsOn = ({ online, hastate }: Node): boolean =>
   online && (hastate === undefined || hastate === 'online');
 
 /** Nodes that its rule does not name come last. */
-export const priorityOn = ({ nodes }: Pick<HaHome, 'nodes'>, node: string): number =>
+export const haPriorityOf = ({ nodes }: Pick<HaPlacement, 'nodes'>, node: string): number =>
   nodes.find(({ name }) => name === node)?.priority ?? -1;
 
 /** Gives a text such as `ovh2, then ovh3, nowhere else`. */
-export function homeText({ nodes, strict }: Home): string {
+export function describePreference({ nodes, strict }: NodePreference): string {
   if (nodes.length === 0) return 'any node';
   const ranks = Map.groupBy(nodes, ({ priority }) => priority);
   const steps = [...ranks].sort(([a], [b]) => b - a).map(([, same]) => same.map(({ name }) => name).join(' or '));

@@ -1,42 +1,42 @@
-import type { Fact, Offer } from '../../src/core/card.ts';
-import type { Answered, ReadContext } from '../../src/core/command.ts';
-import { PERIODS, type Period, type Sample } from '../../src/core/history.ts';
+import type { CommandOffer, Fact } from '../../src/core/card.ts';
+import type { CardWithOffers, ReadContext } from '../../src/core/command.ts';
+import { HISTORY_PERIODS, type HistoryPeriod, type LoadSample } from '../../src/core/history.ts';
 import type { Chart, Curve } from '../../src/core/picture.ts';
-import { amount } from '../../src/core/text/curves.ts';
-import { count, dayNear } from '../../src/core/text/format.ts';
+import { formatChartValue } from '../../src/core/text/curves.ts';
+import { countOf, formatDayNear } from '../../src/core/text/format.ts';
 import { DAY, toMs, toSeconds, WEEK } from '../../src/core/time-units.ts';
-import { oneOf, optional } from './options/define.ts';
+import { choiceOption, optional } from './options/define.ts';
 
 /** A graph card shows the last day, week or month of a guest or node as a picture, and says the same in words. */
 
-export const graph = optional(
-  oneOf(PERIODS, { summary: 'A picture of processor, memory, disk and network', example: 'graph:day' }),
+export const graphOption = optional(
+  choiceOption(HISTORY_PERIODS, { summary: 'A picture of processor, memory, disk and network', example: 'graph:day' }),
 );
 
 /** The command that shows the guest or node, and the option that names it. */
-export type Shown = Pick<Offer, 'command' | 'options'>;
+export type ShowCommand = Pick<CommandOffer, 'command' | 'options'>;
 
-export function graphOffers({ command, options }: Shown, except?: Period): readonly Offer[] {
-  return PERIODS.filter((period) => period !== except).map((period) => ({
+export function graphOffers({ command, options }: ShowCommand, except?: HistoryPeriod): readonly CommandOffer[] {
+  return HISTORY_PERIODS.filter((period) => period !== except).map((period) => ({
     label: `Graphs of the last ${period}`,
     command,
     options: { ...options, graph: period },
   }));
 }
 
-const PERIOD_SECONDS: Readonly<Record<Period, number>> = { day: DAY, week: WEEK, month: 30 * DAY };
+const PERIOD_SECONDS: Readonly<Record<HistoryPeriod, number>> = { day: DAY, week: WEEK, month: 30 * DAY };
 /** A phone is not much wider than this many dots. */
 const MAX_POINTS = 180;
 
-type Measure = Exclude<keyof Sample, 'at'>;
+type Measure = Exclude<keyof LoadSample, 'at'>;
 
 export function graphCard(
   name: string,
-  shown: Shown,
-  period: Period,
-  history: readonly Sample[],
+  shown: ShowCommand,
+  period: HistoryPeriod,
+  history: readonly LoadSample[],
   { clock, zone }: Pick<ReadContext, 'clock' | 'zone'>,
-): Answered {
+): CardWithOffers {
   // The newest sample is by the clock of the node, which may be ahead of ours.
   const to = Math.max(Math.floor(toSeconds(clock.now())), history.at(-1)?.at ?? 0);
   const from = to - PERIOD_SECONDS[period];
@@ -46,11 +46,11 @@ export function graphCard(
   if (samples.every(({ cpu, memoryUsed }) => cpu === undefined && memoryUsed === undefined))
     return { title: `${name}: Proxmox has recorded nothing in the last ${period}`, tone: 'plain', offers };
   const charts = chartsOf(samples);
-  const formatTime = (at: number) => dayNear(toMs(at), clock.now(), zone);
+  const formatTime = (at: number) => formatDayNear(toMs(at), clock.now(), zone);
   const facts = charts.map((chart): Fact => ({ label: chart.title, value: describeChart(chart, formatTime) }));
   const alt = `${name}, last ${period}. ${facts.map(({ label, value }) => `${label}: ${value}.`).join(' ')}`;
   const thinned = charts.map(({ summary: _, ...chart }) => ({ ...chart, curves: chart.curves.map(thinOut) }));
-  const card: Answered = {
+  const card: CardWithOffers = {
     title: `${name}: the last ${period}`,
     tone: 'plain',
     facts,
@@ -66,7 +66,7 @@ export function graphCard(
 type Summary = (values: readonly number[], unit: Chart['unit']) => { readonly says: string; readonly figure: string };
 
 const average: Summary = (values, unit) => {
-  const figure = amount(values.reduce((sum, value) => sum + value, 0) / values.length, unit);
+  const figure = formatChartValue(values.reduce((sum, value) => sum + value, 0) / values.length, unit);
   return { says: `${figure} on average`, figure };
 };
 
@@ -74,8 +74,8 @@ const average: Summary = (values, unit) => {
 const trend: Summary = (values, unit) => {
   const [first, last] = [values[0], values.at(-1)];
   if (first === undefined || last === undefined) throw new Error('A curve without values has no trend');
-  const start = amount(first, unit);
-  const figure = amount(last, unit);
+  const start = formatChartValue(first, unit);
+  const figure = formatChartValue(last, unit);
   if (start === figure) return { says: `${figure}, as at the start`, figure };
   return { says: `from ${start} to ${figure}`, figure };
 };
@@ -85,7 +85,7 @@ interface ChartWithSummary extends Chart {
   readonly summary?: Summary;
 }
 
-function chartsOf(samples: readonly Sample[]): readonly ChartWithSummary[] {
+function chartsOf(samples: readonly LoadSample[]): readonly ChartWithSummary[] {
   const curve = (measure: Measure, name?: string): Curve => ({
     name,
     points: samples.map((sample) => [sample.at, sample[measure] ?? null]),
@@ -93,7 +93,7 @@ function chartsOf(samples: readonly Sample[]): readonly ChartWithSummary[] {
   const isRecorded = (measure: Measure) => samples.some((sample) => sample[measure] !== undefined);
   const largest = (measure: Measure) => Math.max(0, ...samples.map((sample) => sample[measure] ?? 0));
   const cores = samples.findLast((sample) => sample.cores !== undefined)?.cores;
-  const processor = cores ? `Processor, ${count(Math.round(cores), 'core')}` : 'Processor';
+  const processor = cores ? `Processor, ${countOf(Math.round(cores), 'core')}` : 'Processor';
   const charts: ChartWithSummary[] = [
     { title: processor, unit: 'fraction', limit: 1, curves: [curve('cpu')] },
     { title: 'Memory', unit: 'bytes', limit: largest('memoryTotal'), curves: [curve('memoryUsed')] },
@@ -127,7 +127,7 @@ function describeChart(
     const values = recorded.map(({ value }) => value);
     const { says, figure } = summary(values, unit);
     const peak = recorded.reduce((most, point) => (point.value > most.value ? point : most));
-    const highest = amount(peak.value, unit);
+    const highest = formatChartValue(peak.value, unit);
     if (highest === figure) return `${prefix}${says}`;
     return `${prefix}${says}, at most ${highest} (${formatTime(peak.at)})`;
   });

@@ -1,10 +1,10 @@
 import type { Guest, VisibleCluster } from '../../src/core/cluster.ts';
 
 /** Writes `104 mongodb and others that you may not see`. Guests beyond `limit` are counted instead of named. */
-export type Named = (guests: readonly Pick<Guest, 'vmid' | 'name'>[], limit?: number) => string;
+export type GuestNamer = (guests: readonly Pick<Guest, 'vmid' | 'name'>[], limit?: number) => string;
 
 /** Guests that the asker may not see are neither named nor counted. */
-export async function guestNames(reader: Pick<VisibleCluster, 'guests'>): Promise<Named> {
+export async function visibleGuestNamer(reader: Pick<VisibleCluster, 'guests'>): Promise<GuestNamer> {
   const visibleVmids = new Set((await reader.guests()).map(({ vmid }) => vmid));
   return (guests, limit = guests.length) => {
     const visible = guests.filter(({ vmid }) => visibleVmids.has(vmid));

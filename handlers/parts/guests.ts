@@ -11,23 +11,30 @@ import type {
   ReplicationState,
   Volume,
 } from '../../src/core/cluster.ts';
-import type { Answered, ReadContext } from '../../src/core/command.ts';
-import { copiedDisks, isSearched, standingOf } from '../../src/core/copies.ts';
+import type { CardWithOffers, ReadContext } from '../../src/core/command.ts';
+import { copiedDisks, diskCopyStatusOf, wereCopiesSearched } from '../../src/core/copies.ts';
 import { Failed } from '../../src/core/failure.ts';
-import type { Period } from '../../src/core/history.ts';
-import { perObject } from '../../src/core/per-object.ts';
-import { scheduleText } from '../../src/core/pve/calendar-event.ts';
+import type { HistoryPeriod } from '../../src/core/history.ts';
+import { cachePerObject } from '../../src/core/per-object.ts';
+import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { count, mebibytes, percent, size, span, usedOf } from '../../src/core/text/format.ts';
+import {
+  countOf,
+  formatAge,
+  formatBytes,
+  formatMiB,
+  formatPercent,
+  formatUsedOfTotal,
+} from '../../src/core/text/format.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
-import { type Attempt, answerOf, attempt, describe } from './attempt.ts';
-import { newestGood, notBackedUp } from './backups.ts';
-import { knownNode } from './checks.ts';
+import { type Attempt, answerOf, attempt, describeAttempt } from './attempt.ts';
+import { newestUsableBackup, volumesNotBackedUp } from './backups.ts';
+import { requireNode } from './checks.ts';
 import { graphCard, graphOffers } from './graphs.ts';
 import { GUEST_NOUN, GUEST_WORD } from './guest-words.ts';
-import { outsideOf } from './outside.ts';
+import { bindMountWarning } from './outside.ts';
 import { haSid } from './risks.ts';
-import { copiesSeenBy } from './seen-copies.ts';
+import { readVisibleZfsCopies } from './seen-copies.ts';
 
 /** This file answers `list` and `show` for containers and VMs, which differ in little. */
 
@@ -43,15 +50,15 @@ export async function listGuests(type: GuestType, filter: GuestFilter, context: 
   const shown = guests.filter((guest) => guest.type === type && matchesFilter(guest, filter));
   let [running, unknown] = [0, 0];
   const rows = shown.map((guest) => {
-    const status = statusOf(guest, offline);
+    const status = guestStatusText(guest, offline);
     if (status === 'running') running += 1;
     else if (status.startsWith('unknown')) unknown += 1;
-    const memory = status === 'running' ? usedOf(guest.memoryUsed, guest.memoryTotal) : '';
+    const memory = status === 'running' ? formatUsedOfTotal(guest.memoryUsed, guest.memoryTotal) : '';
     return [`${guest.vmid} ${guest.name || '?'}`, status, guest.node, memory, notesOf(guest)];
   });
   const [first] = shown;
   if (!first) return emptyListCard(type, filter, nodes, context);
-  let counts = `${count(shown.length, GUEST_WORD[type])}, ${running} running`;
+  let counts = `${countOf(shown.length, GUEST_WORD[type])}, ${running} running`;
   if (unknown > 0) counts += `, ${unknown} UNKNOWN`;
   return {
     title: `${counts}: cluster ${reader.name}`,
@@ -70,7 +77,7 @@ function emptyListCard(
 ): Card {
   let which = '';
   if (node !== undefined) {
-    const name = nodes.length > 0 ? knownNode(nodes, node, 'Nothing was listed').name : node;
+    const name = nodes.length > 0 ? requireNode(nodes, node, 'Nothing was listed').name : node;
     which += ` on ${name}`;
   }
   if (tag !== undefined) which += ` with the tag ${tag}`;
@@ -84,7 +91,7 @@ function matchesFilter(guest: Guest, filter: GuestFilter): boolean {
 }
 
 /** Proxmox goes on listing the last state of guests whose node is unreachable; for minutes none of it is true (VE 9.1). */
-export function statusOf(guest: Guest, offline: ReadonlySet<string>): string {
+export function guestStatusText(guest: Guest, offline: ReadonlySet<string>): string {
   if (offline.has(guest.node)) return 'unknown (node unreachable)';
   return guest.status;
 }
@@ -98,14 +105,14 @@ function notesOf(guest: Guest): string {
 }
 
 /** Guests with the same tags share one list, so its text is made once. */
-const tagsText = perObject((tags: readonly string[]) => tags.join(' '));
+const tagsText = cachePerObject((tags: readonly string[]) => tags.join(' '));
 
 export async function showGuest(
   type: GuestType,
   wanted: string,
-  period: Period | undefined,
+  period: HistoryPeriod | undefined,
   context: ReadContext,
-): Promise<Answered> {
+): Promise<CardWithOffers> {
   const { reader } = context;
   const guest = await reader.findGuest(wanted, type);
   const showCommand = { command: `${GUEST_NOUN[type]} show`, options: { vmid: String(guest.vmid) } };
@@ -121,26 +128,26 @@ export async function showGuest(
     attempt(() => reader.backups(guest)),
   ]);
   const now = toSeconds(context.clock.now());
-  const status = statusOf(guest, offline);
-  const copies = await copiesSeenBy(context);
-  const zfsCopy = standingOf(copiedDisks(guest, copies), now, isSearched(guest, copies));
+  const status = guestStatusText(guest, offline);
+  const copies = await readVisibleZfsCopies(context);
+  const zfsCopy = diskCopyStatusOf(copiedDisks(guest, copies), now, wereCopiesSearched(guest, copies));
 
   const facts: Fact[] = [
     ...usageFacts(guest, status),
     ...configurationFacts(detail),
-    { label: 'HA', value: describe(services, (all) => haText(all, guest)) },
-    { label: 'Replication', value: describe(jobs, (all) => replicationText(all, states, guest, now)) },
+    { label: 'HA', value: describeAttempt(services, (all) => haText(all, guest)) },
+    { label: 'Replication', value: describeAttempt(jobs, (all) => replicationText(all, states, guest, now)) },
   ];
   if (zfsCopy) {
     const late = zfsCopy.state === 'old' ? 'LATE: ' : '';
     facts.push({ label: 'ZFS copy', value: `${late}${zfsCopy.says}` });
   }
-  facts.push({ label: 'Backup', value: describe(backups, (all) => backupText(all, now)) });
+  facts.push({ label: 'Backup', value: describeAttempt(backups, (all) => describeLastBackup(all, now)) });
   if (guest.lock) facts.push({ label: 'Lock', value: guest.lock });
   if (guest.pool) facts.push({ label: 'Pool', value: guest.pool });
   if (guest.tags.length > 0) facts.push({ label: 'Tags', value: guest.tags.join(' ') });
 
-  const card: Answered = {
+  const card: CardWithOffers = {
     title: `${guestLabel(guest)}: ${status} on ${guest.node}`,
     tone: toneOf(guest, status),
     facts,
@@ -148,7 +155,7 @@ export async function showGuest(
     private: true,
   };
   if ('failed' in detail) return card;
-  const lines = outsideOf(detail.value, 'all');
+  const lines = bindMountWarning(detail.value, 'all');
   return lines.length > 0 ? { ...card, lines } : card;
 }
 
@@ -160,10 +167,10 @@ function toneOf(guest: Guest, status: string): Card['tone'] {
 function usageFacts({ uptime, memoryUsed, memoryTotal, disk, diskTotal }: Guest, status: string): readonly Fact[] {
   if (status !== 'running') return [];
   const facts: Fact[] = [];
-  if (uptime !== undefined) facts.push({ label: 'Up', value: span(uptime) });
-  facts.push({ label: 'Memory', value: usedOf(memoryUsed, memoryTotal) });
+  if (uptime !== undefined) facts.push({ label: 'Up', value: formatAge(uptime) });
+  facts.push({ label: 'Memory', value: formatUsedOfTotal(memoryUsed, memoryTotal) });
   if (diskTotal && disk !== undefined && disk > 0) {
-    facts.push({ label: 'Disk', value: `${usedOf(disk, diskTotal)}, ${percent(disk / diskTotal)}` });
+    facts.push({ label: 'Disk', value: `${formatUsedOfTotal(disk, diskTotal)}, ${formatPercent(disk / diskTotal)}` });
   }
   return facts;
 }
@@ -194,7 +201,7 @@ function volumeFact(volume: Volume): Fact {
   const words = [volume.volid];
   if (volume.size) words.push(volume.size);
   if (!volume.replicate) words.push('not replicated');
-  if (notBackedUp([volume]).length > 0) words.push('NOT in backups');
+  if (volumesNotBackedUp([volume]).length > 0) words.push('NOT in backups');
   return { label: volume.key, value: words.join(', ') };
 }
 
@@ -209,9 +216,9 @@ function firstLineOfNotes(notes: string): string | undefined {
 
 function sizeText({ cores, memoryTotal, swap }: GuestDetail): string {
   const sizes: string[] = [];
-  if (cores !== undefined) sizes.push(count(cores, 'core'));
-  if (memoryTotal !== undefined) sizes.push(size(memoryTotal));
-  if (swap !== undefined) sizes.push(`swap ${mebibytes(swap)}`);
+  if (cores !== undefined) sizes.push(countOf(cores, 'core'));
+  if (memoryTotal !== undefined) sizes.push(formatBytes(memoryTotal));
+  if (swap !== undefined) sizes.push(`swap ${formatMiB(swap)}`);
   return sizes.join(', ');
 }
 
@@ -243,16 +250,16 @@ function replicationText(
   return ownJobs
     .map((job) => {
       const state = answerOf(states)?.find(({ id }) => id === job.id);
-      const age = state && state.lastSync > 0 ? `synced ${span(now - state.lastSync)} ago` : 'last sync unknown';
+      const age = state && state.lastSync > 0 ? `synced ${formatAge(now - state.lastSync)} ago` : 'last sync unknown';
       const disabled = job.disabled ? 'DISABLED, ' : '';
-      return `${job.id} to ${job.target} ${scheduleText(job.schedule)}, ${disabled}${age}`;
+      return `${job.id} to ${job.target} ${describeSchedule(job.schedule)}, ${disabled}${age}`;
     })
     .join('; ');
 }
 
-export function backupText(backups: readonly Backup[], now: number): string {
-  const newest = newestGood(backups);
-  if (newest) return `${span(now - newest.at)} ago on ${newest.storage}, ${size(newest.size)}`;
+export function describeLastBackup(backups: readonly Backup[], now: number): string {
+  const newest = newestUsableBackup(backups);
+  if (newest) return `${formatAge(now - newest.at)} ago on ${newest.storage}, ${formatBytes(newest.size)}`;
   return backups.length > 0 ? 'only DAMAGED ones: their verification failed' : 'none found';
 }
 
@@ -260,7 +267,7 @@ export function backupText(backups: readonly Backup[], now: number): string {
  * Finds a guest that exists, or one that was destroyed and has backups. Only a person who may restore the latter finds
  * it.
  */
-export async function findOrGone(
+export async function findGuestOrDestroyed(
   { reader }: Pick<ReadContext, 'reader'>,
   wanted: string,
   type?: GuestType,
@@ -270,7 +277,7 @@ export async function findOrGone(
     return { guest: await reader.findGuest(wanted, type), gone: false };
   } catch (error) {
     if (!(error instanceof Failed) || error.failure.kind !== 'not-found') throw error;
-    const guest = await reader.findGone(wanted, type, node);
+    const guest = await reader.findDestroyedGuest(wanted, type, node);
     if (guest) return { guest, gone: true };
     throw error;
   }

@@ -1,41 +1,45 @@
 import type { Card } from '../../src/core/card.ts';
 import type { GuestType } from '../../src/core/cluster.ts';
-import { type ChangeCommand, defineCommand, type Option } from '../../src/core/command.ts';
+import { type ChangeCommand, type CommandOption, defineCommand } from '../../src/core/command.ts';
 import type { Plan } from '../../src/core/plan.ts';
-import { migrationResult } from '../../src/core/pve/migration.ts';
+import { asMigrationResult } from '../../src/core/pve/migration.ts';
 import type { RunRecord, StepRecord } from '../../src/core/request.ts';
-import { duration } from '../../src/core/text/format.ts';
+import { formatDuration } from '../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
 import { previewCard, resultCard } from './cards.ts';
 import { GUEST_NOUN, GUEST_TOOL } from './guest-words.ts';
-import { type MoveIntent, planMigration } from './migration/plan.ts';
-import { ct, optional, target, vm } from './options.ts';
-import { onGuests } from './privileges.ts';
+import { type MigrationIntent, planMigration } from './migration/plan.ts';
+import { ctOption, optional, targetOption, vmOption } from './options.ts';
+import { guestPrivileges } from './privileges.ts';
 
 /** `ct migrate` and `vm migrate` differ only in what happens to the guest while it moves. */
 
-type MoveOptions = { readonly vmid: Option<string>; readonly target: Option<string | undefined> };
+type MoveOptions = { readonly vmid: CommandOption<string>; readonly target: CommandOption<string | undefined> };
 
 const BY_TYPE = {
-  lxc: { vmid: ct, example: '102', summary: 'Move a container to another node; if it runs, it is down meanwhile' },
-  qemu: { vmid: vm, example: '200', summary: 'Move a VM to another node; if it runs, it goes on running' },
+  lxc: {
+    vmid: ctOption,
+    example: '102',
+    summary: 'Move a container to another node; if it runs, it is down meanwhile',
+  },
+  qemu: { vmid: vmOption, example: '200', summary: 'Move a VM to another node; if it runs, it goes on running' },
 } as const;
 
-export function migrateCommand(type: GuestType): ChangeCommand<MoveOptions, MoveIntent> {
+export function migrateCommand(type: GuestType): ChangeCommand<MoveOptions, MigrationIntent> {
   const noun = GUEST_NOUN[type];
   const { vmid, example, summary } = BY_TYPE[type];
-  return defineCommand<MoveOptions, MoveIntent>({
+  return defineCommand<MoveOptions, MigrationIntent>({
     name: `${noun} migrate`,
     summary,
     examples: [`${noun} migrate ${example} ovh2`, `${noun} migrate ${example}`],
     options: {
       vmid,
-      target: optional({ ...target, summary: 'Node to move it to; default: the best one' }),
+      target: optional({ ...targetOption, summary: 'Node to move it to; default: the best one' }),
     },
     positional: ['vmid', 'target'],
     action: `${noun}.migrate`,
     aliases: aliasesFor(type),
-    privileges: [onGuests('VM.Migrate')],
+    privileges: [guestPrivileges('VM.Migrate')],
     risk: 'disruptive',
     version: 1,
     plan: (wanted, context) => planMigration(type, wanted, context),
@@ -57,14 +61,14 @@ function aliasesFor(type: GuestType): readonly string[] {
   return aliases;
 }
 
-function preview(plan: Plan<MoveIntent>): Card {
+function preview(plan: Plan<MigrationIntent>): Card {
   const [downtime, ...facts] = plan.observations;
   return previewCard(plan, downtime ? [downtime.value] : [], facts);
 }
 
-function result(type: GuestType, plan: Plan<MoveIntent>, run: RunRecord): Card {
+function result(type: GuestType, plan: Plan<MigrationIntent>, run: RunRecord): Card {
   const { from, to, replica, paused } = plan.intent;
-  const running = plan.intent.running && !migrationResult(run.steps[0]?.result).stopped;
+  const running = plan.intent.running && !asMigrationResult(run.steps[0]?.result).stopped;
   const label = `${plan.target.id} ${plan.target.name}`;
   const title = running ? `Moved: ${label} runs on ${to}` : `Moved: ${label} is on ${to}, switched off`;
   const lines: string[] = [];
@@ -78,13 +82,13 @@ function result(type: GuestType, plan: Plan<MoveIntent>, run: RunRecord): Card {
 
 /** The downtime comes from the task's log. Where HA moves a container, it was at most as long as the step took. */
 function downtimeLines(type: GuestType, step: StepRecord | undefined): readonly string[] {
-  const { away } = migrationResult(step?.result);
+  const { away } = asMigrationResult(step?.result);
   if (type === 'qemu') {
     if (away === undefined) return ['It went on running.'];
     return [`It went on running, and paused for ${toMs(away).toFixed(0)} ms.`];
   }
-  if (away !== undefined) return [`It was down for ${duration(away)}.`];
+  if (away !== undefined) return [`It was down for ${formatDuration(away)}.`];
   const { startedAt, endedAt } = step ?? {};
   if (startedAt === undefined || endedAt === undefined) return [];
-  return [`It was down for less than ${duration(Math.ceil(toSeconds(endedAt - startedAt)))}.`];
+  return [`It was down for less than ${formatDuration(Math.ceil(toSeconds(endedAt - startedAt)))}.`];
 }

@@ -1,6 +1,6 @@
 import type { ClusterReader, Guest, ReplicationJob } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
-import { answerOf, attempt, refusedAs } from './attempt.ts';
+import { answerOf, attempt, withRefusalTitle } from './attempt.ts';
 
 /**
  * After a failover or a recovery, the node that failed has what the guest wrote last, and nobody else has. The replication
@@ -18,16 +18,16 @@ export interface NewerData {
 }
 
 /** A job that has never run has nothing to delete where its target is seen to have no disk of the guest. */
-export async function newerData(guest: Guest, everything: ClusterReader): Promise<readonly NewerData[]> {
+export async function findNewerData(guest: Guest, everything: ClusterReader): Promise<readonly NewerData[]> {
   const jobs = (await everything.replicationJobs()).filter((job) => job.guest === guest.vmid);
   if (jobs.length === 0) return [];
   const [states, lostDisk] = await Promise.all([
     attempt(() => everything.replicationState(guest.node)),
-    Promise.all(jobs.map((job) => job.disabled && hasLostDisk(guest, otherEnd(job, guest), everything))),
+    Promise.all(jobs.map((job) => job.disabled && hasLostDisk(guest, otherNodeOfJob(job, guest), everything))),
   ]);
   const found = jobs.map(async (job, index): Promise<readonly NewerData[]> => {
     const state = answerOf(states)?.find(({ id }) => id === job.id);
-    const node = otherEnd(job, guest);
+    const node = otherNodeOfJob(job, guest);
     if (state && state.lastSync > 0) return lostDisk[index] ? [{ job, node, sign: 'lost-disk' }] : [];
     if (await hasNoDisk(guest, node, everything)) return [];
     return [{ job, node, sign: state ? 'not-run' : 'untold' }];
@@ -36,7 +36,7 @@ export async function newerData(guest: Guest, everything: ClusterReader): Promis
 }
 
 /** Until the guest's new node has looked at the job, it is written down as if it copied to that node. */
-export const otherEnd = ({ source, target }: ReplicationJob, { node }: Pick<Guest, 'node'>): string =>
+export const otherNodeOfJob = ({ source, target }: ReplicationJob, { node }: Pick<Guest, 'node'>): string =>
   target === node ? (source ?? target) : target;
 
 /** A run deletes on its target each disk of the guest that it does not copy (pve-guest-common 6.0, source). */
@@ -69,13 +69,13 @@ async function hasNoDisk(guest: Guest, node: string, everything: ClusterReader):
  * Refuses a new job to a node that has disks with the guest's number on these storages. Where such a disk shares a snapshot
  * with the guest, the first run writes over it, and it deletes others (pve-guest-common 6.0, source).
  */
-export async function noOldDisks(
+export async function assertNoOldDisks(
   { vmid, node }: Pick<Guest, 'vmid' | 'node'>,
   storages: readonly string[],
   reader: Pick<ClusterReader, 'contents' | 'storages'>,
   what: string,
 ): Promise<void> {
-  const lists = await refusedAs(what, async () => {
+  const lists = await withRefusalTitle(what, async () => {
     const replicated = (await reader.storages(node)).filter(
       ({ id, type }) => storages.includes(id) && type === 'zfspool',
     );

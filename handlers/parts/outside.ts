@@ -1,6 +1,6 @@
-import { readGuests } from '../../src/core/changes/changed-guests.ts';
+import { readGuestsWithDetail } from '../../src/core/changes/changed-guests.ts';
 import type { ClusterReader, Guest, GuestDetail } from '../../src/core/cluster.ts';
-import { bindMounts } from '../../src/core/pve/bind-mounts.ts';
+import { bindMountsOf } from '../../src/core/pve/bind-mounts.ts';
 
 /** Snapshots, backups, replicas and sizes all leave bind mounts out, and their cards say so with these lines. */
 
@@ -16,19 +16,19 @@ const WARNINGS = {
   recovery: 'NOT in replicas or backups of Proxmox',
 } as const;
 
-export type Subject = keyof typeof WARNINGS;
+export type BindMountTopic = keyof typeof WARNINGS;
 
 /** Gives the line for a card about one guest, or none if it has no bind mount. */
-export function outsideOf(guest: GuestDetail, topic: Subject): readonly string[] {
-  const mounts = bindMounts(guest).map(({ key, mountpoint }) => `${key} ${mountpoint}`);
+export function bindMountWarning(guest: GuestDetail, topic: BindMountTopic): readonly string[] {
+  const mounts = bindMountsOf(guest).map(({ key, mountpoint }) => `${key} ${mountpoint}`);
   if (mounts.length === 0) return [];
   const kind = mounts.length === 1 ? 'a bind mount' : 'bind mounts';
   return [`${WARNINGS[topic]}: ${shortList(mounts)} (${kind}).`];
 }
 
 /** Gives the line for a card about several guests. */
-export function outsideOfAll(guests: readonly GuestDetail[], topic: Subject): readonly string[] {
-  const names = guests.filter((guest) => bindMounts(guest).length > 0).map(({ vmid, name }) => `${vmid} ${name}`);
+export function bindMountWarningOfAll(guests: readonly GuestDetail[], topic: BindMountTopic): readonly string[] {
+  const names = guests.filter((guest) => bindMountsOf(guest).length > 0).map(({ vmid, name }) => `${vmid} ${name}`);
   if (names.length === 0) return [];
   return [`${WARNINGS[topic]}: the bind mounts of ${shortList(names)}.`];
 }
@@ -37,15 +37,15 @@ export function outsideOfAll(guests: readonly GuestDetail[], topic: Subject): re
 const MAX_CONFIGS_READ = 200;
 
 /** Gives the line for several guests whose configurations have not been read yet. */
-export async function readOutside(
+export async function readBindMountWarning(
   guests: readonly Guest[],
-  topic: Subject,
+  topic: BindMountTopic,
   reader: ClusterReader,
 ): Promise<readonly string[]> {
   const vmids = new Set(guests.filter(({ type }) => type === 'lxc').map(({ vmid }) => vmid));
   if (vmids.size > MAX_CONFIGS_READ) return [`${WARNINGS[topic]}: bind mounts, where a container has any.`];
-  const details = [...(await readGuests(vmids, reader)).values()].flatMap(({ detail }) => detail ?? []);
-  return outsideOfAll(details, topic);
+  const details = [...(await readGuestsWithDetail(vmids, reader)).values()].flatMap(({ detail }) => detail ?? []);
+  return bindMountWarningOfAll(details, topic);
 }
 
 const MAX_NAMED = 4;

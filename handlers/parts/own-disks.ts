@@ -1,7 +1,7 @@
 import type { GuestDetail, Volume } from '../../src/core/cluster.ts';
 
 /** Proxmox deletes with a guest only the volumes that have its number; mounts and media stay (pve-container 6.1, source). */
-export const deletedWith = ({ vmid, volumes }: Pick<GuestDetail, 'vmid' | 'volumes'>): readonly Volume[] =>
+export const volumesDeletedWithGuest = ({ vmid, volumes }: Pick<GuestDetail, 'vmid' | 'volumes'>): readonly Volume[] =>
   volumes.filter(
     ({ storage, volid, owner = vmid }) => storage !== undefined && !volid.includes(':iso/') && owner === vmid,
   );

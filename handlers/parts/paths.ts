@@ -1,7 +1,7 @@
 import type { Volume } from '../../src/core/cluster.ts';
 import type { FilePath } from '../../src/core/nodes.ts';
-import { zfsVolumeOf } from '../../src/core/pve/zfs-volumes.ts';
-import { visible } from '../../src/core/text/untrusted.ts';
+import { parseZfsVolid } from '../../src/core/pve/zfs-volumes.ts';
+import { visibleLine } from '../../src/core/text/untrusted.ts';
 
 /** This file handles paths inside containers. Names are bytes, so a path that is not UTF-8 travels as base64. */
 
@@ -11,38 +11,38 @@ const MAX_NAME_BYTES = 255;
 
 const SLASH = 0x2f;
 
-export function bytesOf(path: FilePath): Buffer {
+export function pathToBytes(path: FilePath): Buffer {
   return 'path' in path ? Buffer.from(path.path) : Buffer.from(path.pathBase64, 'base64');
 }
 
-export function pathOf(bytes: Buffer): FilePath {
+export function pathFromBytes(bytes: Buffer): FilePath {
   const text = bytes.toString();
   return Buffer.from(text).equals(bytes) ? { path: text } : { pathBase64: bytes.toString('base64') };
 }
 
 /** A path with braces goes into a plan as base64, so that they are not taken for a placeholder. */
-export function asked(path: FilePath): FilePath {
+export function pathForPlan(path: FilePath): FilePath {
   if ('path' in path && !path.path.includes('{')) return { path: path.path };
-  return { pathBase64: bytesOf(path).toString('base64') };
+  return { pathBase64: pathToBytes(path).toString('base64') };
 }
 
 /** Writes a path as it is typed after `path:`. */
 export function typedPath(path: FilePath): string {
-  return quoted('path' in path ? path.path : `base64:${path.pathBase64}`);
+  return quoteIfNeeded('path' in path ? path.path : `base64:${path.pathBase64}`);
 }
 
 /** Puts a word in quotes where it needs them, so that it can be pasted. */
-export function quoted(word: string): string {
+export function quoteIfNeeded(word: string): string {
   const isPlain = /^[^\s"'“”„‘’«»\\]+$/.test(word);
   if (isPlain) return word;
   return `"${word.replace(/["”\\]/g, '\\$&')}"`;
 }
 
 /** Writes a path for people: hidden characters become visible, and bytes that are not UTF-8 become `\xNN`. */
-export function shownPath(path: FilePath): string {
-  if ('path' in path) return visible(path.path);
-  return visible(
-    bytesOf(path)
+export function displayPath(path: FilePath): string {
+  if ('path' in path) return visibleLine(path.path);
+  return visibleLine(
+    pathToBytes(path)
       .toString('latin1')
       .replaceAll(/[^\x20-\x7e]/g, (letter) => `\\x${letter.charCodeAt(0).toString(16).padStart(2, '0')}`),
   );
@@ -57,7 +57,7 @@ export function readPath(text: string): { readonly value: FilePath } | { readonl
   const endsWithSlash = bytes.length > 1 && bytes.at(-1) === SLASH;
   const trimmed = endsWithSlash ? bytes.subarray(0, -1) : bytes;
   const problem = findProblem(trimmed.toString('latin1'));
-  return problem === undefined ? { value: pathOf(trimmed) } : { problem };
+  return problem === undefined ? { value: pathFromBytes(trimmed) } : { problem };
 }
 
 /** `bytes` is the path as latin1, so that each letter is one byte. */
@@ -78,15 +78,15 @@ function findProblem(bytes: string): string | undefined {
 }
 
 /** Returns the folder of a path and its name in there, or undefined for `/`. */
-export function split(path: FilePath): { readonly folder: FilePath; readonly name: Buffer } | undefined {
-  const bytes = bytesOf(path);
+export function splitPath(path: FilePath): { readonly folder: FilePath; readonly name: Buffer } | undefined {
+  const bytes = pathToBytes(path);
   if (bytes.length === 1) return undefined;
   const lastSlash = bytes.lastIndexOf(SLASH);
   const folderEnd = lastSlash === 0 ? 1 : lastSlash;
-  return { folder: pathOf(bytes.subarray(0, folderEnd)), name: bytes.subarray(lastSlash + 1) };
+  return { folder: pathFromBytes(bytes.subarray(0, folderEnd)), name: bytes.subarray(lastSlash + 1) };
 }
 
-export interface OnVolume {
+export interface PathOnVolume {
   readonly volume: Volume;
   /** The name includes the storage, since another one may have a volume of that name: `local-zfs:subvol-103-disk-0`. */
   readonly name: string;
@@ -95,8 +95,8 @@ export interface OnVolume {
 }
 
 /** A path lies on the volume with the longest mount point that begins it. */
-export function mountOf<V extends Pick<Volume, 'mountpoint'>>(volumes: readonly V[], path: FilePath) {
-  const bytes = bytesOf(path);
+export function findMountOfPath<V extends Pick<Volume, 'mountpoint'>>(volumes: readonly V[], path: FilePath) {
+  const bytes = pathToBytes(path);
   const isBelow = (point: Buffer): boolean =>
     point.length === 1 ||
     (bytes.subarray(0, point.length).equals(point) && [undefined, SLASH].includes(bytes[point.length]));
@@ -108,14 +108,14 @@ export function mountOf<V extends Pick<Volume, 'mountpoint'>>(volumes: readonly 
 }
 
 /** Says where a path lies on its ZFS volume. It returns undefined for bind mounts and the like. */
-export function onVolume(volumes: readonly Volume[], path: FilePath): OnVolume | undefined {
-  const bytes = bytesOf(path);
-  const mounted = mountOf(volumes, path);
-  const zfsVolume = zfsVolumeOf(mounted?.volume.volid ?? '');
+export function locateOnVolume(volumes: readonly Volume[], path: FilePath): PathOnVolume | undefined {
+  const bytes = pathToBytes(path);
+  const mounted = findMountOfPath(volumes, path);
+  const zfsVolume = parseZfsVolid(mounted?.volume.volid ?? '');
   if (!mounted || !zfsVolume || !/^(?:subvol|basevol)-/.test(zfsVolume.volume)) return undefined;
   const name = `${zfsVolume.storage}:${zfsVolume.volume}`;
   const rest = mounted.point.length === 1 ? bytes : bytes.subarray(mounted.point.length);
-  return { volume: mounted.volume, name, path: pathOf(rest.length === 0 ? Buffer.from('/') : rest) };
+  return { volume: mounted.volume, name, path: pathFromBytes(rest.length === 0 ? Buffer.from('/') : rest) };
 }
 
 /** Restores and editors append these to a name. Such a copy is as secret as its original. */
@@ -134,8 +134,8 @@ const SECRET_PATHS: readonly RegExp[] = [
 ];
 
 /** Whether the path alone says that it holds passwords or keys. Its contents are never shown. */
-export function isProtected(path: FilePath): boolean {
-  let text = bytesOf(path).toString('latin1');
+export function isSecretPath(path: FilePath): boolean {
+  let text = pathToBytes(path).toString('latin1');
   for (let shorter = text.replace(COPY_SUFFIX, ''); shorter !== text; shorter = text.replace(COPY_SUFFIX, '')) {
     if (SECRET_PATHS.some((pattern) => pattern.test(text))) return true;
     text = shorter;

@@ -2,7 +2,7 @@ import { allInSlices } from '../../src/core/slices.ts';
 import { attempt } from './attempt.ts';
 
 /** Asks several nodes the same question, and returns the answers by node. A node that does not answer is left out. */
-export async function perNode<T>(
+export async function askEachNode<T>(
   nodes: readonly string[],
   ask: (node: string) => Promise<T>,
 ): Promise<ReadonlyMap<string, T>> {

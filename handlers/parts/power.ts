@@ -1,24 +1,24 @@
 import type { Card } from '../../src/core/card.ts';
 import type { Guest, HaService } from '../../src/core/cluster.ts';
-import type { ChangeCommand, Option, PlanBody, PlanContext } from '../../src/core/command.ts';
+import type { ChangeCommand, CommandOption, PlanBody, PlanContext } from '../../src/core/command.ts';
 import { defineCommand } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haIsMoving, haIsStarting } from '../../src/core/ha.ts';
 import type { GuestType, Plan, PlannedStep } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { rebootStep, shutdownStep, startStep, stopStep } from '../../src/core/pve/guest-power-steps.ts';
-import { span } from '../../src/core/text/format.ts';
+import { formatAge } from '../../src/core/text/format.ts';
 import { attempt } from './attempt.ts';
 import { guestTarget, previewCard, resultCard } from './cards.ts';
-import { reachable } from './checks.ts';
+import { requireGuestReachable } from './checks.ts';
 import { GUEST_NOUN, GUEST_TOOL, GUEST_WORD } from './guest-words.ts';
-import { ct, optional, timeout, vm } from './options.ts';
-import { power } from './privileges.ts';
-import { haServiceOf } from './risks.ts';
+import { ctOption, optional, timeoutOption, vmOption } from './options.ts';
+import { POWER_PRIVILEGES } from './privileges.ts';
+import { readHaService } from './risks.ts';
 
 /** Start, shutdown, stop and reboot of containers and VMs are eight commands that differ in one row of a table. */
 
-export type Verb = 'start' | 'shutdown' | 'stop' | 'reboot';
+export type PowerVerb = 'start' | 'shutdown' | 'stop' | 'reboot';
 
 interface VerbRow {
   readonly risk: 'routine' | 'disruptive';
@@ -39,7 +39,7 @@ const NOT_FORCED = 'It is not forced off.';
 const HA_GIVES_UP = 'If that takes longer, it runs on, but HA gives up on it (state "error").';
 const FORCED = 'If that takes longer, it is FORCED OFF: unsaved data is lost.';
 
-const VERBS: Readonly<Record<Verb, VerbRow>> = {
+const VERBS: Readonly<Record<PowerVerb, VerbRow>> = {
   start: {
     risk: 'routine',
     order: 'Start',
@@ -61,7 +61,7 @@ const VERBS: Readonly<Record<Verb, VerbRow>> = {
     needs: 'running',
     // HA shuts a VM down with forceStop, and a container without (pve-ha-manager 5, source).
     effect: (seconds, type, managed) => {
-      const asks = `Asks it to shut down and waits ${span(seconds)}.`;
+      const asks = `Asks it to shut down and waits ${formatAge(seconds)}.`;
       if (!managed) return `${asks} ${NOT_FORCED}`;
       return type === 'qemu' ? `${asks} ${FORCED}` : `${asks} ${HA_GIVES_UP}`;
     },
@@ -90,7 +90,7 @@ const VERBS: Readonly<Record<Verb, VerbRow>> = {
     // lxc-stop kills what is left after the time, QEMU gives up (pve-container 6.1, qemu-server 9.1, source).
     effect: (seconds, type) => {
       const afterTimeout = type === 'lxc' ? FORCED : NOT_FORCED;
-      return `Asks it to shut down, waits up to ${span(seconds)}, then starts it again. ${afterTimeout}`;
+      return `Asks it to shut down, waits up to ${formatAge(seconds)}, then starts it again. ${afterTimeout}`;
     },
     result: 'was rebooted and runs',
     step: rebootStep,
@@ -100,7 +100,7 @@ const VERBS: Readonly<Record<Verb, VerbRow>> = {
 const DEFAULT_TIMEOUT = { lxc: 60, qemu: 180 } as const;
 
 /** The other verbs act at once, and so take no `timeout:`. */
-const waitsForShutdown = (verb: Verb): boolean => verb === 'shutdown' || verb === 'reboot';
+const waitsForShutdown = (verb: PowerVerb): boolean => verb === 'shutdown' || verb === 'reboot';
 
 type PowerIntent = {
   readonly node: string;
@@ -112,18 +112,18 @@ type PowerIntent = {
   readonly managed?: true;
 };
 
-type PowerOptions = { readonly vmid: Option<string>; readonly timeout: Option<number | undefined> };
-type PlainOptions = { readonly vmid: Option<string> };
+type PowerOptions = { readonly vmid: CommandOption<string>; readonly timeout: CommandOption<number | undefined> };
+type PlainOptions = { readonly vmid: CommandOption<string> };
 
-export function powerCommand(type: GuestType, verb: Verb): ChangeCommand<PlainOptions, PowerIntent> {
+export function powerCommand(type: GuestType, verb: PowerVerb): ChangeCommand<PlainOptions, PowerIntent> {
   const row = VERBS[verb];
   const noun = GUEST_NOUN[type];
-  const [vmid, exampleVmid] = type === 'lxc' ? [ct, '103'] : [vm, '200'];
+  const [vmid, exampleVmid] = type === 'lxc' ? [ctOption, '103'] : [vmOption, '200'];
   const summary = typeof row.summary === 'string' ? row.summary : row.summary[type];
   const examples = [`${noun} ${verb} ${exampleVmid}`];
   let options: PlainOptions | PowerOptions = { vmid };
   if (waitsForShutdown(verb)) {
-    options = { vmid, timeout: optional(timeout) };
+    options = { vmid, timeout: optional(timeoutOption) };
     examples.push(`${noun} ${verb} ${exampleVmid} timeout:2m`);
   }
   return defineCommand<PlainOptions, PowerIntent>({
@@ -134,7 +134,7 @@ export function powerCommand(type: GuestType, verb: Verb): ChangeCommand<PlainOp
     positional: ['vmid'],
     aliases: [`${GUEST_TOOL[type]} ${verb} {vmid}`],
     action: `${noun}.${verb}`,
-    privileges: power,
+    privileges: POWER_PRIVILEGES,
     risk: row.risk,
     version: 1,
     plan(values, context) {
@@ -148,7 +148,7 @@ export function powerCommand(type: GuestType, verb: Verb): ChangeCommand<PlainOp
 
 async function planPower(
   type: GuestType,
-  verb: Verb,
+  verb: PowerVerb,
   wanted: string,
   seconds: number,
   context: PlanContext,
@@ -159,14 +159,14 @@ async function planPower(
   const what = `${guestLabel(found)} was not ${row.done}`;
   const [guest, service] = await Promise.all([
     withCurrentStatus(found, context),
-    haServiceOf(context, found),
-    reachable(found, context, what),
+    readHaService(context, found),
+    requireGuestReachable(found, context, what),
   ]);
   // A container that HA moves is stopped only in passing, and the check of HA's state says so.
   if (!haIsMoving(service)) refuseWrongState(guest, verb, service, what);
   let intent: PowerIntent = { node: guest.node, seconds: waitsForShutdown(verb) ? seconds : null };
   if (service && verb === 'start') intent = { ...intent, managed: true };
-  const state = guest.uptime ? `${guest.status} for ${span(guest.uptime)}` : guest.status;
+  const state = guest.uptime ? `${guest.status} for ${formatAge(guest.uptime)}` : guest.status;
   const haState = service ? (service.state ?? service.crmState ?? 'queued') : 'no';
   return {
     refusal: what,
@@ -193,7 +193,7 @@ async function withCurrentStatus(guest: Guest, { reader }: PlanContext): Promise
   return { ...guest, status, uptime, lock };
 }
 
-function refuseWrongState(guest: Guest, verb: Verb, service: HaService | undefined, what: string): void {
+function refuseWrongState(guest: Guest, verb: PowerVerb, service: HaService | undefined, what: string): void {
   if (guest.status === 'unknown') {
     fail('unavailable', { what, why: `${guest.node} does not report whether it runs`, next: 'try again in a minute' });
   }
@@ -228,7 +228,7 @@ function refuseWrongState(guest: Guest, verb: Verb, service: HaService | undefin
   });
 }
 
-function preview(plan: Plan<PowerIntent>, type: GuestType, verb: Verb): Card {
+function preview(plan: Plan<PowerIntent>, type: GuestType, verb: PowerVerb): Card {
   // Plans of earlier versions say it only by their risk.
   const managed = plan.intent.managed ?? plan.risks.some(({ code }) => code === 'ha-managed');
   const lines = [VERBS[verb].effect(plan.intent.seconds ?? 0, type, managed)];

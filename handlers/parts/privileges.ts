@@ -1,30 +1,32 @@
-import type { Privileges } from '../../src/core/command.ts';
+import type { RequiredPrivileges } from '../../src/core/command.ts';
 
 /** Several commands need these privileges in Proxmox, beyond those for reading. */
 
-export const onGuests = (...privileges: string[]): Privileges => ({ path: '/vms', privileges });
+export const guestPrivileges = (...privileges: string[]): RequiredPrivileges => ({ path: '/vms', privileges });
 
-export const diskSpace: Privileges = { path: '/storage', privileges: ['Datastore.AllocateSpace'] };
+export const DISK_SPACE_PRIVILEGE: RequiredPrivileges = { path: '/storage', privileges: ['Datastore.AllocateSpace'] };
 
-export const power = [onGuests('VM.PowerMgmt')];
+export const POWER_PRIVILEGES = [guestPrivileges('VM.PowerMgmt')];
 
 /** These are needed to restore a copy of a guest from its backup, and to start it. */
-export const restoreCopy: readonly Privileges[] = [
-  onGuests('VM.Allocate', 'VM.Backup', 'VM.Config.Disk', 'VM.Config.Network', 'VM.Config.Options'),
-  ...power,
-  diskSpace,
+export const RESTORE_COPY_PRIVILEGES: readonly RequiredPrivileges[] = [
+  guestPrivileges('VM.Allocate', 'VM.Backup', 'VM.Config.Disk', 'VM.Config.Network', 'VM.Config.Options'),
+  ...POWER_PRIVILEGES,
+  DISK_SPACE_PRIVILEGE,
   { path: '/sdn/zones/localnetwork', privileges: ['SDN.Use'] },
 ];
 
-export const makeSnapshots = [onGuests('VM.Snapshot')];
+export const SNAPSHOT_PRIVILEGES = [guestPrivileges('VM.Snapshot')];
 
 /** Proxmox VE 8 has no VM.Replicate, and asks for the right to change storage definitions instead. */
-export const replicate: readonly Privileges[] = [
+export const REPLICATION_PRIVILEGES: readonly RequiredPrivileges[] = [
   { path: '/vms', privileges: ['VM.Replicate'], only: 9 },
   { path: '/storage', privileges: ['Datastore.Allocate'], only: 8 },
 ];
 
-export const replicateIfReplicated = replicate.map((privilege) => ({ ...privilege, replicated: true }) as const);
+export const PRIVILEGES_IF_REPLICATED = REPLICATION_PRIVILEGES.map(
+  (privilege) => ({ ...privilege, replicated: true }) as const,
+);
 
 /** Proxmox shows backups only to a user who may also make some, which takes both rights (PVE 8.4 and 9.2, source). */
-export const seeBackups = [onGuests('VM.Backup'), diskSpace];
+export const SEE_BACKUPS_PRIVILEGES = [guestPrivileges('VM.Backup'), DISK_SPACE_PRIVILEGE];

@@ -1,8 +1,8 @@
-import type { Member, Membership } from '../../src/core/cluster.ts';
-import type { Site } from '../../src/core/command.ts';
+import type { ClusterMember, Membership } from '../../src/core/cluster.ts';
+import type { ClusterSite } from '../../src/core/command.ts';
 
 /** How many more nodes may fail, whichever they are, before quorum is lost; 0 when it is lost already. */
-export function spareNodes(membership: Membership): number {
+export function nodesThatMayFail(membership: Membership): number {
   const votes = onlineMembers(membership).map((member) => member.votes);
   votes.sort((a, b) => b - a);
   let present = membership.present;
@@ -16,18 +16,18 @@ export function spareNodes(membership: Membership): number {
   return Math.min(spare, Math.max(0, votes.length - 1));
 }
 
-function onlineMembers(membership: Membership): readonly Member[] {
+function onlineMembers(membership: Membership): readonly ClusterMember[] {
   return membership.members.filter((member) => member.online);
 }
 
 /** One part of a cluster that a cut link would leave on its own, with the votes that are up there now. */
-export interface Side {
+export interface LinkCutSide {
   readonly name: string;
   readonly votes: number;
 }
 
-export interface Cut {
-  readonly sides: readonly Side[];
+export interface LinkCutForecast {
+  readonly sides: readonly LinkCutSide[];
   /** This line tells people what happens when the link between the sites fails. */
   readonly says: string;
   /** True when no side would keep quorum for certain. */
@@ -40,13 +40,16 @@ const NODES_RESET = 'nodes with active HA guests reset within 60 s';
  * Forecasts what happens when every site is alone. It returns undefined with fewer than two sites in this cluster, or
  * without quorum. Proxmox does not say where a QDevice stands, so its vote is not given to any side.
  */
-export function linkCut(membership: Membership, sites: readonly Site[]): Cut | undefined {
+export function forecastLinkCut(membership: Membership, sites: readonly ClusterSite[]): LinkCutForecast | undefined {
   const sides = sidesOf(membership, sites);
   if (sides.length < 2 || membership.present < membership.needed) return undefined;
   return { sides, ...forecastOutcome(membership, sides) };
 }
 
-function forecastOutcome(membership: Membership, sides: readonly Side[]): Pick<Cut, 'says' | 'fatal'> {
+function forecastOutcome(
+  membership: Membership,
+  sides: readonly LinkCutSide[],
+): Pick<LinkCutForecast, 'says' | 'fatal'> {
   const { needed } = membership;
   const ifLinkFails = describeCut(sides);
   const sidesUp = sides.filter((side) => side.votes > 0);
@@ -74,14 +77,14 @@ function forecastOutcome(membership: Membership, sides: readonly Side[]): Pick<C
   return { says: `${ifLinkFails}, ${all} sides lose quorum, and ${NODES_RESET}.`, fatal: true };
 }
 
-function describeCut(sides: readonly Side[]): string {
+function describeCut(sides: readonly LinkCutSide[]): string {
   const names = sides.map(({ name }) => name);
   if (names.length === 2) return `If the link ${names.join('–')} fails`;
   return `If the links between ${names.join(', ')} fail`;
 }
 
 /** Counts the votes that are up at each site. Nodes that no site names make a side of their own. */
-function sidesOf(membership: Membership, sites: readonly Site[]): readonly Side[] {
+function sidesOf(membership: Membership, sites: readonly ClusterSite[]): readonly LinkCutSide[] {
   const siteOf = new Map(sites.flatMap((site) => site.nodes.map((node) => [node.toLowerCase(), site.name] as const)));
   const votes = new Map<string, number>();
   for (const member of membership.members) {

@@ -1,17 +1,18 @@
 /** Why one node cannot do something. */
-export interface Refusal {
+export interface NodeRefusal {
   readonly node: string;
   readonly why: string;
 }
 
 /** The node comes first, and is not named twice. */
-export const withNode = ({ node, why }: Refusal): string => (why.startsWith(`${node} `) ? why : `${node}: ${why}`);
+export const describeNodeRefusal = ({ node, why }: NodeRefusal): string =>
+  why.startsWith(`${node} `) ? why : `${node}: ${why}`;
 
 /** Gives one line for each reason, with the nodes that share it. */
-export function reasons(refusals: readonly Refusal[]): readonly string[] {
+export function nodeRefusalLines(refusals: readonly NodeRefusal[]): readonly string[] {
   const groups = Map.groupBy(refusals, ({ node, why }) => why.replaceAll(node, '*'));
   return [...groups.values()].map(([first, ...rest]) => {
-    const line = withNode(first!);
+    const line = describeNodeRefusal(first!);
     if (rest.length === 0) return line;
     return `${line}; the same on ${rest.map(({ node }) => node).join(', ')}`;
   });

@@ -1,37 +1,37 @@
 import type { Card } from '../../src/core/card.ts';
 import type { GuestType } from '../../src/core/cluster.ts';
-import { type ChangeCommand, defineCommand, type Option } from '../../src/core/command.ts';
+import { type ChangeCommand, type CommandOption, defineCommand } from '../../src/core/command.ts';
 import type { Plan } from '../../src/core/plan.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { previewCard, resultCard } from './cards.ts';
 import { GUEST_NOUN, GUEST_TOOL, GUEST_WORD } from './guest-words.ts';
-import { ct, optional, seen, target, vm } from './options.ts';
-import { power, replicateIfReplicated } from './privileges.ts';
+import { ctOption, optional, seenOption, targetOption, vmOption } from './options.ts';
+import { POWER_PRIVILEGES, PRIVILEGES_IF_REPLICATED } from './privileges.ts';
 import { planRecovery, type RecoverIntent } from './recovery/plan.ts';
 
 /** `ct recover` and `vm recover` start a guest elsewhere while its node is off. They differ in names only. */
 
 type RecoverOptions = {
-  readonly vmid: Option<string>;
-  readonly seen: Option<string | undefined>;
-  readonly target: Option<string | undefined>;
+  readonly vmid: CommandOption<string>;
+  readonly seen: CommandOption<string | undefined>;
+  readonly target: CommandOption<string | undefined>;
 };
 
 export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions, RecoverIntent> {
   const noun = GUEST_NOUN[type];
-  const [vmid, example] = type === 'lxc' ? [ct, '104'] : [vm, '200'];
+  const [vmid, example] = type === 'lxc' ? [ctOption, '104'] : [vmOption, '200'];
   return defineCommand<RecoverOptions, RecoverIntent>({
     name: `${noun} recover`,
     summary: `Start a ${GUEST_WORD[type]} on another node, from its replica, while its own node is off`,
-    examples: [`${noun} recover ${example} ${seen.example ?? ''}`, `${noun} recover ${example}`],
+    examples: [`${noun} recover ${example} ${seenOption.example ?? ''}`, `${noun} recover ${example}`],
     options: {
       vmid,
-      seen: optional(seen),
-      target: optional({ ...target, summary: 'Node to start it on; default: the one with the newest copy' }),
+      seen: optional(seenOption),
+      target: optional({ ...targetOption, summary: 'Node to start it on; default: the one with the newest copy' }),
     },
     positional: ['vmid'],
     action: `${noun}.recover`,
-    privileges: [...power, ...replicateIfReplicated],
+    privileges: [...POWER_PRIVILEGES, ...PRIVILEGES_IF_REPLICATED],
     risk: 'disruptive',
     version: 1,
     plan: (wanted, context) => planRecovery(type, wanted, context),

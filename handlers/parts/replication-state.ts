@@ -1,29 +1,32 @@
 import type { Node, ReplicationJob, ReplicationState } from '../../src/core/cluster.ts';
 import type { ReadContext } from '../../src/core/command.ts';
 import { replicationHealth } from '../../src/core/pve/replication.ts';
-import { perNode } from './per-node.ts';
+import { askEachNode } from './per-node.ts';
 
-export interface States {
+export interface ReplicationJobStates {
   readonly byJob: ReadonlyMap<string, ReplicationState>;
   /** Nodes that are up and did not answer. */
-  readonly silent: readonly string[];
+  readonly unreachable: readonly string[];
 }
 
 /** Only the node a guest is on now knows the state of its jobs (Proxmox VE 9.1). */
-export async function replicationStates(nodes: readonly Node[], { reader }: ReadContext): Promise<States> {
+export async function readReplicationJobStates(
+  nodes: readonly Node[],
+  { reader }: ReadContext,
+): Promise<ReplicationJobStates> {
   const online = nodes.filter((node) => node.online).map(({ name }) => name);
-  const answers = await perNode(online, (node) => reader.replicationState(node));
+  const answers = await askEachNode(online, (node) => reader.replicationState(node));
   const states = [...answers.values()].flat();
   return {
     byJob: new Map(states.map((state) => [state.id, state])),
-    silent: online.filter((node) => !answers.has(node)),
+    unreachable: online.filter((node) => !answers.has(node)),
   };
 }
 
 /**
  * Says how a job stands, in the words of a table. `well` means that it needs no attention. `now` is in epoch seconds.
  */
-export function jobState(
+export function describeJobState(
   job: ReplicationJob,
   state: ReplicationState | undefined,
   now: number,
@@ -54,5 +57,5 @@ export function jobState(
 }
 
 /** The command that makes a job copy now. Proxmox runs no job that is disabled. */
-export const commandToCopy = ({ id, disabled }: Pick<ReplicationJob, 'id' | 'disabled'>): string =>
+export const commandToReplicateNow = ({ id, disabled }: Pick<ReplicationJob, 'id' | 'disabled'>): string =>
   disabled ? `{root}replication enable job:${id}` : `{root}replication run job:${id}`;

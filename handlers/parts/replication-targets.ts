@@ -1,20 +1,20 @@
 import type { GuestDetail, Node, ReplicationJob, Storage } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Guard } from '../../src/core/plan.ts';
-import { isMedium } from '../../src/core/pve/volumes.ts';
-import { knownNode, online } from './checks.ts';
+import type { PlanGuard } from '../../src/core/plan.ts';
+import { isCdOrCloudInit } from '../../src/core/pve/volumes.ts';
+import { requireNode, requireNodeOnline } from './checks.ts';
 
 /** A replication job needs another node, and the same ZFS storage id on both sides. */
 
 /** Returns the target as Proxmox spells it, and the guard that it is up. It must be another node than the source. */
-export function targetNode(
+export function requireReplicationTarget(
   nodes: readonly Node[],
   wanted: string,
   source: string,
   what: string,
   option: string,
-): { readonly name: string; readonly guard: Guard } {
-  const target = knownNode(nodes, wanted, what, option);
+): { readonly name: string; readonly guard: PlanGuard } {
+  const target = requireNode(nodes, wanted, what, option);
   if (target.name === source) {
     const others = nodes.filter((node) => node.name !== source && node.online).map((node) => `${option}:${node.name}`);
     fail('bad-input', {
@@ -23,16 +23,16 @@ export function targetNode(
       next: others.length > 0 ? `choose another node: ${others.join(', ')}` : 'there is no other node to replicate to',
     });
   }
-  return { name: target.name, guard: online(target, nodes, what, option) };
+  return { name: target.name, guard: requireNodeOnline(target, nodes, what, option) };
 }
 
 /** Refuses with the reason where `storage` cannot replicate between the two nodes. */
-export function replicates(
+export function requireReplicableStorage(
   storage: string,
   sides: readonly { readonly node: string; readonly storages: readonly Storage[] }[],
   what: string,
   next: string,
-): Guard {
+): PlanGuard {
   for (const { node, storages } of sides) {
     const found = storages.find((candidate) => candidate.id === storage);
     if (!found) {
@@ -56,10 +56,14 @@ export function replicates(
 }
 
 /** Returns the storages of the volumes that a job would copy. It refuses what makes Proxmox refuse the whole job. */
-export function storagesToCopy(detail: GuestDetail, storages: readonly Storage[], what: string): readonly string[] {
+export function storagesToReplicate(
+  detail: GuestDetail,
+  storages: readonly Storage[],
+  what: string,
+): readonly string[] {
   const toReplicate = new Set<string>();
   for (const volume of detail.volumes) {
-    if (!volume.replicate || isMedium(volume.volid)) continue;
+    if (!volume.replicate || isCdOrCloudInit(volume.volid)) continue;
     if (volume.storage === undefined) {
       if (!volume.volid.startsWith('/')) continue;
       fail('conflict', {
@@ -82,7 +86,7 @@ export function storagesToCopy(detail: GuestDetail, storages: readonly Storage[]
 }
 
 /** The first free job id of a guest; a job marked for removal keeps its number until it is gone. */
-export function freeJobId(
+export function freeReplicationJobId(
   vmid: number,
   jobs: readonly ReplicationJob[],
   reserved: ReadonlySet<string>,

@@ -3,17 +3,17 @@ import {
   type RequestRecord,
   type RequestState,
   type RunRecord,
-  reasonOf,
+  requesterReason,
   type StepRecord,
 } from '../../src/core/request.ts';
-import { dateTime, span } from '../../src/core/text/format.ts';
+import { formatAge, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
-import { quoted } from './paths.ts';
+import { quoteIfNeeded } from './paths.ts';
 
 /** This file puts requests and runs into words. */
 
 /** In these states something may still happen. */
-export const OPEN: readonly RequestState[] = ['waiting', 'approved', 'running', 'undoing', 'in-doubt'];
+export const OPEN_REQUEST_STATES: readonly RequestState[] = ['waiting', 'approved', 'running', 'undoing', 'in-doubt'];
 
 const REQUEST_STATES: Readonly<Record<RequestState, string>> = {
   waiting: 'waiting for approval',
@@ -29,7 +29,7 @@ const REQUEST_STATES: Readonly<Record<RequestState, string>> = {
   superseded: 'replaced by a newer plan',
 };
 
-export function stateText(state: RequestState): string {
+export function requestStateText(state: RequestState): string {
   return REQUEST_STATES[state];
 }
 
@@ -45,38 +45,38 @@ export function voteLines(request: RequestRecord, zone: string): readonly string
   return request.votes.map((vote) => {
     const outdated = vote.fingerprint === request.fingerprint ? '' : ' (an older plan: does not count)';
     const reason = vote.reason ? `: ${vote.reason}` : '';
-    return `${dateTime(vote.at, zone)} ${vote.person} ${verbs[vote.kind]}${outdated}${reason}`;
+    return `${formatIsoDateTime(vote.at, zone)} ${vote.person} ${verbs[vote.kind]}${outdated}${reason}`;
   });
 }
 
 export function requestFacts(request: RequestRecord, zone: string, now: number): readonly Fact[] {
-  let state = stateText(request.state);
-  if (request.note) state += `: ${inLine(request.note)}`;
+  let state = requestStateText(request.state);
+  if (request.note) state += `: ${asOneLine(request.note)}`;
   const facts: Fact[] = [
     { label: 'State', value: state },
     {
       label: 'Asked by',
-      value: `${request.requester} on ${request.actor.platform}, ${dateTime(request.createdAt, zone)}`,
+      value: `${request.requester} on ${request.actor.platform}, ${formatIsoDateTime(request.createdAt, zone)}`,
     },
   ];
-  const reason = reasonOf(request);
-  if (reason !== '') facts.push({ label: 'Reason', value: inLine(reason) });
+  const reason = requesterReason(request);
+  if (reason !== '') facts.push({ label: 'Reason', value: asOneLine(reason) });
   facts.push(
     { label: 'Risk', value: [request.risk, ...request.plan.risks.map((risk) => risk.code)].join(', ') },
     { label: 'Typed', value: commandLineOf(request) },
   );
   const secondsLeft = toSeconds(request.expiresAt - now);
   if (request.state === 'waiting' && secondsLeft > 0)
-    facts.push({ label: 'Expires', value: `in ${span(secondsLeft)}` });
-  if (request.endedAt !== undefined) facts.push({ label: 'Ended', value: dateTime(request.endedAt, zone) });
+    facts.push({ label: 'Expires', value: `in ${formatAge(secondsLeft)}` });
+  if (request.endedAt !== undefined) facts.push({ label: 'Ended', value: formatIsoDateTime(request.endedAt, zone) });
   return facts;
 }
 
 /** A card's cells and facts are of one line each. */
-export const inLine = (text: string): string => text.trim().replaceAll(/\s*\n\s*/g, '; ');
+export const asOneLine = (text: string): string => text.trim().replaceAll(/\s*\n\s*/g, '; ');
 
 function commandLineOf({ command, options }: RequestRecord): string {
-  return [command, ...Object.entries(options).map(([name, value]) => `${name}:${quoted(value)}`)].join(' ');
+  return [command, ...Object.entries(options).map(([name, value]) => `${name}:${quoteIfNeeded(value)}`)].join(' ');
 }
 
 const STEP_STATES: Readonly<Record<StepRecord['state'], string>> = {
@@ -90,10 +90,10 @@ const STEP_STATES: Readonly<Record<StepRecord['state'], string>> = {
 };
 
 export function stepRows(run: RunRecord): readonly (readonly string[])[] {
-  return run.steps.map((step) => [step.says, STEP_STATES[step.state], timeTaken(step), inLine(step.note)]);
+  return run.steps.map((step) => [step.says, STEP_STATES[step.state], timeTaken(step), asOneLine(step.note)]);
 }
 
 function timeTaken({ startedAt, endedAt }: StepRecord): string {
   if (startedAt === undefined || endedAt === undefined) return '';
-  return span(toSeconds(endedAt - startedAt));
+  return formatAge(toSeconds(endedAt - startedAt));
 }

@@ -1,7 +1,7 @@
 import type { Guest, HaService } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
 import { haServiceFor } from '../../src/core/ha.ts';
-import type { GuestType, Risk } from '../../src/core/plan.ts';
+import type { GuestType, PlanRisk } from '../../src/core/plan.ts';
 import { GUEST_NOUN } from './guest-words.ts';
 
 /** Several commands ask whether HA manages a guest, and whether it is tagged as production. */
@@ -10,15 +10,15 @@ import { GUEST_NOUN } from './guest-words.ts';
  * Reads the HA service of a guest, if HA manages it. A guest that HA is set to ignore behaves as if it had none
  * (pve-ha-manager 5.2, source).
  */
-export async function haServiceOf(
+export async function readHaService(
   { reader }: Pick<PlanContext, 'reader'>,
   guest: Pick<Guest, 'type' | 'vmid'>,
 ): Promise<HaService | undefined> {
-  return serviceOf(guest, await reader.haServices());
+  return findHaService(guest, await reader.haServices());
 }
 
 /** Finds the HA service of a guest among services that have been read already. */
-export const serviceOf = haServiceFor;
+export const findHaService = haServiceFor;
 
 /** HA knows a guest by this id: `ct:103`. */
 export function haSid(guest: { readonly type: GuestType; readonly vmid: number }): string {
@@ -27,7 +27,7 @@ export function haSid(guest: { readonly type: GuestType; readonly vmid: number }
 
 const PRODUCTION_TAGS = new Set(['prod', 'production']);
 
-export function prodTag(guest: Pick<Guest, 'tags'>): readonly Risk[] {
+export function productionTagRisks(guest: Pick<Guest, 'tags'>): readonly PlanRisk[] {
   const tag = guest.tags.find((candidate) => PRODUCTION_TAGS.has(candidate.toLowerCase()));
   if (tag === undefined) return [];
   return [{ code: 'prod-tag', says: `Tagged ${tag}: people depend on it.` }];

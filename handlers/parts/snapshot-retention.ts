@@ -1,54 +1,57 @@
 import { DateTime } from 'luxon';
 import type { Snapshot } from '../../src/core/cluster.ts';
-import { SCHEDULED, type SnapshotClass, type SnapshotRule } from '../../src/core/defaults.ts';
+import { SCHEDULED_SNAPSHOT_NAME, type SnapshotClass, type SnapshotRule } from '../../src/core/defaults.ts';
 import { HOUR } from '../../src/core/time-units.ts';
-import { MARK } from './snapshots.ts';
+import { RUN_MARKER_PATTERN } from './snapshots.ts';
 
 /** This file works out which scheduled snapshots are due, and which have expired. Times are epoch seconds. */
 
-export const CLASSES: readonly SnapshotClass[] = ['hourly', 'daily', 'weekly', 'monthly'];
+export const SNAPSHOT_CLASSES: readonly SnapshotClass[] = ['hourly', 'daily', 'weekly', 'monthly'];
 const PERIOD = { hourly: 'hour', daily: 'day', weekly: 'week', monthly: 'month' } as const;
 
 /** The name is in UTC, so that none comes twice when the clocks go back. */
-export function scheduledName(kind: SnapshotClass, at: number): string {
+export function scheduledSnapshotName(kind: SnapshotClass, at: number): string {
   return `bascule-${kind}-${DateTime.fromSeconds(at, { zone: 'utc' }).toFormat("yyyyMMdd'T'HHmm")}`;
 }
 
 /** This is the first line of a snapshot's description; the run's marker follows it. */
-export const scheduledNote = (kind: SnapshotClass): string => `scheduled ${kind}`;
+export const scheduledSnapshotNote = (kind: SnapshotClass): string => `scheduled ${kind}`;
 
 /** Returns a class only when name, description and marker all say that the schedule made the snapshot. */
-export function scheduledAs({ name, description }: Pick<Snapshot, 'name' | 'description'>): SnapshotClass | undefined {
-  const kind = SCHEDULED.exec(name)?.[1] as SnapshotClass | undefined;
-  if (!kind || !MARK.test(description)) return undefined;
-  return description.split('\n')[0]?.trim() === scheduledNote(kind) ? kind : undefined;
+export function scheduledClassOf({
+  name,
+  description,
+}: Pick<Snapshot, 'name' | 'description'>): SnapshotClass | undefined {
+  const kind = SCHEDULED_SNAPSHOT_NAME.exec(name)?.[1] as SnapshotClass | undefined;
+  if (!kind || !RUN_MARKER_PATTERN.test(description)) return undefined;
+  return description.split('\n')[0]?.trim() === scheduledSnapshotNote(kind) ? kind : undefined;
 }
 
 /** The time comes from the name where Proxmox does not report it. */
 function takenAt({ name, at }: Pick<Snapshot, 'name' | 'at'>): number {
   if (at > 0) return at;
-  const stamp = SCHEDULED.exec(name)?.[2] ?? '';
+  const stamp = SCHEDULED_SNAPSHOT_NAME.exec(name)?.[2] ?? '';
   return DateTime.fromFormat(stamp, "yyyyMMdd'T'HHmm", { zone: 'utc' }).toSeconds();
 }
 
 /** How many seconds the snapshots of each class are kept. */
-export type Keep = SnapshotRule['keep'];
+export type SnapshotRetention = SnapshotRule['keep'];
 
 /** Of the rules that name this guest, the longest counts for each class. It returns undefined when no rule names it. */
-export function keepOf(
+export function snapshotRetentionOf(
   guest: { readonly vmid: number; readonly tags: readonly string[] },
   rules: readonly SnapshotRule[],
-): Keep | undefined {
+): SnapshotRetention | undefined {
   const tags = new Set(guest.tags.map((tag) => tag.toLowerCase()));
   const ownRules = rules.filter(
     ({ vmids, tags: wanted }) => vmids.includes(guest.vmid) || wanted.some((tag) => tags.has(tag.toLowerCase())),
   );
   if (ownRules.length === 0) return undefined;
   const longest = (kind: SnapshotClass) => Math.max(...ownRules.map(({ keep }) => keep[kind] ?? 0));
-  return Object.fromEntries(CLASSES.filter((kind) => longest(kind) > 0).map((kind) => [kind, longest(kind)]));
+  return Object.fromEntries(SNAPSHOT_CLASSES.filter((kind) => longest(kind) > 0).map((kind) => [kind, longest(kind)]));
 }
 
-export interface Upkeep {
+export interface SnapshotUpkeep {
   /** A snapshot of these classes is due. */
   readonly make: readonly SnapshotClass[];
   /** These snapshots have expired. The oldest comes first. */
@@ -62,13 +65,18 @@ const MAX_AHEAD = HOUR;
  * A class is due when its newest snapshot is from before this hour, day, week or month of the cluster's zone: what
  * was missed meanwhile is not made up for. The newest of a class stays, however old, until a newer one is there.
  */
-export function upkeepOf(snapshots: readonly Snapshot[], keep: Keep, now: number, zone: string): Upkeep {
+export function planSnapshotUpkeep(
+  snapshots: readonly Snapshot[],
+  keep: SnapshotRetention,
+  now: number,
+  zone: string,
+): SnapshotUpkeep {
   const make: SnapshotClass[] = [];
   const remove: Snapshot[] = [];
-  for (const kind of CLASSES) {
+  for (const kind of SNAPSHOT_CLASSES) {
     const seconds = keep[kind];
     if (seconds === undefined) continue;
-    const ofClass = snapshots.filter((snapshot) => snapshot.usable && scheduledAs(snapshot) === kind);
+    const ofClass = snapshots.filter((snapshot) => snapshot.usable && scheduledClassOf(snapshot) === kind);
     const dated = ofClass
       .filter((snapshot) => takenAt(snapshot) <= now + MAX_AHEAD)
       .sort((a, b) => takenAt(a) - takenAt(b));
@@ -81,8 +89,8 @@ export function upkeepOf(snapshots: readonly Snapshot[], keep: Keep, now: number
 }
 
 /** Returns undefined when the schedule did not make the snapshot, or no rule keeps its class any more. */
-export function keptUntil(snapshot: Snapshot, keep: Keep | undefined): number | undefined {
-  const kind = scheduledAs(snapshot);
+export function snapshotKeptUntil(snapshot: Snapshot, keep: SnapshotRetention | undefined): number | undefined {
+  const kind = scheduledClassOf(snapshot);
   const seconds = kind && keep?.[kind];
   return seconds === undefined ? undefined : takenAt(snapshot) + seconds;
 }

@@ -8,8 +8,8 @@ import type {
 } from '../../src/core/cluster.ts';
 import type { PlanContext, ReadContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Guard, Risk } from '../../src/core/plan.ts';
-import { count, size, span } from '../../src/core/text/format.ts';
+import type { PlanGuard, PlanRisk } from '../../src/core/plan.ts';
+import { countOf, formatAge, formatBytes } from '../../src/core/text/format.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
 import { answerOf, attempt } from './attempt.ts';
 import { GUEST_TOOL } from './guest-words.ts';
@@ -19,31 +19,31 @@ import { GUEST_TOOL } from './guest-words.ts';
 type Context = Pick<ReadContext | PlanContext, 'reader' | 'clock' | 'root'>;
 
 /** A snapshot is by `bascule` if it carries the marker of a run, and `auto …` if it is named as by proxmox-autosnap. */
-export function madeBy({ name, description }: Snapshot): 'bascule' | 'hand' | `auto ${string}` {
-  const auto = AUTO.exec(name)?.[1];
+export function snapshotMadeBy({ name, description }: Snapshot): 'bascule' | 'hand' | `auto ${string}` {
+  const auto = AUTOSNAP_NAME.exec(name)?.[1];
   if (auto) return `auto ${auto}`;
-  return MARK.test(description) ? 'bascule' : 'hand';
+  return RUN_MARKER_PATTERN.test(description) ? 'bascule' : 'hand';
 }
 
 /** proxmox-autosnap names its snapshots like `autodaily261112020001`. */
-export const AUTO = /^auto(hourly|daily|weekly|monthly|yearly)\d{12}$/;
+export const AUTOSNAP_NAME = /^auto(hourly|daily|weekly|monthly|yearly)\d{12}$/;
 /** The marker of any run, as MARKER leaves it. */
-export const MARK = /(?<![\w-])bascule:[\w-]+/;
+export const RUN_MARKER_PATTERN = /(?<![\w-])bascule:[\w-]+/;
 
 /** Returns the first line of what people wrote, without our marker. */
-export function remark({ description }: Snapshot): string {
-  return description.replaceAll(new RegExp(MARK, 'g'), '').trim().split('\n')[0] ?? '';
+export function snapshotRemark({ description }: Snapshot): string {
+  return description.replaceAll(new RegExp(RUN_MARKER_PATTERN, 'g'), '').trim().split('\n')[0] ?? '';
 }
 
-export function ageOf(snapshot: Snapshot, { clock }: Pick<Context, 'clock'>): string {
-  if (snapshot.at > 0) return `${span(toSeconds(clock.now()) - snapshot.at)} old`;
+export function describeSnapshotAge(snapshot: Snapshot, { clock }: Pick<Context, 'clock'>): string {
+  if (snapshot.at > 0) return `${formatAge(toSeconds(clock.now()) - snapshot.at)} old`;
   return 'of unknown age';
 }
 
-export function overview({ all }: Snapshots, context: Pick<Context, 'clock'>): string {
+export function summarizeSnapshots({ all }: Snapshots, context: Pick<Context, 'clock'>): string {
   const newest = all.at(-1);
   if (!newest) return 'none';
-  return `${count(all.length, 'snapshot')}, newest ${newest.name}, ${ageOf(newest, context)}`;
+  return `${countOf(all.length, 'snapshot')}, newest ${newest.name}, ${describeSnapshotAge(newest, context)}`;
 }
 
 /** Finds the snapshot of that name, which must be complete. The guard notices if another one takes its name. */
@@ -53,7 +53,7 @@ export function findSnapshot(
   guest: Guest,
   what: string,
   { root }: Pick<Context, 'root'>,
-): { readonly snapshot: Snapshot; readonly guard: Guard } {
+): { readonly snapshot: Snapshot; readonly guard: PlanGuard } {
   const snapshot = list.all.find((candidate) => candidate.name === wanted);
   if (!snapshot) {
     const prefix = wanted.toLowerCase().slice(0, 3);
@@ -76,7 +76,7 @@ export function findSnapshot(
 }
 
 /** The storages that hold a guest's disks. */
-export interface Ground {
+export interface SnapshotStorages {
   /** Whether one of them is ZFS. It is `unknown` when our token may not see storages. */
   readonly zfs: boolean | 'unknown';
   /** The free space as a card shows it: `local-zfs 412 GiB`. */
@@ -85,7 +85,10 @@ export interface Ground {
   readonly tight: readonly string[];
 }
 
-export async function groundOf(detail: GuestDetail, { reader }: Pick<Context, 'reader'>): Promise<Ground> {
+export async function readSnapshotStorages(
+  detail: GuestDetail,
+  { reader }: Pick<Context, 'reader'>,
+): Promise<SnapshotStorages> {
   const storages = await attempt(() => reader.storages(detail.node));
   if ('failed' in storages) return { zfs: 'unknown', free: `cannot be read: ${storages.failed}`, tight: [] };
   const ids = new Set(detail.volumes.map((volume) => volume.storage));
@@ -94,7 +97,7 @@ export async function groundOf(detail: GuestDetail, { reader }: Pick<Context, 'r
   const tight: string[] = [];
   for (const { id, free: bytes, total = 0 } of used) {
     if (bytes === undefined) continue;
-    free.push(`${id} ${size(bytes)}`);
+    free.push(`${id} ${formatBytes(bytes)}`);
     if (total > 0 && bytes < total / 10) tight.push(id);
   }
   return {
@@ -104,14 +107,17 @@ export async function groundOf(detail: GuestDetail, { reader }: Pick<Context, 'r
   };
 }
 
-export interface Copy {
+export interface JobWithState {
   readonly job: ReplicationJob;
   /** It is undefined when the node does not report it. */
   readonly state?: ReplicationState;
 }
 
 /** The replication jobs of a guest, with what its node says of their last runs. */
-export async function copiesOf(guest: Guest, { reader }: Pick<Context, 'reader'>): Promise<readonly Copy[]> {
+export async function readJobsWithState(
+  guest: Guest,
+  { reader }: Pick<Context, 'reader'>,
+): Promise<readonly JobWithState[]> {
   const jobs = (await reader.replicationJobs()).filter((job) => job.guest === guest.vmid && !job.removing);
   if (jobs.length === 0) return [];
   const states = await attempt(() => reader.replicationState(guest.node));
@@ -119,20 +125,20 @@ export async function copiesOf(guest: Guest, { reader }: Pick<Context, 'reader'>
 }
 
 /** A disabled job is left out, since it copies a snapshot nowhere. */
-export function targetsOf(jobs: readonly Copy[]): string {
+export function describeEnabledJobs(jobs: readonly JobWithState[]): string {
   const enabled = jobs.filter(({ job }) => !job.disabled);
   return enabled.map(({ job }) => `${job.id} to ${job.target}`).join(', ');
 }
 
 /** Proxmox itself waits ten seconds for a replication to end before it gives up. */
-export function busyText(jobs: readonly Copy[]): string | undefined {
+export function describeRunningJobs(jobs: readonly JobWithState[]): string | undefined {
   const running = jobs.filter(({ state }) => state?.running).map(({ job }) => job.id);
   if (running.length === 0) return undefined;
   return `${running.join(', ')} runs now; Proxmox waits 10 s for it`;
 }
 
 /** ZFS keeps what is deleted as long as a snapshot holds it. */
-export function littleRoom({ tight }: Ground): readonly Risk[] {
+export function lowSpaceRisks({ tight }: SnapshotStorages): readonly PlanRisk[] {
   if (tight.length === 0) return [];
   const says = `Less than a tenth of ${tight.join(', ')} is free, and with a snapshot deleted files still use space.`;
   return [{ code: 'little-room', says }];

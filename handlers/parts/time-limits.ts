@@ -1,26 +1,26 @@
-import type { Moment } from '../../src/core/card.ts';
+import type { CardTime } from '../../src/core/card.ts';
 import type { Defaults } from '../../src/core/defaults.ts';
 import { fail } from '../../src/core/failure.ts';
-import { stampTime } from '../../src/core/plan.ts';
+import { parseStamp } from '../../src/core/plan.ts';
 import type { Grant } from '../../src/core/records-kept.ts';
-import { dateTimeWithZone, span, weekday } from '../../src/core/text/format.ts';
+import { formatAge, formatIsoDateTimeWithZone, formatWeekday } from '../../src/core/text/format.ts';
 import { DAY, HOUR, MINUTE } from '../../src/core/time-units.ts';
 
 /** This file says how long access lasts, and how its end is shown. */
 
 /** Returns seconds; by default those of the config. It throws bad-input when they are more than the config allows. */
-export function timeLimitOf(expires: number | undefined, { ssh }: Pick<Defaults, 'ssh'>, what: string): number {
+export function requireTimeLimit(expires: number | undefined, { ssh }: Pick<Defaults, 'ssh'>, what: string): number {
   const seconds = expires ?? ssh.lease;
   if (seconds <= ssh.longest) return seconds;
   return fail('bad-input', {
     what,
-    why: `${span(seconds)} is longer than the config allows: ${span(ssh.longest)} (house.ssh.longest)`,
-    next: `ask for at most expires:${compact(ssh.longest)}`,
+    why: `${formatAge(seconds)} is longer than the config allows: ${formatAge(ssh.longest)} (house.ssh.longest)`,
+    next: `ask for at most expires:${durationAsTyped(ssh.longest)}`,
   });
 }
 
 /** Writes seconds as an option takes them: `30d`, `90m`. */
-export function compact(seconds: number): string {
+export function durationAsTyped(seconds: number): string {
   if (seconds % DAY === 0) return `${seconds / DAY}d`;
   if (seconds % HOUR === 0) return `${seconds / HOUR}h`;
   if (seconds % MINUTE === 0) return `${seconds / MINUTE}m`;
@@ -31,16 +31,17 @@ export function compact(seconds: number): string {
  * Writes `Sat 2026-11-21 18:30 CET`. Year and zone are named, since access lasts for days and people are in other
  * zones.
  */
-export const moment = (at: number, zone: string): string => `${weekday(at, zone)} ${dateTimeWithZone(at, zone)}`;
+export const fullDateText = (at: number, zone: string): string =>
+  `${formatWeekday(at, zone)} ${formatIsoDateTimeWithZone(at, zone)}`;
 
 /** Gives that time for a line of a card, where each reader sees it in their own zone. */
-export const endsAt = (at: number, zone: string): Moment => ({ at, text: moment(at, zone) });
+export const fullDateMoment = (at: number, zone: string): CardTime => ({ at, text: fullDateText(at, zone) });
 
-export const stampText = (stamp: string, zone: string): string => moment(stampTime(stamp), zone);
+export const fullDateOfStamp = (stamp: string, zone: string): string => fullDateText(parseStamp(stamp), zone);
 
 /** Writes `until Sat …`, `ENDED Sat …` or `with no end`. */
-export function untilText({ until }: Pick<Grant, 'until'>, now: number, zone: string): string {
+export function describeTimeLimit({ until }: Pick<Grant, 'until'>, now: number, zone: string): string {
   if (until === undefined) return 'with no end';
-  const end = stampText(until, zone);
-  return stampTime(until) > now ? `until ${end}` : `ENDED ${end}`;
+  const end = fullDateOfStamp(until, zone);
+  return parseStamp(until) > now ? `until ${end}` : `ENDED ${end}`;
 }

@@ -1,8 +1,8 @@
 import type { Guest } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
 import { type FailureText, fail } from '../../src/core/failure.ts';
-import { grantedTo, hasRight } from '../../src/core/pve/rights.ts';
-import { begun } from '../../src/core/slices.ts';
+import { aclGranteeOptions, hasPrivilegeOnPath } from '../../src/core/pve/rights.ts';
+import { awaitLater } from '../../src/core/slices.ts';
 import { attempt } from './attempt.ts';
 
 /**
@@ -16,8 +16,8 @@ type RightCheck = (
 ) => Promise<string | undefined>;
 
 /** Proxmox VE 9 wants VM.Replicate on the guest, 8 wants Datastore.Allocate on exactly /storage. */
-export const mayReplicate: RightCheck = async (context, { vmid, pool }, what) => {
-  begun(context.everything.permissions());
+export const checkReplicationRight: RightCheck = async (context, { vmid, pool }, what) => {
+  awaitLater(context.everything.permissions());
   const { major } = await context.everything.version();
   const refusal = (privilege: string, audit: string, path: string): FailureText => ({
     what,
@@ -36,7 +36,7 @@ export const mayReplicate: RightCheck = async (context, { vmid, pool }, what) =>
  * Proxmox lets everybody who may make snapshots roll back as well (VE 8 and 9). The bot wants the narrower privilege, by
  * which an admin says that rollbacks from chat are wanted at all.
  */
-export const mayRollBack: RightCheck = async (context, { vmid, pool }, what) => {
+export const checkRollbackRight: RightCheck = async (context, { vmid, pool }, what) => {
   const privilege = 'VM.Snapshot.Rollback';
   const path = `/vms/${vmid}`;
   return requirePrivilege(context, privilege, path, pool, {
@@ -61,7 +61,7 @@ async function requirePrivilege(
 }
 
 /** Rights that cannot be read count as missing. */
-export async function holds(
+export async function tokenHasPrivilege(
   { everything }: Pick<PlanContext, 'everything'>,
   privilege: string,
   path: string,
@@ -79,7 +79,7 @@ function isGranted(
   pool: string | undefined,
 ): boolean {
   const poolRights = pool ? rights.get(`/pool/${pool}`) : undefined;
-  return hasRight(rights, path, privilege) || Boolean(poolRights?.has(privilege));
+  return hasPrivilegeOnPath(rights, path, privilege) || Boolean(poolRights?.has(privilege));
 }
 
 /** Gives `/vms` for `/vms/103`. */
@@ -87,4 +87,4 @@ const topPathOf = (path: string): string => `/${path.split('/')[1] ?? ''}`;
 
 /** The role is granted where the other roles are: on the guest alone it would replace them there. */
 const grantCommand = (role: string, privileges: string, path: string, tokenId: string | undefined): string =>
-  `pveum role add ${role} --privs ${privileges}; pveum acl modify ${topPathOf(path)} --roles ${role} ${grantedTo(tokenId)}`;
+  `pveum role add ${role} --privs ${privileges}; pveum acl modify ${topPathOf(path)} --roles ${role} ${aclGranteeOptions(tokenId)}`;

@@ -3,13 +3,13 @@ import type { ClusterReader, Storage } from '../../src/core/cluster.ts';
 import type { PlanContext } from '../../src/core/command.ts';
 import { answerOf, attempt } from './attempt.ts';
 import { takesBackups } from './backups.ts';
-import { perNode } from './per-node.ts';
+import { askEachNode } from './per-node.ts';
 
 /**
  * A trace outlives a destroyed guest under its vmid. A new guest with that number inherits all of it: its backups push the
  * old ones out, and its replication deletes old disks on the target (pve-manager 9.2, source).
  */
-export type Trace =
+export type VmidTrace =
   | { readonly kind: 'backup'; readonly vmid: number; readonly storage: string; readonly at: number }
   | { readonly kind: 'disk'; readonly vmid: number; readonly storage: string; readonly node: string }
   | { readonly kind: 'backup-job' | 'excluded' | 'replication' | 'ha'; readonly vmid: number; readonly id: string };
@@ -21,24 +21,27 @@ const FEW_NODES = 16;
  * Returns the traces by vmid, those of existing guests included. `relevantNodes` are the nodes that the new guest uses.
  * What cannot be read does not prevent a new guest; the checks name it where a job would delete something.
  */
-export async function tracesOfNumbers(
+export async function readVmidTraces(
   { everything }: Pick<PlanContext, 'everything'>,
   relevantNodes: readonly string[],
-): Promise<ReadonlyMap<number, readonly Trace[]>> {
+): Promise<ReadonlyMap<number, readonly VmidTrace[]>> {
   const traces = await Promise.all([tracesOnStorages(everything, relevantNodes), tracesInJobs(everything)]);
   return Map.groupBy(traces.flat(), ({ vmid }) => vmid);
 }
 
 /** A command avoids these when it chooses a vmid. */
-export const usedNumbers = async (
+export const readUsedVmids = async (
   context: Pick<PlanContext, 'everything'>,
   relevantNodes: readonly string[] = [],
-): Promise<ReadonlySet<number>> => new Set((await tracesOfNumbers(context, relevantNodes)).keys());
+): Promise<ReadonlySet<number>> => new Set((await readVmidTraces(context, relevantNodes)).keys());
 
-async function tracesOnStorages(reader: ClusterReader, relevantNodes: readonly string[]): Promise<readonly Trace[]> {
+async function tracesOnStorages(
+  reader: ClusterReader,
+  relevantNodes: readonly string[],
+): Promise<readonly VmidTrace[]> {
   const up = (await reader.nodes()).filter(({ online }) => online).map(({ name }) => name);
   const nodes = up.length <= FEW_NODES ? up : up.filter((name) => relevantNodes.includes(name));
-  const places = [...(await perNode(nodes, (node) => reader.storages(node)))].flatMap(([node, storages]) =>
+  const places = [...(await askEachNode(nodes, (node) => reader.storages(node)))].flatMap(([node, storages]) =>
     storages.filter(({ active }) => active).map((storage) => ({ node, storage })),
   );
   const distinct = Map.groupBy(places, ({ node, storage }) => (storage.shared ? storage.id : `${node}/${storage.id}`));
@@ -49,7 +52,7 @@ async function tracesOnStorages(reader: ClusterReader, relevantNodes: readonly s
   return (await Promise.all(lists)).flat();
 }
 
-async function backupsOn(node: string, storage: Storage, reader: ClusterReader): Promise<readonly Trace[]> {
+async function backupsOn(node: string, storage: Storage, reader: ClusterReader): Promise<readonly VmidTrace[]> {
   if (!takesBackups(storage)) return [];
   const backups = await emptyIfUnreadable(() => reader.storedBackups(node, storage.id));
   return backups.map(({ vmid, at }) => ({ kind: 'backup', vmid, storage: storage.id, at }));
@@ -57,16 +60,16 @@ async function backupsOn(node: string, storage: Storage, reader: ClusterReader):
 
 const isDisk = (content: string): boolean => content === 'rootdir' || content === 'images';
 
-async function disksOn(node: string, storage: Storage, reader: ClusterReader): Promise<readonly Trace[]> {
+async function disksOn(node: string, storage: Storage, reader: ClusterReader): Promise<readonly VmidTrace[]> {
   if (!storage.content.some(isDisk)) return [];
   const volumes = await emptyIfUnreadable(() => reader.contents(node, storage.id));
-  return volumes.flatMap(({ vmid, content }): Trace[] => {
+  return volumes.flatMap(({ vmid, content }): VmidTrace[] => {
     if (vmid === undefined || !isDisk(content)) return [];
     return [{ kind: 'disk', vmid, storage: storage.id, node }];
   });
 }
 
-async function tracesInJobs(reader: ClusterReader): Promise<readonly Trace[]> {
+async function tracesInJobs(reader: ClusterReader): Promise<readonly VmidTrace[]> {
   const [backups, replications, services] = await Promise.all([
     emptyIfUnreadable(() => reader.backupJobs()),
     emptyIfUnreadable(() => reader.replicationJobs()),
@@ -85,5 +88,5 @@ async function emptyIfUnreadable<T>(read: () => Promise<readonly T[]>): Promise<
 }
 
 /** A destroyed guest is restored from its own backup under its own number, so all that the number has is its own. */
-export const comesBack = ({ vmid, backup = '' }: ChangeOf<'create'>): boolean =>
+export const restoresOwnVmid = ({ vmid, backup = '' }: ChangeOf<'create'>): boolean =>
   Number(/(?:vzdump-(?:lxc|qemu)-|backup\/(?:ct|vm)\/)(\d+)/.exec(backup)?.[1]) === vmid;

@@ -1,18 +1,18 @@
 import type { Card } from '../../src/core/card.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
-import { stampTime } from '../../src/core/plan.ts';
+import { parseStamp } from '../../src/core/plan.ts';
 import {
-  GRANTS,
+  GITHUB_LINK_RECORDS,
+  type GithubLink,
+  GRANT_RECORDS,
   type Grant,
+  githubLinkSchema,
   grantSchema,
-  LINKS,
-  type Link,
-  linkSchema,
   readRecords,
 } from '../../src/core/records-kept.ts';
-import { count } from '../../src/core/text/format.ts';
-import { moment } from '../parts/time-limits.ts';
-import { holds, placesOf } from '../ssh/parts/key-changes.ts';
+import { countOf } from '../../src/core/text/format.ts';
+import { fullDateText } from '../parts/time-limits.ts';
+import { isGrantActive, listGrantedPlaces } from '../ssh/parts/key-changes.ts';
 
 export const personList = defineCommand({
   name: 'person list',
@@ -28,7 +28,7 @@ export const personList = defineCommand({
 async function answer(context: ReadContext): Promise<Card> {
   const { kept, reader, root, people, may, clock } = context;
   const [links, listed, grants] = await Promise.all([
-    readRecords(kept, LINKS, linkSchema),
+    readRecords(kept, GITHUB_LINK_RECORDS, githubLinkSchema),
     people(),
     readVisibleGrants(context),
   ]);
@@ -48,7 +48,8 @@ async function answer(context: ReadContext): Promise<Card> {
         `${github ?? '?'}${alias}`,
         linkSource(github, link, isListed),
       ];
-      if (may('ssh.who')) cells.push(held.length === 0 ? 'none' : placesOf(held), describeNextEnd(held, context));
+      if (may('ssh.who'))
+        cells.push(held.length === 0 ? 'none' : listGrantedPlaces(held), describeNextEnd(held, context));
       return cells;
     });
   if (rows.length === 0)
@@ -59,11 +60,11 @@ async function answer(context: ReadContext): Promise<Card> {
       private: true,
     };
 
-  let title = count(rows.length, 'person').replace('persons', 'people');
+  let title = countOf(rows.length, 'person').replace('persons', 'people');
   const columns = ['Person', 'GitHub', 'Linked in'];
   if (may('ssh.who')) {
-    const active = grants.filter((grant) => holds(grant, clock.now())).length;
-    const access = active === 0 ? 'none with SSH access' : `SSH access ${count(active, 'time')}`;
+    const active = grants.filter((grant) => isGrantActive(grant, clock.now())).length;
+    const access = active === 0 ? 'none with SSH access' : `SSH access ${countOf(active, 'time')}`;
     title += `, ${access} on cluster ${reader.name}`;
     columns.push(`SSH access on ${reader.name}`, 'Next end');
   }
@@ -79,7 +80,7 @@ async function answer(context: ReadContext): Promise<Card> {
 const NOT_LINKED = 'NOT LINKED';
 
 /** Says where a person's login was linked. */
-function linkSource(login: string | undefined, link: Link | undefined, isListed: boolean): string {
+function linkSource(login: string | undefined, link: GithubLink | undefined, isListed: boolean): string {
   if (!login) return NOT_LINKED;
   if (link?.login.toLowerCase() === login.toLowerCase()) return 'chat';
   return isListed ? 'config' : NOT_LINKED;
@@ -88,10 +89,10 @@ function linkSource(login: string | undefined, link: Link | undefined, isListed:
 /** Reads the active grants for containers that the asker may see. Somebody who may not use `ssh who` gets none. */
 async function readVisibleGrants({ kept, reader, may, clock }: ReadContext): Promise<readonly Grant[]> {
   if (!may('ssh.who')) return [];
-  const [grants, guests] = await Promise.all([readRecords(kept, GRANTS, grantSchema), reader.guests()]);
+  const [grants, guests] = await Promise.all([readRecords(kept, GRANT_RECORDS, grantSchema), reader.guests()]);
   const visible = new Set(guests.map(({ vmid }) => vmid));
   return grants.filter(
-    (grant) => grant.cluster === reader.name && visible.has(grant.vmid) && holds(grant, clock.now()),
+    (grant) => grant.cluster === reader.name && visible.has(grant.vmid) && isGrantActive(grant, clock.now()),
   );
 }
 
@@ -100,7 +101,7 @@ function describeNextEnd(grants: readonly Grant[], { zone }: ReadContext): strin
   const ends = grants
     .map(({ until }) => until)
     .filter((until) => until !== undefined)
-    .map((until) => stampTime(until));
+    .map((until) => parseStamp(until));
   if (ends.length === 0) return 'no end';
-  return moment(Math.min(...ends), zone);
+  return fullDateText(Math.min(...ends), zone);
 }

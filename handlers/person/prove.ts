@@ -1,12 +1,12 @@
 import type { Card } from '../../src/core/card.ts';
 import { type ControlContext, defineCommand } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { option, request } from '../parts/options.ts';
-import { stateText } from '../parts/requests.ts';
-import { isLinkPlan, signCommand, spellings } from './parts/proof.ts';
+import { defineOption, requestIdOption } from '../parts/options.ts';
+import { requestStateText } from '../parts/requests.ts';
+import { isLinkPlan, proofSentenceVariants, proofSignCommand } from './parts/proof.ts';
 
 /** An RSA key of 16,384 bits signs in about 6 kB. */
-const signature = option<string>({
+const signature = defineOption<string>({
   summary: 'The whole output of ssh-keygen -Y sign',
   example: 'signature:"-----BEGIN SSH SIGNATURE-----…"',
   longest: 8_192,
@@ -17,14 +17,14 @@ export const personProve = defineCommand({
   name: 'person prove',
   summary: 'Prove with a signature that the GitHub account you want to be linked to is yours',
   examples: ['person prove id:2sjvpvxb signature:"-----BEGIN SSH SIGNATURE-----…"'],
-  options: { id: request, signature },
+  options: { id: requestIdOption, signature },
   positional: ['id', 'signature'],
   action: 'person.prove',
   risk: 'control',
   request: 'id',
   needsCluster: false,
   private: true,
-  act: ({ id, signature }, context) => act(id, signature, context),
+  actOnRequest: ({ id, signature }, context) => act(id, signature, context),
 });
 
 const NOT_ACCEPTED = 'The proof was NOT accepted';
@@ -41,7 +41,7 @@ async function act(wanted: string, signature: string, context: ControlContext): 
   if (state !== 'waiting')
     fail('conflict', {
       what: NOT_ACCEPTED,
-      why: `Request ${id} is ${stateText(state)}`,
+      why: `Request ${id} is ${requestStateText(state)}`,
       next: `ask again: ${root}person add`,
     });
   if (requester !== asker.id || plan.target.id !== asker.id) {
@@ -67,14 +67,14 @@ async function act(wanted: string, signature: string, context: ControlContext): 
       next: `cancel this request with ${root}run cancel id:${id}, and ask again`,
     });
   }
-  const signer = spellings(plan, id)
+  const signer = proofSentenceVariants(plan, id)
     .map((text) => github.signer(text, signature))
     .find((fingerprint) => fingerprint !== undefined);
   if (signer === undefined) {
     fail('bad-input', {
       what: NOT_ACCEPTED,
       why: 'It is not a valid signature of the sentence on the card, in the namespace bascule',
-      next: `sign exactly this and send the whole output in quotes: ${signCommand(plan, id)}`,
+      next: `sign exactly this and send the whole output in quotes: ${proofSignCommand(plan, id)}`,
     });
   }
   if (!seen.keys.some(({ fingerprint }) => fingerprint === signer)) {

@@ -6,24 +6,31 @@ import type { PlannedStep } from '../../src/core/plan.ts';
 import { PLATFORMS } from '../../src/core/platforms.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { recordStep } from '../../src/core/pve/node-operations.ts';
-import { KEPT, type KeptRecord, LINKS } from '../../src/core/records-kept.ts';
-import { count, sentence } from '../../src/core/text/format.ts';
+import { GITHUB_LINK_RECORDS, IGNORED_KEY_CHANGE_RECORDS, type KeptRecord } from '../../src/core/records-kept.ts';
+import { capitalize, countOf } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
-import { person } from '../parts/options.ts';
-import { endLines, laterRisk, leftLines, NOT_REMOVED, nameOf, someWaits } from '../ssh/parts/end-lines.ts';
+import { personOption } from '../parts/options.ts';
+import {
+  deferredRevocationRisk,
+  grantStepSuffix,
+  hasDeferredRevocation,
+  NOT_REMOVED,
+  notRemovedLines,
+  revocationLines,
+} from '../ssh/parts/end-lines.ts';
 import {
   allGrants,
-  type Ending,
-  endingOf,
-  forgetSteps,
-  type Held,
-  heldBy,
-  heldElsewhere,
-  inSight,
-  waitingFor,
+  countAccessElsewhere,
+  dropQueuedGrantSteps,
+  filterVisibleAccess,
+  type HeldAccess,
+  planRevocation,
+  queuedForGrant,
+  type Revocation,
+  readHeldAccess,
 } from '../ssh/parts/revoke-plan.ts';
-import { type StrayKeys, strayKeysStep } from '../ssh/parts/steps.ts';
-import { leftByHand } from './parts/unmanaged-keys.ts';
+import { removeUnrecordedKeysStep, type UnrecordedKeys } from '../ssh/parts/steps.ts';
+import { findUnmanagedKeys } from './parts/unmanaged-keys.ts';
 
 const MAX_CONTAINERS_SHOWN = 4;
 
@@ -40,7 +47,7 @@ export const personRemove = defineCommand({
   name: 'person remove',
   summary: 'Remove all SSH access of somebody who leaves, on every cluster, and their GitHub link',
   examples: ['person remove person:@alice'],
-  options: { person },
+  options: { person: personOption },
   positional: ['person'],
   action: 'person.remove',
   risk: 'disruptive',
@@ -57,7 +64,7 @@ export const personRemove = defineCommand({
     const lines = [...ends, ...left];
     if (left.length > 0)
       return { ...resultCard(`Access removed, but NOT everywhere: ${name}`, run, lines), tone: 'warning' };
-    if (someWaits(plan)) return resultCard(`Access removed in part, the rest follows: ${name}`, run, lines);
+    if (hasDeferredRevocation(plan)) return resultCard(`Access removed in part, the rest follows: ${name}`, run, lines);
     return resultCard(`All access removed: ${name}`, run, lines);
   },
 });
@@ -65,8 +72,8 @@ export const personRemove = defineCommand({
 /** What is revoked on one cluster. */
 interface ClusterRevocation {
   readonly cluster: string;
-  readonly held: Held;
-  readonly revocations: readonly Ending[];
+  readonly held: HeldAccess;
+  readonly revocations: readonly Revocation[];
   /** How many grants are for containers that the asker may not see. */
   readonly hidden: number;
 }
@@ -83,15 +90,15 @@ async function plan(
   const perCluster = await Promise.all(clusters.map((place) => planOnCluster(id, place, context, what)));
   const records = await readPersonalRecords(id, context);
   const login = who?.github ?? linkedLogin(records);
-  const unmanaged = await Promise.all(clusters.map((place) => leftByHand(id, login, place, context)));
+  const unmanaged = await Promise.all(clusters.map((place) => findUnmanagedKeys(id, login, place, context)));
   const strays = unmanaged.flatMap((found) => found.strays);
   const steps = [
     ...perCluster.flatMap(({ revocations }) => revocations.flatMap((revocation) => revocation.steps)),
-    ...perCluster.flatMap(({ cluster, held }) => forgetSteps(held, `${cluster} `)),
-    ...strays.map(strayKeysStep),
+    ...perCluster.flatMap(({ cluster, held }) => dropQueuedGrantSteps(held, `${cluster} `)),
+    ...strays.map(removeUnrecordedKeysStep),
     ...records.map((record) => deleteRecordStep(id, record)),
   ];
-  const elsewhere = await heldElsewhere(id, new Set(clusters.map((place) => place.name)), context.kept);
+  const elsewhere = await countAccessElsewhere(id, new Set(clusters.map((place) => place.name)), context.kept);
   const sources = await context.rolesOf(id);
   const left = [
     ...perCluster.flatMap(notRemovedOnCluster),
@@ -104,20 +111,20 @@ async function plan(
   if (steps.length === 0) {
     fail('not-found', {
       what,
-      why: sentence(
+      why: capitalize(
         left[0]?.replace(NOT_REMOVED, 'only this is left: ') ?? `${name} has neither SSH access nor a GitHub link`,
       ),
       next: `see who has access: ${root}person list`,
     });
   }
-  const hasLink = records.some(({ shelf }) => shelf === LINKS);
+  const hasLink = records.some(({ shelf }) => shelf === GITHUB_LINK_RECORDS);
   const ends = [...linesOfAllClusters(perCluster, clock.now(), zone), ...strays.map(strayLine)];
   if (hasLink) ends.push('The link to GitHub is removed');
   const revocations = perCluster.flatMap((onCluster) => onCluster.revocations);
   const andLink = hasLink ? ' and the GitHub link' : '';
   return {
     target: { kind: 'person', id, name },
-    title: `Remove all access: ${name}, ${count(revocations.length, 'container')}${andLink}`,
+    title: `Remove all access: ${name}, ${countOf(revocations.length, 'container')}${andLink}`,
     intent: { person: id, name, ends, left },
     guards: [],
     observations: uncheckedFacts(
@@ -125,7 +132,7 @@ async function plan(
       sources,
     ),
     risks: [
-      ...revocations.filter(({ when }) => when === 'later').map(laterRisk),
+      ...revocations.filter(({ when }) => when === 'later').map(deferredRevocationRisk),
       ...revocations.flatMap(({ risks }) => risks),
     ],
     steps,
@@ -139,7 +146,7 @@ function linesOfAllClusters(perCluster: readonly ClusterRevocation[], now: numbe
   const isOnSeveral = perCluster.filter(({ revocations }) => revocations.length > 0).length > 1;
   return perCluster.flatMap(({ cluster, held, revocations }) => {
     const prefix = isOnSeveral ? `${cluster}: ` : '';
-    return endLines(revocations, held, now, zone).map((line) => `${prefix}${line}`);
+    return revocationLines(revocations, held, now, zone).map((line) => `${prefix}${line}`);
   });
 }
 
@@ -160,14 +167,14 @@ async function planOnCluster(
   { kept }: PlanContext,
   what: string,
 ): Promise<ClusterRevocation> {
-  const { held, hidden } = await inSight(await heldBy(id, place.name, kept), place);
+  const { held, hidden } = await filterVisibleAccess(await readHeldAccess(id, place.name, kept), place);
   const revocations = await Promise.all(
     held.grants.map((grant) =>
-      endingOf(grant, place, {
+      planRevocation(grant, place, {
         // The account goes even if it has other keys: one that they added themselves would let them stay.
         account: 'ours',
-        suffix: `${place.name} ${nameOf(grant)}`,
-        queued: waitingFor(held, grant),
+        suffix: `${place.name} ${grantStepSuffix(grant)}`,
+        queued: queuedForGrant(held, grant),
         what,
       }),
     ),
@@ -177,23 +184,25 @@ async function planOnCluster(
 
 /** Reads a person's link, and what was decided about their keys. */
 async function readPersonalRecords(id: string, { kept }: PlanContext): Promise<readonly KeptRecord[]> {
-  const shelves = await Promise.all([LINKS, KEPT].map((shelf) => kept.entries(shelf)));
+  const shelves = await Promise.all(
+    [GITHUB_LINK_RECORDS, IGNORED_KEY_CHANGE_RECORDS].map((shelf) => kept.entries(shelf)),
+  );
   return shelves.flat().filter(({ value }) => (value as { readonly person?: string } | null)?.person === id);
 }
 
 const deleteRecordStep = (id: string, { shelf, key, value }: KeptRecord): PlannedStep => ({
   ...recordStep({ shelf, key, value: null }, value, {
     name: key === id ? shelf : `${shelf} ${key}`,
-    says: shelf === LINKS ? 'Removing the link to GitHub' : 'Removing what was decided about their keys',
+    says: shelf === GITHUB_LINK_RECORDS ? 'Removing the link to GitHub' : 'Removing what was decided about their keys',
   }),
   alone: true,
 });
 
 const notRemovedOnCluster = ({ cluster, revocations, hidden }: ClusterRevocation): readonly string[] =>
-  leftLines(revocations, hidden, cluster);
+  notRemovedLines(revocations, hidden, cluster);
 
 const linkedLogin = (records: readonly KeptRecord[]): string | undefined =>
-  (records.find(({ shelf }) => shelf === LINKS)?.value as { readonly login?: string } | undefined)?.login;
+  (records.find(({ shelf }) => shelf === GITHUB_LINK_RECORDS)?.value as { readonly login?: string } | undefined)?.login;
 
 /** Names what this plan cannot remove, so that somebody does it. */
 function notRemovedElsewhere(
@@ -222,13 +231,13 @@ function remainingRolesLine(id: string, { from, roles }: RoleSource): string {
   return `${NOT_REMOVED}${role}, from a group on ${PLATFORMS[from].name}. Next: remove them from that group`;
 }
 
-const strayLine = ({ guest, user }: StrayKeys): string =>
+const strayLine = ({ guest, user }: UnrecordedKeys): string =>
   `${guestLabel(guest)}: old keys of ${user} are removed, which came back with a rollback, restore or clone`;
 
 function removalLocks(
   id: string,
   perCluster: readonly ClusterRevocation[],
-  strays: readonly StrayKeys[],
+  strays: readonly UnrecordedKeys[],
 ): readonly string[] {
   const guests = perCluster.flatMap(({ cluster, held }) =>
     allGrants(held).map(({ vmid }) => `guest/${cluster}/${vmid}`),

@@ -3,13 +3,13 @@ import type { Fact } from '../../src/core/card.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { isNodeCall, type Plan } from '../../src/core/plan.ts';
-import { refusedAs } from '../parts/attempt.ts';
+import { withRefusalTitle } from '../parts/attempt.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { notReserved, reachable } from '../parts/checks.ts';
-import { ct, domain, port } from '../parts/options.ts';
-import { mustBeFree, reached, takenOver } from './parts/site-checks.ts';
-import { needsCertificate, publishSteps } from './parts/steps.ts';
-import { running, webProxy } from './parts/web-proxy.ts';
+import { assertNotReserved, requireGuestReachable } from '../parts/checks.ts';
+import { ctOption, domainOption, portOption } from '../parts/options.ts';
+import { assertDomainIsFree, checkSiteReachable, wildcardTakeoverRisks } from './parts/site-checks.ts';
+import { needsCertificate, publishSiteSteps } from './parts/steps.ts';
+import { assertSiteGuestRuns, readWebProxy } from './parts/web-proxy.ts';
 
 type PublishIntent = {
   readonly domain: string;
@@ -27,7 +27,7 @@ export const proxyAdd = defineCommand({
   name: 'proxy add',
   summary: 'Publish a web site of a container under a domain, with a certificate',
   examples: ['proxy add wiki.example.org 117 8080'],
-  options: { domain, vmid: ct, port },
+  options: { domain: domainOption, vmid: ctOption, port: portOption },
   positional: ['domain', 'vmid', 'port'],
   action: 'proxy.add',
   risk: 'disruptive',
@@ -61,16 +61,16 @@ async function plan(
   const what = `${name} was not published`;
   const guest = await reader.findGuest(vmid, 'lxc');
   const label = `${guest.vmid} ${guest.name}`;
-  const proxy = await webProxy(context, what);
+  const proxy = await readWebProxy(context, what);
   if (guest.vmid === proxy.guest.vmid)
     fail('bad-input', { what, why: `${label} is the proxy itself`, next: 'name the container that has the web site' });
-  mustBeFree(name, proxy, await reader.guests(), what);
+  assertDomainIsFree(name, proxy, await reader.guests(), what);
   const reservation = `site/${reader.name}/${name}`;
-  notReserved(context, reservation, name, what, 'choose another domain, or wait until that request is closed');
-  const guards = [await reachable(guest, context, what)];
-  running(guest, label, what);
+  assertNotReserved(context, reservation, name, what, 'choose another domain, or wait until that request is closed');
+  const guards = [await requireGuestReachable(guest, context, what)];
+  assertSiteGuestRuns(guest, label, what);
   const [detail, proxyDetail] = await Promise.all([reader.guestDetail(guest), reader.guestDetail(proxy.guest)]);
-  const { address, owner, dnsNote } = await reached(
+  const { address, owner, dnsNote } = await checkSiteReachable(
     { domain: name, port: sitePort, guest: detail },
     proxy,
     nodes,
@@ -78,9 +78,9 @@ async function plan(
   );
   const place = { cluster: reader.name, node: proxy.guest.node, vmid: proxy.guest.vmid, mac: proxyDetail.mac };
   const { template } = proxy.rules;
-  const steps = publishSteps(place, { domain: name, guest: guest.vmid, owner, address, port: sitePort, template });
+  const steps = publishSiteSteps(place, { domain: name, guest: guest.vmid, owner, address, port: sitePort, template });
   for (const { call } of steps)
-    if (isNodeCall(call) && !needsCertificate(call)) await refusedAs(what, () => nodes.dryRun(call));
+    if (isNodeCall(call) && !needsCertificate(call)) await withRefusalTitle(what, () => nodes.dryRun(call));
 
   const observations: Fact[] = [];
   const inUnicode = domainToUnicode(name);
@@ -109,7 +109,7 @@ async function plan(
       { code: `site-free:${name}`, says: `no other site has the name ${name}` },
     ],
     observations,
-    risks: takenOver(name, proxy),
+    risks: wildcardTakeoverRisks(name, proxy),
     steps,
     reserves: [reservation],
     locks: [`guest/${reader.name}/${proxy.guest.vmid}`],

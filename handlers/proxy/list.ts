@@ -2,9 +2,9 @@ import type { Card } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import type { WebSite } from '../../src/core/nodes.ts';
-import { count } from '../../src/core/text/format.ts';
+import { countOf } from '../../src/core/text/format.ts';
 import { attempt } from '../parts/attempt.ts';
-import { addressOf, webProxy } from './parts/web-proxy.ts';
+import { fixedIpv4Address, readWebProxy } from './parts/web-proxy.ts';
 
 export const proxyList = defineCommand({
   name: 'proxy list',
@@ -15,7 +15,7 @@ export const proxyList = defineCommand({
   aliases: ['proxy'],
   risk: 'read',
   async answer(_options, context) {
-    const { rules, nginx, label } = await webProxy(context, 'The web sites were not listed');
+    const { rules, nginx, label } = await readWebProxy(context, 'The web sites were not listed');
     const guests = await context.reader.guests();
     const shown = await Promise.all(nginx.sites.map((site) => isShown(site, guests, context)));
     const sites = nginx.sites.filter((_, index) => shown[index]);
@@ -42,8 +42,8 @@ export const proxyList = defineCommand({
 
 function countSites(total: number, troubled: number): string {
   if (total === 0) return 'No web site published by Bascule';
-  if (troubled > 0) return `${troubled} of ${count(total, 'web site')} may NOT work`;
-  return count(total, 'web site');
+  if (troubled > 0) return `${troubled} of ${countOf(total, 'web site')} may NOT work`;
+  return countOf(total, 'web site');
 }
 
 /** The sites of hidden guests are hidden too. Only a free number surely has no guest, and its site needs removing. */
@@ -74,7 +74,7 @@ async function siteRow(
   // Numbers and addresses are given again: the domain would show somebody else's work.
   if ('value' in detail && detail.value.mac !== owner) return row('ANOTHER guest has this number now', remove);
   if (guest.status !== 'running') return row(`guest ${guest.status}`, `${root}ct start vmid:${vmid}`);
-  const currentAddress = 'value' in detail ? addressOf(detail.value) : address;
+  const currentAddress = 'value' in detail ? fixedIpv4Address(detail.value) : address;
   if (currentAddress !== address)
     return row(`leads to ${address}, but the guest has ${currentAddress ?? 'no fixed address'}`, republish);
   if (wantsHttps && !https) return row('without https', republish);

@@ -2,13 +2,13 @@ import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { WebSite } from '../../src/core/nodes.ts';
-import type { Risk } from '../../src/core/plan.ts';
-import { nodeStep } from '../../src/core/pve/node-operations.ts';
-import { refusedAs } from '../parts/attempt.ts';
+import type { PlanRisk } from '../../src/core/plan.ts';
+import { nodeProgramStep } from '../../src/core/pve/node-operations.ts';
+import { withRefusalTitle } from '../parts/attempt.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { domain } from '../parts/options.ts';
-import { removeCall } from './parts/steps.ts';
-import { type WebProxy, webProxy } from './parts/web-proxy.ts';
+import { domainOption } from '../parts/options.ts';
+import { removeSiteCall } from './parts/steps.ts';
+import { readWebProxy, type WebProxy } from './parts/web-proxy.ts';
 
 type RemoveIntent = {
   readonly domain: string;
@@ -22,7 +22,7 @@ export const proxyRemove = defineCommand({
   name: 'proxy remove',
   summary: 'Remove a web site from the reverse proxy; its container goes on running',
   examples: ['proxy remove wiki.example.org'],
-  options: { domain },
+  options: { domain: domainOption },
   positional: ['domain'],
   action: 'proxy.remove',
   risk: 'disruptive',
@@ -45,14 +45,14 @@ async function plan(
 ): Promise<PlanBody<RemoveIntent>> {
   const { reader, nodes } = context;
   const what = `${name} was not removed`;
-  const proxy = await webProxy(context, what);
+  const proxy = await readWebProxy(context, what);
   const site = proxy.nginx.sites.find((candidate) => candidate.domain === name) ?? refuseUnknownSite(name, proxy, what);
   const guest = await findSiteGuest(site, proxy, context, what);
   const { mac } = await reader.guestDetail(proxy.guest);
   const place = { cluster: reader.name, node: proxy.guest.node, vmid: proxy.guest.vmid, mac };
-  const call = removeCall(place, name, site.marker);
-  await refusedAs(what, () => nodes.dryRun(call));
-  const risks: Risk[] = [];
+  const call = removeSiteCall(place, name, site.marker);
+  await withRefusalTitle(what, () => nodes.dryRun(call));
+  const risks: PlanRisk[] = [];
   if (site.edited)
     risks.push({ code: 'edited-by-hand', says: 'Somebody has changed its file by hand. That change is lost.' });
   return {
@@ -62,7 +62,7 @@ async function plan(
     guards: [{ code: `site:${name}`, says: `${name} is published` }],
     observations: [{ label: 'Leads to', value: `port ${site.port} of guest ${site.guest}, ${site.address}` }],
     risks,
-    steps: [nodeStep(call, { name: 'remove', says: `Removing ${name} from the proxy` })],
+    steps: [nodeProgramStep(call, { name: 'remove', says: `Removing ${name} from the proxy` })],
     reserves: [],
     locks: [`guest/${reader.name}/${proxy.guest.vmid}`],
   };

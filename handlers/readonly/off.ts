@@ -1,16 +1,16 @@
 import { defineCommand } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { optional, reason, switchedCluster } from '../parts/options.ts';
+import { clusterOrAllOption, optional, reasonOption } from '../parts/options.ts';
 
 export const readonlyOff = defineCommand({
   name: 'readonly off',
   summary: 'End read-only mode: changes are possible again',
   examples: ['readonly off', 'readonly off cluster:all'],
-  options: { reason: optional(reason), cluster: optional(switchedCluster) },
+  options: { reason: optional(reasonOption), cluster: optional(clusterOrAllOption) },
   action: 'readonly.off',
   risk: 'control',
   needsCluster: false,
-  async turn({ reason = '' }, { cluster, readOnly, root }) {
+  async switchMode({ reason = '' }, { cluster, readOnly, root }) {
     const where = cluster ?? 'every cluster';
     const wasEnded = await readOnly.off(reason);
     const remainingHold = readOnly.hold;

@@ -1,30 +1,30 @@
 import { defineCommand } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { count } from '../../src/core/text/format.ts';
-import { endInText } from '../../src/core/text/read-end.ts';
+import { countOf } from '../../src/core/text/format.ts';
+import { splitOffTimeLimit } from '../../src/core/text/read-end.ts';
 import { readTime } from '../../src/core/text/read-time.ts';
 import { toMs } from '../../src/core/time-units.ts';
-import { optional, reason, silenceFor, switchedCluster, untilTime } from '../parts/options.ts';
+import { clusterOrAllOption, optional, reasonOption, silenceForOption, untilTimeOption } from '../parts/options.ts';
 
 export const readonlyOn = defineCommand({
   name: 'readonly on',
   summary: 'Stop all changes and approvals, by people and by schedules, until you end it',
   examples: ['readonly on reason:"storage moves"', 'readonly on reason:"storage moves" for:2h cluster:all'],
   options: {
-    reason,
-    for: optional(silenceFor, 'How long: 2h, 1d; default: until somebody ends it'),
-    until: optional(untilTime),
-    cluster: optional(switchedCluster),
+    reason: reasonOption,
+    for: optional(silenceForOption, 'How long: 2h, 1d; default: until somebody ends it'),
+    until: optional(untilTimeOption),
+    cluster: optional(clusterOrAllOption),
   },
   positional: ['reason'],
   action: 'readonly.on',
   risk: 'control',
   needsCluster: false,
-  async turn({ reason: typed, for: seconds, until }, { clock, cluster, readOnly, root, running, zone }) {
+  async switchMode({ reason: typed, for: seconds, until }, { clock, cluster, readOnly, root, running, zone }) {
     const what = 'Read-only mode was not turned on';
     // Without an option for it, the end may stand in the reason.
     const hasNoEndOption = seconds === undefined && until === undefined;
-    const parsedReason = hasNoEndOption ? endInText(typed, { zone, now: clock.now() }) : { text: typed };
+    const parsedReason = hasNoEndOption ? splitOffTimeLimit(typed, { zone, now: clock.now() }) : { text: typed };
     if ('problem' in parsedReason)
       return fail('bad-input', {
         what,
@@ -54,7 +54,7 @@ export const readonlyOn = defineCommand({
     ];
     if (running > 0) {
       const continues = running === 1 ? 'continues' : 'continue';
-      lines.push(`${count(running, 'run')} already started ${continues}. To stop one: ${root}run cancel`);
+      lines.push(`${countOf(running, 'run')} already started ${continues}. To stop one: ${root}run cancel`);
     }
     const scope = cluster === undefined ? ' cluster:all' : '';
     lines.push(`To end it: ${root}readonly off${scope}`);

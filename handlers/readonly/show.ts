@@ -8,13 +8,13 @@ export const readonlyShow = defineCommand({
   action: 'readonly.show',
   risk: 'read',
   needsCluster: false,
-  async answer(_options, { holds, root }) {
-    if (holds.length === 0)
+  async answer(_options, { readOnlyHolds, root }) {
+    if (readOnlyHolds.length === 0)
       return { title: 'Read-only mode is off', tone: 'good', footer: `${root}readonly on stops all changes` };
     return {
       title: 'Read-only mode is ON',
       tone: 'warning',
-      facts: holds.map(({ cluster, says }) => ({ label: cluster ?? 'Every cluster', value: says })),
+      facts: readOnlyHolds.map(({ cluster, says }) => ({ label: cluster ?? 'Every cluster', value: says })),
       footer: `${root}readonly off ends what was turned on in chat`,
     };
   },

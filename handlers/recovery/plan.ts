@@ -1,10 +1,10 @@
 import type { Card } from '../../src/core/card.ts';
 import { defineCommand } from '../../src/core/command.ts';
-import { copiesSeenBy } from '../parts/seen-copies.ts';
-import { cardOf } from './parts/card.ts';
-import { planFrom } from './parts/page.ts';
-import { readState } from './parts/state.ts';
-import { brokenNow } from './parts/systems-part.ts';
+import { readVisibleZfsCopies } from '../parts/seen-copies.ts';
+import { recoveryPlanCard } from './parts/card.ts';
+import { buildRecoveryPlan } from './parts/page.ts';
+import { readRecoveryState } from './parts/state.ts';
+import { brokenSystemLines } from './parts/systems-part.ts';
 
 export const recoveryPlan = defineCommand({
   name: 'recovery plan',
@@ -16,10 +16,10 @@ export const recoveryPlan = defineCommand({
   answer: async (_options, context): Promise<Card> => {
     const { alerts, asker, may, reader } = context;
     const systems = may('system.show') ? await alerts.systems(reader.name) : [];
-    const state = await readState(context, systems, await copiesSeenBy(context));
+    const state = await readRecoveryState(context, systems, await readVisibleZfsCopies(context));
     const { keepOff } = await alerts.orders(reader.name);
-    const card = await cardOf(await planFrom({ ...state, seenBy: asker.name, keepOff }));
-    const broken = brokenNow(state);
+    const card = await recoveryPlanCard(await buildRecoveryPlan({ ...state, seenBy: asker.name, keepOff }));
+    const broken = brokenSystemLines(state);
     if (broken.length === 0) return card;
     return { ...card, tone: 'warning', lines: [...broken, ...(card.lines ?? [])] };
   },

@@ -1,11 +1,11 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { scheduleText } from '../../src/core/pve/calendar-event.ts';
+import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { switchReplicationStep } from '../../src/core/pve/replication-steps.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
-import { job } from '../parts/options.ts';
-import { replicate } from '../parts/privileges.ts';
-import { findJob, type JobIntent, jobPlan } from './parts/jobs.ts';
+import { replicationJobOption } from '../parts/options.ts';
+import { REPLICATION_PRIVILEGES } from '../parts/privileges.ts';
+import { type ReplicationJobIntent, replicationJobPlan, requireReplicationJob } from './parts/jobs.ts';
 
 const MOVE_WARNING = 'That copy is still overwritten if the guest moves there, as HA does with failback on.';
 
@@ -17,15 +17,15 @@ export const replicationDisable = defineCommand({
   name: 'replication disable',
   summary: 'Pause a replication job; after a failover this keeps changes that only the failed node has',
   examples: ['replication disable 103-0'],
-  options: { job },
+  options: { job: replicationJobOption },
   positional: ['job'],
   action: 'replication.disable',
   aliases: ['pvesr disable {job}'],
-  privileges: replicate,
+  privileges: REPLICATION_PRIVILEGES,
   risk: 'routine',
   version: 1,
-  async plan({ job }, context: PlanContext<JobIntent>) {
-    const found = await findJob(job, context, 'disabled');
+  async plan({ job }, context: PlanContext<ReplicationJobIntent>) {
+    const found = await requireReplicationJob(job, context, 'disabled');
     if (found.job.disabled) {
       fail('conflict', {
         what: `Replication job ${found.job.id} was not disabled`,
@@ -33,10 +33,10 @@ export const replicationDisable = defineCommand({
         next: 'nothing to do',
       });
     }
-    return jobPlan('Disable', found, context, {
+    return replicationJobPlan('Disable', found, context, {
       step: switchReplicationStep(found.job.id, true),
       risks: [],
-      observations: [{ label: 'Schedule', value: scheduleText(found.job.schedule) }],
+      observations: [{ label: 'Schedule', value: describeSchedule(found.job.schedule) }],
     });
   },
   preview: (plan) =>

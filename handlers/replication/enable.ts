@@ -1,34 +1,40 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { scheduleText } from '../../src/core/pve/calendar-event.ts';
+import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { switchReplicationStep } from '../../src/core/pve/replication-steps.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
-import { job } from '../parts/options.ts';
-import { replicate } from '../parts/privileges.ts';
-import { ageOf, findJob, type JobIntent, jobPlan, stateOf } from './parts/jobs.ts';
+import { replicationJobOption } from '../parts/options.ts';
+import { REPLICATION_PRIVILEGES } from '../parts/privileges.ts';
+import {
+  describeLastSync,
+  type ReplicationJobIntent,
+  readStateOfJob,
+  replicationJobPlan,
+  requireReplicationJob,
+} from './parts/jobs.ts';
 
 export const replicationEnable = defineCommand({
   name: 'replication enable',
   summary: 'Let a paused replication job run again',
   examples: ['replication enable 103-0'],
-  options: { job },
+  options: { job: replicationJobOption },
   positional: ['job'],
   action: 'replication.enable',
   aliases: ['pvesr enable {job}'],
-  privileges: replicate,
+  privileges: REPLICATION_PRIVILEGES,
   risk: 'routine',
   version: 1,
-  async plan({ job }, context: PlanContext<JobIntent>) {
-    const found = await findJob(job, context, 'enabled');
+  async plan({ job }, context: PlanContext<ReplicationJobIntent>) {
+    const found = await requireReplicationJob(job, context, 'enabled');
     const what = `Replication job ${found.job.id} was not enabled`;
     if (!found.job.disabled) fail('conflict', { what, why: 'It is enabled already', next: 'nothing to do' });
-    const state = await stateOf(found.job, found.guest, context);
-    return jobPlan('Enable', found, context, {
+    const state = await readStateOfJob(found.job, found.guest, context);
+    return replicationJobPlan('Enable', found, context, {
       step: switchReplicationStep(found.job.id, false),
       risks: [],
       observations: [
-        { label: 'Last copy', value: ageOf(state, context) },
-        { label: 'Schedule', value: scheduleText(found.job.schedule) },
+        { label: 'Last copy', value: describeLastSync(state, context) },
+        { label: 'Schedule', value: describeSchedule(found.job.schedule) },
       ],
     });
   },

@@ -1,17 +1,17 @@
 import type { ReplicationState } from '../../src/core/cluster.ts';
 import { defineCommand } from '../../src/core/command.ts';
-import { scheduleText } from '../../src/core/pve/calendar-event.ts';
-import { count, span } from '../../src/core/text/format.ts';
+import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
+import { countOf, formatAge } from '../../src/core/text/format.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
-import { guest, optional } from '../parts/options.ts';
-import { readOutside } from '../parts/outside.ts';
-import { jobState, replicationStates } from '../parts/replication-state.ts';
+import { guestOption, optional } from '../parts/options.ts';
+import { readBindMountWarning } from '../parts/outside.ts';
+import { describeJobState, readReplicationJobStates } from '../parts/replication-state.ts';
 
 export const replicationList = defineCommand({
   name: 'replication list',
   summary: 'Replication jobs, and how old each copy is',
   examples: ['replication list', 'replication list 103'],
-  options: { vmid: optional(guest, 'Only the jobs of this guest') },
+  options: { vmid: optional(guestOption, 'Only the jobs of this guest') },
   positional: ['vmid'],
   action: 'replication.list',
   aliases: ['pvesr', 'pvesr list', 'pvesr status'],
@@ -32,8 +32,8 @@ export const replicationList = defineCommand({
     const [guests, nodes] = await Promise.all([reader.guests(), reader.nodes()]);
     const replicated = new Set(jobs.map((job) => job.guest));
     const [{ byJob: states }, bindMountLines] = await Promise.all([
-      replicationStates(nodes, context),
-      readOutside(
+      readReplicationJobStates(nodes, context),
+      readBindMountWarning(
         guests.filter((candidate) => replicated.has(candidate.vmid)),
         'replication',
         reader,
@@ -41,9 +41,9 @@ export const replicationList = defineCommand({
     ]);
     const names = new Map(guests.map((candidate) => [candidate.vmid, candidate.name]));
     const now = toSeconds(clock.now());
-    const rows = jobs.map((job) => ({ job, state: jobState(job, states.get(job.id), now) }));
+    const rows = jobs.map((job) => ({ job, state: describeJobState(job, states.get(job.id), now) }));
     const badCount = rows.filter(({ state }) => !state.well).length;
-    const total = count(jobs.length, 'replication job');
+    const total = countOf(jobs.length, 'replication job');
     const summary = badCount === 0 ? `${total} OK` : `${badCount} of ${total} NOT OK`;
     return {
       title: `${summary}: cluster ${reader.name}`,
@@ -56,7 +56,7 @@ export const replicationList = defineCommand({
           state.text,
           ageText(states.get(job.id), now),
           `${states.get(job.id)?.source ?? job.source ?? '?'} → ${job.target}`,
-          scheduleText(job.schedule),
+          describeSchedule(job.schedule),
           job.id,
         ]),
       },
@@ -66,6 +66,6 @@ export const replicationList = defineCommand({
 
 function ageText(state: ReplicationState | undefined, now: number): string {
   if (!state) return 'unknown';
-  if (state.lastSync > 0) return `${span(now - state.lastSync)} old`;
+  if (state.lastSync > 0) return `${formatAge(now - state.lastSync)} old`;
   return 'never';
 }

@@ -1,7 +1,7 @@
 import { defineCommand } from '../../src/core/command.ts';
-import { copiesSeenBy } from '../parts/seen-copies.ts';
-import { missingCopies, missingTitle, unsureLines } from './parts/missing.ts';
-import { usualTarget } from './parts/obstacle.ts';
+import { readVisibleZfsCopies } from '../parts/seen-copies.ts';
+import { findGuestsWithoutCopy, missingCopiesTitle, unknownCopiesLines } from './parts/missing.ts';
+import { defaultReplicationTarget } from './parts/obstacle.ts';
 
 export const replicationMissing = defineCommand({
   name: 'replication missing',
@@ -13,8 +13,8 @@ export const replicationMissing = defineCommand({
   everyCluster: true,
   async answer(_options, context) {
     const { reader, defaults, root } = context;
-    const zfsCopies = await copiesSeenBy(context);
-    const missing = await missingCopies(context, zfsCopies);
+    const zfsCopies = await readVisibleZfsCopies(context);
+    const missing = await findGuestsWithoutCopy(context, zfsCopies);
     const hasZfsCopies = Object.values(zfsCopies?.guests ?? {}).some(({ disks }) =>
       disks.some(({ copies }) => copies.length > 0),
     );
@@ -25,15 +25,15 @@ export const replicationMissing = defineCommand({
       return { title: `Every guest can start on another node with current data: cluster ${reader.name}`, tone: 'good' };
     const lines = [
       'If its node fails, such a guest is down until the node is back, or loses data.',
-      ...unsureLines(missing, zfsCopies),
+      ...unknownCopiesLines(missing, zfsCopies),
     ];
     const addable = missing.find(({ canAdd }) => canAdd)?.guest;
     if (addable) {
-      const target = usualTarget(defaults, addable.node) ?? '…';
+      const target = defaultReplicationTarget(defaults, addable.node) ?? '…';
       lines.push(`Next: ${root}replication add vmid:${addable.vmid} target:${target}`);
     }
     return {
-      title: missingTitle(missing, reader.name),
+      title: missingCopiesTitle(missing, reader.name),
       tone: 'warning',
       lines,
       table: {

@@ -2,35 +2,41 @@ import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { addReplicationStep, deleteReplicaStep } from '../../src/core/pve/replication-steps.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
-import { job } from '../parts/options.ts';
-import { replicate } from '../parts/privileges.ts';
-import { isNotAllThereIs, withoutReplica } from './parts/delete-copy.ts';
-import { ageOf, findJob, type JobIntent, jobPlan, stateOf } from './parts/jobs.ts';
+import { replicationJobOption } from '../parts/options.ts';
+import { REPLICATION_PRIVILEGES } from '../parts/privileges.ts';
+import { assertReplicaSourceOnline, replicaDeletionRisks } from './parts/delete-copy.ts';
+import {
+  describeLastSync,
+  type ReplicationJobIntent,
+  readStateOfJob,
+  replicationJobPlan,
+  requireReplicationJob,
+} from './parts/jobs.ts';
 
 export const replicationRenew = defineCommand({
   name: 'replication renew',
   summary: 'Delete the copy of a replication job and copy everything again, after a restore',
   examples: ['replication renew 103-0', 'replication renew job:103'],
-  options: { job },
+  options: { job: replicationJobOption },
   positional: ['job'],
   action: 'replication.renew',
-  privileges: replicate,
+  privileges: REPLICATION_PRIVILEGES,
   risk: 'disruptive',
   version: 1,
-  async plan({ job }, context: PlanContext<JobIntent>) {
-    const found = await findJob(job, context, 'renewed');
+  async plan({ job }, context: PlanContext<ReplicationJobIntent>) {
+    const found = await requireReplicationJob(job, context, 'renewed');
     const { id, target, schedule, rate } = found.job;
     const what = `Replication job ${id} was not renewed`;
-    await isNotAllThereIs(found, context, what);
+    await assertReplicaSourceOnline(found, context, what);
     const wait = `wait until ${target} is back, then ask again`;
     const node = (await context.everything.nodes()).find(({ name }) => name === target);
     if (!node?.online) fail('unavailable', { what, why: `Its copy is on ${target}, which is unreachable`, next: wait });
-    const state = await stateOf(found.job, found.guest, context);
-    const observations = [{ label: 'Last copy', value: ageOf(state, context) }];
+    const state = await readStateOfJob(found.job, found.guest, context);
+    const observations = [{ label: 'Last copy', value: describeLastSync(state, context) }];
     if (state?.error) observations.push({ label: 'It fails', value: state.error });
-    const deletion = jobPlan('Renew', found, context, {
+    const deletion = replicationJobPlan('Renew', found, context, {
       step: deleteReplicaStep(found.job, wait),
-      risks: await withoutReplica(found, context),
+      risks: await replicaDeletionRisks(found, context),
       observations,
     });
     const addAgain = addReplicationStep(id, target, schedule, `Adding replication job ${id} to ${target} again`, rate);

@@ -1,12 +1,18 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { runReplicationStep } from '../../src/core/pve/replication-steps.ts';
-import { count, span } from '../../src/core/text/format.ts';
+import { countOf, formatAge } from '../../src/core/text/format.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
-import { job } from '../parts/options.ts';
-import { replicate } from '../parts/privileges.ts';
-import { ageOf, findJob, type JobIntent, jobPlan, stateOf } from './parts/jobs.ts';
+import { replicationJobOption } from '../parts/options.ts';
+import { REPLICATION_PRIVILEGES } from '../parts/privileges.ts';
+import {
+  describeLastSync,
+  type ReplicationJobIntent,
+  readStateOfJob,
+  replicationJobPlan,
+  requireReplicationJob,
+} from './parts/jobs.ts';
 
 /** Proxmox's scheduler looks for due jobs once a minute. */
 const SCHEDULER_SECONDS = 90;
@@ -17,15 +23,15 @@ export const replicationRun = defineCommand({
   name: 'replication run',
   summary: 'Replicate a guest now, without waiting for the schedule',
   examples: ['replication run 103-0', 'replication run job:103'],
-  options: { job },
+  options: { job: replicationJobOption },
   positional: ['job'],
   action: 'replication.run',
   aliases: ['pvesr schedule-now {job}'],
-  privileges: replicate,
+  privileges: REPLICATION_PRIVILEGES,
   risk: 'routine',
   version: 1,
-  async plan({ job }, context: PlanContext<JobIntent>) {
-    const found = await findJob(job, context, 'run');
+  async plan({ job }, context: PlanContext<ReplicationJobIntent>) {
+    const found = await requireReplicationJob(job, context, 'run');
     const { guest } = found;
     const what = `Replication job ${found.job.id} was not run`;
     if (found.job.disabled) {
@@ -39,7 +45,7 @@ export const replicationRun = defineCommand({
     if (!target?.online) {
       fail('unavailable', { what, why: `Its target ${found.job.target} is offline`, next: 'wait until it is back' });
     }
-    const state = await stateOf(found.job, guest, context);
+    const state = await readStateOfJob(found.job, guest, context);
     if (state?.running) {
       fail('conflict', {
         what,
@@ -55,10 +61,10 @@ export const replicationRun = defineCommand({
       });
     const copySeconds = Math.max(2 * MINUTE, Math.ceil(5 * (state?.duration ?? 0)));
     const seconds = Math.min(LONGEST_WAIT, SCHEDULER_SECONDS + copySeconds);
-    const observations = [{ label: 'Last copy', value: ageOf(state, context) }];
-    if (state?.duration) observations.push({ label: 'Took', value: span(state.duration) });
+    const observations = [{ label: 'Last copy', value: describeLastSync(state, context) }];
+    if (state?.duration) observations.push({ label: 'Took', value: formatAge(state.duration) });
     if (state?.failCount) observations.push({ label: 'Failed', value: failureText(state.failCount, state.error) });
-    return jobPlan('Run', found, context, {
+    return replicationJobPlan('Run', found, context, {
       step: runReplicationStep(found.job.id, guest.node, found.job.target, seconds),
       risks: [],
       observations,
@@ -72,7 +78,7 @@ export const replicationRun = defineCommand({
 });
 
 function failureText(failCount: number, error = 'no reason given'): string {
-  const times = count(failCount, 'time');
+  const times = countOf(failCount, 'time');
   // Most errors only repeat the long command that failed. The job's alert says why.
   if (error.startsWith('command ')) return times;
   return `${times}: ${error}`;

@@ -1,14 +1,14 @@
-import { type Answered, defineCommand, type ReadContext } from '../../src/core/command.ts';
+import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/core/command.ts';
 import type { SystemReport } from '../../src/core/systems.ts';
-import { count } from '../../src/core/text/format.ts';
-import { copiesSeenBy } from '../parts/seen-copies.ts';
-import { addressLines } from './parts/address-lines.ts';
-import { type Checked, canFix } from './parts/breaches.ts';
-import { isBroken, offersFor, tableOf } from './parts/cards.ts';
-import { loginLines } from './parts/login-lines.ts';
-import { type Look, lookForFixes } from './parts/look.ts';
-import { lookAtNodes, type NodeLook } from './parts/nodes.ts';
-import { adviceOf, advised } from './parts/systems.ts';
+import { countOf } from '../../src/core/text/format.ts';
+import { readVisibleZfsCopies } from '../parts/seen-copies.ts';
+import { addressFixCommands } from './parts/address-lines.ts';
+import { type CheckedGuest, canFixBreach } from './parts/breaches.ts';
+import { breachTable, hasBreaches, ruleFixOffers } from './parts/cards.ts';
+import { describeLoginFix } from './parts/login-lines.ts';
+import { checkGuestRulesWithObstacles, type GuestRulesReport } from './parts/look.ts';
+import { checkNodeRules, type NodeRulesReport } from './parts/nodes.ts';
+import { describeSystemAdvice, systemsWithAdvice } from './parts/systems.ts';
 
 export const rulesCheck = defineCommand({
   name: 'rules check',
@@ -21,34 +21,34 @@ export const rulesCheck = defineCommand({
   async answer(_options, context) {
     // Who can log in where is not for everybody who sees the cluster.
     const seesLogins = context.may('ssh.who');
-    const copies = await copiesSeenBy(context);
+    const copies = await readVisibleZfsCopies(context);
     const [guestReport, nodes] = await Promise.all([
-      lookForFixes({ ...context, copies }),
-      seesLogins ? lookAtNodes(context) : NOT_CHECKED,
+      checkGuestRulesWithObstacles({ ...context, copies }),
+      seesLogins ? checkNodeRules(context) : NOT_CHECKED,
     ]);
     let systems: readonly SystemReport[] = [];
-    if (context.may('system.show')) systems = advised(await context.alerts.systems(context.reader.name));
-    return cardOf(guestReport, nodes, await addressLines(guestReport, context), systems, context);
+    if (context.may('system.show')) systems = systemsWithAdvice(await context.alerts.systems(context.reader.name));
+    return cardOf(guestReport, nodes, await addressFixCommands(guestReport, context), systems, context);
   },
 });
 
-const NOT_CHECKED: NodeLook = { checked: [], gaps: [] };
+const NOT_CHECKED: NodeRulesReport = { checked: [], gaps: [] };
 
 function cardOf(
-  guestReport: Look,
-  nodes: NodeLook,
+  guestReport: GuestRulesReport,
+  nodes: NodeRulesReport,
   addresses: readonly string[],
   systems: readonly SystemReport[],
   context: ReadContext,
-): Answered {
+): CardWithOffers {
   const { mayRun, reader, root } = context;
-  const advice = adviceOf(systems, root);
+  const advice = describeSystemAdvice(systems, root);
   const { checked, gaps } = guestReport;
-  const broken = checked.filter(isBroken);
+  const broken = checked.filter(hasBreaches);
   const brokenNodes = nodes.checked.filter(({ breaches }) => breaches.length > 0);
-  const fixable = broken.find(({ breaches }) => breaches.some(canFix));
+  const fixable = broken.find(({ breaches }) => breaches.some(canFixBreach));
 
-  const logins = loginLines(nodes.checked);
+  const logins = describeLoginFix(nodes.checked);
   const lines = [...gaps, ...nodes.gaps];
   const code: string[] = [];
   if (fixable) lines.push(`Next: ${root}rules fix vmid:${fixable.guest.vmid}, or a button for all guests`);
@@ -63,7 +63,7 @@ function cardOf(
   lines.push(...advice.lines);
 
   const details = [...obstacleLines(broken), ...checked.flatMap(exceptionLines), ...advice.details];
-  if (nodes.blind) details.push('Logins to the nodes are not checked: the bot has no SSH access to them.');
+  if (nodes.hasNoSsh) details.push('Logins to the nodes are not checked: the bot has no SSH access to them.');
 
   const isWrong = broken.length > 0 || brokenNodes.length > 0;
   const nodeRows = brokenNodes.flatMap(({ node, breaches }) => breaches.map(({ says }) => [node, says]));
@@ -76,10 +76,10 @@ function cardOf(
     ),
     tone: isWrong || gaps.length > 0 || systems.length > 0 ? 'warning' : 'good',
     lines,
-    table: isWrong ? tableOf(broken, ({ says }) => says, nodeRows) : undefined,
+    table: isWrong ? breachTable(broken, ({ says }) => says, nodeRows) : undefined,
     code: code.length > 0 ? code : undefined,
     details: details.length > 0 ? details : undefined,
-    offers: mayRun('rules fix') ? offersFor(broken) : [],
+    offers: mayRun('rules fix') ? ruleFixOffers(broken) : [],
     private: true,
   };
 }
@@ -88,16 +88,16 @@ type Share = readonly [wrong: number, all: number];
 
 function titleOf([guests, allGuests]: Share, [nodes, allNodes]: Share, systems: number, cluster: string): string {
   const wrong: string[] = [];
-  if (guests > 0) wrong.push(`${guests} of ${count(allGuests, 'guest')}`);
-  if (nodes > 0) wrong.push(`${nodes} of ${count(allNodes, 'node')}`);
+  if (guests > 0) wrong.push(`${guests} of ${countOf(allGuests, 'guest')}`);
+  if (nodes > 0) wrong.push(`${nodes} of ${countOf(allNodes, 'node')}`);
   if (wrong.length > 0) return `${wrong.join(' and ')} NOT as the house rules say: cluster ${cluster}`;
-  if (systems > 0) return `House rules followed, ${count(systems, 'system')} to improve: cluster ${cluster}`;
-  let all = count(allGuests, 'guest');
-  if (allNodes > 0) all += ` and ${count(allNodes, 'node')}`;
+  if (systems > 0) return `House rules followed, ${countOf(systems, 'system')} to improve: cluster ${cluster}`;
+  let all = countOf(allGuests, 'guest');
+  if (allNodes > 0) all += ` and ${countOf(allNodes, 'node')}`;
   return `${all} checked, all as the house rules say: cluster ${cluster}`;
 }
 
-function obstacleLines(broken: readonly Checked[]): readonly string[] {
+function obstacleLines(broken: readonly CheckedGuest[]): readonly string[] {
   const blocked: { readonly vmid: number; readonly rule: string; readonly obstacle: string }[] = [];
   for (const { guest, breaches } of broken) {
     for (const { rule, obstacle } of breaches) {
@@ -105,13 +105,13 @@ function obstacleLines(broken: readonly Checked[]): readonly string[] {
     }
   }
   return [...Map.groupBy(blocked, ({ obstacle }) => obstacle)].map(([obstacle, same]) => {
-    const whose = same.length > 5 ? count(same.length, 'guest') : same.map(({ vmid }) => vmid).join(', ');
+    const whose = same.length > 5 ? countOf(same.length, 'guest') : same.map(({ vmid }) => vmid).join(', ');
     // A group is never empty.
     return `The bot cannot fix ${same[0]!.rule} of ${whose}. ${obstacle}`;
   });
 }
 
-function exceptionLines({ guest, breaches, excepted }: Checked): readonly string[] {
+function exceptionLines({ guest, breaches, excepted }: CheckedGuest): readonly string[] {
   const lines: string[] = [];
   for (const { note, rule } of breaches) {
     if (note !== undefined) lines.push(`No exception for ${guest.vmid} ${guest.name} from ${rule}: ${note}`);

@@ -1,21 +1,21 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
-import { guest } from '../parts/options.ts';
-import { onGuests } from '../parts/privileges.ts';
-import { type ExceptionIntent, exceptionPlan } from './parts/exception-plan.ts';
-import { rule } from './parts/rule-option.ts';
+import { guestOption } from '../parts/options.ts';
+import { guestPrivileges } from '../parts/privileges.ts';
+import { type ExceptionIntent, planRuleException } from './parts/exception-plan.ts';
+import { houseRuleOption } from './parts/rule-option.ts';
 
 export const rulesEnforce = defineCommand({
   name: 'rules enforce',
   summary: 'End the exception of a guest from a house rule',
   examples: ['rules enforce 104 swap'],
-  options: { vmid: guest, rule },
+  options: { vmid: guestOption, rule: houseRuleOption },
   positional: ['vmid', 'rule'],
   action: 'rules.enforce',
-  privileges: [onGuests('VM.Config.Options')],
+  privileges: [guestPrivileges('VM.Config.Options')],
   risk: 'routine',
   version: 1,
-  plan: (wanted, context: PlanContext<ExceptionIntent>) => exceptionPlan(wanted, undefined, context),
+  plan: (wanted, context: PlanContext<ExceptionIntent>) => planRuleException(wanted, undefined, context),
   preview: (plan) => previewCard(plan, ['The guest itself is not changed: its tag and the reason in its notes go.']),
   result: (plan, run) =>
     resultCard(`Exception ended: house rule ${plan.intent.rule} holds for ${plan.target.id} ${plan.target.name}`, run, [

@@ -1,31 +1,31 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
-import { dateTime } from '../../src/core/text/format.ts';
+import { formatIsoDateTime } from '../../src/core/text/format.ts';
 import { toMs } from '../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
-import { expires, guest, optional, reason } from '../parts/options.ts';
-import { onGuests } from '../parts/privileges.ts';
-import { type ExceptionIntent, exceptionPlan } from './parts/exception-plan.ts';
-import { rule } from './parts/rule-option.ts';
+import { expiresOption, guestOption, optional, reasonOption } from '../parts/options.ts';
+import { guestPrivileges } from '../parts/privileges.ts';
+import { type ExceptionIntent, planRuleException } from './parts/exception-plan.ts';
+import { houseRuleOption } from './parts/rule-option.ts';
 
 export const rulesExcept = defineCommand({
   name: 'rules except',
   summary: 'Let a guest differ from a house rule, with a reason in its notes',
   examples: ['rules except 104 swap reason:"the database needs it"', 'rules except 110 onboot reason:test expires:30d'],
   options: {
-    vmid: guest,
-    rule,
-    reason: { ...reason, summary: 'Why it may differ; everybody who sees the guest can read it' },
-    expires: optional(expires, 'How long it may differ; default: with no end'),
+    vmid: guestOption,
+    rule: houseRuleOption,
+    reason: { ...reasonOption, summary: 'Why it may differ; everybody who sees the guest can read it' },
+    expires: optional(expiresOption, 'How long it may differ; default: with no end'),
   },
   positional: ['vmid', 'rule'],
   action: 'rules.except',
-  privileges: [onGuests('VM.Config.Options')],
+  privileges: [guestPrivileges('VM.Config.Options')],
   risk: 'routine',
   version: 1,
   plan: (wanted, context: PlanContext<ExceptionIntent>) => {
     const until = lastDay(wanted.expires, context);
     const why = wanted.reason.replaceAll(/\s+/g, ' ').trim();
-    return exceptionPlan(wanted, { reason: why, until }, context);
+    return planRuleException(wanted, { reason: why, until }, context);
   },
   preview: (plan) =>
     previewCard(plan, [
@@ -52,5 +52,5 @@ function lastDay(
   const approved = previous?.intent.until;
   if (approved) return approved;
   if (seconds === undefined) return undefined;
-  return dateTime(clock.now() + toMs(seconds), zone).slice(0, 10);
+  return formatIsoDateTime(clock.now() + toMs(seconds), zone).slice(0, 10);
 }

@@ -1,40 +1,44 @@
 import type { Card } from '../../src/core/card.ts';
 import { type ControlContext, defineCommand } from '../../src/core/command.ts';
-import { type Plan, wayBack } from '../../src/core/plan.ts';
-import { planned } from '../../src/core/plan-title.ts';
-import { request } from '../parts/options.ts';
-import { stateText } from '../parts/requests.ts';
+import { hasUndoSteps, type Plan } from '../../src/core/plan.ts';
+import { titleInSentence } from '../../src/core/plan-title.ts';
+import { requestIdOption } from '../parts/options.ts';
+import { requestStateText } from '../parts/requests.ts';
 
 export const runCancel = defineCommand({
   name: 'run cancel',
   summary: 'Cancel a request, stop and undo a run, or close one whose result is unknown',
   examples: ['run cancel id:2sjvpvxb'],
-  options: { id: request },
+  options: { id: requestIdOption },
   positional: ['id'],
   action: 'run.cancel',
   aliases: ['cancel {id}', 'withdraw {id}'],
   risk: 'control',
   request: 'id',
   needsCluster: false,
-  async act({ id }, context) {
+  async actOnRequest({ id }, context) {
     const found = await context.records.request(id);
     const outcome = await context.cancel(found.id);
-    return OUTCOME_CARDS[outcome](found.plan, stateText(found.state), context);
+    return OUTCOME_CARDS[outcome](found.plan, requestStateText(found.state), context);
   },
 });
 
 type Outcome = Awaited<ReturnType<ControlContext['cancel']>>;
 
 const OUTCOME_CARDS: Readonly<Record<Outcome, (plan: Plan, state: string, context: ControlContext) => Card>> = {
-  withdrawn: (plan) => ({ title: `Cancelled: ${planned(plan)}`, tone: 'plain', lines: ['Nothing was changed.'] }),
+  withdrawn: (plan) => ({
+    title: `Cancelled: ${titleInSentence(plan)}`,
+    tone: 'plain',
+    lines: ['Nothing was changed.'],
+  }),
   stopping(plan) {
     let line = 'The step that runs now ends first, and no other starts. What was done cannot be undone.';
-    if (wayBack(plan))
+    if (hasUndoSteps(plan))
       line = 'The step that runs now ends first, then everything is undone. Its card shows how it ends.';
-    return { title: `Stopping: ${planned(plan)}`, tone: 'busy', lines: [line] };
+    return { title: `Stopping: ${titleInSentence(plan)}`, tone: 'busy', lines: [line] };
   },
   closed: (plan) => ({
-    title: `Closed: ${planned(plan)}`,
+    title: `Closed: ${titleInSentence(plan)}`,
     tone: 'warning',
     lines: [
       'Nothing is repeated or undone. If something is still there, clean it up by hand.',
@@ -42,7 +46,7 @@ const OUTCOME_CARDS: Readonly<Record<Outcome, (plan: Plan, state: string, contex
     ],
   }),
   'already-over': (plan, state, { root }) => ({
-    title: `Not cancelled, it has already ended: ${planned(plan)}`,
+    title: `Not cancelled, it has already ended: ${titleInSentence(plan)}`,
     tone: 'warning',
     lines: [`It is ${state}.`, `Next: ${root}approval list shows what still waits or runs`],
     private: true,

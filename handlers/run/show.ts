@@ -1,16 +1,16 @@
 import type { Card, Tone } from '../../src/core/card.ts';
 import { defineCommand } from '../../src/core/command.ts';
-import { planned } from '../../src/core/plan-title.ts';
+import { titleInSentence } from '../../src/core/plan-title.ts';
 import type { RunRecord } from '../../src/core/request.ts';
-import { sentence } from '../../src/core/text/format.ts';
-import { request } from '../parts/options.ts';
-import { requestFacts, stateText, stepRows } from '../parts/requests.ts';
+import { capitalize } from '../../src/core/text/format.ts';
+import { requestIdOption } from '../parts/options.ts';
+import { requestFacts, requestStateText, stepRows } from '../parts/requests.ts';
 
 export const runShow = defineCommand({
   name: 'run show',
   summary: 'What a run did, step by step, and what is still there',
   examples: ['run show id:2sjvpvxb'],
-  options: { id: request },
+  options: { id: requestIdOption },
   positional: ['id'],
   action: 'run.show',
   risk: 'read',
@@ -27,7 +27,7 @@ export const runShow = defineCommand({
     if (run.steps.length === 0) lines.push('No step was started.');
     for (const line of leftovers) lines.push(line.startsWith('Next: ') ? line : `Still there: ${line}`);
     let card: Card = {
-      title: `${sentence(stateText(run.state))}: ${planned(found.plan)}`,
+      title: `${capitalize(requestStateText(run.state))}: ${titleInSentence(found.plan)}`,
       tone: toneOf(run),
       lines,
       facts: requestFacts(found, zone, clock.now()),

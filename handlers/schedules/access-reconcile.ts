@@ -1,21 +1,32 @@
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
-import type { Offer } from '../../src/core/card.ts';
+import type { CommandOffer } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
 import type { JumpKey } from '../../src/core/nodes.ts';
-import { stamp } from '../../src/core/plan.ts';
+import { formatStamp } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { GRANTS, type Grant, grantSchema, QUEUE, readRecords } from '../../src/core/records-kept.ts';
+import {
+  GRANT_RECORDS,
+  type Grant,
+  grantSchema,
+  QUEUED_GRANT_RECORDS,
+  readRecords,
+} from '../../src/core/records-kept.ts';
 import type { RequestState } from '../../src/core/request.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
-import { count } from '../../src/core/text/format.ts';
-import { more } from '../../src/core/text/untrusted.ts';
-import { type Finding, type FindingKind, finding, insideOf } from '../ssh/parts/compare-grants.ts';
-import { runOf, strayKeys, strayText } from '../ssh/parts/jump-keys.ts';
-import { holds } from '../ssh/parts/key-changes.ts';
-import { queuedSchema } from '../ssh/parts/queue.ts';
-import { accessOf, endIn, jumpLines, jumpMarker } from '../ssh/parts/steps.ts';
+import { countOf } from '../../src/core/text/format.ts';
+import { moreItemsNote } from '../../src/core/text/untrusted.ts';
+import {
+  type AccessFinding,
+  type AccessFindingKind,
+  accessFinding,
+  compareAccountsWithGrants,
+} from '../ssh/parts/compare-grants.ts';
+import { describeStrayJumpKey, readStrayJumpKeys, runIdOfJumpKey } from '../ssh/parts/jump-keys.ts';
+import { isGrantActive } from '../ssh/parts/key-changes.ts';
+import { queuedAccessSchema } from '../ssh/parts/queue.ts';
+import { expiryInKeyOptions, jumpKeyLines, jumpMarker, toPlannedGrant } from '../ssh/parts/steps.ts';
 
 export const accessReconcile = defineSchedule({
   name: 'access-reconcile',
@@ -44,7 +55,7 @@ async function run(context: ScheduleContext): Promise<void> {
 const RUNNING_STATES: readonly RequestState[] = ['approved', 'running', 'undoing', 'in-doubt'];
 
 interface CheckResult {
-  readonly findings: readonly Finding[];
+  readonly findings: readonly AccessFinding[];
   /** Nothing can be concluded now about these containers and jump accounts: a run works on them, or they do not run. */
   readonly skipped: ReadonlySet<string>;
 }
@@ -54,7 +65,7 @@ async function checkAllAccess(context: ScheduleContext): Promise<CheckResult> {
   const before = await readGrantsAndLocks(context);
   const grants = new Map(before.grants);
   const guests = await reader.guests();
-  const findings: Finding[] = [];
+  const findings: AccessFinding[] = [];
   const skipped = new Set<string>();
   for (const guest of guests.filter(({ type }) => type === 'lxc')) {
     const own = grants.get(guest.vmid) ?? [];
@@ -67,12 +78,14 @@ async function checkAllAccess(context: ScheduleContext): Promise<CheckResult> {
     const isGone = guests.some((guest) => guest.vmid === vmid) || (await reader.vmidFree(vmid));
     for (const grant of left) {
       const subject = `${vmid} ${grant.guest}, granted to ${grant.person}`;
-      if (isGone) findings.push(finding('gone', vmid, `${subject}, is gone`, { grant }));
-      else findings.push(finding('unseen', vmid, `${subject}, cannot be seen by the bot`, { grant }));
+      if (isGone) findings.push(accessFinding('gone', vmid, `${subject}, is gone`, { grant }));
+      else findings.push(accessFinding('unseen', vmid, `${subject}, cannot be seen by the bot`, { grant }));
     }
   }
   // Access whose removal is half done does not count as missing.
-  const ending = (await readRecords(kept, QUEUE, queuedSchema)).filter(({ kind }) => kind === 'revoke');
+  const ending = (await readRecords(kept, QUEUED_GRANT_RECORDS, queuedAccessSchema)).filter(
+    ({ kind }) => kind === 'revoke',
+  );
   // The check takes long. Where a run began meanwhile, its new keys were compared with the old records.
   const after = await readGrantsAndLocks(context);
   const changed = guests
@@ -88,7 +101,7 @@ async function checkAllAccess(context: ScheduleContext): Promise<CheckResult> {
 /** The runs are read first: one that ends in between has recorded its grants by then. */
 async function readGrantsAndLocks({ cluster, kept, requests }: ScheduleContext) {
   const locks = new Set((await requests(RUNNING_STATES)).flatMap(({ plan }) => plan.locks));
-  const all = await readRecords(kept, GRANTS, grantSchema);
+  const all = await readRecords(kept, GRANT_RECORDS, grantSchema);
   return {
     isBusy: (vmid: number) => locks.has(`guest/${cluster}/${vmid}`),
     grants: Map.groupBy(
@@ -99,17 +112,21 @@ async function readGrantsAndLocks({ cluster, kept, requests }: ScheduleContext) 
 }
 
 /** Finds keys on jump hosts that nobody was granted. A key that a run is writing just now is recorded a moment later. */
-async function findStrayJumpKeys(context: ScheduleContext, skipped: Set<string>): Promise<readonly Finding[]> {
-  const { strays, unseen } = await strayKeys(context.cluster, context);
+async function findStrayJumpKeys(context: ScheduleContext, skipped: Set<string>): Promise<readonly AccessFinding[]> {
+  const { strays, unseen } = await readStrayJumpKeys(context.cluster, context);
   const open = new Set((await context.requests(RUNNING_STATES)).map(({ id }) => id));
   for (const { jump } of unseen) skipped.add(jump);
   return [
     ...strays
-      .filter((stray) => !open.has(runOf(stray) ?? ''))
+      .filter((stray) => !open.has(runIdOfJumpKey(stray) ?? ''))
       .map((stray) =>
-        finding(stray.key.ours ? 'unknown' : 'foreign', stray.jump, `${stray.jump}: ${strayText(stray)}`),
+        accessFinding(
+          stray.key.ours ? 'unknown' : 'foreign',
+          stray.jump,
+          `${stray.jump}: ${describeStrayJumpKey(stray)}`,
+        ),
       ),
-    ...unseen.map(({ jump, why }) => finding('unseen', jump, `other keys of ${jump}: ${why}`)),
+    ...unseen.map(({ jump, why }) => accessFinding('unseen', jump, `other keys of ${jump}: ${why}`)),
   ];
 }
 
@@ -118,7 +135,7 @@ async function checkGuest(
   grants: readonly Grant[],
   context: ScheduleContext,
   skipped: Set<string>,
-): Promise<readonly Finding[]> {
+): Promise<readonly AccessFinding[]> {
   const { clock, nodes, reader } = context;
   const { vmid, node } = guest;
   if (guest.status === 'unknown' || (grants.length === 0 && !nodes.has(node))) {
@@ -130,7 +147,7 @@ async function checkGuest(
     const others = grants.filter(({ identity }) => identity !== mac);
     const own = grants.filter(({ identity }) => identity === mac);
     const changed = others.map((grant) =>
-      finding('gone', vmid, `${guestLabel(guest)} is another container than the one granted to ${grant.person}`, {
+      accessFinding('gone', vmid, `${guestLabel(guest)} is another container than the one granted to ${grant.person}`, {
         grant,
       }),
     );
@@ -138,14 +155,14 @@ async function checkGuest(
       skipped.add(`${vmid}`);
       return changed;
     }
-    const inside = insideOf(vmid, await nodes.users(node, vmid), own, clock.now());
+    const inside = compareAccountsWithGrants(vmid, await nodes.users(node, vmid), own, clock.now());
     return [...changed, ...inside, ...(await checkJumpHosts(own, context))];
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
     skipped.add(`${vmid}`);
     // A container without grants is not the bot's concern, and its node may forbid checking it.
     if (grants.length === 0) return [];
-    return [finding('unseen', vmid, `${guestLabel(guest)}: ${error.failure.why}`)];
+    return [accessFinding('unseen', vmid, `${guestLabel(guest)}: ${error.failure.why}`)];
   }
 }
 
@@ -155,13 +172,13 @@ const dryRunSchema = z.object({ would: z.array(z.unknown()) });
 async function checkJumpHosts(
   grants: readonly Grant[],
   { clock, nodes }: ScheduleContext,
-): Promise<readonly Finding[]> {
-  const findings: Finding[] = [];
+): Promise<readonly AccessFinding[]> {
+  const findings: AccessFinding[] = [];
   for (const grant of grants) {
     const { jump, vmid } = grant;
-    if (!jump || !holds(grant, clock.now())) continue;
+    if (!jump || !isGrantActive(grant, clock.now())) continue;
     const isInPlace = async (wanted: Grant): Promise<boolean> => {
-      const args = { user: jump.account, marker: jumpMarker(grant), lines: jumpLines(accessOf(wanted, '')) };
+      const args = { user: jump.account, marker: jumpMarker(grant), lines: jumpKeyLines(toPlannedGrant(wanted, '')) };
       return (
         dryRunSchema.parse(await nodes.dryRun({ node: jump.node, verb: 'jump.keys.set', args })).would.length === 0
       );
@@ -171,7 +188,7 @@ async function checkJumpHosts(
     // Access that was granted again while the jump host was down left the earlier end there.
     if (until !== undefined && until < (grant.until ?? '') && (await isInPlace({ ...grant, until }))) continue;
     findings.push(
-      finding(
+      accessFinding(
         'wrong',
         vmid,
         `${vmid} ${grant.user}: access via jump host ${jump.node} is not as granted to ${grant.person}`,
@@ -184,24 +201,28 @@ async function checkJumpHosts(
 
 /** Returns the end that the grant's first line on the jump host has, as a stamp. */
 function endOf(grant: Grant, keys: readonly JumpKey[]): string | undefined {
-  return endIn(keys.find(({ marker }) => marker === jumpMarker(grant))?.options);
+  return expiryInKeyOptions(keys.find(({ marker }) => marker === jumpMarker(grant))?.options);
 }
 
 /** sshd already refuses the keys of access that has ended. The rest is removed, except the account, in which somebody may work. */
 async function revokeEnded(
-  findings: readonly Finding[],
-  { ask, clock }: ScheduleContext,
+  findings: readonly AccessFinding[],
+  { requestCommand, clock }: ScheduleContext,
 ): Promise<ReadonlySet<string>> {
   const cleared = new Set<string>();
   for (const { id, grant, kind } of findings) {
-    if (!grant || kind === 'unseen' || holds(grant, clock.now())) continue;
-    const { request } = await ask('ssh revoke', { person: grant.person, vmid: String(grant.vmid), account: 'keep' });
+    if (!grant || kind === 'unseen' || isGrantActive(grant, clock.now())) continue;
+    const { request } = await requestCommand('ssh revoke', {
+      person: grant.person,
+      vmid: String(grant.vmid),
+      account: 'keep',
+    });
     if (request) cleared.add(id);
   }
   return cleared;
 }
 
-const HEADINGS: Readonly<Record<FindingKind, string>> = {
+const HEADINGS: Readonly<Record<AccessFindingKind, string>> = {
   wrong: 'DIFFERENT from what was granted',
   unknown: 'Marked as ours, but NOT granted',
   lost: 'Granted, but missing',
@@ -213,9 +234,11 @@ const HEADINGS: Readonly<Record<FindingKind, string>> = {
 const MAX_LINES = 6;
 const MAX_BUTTONS = 3;
 
-async function postFindings(news: readonly Finding[], known: number, context: ScheduleContext): Promise<void> {
+async function postFindings(news: readonly AccessFinding[], known: number, context: ScheduleContext): Promise<void> {
   const { clock, cluster, root } = context;
-  const kinds = (Object.keys(HEADINGS) as FindingKind[]).filter((kind) => news.some((found) => found.kind === kind));
+  const kinds = (Object.keys(HEADINGS) as AccessFindingKind[]).filter((kind) =>
+    news.some((found) => found.kind === kind),
+  );
   const alarming = news.some(({ kind }) => kind === 'wrong' || kind === 'unknown');
   const now = clock.now();
   const container = news.find(({ place }) => typeof place === 'number')?.place;
@@ -223,16 +246,16 @@ async function postFindings(news: readonly Finding[], known: number, context: Sc
   for (const kind of kinds) {
     const ofKind = news.filter((found) => found.kind === kind);
     lines.push(`${HEADINGS[kind]}:`, ...ofKind.slice(0, MAX_LINES).map(({ says }) => says));
-    if (ofKind.length > MAX_LINES) lines.push(more(ofKind.length - MAX_LINES, 'line'));
+    if (ofKind.length > MAX_LINES) lines.push(moreItemsNote(ofKind.length - MAX_LINES, 'line'));
   }
   const vmidOption = container === undefined ? '' : ` vmid:${container}`;
   let footer = `${root}ssh who${vmidOption} shows all access to a container`;
-  if (known > 0) footer = `${count(known, 'older finding')} ${known === 1 ? 'is' : 'are'} still there; ${footer}`;
+  if (known > 0) footer = `${countOf(known, 'older finding')} ${known === 1 ? 'is' : 'are'} still there; ${footer}`;
   const headline = alarming ? 'SSH access NOT as granted' : 'SSH access check';
-  await context.tell({
-    key: `access-reconcile/${stamp(now)}`,
+  await context.postNotice({
+    key: `access-reconcile/${formatStamp(now)}`,
     card: {
-      title: `${headline}: ${count(news.length, 'new finding')} on cluster ${cluster}`,
+      title: `${headline}: ${countOf(news.length, 'new finding')} on cluster ${cluster}`,
       tone: alarming ? 'bad' : 'warning',
       lines,
       footer,
@@ -242,8 +265,8 @@ async function postFindings(news: readonly Finding[], known: number, context: Sc
 }
 
 /** The buttons remove access that has ended, whose container is gone, or that is not as granted. */
-function offersOf(news: readonly Finding[]): readonly Offer[] {
-  const revoke = new Map<string, Offer>();
+function offersOf(news: readonly AccessFinding[]): readonly CommandOffer[] {
+  const revoke = new Map<string, CommandOffer>();
   for (const { kind, grant } of news) {
     if (!grant || !['gone', 'ended', 'wrong'].includes(kind)) continue;
     const options = { person: grant.person, vmid: String(grant.vmid) };

@@ -3,8 +3,8 @@ import type { Guest } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { RequestState } from '../../src/core/request.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
-import { lookAt } from '../backup/parts/all-backups.ts';
-import { isGood } from '../parts/backups.ts';
+import { readBackupInventory } from '../backup/parts/all-backups.ts';
+import { isUsableBackup } from '../parts/backups.ts';
 
 export const backupTests = defineSchedule({
   name: 'backup-tests',
@@ -22,21 +22,21 @@ const MAX_TRIED = 20;
 /** This stores when each guest last had its turn, in epoch milliseconds. */
 const turnsSchema = z.record(z.string(), z.number());
 
-async function run({ ask, clock, reader, recall, remember, requests }: ScheduleContext): Promise<void> {
+async function run({ requestCommand, clock, reader, recall, remember, requests }: ScheduleContext): Promise<void> {
   const open = await requests(OPEN_STATES);
   if (open.some(({ command }) => command === 'backup test')) return;
   const turns = turnsSchema.safeParse(await recall()).data ?? {};
   const guests = await reader.guests();
   const lastTurn = ({ vmid }: Guest) => turns[vmid] ?? 0;
   // The backups are listed once for all guests: the plan for a guest without a backup would search every node.
-  const { backups, blind, unread } = await lookAt({ reader });
-  if (backups.length === 0 && (blind || unread.length > 0))
-    fail(blind ? 'no-privilege' : 'unavailable', {
+  const { backups, tokenCannotSee, unread } = await readBackupInventory({ reader });
+  if (backups.length === 0 && (tokenCannotSee || unread.length > 0))
+    fail(tokenCannotSee ? 'no-privilege' : 'unavailable', {
       what: 'No backup was tested',
       why: unread[0] ?? 'The token of the bot may not read backups',
       next: 'check what the bot can read: {root}backup list',
     });
-  const backedUp = new Set(backups.filter(isGood).map(({ vmid }) => vmid));
+  const backedUp = new Set(backups.filter(isUsableBackup).map(({ vmid }) => vmid));
   const candidates = guests
     .filter(({ vmid }) => backedUp.has(vmid))
     .toSorted((a, b) => lastTurn(a) - lastTurn(b) || a.vmid - b.vmid)
@@ -44,7 +44,7 @@ async function run({ ask, clock, reader, recall, remember, requests }: ScheduleC
   const newTurns = new Map(guests.map((guest) => [String(guest.vmid), lastTurn(guest)]));
   for (const { vmid } of candidates) {
     newTurns.set(String(vmid), clock.now());
-    const { request } = await ask('backup test', { vmid: String(vmid) });
+    const { request } = await requestCommand('backup test', { vmid: String(vmid) });
     if (request) break;
   }
   await remember(Object.fromEntries(newTurns));

@@ -1,9 +1,9 @@
 import { z } from 'zod';
-import { stampTime } from '../../src/core/plan.ts';
+import { parseStamp } from '../../src/core/plan.ts';
 import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/schedule.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
-import { cephLock, dangerOf, NOOUT, type Noout, nooutOf } from '../ceph/parts/flag.ts';
-import { stampText } from '../parts/time-limits.ts';
+import { cephLock, NOOUT, type NooutRecord, readNooutRecord, riskOfUnsettingNoout } from '../ceph/parts/flag.ts';
+import { fullDateOfStamp } from '../parts/time-limits.ts';
 
 export const cephNooutEnd = defineSchedule({
   name: NOOUT,
@@ -22,21 +22,21 @@ const RETRY_AFTER_MS = toMs(30 * MINUTE);
 
 async function run(context: ScheduleContext): Promise<void> {
   const { clock, cluster, kept, reader } = context;
-  const noout = await nooutOf(kept, cluster);
+  const noout = await readNooutRecord(kept, cluster);
   const memory = memorySchema.safeParse(await context.recall()).data;
   if (memory && memory.until !== noout?.until) {
-    await context.tell(resolvedNotice(memory.until, noout, context));
+    await context.postNotice(resolvedNotice(memory.until, noout, context));
     await context.remember(null);
   }
-  if (!noout || stampTime(noout.until) > clock.now()) return;
+  if (!noout || parseStamp(noout.until) > clock.now()) return;
   const openRequests = await context.requests(['waiting', 'approved', 'running', 'undoing', 'in-doubt']);
   if (openRequests.some(({ plan }) => plan.locks.includes(cephLock(cluster)))) return;
   const { until } = noout;
   const triedAt = memory?.until === until ? memory.triedAt : 0;
-  const danger = dangerOf(await reader.ceph());
+  const danger = riskOfUnsettingNoout(await reader.ceph());
   if (danger) {
     await context.remember({ until, triedAt });
-    return context.tell(
+    return context.postNotice(
       decisionNotice(
         noout,
         [danger.says, 'Next: bring the disks back, and Bascule unsets it. Or decide here.'],
@@ -46,14 +46,14 @@ async function run(context: ScheduleContext): Promise<void> {
   }
   if (clock.now() - triedAt < RETRY_AFTER_MS) return;
   await context.remember({ until, triedAt: clock.now() });
-  const { request, refused } = await context.ask('ceph unset', {});
+  const { request, refused } = await context.requestCommand('ceph unset', {});
   if (request) return;
   const lines = [`Bascule could not unset it: ${refused ?? 'no reason given'}`, 'It tries again in 30 min.'];
-  await context.tell(decisionNotice(noout, lines, context));
+  await context.postNotice(decisionNotice(noout, lines, context));
 }
 
 const decisionNotice = (
-  { until, by, reason }: Noout,
+  { until, by, reason }: NooutRecord,
   lines: readonly string[],
   { cluster, zone }: ScheduleContext,
 ): Notice => ({
@@ -62,7 +62,7 @@ const decisionNotice = (
     title: `Ceph noout NOT unset at its end on cluster ${cluster}`,
     tone: 'warning',
     lines,
-    details: [`Set by ${by} until ${stampText(until, zone)}${reason && `: ${reason}`}`],
+    details: [`Set by ${by} until ${fullDateOfStamp(until, zone)}${reason && `: ${reason}`}`],
   },
   offers: [
     { label: 'Keep for 2 h', style: 'primary', command: 'ceph noout', options: { for: '2h' } },
@@ -71,12 +71,12 @@ const decisionNotice = (
 });
 
 /** `extended` is the record that took the place of the overdue one, if there is one. */
-function resolvedNotice(until: string, extended: Noout | undefined, { cluster, zone }: ScheduleContext): Notice {
+function resolvedNotice(until: string, extended: NooutRecord | undefined, { cluster, zone }: ScheduleContext): Notice {
   const key = `${NOOUT}/${until}`;
   if (extended) {
-    const lines = [`It is set until ${stampText(extended.until, zone)}.`];
+    const lines = [`It is set until ${fullDateOfStamp(extended.until, zone)}.`];
     return { key, card: { title: `Ceph noout extended on cluster ${cluster}`, tone: 'good', lines } };
   }
-  const lines = [`It was set until ${stampText(until, zone)}.`];
+  const lines = [`It was set until ${fullDateOfStamp(until, zone)}.`];
   return { key, card: { title: `Ceph noout has ended on cluster ${cluster}`, tone: 'good', lines } };
 }

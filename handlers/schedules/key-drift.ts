@@ -1,24 +1,37 @@
 import { z } from 'zod';
 import { fail } from '../../src/core/failure.ts';
-import type { KeysSeen } from '../../src/core/github.ts';
-import { stamp } from '../../src/core/plan.ts';
-import { GRANTS, type Grant, grantSchema, KEPT, QUEUE, readRecords } from '../../src/core/records-kept.ts';
+import type { FetchedGithubKeys } from '../../src/core/github.ts';
+import { formatStamp } from '../../src/core/plan.ts';
+import {
+  GRANT_RECORDS,
+  type Grant,
+  grantSchema,
+  IGNORED_KEY_CHANGE_RECORDS,
+  QUEUED_GRANT_RECORDS,
+  readRecords,
+} from '../../src/core/records-kept.ts';
 import type { RequestState } from '../../src/core/request.ts';
 import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/schedule.ts';
-import { dateTime } from '../../src/core/text/format.ts';
+import { formatIsoDateTime } from '../../src/core/text/format.ts';
 import { HOUR, toMs } from '../../src/core/time-units.ts';
-import { changedCard, offersFor, settledCard, strangerCard, type Who } from '../ssh/parts/key-change-cards.ts';
 import {
-  type Change,
-  changesOf,
-  holds,
-  isKept,
-  keptSchema,
-  lookAt,
-  seenState,
-  stateOf,
+  accountTakeoverCard,
+  type KeyChangeSubject,
+  keyChangeOffers,
+  keysChangedCard,
+  keysResolvedCard,
+} from '../ssh/parts/key-change-cards.ts';
+import {
+  findKeyChanges,
+  type GrantKeyChange,
+  hashGithubKeys,
+  hashKeySet,
+  isCoveredByKeepDecision,
+  isGrantActive,
+  keepDecisionSchema,
+  lookUpGrantedKeys,
 } from '../ssh/parts/key-changes.ts';
-import { queuedSchema } from '../ssh/parts/queue.ts';
+import { queuedAccessSchema } from '../ssh/parts/queue.ts';
 
 export const keyDrift = defineSchedule({
   name: 'key-drift',
@@ -56,8 +69,8 @@ const RETRY_AFTER_MS = toMs(6 * HOUR);
 async function run(context: ScheduleContext): Promise<void> {
   const { kept, clock, cluster } = context;
   const memory = memorySchema.safeParse(await context.recall()).data ?? { told: {}, unsure: {} };
-  const all = await readRecords(kept, GRANTS, grantSchema);
-  const here = all.filter((grant) => grant.cluster === cluster && holds(grant, clock.now()));
+  const all = await readRecords(kept, GRANT_RECORDS, grantSchema);
+  const here = all.filter((grant) => grant.cluster === cluster && isGrantActive(grant, clock.now()));
   const check = new KeyCheck(context, memory, await context.people());
   for (const [person, grants] of Map.groupBy(here, ({ person }) => person)) await check.checkPerson(person, grants);
   for (const person of Object.keys(memory.told))
@@ -76,7 +89,7 @@ function failIfGitHubStaysSilent({ unsure }: Memory, { clock, zone }: ScheduleCo
   const earliest = Math.min(...overdue.map(([, since]) => since));
   fail('unavailable', {
     what: 'GitHub keys are NOT checked now',
-    why: `GitHub has not confirmed the keys of ${people} since ${dateTime(earliest, zone)}`,
+    why: `GitHub has not confirmed the keys of ${people} since ${formatIsoDateTime(earliest, zone)}`,
     next: 'check whether the bot can reach GitHub; a token in the config raises the rate limit',
   });
 }
@@ -95,7 +108,7 @@ class KeyCheck {
 
   async checkPerson(person: string, grants: readonly Grant[]): Promise<void> {
     const { kept, clock, github } = this.#context;
-    const answer = await lookAt(grants, this.#people.find(({ id }) => id === person)?.github, github);
+    const answer = await lookUpGrantedKeys(grants, this.#people.find(({ id }) => id === person)?.github, github);
     if (answer.state === 'unsure') {
       this.#memory.unsure[person] ??= clock.now();
       return this.#remember();
@@ -105,17 +118,17 @@ class KeyCheck {
       const notice = await this.#openNotice(person, `stranger ${answer.why}`);
       // A person is checked only if they have a grant.
       const who = this.#who(person, grants[0]!.login, notice);
-      return this.#post(notice, strangerCard(who, grants, answer), person, ['revoke']);
+      return this.#post(notice, accountTakeoverCard(who, grants, answer), person, ['revoke']);
     }
-    const changes = changesOf(grants, answer.seen);
+    const changes = findKeyChanges(grants, answer.seen);
     if (changes.length === 0)
       return this.resolve(person, `${this.#whySame(person, answer.seen)}${await this.#queuedNote(person)}`);
-    const entry = await kept.entry(KEPT, person);
-    if (isKept(keptSchema.safeParse(entry?.value).data, answer.seen))
+    const entry = await kept.entry(IGNORED_KEY_CHANGE_RECORDS, person);
+    if (isCoveredByKeepDecision(keepDecisionSchema.safeParse(entry?.value).data, answer.seen))
       return this.resolve(person, `the old keys are kept: ${await this.#whoDecided(entry?.run)}`);
-    const notice = await this.#openNotice(person, seenState(answer.seen));
+    const notice = await this.#openNotice(person, hashGithubKeys(answer.seen));
     const post = (note?: string) => {
-      const card = changedCard(this.#who(person, answer.seen.login, notice), changes, note);
+      const card = keysChangedCard(this.#who(person, answer.seen.login, notice), changes, note);
       return this.#post(notice, card, person, ['apply', 'keep', 'revoke']);
     };
     await post(await this.#removeDeletedKeys(person, changes, notice, post));
@@ -125,7 +138,10 @@ class KeyCheck {
   async resolve(person: string, why: string): Promise<void> {
     const notice = this.#memory.told[person];
     if (!notice) return;
-    await this.#context.tell({ key: notice.key, card: settledCard(this.#who(person, undefined, notice), why) });
+    await this.#context.postNotice({
+      key: notice.key,
+      card: keysResolvedCard(this.#who(person, undefined, notice), why),
+    });
     delete this.#memory.told[person];
     await this.#remember();
   }
@@ -142,7 +158,7 @@ class KeyCheck {
     const known = this.#memory.told[person];
     if (known?.state === state) return known;
     if (known) await this.resolve(person, 'the keys have changed again, see the newer message');
-    const notice: OpenNotice = { key: `key-drift/${person}/${stamp(clock.now())}`, state, at: clock.now() };
+    const notice: OpenNotice = { key: `key-drift/${person}/${formatStamp(clock.now())}`, state, at: clock.now() };
     this.#memory.told[person] = notice;
     await this.#remember();
     return notice;
@@ -154,7 +170,7 @@ class KeyCheck {
    */
   async #removeDeletedKeys(
     person: string,
-    changes: readonly Change[],
+    changes: readonly GrantKeyChange[],
     notice: OpenNotice,
     post: (note: string) => Promise<void>,
   ): Promise<string | undefined> {
@@ -166,14 +182,14 @@ class KeyCheck {
       guests.some((guest) => guest.vmid === grant.vmid && guest.status === 'running'),
     );
     const keys = running.flatMap(({ grant, removed }) => removed.map((key) => `${grant.vmid} ${key.fingerprint}`));
-    const removal = { for: stateOf(running.length, keys), at: clock.now() };
+    const removal = { for: hashKeySet(running.length, keys), at: clock.now() };
     const wasAskedLately = notice.asked?.for === removal.for && removal.at - notice.asked.at < RETRY_AFTER_MS;
     if (wasAskedLately || (await this.#hasOpenSync(person))) return this.#noteOf(notice);
     notice.asked = removal;
     await this.#remember();
     // Nobody loses access before a card has said whose key it is, which one, and why it may have gone.
     await post('The removed keys lose their access now (house.ssh.removedKeys: apply).');
-    const { request, refused } = await this.#context.ask('ssh sync', { person, only: 'removals' });
+    const { request, refused } = await this.#context.requestCommand('ssh sync', { person, only: 'removals' });
     if (request) notice.asked = { ...removal, request: request.id };
     else notice.asked = { ...removal, refused: refused ?? 'refused' };
     await this.#remember();
@@ -196,15 +212,15 @@ class KeyCheck {
     return requests.some(({ command, plan }) => command === 'ssh sync' && plan.target.id === person);
   }
 
-  #whySame(person: string, seen: KeysSeen): string {
-    if (this.#memory.told[person]?.state === seenState(seen)) return 'the new keys were applied';
+  #whySame(person: string, seen: FetchedGithubKeys): string {
+    if (this.#memory.told[person]?.state === hashGithubKeys(seen)) return 'the new keys were applied';
     return 'GitHub shows the granted keys again';
   }
 
   /** Names the containers that did not run when keys were removed. */
   async #queuedNote(person: string): Promise<string> {
     const { kept, cluster } = this.#context;
-    const places = (await readRecords(kept, QUEUE, queuedSchema))
+    const places = (await readRecords(kept, QUEUED_GRANT_RECORDS, queuedAccessSchema))
       .filter(({ kind, grant }) => kind === 'keys' && grant.person === person && grant.cluster === cluster)
       .map(({ grant }) => `CT ${grant.vmid}`);
     if (places.length === 0) return '';
@@ -217,7 +233,7 @@ class KeyCheck {
     return `decided in run ${run ?? 'of an earlier version'}`;
   }
 
-  #who(person: string, login: string | undefined, { at }: OpenNotice): Who {
+  #who(person: string, login: string | undefined, { at }: OpenNotice): KeyChangeSubject {
     const name = this.#people.find(({ id }) => id === person)?.name ?? person;
     const who = { id: person, name, at, zone: this.#context.zone };
     return login ? { ...who, login } : who;
@@ -227,14 +243,14 @@ class KeyCheck {
     notice: OpenNotice,
     card: Notice['card'],
     person: string,
-    buttons: Parameters<typeof offersFor>[1],
+    buttons: Parameters<typeof keyChangeOffers>[1],
   ): Promise<void> {
     const { kept, clock, cluster } = this.#context;
-    const elsewhere = (await readRecords(kept, GRANTS, grantSchema)).some(
-      (grant) => grant.person === person && grant.cluster !== cluster && holds(grant, clock.now()),
+    const elsewhere = (await readRecords(kept, GRANT_RECORDS, grantSchema)).some(
+      (grant) => grant.person === person && grant.cluster !== cluster && isGrantActive(grant, clock.now()),
     );
-    const offers = offersFor(person, buttons, elsewhere ? cluster : undefined);
-    return this.#context.tell({ key: notice.key, card, offers });
+    const offers = keyChangeOffers(person, buttons, elsewhere ? cluster : undefined);
+    return this.#context.postNotice({ key: notice.key, card, offers });
   }
 
   #remember(): Promise<void> {

@@ -2,19 +2,19 @@ import { z } from 'zod';
 import type { Guest } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { Plan } from '../../src/core/plan.ts';
-import { type KeptRecord, QUEUE } from '../../src/core/records-kept.ts';
+import { type KeptRecord, QUEUED_GRANT_RECORDS } from '../../src/core/records-kept.ts';
 import type { RequestState } from '../../src/core/request.ts';
 import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/schedule.ts';
-import { sentence } from '../../src/core/text/format.ts';
+import { capitalize } from '../../src/core/text/format.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
 import type { GrantIntent } from '../ssh/parts/grant-intent.ts';
-import { holds } from '../ssh/parts/key-changes.ts';
-import { QUEUED_BY, type Queued, queuedSchema } from '../ssh/parts/queue.ts';
-import { canEnd } from '../ssh/parts/revoke-plan.ts';
-import type { SyncIntent } from '../ssh/parts/sync-queued.ts';
+import { isGrantActive } from '../ssh/parts/key-changes.ts';
+import { GRANT_QUEUE_SCHEDULE, type QueuedAccess, queuedAccessSchema } from '../ssh/parts/queue.ts';
+import { canReachJumpHost } from '../ssh/parts/revoke-plan.ts';
+import type { KeySyncIntent } from '../ssh/parts/sync-queued.ts';
 
 export const queuedGrants = defineSchedule({
-  name: QUEUED_BY,
+  name: GRANT_QUEUE_SCHEDULE,
   summary: 'Carries out what was approved for containers that did not run, once they do',
   schedule: '*/2 * * * *',
   budget: 100,
@@ -30,7 +30,7 @@ const OPEN_STATES: readonly RequestState[] = ['waiting', 'approved', 'running', 
 
 async function run(context: ScheduleContext): Promise<void> {
   const { kept, clock, cluster, reader } = context;
-  const entries = (await kept.entries(QUEUE)).filter(
+  const entries = (await kept.entries(QUEUED_GRANT_RECORDS)).filter(
     ({ key, value }) => key.startsWith(`${cluster}/`) && value !== null,
   );
   if (entries.length === 0) return;
@@ -55,8 +55,8 @@ async function run(context: ScheduleContext): Promise<void> {
   }
 }
 
-function readQueued({ key, value }: KeptRecord): Queued {
-  const read = queuedSchema.safeParse(value);
+function readQueued({ key, value }: KeptRecord): QueuedAccess {
+  const read = queuedAccessSchema.safeParse(value);
   if (read.success) return read.data;
   return fail('internal', {
     what: 'Approved SSH access that waits was not checked',
@@ -72,12 +72,12 @@ function readQueued({ key, value }: KeptRecord): Queued {
 type Readiness = 'waiting' | 'jump-only' | 'runs' | 'lapsed' | 'gone';
 
 async function readinessOf(
-  { kind, grant }: Queued,
+  { kind, grant }: QueuedAccess,
   guest: Guest | undefined,
   context: ScheduleContext,
 ): Promise<Readiness> {
-  if (kind !== 'revoke' && !holds(grant, context.clock.now())) return 'lapsed';
-  if (kind === 'revoke' && grant.jump && !(await canEnd(grant.jump.node, context))) return 'waiting';
+  if (kind !== 'revoke' && !isGrantActive(grant, context.clock.now())) return 'lapsed';
+  if (kind === 'revoke' && grant.jump && !(await canReachJumpHost(grant.jump.node, context))) return 'waiting';
   if (guest?.type === 'qemu') return 'gone';
   // Without the right to see a guest, Proxmox answers as if there were none.
   if (!guest) return (await context.reader.vmidFree(grant.vmid)) ? 'gone' : 'waiting';
@@ -89,7 +89,7 @@ async function readinessOf(
 }
 
 const WORK: Readonly<
-  Record<Queued['kind'], { readonly command: string; readonly what: string; readonly done: string }>
+  Record<QueuedAccess['kind'], { readonly command: string; readonly what: string; readonly done: string }>
 > = {
   grant: { command: 'ssh grant', what: 'SSH access', done: 'SSH access granted' },
   revoke: { command: 'ssh revoke', what: 'removing SSH access', done: 'SSH access removed' },
@@ -108,19 +108,22 @@ const REVOKE_REASONS: Partial<Record<Readiness, string>> = {
 };
 
 /** A grant and a removal of keys may find that nothing is left to do. */
-const mayBeMoot = (plan: Plan): plan is Plan<GrantIntent | SyncIntent> =>
+const mayBeMoot = (plan: Plan): plan is Plan<GrantIntent | KeySyncIntent> =>
   ['ssh grant', 'ssh sync'].includes(plan.command);
 const whyMoot = (plan: Plan): string | undefined => (mayBeMoot(plan) ? plan.intent.moot : undefined);
 
 async function carryOut(
   entry: KeptRecord,
-  queued: Queued,
+  queued: QueuedAccess,
   state: Exclude<Readiness, 'waiting'>,
   context: ScheduleContext,
 ) {
   const { kind, grant } = queued;
   const { command, what, done } = WORK[kind];
-  const { request, refused } = await context.ask(command, { person: grant.person, vmid: String(grant.vmid) });
+  const { request, refused } = await context.requestCommand(command, {
+    person: grant.person,
+    vmid: String(grant.vmid),
+  });
   // A policy may want an approval, which the request's own card asks for.
   if (request?.state === 'waiting') return;
 
@@ -129,7 +132,7 @@ async function carryOut(
   const dropReason = revokeReason === undefined ? (DROP_REASONS[state] ?? moot) : undefined;
   const place = `${grant.person}, CT ${grant.vmid} ${grant.guest}`;
   const approval = `Approved in run ${entry.run}`;
-  const post = (card: Notice['card']) => context.tell({ key: `queued-grants/${entry.key}/${entry.run}`, card });
+  const post = (card: Notice['card']) => context.postNotice({ key: `queued-grants/${entry.key}/${entry.run}`, card });
 
   if (request && dropReason === undefined) {
     // If the request fails later, its own card says so.
@@ -139,7 +142,7 @@ async function carryOut(
     return post({ title: `${headline}: ${place}`, tone: 'plain', lines, details: [approval] });
   }
   let why = revokeReason ?? 'The container runs now.';
-  if (dropReason !== undefined) why = `${sentence(dropReason)}.`;
+  if (dropReason !== undefined) why = `${capitalize(dropReason)}.`;
   if (request)
     return post({
       title: `Dropped: ${what}, ${place}`,

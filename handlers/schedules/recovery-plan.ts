@@ -1,16 +1,16 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { canonical, stamp } from '../../src/core/plan.ts';
+import { canonicalJson, formatStamp } from '../../src/core/plan.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
 import { inSlices } from '../../src/core/slices.ts';
-import { date } from '../../src/core/text/format.ts';
+import { formatDate } from '../../src/core/text/format.ts';
 import { DAY, toMs, WEEK } from '../../src/core/time-units.ts';
-import { takesGuests } from '../parts/failover.ts';
-import { cardOf } from '../recovery/parts/card.ts';
-import { changesBetween, entriesOf } from '../recovery/parts/changes.ts';
-import { planFrom } from '../recovery/parts/page.ts';
-import { readState } from '../recovery/parts/state.ts';
-import { builtOf } from '../recovery/parts/systems-part.ts';
+import { haStartsGuestsOn } from '../parts/failover.ts';
+import { recoveryPlanCard } from '../recovery/parts/card.ts';
+import { describeRecoveryChanges, recoveryEntries } from '../recovery/parts/changes.ts';
+import { buildRecoveryPlan } from '../recovery/parts/page.ts';
+import { readRecoveryState } from '../recovery/parts/state.ts';
+import { systemRecoveryNotes } from '../recovery/parts/systems-part.ts';
 
 export const recoveryPlans = defineSchedule({
   name: 'recovery-plan',
@@ -39,32 +39,33 @@ const memorySchema = z.strictObject({
 });
 
 async function run(context: ScheduleContext): Promise<void> {
-  const { clock, cluster, recall, reader, remember, tell, zone } = context;
+  const { clock, cluster, recall, reader, remember, postNotice, zone } = context;
   const memory = memorySchema.safeParse(await recall()).data;
   const now = clock.now();
   const ageMs = now - (memory?.at ?? 0);
   // While a node is away, people follow the plan from before, so it must stay.
-  if (memory && ageMs < TOO_OLD_MS && (await reader.nodes()).some((node) => !takesGuests(node))) return;
+  if (memory && ageMs < TOO_OLD_MS && (await reader.nodes()).some((node) => !haStartsGuestsOn(node))) return;
   const brief = await hashOverview(context);
   const isDue = ageMs >= toMs(WEEK);
   if (memory && !isDue && memory.brief === brief && now - memory.readAt < toMs(DAY)) return;
-  const state = await readState(context, context.systems);
+  const state = await readRecoveryState(context, context.systems);
   // A guest that cannot be read just now has not changed.
   if (memory && ageMs < TOO_OLD_MS && state.members.some(({ unread }) => unread)) return;
-  const plan = await planFrom(state);
-  const entries = await entriesOf(plan);
+  const plan = await buildRecoveryPlan(state);
+  const entries = await recoveryEntries(plan);
   const names = Object.keys(entries).sort();
   const shown = await hash(names.map((name) => [name, entries[name]]));
-  const changes = memory ? changesBetween(memory.posted, entries) : [];
-  const since = memory && date(memory.at, zone);
+  const changes = memory ? describeRecoveryChanges(memory.posted, entries) : [];
+  const since = memory && formatDate(memory.at, zone);
   if (!memory || isDue) {
-    const key = `recovery-plan/${stamp(now)}`;
-    await tell({ whole: true, key, card: await cardOf(plan, changes, since) });
+    const key = `recovery-plan/${formatStamp(now)}`;
+    await postNotice({ whole: true, key, card: await recoveryPlanCard(plan, changes, since) });
     await remember({ key, at: now, posted: entries, shown, brief, readAt: now });
-    if (memory) await tell({ whole: true, key: memory.key, card: outdatedCard(cluster, date(now, zone)) });
+    if (memory) await postNotice({ whole: true, key: memory.key, card: outdatedCard(cluster, formatDate(now, zone)) });
     return;
   }
-  if (memory.shown !== shown) await tell({ whole: true, key: memory.key, card: await cardOf(plan, changes, since) });
+  if (memory.shown !== shown)
+    await postNotice({ whole: true, key: memory.key, card: await recoveryPlanCard(plan, changes, since) });
   await remember({ ...memory, shown, brief, readAt: now });
 }
 
@@ -76,7 +77,7 @@ const outdatedCard = (cluster: string, day: string) => ({
 });
 
 async function hash(rows: readonly unknown[]): Promise<string> {
-  const texts = await inSlices(rows, (slice) => [canonical(slice)]);
+  const texts = await inSlices(rows, (slice) => [canonicalJson(slice)]);
   return createHash('sha256').update(texts.join('')).digest('base64url');
 }
 
@@ -85,7 +86,7 @@ async function hashOverview({ reader, systems }: ScheduleContext): Promise<strin
   const [guests, jobs, homes, services] = await Promise.all([
     reader.guests(),
     reader.replicationJobs(),
-    reader.haHomes(),
+    reader.haPlacements(),
     reader.haServices(),
   ]);
   return hash([
@@ -93,6 +94,6 @@ async function hashOverview({ reader, systems }: ScheduleContext): Promise<strin
     ...jobs.map(({ id, target, disabled, removing, schedule }) => [id, target, disabled, removing, schedule]),
     ...homes.map(({ sid, nodes, strict }) => [sid, nodes.map(({ name, priority }) => `${name}:${priority}`), strict]),
     ...services.map(({ sid, requested = '' }) => [sid, requested]),
-    ...builtOf(systems),
+    ...systemRecoveryNotes(systems),
   ]);
 }

@@ -1,12 +1,17 @@
 import { DateTime } from 'luxon';
 import { z } from 'zod';
-import type { Offer } from '../../src/core/card.ts';
-import { seenCopies } from '../../src/core/copies.ts';
+import type { CommandOffer } from '../../src/core/card.ts';
+import { findZfsCopyReport } from '../../src/core/copies.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/schedule.ts';
-import { missingCopies, missingTitle, type NoCopy, unsureLines } from '../replication/parts/missing.ts';
-import { usualTarget } from '../replication/parts/obstacle.ts';
+import {
+  findGuestsWithoutCopy,
+  type GuestWithoutCopy,
+  missingCopiesTitle,
+  unknownCopiesLines,
+} from '../replication/parts/missing.ts';
+import { defaultReplicationTarget } from '../replication/parts/obstacle.ts';
 
 export const replicationMissingWeekly = defineSchedule({
   name: 'replication-missing',
@@ -60,9 +65,10 @@ async function runRound(context: ScheduleContext): Promise<void> {
   ]);
   const only = isListOld || isDue ? undefined : mayHaveNews;
   if (only?.size === 0) return context.remember({ ...memory, ha });
-  let found: readonly NoCopy[] = [];
+  let found: readonly GuestWithoutCopy[] = [];
   // With only one node, no guest can have a copy elsewhere.
-  if ((await reader.nodes()).length > 1) found = await missingCopies(context, seenCopies(context.systems), only);
+  if ((await reader.nodes()).length > 1)
+    found = await findGuestsWithoutCopy(context, findZfsCopyReport(context.systems), only);
   const open = await postHaNotices(found, memory, context);
   const unread = found.filter(({ state }) => state === 'unknown').map(({ guest }) => guest.vmid);
   const seen = ha.filter((vmid) => memory.ha.includes(vmid) || !unread.includes(vmid));
@@ -76,7 +82,7 @@ async function runRound(context: ScheduleContext): Promise<void> {
 
 /** Posts each guest that came under HA without a copy, and when that has ended. It returns the notices that stay open. */
 async function postHaNotices(
-  found: readonly NoCopy[],
+  found: readonly GuestWithoutCopy[],
   memory: Memory,
   context: ScheduleContext,
 ): Promise<Memory['open']> {
@@ -85,20 +91,23 @@ async function postHaNotices(
   for (const [vmid, key] of Object.entries(open)) {
     if (haWithoutCopy.some(({ guest }) => guest.vmid === Number(vmid))) continue;
     const title = `Resolved: ${vmid} has a copy on another node, or HA no longer manages it`;
-    await context.tell({ key, card: { title, tone: 'good' } });
+    await context.postNotice({ key, card: { title, tone: 'good' } });
     delete open[vmid];
   }
   for (const missing of haWithoutCopy) {
     const { vmid } = missing.guest;
     if (missing.state !== 'none' || memory.ha.includes(vmid)) continue;
     const key = `replication-missing/ha/${vmid}/${context.clock.now()}`;
-    await context.tell({ key, ...haNotice(missing, context) });
+    await context.postNotice({ key, ...haNotice(missing, context) });
     open[vmid] = key;
   }
   return open;
 }
 
-function haNotice({ guest, canAdd, isByChoice, says }: NoCopy, context: ScheduleContext): Omit<Notice, 'key'> {
+function haNotice(
+  { guest, canAdd, isByChoice, says }: GuestWithoutCopy,
+  context: ScheduleContext,
+): Omit<Notice, 'key'> {
   const { root } = context;
   const lines = [
     `If ${guest.node} fails, HA moves it to another node, where it cannot start: its disks are not there.`,
@@ -122,7 +131,7 @@ function haNotice({ guest, canAdd, isByChoice, says }: NoCopy, context: Schedule
 /** A guest whose storage cannot be replicated is somebody's choice. It is listed only if HA counts on it. */
 async function postList(
   key: string,
-  found: readonly NoCopy[],
+  found: readonly GuestWithoutCopy[],
   context: ScheduleContext,
   isPosted = false,
 ): Promise<Memory['list']> {
@@ -131,22 +140,22 @@ async function postList(
   const addable = listed.filter(({ canAdd }) => canAdd).map(({ guest }) => guest);
   if (listed.length === 0) {
     const title = `Resolved: every guest that can be replicated has a copy on another node: cluster ${cluster}`;
-    if (isPosted) await context.tell({ whole: true, key, card: { title, tone: 'good' } });
+    if (isPosted) await context.postNotice({ whole: true, key, card: { title, tone: 'good' } });
     return undefined;
   }
   const lines = listed
     .slice(0, MAX_LINES)
     .map(({ guest, isHa, says }) => `${guestLabel(guest)}${isHa ? ' (HA)' : ''}: ${says}`);
   if (listed.length > MAX_LINES) lines.push(`and ${listed.length - MAX_LINES} more`);
-  await context.tell({
+  await context.postNotice({
     whole: true,
     key,
     card: {
-      title: missingTitle(listed, cluster),
+      title: missingCopiesTitle(listed, cluster),
       tone: 'warning',
       lines: [
         'If its node fails, such a guest is down until the node is back, or loses data.',
-        ...unsureLines(listed, seenCopies(context.systems)),
+        ...unknownCopiesLines(listed, findZfsCopyReport(context.systems)),
         ...lines,
       ],
       footer: `All: ${root}replication missing`,
@@ -157,9 +166,9 @@ async function postList(
 }
 
 /** The target is that of the config. Without one the button asks for it. */
-const offerFor = ({ node, vmid }: NoCopy['guest'], { defaults }: ScheduleContext): Offer => ({
+const offerFor = ({ node, vmid }: GuestWithoutCopy['guest'], { defaults }: ScheduleContext): CommandOffer => ({
   label: `Replicate ${vmid}`,
   style: 'primary',
   command: 'replication add',
-  options: { vmid: String(vmid), target: usualTarget(defaults, node) ?? '' },
+  options: { vmid: String(vmid), target: defaultReplicationTarget(defaults, node) ?? '' },
 });

@@ -1,14 +1,14 @@
 import { z } from 'zod';
-import type { Offer } from '../../src/core/card.ts';
+import type { CommandOffer } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
-import { seenCopies } from '../../src/core/copies.ts';
+import { findZfsCopyReport } from '../../src/core/copies.ts';
 import { giveWay } from '../../src/core/give-way.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
-import { count } from '../../src/core/text/format.ts';
+import { countOf } from '../../src/core/text/format.ts';
 import { HOUR, toMs } from '../../src/core/time-units.ts';
-import { openText } from '../rules/parts/cards.ts';
-import { lookAtGuests, lookForFixes } from '../rules/parts/look.ts';
-import { lookAtNodes } from '../rules/parts/nodes.ts';
+import { publicBreachText } from '../rules/parts/cards.ts';
+import { checkGuestRules, checkGuestRulesWithObstacles } from '../rules/parts/look.ts';
+import { checkNodeRules } from '../rules/parts/nodes.ts';
 
 export const rulesNew = defineSchedule({
   name: 'rules-new',
@@ -48,7 +48,7 @@ interface Subject {
 }
 
 async function run(context: ScheduleContext): Promise<void> {
-  const { clock, recall, remember, tell } = context;
+  const { clock, recall, remember, postNotice } = context;
   const now = clock.now();
   const memory = memorySchema.safeParse(await recall()).data;
   const { due, last } = guestsOfThisRound(await context.reader.guests(), memory, now);
@@ -76,11 +76,12 @@ async function run(context: ScheduleContext): Promise<void> {
   const messages = [...openMessages];
   if (newBreaches.length > 0) {
     const key = `rules-new/${now}`;
-    await tell({ whole: true, key, ...breachNotice(await withoutRefused(newBreaches, context), context) });
+    await postNotice({ whole: true, key, ...breachNotice(await withoutRefused(newBreaches, context), context) });
     messages.push({ key, breaches: newBreaches.flatMap(breachIds) });
   }
   const resolved = messages.filter(({ breaches }) => !breaches.some(isStillOpen));
-  for (const message of resolved) await tell({ whole: true, key: message.key, card: resolvedCard(message, context) });
+  for (const message of resolved)
+    await postNotice({ whole: true, key: message.key, card: resolvedCard(message, context) });
   const updated: Memory = {
     since: firstSeen,
     known: [
@@ -120,8 +121,8 @@ async function checkSubjects(
   readonly isConclusive: (id: string, replication?: boolean) => boolean;
 }> {
   const [guests, nodes, listed] = await Promise.all([
-    lookAtGuests({ ...context, copies: seenCopies(context.systems) }, due),
-    lookAtNodes(context),
+    checkGuestRules({ ...context, copies: findZfsCopyReport(context.systems) }, due),
+    checkNodeRules(context),
     context.reader.guests(),
   ]);
   const subjects: readonly Subject[] = [
@@ -129,7 +130,7 @@ async function checkSubjects(
       id: node,
       name: node,
       isNode: true,
-      breaches: breaches.map(({ rule, open }) => ({ rule, text: open, fixable: false })),
+      breaches: breaches.map(({ rule, publicText }) => ({ rule, text: publicText, fixable: false })),
     })),
     ...guests.checked.map(({ guest, breaches }) => ({
       id: String(guest.vmid),
@@ -138,12 +139,12 @@ async function checkSubjects(
       // Guests without a backup job have an alert of their own.
       breaches: breaches
         .filter(({ rule }) => rule !== 'backup')
-        .map((breach) => ({ rule: breach.rule, text: openText(breach), fixable: breach.fixable })),
+        .map((breach) => ({ rule: breach.rule, text: publicBreachText(breach), fixable: breach.fixable })),
     })),
   ];
   const asked = new Set(subjects.map(({ id }) => id));
   const existing = new Set(listed.map(({ vmid }) => String(vmid)));
-  const { storages } = guests.known;
+  const { storages } = guests.facts;
   const unread = new Set(
     guests.checked.filter(({ guest }) => !storages.has(guest.node)).map(({ guest }) => String(guest.vmid)),
   );
@@ -159,7 +160,10 @@ async function checkSubjects(
 async function withoutRefused(newBreaches: readonly Subject[], context: ScheduleContext): Promise<readonly Subject[]> {
   const ids = new Set(newBreaches.map(({ id }) => id));
   const guests = (await context.reader.guests()).filter(({ vmid }) => ids.has(String(vmid)));
-  const { checked } = await lookForFixes({ ...context, copies: seenCopies(context.systems) }, guests);
+  const { checked } = await checkGuestRulesWithObstacles(
+    { ...context, copies: findZfsCopyReport(context.systems) },
+    guests,
+  );
   const refused = new Set(
     checked.flatMap(({ guest, breaches }) =>
       breaches.filter(({ obstacle }) => obstacle !== undefined).map(({ rule }) => `${guest.vmid} ${rule}`),
@@ -177,7 +181,13 @@ function breachNotice(newBreaches: readonly Subject[], { cluster, root }: Schedu
   const fixable = newBreaches.filter(({ breaches }) => breaches.some((breach) => breach.fixable));
   const offers = fixable
     .slice(0, MAX_BUTTONS)
-    .map(({ id, name }): Offer => ({ label: `Fix ${name}`.slice(0, 75), command: 'rules fix', options: { vmid: id } }));
+    .map(
+      ({ id, name }): CommandOffer => ({
+        label: `Fix ${name}`.slice(0, 75),
+        command: 'rules fix',
+        options: { vmid: id },
+      }),
+    );
 
   const lines: string[] = [];
   if (fixable[0]) lines.push(`Next: ${root}rules fix vmid:${fixable[0].id}`);
@@ -199,6 +209,6 @@ function breachNotice(newBreaches: readonly Subject[], { cluster, root }: Schedu
 
 const resolvedCard = ({ breaches }: Memory['told'][number], { cluster }: ScheduleContext) => {
   const subjects = [...new Set(breaches.map(subjectOf))].sort();
-  const names = subjects.length > 3 ? count(subjects.length, 'case') : subjects.join(', ');
+  const names = subjects.length > 3 ? countOf(subjects.length, 'case') : subjects.join(', ');
   return { title: `Resolved: house rules, ${names} on cluster ${cluster}`, tone: 'good' as const };
 };

@@ -1,10 +1,10 @@
-import { seenCopies } from '../../src/core/copies.ts';
+import { findZfsCopyReport } from '../../src/core/copies.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
-import { dateTime } from '../../src/core/text/format.ts';
-import { isBroken, offersFor, openText, tableOf } from '../rules/parts/cards.ts';
-import { lookForFixes } from '../rules/parts/look.ts';
-import { lookAtNodes } from '../rules/parts/nodes.ts';
-import { adviceCounts, advised } from '../rules/parts/systems.ts';
+import { formatIsoDateTime } from '../../src/core/text/format.ts';
+import { breachTable, hasBreaches, publicBreachText, ruleFixOffers } from '../rules/parts/cards.ts';
+import { checkGuestRulesWithObstacles } from '../rules/parts/look.ts';
+import { checkNodeRules } from '../rules/parts/nodes.ts';
+import { adviceCounts, systemsWithAdvice } from '../rules/parts/systems.ts';
 
 export const rulesWeekly = defineSchedule({
   name: 'rules-weekly',
@@ -16,18 +16,18 @@ export const rulesWeekly = defineSchedule({
 
 /** Nothing is posted where nothing is wrong. */
 async function run(context: ScheduleContext): Promise<void> {
-  const { clock, cluster, root, tell, zone } = context;
+  const { clock, cluster, root, postNotice, zone } = context;
   const [guests, nodes] = await Promise.all([
-    lookForFixes({ ...context, copies: seenCopies(context.systems) }),
-    lookAtNodes(context),
+    checkGuestRulesWithObstacles({ ...context, copies: findZfsCopyReport(context.systems) }),
+    checkNodeRules(context),
   ]);
-  const broken = guests.checked.filter(isBroken);
+  const broken = guests.checked.filter(hasBreaches);
   const brokenNodes = nodes.checked.filter(({ breaches }) => breaches.length > 0);
-  const systems = advised(context.systems);
+  const systems = systemsWithAdvice(context.systems);
   const total = broken.length + brokenNodes.length + systems.length;
   if (total === 0) return;
   const [first] = broken;
-  const rows = brokenNodes.flatMap(({ node, breaches }) => breaches.map((breach) => [node, breach.open]));
+  const rows = brokenNodes.flatMap(({ node, breaches }) => breaches.map((breach) => [node, breach.publicText]));
   const lines = [
     ...guests.gaps,
     ...nodes.gaps,
@@ -36,15 +36,15 @@ async function run(context: ScheduleContext): Promise<void> {
   ];
   if (first) lines.push(`If a guest is meant to differ: ${root}rules except vmid:${first.guest.vmid}`);
   const hasRows = broken.length + brokenNodes.length > 0;
-  await tell({
+  await postNotice({
     whole: true,
-    key: `rules-weekly/${dateTime(clock.now(), zone).slice(0, 10)}`,
+    key: `rules-weekly/${formatIsoDateTime(clock.now(), zone).slice(0, 10)}`,
     card: {
       title: `House rules, weekly list: ${total} ${total === 1 ? 'differs' : 'differ'}, cluster ${cluster}`,
       tone: 'warning',
       lines,
-      table: hasRows ? tableOf(broken, openText, rows) : undefined,
+      table: hasRows ? breachTable(broken, publicBreachText, rows) : undefined,
     },
-    offers: offersFor(broken),
+    offers: ruleFixOffers(broken),
   });
 }

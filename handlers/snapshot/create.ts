@@ -3,13 +3,20 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { createSnapshotStep } from '../../src/core/pve/snapshot-steps.ts';
-import { notBackedUp } from '../parts/backups.ts';
-import { guestTarget, previewCard, resultCard, STAYS_AS_IT_IS } from '../parts/cards.ts';
-import { notReserved, reachable } from '../parts/checks.ts';
-import { description, guest, newSnapshot, optional } from '../parts/options.ts';
-import { makeSnapshots } from '../parts/privileges.ts';
-import { keepOf } from '../parts/snapshot-retention.ts';
-import { ageOf, copiesOf, groundOf, littleRoom, overview, targetsOf } from '../parts/snapshots.ts';
+import { volumesNotBackedUp } from '../parts/backups.ts';
+import { guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard } from '../parts/cards.ts';
+import { assertNotReserved, requireGuestReachable } from '../parts/checks.ts';
+import { descriptionOption, guestOption, newSnapshotOption, optional } from '../parts/options.ts';
+import { SNAPSHOT_PRIVILEGES } from '../parts/privileges.ts';
+import { snapshotRetentionOf } from '../parts/snapshot-retention.ts';
+import {
+  describeEnabledJobs,
+  describeSnapshotAge,
+  lowSpaceRisks,
+  readJobsWithState,
+  readSnapshotStorages,
+  summarizeSnapshots,
+} from '../parts/snapshots.ts';
 
 interface Wanted {
   readonly vmid: string;
@@ -30,17 +37,17 @@ export const snapshotCreate = defineCommand({
   name: 'snapshot create',
   summary: 'Save the disks of a guest as they are now, to be able to go back',
   examples: ['snapshot create 103 before-upgrade', 'snapshot create vmid:103 snapshot:v2 description:"before v2"'],
-  options: { vmid: guest, snapshot: newSnapshot, description: optional(description) },
+  options: { vmid: guestOption, snapshot: newSnapshotOption, description: optional(descriptionOption) },
   positional: ['vmid', 'snapshot'],
   action: 'snapshot.create',
   aliases: ['pct snapshot {vmid} {snapshot}', 'qm snapshot {vmid} {snapshot}'],
-  privileges: makeSnapshots,
+  privileges: SNAPSHOT_PRIVILEGES,
   risk: 'routine',
   version: 1,
   plan,
   preview(plan) {
     const lines = [
-      `Saves disks and configuration, not memory. ${STAYS_AS_IT_IS}`,
+      `Saves disks and configuration, not memory. ${POWER_UNCHANGED_LINE}`,
       'A snapshot is no backup: it is on the same disks.',
     ];
     if (plan.intent.copies) lines.push(`It is replicated too: ${plan.intent.copies}.`);
@@ -58,31 +65,31 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Crea
   const found = await reader.findGuest(wanted.vmid);
   const label = guestLabel(found);
   const what = `Snapshot ${name} of ${label} was not created`;
-  await reachable(found, context, what);
+  await requireGuestReachable(found, context, what);
   const [detail, list, canSnapshot, copies] = await Promise.all([
     reader.guestDetail(found),
     reader.snapshots(found),
     reader.canSnapshot(found),
-    copiesOf(found, context),
+    readJobsWithState(found, context),
   ]);
   const sameName = list.all.find((existing) => existing.name === name);
   if (sameName) {
     fail('conflict', {
       what,
-      why: `The name is taken by one that is ${ageOf(sameName, context)}`,
+      why: `The name is taken by one that is ${describeSnapshotAge(sameName, context)}`,
       next: 'choose another name, for example with the date in it',
     });
   }
   const reserve = `snapshot/${reader.name}/${found.vmid}/${name}`;
-  notReserved(context, reserve, `the snapshot name ${name}`, what, 'choose another name');
+  assertNotReserved(context, reserve, `the snapshot name ${name}`, what, 'choose another name');
   if (!canSnapshot) refuseImpossibleSnapshot(detail, what);
-  const storage = await groundOf(detail, context);
+  const storage = await readSnapshotStorages(detail, context);
   const observations = [
     { label: 'State', value: found.status },
-    { label: 'It has', value: overview(list, context) },
+    { label: 'It has', value: summarizeSnapshots(list, context) },
     { label: 'Free', value: storage.free },
   ];
-  if (storage.zfs !== false && keepOf(found, context.defaults.snapshots))
+  if (storage.zfs !== false && snapshotRetentionOf(found, context.defaults.snapshots))
     observations.push({ label: 'Schedule', value: 'creates newer ones; a rollback to this one deletes those' });
   return {
     refusal: what,
@@ -93,14 +100,14 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Crea
       node: found.node,
       snapshot: name,
       description: wanted.description ?? '',
-      copies: targetsOf(copies.filter(({ job }) => !job.disabled)),
+      copies: describeEnabledJobs(copies.filter(({ job }) => !job.disabled)),
     },
     guards: [
       { code: `snapshot-free:${name}`, says: `it has no snapshot ${name}` },
       { code: 'snapshot-possible', says: 'all its disks can be snapshotted' },
     ],
     observations,
-    risks: littleRoom(storage),
+    risks: lowSpaceRisks(storage),
     steps: [createSnapshotStep(found, name, wanted.description ?? '')],
     reserves: [reserve],
     locks: [`guest/${reader.name}/${found.vmid}`],
@@ -121,7 +128,7 @@ function refuseImpossibleSnapshot({ vmid, node, volumes }: GuestDetail, what: st
     });
   }
   const disks = volumes.map(({ key, volid }) => `${key} ${volid}`).join(', ');
-  const leftOut = notBackedUp(volumes);
+  const leftOut = volumesNotBackedUp(volumes);
   const without = leftOut.length > 0 ? `, which leaves out ${leftOut.join(', ')}` : '';
   return fail('conflict', {
     what,

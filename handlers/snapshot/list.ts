@@ -1,35 +1,41 @@
 import type { Card, Fact, Table } from '../../src/core/card.ts';
 import type { Guest, GuestDetail, Snapshot, Snapshots } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
-import { bindMounts } from '../../src/core/pve/bind-mounts.ts';
+import { bindMountsOf } from '../../src/core/pve/bind-mounts.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { count, dateTime, size, span } from '../../src/core/text/format.ts';
+import { countOf, formatAge, formatBytes, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
 import { answerOf, attempt } from '../parts/attempt.ts';
-import { guest } from '../parts/options.ts';
-import { outsideOf } from '../parts/outside.ts';
-import { quoted } from '../parts/paths.ts';
-import { CLASSES, type Keep, keepOf, keptUntil, scheduledAs } from '../parts/snapshot-retention.ts';
-import { ageOf, groundOf, madeBy, remark } from '../parts/snapshots.ts';
+import { guestOption } from '../parts/options.ts';
+import { bindMountWarning } from '../parts/outside.ts';
+import { quoteIfNeeded } from '../parts/paths.ts';
 import {
-  type Hidden,
-  held,
-  heldByAll,
-  hiddenOf,
-  hiddenText,
-  kindText,
-  namesOf,
-  newerThan,
-  OMITS_BLANKS,
-  type OnNode,
-  onNode,
+  SNAPSHOT_CLASSES,
+  type SnapshotRetention,
+  scheduledClassOf,
+  snapshotKeptUntil,
+  snapshotRetentionOf,
+} from '../parts/snapshot-retention.ts';
+import { describeSnapshotAge, readSnapshotStorages, snapshotMadeBy, snapshotRemark } from '../parts/snapshots.ts';
+import {
+  bytesOfAllSnapshots,
+  bytesOfSnapshot,
+  describeHiddenSnapshots,
+  describeSnapshotKind,
+  type HiddenSnapshot,
+  hiddenSnapshots,
+  nameZfsSnapshots,
+  OMITS_BLANKS_NOTE,
+  readSnapshotsOnNode,
+  type SnapshotsOnNode,
+  zfsSnapshotsNewerThan,
 } from './parts/zfs.ts';
 
 export const snapshotList = defineCommand({
   name: 'snapshot list',
   summary: 'Snapshots of a guest: age, who made them, how long they are kept, which a rollback can use',
   examples: ['snapshot list 103'],
-  options: { vmid: guest },
+  options: { vmid: guestOption },
   positional: ['vmid'],
   action: 'snapshot.list',
   aliases: ['pct listsnapshot {vmid}', 'qm listsnapshot {vmid}'],
@@ -43,8 +49,8 @@ const NO_SSH_HINT =
 /** This is everything that is known of one guest's snapshots. */
 interface GuestSnapshots {
   readonly list: Snapshots;
-  readonly node: OnNode;
-  readonly keep: Keep | undefined;
+  readonly node: SnapshotsOnNode;
+  readonly keep: SnapshotRetention | undefined;
   /** Whether its disks are on ZFS. */
   readonly zfs: boolean | 'unknown';
 }
@@ -54,16 +60,16 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
   const found = await reader.findGuest(wanted);
   const [list, node, detailAnswer] = await Promise.all([
     reader.snapshots(found),
-    onNode(nodes, found),
+    readSnapshotsOnNode(nodes, found),
     attempt(() => reader.guestDetail(found)),
   ]);
   const detail = answerOf(detailAnswer);
   let zfs: GuestSnapshots['zfs'] = 'unknown';
-  if (detail) zfs = (await groundOf(detail, context)).zfs;
-  const snapshots: GuestSnapshots = { list, node, keep: keepOf(found, defaults.snapshots), zfs };
-  const hidden = node.kind === 'seen' ? hiddenOf(node.zfs) : [];
+  if (detail) zfs = (await readSnapshotStorages(detail, context)).zfs;
+  const snapshots: GuestSnapshots = { list, node, keep: snapshotRetentionOf(found, defaults.snapshots), zfs };
+  const hidden = node.kind === 'seen' ? hiddenSnapshots(node.zfs) : [];
   const label = guestLabel(found);
-  const outside = detail ? outsideOf(detail, 'snapshot') : [];
+  const outside = detail ? bindMountWarning(detail, 'snapshot') : [];
   const footer = nodes.has(found.node) ? undefined : NO_SSH_HINT;
   if (list.all.length + hidden.length === 0) {
     const finding = node.kind === 'failed' ? 'No snapshots in Proxmox, others unknown' : 'No snapshots';
@@ -79,7 +85,7 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
   const facts: Fact[] = [];
   if (list.base) facts.push({ label: 'Based on', value: list.base });
   facts.push(...rollbackFacts(snapshots), ...scheduleFacts(snapshots), ...totalSpaceFacts(node));
-  if (hidden.length > 0) facts.push({ label: 'Hidden from Proxmox', value: hiddenText(hidden) });
+  if (hidden.length > 0) facts.push({ label: 'Hidden from Proxmox', value: describeHiddenSnapshots(hidden) });
   facts.push(...unreadFacts(node));
   return {
     title: titleOf(label, list, hidden, unusable),
@@ -93,13 +99,13 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
 
 /** Proxmox takes no snapshot of a container that has a folder of the node as a mount point. */
 function nextStepWithoutSnapshots({ vmid }: Guest, detail: GuestDetail | undefined, root: string): string {
-  const mount = detail && bindMounts(detail).find(({ key }) => key.startsWith('mp'));
+  const mount = detail && bindMountsOf(detail).find(({ key }) => key.startsWith('mp'));
   if (!mount) return `Next: ${root}snapshot create vmid:${vmid} snapshot:before-upgrade`;
-  return `Next, for the snapshots that its node may have of them: ${root}file versions vmid:${vmid} path:${quoted(mount.mountpoint)}`;
+  return `Next, for the snapshots that its node may have of them: ${root}file versions vmid:${vmid} path:${quoteIfNeeded(mount.mountpoint)}`;
 }
 
-function titleOf(label: string, { all }: Snapshots, hidden: readonly Hidden[], unusable: number): string {
-  const counts = [count(all.length, 'snapshot')];
+function titleOf(label: string, { all }: Snapshots, hidden: readonly HiddenSnapshot[], unusable: number): string {
+  const counts = [countOf(all.length, 'snapshot')];
   if (hidden.length > 0) counts.push(`${hidden.length} hidden`);
   if (unusable > 0) counts.push(`${unusable} NOT USABLE`);
   return `${counts.join(', ')}: ${label}`;
@@ -113,57 +119,57 @@ function rollbackFacts({ list: { all }, zfs, node }: GuestSnapshots): readonly F
   if (zfs === 'unknown') return [{ label, value: `if its disks are on ZFS, only to ${newest.name}` }];
   if (!zfs) return [{ label, value: 'to any of them' }];
   // A rollback deletes the scheduled snapshots that are in its way.
-  const oldestReachable = all.findLast((snapshot) => !scheduledAs(snapshot)) ?? first;
+  const oldestReachable = all.findLast((snapshot) => !scheduledClassOf(snapshot)) ?? first;
   let range = oldestReachable.name;
   if (oldestReachable.name !== newest.name) range += ' or a newer one';
   return [{ label, value: `only to ${range}: its disks are on ZFS${blockedNote(node, newest.name)}` }];
 }
 
-function blockedNote(node: OnNode, newest: string): string {
+function blockedNote(node: SnapshotsOnNode, newest: string): string {
   if (node.kind !== 'seen') return '';
-  const { blocking } = newerThan(node.zfs, newest);
+  const { blocking } = zfsSnapshotsNewerThan(node.zfs, newest);
   if (blocking.length === 0) return '';
-  return `; NOT possible now: newer ones were made with zfs (${namesOf(blocking)})`;
+  return `; NOT possible now: newer ones were made with zfs (${nameZfsSnapshots(blocking)})`;
 }
 
 /** The value reads `hourly 1 d 12 h, daily 5 d`. */
 function scheduleFacts({ keep }: GuestSnapshots): readonly Fact[] {
   if (!keep) return [];
   const times: string[] = [];
-  for (const kind of CLASSES) {
+  for (const kind of SNAPSHOT_CLASSES) {
     const seconds = keep[kind];
-    if (seconds !== undefined) times.push(`${kind} ${span(seconds)}`);
+    if (seconds !== undefined) times.push(`${kind} ${formatAge(seconds)}`);
   }
   return [{ label: 'Schedule keeps', value: times.join(', ') }];
 }
 
-function unreadFacts(node: OnNode): readonly Fact[] {
+function unreadFacts(node: SnapshotsOnNode): readonly Fact[] {
   const label = 'On the node';
   if (node.kind === 'failed') return [{ label, value: `cannot be read: ${node.why}` }];
-  if (node.kind === 'seen' && node.zfs.omitsBlanks) return [{ label, value: OMITS_BLANKS }];
+  if (node.kind === 'seen' && node.zfs.omitsBlanks) return [{ label, value: OMITS_BLANKS_NOTE }];
   return [];
 }
 
-function totalSpaceFacts(node: OnNode): readonly Fact[] {
+function totalSpaceFacts(node: SnapshotsOnNode): readonly Fact[] {
   if (node.kind !== 'seen') return [];
-  const bytes = heldByAll(node.zfs);
+  const bytes = bytesOfAllSnapshots(node.zfs);
   if (bytes === undefined) return [];
-  return [{ label: 'All together', value: `${size(bytes)}. Beside each is what deleting it alone frees` }];
+  return [{ label: 'All together', value: `${formatBytes(bytes)}. Beside each is what deleting it alone frees` }];
 }
 
 /** The newest comes first, and snapshots that Proxmox hides stand among those that it shows. */
-function tableOf({ list, node, keep }: GuestSnapshots, hidden: readonly Hidden[], context: ReadContext): Table {
+function tableOf({ list, node, keep }: GuestSnapshots, hidden: readonly HiddenSnapshot[], context: ReadContext): Table {
   const zfs = node.kind === 'seen' ? node.zfs : undefined;
-  const hasScheduled = list.all.some((snapshot) => scheduledAs(snapshot));
+  const hasScheduled = list.all.some((snapshot) => scheduledClassOf(snapshot));
   const columns = ['Name', 'Age', 'Made by'];
   if (hasScheduled) columns.push('Kept until');
   if (zfs) columns.push('Space');
   columns.push('Note');
 
   const shownRows = list.all.map((snapshot, index) => {
-    const row = [snapshot.name, ageOf(snapshot, context), makerOf(snapshot)];
+    const row = [snapshot.name, describeSnapshotAge(snapshot, context), makerOf(snapshot)];
     if (hasScheduled) row.push(keptText(snapshot, keep, context.zone));
-    if (zfs) row.push(size(held(zfs, snapshot.name)));
+    if (zfs) row.push(formatBytes(bytesOfSnapshot(zfs, snapshot.name)));
     row.push(note(snapshot));
     // A snapshot without a time stands where Proxmox lists it.
     return { at: Math.max(...list.all.slice(0, index + 1).map(({ at }) => at)), row };
@@ -171,11 +177,11 @@ function tableOf({ list, node, keep }: GuestSnapshots, hidden: readonly Hidden[]
   const hiddenRows = hidden.map((snapshot) => {
     const row = [
       snapshot.name,
-      `${span(toSeconds(context.clock.now()) - snapshot.taken)} old`,
-      kindText(snapshot.kind),
+      `${formatAge(toSeconds(context.clock.now()) - snapshot.taken)} old`,
+      describeSnapshotKind(snapshot.kind),
     ];
     if (hasScheduled) row.push('');
-    if (zfs) row.push(size(snapshot.used));
+    if (zfs) row.push(formatBytes(snapshot.used));
     row.push(`HIDDEN; ${snapshot.roles.join(', ')}`);
     return { at: snapshot.taken, row };
   });
@@ -184,21 +190,21 @@ function tableOf({ list, node, keep }: GuestSnapshots, hidden: readonly Hidden[]
 }
 
 function makerOf(snapshot: Snapshot): string {
-  const kind = scheduledAs(snapshot);
-  return kind ? `schedule, ${kind}` : madeBy(snapshot);
+  const kind = scheduledClassOf(snapshot);
+  return kind ? `schedule, ${kind}` : snapshotMadeBy(snapshot);
 }
 
-function keptText(snapshot: Snapshot, keep: Keep | undefined, zone: string): string {
-  if (!scheduledAs(snapshot)) return '';
-  const until = keptUntil(snapshot, keep);
+function keptText(snapshot: Snapshot, keep: SnapshotRetention | undefined, zone: string): string {
+  if (!scheduledClassOf(snapshot)) return '';
+  const until = snapshotKeptUntil(snapshot, keep);
   if (until === undefined) return 'no rule keeps it';
-  return dateTime(toMs(until), zone).slice(0, 16);
+  return formatIsoDateTime(toMs(until), zone).slice(0, 16);
 }
 
 function note(snapshot: Snapshot): string {
   const notes: string[] = [];
   if (!snapshot.usable) notes.push('NOT USABLE: incomplete');
   if (snapshot.memory) notes.push('with memory');
-  if (remark(snapshot) && !scheduledAs(snapshot)) notes.push(remark(snapshot));
+  if (snapshotRemark(snapshot) && !scheduledClassOf(snapshot)) notes.push(snapshotRemark(snapshot));
   return notes.join('; ');
 }

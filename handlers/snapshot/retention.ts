@@ -2,36 +2,36 @@ import type { Card, Fact } from '../../src/core/card.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import type { SnapshotClass } from '../../src/core/defaults.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Guard, Plan, PlannedStep, Target } from '../../src/core/plan.ts';
+import type { Plan, PlanGuard, PlannedStep, PlanTarget } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { createSnapshotStep, deleteSnapshotStep } from '../../src/core/pve/snapshot-steps.ts';
 import type { RunRecord } from '../../src/core/request.ts';
-import { count } from '../../src/core/text/format.ts';
+import { countOf } from '../../src/core/text/format.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { option, shown } from '../parts/options/define.ts';
-import { guest, optional } from '../parts/options.ts';
-import { makeSnapshots } from '../parts/privileges.ts';
-import { CLASSES, scheduledNote } from '../parts/snapshot-retention.ts';
+import { defineOption, quoteTyped } from '../parts/options/define.ts';
+import { guestOption, optional } from '../parts/options.ts';
+import { SNAPSHOT_PRIVILEGES } from '../parts/privileges.ts';
+import { SNAPSHOT_CLASSES, scheduledSnapshotNote } from '../parts/snapshot-retention.ts';
 import {
-  classReserve,
-  type GuestWork,
-  itemsOf,
-  nameReserve,
-  type ScheduledIntent,
+  findSnapshotWork,
+  type GuestSnapshotWork,
+  type ScheduledSnapshotsIntent,
   type SnapshotWork,
-  snapshotWork,
+  snapshotClassReservation,
+  snapshotNameReservation,
+  snapshotWorkItems,
 } from './parts/scheduled.ts';
 
-type RetentionIntent = ScheduledIntent & { readonly table: readonly (readonly string[])[] };
+type RetentionIntent = ScheduledSnapshotsIntent & { readonly table: readonly (readonly string[])[] };
 
-const sparedClasses = option<readonly SnapshotClass[]>({
+const sparedClasses = defineOption<readonly SnapshotClass[]>({
   summary: 'Delete none of these kinds: hourly, daily, weekly, monthly, with commas between them',
   example: 'keep:monthly',
   read: (text) => {
     const words = text.toLowerCase().split(/[\s,]+/);
-    const unknown = words.find((word) => !CLASSES.some((kind) => kind === word));
-    if (unknown !== undefined) return { problem: `${shown(unknown)} is not hourly, daily, weekly or monthly` };
-    return { value: CLASSES.filter((kind) => words.includes(kind)) };
+    const unknown = words.find((word) => !SNAPSHOT_CLASSES.some((kind) => kind === word));
+    if (unknown !== undefined) return { problem: `${quoteTyped(unknown)} is not hourly, daily, weekly or monthly` };
+    return { value: SNAPSHOT_CLASSES.filter((kind) => words.includes(kind)) };
   },
 });
 
@@ -41,12 +41,12 @@ export const snapshotKeep = defineCommand({
   summary: 'Create the scheduled snapshots that are due, and delete the expired ones',
   examples: ['snapshot retention', 'snapshot retention 103'],
   options: {
-    vmid: optional(guest, 'Only this guest; default: every guest that a rule names'),
+    vmid: optional(guestOption, 'Only this guest; default: every guest that a rule names'),
     keep: optional(sparedClasses),
   },
   positional: ['vmid'],
   action: 'snapshot.keep',
-  privileges: makeSnapshots,
+  privileges: SNAPSHOT_PRIVILEGES,
   risk: 'routine',
   version: 1,
   plan: ({ vmid, keep }, context: PlanContext<RetentionIntent>) => plan(vmid, keep, context),
@@ -71,20 +71,20 @@ async function plan(
   }
   const only = wanted === undefined ? undefined : await reader.findGuest(wanted);
   const guests = only ? [only] : await reader.guests();
-  const work = await snapshotWork(guests, { ...context, spared: keep ?? [] });
+  const work = await findSnapshotWork(guests, { ...context, spared: keep ?? [] });
   if (work.guests.length === 0) refuseNothingToDo(work, only && guestLabel(only));
   const steps = work.guests.flatMap(stepsOf);
   const created = work.guests.reduce((sum, { make }) => sum + make.length, 0);
   const observations: Fact[] = [];
-  if (work.left.length > 0) observations.push({ label: 'Not now', value: describeSkipped(work.left) });
-  if (work.later > 0) observations.push({ label: 'Later', value: count(work.later, 'more guest') });
-  if (work.unread > 0) observations.push({ label: 'Not checked yet', value: count(work.unread, 'more guest') });
+  if (work.skipped.length > 0) observations.push({ label: 'Not now', value: describeSkipped(work.skipped) });
+  if (work.later > 0) observations.push({ label: 'Later', value: countOf(work.later, 'more guest') });
+  if (work.unread > 0) observations.push({ label: 'Not checked yet', value: countOf(work.unread, 'more guest') });
   return {
     refusal: REFUSAL,
     target: await targetOf(only, context),
     title: `Scheduled snapshots: create ${created}, delete ${steps.length - created}`,
     intent: {
-      items: work.guests.flatMap(itemsOf),
+      items: work.guests.flatMap(snapshotWorkItems),
       table: work.guests.map(tableRow),
     },
     guards: [...onlineGuards(work.guests), ...work.guests.flatMap(guardsOf)],
@@ -92,18 +92,18 @@ async function plan(
     risks: [],
     steps,
     reserves: work.guests.flatMap(({ guest, make, remove }) => [
-      ...make.map(({ kind }) => classReserve(reader.name, guest.vmid, kind)),
-      ...[...make, ...remove].map(({ name }) => nameReserve(reader.name, guest.vmid, name)),
+      ...make.map(({ kind }) => snapshotClassReservation(reader.name, guest.vmid, kind)),
+      ...[...make, ...remove].map(({ name }) => snapshotNameReservation(reader.name, guest.vmid, name)),
     ]),
     locks: work.guests.map(({ guest }) => `guest/${reader.name}/${guest.vmid}`),
   };
 }
 
-function refuseNothingToDo({ left }: SnapshotWork, only: string | undefined): never {
-  if (left.length > 0)
+function refuseNothingToDo({ skipped }: SnapshotWork, only: string | undefined): never {
+  if (skipped.length > 0)
     fail('conflict', {
       what: REFUSAL,
-      why: `Nothing can be done now:\n${describeSkipped(left)}`,
+      why: `Nothing can be done now:\n${describeSkipped(skipped)}`,
       next: 'fix what prevents it',
     });
   const why = only ? `Nothing is due for ${only}` : 'Nothing is due';
@@ -114,18 +114,18 @@ function refuseNothingToDo({ left }: SnapshotWork, only: string | undefined): ne
   });
 }
 
-async function targetOf(only: GuestWork['guest'] | undefined, { reader }: PlanContext): Promise<Target> {
+async function targetOf(only: GuestSnapshotWork['guest'] | undefined, { reader }: PlanContext): Promise<PlanTarget> {
   if (!only) return { kind: 'cluster', id: reader.name, name: reader.name };
   const detail = await reader.guestDetail(only);
   return guestTarget(only, { identity: detail.mac, protected: detail.protection });
 }
 
 /** New snapshots are created first, so that the newest of a class is there before an older one is deleted. */
-function stepsOf({ guest, make, remove }: GuestWork): readonly PlannedStep[] {
+function stepsOf({ guest, make, remove }: GuestSnapshotWork): readonly PlannedStep[] {
   return [
     ...make.map(({ kind, name }) => {
       // The step has no undo: a new snapshot should stay even if another step fails.
-      const { undo: _, ...step } = createSnapshotStep(guest, name, scheduledNote(kind));
+      const { undo: _, ...step } = createSnapshotStep(guest, name, scheduledSnapshotNote(kind));
       return { ...step, name: `make-${guest.vmid}-${kind}`, alone: true as const };
     }),
     ...remove.map((snapshot) => ({
@@ -136,13 +136,13 @@ function stepsOf({ guest, make, remove }: GuestWork): readonly PlannedStep[] {
   ];
 }
 
-const onlineGuards = (guests: readonly GuestWork[]): readonly Guard[] =>
+const onlineGuards = (guests: readonly GuestSnapshotWork[]): readonly PlanGuard[] =>
   [...new Set(guests.map(({ guest }) => guest.node))].map((node) => ({
     code: `node-online:${node}`,
     says: `${node} is online`,
   }));
 
-function guardsOf({ guest, make, remove }: GuestWork): readonly Guard[] {
+function guardsOf({ guest, make, remove }: GuestSnapshotWork): readonly PlanGuard[] {
   const label = guestLabel(guest);
   return [
     { code: `unlocked:${guest.vmid}`, says: `${label} is not locked` },
@@ -157,13 +157,13 @@ function guardsOf({ guest, make, remove }: GuestWork): readonly Guard[] {
   ];
 }
 
-const tableRow = ({ guest, make, remove }: GuestWork): readonly string[] => [
+const tableRow = ({ guest, make, remove }: GuestSnapshotWork): readonly string[] => [
   guestLabel(guest),
   make.map(({ kind }) => kind).join(', ') || '-',
   remove.map(({ name }) => name.replace(/^bascule-/, '')).join(', ') || '-',
 ];
 
-function describeSkipped(left: SnapshotWork['left']): string {
+function describeSkipped(left: SnapshotWork['skipped']): string {
   const lines = left.slice(0, 6).map(({ says }) => says);
   if (left.length > lines.length) lines.push(`and ${left.length - lines.length} more`);
   return lines.join('\n');

@@ -2,35 +2,41 @@ import type { Card, Fact } from '../../src/core/card.ts';
 import type { Guest, GuestDetail, HaService, Snapshot, Snapshots } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Guard, Plan, PlannedStep, Risk } from '../../src/core/plan.ts';
+import type { Plan, PlanGuard, PlannedStep, PlanRisk } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { startStep } from '../../src/core/pve/guest-power-steps.ts';
 import { deleteSnapshotStep, rollbackStep } from '../../src/core/pve/snapshot-steps.ts';
 import type { RunRecord } from '../../src/core/request.ts';
-import { count, span } from '../../src/core/text/format.ts';
+import { countOf, formatAge } from '../../src/core/text/format.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
-import { attempt, describe } from '../parts/attempt.ts';
+import { attempt, describeAttempt } from '../parts/attempt.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { reachable } from '../parts/checks.ts';
-import { backupText } from '../parts/guests.ts';
-import { guest, optional, snapshot, yesNo } from '../parts/options.ts';
-import { onGuests } from '../parts/privileges.ts';
-import { haServiceOf } from '../parts/risks.ts';
-import { shellWord } from '../parts/shell-word.ts';
-import { scheduledAs } from '../parts/snapshot-retention.ts';
+import { requireGuestReachable } from '../parts/checks.ts';
+import { describeLastBackup } from '../parts/guests.ts';
+import { guestOption, optional, snapshotOption, yesNoOption } from '../parts/options.ts';
+import { guestPrivileges } from '../parts/privileges.ts';
+import { readHaService } from '../parts/risks.ts';
+import { quoteForShell } from '../parts/shell-word.ts';
+import { scheduledClassOf } from '../parts/snapshot-retention.ts';
 import {
-  ageOf,
-  busyText,
-  type Copy,
-  copiesOf,
+  describeRunningJobs,
+  describeSnapshotAge,
   findSnapshot,
-  type Ground,
-  groundOf,
-  overview,
+  type JobWithState,
+  readJobsWithState,
+  readSnapshotStorages,
+  type SnapshotStorages,
+  summarizeSnapshots,
 } from '../parts/snapshots.ts';
-import { mayRollBack } from '../parts/token-rights.ts';
-import { notNeeded } from './parts/replication-base.ts';
-import { namesOf, newerThan, OMITS_BLANKS, type OnNode, onNode } from './parts/zfs.ts';
+import { checkRollbackRight } from '../parts/token-rights.ts';
+import { assertNotReplicationBase } from './parts/replication-base.ts';
+import {
+  nameZfsSnapshots,
+  OMITS_BLANKS_NOTE,
+  readSnapshotsOnNode,
+  type SnapshotsOnNode,
+  zfsSnapshotsNewerThan,
+} from './parts/zfs.ts';
 
 interface Wanted {
   readonly vmid: string;
@@ -51,9 +57,9 @@ export const snapshotRollback = defineCommand({
   summary: 'Put a guest back to a snapshot; everything written since then is lost',
   examples: ['snapshot rollback 103 before-upgrade', 'snapshot rollback vmid:103 snapshot:before-upgrade start:no'],
   options: {
-    vmid: guest,
-    snapshot,
-    start: optional(yesNo('start', 'Start it afterwards; default: if it runs now')),
+    vmid: guestOption,
+    snapshot: snapshotOption,
+    start: optional(yesNoOption('start', 'Start it afterwards; default: if it runs now')),
   },
   positional: ['vmid', 'snapshot'],
   action: 'snapshot.rollback',
@@ -66,7 +72,7 @@ export const snapshotRollback = defineCommand({
     { typed: 'qm rollback {vmid} {snapshot} --start 0', sets: { start: 'no' } },
     { typed: 'qm rollback {vmid} {snapshot} --start 1', sets: { start: 'yes' } },
   ],
-  privileges: [{ ...onGuests('VM.Snapshot.Rollback'), onRequest: true }],
+  privileges: [{ ...guestPrivileges('VM.Snapshot.Rollback'), onRequest: true }],
   risk: 'destructive',
   version: 1,
   plan,
@@ -79,31 +85,31 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Roll
   const found = await reader.findGuest(wanted.vmid);
   const label = guestLabel(found);
   const what = `${label} was not rolled back`;
-  await reachable(found, context, what);
+  await requireGuestReachable(found, context, what);
   const [detail, list, copies, service, backups, node] = await Promise.all([
     reader.guestDetail(found),
     reader.snapshots(found),
-    copiesOf(found, context),
-    haServiceOf(context, found),
+    readJobsWithState(found, context),
+    readHaService(context, found),
     attempt(() => reader.backups(found)),
-    onNode(context.nodes, found),
+    readSnapshotsOnNode(context.nodes, found),
   ]);
   const chosen = findSnapshot(list, wanted.snapshot, found, what, context);
-  const ground = await groundOf(detail, context);
+  const ground = await readSnapshotStorages(detail, context);
   const newer = checkNewerSnapshots(list, chosen.snapshot, ground, found, what, context);
-  if (newer.scheduled.length > 0) notNeeded(copies, node, what, context);
+  if (newer.scheduled.length > 0) assertNotReplicationBase(copies, node, what, context);
   assertNoHiddenNewer(node, chosen.snapshot, found, what);
-  const unknownRights = await mayRollBack(context, found, what);
+  const unknownRights = await checkRollbackRight(context, found, what);
   const afterwards = stateAfterRollback(found, chosen.snapshot, wanted.start, what);
   const now = toSeconds(context.clock.now());
-  const busy = busyText(copies);
+  const busy = describeRunningJobs(copies);
 
-  const state = found.uptime ? `${found.status} for ${span(found.uptime)}` : found.status;
+  const state = found.uptime ? `${found.status} for ${formatAge(found.uptime)}` : found.status;
   const observations: Fact[] = [
-    { label: 'Snapshot', value: ageOf(chosen.snapshot, context) },
-    { label: 'It has', value: overview(list, context) },
+    { label: 'Snapshot', value: describeSnapshotAge(chosen.snapshot, context) },
+    { label: 'It has', value: summarizeSnapshots(list, context) },
     { label: 'State', value: state },
-    { label: 'Last successful backup', value: describe(backups, (all) => backupText(all, now)) },
+    { label: 'Last successful backup', value: describeAttempt(backups, (all) => describeLastBackup(all, now)) },
   ];
   if (busy) observations.push({ label: 'Replication', value: busy });
   observations.push(...hiddenNewerFacts(node, chosen.snapshot, found, newer));
@@ -148,7 +154,7 @@ function rollbackSteps(
 }
 
 interface Newer {
-  readonly guards: readonly Guard[];
+  readonly guards: readonly PlanGuard[];
   /** The bot's own schedule made these. They are deleted, since they must not keep anybody from a rollback. */
   readonly scheduled: readonly Snapshot[];
 }
@@ -157,14 +163,14 @@ interface Newer {
 function checkNewerSnapshots(
   { all }: Snapshots,
   wanted: Snapshot,
-  { zfs }: Ground,
+  { zfs }: SnapshotStorages,
   found: Guest,
   what: string,
   { root }: PlanContext,
 ): Newer {
   if (zfs !== true) return { guards: [], scheduled: [] };
   const later = all.slice(all.indexOf(wanted) + 1);
-  const scheduled = later.filter((candidate) => candidate.usable && scheduledAs(candidate));
+  const scheduled = later.filter((candidate) => candidate.usable && scheduledClassOf(candidate));
   const newer = later.filter((candidate) => !scheduled.includes(candidate)).map((candidate) => candidate.name);
   const newest = newer.at(-1);
   if (newest !== undefined) {
@@ -183,30 +189,30 @@ function checkNewerSnapshots(
   };
 }
 
-function scheduledLossRisks(scheduled: readonly Snapshot[]): readonly Risk[] {
+function scheduledLossRisks(scheduled: readonly Snapshot[]): readonly PlanRisk[] {
   if (scheduled.length === 0) return [];
   const verb = scheduled.length === 1 ? 'is' : 'are';
   const names = nameNewest(scheduled.map(({ name }) => name));
-  const says = `${count(scheduled.length, 'newer scheduled snapshot')} ${verb} deleted first: ${names}.`;
+  const says = `${countOf(scheduled.length, 'newer scheduled snapshot')} ${verb} deleted first: ${names}.`;
   return [{ code: 'scheduled-snapshots-lost', says }];
 }
 
 /** Newer snapshots that were made with zfs prevent a rollback, and Proxmox would notice that only half way (VE 9.1). */
-function assertNoHiddenNewer(node: OnNode, wanted: Snapshot, found: Guest, what: string): void {
+function assertNoHiddenNewer(node: SnapshotsOnNode, wanted: Snapshot, found: Guest, what: string): void {
   if (node.kind !== 'seen') return;
-  const { blocking } = newerThan(node.zfs, wanted.name);
+  const { blocking } = zfsSnapshotsNewerThan(node.zfs, wanted.name);
   const last = blocking.at(-1);
   if (!last) return;
   fail('conflict', {
     what,
-    why: `ZFS goes back only to the newest snapshot, and there are newer ones that Proxmox does not know of: ${namesOf(blocking)}`,
-    next: `if nobody needs them, delete them on ${found.node}: zfs destroy ${shellWord(`${last.dataset}@${last.name}`)}`,
+    why: `ZFS goes back only to the newest snapshot, and there are newer ones that Proxmox does not know of: ${nameZfsSnapshots(blocking)}`,
+    next: `if nobody needs them, delete them on ${found.node}: zfs destroy ${quoteForShell(`${last.dataset}@${last.name}`)}`,
   });
 }
 
 /** The facts say what the node showed, so that people know whether it was checked at all. */
 function hiddenNewerFacts(
-  node: OnNode,
+  node: SnapshotsOnNode,
   wanted: Snapshot,
   { node: name }: Guest,
   { scheduled }: Newer,
@@ -217,10 +223,10 @@ function hiddenNewerFacts(
   const unseen = { label: 'If somebody made newer snapshots with zfs', value: consequence };
   if (node.kind === 'none') return [unseen];
   if (node.kind === 'failed') return [unseen, { label, value: `unknown, ${name} did not answer: ${node.why}` }];
-  const { lost } = newerThan(node.zfs, wanted.name);
-  const deleted = lost.length > 0 ? `${namesOf(lost)}: deleted with it` : undefined;
+  const { lost } = zfsSnapshotsNewerThan(node.zfs, wanted.name);
+  const deleted = lost.length > 0 ? `${nameZfsSnapshots(lost)}: deleted with it` : undefined;
   if (!node.zfs.omitsBlanks) return [{ label, value: deleted ?? 'nothing' }];
-  return [unseen, { label, value: `${deleted ?? 'none seen'}; ${OMITS_BLANKS}` }];
+  return [unseen, { label, value: `${deleted ?? 'none seen'}; ${OMITS_BLANKS_NOTE}` }];
 }
 
 const MAX_NAMED = 5;
@@ -249,10 +255,10 @@ function stateAfterRollback(found: Guest, to: Snapshot, start: boolean | undefin
   return shouldStart ? 'started' : 'stopped';
 }
 
-function lossRisks(to: Snapshot, detail: GuestDetail, context: PlanContext): readonly Risk[] {
+function lossRisks(to: Snapshot, detail: GuestDetail, context: PlanContext): readonly PlanRisk[] {
   let since = 'since then';
-  if (to.at > 0) since = `in the last ${span(toSeconds(context.clock.now()) - to.at)}`;
-  const risks: Risk[] = [
+  if (to.at > 0) since = `in the last ${formatAge(toSeconds(context.clock.now()) - to.at)}`;
+  const risks: PlanRisk[] = [
     { code: 'loses-changes', says: `Everything written ${since} is LOST. This cannot be undone.` },
     {
       code: 'configuration-back',
@@ -264,9 +270,9 @@ function lossRisks(to: Snapshot, detail: GuestDetail, context: PlanContext): rea
   return risks;
 }
 
-function runningRisks(found: Guest, service: HaService | undefined): readonly Risk[] {
+function runningRisks(found: Guest, service: HaService | undefined): readonly PlanRisk[] {
   if (found.status === 'stopped') return [];
-  const risks: Risk[] = [{ code: 'running', says: 'It runs now, and is forced off first.' }];
+  const risks: PlanRisk[] = [{ code: 'running', says: 'It runs now, and is forced off first.' }];
   if (service)
     risks.push({
       code: 'ha-managed',
@@ -280,12 +286,12 @@ function runningRisks(found: Guest, service: HaService | undefined): readonly Ri
  * then based on the snapshot of the rollback, and the replica is rolled back as well (pve-guest-common 6.0, source).
  */
 function replicationBaseRisks(
-  copies: readonly Copy[],
+  copies: readonly JobWithState[],
   to: Snapshot,
-  { zfs }: Ground,
-  node: OnNode,
+  { zfs }: SnapshotStorages,
+  node: SnapshotsOnNode,
   context: PlanContext,
-): readonly Risk[] {
+): readonly PlanRisk[] {
   const now = toSeconds(context.clock.now());
   const lost = copies.filter(({ job, state }) => {
     if (node.kind === 'seen') return isLost(node, to, job.id);
@@ -294,7 +300,7 @@ function replicationBaseRisks(
   if (lost.length === 0) return [];
   const named = lost.map(({ job, state }) => {
     const replica = `${job.id} to ${job.target}`;
-    if (state && state.lastSync > 0) return `${replica}, ${span(now - state.lastSync)} old`;
+    if (state && state.lastSync > 0) return `${replica}, ${formatAge(now - state.lastSync)} old`;
     return replica;
   });
   return [
@@ -306,8 +312,8 @@ function replicationBaseRisks(
 }
 
 /** The snapshot `__replicate_103-0_1794747600__` belongs to the job 103-0. */
-const isLost = ({ zfs }: Extract<OnNode, { readonly kind: 'seen' }>, to: Snapshot, job: string): boolean =>
-  newerThan(zfs, to.name).lost.some(({ name }) => name.startsWith(`__replicate_${job}_`));
+const isLost = ({ zfs }: Extract<SnapshotsOnNode, { readonly kind: 'seen' }>, to: Snapshot, job: string): boolean =>
+  zfsSnapshotsNewerThan(zfs, to.name).lost.some(({ name }) => name.startsWith(`__replicate_${job}_`));
 
 function preview(plan: Plan<RollbackIntent>): Card {
   const after: Readonly<Record<Afterwards, string>> = {

@@ -1,20 +1,20 @@
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { type Risk, stampTime } from '../../src/core/plan.ts';
+import { type PlanRisk, parseStamp } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { Grant } from '../../src/core/records-kept.ts';
-import { span } from '../../src/core/text/format.ts';
-import { said } from '../../src/core/text/said.ts';
+import { formatAge } from '../../src/core/text/format.ts';
+import { cardText } from '../../src/core/text/said.ts';
 import { toMs } from '../../src/core/time-units.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { reachable, unlocked } from '../parts/checks.ts';
-import { ct, expires, meOrPerson } from '../parts/options.ts';
-import { moment, timeLimitOf, untilText } from '../parts/time-limits.ts';
-import { running } from './parts/accounts.ts';
-import { rehearse } from './parts/grant-plan.ts';
-import { changesOf, diffLines, lookAt } from './parts/key-changes.ts';
-import { heldBy, waitingFor } from './parts/revoke-plan.ts';
-import { extendSteps } from './parts/steps.ts';
+import { requireGuestReachable, requireUnlocked } from '../parts/checks.ts';
+import { ctOption, expiresOption, meOrPersonOption } from '../parts/options.ts';
+import { fullDateText, requireTimeLimit, describeTimeLimit as untilText } from '../parts/time-limits.ts';
+import { assertRunsForAccountChange } from './parts/accounts.ts';
+import { dryRunAccessSteps } from './parts/grant-plan.ts';
+import { findKeyChanges, keyDiffLines, lookUpGrantedKeys } from './parts/key-changes.ts';
+import { queuedForGrant, readHeldAccess } from './parts/revoke-plan.ts';
+import { extendGrantSteps } from './parts/steps.ts';
 import { describeTimeLimit } from './parts/time-limit.ts';
 
 interface ExtendOptions {
@@ -39,18 +39,24 @@ export const sshExtend = defineCommand({
   name: 'ssh extend',
   summary: "Extend a person's SSH access to a container, with the same keys",
   examples: ['ssh extend person:@alice vmid:103 expires:8h'],
-  options: { person: meOrPerson, vmid: ct, expires: { ...expires, summary: 'How long it lasts, from the approval' } },
+  options: {
+    person: meOrPersonOption,
+    vmid: ctOption,
+    expires: { ...expiresOption, summary: 'How long it lasts, from the approval' },
+  },
   positional: ['person', 'vmid', 'expires'],
   action: 'ssh.extend',
   risk: 'disruptive',
   version: 1,
   plan,
   preview: (plan) =>
-    previewCard(plan, [`It then ends ${span(plan.intent.lease)} after the approval.`, 'Same account, same keys.']),
+    previewCard(plan, [`It then ends ${formatAge(plan.intent.lease)} after the approval.`, 'Same account, same keys.']),
   result(plan, run) {
     const { lease: timeLimit, zone } = plan.intent;
     const end = describeTimeLimit(timeLimit, run, zone);
-    return resultCard(`SSH access extended: ${plan.intent.name} to ${plan.intent.guest}`, run, [said`Ends ${end}.`]);
+    return resultCard(`SSH access extended: ${plan.intent.name} to ${plan.intent.guest}`, run, [
+      cardText`Ends ${end}.`,
+    ]);
   },
 });
 
@@ -61,33 +67,37 @@ async function plan(wanted: ExtendOptions, context: PlanContext): Promise<PlanBo
   const who = await findPerson(wanted.person);
   const name = who?.name ?? wanted.person;
   const what = `SSH access of ${name} to ${label} was not extended`;
-  const held = await heldBy(who?.id ?? wanted.person.replace(/^@/, ''), reader.name, kept, guest.vmid);
+  const held = await readHeldAccess(who?.id ?? wanted.person.replace(/^@/, ''), reader.name, kept, guest.vmid);
   const grants = held.grants;
-  const timeLimit = timeLimitOf(wanted.expires, defaults, what);
-  const guards = [await reachable(guest, context, what), unlocked(guest, what), running(guest, what)];
+  const timeLimit = requireTimeLimit(wanted.expires, defaults, what);
+  const guards = [
+    await requireGuestReachable(guest, context, what),
+    requireUnlocked(guest, what),
+    assertRunsForAccountChange(guest, what),
+  ];
   const detail = await reader.guestDetail(guest);
   const [firstGrant] = grants;
   if (!firstGrant) refuseAndSuggestGrant(what, `${name} has no access to it`, wanted, context);
   for (const grant of grants) assertExtensible(grant, timeLimit, what, wanted, context);
   const forEarlierGuest = grants.find((grant) => grant.identity !== detail.mac);
   if (forEarlierGuest) refuseAndSuggestGrant(what, 'Another container has its number now', wanted, context);
-  if (grants.some((grant) => waitingFor(held, grant)?.kind === 'revoke'))
+  if (grants.some((grant) => queuedForGrant(held, grant)?.kind === 'revoke'))
     refuseAndSuggestGrant(what, 'Removing that access was approved already, and waits', wanted, context);
   const users = await nodes.users(guest.node, guest.vmid);
   const missing = grants.find((grant) => !users.some((user) => user.name === grant.user));
   if (missing) refuseAndSuggestGrant(what, `The account ${missing.user} no longer exists`, wanted, context);
   const steps = grants.flatMap((grant) => {
     const suffix = grants.length > 1 ? grant.user : undefined;
-    return extendSteps(grant, guest.node, { seconds: timeLimit }, { suffix });
+    return extendGrantSteps(grant, guest.node, { seconds: timeLimit }, { suffix });
   });
-  await rehearse(steps, true, nodes, what);
+  await dryRunAccessSteps(steps, true, nodes, what);
   const observations = grants.map((grant) => ({ label: 'Now', value: untilText(grant, clock.now(), zone) }));
-  const risks: Risk[] = [];
+  const risks: PlanRisk[] = [];
   if (grants.some(({ sudo }) => sudo)) risks.push({ code: 'sudo', says: 'With sudo, as before.' });
   risks.push(...(await changedKeyRisks(grants, who?.github, context, what)));
   return {
     target: guestTarget(guest, { identity: detail.mac, protected: detail.protection }),
-    title: `Extend SSH access: ${name} to ${label} for ${span(timeLimit)}`,
+    title: `Extend SSH access: ${name} to ${label} for ${formatAge(timeLimit)}`,
     intent: {
       guest: label,
       node: guest.node,
@@ -118,8 +128,8 @@ function assertExtensible(
   const now = clock.now();
   // An imported grant has no end, and gets one here.
   if (grant.until === undefined) return;
-  const end = stampTime(grant.until);
-  if (end <= now) refuseAndSuggestGrant(what, `It ended ${moment(end, zone)}`, wanted, context);
+  const end = parseStamp(grant.until);
+  if (end <= now) refuseAndSuggestGrant(what, `It ended ${fullDateText(end, zone)}`, wanted, context);
   if (end >= now + toMs(timeLimit)) {
     fail('conflict', {
       what,
@@ -139,17 +149,17 @@ async function changedKeyRisks(
   login: string | undefined,
   { github, root }: PlanContext,
   what: string,
-): Promise<readonly Risk[]> {
-  const lookup = await lookAt(grants, login, github);
+): Promise<readonly PlanRisk[]> {
+  const lookup = await lookUpGrantedKeys(grants, login, github);
   if (lookup.state === 'stranger') return fail('conflict', { what, why: lookup.why, next: lookup.next });
   if (lookup.state === 'unsure')
     return [{ code: 'stale-keys', says: `GitHub does not answer, so the keys may have changed: ${lookup.why}.` }];
-  const changes = changesOf(grants, lookup.seen);
+  const changes = findKeyChanges(grants, lookup.seen);
   if (changes.length === 0) return [];
   return [
     {
       code: 'keys-changed',
-      says: `GitHub shows other keys now (${diffLines(changes).join('; ')}). To apply those: ${root}ssh sync`,
+      says: `GitHub shows other keys now (${keyDiffLines(changes).join('; ')}). To apply those: ${root}ssh sync`,
     },
   ];
 }

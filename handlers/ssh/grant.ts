@@ -1,21 +1,21 @@
-import type { Moment, Text } from '../../src/core/card.ts';
+import type { CardText, CardTime } from '../../src/core/card.ts';
 import { defineCommand } from '../../src/core/command.ts';
-import { type Plan, stampTime } from '../../src/core/plan.ts';
+import { type Plan, parseStamp } from '../../src/core/plan.ts';
 import type { RunRecord } from '../../src/core/request.ts';
-import { count, sentence, span } from '../../src/core/text/format.ts';
-import { said } from '../../src/core/text/said.ts';
+import { capitalize, countOf, formatAge } from '../../src/core/text/format.ts';
+import { cardText } from '../../src/core/text/said.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
-import { ct, expires, meOrPerson, oneOf, optional, yesNo } from '../parts/options.ts';
-import { endsAt, stampText } from '../parts/time-limits.ts';
-import { github } from '../person/parts/link-plan.ts';
-import { linkLines } from './parts/first-access.ts';
+import { choiceOption, ctOption, expiresOption, meOrPersonOption, optional, yesNoOption } from '../parts/options.ts';
+import { fullDateMoment, fullDateOfStamp } from '../parts/time-limits.ts';
+import { githubLoginOption } from '../person/parts/link-plan.ts';
+import { githubLinkLines } from './parts/first-access.ts';
 import type { GrantIntent } from './parts/grant-intent.ts';
 import { planGrant } from './parts/grant-plan.ts';
-import { QUEUED_BY } from './parts/queue.ts';
-import { planQueued } from './parts/queued-grant-plan.ts';
+import { GRANT_QUEUE_SCHEDULE } from './parts/queue.ts';
+import { planQueuedGrant } from './parts/queued-grant-plan.ts';
 import { describeTimeLimit } from './parts/time-limit.ts';
 
-const stopped = oneOf(['refuse', 'wait'], {
+const stopped = choiceOption(['refuse', 'wait'], {
   summary: 'If the container does not run: refuse (default), or wait until it does',
   example: 'stopped:wait',
 });
@@ -29,20 +29,20 @@ export const sshGrant = defineCommand({
     'ssh grant person:@alice vmid:103 expires:2d sudo:yes stopped:wait',
   ],
   options: {
-    person: meOrPerson,
-    vmid: ct,
-    github: optional(github, 'Their login on GitHub, if they are not linked to one yet'),
-    expires: optional(expires, 'How long it lasts, from the approval; default: as the config says'),
-    sudo: optional(yesNo('sudo', 'Whether they may become root there; default: no')),
+    person: meOrPersonOption,
+    vmid: ctOption,
+    github: optional(githubLoginOption, 'Their login on GitHub, if they are not linked to one yet'),
+    expires: optional(expiresOption, 'How long it lasts, from the approval; default: as the config says'),
+    sudo: optional(yesNoOption('sudo', 'Whether they may become root there; default: no')),
     stopped: optional(stopped),
-    jump: optional(yesNo('jump', 'Access via the jump host; default: yes')),
+    jump: optional(yesNoOption('jump', 'Access via the jump host; default: yes')),
   },
   positional: ['person', 'vmid'],
   action: 'ssh.grant',
   risk: 'disruptive',
   version: 1,
   plan(wanted, context) {
-    if (context.asker.automation === QUEUED_BY) return planQueued(wanted, context);
+    if (context.asker.automation === GRANT_QUEUE_SCHEDULE) return planQueuedGrant(wanted, context);
     return planGrant(wanted, context);
   },
   preview,
@@ -55,8 +55,8 @@ function preview(plan: Plan<GrantIntent>) {
   if (intent.moot) return previewCard(plan, [`Nothing is changed in the container: ${intent.moot}.`]);
   const sudo = intent.sudo ? 'WITH sudo' : 'no sudo';
   const card = previewCard(plan, [
-    ...linkLines(plan),
-    `Account ${intent.user}, ${count(keys.length, 'key')} of ${intent.login} on GitHub, ${sudo}, ${describePlannedEnd(plan)}.`,
+    ...githubLinkLines(plan),
+    `Account ${intent.user}, ${countOf(keys.length, 'key')} of ${intent.login} on GitHub, ${sudo}, ${describePlannedEnd(plan)}.`,
     describeRoute(plan),
     describeAccountSetup(intent),
   ]);
@@ -72,8 +72,8 @@ function describeAccountSetup({ account, waits }: GrantIntent): string {
 
 function describePlannedEnd({ intent }: Plan<GrantIntent>): string {
   const { until, lease = 0, zone = 'UTC' } = intent;
-  if (until !== undefined) return `until ${stampText(until, zone)}`;
-  return `for ${span(lease)} from the approval`;
+  if (until !== undefined) return `until ${fullDateOfStamp(until, zone)}`;
+  return `for ${formatAge(lease)} from the approval`;
 }
 
 function describeRoute(plan: Plan<GrantIntent>): string {
@@ -86,18 +86,19 @@ function result(plan: Plan<GrantIntent>, run: RunRecord) {
   const { intent } = plan;
   const { name, guest } = intent;
   const end = describeApprovedEnd(plan, run);
-  if (intent.moot) return resultCard(`SSH access NOT granted: ${name} to ${guest}`, run, [`${sentence(intent.moot)}.`]);
+  if (intent.moot)
+    return resultCard(`SSH access NOT granted: ${name} to ${guest}`, run, [`${capitalize(intent.moot)}.`]);
   if (intent.waits) {
     return resultCard(`SSH access approved: ${name} to ${guest}, once it runs`, run, [
-      said`Ends ${end}, whenever it starts.`,
+      cardText`Ends ${end}, whenever it starts.`,
       'Nothing was changed in it yet.',
     ]);
   }
-  const lines: Text[] = [said`Ends ${end}. Open sessions are not closed then.`];
+  const lines: CardText[] = [cardText`Ends ${end}. Open sessions are not closed then.`];
   if (intent.links) lines.push(`${name} is linked to ${intent.login} on GitHub now.`);
   if (intent.jump === undefined) lines.push(describeRoute(plan));
   const card = resultCard(`SSH access granted: ${name} to ${guest}`, run, lines);
-  const keys = count(intent.keys.length, 'key');
+  const keys = countOf(intent.keys.length, 'key');
   return {
     ...card,
     code: sshCommands(plan),
@@ -105,9 +106,9 @@ function result(plan: Plan<GrantIntent>, run: RunRecord) {
   };
 }
 
-function describeApprovedEnd({ intent }: Plan<GrantIntent>, run: RunRecord): string | Moment {
+function describeApprovedEnd({ intent }: Plan<GrantIntent>, run: RunRecord): string | CardTime {
   const { until, lease = 0, zone = 'UTC' } = intent;
-  if (until !== undefined) return endsAt(stampTime(until), zone);
+  if (until !== undefined) return fullDateMoment(parseStamp(until), zone);
   return describeTimeLimit(lease, run, zone);
 }
 

@@ -1,22 +1,34 @@
 import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
-import { type Json, MARKER, type NodeCall, type Plan, type PlannedStep, type Risk } from '../../src/core/plan.ts';
+import {
+  type Json,
+  type NodeCall,
+  type Plan,
+  type PlannedStep,
+  type PlanRisk,
+  RUN_MARKER,
+} from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { nodeStep, nodeUndo, recordStep } from '../../src/core/pve/node-operations.ts';
-import { GRANTS, type Grant, grantKey, grantSchema, readRecords } from '../../src/core/records-kept.ts';
-import { count } from '../../src/core/text/format.ts';
-import { more } from '../../src/core/text/untrusted.ts';
+import { nodeProgramStep, nodeProgramUndo, recordStep } from '../../src/core/pve/node-operations.ts';
+import { GRANT_RECORDS, type Grant, grantKey, grantSchema, readRecords } from '../../src/core/records-kept.ts';
+import { countOf } from '../../src/core/text/format.ts';
+import { moreItemsNote } from '../../src/core/text/untrusted.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { reachable } from '../parts/checks.ts';
-import { ct, option, optional, person } from '../parts/options.ts';
-import { prodTag } from '../parts/risks.ts';
-import { rehearse } from './parts/grant-plan.ts';
-import { shortType } from './parts/key-changes.ts';
-import { type Known, type Match, type Matched, matched } from './parts/match-accounts.ts';
-import { NEW_ID } from './parts/steps.ts';
+import { requireGuestReachable } from '../parts/checks.ts';
+import { ctOption, defineOption, optional, personOption } from '../parts/options.ts';
+import { productionTagRisks } from '../parts/risks.ts';
+import { dryRunAccessSteps } from './parts/grant-plan.ts';
+import { shortKeyType } from './parts/key-changes.ts';
+import {
+  type AccountMatch,
+  type AccountMatches,
+  matchAccountsToPeople,
+  type PersonWithKeys,
+} from './parts/match-accounts.ts';
+import { NEW_GRANT_ID } from './parts/steps.ts';
 
-const user = option<string>({
+const user = defineOption<string>({
   summary: 'Only this account of the container',
   example: 'user:alice',
   read: (text) =>
@@ -46,7 +58,7 @@ export const sshAdopt = defineCommand({
   shownAs: 'ssh import',
   summary: 'Let the bot manage accounts made by hand, if their keys are those of a person on GitHub',
   examples: ['ssh import vmid:103', 'ssh import vmid:103 user:alice person:@alice'],
-  options: { vmid: ct, user: optional(user), person: optional(person, 'Only keys of this person') },
+  options: { vmid: ctOption, user: optional(user), person: optional(personOption, 'Only keys of this person') },
   positional: ['vmid', 'user'],
   action: 'ssh.adopt',
   risk: 'disruptive',
@@ -79,7 +91,7 @@ const ownerLines = ({ intent }: Plan<ImportIntent>): readonly string[] => shorte
 
 function shortened(lines: readonly string[]): readonly string[] {
   if (lines.length <= MAX_LINES) return lines;
-  return [...lines.slice(0, MAX_LINES), more(lines.length - MAX_LINES, 'line')];
+  return [...lines.slice(0, MAX_LINES), moreItemsNote(lines.length - MAX_LINES, 'line')];
 }
 
 async function plan(wanted: ImportOptions, context: PlanContext): Promise<PlanBody<ImportIntent>> {
@@ -87,7 +99,7 @@ async function plan(wanted: ImportOptions, context: PlanContext): Promise<PlanBo
   const guest = await reader.findGuest(wanted.vmid, 'lxc');
   const label = guestLabel(guest);
   const what = `No account of ${label} was imported`;
-  const nodeGuard = await reachable(guest, context, what);
+  const nodeGuard = await requireGuestReachable(guest, context, what);
   if (guest.status !== 'running')
     fail('conflict', { what, why: `It is ${guest.status}`, next: `start it first: ${root}ct start ${guest.vmid}` });
   const { mac } = await reader.guestDetail(guest);
@@ -95,7 +107,7 @@ async function plan(wanted: ImportOptions, context: PlanContext): Promise<PlanBo
     fail('conflict', { what, why: 'It has no network card, by which the bot would recognise it', next: 'add net0' });
   const users = await nodes.users(guest.node, guest.vmid);
   const withKeys = await fetchPeopleWithKeys(wanted.person, context, what);
-  const recorded = await readRecords(kept, GRANTS, grantSchema);
+  const recorded = await readRecords(kept, GRANT_RECORDS, grantSchema);
   const grants = recorded.filter(({ cluster, vmid }) => cluster === reader.name && vmid === guest.vmid);
   const chosen = users.filter(({ name }) => wanted.user === undefined || name === wanted.user);
   if (chosen.length === 0 && wanted.user !== undefined)
@@ -104,10 +116,10 @@ async function plan(wanted: ImportOptions, context: PlanContext): Promise<PlanBo
       why: `It has no account ${wanted.user} with keys`,
       next: `accounts with keys: ${users.map(({ name }) => name).join(', ') || 'none'}`,
     });
-  const found = matched(chosen, withKeys.people, new Set(grants.map((grant) => grant.user)));
+  const found = matchAccountsToPeople(chosen, withKeys.people, new Set(grants.map((grant) => grant.user)));
   if (found.matches.length === 0) refuseWithoutMatches(found, withKeys.unconfirmed, what);
   const steps = found.matches.flatMap((match) => importSteps(match, guest, mac, reader.name));
-  await rehearse(steps, true, nodes, what);
+  await dryRunAccessSteps(steps, true, nodes, what);
   return {
     target: guestTarget(guest, { identity: mac }),
     title: `Import accounts: ${found.matches.map(({ account }) => account.name).join(', ')} of ${label}`,
@@ -134,7 +146,7 @@ async function fetchPeopleWithKeys(
   named: string | undefined,
   { findPerson, github, people, root }: PlanContext,
   what: string,
-): Promise<{ readonly people: readonly Known[]; readonly unconfirmed: readonly string[] }> {
+): Promise<{ readonly people: readonly PersonWithKeys[]; readonly unconfirmed: readonly string[] }> {
   const found = named === undefined ? undefined : await findPerson(named);
   if (named !== undefined && !found?.github)
     fail('not-found', {
@@ -149,7 +161,7 @@ async function fetchPeopleWithKeys(
       why: 'Nobody is linked to a GitHub login',
       next: `link people first: ${root}person add`,
     });
-  const withKeys: Known[] = [];
+  const withKeys: PersonWithKeys[] = [];
   const unconfirmed: string[] = [];
   for (const { id, name, github: login } of candidates) {
     if (login === undefined) continue;
@@ -165,7 +177,7 @@ async function fetchPeopleWithKeys(
   return { people: withKeys, unconfirmed };
 }
 
-function refuseWithoutMatches({ stays }: Matched, unconfirmed: readonly string[], what: string): never {
+function refuseWithoutMatches({ stays }: AccountMatches, unconfirmed: readonly string[], what: string): never {
   const lines = [...stays, ...unconfirmed];
   if (lines.length === 0)
     fail('not-found', { what, why: 'No account has keys that the bot does not manage already', next: 'nothing to do' });
@@ -176,27 +188,27 @@ function refuseWithoutMatches({ stays }: Matched, unconfirmed: readonly string[]
   });
 }
 
-const describeOwner = ({ account, who }: Match): string =>
+const describeOwner = ({ account, who }: AccountMatch): string =>
   `${account.name}${account.sudo ? ' (sudo)' : ''} → ${who.name} (github ${who.seen.login})`;
 
-const describeOwnerWithKeys = (match: Match): string =>
-  `${describeOwner(match)}: ${match.keys.map(({ fingerprint, type }) => `${fingerprint} ${shortType(type)}`).join(', ')}`;
+const describeOwnerWithKeys = (match: AccountMatch): string =>
+  `${describeOwner(match)}: ${match.keys.map(({ fingerprint, type }) => `${fingerprint} ${shortKeyType(type)}`).join(', ')}`;
 
-function importRisks({ matches, stays }: Matched, guest: Guest): readonly Risk[] {
+function importRisks({ matches, stays }: AccountMatches, guest: Guest): readonly PlanRisk[] {
   const sudo = matches.filter(({ account }) => account.sudo).map(({ account }) => account.name);
-  const risks: Risk[] = [{ code: 'no-expiry', says: 'This access has no end until somebody sets one.' }];
+  const risks: PlanRisk[] = [{ code: 'no-expiry', says: 'This access has no end until somebody sets one.' }];
   if (sudo.length > 0) risks.push({ code: 'sudo', says: `${sudo.join(', ')} may become root in it.` });
   if (stays.length > 0) {
     const [open, them] = stays.length === 1 ? ['opens', 'it'] : ['open', 'them'];
-    const says = `${count(stays.length, 'other key')} still ${open} it, and the bot does not manage ${them}.`;
+    const says = `${countOf(stays.length, 'other key')} still ${open} it, and the bot does not manage ${them}.`;
     risks.push({ code: 'foreign-lines', says });
   }
-  return [...risks, ...prodTag(guest)];
+  return [...risks, ...productionTagRisks(guest)];
 }
 
 /** The account itself stays as somebody made it. Only its key lines get the bot's marker, in their place. */
 function importSteps(
-  { account, who, keys }: Match,
+  { account, who, keys }: AccountMatch,
   guest: Guest,
   mac: string,
   cluster: string,
@@ -210,13 +222,13 @@ function importSteps(
       vmid: guest.vmid,
       mac,
       user: account.name,
-      marker: MARKER,
-      lines: keys.map(({ line }) => `${line} ${MARKER}`),
+      marker: RUN_MARKER,
+      lines: keys.map(({ line }) => `${line} ${RUN_MARKER}`),
       foreign,
     },
   });
   const grant: Grant = {
-    id: NEW_ID,
+    id: NEW_GRANT_ID,
     cluster,
     vmid: guest.vmid,
     identity: mac,
@@ -232,13 +244,13 @@ function importSteps(
     adopted: true,
   };
   return [
-    nodeStep(call('adopt'), {
+    nodeProgramStep(call('adopt'), {
       name: `adopt ${account.name}`,
       says: `Marking the keys of ${label} as managed`,
-      undo: [nodeUndo(call('release'), `Removing the mark from the keys of ${label}`)],
+      undo: [nodeProgramUndo(call('release'), `Removing the mark from the keys of ${label}`)],
     }),
     recordStep(
-      { shelf: GRANTS, key: grantKey(cluster, guest.vmid, account.name), value: grant as unknown as Json },
+      { shelf: GRANT_RECORDS, key: grantKey(cluster, guest.vmid, account.name), value: grant as unknown as Json },
       null,
       {
         name: `book ${account.name}`,

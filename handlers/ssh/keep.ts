@@ -1,12 +1,18 @@
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { recordStep } from '../../src/core/pve/node-operations.ts';
-import { KEPT } from '../../src/core/records-kept.ts';
+import { IGNORED_KEY_CHANGE_RECORDS } from '../../src/core/records-kept.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
-import { person } from '../parts/options.ts';
-import { holderOf, surelySeen } from './parts/held-grants.ts';
-import { diffLines, isKept, keptOf, keptSchema, placesOf } from './parts/key-changes.ts';
-import { inSight } from './parts/revoke-plan.ts';
+import { personOption } from '../parts/options.ts';
+import { fetchConfirmedKeyChanges, requireGrantHolder } from './parts/held-grants.ts';
+import {
+  isCoveredByKeepDecision,
+  keepDecisionFor,
+  keepDecisionSchema,
+  keyDiffLines,
+  listGrantedPlaces,
+} from './parts/key-changes.ts';
+import { filterVisibleAccess } from './parts/revoke-plan.ts';
 
 type KeepIntent = {
   readonly diff: readonly string[];
@@ -19,7 +25,7 @@ export const sshKeep = defineCommand({
   name: 'ssh keep',
   summary: 'Keep the granted keys of a person, although GitHub shows others now',
   examples: ['ssh keep person:@alice'],
-  options: { person },
+  options: { person: personOption },
   positional: ['person'],
   action: 'ssh.keep',
   risk: 'routine',
@@ -38,8 +44,8 @@ async function plan(
   context: PlanContext,
 ): Promise<PlanBody<KeepIntent>> {
   const { kept, root } = context;
-  const holder = await holderOf(wanted, context, NOT_CHANGED);
-  const { seen, changes } = await surelySeen(holder, context, NOT_CHANGED);
+  const holder = await requireGrantHolder(wanted, context, NOT_CHANGED);
+  const { seen, changes } = await fetchConfirmedKeyChanges(holder, context, NOT_CHANGED);
   if (changes.length === 0) {
     fail('conflict', {
       what: NOT_CHANGED,
@@ -47,27 +53,31 @@ async function plan(
       next: `nothing to do; ${root}ssh keys person:${holder.id} shows them`,
     });
   }
-  const { hidden } = await inSight({ grants: changes.map(({ grant }) => grant), queued: [] }, context);
+  const { hidden } = await filterVisibleAccess({ grants: changes.map(({ grant }) => grant), queued: [] }, context);
   if (hidden > 0)
     fail('forbidden', {
       what: NOT_CHANGED,
       why: `The old keys of ${holder.name} also open what you may not see`,
       next: 'ask an admin to decide',
     });
-  const before = await kept.entry(KEPT, holder.id);
-  const earlierDecision = keptSchema.safeParse(before?.value);
-  if (earlierDecision.success && isKept(earlierDecision.data, seen))
+  const before = await kept.entry(IGNORED_KEY_CHANGE_RECORDS, holder.id);
+  const earlierDecision = keepDecisionSchema.safeParse(before?.value);
+  if (earlierDecision.success && isCoveredByKeepDecision(earlierDecision.data, seen))
     fail('conflict', { what: NOT_CHANGED, why: 'Somebody has decided that already', next: 'nothing to do' });
-  const decision = keptOf(holder.id, seen);
+  const decision = keepDecisionFor(holder.id, seen);
   return {
     target: { kind: 'person', id: holder.id, name: holder.name, identity: String(seen.id) },
     title: `Keep the old keys of ${holder.name} (${seen.login} on GitHub)`,
-    intent: { diff: diffLines(changes), places: placesOf(changes.map(({ grant }) => grant)), login: seen.login },
+    intent: {
+      diff: keyDiffLines(changes),
+      places: listGrantedPlaces(changes.map(({ grant }) => grant)),
+      login: seen.login,
+    },
     guards: [{ code: `github:${seen.id}`, says: `${seen.login} is still the account that was granted` }],
     observations: [],
     risks: [],
     steps: [
-      recordStep({ shelf: KEPT, key: holder.id, value: { ...decision } }, before?.value ?? null, {
+      recordStep({ shelf: IGNORED_KEY_CHANGE_RECORDS, key: holder.id, value: { ...decision } }, before?.value ?? null, {
         name: 'keep',
         says: 'Saving that these keys are kept',
       }),

@@ -1,10 +1,10 @@
 import { defineCommand } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { count, dateTimeWithZone } from '../../src/core/text/format.ts';
-import { option, optional } from '../parts/options.ts';
+import { countOf, formatIsoDateTimeWithZone } from '../../src/core/text/format.ts';
+import { defineOption, optional } from '../parts/options.ts';
 
 const person = optional(
-  option<string>({
+  defineOption<string>({
     summary: 'Whose keys; default: yours',
     example: 'person:@alice',
     completes: 'person',
@@ -43,13 +43,13 @@ export const sshKeys = defineCommand({
       ...found.keys.map((key) => `${key.fingerprint} ${key.type}${key.bits ? ` ${key.bits}` : ''}`),
       ...found.refused.map((key) => `${key.fingerprint ?? '(no fingerprint)'} ${key.type}: refused, ${key.why}`),
     ];
-    const usable = found.keys.length === 0 ? 'NO usable key' : count(found.keys.length, 'key');
+    const usable = found.keys.length === 0 ? 'NO usable key' : countOf(found.keys.length, 'key');
     return {
       title: `${usable} on GitHub: ${who.name} (${found.login})`,
       tone: found.keys.length === 0 || !found.fresh ? 'warning' : 'plain',
       lines: found.stale ? [found.stale] : [],
       code: keys.length > 0 ? [keys.join('\n')] : undefined,
-      footer: `GitHub ${dateTimeWithZone(found.at, zone)} · ${root}whoami`,
+      footer: `GitHub ${formatIsoDateTimeWithZone(found.at, zone)} · ${root}whoami`,
       private: true,
     };
   },

@@ -1,23 +1,30 @@
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Risk, Target } from '../../src/core/plan.ts';
+import type { PlanRisk, PlanTarget } from '../../src/core/plan.ts';
 import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { ct, oneOf, optional, person } from '../parts/options.ts';
-import { endLines, labelOf, laterRisk, leftLines, nameOf, someWaits } from './parts/end-lines.ts';
-import { holds } from './parts/key-changes.ts';
-import { QUEUED_BY } from './parts/queue.ts';
+import { choiceOption, ctOption, optional, personOption } from '../parts/options.ts';
+import {
+  deferredRevocationRisk,
+  grantStepSuffix,
+  hasDeferredRevocation,
+  notRemovedLines,
+  revocationLines,
+  revokedGuestLabel,
+} from './parts/end-lines.ts';
+import { isGrantActive } from './parts/key-changes.ts';
+import { GRANT_QUEUE_SCHEDULE } from './parts/queue.ts';
 import {
   allGrants,
-  type Ending,
-  endingOf,
-  forgetSteps,
-  type Held,
-  heldBy,
-  inSight,
-  waitingFor,
+  dropQueuedGrantSteps,
+  filterVisibleAccess,
+  type HeldAccess,
+  planRevocation,
+  queuedForGrant,
+  type Revocation,
+  readHeldAccess,
 } from './parts/revoke-plan.ts';
 
-const account = oneOf(['keep', 'remove'], {
+const account = choiceOption(['keep', 'remove'], {
   summary: "The Linux account; default: removed if the bot made it and nobody else's key is in it",
   example: 'account:keep',
 });
@@ -42,8 +49,8 @@ export const sshRevoke = defineCommand({
   summary: "Remove a person's SSH access: to one container, or to all of this cluster",
   examples: ['ssh revoke person:@alice vmid:103', 'ssh revoke person:@alice account:keep'],
   options: {
-    person,
-    vmid: optional(ct, 'Which container; default: all'),
+    person: personOption,
+    vmid: optional(ctOption, 'Which container; default: all'),
     account: optional(account),
   },
   positional: ['person', 'vmid'],
@@ -62,7 +69,8 @@ export const sshRevoke = defineCommand({
     const lines = [...ends, ...left];
     if (left.length > 0)
       return { ...resultCard(`SSH access removed, but NOT all of it: ${name}`, run, lines), tone: 'warning' };
-    if (someWaits(plan)) return resultCard(`SSH access removed in part, the rest follows: ${name}`, run, lines);
+    if (hasDeferredRevocation(plan))
+      return resultCard(`SSH access removed in part, the rest follows: ${name}`, run, lines);
     return resultCard(`SSH access removed: ${name}`, run, lines);
   },
 });
@@ -74,19 +82,19 @@ async function plan(wanted: RevokeOptions, context: PlanContext): Promise<PlanBo
   const name = who?.name ?? id;
   const what = `SSH access of ${name} was not removed`;
   const vmid = wanted.vmid === undefined ? undefined : await resolveVmid(wanted.vmid, context);
-  const all = await heldBy(id, reader.name, kept, vmid);
-  const { held, hidden } = await inSight(all, context);
+  const all = await readHeldAccess(id, reader.name, kept, vmid);
+  const { held, hidden } = await filterVisibleAccess(all, context);
   if (allGrants(all).length === 0) refuseWithoutAccess(name, vmid, context, what);
   const revocations = await Promise.all(
     held.grants.map((grant) => {
-      const queued = waitingFor(held, grant);
+      const queued = queuedForGrant(held, grant);
       const account = wanted.account ?? (queued?.kind === 'revoke' ? queued.account : undefined);
-      return endingOf(grant, { reader, nodes }, { account, suffix: nameOf(grant), queued, what });
+      return planRevocation(grant, { reader, nodes }, { account, suffix: grantStepSuffix(grant), queued, what });
     }),
   );
-  const dequeueSteps = forgetSteps(held);
+  const dequeueSteps = dropQueuedGrantSteps(held);
   // Cleaning up after access that has ended takes nothing from anybody.
-  const takesAccess = revocations.some(({ grant }) => holds(grant, clock.now())) || dequeueSteps.length > 0;
+  const takesAccess = revocations.some(({ grant }) => isGrantActive(grant, clock.now())) || dequeueSteps.length > 0;
   assertScheduleMayRevoke(revocations, held, takesAccess, asker.automation, what);
   if (revocations.length + dequeueSteps.length === 0) {
     fail('not-found', {
@@ -96,7 +104,7 @@ async function plan(wanted: RevokeOptions, context: PlanContext): Promise<PlanBo
     });
   }
   const risks = askerRisks(asker, { id, name }, takesAccess);
-  risks.push(...revocations.filter(({ when }) => when === 'later').map(laterRisk));
+  risks.push(...revocations.filter(({ when }) => when === 'later').map(deferredRevocationRisk));
   risks.push(...revocations.flatMap((revocation) => revocation.risks));
   return {
     target: revokeTarget(revocations, { id, name }, vmid),
@@ -104,8 +112,8 @@ async function plan(wanted: RevokeOptions, context: PlanContext): Promise<PlanBo
     intent: {
       person: id,
       name,
-      ends: endLines(revocations, held, clock.now(), zone),
-      left: leftLines(revocations, hidden, reader.name),
+      ends: revocationLines(revocations, held, clock.now(), zone),
+      left: notRemovedLines(revocations, hidden, reader.name),
     },
     guards: [],
     observations: [],
@@ -140,8 +148,9 @@ function askerRisks(
   asker: PlanContext['asker'],
   holder: { readonly id: string; readonly name: string },
   takesAccess: boolean,
-): Risk[] {
-  if (asker.automation === QUEUED_BY) return [{ code: 'queued', says: 'Approved while the container did not run.' }];
+): PlanRisk[] {
+  if (asker.automation === GRANT_QUEUE_SCHEDULE)
+    return [{ code: 'queued', says: 'Approved while the container did not run.' }];
   if (asker.automation === RECONCILE_SCHEDULE)
     return [{ code: 'ended', says: 'All of this access has ended already.' }];
   if (takesAccess && !asker.automation && asker.id !== holder.id)
@@ -154,15 +163,15 @@ const RECONCILE_SCHEDULE = 'access-reconcile';
 
 /** A schedule may do nothing here but what was approved before, or what takes nothing from anybody. */
 function assertScheduleMayRevoke(
-  revocations: readonly Ending[],
-  held: Held,
+  revocations: readonly Revocation[],
+  held: HeldAccess,
   takesAccess: boolean,
   schedule: string | undefined,
   what: string,
 ): void {
   const [first] = revocations;
   const makesProgress = first !== undefined && revocations.length === 1 && canRevokeMore(first, held);
-  if (schedule === QUEUED_BY && !makesProgress) {
+  if (schedule === GRANT_QUEUE_SCHEDULE && !makesProgress) {
     const isRevokeQueued = held.queued.some(({ kind }) => kind === 'revoke');
     if (isRevokeQueued && first?.why !== undefined)
       fail('unavailable', { what, why: first.why, next: 'wait: the bot tries again' });
@@ -177,7 +186,7 @@ function assertScheduleMayRevoke(
 }
 
 /** Whether more of a queued revocation can be done now: all of it, or at least the access via the jump host. */
-function canRevokeMore({ when, unreachableJump }: Ending, { queued }: Held): boolean {
+function canRevokeMore({ when, unreachableJump }: Revocation, { queued }: HeldAccess): boolean {
   const queuedRevoke = queued.find(({ kind }) => kind === 'revoke');
   return queuedRevoke !== undefined && !unreachableJump && (when !== 'later' || queuedRevoke.grant.jump !== undefined);
 }
@@ -192,17 +201,17 @@ async function resolveVmid(wanted: string, { reader, everything }: PlanContext):
   return (await reader.findGuest(wanted, 'lxc')).vmid;
 }
 
-function listContainers(revocations: readonly Ending[], { queued }: Held): string {
-  const labels = revocations.map(labelOf);
+function listContainers(revocations: readonly Revocation[], { queued }: HeldAccess): string {
+  const labels = revocations.map(revokedGuestLabel);
   if (labels.length === 0) return queued.map(({ grant }) => `CT ${grant.vmid} ${grant.guest}`).join(', ');
   return labels.length <= 3 ? labels.join(', ') : `${labels.length} containers`;
 }
 
 function revokeTarget(
-  revocations: readonly Ending[],
+  revocations: readonly Revocation[],
   who: { readonly id: string; readonly name: string },
   vmid: number | undefined,
-): Target {
+): PlanTarget {
   if (vmid !== undefined) {
     const revocation = revocations.find(({ guest }) => guest?.vmid === vmid);
     if (revocation?.guest) return guestTarget(revocation.guest, { identity: revocation.grant.identity });

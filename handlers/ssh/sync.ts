@@ -1,18 +1,25 @@
 import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { KeysSeen } from '../../src/core/github.ts';
-import { type Guard, isKeepRecord, type Json, type Plan, type PlannedStep, type Risk } from '../../src/core/plan.ts';
+import type { FetchedGithubKeys } from '../../src/core/github.ts';
+import {
+  isRecordWrite,
+  type Json,
+  type Plan,
+  type PlanGuard,
+  type PlannedStep,
+  type PlanRisk,
+} from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { Grant } from '../../src/core/records-kept.ts';
 import { previewCard, resultCard } from '../parts/cards.ts';
-import { ct, oneOf, optional, person } from '../parts/options.ts';
-import { prodTag } from '../parts/risks.ts';
-import { type Holder, holderOf, surelySeen } from './parts/held-grants.ts';
-import { type Change, diffLines, placesOf } from './parts/key-changes.ts';
-import { QUEUED_BY, type Queued, queuedOf, queueStep } from './parts/queue.ts';
-import { syncSteps } from './parts/steps.ts';
-import { planQueuedKeys, type SyncIntent } from './parts/sync-queued.ts';
+import { choiceOption, ctOption, optional, personOption } from '../parts/options.ts';
+import { productionTagRisks } from '../parts/risks.ts';
+import { fetchConfirmedKeyChanges, type GrantHolder, requireGrantHolder } from './parts/held-grants.ts';
+import { type GrantKeyChange, keyDiffLines, listGrantedPlaces } from './parts/key-changes.ts';
+import { GRANT_QUEUE_SCHEDULE, type QueuedAccess, queueAccessStep, readQueuedAccess } from './parts/queue.ts';
+import { syncKeysSteps } from './parts/steps.ts';
+import { type KeySyncIntent, planQueuedKeyRemoval } from './parts/sync-queued.ts';
 
 interface SyncOptions {
   readonly person: string;
@@ -25,16 +32,18 @@ export const sshSync = defineCommand({
   summary: "Apply the keys that GitHub shows now to a person's SSH access",
   examples: ['ssh sync person:@alice', 'ssh sync person:@alice vmid:103', 'ssh sync person:@alice only:removals'],
   options: {
-    person,
-    vmid: optional(ct, 'Only to this container; default: to all of this cluster'),
-    only: optional(oneOf(['removals'], { summary: 'Only remove old keys, add no new ones', example: 'only:removals' })),
+    person: personOption,
+    vmid: optional(ctOption, 'Only to this container; default: to all of this cluster'),
+    only: optional(
+      choiceOption(['removals'], { summary: 'Only remove old keys, add no new ones', example: 'only:removals' }),
+    ),
   },
   positional: ['person', 'vmid'],
   action: 'ssh.sync',
   risk: 'disruptive',
   version: 1,
   plan(wanted: SyncOptions, context: PlanContext) {
-    if (context.asker.automation === QUEUED_BY) return planQueuedKeys(wanted, context);
+    if (context.asker.automation === GRANT_QUEUE_SCHEDULE) return planQueuedKeyRemoval(wanted, context);
     return plan(wanted, context);
   },
   preview: (plan) => previewCard(plan, previewLines(plan)),
@@ -46,7 +55,7 @@ export const sshSync = defineCommand({
     ]),
 });
 
-function previewLines({ intent }: Plan<SyncIntent>): readonly string[] {
+function previewLines({ intent }: Plan<KeySyncIntent>): readonly string[] {
   const lines = [...intent.diff, `Access to ${intent.places}`];
   if (intent.keys === '0') lines.push('No key is left: they cannot log in until GitHub shows one.');
   return [...lines, ...intent.left];
@@ -54,7 +63,7 @@ function previewLines({ intent }: Plan<SyncIntent>): readonly string[] {
 
 /** How the keys of one grant can be changed now. */
 interface GrantSync {
-  readonly change: Change;
+  readonly change: GrantKeyChange;
   readonly guest: Guest;
   /** The container runs, and the bot has SSH access to its node. */
   readonly reachable: boolean;
@@ -62,13 +71,13 @@ interface GrantSync {
   readonly steps: readonly PlannedStep[];
 }
 
-async function plan({ person, vmid, only }: SyncOptions, context: PlanContext): Promise<PlanBody<SyncIntent>> {
+async function plan({ person, vmid, only }: SyncOptions, context: PlanContext): Promise<PlanBody<KeySyncIntent>> {
   const { reader } = context;
   const what = 'No key was changed';
-  const everywhere = await holderOf(person, context, what);
+  const everywhere = await requireGrantHolder(person, context, what);
   const chosen = vmid === undefined ? undefined : await reader.findGuest(vmid, 'lxc');
   const holder = chosen ? restrictToGuest(everywhere, chosen, context, what) : everywhere;
-  const { seen, changes } = await surelySeen(holder, context, what);
+  const { seen, changes } = await fetchConfirmedKeyChanges(holder, context, what);
   const wanted = changes
     .map((change) => (only ? { ...change, added: [] } : change))
     .filter(({ added, removed }) => added.length + removed.length > 0);
@@ -89,8 +98,8 @@ async function plan({ person, vmid, only }: SyncOptions, context: PlanContext): 
     intent: {
       person: holder.id,
       login: seen.login,
-      diff: diffLines(applied),
-      places: placesOf(syncs.map(({ change }) => change.grant)),
+      diff: keyDiffLines(applied),
+      places: listGrantedPlaces(syncs.map(({ change }) => change.grant)),
       keys: String(Math.max(...syncs.map(({ keys }) => keys.lines.length))),
       left,
     },
@@ -106,7 +115,7 @@ async function plan({ person, vmid, only }: SyncOptions, context: PlanContext): 
   };
 }
 
-function restrictToGuest(holder: Holder, guest: Guest, { root }: PlanContext, what: string): Holder {
+function restrictToGuest(holder: GrantHolder, guest: Guest, { root }: PlanContext, what: string): GrantHolder {
   const grants = holder.grants.filter(({ vmid }) => vmid === guest.vmid);
   if (grants.length > 0) return { ...holder, grants };
   return fail('not-found', {
@@ -116,7 +125,12 @@ function restrictToGuest(holder: Holder, guest: Guest, { root }: PlanContext, wh
   });
 }
 
-function refuseWithoutChanges(holder: Holder, changes: readonly Change[], { root }: PlanContext, what: string): never {
+function refuseWithoutChanges(
+  holder: GrantHolder,
+  changes: readonly GrantKeyChange[],
+  { root }: PlanContext,
+  what: string,
+): never {
   if (changes.length > 0)
     fail('conflict', {
       what,
@@ -134,8 +148,8 @@ function refuseWithoutChanges(holder: Holder, changes: readonly Change[], { root
  * Works out what can be done now, and says in `left` what cannot. A grant is for one guest, known by its MAC address.
  */
 async function planEachGrant(
-  changes: readonly Change[],
-  seen: KeysSeen,
+  changes: readonly GrantKeyChange[],
+  seen: FetchedGithubKeys,
   only: SyncOptions['only'],
   { kept, everything, nodes, reader }: PlanContext,
 ): Promise<{ readonly syncs: readonly GrantSync[]; readonly left: readonly string[] }> {
@@ -157,7 +171,7 @@ async function planEachGrant(
       continue;
     }
     const keys = keysToWrite(change, seen, reachable && !only);
-    const queued = reachable ? undefined : await queuedOf(kept, grant);
+    const queued = reachable ? undefined : await readQueuedAccess(kept, grant);
     syncs.push({ change, guest, reachable, keys, steps: grantSyncSteps({ change, guest, reachable, keys }, queued) });
     if (!reachable) left.push(describeUnreachable(guest, change, nodes.has(guest.node), queued));
   }
@@ -165,7 +179,12 @@ async function planEachGrant(
   return { syncs, left };
 }
 
-function describeUnreachable(guest: Guest, change: Change, hasSsh: boolean, queued: Queued | undefined): string {
+function describeUnreachable(
+  guest: Guest,
+  change: GrantKeyChange,
+  hasSsh: boolean,
+  queued: QueuedAccess | undefined,
+): string {
   const why = hasSsh ? `is ${guest.status}` : `is on ${guest.node}, to which the bot has no SSH access`;
   const consequences: string[] = [];
   if (change.removed.length > 0) {
@@ -178,7 +197,7 @@ function describeUnreachable(guest: Guest, change: Change, hasSsh: boolean, queu
 }
 
 /** Picks the keys from GitHub. Without `adding`, it picks only those that were granted before. */
-function keysToWrite({ grant }: Change, seen: KeysSeen, adding: boolean): GrantSync['keys'] {
+function keysToWrite({ grant }: GrantKeyChange, seen: FetchedGithubKeys, adding: boolean): GrantSync['keys'] {
   const keys = seen.keys.filter((key) => adding || grant.fingerprints.includes(key.fingerprint));
   return { lines: keys.map(({ line }) => line), fingerprints: keys.map(({ fingerprint }) => fingerprint) };
 }
@@ -190,35 +209,39 @@ function keysToWrite({ grant }: Change, seen: KeysSeen, adding: boolean): GrantS
  */
 function grantSyncSteps(
   { change: { grant }, guest, reachable, keys }: Omit<GrantSync, 'steps'>,
-  queued: Queued | undefined,
+  queued: QueuedAccess | undefined,
 ): readonly PlannedStep[] {
   if (!reachable && keys.lines.length === grant.lines.length) return [];
   const name = `${grant.vmid} ${grant.user}`;
-  const steps = syncSteps(grant, guest.node, keys, { reachable, alone: true, suffix: name });
-  if (queued?.kind === 'grant') return steps.filter(({ call }) => !isKeepRecord(call));
+  const steps = syncKeysSteps(grant, guest.node, keys, { reachable, alone: true, suffix: name });
+  if (queued?.kind === 'grant') return steps.filter(({ call }) => !isRecordWrite(call));
   if (reachable || queued) return steps;
   const entry = { kind: 'keys', grant: { ...grant, ...keys } as unknown as Json } as const;
   return [
     ...steps,
-    { ...queueStep(grant, entry, undefined, `queue ${name}`), alone: true, needs: steps.map((step) => step.name) },
+    {
+      ...queueAccessStep(grant, entry, undefined, `queue ${name}`),
+      alone: true,
+      needs: steps.map((step) => step.name),
+    },
   ];
 }
 
-function reachabilityGuard({ guest, reachable }: GrantSync): Guard {
+function reachabilityGuard({ guest, reachable }: GrantSync): PlanGuard {
   if (reachable)
     return { code: `running:${guest.vmid}@${guest.node}`, says: `${guestLabel(guest)} runs on ${guest.node}` };
   return { code: `not-asked:${guest.vmid}`, says: `${guestLabel(guest)} cannot be asked` };
 }
 
-function syncRisks(changes: readonly Change[], syncs: readonly GrantSync[]): readonly Risk[] {
+function syncRisks(changes: readonly GrantKeyChange[], syncs: readonly GrantSync[]): readonly PlanRisk[] {
   const adding = changes.filter(({ added }) => added.length > 0).map(({ grant }) => grant);
   const listVmids = (grants: readonly Grant[]): string => grants.map(({ vmid }) => vmid).join(', ');
   const sudo = adding.filter((grant) => grant.sudo);
   const endless = adding.filter(({ until }) => until === undefined);
   const stopped = syncs.filter(({ reachable }) => !reachable).map(({ change }) => change.grant);
-  const prod = syncs.flatMap(({ guest }) => prodTag(guest).map(() => guest.vmid));
+  const prod = syncs.flatMap(({ guest }) => productionTagRisks(guest).map(() => guest.vmid));
 
-  const risks: Risk[] = [];
+  const risks: PlanRisk[] = [];
   if (adding.length === 0) risks.push({ code: 'only-removals', says: 'Keys are only removed, none is added.' });
   if (sudo.length > 0) risks.push({ code: 'sudo', says: `The new keys give sudo in ${listVmids(sudo)}.` });
   if (endless.length > 0) risks.push({ code: 'no-expiry', says: `The new keys have no end in ${listVmids(endless)}.` });

@@ -3,21 +3,21 @@ import type { Guest, GuestDetail } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import type { CtUser } from '../../src/core/nodes.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { GRANTS, grantSchema, QUEUE, readRecords } from '../../src/core/records-kept.ts';
-import { count } from '../../src/core/text/format.ts';
+import { GRANT_RECORDS, grantSchema, QUEUED_GRANT_RECORDS, readRecords } from '../../src/core/records-kept.ts';
+import { countOf } from '../../src/core/text/format.ts';
 import { bareIp } from '../parts/address.ts';
 import { answerOf, attempt } from '../parts/attempt.ts';
-import { ct } from '../parts/options.ts';
-import { untilText } from '../parts/time-limits.ts';
-import { leadsTo, strayKeys, strayText } from './parts/jump-keys.ts';
-import { queuedOf, queuedSchema } from './parts/queue.ts';
-import { accountText, endsText, type Seen } from './parts/who-table.ts';
+import { ctOption } from '../parts/options.ts';
+import { describeTimeLimit } from '../parts/time-limits.ts';
+import { describeStrayJumpKey, jumpKeyLeadsTo, readStrayJumpKeys } from './parts/jump-keys.ts';
+import { queuedAccessSchema, readQueuedAccess } from './parts/queue.ts';
+import { type AccountFacts, describeAccount, describeKeyExpiry } from './parts/who-table.ts';
 
 export const sshWho = defineCommand({
   name: 'ssh who',
   summary: 'Who has SSH access to a container: since when, until when, with which keys',
   examples: ['ssh who vmid:103'],
-  options: { vmid: ct },
+  options: { vmid: ctOption },
   positional: ['vmid'],
   action: 'ssh.who',
   risk: 'read',
@@ -28,7 +28,7 @@ export const sshWho = defineCommand({
 async function answer(wanted: string, context: ReadContext): Promise<Card> {
   const { reader, kept, clock, zone, root, findPerson } = context;
   const guest = await reader.findGuest(wanted, 'lxc');
-  const grants = (await readRecords(kept, GRANTS, grantSchema)).filter(
+  const grants = (await readRecords(kept, GRANT_RECORDS, grantSchema)).filter(
     ({ cluster, vmid }) => cluster === reader.name && vmid === guest.vmid,
   );
   const detail = await attempt(() => reader.guestDetail(guest));
@@ -38,19 +38,19 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
   const descriptions = await Promise.all(
     names.map(async (name) => {
       const grant = grants.find(({ user }) => user === name);
-      const facts: Seen = {
+      const facts: AccountFacts = {
         user: container.users?.find((user) => user.name === name),
         wasChecked: container.users !== undefined,
         grant,
         person: grant && ((await findPerson(grant.person))?.name ?? grant.person),
         isForEarlierGuest: grant !== undefined && 'value' in detail && detail.value.mac !== grant.identity,
-        queuedKind: grant && (await queuedOf(kept, grant))?.kind,
+        queuedKind: grant && (await readQueuedAccess(kept, grant))?.kind,
       };
-      return accountText(name, facts, clock.now(), zone);
+      return describeAccount(name, facts, clock.now(), zone);
     }),
   );
   const shown = descriptions.filter((account) => account !== undefined);
-  const queuedGrants = (await readRecords(kept, QUEUE, queuedSchema)).filter(
+  const queuedGrants = (await readRecords(kept, QUEUED_GRANT_RECORDS, queuedAccessSchema)).filter(
     ({ kind, grant: { cluster, vmid, user } }) =>
       kind === 'grant' &&
       cluster === reader.name &&
@@ -64,14 +64,16 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
   if (container.why) lines.push(`The container itself could not be checked: ${container.why}.`);
   lines.push(...jumpKeys.unseen);
   for (const { grant } of queuedGrants)
-    lines.push(`${grant.user} (${grant.person}) gets access once it runs, ${untilText(grant, clock.now(), zone)}`);
+    lines.push(
+      `${grant.user} (${grant.person}) gets access once it runs, ${describeTimeLimit(grant, clock.now(), zone)}`,
+    );
   if (warnings > 0) lines.push('Check the lines that begin with !');
 
   const code = shown.map(({ text }) => text);
   if (jumpKeys.lines.length > 0)
     code.push(['keys on the jump host that the bot did not add', ...jumpKeys.lines].join('\n'));
 
-  const accounts = shown.length === 0 ? 'Nobody' : count(shown.length, 'account');
+  const accounts = shown.length === 0 ? 'Nobody' : countOf(shown.length, 'account');
   const caveat = container.users ? '' : ', as far as the bot knows';
   return {
     title: `${accounts} may log in${caveat}: ${guestLabel(guest)}`,
@@ -90,11 +92,14 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
 async function describeJumpKeys(detail: GuestDetail | undefined, context: ReadContext) {
   const { clock, reader, zone } = context;
   const addresses = (detail?.networks ?? []).map((card) => bareIp(card.ip)).filter((ip) => ip !== undefined);
-  const { strays, unseen } = await strayKeys(reader.name, context);
+  const { strays, unseen } = await readStrayJumpKeys(reader.name, context);
   return {
     lines: strays
-      .filter((stray) => leadsTo(stray, addresses))
-      .map((stray) => `! ${stray.jump}: ${strayText(stray)}, ${endsText(stray.key, clock.now(), zone)}`),
+      .filter((stray) => jumpKeyLeadsTo(stray, addresses))
+      .map(
+        (stray) =>
+          `! ${stray.jump}: ${describeStrayJumpKey(stray)}, ${describeKeyExpiry(stray.key, clock.now(), zone)}`,
+      ),
     unseen: unseen.map(({ jump, why }) => `Other keys of ${jump} could not be checked: ${why}`),
   };
 }

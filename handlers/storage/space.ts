@@ -1,33 +1,33 @@
 import type { Table } from '../../src/core/card.ts';
 import type { Storage } from '../../src/core/cluster.ts';
-import { type Answered, defineCommand, type ReadContext } from '../../src/core/command.ts';
+import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { allInSlices } from '../../src/core/slices.ts';
-import { percent, size } from '../../src/core/text/format.ts';
+import { formatBytes, formatPercent } from '../../src/core/text/format.ts';
 import { answerOf, attempt } from '../parts/attempt.ts';
-import { knownNode, online } from '../parts/checks.ts';
-import { node, optional, storage } from '../parts/options.ts';
-import { readOutside } from '../parts/outside.ts';
-import { seeBackups } from '../parts/privileges.ts';
-import type { Holder, Place } from './parts/holder.ts';
-import { holdersOf } from './parts/holders.ts';
+import { requireNode, requireNodeOnline } from '../parts/checks.ts';
+import { nodeOption, optional, storageOption } from '../parts/options.ts';
+import { readBindMountWarning } from '../parts/outside.ts';
+import { SEE_BACKUPS_PRIVILEGES } from '../parts/privileges.ts';
+import type { NodeStorage, UsageRow } from './parts/holder.ts';
+import { readUsageRows } from './parts/holders.ts';
 
 export const storageSpace = defineCommand({
   name: 'storage space',
   summary: 'What fills a storage, the largest first, and what of it could be deleted',
   examples: ['storage space ovh1 local-zfs', 'storage space'],
   options: {
-    node: optional(node, 'Name of the node; default: the one whose storage is fullest'),
-    storage: optional(storage, 'Which storage; default: the fullest'),
+    node: optional(nodeOption, 'Name of the node; default: the one whose storage is fullest'),
+    storage: optional(storageOption, 'Which storage; default: the fullest'),
   },
   positional: ['node', 'storage'],
   action: 'storage.space',
   aliases: ['pvesm status'],
-  privileges: seeBackups,
+  privileges: SEE_BACKUPS_PRIVILEGES,
   risk: 'read',
   async answer(wanted, context) {
     const place = await findFullestStorage(wanted, context);
-    const [holders, outside] = await Promise.all([holdersOf(place, context), bindMountLines(place, context)]);
+    const [holders, outside] = await Promise.all([readUsageRows(place, context), bindMountLines(place, context)]);
     const card = cardOf(place, holders, context);
     return { ...card, lines: [...(card.lines ?? []), ...outside] };
   },
@@ -41,15 +41,15 @@ interface Wanted {
 const fullness = ({ free = 0, total }: Storage): number => (total ? 1 - free / total : 0);
 
 /** Where several storages fit what was typed, the fullest is meant. */
-async function findFullestStorage(wanted: Wanted, { reader }: ReadContext): Promise<Place> {
+async function findFullestStorage(wanted: Wanted, { reader }: ReadContext): Promise<NodeStorage> {
   const what = 'No storage was looked at';
   const nodes = await reader.nodes();
-  const named = wanted.node === undefined ? undefined : knownNode(nodes, wanted.node, what);
-  if (named) online(named, nodes, what);
+  const named = wanted.node === undefined ? undefined : requireNode(nodes, wanted.node, what);
+  if (named) requireNodeOnline(named, nodes, what);
   const asked = named ? [named] : nodes.filter((candidate) => candidate.online);
   const placesByNode = await allInSlices(asked, async ({ name }) => {
     const storages = answerOf(await attempt(() => reader.storages(name))) ?? [];
-    return storages.map((found): Place => ({ node: name, storage: found }));
+    return storages.map((found): NodeStorage => ({ node: name, storage: found }));
   });
   const places = placesByNode.flat();
   const fitting = places.filter((place) => wanted.storage === undefined || place.storage.id === wanted.storage);
@@ -71,10 +71,10 @@ async function findFullestStorage(wanted: Wanted, { reader }: ReadContext): Prom
 }
 
 /** Bind mounts may fill the same pool, and no storage lists them. */
-async function bindMountLines({ node: name, storage: found }: Place, { reader }: ReadContext) {
+async function bindMountLines({ node: name, storage: found }: NodeStorage, { reader }: ReadContext) {
   if (!found.content.includes('rootdir')) return [];
   const guests = await reader.guests();
-  return readOutside(
+  return readBindMountWarning(
     guests.filter((guest) => guest.node === name),
     'size',
     reader,
@@ -85,7 +85,11 @@ const MAX_ROWS = 12;
 const MAX_BUTTONS = 3;
 const MAX_COMMANDS = 8;
 
-function cardOf({ node: name, storage: found }: Place, holders: readonly Holder[], context: ReadContext): Answered {
+function cardOf(
+  { node: name, storage: found }: NodeStorage,
+  holders: readonly UsageRow[],
+  context: ReadContext,
+): CardWithOffers {
   const full = fullness(found);
   const where = found.shared ? found.id : `${found.id} on ${name}`;
   const deletable = holders.filter(({ go }) => go);
@@ -97,7 +101,7 @@ function cardOf({ node: name, storage: found }: Place, holders: readonly Holder[
   if (found.type === 'zfspool' && !context.nodes.has(name))
     footer = `With SSH access to ${name}, this also shows what snapshots hold, and what disks really use`;
   return {
-    title: `Storage ${percent(full)} full: ${where}, ${size(found.free ?? 0)} free`,
+    title: `Storage ${formatPercent(full)} full: ${where}, ${formatBytes(found.free ?? 0)} free`,
     tone: isTight ? 'warning' : 'plain',
     lines,
     table: tableOf(holders),
@@ -109,13 +113,13 @@ function cardOf({ node: name, storage: found }: Place, holders: readonly Holder[
 
 const MAKE_ROOM = 'Next: move a guest to another storage or node, or add space.';
 
-function doubtLines(holders: readonly Holder[]): readonly string[] {
+function doubtLines(holders: readonly UsageRow[]): readonly string[] {
   const doubt = holders.find((holder) => holder.doubt)?.doubt;
   if (!doubt) return [];
   return [`No disk is offered for deleting, since a guest may still use it: ${doubt}.`];
 }
 
-function advice(holders: readonly Holder[], commands: readonly string[], nodeName: string): readonly string[] {
+function advice(holders: readonly UsageRow[], commands: readonly string[], nodeName: string): readonly string[] {
   if (holders.length === 0) return ['The bot sees no disks, backups or templates there.'];
   const largest = holders.find(({ go }) => go);
   if (!largest?.go) return ['Nothing here can simply go.'];
@@ -124,13 +128,13 @@ function advice(holders: readonly Holder[], commands: readonly string[], nodeNam
   return lines;
 }
 
-function sizeOf({ bytes, upTo, atLeast }: Holder): string {
-  if (atLeast) return `at least ${size(bytes)}`;
-  if (upTo) return `up to ${size(bytes)}`;
-  return size(bytes);
+function sizeOf({ bytes, upTo, atLeast }: UsageRow): string {
+  if (atLeast) return `at least ${formatBytes(bytes)}`;
+  if (upTo) return `up to ${formatBytes(bytes)}`;
+  return formatBytes(bytes);
 }
 
-function tableOf(holders: readonly Holder[]): Table | undefined {
+function tableOf(holders: readonly UsageRow[]): Table | undefined {
   if (holders.length === 0) return undefined;
   const listed = holders.slice(0, MAX_ROWS);
   const rest = holders.slice(MAX_ROWS);

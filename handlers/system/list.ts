@@ -1,9 +1,9 @@
 import { defineCommand } from '../../src/core/command.ts';
-import { orderLine } from '../../src/core/keep-off.ts';
+import { keepOffLine } from '../../src/core/keep-off.ts';
 import { SYSTEM_NAMES } from '../../src/core/systems.ts';
-import { count } from '../../src/core/text/format.ts';
-import { SYSTEMS } from './parts/names.ts';
-import { notLooked, type Standing, standings, TONES } from './parts/standing.ts';
+import { countOf } from '../../src/core/text/format.ts';
+import { SYSTEM_DESCRIPTIONS } from './parts/names.ts';
+import { GRADE_TONES, notCheckedCard, readSystemStatuses, type SystemStatus } from './parts/standing.ts';
 
 const MAX_BUTTONS = 5;
 
@@ -18,8 +18,8 @@ export const systemList = defineCommand({
   everyCluster: true,
   async answer(_options, context) {
     const { alerts, mayRun, monitoring, reader, root } = context;
-    const all = await standings(context);
-    if (!all) return notLooked(context, 'Systems');
+    const all = await readSystemStatuses(context);
+    if (!all) return notCheckedCard(context, 'Systems');
     const notOk = all.filter(({ grade }) => grade !== 'well');
     const toShow = mayRun('system show') ? [...Map.groupBy(notOk, ({ report }) => report.system)] : [];
     const missing = SYSTEM_NAMES.filter((name) => !all.some(({ report }) => report.system === name));
@@ -27,16 +27,16 @@ export const systemList = defineCommand({
       monitoring?.ignored.includes(name) ? 'Ignored' : 'Not found',
     );
     const { keepOff } = await alerts.orders(reader.name);
-    const lines = [...all.map(({ report, says }) => `${report.title}: ${says}`), ...keepOff.map(orderLine)];
+    const lines = [...all.map(({ report, says }) => `${report.title}: ${says}`), ...keepOff.map(keepOffLine)];
     const [worstSystem] = toShow[0] ?? [];
     if (worstSystem) lines.push(`Next: ${root}system show system:${worstSystem}`);
     if (all.length === 0) lines.push(`Next: ${root}system show system:nodes says what it takes`);
     return {
       title: `${titleOf(all, notOk)}: cluster ${reader.name}`,
-      tone: TONES[all[0]?.grade ?? 'unknown'],
+      tone: GRADE_TONES[all[0]?.grade ?? 'unknown'],
       lines,
       details: [...missingByReason].map(
-        ([says, names]) => `${says}: ${names.map((name) => SYSTEMS[name].title).join(', ')}`,
+        ([says, names]) => `${says}: ${names.map((name) => SYSTEM_DESCRIPTIONS[name].title).join(', ')}`,
       ),
       offers: toShow.slice(0, MAX_BUTTONS).map(([system, [worst]]) => ({
         // A group is never empty.
@@ -48,17 +48,17 @@ export const systemList = defineCommand({
   },
 });
 
-function titleOf(all: readonly Standing[], notOk: readonly Standing[]): string {
+function titleOf(all: readonly SystemStatus[], notOk: readonly SystemStatus[]): string {
   if (all.length === 0) return 'No system found so far';
-  if (notOk.length === 0) return `${count(all.length, 'system')} OK`;
+  if (notOk.length === 0) return `${countOf(all.length, 'system')} OK`;
   const troubled = notOk.filter(({ report }) => report.troubles.length > 0);
   const unknown = notOk.filter(({ grade }) => grade === 'unknown');
   if (troubled.length > 0) return `${nameSystems(troubled, all.length)} NOT OK`;
   if (unknown.length > 0) return `${nameSystems(unknown, all.length)} UNKNOWN`;
-  return `Nothing broken, ${count(notOk.length, 'system')} to improve`;
+  return `Nothing broken, ${countOf(notOk.length, 'system')} to improve`;
 }
 
-function nameSystems(systems: readonly Standing[], total: number): string {
+function nameSystems(systems: readonly SystemStatus[], total: number): string {
   if (systems.length > 3) return `${systems.length} of ${total} systems`;
   return systems.map(({ report }) => report.title).join(', ');
 }

@@ -1,19 +1,19 @@
 import type { Card } from '../../src/core/card.ts';
-import { type Alias, defineCommand, type ReadContext } from '../../src/core/command.ts';
+import { type CommandAlias, defineCommand, type ReadContext } from '../../src/core/command.ts';
 import type { SystemName } from '../../src/core/systems.ts';
 import { answerOf, attempt } from '../parts/attempt.ts';
-import { cardOf } from './parts/card.ts';
-import { SYSTEMS, system } from './parts/names.ts';
-import { notLooked, standings } from './parts/standing.ts';
+import { systemCard } from './parts/card.ts';
+import { SYSTEM_DESCRIPTIONS, systemOption } from './parts/names.ts';
+import { notCheckedCard, readSystemStatuses } from './parts/standing.ts';
 
-const aliasesFor = (name: SystemName, ...commands: string[]): Alias[] =>
+const aliasesFor = (name: SystemName, ...commands: string[]): CommandAlias[] =>
   commands.map((typed) => ({ typed, sets: { system: name } }));
 
 export const systemShow = defineCommand({
   name: 'system show',
   summary: 'One system under the guests: how it is, what that means, and what to do',
   examples: ['system show ceph', 'system show network'],
-  options: { system },
+  options: { system: systemOption },
   positional: ['system'],
   action: 'system.show',
   aliases: [
@@ -27,18 +27,18 @@ export const systemShow = defineCommand({
   private: true,
   risk: 'read',
   async answer({ system: name }, context) {
-    const statuses = (await standings(context))?.filter(({ report }) => report.system === name);
-    if (!statuses) return notLooked(context, SYSTEMS[name].title);
+    const statuses = (await readSystemStatuses(context))?.filter(({ report }) => report.system === name);
+    if (!statuses) return notCheckedCard(context, SYSTEM_DESCRIPTIONS[name].title);
     if (statuses.length === 0) return notFound(name, context);
     const hasGuests = statuses.some(({ report }) => report.troubles.some(({ guests }) => guests?.all.length));
-    if (!hasGuests) return cardOf(statuses, new Set(), context);
+    if (!hasGuests) return systemCard(statuses, new Set(), context);
     const guests = answerOf(await attempt(() => context.reader.guests()));
-    return cardOf(statuses, guests && new Set(guests.map(({ vmid }) => vmid)), context);
+    return systemCard(statuses, guests && new Set(guests.map(({ vmid }) => vmid)), context);
   },
 });
 
 function notFound(name: SystemName, { monitoring, reader, root }: ReadContext): Card {
-  const { title, foundBy } = SYSTEMS[name];
+  const { title, foundBy } = SYSTEM_DESCRIPTIONS[name];
   if (monitoring?.ignored.includes(name))
     return {
       title: `${title} not checked: cluster ${reader.name}`,

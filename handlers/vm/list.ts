@@ -1,12 +1,12 @@
 import { defineCommand } from '../../src/core/command.ts';
 import { listGuests } from '../parts/guests.ts';
-import { node, optional, tag } from '../parts/options.ts';
+import { nodeOption, optional, tagOption } from '../parts/options.ts';
 
 export const vmList = defineCommand({
   name: 'vm list',
   summary: 'The VMs you may see, where they are and whether they run',
   examples: ['vm list', 'vm list node:ovh1', 'vm list tag:prod'],
-  options: { node: optional(node, 'Only VMs on this node'), tag: optional(tag) },
+  options: { node: optional(nodeOption, 'Only VMs on this node'), tag: optional(tagOption) },
   positional: ['node'],
   action: 'vm.list',
   aliases: ['vm', 'vm ls', 'vms', 'qm list'],

@@ -1,3 +1,3 @@
-import { resizeMachine } from '../parts/resize/command.ts';
+import { resizeVm } from '../parts/resize/command.ts';
 
-export const vmResize = resizeMachine;
+export const vmResize = resizeVm;

@@ -1,15 +1,15 @@
 import type { Config } from '../config/schema.ts';
-import type { Sizes } from '../core/changes/change.ts';
+import type { PlannedSizes } from '../core/changes/change.ts';
 import type { Command } from '../core/command.ts';
 import { fail } from '../core/failure.ts';
 import { configuredServices, type Platform } from '../core/platforms.ts';
-import { type Judge, needLine, type Resource, type Verdict } from '../core/policy.ts';
-import { count } from '../core/text/format.ts';
-import { type GuestResource, question, requestResource, type Scene } from './questions.ts';
+import { describePolicyNeed, type PolicyJudge, type PolicyResource, type PolicyVerdict } from '../core/policy.ts';
+import { countOf } from '../core/text/format.ts';
+import { type GuestResource, type PolicyScene, policyQuestion, requestResource } from './questions.ts';
 
-export interface Explaining {
+export interface PolicyExplanationInput {
   readonly config: Config;
-  readonly judge: Judge;
+  readonly judge: PolicyJudge;
   /** Each role, with itself and all the roles that it includes. */
   readonly roles: ReadonlyMap<string, readonly string[]>;
   readonly commands: readonly Pick<Command, 'name' | 'action' | 'risk'>[];
@@ -17,11 +17,11 @@ export interface Explaining {
   readonly command: string;
   /** The time in epoch milliseconds, since policies may depend on the clock. */
   readonly now: number;
-  readonly imagined: Imagined;
+  readonly imagined: AssumedCircumstances;
 }
 
 /** The made-up circumstances to ask about. The defaults are the first cluster, no channel and no tags. */
-export interface Imagined {
+export interface AssumedCircumstances {
   /** A person of the config, with the roles that the config gives them. Without one, each role is explained in turn. */
   readonly person?: string | undefined;
   readonly tag?: readonly string[] | undefined;
@@ -42,7 +42,15 @@ interface Asker {
 }
 
 /** Writes the lines of `bascule policy explain`: what the policies would answer now, what is missing, and which say so. */
-export function explain({ config, judge, roles, commands, command, now, imagined }: Explaining): readonly string[] {
+export function policyExplanationLines({
+  config,
+  judge,
+  roles,
+  commands,
+  command,
+  now,
+  imagined,
+}: PolicyExplanationInput): readonly string[] {
   const found = commands.find(({ name }) => name === command);
   if (!found) return refuse(`there is no command ${command}`.trim(), "for example: bascule policy explain 'ct stop'");
   const clusters = Object.keys(config.clusters);
@@ -54,7 +62,7 @@ export function explain({ config, judge, roles, commands, command, now, imagined
       `its clusters: ${clusters.join(', ') || 'none'}`,
     );
   const guest = {
-    ...anyGuest(cluster),
+    ...plainGuestResource(cluster),
     tags: imagined.tag ?? [],
     pool: imagined.pool,
     protected: imagined.protected === true,
@@ -64,13 +72,13 @@ export function explain({ config, judge, roles, commands, command, now, imagined
   const place = { platform, channel: imagined.channel ?? '' } as const;
   const scene = { place, now, zone: entry.zone, readonly: config.readonly || entry.readonly };
   const rows = askersOf(config, roles, imagined.person).map((asker) => {
-    const verdict = verdictFor(judge, found, { ...scene, person: { ...asker, accounts: {} } }, guest, sizes);
+    const verdict = verdictForCommand(judge, found, { ...scene, person: { ...asker, accounts: {} } }, guest, sizes);
     return `  ${asker.name}: ${describeVerdict(verdict, asker.name)}`;
   });
   return [`${found.name} (${found.risk}) in cluster ${cluster}${describeSubject(found.risk, guest, sizes)}:`, ...rows];
 }
 
-function sizesOf({ cores, memory, disk }: Imagined): Sizes {
+function sizesOf({ cores, memory, disk }: AssumedCircumstances): PlannedSizes {
   const wholeNumber = (option: string, text: string | undefined) => {
     if (text === undefined) return undefined;
     if (/^\d{1,9}$/.test(text)) return Number(text);
@@ -83,7 +91,11 @@ function sizesOf({ cores, memory, disk }: Imagined): Sizes {
   };
 }
 
-function askersOf(config: Config, roles: Explaining['roles'], person: string | undefined): readonly Asker[] {
+function askersOf(
+  config: Config,
+  roles: PolicyExplanationInput['roles'],
+  person: string | undefined,
+): readonly Asker[] {
   if (person === undefined)
     return [...roles].map(([role, all]) => ({ name: role, id: `somebody who is ${role}`, roles: all }));
   const held = rolesInConfig(config, roles, person);
@@ -98,7 +110,7 @@ function askersOf(config: Config, roles: Explaining['roles'], person: string | u
 /** Lists the roles that the config gives somebody, with all that they include. It is undefined if they are not listed. */
 export function rolesInConfig(
   config: Pick<Config, 'people' | 'everyone'>,
-  roles: Explaining['roles'],
+  roles: PolicyExplanationInput['roles'],
   person: string,
 ): readonly string[] | undefined {
   const entry = Object.hasOwn(config.people, person) ? config.people[person] : undefined;
@@ -111,7 +123,7 @@ export function rolesInConfig(
 type CommandToJudge = Pick<Command, 'name' | 'action' | 'risk'>;
 
 /** Makes up a guest that has nothing which a policy might single out. */
-export const anyGuest = (cluster: string): GuestResource => ({
+export const plainGuestResource = (cluster: string): GuestResource => ({
   type: 'Guest',
   cluster,
   vmid: 100,
@@ -122,24 +134,25 @@ export const anyGuest = (cluster: string): GuestResource => ({
 });
 
 /** Asks the policies as the bot does: first about the cluster, and then, for a change, about the guest in its plan. */
-export function verdictFor(
-  judge: Judge,
+export function verdictForCommand(
+  judge: PolicyJudge,
   { name, action, risk }: CommandToJudge,
-  scene: Scene,
+  scene: PolicyScene,
   guest: GuestResource,
-  sizes?: Sizes,
-): Verdict {
+  sizes?: PlannedSizes,
+): PolicyVerdict {
   const { cluster } = guest;
-  const ask = (resource: Resource, early: boolean) => judge.decide(question(scene, action, risk, resource, { early }));
+  const ask = (resource: PolicyResource, early: boolean) =>
+    judge.decide(policyQuestion(scene, action, risk, resource, { early }));
   if (risk === 'control' && /^(alert|readonly)\./.test(action)) return ask({ type: 'Cluster', cluster }, false);
   if (risk === 'control')
     return ask(requestResource({ cluster, id: '', requester: 'another', command: name, action, risk }), false);
   const first = ask({ type: 'Cluster', cluster }, true);
   if (risk === 'read' || first.answer === 'denied') return first;
-  return judge.decide(question(scene, action, risk, guest, { sizes }));
+  return judge.decide(policyQuestion(scene, action, risk, guest, { sizes }));
 }
 
-function describeSubject(risk: string, guest: GuestResource, { cores, memoryMiB, diskGiB }: Sizes): string {
+function describeSubject(risk: string, guest: GuestResource, { cores, memoryMiB, diskGiB }: PlannedSizes): string {
   if (risk === 'read') return '';
   if (risk === 'control') return ', for a request of somebody else';
   const phrases: string[] = [];
@@ -147,17 +160,17 @@ function describeSubject(risk: string, guest: GuestResource, { cores, memoryMiB,
   else phrases.push('for a guest without tags');
   if (guest.pool) phrases.push(`in the pool ${guest.pool}`);
   if (guest.protected) phrases.push('protected');
-  if (cores) phrases.push(count(cores, 'core'));
+  if (cores) phrases.push(countOf(cores, 'core'));
   if (memoryMiB) phrases.push(`${memoryMiB} MiB of memory`);
   if (diskGiB) phrases.push(`${diskGiB} GiB of disk`);
   return `, ${phrases.join(', ')}`;
 }
 
-function describeVerdict({ answer, needs, policies, why }: Verdict, askerName: string): string {
+function describeVerdict({ answer, needs, policies, why }: PolicyVerdict, askerName: string): string {
   const by = policies.length > 0 ? ` [${policies.join(', ')}]` : '';
   if (answer === 'allowed') return `yes${by}`;
   if (answer === 'denied') return `no: ${why}${by}`;
-  return `needs ${needs.map((need) => needLine(need, askerName).replace(/^0 of /, '')).join('; ')}${by}`;
+  return `needs ${needs.map((need) => describePolicyNeed(need, askerName).replace(/^0 of /, '')).join('; ')}${by}`;
 }
 
 function refuse(why: string, next: string): never {

@@ -2,7 +2,7 @@
 const MAX_ROWS = 5000;
 
 /** Resolves the first `limit` rows that somebody may see. Hidden rows must not use up the limit, so it reads more as needed. */
-export async function firstVisible<T>(
+export async function firstVisibleRows<T>(
   limit: number,
   read: (limit: number) => Promise<readonly T[]>,
   ifVisible: (row: T) => Promise<T | undefined>,

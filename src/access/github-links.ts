@@ -2,15 +2,20 @@ import type { Platform } from '../core/chat.ts';
 import type { FindPerson } from '../core/command.ts';
 import type { Json } from '../core/plan.ts';
 import type { KeptRecord, KeptRecords } from '../core/records-kept.ts';
-import { KEPT, LINKS, linkSchema, readRecords } from '../core/records-kept.ts';
+import {
+  GITHUB_LINK_RECORDS,
+  githubLinkSchema,
+  IGNORED_KEY_CHANGE_RECORDS,
+  readRecords,
+} from '../core/records-kept.ts';
 import type { Store } from '../core/store.ts';
-import type { Found, People } from './people.ts';
+import type { FoundPerson, People } from './people.ts';
 
 /** The keys of these kinds of records are the ids of people. */
-const BY_PERSON: ReadonlySet<string> = new Set([LINKS, KEPT]);
+const BY_PERSON: ReadonlySet<string> = new Set([GITHUB_LINK_RECORDS, IGNORED_KEY_CHANGE_RECORDS]);
 
 /** Reads the bot's records with each person under the id that they have now. The keys stay as they were written. */
-export function recordsOf(
+export function recordsWithCurrentIds(
   store: Pick<Store, 'keptRecords' | 'keptRecord'>,
   people: Pick<People, 'currentId'>,
 ): KeptRecords {
@@ -44,15 +49,15 @@ function updatePersonIds(value: Json, people: Pick<People, 'currentId'>): Json {
 }
 
 /** Finds a person in the config or behind a mention. A GitHub login that the config lacks comes from the stored links. */
-export function finder(people: People, kept: KeptRecords, platform: Platform): FindPerson {
+export function personFinder(people: People, kept: KeptRecords, platform: Platform): FindPerson {
   return async (text) => {
     const found = people.find(text, platform);
     return found && withGithubLogin(found, kept);
   };
 }
 
-async function withGithubLogin(found: Found, kept: KeptRecords): ReturnType<FindPerson> {
-  const links = await readRecords(kept, LINKS, linkSchema);
+async function withGithubLogin(found: FoundPerson, kept: KeptRecords): ReturnType<FindPerson> {
+  const links = await readRecords(kept, GITHUB_LINK_RECORDS, githubLinkSchema);
   const link = links.find(({ person }) => person === found.id);
   const github = found.github ?? link?.login;
   if (!github) return found;
@@ -63,8 +68,8 @@ async function withGithubLogin(found: Found, kept: KeptRecords): ReturnType<Find
 }
 
 /** Lists everybody who is in the config or linked to a GitHub login. */
-export async function everybody(people: People, kept: KeptRecords): Promise<readonly Found[]> {
-  const links = await readRecords(kept, LINKS, linkSchema);
+export async function listKnownPeople(people: People, kept: KeptRecords): Promise<readonly FoundPerson[]> {
+  const links = await readRecords(kept, GITHUB_LINK_RECORDS, githubLinkSchema);
   const listed = people.listed.map((found) => {
     const github = found.github ?? links.find(({ person }) => person === found.id)?.login;
     return github ? { ...found, github } : found;

@@ -1,7 +1,7 @@
 import type { Backup, ClusterReader, Guest, GuestType } from '../core/cluster.ts';
 import { Failed, fail } from '../core/failure.ts';
-import type { Judge } from '../core/policy.ts';
-import { guestResource, question, type Scene } from './questions.ts';
+import type { PolicyJudge } from '../core/policy.ts';
+import { guestResource, type PolicyScene, policyQuestion } from './questions.ts';
 
 /** A guest that was destroyed is known only from its newest backup, which holds its number, name and tags. */
 
@@ -12,7 +12,7 @@ interface BackupOnNode extends Backup {
 const typeOf = ({ volid }: Backup): GuestType => (/vzdump-qemu-|:backup\/vm\//.test(volid) ? 'qemu' : 'lxc');
 
 /** Finds destroyed guests by number or name. A name is searched in the notes of backups, and confirmed in the backup itself. */
-export async function goneGuests(
+export async function findDestroyedGuests(
   reader: ClusterReader,
   nodes: readonly string[],
   wanted: string,
@@ -88,22 +88,27 @@ async function tryRead<T>(read: () => Promise<T>): Promise<T | undefined> {
 }
 
 /** Where a destroyed guest may have been. No backup records its node or pool, and clusters may share a storage. */
-export interface Places {
+export interface FormerLocations {
   readonly nodes: readonly string[];
   readonly pools: readonly string[];
   readonly clusters: readonly string[];
 }
 
 /** Says whether the policies let somebody see and restore a destroyed guest, and on the same terms wherever it was. */
-export function mayRestoreGone(judge: Judge, scene: Scene, guest: Guest, { nodes, pools, clusters }: Places): boolean {
+export function mayRestoreDestroyedGuest(
+  judge: PolicyJudge,
+  scene: PolicyScene,
+  guest: Guest,
+  { nodes, pools, clusters }: FormerLocations,
+): boolean {
   const action = guest.type === 'lxc' ? 'ct.restore' : 'vm.restore';
   // Read-only mode keeps nobody from looking.
   const writable = { ...scene, readonly: false };
   const termsIn = (cluster: string, node: string, pool: string | undefined): string | undefined => {
     // Proxmox destroys no protected guest.
     const resource = { ...guestResource(cluster, { ...guest, node, pool }), protected: false };
-    if (!judge.allows(question(writable, 'guest.see', 'read', resource))) return undefined;
-    const { answer, needs } = judge.decide(question(writable, action, 'disruptive', resource));
+    if (!judge.allows(policyQuestion(writable, 'guest.see', 'read', resource))) return undefined;
+    const { answer, needs } = judge.decide(policyQuestion(writable, action, 'disruptive', resource));
     return answer === 'denied' ? undefined : JSON.stringify(needs);
   };
   const possiblePools = [undefined, ...new Set([...pools, ...judge.pools])];

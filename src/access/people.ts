@@ -3,7 +3,7 @@ import type { Actor, Chat, Platform } from '../core/chat.ts';
 import { Failed } from '../core/failure.ts';
 import type { Person, RoleSource } from '../core/person.ts';
 import { CHAT_SERVICES, isChatService, PLATFORM_IDS, PLATFORMS } from '../core/platforms.ts';
-import type { Verdict } from '../core/policy.ts';
+import type { PolicyVerdict } from '../core/policy.ts';
 import { SeenNames } from './seen-names.ts';
 
 /** Each built-in role includes these others, whether the config says so or not. */
@@ -24,7 +24,7 @@ export function roleTable(
 const MAX_MENTIONS = 5;
 
 /** Joins names as in `Oscar, Nina or Vera`. */
-export const either = (names: readonly string[]): string =>
+export const joinWithOr = (names: readonly string[]): string =>
   new Intl.ListFormat('en-GB', { type: 'disjunction' }).format(names);
 
 /** More names than these say less than the role. */
@@ -33,7 +33,7 @@ const MAX_NAMES = 3;
 /** Somebody who is not listed in the config has the id of their account, such as `slack:U0123456789`. */
 const ACCOUNT_ID = new RegExp(`^(${PLATFORM_IDS.join('|')}):([A-Za-z0-9._-]{1,64})$`);
 
-export interface Found {
+export interface FoundPerson {
   readonly id: string;
   readonly name: string;
   readonly github?: string;
@@ -116,9 +116,9 @@ export class People {
    * Gives somebody whose roles are in doubt the group roles that the platform reported last. Use it only for actions that
    * stop something. The requester of what is to be stopped counts as a viewer, since they held a role when they asked.
    */
-  whoStops(person: Person, { platform, id }: Pick<Actor, 'platform' | 'id'>, requester?: string): Person {
+  withLastKnownRoles(person: Person, { platform, id }: Pick<Actor, 'platform' | 'id'>, requester?: string): Person {
     const lastKnownRoles = this.#groupsByRole(platform)
-      .filter(([, groups]) => this.#chats.get(platform as Platform)?.lastGroupsOf(id, groups).length)
+      .filter(([, groups]) => this.#chats.get(platform as Platform)?.lastKnownGroupsOf(id, groups).length)
       .map(([role]) => role);
     const roles = [...person.roles, ...lastKnownRoles];
     if (person.id === requester) roles.push('viewer');
@@ -141,7 +141,7 @@ export class People {
   }
 
   /** Lists where somebody's roles come from, for an admin who has to take them away. What `everyone` has is left out. */
-  async sourcesOf(id: string): Promise<readonly RoleSource[]> {
+  async roleSourcesOf(id: string): Promise<readonly RoleSource[]> {
     const [, accountPlatform, account] = ACCOUNT_ID.exec(id) ?? [];
     const entry = this.#config.people[id];
     const groups = CHAT_SERVICES.map(async (from) => {
@@ -160,7 +160,7 @@ export class People {
    * Finds a person by their key in the config, by `@key`, by a mention of their account on this platform, or by
    * `<platform>:<id>`, which is the id of somebody who is not listed. Display names decide nothing.
    */
-  find(text: string, platform: Platform): Found | undefined {
+  find(text: string, platform: Platform): FoundPerson | undefined {
     const mentioned = /^<@!?([A-Za-z0-9]+)(\|[^>]*)?>$/.exec(text.trim())?.[1];
     const [, accountPlatform = platform, account = mentioned] = ACCOUNT_ID.exec(text.trim()) ?? [];
     if (account !== undefined) {
@@ -185,7 +185,7 @@ export class People {
    * Says whether these cannot be one human with two accounts: the config tells them apart, or both have an account on
    * one platform. Somebody who is not listed may well be somebody else on another platform.
    */
-  surelyTwo(one: string, other: string): boolean {
+  areDifferentHumans(one: string, other: string): boolean {
     if (one === other) return false;
     if ([one, other].some((id) => id.startsWith(SCHEDULE_PREFIX))) return true;
     const [ours, theirs] = [this.#accountsOf(one), this.#accountsOf(other)];
@@ -202,7 +202,7 @@ export class People {
   }
 
   /** Lists whom to mention for a role on that platform: first the groups that give it, then listed people apart from `except`. */
-  holders(role: string, platform: Platform, except: readonly string[]): readonly string[] {
+  mentionsForRole(role: string, platform: Platform, except: readonly string[]): readonly string[] {
     const groups = this.#groupsByRole(platform)
       .filter(([name]) => this.#withIncludedRoles([name]).includes(role))
       .flatMap(([, ids]) => (isChatService(platform) ? ids.map(PLATFORMS[platform].mentionOfGroup) : []));
@@ -217,16 +217,16 @@ export class People {
   }
 
   /** Returns `an operator (Oscar or Nina)`, or the role alone where a group gives it to people whom the config does not list. */
-  whoHas(role: string, except: readonly string[] = []): string {
-    const names = this.namesWith(role, except);
+  describeRoleHolders(role: string, except: readonly string[] = []): string {
+    const names = this.namesWithRole(role, except);
     const article = /^[aeiou]/.test(role) ? 'an' : 'a';
     const holder = Object.hasOwn(BUILT_IN, role) ? `${article} ${role}` : `somebody with role ${role}`;
     if (names.length === 0) return holder;
-    return `${holder} (${either(names)})`;
+    return `${holder} (${joinWithOr(names)})`;
   }
 
   /** Names everybody who has a role. The list is empty where they are many, or where a group may add unknown people. */
-  namesWith(role: string, except: readonly string[] = []): readonly string[] {
+  namesWithRole(role: string, except: readonly string[] = []): readonly string[] {
     const byGroup = PLATFORM_IDS.flatMap((platform) => this.#groupsByRole(platform)).some(
       ([name, groups]) => groups.length > 0 && this.#withIncludedRoles([name]).includes(role),
     );
@@ -236,19 +236,19 @@ export class People {
   }
 
   /** Tells somebody who was refused whom to ask: those who have the next role up. */
-  whomToAsk({ id, roles }: Pick<Person, 'id' | 'roles'>, { policies }: Pick<Verdict, 'policies'>): string {
+  whomToAsk({ id, roles }: Pick<Person, 'id' | 'roles'>, { policies }: Pick<PolicyVerdict, 'policies'>): string {
     if (roles.includes('admin')) return '{root}whoami shows what you may do';
     // A rule that forbids may bind them as well, so they are not asked to do it instead.
     const about = policies.length > 0 ? ' about that rule' : '';
     const nextRole = roles.includes('operator') ? 'admin' : 'operator';
-    return `ask ${this.whoHas(nextRole, [id])}${about}`;
+    return `ask ${this.describeRoleHolders(nextRole, [id])}${about}`;
   }
 
   /**
    * Everybody who might press a button, as far as the config shows. The members of a group are unknown, and listed people
    * may be among them. So a made-up person stands for each group role, and one more for all of them together.
    */
-  get mayBeHere(): readonly Person[] {
+  get possibleClickers(): readonly Person[] {
     const groups = PLATFORM_IDS.flatMap((platform) => this.#groupsByRole(platform)).filter(([, ids]) => ids.length > 0);
     const groupRoles = [...new Set(groups.map(([role]) => role))];
     const rolesOfEveryone = this.#config.everyone === 'viewer' ? ['viewer'] : [];
@@ -266,11 +266,11 @@ export class People {
   }
 
   /** Everybody in the config. */
-  get listed(): readonly Found[] {
+  get listed(): readonly FoundPerson[] {
     return Object.keys(this.#config.people).map((id) => this.#listedPerson(id));
   }
 
-  #listedPerson(id: string): Found {
+  #listedPerson(id: string): FoundPerson {
     const { name, github } = this.#config.people[id] ?? {};
     const person = { id, name: name ?? id };
     return github ? { ...person, github } : person;
@@ -282,7 +282,7 @@ export class People {
     const entry = this.#config.people[id];
     if (entry) return entry.name ?? id;
     const taken = Object.entries(this.#config.people).flatMap(([key, { name }]) => [key, name ?? key]);
-    return this.#names.of(id, taken) ?? id;
+    return this.#names.displayName(id, taken) ?? id;
   }
 
   /** Lists each role with the groups of that platform that give it. */

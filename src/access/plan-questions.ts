@@ -1,20 +1,20 @@
 import type { ChangedGuest } from '../core/changes/change.ts';
-import { highestRisk, isAbove, riskOf } from '../core/changes/risk.ts';
-import { largest } from '../core/changes/sizes.ts';
-import { type Plan, type Risk, riskKey } from '../core/plan.ts';
-import type { Aspect, Resource } from '../core/policy.ts';
+import { highestRisk, isRiskAbove, riskOfPlan } from '../core/changes/risk.ts';
+import { largestSizes } from '../core/changes/sizes.ts';
+import { type Plan, type PlanRisk, riskKey } from '../core/plan.ts';
+import type { PolicyAspect, PolicyResource } from '../core/policy.ts';
 import type { RequestRecord } from '../core/request.ts';
-import { changedResource, requestResource, targetOf } from './questions.ts';
+import { changedGuestResource, requestResource, targetResource } from './questions.ts';
 
 /** These functions list all that the policies are asked about one plan. It may run once each of these aspects is allowed. */
 
-export interface PlanAspect extends Aspect {
+export interface PlanAspect extends PolicyAspect {
   /** The guest that it is about, unless it is about the plan as a whole. */
   readonly guest?: ChangedGuest;
 }
 
 /** The parts of a plan that the policies are asked about. */
-export type Judged = Pick<Plan, 'cluster' | 'target' | 'risks' | 'also' | 'guests'>;
+export type JudgedPlan = Pick<Plan, 'cluster' | 'target' | 'risks' | 'also' | 'guests'>;
 
 /** The action of the command, with the risk that it has by itself. */
 export interface OwnAction {
@@ -23,15 +23,19 @@ export interface OwnAction {
 }
 
 /** The first aspect is the plan as a whole, under the command's own action and risk. */
-export function aspectsOf(plan: Judged, own: OwnAction, isSchedule: boolean): readonly [PlanAspect, ...PlanAspect[]] {
-  const planRisk = riskOf(own.risk, plan);
+export function planAspects(
+  plan: JudgedPlan,
+  own: OwnAction,
+  isSchedule: boolean,
+): readonly [PlanAspect, ...PlanAspect[]] {
+  const planRisk = riskOfPlan(own.risk, plan);
   const riskCodes = [...new Set(plan.risks.flatMap((danger) => [danger.code, riskKey(danger)]))];
-  const sizes = largest((plan.guests ?? []).map((guest) => guest.sizes));
+  const sizes = largestSizes((plan.guests ?? []).map((guest) => guest.sizes));
   // An effect that raises the risk is approved as its own command would be, without a confirmation on top.
-  let ownContext: Aspect['context'] = { risk: own.risk };
+  let ownContext: PolicyAspect['context'] = { risk: own.risk };
   if (planRisk !== own.risk) ownContext = { ...ownContext, ...CONFIRMED };
 
-  const whole = { action: own.action, resource: targetOf(plan), context: { ...ownContext, riskCodes, sizes } };
+  const whole = { action: own.action, resource: targetResource(plan), context: { ...ownContext, riskCodes, sizes } };
   const cluster = { type: 'Cluster', cluster: plan.cluster } as const;
   const otherActions = (plan.also ?? []).map(({ action, risk }) => ({
     action,
@@ -46,10 +50,10 @@ export function aspectsOf(plan: Judged, own: OwnAction, isSchedule: boolean): re
 }
 
 interface WholePlan {
-  readonly plan: Judged;
+  readonly plan: JudgedPlan;
   readonly own: OwnAction;
   /** The context in which the command's own action is asked about. */
-  readonly ownContext: Aspect['context'];
+  readonly ownContext: PolicyAspect['context'];
   readonly isSchedule: boolean;
 }
 
@@ -59,7 +63,7 @@ function aspectsOfGuest(
   riskCodes: readonly string[],
   { plan, own, ownContext, isSchedule }: WholePlan,
 ): readonly PlanAspect[] {
-  const resource = changedResource(guest);
+  const resource = changedGuestResource(guest);
   const guestContext = { riskCodes, sizes: guest.sizes };
   // A permit for a command on one guest or node need not name the other guests that it touches.
   const hasSingleTarget = plan.target.vmid !== undefined || plan.target.kind === 'node';
@@ -72,11 +76,11 @@ function aspectsOfGuest(
   };
 
   const aspects = [underOwnAction];
-  const isCoveredByOwnPermit = isSchedule || guest.isNew || isTarget(plan, guest);
+  const isCoveredByOwnPermit = isSchedule || guest.isNew || isPlanTarget(plan, guest);
   for (const { action, risk } of guest.actions) {
-    const raisesRisk = isAbove(risk, own.risk);
+    const raisesRisk = isRiskAbove(risk, own.risk);
     if (action === own.action && !raisesRisk) continue;
-    let context: Aspect['context'] = { ...guestContext, risk };
+    let context: PolicyAspect['context'] = { ...guestContext, risk };
     if (risk === 'routine') context = { ...context, ...CONFIRMED };
     aspects.push({ guest, resource, action, context, permitted: isCoveredByOwnPermit && !raisesRisk });
   }
@@ -95,13 +99,13 @@ export function decisionAspects(
   action: string,
   request: RequestRecord,
   own: OwnAction,
-): readonly [Aspect, ...Aspect[]] {
+): readonly [PolicyAspect, ...PolicyAspect[]] {
   const { plan } = request;
   const whole = requestResource(request);
-  const about = (resource: Resource): Aspect => ({ action, resource, context: { risk: 'control' } });
-  const aspects: [Aspect, ...Aspect[]] = [about(whole)];
+  const about = (resource: PolicyResource): PolicyAspect => ({ action, resource, context: { risk: 'control' } });
+  const aspects: [PolicyAspect, ...PolicyAspect[]] = [about(whole)];
   for (const otherAction of plan.also ?? []) aspects.push(about({ ...whole, ...otherAction }));
-  const effects = aspectsOf(plan, own, false)
+  const effects = planAspects(plan, own, false)
     .filter((aspect) => aspect.guest && !aspect.permitted && aspect.action !== own.action)
     .map((aspect) => aspect.action);
   for (const effect of new Set(effects)) aspects.push(about({ ...whole, action: effect }));
@@ -120,11 +124,11 @@ function atRaisedRisk(aspect: PlanAspect, risk: string): readonly PlanAspect[] {
   return [{ ...aspect, context: { ...context, risk }, permitted: true }];
 }
 
-export const isTarget = ({ cluster, target }: Judged, guest: ChangedGuest): boolean =>
+export const isPlanTarget = ({ cluster, target }: JudgedPlan, guest: ChangedGuest): boolean =>
   guest.vmid === target.vmid && guest.cluster === cluster;
 
 /** Gives for each guest the dangers of the whole plan and its own, as its single command names them: `104:devices` is `devices`. */
-function codesByGuest(risks: readonly Risk[]): (vmid: number) => readonly string[] {
+function codesByGuest(risks: readonly PlanRisk[]): (vmid: number) => readonly string[] {
   const parsed = risks.map(riskKey).map((key) => {
     const [, vmid, code = key] = /^(\d+):(.+)$/.exec(key) ?? [];
     return { vmid: vmid === undefined ? undefined : Number(vmid), code };

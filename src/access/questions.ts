@@ -1,26 +1,31 @@
 import { DateTime } from 'luxon';
 import type { ChangedGuest } from '../core/changes/change.ts';
-import type { Place } from '../core/chat.ts';
+import type { ChatPlace } from '../core/chat.ts';
 import type { Guest, GuestDetail } from '../core/cluster.ts';
 import type { Person } from '../core/person.ts';
 import type { Plan } from '../core/plan.ts';
-import { type Circumstances, NOTHING_GIVEN, type Question, type Resource } from '../core/policy.ts';
+import {
+  NOTHING_APPROVED,
+  type PolicyCircumstances,
+  type PolicyQuestion,
+  type PolicyResource,
+} from '../core/policy.ts';
 import type { RequestRecord, Vote } from '../core/request.ts';
 
 /** Who asks, where and when. Every question to the policies starts from this. */
-export interface Scene {
+export interface PolicyScene {
   readonly person: Person;
-  readonly place: Place;
+  readonly place: ChatPlace;
   readonly now: number;
   readonly zone: string;
   readonly readonly: boolean;
 }
 
 /** A list asks one question for each guest with the same scene, so what they share is worked out once. */
-const READ_CONTEXTS = new WeakMap<Scene, Pick<Question, 'person' | 'context'>>();
+const READ_CONTEXTS = new WeakMap<PolicyScene, Pick<PolicyQuestion, 'person' | 'context'>>();
 
 /** Returns the circumstances of a scene before anybody has approved or confirmed anything. */
-export function circumstances(scene: Scene, risk: string): Circumstances {
+export function initialCircumstances(scene: PolicyScene, risk: string): PolicyCircumstances {
   const local = DateTime.fromMillis(scene.now, { zone: scene.zone });
   return {
     platform: scene.place.platform,
@@ -29,41 +34,41 @@ export function circumstances(scene: Scene, risk: string): Circumstances {
     riskCodes: [],
     weekday: local.weekday,
     minuteOfDay: local.hour * 60 + local.minute,
-    ...NOTHING_GIVEN,
+    ...NOTHING_APPROVED,
     readonly: scene.readonly,
     early: false,
   };
 }
 
-export function question(
-  scene: Scene,
+export function policyQuestion(
+  scene: PolicyScene,
   action: string,
   risk: string,
-  resource: Resource,
-  more?: Partial<Circumstances>,
-): Question {
-  const { person, context } = reading(scene);
+  resource: PolicyResource,
+  more?: Partial<PolicyCircumstances>,
+): PolicyQuestion {
+  const { person, context } = readingContext(scene);
   if (risk === 'read' && !more) return { person, action, resource, context };
   return { person, action, resource, context: { ...context, risk, ...more } };
 }
 
 /** Returns all that policies know of a scene when somebody only reads. Where this is the same, so is what may be seen. */
-export function reading(scene: Scene): Pick<Question, 'person' | 'context'> {
+export function readingContext(scene: PolicyScene): Pick<PolicyQuestion, 'person' | 'context'> {
   const cached = READ_CONTEXTS.get(scene);
   if (cached) return cached;
   const { id, roles, automation } = scene.person;
   const person = automation ? { id, roles, automation } : { id, roles };
-  const shared = { person, context: circumstances(scene, 'read') };
+  const shared = { person, context: initialCircumstances(scene, 'read') };
   READ_CONTEXTS.set(scene, shared);
   return shared;
 }
 
 /** Counts the votes for the policies: once for each person and role, never the requester's approval, and only for this plan. */
-export function tally(
+export function tallyVotes(
   votes: readonly Vote[],
   requester: string,
   fingerprint: string,
-): Pick<Circumstances, 'approvals' | 'approvers' | 'confirmed' | 'typed' | 'secondFactor' | 'proven'> {
+): Pick<PolicyCircumstances, 'approvals' | 'approvers' | 'confirmed' | 'typed' | 'secondFactor' | 'proven'> {
   const current = votes.filter((vote) => vote.fingerprint === fingerprint);
   const approvals: Record<string, number> = {};
   const approvers = new Map<string, Vote>();
@@ -91,37 +96,37 @@ export function overrideVote(request: Pick<RequestRecord, 'votes' | 'fingerprint
   return request.votes.find((vote) => vote.kind === 'break-glass' && vote.fingerprint === request.fingerprint);
 }
 
-export type GuestResource = Extract<Resource, { readonly type: 'Guest' }>;
+export type GuestResource = Extract<PolicyResource, { readonly type: 'Guest' }>;
 
 type Targeted = Pick<Plan, 'cluster' | 'target' | 'guests'>;
 
 /** Returns what the plan acts on, as the policies see it. */
-export function targetOf({ cluster, guests, target }: Targeted): Resource {
+export function targetResource({ cluster, guests, target }: Targeted): PolicyResource {
   const changed = guests?.find((guest) => guest.vmid === target.vmid && guest.cluster === cluster);
-  if (changed) return changedResource(changed);
+  if (changed) return changedGuestResource(changed);
   if (target.vmid !== undefined) {
     const { vmid, name, node = '', tags = [], pool } = target;
     // Either the guest is gone, or an earlier version has stored the plan, which is then made anew before it runs.
-    return changedResource({ cluster, vmid, name, node, tags, pool, protected: target.protected === true });
+    return changedGuestResource({ cluster, vmid, name, node, tags, pool, protected: target.protected === true });
   }
   if (target.kind === 'node') return { type: 'Node', cluster, node: target.id };
   return { type: 'Cluster', cluster };
 }
 
 /** Lists the guests that a plan changes. A plan that an earlier version has stored names only its target. */
-export function guestsOfPlan(plan: Targeted): readonly GuestResource[] {
-  if (plan.guests?.length) return plan.guests.map(changedResource);
-  const target = targetOf(plan);
+export function guestResourcesOfPlan(plan: Targeted): readonly GuestResource[] {
+  if (plan.guests?.length) return plan.guests.map(changedGuestResource);
+  const target = targetResource(plan);
   return target.type === 'Guest' ? [target] : [];
 }
 
 /** Lists the guests that somebody must see to decide on the plan. A copy that the run makes is covered by its original. */
 export function guestsToSee(plan: Targeted): readonly GuestResource[] {
   const copies = (plan.guests ?? []).filter(({ isNew, vmid }) => isNew && vmid !== plan.target.vmid);
-  return guestsOfPlan(plan).filter(({ vmid }) => !copies.some((copy) => copy.vmid === vmid));
+  return guestResourcesOfPlan(plan).filter(({ vmid }) => !copies.some((copy) => copy.vmid === vmid));
 }
 
-export function changedResource(guest: Omit<GuestResource, 'type'> | ChangedGuest): GuestResource {
+export function changedGuestResource(guest: Omit<GuestResource, 'type'> | ChangedGuest): GuestResource {
   const { cluster, vmid, name, node, tags, pool } = guest;
   const resource = { type: 'Guest', cluster, vmid, name, node, tags, protected: guest.protected } as const;
   return pool ? { ...resource, pool } : resource;
@@ -131,16 +136,16 @@ export function changedResource(guest: Omit<GuestResource, 'type'> | ChangedGues
 export function guestResource(cluster: string, guest: Guest | GuestDetail): GuestResource {
   const { vmid, name, node, tags, pool } = guest;
   const protection = 'protection' in guest ? guest.protection : 'unknown';
-  return changedResource({ cluster, vmid, name, node, tags, pool, protected: protection });
+  return changedGuestResource({ cluster, vmid, name, node, tags, pool, protected: protection });
 }
 
 export function requestResource(
   request: Pick<RequestRecord, 'cluster' | 'id' | 'requester' | 'command' | 'action' | 'risk'> &
     Partial<Pick<RequestRecord, 'plan'>>,
-): Extract<Resource, { readonly type: 'Request' }> {
+): Extract<PolicyResource, { readonly type: 'Request' }> {
   const { cluster, id, requester, command, action, risk, plan } = request;
   const person = plan?.target.kind === 'person' ? plan.target.id : '';
-  const changed = plan ? guestsOfPlan(plan) : [];
+  const changed = plan ? guestResourcesOfPlan(plan) : [];
   const guests = changed.map(({ vmid, pool, tags }) => ({ vmid, pool, tags }));
   // A guest that joins a pool counts as one of that pool too.
   for (const { vmid, joins, tags } of plan?.guests ?? []) if (joins) guests.push({ vmid, pool: joins, tags });

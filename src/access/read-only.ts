@@ -1,15 +1,15 @@
 import { z } from 'zod';
 import type { Config } from '../config/schema.ts';
 import type { Clock } from '../core/clock.ts';
-import type { Hold, ToldHold } from '../core/command.ts';
+import type { DescribedReadOnlyHold, ReadOnlyHold } from '../core/command.ts';
 import { fail } from '../core/failure.ts';
-import type { Judge, Resource, Verdict } from '../core/policy.ts';
-import type { NewAudit, Store } from '../core/store.ts';
-import { dateAndTime } from '../core/text/format.ts';
+import type { PolicyJudge, PolicyResource, PolicyVerdict } from '../core/policy.ts';
+import type { NewAuditEntry, Store } from '../core/store.ts';
+import { formatDateAndTime } from '../core/text/format.ts';
 
-export interface ReadOnlyParts {
+export interface ReadOnlyModeParts {
   readonly config: Pick<Config, 'clusters' | 'readonly'>;
-  readonly store: Pick<Store, 'keptRecords' | 'keepRecord'>;
+  readonly store: Pick<Store, 'keptRecords' | 'writeRecord'>;
   readonly clock: Clock;
   readonly nameOf: (person: string) => string;
 }
@@ -32,12 +32,12 @@ const storedHold = z.object({
  * Knows which clusters are read-only just now, by the config or by a command. Only the leader judges and writes. It loads
  * the stored records when it begins to lead, so that a restart or a change of the leader lifts nothing.
  */
-export class ReadOnly {
-  readonly #parts: ReadOnlyParts;
+export class ReadOnlyMode {
+  readonly #parts: ReadOnlyModeParts;
   /** What was switched on by a command, by its key in the store. */
-  readonly #byCommand = new Map<string, Hold>();
+  readonly #byCommand = new Map<string, ReadOnlyHold>();
 
-  constructor(parts: ReadOnlyParts) {
+  constructor(parts: ReadOnlyModeParts) {
     this.#parts = parts;
   }
 
@@ -47,7 +47,7 @@ export class ReadOnly {
       // A record that cannot be read counts all the same: read-only mode must not fail open.
       const { data } = storedHold.safeParse(value);
       const { cluster, until, ...rest } = data ?? { by: 'somebody', reason: 'its record cannot be read', at: 0 };
-      let hold: Hold = rest;
+      let hold: ReadOnlyHold = rest;
       if (key !== ALL_CLUSTERS) hold = { ...hold, cluster: cluster ?? key };
       if (until !== undefined) hold = { ...hold, until };
       this.#byCommand.set(key, hold);
@@ -58,11 +58,11 @@ export class ReadOnly {
    * Says why a cluster is read-only, or undefined if it may be changed. The config comes first, then a command for every
    * cluster, then one for this cluster.
    */
-  of(cluster: string | undefined): ToldHold | undefined {
+  holdOn(cluster: string | undefined): DescribedReadOnlyHold | undefined {
     return this.holds.find((hold) => hold.cluster === undefined || hold.cluster === cluster);
   }
 
-  get holds(): readonly ToldHold[] {
+  get holds(): readonly DescribedReadOnlyHold[] {
     const now = this.#parts.clock.now();
     const byCommand = [...this.#byCommand]
       .sort(([a], [b]) => (a < b ? -1 : 1))
@@ -71,7 +71,7 @@ export class ReadOnly {
     return [...this.#byConfig(), ...byCommand].map((hold) => ({ ...hold, says: this.#describe(hold) }));
   }
 
-  #byConfig(): readonly Hold[] {
+  #byConfig(): readonly ReadOnlyHold[] {
     const { config } = this.#parts;
     const hold = { reason: 'readonly: true in the config, which chat cannot lift', at: 0 };
     if (config.readonly) return [hold];
@@ -80,7 +80,7 @@ export class ReadOnly {
   }
 
   /** Throws Failed if it would end sooner than the read-only mode that is on already. That would lift it, which fewer people may. */
-  async on(hold: Hold & { readonly by: string }): Promise<void> {
+  async switchOn(hold: ReadOnlyHold & { readonly by: string }): Promise<void> {
     const key = hold.cluster ?? ALL_CLUSTERS;
     const { until: end = Number.POSITIVE_INFINITY } = hold;
     // NaN is neither before nor after any time, so it would stop nothing and would replace what is on.
@@ -98,7 +98,7 @@ export class ReadOnly {
   }
 
   /** Resolves false if no command had switched it on. */
-  async off(cluster: string | undefined, by: string, reason: string): Promise<boolean> {
+  async switchOff(cluster: string | undefined, by: string, reason: string): Promise<boolean> {
     const key = cluster ?? ALL_CLUSTERS;
     if (!this.#byCommand.has(key)) return false;
     await this.#write(key, null, this.#auditEntry('readonly', by, { on: false, cluster: cluster ?? null, reason }));
@@ -109,43 +109,43 @@ export class ReadOnly {
   async tick(): Promise<boolean> {
     const now = this.#parts.clock.now();
     const expired = [...this.#byCommand.values()].filter(({ until }) => until !== undefined && until <= now);
-    for (const { cluster } of expired) await this.off(cluster, 'bot', 'its time was over');
+    for (const { cluster } of expired) await this.switchOff(cluster, 'bot', 'its time was over');
     return expired.length > 0;
   }
 
-  #describe({ by, reason, at, until, cluster }: Hold): string {
+  #describe({ by, reason, at, until, cluster }: ReadOnlyHold): string {
     if (by === undefined) return `It is ${reason}.`;
     const { config, nameOf } = this.#parts;
     const settings = cluster === undefined ? Object.values(config.clusters)[0] : config.clusters[cluster];
     const zone = settings?.zone ?? 'UTC';
-    const time = (ms: number) => dateAndTime(ms, zone);
+    const time = (ms: number) => formatDateAndTime(ms, zone);
     const end = until === undefined ? 'until somebody switches it off' : `until ${time(until)}`;
     return `${nameOf(by)} switched it on, ${time(at)}, ${end}: ${reason}`;
   }
 
-  #write(key: string, value: Record<string, string | number | undefined> | null, entry: NewAudit): Promise<void> {
+  #write(key: string, value: Record<string, string | number | undefined> | null, entry: NewAuditEntry): Promise<void> {
     const plain = value && Object.fromEntries(Object.entries(value).filter(([, field]) => field !== undefined));
-    return this.#parts.store.keepRecord({ shelf: RECORD_KIND, key, value: plain as never, run: '', at: entry.at }, [
+    return this.#parts.store.writeRecord({ shelf: RECORD_KIND, key, value: plain as never, run: '', at: entry.at }, [
       entry,
     ]);
   }
 
-  #auditEntry(kind: string, who: string, body: NewAudit['body']): NewAudit {
+  #auditEntry(kind: string, who: string, body: NewAuditEntry['body']): NewAuditEntry {
     return { at: this.#parts.clock.now(), id: 'readonly', kind, who, body };
   }
 }
 
 /** Wraps a judge so that each refusal for read-only mode says who switched it on, why and until when. */
-export function saysWhoHolds(judge: Judge, readOnly: ReadOnly): Judge {
-  const withReason = (verdict: Verdict, resource: Resource): Verdict => {
+export function withReadOnlyReason(judge: PolicyJudge, readOnly: ReadOnlyMode): PolicyJudge {
+  const withReason = (verdict: PolicyVerdict, resource: PolicyResource): PolicyVerdict => {
     if (verdict.answer !== 'denied' || !verdict.policies.includes(READ_ONLY_POLICY)) return verdict;
-    const hold = readOnly.of('cluster' in resource ? resource.cluster : undefined);
+    const hold = readOnly.holdOn('cluster' in resource ? resource.cluster : undefined);
     return hold ? { ...verdict, why: `${verdict.why} ${hold.says}` } : verdict;
   };
   return {
     pools: judge.pools,
     allows: (question) => judge.allows(question),
-    isBlind: (action) => judge.isBlind(action),
+    ignoresResource: (action) => judge.ignoresResource(action),
     asksProtection: (action) => judge.asksProtection(action),
     riskOf: (action) => judge.riskOf(action),
     decide: (question) => withReason(judge.decide(question), question.resource),

@@ -4,17 +4,17 @@ import type { Clock } from '../core/clock.ts';
 import { Failed, failure } from '../core/failure.ts';
 import type { Log } from '../core/log.ts';
 import type { Person } from '../core/person.ts';
-import { FACTOR_RESETS } from '../core/records-kept.ts';
+import { FACTOR_RESET_RECORDS } from '../core/records-kept.ts';
 import type { RequestRecord } from '../core/request.ts';
-import type { Enrolment, Factors } from '../core/second-factors.ts';
-import type { CodeBy, Store } from '../core/store.ts';
+import type { Enrolment, SecondFactorChecker } from '../core/second-factors.ts';
+import type { CodeSender, Store } from '../core/store.ts';
 import { MINUTE, toMs } from '../core/time-units.ts';
 import type { Notices } from '../messages/notices.ts';
-import { places } from '../messages/places.ts';
+import { noticePlaces } from '../messages/places.ts';
 
 export interface SecondFactorParts {
   readonly config: Config;
-  readonly factors: Factors;
+  readonly factors: SecondFactorChecker;
   readonly store: Store;
   readonly notices: Pick<Notices, 'post'>;
   readonly clock: Clock;
@@ -22,7 +22,7 @@ export interface SecondFactorParts {
 }
 
 /** A code that was right. It is used up together with its vote; `step` is the TOTP time step for which it was made. */
-export type RightCode = CodeBy & { readonly step: number };
+export type VerifiedCode = CodeSender & { readonly step: number };
 
 /** Asks people for the code of their phone, which whoever took over a chat account does not have. */
 export class SecondFactor {
@@ -40,16 +40,16 @@ export class SecondFactor {
   }
 
   /** Throws Failed, with what to do, unless this is the person's current code and the account is not locked. */
-  async check(person: Person, actor: Actor, request: RequestRecord, code: string): Promise<RightCode> {
+  async check(person: Person, actor: Actor, request: RequestRecord, code: string): Promise<VerifiedCode> {
     const { clock, factors, store } = this.#parts;
     const at = clock.now();
-    const by: CodeBy = { person: person.id, account: `${actor.platform}:${actor.id}` };
-    if (!(await this.enrolled(person.id))) throw notEnrolled(person.id);
+    const by: CodeSender = { person: person.id, account: `${actor.platform}:${actor.id}` };
+    if (!(await this.enrolled(person.id))) throw notEnrolledError(person.id);
     if (code.trim() === '')
       throw refused('the code is missing', 'This takes a second factor', 'press the button again and type your code');
     // The code is checked first, so that a missing key costs nobody a try. The result is revealed only if a try was left.
     const step = await factors.check(person.id, code, at);
-    const attempt = await store.tryCode(by, at);
+    const attempt = await store.countCodeAttempt(by, at);
     if ('locked' in attempt) throw accountLocked(attempt.locked - at);
     if (step !== undefined) return { ...by, step };
     if (attempt.last === undefined) throw wrongCode();
@@ -73,24 +73,26 @@ export class SecondFactor {
           body: { what, by: enrolment.by, at: enrolment.at },
         },
       ]);
-      await store.forgetTries(enrolment.person);
-      const clusterWithAlerts = Object.keys(config.clusters).find((cluster) => places(config, cluster).length > 0);
+      await store.forgetCodeAttempts(enrolment.person);
+      const clusterWithAlerts = Object.keys(config.clusters).find(
+        (cluster) => noticePlaces(config, cluster).length > 0,
+      );
       if (clusterWithAlerts !== undefined) await notices.post(clusterWithAlerts, terminalNotice(enrolment, removed));
       if (removed) await factors.forget(enrolment);
-      else await factors.told(enrolment);
+      else await factors.markAudited(enrolment);
     }
     if (this.#isUnreadable) return;
-    for (const { key } of await store.keptRecords(FACTOR_RESETS)) {
+    for (const { key } of await store.keptRecords(FACTOR_RESET_RECORDS)) {
       const found = await factors.enrolled(key);
       if (found && (await this.#wasReset(found))) await factors.forget(found);
     }
   }
 
   /** If the file of second factors cannot be read, nobody can approve with one, but everything else goes on. */
-  async #readTerminalChanges(): ReturnType<Factors['news']> {
+  async #readTerminalChanges(): ReturnType<SecondFactorChecker['unaudited']> {
     const { factors, log } = this.#parts;
     try {
-      const news = await factors.news();
+      const news = await factors.unaudited();
       this.#isUnreadable = false;
       return news;
     } catch (error) {
@@ -101,11 +103,11 @@ export class SecondFactor {
   }
 
   async #wasReset({ person, id }: Enrolment): Promise<boolean> {
-    const reset = await this.#parts.store.keptRecord(FACTOR_RESETS, person);
+    const reset = await this.#parts.store.keptRecord(FACTOR_RESET_RECORDS, person);
     return reset !== undefined && (reset.value as { readonly enrolment?: unknown }).enrolment === id;
   }
 
-  async #postLockAlarm(request: RequestRecord, { person, account }: CodeBy, ms: number): Promise<void> {
+  async #postLockAlarm(request: RequestRecord, { person, account }: CodeSender, ms: number): Promise<void> {
     await this.#parts.notices.post(request.cluster, {
       key: `second-factor/${account}/${this.#parts.clock.now()}`,
       card: {
@@ -128,7 +130,7 @@ const refused = (what: string, why: string, next: string): Failed =>
   new Failed(failure('forbidden', { what: `Not counted: ${what}`, why, next }));
 
 /** This is the refusal for somebody who needs a second factor and has none. */
-export const notEnrolled = (person: string): Failed =>
+export const notEnrolledError = (person: string): Failed =>
   refused(
     'you have no second factor',
     'This takes a second factor',

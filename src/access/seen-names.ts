@@ -1,7 +1,7 @@
 import type { Log } from '../core/log.ts';
 import type { Store } from '../core/store.ts';
-import { sentence } from '../core/text/format.ts';
-import { cut } from '../core/text/untrusted.ts';
+import { capitalize } from '../core/text/format.ts';
+import { truncate } from '../core/text/untrusted.ts';
 
 /** This is enough for everybody who ever asked. Beyond it, the oldest names are dropped. */
 const MAX_NAMES = 1_000;
@@ -31,7 +31,7 @@ export class SeenNames {
 
   /** The id is that of an account, such as `slack:U0123456789`. */
   learn(id: string, name: string): void {
-    const shown = cut(name.trim(), MAX_NAME_LENGTH);
+    const shown = truncate(name.trim(), MAX_NAME_LENGTH);
     if (shown === '' || this.#names.get(id) === shown) return;
     this.#names.delete(id);
     this.#names.set(id, shown);
@@ -53,7 +53,7 @@ export class SeenNames {
    * Nobody may pass for somebody else, so the id is added to a name that is `taken`, or that another account on the same
    * platform has. If the name also exists on another platform, only the platform is added: it is often the same human.
    */
-  of(id: string, taken: readonly string[]): string | undefined {
+  displayName(id: string, taken: readonly string[]): string | undefined {
     const name = this.#names.get(id);
     if (name === undefined) return undefined;
     const isSameName = (other: string) => other.toLowerCase() === name.toLowerCase();
@@ -62,7 +62,7 @@ export class SeenNames {
       .map(([other]) => other);
     const platform = platformOf(id);
     if (taken.some(isSameName) || others.some((other) => platformOf(other) === platform)) return `${name} (${id})`;
-    return others.length > 0 ? `${name} (${sentence(platform)})` : name;
+    return others.length > 0 ? `${name} (${capitalize(platform)})` : name;
   }
 }
 

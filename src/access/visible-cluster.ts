@@ -1,20 +1,20 @@
 import type { ClusterReader, Guest, Node, VisibleCluster } from '../core/cluster.ts';
 import { fail } from '../core/failure.ts';
-import { nodeNamed } from '../core/node-named.ts';
-import { perObject } from '../core/per-object.ts';
-import { storageUse } from '../core/pve/volume-use.ts';
+import { findNodeByName } from '../core/node-named.ts';
+import { cachePerObject } from '../core/per-object.ts';
+import { readStorageUse } from '../core/pve/volume-use.ts';
 import { inSlices } from '../core/slices.ts';
-import { goneGuests, type Places } from './gone-guests.ts';
+import { type FormerLocations, findDestroyedGuests } from './gone-guests.ts';
 import { failAsAmbiguous, pickGuest } from './pick-guest.ts';
 
-type SeesDestroyed = (guest: Guest, where: Pick<Places, 'nodes' | 'pools'>) => boolean;
+type SeesDestroyed = (guest: Guest, where: Pick<FormerLocations, 'nodes' | 'pools'>) => boolean;
 type AddFacts = (guests: readonly Guest[]) => Promise<readonly Guest[]>;
 
 /**
  * Narrows a reader to what one person may see. What is hidden fails exactly like what does not exist. `addFacts` adds
  * what `seesGuest` needs to know and the list of guests lacks.
  */
-export function scopedView(
+export function visibleClusterOf(
   reader: ClusterReader,
   seesGuest: (guest: Guest) => boolean,
   seesNode: (node: string) => boolean,
@@ -27,16 +27,16 @@ export function scopedView(
     tokenId: reader.tokenId,
     version: () => reader.version(),
     membership: () => reader.membership(),
-    workers: () => reader.workers(),
+    maxWorkers: () => reader.maxWorkers(),
     vnetZones: () => reader.vnetZones(),
     nextVmid: (skip, range) => reader.nextVmid(skip, range),
     vmidFree: (vmid) => reader.vmidFree(vmid),
     haManager: () => reader.haManager(),
     ceph: () => reader.ceph(),
     zfsPools: () => reader.zfsPools(),
-    backupPlaces: () => reader.backupPlaces(),
+    backupStorages: () => reader.backupStorages(),
     permissions: () => reader.permissions(),
-    storageUse: async (node, storage) => storageUse(await scope.nodeName(node), storage, reader, seesGuest),
+    storageUse: async (node, storage) => readStorageUse(await scope.nodeName(node), storage, reader, seesGuest),
     ...nodeReads(reader, scope),
     ...guestReads(reader, scope),
     ...haAndReplicationReads(reader, scope),
@@ -65,10 +65,10 @@ class Scope {
     this.#reader = reader;
     this.#seesNode = seesNode;
     this.#seesDestroyed = seesDestroyed;
-    this.filterGuests = perObject(async (all: readonly Guest[]) =>
+    this.filterGuests = cachePerObject(async (all: readonly Guest[]) =>
       inSlices(await addFacts(all), (slice) => slice.filter(seesGuest)),
     );
-    this.#filterNodes = perObject((all: readonly Node[]) =>
+    this.#filterNodes = cachePerObject((all: readonly Node[]) =>
       inSlices(all, (slice) => slice.filter(({ name }) => seesNode(name))),
     );
   }
@@ -94,7 +94,7 @@ class Scope {
   /** Resolves the name of a visible node as Proxmox spells it, which is how policies know it. Throws Failed for any other. */
   async nodeName(wanted: string): Promise<string> {
     const nodes = await this.nodes();
-    const found = nodeNamed(nodes, wanted);
+    const found = findNodeByName(nodes, wanted);
     if (found) return found.name;
     if (nodes.length === 0) return failAsMissing(`node ${wanted}`);
     return fail('not-found', {
@@ -130,7 +130,7 @@ class Scope {
     const allNodes = await reader.nodes();
     let nodesToAsk = allNodes.filter(({ name, online }) => online && this.#seesNode(name)).map(({ name }) => name);
     if (node !== undefined) nodesToAsk = [await this.nodeName(node)];
-    const found = await goneGuests(reader, nodesToAsk, wanted, type);
+    const found = await findDestroyedGuests(reader, nodesToAsk, wanted, type);
     const pools = [...new Set((await reader.guests()).flatMap(({ pool }) => pool ?? []))];
     const nodes = allNodes.map(({ name }) => name);
     const visible = found.filter((guest) => this.#seesDestroyed(guest, { nodes, pools }));
@@ -147,22 +147,22 @@ function nodeReads(reader: ClusterReader, scope: Scope) {
     node: async (node) => reader.node(await scope.nodeName(node)),
     stillAnswers: async (node) => reader.stillAnswers(await scope.nodeName(node)),
     nodeHistory: async (node, period) => reader.nodeHistory(await scope.nodeName(node), period),
-    movesConnections: async (node) => reader.movesConnections(await scope.nodeName(node)),
+    canMigrateConntrack: async (node) => reader.canMigrateConntrack(await scope.nodeName(node)),
     storages: async (node) => reader.storages(await scope.nodeName(node)),
     templates: async (node) => reader.templates(await scope.nodeName(node)),
     offeredTemplates: async (node) => reader.offeredTemplates(await scope.nodeName(node)),
     bridges: async (node) => reader.bridges(await scope.nodeName(node)),
     nodeAddresses: async (node) => reader.nodeAddresses(await scope.nodeName(node)),
-    clockAhead: async (node) => reader.clockAhead(await scope.nodeName(node)),
+    clockAheadMs: async (node) => reader.clockAheadMs(await scope.nodeName(node)),
     async contents(node, storage) {
       const visible = await scope.vmids();
       const existing = vmidsOf(await reader.guests());
       const volumes = await reader.contents(await scope.nodeName(node), storage);
       return volumes.filter(({ vmid }) => vmid === undefined || visible.has(vmid) || !existing.has(vmid));
     },
-    async cardsOn(node) {
+    async vmidsWithInterfacesOn(node) {
       const visible = await scope.vmids();
-      return (await reader.cardsOn(await scope.nodeName(node))).filter((vmid) => visible.has(vmid));
+      return (await reader.vmidsWithInterfacesOn(await scope.nodeName(node))).filter((vmid) => visible.has(vmid));
     },
   } satisfies Partial<VisibleCluster>;
 }
@@ -173,14 +173,14 @@ function guestReads(reader: ClusterReader, scope: Scope) {
     guestsOf: async (node) => scope.filterGuests(await reader.guestsOf(await scope.nodeName(node))),
     guestTemplates: async () => scope.filterGuests(await reader.guestTemplates()),
     findGuest: async (wanted, type) => pickGuest(await scope.guests(), wanted, type),
-    findGone: (wanted, type, node) => scope.findDestroyed(wanted, type, node),
+    findDestroyedGuest: (wanted, type, node) => scope.findDestroyed(wanted, type, node),
     guestHistory: (guest, period) => scope.ifGuestVisible(guest, () => reader.guestHistory(guest, period)),
     guestDetail: (guest) => scope.ifGuestVisible(guest, () => reader.guestDetail(guest)),
-    guestConfigured: (guest) => scope.ifGuestVisible(guest, () => reader.guestConfigured(guest)),
+    guestDetailFromConfig: (guest) => scope.ifGuestVisible(guest, () => reader.guestDetailFromConfig(guest)),
     settings: (guest) => scope.ifGuestVisible(guest, () => reader.settings(guest)),
-    moveObjections: (guest) => scope.ifGuestVisible(guest, () => reader.moveObjections(guest)),
+    migrationObstacles: (guest) => scope.ifGuestVisible(guest, () => reader.migrationObstacles(guest)),
     snapshots: (guest) => scope.ifGuestVisible(guest, () => reader.snapshots(guest)),
-    madeAt: (guest, since) => scope.ifGuestVisible(guest, () => reader.madeAt(guest, since)),
+    guestCreatedAt: (guest, since) => scope.ifGuestVisible(guest, () => reader.guestCreatedAt(guest, since)),
     canSnapshot: (guest) => scope.ifGuestVisible(guest, () => reader.canSnapshot(guest)),
     snapshotSetup: (guest, name) => scope.ifGuestVisible(guest, () => reader.snapshotSetup(guest, name)),
     snapshotVolumes: (guest) => scope.ifGuestVisible(guest, () => reader.snapshotVolumes(guest)),
@@ -202,10 +202,10 @@ function haAndReplicationReads(reader: ClusterReader, scope: Scope) {
       const visible = await scope.haIds();
       return (await reader.haServices()).filter((service) => visible.has(service.sid));
     },
-    async haHomes() {
+    async haPlacements() {
       const visible = await scope.haIds();
       const onlyVisible = (sids: readonly string[]) => sids.filter((sid) => visible.has(sid));
-      return (await reader.haHomes())
+      return (await reader.haPlacements())
         .filter(({ sid }) => visible.has(sid))
         .map((home) => ({ ...home, together: onlyVisible(home.together), apart: onlyVisible(home.apart) }));
     },
@@ -214,16 +214,16 @@ function haAndReplicationReads(reader: ClusterReader, scope: Scope) {
       const { kind, rules } = await reader.haSetup();
       return { kind, rules: rules.map((rule) => ({ ...rule, guests: rule.guests.filter((sid) => visible.has(sid)) })) };
     },
-    async haTakenFrom() {
+    async haMaintenanceOrigins() {
       const visible = await scope.haIds();
-      return new Map([...(await reader.haTakenFrom())].filter(([sid]) => visible.has(sid)));
+      return new Map([...(await reader.haMaintenanceOrigins())].filter(([sid]) => visible.has(sid)));
     },
   } satisfies Partial<VisibleCluster>;
 }
 
 function backupListReads(reader: ClusterReader, scope: Scope) {
   return {
-    backupRule: async (node, storage) => reader.backupRule(await scope.nodeName(node), storage),
+    storageRetention: async (node, storage) => reader.storageRetention(await scope.nodeName(node), storage),
     backupLimit: async (node, storage) => reader.backupLimit(await scope.nodeName(node), storage),
     async backups(guest) {
       if (!(await scope.hasGuestOrDestroyed(guest.vmid))) return failAsMissing(`guest ${guest.vmid}`);
@@ -255,7 +255,8 @@ function backupContentReads(reader: ClusterReader, scope: Scope) {
     backupFile: (node, storage, volid, path, limit) =>
       scope.ifBackupVisible(volid, () => reader.backupFile(node, storage, volid, path, limit)),
     backupOwner: (node, volid) => scope.ifBackupVisible(volid, () => reader.backupOwner(node, volid)),
-    weighBackup: (source) => scope.ifBackupVisible(source.volid, () => reader.weighBackup(source)),
+    summarizeBackupArchive: (source) =>
+      scope.ifBackupVisible(source.volid, () => reader.summarizeBackupArchive(source)),
     async *backupArchive(source) {
       yield* await scope.ifBackupVisible(source.volid, async () => reader.backupArchive(source));
     },
@@ -266,7 +267,9 @@ function backupContentReads(reader: ClusterReader, scope: Scope) {
   } satisfies Partial<VisibleCluster>;
 }
 
-const vmidsOf = perObject((guests: readonly Guest[]): ReadonlySet<number> => new Set(guests.map(({ vmid }) => vmid)));
+const vmidsOf = cachePerObject(
+  (guests: readonly Guest[]): ReadonlySet<number> => new Set(guests.map(({ vmid }) => vmid)),
+);
 
 /** Reads the vmid in `pbs:backup/ct/103/2026-11-12T01:00:01Z`. It is NaN for any other volume. */
 function vmidOfPbsBackup(volid: string): number {

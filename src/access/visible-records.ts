@@ -1,4 +1,4 @@
-import type { Records } from '../core/command.ts';
+import type { RequestHistory } from '../core/command.ts';
 import { fail } from '../core/failure.ts';
 import type { AuditEntry, RequestRecord, RunRecord } from '../core/request.ts';
 import type { Store } from '../core/store.ts';
@@ -7,11 +7,11 @@ import type { Store } from '../core/store.ts';
 const ENTRY_NUMBER = /^[1-9]\d{0,14}$/;
 
 /** Gives the stored requests and the audit, as far as one person may see them. */
-export function recordsFor(
+export function visibleRecords(
   store: Store,
   sees: (request: RequestRecord) => boolean,
   clusters: () => readonly string[],
-): Records {
+): RequestHistory {
   /** Keeps the entries that are about a visible cluster, or about none. */
   const visible = (entries: readonly AuditEntry[]): readonly AuditEntry[] => {
     const seen = clusters();
@@ -19,7 +19,7 @@ export function recordsFor(
   };
   const request = async (id: string): Promise<RequestRecord> => {
     const found = await store.request(id.trim().toLowerCase());
-    return found && sees(found) ? found : noRequest(id);
+    return found && sees(found) ? found : failAsUnknownRequest(id);
   };
   return {
     requests: async (filter) => (await store.requests(filter)).filter(sees),
@@ -67,7 +67,7 @@ export function recordsFor(
 }
 
 /** A hidden request fails with the same words as one that does not exist. */
-export function noRequest(id: string): never {
+export function failAsUnknownRequest(id: string): never {
   return fail('not-found', {
     what: `There is no request ${id}`,
     why: 'You see no request by that id',

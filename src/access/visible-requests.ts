@@ -1,16 +1,21 @@
-import { filedUnder } from '../core/audit-chain.ts';
+import { auditIndexColumns } from '../core/audit-chain.ts';
 import { isGuestChange } from '../core/changes/change.ts';
-import { changesOf } from '../core/changes/of-step.ts';
-import type { Records } from '../core/command.ts';
+import { changesOfPlan } from '../core/changes/of-step.ts';
+import type { RequestHistory } from '../core/command.ts';
 import type { AuditEntry, RequestRecord } from '../core/request.ts';
-import { jsonWithoutHidden, namesHidden, type Sight, withoutHidden } from '../core/sight.ts';
-import { firstVisible } from './first-visible.ts';
+import {
+  type GuestVisibility,
+  mentionsHiddenGuest,
+  redactHiddenGuests,
+  redactHiddenGuestsInJson,
+} from '../core/sight.ts';
+import { firstVisibleRows } from './first-visible.ts';
 import { type GuestResource, guestsToSee } from './questions.ts';
-import { noRequest } from './visible-records.ts';
+import { failAsUnknownRequest } from './visible-records.ts';
 
 /** These functions filter requests and their audit for somebody who may see only some guests. */
 
-export interface Viewer {
+export interface RequestViewer {
   /** The id of that person. */
   readonly id: string;
   /** No policy keeps any guest from them, so nothing has to be asked. */
@@ -18,13 +23,13 @@ export interface Viewer {
   /** Says whether they may see the guest both as a plan knew it and as it is now: it may have left their pool since. */
   sees(guest: GuestResource): Promise<boolean>;
   /** Resolves which guests of a cluster are hidden from them. */
-  sight(cluster: string): Promise<Sight>;
+  sight(cluster: string): Promise<GuestVisibility>;
   /** Resolves that for every cluster. */
-  sights(): Promise<readonly Sight[]>;
+  sights(): Promise<readonly GuestVisibility[]>;
 }
 
 /** Their own requests are never hidden from people, so that they can cancel them. */
-export async function changesHiddenGuest({ plan, requester }: RequestRecord, viewer: Viewer): Promise<boolean> {
+export async function changesHiddenGuest({ plan, requester }: RequestRecord, viewer: RequestViewer): Promise<boolean> {
   if (viewer.seesAll || requester === viewer.id) return false;
   const guests = guestsToSee(plan);
   for (const guest of guests) if (!(await viewer.sees(guest))) return true;
@@ -33,30 +38,30 @@ export async function changesHiddenGuest({ plan, requester }: RequestRecord, vie
   const sight = await viewer.sight(plan.cluster);
   if (!sight.isLimited) return false;
   if (!plan.guests) {
-    for (const { cluster = plan.cluster, vmid } of changesOf(plan).filter(isGuestChange))
+    for (const { cluster = plan.cluster, vmid } of changesOfPlan(plan).filter(isGuestChange))
       if (!listed.has(`${cluster}/${vmid}`) && (await viewer.sight(cluster)).hides(vmid)) return true;
   }
-  return guests.length === 0 && namesHidden(plan.title, sight);
+  return guests.length === 0 && mentionsHiddenGuest(plan.title, sight);
 }
 
 /** Leaves out the requests that change a hidden guest. The others stay whole, since acting on one needs all of it. */
-export function withoutHiddenRequests(records: Records, viewer: Viewer): Records {
+export function withoutHiddenRequests(records: RequestHistory, viewer: RequestViewer): RequestHistory {
   if (viewer.seesAll) return records;
   const ifVisible = async (found: RequestRecord) => ((await changesHiddenGuest(found, viewer)) ? undefined : found);
-  const request = async (id: string) => (await ifVisible(await records.request(id))) ?? noRequest(id);
+  const request = async (id: string) => (await ifVisible(await records.request(id))) ?? failAsUnknownRequest(id);
   return {
     ...records,
     request,
     run: async (id) => records.run((await request(id)).id),
     requests: ({ limit = 500, ...filter }) =>
-      firstVisible(limit, (most) => records.requests({ ...filter, limit: most }), ifVisible),
+      firstVisibleRows(limit, (most) => records.requests({ ...filter, limit: most }), ifVisible),
   };
 }
 
 /** Also takes hidden guests out of the texts: a plan about a visible guest may name others, in a danger or a backup job. */
-export function recordsToShow(
-  all: Records,
-  viewer: Viewer,
+export function redactedRecords(
+  all: RequestHistory,
+  viewer: RequestViewer,
   loadRequest: (id: string) => Promise<RequestRecord | undefined>,
 ) {
   if (viewer.seesAll) return all;
@@ -68,51 +73,51 @@ export function recordsToShow(
     const cluster = request?.cluster ?? entry.body['cluster'];
     const sights = typeof cluster === 'string' ? [await viewer.sight(cluster)] : await viewer.sights();
     if (!request && sights.some((sight) => isAboutHidden(entry, sight))) return undefined;
-    return { ...entry, body: sights.reduce((body, sight) => jsonWithoutHidden(body, sight), entry.body) };
+    return { ...entry, body: sights.reduce((body, sight) => redactHiddenGuestsInJson(body, sight), entry.body) };
   };
   return {
     request: async (id) => redact(await records.request(id)),
     requests: async (filter) => Promise.all((await records.requests(filter)).map(redact)),
     async run(id) {
       const { cluster } = await records.request(id);
-      return jsonWithoutHidden(await all.run(id), await viewer.sight(cluster));
+      return redactHiddenGuestsInJson(await all.run(id), await viewer.sight(cluster));
     },
     async audit(id) {
       const entries = await Promise.all((await all.audit(id)).map(redactEntry));
       return entries.filter((entry) => entry !== undefined);
     },
     async search({ skip = 0, limit, ...filter }) {
-      const found = await firstVisible(skip + limit, (most) => all.search({ ...filter, limit: most }), redactEntry);
+      const found = await firstVisibleRows(skip + limit, (most) => all.search({ ...filter, limit: most }), redactEntry);
       return found.slice(skip);
     },
-  } satisfies Records;
+  } satisfies RequestHistory;
 }
 
-function redactRequest(request: RequestRecord, sight: Sight): RequestRecord {
+function redactRequest(request: RequestRecord, sight: GuestVisibility): RequestRecord {
   if (!sight.isLimited) return request;
   const { plan, note, left } = request;
   const { title, intent, observations, notes, steps } = plan;
   // A danger stays on the card even if it is about a hidden guest.
   const risks = plan.risks.map((risk) => ({
     ...risk,
-    code: withoutHidden(risk.code, sight),
-    says: withoutHidden(risk.says, sight),
-    brief: risk.brief === undefined ? undefined : withoutHidden(risk.brief, sight),
+    code: redactHiddenGuests(risk.code, sight),
+    says: redactHiddenGuests(risk.says, sight),
+    brief: risk.brief === undefined ? undefined : redactHiddenGuests(risk.brief, sight),
   }));
   return {
     ...request,
-    ...jsonWithoutHidden({ note, left }, sight),
-    plan: { ...plan, risks, ...jsonWithoutHidden({ title, intent, observations, notes, steps }, sight) },
+    ...redactHiddenGuestsInJson({ note, left }, sight),
+    plan: { ...plan, risks, ...redactHiddenGuestsInJson({ title, intent, observations, notes, steps }, sight) },
   };
 }
 
 /** An entry that never became a request holds what somebody typed, which may be just the name of a guest. */
-function isAboutHidden(entry: AuditEntry, sight: Sight): boolean {
+function isAboutHidden(entry: AuditEntry, sight: GuestVisibility): boolean {
   if (!sight.isLimited) return false;
-  const { guest } = filedUnder(entry);
+  const { guest } = auditIndexColumns(entry);
   if (guest !== null && /^\d+$/.test(guest) && sight.hides(Number(guest))) return true;
   const { actor: _actor, place: _place, command: _command, ...rest } = entry.body;
   const text = JSON.stringify(rest);
   const words = new Set(text.toLowerCase().match(/[\w.-]*\w/g));
-  return namesHidden(text, sight) || [...sight.hidden.values()].some((name) => words.has(name.toLowerCase()));
+  return mentionsHiddenGuest(text, sight) || [...sight.hidden.values()].some((name) => words.has(name.toLowerCase()));
 }

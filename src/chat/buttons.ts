@@ -1,35 +1,41 @@
-import type { Card, Prompt } from '../core/card.ts';
-import type { Click, FieldErrors, Press } from '../core/chat.ts';
+import type { ButtonForm, Card } from '../core/card.ts';
+import type { ButtonClick, ButtonPress, FieldErrors } from '../core/chat.ts';
 import { Failed, type Failure } from '../core/failure.ts';
-import { codeIn, confirmed, noteIn, promptFor, whyDenied } from '../requests/forms.ts';
-import type { Cast } from '../requests/requests.ts';
+import {
+  formForButton,
+  readConfirmation,
+  readDenialReason,
+  readReviewNote,
+  readSecondFactorCode,
+} from '../requests/forms.ts';
+import type { IncomingVote } from '../requests/requests.ts';
 import { type Clicker, type ClickFacts, gatherClickFacts } from './click-facts.ts';
-import { type Objection, objections, UNKNOWN } from './objections.ts';
+import { type Objection, objectionsToClick, UNKNOWN_BUTTON } from './objections.ts';
 import type { ButtonParts } from './parts.ts';
-import { refuse } from './refusals.ts';
+import { refuseClick } from './refusals.ts';
 
 /** The buttons on the card of a request: their forms, and what a click does. */
 
-type Answers = NonNullable<Click['answers']>;
+type Answers = NonNullable<ButtonClick['answers']>;
 
 /**
  * Judges a click for the person who clicks, at that moment, and carries it out unless something speaks against it.
  * A refusal resolves a card for that person alone. Otherwise the request's own card shows what became of the click.
  */
-export async function decideButton(
-  click: Click,
+export async function handleRequestClick(
+  click: ButtonClick,
   clicker: Clicker,
   parts: ButtonParts,
 ): Promise<{ readonly card: Card; readonly failure: Failure } | undefined> {
   const facts = await gatherClickFacts(click, clicker, parts);
-  let objection: Objection | undefined = UNKNOWN;
-  if (facts) objection = objections(facts, parts.people)[0] ?? (await carryOut(click, facts, parts));
+  let objection: Objection | undefined = UNKNOWN_BUTTON;
+  if (facts) objection = objectionsToClick(facts, parts.people)[0] ?? (await carryOut(click, facts, parts));
   if (!objection) return undefined;
-  return { card: await refuse(click, clicker.person, facts, objection, parts), failure: objection.failure };
+  return { card: await refuseClick(click, clicker.person, facts, objection, parts), failure: objection.failure };
 }
 
 /** What is wrong in the filled form of a button. The code of a second factor is not checked here, since each try counts. */
-export async function checkAnswers(press: Press, answers: Answers, parts: ButtonParts): Promise<FieldErrors> {
+export async function checkButtonForm(press: ButtonPress, answers: Answers, parts: ButtonParts): Promise<FieldErrors> {
   const facts = await factsIfClickWouldCount(press, parts);
   if (!facts) return {};
   try {
@@ -42,27 +48,27 @@ export async function checkAnswers(press: Press, answers: Answers, parts: Button
 }
 
 /** The form that a button opens. There is none if the click would not count: the answer to the click then says why. */
-export async function promptOf(press: Press, parts: ButtonParts): Promise<Prompt | undefined> {
+export async function requestButtonPrompt(press: ButtonPress, parts: ButtonParts): Promise<ButtonForm | undefined> {
   const facts = await factsIfClickWouldCount(press, parts);
   if (!facts) return undefined;
-  return promptFor(facts.button.verb, facts.request, facts.requiredInput, facts.secondFactor === 'needed');
+  return formForButton(facts.button.verb, facts.request, facts.requiredInput, facts.secondFactor === 'needed');
 }
 
-async function factsIfClickWouldCount(press: Press, parts: ButtonParts): Promise<ClickFacts | undefined> {
+async function factsIfClickWouldCount(press: ButtonPress, parts: ButtonParts): Promise<ClickFacts | undefined> {
   const facts = await gatherClickFacts(press, await parts.people.identify(press.actor), parts);
-  if (!facts || objections(facts, parts.people).length > 0) return undefined;
+  if (!facts || objectionsToClick(facts, parts.people).length > 0) return undefined;
   return facts;
 }
 
 /** Reads what was typed with a vote. Throws Failed, which names the field, when something is wrong. */
 function readAnswers({ button: { verb }, request, requiredInput }: ClickFacts, answers: Answers | undefined) {
-  if (verb === 'deny') return { reason: whyDenied(requiredInput, answers) };
-  if (verb === 'confirm' || verb === 'break-glass') return confirmed(request, requiredInput, answers);
+  if (verb === 'deny') return { reason: readDenialReason(requiredInput, answers) };
+  if (verb === 'confirm' || verb === 'break-glass') return readConfirmation(request, requiredInput, answers);
   return {};
 }
 
 /** Resolves an objection if it could not be done after all: what was typed is wrong, or somebody else was faster. */
-async function carryOut(click: Click, facts: ClickFacts, parts: ButtonParts): Promise<Objection | undefined> {
+async function carryOut(click: ButtonClick, facts: ClickFacts, parts: ButtonParts): Promise<Objection | undefined> {
   const { button, person, request, verdict } = facts;
   try {
     switch (button.verb) {
@@ -71,20 +77,20 @@ async function carryOut(click: Click, facts: ClickFacts, parts: ButtonParts): Pr
         await parts.requests.cancel(request.id, person.id, verdict.policies);
         return undefined;
       case 'review':
-        await parts.override.sign(request, person.id, noteIn(click.answers));
+        await parts.override.sign(request, person.id, readReviewNote(click.answers));
         return undefined;
       default:
         return await castVote(click, facts, button.verb, parts);
     }
   } catch (error) {
     if (error instanceof Failed)
-      return { failure: error.failure, record: `${error.failure.what}. ${error.failure.why}` };
+      return { failure: error.failure, auditReason: `${error.failure.what}. ${error.failure.why}` };
     throw error;
   }
 }
 
 async function castVote(
-  { actor, answers, place }: Click,
+  { actor, answers, place }: ButtonClick,
   facts: ClickFacts,
   kind: 'approve' | 'deny' | 'confirm' | 'break-glass',
   { requests, secondFactor }: ButtonParts,
@@ -92,9 +98,9 @@ async function castVote(
   const { person, request, verdict } = facts;
   // Nobody needs a policy to confirm what they asked for.
   const policies = kind === 'confirm' ? [] : verdict.policies;
-  let vote: Cast = { person, actor, place, kind, policies, ...readAnswers(facts, answers) };
+  let vote: IncomingVote = { person, actor, place, kind, policies, ...readAnswers(facts, answers) };
   if (facts.secondFactor === 'needed') {
-    const code = await secondFactor.check(person, actor, request, codeIn(answers));
+    const code = await secondFactor.check(person, actor, request, readSecondFactorCode(answers));
     vote = { ...vote, code };
   }
   const failure = await requests.vote(request, vote);

@@ -1,11 +1,11 @@
-import { checkOptions, type Parsed, parseStructured } from '../commands/parse.ts';
-import type { FieldErrors, Place } from '../core/chat.ts';
+import { checkOptions, type ParsedCommand, parseStructuredCommand } from '../commands/parse.ts';
+import type { ChatPlace, FieldErrors } from '../core/chat.ts';
 import { Failed, type Failure, type FailureKind } from '../core/failure.ts';
 import type { Person } from '../core/person.ts';
-import { rootOf } from '../requests/planning.ts';
-import type { Contexts } from './contexts.ts';
+import { commandPrefixAt } from '../requests/planning.ts';
+import type { HandlerContexts } from './contexts.ts';
 import type { ChatParts } from './parts.ts';
-import { whichCluster } from './which-cluster.ts';
+import { chooseCluster } from './which-cluster.ts';
 
 /** A command as a form holds it. */
 export interface FilledCommand {
@@ -23,31 +23,31 @@ const MAX_ERROR_LENGTH = 250;
  * Finds what is wrong in a command's form before it is sent, by option: values that cannot be read, and values for which
  * no plan can be made. It changes nothing. A failure that concerns no field is left for the answer to the command.
  */
-export async function checkCommand(
+export async function checkCommandForm(
   { command, options }: FilledCommand,
-  { person, place }: { readonly person: Person; readonly place: Place },
+  { person, place }: { readonly person: Person; readonly place: ChatPlace },
   parts: ChatParts,
-  contexts: Contexts,
+  contexts: HandlerContexts,
 ): Promise<FieldErrors> {
-  const root = rootOf(place, parts.config);
-  const parsed = parseStructured(command, options, parts.registry, root);
+  const root = commandPrefixAt(place, parts.config);
+  const parsed = parseStructuredCommand(command, options, parts.registry, root);
   try {
     const values = checkOptions(parsed, root);
-    const cluster = whichCluster(parsed, place, parts, () => contexts.clusters(person, place));
+    const cluster = chooseCluster(parsed, place, parts, () => contexts.visibleClusters(person, place));
     // Refusals are audited, so the command itself has to run into them.
     if (!('plan' in parsed.command) || !cluster || !contexts.mayRun(parsed.command, person, place, cluster)) return {};
     await parts.planning.plan(parsed.command, values, { person, place, cluster });
     return {};
   } catch (error) {
-    if (error instanceof Failed) return atFields(error.failure, parsed);
+    if (error instanceof Failed) return fieldErrorsOf(error.failure, parsed);
     throw error;
   }
 }
 
 /** Puts a failure at the fields whose values caused it. The result is empty if it concerns none of them. */
-export function atFields(
+export function fieldErrorsOf(
   { kind, next, parameters = {}, what, why }: Failure,
-  { command, options }: Parsed,
+  { command, options }: ParsedCommand,
 ): FieldErrors {
   const blamed = Object.entries(parameters).filter(([name]) => Object.hasOwn(command.options, name));
   if (blamed.length > 0) return Object.fromEntries(blamed.map(([name, problem]) => [name, fieldError(name, problem)]));

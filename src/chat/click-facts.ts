@@ -1,12 +1,12 @@
 import type { People } from '../access/people.ts';
 import { changesHiddenGuest } from '../access/visible-requests.ts';
-import type { Place, Press } from '../core/chat.ts';
+import type { ButtonPress, ChatPlace } from '../core/chat.ts';
 import type { Failure } from '../core/failure.ts';
 import type { Person } from '../core/person.ts';
-import type { Need, Verdict } from '../core/policy.ts';
+import type { PolicyNeed, PolicyVerdict } from '../core/policy.ts';
 import type { RequestRecord } from '../core/request.ts';
-import type { Button, ButtonVerb } from '../core/store.ts';
-import { takesFactor } from '../requests/planning.ts';
+import type { ButtonVerb, RequestButton } from '../core/store.ts';
+import { needsSecondFactorFor } from '../requests/planning.ts';
 import type { ButtonParts } from './parts.ts';
 import { viewerOf } from './viewer.ts';
 
@@ -19,19 +19,19 @@ export interface Clicker {
 
 /** All that decides whether a click on a request's button counts. Roles, votes and plans change, so it is never kept. */
 export interface ClickFacts {
-  readonly button: Button;
+  readonly button: RequestButton;
   readonly request: RequestRecord;
   readonly person: Person;
   readonly platform: string;
   /** Why the person's roles could not be looked up, if they could not. */
   readonly doubt: string | undefined;
-  readonly verdict: Verdict;
+  readonly verdict: PolicyVerdict;
   /** The request changes a guest that the person may not see. */
   readonly changesHiddenGuests: boolean;
   /** The role whose approvals the request waits for. */
   readonly approverRole: string;
   /** What the person has to type with the click, such as the target's number or a reason. */
-  readonly requiredInput: readonly Need[];
+  readonly requiredInput: readonly PolicyNeed[];
   /** `missing` means that one is needed and the person has not enrolled. */
   readonly secondFactor: 'not needed' | 'needed' | 'missing';
   /** The id of somebody who is already part of the request and may be the same human. */
@@ -52,7 +52,7 @@ const POLICY_ACTIONS = {
 
 /** Resolves undefined for a button or request that the store does not know. */
 export async function gatherClickFacts(
-  { actor, place, ref }: Press,
+  { actor, place, ref }: ButtonPress,
   clicker: Clicker,
   parts: ButtonParts,
 ): Promise<ClickFacts | undefined> {
@@ -63,7 +63,7 @@ export async function gatherClickFacts(
   if (!request) return undefined;
   const { verb } = button;
   const { doubt } = clicker;
-  const person = doubt ? people.whoStops(clicker.person, actor, request.requester) : clicker.person;
+  const person = doubt ? people.withLastKnownRoles(clicker.person, actor, request.requester) : clicker.person;
   const judgeRequest = () => planning.judge(request, request.votes, person, request.place);
   const judgeClick = () => {
     if (verb === 'confirm') return judgeRequest();
@@ -91,11 +91,11 @@ function requiredInput(
   verb: ButtonVerb,
   request: RequestRecord,
   person: Person,
-  { judgeRequest, judgeClick }: Readonly<Record<'judgeRequest' | 'judgeClick', () => Verdict>>,
-): readonly Need[] {
+  { judgeRequest, judgeClick }: Readonly<Record<'judgeRequest' | 'judgeClick', () => PolicyVerdict>>,
+): readonly PolicyNeed[] {
   if (verb === 'confirm' || verb === 'deny') return judgeClick().needs;
   if (verb !== 'break-glass') return [];
-  const needs: Need[] = [{ kind: 'reason' }];
+  const needs: PolicyNeed[] = [{ kind: 'reason' }];
   // A requester who overrides types the confirmation in the same form. If anybody else overrides, it is still missing.
   const isRequester = person.id === request.requester;
   if (isRequester && judgeRequest().needs.some(({ kind }) => kind === 'typed-confirmation'))
@@ -107,13 +107,13 @@ async function secondFactorNeed(
   verb: ButtonVerb,
   request: RequestRecord,
   person: Person,
-  place: Place,
+  place: ChatPlace,
   { planning, secondFactor }: ButtonParts,
 ): Promise<ClickFacts['secondFactor']> {
   if (verb !== 'approve' && verb !== 'confirm' && verb !== 'break-glass') return 'not needed';
-  const { needs } = await planning.standing(request);
+  const { needs } = await planning.currentNeeds(request);
   const isRequired =
-    takesFactor(verb, needs) ||
+    needsSecondFactorFor(verb, needs) ||
     (verb === 'break-glass' && planning.mayDecide(verb, request, person, place).answer !== 'allowed');
   // A person who has a second factor gives it for every override, required or not, so that a stolen account cannot override.
   if (!isRequired && verb !== 'break-glass') return 'not needed';
@@ -131,7 +131,7 @@ function findPossiblySamePerson(request: RequestRecord, person: Person, people: 
   const involved = [request.requester, ...approvers];
   if (target.kind === 'person') involved.push(target.id);
   involved.push(...also.map((subject) => subject.person));
-  return involved.find((id) => id !== person.id && !people.surelyTwo(id, person.id));
+  return involved.find((id) => id !== person.id && !people.areDifferentHumans(id, person.id));
 }
 
 async function overrideRefusal(
@@ -140,7 +140,7 @@ async function overrideRefusal(
   person: Person,
   { override }: ButtonParts,
 ): Promise<Failure | undefined> {
-  if (verb === 'break-glass') return override.unheard(request.cluster);
-  if (verb === 'review') return override.unsignable(request, person.id);
+  if (verb === 'break-glass') return override.refusalWithoutAlertChannel(request.cluster);
+  if (verb === 'review') return override.refusalToSign(request, person.id);
   return undefined;
 }

@@ -1,4 +1,4 @@
-import { type Command, shownName } from '../core/command.ts';
+import { type Command, shownCommandName } from '../core/command.ts';
 import { fail } from '../core/failure.ts';
 
 /** Reasons, other than a policy's no, for which a command is not run. Each function throws Failed. */
@@ -21,7 +21,7 @@ export function failRolesUnknown({ name }: Command, doubt: string): never {
 
 export function failReasonMissing(command: Command): never {
   return fail('bad-input', {
-    what: `${shownName(command)} was not run: it needs a reason`,
+    what: `${shownCommandName(command)} was not run: it needs a reason`,
     why: 'A policy asks for one',
     next: 'add reason:"…"',
     parameters: { reason: 'A policy asks for a reason' },
@@ -30,7 +30,7 @@ export function failReasonMissing(command: Command): never {
 
 export function failAlertCoversHiddenGuests(command: Command): never {
   return fail('forbidden', {
-    what: `${shownName(command)} was not run: this alert is not only about your guests`,
+    what: `${shownCommandName(command)} was not run: this alert is not only about your guests`,
     why: 'It would also stop the reminders for what you may not see',
     next: 'ask somebody who sees all of it; or silence your own guest: {root}alert silence vmid:…',
   });

@@ -1,8 +1,8 @@
-import type { Choice, CompletionQuery } from '../core/chat.ts';
+import type { CompletionChoice, CompletionQuery } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
 import type { Guest } from '../core/cluster.ts';
 import type { NodeReader } from '../core/nodes.ts';
-import { dateTimeWithZone } from '../core/text/format.ts';
+import { formatIsoDateTimeWithZone } from '../core/text/format.ts';
 import { toMs } from '../core/time-units.ts';
 
 /** Keystrokes come fast, so those within this time share one listing of a folder. */
@@ -10,23 +10,23 @@ const CACHE_LIFETIME_MS = toMs(5);
 const MAX_CACHED_LISTINGS = 50;
 
 /** A container, with the reader that can list its files. */
-export interface Inside {
+export interface ReadableContainer {
   readonly cluster: string;
   readonly nodes: NodeReader;
   readonly guest: Guest;
 }
 
 /** Suggests paths and versions of files in containers. The caller has checked that the person may see them. */
-export class FileNames {
+export class PathCompleter {
   readonly #clock: Clock;
-  readonly #cache = new Map<string, { readonly at: number; readonly choices: Promise<readonly Choice[]> }>();
+  readonly #cache = new Map<string, { readonly at: number; readonly choices: Promise<readonly CompletionChoice[]> }>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
   /** Lists the folder that was typed so far. Folders end in a slash, so that the person can go on typing. */
-  names({ cluster, nodes, guest }: Inside, typed: string): Promise<readonly Choice[]> {
+  names({ cluster, nodes, guest }: ReadableContainer, typed: string): Promise<readonly CompletionChoice[]> {
     const folder = /^\/(?:.*\/)?/s.exec(typed.trim())?.[0] ?? '/';
     return this.#cached(`${cluster}/${guest.node}/${guest.vmid}${folder}`, async () => {
       const path = folder === '/' ? folder : folder.slice(0, -1);
@@ -39,7 +39,11 @@ export class FileNames {
     });
   }
 
-  versions({ cluster, nodes, guest }: Inside, { options }: CompletionQuery, zone: string): Promise<readonly Choice[]> {
+  versions(
+    { cluster, nodes, guest }: ReadableContainer,
+    { options }: CompletionQuery,
+    zone: string,
+  ): Promise<readonly CompletionChoice[]> {
     const path = options['path']?.trim();
     if (path === undefined || !path.startsWith('/')) return Promise.resolve([]);
     return this.#cached(`${cluster}/${guest.node}/${guest.vmid}${path}//versions`, async () => {
@@ -47,13 +51,13 @@ export class FileNames {
       return versions
         .filter(({ from }) => from !== 'live')
         .map(({ from, taken }) => ({
-          label: `${from} (${dateTimeWithZone(toMs(taken), zone)})`,
+          label: `${from} (${formatIsoDateTimeWithZone(toMs(taken), zone)})`,
           value: from,
         }));
     });
   }
 
-  #cached(key: string, list: () => Promise<readonly Choice[]>): Promise<readonly Choice[]> {
+  #cached(key: string, list: () => Promise<readonly CompletionChoice[]>): Promise<readonly CompletionChoice[]> {
     const now = this.#clock.now();
     const cached = this.#cache.get(key);
     if (cached && now - cached.at < CACHE_LIFETIME_MS) return cached.choices;

@@ -1,24 +1,24 @@
 import { distance } from 'fastest-levenshtein';
-import { guestResource, question, reading } from '../access/questions.ts';
-import type { Choice, CompletionQuery } from '../core/chat.ts';
+import { guestResource, policyQuestion, readingContext } from '../access/questions.ts';
+import type { CompletionChoice, CompletionQuery } from '../core/chat.ts';
 import type { ClusterReader, Guest, VisibleCluster } from '../core/cluster.ts';
-import { type Option, shownName } from '../core/command.ts';
-import { perObject } from '../core/per-object.ts';
+import { type CommandOption, shownCommandName } from '../core/command.ts';
+import { cachePerObject } from '../core/per-object.ts';
 import type { Person } from '../core/person.ts';
-import { stateInWords } from '../core/request.ts';
+import { describeRequestState } from '../core/request.ts';
 import { toMs } from '../core/time-units.ts';
-import { FileNames, type Inside } from './complete-paths.ts';
-import type { Contexts } from './contexts.ts';
+import { PathCompleter, type ReadableContainer } from './complete-paths.ts';
+import type { HandlerContexts } from './contexts.ts';
 import type { ChatParts } from './parts.ts';
-import { clusterOf } from './which-cluster.ts';
+import { clusterOfChannel } from './which-cluster.ts';
 
 /** Keystrokes come fast, so those within this time share one reader and the answers that it has got. */
 const READER_LIFETIME_MS = toMs(5);
 
-export type Completer = (query: CompletionQuery) => Promise<readonly Choice[]>;
+export type Completer = (query: CompletionQuery) => Promise<readonly CompletionChoice[]>;
 
 /** Where the suggestions for an option come from. The bot itself knows some, and the rest is read from a cluster. */
-type Source = NonNullable<Option['completes']>;
+type Source = NonNullable<CommandOption['completes']>;
 const BOT_SOURCES = ['cluster', 'command', 'person', 'request', 'incident'] as const satisfies readonly Source[];
 type BotSource = (typeof BOT_SOURCES)[number];
 const isBotSource = (source: Source): source is BotSource => (BOT_SOURCES as readonly Source[]).includes(source);
@@ -31,9 +31,9 @@ interface SharedReader {
 }
 
 /** Returns the function that suggests values for an option while it is typed. It suggests only what the person may see. */
-export function makeCompleter(parts: ChatParts, contexts: Contexts): Completer {
+export function makeCompleter(parts: ChatParts, contexts: HandlerContexts): Completer {
   const readers = new Map<string, SharedReader>();
-  const files = new FileNames(parts.clock);
+  const files = new PathCompleter(parts.clock);
 
   const sharedReaderOf = (cluster: string): SharedReader | undefined => {
     const now = parts.clock.now();
@@ -47,19 +47,19 @@ export function makeCompleter(parts: ChatParts, contexts: Contexts): Completer {
   };
 
   const viewOfCluster = ({ options, place }: CompletionQuery, person: Person): VisibleCluster | undefined => {
-    const visible = contexts.clusters(person, place);
-    const cluster = options['cluster']?.toLowerCase() ?? clusterOf(place, parts) ?? visible[0];
+    const visible = contexts.visibleClusters(person, place);
+    const cluster = options['cluster']?.toLowerCase() ?? clusterOfChannel(place, parts) ?? visible[0];
     if (cluster === undefined || !visible.includes(cluster)) return undefined;
     const shared = sharedReaderOf(cluster);
     if (!shared) return undefined;
-    const key = JSON.stringify(reading(parts.planning.scene(person, place, shared.reader.name)));
+    const key = JSON.stringify(readingContext(parts.planning.scene(person, place, shared.reader.name)));
     const view = shared.views.get(key) ?? parts.planning.viewFor(person, place, shared.reader);
     shared.views.set(key, view);
     return view;
   };
 
   return async (query) => {
-    const option: Option | undefined = parts.registry.commands.get(query.command)?.options[query.option];
+    const option: CommandOption | undefined = parts.registry.commands.get(query.command)?.options[query.option];
     if (!option) return [];
     if (option.choices) return bestMatches(option.choices.map(plainChoice), query);
     const source = option.completes;
@@ -80,22 +80,24 @@ interface Lookup {
 }
 
 const choicesFromBot: Readonly<
-  Record<BotSource, (lookup: Lookup & { readonly contexts: Contexts }) => Promise<readonly Choice[]>>
+  Record<BotSource, (lookup: Lookup & { readonly contexts: HandlerContexts }) => Promise<readonly CompletionChoice[]>>
 > = {
-  cluster: async ({ contexts, person, query }) => contexts.clusters(person, query.place).map(plainChoice),
+  cluster: async ({ contexts, person, query }) => contexts.visibleClusters(person, query.place).map(plainChoice),
   async command({ contexts, person, query }) {
-    const [first] = contexts.clusters(person, query.place);
-    return (await contexts.runnable(person, query.place, first)).map((command) => plainChoice(shownName(command)));
+    const [first] = contexts.visibleClusters(person, query.place);
+    return (await contexts.runnableCommands(person, query.place, first)).map((command) =>
+      plainChoice(shownCommandName(command)),
+    );
   },
   async person({ contexts, parts: { config, people }, person, query }) {
     // Only a person who may see some cluster learns who else there is.
-    if (contexts.clusters(person, query.place).length === 0) return [];
+    if (contexts.visibleClusters(person, query.place).length === 0) return [];
     return Object.keys(config.people).map((id) => ({ label: people.nameOf(id), value: id }));
   },
   async request({ contexts, person, query }) {
     const requests = await contexts.records(person, query.place).requests({ limit: 50 });
     return requests.map(({ id, plan, state }) => ({
-      label: `${id} ${plan.title} (${stateInWords(state)})`,
+      label: `${id} ${plan.title} (${describeRequestState(state)})`,
       value: id,
     }));
   },
@@ -110,11 +112,11 @@ const choicesFromBot: Readonly<
 
 interface ClusterLookup extends Lookup {
   readonly reader: VisibleCluster;
-  readonly files: FileNames;
+  readonly files: PathCompleter;
 }
 
 const choicesFromCluster: Readonly<
-  Record<Exclude<Source, BotSource>, (lookup: ClusterLookup) => Promise<readonly Choice[]>>
+  Record<Exclude<Source, BotSource>, (lookup: ClusterLookup) => Promise<readonly CompletionChoice[]>>
 > = {
   node: async ({ reader }) =>
     (await reader.nodes()).map(({ name, online }) => ({
@@ -164,13 +166,13 @@ const choicesFromCluster: Readonly<
 };
 
 function guestChoices(onlyType?: Guest['type']) {
-  const choicesOf = perObject((guests: readonly Guest[]) =>
+  const choicesOf = cachePerObject((guests: readonly Guest[]) =>
     guests.filter(({ type }) => !onlyType || type === onlyType).map(guestChoice),
   );
   return async ({ reader }: ClusterLookup) => choicesOf(await reader.guests());
 }
 
-const guestChoice = ({ name, node, status, vmid }: Guest): Choice => ({
+const guestChoice = ({ name, node, status, vmid }: Guest): CompletionChoice => ({
   label: `${vmid} ${name} (${node}, ${status})`,
   value: String(vmid),
 });
@@ -183,39 +185,39 @@ const chosenNode = async ({ options }: CompletionQuery, reader: VisibleCluster):
 async function readableContainer(
   { parts, person, query, reader }: ClusterLookup,
   action: string,
-): Promise<Inside | undefined> {
+): Promise<ReadableContainer | undefined> {
   const typedGuest = query.options['vmid'];
   if (typedGuest === undefined) return undefined;
   const { judge, planning } = parts;
   const guest = await reader.findGuest(typedGuest, 'lxc');
   const nodes = planning.nodes(reader.name);
   const scene = planning.scene(person, query.place, reader.name);
-  const isAllowed = judge.allows(question(scene, action, 'read', guestResource(reader.name, guest)));
+  const isAllowed = judge.allows(policyQuestion(scene, action, 'read', guestResource(reader.name, guest)));
   if (!nodes.has(guest.node) || !isAllowed) return undefined;
   return { cluster: reader.name, nodes, guest };
 }
 
-function plainChoice(value: string): Choice {
+function plainChoice(value: string): CompletionChoice {
   return { label: value, value };
 }
 
-const inLowerCase = perObject((choices: readonly Choice[]) =>
+const inLowerCase = cachePerObject((choices: readonly CompletionChoice[]) =>
   choices.map((choice) => ({ choice, label: choice.label.toLowerCase(), value: choice.value.toLowerCase() })),
 );
 
 /** Choices that begin with what was typed come first, then those that contain it, then those that are one typo away. */
-function bestMatches(choices: readonly Choice[], query: CompletionQuery): readonly Choice[] {
+function bestMatches(choices: readonly CompletionChoice[], query: CompletionQuery): readonly CompletionChoice[] {
   const rows = inLowerCase(choices);
   let typed = query.typed.trim().toLowerCase();
   const isInSomeLabel = rows.some(({ label }) => label.includes(typed));
   // People type `CT 102`, as cards write it.
   if (!isInSomeLabel) typed = typed.replace(/^(?:(?:ct|vm)\s?|#)(?=\d)/, '');
-  const matchers: readonly ((row: Choice) => boolean)[] = [
+  const matchers: readonly ((row: CompletionChoice) => boolean)[] = [
     ({ label, value }) => value.startsWith(typed) || label.startsWith(typed),
     ({ label }) => label.includes(typed),
     ({ value }) => Math.abs(value.length - typed.length) <= 1 && distance(typed, value) <= 1,
   ];
-  const found = new Set<Choice>();
+  const found = new Set<CompletionChoice>();
   for (const matches of matchers)
     for (const row of rows) {
       if (found.size >= query.limit) break;

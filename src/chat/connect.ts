@@ -1,4 +1,4 @@
-import type { Chat, Platform, Receiver } from '../core/chat.ts';
+import type { Chat, ChatListener, Platform } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
 import { Failed } from '../core/failure.ts';
 import type { Log } from '../core/log.ts';
@@ -10,7 +10,7 @@ const LATER_RETRY_DELAY = 30;
 
 export interface ConnectingParts {
   readonly chats: readonly Chat[];
-  readonly desk: Receiver;
+  readonly receiver: ChatListener;
   readonly clock: Clock;
   readonly log: Log;
   /** Aborting it ends the retries. */
@@ -27,7 +27,7 @@ export async function connectChats(parts: ConnectingParts): Promise<ReadonlySet<
   await Promise.all(
     parts.chats.map(async (chat) => {
       try {
-        await chat.start(parts.desk);
+        await chat.start(parts.receiver);
       } catch (error) {
         if (!isOutage(error)) throw error;
         logOutage(chat, error, parts.log);
@@ -46,7 +46,7 @@ async function retryUntilConnected(chat: Chat, parts: ConnectingParts, onConnect
     await clock.wait(toMs(FIRST_RETRY_DELAYS[retries] ?? LATER_RETRY_DELAY), signal);
     if (signal.aborted) return;
     try {
-      await chat.start(parts.desk);
+      await chat.start(parts.receiver);
       onConnected();
       log.info({ platform }, 'the chat platform is connected again');
       return;

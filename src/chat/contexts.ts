@@ -1,25 +1,31 @@
-import { anyGuest, verdictFor } from '../access/explain.ts';
-import { firstVisible } from '../access/first-visible.ts';
-import { everybody, finder, recordsOf } from '../access/github-links.ts';
-import { guestResource, question, reading, requestResource, type Scene } from '../access/questions.ts';
-import { recordsToShow, withoutHiddenRequests } from '../access/visible-requests.ts';
+import { plainGuestResource, verdictForCommand } from '../access/explain.ts';
+import { firstVisibleRows } from '../access/first-visible.ts';
+import { listKnownPeople, personFinder, recordsWithCurrentIds } from '../access/github-links.ts';
+import {
+  guestResource,
+  type PolicyScene,
+  policyQuestion,
+  readingContext,
+  requestResource,
+} from '../access/questions.ts';
+import { redactedRecords, withoutHiddenRequests } from '../access/visible-requests.ts';
 import { menuEntry } from '../commands/registry.ts';
 import { botHome } from '../config/bot-home.ts';
-import { sitesOf } from '../config/sites.ts';
-import type { Place } from '../core/chat.ts';
+import { configuredSites } from '../config/sites.ts';
+import type { ChatPlace } from '../core/chat.ts';
 import type { ClusterConnection, Guest, VisibleCluster } from '../core/cluster.ts';
-import type { AskContext, Command, ReadContext, Records } from '../core/command.ts';
+import type { Command, CommandContext, ReadContext, RequestHistory } from '../core/command.ts';
 import { fail } from '../core/failure.ts';
-import type { Alerts, Incident } from '../core/incident.ts';
-import { heededReport } from '../core/keep-off.ts';
+import type { AlertReader, Incident } from '../core/incident.ts';
+import { applyOrdersToReport } from '../core/keep-off.ts';
 import type { Person } from '../core/person.ts';
-import type { Resource } from '../core/policy.ts';
-import { jsonWithoutHidden } from '../core/sight.ts';
+import type { PolicyResource } from '../core/policy.ts';
+import { redactHiddenGuestsInJson } from '../core/sight.ts';
 import { inSlices } from '../core/slices.ts';
-import { isAlsoOfOthers, visibleIncident } from '../incidents/visible-incident.ts';
-import { visibleReport } from '../incidents/visible-report.ts';
-import { rootOf } from '../requests/planning.ts';
-import { monitored } from './monitored.ts';
+import { concernsHiddenGuests, visibleIncident } from '../incidents/visible-incident.ts';
+import { visibleSystemReport } from '../incidents/visible-report.ts';
+import { commandPrefixAt } from '../requests/planning.ts';
+import { monitoringSettingsOf } from './monitored.ts';
 import type { ChatParts } from './parts.ts';
 import { viewerOf } from './viewer.ts';
 import { clusterOrBot, howToNameCluster, onlyClusterName } from './which-cluster.ts';
@@ -30,7 +36,7 @@ const COMMANDS_PER_SLICE = 5;
 const MAX_CACHED_MENUS = 64;
 
 /** Builds the contexts that handlers work with. They hold only what this person, in this channel, may see. */
-export class Contexts {
+export class HandlerContexts {
   readonly #parts: ChatParts;
   readonly #menus = new Map<string, readonly Command[]>();
 
@@ -38,48 +44,48 @@ export class Contexts {
     this.#parts = parts;
   }
 
-  ask(person: Person, place: Place, cluster: string | undefined): AskContext {
+  askContext(person: Person, place: ChatPlace, cluster: string | undefined): CommandContext {
     const { clock, config } = this.#parts;
     const clusterConfig = cluster === undefined ? Object.values(config.clusters)[0] : config.clusters[cluster];
     return {
       asker: person,
       clock,
-      root: rootOf(place, config),
+      root: commandPrefixAt(place, config),
       zone: clusterConfig?.zone ?? 'UTC',
     };
   }
 
   /** The requests that this person can act on: those that change no guest that is hidden from them. */
-  requests(person: Person, place: Place): Records {
+  requests(person: Person, place: ChatPlace): RequestHistory {
     return withoutHiddenRequests(this.#parts.planning.records(person, place), viewerOf(person, place, this.#parts));
   }
 
   /** Requests and audit records to show to this person. They do not even name a guest that is hidden from them. */
-  records(person: Person, place: Place): Records {
+  records(person: Person, place: ChatPlace): RequestHistory {
     const { planning, store } = this.#parts;
-    return recordsToShow(planning.records(person, place), viewerOf(person, place, this.#parts), (id) =>
+    return redactedRecords(planning.records(person, place), viewerOf(person, place, this.#parts), (id) =>
       store.request(id),
     );
   }
 
   /** Whether an alert is also about the trouble of a guest that is hidden from this person. */
-  async isAlsoOfOthers(id: string, person: Person, place: Place): Promise<boolean> {
+  async coversHiddenGuests(id: string, person: Person, place: ChatPlace): Promise<boolean> {
     const incident = await this.#parts.incidents.get(id);
-    return isAlsoOfOthers(incident, await viewerOf(person, place, this.#parts).sight(incident.cluster));
+    return concernsHiddenGuests(incident, await viewerOf(person, place, this.#parts).sight(incident.cluster));
   }
 
   /** The incidents of the clusters that this person may see, without what they say of hidden guests. */
-  alerts(person: Person, place: Place): Alerts {
+  alerts(person: Person, place: ChatPlace): AlertReader {
     const { incidents } = this.#parts;
     const viewer = viewerOf(person, place, this.#parts);
-    const clusterNames = lazy(() => this.clusters(person, place));
+    const clusterNames = lazy(() => this.visibleClusters(person, place));
     const redact = async (incident: Incident) => {
       if (!clusterNames().includes(incident.cluster)) return undefined;
       return visibleIncident(incident, await viewer.sight(incident.cluster));
     };
     return {
       list: ({ limit = 500, ...filter }) =>
-        firstVisible(
+        firstVisibleRows(
           limit,
           (rows) => incidents.list({ ...filter, limit: rows }),
           async (incident) => {
@@ -89,36 +95,39 @@ export class Contexts {
             return redacted;
           },
         ),
-      get: async (id) => (await redact(await incidents.get(id))) ?? incidents.unknown(id),
+      get: async (id) => (await redact(await incidents.get(id))) ?? incidents.failNotFound(id),
       card: (incident) => incidents.card(incident),
       async silences(cluster) {
         const silences = await incidents.silences(cluster);
         if (silences.length === 0) return silences;
-        return jsonWithoutHidden(silences, await viewer.sight(cluster));
+        return redactHiddenGuestsInJson(silences, await viewer.sight(cluster));
       },
       async systems(cluster) {
         const sight = await viewer.sight(cluster);
         const orders = await incidents.orders(cluster);
-        return incidents.systems(cluster)?.map((report) => heededReport(visibleReport(report, sight), orders));
+        return incidents
+          .systems(cluster)
+          ?.map((report) => applyOrdersToReport(visibleSystemReport(report, sight), orders));
       },
       orders: (cluster) => incidents.orders(cluster),
       backupNights: (cluster) => incidents.backupNights(cluster),
     };
   }
 
-  read(command: Command, person: Person, place: Place, cluster: string | undefined): ReadContext {
+  readContext(command: Command, person: Person, place: ChatPlace, cluster: string | undefined): ReadContext {
     const { clusters, config, github, judge, people, planning, readOnly, registry, store } = this.#parts;
     const scene = planning.scene(person, place, cluster ?? '');
-    const kept = recordsOf(store, people);
+    const kept = recordsWithCurrentIds(store, people);
     const clusterName = cluster ?? onlyClusterName(clusters);
     const may = (action: string, guest?: Guest) => {
       let resource = clusterOrBot(clusterName);
       if (guest && clusterName !== undefined) resource = guestResource(clusterName, guest);
       return (
-        judge.decide(question(scene, action, 'read', resource, { early: guest === undefined })).answer !== 'denied'
+        judge.decide(policyQuestion(scene, action, 'read', resource, { early: guest === undefined })).answer !==
+        'denied'
       );
     };
-    const clusterNames = lazy(() => this.clusters(person, place));
+    const clusterNames = lazy(() => this.visibleClusters(person, place));
     let reader: VisibleCluster | undefined;
     const requireCluster = (): ClusterConnection =>
       clusters.get(cluster ?? '') ??
@@ -128,7 +137,7 @@ export class Contexts {
         next: howToNameCluster(clusterNames()),
       });
     return {
-      ...this.ask(person, place, cluster),
+      ...this.askContext(person, place, cluster),
       get reader() {
         reader ??= planning.viewFor(person, place, requireCluster().reader());
         return reader;
@@ -136,20 +145,20 @@ export class Contexts {
       get nodes() {
         return planning.nodes(requireCluster().name);
       },
-      sites: sitesOf(config, cluster ?? ''),
+      sites: configuredSites(config, cluster ?? ''),
       bot: botHome(config),
-      menu: async () => (await this.runnable(person, place, clusterName)).map(menuEntry),
+      menu: async () => (await this.runnableCommands(person, place, clusterName)).map(menuEntry),
       mayRun: (commandName) => {
         const other = registry.commands.get(commandName);
         return other !== undefined && this.mayRun(other, person, place, clusterName);
       },
       may,
-      could: async (commandName, personId, guest) => {
+      verdictFor: async (commandName, personId, guest) => {
         const other = this.#requireCommand(commandName);
         const subject = personId === person.id ? person : await this.#lookUpPerson(personId, place);
         const { name } = requireCluster();
-        const resource = guest ? guestResource(name, guest) : anyGuest(name);
-        return verdictFor(judge, other, planning.scene(subject, place, name), resource);
+        const resource = guest ? guestResource(name, guest) : plainGuestResource(name);
+        return verdictForCommand(judge, other, planning.scene(subject, place, name), resource);
       },
       records: this.records(person, place),
       get clusters() {
@@ -159,12 +168,12 @@ export class Contexts {
       factor: this.#parts.factor,
       kept,
       alerts: this.alerts(person, place),
-      monitoring: monitored(config.clusters[cluster ?? '']),
-      get holds() {
+      monitoring: monitoringSettingsOf(config.clusters[cluster ?? '']),
+      get readOnlyHolds() {
         return readOnly.holds.filter(({ cluster }) => cluster === undefined || clusterNames().includes(cluster));
       },
-      findPerson: finder(people, kept, place.platform),
-      people: () => everybody(people, kept),
+      findPerson: personFinder(people, kept, place.platform),
+      people: () => listKnownPeople(people, kept),
       defaults: planning.defaults(cluster ?? [...clusters.keys()][0] ?? ''),
     };
   }
@@ -180,7 +189,7 @@ export class Contexts {
   }
 
   /** Throws Failed if the person's roles cannot be looked up now. */
-  async #lookUpPerson(id: string, place: Place): Promise<Person> {
+  async #lookUpPerson(id: string, place: ChatPlace): Promise<Person> {
     const { person, doubt } = await this.#parts.people.lookUp(id, place.platform);
     if (!doubt) return person;
     return fail('unavailable', {
@@ -191,15 +200,15 @@ export class Contexts {
   }
 
   /** The names of the clusters that this person may know of. */
-  clusters(person: Person, place: Place): readonly string[] {
-    return this.#parts.planning.clusters(person, place);
+  visibleClusters(person: Person, place: ChatPlace): readonly string[] {
+    return this.#parts.planning.visibleClusters(person, place);
   }
 
   /** The commands that this person may run. Each costs a question to the policies, so the list is cached by all their inputs. */
-  async runnable(person: Person, place: Place, cluster: string | undefined): Promise<readonly Command[]> {
+  async runnableCommands(person: Person, place: ChatPlace, cluster: string | undefined): Promise<readonly Command[]> {
     const { planning, registry } = this.#parts;
     const scene = planning.scene(person, place, cluster ?? '');
-    const key = JSON.stringify([reading(scene), cluster]);
+    const key = JSON.stringify([readingContext(scene), cluster]);
     const cached = this.#menus.get(key);
     if (cached) return cached;
     const allowed = (slice: readonly Command[]) => slice.filter((command) => this.#mayRun(command, scene, cluster));
@@ -209,16 +218,16 @@ export class Contexts {
     return commands;
   }
 
-  mayRun(command: Command, person: Person, place: Place, cluster: string | undefined): boolean {
+  mayRun(command: Command, person: Person, place: ChatPlace, cluster: string | undefined): boolean {
     return this.#mayRun(command, this.#parts.planning.scene(person, place, cluster ?? ''), cluster);
   }
 
-  #mayRun(command: Command, scene: Scene, cluster: string | undefined): boolean {
+  #mayRun(command: Command, scene: PolicyScene, cluster: string | undefined): boolean {
     const { judge } = this.#parts;
-    const isNotDenied = (resource: Resource) =>
-      judge.decide(question(scene, command.action, command.risk, resource)).answer !== 'denied';
-    if ('turn' in command) return isNotDenied(clusterOrBot(cluster));
-    if ('tell' in command) return isNotDenied({ type: 'Cluster', cluster: cluster ?? '' });
+    const isNotDenied = (resource: PolicyResource) =>
+      judge.decide(policyQuestion(scene, command.action, command.risk, resource)).answer !== 'denied';
+    if ('switchMode' in command) return isNotDenied(clusterOrBot(cluster));
+    if ('actOnAlerts' in command) return isNotDenied({ type: 'Cluster', cluster: cluster ?? '' });
     if (command.risk === 'control') {
       // Such a command is judged for each request. It is listed for a person who could use it on a request of their own.
       const requester = scene.person.id;
@@ -226,7 +235,7 @@ export class Contexts {
       return isNotDenied(requestResource(ownRequest));
     }
     const resource = clusterOrBot(command.needsCluster === false ? undefined : cluster);
-    return judge.allows(question(scene, command.action, command.risk, resource, { early: true }));
+    return judge.allows(policyQuestion(scene, command.action, command.risk, resource, { early: true }));
   }
 }
 

@@ -1,27 +1,27 @@
-import { question, requestResource } from '../access/questions.ts';
-import { checkOptions, type Parsed } from '../commands/parse.ts';
+import { policyQuestion, requestResource } from '../access/questions.ts';
+import { checkOptions, type ParsedCommand } from '../commands/parse.ts';
 import { CLUSTER_OPTION } from '../commands/registry.ts';
 import type { Card } from '../core/card.ts';
-import type { Ask } from '../core/chat.ts';
+import type { IncomingCommand } from '../core/chat.ts';
 import {
   type AlertCommand,
-  type Answered,
+  type CardWithOffers,
   type ChangeCommand,
   type Command,
   type ControlCommand,
   type ReadCommand,
   type SwitchCommand,
-  shownName,
+  shownCommandName,
 } from '../core/command.ts';
 import { Failed, fail } from '../core/failure.ts';
 import type { Incident } from '../core/incident.ts';
 import { asText } from '../core/json.ts';
-import { heededCard, heededFailure, NO_ORDERS, type NodeOrders } from '../core/keep-off.ts';
+import { applyOrdersToCard, applyOrdersToFailure, NO_ORDERS, type NodeOrders } from '../core/keep-off.ts';
 import type { Person } from '../core/person.ts';
-import type { Verdict } from '../core/policy.ts';
-import type { NewAudit } from '../core/store.ts';
-import { ANSWER, storedOffer, withButtons } from '../messages/notices.ts';
-import { decidedBy, failureCard, notAllowed } from '../requests/failures.ts';
+import type { PolicyVerdict } from '../core/policy.ts';
+import type { NewAuditEntry } from '../core/store.ts';
+import { ANSWER_NOTICE_PREFIX, storedOffer, withButtons } from '../messages/notices.ts';
+import { failureCard, notAllowedFailure, verdictDetails } from '../requests/failures.ts';
 import {
   assertIsJudgedRequest,
   assertRolesKnownUnlessStopping,
@@ -30,8 +30,8 @@ import {
   failReasonMissing,
   failRolesUnknown,
 } from './command-guards.ts';
-import type { Contexts } from './contexts.ts';
-import { askEvery } from './every-cluster.ts';
+import type { HandlerContexts } from './contexts.ts';
+import { askEveryCluster } from './every-cluster.ts';
 import type { ChatParts } from './parts.ts';
 import type { RateLimits } from './rate-limits.ts';
 import { deliveryId, refusalRecord } from './refusals.ts';
@@ -39,89 +39,92 @@ import { clusterOrBot } from './which-cluster.ts';
 import { withWholeOutput } from './whole-output.ts';
 
 /** A command that has been parsed, with who asked, where, and about which cluster. */
-export interface Asked {
-  readonly ask: Ask;
+export interface CommandInvocation {
+  readonly ask: IncomingCommand;
   readonly person: Person;
   /** Why the person's roles could not be looked up, if they could not. */
   readonly doubt?: string;
-  readonly parsed: Parsed;
+  readonly parsed: ParsedCommand;
   readonly cluster: string | undefined;
   /** It came from a button, so only that person sees the answer, and a request's card is posted as a message of its own. */
-  readonly pressed?: true;
+  readonly isFromButton?: true;
 }
 
 /** Asks the policies about a parsed command, and then answers it, plans it or carries it out, as its kind demands. */
-export class Dispatch {
+export class CommandDispatcher {
   /** How often each command was asked for since the start, by its name. */
   readonly counts = new Map<string, number>();
   readonly #parts: ChatParts;
-  readonly #contexts: Contexts;
+  readonly #contexts: HandlerContexts;
   readonly #limits: RateLimits;
 
-  constructor(parts: ChatParts, contexts: Contexts, limits: RateLimits) {
+  constructor(parts: ChatParts, contexts: HandlerContexts, limits: RateLimits) {
     this.#parts = parts;
     this.#contexts = contexts;
     this.#limits = limits;
   }
 
-  async run(asked: Asked, root: string): Promise<void> {
+  async run(asked: CommandInvocation, root: string): Promise<void> {
     const { command } = asked.parsed;
     this.counts.set(command.name, (this.counts.get(command.name) ?? 0) + 1);
     try {
       if ('plan' in command) return await this.#runChange(command, asked, root);
-      if ('act' in command) return await this.#runControl(command, asked, root);
-      if ('tell' in command) return await this.#runAlert(command, asked, root);
-      if ('turn' in command) return await this.#runSwitch(command, asked, root);
+      if ('actOnRequest' in command) return await this.#runControl(command, asked, root);
+      if ('actOnAlerts' in command) return await this.#runAlert(command, asked, root);
+      if ('switchMode' in command) return await this.#runSwitch(command, asked, root);
       return await this.#runRead(command, asked, root);
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
       await this.#auditNotRun(asked, auditKindOfFailure(command), { failure: { ...error.failure } });
-      const failure = heededFailure(error.failure, await this.#nodeOrders(asked));
+      const failure = applyOrdersToFailure(error.failure, await this.#nodeOrders(asked));
       if (failure === error.failure) throw error;
       throw new Failed(failure);
     }
   }
 
   /** No answer and no refusal may send people to a node that an alert says must stay off. */
-  async #nodeOrders({ cluster }: Asked): Promise<NodeOrders> {
+  async #nodeOrders({ cluster }: CommandInvocation): Promise<NodeOrders> {
     if (cluster === undefined) return NO_ORDERS;
     return this.#parts.incidents.orders(cluster);
   }
 
   /** The policies' no, if they give one before the cluster has been read or a plan made. */
-  #earlyDenial(command: Command, asked: Asked): Verdict | undefined {
+  #earlyDenial(command: Command, asked: CommandInvocation): PolicyVerdict | undefined {
     const { judge, planning } = this.#parts;
     const scene = planning.scene(asked.person, asked.ask.place, asked.cluster ?? '');
     const resource = clusterOrBot(command.needsCluster === false ? undefined : asked.cluster);
-    const mayRun = question(scene, command.action, command.risk, resource, { early: command.risk !== 'read' });
+    const mayRun = policyQuestion(scene, command.action, command.risk, resource, { early: command.risk !== 'read' });
     // `allows` is cheaper than `decide`, and a yes needs no reasons.
     if (judge.allows(mayRun)) return undefined;
     const verdict = judge.decide(mayRun);
     return verdict.answer === 'denied' ? verdict : undefined;
   }
 
-  async #refuse(asked: Asked, verdict: Verdict): Promise<void> {
+  async #refuse(asked: CommandInvocation, verdict: PolicyVerdict): Promise<void> {
     const by = verdict.policies.length > 0 ? `decided by ${verdict.policies.join(', ')}` : '';
     await this.#auditNotRun(asked, 'refused', { why: verdict.why, by });
     await this.#replyNotAllowed(asked, verdict);
   }
 
   /** Replies `ct stop NOT ALLOWED: 110`, with whom to ask. */
-  async #replyNotAllowed({ ask, doubt, parsed: { command, options }, person }: Asked, verdict: Verdict): Promise<void> {
+  async #replyNotAllowed(
+    { ask, doubt, parsed: { command, options }, person }: CommandInvocation,
+    verdict: PolicyVerdict,
+  ): Promise<void> {
     const target = options[command.positional?.[0] ?? ''];
     let what = `${command.name} NOT ALLOWED`;
     if (target !== undefined) what += `: ${target}`;
     const next = this.#parts.people.whomToAsk(person, verdict);
-    await ask.reply(failureCard(notAllowed(what, verdict, person, next, doubt), decidedBy(verdict)));
+    await ask.reply(failureCard(notAllowedFailure(what, verdict, person, next, doubt), verdictDetails(verdict)));
   }
 
-  async #auditNotRun(asked: Asked, kind: string, reasons: NewAudit['body']): Promise<void> {
+  async #auditNotRun(asked: CommandInvocation, kind: string, reasons: NewAuditEntry['body']): Promise<void> {
     const at = this.#parts.clock.now();
     const body = { ...auditBody(asked), ...reasons };
     await this.#parts.store.audit([refusalRecord({ ...auditHeader(asked, kind), at, body })]);
   }
 
-  async #runRead(command: ReadCommand, asked: Asked, root: string): Promise<void> {
+  async #runRead(command: ReadCommand, asked: CommandInvocation, root: string): Promise<void> {
     if (command.everyCluster && asked.cluster === undefined) return this.#runReadOnEveryCluster(command, asked, root);
     const denial = this.#earlyDenial(command, asked);
     if (denial) return this.#refuse(asked, denial);
@@ -129,10 +132,10 @@ export class Dispatch {
   }
 
   /** Asks each cluster that the person may ask this about. If that is only one, it answers as if they had named it. */
-  async #runReadOnEveryCluster(command: ReadCommand, asked: Asked, root: string): Promise<void> {
+  async #runReadOnEveryCluster(command: ReadCommand, asked: CommandInvocation, root: string): Promise<void> {
     const allowedClusters: string[] = [];
-    let firstDenial: Verdict | undefined;
-    for (const cluster of this.#contexts.clusters(asked.person, asked.ask.place)) {
+    let firstDenial: PolicyVerdict | undefined;
+    for (const cluster of this.#contexts.visibleClusters(asked.person, asked.ask.place)) {
       const denial = this.#earlyDenial(command, { ...asked, cluster });
       if (denial) firstDenial ??= denial;
       else allowedClusters.push(cluster);
@@ -144,42 +147,48 @@ export class Dispatch {
     }
     if (allowedClusters.length === 1) return this.#runRead(command, { ...asked, cluster: first }, root);
     const answerFor = (cluster: string) => this.#getAnswer(command, { ...asked, cluster }, root);
-    await this.#sendAnswer(command, asked, await askEvery(command, allowedClusters, answerFor, root));
+    await this.#sendAnswer(command, asked, await askEveryCluster(command, allowedClusters, answerFor, root));
   }
 
-  async #getAnswer(command: ReadCommand, asked: Asked, root: string): Promise<Answered> {
+  async #getAnswer(command: ReadCommand, asked: CommandInvocation, root: string): Promise<CardWithOffers> {
     const { ask, cluster, parsed, person } = asked;
     const values = checkOptions(parsed, root);
-    const answered = await command.answer(values as never, this.#contexts.read(command, person, ask.place, cluster));
+    const answered = await command.answer(
+      values as never,
+      this.#contexts.readContext(command, person, ask.place, cluster),
+    );
     // The card of an alert already respects the orders to keep a node off, and may be the one that gives them.
     if (command.needsCluster === false) return answered;
-    return heededCard(answered, await this.#nodeOrders(asked));
+    return applyOrdersToCard(answered, await this.#nodeOrders(asked));
   }
 
-  async #sendAnswer(command: ReadCommand, asked: Asked, answered: Answered): Promise<void> {
+  async #sendAnswer(command: ReadCommand, asked: CommandInvocation, answered: CardWithOffers): Promise<void> {
     const card = await this.#withOfferButtons(answered, asked);
     // The reply comes before the audit: reading changes nothing, so nobody should wait for its record.
-    if (command.private || asked.pressed) await asked.ask.reply({ ...card, private: true });
-    else await asked.ask.reply(withWholeOutput(card, shownName(command)));
+    if (command.private || asked.isFromButton) await asked.ask.reply({ ...card, private: true });
+    else await asked.ask.reply(withWholeOutput(card, shownCommandName(command)));
     const at = this.#parts.clock.now();
     await this.#parts.store.audit([{ ...auditHeader(asked, 'read'), at, body: auditBody(asked) }]);
   }
 
   /** Stores what an answer offers and adds the buttons. If one offer is for no known cluster, there are no buttons. */
-  async #withOfferButtons({ offers = [], ...card }: Answered, { ask, cluster }: Asked): Promise<Card> {
+  async #withOfferButtons(
+    { offers = [], ...card }: CardWithOffers,
+    { ask, cluster }: CommandInvocation,
+  ): Promise<Card> {
     const { clock, clusters, store } = this.#parts;
     const at = clock.now();
     const stored = offers.flatMap((offer) => {
       const offerCluster = offer.options[CLUSTER_OPTION] ?? cluster;
       if (offerCluster === undefined || !clusters.has(offerCluster)) return [];
-      return [{ ...storedOffer(offerCluster, `${ANSWER}${ask.delivery}`, offer), at }];
+      return [{ ...storedOffer(offerCluster, `${ANSWER_NOTICE_PREFIX}${ask.delivery}`, offer), at }];
     });
     if (stored.length < offers.length) return card;
     await store.saveOffers(stored);
     return withButtons(card, stored, offers);
   }
 
-  async #runChange(command: ChangeCommand, asked: Asked, root: string): Promise<void> {
+  async #runChange(command: ChangeCommand, asked: CommandInvocation, root: string): Promise<void> {
     assertRolesKnownUnlessStopping(command, asked.doubt);
     const denial = this.#earlyDenial(command, asked);
     if (denial) return this.#refuse(asked, denial);
@@ -191,10 +200,10 @@ export class Dispatch {
     await this.#assertBelowWaitingLimit(person);
     const plan = await planning.plan(command, values, { person, place: ask.place, cluster: asked.cluster ?? '' });
     if (plan.target.vmid !== undefined) {
-      const exceeded = this.#limits.changes(person.id, plan.cluster, plan.target.vmid);
+      const exceeded = this.#limits.countGuestChange(person.id, plan.cluster, plan.target.vmid);
       if (exceeded) throw new Failed(exceeded.failure);
     }
-    const reply = asked.pressed ? undefined : ask.reply;
+    const reply = asked.isFromButton ? undefined : ask.reply;
     const submitter = { person, actor: ask.actor, place: ask.place, reply };
     const submitted = await requests.submit(command, options, plan, submitter);
     if (submitted.refused) await this.#replyNotAllowed(asked, submitted.refused);
@@ -214,7 +223,7 @@ export class Dispatch {
   }
 
   /** A control command acts on one request, and the policies are asked about that request. */
-  async #runControl(command: ControlCommand, asked: Asked, root: string): Promise<void> {
+  async #runControl(command: ControlCommand, asked: CommandInvocation, root: string): Promise<void> {
     assertRolesKnownUnlessStopping(command, asked.doubt);
     const { github, planning, requests, store, judge } = this.#parts;
     const values = checkOptions(asked.parsed, root);
@@ -226,8 +235,10 @@ export class Dispatch {
     const request = await records.request(id);
     const scene = planning.scene(person, ask.place, request.cluster);
     const reason = asked.parsed.options['reason'] ?? '';
-    const verdict = judge.decide(question(scene, command.action, command.risk, requestResource(request), { reason }));
-    const entry: NewAudit = {
+    const verdict = judge.decide(
+      policyQuestion(scene, command.action, command.risk, requestResource(request), { reason }),
+    );
+    const entry: NewAuditEntry = {
       at: this.#parts.clock.now(),
       id: request.id,
       kind: verdict.answer === 'allowed' ? 'control' : 'refused',
@@ -238,8 +249,8 @@ export class Dispatch {
     const lacksOnlyReason = verdict.answer === 'needs' && verdict.needs.every(({ kind }) => kind === 'reason');
     if (lacksOnlyReason) failReasonMissing(command);
     if (verdict.answer !== 'allowed') return this.#replyNotAllowed(asked, verdict);
-    const card = await command.act(values as never, {
-      ...this.#contexts.ask(person, ask.place, asked.cluster),
+    const card = await command.actOnRequest(values as never, {
+      ...this.#contexts.askContext(person, ask.place, asked.cluster),
       records,
       cancel: async (targetId) => {
         assertIsJudgedRequest(targetId, request.id);
@@ -265,15 +276,15 @@ export class Dispatch {
    * While a person's roles cannot be looked up, only commands that stop something get here. For those, the roles that
    * the person had last count.
    */
-  #personToJudge(command: Command, { ask, doubt, person }: Asked, requester?: string): Person {
+  #personToJudge(command: Command, { ask, doubt, person }: CommandInvocation, requester?: string): Person {
     if (!doubt) return person;
-    const lastKnown = this.#parts.people.whoStops(person, ask.actor, requester);
+    const lastKnown = this.#parts.people.withLastKnownRoles(person, ask.actor, requester);
     if (lastKnown.roles.length === 0) failRolesUnknown(command, doubt);
     return lastKnown;
   }
 
   /** An alert command needs no plan, since it changes only our own incident. It is judged on the incident's cluster. */
-  async #runAlert(command: AlertCommand, asked: Asked, root: string): Promise<void> {
+  async #runAlert(command: AlertCommand, asked: CommandInvocation, root: string): Promise<void> {
     assertRolesKnownUnlessStopping(command, asked.doubt);
     const { clock, incidents, judge, planning, store } = this.#parts;
     const { ask, person } = asked;
@@ -285,9 +296,9 @@ export class Dispatch {
     }
     const cluster = incident?.cluster ?? asked.cluster ?? '';
     const scene = planning.scene(person, ask.place, cluster);
-    const verdict = judge.decide(question(scene, command.action, command.risk, { type: 'Cluster', cluster }));
+    const verdict = judge.decide(policyQuestion(scene, command.action, command.risk, { type: 'Cluster', cluster }));
     const body = { command: command.name, options: asked.parsed.options, cluster, actor: { ...ask.actor } };
-    const entry: NewAudit = {
+    const entry: NewAuditEntry = {
       at: clock.now(),
       id: incident?.id ?? deliveryId(ask),
       kind: verdict.answer === 'allowed' ? 'control' : 'refused',
@@ -296,11 +307,11 @@ export class Dispatch {
     };
     await store.audit([entry]);
     if (verdict.answer !== 'allowed') return this.#replyNotAllowed(asked, verdict);
-    if (incident && (await this.#contexts.isAlsoOfOthers(incident.id, person, ask.place)))
+    if (incident && (await this.#contexts.coversHiddenGuests(incident.id, person, ask.place)))
       failAlertCoversHiddenGuests(command);
     const requireIncident = () => incident ?? failIncidentMissing(command);
-    const card = await command.tell(values as never, {
-      ...this.#contexts.ask(person, ask.place, cluster),
+    const card = await command.actOnAlerts(values as never, {
+      ...this.#contexts.askContext(person, ask.place, cluster),
       cluster,
       get incident() {
         return requireIncident();
@@ -312,33 +323,33 @@ export class Dispatch {
       test: (severity) => incidents.test(cluster, severity, person.id),
     });
     // Only the person who pressed gets a reply. Everybody else sees the change on the incident's own card.
-    await ask.reply(asked.pressed ? { ...card, private: true } : card);
+    await ask.reply(asked.isFromButton ? { ...card, private: true } : card);
   }
 
   /** A switch of read-only mode is judged on its cluster, or on the bot if it is for all clusters. */
-  async #runSwitch(command: SwitchCommand, asked: Asked, root: string): Promise<void> {
+  async #runSwitch(command: SwitchCommand, asked: CommandInvocation, root: string): Promise<void> {
     assertRolesKnownUnlessStopping(command, asked.doubt);
     const { clock, judge, planning, readOnly, store, messages } = this.#parts;
     const { ask, cluster } = asked;
     const person = this.#personToJudge(command, asked);
     const values = checkOptions(asked.parsed, root);
     const scene = planning.scene(person, ask.place, cluster ?? '');
-    const verdict = judge.decide(question(scene, command.action, command.risk, clusterOrBot(cluster)));
+    const verdict = judge.decide(policyQuestion(scene, command.action, command.risk, clusterOrBot(cluster)));
     if (verdict.answer !== 'allowed') return this.#refuse(asked, verdict);
     const scope = cluster === undefined ? {} : { cluster };
     const running = await store.requests({ states: ['running', 'undoing'], ...scope });
-    const card = await command.turn(values as never, {
-      ...this.#contexts.ask(person, ask.place, cluster),
+    const card = await command.switchMode(values as never, {
+      ...this.#contexts.askContext(person, ask.place, cluster),
       cluster,
       readOnly: {
         get hold() {
-          return readOnly.of(cluster);
+          return readOnly.holdOn(cluster);
         },
         on: (reason, until) => {
           const hold = { ...scope, by: person.id, reason, at: clock.now() };
-          return readOnly.on(until === undefined ? hold : { ...hold, until });
+          return readOnly.switchOn(until === undefined ? hold : { ...hold, until });
         },
-        off: (reason) => readOnly.off(cluster, person.id, reason),
+        off: (reason) => readOnly.switchOff(cluster, person.id, reason),
       },
       running: running.length,
     });
@@ -353,9 +364,13 @@ function auditKindOfFailure(command: Command): string {
   return command.risk === 'read' ? 'read' : 'refused';
 }
 
-const auditHeader = ({ ask, person }: Asked, kind: string) => ({ id: deliveryId(ask), kind, who: person.id });
+const auditHeader = ({ ask, person }: CommandInvocation, kind: string) => ({
+  id: deliveryId(ask),
+  kind,
+  who: person.id,
+});
 
-const auditBody = ({ ask, cluster, parsed }: Asked): NewAudit['body'] => ({
+const auditBody = ({ ask, cluster, parsed }: CommandInvocation): NewAuditEntry['body'] => ({
   command: parsed.command.name,
   options: parsed.options,
   cluster: cluster ?? null,

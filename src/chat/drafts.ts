@@ -1,18 +1,18 @@
-import type { Action, Prompt, PromptField } from '../core/card.ts';
+import type { ButtonForm, ButtonFormField, CardButton } from '../core/card.ts';
 import type { Actor, FieldErrors, MenuEntry } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
 import { HOUR, toMs } from '../core/time-units.ts';
-import { newId } from '../requests/draft.ts';
+import { newRequestId } from '../requests/draft.ts';
 import type { FilledCommand } from './check-form.ts';
 
 /** What somebody typed into a command or into the form of a button, and what was wrong with it. */
-export type Draft = { readonly errors: FieldErrors } & (
+export type FormDraft = { readonly errors: FieldErrors } & (
   | FilledCommand
   | { readonly ref: string; readonly answers: Readonly<Record<string, string>> }
 );
 
 interface SavedDraft {
-  readonly draft: Draft;
+  readonly draft: FormDraft;
   readonly account: string;
   readonly savedAt: number;
 }
@@ -30,7 +30,7 @@ const MAX_VALUE_LENGTH = 1_000;
  * Keeps refused input, so that a person can correct it with a button instead of typing it again on a phone. It stays in
  * memory only, since it may hold a secret that somebody typed into the wrong place.
  */
-export class Drafts {
+export class FormDrafts {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #byRef = new Map<string, SavedDraft>();
 
@@ -39,20 +39,20 @@ export class Drafts {
   }
 
   /** Saves the draft, and returns the button that opens its form again for the person who typed it. */
-  button(draft: Draft, actor: Actor): Action {
+  saveAsButton(draft: FormDraft, actor: Actor): CardButton {
     const now = this.#clock.now();
     for (const [ref, { savedAt }] of this.#byRef) {
       if (this.#byRef.size < MAX_DRAFTS && now - savedAt < DRAFT_LIFETIME_MS) break;
       this.#byRef.delete(ref);
     }
-    const ref = `${REF_PREFIX}${newId()}`;
+    const ref = `${REF_PREFIX}${newRequestId()}`;
     this.#byRef.set(ref, { draft, account: accountOf(actor), savedAt: now });
     const typed = 'command' in draft ? draft.options : draft.answers;
     const hasWrongValue = Object.keys(draft.errors).some((name) => typed[name] !== undefined);
     return { ref, label: hasWrongValue ? 'Correct it…' : 'Fill in…', style: 'primary' };
   }
 
-  of(ref: string, actor: Actor): Draft | undefined {
+  find(ref: string, actor: Actor): FormDraft | undefined {
     const saved = this.#byRef.get(ref);
     if (!saved || saved.account !== accountOf(actor)) return undefined;
     if (this.#clock.now() - saved.savedAt >= DRAFT_LIFETIME_MS) return undefined;
@@ -63,9 +63,9 @@ export class Drafts {
 const accountOf = ({ id, platform }: Actor): string => `${platform}:${id}`;
 
 /** The command with the values that are in the form now. An option whose field was emptied is dropped. */
-export function corrected(
+export function applyCorrections(
   { command, options }: FilledCommand,
-  fields: Prompt['fields'],
+  fields: ButtonForm['fields'],
   answers: Readonly<Record<string, string>>,
 ): FilledCommand {
   const shown = new Set(fields.map(({ name }) => name));
@@ -74,15 +74,15 @@ export function corrected(
 }
 
 /** The form in which a command is corrected. Wrong options come first, then the others that were typed. */
-export function commandAgain(
-  { command, errors, options }: FilledCommand & Draft,
+export function correctionForm(
+  { command, errors, options }: FilledCommand & FormDraft,
   entry: MenuEntry,
   prefill: Readonly<Record<string, string>>,
-): Prompt {
+): ButtonForm {
   const isWrong = ({ name }: { readonly name: string }) => errors[name] !== undefined;
   const typed = entry.options.filter((option) => !isWrong(option) && options[option.name] !== undefined);
   const fields = [...entry.options.filter(isWrong), ...typed].map(
-    ({ name, required, summary }): PromptField => ({
+    ({ name, required, summary }): ButtonFormField => ({
       name,
       label: name,
       hint: (errors[name] ?? summary).slice(0, 100),

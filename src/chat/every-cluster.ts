@@ -1,8 +1,8 @@
 import type { Card } from '../core/card.ts';
 import { type Clock, systemClock } from '../core/clock.ts';
-import { type Answered, type ReadCommand, shownName } from '../core/command.ts';
+import { type CardWithOffers, type ReadCommand, shownCommandName } from '../core/command.ts';
 import { Failed } from '../core/failure.ts';
-import { count } from '../core/text/format.ts';
+import { countOf } from '../core/text/format.ts';
 import { toMs } from '../core/time-units.ts';
 
 /** One cluster may keep the answers of the others waiting for this many seconds. */
@@ -18,19 +18,19 @@ interface ClusterSummary {
 }
 
 /** Asks several clusters at once. The card has a line for each, the worst first, and buttons for their whole answers. */
-export async function askEvery(
+export async function askEveryCluster(
   command: ReadCommand,
   clusters: readonly string[],
-  answer: (cluster: string) => Promise<Answered>,
+  answer: (cluster: string) => Promise<CardWithOffers>,
   root: string,
   // The timeout is for the network, so it runs in real time.
   clock: Clock = systemClock,
-): Promise<Answered> {
+): Promise<CardWithOffers> {
   const summaries = await Promise.all(clusters.map((cluster) => summarize(cluster, () => answer(cluster), clock)));
   const sorted = summaries.toSorted((a, b) => rank(b) - rank(a) || a.cluster.localeCompare(b.cluster, 'en'));
   const troubled = sorted.filter((summary) => rank(summary) > 0).map(({ cluster }) => cluster);
-  const name = shownName(command);
-  const total = count(summaries.length, 'cluster');
+  const name = shownCommandName(command);
+  const total = countOf(summaries.length, 'cluster');
   let title = `No problem on ${total}: ${name}`;
   if (troubled.length > 0) title = `Problems on ${troubled.length} of ${total}: ${troubled.join(', ')}`;
   return {
@@ -49,7 +49,11 @@ export async function askEvery(
 const RANK_OF_TONE: Readonly<Record<Card['tone'], number>> = { bad: 2, warning: 1, busy: 0, plain: 0, good: 0 };
 const rank = ({ tone }: ClusterSummary): number => RANK_OF_TONE[tone];
 
-async function summarize(cluster: string, answer: () => Promise<Answered>, clock: Clock): Promise<ClusterSummary> {
+async function summarize(
+  cluster: string,
+  answer: () => Promise<CardWithOffers>,
+  clock: Clock,
+): Promise<ClusterSummary> {
   const noAnswer = (why: string): ClusterSummary => ({ cluster, tone: 'bad', text: `NO answer. ${why}` });
   const timer = new AbortController();
   const timedOut = clock.wait(toMs(TIMEOUT), timer.signal).then(() => noAnswer(`It took longer than ${TIMEOUT} s`));

@@ -1,42 +1,52 @@
 import { isGuestOption } from '../commands/option-kinds.ts';
-import { missingOptions, parseText } from '../commands/parse.ts';
+import { missingOptions, parseCommandText } from '../commands/parse.ts';
 import { CLUSTER_OPTION, menuEntry } from '../commands/registry.ts';
-import type { Action, Prompt } from '../core/card.ts';
-import type { Actor, Ask, Click, FieldErrors, Filled, Form, Press } from '../core/chat.ts';
+import type { ButtonForm, CardButton } from '../core/card.ts';
+import type {
+  Actor,
+  ButtonClick,
+  ButtonPress,
+  CommandForm,
+  FieldErrors,
+  FilledForm,
+  IncomingCommand,
+} from '../core/chat.ts';
 import { Failed, type Failure } from '../core/failure.ts';
 import type { StoredOffer } from '../core/store.ts';
-import { withoutCode } from '../requests/forms.ts';
-import { checkAnswers, promptOf } from './buttons.ts';
-import { atFields, checkCommand, type FilledCommand } from './check-form.ts';
-import type { Contexts } from './contexts.ts';
-import { commandAgain, corrected, Drafts } from './drafts.ts';
+import { withoutSecondFactorCode } from '../requests/forms.ts';
+import { checkButtonForm, requestButtonPrompt } from './buttons.ts';
+import { checkCommandForm, type FilledCommand, fieldErrorsOf } from './check-form.ts';
+import type { HandlerContexts } from './contexts.ts';
+import { applyCorrections, correctionForm, FormDrafts } from './drafts.ts';
 import type { ChatParts } from './parts.ts';
-import { prefilled } from './prefill.ts';
+import { prefilledOptions } from './prefill.ts';
 
 /** What a button stands for once its form is filled: a command, or a click on a request's button with its answers. */
-export type Meant = MeantCommand | { readonly ref: string; readonly answers?: Readonly<Record<string, string>> };
-export type MeantCommand = FilledCommand & { readonly offer?: StoredOffer };
+export type ButtonMeaning =
+  | ButtonCommand
+  | { readonly ref: string; readonly answers?: Readonly<Record<string, string>> };
+export type ButtonCommand = FilledCommand & { readonly offer?: StoredOffer };
 
 /** Opens the forms of commands and buttons, checks them before they are sent, and opens them again for corrections. */
-export class Forms {
+export class ChatForms {
   readonly #parts: ChatParts;
-  readonly #contexts: Contexts;
-  readonly #drafts: Drafts;
+  readonly #contexts: HandlerContexts;
+  readonly #drafts: FormDrafts;
 
-  constructor(parts: ChatParts, contexts: Contexts) {
+  constructor(parts: ChatParts, contexts: HandlerContexts) {
     this.#parts = parts;
     this.#contexts = contexts;
-    this.#drafts = new Drafts(parts.clock);
+    this.#drafts = new FormDrafts(parts.clock);
   }
 
   /** The form for a typed command that lacks required options. */
-  async open(text: string, origin: Pick<Ask, 'actor' | 'place'>): Promise<Form | undefined> {
+  async open(text: string, origin: Pick<IncomingCommand, 'actor' | 'place'>): Promise<CommandForm | undefined> {
     const { aliases, registry } = this.#parts;
     try {
-      const parsed = parseText(text, registry, aliases, '');
+      const parsed = parseCommandText(text, registry, aliases, '');
       if (missingOptions(parsed).length === 0) return undefined;
       const entry = menuEntry(parsed.command);
-      const values = { ...(await prefilled(parsed.command, origin, this.#parts)), ...parsed.options };
+      const values = { ...(await prefilledOptions(parsed.command, origin, this.#parts)), ...parsed.options };
       const fields = entry.options.map((option) => {
         const value = values[option.name];
         return value === undefined ? option : { ...option, value };
@@ -50,28 +60,28 @@ export class Forms {
   }
 
   /** The form that a button opens, if it has one. */
-  async prompt(press: Press): Promise<Prompt | undefined> {
-    const draft = this.#drafts.of(press.ref, press.actor);
+  async prompt(press: ButtonPress): Promise<ButtonForm | undefined> {
+    const draft = this.#drafts.find(press.ref, press.actor);
     if (draft && 'command' in draft) return this.#correctionPrompt(draft, press);
     if (draft) {
-      const prompt = await promptOf({ ...press, ref: draft.ref }, this.#parts);
+      const prompt = await requestButtonPrompt({ ...press, ref: draft.ref }, this.#parts);
       return prompt && withEarlierAnswers(prompt, draft.answers);
     }
     const offer = await this.#parts.store.offer(press.ref);
     if (offer) return this.#offerPrompt(offer);
-    return promptOf(press, this.#parts);
+    return requestButtonPrompt(press, this.#parts);
   }
 
   async #correctionPrompt(
     draft: FilledCommand & { readonly errors: FieldErrors },
-    origin: Pick<Ask, 'actor' | 'place'>,
-  ): Promise<Prompt | undefined> {
+    origin: Pick<IncomingCommand, 'actor' | 'place'>,
+  ): Promise<ButtonForm | undefined> {
     const command = this.#parts.registry.commands.get(draft.command);
-    return command && commandAgain(draft, menuEntry(command), await prefilled(command, origin, this.#parts));
+    return command && correctionForm(draft, menuEntry(command), await prefilledOptions(command, origin, this.#parts));
   }
 
   /** The form for the options that an offer leaves empty. */
-  #offerPrompt(offer: StoredOffer): Prompt | undefined {
+  #offerPrompt(offer: StoredOffer): ButtonForm | undefined {
     const command = this.#parts.registry.commands.get(offer.command);
     if (!command) return undefined;
     const emptyOptions = menuEntry(command).options.filter(({ name }) => offer.options[name] === '');
@@ -87,11 +97,16 @@ export class Forms {
   }
 
   /** What a click on a button means, with all that was typed for it. */
-  async meant({ actor, answers, place, ref }: Pick<Click, 'actor' | 'answers' | 'place' | 'ref'>): Promise<Meant> {
-    const draft = this.#drafts.of(ref, actor);
+  async meaningOf({
+    actor,
+    answers,
+    place,
+    ref,
+  }: Pick<ButtonClick, 'actor' | 'answers' | 'place' | 'ref'>): Promise<ButtonMeaning> {
+    const draft = this.#drafts.find(ref, actor);
     if (draft && 'command' in draft) {
       const prompt = await this.#correctionPrompt(draft, { actor, place });
-      return corrected(draft, prompt?.fields ?? [], answers ?? {});
+      return applyCorrections(draft, prompt?.fields ?? [], answers ?? {});
     }
     if (draft) return { ref: draft.ref, answers: { ...draft.answers, ...answers } };
     const offer = await this.#parts.store.offer(ref);
@@ -105,37 +120,42 @@ export class Forms {
     return { command: offer.command, options, offer };
   }
 
-  async check(filled: Filled): Promise<FieldErrors> {
+  async check(filled: FilledForm): Promise<FieldErrors> {
     const { actor, place } = filled;
-    const meaning = 'command' in filled ? filled : await this.meant(filled);
+    const meaning = 'command' in filled ? filled : await this.meaningOf(filled);
     if (!('command' in meaning))
-      return checkAnswers({ actor, place, ref: meaning.ref }, meaning.answers ?? {}, this.#parts);
+      return checkButtonForm({ actor, place, ref: meaning.ref }, meaning.answers ?? {}, this.#parts);
     const { person, doubt } = await this.#parts.people.identify(actor);
     if (doubt) return {};
-    return checkCommand(meaning, { person, place }, this.#parts, this.#contexts);
+    return checkCommandForm(meaning, { person, place }, this.#parts, this.#contexts);
   }
 
   /** A button to correct what was typed, if that caused the failure. */
-  retry(failure: Failure, actor: Actor, typed: Ask['input'] | Meant): readonly Action[] {
+  retryButtons(failure: Failure, actor: Actor, typed: IncomingCommand['input'] | ButtonMeaning): readonly CardButton[] {
     if ('ref' in typed) {
       const { answers, ref } = typed;
       if (!answers || !failure.parameters) return [];
-      return [this.#drafts.button({ ref, answers: withoutCode(answers), errors: failure.parameters }, actor)];
+      return [
+        this.#drafts.saveAsButton(
+          { ref, answers: withoutSecondFactorCode(answers), errors: failure.parameters },
+          actor,
+        ),
+      ];
     }
     const parsed = this.#tryParse(typed);
     if (!parsed) return [];
-    const errors = atFields(failure, parsed);
+    const errors = fieldErrorsOf(failure, parsed);
     const [firstField] = Object.keys(errors);
     if (!firstField) return [];
     // If a guest is locked or already runs, the person still meant that guest: there is nothing to correct.
     if (failure.kind === 'conflict' && isGuestOption(parsed.command.options[firstField])) return [];
-    return [this.#drafts.button({ command: parsed.command.name, options: parsed.options, errors }, actor)];
+    return [this.#drafts.saveAsButton({ command: parsed.command.name, options: parsed.options, errors }, actor)];
   }
 
-  #tryParse(typed: Ask['input'] | FilledCommand) {
+  #tryParse(typed: IncomingCommand['input'] | FilledCommand) {
     const { aliases, registry } = this.#parts;
     try {
-      if ('text' in typed) return parseText(typed.text, registry, aliases, '');
+      if ('text' in typed) return parseCommandText(typed.text, registry, aliases, '');
     } catch (error) {
       // Nothing of it could be read, so there is no form for it.
       if (error instanceof Failed) return undefined;
@@ -146,7 +166,7 @@ export class Forms {
   }
 }
 
-function withEarlierAnswers(prompt: Prompt, answers: Readonly<Record<string, string>>): Prompt {
+function withEarlierAnswers(prompt: ButtonForm, answers: Readonly<Record<string, string>>): ButtonForm {
   const fields = prompt.fields.map((field) => {
     const value = answers[field.name];
     return value ? { ...field, value } : field;

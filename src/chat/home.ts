@@ -1,28 +1,28 @@
 import type { Card } from '../core/card.ts';
-import type { Place, Press } from '../core/chat.ts';
-import type { Records } from '../core/command.ts';
+import type { ButtonPress, ChatPlace } from '../core/chat.ts';
+import type { RequestHistory } from '../core/command.ts';
 import type { RequestRecord } from '../core/request.ts';
 import { type Clicker, gatherClickFacts } from './click-facts.ts';
-import { objections } from './objections.ts';
+import { objectionsToClick } from './objections.ts';
 import type { ChatParts } from './parts.ts';
 
 /** The home tab shows this many requests as whole cards. The others appear in the list below them. */
 const MAX_CARDS = 5;
 
-export interface Waiting {
+export interface HomeTabRequests {
   readonly cards: readonly Card[];
   /** How many requests are open and have no card here. */
   readonly others: number;
 }
 
 /** The requests that wait for this person, each with the buttons that would count if they pressed them now. */
-export async function waitingCards(
-  actor: Press['actor'],
+export async function homeTabRequests(
+  actor: ButtonPress['actor'],
   clicker: Clicker,
-  place: Place,
-  records: Records,
+  place: ChatPlace,
+  records: RequestHistory,
   parts: ChatParts,
-): Promise<Waiting> {
+): Promise<HomeTabRequests> {
   const open = await records.requests({ states: ['waiting', 'approved', 'running', 'undoing', 'in-doubt'], limit: 50 });
   const cards: Card[] = [];
   for (const request of open) {
@@ -37,7 +37,7 @@ export async function waitingCards(
 /** Resolves undefined if none of the request's buttons would count for this person. */
 async function cardWithUsableButtons(
   request: RequestRecord,
-  reader: Pick<Press, 'actor' | 'place'>,
+  reader: Pick<ButtonPress, 'actor' | 'place'>,
   clicker: Clicker,
   parts: ChatParts,
 ): Promise<Card | undefined> {
@@ -45,7 +45,7 @@ async function cardWithUsableButtons(
   const wouldCount = await Promise.all(
     (card.actions ?? []).map(async ({ ref }) => {
       const facts = await gatherClickFacts({ ...reader, ref }, clicker, parts);
-      return facts !== undefined && objections(facts, parts.people).length === 0;
+      return facts !== undefined && objectionsToClick(facts, parts.people).length === 0;
     }),
   );
   const actions = card.actions?.filter((_, index) => wouldCount[index]);

@@ -1,12 +1,12 @@
 import type { People } from '../access/people.ts';
-import { notEnrolled } from '../access/second-factor.ts';
+import { notEnrolledError } from '../access/second-factor.ts';
 import { type Failure, failure } from '../core/failure.ts';
-import { planned } from '../core/plan-title.ts';
-import type { Verdict } from '../core/policy.ts';
-import { stateInWords } from '../core/request.ts';
+import { titleInSentence } from '../core/plan-title.ts';
+import type { PolicyVerdict } from '../core/policy.ts';
+import { describeRequestState } from '../core/request.ts';
 import type { ButtonVerb } from '../core/store.ts';
-import { cannotApprove } from '../requests/approvers.ts';
-import { decidedBy, notAllowed } from '../requests/failures.ts';
+import { excludedApprovers } from '../requests/approvers.ts';
+import { notAllowedFailure, verdictDetails } from '../requests/failures.ts';
 import type { ClickFacts } from './click-facts.ts';
 
 /** All that can speak against a click on a button of a request. */
@@ -15,7 +15,7 @@ import type { ClickFacts } from './click-facts.ts';
 export interface Objection {
   readonly failure: Failure;
   /** The reason for the audit. It is absent when the person did nothing wrong and was only late: that is not audited. */
-  readonly record?: string;
+  readonly auditReason?: string;
   readonly policies?: readonly string[];
   readonly details?: readonly string[];
 }
@@ -23,7 +23,7 @@ export interface Objection {
 type Check = (facts: ClickFacts, people: People) => Objection | undefined;
 
 /** The objections to a click, the most informative first. A click without any counts. */
-export const objections = (facts: ClickFacts, people: People): readonly Objection[] =>
+export const objectionsToClick = (facts: ClickFacts, people: People): readonly Objection[] =>
   CHECKS.flatMap((check) => check(facts, people) ?? []);
 
 const CHECKS: readonly Check[] = [
@@ -38,13 +38,13 @@ const CHECKS: readonly Check[] = [
   hasNoSecondFactor,
 ];
 
-export const UNKNOWN: Objection = {
+export const UNKNOWN_BUTTON: Objection = {
   failure: failure('not-found', {
     what: 'Nothing done: this button is no longer known',
     why: 'Its message is from an earlier time',
     next: 'send the command again',
   }),
-  record: 'there is no such button',
+  auditReason: 'there is no such button',
 };
 
 const BUTTON_LABELS: Readonly<Record<ButtonVerb, string>> = {
@@ -71,7 +71,7 @@ function changesWhatTheyMayNotSee({ button: { verb }, changesHiddenGuests }: Cli
   if (!changesHiddenGuests) return undefined;
   const why = 'This request changes what you may not see (guest.see)';
   const next = 'leave it to somebody who sees all that it changes';
-  return { failure: failure('forbidden', { what: `${BUTTON_LABELS[verb]} NOT ALLOWED`, why, next }), record: why };
+  return { failure: failure('forbidden', { what: `${BUTTON_LABELS[verb]} NOT ALLOWED`, why, next }), auditReason: why };
 }
 
 function planIsOutdated({ button, request }: ClickFacts): Objection | undefined {
@@ -84,13 +84,13 @@ function planIsOutdated({ button, request }: ClickFacts): Objection | undefined 
 function requestIsOver({ button: { verb }, request }: ClickFacts): Objection | undefined {
   const activeStates = ACTIVE_STATES[verb] ?? ['waiting'];
   if (verb === 'review' || activeStates.includes(request.state)) return undefined;
-  const what = `Not counted: the request is ${stateInWords(request.state)}`;
+  const what = `Not counted: the request is ${describeRequestState(request.state)}`;
   const why = [request.plan.title, request.note.split('\n')[0]].filter(Boolean).join('\n');
   return { failure: failure('conflict', { what, why, next: '' }) };
 }
 
 /** The policies allow it as soon as the person gives a reason. */
-const lacksOnlyReason = ({ answer, needs }: Verdict): boolean =>
+const lacksOnlyReason = ({ answer, needs }: PolicyVerdict): boolean =>
   answer === 'needs' && needs.every(({ kind }) => kind === 'reason');
 
 function rolesAreUnknown({ button: { verb }, doubt, verdict }: ClickFacts): Objection | undefined {
@@ -99,7 +99,7 @@ function rolesAreUnknown({ button: { verb }, doubt, verdict }: ClickFacts): Obje
   const next = 'press it again in a minute; if it stays, ask an admin to check the groups of these roles in the config';
   return {
     failure: failure('unavailable', { what: 'Not counted: your roles are unknown', why: doubt, next }),
-    record: doubt,
+    auditReason: doubt,
   };
 }
 
@@ -107,7 +107,7 @@ function isNotTheRequester({ button: { verb }, person, request }: ClickFacts, pe
   if (verb !== 'confirm' || person.id === request.requester) return undefined;
   const what = `Confirm NOT ALLOWED: only ${people.nameOf(request.requester)} can`;
   const why = 'Only the person who asked can confirm their own request';
-  return { failure: failure('forbidden', { what, why, next: '' }), record: `asked for by ${request.requester}` };
+  return { failure: failure('forbidden', { what, why, next: '' }), auditReason: `asked for by ${request.requester}` };
 }
 
 function policyRefuses(facts: ClickFacts, people: People): Objection | undefined {
@@ -117,10 +117,15 @@ function policyRefuses(facts: ClickFacts, people: People): Objection | undefined
   if (verb === 'deny' && lacksOnlyReason(verdict)) return undefined;
   const next = nextStepAfterRefusal(facts, people);
   return {
-    failure: notAllowed(`${BUTTON_LABELS[verb]} NOT ALLOWED: ${planned(request.plan)}`, verdict, person, next),
-    record: verdict.why,
+    failure: notAllowedFailure(
+      `${BUTTON_LABELS[verb]} NOT ALLOWED: ${titleInSentence(request.plan)}`,
+      verdict,
+      person,
+      next,
+    ),
+    auditReason: verdict.why,
     policies: verdict.policies,
-    details: decidedBy(verdict),
+    details: verdictDetails(verdict),
   };
 }
 
@@ -128,9 +133,9 @@ function nextStepAfterRefusal(facts: ClickFacts, people: People): string {
   const { approverRole, button, person, request, verdict } = facts;
   if (button.verb === 'confirm') return 'wait: the request stays open until it expires';
   if (button.verb === 'approve') {
-    const excluded = cannotApprove(request);
+    const excluded = excludedApprovers(request);
     const needsSomebodyElse = verdict.unpermitted || excluded.includes(person.id);
-    if (needsSomebodyElse) return `ask ${people.whoHas(approverRole, excluded)} to approve it`;
+    if (needsSomebodyElse) return `ask ${people.describeRoleHolders(approverRole, excluded)} to approve it`;
   }
   return people.whomToAsk(person, verdict);
 }
@@ -142,16 +147,16 @@ function mayBeTheSamePerson({ platform, possiblySameAs }: ClickFacts, people: Pe
     why: `This ${platform} account may belong to ${people.nameOf(possiblySameAs)}, who is part of the request already`,
     next: 'approve with an account on the same platform as theirs, or ask an admin to list your accounts under people: in the config',
   };
-  return { failure: failure('forbidden', text), record: `may be the same person as ${possiblySameAs}` };
+  return { failure: failure('forbidden', text), auditReason: `may be the same person as ${possiblySameAs}` };
 }
 
 function overrideIsImpossible({ overrideRefusal }: ClickFacts): Objection | undefined {
   if (!overrideRefusal) return undefined;
-  return { failure: overrideRefusal, record: overrideRefusal.why };
+  return { failure: overrideRefusal, auditReason: overrideRefusal.why };
 }
 
 function hasNoSecondFactor({ secondFactor, person }: ClickFacts): Objection | undefined {
   if (secondFactor !== 'missing') return undefined;
-  const { failure } = notEnrolled(person.id);
-  return { failure, record: failure.what };
+  const { failure } = notEnrolledError(person.id);
+  return { failure, auditReason: failure.what };
 }

@@ -1,10 +1,10 @@
 import { CLUSTER_OPTION } from '../commands/registry.ts';
-import type { Actor, Place } from '../core/chat.ts';
+import type { Actor, ChatPlace } from '../core/chat.ts';
 import type { Command } from '../core/command.ts';
-import { messageKey } from '../messages/keys.ts';
+import { incidentCardKey } from '../messages/keys.ts';
 import type { ChatParts } from './parts.ts';
 import { viewerOf } from './viewer.ts';
-import { clusterOf } from './which-cluster.ts';
+import { clusterOfChannel } from './which-cluster.ts';
 
 /** Only this many recent cards are searched for a thread, since nobody talks about older ones. */
 const RECENT_CARDS = 100;
@@ -13,20 +13,20 @@ const RECENT_CARDS = 100;
  * The values that nobody has to type into a form: the person themselves where people mostly ask for themselves, the
  * guest of the card in whose thread the form opens, and the channel's cluster. People see them before they send the form.
  */
-export async function prefilled(
+export async function prefilledOptions(
   { options }: Command,
-  { actor, place }: { readonly actor: Actor; readonly place: Place },
+  { actor, place }: { readonly actor: Actor; readonly place: ChatPlace },
   parts: ChatParts,
 ): Promise<Readonly<Record<string, string>>> {
   const values: Record<string, string> = {};
   const personId = parts.people.currentId(`${actor.platform}:${actor.id}`);
-  for (const [name, option] of Object.entries(options)) if (option.own) values[name] = personId;
+  for (const [name, option] of Object.entries(options)) if (option.defaultsToAsker) values[name] = personId;
   if ('vmid' in options) {
     const vmid = await visibleVmidOfThread(actor, place, parts);
     if (vmid !== undefined) values['vmid'] = String(vmid);
   }
   if (CLUSTER_OPTION in options) {
-    const cluster = clusterOf(place, parts);
+    const cluster = clusterOfChannel(place, parts);
     if (cluster !== undefined) values[CLUSTER_OPTION] = cluster;
   }
   return values;
@@ -37,7 +37,7 @@ interface ThreadGuest {
   readonly vmid: number | undefined;
 }
 
-async function visibleVmidOfThread(actor: Actor, place: Place, parts: ChatParts): Promise<number | undefined> {
+async function visibleVmidOfThread(actor: Actor, place: ChatPlace, parts: ChatParts): Promise<number | undefined> {
   const guest = await guestOfThread(place, parts);
   if (guest?.vmid === undefined) return undefined;
   const { person } = await parts.people.identify(actor);
@@ -46,14 +46,14 @@ async function visibleVmidOfThread(actor: Actor, place: Place, parts: ChatParts)
 }
 
 /** The guest of the card that began the thread, if that is a request or an alert about one guest. */
-async function guestOfThread(place: Place, { incidents, store }: ChatParts): Promise<ThreadGuest | undefined> {
+async function guestOfThread(place: ChatPlace, { incidents, store }: ChatParts): Promise<ThreadGuest | undefined> {
   const { channel, platform, thread } = place;
   if (thread === undefined) return undefined;
   const requests = await store.requests({ limit: RECENT_CARDS });
   const request = requests.find(({ posted }) => posted?.message === thread && posted.channel === channel);
   if (request) return { cluster: request.cluster, vmid: request.plan.target.vmid };
   for (const incident of await incidents.list({ limit: RECENT_CARDS })) {
-    const message = await store.message(messageKey(incident.id, { platform, channel }));
+    const message = await store.message(incidentCardKey(incident.id, { platform, channel }));
     if (message?.posted?.message !== thread) continue;
     const guests = incidents.guestsOf(incident);
     if (guests.length !== 1) return undefined;

@@ -4,7 +4,7 @@ import type { Clock } from '../core/clock.ts';
 import { type Failure, failure } from '../core/failure.ts';
 import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
 
-export type Takes = 'commands' | 'clicks' | 'completions';
+export type RateLimitKind = 'commands' | 'clicks' | 'completions';
 
 /** Changes to one guest are counted within this time. */
 const GUEST_WINDOW_MS = toMs(10 * MINUTE);
@@ -24,12 +24,12 @@ interface Bucket {
 }
 
 /** A refusal because a limit is exceeded. */
-export interface TooMuch {
+export interface RateLimitRefusal {
   readonly failure: Failure;
   /** Only the first refusal of a window is worth a line in the log and the audit. */
-  readonly first: boolean;
+  readonly isFirst: boolean;
   /** Whether the person gets a reply. After as many refusals as the limit allows uses, they get none. */
-  readonly told: boolean;
+  readonly shouldReply: boolean;
 }
 
 /**
@@ -47,7 +47,7 @@ export class RateLimits {
   }
 
   /** Counts one command, click or completion. Returns the refusal if it is one too many. */
-  takes(person: string, kind: Takes): TooMuch | undefined {
+  countUse(person: string, kind: RateLimitKind): RateLimitRefusal | undefined {
     const limit = this.#limits[kind];
     return this.#take(`${kind} ${person}`, limit, toMs(MINUTE), (wait) => ({
       what: `Too many ${kind} from your account: wait ${wait}`,
@@ -57,7 +57,7 @@ export class RateLimits {
   }
 
   /** Counts one change that a person asks of a guest. It does not limit what others ask of that guest. */
-  changes(person: string, cluster: string, vmid: number): TooMuch | undefined {
+  countGuestChange(person: string, cluster: string, vmid: number): RateLimitRefusal | undefined {
     const limit = this.#limits.changesPerGuest;
     return this.#take(`guest ${cluster} ${vmid} ${person}`, limit, GUEST_WINDOW_MS, (wait) => ({
       what: `Not planned: too many changes to guest ${vmid}, wait ${wait}`,
@@ -71,7 +71,7 @@ export class RateLimits {
     limit: number,
     windowMs: number,
     describeRefusal: (wait: string) => Pick<Failure, 'what' | 'why' | 'next'>,
-  ): TooMuch | undefined {
+  ): RateLimitRefusal | undefined {
     const now = this.#clock.now();
     const previous = this.#buckets.get(key) ?? { tokens: limit, updatedAt: now, refusals: 0, windowStartedAt: now };
     const refill = (Math.max(0, now - previous.updatedAt) * limit) / windowMs;
@@ -92,8 +92,8 @@ export class RateLimits {
     const waitSeconds = Math.ceil(toSeconds(((1 - tokens) * windowMs) / limit));
     return {
       failure: failure('conflict', describeRefusal(`${waitSeconds} s`)),
-      first: refusals === 1,
-      told: refusals <= limit,
+      isFirst: refusals === 1,
+      shouldReply: refusals <= limit,
     };
   }
 
@@ -110,7 +110,7 @@ export class RateLimits {
  * acknowledged before the next command gets to work. Without this, the last of them would wait for the journal writes
  * of all others, and platforms allow three seconds for an acknowledgement.
  */
-export class Queue {
+export class EventLoopQueue {
   #last: Promise<unknown> = Promise.resolve();
 
   enter(): Promise<unknown> {

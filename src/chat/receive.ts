@@ -1,66 +1,66 @@
-import { checkOptions, type Parsed, parseStructured, parseText } from '../commands/parse.ts';
-import type { Action, Card, Prompt } from '../core/card.ts';
+import { checkOptions, type ParsedCommand, parseCommandText, parseStructuredCommand } from '../commands/parse.ts';
+import type { ButtonForm, Card, CardButton } from '../core/card.ts';
 import type {
   Actor,
-  Ask,
-  Choice,
-  Click,
+  ButtonClick,
+  ButtonPress,
+  ChatListener,
+  ChatPlace,
+  CommandForm,
+  CompletionChoice,
   CompletionQuery,
   FieldErrors,
-  Filled,
-  Form,
+  FilledForm,
+  IncomingCommand,
   MenuEntry,
-  Place,
   Platform,
-  Press,
-  Receiver,
 } from '../core/chat.ts';
 import { Failed, type Failure, fail } from '../core/failure.ts';
 import type { Person } from '../core/person.ts';
 import type { StoredOffer } from '../core/store.ts';
 import type { Notices } from '../messages/notices.ts';
 import { isFreshAnswer } from '../messages/notices.ts';
-import { newId } from '../requests/draft.ts';
-import { brokenCard, failureCard } from '../requests/failures.ts';
-import { rootOf } from '../requests/planning.ts';
-import { decideButton } from './buttons.ts';
+import { newRequestId } from '../requests/draft.ts';
+import { failureCard, internalErrorCard } from '../requests/failures.ts';
+import { commandPrefixAt } from '../requests/planning.ts';
+import { handleRequestClick } from './buttons.ts';
 import { type Completer, makeCompleter } from './complete.ts';
-import { Contexts } from './contexts.ts';
-import { Dispatch } from './dispatch.ts';
-import { Forms, type Meant, type MeantCommand } from './forms.ts';
-import { waitingCards } from './home.ts';
+import { HandlerContexts } from './contexts.ts';
+import { CommandDispatcher } from './dispatch.ts';
+import { type ButtonCommand, type ButtonMeaning, ChatForms } from './forms.ts';
+import { homeTabRequests } from './home.ts';
 import type { ChatParts } from './parts.ts';
-import { Queue, RateLimits, type Takes } from './rate-limits.ts';
+import { EventLoopQueue, type RateLimitKind, RateLimits } from './rate-limits.ts';
 import { deliveryId, refusalRecord } from './refusals.ts';
-import { whichCluster } from './which-cluster.ts';
+import { chooseCluster } from './which-cluster.ts';
 
 export interface ChatReceiverParts extends ChatParts {
-  readonly notices: Pick<Notices, 'stands'>;
+  readonly notices: Pick<Notices, 'stillShows'>;
   /** The button of a selftest stands for no command: the person who presses it agrees to a series of requests. */
   readonly selftests: {
     owns(offer: StoredOffer): boolean;
-    pressed(offer: StoredOffer, click: Click, person: Person, doubt: string | undefined): Promise<void>;
+    pressed(offer: StoredOffer, click: ButtonClick, person: Person, doubt: string | undefined): Promise<void>;
   };
 }
 
 /** Every command, click and form of every chat platform arrives here. */
-export class ChatReceiver implements Receiver {
+export class ChatReceiver implements ChatListener {
   readonly menu: readonly MenuEntry[];
   readonly #parts: ChatReceiverParts;
   readonly #completer: Completer;
-  readonly #contexts: Contexts;
-  readonly #dispatch: Dispatch;
-  readonly #entryQueue = new Queue();
+  readonly #contexts: HandlerContexts;
+  readonly #dispatch: CommandDispatcher;
+  readonly #entryQueue = new EventLoopQueue();
   readonly #limits: RateLimits;
-  readonly #forms: Forms;
+  readonly #forms: ChatForms;
 
   constructor(parts: ChatReceiverParts) {
     this.#parts = parts;
     this.menu = parts.registry.menu;
-    this.#contexts = new Contexts(parts);
+    this.#contexts = new HandlerContexts(parts);
     this.#limits = new RateLimits(parts.config.limits, parts.clock);
-    this.#dispatch = new Dispatch(parts, this.#contexts, this.#limits);
-    this.#forms = new Forms(parts, this.#contexts);
+    this.#dispatch = new CommandDispatcher(parts, this.#contexts, this.#limits);
+    this.#forms = new ChatForms(parts, this.#contexts);
     this.#completer = makeCompleter(parts, this.#contexts);
   }
 
@@ -69,40 +69,40 @@ export class ChatReceiver implements Receiver {
     return this.#dispatch.counts;
   }
 
-  async command(ask: Ask): Promise<void> {
+  async command(ask: IncomingCommand): Promise<void> {
     const work = async () => {
       if (!(await this.#admit('commands', ask))) return;
-      const root = rootOf(ask.place, this.#parts.config);
+      const root = commandPrefixAt(ask.place, this.#parts.config);
       const { person, doubt } = await this.#parts.people.identify(ask.actor);
       const { parsed, cluster } = await this.#parseOrAudit(ask, person, root);
       await this.#dispatch.run({ ask, person, doubt, parsed, cluster }, root);
     };
-    await this.#replyToErrors(ask.reply, work, (failure) => this.#forms.retry(failure, ask.actor, ask.input));
+    await this.#replyToErrors(ask.reply, work, (failure) => this.#forms.retryButtons(failure, ask.actor, ask.input));
   }
 
-  async click(click: Click): Promise<void> {
-    let meaning: Meant | undefined;
+  async click(click: ButtonClick): Promise<void> {
+    let meaning: ButtonMeaning | undefined;
     const work = async () => {
       if (!(await this.#admit('clicks', click))) return;
       const { person, doubt } = await this.#parts.people.identify(click.actor);
-      meaning = await this.#forms.meant(click);
+      meaning = await this.#forms.meaningOf(click);
       if ('command' in meaning) return this.#runButtonCommand(click, meaning, person, doubt);
-      const refused = await decideButton({ ...click, ...meaning }, { person, doubt }, this.#parts);
+      const refused = await handleRequestClick({ ...click, ...meaning }, { person, doubt }, this.#parts);
       if (!refused) return;
-      const actions = this.#forms.retry(refused.failure, click.actor, meaning);
+      const actions = this.#forms.retryButtons(refused.failure, click.actor, meaning);
       await click.reply({ ...withActions(refused.card, actions), private: true });
     };
     const retryButtons = (failure: Failure) => {
       if (!meaning) return [];
-      return this.#forms.retry(failure, click.actor, meaning);
+      return this.#forms.retryButtons(failure, click.actor, meaning);
     };
     await this.#replyToErrors(click.reply, work, retryButtons);
   }
 
   /** Runs the command of a button as if the person who pressed it had typed it there: it is judged and planned for them. */
   async #runButtonCommand(
-    click: Click,
-    meaning: MeantCommand,
+    click: ButtonClick,
+    meaning: ButtonCommand,
     person: Person,
     doubt: string | undefined,
   ): Promise<void> {
@@ -116,30 +116,30 @@ export class ChatReceiver implements Receiver {
         next: 'use the buttons the message shows now',
       });
     if (offer && selftests.owns(offer)) return selftests.pressed(offer, click, person, doubt);
-    const root = rootOf(place, config);
-    const parsed = parseStructured(command, options, registry, root);
-    const ask: Ask = { delivery, actor, place, input: { command, options }, reply };
+    const root = commandPrefixAt(place, config);
+    const parsed = parseStructuredCommand(command, options, registry, root);
+    const ask: IncomingCommand = { delivery, actor, place, input: { command, options }, reply };
     const cluster = this.#chooseCluster(parsed, person, place);
-    await this.#dispatch.run({ ask, person, doubt, parsed, cluster, pressed: true }, root);
+    await this.#dispatch.run({ ask, person, doubt, parsed, cluster, isFromButton: true }, root);
   }
 
   async #isStillOffered(offer: StoredOffer): Promise<boolean> {
     const { clock, clusters, notices } = this.#parts;
     if (!clusters.has(offer.cluster)) return false;
-    return isFreshAnswer(offer, clock.now()) || notices.stands(offer);
+    return isFreshAnswer(offer, clock.now()) || notices.stillShows(offer);
   }
 
-  prompt(press: Press): Promise<Prompt | undefined> {
+  prompt(press: ButtonPress): Promise<ButtonForm | undefined> {
     return this.#forms.prompt(press);
   }
 
-  form(text: string, who: Pick<Ask, 'actor' | 'place'>): Promise<Form | undefined> {
+  form(text: string, who: Pick<IncomingCommand, 'actor' | 'place'>): Promise<CommandForm | undefined> {
     return this.#forms.open(text, who);
   }
 
-  async check(filled: Filled): Promise<FieldErrors> {
+  async check(filled: FilledForm): Promise<FieldErrors> {
     try {
-      if (this.#limits.takes(this.#personIdOf(filled.actor), 'completions')) return {};
+      if (this.#limits.countUse(this.#personIdOf(filled.actor), 'completions')) return {};
       return await this.#forms.check(filled);
     } catch (error) {
       // The form is then sent unchecked, and the answer to it says what is wrong.
@@ -148,9 +148,9 @@ export class ChatReceiver implements Receiver {
     }
   }
 
-  async complete(query: CompletionQuery): Promise<readonly Choice[]> {
+  async complete(query: CompletionQuery): Promise<readonly CompletionChoice[]> {
     try {
-      if (this.#limits.takes(this.#personIdOf(query.actor), 'completions')) return [];
+      if (this.#limits.countUse(this.#personIdOf(query.actor), 'completions')) return [];
       return await this.#completer(query);
     } catch (error) {
       const cause = error instanceof Failed ? error.failure : String(error);
@@ -162,9 +162,9 @@ export class ChatReceiver implements Receiver {
   /** The cards of a person's home tab: the requests that wait for them, their roles, and the help. */
   async home(actor: Actor): Promise<readonly Card[]> {
     if (actor.platform === 'bot') return [];
-    const exceeded = this.#limits.takes(this.#personIdOf(actor), 'completions');
+    const exceeded = this.#limits.countUse(this.#personIdOf(actor), 'completions');
     if (exceeded) return [failureCard(exceeded.failure)];
-    const place: Place = { platform: actor.platform, channel: 'home' };
+    const place: ChatPlace = { platform: actor.platform, channel: 'home' };
     const identity = await this.#parts.people.identify(actor);
     const { person } = identity;
     const cards: Card[] = [];
@@ -172,7 +172,7 @@ export class ChatReceiver implements Receiver {
     // If the waiting requests cannot be read, the list is shown in their place.
     let needsList = true;
     await this.#replyToErrors(addCard, async () => {
-      const waiting = await waitingCards(actor, identity, place, this.#contexts.records(person, place), this.#parts);
+      const waiting = await homeTabRequests(actor, identity, place, this.#contexts.records(person, place), this.#parts);
       cards.push(...waiting.cards);
       needsList = waiting.others > 0;
     });
@@ -183,28 +183,33 @@ export class ChatReceiver implements Receiver {
       if (!command || !('answer' in command)) continue;
       await this.#replyToErrors(addCard, async () => {
         const values = checkOptions({ command, options: {} }, '');
-        cards.push(await command.answer(values as never, this.#contexts.read(command, person, place, undefined)));
+        cards.push(
+          await command.answer(values as never, this.#contexts.readContext(command, person, place, undefined)),
+        );
       });
     }
     return cards;
   }
 
   /** False if the person is over their rate limit, or if this delivery came before: platforms retry and replay. */
-  async #admit(kind: Takes, { actor, delivery, place, reply }: Ask | Click): Promise<boolean> {
+  async #admit(
+    kind: RateLimitKind,
+    { actor, delivery, place, reply }: IncomingCommand | ButtonClick,
+  ): Promise<boolean> {
     const { clock, log, store } = this.#parts;
     const account = this.#personIdOf(actor);
     const id = deliveryId({ actor, delivery });
-    const exceeded = this.#limits.takes(account, kind);
+    const exceeded = this.#limits.countUse(account, kind);
     if (!exceeded) {
       await this.#entryQueue.enter();
       return store.firstSeen(id, clock.now());
     }
-    if (exceeded.first) {
+    if (exceeded.isFirst) {
       log.warn({ account, kind }, 'one account sends too much; the rest is refused for a moment');
       const body = { why: exceeded.failure.why, actor: { ...actor }, place: { ...place } };
       await store.audit([{ at: clock.now(), id, kind: 'too-much', who: account, body }]);
     }
-    if (exceeded.told) await reply(failureCard(exceeded.failure));
+    if (exceeded.shouldReply) await reply(failureCard(exceeded.failure));
     return false;
   }
 
@@ -215,16 +220,16 @@ export class ChatReceiver implements Receiver {
 
   /** Does the work, and replies with a card to whatever goes wrong in it. */
   async #replyToErrors(
-    reply: Ask['reply'],
+    reply: IncomingCommand['reply'],
     work: () => Promise<void>,
-    retryButtons: (failure: Failure) => readonly Action[] = () => [],
+    retryButtons: (failure: Failure) => readonly CardButton[] = () => [],
   ): Promise<void> {
     try {
       await work();
     } catch (error) {
       let card: Card;
       if (error instanceof Failed) card = withActions(failureCard(error.failure), retryButtons(error.failure));
-      else card = brokenCard(this.#logUnexpected(error));
+      else card = internalErrorCard(this.#logUnexpected(error));
       await reply(card).catch((replyError: unknown) =>
         this.#parts.log.warn({ error: String(replyError) }, 'an answer could not be delivered'),
       );
@@ -233,14 +238,14 @@ export class ChatReceiver implements Receiver {
 
   /** Returns the reference under which a maintainer finds the error in the log. */
   #logUnexpected(error: unknown): string {
-    const reference = newId();
+    const reference = newRequestId();
     const stack = String((error as Error)?.stack ?? error);
     this.#parts.log.error({ reference, error: stack }, 'an error in Bascule: a request failed');
     return reference;
   }
 
   /** A command that cannot be parsed, or whose cluster is not clear, is audited as it was typed. */
-  async #parseOrAudit(ask: Ask, person: Person, root: string) {
+  async #parseOrAudit(ask: IncomingCommand, person: Person, root: string) {
     try {
       const parsed = this.#parse(ask, root);
       return { parsed, cluster: this.#chooseCluster(parsed, person, ask.place) };
@@ -255,18 +260,18 @@ export class ChatReceiver implements Receiver {
     }
   }
 
-  #parse(ask: Ask, root: string): Parsed {
+  #parse(ask: IncomingCommand, root: string): ParsedCommand {
     const { registry, aliases } = this.#parts;
-    if ('text' in ask.input) return parseText(ask.input.text, registry, aliases, root);
-    return parseStructured(ask.input.command, ask.input.options, registry, root);
+    if ('text' in ask.input) return parseCommandText(ask.input.text, registry, aliases, root);
+    return parseStructuredCommand(ask.input.command, ask.input.options, registry, root);
   }
 
-  #chooseCluster(parsed: Parsed, person: Person, place: Place): string | undefined {
-    return whichCluster(parsed, place, this.#parts, () => this.#contexts.clusters(person, place));
+  #chooseCluster(parsed: ParsedCommand, person: Person, place: ChatPlace): string | undefined {
+    return chooseCluster(parsed, place, this.#parts, () => this.#contexts.visibleClusters(person, place));
   }
 }
 
-function withActions(card: Card, actions: readonly Action[]): Card {
+function withActions(card: Card, actions: readonly CardButton[]): Card {
   if (actions.length === 0) return card;
   return { ...card, actions };
 }

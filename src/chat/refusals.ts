@@ -1,9 +1,9 @@
 import type { Card } from '../core/card.ts';
-import type { Ask, Click } from '../core/chat.ts';
+import type { ButtonClick, IncomingCommand } from '../core/chat.ts';
 import type { Person } from '../core/person.ts';
-import type { NewAudit } from '../core/store.ts';
-import { Masker } from '../core/text/mask-secrets.ts';
-import { cut } from '../core/text/untrusted.ts';
+import type { NewAuditEntry } from '../core/store.ts';
+import { SecretMasker } from '../core/text/mask-secrets.ts';
+import { truncate } from '../core/text/untrusted.ts';
 import { failureCard } from '../requests/failures.ts';
 import type { ClickFacts } from './click-facts.ts';
 import type { Objection } from './objections.ts';
@@ -15,21 +15,21 @@ const MAX_NAME_LENGTH = 80;
 const MAX_ENTRIES = 50;
 
 /** Names one delivery of a command or click among those of all platforms. */
-export const deliveryId = ({ actor, delivery }: Pick<Ask, 'actor' | 'delivery'>): string =>
+export const deliveryId = ({ actor, delivery }: Pick<IncomingCommand, 'actor' | 'delivery'>): string =>
   `${actor.platform}:${delivery}`;
 
 /**
  * The audit record of what was asked and not done: refused, not understood, or impossible. Its size is bounded, and it
  * holds no secret that somebody typed into the wrong place. `limits:` bounds how many there are a minute (rate-limits.ts).
  */
-export function refusalRecord(entry: NewAudit): NewAudit {
-  return { ...entry, body: maskAndShorten(entry.body) as NewAudit['body'] };
+export function refusalRecord(entry: NewAuditEntry): NewAuditEntry {
+  return { ...entry, body: maskAndShorten(entry.body) as NewAuditEntry['body'] };
 }
 
 function maskAndShorten(value: unknown): unknown {
   if (typeof value === 'string') {
-    const masked = new Masker().mask(value.slice(0, 4 * MAX_TEXT_LENGTH));
-    return cut(masked, MAX_TEXT_LENGTH);
+    const masked = new SecretMasker().mask(value.slice(0, 4 * MAX_TEXT_LENGTH));
+    return truncate(masked, MAX_TEXT_LENGTH);
   }
   if (Array.isArray(value)) return value.slice(0, MAX_ENTRIES).map(maskAndShorten);
   if (value === null || typeof value !== 'object') return value;
@@ -43,27 +43,27 @@ function maskAndShorten(value: unknown): unknown {
 function maskAndShortenField(name: string, value: unknown): unknown {
   if (typeof value !== 'string') return maskAndShorten(value);
   const label = `${name}: `;
-  const masked = new Masker().mask(label + value);
+  const masked = new SecretMasker().mask(label + value);
   if (masked === label + value) return maskAndShorten(value);
   return maskAndShorten(masked.slice(label.length));
 }
 
 /** Every refused click ends here. It is audited if the person tried what they may not, and the card is for them alone. */
-export async function refuse(
-  { actor, delivery, ref }: Click,
+export async function refuseClick(
+  { actor, delivery, ref }: ButtonClick,
   person: Person,
   facts: ClickFacts | undefined,
-  { details, failure, policies = [], record }: Objection,
+  { details, failure, policies = [], auditReason }: Objection,
   { clock, store }: Pick<ButtonParts, 'clock' | 'store'>,
 ): Promise<Card> {
-  if (record !== undefined)
+  if (auditReason !== undefined)
     await store.audit([
       refusalRecord({
         at: clock.now(),
         id: facts?.request.id ?? deliveryId({ actor, delivery }),
         kind: 'refused',
         who: person.id,
-        body: { button: facts?.button.verb ?? ref, why: record, policies, actor: { ...actor } },
+        body: { button: facts?.button.verb ?? ref, why: auditReason, policies, actor: { ...actor } },
       }),
     ]);
   return failureCard(failure, details);

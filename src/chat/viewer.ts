@@ -1,9 +1,9 @@
-import { type GuestResource, question } from '../access/questions.ts';
-import type { Viewer } from '../access/visible-requests.ts';
-import type { Place } from '../core/chat.ts';
+import { type GuestResource, policyQuestion } from '../access/questions.ts';
+import type { RequestViewer } from '../access/visible-requests.ts';
+import type { ChatPlace } from '../core/chat.ts';
 import { Failed } from '../core/failure.ts';
 import type { Person } from '../core/person.ts';
-import { SEES_ALL, type Sight } from '../core/sight.ts';
+import { type GuestVisibility, SEES_ALL } from '../core/sight.ts';
 import { inSlices } from '../core/slices.ts';
 import type { KnownGuest } from '../incidents/incidents.ts';
 import type { ChatParts } from './parts.ts';
@@ -11,18 +11,19 @@ import type { ChatParts } from './parts.ts';
 type ViewerParts = Pick<ChatParts, 'clusters' | 'incidents' | 'judge' | 'planning'>;
 
 /** Says which guests this person may see here and now. It caches what it finds out, so it serves one answer only. */
-export function viewerOf(person: Person, place: Place, parts: ViewerParts): Viewer {
+export function viewerOf(person: Person, place: ChatPlace, parts: ViewerParts): RequestViewer {
   const { clusters, judge, planning } = parts;
   const sceneOf = cachedByCluster((cluster) => planning.scene(person, place, cluster));
-  const maySee = (guest: GuestResource) => judge.allows(question(sceneOf(guest.cluster), 'guest.see', 'read', guest));
+  const maySee = (guest: GuestResource) =>
+    judge.allows(policyQuestion(sceneOf(guest.cluster), 'guest.see', 'read', guest));
   const guestsOf = cachedByCluster((cluster) => knownGuests(cluster, parts));
   const guestsByVmid = cachedByCluster(async (cluster) => {
     const guests = await guestsOf(cluster);
     return new Map(guests.map((guest) => [guest.vmid, guest]));
   });
-  const sight = cachedByCluster(async (cluster): Promise<Sight> => {
+  const sight = cachedByCluster(async (cluster): Promise<GuestVisibility> => {
     const isVisible = (guest: KnownGuest) => maySee(resourceOf(cluster, guest));
-    if (judge.isBlind('guest.see') && isVisible(unknownGuest(0))) return SEES_ALL;
+    if (judge.ignoresResource('guest.see') && isVisible(unknownGuest(0))) return SEES_ALL;
     const guests = await guestsOf(cluster);
     const hiddenGuests = await inSlices(guests, (slice) => slice.filter((guest) => !isVisible(guest)));
     const hidden = new Map(hiddenGuests.map(({ vmid, name = '' }) => [vmid, name]));
@@ -40,7 +41,7 @@ export function viewerOf(person: Person, place: Place, parts: ViewerParts): View
   return {
     id: person.id,
     get seesAll() {
-      return judge.isBlind('guest.see') && maySee(resourceOf(clusterNames[0] ?? '', unknownGuest(0)));
+      return judge.ignoresResource('guest.see') && maySee(resourceOf(clusterNames[0] ?? '', unknownGuest(0)));
     },
     async sees(guest) {
       if (!maySee(guest)) return false;

@@ -1,15 +1,17 @@
-import type { Parsed } from '../commands/parse.ts';
+import type { ParsedCommand } from '../commands/parse.ts';
 import { CLUSTER_OPTION } from '../commands/registry.ts';
-import type { Place } from '../core/chat.ts';
+import type { ChatPlace } from '../core/chat.ts';
 import { fail } from '../core/failure.ts';
-import type { Resource } from '../core/policy.ts';
+import type { PolicyResource } from '../core/policy.ts';
 import type { ChatParts } from './parts.ts';
 
 type ClusterParts = Pick<ChatParts, 'clusters' | 'config'>;
 
 /** The cluster that a channel belongs to. */
-export const clusterOf = ({ channel }: Place, { config }: Pick<ClusterParts, 'config'>): string | undefined =>
-  Object.entries(config.clusters).find(([, entry]) => entry.channels.includes(channel))?.[0];
+export const clusterOfChannel = (
+  { channel }: ChatPlace,
+  { config }: Pick<ClusterParts, 'config'>,
+): string | undefined => Object.entries(config.clusters).find(([, entry]) => entry.channels.includes(channel))?.[0];
 
 /** The name of the bot's cluster, if it has exactly one. */
 export function onlyClusterName(clusters: ChatParts['clusters']): string | undefined {
@@ -18,7 +20,7 @@ export function onlyClusterName(clusters: ChatParts['clusters']): string | undef
 }
 
 /** What the policies are asked about: the cluster, or the bot itself for a command that has none. */
-export function clusterOrBot(cluster: string | undefined): Resource {
+export function clusterOrBot(cluster: string | undefined): PolicyResource {
   if (cluster === undefined) return { type: 'Bot' };
   return { type: 'Cluster', cluster };
 }
@@ -33,15 +35,15 @@ export function howToNameCluster(visible: readonly string[]): string {
  * The cluster that a command is for: the named one, else the channel's, else the only one that the person may see.
  * Returns undefined for a command that is for all clusters or needs none, and throws Failed if it is not clear.
  */
-export function whichCluster(
-  parsed: Parsed,
-  place: Place,
+export function chooseCluster(
+  parsed: ParsedCommand,
+  place: ChatPlace,
   { clusters, config }: ClusterParts,
   listVisible: () => readonly string[],
 ): string | undefined {
-  const ofChannel = clusterOf(place, { config });
+  const ofChannel = clusterOfChannel(place, { config });
   const named = parsed.options[CLUSTER_OPTION]?.toLowerCase();
-  if (named === 'all' && 'turn' in parsed.command) return undefined;
+  if (named === 'all' && 'switchMode' in parsed.command) return undefined;
   if (named !== undefined && !clusters.has(named)) {
     fail('not-found', {
       what: `${parsed.command.name} was not run: no cluster ${named}`,
@@ -71,5 +73,5 @@ export function whichCluster(
 }
 
 /** A command with an option is about one guest, or asks for more than one line for each cluster can say. */
-const isForEveryCluster = ({ command, options }: Parsed): boolean =>
+const isForEveryCluster = ({ command, options }: ParsedCommand): boolean =>
   'everyCluster' in command && command.everyCluster === true && Object.keys(options).length === 0;

@@ -1,5 +1,5 @@
 import type { Card, CardFile, Table } from '../core/card.ts';
-import { columnsOf, isPlain, visible, visibleBlock } from '../core/text/untrusted.ts';
+import { displayWidth, isPlainText, visibleBlock, visibleLine } from '../core/text/untrusted.ts';
 
 /** Discord shows about this many characters of one message, and Slack twice as many. */
 const MAX_SHOWN_LENGTH = 3_500;
@@ -43,15 +43,15 @@ function cellPadder(rows: readonly Row[], column: number): (cell: string) => str
     const cell = row[column] ?? '';
     if (cell === cellAbove) continue;
     cellAbove = cell;
-    isAllPlain &&= isPlain(cell);
-    const cellWidth = isAllPlain ? cell.length : columnsOf(visible(cell));
+    isAllPlain &&= isPlainText(cell);
+    const cellWidth = isAllPlain ? cell.length : displayWidth(visibleLine(cell));
     width = Math.max(width, cellWidth);
   }
   const blanks = ' '.repeat(width + COLUMN_GAP);
   const pad = (cell: string) => {
     if (isAllPlain) return cell + blanks.slice(cell.length);
-    const shown = visible(cell);
-    return shown + blanks.slice(columnsOf(shown));
+    const shown = visibleLine(cell);
+    return shown + blanks.slice(displayWidth(shown));
   };
   let lastCell = '';
   let lastPadded = blanks;

@@ -1,36 +1,38 @@
 import { parseArgs } from 'node:util';
 import { fail } from '../core/failure.ts';
-import { nearest } from '../core/text/nearest.ts';
-import { allVerbs, helpFor, optionText, version } from './help.ts';
+import { findClosestMatch } from '../core/text/nearest.ts';
+import { generalHelp, helpForVerbs, optionUsage, versionText } from './help.ts';
 import type { OptionValues } from './option-values.ts';
-import { type Option, type Verb, verbs } from './verbs.ts';
+import { CLI_VERBS, type CliOption, type CliVerb } from './verbs.ts';
 
 /** Somebody asked for help or the version, or typed a verb with words and options that it takes. */
-export type Typed =
+export type ParsedCommandLine =
   | { readonly help: string }
-  | { readonly verb: Verb; readonly words: readonly string[]; readonly options: OptionValues };
+  | { readonly verb: CliVerb; readonly words: readonly string[]; readonly options: OptionValues };
 
 type OptionToken = Extract<ReturnType<typeof tokenize>[number], { readonly kind: 'option' }>;
 
 /** This holds the options of all verbs. An option takes the same kind of value in every verb that has it. */
-const allOptions: ReadonlyMap<string, Option> = new Map(
-  [...verbs.values()].flatMap(({ options }) => Object.entries(options)),
+const allOptions: ReadonlyMap<string, CliOption> = new Map(
+  [...CLI_VERBS.values()].flatMap(({ options }) => Object.entries(options)),
 );
 
 /** Reads the command line. Throws Failed for whatever its verb does not take. */
-export function readArguments(argv: readonly string[]): Typed {
+export function readArguments(argv: readonly string[]): ParsedCommandLine {
   const tokens = tokenize(argv);
   const typed = tokens.flatMap((token) => (token.kind === 'positional' ? [token.value] : []));
   const given = tokens.filter((token): token is OptionToken => token.kind === 'option');
   const hasOption = (...names: readonly string[]) => given.some(({ name }) => names.includes(name));
-  if (hasOption('version', 'v') || (typed[0] === 'version' && typed.length === 1)) return { help: version() };
+  if (hasOption('version', 'v') || (typed[0] === 'version' && typed.length === 1)) return { help: versionText() };
   const asksHelp = typed[0] === 'help' || hasOption('help', 'h');
   const commandWords = typed[0] === 'help' ? typed.slice(1) : typed;
   if (!asksHelp) for (const option of given) assertOptionExists(option);
-  if (commandWords.length === 0 || commandWords[0] === 'help') return { help: allVerbs() };
-  const name = [commandWords.slice(0, 2).join(' '), commandWords[0] ?? ''].find((candidate) => verbs.has(candidate));
-  if (asksHelp) return { help: helpFor(name === undefined ? verbsStartingWith(commandWords) : [name]) };
-  const verb = name === undefined ? undefined : verbs.get(name);
+  if (commandWords.length === 0 || commandWords[0] === 'help') return { help: generalHelp() };
+  const name = [commandWords.slice(0, 2).join(' '), commandWords[0] ?? ''].find((candidate) =>
+    CLI_VERBS.has(candidate),
+  );
+  if (asksHelp) return { help: helpForVerbs(name === undefined ? verbsStartingWith(commandWords) : [name]) };
+  const verb = name === undefined ? undefined : CLI_VERBS.get(name);
   if (name === undefined || !verb) return refuseVerb(commandWords);
   const words = commandWords.slice(name.split(' ').length);
   const options = readOptionValues(given, name, verb);
@@ -51,7 +53,7 @@ function tokenize(argv: readonly string[]) {
   }).tokens;
 }
 
-function readOptionValues(given: readonly OptionToken[], name: string, verb: Verb): OptionValues {
+function readOptionValues(given: readonly OptionToken[], name: string, verb: CliVerb): OptionValues {
   const values: Record<string, string | boolean | string[]> = {
     config: process.env['BASCULE_CONFIG'] || 'bascule.yaml',
   };
@@ -71,40 +73,40 @@ function readOptionValues(given: readonly OptionToken[], name: string, verb: Ver
   return values as unknown as OptionValues;
 }
 
-function typedValue({ name, value, inlineValue }: OptionToken, definition: Option, verb: string): string | true {
+function typedValue({ name, value, inlineValue }: OptionToken, definition: CliOption, verb: string): string | true {
   if (definition.value === undefined) {
     if (value !== undefined) refuse(`--${name} takes no value`, `write only --${name}`);
     return true;
   }
   // What begins with a dash is the next option: the value of this one was forgotten.
   if (value === undefined || value === '' || (!inlineValue && /^-./.test(value)))
-    return refuse(`--${name} has no value`, `bascule ${verb} ${optionText(name, definition)}`);
+    return refuse(`--${name} has no value`, `bascule ${verb} ${optionUsage(name, definition)}`);
   return value;
 }
 
 function assertOptionExists({ name, rawName }: OptionToken): void {
   if (allOptions.has(name)) return;
-  const suggestion = nearest(name, [...allOptions.keys()]);
+  const suggestion = findClosestMatch(name, [...allOptions.keys()]);
   refuse(
     `there is no option ${rawName}${suggestion ? `, did you mean --${suggestion}?` : ''}`,
     'add --help to the command to see its options',
   );
 }
 
-function refuseOptionOfOtherVerb(option: string, name: string, { options }: Verb): never {
-  const owners = [...verbs].filter(([, verb]) => Object.hasOwn(verb.options, option)).map(([owner]) => owner);
+function refuseOptionOfOtherVerb(option: string, name: string, { options }: CliVerb): never {
+  const owners = [...CLI_VERBS].filter(([, verb]) => Object.hasOwn(verb.options, option)).map(([owner]) => owner);
   return refuse(
     `bascule ${name} has no option --${option}; it belongs to bascule ${owners.join(' and bascule ')}`,
     Object.keys(options).length === 0 ? `bascule ${name}` : `bascule ${name} --help shows its options`,
   );
 }
 
-function maxWordCount({ words = '' }: Verb): number {
+function maxWordCount({ words = '' }: CliVerb): number {
   if (words === '') return 0;
   return words.includes('…') ? Number.POSITIVE_INFINITY : 1;
 }
 
-function assertWordCount(name: string, verb: Verb, words: readonly string[]): void {
+function assertWordCount(name: string, verb: CliVerb, words: readonly string[]): void {
   const maxWords = maxWordCount(verb);
   if (words.length <= maxWords) return;
   const extra = words.slice(maxWords).join(' ');
@@ -115,7 +117,7 @@ function assertWordCount(name: string, verb: Verb, words: readonly string[]): vo
 
 /** `setup` stands for all of its verbs. */
 function verbsStartingWith([first = '', ...more]: readonly string[]): readonly string[] {
-  const names = [...verbs.keys()].filter((name) => name.startsWith(`${first} `));
+  const names = [...CLI_VERBS.keys()].filter((name) => name.startsWith(`${first} `));
   return names.length > 0 && more.length === 0 ? names : refuseVerb([first, ...more]);
 }
 
@@ -123,7 +125,7 @@ function verbsStartingWith([first = '', ...more]: readonly string[]): readonly s
 function refuseVerb(commandWords: readonly string[]): never {
   const all = 'bascule --help lists all commands';
   const [first = '', second] = commandWords;
-  const names = [...verbs.keys()];
+  const names = [...CLI_VERBS.keys()];
   const subcommands = names.filter((name) => name.startsWith(`${first} `));
   if (subcommands.length > 0 && second === undefined)
     return refuse(`bascule ${first} needs one more word`, listCommands(subcommands));
@@ -131,15 +133,15 @@ function refuseVerb(commandWords: readonly string[]): never {
   const why = `there is no command "bascule ${typed}"`;
   if (subcommands.length > 0) {
     const secondWords = subcommands.map((name) => name.slice(first.length + 1));
-    const suggestion = findNameWithWord(subcommands, nearest(second ?? '', secondWords));
+    const suggestion = findNameWithWord(subcommands, findClosestMatch(second ?? '', secondWords));
     if (suggestion) return refuse(`${why}, did you mean bascule ${suggestion}?`, all);
     return refuse(why, listCommands(subcommands));
   }
   const suggestion =
     names.find((name) => name.split(' ')[1] === (second ?? first)) ??
-    nearest(typed, names) ??
-    nearest(first, names) ??
-    findNameWithWord(names, nearest(second ?? first, splitIntoWords(names)));
+    findClosestMatch(typed, names) ??
+    findClosestMatch(first, names) ??
+    findNameWithWord(names, findClosestMatch(second ?? first, splitIntoWords(names)));
   if (suggestion) return refuse(`${why}, did you mean bascule ${suggestion}?`, all);
   return refuse(why, all);
 }

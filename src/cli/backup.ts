@@ -12,15 +12,15 @@ import {
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
 import { z } from 'zod';
-import { keysIn, putKeys } from '../../adapters/key-files/index.ts';
-import { allKeys, putReplaced } from '../../adapters/key-files/rotated.ts';
-import { noteBackup } from '../../adapters/store/backed-up.ts';
+import { exportKeyFiles, restoreKeyFiles } from '../../adapters/key-files/index.ts';
+import { currentAndReplacedKeys, restoreReplacedKeys } from '../../adapters/key-files/rotated.ts';
+import { recordStoreBackupTime } from '../../adapters/store/backed-up.ts';
 import { dumpStore, loadStore } from '../../adapters/store/backup.ts';
 import { readConfig } from '../config/read.ts';
 import type { Config } from '../config/schema.ts';
 import { fail } from '../core/failure.ts';
-import { count } from '../core/text/format.ts';
-import { asBot } from './file-owner.ts';
+import { countOf } from '../core/text/format.ts';
+import { withBotFileOwnership } from './file-owner.ts';
 import type { OptionValues } from './option-values.ts';
 import { print } from './print.ts';
 
@@ -36,14 +36,14 @@ const keyFile = z.strictObject({
 });
 
 export const runBackup = (file: string | undefined, options: OptionValues): Promise<void> =>
-  backup(file, readConfig(options.config, process.env, 'of the store'));
+  backUpStore(file, readConfig(options.config, process.env, 'of the store'));
 
 export async function runRestore(file: string | undefined, options: OptionValues): Promise<void> {
   const config = readConfig(options.config, process.env, 'of the store');
-  await asBot(config, 'Nothing was restored', () => restore(file, config));
+  await withBotFileOwnership(config, 'Nothing was restored', () => restoreStore(file, config));
 }
 
-export async function backup(
+export async function backUpStore(
   file: string | undefined,
   config: Pick<Config, 'store' | 'keys'>,
   report = print,
@@ -68,26 +68,26 @@ export async function backup(
     gzip.end();
     await written;
     renameSync(partialFile, file);
-    report(`Saved the store to ${file}: ${count(rows, 'row')}.`);
+    report(`Saved the store to ${file}: ${countOf(rows, 'row')}.`);
   } catch (error) {
     gzip.destroy();
     rmSync(partialFile, { force: true });
     throw error;
   }
   // An account that may only read makes a good backup all the same.
-  await noteBackup(config.store, Date.now()).catch((error: Error) =>
+  await recordStoreBackupTime(config.store, Date.now()).catch((error: Error) =>
     report(`The bot will not know of this backup, since the store cannot be written: ${error.message}`),
   );
-  const keys = keysIn(config.keys);
+  const keys = exportKeyFiles(config.keys);
   if (Object.keys(keys).length === 0) return;
-  const replaced = allKeys(config.keys, 'audit').map((key) => key.toString('hex'));
+  const replaced = currentAndReplacedKeys(config.keys, 'audit').map((key) => key.toString('hex'));
   writeFileSync(`${file}.keys`, `${JSON.stringify({ ...keys, replaced: replaced.slice(1) })}\n`, { mode: 0o600 });
   report(
     `Saved the keys (${Object.keys(keys).join(' and ')}) to ${file}.keys. Next: store the two files in different places.`,
   );
 }
 
-export async function restore(
+export async function restoreStore(
   file: string | undefined,
   config: Pick<Config, 'store' | 'keys'>,
   report = print,
@@ -102,9 +102,9 @@ export async function restore(
   const { replaced = [], ...keys } = existsSync(`${file}.keys`) ? readKeys(`${file}.keys`) : {};
   const hasKeys = Object.keys(keys).length > 0;
   // The keys come first, because they can be refused before anything has changed.
-  putKeys(config.keys, keys);
-  putReplaced(config.keys, 'audit', replaced);
-  report(`Restored the store: ${count(await loadStore(config.store, readGzipLines(file)), 'row')}.`);
+  restoreKeyFiles(config.keys, keys);
+  restoreReplacedKeys(config.keys, 'audit', replaced);
+  report(`Restored the store: ${countOf(await loadStore(config.store, readGzipLines(file)), 'row')}.`);
   if (hasKeys) report(`Restored the keys (${Object.keys(keys).join(' and ')}) to ${config.keys}.`);
   else
     report(

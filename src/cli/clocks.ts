@@ -1,6 +1,6 @@
 import type { ClusterReader } from '../core/cluster.ts';
-import type { Finding } from '../core/finding.ts';
-import { count, span } from '../core/text/format.ts';
+import type { DoctorFinding } from '../core/finding.ts';
+import { countOf, formatAge } from '../core/text/format.ts';
 import { toSeconds } from '../core/time-units.ts';
 
 /**
@@ -16,25 +16,25 @@ const MAX_DRIFT_MS = 5000;
  */
 const RISKY_JUMP_MS = 40_000;
 
-export interface Ahead {
+export interface ClockOffset {
   readonly node: string;
   /** How far the node is ahead of this machine; negative when it is behind. */
   readonly ms: number;
 }
 
-export async function examineClocks(reader: ClusterReader): Promise<readonly Finding[]> {
+export async function examineClocks(reader: ClusterReader): Promise<readonly DoctorFinding[]> {
   const onlineNodes = (await reader.nodes()).filter(({ online }) => online);
   const offsets = await Promise.all(
-    onlineNodes.map(async ({ name }): Promise<Ahead> => ({ node: name, ms: await reader.clockAhead(name) })),
+    onlineNodes.map(async ({ name }): Promise<ClockOffset> => ({ node: name, ms: await reader.clockAheadMs(name) })),
   );
   return clockFindings(offsets);
 }
 
 /** Which clock is wrong is known only where several agree. */
-export function clockFindings(offsets: readonly Ahead[]): readonly Finding[] {
+export function clockFindings(offsets: readonly ClockOffset[]): readonly DoctorFinding[] {
   const drifting = offsets.filter(({ ms }) => Math.abs(ms) > MAX_DRIFT_MS);
   if (drifting.length === 0) {
-    const says = `the clocks of ${count(offsets.length, 'node')} and this machine agree`;
+    const says = `the clocks of ${countOf(offsets.length, 'node')} and this machine agree`;
     return [{ about: 'clocks', state: 'ok', says }];
   }
   const offsetsMs = offsets.map(({ ms }) => ms);
@@ -57,7 +57,8 @@ export function clockFindings(offsets: readonly Ahead[]): readonly Finding[] {
   }));
 }
 
-const describeOffset = (ms: number): string => `${span(toSeconds(Math.abs(ms)))} ${ms > 0 ? 'ahead of' : 'behind'}`;
+const describeOffset = (ms: number): string =>
+  `${formatAge(toSeconds(Math.abs(ms)))} ${ms > 0 ? 'ahead of' : 'behind'}`;
 
 const REMEDY_FOR_TWO_CLOCKS = 'type date -u on both to see which is wrong, and there as root: timedatectl set-ntp true';
 

@@ -3,7 +3,7 @@ import { configSchema } from '../config/schema.ts';
 import { print } from './print.ts';
 
 /** `bascule config schema`: for editors, which then complete settings and mark what is wrong. */
-export function printSchema(): void {
+export function printConfigSchema(): void {
   const schema = z.toJSONSchema(configSchema, { io: 'input', unrepresentable: 'any' });
   // The `x-` keywords are the bot's own, and a strict reader refuses keywords that it does not know.
   print(JSON.stringify(schema, (key, value) => (key.startsWith('x-') ? undefined : value), 2));

@@ -1,15 +1,15 @@
-import { below, outline, type Setting } from '../config/outline.ts';
-import { type ConfigRead, examineConfig } from '../config/read.ts';
-import { REFERENCE } from '../config/secret-files.ts';
-import { duration } from '../core/text/format.ts';
-import { Masker } from '../core/text/mask-secrets.ts';
-import { visible } from '../core/text/untrusted.ts';
+import { configOutline, type Setting, settingsBelow } from '../config/outline.ts';
+import { type ConfigWithRemarks, readConfigWithRemarks } from '../config/read.ts';
+import { SECRET_REFERENCE } from '../config/secret-files.ts';
+import { formatDuration } from '../core/text/format.ts';
+import { SecretMasker } from '../core/text/mask-secrets.ts';
+import { visibleLine } from '../core/text/untrusted.ts';
 import type { OptionValues } from './option-values.ts';
 import { print } from './print.ts';
 
 /** `bascule config show`: every setting as the bot reads it, for who has just edited the file. */
 export function showConfig({ config: file }: OptionValues): void {
-  const read = examineConfig(file, process.env, 'none');
+  const read = readConfigWithRemarks(file, process.env, 'none');
   const lines = [
     `# ${file}, as Bascule reads it. (default): not in the file. Secrets are hidden.`,
     ...configLines(read),
@@ -18,17 +18,17 @@ export function showConfig({ config: file }: OptionValues): void {
   print(lines.join('\n'));
 }
 
-export function configLines({ config, written }: Pick<ConfigRead, 'config' | 'written'>): readonly string[] {
+export function configLines({ config, written }: Pick<ConfigWithRemarks, 'config' | 'written'>): readonly string[] {
   const inFile = (written ?? {}) as Readonly<Record<string, unknown>>;
   // At a terminal the store is not read, since its secret may not be at hand.
   const store = inFile['store'] ?? config.store;
-  return blockLines({ ...config, store }, inFile, outline(), '');
+  return blockLines({ ...config, store }, inFile, configOutline(), '');
 }
 
 /** The settings of one block, each in its line. */
 function blockLines(value: object, written: unknown, settings: readonly Setting[], indent: string): readonly string[] {
   return Object.entries(value).flatMap(([key, item]) =>
-    item === undefined ? [] : settingLines(key, item, childOf(written, key), below(settings, key), indent),
+    item === undefined ? [] : settingLines(key, item, childOf(written, key), settingsBelow(settings, key), indent),
   );
 }
 
@@ -50,7 +50,7 @@ function settingLines(
         const lines = blockLines(
           item,
           childOf(written, String(index)),
-          below(settings, String(index)),
+          settingsBelow(settings, String(index)),
           `${indent}    `,
         );
         return lines.map((line, lineIndex) => (lineIndex === 0 ? `${indent}  - ${line.trimStart()}` : line));
@@ -58,7 +58,7 @@ function settingLines(
     ];
   if (Array.isArray(value)) {
     const described = value.map((item, index) =>
-      describeValue(item, childOf(written, String(index)), below(settings, String(index))[0]),
+      describeValue(item, childOf(written, String(index)), settingsBelow(settings, String(index))[0]),
     );
     return [`${indent}${key}: ${described.join(', ') || (settings[0]?.['x-empty'] ?? 'none')}${defaultMark}`];
   }
@@ -73,11 +73,11 @@ function settingLines(
  * setting.
  */
 function describeValue(value: unknown, written: unknown, definition: Setting | undefined): string {
-  const sources = typeof written === 'string' ? (written.match(REFERENCE) ?? []) : [];
+  const sources = typeof written === 'string' ? (written.match(SECRET_REFERENCE) ?? []) : [];
   if (sources.length > 0) return `${sources.join(' ')} (hidden)`;
   if (definition?.writeOnly) return '(hidden; it stands in the file itself)';
-  if (typeof value !== 'number') return visible(new Masker().mask(String(value)));
+  if (typeof value !== 'number') return visibleLine(new SecretMasker().mask(String(value)));
   const unit = definition?.['x-unit'];
-  if (unit === 's') return duration(value);
+  if (unit === 's') return formatDuration(value);
   return unit ? `${value} ${unit}` : String(value);
 }

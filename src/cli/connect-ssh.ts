@@ -4,7 +4,7 @@ import { openSsh } from '../../adapters/ssh/index.ts';
 import type { ClusterConfig, Config } from '../config/schema.ts';
 import type { Clock } from '../core/clock.ts';
 import type { Log } from '../core/log.ts';
-import type { Ssh, SshConnection } from '../core/nodes.ts';
+import type { NodeProgramTransport, SshConnection } from '../core/nodes.ts';
 
 /**
  * Prepares SSH to the nodes of each cluster that has it, without connecting yet. `networkClock` times the
@@ -14,11 +14,15 @@ export function connectSsh(config: Config, clock: Clock, log: Log, networkClock:
   return Object.entries(config.clusters).flatMap(([cluster, { shell }]) => {
     if (!shell) return [];
     const clusterLog = log.child({ cluster });
-    return [connectNodes(cluster, sshOf(shell, networkClock, clusterLog), clock)];
+    return [connectNodes(cluster, openClusterSsh(shell, networkClock, clusterLog), clock)];
   });
 }
 
-export function sshOf(shell: NonNullable<ClusterConfig['shell']>, clock: Clock, log: Log): Ssh {
+export function openClusterSsh(
+  shell: NonNullable<ClusterConfig['shell']>,
+  clock: Clock,
+  log: Log,
+): NodeProgramTransport {
   const { key, agent, jump, nodes, copyHosts, user } = shell;
   return openSsh({
     nodes: { ...copyHosts, ...nodes },

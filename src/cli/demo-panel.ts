@@ -1,25 +1,25 @@
 import type { Simulator } from '../../adapters/simulator/index.ts';
-import { troubles } from '../../adapters/simulator/troubles.ts';
-import type { Panel, PanelSwitch } from '../core/chat.ts';
+import { demoTroubles } from '../../adapters/simulator/troubles.ts';
+import type { DemoPanel, DemoSwitch } from '../core/chat.ts';
 
 /**
  * The switches beside the chat break things in the cluster and on GitHub. Their state is read from the simulated
  * world.
  */
-export function demoPanel(simulator: Simulator): Panel {
+export function demoPanel(simulator: Simulator): DemoPanel {
   const { github, world } = simulator;
   const [firstKey = '', secondKey = ''] = github.keys('alice');
-  const powerSwitches = (): PanelSwitch[] =>
+  const powerSwitches = (): DemoSwitch[] =>
     simulator.nodes.map((id) => {
       const on = world.node(id).powered;
       return { id, group: 'Power', label: id, on, hint: on ? 'Turn it off' : 'Off. Turn it on again' };
     });
-  const troubleSwitches = (): PanelSwitch[] =>
-    troubles.map(({ id, group, label, breaks, mends, isWell }) => {
+  const troubleSwitches = (): DemoSwitch[] =>
+    demoTroubles.map(({ id, group, label, breaks, mends, isWell }) => {
       const on = isWell(simulator);
       return { id, group, label, on, hint: on ? breaks : mends };
     });
-  const keySwitch = (): PanelSwitch => {
+  const keySwitch = (): DemoSwitch => {
     const on = github.keys('alice').includes(secondKey);
     const hint = on ? 'Remove it from GitHub' : 'Removed. Add it to GitHub again';
     return { id: 'key', group: 'SSH keys', label: 'Alice’s second key', on, hint };
@@ -28,7 +28,7 @@ export function demoPanel(simulator: Simulator): Panel {
     title: 'Break something',
     switches: async () => [...powerSwitches(), ...troubleSwitches(), keySwitch()],
     async flip(id, on) {
-      const trouble = troubles.find((candidate) => candidate.id === id);
+      const trouble = demoTroubles.find((candidate) => candidate.id === id);
       if (trouble && on) trouble.end(simulator);
       else if (trouble) trouble.begin(simulator);
       else if (id === 'key') github.setKeys('alice', on ? [firstKey, secondKey] : [firstKey]);

@@ -1,30 +1,30 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { openPictures } from '../../adapters/pictures/index.ts';
-import { pastNights } from '../../adapters/simulator/cluster/demo-past.ts';
+import { pastBackupNights } from '../../adapters/simulator/cluster/demo-past.ts';
 import { startSimulator } from '../../adapters/simulator/index.ts';
 import { openShells } from '../../adapters/simulator/shell/index.ts';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
 import { openStore } from '../../adapters/store/index.ts';
 import { createWeb } from '../../adapters/web/index.ts';
-import { assemble, connectClusters } from '../app.ts';
+import { assembleBot, connectClusters } from '../app.ts';
 import { type Config, configSchema } from '../config/schema.ts';
 import { systemClock } from '../core/clock.ts';
 import { type Log, makeLog } from '../core/log.ts';
-import { keepNights } from '../incidents/backup-nights.ts';
+import { saveBackupNights } from '../incidents/backup-nights.ts';
 import { connectSsh } from './connect-ssh.ts';
 import { demoGuide } from './demo-guide.ts';
 import { demoPanel } from './demo-panel.ts';
 import { howToCall } from './how-to-call.ts';
-import { type OptionValues, portOf, pveOf } from './option-values.ts';
+import { type OptionValues, readPortOption, readPveOption } from './option-values.ts';
 import { print } from './print.ts';
-import { endNow, untilSignal } from './start.ts';
+import { exitOnBrokenStore, stopOnSignal } from './start.ts';
 
 /** Runs `bascule demo`. `bascule start` uses nothing of this file. */
-export async function demo(options: OptionValues): Promise<void> {
-  const port = portOf(options.port, '--port');
-  const { shells, stop, url } = await startDemo({ port, pve: pveOf(options.pve) });
-  untilSignal(makeLog('warn'), stop);
+export async function runDemo(options: OptionValues): Promise<void> {
+  const port = readPortOption(options.port, '--port');
+  const { shells, stop, url } = await startDemo({ port, pve: readPveOption(options.pve) });
+  stopOnSignal(makeLog('warn'), stop);
   print(`Bascule demo: ${url}`);
   print(`A shell on one of its nodes: bash --rcfile ${join(shells, 'ovh3')}`);
   print(`For your own cluster: ${howToCall('init')}`);
@@ -70,8 +70,8 @@ export async function startDemo(options: DemoOptions = {}) {
   const shells = await openShells(simulator);
   const hookSecret = randomBytes(16).toString('hex');
   const config = demoConfig(simulator, hookSecret);
-  await keepNights(store, 'demo', pastNights(simulator.world, zone));
-  const bot = assemble({
+  await saveBackupNights(store, 'demo', pastBackupNights(simulator.world, zone));
+  const bot = assembleBot({
     config,
     chats: [web],
     store,
@@ -79,7 +79,7 @@ export async function startDemo(options: DemoOptions = {}) {
     ssh: connectSsh(config, systemClock, log),
     clock: systemClock,
     log,
-    onBroken: (error) => endNow(log, error),
+    onBroken: (error) => exitOnBrokenStore(log, error),
   });
   await bot.start();
   if (bot.webhooksUrl === undefined) throw new Error('the bot of the demo does not listen for webhooks');

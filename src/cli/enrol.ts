@@ -3,13 +3,13 @@ import { createInterface } from 'node:readline/promises';
 import { renderUnicodeCompact } from 'uqr';
 import type { SecondFactors } from '../../adapters/totp/index.ts';
 import { People } from '../access/people.ts';
-import { openFactors } from '../app.ts';
+import { openSecondFactors } from '../app.ts';
 import { readConfig } from '../config/read.ts';
 import type { Config } from '../config/schema.ts';
 import type { Clock } from '../core/clock.ts';
 import { systemClock } from '../core/clock.ts';
 import { fail } from '../core/failure.ts';
-import { asBot } from './file-owner.ts';
+import { withBotFileOwnership } from './file-owner.ts';
 import type { OptionValues } from './option-values.ts';
 import { print } from './print.ts';
 
@@ -19,7 +19,7 @@ import { print } from './print.ts';
  */
 
 /** The person at the terminal. */
-export interface Terminal {
+export interface EnrolTerminal {
   say(text: string): void;
   ask(question: string): Promise<string>;
   /** This is their account on this machine. */
@@ -28,14 +28,14 @@ export interface Terminal {
 
 const MAX_TRIES = 5;
 
-export async function enrol(names: readonly string[], options: OptionValues): Promise<void> {
+export async function runEnrol(names: readonly string[], options: OptionValues): Promise<void> {
   const config = readConfig(options.config, process.env, 'of the store');
-  await asBot(config, 'Nobody was enrolled', async () => {
-    const factors = openFactors(config);
+  await withBotFileOwnership(config, 'Nobody was enrolled', async () => {
+    const factors = openSecondFactors(config);
     try {
-      if (options.list) return print((await list(factors)).join('\n'));
+      if (options.list) return print((await listEnrolments(factors)).join('\n'));
       const person = findPersonId(names, config);
-      if (options.remove) return print(await remove(factors, person, systemClock, userInfo().username));
+      if (options.remove) return print(await removeEnrolment(factors, person, systemClock, userInfo().username));
       await enrolAtTerminal(factors, person);
     } finally {
       await factors.close();
@@ -62,7 +62,7 @@ async function enrolAtTerminal(factors: SecondFactors, person: string): Promise<
       }),
     );
   try {
-    await meet(factors, person, systemClock, { say: print, ask, account: userInfo().username });
+    await enrolInteractively(factors, person, systemClock, { say: print, ask, account: userInfo().username });
   } finally {
     lines.close();
   }
@@ -79,13 +79,18 @@ function findPersonId([name, ...more]: readonly string[], config: Config): strin
   });
 }
 
-export async function list(factors: SecondFactors): Promise<readonly string[]> {
+export async function listEnrolments(factors: SecondFactors): Promise<readonly string[]> {
   const all = await factors.list();
   if (all.length === 0) return ['Nobody has a second factor. To add one: bascule enrol PERSON'];
   return all.map(({ person, at, by }) => `${person}  since ${new Date(at).toISOString().slice(0, 16)}Z, by ${by}`);
 }
 
-export async function remove(factors: SecondFactors, person: string, clock: Clock, by: string): Promise<string> {
+export async function removeEnrolment(
+  factors: SecondFactors,
+  person: string,
+  clock: Clock,
+  by: string,
+): Promise<string> {
   if (!(await factors.enrolled(person)))
     return fail('not-found', {
       what: 'Nothing was removed',
@@ -97,7 +102,12 @@ export async function remove(factors: SecondFactors, person: string, clock: Cloc
 }
 
 /** Shows the secret, and keeps it once a code shows that the phone has it. Throws Failed when none does. */
-export async function meet(factors: SecondFactors, person: string, clock: Clock, terminal: Terminal): Promise<void> {
+export async function enrolInteractively(
+  factors: SecondFactors,
+  person: string,
+  clock: Clock,
+  terminal: EnrolTerminal,
+): Promise<void> {
   const wasEnrolled = await factors.enrolled(person);
   const offered = await factors.offer(person);
   terminal.say(

@@ -8,7 +8,7 @@ import { fail } from '../core/failure.ts';
  * it otherwise and would not start again. The owner of the files, or else of their folder, is taken for that
  * account. Throws Failed, with `what`, for anybody but root and that account.
  */
-export async function asBot<T>(
+export async function withBotFileOwnership<T>(
   { keys, store }: Pick<Config, 'keys' | 'store'>,
   what: string,
   work: () => Promise<T>,

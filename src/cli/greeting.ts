@@ -1,18 +1,18 @@
 import type { Config } from '../config/schema.ts';
-import type { Chat, Place } from '../core/chat.ts';
+import type { Chat, ChatPlace } from '../core/chat.ts';
 import { type ChatService, configuredServices, isChatService, PLATFORMS } from '../core/platforms.ts';
-import { placeKey, places } from '../messages/places.ts';
-import { rootOf } from '../requests/planning.ts';
+import { noticePlaces, placeKey } from '../messages/places.ts';
+import { commandPrefixAt } from '../requests/planning.ts';
 import { howToKeepRunning } from './how-to-call.ts';
 import { print } from './print.ts';
 
 /** What somebody at a terminal reads once the bot runs. */
 
 /** Where the bot posts, and what to type there. */
-export async function greeting(config: Config): Promise<string> {
+export async function startupGreeting(config: Config): Promise<string> {
   const clusters = Object.keys(config.clusters);
   const alertPlaces = new Map(
-    clusters.flatMap((name) => places(config, name).map((place) => [placeKey(place), place])),
+    clusters.flatMap((name) => noticePlaces(config, name).map((place) => [placeKey(place), place])),
   );
   const names = await Promise.all([...alertPlaces.values()].map((place) => describeChannel(place, config)));
   const [first] = alertPlaces.values();
@@ -20,13 +20,13 @@ export async function greeting(config: Config): Promise<string> {
   const lines = ['', `Bascule runs and monitors cluster ${clusters.join(', ')}.`];
   if (names.length > 0) lines.push(`It posts in ${names.join(', ')}.`);
   const where = first ? 'there' : 'in the chat';
-  lines.push(`Type ${where}: ${rootOf(first ?? { platform }, config)}quorum`);
+  lines.push(`Type ${where}: ${commandPrefixAt(first ?? { platform }, config)}quorum`);
   lines.push('', `Ctrl-C stops it. ${howToKeepRunning()}`, '');
   return lines.join('\n');
 }
 
 /** Wraps a chat so that it prints where its first message went, once the greeting has been printed. */
-export function saysFirstPost(chat: Chat, config: Config, greeted: Promise<void>): Chat {
+export function withFirstPostPrinted(chat: Chat, config: Config, greeted: Promise<void>): Chat {
   let isFirst = true;
   const post: Chat['post'] = async (place, card, ...more) => {
     const posted = await chat.post(place, card, ...more);
@@ -50,14 +50,14 @@ export function saysFirstPost(chat: Chat, config: Config, greeted: Promise<void>
 const NAME_TIMEOUT_MS = 5000;
 
 /** `#ops on Slack`; its id where the platform does not say the name. */
-async function describeChannel(place: Place, config: Config): Promise<string> {
+async function describeChannel(place: ChatPlace, config: Config): Promise<string> {
   const timeout = new Promise<undefined>((resolve) => setTimeout(() => resolve(undefined), NAME_TIMEOUT_MS).unref());
   // Whatever else is wrong with the platform has a line of its own.
   const name = await Promise.race([channelName(place, config).catch(() => undefined), timeout]);
   return `${name === undefined ? place.channel : `#${name}`} on ${PLATFORMS[place.platform].name}`;
 }
 
-async function channelName({ platform, channel }: Place, config: Config): Promise<string | undefined> {
+async function channelName({ platform, channel }: ChatPlace, config: Config): Promise<string | undefined> {
   if (!isChatService(platform)) return undefined;
   return CHANNEL_NAME_READERS[platform](channel, config);
 }
@@ -70,8 +70,8 @@ const CHANNEL_NAME_READERS: Record<ChatService, (channel: string, config: Config
   },
   async discord(channel, { discord }) {
     if (!discord) return undefined;
-    const { newBot } = await import('../../adapters/discord/new-bot.ts');
-    const bot = newBot(discord.botToken, discord.apiUrl);
+    const { createDiscordSetupClient } = await import('../../adapters/discord/new-bot.ts');
+    const bot = createDiscordSetupClient(discord.botToken, discord.apiUrl);
     const channels = await bot.channels(discord.guild).finally(() => bot.close());
     return channels.find(({ id }) => id === channel)?.name;
   },

@@ -1,12 +1,12 @@
 import about from '../../package.json' with { type: 'json' };
-import { type Option, type Verb, verbs } from './verbs.ts';
+import { CLI_VERBS, type CliOption, type CliVerb } from './verbs.ts';
 
 /** What `bascule --version` prints. */
-export const version = (): string => `${about.name} ${about.version}`;
+export const versionText = (): string => `${about.name} ${about.version}`;
 
 /** What `bascule --help` prints: every verb with one sentence. */
-export function allVerbs(): string {
-  const rows = [...verbs].map(([name, verb]) => ({ ...verb, call: usageOf(name, verb) }));
+export function generalHelp(): string {
+  const rows = [...CLI_VERBS].map(([name, verb]) => ({ ...verb, call: usageOf(name, verb) }));
   const width = Math.max(...rows.map(({ call }) => call.length));
   const groups = [...Map.groupBy(rows, ({ group }) => group)];
   return [
@@ -19,13 +19,16 @@ export function allVerbs(): string {
 }
 
 /** What `bascule setup pve --help` prints; of a first word alone, such as `setup`, all that begin with it. */
-export function helpFor(names: readonly string[]): string {
-  return names.map((name) => verbHelp(name, verbs.get(name))).join('\n\n\n');
+export function helpForVerbs(names: readonly string[]): string {
+  return names.map((name) => verbHelp(name, CLI_VERBS.get(name))).join('\n\n\n');
 }
 
-function verbHelp(name: string, verb: Verb | undefined): string {
+function verbHelp(name: string, verb: CliVerb | undefined): string {
   if (!verb) throw new Error(`there is no verb ${name}`);
-  const options = Object.entries(verb.options).map(([option, about]) => ({ option: optionText(option, about), about }));
+  const options = Object.entries(verb.options).map(([option, about]) => ({
+    option: optionUsage(option, about),
+    about,
+  }));
   const width = Math.max(0, ...options.map(({ option }) => option.length));
   const lines = options.map(
     ({ option, about }) =>
@@ -39,6 +42,6 @@ function verbHelp(name: string, verb: Verb | undefined): string {
   return paragraphs.join('\n\n');
 }
 
-const usageOf = (name: string, { words }: Verb): string => `bascule ${name}${words ? ` ${words}` : ''}`;
+const usageOf = (name: string, { words }: CliVerb): string => `bascule ${name}${words ? ` ${words}` : ''}`;
 
-export const optionText = (name: string, { value }: Option): string => `--${name}${value ? ` ${value}` : ''}`;
+export const optionUsage = (name: string, { value }: CliOption): string => `--${name}${value ? ` ${value}` : ''}`;

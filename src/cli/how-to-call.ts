@@ -27,7 +27,7 @@ export const howToStart = (env: NodeJS.ProcessEnv = process.env): string =>
   isInImage(env) ? DOCKER_RUN_DETACHED : howToCall('start', env);
 
 /** A command that reads one of the bot's files, for the shell where people type `bascule`: the image's are in its volume. */
-export function withFile(path: string, command: string, env: NodeJS.ProcessEnv = process.env): string {
+export function commandReadingBotFile(path: string, command: string, env: NodeJS.ProcessEnv = process.env): string {
   if (isInImage(env)) return `docker run --rm -v bascule:/data --entrypoint cat bascule ${path} | ${command}`;
   return `${command} < ${path}`;
 }

@@ -43,7 +43,7 @@ export interface OptionValues extends InitValues {
 }
 
 /** 0 to 65535, or undefined when not given. */
-export function portOf(text: string | undefined, name: string): number | undefined {
+export function readPortOption(text: string | undefined, name: string): number | undefined {
   if (text === undefined) return undefined;
   const port = Number(text);
   if (/^\d{1,5}$/.test(text) && port <= 65_535) return port;
@@ -54,7 +54,7 @@ export function portOf(text: string | undefined, name: string): number | undefin
   });
 }
 
-export function pveOf(text: string | undefined): '8.4' | '9.2' {
+export function readPveOption(text: string | undefined): '8.4' | '9.2' {
   if (text === undefined || text === '9.2') return '9.2';
   if (text === '8.4') return '8.4';
   return fail('bad-input', {

@@ -4,27 +4,27 @@ import { commands } from '../../handlers/index.ts';
 import { readConfig } from '../config/read.ts';
 import { type Config, configSchema } from '../config/schema.ts';
 import type { Card } from '../core/card.ts';
-import type { Place } from '../core/chat.ts';
-import { type Incident, SILENCES, type Silence } from '../core/incident.ts';
+import type { ChatPlace } from '../core/chat.ts';
+import { type Incident, SILENCE_RECORDS, type Silence } from '../core/incident.ts';
 import { makeLog } from '../core/log.ts';
 import type { News } from '../core/news.ts';
 import type { Store } from '../core/store.ts';
-import { dateTime } from '../core/text/format.ts';
-import { wordsOf } from '../core/text/said.ts';
+import { formatIsoDateTime } from '../core/text/format.ts';
+import { cardTextAsString } from '../core/text/said.ts';
 import { DAY, MINUTE, toMs } from '../core/time-units.ts';
 import { withoutAge } from '../incidents/card.ts';
 import { Incidents } from '../incidents/incidents.ts';
-import { isDigest, isNote } from '../incidents/kinds.ts';
-import { heldThere, routesOf, whyNotThere } from '../incidents/routes.ts';
+import { isForDailyReport, neverOpensIncident } from '../incidents/kinds.ts';
+import { clusterAlertRoutes, routeQuietUntil, whyRouteRejects } from '../incidents/routes.ts';
 import { withRoot } from '../messages/command-prefix.ts';
-import { messageKey } from '../messages/keys.ts';
+import { incidentCardKey } from '../messages/keys.ts';
 import { placeKey } from '../messages/places.ts';
-import { lastBackup, oldestBackup } from '../monitoring/detectors/backups/last-backups.ts';
-import { blankMemory, type DetectorMemory } from '../monitoring/detectors/index.ts';
-import { storeConfig } from './audit/store.ts';
+import { lastBackupTime, oldestBackup } from '../monitoring/detectors/backups/last-backups.ts';
+import { blankDetectorMemory, type DetectorMemory } from '../monitoring/detectors/index.ts';
+import { readConfigWithStoreSecrets } from './audit/store.ts';
 import type { OptionValues } from './option-values.ts';
 import { print } from './print.ts';
-import { finalNews, type Recording, type ReplayOut, readRecordings, replayAsJson, replaySteps } from './replay.ts';
+import { finalNews, type Recording, type ReplayOutput, readRecordings, replayAsJson, replaySteps } from './replay.ts';
 import { type KnownSilences, readSilences, silenceRemark } from './replay-silences.ts';
 
 /** This file makes the messages of a recording with the same code that posts them, on a store in memory. */
@@ -32,22 +32,22 @@ import { type KnownSilences, readSilences, silenceRemark } from './replay-silenc
 interface ShownMessage {
   readonly key: string;
   readonly at: number;
-  readonly place: Place;
+  readonly place: ChatPlace;
   readonly card: Card;
 }
 
 export async function replayFiles(paths: readonly string[], { json, config }: OptionValues): Promise<0 | 2> {
-  const out: ReplayOut = { line: print, complain: (text) => void process.stderr.write(`${text}\n`) };
+  const out: ReplayOutput = { line: print, complain: (text) => void process.stderr.write(`${text}\n`) };
   if (json) return replayAsJson(paths, out);
   if (!existsSync(config)) return replayMessages(paths, undefined, out);
-  const silences = await readSilences(() => storeConfig(config).store, Date.now());
+  const silences = await readSilences(() => readConfigWithStoreSecrets(config).store, Date.now());
   return replayMessages(paths, readConfig(config, process.env, 'none'), out, silences);
 }
 
 export async function replayMessages(
   paths: readonly string[],
   config: Config | undefined,
-  out: ReplayOut,
+  out: ReplayOutput,
   silences?: KnownSilences,
 ): Promise<0 | 2> {
   const { recordings, code } = readRecordings(paths, out);
@@ -91,12 +91,12 @@ async function messagesOf(
   try {
     await store.lead(() => undefined);
     for (const { until: _, ...silence } of silences)
-      await store.keepRecord(
-        { shelf: SILENCES, key: silence.id, value: { ...silence, cluster }, run: 'replay', at: 0 },
+      await store.writeRecord(
+        { shelf: SILENCE_RECORDS, key: silence.id, value: { ...silence, cluster }, run: 'replay', at: 0 },
         [],
       );
     let now = toMs(observations[0]?.at ?? 0);
-    let memory: DetectorMemory = blankMemory(cluster);
+    let memory: DetectorMemory = blankDetectorMemory(cluster);
     const shown: ShownMessage[] = [];
     const allNews: News[] = [];
     const marks = (vmid: number) => memory.world.guests[vmid];
@@ -105,13 +105,13 @@ async function messagesOf(
       store,
       clock: { now: () => now },
       outbox: {
-        show: (key: string, place: Place, card: Card) => show(store, shown, { key, place, card, at: now }),
-        fate: async () => ({}),
+        show: (key: string, place: ChatPlace, card: Card) => show(store, shown, { key, place, card, at: now }),
+        firstTryResult: async () => ({}),
       },
       log: makeLog('error'),
       known: (command: string) => commands.some(({ name }) => name === command),
       nameOf: String,
-      lastGood: (_: string, vmid: number) => lastBackup(memory, vmid),
+      lastGood: (_: string, vmid: number) => lastBackupTime(memory, vmid),
       marks: (_: string, vmid: number) => marks(vmid),
       vitals: () => oldestBackup(memory),
     });
@@ -141,10 +141,10 @@ async function messagesOf(
 /** Records a message as if the platform had taken it at once. */
 async function show(store: Store, shown: ShownMessage[], message: Omit<ShownMessage, 'edit'>): Promise<void> {
   const { key, place } = message;
-  await store.wish(message);
+  await store.queueMessage(message);
   const wished = await store.message(key);
   if (wished)
-    await store.delivered(key, wished.posted ?? { ...place, message: String(shown.length + 1) }, wished.version);
+    await store.markDelivered(key, wished.posted ?? { ...place, message: String(shown.length + 1) }, wished.version);
   shown.push(message);
 }
 
@@ -163,15 +163,15 @@ function worthShowing(shown: readonly ShownMessage[]): readonly (ShownMessage & 
 
 function formatMessage({ at, place, card, edit }: ShownMessage & { readonly edit: boolean }, zone: string): string {
   const { title, lines = [], table, code = [], picture, details = [], actions = [] } = card;
-  const body = [...lines.map(wordsOf), ...code.flatMap((block) => block.split('\n'))];
+  const body = [...lines.map(cardTextAsString), ...code.flatMap((block) => block.split('\n'))];
   if (picture) body.push(`Picture: ${picture.alt}`);
   if (table) body.push(...[table.columns, ...table.rows].map((row) => row.join(' | ')));
   if (actions.length > 0) body.push(actions.map(({ label }) => `[${label}]`).join(' '));
-  body.push(...details.map((line) => `▸ ${wordsOf(line)}`));
+  body.push(...details.map((line) => `▸ ${cardTextAsString(line)}`));
   const notes: string[] = [];
   if (place.thread) notes.push('in the thread');
   if (edit) notes.push('edited');
-  let head = `${dateTime(at, zone).slice('2026-'.length)}  ${placeKey(place)}`;
+  let head = `${formatIsoDateTime(at, zone).slice('2026-'.length)}  ${placeKey(place)}`;
   if (notes.length > 0) head += ` (${notes.join(', ')})`;
   return withRoot([head, `    ${title}`, ...body.map((line) => `      ${line}`)].join('\n'), '/pve ');
 }
@@ -183,19 +183,19 @@ function explainUnposted(
   shown: readonly ShownMessage[],
   config: Config,
   zone: string,
-  marks: Parameters<typeof whyNotThere>[2],
+  marks: Parameters<typeof whyRouteRejects>[2],
 ): readonly string[] {
   const [firstLine] = news.text.split('\n');
   const heading = `Not posted: ${news.kind}, ${firstLine}`;
   if (news.kind === 'host-back' && shown.some(({ card }) => news.text.startsWith(card.title))) return [];
   const incident = incidents.find((entry) => entry.news.some((other) => other.incident === news.incident));
   if (!incident) return [`${heading}\n    It is only in the daily report.`];
-  return routesOf(config, news.cluster).flatMap((route) => {
-    if (shown.some(({ key }) => key === messageKey(incident.id, route.place))) return [];
-    const quiet = heldThere(route, incident.severity, zone, incident.openedAt);
+  return clusterAlertRoutes(config, news.cluster).flatMap((route) => {
+    if (shown.some(({ key }) => key === incidentCardKey(incident.id, route.place))) return [];
+    const quiet = routeQuietUntil(route, incident.severity, zone, incident.openedAt);
     const explain = (why: string) => [`${heading}\n    ${placeKey(route.place)}: ${why}`];
-    if (isDigest(news) || isNote(news)) return explain('it is only in the daily report');
+    if (isForDailyReport(news) || neverOpensIncident(news)) return explain('it is only in the daily report');
     const fallback = quiet === undefined ? 'it was over before it could be posted' : 'quiet hours';
-    return explain(incident.held ?? whyNotThere(route, incident, marks) ?? fallback);
+    return explain(incident.held ?? whyRouteRejects(route, incident, marks) ?? fallback);
   });
 }

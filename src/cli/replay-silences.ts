@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
 import { keptRecords } from '../../adapters/store/kept-records.ts';
 import { openPostgres } from '../../adapters/store/postgres.ts';
-import { readSqlite } from '../../adapters/store/sqlite.ts';
+import { openSqliteReadOnly } from '../../adapters/store/sqlite.ts';
 import type { Config } from '../config/schema.ts';
 import { Failed } from '../core/failure.ts';
-import { SILENCES, type Silence, silencesOf, silenceText } from '../core/incident.ts';
+import { describeSilence, readActiveSilences, SILENCE_RECORDS, type Silence } from '../core/incident.ts';
 
 /** This file reads what people have silenced. The bot may run beside it, since nothing is locked or written. */
 
@@ -22,10 +22,10 @@ export async function readSilences(store: () => Config['store'], now: number): P
     const storeConfig = store();
     if ('file' in storeConfig && !existsSync(storeConfig.file))
       return unknownBecause(`there is no store ${storeConfig.file} yet`);
-    const db = 'url' in storeConfig ? openPostgres(storeConfig.url).db : readSqlite(storeConfig.file);
+    const db = 'url' in storeConfig ? openPostgres(storeConfig.url).db : openSqliteReadOnly(storeConfig.file);
     try {
-      const entries = await keptRecords(db, SILENCES);
-      return { of: (cluster) => silencesOf({ entries: async () => entries }, cluster, now) };
+      const entries = await keptRecords(db, SILENCE_RECORDS);
+      return { of: (cluster) => readActiveSilences({ entries: async () => entries }, cluster, now) };
     } finally {
       await db.destroy();
     }
@@ -43,5 +43,5 @@ export async function silenceRemark({ of, why }: KnownSilences, cluster: string)
   const caveat = 'What people acknowledged or snoozed does not count here.';
   if (why !== undefined) return `Silences are not known: ${why}. ${caveat}`;
   if (silences.length === 0) return `Nothing is silenced now. ${caveat}`;
-  return `Silenced now, and so in all of this replay: ${silences.map(silenceText).join('; ')}. ${caveat}`;
+  return `Silenced now, and so in all of this replay: ${silences.map(describeSilence).join('; ')}. ${caveat}`;
 }

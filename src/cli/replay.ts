@@ -4,10 +4,15 @@ import { IANAZone } from 'luxon';
 import { z } from 'zod';
 import { Failed, fail } from '../core/failure.ts';
 import type { News, Observation } from '../core/news.ts';
-import { fileProblem } from '../core/text/file-problem.ts';
+import { describeFileError } from '../core/text/file-problem.ts';
 import { withRoot } from '../messages/command-prefix.ts';
-import { blankMemory, pass, type Watched, watch } from '../monitoring/detectors/index.ts';
-import { rows } from '../monitoring/detectors/read.ts';
+import {
+  blankDetectorMemory,
+  type DetectionResult,
+  detectNews,
+  detectTimedNews,
+} from '../monitoring/detectors/index.ts';
+import { readableRows } from '../monitoring/detectors/read.ts';
 
 /**
  * `bascule replay FILE… [--json]`: recorded answers through the very code that watches, and what it would post in
@@ -87,7 +92,7 @@ export function readRecording(text: string, name: string): Recording {
   const answers = 'timeline' in data ? data.timeline : data.requests;
   const observations: Observation[] = [];
   let at = start;
-  for (const item of rows(answerSchema, answers)) {
+  for (const item of readableRows(answerSchema, answers)) {
     at = item.at ?? (item.t === undefined ? at : start + item.t);
     if (item.endpoint.startsWith('ssh ') || (item.method ?? 'GET') !== 'GET') continue;
     const error = errorOf(item.error) ?? item.reason;
@@ -130,7 +135,7 @@ function errorOf(error: unknown): string | undefined {
 /** This many seconds is longer than any detector waits for more. */
 const FINAL_WAIT = 150;
 
-export interface ReplayStep extends Watched {
+export interface ReplayStep extends DetectionResult {
   /** Epoch seconds. */
   readonly at: number;
 }
@@ -140,24 +145,24 @@ export const replay = (recording: Recording): News[] => [...replaySteps(recordin
 
 /** Replays a recording answer by answer. */
 export function* replaySteps({ cluster, observations, polled }: Recording): Generator<ReplayStep> {
-  let memory = blankMemory(cluster);
-  const take = (seen: Watched, at: number): ReplayStep => {
+  let memory = blankDetectorMemory(cluster);
+  const take = (seen: DetectionResult, at: number): ReplayStep => {
     memory = seen.memory;
     return { ...seen, at };
   };
   for (const observation of observations) {
-    yield take(watch(memory, observation), observation.at);
-    if (polled) yield take(pass(memory, observation.at), observation.at);
+    yield take(detectNews(memory, observation), observation.at);
+    if (polled) yield take(detectTimedNews(memory, observation.at), observation.at);
   }
   // Among single answers the last one stays true, since no later one contradicts it.
   const last = new Map(observations.map((item) => [`${item.via} ${item.endpoint}`, item]));
   if (!polled)
     for (const item of last.values())
       if (/^\/cluster\/(status|config\/qdevice)$/.test(item.endpoint))
-        yield take(watch(memory, { ...item, at: item.at + 30 }), item.at + 30);
+        yield take(detectNews(memory, { ...item, at: item.at + 30 }), item.at + 30);
   // What waits for an answer that was not recorded, such as the log of a backup, is posted without it in the end.
   const end = observations.at(-1)?.at;
-  if (polled && end !== undefined) yield take(pass(memory, end + FINAL_WAIT), end + FINAL_WAIT);
+  if (polled && end !== undefined) yield take(detectTimedNews(memory, end + FINAL_WAIT), end + FINAL_WAIT);
 }
 
 /**
@@ -199,28 +204,28 @@ function keyOf(
 const NULL_FIELDS = { guest: null, from: null, to: null, node: null, startedAt: null, endedAt: null, dataLoss: null };
 
 /** One JSON line: the facts are at the top level, the news' own words win. */
-export function jsonLine({ facts, ...news }: News): string {
+export function newsAsJsonLine({ facts, ...news }: News): string {
   const { instead: _instead, ...shown } = facts ?? {};
   const said = { ...news, guests: news.guests ?? [] };
   return JSON.stringify({ ...said, ...NULL_FIELDS, ...shown, ...said });
 }
 
-export interface ReplayOut {
+export interface ReplayOutput {
   line(text: string): void;
   complain(text: string): void;
 }
 
 /** One line of JSON for each piece of news. The exit code: 0, or 2 when something could not be read. */
-export function replayAsJson(paths: readonly string[], out: ReplayOut): 0 | 2 {
+export function replayAsJson(paths: readonly string[], out: ReplayOutput): 0 | 2 {
   const { recordings, code } = readRecordings(paths, out);
-  for (const read of recordings) for (const item of finalNews(replay(read))) out.line(jsonLine(item));
+  for (const read of recordings) for (const item of finalNews(replay(read))) out.line(newsAsJsonLine(item));
   return code;
 }
 
 /** Reads files, folders and `-` (stdin). What cannot be read is reported, and makes the exit code 2. */
 export function readRecordings(
   paths: readonly string[],
-  out: Pick<ReplayOut, 'complain'>,
+  out: Pick<ReplayOutput, 'complain'>,
 ): { readonly recordings: readonly (Recording & { readonly file: string })[]; readonly code: 0 | 2 } {
   if (paths.length === 0)
     fail('bad-input', {
@@ -253,7 +258,7 @@ export function readRecordings(
 function describeReadError(path: string, error: unknown): string {
   if (error instanceof Failed)
     return `${error.failure.what}: ${error.failure.why}. Next: ${withRoot(error.failure.next, '')}`;
-  return `${path} was not replayed: ${fileProblem(path, error)}. Next: check the path`;
+  return `${path} was not replayed: ${describeFileError(path, error)}. Next: check the path`;
 }
 
 /** Lists the recordings in a folder and its subfolders by name. `*.expected.json` files are not recordings. */

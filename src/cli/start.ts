@@ -2,8 +2,8 @@
 import { flushCompileCache } from 'node:module';
 import { openPictures } from '../../adapters/pictures/index.ts';
 import { openStore } from '../../adapters/store/index.ts';
-import { assemble, auditSealer, connectBackupServers, connectClusters } from '../app.ts';
-import { examineConfig } from '../config/read.ts';
+import { assembleBot, auditSealer, connectBackupServers, connectClusters } from '../app.ts';
+import { readConfigWithRemarks } from '../config/read.ts';
 import type { Config } from '../config/schema.ts';
 import type { Chat } from '../core/chat.ts';
 import { systemClock } from '../core/clock.ts';
@@ -12,12 +12,12 @@ import { type Log, makeLog } from '../core/log.ts';
 import { CHAT_SERVICES, type ChatService, configuredServices } from '../core/platforms.ts';
 import { disableWasmOptimiser } from '../core/v8-flags.cjs';
 import { serveHealth } from '../health/health.ts';
-import { channelsOn } from './doctor/chats.ts';
-import { greeting, saysFirstPost } from './greeting.ts';
+import { configuredChannelsOn } from './doctor/chats.ts';
+import { startupGreeting, withFirstPostPrinted } from './greeting.ts';
 import { logSentence } from './log-sentences.ts';
-import { type OptionValues, portOf } from './option-values.ts';
+import { type OptionValues, readPortOption } from './option-values.ts';
 import { print } from './print.ts';
-import { withoutAlerts } from './without-alerts.ts';
+import { missingAlertChannelFindings } from './without-alerts.ts';
 
 const PARENT_CHECK_MS = 500;
 
@@ -44,7 +44,7 @@ const CHAT_OPENERS: Record<ChatService, OpenChat> = {
     return createDiscord({
       ...discord,
       guildId: guild,
-      channels: channelsOn('discord', config),
+      channels: configuredChannelsOn('discord', config),
       draw,
       log: (event) => log[event.level]({ discord: event }, event.says),
     });
@@ -69,7 +69,7 @@ async function connectSshIfConfigured(config: Config, log: Log) {
 }
 
 /** Lists what a valid config may leave out, although the bot does not start without it. */
-export function missing(config: Config): { why: string; next: string }[] {
+export function obstaclesToStart(config: Config): { why: string; next: string }[] {
   const obstacles = [];
   if (configuredServices(config).length === 0) {
     obstacles.push({
@@ -101,23 +101,23 @@ function describeReadiness(isConnected: boolean): string {
 }
 
 export async function start({ config: file, health: port }: OptionValues): Promise<void> {
-  const healthPort = portOf(port, '--health');
-  const { config: fromFile, remarks } = examineConfig(file);
+  const healthPort = readPortOption(port, '--health');
+  const { config: fromFile, remarks } = readConfigWithRemarks(file);
   const config = withHealthPort(fromFile, healthPort);
   const isTerminal = process.stdout.isTTY === true;
   const log = openLog(config, isTerminal);
   for (const remark of remarks) log.warn({ config: file }, remark);
-  for (const obstacle of missing(config)) fail('bad-input', { what: 'Bascule did not start', ...obstacle });
-  for (const { about, says, remedy } of withoutAlerts(config))
+  for (const obstacle of obstaclesToStart(config)) fail('bad-input', { what: 'Bascule did not start', ...obstacle });
+  for (const { about, says, remedy } of missingAlertChannelFindings(config))
     log.warn({ config: file }, `${about}: ${says}. Next: ${remedy ?? 'run bascule doctor'}`);
 
   let chats = await openChats(config, log);
   const greeted = Promise.withResolvers<void>();
-  if (isTerminal) chats = chats.map((chat) => saysFirstPost(chat, config, greeted.promise));
+  if (isTerminal) chats = chats.map((chat) => withFirstPostPrinted(chat, config, greeted.promise));
   const store = await openStore(config.store, auditSealer(config.keys));
   const ssh = await connectSshIfConfigured(config, log);
   if (!config.policy.directory) disableWasmOptimiser();
-  const bot = assemble({
+  const bot = assembleBot({
     config,
     chats,
     store,
@@ -126,18 +126,18 @@ export async function start({ config: file, health: port }: OptionValues): Promi
     pbs: connectBackupServers(config, systemClock),
     clock: systemClock,
     log,
-    onBroken: (error) => endNow(log, error),
+    onBroken: (error) => exitOnBrokenStore(log, error),
   });
 
   const health =
     config.health &&
     (await serveHealth(config.health, {
-      ready: async () => bot.connected && (await store.answers()),
+      ready: async () => bot.connected && (await store.ping()),
       status: () => bot.status(),
       metrics: () => bot.metrics(),
     }));
   if (health) log.info({ url: health.url }, 'health and metrics: /healthz, /readyz and /metrics');
-  untilSignal(log, async () => {
+  stopOnSignal(log, async () => {
     await bot.stop();
     await health?.stop();
   });
@@ -149,12 +149,12 @@ export async function start({ config: file, health: port }: OptionValues): Promi
     { clusters: Object.keys(config.clusters), chats: chats.map((chat) => chat.platform), store: store.kind },
     describeReadiness(bot.connected),
   );
-  if (isTerminal) print(await greeting(config));
+  if (isTerminal) print(await startupGreeting(config));
   greeted.resolve();
 }
 
 /** The bot must not go on without its journal. It ends at once, and its supervisor starts it again. */
-export function endNow(log: Log, error: unknown): void {
+export function exitOnBrokenStore(log: Log, error: unknown): void {
   log.error(
     { error: String((error as Error)?.stack ?? error) },
     'bascule stops: it can no longer write its store. Start it again once the store works',
@@ -163,7 +163,7 @@ export function endNow(log: Log, error: unknown): void {
 }
 
 /** Calls `stop` and then exits, at the first SIGTERM or SIGINT or when the process that started the bot has ended. */
-export function untilSignal(log: Log, stop: () => Promise<void>): void {
+export function stopOnSignal(log: Log, stop: () => Promise<void>): void {
   let isStopping = false;
   const shutDown = (signal: string) => {
     if (isStopping) return;
@@ -171,7 +171,7 @@ export function untilSignal(log: Log, stop: () => Promise<void>): void {
     log.info({ signal }, 'bascule stops; changes that are running continue at the next start');
     stop().then(
       () => process.exit(0),
-      (error: unknown) => endNow(log, error),
+      (error: unknown) => exitOnBrokenStore(log, error),
     );
   };
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => shutDown(signal));

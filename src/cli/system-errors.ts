@@ -4,7 +4,7 @@ import type { Failure } from '../core/failure.ts';
  * Turns an error of the machine or a database, such as a port in use or a missing folder, into a failure without
  * a stack, since nothing is wrong with the bot. Returns undefined for an error of our own.
  */
-export function systemError(error: unknown): Failure | undefined {
+export function asSystemFailure(error: unknown): Failure | undefined {
   // A name with several addresses has an error for each.
   const [first = error] = error instanceof AggregateError ? error.errors : [];
   const { code, message, syscall } = first as NodeJS.ErrnoException;

@@ -2,7 +2,7 @@ import { initFlags } from './init/flags.ts';
 import type { OptionValues } from './option-values.ts';
 
 /** What `bascule` can do at a terminal. Each verb is loaded when it is typed, so that small ones start fast. */
-export interface Verb {
+export interface CliVerb {
   /** Its heading in the list of all verbs. */
   readonly group: string;
   /** What follows its name: `PERSON`, or with `…` any number of words. */
@@ -11,13 +11,13 @@ export interface Verb {
   readonly says: string;
   /** What else somebody should know before typing it. */
   readonly more?: string;
-  readonly options: Readonly<Partial<Record<keyof OptionValues, Option>>>;
+  readonly options: Readonly<Partial<Record<keyof OptionValues, CliOption>>>;
   readonly examples: readonly string[];
   /** Resolves with the exit code, or with nothing for 0. */
   run(words: readonly string[], options: OptionValues): Promise<number> | Promise<void>;
 }
 
-export interface Option {
+export interface CliOption {
   /** What must follow it, such as `FILE`; without it the option stands alone. */
   readonly value?: string;
   readonly says: string;
@@ -25,11 +25,14 @@ export interface Option {
   readonly many?: true;
 }
 
-const config: Option = {
+const config: CliOption = {
   value: 'FILE',
   says: 'The config file. Default: BASCULE_CONFIG of the environment, or bascule.yaml in this folder.',
 };
-const cluster: Option = { value: 'NAME', says: 'The cluster, by its name in the config. Needed if there are several.' };
+const cluster: CliOption = {
+  value: 'NAME',
+  says: 'The cluster, by its name in the config. Needed if there are several.',
+};
 
 const RUN = 'Run the bot';
 const SETUP = 'Set up';
@@ -37,7 +40,7 @@ const POLICY = 'Policies';
 const BACKUPS_AND_AUDIT = 'Backups and audit';
 const OTHER = 'Other';
 
-const runVerbs: Readonly<Record<string, Verb>> = {
+const runVerbs: Readonly<Record<string, CliVerb>> = {
   demo: {
     group: RUN,
     says: 'Starts a simulated cluster with a web chat. You need no accounts.',
@@ -46,7 +49,7 @@ const runVerbs: Readonly<Record<string, Verb>> = {
       pve: { value: '8.4|9.2', says: 'Version of the simulated Proxmox VE. Default: 9.2.' },
     },
     examples: ['bascule demo', 'bascule demo --port 8080 --pve 8.4'],
-    run: async (_, options) => (await import('./demo.ts')).demo(options),
+    run: async (_, options) => (await import('./demo.ts')).runDemo(options),
   },
   start: {
     group: RUN,
@@ -67,7 +70,7 @@ const runVerbs: Readonly<Record<string, Verb>> = {
     more: 'It changes nothing. The exit code is 1 if something is wrong.',
     options: { config },
     examples: ['bascule doctor'],
-    run: async (_, options) => ((await (await import('./doctor/index.ts')).doctor(options.config)) ? 0 : 1),
+    run: async (_, options) => ((await (await import('./doctor/index.ts')).runDoctor(options.config)) ? 0 : 1),
   },
   selftest: {
     group: RUN,
@@ -93,7 +96,7 @@ const runVerbs: Readonly<Record<string, Verb>> = {
       'bascule selftest --node ovh1 --storage local-zfs',
       'bascule selftest --demo',
     ],
-    run: async (_, options) => (await import('./selftest/index.ts')).selftest(options),
+    run: async (_, options) => (await import('./selftest/index.ts')).runSelftest(options),
   },
   enrol: {
     group: RUN,
@@ -106,18 +109,18 @@ const runVerbs: Readonly<Record<string, Verb>> = {
       remove: { says: 'Removes the second factor of this person.' },
     },
     examples: ['bascule enrol alice', 'bascule enrol --list', 'bascule enrol alice --remove'],
-    run: async (words, options) => (await import('./enrol.ts')).enrol(words, options),
+    run: async (words, options) => (await import('./enrol.ts')).runEnrol(words, options),
   },
 };
 
-const setupVerbs: Readonly<Record<string, Verb>> = {
+const setupVerbs: Readonly<Record<string, CliVerb>> = {
   init: {
     group: SETUP,
     says: 'Asks what the bot needs, writes the config, checks it and starts the bot.',
     more: 'Start here. You can stop at any question and go on later. With the answers as options it asks nothing.',
     options: { config, cluster, ...initFlags },
     examples: ['bascule init', 'bascule init --changes'],
-    run: async (_, options) => (await import('./init/index.ts')).init(options),
+    run: async (_, options) => (await import('./init/index.ts')).runInit(options),
   },
   'setup slack': {
     group: SETUP,
@@ -186,11 +189,11 @@ const setupVerbs: Readonly<Record<string, Verb>> = {
     says: 'Prints the JSON Schema of the config file, for editors.',
     options: {},
     examples: ['bascule config schema > bascule.schema.json'],
-    run: async () => (await import('./config-schema.ts')).printSchema(),
+    run: async () => (await import('./config-schema.ts')).printConfigSchema(),
   },
 };
 
-const policyVerbs: Readonly<Record<string, Verb>> = {
+const policyVerbs: Readonly<Record<string, CliVerb>> = {
   'policy check': {
     group: POLICY,
     says: 'Checks that the policies are valid, and points out those that have no effect.',
@@ -228,7 +231,7 @@ const policyVerbs: Readonly<Record<string, Verb>> = {
   },
 };
 
-const backupAndAuditVerbs: Readonly<Record<string, Verb>> = {
+const backupAndAuditVerbs: Readonly<Record<string, CliVerb>> = {
   backup: {
     group: BACKUPS_AND_AUDIT,
     words: 'FILE',
@@ -285,11 +288,11 @@ const backupAndAuditVerbs: Readonly<Record<string, Verb>> = {
     more: 'Stop the bot first.',
     options: { config },
     examples: ['bascule audit rotate'],
-    run: async (_, options) => (await import('./audit/rotate.ts')).rotateKey(options),
+    run: async (_, options) => (await import('./audit/rotate.ts')).runAuditRotate(options),
   },
 };
 
-const otherVerbs: Readonly<Record<string, Verb>> = {
+const otherVerbs: Readonly<Record<string, CliVerb>> = {
   replay: {
     group: OTHER,
     words: 'FILE…',
@@ -302,6 +305,6 @@ const otherVerbs: Readonly<Record<string, Verb>> = {
 };
 
 /** By full name, in the order of the help. */
-export const verbs: ReadonlyMap<string, Verb> = new Map(
+export const CLI_VERBS: ReadonlyMap<string, CliVerb> = new Map(
   Object.entries({ ...runVerbs, ...setupVerbs, ...policyVerbs, ...backupAndAuditVerbs, ...otherVerbs }),
 );

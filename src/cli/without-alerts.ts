@@ -1,14 +1,14 @@
 import type { Config } from '../config/schema.ts';
-import type { Finding } from '../core/finding.ts';
+import type { DoctorFinding } from '../core/finding.ts';
 import { configuredServices, PLATFORMS } from '../core/platforms.ts';
-import { places } from '../messages/places.ts';
+import { noticePlaces } from '../messages/places.ts';
 
 /** Clusters about which the bot would never post anything by itself, with the line to add. */
-export function withoutAlerts(config: Config): readonly Finding[] {
+export function missingAlertChannelFindings(config: Config): readonly DoctorFinding[] {
   const [service = 'slack'] = configuredServices(config);
   const example = `${service}: ${PLATFORMS[service].exampleChannel}`;
   return Object.keys(config.clusters)
-    .filter((name) => places(config, name).length === 0)
+    .filter((name) => noticePlaces(config, name).length === 0)
     .map((name) => ({
       about: `${name}: alerts`,
       state: 'warning',

@@ -1,7 +1,7 @@
-import { type Command, shownName } from '../core/command.ts';
+import { type Command, shownCommandName } from '../core/command.ts';
 import { type Failure, fail } from '../core/failure.ts';
 import { isFreeName, isGuestOption } from './option-kinds.ts';
-import { typedAgain } from './typed-again.ts';
+import { formatCommandLine } from './typed-again.ts';
 
 /** A command line as far as it could be read. */
 interface PartialLine {
@@ -14,7 +14,7 @@ type Advice = Pick<Failure, 'why' | 'next'>;
 
 /** Refuses a word that no option takes, and guesses what was meant from the option that stands before it. */
 export function failExtraWord(word: string, optionBefore: string | undefined, line: PartialLine): never {
-  const what = `${shownName(line.command)} was not run: "${word.slice(0, 40)}" is one word too many`;
+  const what = `${shownCommandName(line.command)} was not run: "${word.slice(0, 40)}" is one word too many`;
   const guess = optionBefore === undefined ? undefined : guessWhatWasMeant(word, optionBefore, line);
   const advice = guess ?? { why: 'Options are written name:value', next: suggestUnusedOptions(line) };
   return fail('bad-input', { what, ...advice });
@@ -25,11 +25,15 @@ function guessWhatWasMeant(word: string, optionName: string, line: PartialLine):
   const option = command.options[optionName];
   const value = given[optionName];
   if (option === undefined || value === undefined) return undefined;
-  const lineWith = (newValue: string) => root + typedAgain(shownName(command), { ...given, [optionName]: newValue });
+  const lineWith = (newValue: string) =>
+    root + formatCommandLine(shownCommandName(command), { ...given, [optionName]: newValue });
 
   if (isGuestOption(option) && /^#?\d{3,},?$/.test(word)) {
     const firstGuest = value.replace(/[\s,;].*/s, '');
-    return { why: `${shownName(command)} takes one guest at a time`, next: `${lineWith(firstGuest)}, then the others` };
+    return {
+      why: `${shownCommandName(command)} takes one guest at a time`,
+      next: `${lineWith(firstGuest)}, then the others`,
+    };
   }
   const hyphenated = `${value}-${word}`;
   if (isFreeName(option) && option.schema.safeParse(hyphenated).success) {

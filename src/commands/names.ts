@@ -1,5 +1,5 @@
 import { distance } from 'fastest-levenshtein';
-import { type Command, shownName } from '../core/command.ts';
+import { type Command, shownCommandName } from '../core/command.ts';
 import { fail } from '../core/failure.ts';
 import { CLUSTER_OPTION } from './registry.ts';
 
@@ -7,7 +7,7 @@ import { CLUSTER_OPTION } from './registry.ts';
  * The candidate that is close enough to be meant: at most a third of its letters differ. Unlike the search in
  * core/text/nearest.ts, it counts two swapped letters as two typos.
  */
-export function nearest(typed: string, candidates: readonly string[]): string | undefined {
+export function nearestName(typed: string, candidates: readonly string[]): string | undefined {
   let best: string | undefined;
   let bestDistance = Number.POSITIVE_INFINITY;
   for (const candidate of candidates) {
@@ -29,10 +29,10 @@ function onlyPartialMatch(typed: string, candidates: readonly string[]): string 
 }
 
 /** Throws Failed with the nearest name when the command has no such option. */
-export function checkName(command: Command, name: string, root: string): void {
+export function assertOptionExists(command: Command, name: string, root: string): void {
   if (Object.hasOwn(command.options, name) || name === CLUSTER_OPTION) return;
   fail('bad-input', {
-    what: `${shownName(command)} was not run: it has no option ${name}:`,
+    what: `${shownCommandName(command)} was not run: it has no option ${name}:`,
     why: '',
     next: adviceForUnknownOption(command, name, root),
   });
@@ -40,8 +40,8 @@ export function checkName(command: Command, name: string, root: string): void {
 
 function adviceForUnknownOption(command: Command, typed: string, root: string): string {
   const names = Object.keys(command.options);
-  const suggestion = nearest(typed, names) ?? onlyPartialMatch(typed, names);
+  const suggestion = nearestName(typed, names) ?? onlyPartialMatch(typed, names);
   if (suggestion) return `did you mean ${suggestion}:?`;
-  if (names.length === 0) return `it has no options: ${root}${shownName(command)}`;
+  if (names.length === 0) return `it has no options: ${root}${shownCommandName(command)}`;
   return `its options are ${names.map((name) => `${name}:`).join(' ')}`;
 }

@@ -1,27 +1,34 @@
-import { type Command, shownName } from '../core/command.ts';
+import { type Command, shownCommandName } from '../core/command.ts';
 import { fail } from '../core/failure.ts';
-import { withoutSurroundings } from '../core/text/addressed.ts';
-import { checkName, nearest } from './names.ts';
+import { stripCommandSurroundings } from '../core/text/addressed.ts';
+import { assertOptionExists, nearestName } from './names.ts';
 import { readOptions } from './read-options.ts';
-import { isRequired, type Registry } from './registry.ts';
-import { checkClosed, cutTokens, type Token } from './tokens.ts';
-import { typedAgain } from './typed-again.ts';
+import { type CommandRegistry, isOptionRequired } from './registry.ts';
+import { assertQuoteClosed, type CommandToken, tokenizeCommand } from './tokens.ts';
+import { formatCommandLine } from './typed-again.ts';
 
-export { nearest, typedAgain };
+export { formatCommandLine, nearestName };
 
 /** A command with its options as text. Only their names have been checked so far. */
-export interface Parsed {
+export interface ParsedCommand {
   readonly command: Command;
   readonly options: Readonly<Record<string, string>>;
 }
 
 /** Translates what an admin types out of habit into our command, or into a hint. handlers/aliases.ts has the list. */
-export type Aliases = (words: readonly string[]) => { readonly text: string } | { readonly hint: string } | undefined;
+export type AliasResolver = (
+  words: readonly string[],
+) => { readonly text: string } | { readonly hint: string } | undefined;
 
 /** Reads `noun verb name:value …`. Throws Failed with a suggestion for everything it cannot read. */
-export function parseText(typed: string, registry: Registry, aliases: Aliases, root: string): Parsed {
-  const text = withoutSurroundings(typed, root);
-  const tokens = cutTokens(text);
+export function parseCommandText(
+  typed: string,
+  registry: CommandRegistry,
+  aliases: AliasResolver,
+  root: string,
+): ParsedCommand {
+  const text = stripCommandSurroundings(typed, root);
+  const tokens = tokenizeCommand(text);
   if (tokens.length === 0) return helpCommand('', registry);
   const bareWords = tokens.filter(isBare).map(({ value }) => withPlainDashes(value));
   if (isHelp(bareWords[0])) {
@@ -33,14 +40,14 @@ export function parseText(typed: string, registry: Registry, aliases: Aliases, r
     const { command, nameLength } = found;
     if (asksForHelp(command, tokens, nameLength))
       return helpCommand(bareWords.slice(0, nameLength).join(' '), registry);
-    return { command, options: readOptions({ command, text, used: nameLength }, registry, root) };
+    return { command, options: readOptions({ command, text, nameLength: nameLength }, registry, root) };
   }
   if (bareWords.some(isHelp)) return helpCommand(bareWords.filter((word) => !isHelp(word)).join(' '), registry);
-  for (const token of tokens) checkClosed(token, text);
+  for (const token of tokens) assertQuoteClosed(token, text);
   const { before, words, after } = splitAtFirstBareWords(tokens, text);
   const alias = aliases(words);
   if (!alias) return failUnknownCommand(bareWords, registry, root);
-  if ('text' in alias) return parseText([before, alias.text, after].join(' '), registry, () => undefined, root);
+  if ('text' in alias) return parseCommandText([before, alias.text, after].join(' '), registry, () => undefined, root);
   return fail('bad-input', {
     what: `Not run: ${words.join(' ')}`,
     why: 'Bascule has commands of its own',
@@ -48,7 +55,7 @@ export function parseText(typed: string, registry: Registry, aliases: Aliases, r
   });
 }
 
-const isBare = ({ name }: Token): boolean => name === undefined;
+const isBare = ({ name }: CommandToken): boolean => name === undefined;
 
 /** A phone turns `--schedule` into `—schedule`, and the hyphen of `off-query` into a dash. */
 const withPlainDashes = (word: string): string =>
@@ -57,7 +64,7 @@ const withPlainDashes = (word: string): string =>
 const isHelp = (word: string | undefined): boolean => ['--help', '-h', '?', 'help'].includes(word?.toLowerCase() ?? '');
 
 /** True for `ct create --help` and `ct create hostname:a ?`. In free text, as in `reason:we need help`, it is just a word. */
-function asksForHelp(command: Command, tokens: readonly Token[], nameLength: number): boolean {
+function asksForHelp(command: Command, tokens: readonly CommandToken[], nameLength: number): boolean {
   const takesFreeText = (name: string | undefined) => name !== undefined && command.options[name]?.takes === 'line';
   const freeTextStart = tokens.findIndex(({ name }) => takesFreeText(name));
   const beforeFreeText = freeTextStart < 0 ? tokens : tokens.slice(0, freeTextStart);
@@ -66,7 +73,7 @@ function asksForHelp(command: Command, tokens: readonly Token[], nameLength: num
   return words.some(({ value, quoted }) => !quoted && isHelp(value));
 }
 
-function helpCommand(topic: string | undefined, registry: Registry): Parsed {
+function helpCommand(topic: string | undefined, registry: CommandRegistry): ParsedCommand {
   const command = registry.commands.get('help');
   if (!command) return failUnknownCommand(['help'], registry, '');
   if (!topic) return { command, options: {} };
@@ -74,7 +81,7 @@ function helpCommand(topic: string | undefined, registry: Registry): Parsed {
 }
 
 /** The first run of bare words, which may be an alias, and the text before and after them as it was typed. */
-function splitAtFirstBareWords(tokens: readonly Token[], text: string) {
+function splitAtFirstBareWords(tokens: readonly CommandToken[], text: string) {
   const firstWord = tokens.find(isBare);
   if (!firstWord) return { before: text, words: [], after: '' };
   const nextOption = tokens.find((token) => token.from > firstWord.from && !isBare(token));
@@ -90,7 +97,7 @@ function splitAtFirstBareWords(tokens: readonly Token[], text: string) {
 /** `nameLength` is how many words name the command: two for `ct list`, one for `quorum`. */
 function findCommand(
   words: readonly string[],
-  registry: Registry,
+  registry: CommandRegistry,
 ): { readonly command: Command; readonly nameLength: number } | undefined {
   for (const nameLength of [2, 1]) {
     if (words.length < nameLength) continue;
@@ -100,7 +107,7 @@ function findCommand(
   return undefined;
 }
 
-function failUnknownCommand(words: readonly string[], registry: Registry, root: string): never {
+function failUnknownCommand(words: readonly string[], registry: CommandRegistry, root: string): never {
   const noun = words[0]?.toLowerCase() ?? '';
   const typed = words.slice(0, 2).join(' ').toLowerCase();
   const allNames = [...registry.commands.keys()];
@@ -117,26 +124,26 @@ function failUnknownCommand(words: readonly string[], registry: Registry, root: 
   }
   // A noun alone is nearest to its shortest command, which may well change something. Nobody meant that.
   const isNounAlone = isKnownNoun && typed === noun;
-  const suggestion = isNounAlone ? undefined : nearest(typed, allNames);
+  const suggestion = isNounAlone ? undefined : nearestName(typed, allNames);
   if (suggestion) next = `did you mean ${root}${suggestion}?`;
   return fail('bad-input', { what, why, next });
 }
 
 /** Takes a command whose options are already separate, as Discord and forms send it. Their names are still checked. */
-export function parseStructured(
+export function parseStructuredCommand(
   name: string,
   options: Readonly<Record<string, string>>,
-  registry: Registry,
+  registry: CommandRegistry,
   root: string,
-): Parsed {
+): ParsedCommand {
   const command = registry.commands.get(name);
   if (!command) return failUnknownCommand(name.split(' '), registry, root);
-  for (const option of Object.keys(options)) checkName(command, option, root);
+  for (const option of Object.keys(options)) assertOptionExists(command, option, root);
   return { command, options: Object.fromEntries(Object.entries(options).filter(([, value]) => value !== '')) };
 }
 
 /** Runs every option through its schema and returns the values. Throws Failed, which names all that is wrong at once. */
-export function checkOptions(parsed: Parsed, root: string): Readonly<Record<string, unknown>> {
+export function checkOptions(parsed: ParsedCommand, root: string): Readonly<Record<string, unknown>> {
   const { command, options } = parsed;
   const values: Record<string, unknown> = {};
   const wrong: Record<string, string> = {};
@@ -154,7 +161,7 @@ export function checkOptions(parsed: Parsed, root: string): Readonly<Record<stri
   else if (options[firstWrong] === undefined) summary = `${firstWrong} is missing`;
   const problems = Object.entries(wrong).map(([name, problem]) => `${name}: ${problem}`);
   return fail('bad-input', {
-    what: `${shownName(command)} was not run: ${summary}`,
+    what: `${shownCommandName(command)} was not run: ${summary}`,
     why: problems.join('\n'),
     next: suggestCorrectedLine(parsed, wrongNames, root),
     parameters: wrong,
@@ -165,10 +172,14 @@ export function checkOptions(parsed: Parsed, root: string): Readonly<Record<stri
  * What the person typed, with an example for each wrong option. An option that names a target gets a gap (`vmid:…`)
  * instead, since the target of an example might really exist.
  */
-function suggestCorrectedLine({ command, options }: Parsed, wrongNames: readonly string[], root: string): string {
+function suggestCorrectedLine(
+  { command, options }: ParsedCommand,
+  wrongNames: readonly string[],
+  root: string,
+): string {
   const rightOptions = Object.fromEntries(Object.entries(options).filter(([name]) => !wrongNames.includes(name)));
   const exampleFor = (name: string) => command.options[name]?.example ?? `${name}:…`;
-  const line = `${root}${typedAgain(shownName(command), rightOptions)} ${wrongNames.map(exampleFor).join(' ')}`;
+  const line = `${root}${formatCommandLine(shownCommandName(command), rightOptions)} ${wrongNames.map(exampleFor).join(' ')}`;
   const gaps = wrongNames.filter((name) => exampleFor(name).endsWith('…'));
   if (gaps.length === 0) return `for example ${line}`;
   const explanations = gaps.map((name) => `${name}: ${command.options[name]?.summary ?? ''}`);
@@ -176,8 +187,8 @@ function suggestCorrectedLine({ command, options }: Parsed, wrongNames: readonly
 }
 
 /** The names of required options that were not given, so that a form can ask for them. */
-export function missingOptions(parsed: Parsed): readonly string[] {
+export function missingOptions(parsed: ParsedCommand): readonly string[] {
   return Object.entries(parsed.command.options)
-    .filter(([name, option]) => parsed.options[name] === undefined && isRequired(option))
+    .filter(([name, option]) => parsed.options[name] === undefined && isOptionRequired(option))
     .map(([name]) => name);
 }

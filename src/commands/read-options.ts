@@ -1,25 +1,25 @@
-import { type Command, type Option, shownName } from '../core/command.ts';
+import { type Command, type CommandOption, shownCommandName } from '../core/command.ts';
 import { failExtraWord } from './extra-word.ts';
-import { checkName, nearest } from './names.ts';
+import { assertOptionExists, nearestName } from './names.ts';
 import { isFreeName, isGuestOption, isOneWordOption } from './option-kinds.ts';
-import { CLUSTER_OPTION, type Registry } from './registry.ts';
-import { checkClosed, cutTokens, givenTwice, type Token } from './tokens.ts';
+import { CLUSTER_OPTION, type CommandRegistry } from './registry.ts';
+import { assertQuoteClosed, type CommandToken, failOptionGivenTwice, tokenizeCommand } from './tokens.ts';
 
 /**
  * Decides which words belong to which option. A bare word fills a positional option only if it cannot be part of the value
  * before it. In `hostname:web shop` nobody knows what `shop` is, so the person is asked and the word is never used.
  */
 
-export interface Line {
+export interface TypedCommandLine {
   readonly command: Command;
   readonly text: string;
   /** How many bare words name the command: two for `ct list`. */
-  readonly used: number;
+  readonly nameLength: number;
 }
 
 /** A word that is neither part of the command's name nor of a `name:value`. */
 interface BareWord {
-  readonly token: Token;
+  readonly token: CommandToken;
   /** Its index among all tokens of the line. */
   readonly index: number;
   /** The option before it, if the word might be part of that option's value. */
@@ -43,25 +43,29 @@ const isFiller = (word: string): boolean => FILLER_WORDS.has(word.toLowerCase())
 const isTypeAndVmid = (word: string, next = ''): boolean =>
   /^(?:ct|vm|lxc|guest|container)$/i.test(word) && /^#?\d+[.,]?$/.test(next);
 
-export function readOptions({ command, text, used }: Line, registry: Registry, root: string): Readonly<OptionTexts> {
+export function readOptions(
+  { command, text, nameLength }: TypedCommandLine,
+  registry: CommandRegistry,
+  root: string,
+): Readonly<OptionTexts> {
   const reader = new LineReader(command, text, registry, root);
-  return reader.read(used);
+  return reader.read(nameLength);
 }
 
 class LineReader {
   readonly #command: Command;
   readonly #text: string;
-  readonly #registry: Registry;
+  readonly #registry: CommandRegistry;
   readonly #root: string;
-  readonly #tokens: readonly Token[];
+  readonly #tokens: readonly CommandToken[];
   readonly #given: OptionTexts = Object.create(null);
 
-  constructor(command: Command, text: string, registry: Registry, root: string) {
+  constructor(command: Command, text: string, registry: CommandRegistry, root: string) {
     this.#command = command;
     this.#text = text;
     this.#registry = registry;
     this.#root = root;
-    this.#tokens = cutTokens(text, (name) => this.#hasOption(name));
+    this.#tokens = tokenizeCommand(text, (name) => this.#hasOption(name));
   }
 
   read(nameLength: number): Readonly<OptionTexts> {
@@ -93,11 +97,11 @@ class LineReader {
     return Object.hasOwn(this.#command.options, name) || name === CLUSTER_OPTION;
   }
 
-  #optionNamed(name: string | undefined): Option | undefined {
+  #optionNamed(name: string | undefined): CommandOption | undefined {
     return name === undefined ? undefined : this.#command.options[name];
   }
 
-  #tokenAt(index: number): Token {
+  #tokenAt(index: number): CommandToken {
     const token = this.#tokens[index];
     if (!token) throw new Error(`the line has no token ${index}`);
     return token;
@@ -114,13 +118,13 @@ class LineReader {
   }
 
   /** A version of a file (`ovh2:before-upgrade`) and a file of a guest (`wiki:/etc/hosts`) only look like options. */
-  #asWordIfNoOption(token: Token): Token {
+  #asWordIfNoOption(token: CommandToken): CommandToken {
     const { name, ...unnamed } = token;
     if (name === undefined || token.value === '' || this.#hasOption(name)) return token;
     const sources = (this.#command.positional ?? []).map((slot) => this.#command.options[slot]?.completes);
     const mayBeWord = sources.includes('version') || (sources.includes('path') && token.value.startsWith('/'));
     if (!mayBeWord) return token;
-    const isMistypedOption = nearest(name, Object.keys(this.#command.options)) !== undefined;
+    const isMistypedOption = nearestName(name, Object.keys(this.#command.options)) !== undefined;
     if (isMistypedOption) return token;
     return { ...unnamed, value: this.#text.slice(token.from, token.to) };
   }
@@ -134,8 +138,8 @@ class LineReader {
     name: string,
     isAfterCommandName: boolean,
   ): { readonly nextIndex: number; readonly mayContinue: boolean } {
-    checkName(this.#command, name, this.#root);
-    if (this.#given[name] !== undefined) givenTwice(name);
+    assertOptionExists(this.#command, name, this.#root);
+    if (this.#given[name] !== undefined) failOptionGivenTwice(name);
     const option = this.#command.options[name];
     const named = this.#tokenAt(index);
     // In `vmid: 102` the value is the next token.
@@ -144,7 +148,8 @@ class LineReader {
     const token = this.#tokenAt(first);
     let last = first;
     if (isAfterCommandName && !token.quoted) last = this.#lastIndexOfValue(option, first);
-    if (option?.takes !== 'line') for (const part of this.#tokens.slice(first, last + 1)) checkClosed(part, this.#text);
+    if (option?.takes !== 'line')
+      for (const part of this.#tokens.slice(first, last + 1)) assertQuoteClosed(part, this.#text);
     this.#given[name] = last === first ? token.value : this.#textBetween(first, last);
     const isComplete =
       token.quoted || option?.choices !== undefined || name === CLUSTER_OPTION || isOneWordOption(option);
@@ -152,11 +157,12 @@ class LineReader {
   }
 
   /** The index of the last token of an unquoted value that begins at `first`. */
-  #lastIndexOfValue(option: Option | undefined, first: number): number {
+  #lastIndexOfValue(option: CommandOption | undefined, first: number): number {
     if (option === undefined) return first;
     if (option.takes === 'line') {
       // In `reason:see ticket: 42`, `ticket:` is no option of this command, and so is part of the text.
-      const endsText = ({ ends, name }: Token) => ends === true && name !== undefined && this.#hasOption(name);
+      const endsText = ({ endsFreeText, name }: CommandToken) =>
+        endsFreeText === true && name !== undefined && this.#hasOption(name);
       const nextOption = this.#tokens.findIndex((token, index) => index > first && endsText(token));
       return nextOption < 0 ? this.#tokens.length - 1 : nextOption - 1;
     }
@@ -170,7 +176,7 @@ class LineReader {
     return last;
   }
 
-  #isValidValue(option: Option, text: string): boolean {
+  #isValidValue(option: CommandOption, text: string): boolean {
     if (option.completes === 'command') return this.#registry.commands.has(text.toLowerCase().replace(/\s+/g, ' '));
     return option.schema.safeParse(text).success;
   }
@@ -183,7 +189,7 @@ class LineReader {
     let lastFilled: string | undefined;
     for (const [slotIndex, slot] of slots.entries()) {
       const option = this.#command.options[slot];
-      if (!option) throw new Error(`${shownName(this.#command)} has no option for its positional ${slot}`);
+      if (!option) throw new Error(`${shownCommandName(this.#command)} has no option for its positional ${slot}`);
       const surplus = () => freeWords - usedWords - (slots.length - slotIndex);
       // A filler word is skipped only if there are too many words anyway, since a guest may be called `to`.
       while (surplus() > 0 && isFillerBefore(option, words[usedWords])) usedWords += 1;
@@ -200,7 +206,7 @@ class LineReader {
         continue;
       }
       if (option.takes !== 'line' && !token.quoted && FLAG.test(token.value))
-        checkName(this.#command, token.value.replace(/^-+/, ''), this.#root);
+        assertOptionExists(this.#command, token.value.replace(/^-+/, ''), this.#root);
       // `/srv/Shared Docs` is one path, so a plain word after a path is taken for a version only if it looks like one.
       if (option.completes === 'version' && lastFilled && !token.quoted && !FILE_VERSION.test(token.value)) break;
       // In `102 before upgrade`, if a new name comes next, `before` is part of that name and not the name of the guest.
@@ -208,7 +214,7 @@ class LineReader {
       const spareWords = nextOption && isFreeName(nextOption) ? 0 : surplus();
       const following = this.#wordsDirectlyAfter(word, words.slice(usedWords + 1));
       const count = this.#countWordsOfValue(option, word, following, spareWords);
-      if (option.takes !== 'line') checkClosed(token, this.#text);
+      if (option.takes !== 'line') assertQuoteClosed(token, this.#text);
       this.#given[slot] = this.#textOfWords(words.slice(usedWords, usedWords + count));
       usedWords += count;
       lastFilled = slot;
@@ -217,7 +223,7 @@ class LineReader {
   }
 
   /** Fills two options from one word such as `wiki:/etc/hosts`. Returns whether it did. */
-  #fillGuestAndPath(token: Token, slot: string, nextSlot: string | undefined): boolean {
+  #fillGuestAndPath(token: CommandToken, slot: string, nextSlot: string | undefined): boolean {
     if (nextSlot === undefined || this.#optionNamed(nextSlot)?.completes !== 'path') return false;
     const [, guest, path] = GUEST_AND_PATH.exec(token.value) ?? [];
     if (guest === undefined || path === undefined) return false;
@@ -227,14 +233,19 @@ class LineReader {
   }
 
   /** The words up to the next option or line break. What stands after that belongs elsewhere. */
-  #wordsDirectlyAfter(word: BareWord, later: readonly BareWord[]): readonly Token[] {
-    const isOnSameLine = (token: Token) => !this.#text.slice(word.token.to, token.from).includes('\n');
+  #wordsDirectlyAfter(word: BareWord, later: readonly BareWord[]): readonly CommandToken[] {
+    const isOnSameLine = (token: CommandToken) => !this.#text.slice(word.token.to, token.from).includes('\n');
     const adjacent = later.filter(({ index }, offset) => index === word.index + offset + 1);
     return adjacent.map(({ token }) => token).filter(isOnSameLine);
   }
 
   /** How many words a positional option takes, from `word` on. `spareWords` is how many no other option would take. */
-  #countWordsOfValue(option: Option, word: BareWord, following: readonly Token[], spareWords: number): number {
+  #countWordsOfValue(
+    option: CommandOption,
+    word: BareWord,
+    following: readonly CommandToken[],
+    spareWords: number,
+  ): number {
     if (option.takes === 'line') return 1 + following.length;
     if (word.token.quoted) return 1;
     if (isGuestOption(option)) return countWordsOfGuest(word.token, following, spareWords);
@@ -267,7 +278,7 @@ class LineReader {
     const [first] = leftovers;
     if (!first || this.#appendToUnreadableValue(first)) return;
     const { token, mayBelongTo } = leftovers.find((word) => !isFiller(word.token.value)) ?? first;
-    checkClosed(token, this.#text);
+    assertQuoteClosed(token, this.#text);
     failExtraWord(token.value, mayBelongTo ?? lastFilled, {
       command: this.#command,
       given: this.#given,
@@ -290,13 +301,13 @@ class LineReader {
   }
 }
 
-function isFillerBefore(option: Option, word: BareWord | undefined): boolean {
+function isFillerBefore(option: CommandOption, word: BareWord | undefined): boolean {
   if (word === undefined || word.mayBelongTo !== undefined || word.token.quoted) return false;
   return isOneWordOption(option) && isFiller(word.token.value);
 }
 
 /** A guest is `102` or `CT 102`. Its name may follow, as in `102 off-query`, if no other option would take that word. */
-function countWordsOfGuest(first: Token, following: readonly Token[], spareWords: number): number {
+function countWordsOfGuest(first: CommandToken, following: readonly CommandToken[], spareWords: number): number {
   const words = [first, ...following].map(({ value }) => value);
   const typeWords = isTypeAndVmid(first.value, words[1]) ? 1 : 0;
   const [vmid, name] = words.slice(typeWords);

@@ -1,19 +1,19 @@
 import type { MenuEntry, MenuOption } from '../core/chat.ts';
-import { type Command, type Option, shownName } from '../core/command.ts';
+import { type Command, type CommandOption, shownCommandName } from '../core/command.ts';
 
 /** Every command takes `cluster:`; with one cluster, or a channel bound to one, nobody needs it. */
 export const CLUSTER_OPTION = 'cluster';
 
-export interface Registry {
+export interface CommandRegistry {
   readonly commands: ReadonlyMap<string, Command>;
   readonly menu: readonly MenuEntry[];
 }
 
 /** Options that the registry adds to commands. */
 export interface SharedOptions {
-  readonly cluster: Option;
+  readonly cluster: CommandOption;
   /** Every command that changes something gets it: a policy may ask for a reason, and approvers want to know it. */
-  readonly reason: Option;
+  readonly reason: CommandOption;
 }
 
 /** Throws when two commands share a name, which is a programming error. */
@@ -21,12 +21,12 @@ export function makeRegistry(
   commands: readonly Command[],
   clusters: readonly string[],
   shared: SharedOptions,
-): Registry {
+): CommandRegistry {
   const byName = new CommandTable();
   for (const command of commands) {
-    for (const name of new Set([command.name, shownName(command)]))
+    for (const name of new Set([command.name, shownCommandName(command)]))
       if (byName.has(name)) throw new Error(`two commands are called ${name}`);
-    const options: Record<string, Option> = { ...command.options };
+    const options: Record<string, CommandOption> = { ...command.options };
     if ('plan' in command && !('reason' in options)) options['reason'] = shared.reason;
     const needsClusterOption = clusters.length > 1 && command.needsCluster !== false;
     if (needsClusterOption && !(CLUSTER_OPTION in options)) options[CLUSTER_OPTION] = shared.cluster;
@@ -40,8 +40,8 @@ class CommandTable extends Map<string, Command> {
   readonly #shownNames = new Map<string, string>();
 
   add(command: Command): void {
-    this.#shownNames.set(command.name, shownName(command));
-    this.set(shownName(command), command);
+    this.#shownNames.set(command.name, shownCommandName(command));
+    this.set(shownCommandName(command), command);
   }
 
   override get(name: string): Command | undefined {
@@ -56,7 +56,7 @@ class CommandTable extends Map<string, Command> {
 export function menuEntry(command: Command): MenuEntry {
   const options = Object.entries(command.options).map(([name, option]) => menuOption(name, option));
   return {
-    name: shownName(command),
+    name: shownCommandName(command),
     otherName: command.shownAs === undefined ? undefined : command.name,
     summary: command.summary,
     examples: command.examples,
@@ -66,16 +66,16 @@ export function menuEntry(command: Command): MenuEntry {
   };
 }
 
-function menuOption(name: string, option: Option): MenuOption {
+function menuOption(name: string, option: CommandOption): MenuOption {
   return {
     name,
     summary: option.summary,
-    required: isRequired(option),
+    required: isOptionRequired(option),
     choices: option.choices,
     completes: option.completes !== undefined,
   };
 }
 
-export function isRequired(option: Option): boolean {
+export function isOptionRequired(option: CommandOption): boolean {
   return !option.schema.safeParse(undefined).success;
 }

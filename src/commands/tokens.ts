@@ -1,17 +1,17 @@
 import { fail } from '../core/failure.ts';
 
 /** What somebody typed, cut into bare words and `name:value` pairs. */
-export interface Words {
+export interface CommandWords {
   readonly bare: readonly string[];
   readonly named: ReadonlyMap<string, string>;
 }
 
 /** A word or `name:value`, and where it stands in the text. */
-export interface Token {
+export interface CommandToken {
   /** The name of the option, in lower case. A bare word has none. */
   readonly name?: string;
   /** Whether it ends free text that began before it. `name:` and `--name` do, while `name=` may be part of that text. */
-  readonly ends?: boolean;
+  readonly endsFreeText?: boolean;
   readonly value: string;
   readonly quoted: boolean;
   /** If the value opens a quote and never closes it, this is the character that is missing. */
@@ -51,7 +51,10 @@ const SINGLE_QUOTES = "'’‘‹›";
 const MAX_LINE_LENGTH = 4000;
 
 /** Cuts a line into tokens. With `isOption`, names that it knows are also read in other people's spelling. */
-export function cutTokens(text: string, isOption: (name: string) => boolean = () => false): readonly Token[] {
+export function tokenizeCommand(
+  text: string,
+  isOption: (name: string) => boolean = () => false,
+): readonly CommandToken[] {
   if (text.length > MAX_LINE_LENGTH) {
     fail('bad-input', {
       what: 'Not run: the command is too long',
@@ -59,13 +62,13 @@ export function cutTokens(text: string, isOption: (name: string) => boolean = ()
       next: 'shorten it',
     });
   }
-  const tokens: Token[] = [];
+  const tokens: CommandToken[] = [];
   let from = skipBlanks(text, 0);
   while (from < text.length) {
     const prefix = readOptionPrefix(text.slice(from), isOption);
     const at = from + (prefix?.length ?? 0);
     const token = { ...readValue(text, at), from, at };
-    if (prefix) tokens.push({ name: prefix.name, ends: prefix.ends, ...token });
+    if (prefix) tokens.push({ name: prefix.name, endsFreeText: prefix.ends, ...token });
     else tokens.push(token);
     from = skipBlanks(text, token.to);
   }
@@ -90,7 +93,7 @@ function readOptionPrefix(text: string, isOption: (name: string) => boolean) {
   return { name, length: prefix.length, ends: dashes !== undefined };
 }
 
-type Value = Pick<Token, 'value' | 'quoted' | 'unclosed' | 'to'>;
+type Value = Pick<CommandToken, 'value' | 'quoted' | 'unclosed' | 'to'>;
 
 function readValue(text: string, at: number): Value {
   const opener = text.charAt(at);
@@ -140,7 +143,7 @@ function readQuoted(text: string, at: number, closers: string, hasEscapes: boole
 }
 
 /** Throws Failed on a quote that is never closed: it may have swallowed anything. */
-export function checkClosed(token: Token, text: string): void {
+export function assertQuoteClosed(token: CommandToken, text: string): void {
   if (token.unclosed === undefined) return;
   fail('bad-input', {
     what: 'Not run: a quote is opened and never closed',
@@ -149,7 +152,7 @@ export function checkClosed(token: Token, text: string): void {
   });
 }
 
-export function givenTwice(name: string): never {
+export function failOptionGivenTwice(name: string): never {
   return fail('bad-input', { what: `Not run: ${name}: is given twice`, why: '', next: `keep one ${name}:` });
 }
 
@@ -157,13 +160,13 @@ export function givenTwice(name: string): never {
  * Cuts `ct create hostname:robotoff note:"two words"` without knowing the command. Throws Failed on an open quote, a
  * repeated name and text over 4,000 characters.
  */
-export function cutWords(text: string): Words {
+export function splitCommandWords(text: string): CommandWords {
   const bare: string[] = [];
   const named = new Map<string, string>();
-  for (const token of cutTokens(text)) {
-    checkClosed(token, text);
+  for (const token of tokenizeCommand(text)) {
+    assertQuoteClosed(token, text);
     if (token.name === undefined) bare.push(token.value);
-    else if (named.has(token.name)) givenTwice(token.name);
+    else if (named.has(token.name)) failOptionGivenTwice(token.name);
     else named.set(token.name, token.value);
   }
   return { bare, named };

@@ -1,6 +1,6 @@
 import { quoteWord } from './tokens.ts';
 
 /** Writes a command with its options as a line that a person can type. */
-export function typedAgain(name: string, options: Readonly<Record<string, string>>): string {
+export function formatCommandLine(name: string, options: Readonly<Record<string, string>>): string {
   return [name, ...Object.entries(options).map(([key, value]) => `${key}:${quoteWord(value)}`)].join(' ');
 }

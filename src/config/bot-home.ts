@@ -1,9 +1,9 @@
 import { hostname, networkInterfaces } from 'node:os';
-import type { BotHome } from '../core/command.ts';
+import type { BotLocation } from '../core/command.ts';
 import type { Config } from './schema.ts';
 
 /** Says on which machine the bot runs and where it keeps its data. The login to its database is left out. */
-export function botHome({ store, keys }: Pick<Config, 'store' | 'keys'>): BotHome {
+export function botHome({ store, keys }: Pick<Config, 'store' | 'keys'>): BotLocation {
   const home = { host: hostname(), macs: ownMacs(), keys };
   if ('file' in store) return { ...home, file: store.file };
   return { ...home, database: databaseOf(store.url) };

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { readConfigDuration } from '../core/text/read-duration.ts';
 import { readSize } from '../core/text/read-size.ts';
 import { HOUR } from '../core/time-units.ts';
-import { issueText } from './issues.ts';
+import { zodIssueMessage } from './issues.ts';
 
 /** Numbers that people also write with their unit: `memory: 16G`, `storageFull: 90%`. */
 
@@ -28,7 +28,7 @@ function readInUnit(text: string, unit: Unit): number | string {
 }
 
 /** A setting that is a number in `unit`, or a text with a unit of its own. Either must satisfy `rule`. */
-export function counted(unit: Unit, rule: z.ZodNumber) {
+export function quantitySetting(unit: Unit, rule: z.ZodNumber) {
   const withUnit = z
     .string()
     .meta({ pattern: EDITOR_PATTERN })
@@ -39,7 +39,7 @@ export function counted(unit: Unit, rule: z.ZodNumber) {
       };
       const value = readInUnit(text, unit);
       if (typeof value === 'string') return refuse([`${value}: write for example ${EXAMPLES[unit]}`]);
-      const checked = rule.safeParse(value, { error: issueText });
+      const checked = rule.safeParse(value, { error: zodIssueMessage });
       if (!checked.success) return refuse(checked.error.issues.map(({ message }) => message));
       return checked.data;
     });

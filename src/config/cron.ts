@@ -12,7 +12,7 @@ const HOURLY = /^\S+ \* \* \* \*$/;
  * once. An hourly pattern uses a fixed offset instead of the zone: croner would leave out the second 2:15 in autumn, and
  * with it an hour (measured with croner 10.0.1).
  */
-export function nextDue(pattern: string, zone: string, now: number): number {
+export function nextCronTime(pattern: string, zone: string, now: number): number {
   const { offset } = DateTime.fromMillis(now, { zone });
   const usesFixedOffset = zone === 'UTC' || HOURLY.test(pattern.trim());
   const zoneOption = usesFixedOffset ? { utcOffset: offset } : { timezone: zone };
@@ -22,9 +22,9 @@ export function nextDue(pattern: string, zone: string, now: number): number {
 }
 
 /** Says why a pattern cannot be used, or returns undefined if it can. */
-export function badPattern(pattern: string, zone: string): string | undefined {
+export function cronPatternProblem(pattern: string, zone: string): string | undefined {
   try {
-    nextDue(pattern, zone, Date.UTC(2026, 0, 1));
+    nextCronTime(pattern, zone, Date.UTC(2026, 0, 1));
     return undefined;
   } catch (error) {
     return `${JSON.stringify(pattern)} is not a cron pattern of five fields (${(error as Error).message})`;

@@ -1,12 +1,12 @@
 import { CHAT_SERVICES, PLATFORM_IDS } from '../core/platforms.ts';
-import { readSchedule } from '../core/pve/calendar-event.ts';
-import { badPattern } from './cron.ts';
+import { checkCalendarEvent } from '../core/pve/calendar-event.ts';
+import { cronPatternProblem } from './cron.ts';
 import { readScript } from './defaults.ts';
 import type { ClusterConfig, Config } from './schema.ts';
 import { readSiteTemplate } from './site-template.ts';
 
 /** Finds settings that are each valid but do not fit together. Each line begins with the path of its setting. */
-export function crossCheck(config: Config): string[] {
+export function crossCheckConfig(config: Config): string[] {
   const problems = [...findUnknownRoles(config), ...findSharedAccounts(config), ...findSharedChannels(config)];
   for (const [name, entry] of Object.entries(config.clusters))
     problems.push(...crossCheckCluster(config, entry).map((line) => `clusters.${name}.${line}`));
@@ -73,7 +73,7 @@ function crossCheckCluster(config: Config, { alerts, channels, house, shell }: C
     problems.push(
       `house.ssh.jump.node: ${jump.node} is not in shell.nodes, so the bot cannot give anybody access there`,
     );
-  const schedule = readSchedule(house.ct.replicateSchedule);
+  const schedule = checkCalendarEvent(house.ct.replicateSchedule);
   if ('problem' in schedule) problems.push(`house.ct.replicateSchedule: ${schedule.problem}`);
   if (house.ssh.lease > house.ssh.longest) problems.push('house.ssh.lease: it is longer than house.ssh.longest');
   for (const [script, path] of Object.entries(house.scripts)) {
@@ -110,7 +110,7 @@ function crossCheckSchedules(config: Config): string[] {
   const zones = Object.values(config.clusters).map(({ zone }) => zone);
   return Object.entries(config.automations).flatMap(([name, { schedule }]) => {
     if (schedule === undefined) return [];
-    const why = badPattern(schedule, zones[0] ?? 'UTC');
+    const why = cronPatternProblem(schedule, zones[0] ?? 'UTC');
     if (why === undefined) return [];
     return [`automations.${name}.schedule: ${why}`];
   });

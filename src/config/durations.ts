@@ -25,15 +25,15 @@ function durationSchema(loneM: LoneM, problem: string, isInRange: (seconds: numb
 }
 
 /** A setting of at least a minute, in which `10m` is ten minutes. */
-export const duration = (about: string) =>
+export const durationSetting = (about: string) =>
   durationSchema('minutes', NEEDS_UNIT, (seconds) => seconds >= MINUTE, { 'x-m': 'minutes' }).describe(about);
 
 /** A setting for what is kept or allowed for long. Here `2m` is two months, as it always was. */
-export const longDuration = (about: string) =>
+export const longDurationSetting = (about: string) =>
   durationSchema('months', NEEDS_UNIT, (seconds) => seconds >= MINUTE, { 'x-m': 'months' }).describe(about);
 
 /** A setting for how often something is checked, from two seconds to `maxSeconds`. */
-export function period(about: string, maxSeconds: number) {
+export function intervalSetting(about: string, maxSeconds: number) {
   const longest = maxSeconds >= HOUR ? `${maxSeconds / HOUR}h` : `${maxSeconds}s`;
   const problem = `must be a number with s, min, h or d, between 2s and ${longest}, for example 10s`;
   return durationSchema('minutes', problem, (seconds) => seconds >= 2 && seconds <= maxSeconds).describe(about);

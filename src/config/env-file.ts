@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { fail } from '../core/failure.ts';
 import { decodeText } from './decode.ts';
-import { openSecret, REFERENCE } from './secret-files.ts';
+import { SECRET_REFERENCE, whySecretFileIsUnsafe } from './secret-files.ts';
 
 /** `bascule.env` lies beside `bascule.yaml` and holds the secrets that `bascule init` wrote, one NAME=value a line. */
 export const envFileOf = (config: string): string => `${config.replace(/\.ya?ml$/i, '')}.env`;
@@ -9,7 +9,7 @@ export const envFileOf = (config: string): string => `${config.replace(/\.ya?ml$
 const ASSIGNMENT = /^\s*(?:export\s+)?([A-Za-z_]\w*)\s*=(.*)$/;
 
 /** Comments and blank lines are no variables. The last line of a name counts, as in a shell. */
-export function variablesIn(text: string): ReadonlyMap<string, string> {
+export function parseEnvFile(text: string): ReadonlyMap<string, string> {
   const variables = new Map<string, string>();
   for (const line of text.split(/\r?\n/)) {
     const [, name, value] = ASSIGNMENT.exec(line) ?? [];
@@ -25,7 +25,7 @@ const unquoted = (value: string): string => value.replace(/^(["'])(.*)\1$/s, '$2
  * Docker and may not be allowed to read that file, so it is opened only when a variable of the config is missing.
  */
 export function withEnvFile(config: string, text: string, env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  const lacksVariable = [...text.matchAll(REFERENCE)].some(
+  const lacksVariable = [...text.matchAll(SECRET_REFERENCE)].some(
     ([, kind, name]) => kind?.toLowerCase() === 'env' && !env[name ?? ''],
   );
   const file = envFileOf(config);
@@ -38,7 +38,7 @@ export function withEnvFile(config: string, text: string, env: NodeJS.ProcessEnv
     if ((error as NodeJS.ErrnoException).code === 'EACCES') return env;
     throw error;
   }
-  const why = openSecret(file);
+  const why = whySecretFileIsUnsafe(file);
   if (why) fail('bad-input', { what: 'The config was not read', why, next: `chmod 600 ${file}, then try again` });
-  return { ...Object.fromEntries(variablesIn(secrets)), ...env };
+  return { ...Object.fromEntries(parseEnvFile(secrets)), ...env };
 }

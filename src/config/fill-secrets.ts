@@ -1,9 +1,9 @@
 import { accessSync, constants, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { fileProblem } from '../core/text/file-problem.ts';
+import { describeFileError } from '../core/text/file-problem.ts';
 import { decodeText } from './decode.ts';
 import { UNAVAILABLE_SECRET_PREFIX } from './schema-secret.ts';
-import { openSecret, REFERENCE } from './secret-files.ts';
+import { SECRET_REFERENCE, whySecretFileIsUnsafe } from './secret-files.ts';
 
 /** It stands in for a secret that cannot be read here, and is long enough for every setting's minimum. */
 const UNAVAILABLE_SECRET = `${UNAVAILABLE_SECRET_PREFIX}-at-this-terminal`;
@@ -28,7 +28,7 @@ export function fillSecrets(
     const name = [braced, bare].find((candidate) => /^[A-Z][A-Z0-9_]*$/.test(candidate ?? '')) ?? 'NAME';
     throw new Error(`this is the text itself, not a variable: write \${env:${name}}, in quotes inside { } or [ ]`);
   }
-  return text.replace(REFERENCE, (_all, kind: string, name: string) => {
+  return text.replace(SECRET_REFERENCE, (_all, kind: string, name: string) => {
     const isVariable = kind.toLowerCase() === 'env';
     if (mayBeUnavailable) {
       const isAvailable = isVariable ? Boolean(env[name]) : canRead(resolve(folder, name));
@@ -63,10 +63,10 @@ function fromFile(name: string, folder: string): string {
     text = decodeText(readFileSync(path)).trim();
   } catch (error) {
     const isSystemError = (error as NodeJS.ErrnoException).code?.startsWith('E');
-    if (isSystemError) throw new Error(fileProblem(name, error));
+    if (isSystemError) throw new Error(describeFileError(name, error));
     throw new Error(`${name} ${(error as Error).message}`);
   }
-  const problem = openSecret(path);
+  const problem = whySecretFileIsUnsafe(path);
   if (problem) throw new Error(problem);
   return text;
 }

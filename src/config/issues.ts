@@ -26,7 +26,7 @@ function emptyValueHint(input: unknown): string {
 }
 
 /** Says what is wrong with a setting. Returns undefined where the message of zod or of the schema is good enough. */
-export function issueText(issue: z.core.$ZodRawIssue): string | undefined {
+export function zodIssueMessage(issue: z.core.$ZodRawIssue): string | undefined {
   if (issue.code === 'invalid_type') {
     if (issue.input === undefined) return 'is missing';
     return `${emptyValueHint(issue.input)}must be ${TYPE_NAMES[issue.expected] ?? issue.expected}`;
@@ -49,13 +49,13 @@ export function issueText(issue: z.core.$ZodRawIssue): string | undefined {
 }
 
 /** For a setting that may have one of several forms, returns the issues of the form that comes closest. */
-export function closestForm(issue: z.core.$ZodIssue): readonly z.core.$ZodIssue[] {
+export function issuesOfClosestForm(issue: z.core.$ZodIssue): readonly z.core.$ZodIssue[] {
   if (issue.code !== 'invalid_union' || issue.message !== DEFAULT_UNION_MESSAGE) return [issue];
   const [closest] = [...issue.errors].sort(
     (a, b) => Number(hasWrongType(a)) - Number(hasWrongType(b)) || a.length - b.length,
   );
   if (!closest) return [issue];
-  return closest.flatMap((inner) => closestForm({ ...inner, path: [...issue.path, ...inner.path] }));
+  return closest.flatMap((inner) => issuesOfClosestForm({ ...inner, path: [...issue.path, ...inner.path] }));
 }
 
 /** The value is of another type altogether, for example a text where this form is a number. */

@@ -23,7 +23,7 @@ export interface Setting {
 let rootSettings: readonly Setting[] | undefined;
 
 /** The forms that the whole config may have. */
-export function outline(): readonly Setting[] {
+export function configOutline(): readonly Setting[] {
   rootSettings ??= formsOf(z.toJSONSchema(configSchema, { io: 'input', unrepresentable: 'any' }) as Setting);
   return rootSettings;
 }
@@ -35,7 +35,7 @@ function formsOf(setting: Setting | boolean | undefined): readonly Setting[] {
 }
 
 /** The settings that may stand below one of these, behind a key or at an index of a list. */
-export function below(settings: readonly Setting[], key: string): readonly Setting[] {
+export function settingsBelow(settings: readonly Setting[], key: string): readonly Setting[] {
   return settings.flatMap(({ properties = {}, additionalProperties, items }) => {
     if (Object.hasOwn(properties, key)) return formsOf(properties[key]);
     return formsOf(additionalProperties ?? items);
@@ -43,7 +43,7 @@ export function below(settings: readonly Setting[], key: string): readonly Setti
 }
 
 /** A single value as it stands in a config file. */
-export interface Written {
+export interface WrittenValue {
   readonly path: readonly string[];
   /** A text, a number, true, false or null. */
   readonly value: unknown;
@@ -51,24 +51,31 @@ export interface Written {
 }
 
 /** Lists every single value of a file with its setting. A value under an unknown key is left out. */
-export function valuesIn(value: unknown, settings = outline(), path: readonly string[] = []): readonly Written[] {
+export function writtenValuesIn(
+  value: unknown,
+  settings = configOutline(),
+  path: readonly string[] = [],
+): readonly WrittenValue[] {
   if (typeof value === 'object' && value !== null)
-    return Object.entries(value).flatMap(([key, child]) => valuesIn(child, below(settings, key), [...path, key]));
+    return Object.entries(value).flatMap(([key, child]) =>
+      writtenValuesIn(child, settingsBelow(settings, key), [...path, key]),
+    );
   const [setting] = settings;
   if (!setting) return [];
   return [{ path, value, setting }];
 }
 
 /** Turns `Warning` and `INFO` into lower case wherever a setting has such a choice. */
-export function withSmallLetters(value: unknown, settings = outline()): unknown {
+export function withLowerCaseChoices(value: unknown, settings = configOutline()): unknown {
   if (typeof value === 'string') {
     const lowerCase = value.trim().toLowerCase();
     const isChoice = settings.some((setting) => setting.enum?.includes(lowerCase));
     return isChoice ? lowerCase : value;
   }
-  if (Array.isArray(value)) return value.map((item, index) => withSmallLetters(item, below(settings, String(index))));
+  if (Array.isArray(value))
+    return value.map((item, index) => withLowerCaseChoices(item, settingsBelow(settings, String(index))));
   if (typeof value !== 'object' || value === null) return value;
   return Object.fromEntries(
-    Object.entries(value).map(([key, child]) => [key, withSmallLetters(child, below(settings, key))]),
+    Object.entries(value).map(([key, child]) => [key, withLowerCaseChoices(child, settingsBelow(settings, key))]),
   );
 }

@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import type { ClusterConfig, Config } from './schema.ts';
 
 /** Makes every path in the config absolute. Relative ones start at the folder of the config. */
-export function withPaths(config: Config, folder: string): Config {
+export function withAbsolutePaths(config: Config, folder: string): Config {
   return {
     ...config,
     github: resolveSetting(config.github, 'ca', folder),

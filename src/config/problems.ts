@@ -1,13 +1,13 @@
 import { type Document, isMap, isNode, isScalar, isSeq } from 'yaml';
 import type { z } from 'zod';
 import { Failed, failure } from '../core/failure.ts';
-import { nearest } from '../core/text/nearest.ts';
-import { below, outline } from './outline.ts';
+import { findClosestMatch } from '../core/text/nearest.ts';
+import { configOutline, settingsBelow } from './outline.ts';
 
 /** Says what is wrong with a config, where, and what it may be instead. */
 
 /** The error for a refused config. Values that came from the environment or a file are masked, wherever they appear. */
-export function badConfig(problems: readonly string[], secrets: readonly string[]): Failed {
+export function refusedConfigError(problems: readonly string[], secrets: readonly string[]): Failed {
   // A shorter value is no secret, and cutting it out would make the messages unreadable.
   const longestFirst = secrets.filter((value) => value.length >= 6).sort((a, b) => b.length - a.length);
   const maskSecrets = (line: string) => longestFirst.reduce((text, value) => text.replaceAll(value, '[secret]'), line);
@@ -22,7 +22,7 @@ export function badConfig(problems: readonly string[], secrets: readonly string[
 const MISSING_VARIABLE = /: the environment has no \w+$/;
 
 /** Returns one line for each thing that is wrong, beginning with its position in the file. */
-export function explain(
+export function describeConfigIssue(
   issue: z.core.$ZodIssue,
   document: Document,
   positionOf: (offset: number | undefined) => string,
@@ -31,8 +31,8 @@ export function explain(
   const { contents } = document;
   if (issue.code === 'unrecognized_keys') {
     return issue.keys.map((key) => {
-      const line = `${positionOf(offsetOf(contents, [...path, key]))}: unknown key ${key}`;
-      const suggestion = nearest(key, knownKeys(path));
+      const line = `${positionOf(offsetOfSetting(contents, [...path, key]))}: unknown key ${key}`;
+      const suggestion = findClosestMatch(key, knownKeys(path));
       return suggestion ? `${line}, did you mean ${suggestion}?` : line;
     });
   }
@@ -45,17 +45,17 @@ export function explain(
     issue.message === 'must be text' &&
     isNumber(document.getIn(issue.path));
   if (lacksQuotes) message += '; put it in quotes';
-  return [`${positionOf(offsetOf(contents, path))}: ${path.join('.') || 'the file'}: ${message}`];
+  return [`${positionOf(offsetOfSetting(contents, path))}: ${path.join('.') || 'the file'}: ${message}`];
 }
 
 const isNumber = (value: unknown): boolean => typeof value === 'number' || typeof value === 'bigint';
 
 /** The keys that are allowed at a path, from which one is suggested for a typo. */
 const knownKeys = (path: readonly string[]): string[] =>
-  path.reduce(below, outline()).flatMap(({ properties = {} }) => Object.keys(properties));
+  path.reduce(settingsBelow, configOutline()).flatMap(({ properties = {} }) => Object.keys(properties));
 
 /** The offset of a setting in the text. For a setting that is not written, it is that of the nearest one above it. */
-export function offsetOf(node: unknown, path: readonly string[]): number | undefined {
+export function offsetOfSetting(node: unknown, path: readonly string[]): number | undefined {
   let current: unknown = node;
   let offset: number | undefined;
   for (const key of path) {

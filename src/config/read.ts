@@ -2,27 +2,27 @@ import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { type Document, isMap, isPair, LineCounter, parseDocument, visit } from 'yaml';
 import { fail } from '../core/failure.ts';
-import { fileProblem } from '../core/text/file-problem.ts';
-import { crossCheck } from './cross-check.ts';
+import { describeFileError } from '../core/text/file-problem.ts';
+import { crossCheckConfig } from './cross-check.ts';
 import { decodeText } from './decode.ts';
 import { withEnvFile } from './env-file.ts';
 import { fillSecrets } from './fill-secrets.ts';
-import { closestForm, issueText } from './issues.ts';
-import { withSmallLetters } from './outline.ts';
-import { withPaths } from './paths.ts';
-import { badConfig, explain, offsetOf } from './problems.ts';
-import { remarksOn } from './remarks.ts';
+import { issuesOfClosestForm, zodIssueMessage } from './issues.ts';
+import { withLowerCaseChoices } from './outline.ts';
+import { withAbsolutePaths } from './paths.ts';
+import { describeConfigIssue, offsetOfSetting, refusedConfigError } from './problems.ts';
+import { configRemarks } from './remarks.ts';
 import { type Config, configSchema } from './schema.ts';
-import { refuseOpen, refuseOpenParts } from './secret-files.ts';
+import { assertConfigFileProtected, assertNamedFilesProtected } from './secret-files.ts';
 import { yamlProblems } from './yaml-problems.ts';
 
 /**
  * Which secrets must be readable. At a terminal those of a service are not: systemd reads them from files that only root
  * can read, and removes them again when the service stops.
  */
-export type Needed = 'all' | 'of the store' | 'none';
+export type RequiredSecrets = 'all' | 'of the store' | 'none';
 
-export interface ConfigRead {
+export interface ConfigWithRemarks {
   readonly config: Config;
   /** The file as it was written, before its secrets were filled in. */
   readonly written: unknown;
@@ -31,16 +31,24 @@ export interface ConfigRead {
 }
 
 /** Reads the file. Throws Failed with the line and column of everything problems. */
-export function readConfig(file: string, env: NodeJS.ProcessEnv = process.env, needed: Needed = 'all'): Config {
-  return examineConfig(file, env, needed).config;
+export function readConfig(
+  file: string,
+  env: NodeJS.ProcessEnv = process.env,
+  needed: RequiredSecrets = 'all',
+): Config {
+  return readConfigWithRemarks(file, env, needed).config;
 }
 
 /** Like {@link readConfig}, for callers that also show the remarks. */
-export function examineConfig(file: string, env: NodeJS.ProcessEnv = process.env, needed: Needed = 'all'): ConfigRead {
+export function readConfigWithRemarks(
+  file: string,
+  env: NodeJS.ProcessEnv = process.env,
+  needed: RequiredSecrets = 'all',
+): ConfigWithRemarks {
   const text = readConfigText(file);
-  const read = examineText(text, file, withEnvFile(file, text, env), needed);
-  refuseOpen(file, text, env);
-  refuseOpenParts(read.config, env);
+  const read = parseConfigWithRemarks(text, file, withEnvFile(file, text, env), needed);
+  assertConfigFileProtected(file, text, env);
+  assertNamedFilesProtected(read.config, env);
   return read;
 }
 
@@ -51,7 +59,7 @@ function readConfigText(file: string): string {
     bytes = readFileSync(file);
   } catch (error) {
     return refuse(
-      fileProblem(file, error),
+      describeFileError(file, error),
       'give its path with --config FILE, or make one with bascule init; to try Bascule without a config: bascule demo',
     );
   }
@@ -63,19 +71,29 @@ function readConfigText(file: string): string {
 }
 
 /** Relative paths in the config are relative to the file. No message holds the value of a secret. */
-export function parseConfig(text: string, file: string, env: NodeJS.ProcessEnv, needed: Needed = 'all'): Config {
-  return examineText(text, file, env, needed).config;
+export function parseConfig(
+  text: string,
+  file: string,
+  env: NodeJS.ProcessEnv,
+  needed: RequiredSecrets = 'all',
+): Config {
+  return parseConfigWithRemarks(text, file, env, needed).config;
 }
 
-export function examineText(source: string, file: string, env: NodeJS.ProcessEnv, needed: Needed = 'all'): ConfigRead {
-  const text = withPlainLines(source);
+export function parseConfigWithRemarks(
+  source: string,
+  file: string,
+  env: NodeJS.ProcessEnv,
+  needed: RequiredSecrets = 'all',
+): ConfigWithRemarks {
+  const text = withPlainWhitespace(source);
   const lines = new LineCounter();
   const document = parseDocument(text, { lineCounter: lines, uniqueKeys: true, logLevel: 'error' });
   const positionOf = (offset: number | undefined) => {
     const { line, col } = lines.linePos(offset ?? 0);
     return `${file}:${line}:${col}`;
   };
-  const problems = yamlProblems(document, text).map(({ offset, says }) => `${positionOf(offset)}: ${says}`);
+  const problems = yamlProblems(document, text).map(({ offset, message }) => `${positionOf(offset)}: ${message}`);
   if (env['NODE_TLS_REJECT_UNAUTHORIZED'] === '0')
     problems.push(
       'the environment: NODE_TLS_REJECT_UNAUTHORIZED=0 turns off the check of every certificate; remove it, and name self-signed ones with fingerprints: or ca:',
@@ -87,38 +105,39 @@ export function examineText(source: string, file: string, env: NodeJS.ProcessEnv
     (problem, offset) => problems.push(`${positionOf(offset)}: ${problem}`),
     { file, env, needed },
   );
-  if (problems.length > 0) throw badConfig(problems, secrets);
-  if (written === null) throw badConfig([`${file}: is empty; bascule.example.yaml shows what stands in it`], []);
-  const result = configSchema.safeParse(withSmallLetters(toPlainValue(document, file)), {
-    error: issueText,
+  if (problems.length > 0) throw refusedConfigError(problems, secrets);
+  if (written === null)
+    throw refusedConfigError([`${file}: is empty; bascule.example.yaml shows what stands in it`], []);
+  const result = configSchema.safeParse(withLowerCaseChoices(toPlainValue(document, file)), {
+    error: zodIssueMessage,
     jitless: true,
   });
   if (!result.success) {
-    const issues = result.error.issues.flatMap(closestForm);
-    throw badConfig(
-      issues.flatMap((issue) => explain(issue, document, positionOf)),
+    const issues = result.error.issues.flatMap(issuesOfClosestForm);
+    throw refusedConfigError(
+      issues.flatMap((issue) => describeConfigIssue(issue, document, positionOf)),
       secrets,
     );
   }
-  const config = withPaths(result.data, dirname(file));
+  const config = withAbsolutePaths(result.data, dirname(file));
   const withPosition = (line: string) => {
     // Conflicts and remarks begin with the path of their setting, up to the first colon.
     const path = line.replace(/:.*/s, '').split('.');
-    return `${positionOf(offsetOf(document.contents, path))}: ${line}`;
+    return `${positionOf(offsetOfSetting(document.contents, path))}: ${line}`;
   };
-  const conflicts = crossCheck(config);
-  if (conflicts.length > 0) throw badConfig(conflicts.map(withPosition), secrets);
-  return { config, written, remarks: remarksOn(written, config).map(withPosition) };
+  const conflicts = crossCheckConfig(config);
+  if (conflicts.length > 0) throw refusedConfigError(conflicts.map(withPosition), secrets);
+  return { config, written, remarks: configRemarks(written, config).map(withPosition) };
 }
 
 /** Phones and web pages insert non-breaking spaces, and some editors end lines with a carriage return alone. */
-export const withPlainLines = (text: string): string =>
+export const withPlainWhitespace = (text: string): string =>
   text.replaceAll(/[\u00a0\u2007\u202f]/g, ' ').replaceAll(/\r(?!\n)/g, '\n');
 
 interface SecretSources {
   readonly file: string;
   readonly env: NodeJS.ProcessEnv;
-  readonly needed: Needed;
+  readonly needed: RequiredSecrets;
 }
 
 /** Fills in the secrets of a document, and returns their values. */
@@ -149,7 +168,7 @@ function toPlainValue(document: Document, file: string): unknown {
   try {
     return document.toJS();
   } catch (error) {
-    if (error instanceof ReferenceError) throw badConfig([`${file}: too many aliases (*name)`], []);
+    if (error instanceof ReferenceError) throw refusedConfigError([`${file}: too many aliases (*name)`], []);
     throw error;
   }
 }

@@ -1,8 +1,8 @@
 import { asText } from '../core/json.ts';
-import { mebibytes } from '../core/text/format.ts';
-import { wholeKind } from './copied.ts';
+import { formatMiB } from '../core/text/format.ts';
+import { expandAlertKind } from './copied.ts';
 import { hasLoneM } from './durations.ts';
-import { valuesIn, type Written } from './outline.ts';
+import { type WrittenValue, writtenValuesIn } from './outline.ts';
 import type { Config } from './schema.ts';
 import { UNAVAILABLE_SECRET_PREFIX } from './schema-secret.ts';
 
@@ -10,9 +10,9 @@ import { UNAVAILABLE_SECRET_PREFIX } from './schema-secret.ts';
  * Finds settings that are valid but probably not what was meant. Each line begins with the path of its setting. `start`
  * logs them, and `doctor` and `policy check` show them.
  */
-export function remarksOn(written: unknown, { clusters }: Config): readonly string[] {
+export function configRemarks(written: unknown, { clusters }: Config): readonly string[] {
   const remarks: string[] = [];
-  for (const value of valuesIn(written)) {
+  for (const value of writtenValuesIn(written)) {
     for (const check of CHECKS) {
       const remark = check(value);
       if (remark !== undefined) remarks.push(`${value.path.join('.')}: ${remark}`);
@@ -25,7 +25,7 @@ export function remarksOn(written: unknown, { clusters }: Config): readonly stri
   return remarks;
 }
 
-const CHECKS: readonly ((written: Written) => string | undefined)[] = [
+const CHECKS: readonly ((written: WrittenValue) => string | undefined)[] = [
   checkMinutesOrMonths,
   checkMissingPort,
   checkInvertedZone,
@@ -38,7 +38,7 @@ const mayBeApiToken = (token: string): boolean =>
   /^[^@\s]+@[^!\s]+![^=\s]+=\S+$/.test(token) || token.startsWith(UNAVAILABLE_SECRET_PREFIX);
 
 /** `m` used to mean months in every setting. It now means minutes where months make no sense. */
-function checkMinutesOrMonths({ value, setting }: Written): string | undefined {
+function checkMinutesOrMonths({ value, setting }: WrittenValue): string | undefined {
   if (typeof value !== 'string' || !setting['x-m'] || !hasLoneM(value)) return undefined;
   const count = Number.parseInt(value, 10);
   if (setting['x-m'] === 'months')
@@ -47,7 +47,7 @@ function checkMinutesOrMonths({ value, setting }: Written): string | undefined {
 }
 
 /** A proxy may listen on port 443, so an address that spells out that port gets no remark. */
-function checkMissingPort({ path, value }: Written): string | undefined {
+function checkMissingPort({ path, value }: WrittenValue): string | undefined {
   const port = usualPortOf(path);
   if (port === undefined || typeof value !== 'string') return undefined;
   if (!/^https:\/\/[^/?#]+/.test(value) || !URL.canParse(value)) return undefined;
@@ -58,14 +58,14 @@ function checkMissingPort({ path, value }: Written): string | undefined {
   return `it has no port, and Proxmox answers on ${port}: write ${host}:${port}, or ${host}:443 if a proxy stands before it`;
 }
 
-function usualPortOf([block, , key]: Written['path']): number | undefined {
+function usualPortOf([block, , key]: WrittenValue['path']): number | undefined {
   if (block === 'clusters' && key === 'urls') return 8006;
   if (block === 'pbs' && key === 'url') return 8007;
   return undefined;
 }
 
 /** The sign of a zone such as `Etc/GMT+1` is the wrong way round for everybody but POSIX. */
-function checkInvertedZone({ path, value }: Written): string | undefined {
+function checkInvertedZone({ path, value }: WrittenValue): string | undefined {
   if (path.at(-1) !== 'zone') return undefined;
   const [, sign, hours] = /^Etc\/GMT([+-])(\d+)$/i.exec(String(value)) ?? [];
   if (hours === undefined || hours === '0') return undefined;
@@ -73,16 +73,16 @@ function checkInvertedZone({ path, value }: Written): string | undefined {
   return `${asText(value)} is ${hours} h ${direction} UTC; write a place such as Europe/Paris, which also knows summer time`;
 }
 
-function checkKindPrefix({ path, value }: Written): string | undefined {
+function checkKindPrefix({ path, value }: WrittenValue): string | undefined {
   if (path.at(-2) !== 'kinds' || typeof value !== 'string') return undefined;
-  const readAs = wholeKind(value);
+  const readAs = expandAlertKind(value);
   if (readAs === value.trim().toLowerCase()) return undefined;
   return `it is read as ${readAs}, all kinds that begin so; write that, or one kind such as backup-failed`;
 }
 
 /** Such a small number was probably meant as GiB. */
-function checkTinyMemory({ path, value }: Written): string | undefined {
+function checkTinyMemory({ path, value }: WrittenValue): string | undefined {
   const isMemory = path.slice(-3).join('.') === 'house.ct.memory';
   if (!isMemory || typeof value !== 'number' || value >= 128) return undefined;
-  return `this is ${value} MiB, too little for most containers; ${mebibytes(value * 1024)} is ${value * 1024}`;
+  return `this is ${value} MiB, too little for most containers; ${formatMiB(value * 1024)} is ${value * 1024}`;
 }

@@ -2,15 +2,21 @@ import { IANAZone } from 'luxon';
 import { z } from 'zod';
 import type { Platform } from '../core/platforms.ts';
 import { DAY, HOUR, MINUTE, WEEK } from '../core/time-units.ts';
-import { alertKind, fingerprint, hostKey, tags, timeOfDay } from './copied.ts';
-import { counted } from './counted.ts';
-import { duration, longDuration, period } from './durations.ts';
-import { secret } from './schema-secret.ts';
-import { systems } from './schema-systems.ts';
+import {
+  alertKindSchema,
+  certificateFingerprintSchema,
+  hostKeySchema,
+  tagListSchema,
+  timeOfDaySchema,
+} from './copied.ts';
+import { quantitySetting } from './counted.ts';
+import { durationSetting, intervalSetting, longDurationSetting } from './durations.ts';
+import { secretSetting } from './schema-secret.ts';
+import { systemsSchema } from './schema-systems.ts';
 
 /** The settings of one entry of `clusters:`, and the kinds of values that other settings share with them. */
 
-export const names = z.array(z.string().min(1));
+export const nameListSchema = z.array(z.string().min(1));
 
 const containerDefaults = z
   .strictObject({
@@ -24,10 +30,10 @@ const containerDefaults = z
       .default('debian-13-standard')
       .describe('Template name or its beginning; the newest match on the node is taken.'),
     storage: z.string().default('local-zfs').describe('Storage of the root disk.'),
-    disk: counted('GiB', z.int().min(1).max(100_000)).prefault(8).describe('Root disk, GiB.'),
+    disk: quantitySetting('GiB', z.int().min(1).max(100_000)).prefault(8).describe('Root disk, GiB.'),
     cores: z.int().min(1).max(8192).default(1).describe('CPU cores.'),
-    memory: counted('MiB', z.int().min(16)).prefault(1024).describe('Memory, MiB.'),
-    swap: counted('MiB', z.int().min(0)).prefault(256).describe('Swap, MiB.'),
+    memory: quantitySetting('MiB', z.int().min(16)).prefault(1024).describe('Memory, MiB.'),
+    swap: quantitySetting('MiB', z.int().min(0)).prefault(256).describe('Swap, MiB.'),
     bridge: z.string().default('vmbr0').describe('Bridge of eth0.'),
     address: z
       .string()
@@ -40,9 +46,9 @@ const containerDefaults = z
     unprivileged: z.boolean().default(true).describe('Whether containers are unprivileged.'),
     onboot: z.boolean().default(true).describe('Whether they start when the node boots.'),
     protection: z.boolean().default(true).describe('Whether Proxmox protects them against removal.'),
-    tags: names.default(['bascule']).describe('Tags of every new container.'),
+    tags: nameListSchema.default(['bascule']).describe('Tags of every new container.'),
     pool: z.string().optional().describe('Resource pool.'),
-    replicateTo: names
+    replicateTo: nameListSchema
       .default([])
       .describe('Nodes to replicate to: the first that is not the container’s own. Empty: no replication.'),
     replicateSchedule: z
@@ -53,7 +59,7 @@ const containerDefaults = z
   .describe('Defaults for new containers.');
 
 const hostKeys = z
-  .array(hostKey)
+  .array(hostKeySchema)
   .min(1)
   .describe(
     'Fingerprints of its SSH host keys. To read one, type on its console: ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub',
@@ -66,7 +72,7 @@ const sshHost = z.strictObject({ host: z.string().describe('Name or address.'), 
 const shell = z
   .strictObject({
     user: account.default('bascule').describe('Account of the bot on the nodes. `bascule setup node` creates it.'),
-    key: secret('Private key, for example ${file:id_ed25519}.').optional(),
+    key: secretSetting('Private key, for example ${file:id_ed25519}.').optional(),
     agent: z.string().optional().describe('Socket of an SSH agent, instead of key.'),
     nodes: z
       .record(z.string(), sshHost)
@@ -89,8 +95,8 @@ const shell = z
 
 const sshAccess = z
   .strictObject({
-    lease: duration('How long SSH access lasts if nobody says otherwise.').prefault('8h'),
-    longest: longDuration('The longest time that anybody may ask for.').prefault('90d'),
+    lease: durationSetting('How long SSH access lasts if nobody says otherwise.').prefault('8h'),
+    longest: longDurationSetting('The longest time that anybody may ask for.').prefault('90d'),
     sudo: z.boolean().default(true).describe('Whether people may ask for sudo. A policy decides who gets it.'),
     jump: z
       .strictObject({
@@ -115,13 +121,13 @@ const sshAccess = z
 const snapshotRule = z
   .strictObject({
     vmids: z.array(z.int().min(100)).default([]).describe('Guests by number.'),
-    tags: tags.default([]).describe('Guests with any of these tags.'),
+    tags: tagListSchema.default([]).describe('Guests with any of these tags.'),
     keep: z
       .strictObject({
-        hourly: longDuration('How long hourly snapshots are kept. Without it: none are made.').optional(),
-        daily: longDuration('How long daily snapshots are kept. Without it: none are made.').optional(),
-        weekly: longDuration('How long weekly snapshots are kept. Without it: none are made.').optional(),
-        monthly: longDuration('How long monthly snapshots are kept. Without it: none are made.').optional(),
+        hourly: longDurationSetting('How long hourly snapshots are kept. Without it: none are made.').optional(),
+        daily: longDurationSetting('How long daily snapshots are kept. Without it: none are made.').optional(),
+        weekly: longDurationSetting('How long weekly snapshots are kept. Without it: none are made.').optional(),
+        monthly: longDurationSetting('How long monthly snapshots are kept. Without it: none are made.').optional(),
       })
       .describe('Which snapshots are made, and how long they are kept, for example 36h, 5d, 2mo.'),
   })
@@ -144,7 +150,7 @@ const proxy = z
 const mentionIds = z.array(z.string().regex(/^([UWS][A-Z0-9]{4,}|here|(role:)?\d{17,20})$/, 'must be a platform id'));
 
 /** A channel is written as `PLATFORM: ID`. A new platform must also be added to each union of these, and to the pattern of `mentionIds`. */
-export const channelOn = {
+export const channelSettings = {
   slack: { slack: z.string().describe('Slack channel id (C…).') },
   discord: { discord: z.string().describe('Discord channel id.') },
   web: { web: z.string().describe('Channel of the demo’s web chat.') },
@@ -154,14 +160,20 @@ const approvals = z
   .strictObject({
     shownIn: z
       .array(
-        z.union([z.strictObject(channelOn.slack), z.strictObject(channelOn.discord), z.strictObject(channelOn.web)]),
+        z.union([
+          z.strictObject(channelSettings.slack),
+          z.strictObject(channelSettings.discord),
+          z.strictObject(channelSettings.web),
+        ]),
       )
       .optional()
       .describe(
         'More channels that show requests for approval, with their buttons. Default: the first of `channels` on each platform that does not show them yet; for a request in a direct message, otherwise where alerts about the guest go. A request that was made in a channel is always shown there too.',
       ),
-    remind: duration('After this long without an answer, the people who can approve are mentioned.').prefault('10min'),
-    escalate: duration('After this long without an answer, the request is also shown where alerts go.').prefault(
+    remind: durationSetting('After this long without an answer, the people who can approve are mentioned.').prefault(
+      '10min',
+    ),
+    escalate: durationSetting('After this long without an answer, the request is also shown where alerts go.').prefault(
       '30min',
     ),
     escalateTo: mentionIds
@@ -177,19 +189,19 @@ const alertRule = {
     .default('warning')
     .describe('Only alerts of this severity or worse are posted here.'),
   kinds: z
-    .array(alertKind)
+    .array(alertKindSchema)
     .meta({ 'x-empty': 'all' })
     .default([])
     .describe('Only these kinds of alerts, for example backup-*. Empty: all.'),
-  tags: tags.meta({ 'x-empty': 'all' }).default([]).describe('Only guests with one of these tags.'),
-  pools: names.meta({ 'x-empty': 'all' }).default([]).describe('Only guests of these pools.'),
+  tags: tagListSchema.meta({ 'x-empty': 'all' }).default([]).describe('Only guests with one of these tags.'),
+  pools: nameListSchema.meta({ 'x-empty': 'all' }).default([]).describe('Only guests of these pools.'),
   mentions: mentionIds
     .default([])
     .describe('Who is mentioned. Slack: U…, S… (group) or here. Discord: a user id or role:ID.'),
   quiet: z
     .strictObject({
-      from: timeOfDay.describe('Local time of the cluster.'),
-      to: timeOfDay.describe('Local time of the cluster. If it is earlier than from, it is on the next day.'),
+      from: timeOfDaySchema.describe('Local time of the cluster.'),
+      to: timeOfDaySchema.describe('Local time of the cluster. If it is earlier than from, it is on the next day.'),
       days: z
         .array(z.int().min(1).max(7))
         .optional()
@@ -205,43 +217,49 @@ const alertRule = {
 const monitoringRules = z
   .strictObject({
     enabled: z.boolean().default(true).describe('Whether the bot monitors this cluster.'),
-    status: period(
+    status: intervalSetting(
       'How often HA, nodes and tasks are checked. At most 20s: otherwise a failover looks like a planned move.',
       20,
     ).prefault('10s'),
-    resources: period('How often guests and storages are checked.', 10 * MINUTE).prefault('30s'),
-    replication: period(
+    resources: intervalSetting('How often guests and storages are checked.', 10 * MINUTE).prefault('30s'),
+    replication: intervalSetting(
       'How often replication jobs are checked on each node. The more often, the better the bot knows what a failover lost.',
       10 * MINUTE,
     ).prefault('1min'),
-    health: period('How often ZFS pools and services are checked.', DAY).prefault('15min'),
-    systems: period('How often Ceph, SAN, network, VPN, shares and Kubernetes are checked.', HOUR).prefault('1min'),
-    links: period('How often Corosync links are checked. This needs shell:.', DAY).prefault('5min'),
-    backups: period('How often backup jobs and backups are checked.', DAY).prefault('1h'),
-    slow: period('How often certificates, updates and the SMART values of drives are checked.', WEEK).prefault('1d'),
-    storageFull: counted('%', z.int().min(50).max(99))
+    health: intervalSetting('How often ZFS pools and services are checked.', DAY).prefault('15min'),
+    systems: intervalSetting('How often Ceph, SAN, network, VPN, shares and Kubernetes are checked.', HOUR).prefault(
+      '1min',
+    ),
+    links: intervalSetting('How often Corosync links are checked. This needs shell:.', DAY).prefault('5min'),
+    backups: intervalSetting('How often backup jobs and backups are checked.', DAY).prefault('1h'),
+    slow: intervalSetting('How often certificates, updates and the SMART values of drives are checked.', WEEK).prefault(
+      '1d',
+    ),
+    storageFull: quantitySetting('%', z.int().min(50).max(99))
       .prefault(90)
       .describe('From this percentage on, a storage counts as full.'),
-    diskFull: counted('%', z.int().min(50).max(99))
+    diskFull: quantitySetting('%', z.int().min(50).max(99))
       .prefault(90)
       .describe('From this percentage on, the disk of a guest or the root disk of a node counts as full.'),
-    driveWorn: counted('%', z.int().min(0).max(90))
+    driveWorn: quantitySetting('%', z.int().min(0).max(90))
       .prefault(10)
       .describe('The bot posts when an SSD has no more than this percentage of its life left.'),
-    ioStall: counted('%', z.int().min(5).max(100))
+    ioStall: quantitySetting('%', z.int().min(5).max(100))
       .prefault(30)
       .describe('The bot posts when a node waits for its disks this percentage of the time, for 15 minutes.'),
-    backupTooOld: longDuration('The bot posts when the last successful backup of a guest is older than this.').prefault(
-      '26h',
-    ),
-    certificate: longDuration('The bot posts this long before a certificate expires.').prefault('14d'),
-    replicationFailing: duration('The bot posts when a replication has failed for this long.').prefault('15min'),
-    systemsFailing: period(
+    backupTooOld: longDurationSetting(
+      'The bot posts when the last successful backup of a guest is older than this.',
+    ).prefault('26h'),
+    certificate: longDurationSetting('The bot posts this long before a certificate expires.').prefault('14d'),
+    replicationFailing: durationSetting('The bot posts when a replication has failed for this long.').prefault('15min'),
+    systemsFailing: intervalSetting(
       'The bot posts when a bond leg, a tunnel, a share or the like has failed for this long. At most 5min.',
       5 * MINUTE,
     ).prefault('5min'),
-    blind: duration('The bot posts when the cluster has not answered for this long.').prefault('2min'),
-    hookSecret: secret('Password for webhooks of this cluster, at least 16 characters. Without it, they are refused.')
+    blind: durationSetting('The bot posts when the cluster has not answered for this long.').prefault('2min'),
+    hookSecret: secretSetting(
+      'Password for webhooks of this cluster, at least 16 characters. Without it, they are refused.',
+    )
       .refine((value) => value.length >= 16, 'must have at least 16 characters')
       .optional(),
   })
@@ -262,15 +280,15 @@ const houseRules = z
   })
   .describe('Which house rules are checked.');
 
-export const cluster = z
+export const clusterSchema = z
   .strictObject({
     urls: z
       .array(z.url({ protocol: /^https$/, error: 'must be an address that begins with https://' }))
       .min(1)
       .describe('API addresses of the nodes, at least two if you have them: https://ovh1.example:8006'),
-    token: secret('API token, user@realm!id=secret.'),
+    token: secretSetting('API token, user@realm!id=secret.'),
     fingerprints: z
-      .array(fingerprint)
+      .array(certificateFingerprintSchema)
       .optional()
       .describe('SHA-256 fingerprints of the certificates of the nodes, if they are self-signed.'),
     ca: z
@@ -284,7 +302,7 @@ export const cluster = z
       .refine((zone) => IANAZone.isValidZone(zone), 'is not an IANA time zone such as Europe/Paris')
       .default('UTC')
       .describe('Time zone of the cluster, for times on cards and in policies.'),
-    channels: names
+    channels: nameListSchema
       .default([])
       .describe('Ids of channels in which commands are for this cluster, unless they name another.'),
     readonly: z
@@ -292,7 +310,7 @@ export const cluster = z
       .default(false)
       .describe('Monitor only: the bot changes nothing on this cluster, and nobody can allow it in chat.'),
     sites: z
-      .record(z.string(), names)
+      .record(z.string(), nameListSchema)
       .default({})
       .describe(
         'Which nodes are in which place. `quorum` then shows what happens if the link between two places fails.',
@@ -300,20 +318,20 @@ export const cluster = z
     alerts: z
       .array(
         z.union([
-          z.strictObject({ ...channelOn.slack, ...alertRule }),
-          z.strictObject({ ...channelOn.discord, ...alertRule }),
-          z.strictObject({ ...channelOn.web, ...alertRule }),
+          z.strictObject({ ...channelSettings.slack, ...alertRule }),
+          z.strictObject({ ...channelSettings.discord, ...alertRule }),
+          z.strictObject({ ...channelSettings.web, ...alertRule }),
         ]),
       )
       .default([])
       .describe('Channels for alerts, and which alerts are posted in each.'),
     digest: z
-      .strictObject({ at: timeOfDay.default('08:00').describe('Local time of the cluster.') })
+      .strictObject({ at: timeOfDaySchema.default('08:00').describe('Local time of the cluster.') })
       .prefault({})
       .describe('The daily report.'),
     approvals: approvals.prefault({}),
     watch: monitoringRules.prefault({}),
-    systems: systems.prefault({}),
+    systems: systemsSchema.prefault({}),
     shell: shell.optional(),
     house: z
       .strictObject({

@@ -4,7 +4,7 @@ import { z } from 'zod';
 export const UNAVAILABLE_SECRET_PREFIX = 'not-at-hand';
 
 /** A setting that holds a secret. `writeOnly` marks it as one for the code that walks the JSON Schema. */
-export const secret = (description: string) =>
+export const secretSetting = (description: string) =>
   z
     .string()
     .min(1)

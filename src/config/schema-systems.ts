@@ -1,11 +1,11 @@
 import { isIP } from 'node:net';
 import { z } from 'zod';
-import { MOST_UNITS, UNIT_NAME } from '../core/services.ts';
+import { MAX_UNITS_PER_CONTAINER, SYSTEMD_UNIT_NAME } from '../core/services.ts';
 import { GUEST_CHECKS } from '../core/systems.ts';
-import { readAddress } from '../core/web.ts';
-import { counted } from './counted.ts';
-import { longDuration } from './durations.ts';
-import { secret } from './schema-secret.ts';
+import { parseWebAddress } from '../core/web.ts';
+import { quantitySetting } from './counted.ts';
+import { longDurationSetting } from './durations.ts';
+import { secretSetting } from './schema-secret.ts';
 
 const nonEmptyText = z.string().trim().min(1);
 
@@ -15,7 +15,7 @@ const kubernetes = z
       .url({ protocol: /^https$/, error: 'must be an address that begins with https://' })
       .refine((url) => !/[@?#]/.test(url), 'must be without a user, a password, ? and #')
       .describe('Address of its API: https://k8s.example:6443'),
-    token: secret('Token of a service account that may only list.').refine(
+    token: secretSetting('Token of a service account that may only list.').refine(
       (token) => /^[\x21-\x7e]{16,}$/.test(token),
       'must have at least 16 characters, and no blanks or line breaks',
     ),
@@ -61,17 +61,17 @@ const serviceRule = z
       .describe('Containers by number or name.'),
     tags: z.array(nonEmptyText.toLowerCase()).default([]).describe('All containers with one of these tags.'),
     units: z
-      .array(z.string().regex(UNIT_NAME, 'must be the name of one unit, such as nginx or postgresql@15-main'))
+      .array(z.string().regex(SYSTEMD_UNIT_NAME, 'must be the name of one unit, such as nginx or postgresql@15-main'))
       .min(1)
-      .max(MOST_UNITS)
+      .max(MAX_UNITS_PER_CONTAINER)
       .describe('Units of systemd that must run in each of them: nginx, postgresql@15-main, backup.timer.'),
   })
   .refine(({ guests, tags }) => guests.length + tags.length > 0, 'must name guests or tags');
 
 const tagSettings = z.strictObject({
   ignore: z.array(z.enum(GUEST_CHECKS)).default([]).describe('What is not checked for guests with this tag.'),
-  diskFull: counted('%', z.int().min(50).max(99)).optional().describe('Instead of watch.diskFull.'),
-  copyTooOld: longDuration(
+  diskFull: quantitySetting('%', z.int().min(50).max(99)).optional().describe('Instead of watch.diskFull.'),
+  copyTooOld: longDurationSetting(
     'How old a copy by syncoid or zfs send may get. Without it: its own rhythm decides.',
   ).optional(),
 });
@@ -81,7 +81,10 @@ const webAddress = nonEmptyText
     error: 'must be without a user, a password, ? and #: a site that asks for a login counts as up',
     abort: true,
   })
-  .refine((address) => readAddress(address) !== undefined, 'must look like https://shop.example.org or 10.1.0.104:5432')
+  .refine(
+    (address) => parseWebAddress(address) !== undefined,
+    'must look like https://shop.example.org or 10.1.0.104:5432',
+  )
   .describe('https://…, http://… or host:port. Its path is never shown.');
 
 const web = z
@@ -99,7 +102,7 @@ const web = z
   .describe('Sites and ports that the bot asks itself, by name. Those of house.proxy are found without this.');
 
 /** The block `systems:` of a cluster. It holds only what the bot cannot find by itself. */
-export const systems = z
+export const systemsSchema = z
   .strictObject({
     ignore: z
       .array(nonEmptyText)

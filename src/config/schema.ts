@@ -1,11 +1,11 @@
 import { z } from 'zod';
 import type { ChatService, GroupsSetting, Platform } from '../core/platforms.ts';
 import { HOUR, WEEK } from '../core/time-units.ts';
-import { discordUser, fingerprint, githubLogin, slackMember } from './copied.ts';
-import { counted } from './counted.ts';
-import { duration, period } from './durations.ts';
-import { channelOn, cluster, names } from './schema-cluster.ts';
-import { secret, UNAVAILABLE_SECRET_PREFIX } from './schema-secret.ts';
+import { certificateFingerprintSchema, discordUserSchema, githubLoginSchema, slackMemberSchema } from './copied.ts';
+import { quantitySetting } from './counted.ts';
+import { durationSetting, intervalSetting } from './durations.ts';
+import { channelSettings, clusterSchema, nameListSchema } from './schema-cluster.ts';
+import { secretSetting, UNAVAILABLE_SECRET_PREFIX } from './schema-secret.ts';
 
 /**
  * The config is one YAML file, which is read once at the start. This schema is the single source of the defaults, the
@@ -16,14 +16,14 @@ const pbs = z
   .strictObject({
     cluster: z.string().describe('The cluster whose backups it stores. Its alerts go where those of the cluster go.'),
     url: z.url({ protocol: /^https$/ }).describe('Its address: https://pbs.example:8007'),
-    token: secret('API token, user@realm!id:secret, with the role Audit on /.'),
+    token: secretSetting('API token, user@realm!id:secret, with the role Audit on /.'),
     fingerprints: z
-      .array(fingerprint)
+      .array(certificateFingerprintSchema)
       .optional()
       .describe('SHA-256 fingerprint of its certificate, as its dashboard shows it.'),
     ca: z.string().optional().describe('Path of the certificate of a private CA, instead of fingerprints.'),
-    every: period('How often its tasks and datastores are checked.', HOUR).prefault('1min'),
-    hookSecret: secret('Password for its webhooks, at least 16 characters. Without it, they are refused.')
+    every: intervalSetting('How often its tasks and datastores are checked.', HOUR).prefault('1min'),
+    hookSecret: secretSetting('Password for its webhooks, at least 16 characters. Without it, they are refused.')
       .refine((value) => value.length >= 16, 'must have at least 16 characters')
       .optional(),
   })
@@ -56,9 +56,9 @@ function isVerifiedOrLocalDatabase(url: string): boolean {
 
 const slack = z
   .strictObject({
-    botToken: secret('Bot token, xoxb-….'),
-    appToken: secret('App-level token, xapp-…, for Socket Mode.').optional(),
-    signingSecret: secret('Signing secret, for HTTP instead of Socket Mode.').optional(),
+    botToken: secretSetting('Bot token, xoxb-….'),
+    appToken: secretSetting('App-level token, xapp-…, for Socket Mode.').optional(),
+    signingSecret: secretSetting('Signing secret, for HTTP instead of Socket Mode.').optional(),
     listen: z
       .strictObject({ host: z.string().default('127.0.0.1'), port: z.int().min(0).max(65535) })
       .optional()
@@ -83,7 +83,7 @@ const slack = z
   );
 
 const discord = z.strictObject({
-  botToken: secret('Bot token.'),
+  botToken: secretSetting('Bot token.'),
   guild: z
     .string()
     .regex(/^\d{17,20}$/, 'must be a server id of 17 to 20 digits')
@@ -100,7 +100,7 @@ function isHttpsOrLoopback(url: string): boolean {
 
 const pager = z
   .strictObject({
-    url: secret('Address of the service, https://…. It gets a POST with JSON for each alert.').refine(
+    url: secretSetting('Address of the service, https://…. It gets a POST with JSON for each alert.').refine(
       isHttpsOrLoopback,
       'must be an address that begins with https://',
     ),
@@ -109,7 +109,7 @@ const pager = z
       .default('critical')
       .describe('Only alerts of this severity or worse call it.'),
     fields: z
-      .record(z.string().regex(/^[\w-]{1,40}$/), z.union([secret('What the service wants there.'), z.int()]))
+      .record(z.string().regex(/^[\w-]{1,40}$/), z.union([secretSetting('What the service wants there.'), z.int()]))
       .default({})
       .describe('More fields of the JSON, if the service needs them: docs/alerts.md shows which.'),
   })
@@ -124,7 +124,7 @@ const anchor = z
     webhook: z
       .strictObject({
         url: z.url({ protocol: /^https?$/ }).describe('Gets a POST with {"at", "head"}.'),
-        secret: secret('Signs the request: header X-Bascule-Signature, sha256=HMAC of the body.').refine(
+        secret: secretSetting('Signs the request: header X-Bascule-Signature, sha256=HMAC of the body.').refine(
           (value) => value.length >= 16,
           'must have at least 16 characters',
         ),
@@ -132,10 +132,10 @@ const anchor = z
       .optional()
       .describe('A log collector, or another service that keeps what it gets.'),
     chat: z
-      .union([z.strictObject(channelOn.slack), z.strictObject(channelOn.discord)])
+      .union([z.strictObject(channelSettings.slack), z.strictObject(channelSettings.discord)])
       .optional()
       .describe('A channel in which anchors are posted.'),
-    every: period(
+    every: intervalSetting(
       'How often anchors are written while there are new records. Also when the bot stops, and in the file after each decision.',
       WEEK,
     ).prefault('1h'),
@@ -145,18 +145,18 @@ const anchor = z
   );
 
 const role = z.strictObject({
-  includes: names.default([]).describe('Roles whose rights this role also has.'),
-  slackGroups: names.default([]).describe('Ids of Slack user groups (S…). Their members have this role.'),
-  discordRoles: names.default([]).describe('Ids of Discord roles. Their members have this role.'),
+  includes: nameListSchema.default([]).describe('Roles whose rights this role also has.'),
+  slackGroups: nameListSchema.default([]).describe('Ids of Slack user groups (S…). Their members have this role.'),
+  discordRoles: nameListSchema.default([]).describe('Ids of Discord roles. Their members have this role.'),
 } satisfies Record<'includes' | GroupsSetting, z.ZodType>);
 
 const person = z.strictObject({
   name: z.string().optional().describe('Name on cards. Default: the ID.'),
-  slack: slackMember.optional().describe('Slack member id (U…).'),
-  discord: discordUser.optional().describe('Discord user id.'),
+  slack: slackMemberSchema.optional().describe('Slack member id (U…).'),
+  discord: discordUserSchema.optional().describe('Discord user id.'),
   web: z.string().optional().describe('Id in the web chat of the demo.'),
-  github: githubLogin.optional().describe('GitHub login.'),
-  roles: names.default([]).describe('Roles of this person.'),
+  github: githubLoginSchema.optional().describe('GitHub login.'),
+  roles: nameListSchema.default([]).describe('Roles of this person.'),
 } satisfies Record<'name' | Platform | 'github' | 'roles', z.ZodType>);
 
 const chatServices = {
@@ -167,7 +167,10 @@ const chatServices = {
 export const configSchema = z.strictObject({
   ...chatServices,
   clusters: z
-    .record(z.string().regex(/^[a-z0-9][a-z0-9-]{0,31}$/, 'must be lower-case letters, digits and dashes'), cluster)
+    .record(
+      z.string().regex(/^[a-z0-9][a-z0-9-]{0,31}$/, 'must be lower-case letters, digits and dashes'),
+      clusterSchema,
+    )
     .describe('The clusters, by the names that people type.'),
   pbs: z
     .record(z.string().regex(/^[a-z0-9][a-z0-9-]{0,31}$/, 'must be lower-case letters, digits and dashes'), pbs)
@@ -189,7 +192,9 @@ export const configSchema = z.strictObject({
         .default('https://api.github.com')
         .describe('Address of the GitHub API. GitHub Enterprise: https://HOST/api/v3'),
       webUrl: secureUrl.optional().describe('Address that serves LOGIN.keys. Default: the one that belongs to apiUrl.'),
-      token: secret('Any GitHub token. It needs no rights, but with one GitHub allows more requests.').optional(),
+      token: secretSetting(
+        'Any GitHub token. It needs no rights, but with one GitHub allows more requests.',
+      ).optional(),
       ca: z.string().optional().describe('Path of the certificate of a private CA, for GitHub Enterprise.'),
     })
     .prefault({})
@@ -263,7 +268,7 @@ export const configSchema = z.strictObject({
     })
     .prefault({})
     .describe('What one account may do, so that a stolen one cannot block the bot for others.'),
-  requestHours: counted('h', z.number().min(0.1).max(168))
+  requestHours: quantitySetting('h', z.number().min(0.1).max(168))
     .prefault(1)
     .describe('Hours after which a request without approval expires.'),
   store: z
@@ -271,7 +276,7 @@ export const configSchema = z.strictObject({
       [
         z.strictObject({ file: z.string() }),
         z.strictObject({
-          url: secret('PostgreSQL URL, with ?sslmode=verify-full unless it is on this machine.').refine(
+          url: secretSetting('PostgreSQL URL, with ?sslmode=verify-full unless it is on this machine.').refine(
             isVerifiedOrLocalDatabase,
             {
               message:
@@ -306,15 +311,17 @@ export const configSchema = z.strictObject({
     .describe(
       'Where the bot answers /healthz, /readyz and /metrics (Prometheus). There is no login: use a private address.',
     ),
-  undelivered: duration('An alert that could not be posted for this long is posted on the other platform.').prefault(
-    '10min',
-  ),
+  undelivered: durationSetting(
+    'An alert that could not be posted for this long is posted on the other platform.',
+  ).prefault('10min'),
   pagers: z
     .record(z.string().regex(/^[a-z0-9][a-z0-9-]{0,31}$/, 'must be lower-case letters, digits and dashes'), pager)
     .default({})
     .describe('Services that wake somebody for critical alerts, by name. Chat alone wakes nobody.'),
   deadMan: z
-    .strictObject({ url: secret('Address that the bot calls every minute while it monitors (https://…/ping/…).') })
+    .strictObject({
+      url: secretSetting('Address that the bot calls every minute while it monitors (https://…/ping/…).'),
+    })
     .optional()
     .describe('Heartbeat: an outside service that raises the alarm when the bot no longer calls it.'),
   log: z

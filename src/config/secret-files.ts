@@ -2,8 +2,8 @@ import { accessSync, constants, existsSync, readdirSync, readFileSync, realpathS
 import { dirname, join } from 'node:path';
 import { parse } from 'yaml';
 import { Failed, fail } from '../core/failure.ts';
-import { fileProblem } from '../core/text/file-problem.ts';
-import { valuesIn } from './outline.ts';
+import { describeFileError } from '../core/text/file-problem.ts';
+import { writtenValuesIn } from './outline.ts';
 import type { Config } from './schema.ts';
 
 /** Refuses a config, and the files that it names, if other accounts of this machine could read or change too much. */
@@ -15,7 +15,7 @@ const CONTAINER_SECRETS_FOLDER = /^(?:\/var)?\/run\/secrets\//;
 const CONTAINER_RUNTIMES: readonly (string | undefined)[] = ['docker', 'oci', 'podman'];
 
 /** Matches `${env:NAME}` and `${file:/path}` in the config, and captures the source of the secret and its name there. */
-export const REFERENCE = /\$\{\s*(env|file)\s*:\s*([^}]+?)\s*\}/gi;
+export const SECRET_REFERENCE = /\$\{\s*(env|file)\s*:\s*([^}]+?)\s*\}/gi;
 
 // These are the permission bits for other accounts.
 const READ = 0o4;
@@ -63,13 +63,13 @@ function onlyLooksOpen(path: string, env: NodeJS.ProcessEnv): boolean {
 }
 
 /** Why a file must not be used for a secret, or undefined. */
-export function openSecret(path: string): string | undefined {
+export function whySecretFileIsUnsafe(path: string): string | undefined {
   if (!pathOpenToAll(path, READ)) return undefined;
   return `every account of this machine can read ${path}: chmod 600 it`;
 }
 
 /** Reads the certificate of a CA that the config names. Throws Failed if the file holds none. */
-export function readAuthority(path: string): string {
+export function readCaCertificate(path: string): string {
   const refuse = (why: string) =>
     fail('bad-input', {
       what: 'The CA certificate was not read',
@@ -82,12 +82,12 @@ export function readAuthority(path: string): string {
     return text;
   } catch (error) {
     if (error instanceof Failed) throw error;
-    return refuse(fileProblem(path, error));
+    return refuse(describeFileError(path, error));
   }
 }
 
 /** Throws Failed when others on this machine could learn the secrets of the config or make themselves admins in it. */
-export function refuseOpen(file: string, text: string, env: NodeJS.ProcessEnv): void {
+export function assertConfigFileProtected(file: string, text: string, env: NodeJS.ProcessEnv): void {
   const refuse = (why: string, remedy = `chmod 600 ${file}`) =>
     fail('bad-input', { what: 'The config was refused', why, next: remedy });
   const writable = pathOpenToAll(file, WRITE, env);
@@ -99,7 +99,7 @@ export function refuseOpen(file: string, text: string, env: NodeJS.ProcessEnv): 
 }
 
 /** Throws Failed when others on this machine could change the scripts, templates, policies or CAs that the config names. */
-export function refuseOpenParts(config: Config, env: NodeJS.ProcessEnv): void {
+export function assertNamedFilesProtected(config: Config, env: NodeJS.ProcessEnv): void {
   const writable = new Set<string>();
   for (const path of pathsNamedIn(config)) {
     if (!existsSync(path)) continue;
@@ -132,7 +132,7 @@ function pathsNamedIn({ clusters, github, pbs, policy }: Config): readonly strin
 
 /** The settings whose secret stands in the file itself, instead of `${env:…}` or `${file:…}`. */
 const settingsWithInlineSecrets = (config: unknown): string[] =>
-  valuesIn(config)
+  writtenValuesIn(config)
     .filter(({ value, setting }) => setting.writeOnly && typeof value === 'string')
-    .filter(({ value }) => String(value).replace(REFERENCE, '') !== '')
+    .filter(({ value }) => String(value).replace(SECRET_REFERENCE, '') !== '')
     .map(({ path }) => path.join('.'));

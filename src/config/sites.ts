@@ -1,6 +1,6 @@
-import type { Site } from '../core/command.ts';
+import type { ClusterSite } from '../core/command.ts';
 import type { Config } from './schema.ts';
 
 /** The places in which a cluster's nodes stand, from `sites:` in the config. */
-export const sitesOf = ({ clusters }: Pick<Config, 'clusters'>, cluster: string): readonly Site[] =>
+export const configuredSites = ({ clusters }: Pick<Config, 'clusters'>, cluster: string): readonly ClusterSite[] =>
   Object.entries(clusters[cluster]?.sites ?? {}).map(([name, nodes]) => ({ name, nodes }));

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
-import { fileProblem } from '../core/text/file-problem.ts';
+import { describeFileError } from '../core/text/file-problem.ts';
 import { decodeText } from './decode.ts';
 
 export interface TextFile {
@@ -15,7 +15,7 @@ export function readTextFile(path: string, kind: string, maxBytes: number): Text
     if (!statSync(path).isFile()) throw new Error(`${path} is not a file`);
     bytes = readFileSync(path);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code) throw new Error(fileProblem(path, error));
+    if ((error as NodeJS.ErrnoException).code) throw new Error(describeFileError(path, error));
     throw error;
   }
   if (bytes.length > maxBytes) throw new Error(`${path} has ${bytes.length} bytes; a ${kind} may have ${maxBytes}`);

@@ -5,7 +5,7 @@ import { type Document, visit, type YAMLParseError } from 'yaml';
 export interface YamlProblem {
   /** The position in the text, in characters. */
   readonly offset: number | undefined;
-  readonly says: string;
+  readonly message: string;
 }
 
 /** Patterns for the line of an error, mostly values that need quotes, each with its advice. The first match counts. */
@@ -30,7 +30,7 @@ const ADVICE_BY_MESSAGE: readonly (readonly [RegExp, string])[] = [
 export function yamlProblems(document: Document, text: string): readonly YamlProblem[] {
   const found: YamlProblem[] = document.errors.map((error) => ({
     offset: error.pos[0],
-    says: describeParseError(error, text),
+    message: describeParseError(error, text),
   }));
   visit(document, {
     Alias(_key, node) {
@@ -38,7 +38,7 @@ export function yamlProblems(document: Document, text: string): readonly YamlPro
       const offset = node.range?.[0];
       found.push({
         offset,
-        says: adviceForLine(text, offset) ?? 'there is no anchor (&name) for this alias (*name)',
+        message: adviceForLine(text, offset) ?? 'there is no anchor (&name) for this alias (*name)',
       });
     },
   });

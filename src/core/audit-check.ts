@@ -1,56 +1,63 @@
-import { type Head, linkHash, type Sealer, sealedHead, sealedRecord, UNPROVEN } from './audit-chain.ts';
+import {
+  type AuditHead,
+  type AuditSealer,
+  auditEntryHash,
+  headTextToSeal,
+  recordTextToSeal,
+  UNPROVEN_AUDIT_KIND,
+} from './audit-chain.ts';
 import type { AuditEntry } from './request.ts';
 
 /**
  * A head of the chain that was written down outside the store, beyond the reach of anybody who rewrites or cuts the
  * chain.
  */
-export interface Anchor extends Head {
+export interface AuditAnchor extends AuditHead {
   /** It says where and when it was written down: `anchors.log, 2026-12-17 03:00`. */
   readonly from: string;
 }
 
 /** Something that is wrong with the chain, from record `seq` on. */
-export interface Wrong {
+export interface AuditProblem {
   readonly seq: number;
   readonly says: string;
 }
 
-export interface Verdict {
+export interface AuditCheckResult {
   readonly records: number;
   /** These are the numbers of the first and the last record. */
   readonly first: number;
   readonly last: number;
   /** Only the first problems are listed. The rest are just counted. */
-  readonly wrong: readonly Wrong[];
+  readonly wrong: readonly AuditProblem[];
   readonly wrongs: number;
   /** The number of records from before there was a key. They are chained, but not sealed. */
   readonly unsealed: number;
   /** The number of records that were sealed with a key that this check was not given. */
   readonly unknown: number;
   /** The newest anchor that matches the chain. */
-  readonly anchored?: Anchor;
+  readonly anchored?: AuditAnchor;
 }
 
 const MAX_LISTED_PROBLEMS = 20;
 const HASH_BEFORE_FIRST_RECORD = '0'.repeat(64);
 
-export interface CheckOptions {
+export interface AuditCheckOptions {
   /**
    * The current key comes first, then those that it replaced. Without any key only the hashes are checked, and anybody
    * with write access to the store can forge those.
    */
-  readonly keys?: readonly Sealer[];
-  readonly anchors?: readonly Anchor[];
+  readonly keys?: readonly AuditSealer[];
+  readonly anchors?: readonly AuditAnchor[];
   /** An export may begin in the middle of the chain. */
   readonly from?: 'the first record' | 'anywhere';
 }
 
 /** Is given the records of a chain in their stored order, and reports what is wrong and from which record on. */
-export class ChainCheck {
-  readonly #options: CheckOptions;
-  readonly #anchorsBySeq: ReadonlyMap<number, readonly Anchor[]>;
-  readonly #problems: Wrong[] = [];
+export class AuditChainCheck {
+  readonly #options: AuditCheckOptions;
+  readonly #anchorsBySeq: ReadonlyMap<number, readonly AuditAnchor[]>;
+  readonly #problems: AuditProblem[] = [];
   #problemCount = 0;
   #recordCount = 0;
   #firstSeq = 0;
@@ -59,9 +66,9 @@ export class ChainCheck {
   #unsealedCount = 0;
   #hasSeenSeal = false;
   #unknownKeyCount = 0;
-  #matchedAnchor: Anchor | undefined;
+  #matchedAnchor: AuditAnchor | undefined;
 
-  constructor(options: CheckOptions = {}) {
+  constructor(options: AuditCheckOptions = {}) {
     this.#options = options;
     this.#anchorsBySeq = Map.groupBy(options.anchors ?? [], ({ seq }) => seq);
   }
@@ -71,7 +78,7 @@ export class ChainCheck {
   }
 
   /** Checks the next record. `indexMatches` says whether its index columns match its content. */
-  take(entry: AuditEntry, indexMatches = true): void {
+  add(entry: AuditEntry, indexMatches = true): void {
     const { seq } = entry;
     const isFirst = this.#recordCount === 0;
     if (isFirst) this.#firstSeq = seq;
@@ -109,7 +116,7 @@ export class ChainCheck {
   /** Says what is wrong with the record by itself, if anything. */
   #checkHashAndSeal(entry: AuditEntry): string | undefined {
     const { seq, seal } = entry;
-    if (linkHash(entry) !== entry.hash) return `record ${seq} was changed: its hash is wrong`;
+    if (auditEntryHash(entry) !== entry.hash) return `record ${seq} was changed: its hash is wrong`;
     if (seal === '') {
       if (this.#hasSeenSeal) return `record ${seq} has no seal: it was written by somebody without the key`;
       this.#unsealedCount += 1;
@@ -117,16 +124,16 @@ export class ChainCheck {
     }
     this.#hasSeenSeal = true;
     const key = this.#options.keys?.find(({ id }) => seal.startsWith(`${id}:`));
-    if (key && key.seal(sealedRecord(entry)) !== seal)
+    if (key && key.seal(recordTextToSeal(entry)) !== seal)
       return `record ${seq} has a wrong seal: it was written by somebody without the key`;
     if (!key) this.#unknownKeyCount += 1;
-    if (entry.kind === UNPROVEN)
+    if (entry.kind === UNPROVEN_AUDIT_KIND)
       return `record ${seq}: here the bot found older records without the seal of its key. They may have been rewritten, or a bot with another key wrote them`;
     return undefined;
   }
 
   /** Finishes the check. `head` is where the store says that the chain ends, if it says so. */
-  end(head?: Head & { readonly seal: string }): Verdict {
+  finish(head?: AuditHead & { readonly seal: string }): AuditCheckResult {
     const headProblem = head && this.#checkHead(head);
     if (headProblem) this.#report(headProblem.seq, headProblem.says);
 
@@ -152,7 +159,7 @@ export class ChainCheck {
   }
 
   /** Says where the store's head disagrees with the records that were read, if it does. */
-  #checkHead(head: Head & { readonly seal: string }): Wrong | undefined {
+  #checkHead(head: AuditHead & { readonly seal: string }): AuditProblem | undefined {
     const last = this.#lastSeq;
     if (head.seq > last) return { seq: last + 1, says: `${recordsAre(last + 1, head.seq)} missing at the end` };
     if (head.seq < last)
@@ -163,7 +170,7 @@ export class ChainCheck {
     // Each hash covers all earlier records, so the head's seal protects the whole chain.
     // Only the current key can make that seal.
     const [currentKey] = this.#options.keys ?? [];
-    if (!currentKey || head.seal === currentKey.seal(sealedHead(head))) return undefined;
+    if (!currentKey || head.seal === currentKey.seal(headTextToSeal(head))) return undefined;
     if (head.seal.startsWith(`${currentKey.id}:`))
       return { seq: last + 1, says: `record ${last} was not the last one: later records were removed` };
     return {

@@ -1,5 +1,5 @@
 import { DateTime } from 'luxon';
-import type { Nights } from './picture.ts';
+import type { NightCodes } from './picture.ts';
 import { DAY, toMs } from './time-units.ts';
 
 /**
@@ -9,13 +9,13 @@ import { DAY, toMs } from './time-units.ts';
 /**
  * This is one more than the calendar shows, because in the afternoon the next night has begun and has no results yet.
  */
-export const KEPT = 31;
+export const NIGHTS_KEPT = 31;
 
 export interface BackupNights {
   /** The date of the newest night: `2026-12-23`. */
   readonly last: string;
   /** The last 31 nights of each guest, by vmid. The newest comes last. */
-  readonly guests: Readonly<Record<number, Nights>>;
+  readonly guests: Readonly<Record<number, NightCodes>>;
 }
 
 /** The result of one guest in one night. {@link NightCodes} explains the letters. */
@@ -26,30 +26,30 @@ export interface NightResult {
 }
 
 /** The date of the night to which a time in epoch milliseconds belongs. */
-export const nightOf = (at: number, zone: string): string =>
+export const backupNightOf = (at: number, zone: string): string =>
   DateTime.fromMillis(at, { zone }).plus({ hours: 12 }).toISODate() ?? '';
 
 const daysBetween = (from: string, to: string): number => Math.round((Date.parse(to) - Date.parse(from)) / toMs(DAY));
 
 /** Shifts the nights so that `night` is the newest. A guest with no known night left is dropped. */
-export function movedTo({ last, guests }: BackupNights, night: string): BackupNights {
+export function advanceToNight({ last, guests }: BackupNights, night: string): BackupNights {
   if (last === '') return { last: night, guests };
   const days = daysBetween(last, night);
   if (days <= 0) return { last, guests };
-  const newNights = ' '.repeat(Math.min(days, KEPT));
+  const newNights = ' '.repeat(Math.min(days, NIGHTS_KEPT));
   const moved = Object.entries(guests)
-    .map(([vmid, nights]) => [vmid, `${nights}${newNights}`.slice(-KEPT)] as const)
+    .map(([vmid, nights]) => [vmid, `${nights}${newNights}`.slice(-NIGHTS_KEPT)] as const)
     .filter(([, nights]) => nights.trim() !== '');
   return { last: night, guests: Object.fromEntries(moved) };
 }
 
 /** Adds results. Those of nights that are too long ago, or still to come, are left out. */
-export function withResults({ last, guests }: BackupNights, results: readonly NightResult[]): BackupNights {
-  const changed: Record<number, Nights> = { ...guests };
+export function withNightResults({ last, guests }: BackupNights, results: readonly NightResult[]): BackupNights {
+  const changed: Record<number, NightCodes> = { ...guests };
   for (const { vmid, night, result } of results) {
-    const index = KEPT - 1 - daysBetween(night, last);
-    if (index < 0 || index >= KEPT) continue;
-    const nights = (changed[vmid] ?? '').padStart(KEPT);
+    const index = NIGHTS_KEPT - 1 - daysBetween(night, last);
+    if (index < 0 || index >= NIGHTS_KEPT) continue;
+    const nights = (changed[vmid] ?? '').padStart(NIGHTS_KEPT);
     const code = combineResults(nights.charAt(index), result);
     changed[vmid] = `${nights.slice(0, index)}${code}${nights.slice(index + 1)}`;
   }

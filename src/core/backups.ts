@@ -1,5 +1,5 @@
 import type { GuestSetup } from './guests.ts';
-import type { Keep } from './pve/retention.ts';
+import type { BackupRetention } from './pve/retention.ts';
 
 export interface Backup {
   readonly volid: string;
@@ -17,7 +17,7 @@ export interface Backup {
 }
 
 /** The configuration of a backup storage, which is enough to find it again without this cluster. */
-export interface BackupPlace {
+export interface BackupStorage {
   readonly id: string;
   /** The storage type of Proxmox: `dir`, `nfs`, `cifs`, `pbs` … */
   readonly type: string;
@@ -45,7 +45,7 @@ export interface BackupJob {
   readonly node?: string;
   readonly comment?: string;
   /** The retention for each guest. If it is undefined, that of the storage applies. */
-  readonly keep?: Keep;
+  readonly keep?: BackupRetention;
   /** The job has `remove: 0`, so it deletes nothing, whatever its retention says. */
   readonly neverPrunes?: true;
   /** When Proxmox expects the next run, in epoch seconds. */
@@ -60,7 +60,7 @@ export interface RunningBackup {
 }
 
 /** What reading through the archive of a file or folder from a backup has shown. */
-export interface BackupWeight {
+export interface BackupArchiveSummary {
   readonly bytes: number;
   readonly sha256: string;
   readonly entries: number;

@@ -11,17 +11,17 @@ export interface Card {
   readonly title: string;
   readonly tone: Tone;
   /** These are short, and the most important comes first. */
-  readonly lines?: readonly Text[];
-  readonly facts?: readonly ShownFact[];
+  readonly lines?: readonly CardText[];
+  readonly facts?: readonly CardFact[];
   readonly table?: Table;
   /** Commands or logs to copy. Each is one block, shown verbatim in a fixed-width font. */
   readonly code?: readonly string[];
-  readonly progress?: Progress;
+  readonly progress?: CardProgress;
   /** It stands below the text. Where it cannot be shown, its `alt` text is shown instead. */
   readonly picture?: Picture;
-  readonly actions?: readonly Action[];
+  readonly actions?: readonly CardButton[];
   /** What only an expert checks (ids, who asked, step times, hashes). It comes last, folded or in small print. */
-  readonly details?: readonly Text[];
+  readonly details?: readonly CardText[];
   readonly footer?: string;
   /**
    * Who is notified when the card is first posted. On Slack these are `U…`, `S…` or `here`. On Discord they are a user
@@ -35,11 +35,11 @@ export interface Card {
 }
 
 /** Plain words, or words with times and links between them. The template tag in core/text builds one. */
-export type Text = string | readonly Part[];
-export type Part = string | Moment | Link;
+export type CardText = string | readonly CardTextPart[];
+export type CardTextPart = string | CardTime | CardLink;
 
 /** A time, which each platform shows in the reader's own zone where it can. */
-export interface Moment {
+export interface CardTime {
   /** Epoch milliseconds. */
   readonly at: number;
   /**
@@ -53,7 +53,7 @@ export interface Moment {
 /**
  * Words that link to the message of a request or an alert. Where the reader has no such message, they are plain words.
  */
-export interface Link {
+export interface CardLink {
   readonly says: string;
   readonly to: { readonly request: string } | { readonly alert: string };
   /** It is filled in when the card leaves the bot, and is never taken from a text. */
@@ -78,9 +78,9 @@ export interface Fact {
 }
 
 /** A labelled value on a card, which may hold times and links. */
-export interface ShownFact {
+export interface CardFact {
   readonly label: string;
-  readonly value: Text;
+  readonly value: CardText;
 }
 
 export interface Table {
@@ -88,21 +88,21 @@ export interface Table {
   readonly rows: readonly (readonly string[])[];
 }
 
-export interface Progress {
+export interface CardProgress {
   readonly done: number;
   readonly total: number;
   readonly says: string;
 }
 
 /** A button. `ref` is an id in the store, never a command or its arguments. */
-export interface Action {
+export interface CardButton {
   readonly ref: string;
   readonly label: string;
   readonly style?: 'primary' | 'danger';
 }
 
 /** A button that starts a command. */
-export interface Offer {
+export interface CommandOffer {
   readonly label: string;
   readonly style?: 'primary' | 'danger';
   readonly command: string;
@@ -111,14 +111,14 @@ export interface Offer {
 }
 
 /** The form that a button opens before its click counts. What was typed arrives as `answers` of the click. */
-export interface Prompt {
+export interface ButtonForm {
   /** It has at most 24 characters. */
   readonly title: string;
   /** There are one to five, because Discord takes no more. */
-  readonly fields: readonly PromptField[];
+  readonly fields: readonly ButtonFormField[];
 }
 
-export interface PromptField {
+export interface ButtonFormField {
   /** The key of its answer, made of letters, digits and dashes. */
   readonly name: string;
   /** It has at most 45 characters. */
@@ -135,7 +135,7 @@ export interface PromptField {
 }
 
 /** Replaces the picture with its `alt` text among the details, for places where no picture can be shown. */
-export function inWords({ picture, ...card }: Card): Card {
+export function withPictureAsText({ picture, ...card }: Card): Card {
   if (!picture) return card;
   return { ...card, details: [...(card.details ?? []), picture.alt] };
 }

@@ -1,10 +1,10 @@
 import { DAY } from './time-units.ts';
 
 /** The longest time for which one `ceph noout` may be set. */
-export const LONGEST_NOOUT = DAY;
+export const MAX_NOOUT_SECONDS = DAY;
 
 /** The status of Ceph, as far as it matters when a node is switched off. */
-export interface Ceph {
+export interface CephSummary {
   /** All copies of all data exist. */
   readonly whole: boolean;
   /** The nodes whose monitors are in the quorum now. */

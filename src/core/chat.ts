@@ -1,4 +1,4 @@
-import type { Card, Prompt } from './card.ts';
+import type { ButtonForm, Card } from './card.ts';
 import type { Failure } from './failure.ts';
 import type { Platform } from './platforms.ts';
 import { toMs, WEEK } from './time-units.ts';
@@ -16,14 +16,14 @@ export interface Actor {
 }
 
 /** A channel or thread of a chat, by the platform's ids. */
-export interface Place {
+export interface ChatPlace {
   readonly platform: Platform;
   readonly channel: string;
   readonly thread?: string;
 }
 
 /** A message that was posted. It is stored as JSON, so that the message can be edited after a restart. */
-export interface Posted {
+export interface PostedMessage {
   readonly platform: Platform;
   readonly channel: string;
   readonly message: string;
@@ -33,11 +33,11 @@ export interface Posted {
 }
 
 /** A command that a person has sent. The adapter has already acknowledged it to the platform; `reply` answers it. */
-export interface Ask {
+export interface IncomingCommand {
   /** The platform's id of this delivery. A delivery that arrives twice is handled once. */
   readonly delivery: string;
   readonly actor: Actor;
-  readonly place: Place;
+  readonly place: ChatPlace;
   /** The text typed after the root command, or a command whose options are already split (from Discord or a form). */
   readonly input:
     | { readonly text: string }
@@ -50,13 +50,13 @@ export interface Ask {
  * Any other card becomes a message of the channel. A message is never posted twice under one `key` (see
  * {@link Chat.post}).
  */
-export type Reply = (card: Card, key?: string) => Promise<Posted | undefined>;
+export type Reply = (card: Card, key?: string) => Promise<PostedMessage | undefined>;
 
 /** A person pressed a button. */
-export interface Click {
+export interface ButtonClick {
   readonly delivery: string;
   readonly actor: Actor;
-  readonly place: Place;
+  readonly place: ChatPlace;
   readonly ref: string;
   /** What was typed into the button's form, by field, if it has one. Fields that were left empty may be missing. */
   readonly answers?: Readonly<Record<string, string>>;
@@ -65,29 +65,29 @@ export interface Click {
 }
 
 /** A click on a button before its form was filled. */
-export type Press = Pick<Click, 'actor' | 'place' | 'ref'>;
+export type ButtonPress = Pick<ButtonClick, 'actor' | 'place' | 'ref'>;
 
 /**
  * How long a person's groups are remembered. Even after a weekend without any lookup, people must be able to stop
  * something. Somebody who has left a group can do so for that long too, but only while the platform does not answer.
  */
-export const REMEMBERED_MS = toMs(WEEK);
+export const GROUP_MEMORY_MS = toMs(WEEK);
 
 /** A chat platform. Slack, Discord and the demo's web page all have this shape. */
 export interface Chat {
   readonly platform: Platform;
-  start(receiver: Receiver): Promise<void>;
+  start(receiver: ChatListener): Promise<void>;
   /**
    * Posts a message once for each `key`. With `mayBePosted`, an earlier attempt may have reached the platform, so the
    * adapter looks the key up there before it sends (in Slack's message metadata, or as Discord's nonce).
    *
    * It throws Failed. `sent` is `no` or `refused` when it is certain that nothing was posted, and `unknown` otherwise.
    */
-  post(place: Place, card: Card, key: string, mayBePosted: boolean): Promise<Posted>;
+  post(place: ChatPlace, card: Card, key: string, mayBePosted: boolean): Promise<PostedMessage>;
   /** Replaces the content of a message in place. Later content wins over earlier. */
-  update(posted: Posted, card: Card): Promise<void>;
+  update(posted: PostedMessage, card: Card): Promise<void>;
   /** The URL that opens a message, if the platform has one. */
-  linkTo?(posted: Posted): string | undefined;
+  linkTo?(posted: PostedMessage): string | undefined;
   /**
    * Which of `groups` (Slack user group ids, Discord role ids) the person is in now. It throws Failed when that cannot
    * be known. The answer is at most 10 s old, or up to a minute where rate limits allow no more lookups of so many
@@ -98,36 +98,36 @@ export interface Chat {
    * The groups as the platform last reported them, at most {@link GROUP_MEMORY_MS} ago. That is good enough to stop
    * something, and for nothing else.
    */
-  lastGroupsOf(userId: string, groups: readonly string[]): readonly string[];
+  lastKnownGroupsOf(userId: string, groups: readonly string[]): readonly string[];
   /**
    * Says why no commands or clicks arrive. It returns undefined while they do, and during the first
    * {@link RECONNECT_GRACE_MS} after the connection was cut.
    */
-  ended?(): Failure | undefined;
+  connectionFailure?(): Failure | undefined;
   stop(): Promise<void>;
 }
 
 /** What the bot offers to the chat adapters. None of these methods throws: failures come back as cards. */
-export interface Receiver {
+export interface ChatListener {
   /** Adapters use the list of commands for registration, forms and completion. */
   readonly menu: readonly MenuEntry[];
-  command(ask: Ask): Promise<void>;
-  click(click: Click): Promise<void>;
+  command(ask: IncomingCommand): Promise<void>;
+  click(click: ButtonClick): Promise<void>;
   /** The form that this button opens for this person before their click counts, if it has one. */
-  prompt(press: Press): Promise<Prompt | undefined>;
+  prompt(press: ButtonPress): Promise<ButtonForm | undefined>;
   /**
    * The fields that must still be filled before `text` can run, prefilled with what is known about the person. It
    * returns undefined when the text can go to `command` as it is.
    */
-  form(text: string, asker: Pick<Ask, 'actor' | 'place'>): Promise<Form | undefined>;
+  form(text: string, asker: Pick<IncomingCommand, 'actor' | 'place'>): Promise<CommandForm | undefined>;
   /**
    * Finds what is wrong with a filled form before it goes to `command` or `click`; the result is empty if nothing is.
    * It changes nothing, but may take seconds. A platform that cannot wait sends the form anyway, and the answer then
    * says what was wrong.
    */
-  check(filled: Filled): Promise<FieldErrors>;
+  check(filled: FilledForm): Promise<FieldErrors>;
   /** Suggests at most `limit` values for one option, the best first, and only those that this person may see. */
-  complete(query: CompletionQuery): Promise<readonly Choice[]>;
+  complete(query: CompletionQuery): Promise<readonly CompletionChoice[]>;
   /** The cards of a person's home tab: what they may do, and what waits for them. */
   home(actor: Actor): Promise<readonly Card[]>;
 }
@@ -158,7 +158,7 @@ export interface MenuOption {
   readonly completes: boolean;
 }
 
-export interface Form {
+export interface CommandForm {
   readonly command: string;
   readonly title: string;
   /** All options of the command, with the required ones first. `value` is what was already typed. */
@@ -166,7 +166,7 @@ export interface Form {
 }
 
 /** The filled form of a command or of a button. */
-export type Filled = Pick<Ask, 'actor' | 'place'> &
+export type FilledForm = Pick<IncomingCommand, 'actor' | 'place'> &
   (
     | { readonly command: string; readonly options: Readonly<Record<string, string>> }
     | { readonly ref: string; readonly answers: Readonly<Record<string, string>> }
@@ -177,7 +177,7 @@ export type FieldErrors = Readonly<Record<string, string>>;
 
 export interface CompletionQuery {
   readonly actor: Actor;
-  readonly place: Place;
+  readonly place: ChatPlace;
   readonly command: string;
   readonly option: string;
   readonly typed: string;
@@ -186,19 +186,19 @@ export interface CompletionQuery {
   readonly limit: number;
 }
 
-export interface Choice {
+export interface CompletionChoice {
   readonly label: string;
   readonly value: string;
 }
 
 /** The switches beside the demo's chat, such as a power plug for each simulated node. */
-export interface Panel {
+export interface DemoPanel {
   readonly title: string;
-  switches(): Promise<readonly PanelSwitch[]>;
+  switches(): Promise<readonly DemoSwitch[]>;
   flip(id: string, on: boolean): Promise<void>;
 }
 
-export interface PanelSwitch {
+export interface DemoSwitch {
   readonly id: string;
   readonly label: string;
   readonly on: boolean;
@@ -209,4 +209,4 @@ export interface PanelSwitch {
 }
 
 /** Platforms routinely cut connections. One that is back within this time does not count as lost. */
-export const RECONNECT_MS = toMs(30);
+export const RECONNECT_GRACE_MS = toMs(30);

@@ -12,7 +12,7 @@ export interface Clock {
  * Makes a function that returns true at most once in `intervalMs`. It guards log lines that an outsider could cause by
  * the thousand.
  */
-export function seldom(now: () => number, intervalMs = toMs(MINUTE)): () => boolean {
+export function createThrottle(now: () => number, intervalMs = toMs(MINUTE)): () => boolean {
   let lastAt = Number.NEGATIVE_INFINITY;
   return () => {
     // The distance counts in both directions, so that a clock that was put back does not silence the log.

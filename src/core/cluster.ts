@@ -1,42 +1,42 @@
 import type {
   ArchivedGuest,
   Backup,
+  BackupArchiveSummary,
   BackupFile,
   BackupJob,
-  BackupPlace,
-  BackupWeight,
+  BackupStorage,
   RunningBackup,
 } from './backups.ts';
-import type { Ceph } from './ceph.ts';
+import type { CephSummary } from './ceph.ts';
 import type { BackupSource, Effect } from './effects.ts';
-import type { GuestLookout } from './guest-now.ts';
-import type { Settings, StorageUse, StoredVolume } from './guest-settings.ts';
+import type { GuestLookup } from './guest-now.ts';
+import type { GuestSettings, StorageUse, StoredVolume } from './guest-settings.ts';
 import type { Guest, GuestDetail, GuestSetup, GuestType, Snapshots, Volume } from './guests.ts';
-import type { HaHome, HaManager, HaService, HaSetup } from './ha.ts';
-import type { Period, Sample } from './history.ts';
+import type { HaManager, HaPlacement, HaService, HaSetup } from './ha.ts';
+import type { HistoryPeriod, LoadSample } from './history.ts';
 import type { Json } from './json.ts';
 import type { Membership, Node, NodeDetail } from './membership.ts';
 import type { Observation } from './news.ts';
-import type { Probe, ProbeAnswer, Trace } from './probe.ts';
-import type { Keep } from './pve/retention.ts';
+import type { Probe, ProbeAnswer, StepTrace } from './probe.ts';
+import type { BackupRetention } from './pve/retention.ts';
 
-export type { Backup, BackupFile, BackupJob, BackupPlace, BackupWeight, RunningBackup } from './backups.ts';
+export type { Backup, BackupArchiveSummary, BackupFile, BackupJob, BackupStorage, RunningBackup } from './backups.ts';
 export type {
-  Device,
   Guest,
   GuestDetail,
   GuestSetup,
   GuestType,
   NetworkCard,
-  RawLine,
+  PassthroughDevice,
+  RawLxcLine,
   Snapshot,
   Snapshots,
   Snippet,
   Volume,
 } from './guests.ts';
-export type { HaHome, HaManager, HaRule, HaService, HaSetup } from './ha.ts';
-export type { Member, Membership, Node, NodeDetail } from './membership.ts';
-export type { ProbeAnswer, Trace } from './probe.ts';
+export type { HaManager, HaPlacement, HaRule, HaService, HaSetup } from './ha.ts';
+export type { ClusterMember, Membership, Node, NodeDetail } from './membership.ts';
+export type { ProbeAnswer, StepTrace } from './probe.ts';
 
 /**
  * Reads a cluster, and never changes it. A reader lives for one request and caches its answers, so that a card shows
@@ -59,8 +59,8 @@ export interface ClusterReader {
   stillAnswers(node: string): Promise<boolean>;
   node(name: string): Promise<NodeDetail>;
   /** The load that Proxmox has recorded, oldest first. It may reach further back than the period. */
-  nodeHistory(name: string, period: Period): Promise<readonly Sample[]>;
-  guestHistory(guest: Pick<Guest, 'vmid' | 'node' | 'type'>, period: Period): Promise<readonly Sample[]>;
+  nodeHistory(name: string, period: HistoryPeriod): Promise<readonly LoadSample[]>;
+  guestHistory(guest: Pick<Guest, 'vmid' | 'node' | 'type'>, period: HistoryPeriod): Promise<readonly LoadSample[]>;
   /** All guests except templates, sorted by vmid. */
   guests(): Promise<readonly Guest[]>;
   /** The guests that were turned into templates. No list shows them, but backup jobs take them too. */
@@ -68,27 +68,27 @@ export interface ClusterReader {
   /** The guests as their node reports them. The cluster-wide list shows a guest that has just moved as stopped. */
   guestsOf(node: string): Promise<readonly Guest[]>;
   /** The vmids that have a network interface on the node. They run there, wherever their configuration is. */
-  cardsOn(node: string): Promise<readonly number[]>;
+  vmidsWithInterfacesOn(node: string): Promise<readonly number[]>;
   guestDetail(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<GuestDetail>;
   /**
    * Like `guestDetail` with a single call, for reading all guests. State and load come from the cluster's list and are
    * seconds old, and pending changes (`next`) are not read.
    */
-  guestConfigured(guest: Guest): Promise<GuestDetail>;
+  guestDetailFromConfig(guest: Guest): Promise<GuestDetail>;
   /** The current settings, and those that wait for the next start of a running guest. */
-  settings(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<Settings>;
+  settings(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<GuestSettings>;
   /**
    * Whether a running VM can take along the connections that the node's firewall tracks. Proxmox VE 8 cannot do that.
    */
-  movesConnections(node: string): Promise<boolean>;
+  canMigrateConntrack(node: string): Promise<boolean>;
   /** How many guests Proxmox itself works on at once, which is a setting of the datacenter. */
-  workers(): Promise<number>;
+  maxWorkers(): Promise<number>;
   /** Every storage of one node, with its content types and its free space there. */
   storages(node: string): Promise<readonly Storage[]>;
   /** Every volume on a storage that the bot's token may see, as that node sees it. */
   contents(node: string, storage: string): Promise<readonly StoredVolume[]>;
   /** The CT templates on the node's storages, with the newest name first. */
-  templates(node: string): Promise<readonly Template[]>;
+  templates(node: string): Promise<readonly CtTemplate[]>;
   /** The CT templates that the node can download. Plain distributions come first, and among them the newest. */
   offeredTemplates(node: string): Promise<readonly OfferedTemplate[]>;
   /** The node's bridges and SDN vnets. Proxmox leaves out those on which the bot's token has no privilege. */
@@ -96,7 +96,7 @@ export interface ClusterReader {
   /** The zone of each SDN vnet that the bot's token may audit, by the name of the vnet. */
   vnetZones(): Promise<ReadonlyMap<string, string>>;
   /** What Proxmox itself has against migrating this guest. It throws if the guest is locked. */
-  moveObjections(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<MoveObjections>;
+  migrationObstacles(guest: Pick<Guest, 'vmid' | 'node' | 'type'>): Promise<MigrationObstacles>;
   /** The IPv4 and IPv6 addresses of all the node's interfaces, as they are written. */
   nodeAddresses(node: string): Promise<readonly string[]>;
   /**
@@ -110,7 +110,7 @@ export interface ClusterReader {
   replicationState(node: string): Promise<readonly ReplicationState[]>;
   haServices(): Promise<readonly HaService[]>;
   /** There is one entry for each guest that HA manages. */
-  haHomes(): Promise<readonly HaHome[]>;
+  haPlacements(): Promise<readonly HaPlacement[]>;
   /** The rules or groups of HA, with their guests. */
   haSetup(): Promise<HaSetup>;
   haManager(): Promise<HaManager>;
@@ -118,9 +118,9 @@ export interface ClusterReader {
    * By service id (`ct:103`), the node that a guest left because of its maintenance, and to which HA wants to return
    * it.
    */
-  haTakenFrom(): Promise<ReadonlyMap<string, string>>;
+  haMaintenanceOrigins(): Promise<ReadonlyMap<string, string>>;
   /** It returns undefined if the cluster has no Ceph. */
-  ceph(): Promise<Ceph | undefined>;
+  ceph(): Promise<CephSummary | undefined>;
   /**
    * The finished backups of a guest on all readable storages. An empty list may also mean that the token may not see
    * them.
@@ -129,7 +129,7 @@ export interface ClusterReader {
   /** The finished backups on one storage, as that node sees it, of all guests whose backups the token may read. */
   storedBackups(node: string, storage: string): Promise<readonly Backup[]>;
   /** The backup storages that the bot's token may see. */
-  backupPlaces(): Promise<readonly BackupPlace[]>;
+  backupStorages(): Promise<readonly BackupStorage[]>;
   /** For each ZFS storage that the bot's token may see, the data set that holds its volumes: `rpool/data`. */
   zfsPools(): Promise<ReadonlyMap<string, string>>;
   /** The configured backup jobs. Without Sys.Audit it throws `no-privilege`. */
@@ -137,9 +137,9 @@ export interface ClusterReader {
   /** The backups that run on the node now: the bot's own and, with Sys.Audit, those of others. */
   runningBackups(node: string): Promise<readonly RunningBackup[]>;
   /** When the guest was created or restored on its current node, if that was after `since`. Both are epoch seconds. */
-  madeAt(guest: Pick<Guest, 'vmid' | 'node'>, since: number): Promise<number | undefined>;
+  guestCreatedAt(guest: Pick<Guest, 'vmid' | 'node'>, since: number): Promise<number | undefined>;
   /** The retention of a storage, which applies where a backup job has none of its own. */
-  backupRule(node: string, storage: string): Promise<Keep>;
+  storageRetention(node: string, storage: string): Promise<BackupRetention>;
   /**
    * How many unprotected backups of one guest the storage takes from that node. Undefined means that there is no limit.
    */
@@ -164,7 +164,7 @@ export interface ClusterReader {
    */
   disksOf(guest: Pick<Guest, 'vmid' | 'node'> & { readonly type?: GuestType }): Promise<readonly string[]>;
   /** By how many milliseconds a node's clock is ahead of the bot's. The token needs Sys.Audit there. */
-  clockAhead(node: string): Promise<number>;
+  clockAheadMs(node: string): Promise<number>;
   /**
    * Lists a folder of a container's backup on PBS, and throws `not-found` if there is no such folder. `path` is the
    * path inside the container, and `volid` comes from {@link backups}.
@@ -184,7 +184,7 @@ export interface ClusterReader {
   /**
    * Reads that archive through once to describe it. It stops when the archive is too long to travel through the bot.
    */
-  weighBackup(source: BackupSource): Promise<BackupWeight>;
+  summarizeBackupArchive(source: BackupSource): Promise<BackupArchiveSummary>;
   /** The privileges of the bot's own token, by path. */
   permissions(): Promise<ReadonlyMap<string, ReadonlySet<string>>>;
 }
@@ -199,7 +199,7 @@ export interface VisibleCluster extends ClusterReader {
    * Finds a destroyed guest that has backups which `node`, or any node, can read. The person must be allowed to restore
    * it wherever it was. From then on this reader shows its backups.
    */
-  findGone(wanted: string, type?: GuestType, node?: string): Promise<Guest | undefined>;
+  findDestroyedGuest(wanted: string, type?: GuestType, node?: string): Promise<Guest | undefined>;
   /** Reads the configuration of every guest that could use a volume there, including the hidden guests. */
   storageUse(node: string, storage: Storage): Promise<StorageUse>;
 }
@@ -213,32 +213,32 @@ export interface ClusterConnection {
    * `endpoint` includes its query: `/nodes/ovh1/tasks?limit=50`. The nodes in `not` are skipped, and the one that
    * answers instead is asked first from then on.
    */
-  look(endpoint: string, options?: { readonly not?: readonly string[] }): Promise<Observation>;
+  observe(endpoint: string, options?: { readonly not?: readonly string[] }): Promise<Observation>;
   /**
    * Makes the same GET at every known address at once, to hear what each node says itself. It does not change which
    * node is asked first.
    */
-  lookEverywhere(endpoint: string): Promise<readonly Observation[]>;
-  readonly writer: Cluster;
-  readonly lookout: GuestLookout;
+  observeAllNodes(endpoint: string): Promise<readonly Observation[]>;
+  readonly writer: ClusterWriter;
+  readonly guestLookup: GuestLookup;
   close(): Promise<void>;
 }
 
 /** Changes a cluster. Only running steps hold a writer, and it refuses any call that is not in their approved plan. */
-export interface Cluster {
+export interface ClusterWriter {
   readonly name: string;
   /**
    * Makes a call whose placeholders are filled. If it throws Failed, `sent` says whether the call may have been
    * executed. `onLog` gets the progress of a long call.
    */
-  send(call: Effect, onLog?: (line: string) => void): Promise<Answer>;
+  send(call: Effect, onLog?: (line: string) => void): Promise<CallResult>;
   /** Follows a task to its end. If nodes stay unreachable for two minutes, it throws Failed with `sent: 'unknown'`. */
-  followTask(upid: string, onLog?: (line: string) => void): Promise<TaskEnd>;
-  probe(probe: Probe, trace: Trace): Promise<ProbeAnswer>;
+  followTask(upid: string, onLog?: (line: string) => void): Promise<TaskResult>;
+  probe(probe: Probe, trace: StepTrace): Promise<ProbeAnswer>;
 }
 
 /** What a call that changes something has answered. */
-export interface Answer {
+export interface CallResult {
   /** The id of the task that the call started, if it started one. */
   readonly upid?: string;
   /** One line that tells people what the call did. */
@@ -251,7 +251,7 @@ export interface Answer {
   readonly already?: boolean;
 }
 
-export interface TaskEnd {
+export interface TaskResult {
   /** Only the exit statuses `OK` and `WARNINGS: n` count as success. */
   readonly ok: boolean;
   readonly warnings: number;
@@ -289,7 +289,7 @@ export interface Storage {
 }
 
 /** What stands in the way of migrating a guest. Devices are named by their keys, such as `hostpci0`. */
-export interface MoveObjections {
+export interface MigrationObstacles {
   /** What a running VM cannot take along: devices, and settings such as `clipboard=vnc`. */
   readonly notAlive: readonly string[];
   /** The mapped devices that it can take along while it runs. */
@@ -301,7 +301,7 @@ export interface MoveObjections {
   >;
 }
 
-export interface Template {
+export interface CtTemplate {
   /** The value for `ostemplate`: `local:vztmpl/debian-13-standard_13.1-2_amd64.tar.zst`. */
   readonly volid: string;
   /** The file name without its ending: `debian-13-standard_13.1-2_amd64`. */

@@ -2,26 +2,26 @@ import type { AuditFilter } from './audit-chain.ts';
 import type { MenuEntry } from './chat.ts';
 import type { Clock } from './clock.ts';
 import type { ClusterReader, Guest, GuestDetail, VisibleCluster } from './cluster.ts';
-import type { SeenCopies } from './copies.ts';
+import type { ZfsCopyReport } from './copies.ts';
 import type { Defaults } from './defaults.ts';
 import type { Github } from './github.ts';
-import type { Alerts, AlertWriter, Incident, TestSent } from './incident.ts';
-import type { KeepOff } from './keep-off.ts';
+import type { AlertReader, AlertWriter, Incident, TestAlertResult } from './incident.ts';
+import type { KeepOffOrder } from './keep-off.ts';
 import type { Severity } from './news.ts';
 import type { NodeReader } from './nodes.ts';
 import type { Person, RoleSource } from './person.ts';
 import type { AnyIntent, Intent, Plan } from './plan.ts';
-import type { HeldBack, Verdict } from './policy.ts';
+import type { PolicyVerdict, WhyHeldBack } from './policy.ts';
 import type { KeptRecords } from './records-kept.ts';
 import type { AuditEntry, RequestRecord, RunRecord } from './request.ts';
 import type { Enrolment } from './second-factors.ts';
 import type { SystemName } from './systems.ts';
-import type { BotHome, Site } from './where.ts';
+import type { BotLocation, ClusterSite } from './where.ts';
 
 /** What the bot gives to each kind of command while it runs. Commands import these types from command.ts. */
 
 /** What every kind of command is given. */
-export interface AskContext {
+export interface CommandContext {
   readonly asker: Person;
   readonly clock: Clock;
   /**
@@ -33,18 +33,18 @@ export interface AskContext {
 }
 
 /** What commands need to know about the monitoring of a cluster. */
-export interface Monitored {
+export interface MonitoringSetup {
   /** The setting `systems.ignore`, in lower case. */
   readonly ignored: readonly string[];
   /** For each system, the most seconds between two answers that report its current state. */
   readonly every: Readonly<Record<SystemName, number>>;
 }
 
-export interface ReadContext extends AskContext {
+export interface ReadContext extends CommandContext {
   /** It shows only what the asker may see. It throws if a command with `needsCluster: false` uses it. */
   readonly reader: VisibleCluster;
-  readonly sites: readonly Site[];
-  readonly bot: BotHome;
+  readonly sites: readonly ClusterSite[];
+  readonly bot: BotLocation;
   /** The commands that the asker may run. */
   menu(): Promise<readonly MenuEntry[]>;
   /** Whether the asker may run this command. */
@@ -55,8 +55,8 @@ export interface ReadContext extends AskContext {
    */
   readonly may: (action: string, guest?: Guest) => boolean;
   /** What policies would answer if that person typed this command here and now, about this guest or about any. */
-  could(command: string, person: string, guest?: GuestDetail): Promise<Verdict>;
-  readonly records: Records;
+  verdictFor(command: string, person: string, guest?: GuestDetail): Promise<PolicyVerdict>;
+  readonly records: RequestHistory;
   /** The names of the configured clusters that the asker may see. */
   readonly clusters: readonly string[];
   readonly defaults: Defaults;
@@ -68,11 +68,11 @@ export interface ReadContext extends AskContext {
   /** It reads the records that the bot keeps, such as grants and silences. */
   readonly kept: KeptRecords;
   /** It shows only incidents of the clusters and guests that the asker may see. */
-  readonly alerts: Alerts;
+  readonly alerts: AlertReader;
   /** It is undefined if monitoring is off for this cluster. */
-  readonly monitoring?: Monitored;
+  readonly monitoring?: MonitoringSetup;
   /** Where read-only mode is on, as far as the asker may see it. */
-  readonly holds: readonly ToldHold[];
+  readonly readOnlyHolds: readonly DescribedReadOnlyHold[];
   findPerson: FindPerson;
   /** Everybody who is listed in the config or linked to a GitHub login. */
   people(): Promise<readonly { readonly id: string; readonly name: string; readonly github?: string }[]>;
@@ -89,14 +89,14 @@ export type FindPerson = (
 >;
 
 /** What monitoring saw of a node that is unreachable. Times are epoch seconds. */
-export interface Outage {
+export interface NodeOutage {
   /** The node's last sign of life. */
   readonly aliveAt?: number;
   /** When HA fenced the node, if it has. The node was then reset, and its guests stopped. */
   readonly fencedAt?: number;
 }
 
-export interface PlanContext<I extends Intent = AnyIntent> extends AskContext {
+export interface PlanContext<I extends Intent = AnyIntent> extends CommandContext {
   /** It shows only what the asker may see. */
   readonly reader: VisibleCluster;
   /**
@@ -104,7 +104,7 @@ export interface PlanContext<I extends Intent = AnyIntent> extends AskContext {
    */
   readonly everything: ClusterReader;
   readonly defaults: Defaults;
-  readonly bot: BotHome;
+  readonly bot: BotLocation;
   /** The names that other requests have reserved ({@link Plan.reserves}). Those of this request are not among them. */
   readonly reserved: ReadonlySet<string>;
   /**
@@ -117,18 +117,18 @@ export interface PlanContext<I extends Intent = AnyIntent> extends AskContext {
    */
   readonly previous?: Plan<I>;
   /** It is there only when a schedule asks. */
-  readonly heldBack?: HeldBack;
+  readonly heldBack?: WhyHeldBack;
   readonly nodes: NodeReader;
   /** It reads the records that the bot keeps, such as grants and silences. */
   readonly kept: KeptRecords;
   /** The copies that Proxmox does not make, of all guests. Only what concerns a guest of the plan may be shown. */
-  readonly copies?: SeenCopies;
+  readonly copies?: ZfsCopyReport;
   /** It returns undefined if monitoring has never missed the node. */
-  outage(node: string): Promise<Outage | undefined>;
+  outage(node: string): Promise<NodeOutage | undefined>;
   /** The nodes that must stay off according to an open alert. */
-  keptOff(): Promise<readonly KeepOff[]>;
+  keepOffOrders(): Promise<readonly KeepOffOrder[]>;
   /** Earlier requests and runs, as `file undo` needs them. It shows only what the asker may see. */
-  readonly records: Pick<Records, 'run' | 'request' | 'requests'>;
+  readonly records: Pick<RequestHistory, 'run' | 'request' | 'requests'>;
   readonly github: Pick<Github, 'keys'>;
   /** A person's second factor, if they have one. It holds nothing of the secret. */
   factor(person: string): Promise<Enrolment | undefined>;
@@ -141,8 +141,8 @@ export interface PlanContext<I extends Intent = AnyIntent> extends AskContext {
   readonly clusters: readonly { readonly name: string; readonly reader: VisibleCluster; readonly nodes: NodeReader }[];
 }
 
-export interface ControlContext extends AskContext {
-  readonly records: Records;
+export interface ControlContext extends CommandContext {
+  readonly records: RequestHistory;
   /**
    * Cancels a request that has not started. A running one is stopped after its current step, and undone. One whose
    * result is unknown is closed, once a person has checked it, and other runs may then use its guest again.
@@ -159,7 +159,7 @@ export interface ControlContext extends AskContext {
 }
 
 /** Read-only mode is on, so nothing is changed or approved. */
-export interface Hold {
+export interface ReadOnlyHold {
   /** It is undefined if the mode is on for every cluster. */
   readonly cluster?: string;
   /** The person who switched it on. It is undefined if the config did. */
@@ -171,14 +171,14 @@ export interface Hold {
 }
 
 /** `says` is one sentence about who switched it on, why and until when. */
-export type ToldHold = Hold & { readonly says: string };
+export type DescribedReadOnlyHold = ReadOnlyHold & { readonly says: string };
 
-export interface SwitchContext extends AskContext {
+export interface SwitchContext extends CommandContext {
   /** It is undefined if the command is about all clusters. */
   readonly cluster: string | undefined;
   readonly readOnly: {
     /** It is there while read-only mode is on. */
-    readonly hold: ToldHold | undefined;
+    readonly hold: DescribedReadOnlyHold | undefined;
     on(reason: string, until: number | undefined): Promise<void>;
     /** It returns false if nobody had switched the mode on for exactly this scope. */
     off(reason: string): Promise<boolean>;
@@ -187,17 +187,17 @@ export interface SwitchContext extends AskContext {
   readonly running: number;
 }
 
-export interface AlertContext extends AskContext {
+export interface AlertContext extends CommandContext {
   readonly cluster: string;
   /** Reading it throws if the command names no incident. */
   readonly incident: Incident;
   readonly writer: AlertWriter;
   /** Posts a test alert wherever a real one of that severity would go. */
-  test(severity: Severity): Promise<readonly TestSent[]>;
+  test(severity: Severity): Promise<readonly TestAlertResult[]>;
 }
 
 /** Reads past and present requests, their runs and the audit. It shows only what the asker may see. */
-export interface Records {
+export interface RequestHistory {
   requests(filter: {
     readonly states?: readonly RequestRecord['state'][];
     readonly limit?: number;

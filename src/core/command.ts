@@ -1,12 +1,12 @@
 import type { z } from 'zod';
-import type { Card, Offer } from './card.ts';
+import type { Card, CommandOffer } from './card.ts';
 import type { AlertContext, ControlContext, PlanContext, ReadContext, SwitchContext } from './command-contexts.ts';
 import type { AnyIntent, Intent, Plan, PlanBody } from './plan.ts';
 import type { RunRecord } from './request.ts';
 
 export type * from './command-contexts.ts';
 export type { PlanBody } from './plan.ts';
-export type { BotHome, Site } from './where.ts';
+export type { BotLocation, ClusterSite } from './where.ts';
 
 /**
  * What a command can change.
@@ -14,7 +14,7 @@ export type { BotHome, Site } from './where.ts';
  * - `routine`, `disruptive` and `destructive` change a cluster, in order of rising harm.
  * - `control` changes only the bot's own requests, runs and incidents (cancel, acknowledge), and never a cluster.
  */
-export type Risk = 'read' | 'routine' | 'disruptive' | 'destructive' | 'control';
+export type RiskLevel = 'read' | 'routine' | 'disruptive' | 'destructive' | 'control';
 
 /** Where the suggested values of an option come from. */
 export type CompletionSource =
@@ -39,7 +39,7 @@ export type CompletionSource =
   | 'command';
 
 /** One `name:value` of a command. The schema reads text, since every platform sends text in the end. */
-export interface Option<T = unknown> {
+export interface CommandOption<T = unknown> {
   readonly schema: z.ZodType<T, string | undefined>;
   readonly summary: string;
   readonly completes?: CompletionSource;
@@ -52,18 +52,20 @@ export interface Option<T = unknown> {
    */
   readonly takes?: 'line' | 'words';
   /** The value is a person; by default the one who typed the command. A form is prefilled with them. */
-  readonly own?: true;
+  readonly defaultsToAsker?: true;
   /** It is `memory:2048`, or `vmid:…` where a real value could name somebody's guest. */
   readonly example?: string;
 }
 
-export type Options = Readonly<Record<string, Option>>;
+export type CommandOptions = Readonly<Record<string, CommandOption>>;
 
 /** The values of an options object after parsing. */
-export type Values<O extends Options> = { readonly [K in keyof O]: O[K] extends Option<infer T> ? T : never };
+export type ParsedOptions<O extends CommandOptions> = {
+  readonly [K in keyof O]: O[K] extends CommandOption<infer T> ? T : never;
+};
 
 /** The least privileges that the token needs for a command, beyond those for reading. */
-export interface Privileges {
+export interface RequiredPrivileges {
   readonly path: '/vms' | '/storage' | '/nodes' | '/sdn/zones/localnetwork';
   readonly privileges: readonly string[];
   /** The major version of Proxmox VE that has or wants them, if it is not both. */
@@ -84,9 +86,9 @@ export interface Privileges {
  *
  * Input that matches only in part gets a hint, since dropping a word would change its meaning.
  */
-export type Alias = string | { readonly typed: string; readonly sets: Readonly<Record<string, string>> };
+export type CommandAlias = string | { readonly typed: string; readonly sets: Readonly<Record<string, string>> };
 
-interface CommandBase<O extends Options> {
+interface CommandBase<O extends CommandOptions> {
   /**
    * The noun comes first, as in `ct create`; a noun alone is a command without a verb. Plans, policies and the audit
    * know the command by this name, so it never changes.
@@ -94,8 +96,8 @@ interface CommandBase<O extends Options> {
   readonly name: string;
   /** A plainer name that is shown instead. Both can be typed. The file is named after the one that is shown. */
   readonly shownAs?: string;
-  readonly aliases?: readonly Alias[];
-  readonly privileges?: readonly Privileges[];
+  readonly aliases?: readonly CommandAlias[];
+  readonly privileges?: readonly RequiredPrivileges[];
   /** It has at most 100 characters, which is Discord's limit. */
   readonly summary: string;
   /** They are written without the root command: `ct create hostname:robotoff node:ovh1`. */
@@ -112,96 +114,97 @@ interface CommandBase<O extends Options> {
 }
 
 /** A command that answers without changing anything. */
-export interface ReadCommand<O extends Options = Options> extends CommandBase<O> {
+export interface ReadCommand<O extends CommandOptions = CommandOptions> extends CommandBase<O> {
   readonly risk: 'read';
   /**
    * If it is typed without options and several clusters could be meant, it asks each of them. The title of each answer
    * becomes one line.
    */
   readonly everyCluster?: true;
-  answer(options: Values<O>, context: ReadContext): Promise<Answered>;
+  answer(options: ParsedOptions<O>, context: ReadContext): Promise<CardWithOffers>;
 }
 
 /** A card that may offer commands as buttons. A person who presses one is judged as if they had typed the command. */
-export type Answered = Card & { readonly offers?: readonly Offer[] };
+export type CardWithOffers = Card & { readonly offers?: readonly CommandOffer[] };
 
 /** A command that changes a cluster. It makes a plan, people approve that, and then exactly this plan runs. */
-export interface ChangeCommand<O extends Options = Options, I extends Intent = AnyIntent> extends CommandBase<O> {
+export interface ChangeCommand<O extends CommandOptions = CommandOptions, I extends Intent = AnyIntent>
+  extends CommandBase<O> {
   readonly risk: 'routine' | 'disruptive' | 'destructive';
   /** Raise it when the same options come to mean something else. Approvals of older versions then do not count. */
   readonly version: number;
   /** Reads the cluster without changing it. If the command cannot be carried out, it throws Failed with the reason. */
-  plan(options: Values<O>, context: PlanContext<NoInfer<I>>): Promise<PlanBody<I>>;
+  plan(options: ParsedOptions<O>, context: PlanContext<NoInfer<I>>): Promise<PlanBody<I>>;
   /**
    * The card that people see before they approve. The bot adds the missing approvals and the buttons, and replaces
    * `{run}` with the id of the request.
    */
   preview(plan: Plan<I>): Card;
   /** The card of a run that succeeded. The bot itself makes those of failures and undos. */
-  result(plan: Plan<I>, run: RunRecord): Answered;
+  result(plan: Plan<I>, run: RunRecord): CardWithOffers;
   /**
    * Whether `result` already explains this line of a warning in its own words, so that the card can leave the line out.
    */
-  tellsItself?(plan: Plan<I>, warning: string): boolean;
+  explainsWarning?(plan: Plan<I>, warning: string): boolean;
   /**
    * The command that ends what `result` says when it runs on the same target. `result` is then called again, with
    * `run.over` set.
    */
-  readonly until?: string;
+  readonly endedBy?: string;
   /** It is for a result that may stop being true before that command runs. */
-  readonly watch?: ResultRecheck<I>;
+  readonly recheck?: ResultRecheck<I>;
 }
 
 /** Checks again and again whether the result of a run is still true. */
 export interface ResultRecheck<I extends Intent = AnyIntent> {
   /** The result is checked for as long as the run has a kept record in this collection. */
-  readonly shelf: string;
-  look(plan: Plan<I>, context: LapseContext): Promise<Lapse | undefined>;
+  readonly collection: string;
+  findLapse(plan: Plan<I>, context: LapseContext): Promise<ResultLapse | undefined>;
 }
 
 /** What the result card of a run says is no longer true. */
-export interface Lapse {
+export interface ResultLapse {
   /** There is one code for each reason. A new code is posted as a new message. */
   readonly reasons: readonly string[];
   /** It is shown in place of the result. */
-  readonly card: Answered;
+  readonly card: CardWithOffers;
   /** The title that this message gets once the result is true again. */
   readonly resolved: string;
 }
 
 export interface LapseContext extends Pick<PlanContext, 'reader' | 'everything'> {
   /** What the previous check found. */
-  readonly before: Lapse | undefined;
+  readonly before: ResultLapse | undefined;
 }
 
 /** A command that changes one of the bot's own requests. */
-export interface ControlCommand<O extends Options = Options> extends CommandBase<O> {
+export interface ControlCommand<O extends CommandOptions = CommandOptions> extends CommandBase<O> {
   readonly risk: 'control';
   /** The option that holds the id of the request. Policies are asked about that request. */
   readonly request: keyof O & string;
-  act(options: Values<O>, context: ControlContext): Promise<Card>;
+  actOnRequest(options: ParsedOptions<O>, context: ControlContext): Promise<Card>;
 }
 
 /** A command that changes an incident, or posts where alerts are posted. Policies are asked about the cluster. */
-export interface AlertCommand<O extends Options = Options> extends CommandBase<O> {
+export interface AlertCommand<O extends CommandOptions = CommandOptions> extends CommandBase<O> {
   readonly risk: 'control';
   /**
    * The option that holds the id of the incident. Without one, the command is about the cluster's alerts as a whole.
    */
   readonly incident?: keyof O & string;
-  tell(options: Values<O>, context: AlertContext): Promise<Card>;
+  actOnAlerts(options: ParsedOptions<O>, context: AlertContext): Promise<Card>;
 }
 
 /**
  * A command that switches a mode of the bot itself. Policies are asked about the cluster, or about the bot if the
  * command concerns all clusters.
  */
-export interface SwitchCommand<O extends Options = Options> extends CommandBase<O> {
+export interface SwitchCommand<O extends CommandOptions = CommandOptions> extends CommandBase<O> {
   readonly risk: 'control';
-  turn(options: Values<O>, context: SwitchContext): Promise<Card>;
+  switchMode(options: ParsedOptions<O>, context: SwitchContext): Promise<Card>;
 }
 
-export type Command<O extends Options = Options> =
+export type Command<O extends CommandOptions = CommandOptions> =
   | SwitchCommand<O>
   | ReadCommand<O>
   | ChangeCommand<O>
@@ -209,16 +212,17 @@ export type Command<O extends Options = Options> =
   | AlertCommand<O>;
 
 /** The name of a command that people read and type. */
-export const shownName = ({ name, shownAs }: Pick<CommandBase<Options>, 'name' | 'shownAs'>): string => shownAs ?? name;
+export const shownCommandName = ({ name, shownAs }: Pick<CommandBase<CommandOptions>, 'name' | 'shownAs'>): string =>
+  shownAs ?? name;
 
 /** Gives a command the exact types of its options, and of the intent of its plans. */
-export function defineCommand<O extends Options>(command: ReadCommand<O>): ReadCommand<O>;
-export function defineCommand<O extends Options, I extends Intent = AnyIntent>(
+export function defineCommand<O extends CommandOptions>(command: ReadCommand<O>): ReadCommand<O>;
+export function defineCommand<O extends CommandOptions, I extends Intent = AnyIntent>(
   command: ChangeCommand<O, I>,
 ): ChangeCommand<O, I>;
-export function defineCommand<O extends Options>(command: ControlCommand<O>): ControlCommand<O>;
-export function defineCommand<O extends Options>(command: AlertCommand<O>): AlertCommand<O>;
-export function defineCommand<O extends Options>(command: SwitchCommand<O>): SwitchCommand<O>;
+export function defineCommand<O extends CommandOptions>(command: ControlCommand<O>): ControlCommand<O>;
+export function defineCommand<O extends CommandOptions>(command: AlertCommand<O>): AlertCommand<O>;
+export function defineCommand<O extends CommandOptions>(command: SwitchCommand<O>): SwitchCommand<O>;
 export function defineCommand(command: Command): Command {
   return command;
 }

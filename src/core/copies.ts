@@ -1,4 +1,4 @@
-import { span } from './text/format.ts';
+import { formatAge } from './text/format.ts';
 
 /**
  * Copies of guests that Proxmox does not make (syncoid, zrepl, zfs send), as monitoring last saw them. Times are epoch
@@ -36,7 +36,7 @@ export interface CopiedDisk {
   readonly copies: readonly DiskCopy[];
 }
 
-export interface SeenCopies {
+export interface ZfsCopyReport {
   /**
    * The key is the vmid. A guest is left out if it has no snapshots and no disk that Proxmox's replication would skip.
    */
@@ -50,11 +50,12 @@ export interface SeenCopies {
 }
 
 /** It returns undefined if monitoring has not searched for copies. */
-export const seenCopies = (reports: readonly { readonly copies?: SeenCopies }[] = []): SeenCopies | undefined =>
-  reports.find(({ copies }) => copies)?.copies;
+export const findZfsCopyReport = (
+  reports: readonly { readonly copies?: ZfsCopyReport }[] = [],
+): ZfsCopyReport | undefined => reports.find(({ copies }) => copies)?.copies;
 
 /** In the news of a lost node, the lines about such copies begin with this. The card of a failover takes them over. */
-export const SENT_COPY = 'Copied by zfs send: ';
+export const ZFS_COPY_PREFIX = 'Copied by zfs send: ';
 
 interface GuestOnNode {
   readonly vmid: number;
@@ -62,14 +63,14 @@ interface GuestOnNode {
 }
 
 /** What was seen while the guest was on another node does not count, because its copy may be on its current node. */
-export function copiedDisks({ vmid, node }: GuestOnNode, seen: SeenCopies | undefined): readonly CopiedDisk[] {
+export function copiedDisks({ vmid, node }: GuestOnNode, seen: ZfsCopyReport | undefined): readonly CopiedDisk[] {
   const guest = seen?.guests[vmid];
   if (guest?.node !== node) return [];
   return guest.disks;
 }
 
 /** Whether a copy of this guest would have been found on every machine that the bot knows. */
-export function isSearched({ vmid, node }: GuestOnNode, seen: SeenCopies | undefined): boolean {
+export function wereCopiesSearched({ vmid, node }: GuestOnNode, seen: ZfsCopyReport | undefined): boolean {
   if (!seen || seen.unread.length > 0) return false;
   const guest = seen.guests[vmid];
   if (guest && guest.node !== node) return false;
@@ -78,7 +79,7 @@ export function isSearched({ vmid, node }: GuestOnNode, seen: SeenCopies | undef
   return reportedRanges.some(([first, last]) => vmid >= first && vmid <= last);
 }
 
-export interface CopyStanding {
+export interface DiskCopyStatus {
   /** `partly` means that some of the disks have a copy and others have none. */
   readonly state: 'current' | 'old' | 'unknown' | 'partly';
   /** The same in words: `copy on ovh3 is 40 min old`. */
@@ -86,14 +87,21 @@ export interface CopyStanding {
 }
 
 /** Judges the copies of several disks together, by the worst of them. It returns undefined if no disk has a copy. */
-export function standingOf(disks: readonly CopiedDisk[], now: number, searched = true): CopyStanding | undefined {
+export function diskCopyStatusOf(
+  disks: readonly CopiedDisk[],
+  now: number,
+  searched = true,
+): DiskCopyStatus | undefined {
   const isCurrent = ({ until, unknown }: DiskCopy) => unknown === undefined && now <= until;
   const bestCopies = disks.flatMap(({ copies }) => copies.find(isCurrent) ?? copies.slice(0, 1));
   const withoutKnownCopy = disks.filter(({ copies }) => copies.length === 0);
   const withoutCopy = withoutKnownCopy.filter(({ unknown }) => unknown === undefined);
   if (withoutCopy.length === disks.length) return undefined;
   if (bestCopies.length > 0 && withoutCopy.length > 0)
-    return { state: 'partly', says: `${noCopyOf(withoutCopy, searched)}; the rest: ${describeAge(bestCopies, now)}` };
+    return {
+      state: 'partly',
+      says: `${describeMissingCopies(withoutCopy, searched)}; the rest: ${describeAge(bestCopies, now)}`,
+    };
 
   const whyDiskIsUnknown = withoutKnownCopy.find(({ unknown }) => unknown)?.unknown;
   if (whyDiskIsUnknown !== undefined) return { state: 'unknown', says: `unknown: ${whyDiskIsUnknown}` };
@@ -108,14 +116,14 @@ export function standingOf(disks: readonly CopiedDisk[], now: number, searched =
 function describeAge(copies: readonly DiskCopy[], now: number): string {
   const hosts = [...new Set(copies.map(({ host }) => host))].sort();
   const oldestAt = Math.min(...copies.map(({ at }) => at));
-  return `copy on ${hosts.join(' and ')} is ${span(now - oldestAt)} old`;
+  return `copy on ${hosts.join(' and ')} is ${formatAge(now - oldestAt)} old`;
 }
 
 /** The list is cut, because some containers have 16 bind mounts. */
 const MAX_NAMED_DISKS = 3;
 
 /** Names the disks that lack a copy: `NO copy of mp0 (tank/images)`. */
-export function noCopyOf(disks: readonly CopiedDisk[], searched: boolean): string {
+export function describeMissingCopies(disks: readonly CopiedDisk[], searched: boolean): string {
   let names = disks.slice(0, MAX_NAMED_DISKS).map(describeDisk).join(', ');
   if (disks.length > MAX_NAMED_DISKS) names += ` and ${disks.length - MAX_NAMED_DISKS} more`;
   if (searched) return `NO copy of ${names}`;

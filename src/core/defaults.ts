@@ -64,7 +64,7 @@ export interface SnapshotRule {
 export type SnapshotClass = 'hourly' | 'daily' | 'weekly' | 'monthly';
 
 /** It matches the names of scheduled snapshots. People may not give a snapshot such a name. */
-export const SCHEDULED = /^bascule-(hourly|daily|weekly|monthly)-(\d{8}T\d{4})$/;
+export const SCHEDULED_SNAPSHOT_NAME = /^bascule-(hourly|daily|weekly|monthly)-(\d{8}T\d{4})$/;
 
 /** The defaults for new containers. */
 export interface CtRules {

@@ -3,7 +3,7 @@ import { asText, type Json } from './json.ts';
 /** The kinds of call that a step of a plan may make. All are plain JSON, and are stored with the plan. */
 
 /** One call to the Proxmox API. Its texts may hold placeholders (placeholders.ts). */
-export interface Call {
+export interface ApiCall {
   readonly method: 'POST' | 'PUT' | 'DELETE';
   /** The path below /api2/json, with each segment already encoded: `/nodes/ovh1/lxc`. */
   readonly path: string;
@@ -12,10 +12,10 @@ export interface Call {
    * The guests that join or leave a backup job. Proxmox takes only whole lists, so the writer reads the list again
    * right before the call.
    */
-  readonly members?: JobMembers;
+  readonly members?: BackupJobMembers;
 }
 
-export interface JobMembers {
+export interface BackupJobMembers {
   readonly change: 'join' | 'leave';
   readonly vmids: readonly number[];
 }
@@ -44,7 +44,7 @@ export interface NodeCall {
 export type FilePath = { readonly path: string } | { readonly pathBase64: string };
 
 /** The path among the arguments of a verb. */
-export function pathIn({ path, pathBase64 }: NodeCall['args']): FilePath {
+export function filePathIn({ path, pathBase64 }: NodeCall['args']): FilePath {
   if (typeof path === 'string') return { path };
   return { pathBase64: asText(pathBase64) };
 }
@@ -82,7 +82,7 @@ export interface NodeSource {
  * Replaces one of the records that the bot keeps (kept-records.ts), or removes it if `value` is null. This is a step of
  * a plan too, so that nobody is linked and nothing is granted without approval, journal and audit.
  */
-export interface KeepRecord {
+export interface RecordWrite {
   /** The collection that the record belongs to, such as `grants`. */
   readonly shelf: string;
   readonly key: string;
@@ -90,8 +90,8 @@ export interface KeepRecord {
 }
 
 /** What a step does. */
-export type Effect = Call | NodeCall | KeepRecord;
+export type Effect = ApiCall | NodeCall | RecordWrite;
 
-export const isApiCall = (effect: Effect): effect is Call => 'method' in effect;
+export const isApiCall = (effect: Effect): effect is ApiCall => 'method' in effect;
 export const isNodeCall = (effect: Effect): effect is NodeCall => 'verb' in effect;
-export const isKeepRecord = (effect: Effect): effect is KeepRecord => 'shelf' in effect;
+export const isRecordWrite = (effect: Effect): effect is RecordWrite => 'shelf' in effect;

@@ -22,7 +22,7 @@ export type FailureKind =
  * - `unknown`: it may have been executed, now or much later. Proxmox VE 8.4 was seen to create a guest long after the
  *   caller had given up.
  */
-export type Sent = 'no' | 'refused' | 'unknown';
+export type SentState = 'no' | 'refused' | 'unknown';
 
 export interface Failure {
   readonly kind: FailureKind;
@@ -33,7 +33,7 @@ export interface Failure {
   /** What to try, for example `choose another node: node:ovh1`. */
   readonly next: string;
   /** Only the failure of a call to the outside has it. */
-  readonly sent?: Sent;
+  readonly sent?: SentState;
   /** The HTTP-like status that the other side gave, for the log and for tests. */
   readonly status?: number;
   /** Proxmox refused because there is nothing to do: the guest runs already, or what is to be removed is not there. */

@@ -1,5 +1,5 @@
 /** One line of `bascule doctor`. */
-export interface Finding {
+export interface DoctorFinding {
   /** What was checked, as briefly as possible: `node ovh1: helper`. */
   readonly about: string;
   /** `warning` means that it works, but not as it should. `unknown` means that it could not be checked. */

@@ -8,7 +8,7 @@ export interface GithubKey {
 }
 
 /** The public SSH keys of a GitHub login, and how recent this knowledge is. */
-export interface KeysSeen {
+export interface FetchedGithubKeys {
   /** It is spelled as on GitHub. */
   readonly login: string;
   /** The id of the account, which stays the same when the login is renamed. */
@@ -28,7 +28,7 @@ export interface Github {
    * It throws Failed: `not-found`, `conflict` if the login now belongs to somebody else, or `unavailable` if GitHub is
    * unreachable and nothing is cached.
    */
-  keys(login: string, options?: { readonly mayBeEmpty?: boolean }): Promise<KeysSeen>;
+  keys(login: string, options?: { readonly mayBeEmpty?: boolean }): Promise<FetchedGithubKeys>;
   /**
    * The fingerprint of the key that signed `message`, or undefined if the signature is not valid for it. It never
    * throws. The signature is the armoured output of `ssh-keygen -Y sign -n bascule`, whose line ends may have become

@@ -19,7 +19,7 @@ export async function giveWay(): Promise<void> {
  * Makes a function that a long piece of work calls between its steps. It gives way once the work has used up its time,
  * and otherwise returns undefined.
  */
-export function pacer(): () => Promise<void> | undefined {
+export function createPacer(): () => Promise<void> | undefined {
   let resumedAt = performance.now();
   const pause = async () => {
     await giveWay();
@@ -34,14 +34,14 @@ export function pacer(): () => Promise<void> | undefined {
 /** Work that marks with `yield` where it may be interrupted. */
 export type Stepwise<T> = Generator<void, T>;
 
-export function inOneGo<T>(work: Stepwise<T>): T {
+export function runInOneGo<T>(work: Stepwise<T>): T {
   let step = work.next();
   while (!step.done) step = work.next();
   return step.value;
 }
 
-export async function givingWay<T>(work: Stepwise<T>): Promise<T> {
-  const pace = pacer();
+export async function runGivingWay<T>(work: Stepwise<T>): Promise<T> {
+  const pace = createPacer();
   for (let step = work.next(); ; step = work.next()) {
     if (step.done) return step.value;
     const pause = pace();

@@ -2,16 +2,16 @@
  * One line of a guest's configuration. If `next` is there, that value waits for the next start of the guest, and `now`
  * applies until then. A `next` of null goes back to the default.
  */
-export interface Setting {
+export interface GuestSetting {
   readonly now?: string;
   readonly next?: string | null;
 }
 
 /** The keys are those of Proxmox: `memory`, `scsi0`. A key that has never been set is missing. */
-export type Settings = ReadonlyMap<string, Setting>;
+export type GuestSettings = ReadonlyMap<string, GuestSetting>;
 
 /** The value that a setting will have once all pending changes have taken effect. */
-export function settingOf(settings: Settings, key: string): string | undefined {
+export function settingAtNextStart(settings: GuestSettings, key: string): string | undefined {
   const { now, next } = settings.get(key) ?? {};
   if (next === null) return undefined;
   return next ?? now;

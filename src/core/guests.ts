@@ -34,7 +34,7 @@ export interface GuestDetail extends Guest, GuestSetup {
 }
 
 /** The settings with which a guest starts the next time. */
-export const atNextStart = (guest: GuestSetup & Pick<GuestDetail, 'next'>): GuestSetup => guest.next ?? guest;
+export const setupAtNextStart = (guest: GuestSetup & Pick<GuestDetail, 'next'>): GuestSetup => guest.next ?? guest;
 
 /** What the configuration of a guest says: now, at its next start, or in a backup. */
 export interface GuestSetup {
@@ -62,14 +62,14 @@ export interface GuestSetup {
   /** The CPU type of a VM, if it is not the default of Proxmox: `host`, `x86-64-v3`. */
   readonly cpuType?: string;
   /** The devices that tie the guest to the hardware of its node. */
-  readonly devices?: readonly Device[];
+  readonly devices?: readonly PassthroughDevice[];
   readonly snippets?: readonly Snippet[];
   /** The `lxc.*` lines of a container, in their order. Proxmox passes them to LXC unchecked. */
-  readonly rawLines?: readonly RawLine[];
+  readonly rawLines?: readonly RawLxcLine[];
   readonly digest: string;
 }
 
-export interface Device {
+export interface PassthroughDevice {
   /** The key in the configuration: `hostpci0`, `usb1`, `dev0` … */
   readonly key: string;
   /** The name of the resource mapping under which several nodes can provide the device. */
@@ -84,7 +84,7 @@ export interface Snippet {
   readonly storage: string;
 }
 
-export interface RawLine {
+export interface RawLxcLine {
   /** A key such as `lxc.idmap` or `lxc.mount.entry`, which may occur several times. */
   readonly key: string;
   readonly value: string;

@@ -1,11 +1,11 @@
 import type { Guest } from './guests.ts';
-import { perObject } from './per-object.ts';
+import { cachePerObject } from './per-object.ts';
 import { naturalOrder } from './text/order.ts';
 
 /**
  * Where HA lets one guest run, and next to which others. It comes from a node rule in Proxmox VE 9, or a group in 8.
  */
-export interface HaHome {
+export interface HaPlacement {
   /** The service id: `ct:103`, `vm:200`. */
   readonly sid: string;
   /** The name of that rule or group. Without one, HA takes any node. */
@@ -33,7 +33,7 @@ export interface HaSetup {
 /** A node rule (Proxmox VE 9) or a group (8) as it is configured, with all its guests. */
 export interface HaRule {
   readonly name: string;
-  readonly nodes: HaHome['nodes'];
+  readonly nodes: HaPlacement['nodes'];
   readonly strict: boolean;
   /** It applies to a group. With rules, every guest has its own setting. */
   readonly failback: boolean;
@@ -45,14 +45,14 @@ export interface HaRule {
 /** The state of HA's daemons. One that has not reported for 30 s has the state `old timestamp - dead?`. */
 export interface HaManager {
   /** The daemon that decides for all nodes. It is undefined if HA has never been used. */
-  readonly master?: HaPart;
+  readonly master?: HaDaemon;
   /** What HA does on each node: `active`, `idle`, `maintenance mode` … */
-  readonly nodes: readonly HaPart[];
+  readonly nodes: readonly HaDaemon[];
   /** HA is switched off for the whole cluster (possible from 9.2 on), so no node is fenced and nothing is restarted. */
   readonly disarmed: boolean;
 }
 
-export interface HaPart {
+export interface HaDaemon {
   readonly node: string;
   readonly state: string;
 }
@@ -77,7 +77,7 @@ export function haServiceFor(
   return candidates?.find(({ requested }) => requested !== 'ignored');
 }
 
-const bySid = perObject((services: readonly HaService[]) => Map.groupBy(services, ({ sid }) => sid));
+const bySid = cachePerObject((services: readonly HaService[]) => Map.groupBy(services, ({ sid }) => sid));
 
 const hasState = (service: HaService | undefined, states: readonly string[]): boolean =>
   states.some((state) => service?.crmState === state || service?.state === state);
@@ -96,7 +96,7 @@ export const haIsStarting = (service: HaService | undefined): boolean =>
  * Reads a list such as `ovh1:2,ovh2`, where a missing priority is 0. It sorts the nodes, because Proxmox VE 8.4 lists
  * them in another order each time, and a plan that differs each time could never run.
  */
-export const rankedNodes = (text = ''): HaHome['nodes'] =>
+export const parseRankedNodes = (text = ''): HaPlacement['nodes'] =>
   text
     .split(/[,;\s]+/)
     .filter(Boolean)

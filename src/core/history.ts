@@ -1,10 +1,10 @@
 /** The load of a guest or node over time, as Proxmox records it. */
 
-export const PERIODS = ['day', 'week', 'month'] as const;
-export type Period = (typeof PERIODS)[number];
+export const HISTORY_PERIODS = ['day', 'week', 'month'] as const;
+export type HistoryPeriod = (typeof HISTORY_PERIODS)[number];
 
 /** The averages of one stretch of time. A value is missing where nothing was recorded, as while a guest was stopped. */
-export interface Sample {
+export interface LoadSample {
   /** Epoch seconds. */
   readonly at: number;
   /** A fraction of all its cores. */

@@ -5,10 +5,10 @@ import { toMs } from './time-units.ts';
 /** The texts of a plan may hold placeholders such as `{run}`, which are filled when the plan runs. */
 
 /** It is written into descriptions and comments, to mark what a run has made. */
-export const MARKER = 'bascule:{run}';
+export const RUN_MARKER = 'bascule:{run}';
 
 /** What the placeholders are filled with. Both are fixed when the run begins, so a resumed run fills in the same. */
-export interface Filling {
+export interface PlaceholderValues {
   readonly run: string;
   /** The time of the last approval in epoch milliseconds, when time limits begin. Filling a time throws without it. */
   readonly approvedAt?: number;
@@ -23,12 +23,15 @@ export interface Filling {
  *
  * So people approve a length of time, and the times of day that follow from it are not in the fingerprint.
  */
-export function fillHoles<T extends Json>(value: T, values: Filling): T {
+export function fillPlaceholders<T extends Json>(value: T, values: PlaceholderValues): T {
   if (typeof value === 'string') return fillText(value, values) as T;
-  if (Array.isArray(value)) return value.map((item: Json) => fillHoles(item, values)) as unknown as T;
+  if (Array.isArray(value)) return value.map((item: Json) => fillPlaceholders(item, values)) as unknown as T;
   if (value === null || typeof value !== 'object') return value;
   const filled = Object.fromEntries(
-    Object.entries(value as { readonly [key: string]: Json }).map(([key, item]) => [key, fillHoles(item, values)]),
+    Object.entries(value as { readonly [key: string]: Json }).map(([key, item]) => [
+      key,
+      fillPlaceholders(item, values),
+    ]),
   );
   const isCallWithLiteralArgs = 'asIs' in value && 'verb' in value;
   if (isCallWithLiteralArgs) return restoreLiteralArgs(filled, value as unknown as NodeCall) as T;
@@ -40,23 +43,23 @@ function restoreLiteralArgs(filled: { readonly [key: string]: Json }, { asIs = [
   return { ...filled, args: { ...(filled['args'] as { readonly [key: string]: Json }), ...literalArgs } };
 }
 
-function fillText(text: string, { run, approvedAt = Number.NaN }: Filling): string {
+function fillText(text: string, { run, approvedAt = Number.NaN }: PlaceholderValues): string {
   return text
     .replaceAll('{run}', run)
-    .replaceAll('{stamp}', () => stamp(approvedAt))
+    .replaceAll('{stamp}', () => formatStamp(approvedAt))
     .replaceAll(/\{(until|expiry):(\d{1,10})\}/g, (_all, kind: string, seconds: string) => {
-      const end = stamp(approvedAt + toMs(Number(seconds)));
+      const end = formatStamp(approvedAt + toMs(Number(seconds)));
       return kind === 'until' ? end : end.replace('T', '');
     });
 }
 
 /** Writes epoch milliseconds as `20261121T003152Z`. */
-export function stamp(at: number): string {
+export function formatStamp(at: number): string {
   return new Date(at).toISOString().replaceAll(/[-:]|\.\d{3}/g, '');
 }
 
 /** Reads a stamp as epoch milliseconds. Any other text gives NaN. */
-export function stampTime(text: string): number {
+export function parseStamp(text: string): number {
   const pattern = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/;
   if (!pattern.test(text)) return Number.NaN;
   return Date.parse(text.replace(pattern, '$1-$2-$3T$4:$5:$6Z'));

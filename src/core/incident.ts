@@ -3,13 +3,13 @@ import type { BackupNights } from './backup-nights.ts';
 import type { Card } from './card.ts';
 import type { NodeOrders } from './keep-off.ts';
 import type { News, NewsKind, Severity } from './news.ts';
-import { stampTime } from './plan.ts';
+import { parseStamp } from './plan.ts';
 import type { KeptRecords } from './records-kept.ts';
-import { endStamp, readRecords } from './records-kept.ts';
+import { endStampSchema, readRecords } from './records-kept.ts';
 import type { SystemReport } from './systems.ts';
 
 /** The label of the button with which somebody takes on an alert. Slack also offers it on the message. */
-export const ACKNOWLEDGE = 'Acknowledge';
+export const ACKNOWLEDGE_LABEL = 'Acknowledge';
 
 /**
  * What people see as one alert: a thread that is opened, edited in place and resolved. It is stored as JSON. Times are
@@ -43,10 +43,10 @@ export interface Incident {
   /** The most recent times that it notified again, oldest first. */
   readonly escalations?: readonly Escalation[];
   /** The lines of its thread that ask people to do something. They are corrected when that is no longer right. */
-  readonly advising?: readonly AdvisingLine[];
+  readonly advising?: readonly AdviceLine[];
 }
 
-export interface AdvisingLine extends Pick<News, 'text' | 'severity' | 'phase' | 'unseen' | 'node' | 'nodes'> {
+export interface AdviceLine extends Pick<News, 'text' | 'severity' | 'phase' | 'unseen' | 'node' | 'nodes'> {
   /** A short hash of the news, which identifies the line's message. */
   readonly print: string;
 }
@@ -88,7 +88,7 @@ export interface Silence {
 }
 
 /** The collection of silences, by id. Only `alert silence` and `alert unsilence` write it. */
-export const SILENCES = 'silences';
+export const SILENCE_RECORDS = 'silences';
 
 /** A silence as it is stored. `until` is a stamp, which was filled in at the approval. */
 const silenceSchema = z.strictObject({
@@ -98,18 +98,18 @@ const silenceSchema = z.strictObject({
   vmid: z.number().optional(),
   storage: z.string().optional(),
   kind: z.string().optional(),
-  until: endStamp.optional(),
+  until: endStampSchema.optional(),
   reason: z.string(),
   by: z.string(),
 });
 
 /** The silences of a cluster that are in force at `now`, which is in epoch milliseconds. */
-export async function silencesOf(
+export async function readActiveSilences(
   kept: Pick<KeptRecords, 'entries'>,
   cluster: string,
   now: number,
 ): Promise<readonly Silence[]> {
-  const stored = await readRecords(kept, SILENCES, silenceSchema);
+  const stored = await readRecords(kept, SILENCE_RECORDS, silenceSchema);
   return stored
     .filter((silence) => silence.cluster === cluster)
     .map(toSilence)
@@ -122,12 +122,12 @@ function toSilence({ until, node, vmid, storage, kind, ...required }: z.output<t
   if (vmid !== undefined) silence.vmid = vmid;
   if (storage !== undefined) silence.storage = storage;
   if (kind !== undefined) silence.kind = kind as NewsKind;
-  if (until !== undefined) silence.until = stampTime(until);
+  if (until !== undefined) silence.until = parseStamp(until);
   return silence;
 }
 
 /** Says what a silence covers: `node ovh2`, `guest 103`, `storage nas`, `backup-failed`, or two of them. */
-export function silenceText({
+export function describeSilence({
   node,
   vmid,
   storage,
@@ -151,7 +151,7 @@ export interface IncidentFilter {
 }
 
 /** Reads the incidents that one person may see. */
-export interface Alerts {
+export interface AlertReader {
   /** The newest comes first. */
   list(filter: IncidentFilter): Promise<readonly Incident[]>;
   /** It throws `not-found` with a hint. */
@@ -180,7 +180,7 @@ export interface AlertWriter {
 }
 
 /** What became of a test alert in one place. */
-export interface TestSent {
+export interface TestAlertResult {
   readonly place: string;
   /** If the place has quiet hours now, this is their end in epoch milliseconds. */
   readonly quietUntil?: number;
@@ -191,7 +191,7 @@ export interface TestSent {
 }
 
 /** The part of the store that holds incidents. Each method is one transaction. */
-export interface IncidentRows {
+export interface IncidentStore {
   /** The newest comes first. */
   incidents(filter: IncidentFilter): Promise<readonly Incident[]>;
   incident(id: string): Promise<Incident | undefined>;

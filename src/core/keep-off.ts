@@ -1,9 +1,9 @@
-import type { Card, Text } from './card.ts';
+import type { Card, CardText } from './card.ts';
 import type { Failure } from './failure.ts';
 import type { News } from './news.ts';
 import type { SystemReport } from './systems.ts';
-import { sentence } from './text/format.ts';
-import { said, wordsOf } from './text/said.ts';
+import { capitalize } from './text/format.ts';
+import { cardText, cardTextAsString } from './text/said.ts';
 
 /**
  * While an alert says that a node must stay off, no other card may advise people to start it. This file replaces such
@@ -11,7 +11,7 @@ import { said, wordsOf } from './text/said.ts';
  */
 
 /** An alert's order to keep a node off. */
-export interface KeepOff {
+export interface KeepOffOrder {
   readonly node: string;
   /** The id of the alert that says so. */
   readonly alert: string;
@@ -21,7 +21,7 @@ export interface KeepOff {
 
 /** Which nodes of a cluster must stay off, and which may be started. */
 export interface NodeOrders {
-  readonly keepOff: readonly KeepOff[];
+  readonly keepOff: readonly KeepOffOrder[];
   /** The other unreachable nodes, which may be started. */
   readonly away: readonly string[];
   /** Without quorum it is unknown which nodes are unreachable. */
@@ -33,10 +33,10 @@ export const NO_ORDERS: NodeOrders = { keepOff: [], away: [], hasNoQuorum: false
 /** The label of a next step stands at the start of a line, or after a sentence. */
 const STEP_LABEL = /(?<=^|\. )(?:Next|Then|To fix): /;
 
-export const hasStep = (line: string): boolean => STEP_LABEL.test(line);
+export const hasNextStep = (line: string): boolean => STEP_LABEL.test(line);
 
 /** Replaces the next steps that contradict an order. If nothing changes, it returns the same object. */
-export function heededNews<N extends Pick<News, 'text' | 'node' | 'nodes'>>(news: N, orders: NodeOrders): N {
+export function applyOrdersToNews<N extends Pick<News, 'text' | 'node' | 'nodes'>>(news: N, orders: NodeOrders): N {
   if (orders.keepOff.length === 0) return news;
   const affectedNodes = [...(news.nodes ?? [])];
   if (news.node) affectedNodes.unshift(news.node);
@@ -47,7 +47,7 @@ export function heededNews<N extends Pick<News, 'text' | 'node' | 'nodes'>>(news
 }
 
 /** A trouble whose next step is replaced also loses the commands that name a node which must stay off. */
-export function heededReport(report: SystemReport, orders: NodeOrders): SystemReport {
+export function applyOrdersToReport(report: SystemReport, orders: NodeOrders): SystemReport {
   if (orders.keepOff.length === 0) return report;
   const troubles = report.troubles.map((trouble) => {
     const next = rewriteStep(trouble.next, orders, trouble.nodes ?? []);
@@ -59,27 +59,28 @@ export function heededReport(report: SystemReport, orders: NodeOrders): SystemRe
 }
 
 /** A refusal whose reason is such a node states the order too. If nothing changes, it returns the same object. */
-export function heededFailure(failure: Failure, orders: NodeOrders): Failure {
+export function applyOrdersToFailure(failure: Failure, orders: NodeOrders): Failure {
   const next = failure.next && rewriteStep(failure.next, orders, []);
   if (next !== failure.next) return { ...failure, next };
   const named = ordersNamedIn(`${failure.what}\n${failure.why}`, orders);
   if (named.length === 0) return failure;
-  return { ...failure, why: [failure.why, ...named.map(orderLine)].join('\n') };
+  return { ...failure, why: [failure.why, ...named.map(keepOffLine)].join('\n') };
 }
 
 /**
  * Replaces the card's next steps that contradict an order. A card about a problem that merely names the node states
  * the order too. Each order links to its alert.
  */
-export function heededCard<C extends Card>(card: C, orders: NodeOrders): C {
+export function applyOrdersToCard<C extends Card>(card: C, orders: NodeOrders): C {
   if (orders.keepOff.length === 0) return card;
   const lines = (card.lines ?? []).map((line) => rewriteText(line, orders));
 
-  const isStated = (order: KeepOff) => lines.some((line) => wordsOf(line).includes(alertReference(order)));
+  const isStated = (order: KeepOffOrder) =>
+    lines.some((line) => cardTextAsString(line).includes(alertReference(order)));
   const missingOrders = ordersToState(card, orders).filter((order) => !isStated(order));
-  const firstStep = lines.findIndex((line) => hasStep(wordsOf(line)));
+  const firstStep = lines.findIndex((line) => hasNextStep(cardTextAsString(line)));
   const insertAt = firstStep < 0 ? lines.length : firstStep;
-  lines.splice(insertAt, 0, ...missingOrders.map(orderLine));
+  lines.splice(insertAt, 0, ...missingOrders.map(keepOffLine));
 
   let result = { ...card };
   if (lines.length > 0) result = { ...result, lines: lines.map((line) => linkToAlert(line, orders)) };
@@ -91,7 +92,7 @@ export function heededCard<C extends Card>(card: C, orders: NodeOrders): C {
 
 const NO_QUORUM_TITLE = /\b(NO quorum|Quorum LOST)\b/;
 
-function ordersToState(card: Card, orders: NodeOrders): readonly KeepOff[] {
+function ordersToState(card: Card, orders: NodeOrders): readonly KeepOffOrder[] {
   if (card.tone !== 'bad' && card.tone !== 'warning') return [];
   // Starting a node is the obvious way to regain quorum, whether the card names it or not.
   if (NO_QUORUM_TITLE.test(card.title)) return orders.keepOff;
@@ -99,9 +100,9 @@ function ordersToState(card: Card, orders: NodeOrders): readonly KeepOff[] {
 }
 
 /** Words the order as a line of its own. */
-export const orderLine = (order: KeepOff): string => sentence(orderAsStep(order));
+export const keepOffLine = (order: KeepOffOrder): string => capitalize(orderAsStep(order));
 
-function orderAsStep(order: KeepOff): string {
+function orderAsStep(order: KeepOffOrder): string {
   const { node, isSoon } = order;
   const reference = alertReference(order);
   if (isSoon)
@@ -109,27 +110,27 @@ function orderAsStep(order: KeepOff): string {
   return `keep ${node} OFF. When it starts, the lost changes that only it has are deleted ${reference}.`;
 }
 
-const alertReference = ({ alert }: KeepOff): string => `(alert ${alert})`;
+const alertReference = ({ alert }: KeepOffOrder): string => `(alert ${alert})`;
 
-function linkToAlert(text: Text, { keepOff }: NodeOrders): Text {
+function linkToAlert(text: CardText, { keepOff }: NodeOrders): CardText {
   if (typeof text !== 'string') return text;
   const order = keepOff.find((candidate) => text.includes(alertReference(candidate)));
   if (!order) return text;
   const reference = alertReference(order);
   const [before = '', ...after] = text.split(reference);
   const link = { says: `alert ${order.alert}`, to: { alert: order.alert } };
-  return said`${before}(${link})${after.join(reference)}`;
+  return cardText`${before}(${link})${after.join(reference)}`;
 }
 
 function plainTextOfCard({ title, lines = [], facts = [], table }: Card): string {
   const texts = [...lines, ...facts.flatMap(({ label, value }) => [label, value])];
   const cells = table?.rows.flat() ?? [];
-  return [title, ...texts.map(wordsOf), ...cells].join('\n');
+  return [title, ...texts.map(cardTextAsString), ...cells].join('\n');
 }
 
 /** A text that needs no change keeps its times and links. */
-function rewriteText(text: Text, orders: NodeOrders): Text {
-  const original = wordsOf(text);
+function rewriteText(text: CardText, orders: NodeOrders): CardText {
+  const original = cardTextAsString(text);
   const rewritten = rewriteLine(original, orders, []);
   return rewritten === original ? text : rewritten;
 }
@@ -144,7 +145,7 @@ function rewriteLine(line: string, orders: NodeOrders, affectedNodes: readonly s
 /** `affectedNodes` are the nodes that the trouble is about. The list is empty if that is unknown. */
 function rewriteStep(step: string, orders: NodeOrders, affectedNodes: readonly string[]): string {
   if (orders.keepOff.some((order) => step.includes(alertReference(order)))) return step;
-  const contradicted = new Set<KeepOff>();
+  const contradicted = new Set<KeepOffOrder>();
   const keptClauses: string[] = [];
   for (const clause of step.split(/(?<=\.) (?=\S)|; /)) {
     const followsRemovedClause = contradicted.size > 0;
@@ -167,7 +168,7 @@ function rewriteStep(step: string, orders: NodeOrders, affectedNodes: readonly s
 function asSentence(clause: string): string {
   let text = clause;
   if (!/\.$|\{root\}/.test(text)) text += '.';
-  if (/^[a-z]+ /.test(text)) text = sentence(text);
+  if (/^[a-z]+ /.test(text)) text = capitalize(text);
   return text;
 }
 
@@ -185,11 +186,11 @@ function ordersAgainst(
   orders: NodeOrders,
   affectedNodes: readonly string[],
   followsRemovedClause: boolean,
-): readonly KeepOff[] {
+): readonly KeepOffOrder[] {
   if (AGREES_WITH_ORDER.test(clause)) return [];
   const startsSomething = STARTS_SOMETHING.test(clause);
   // Until HA has taken its guests, the best thing for a node that is only cut off is to get its network back.
-  const isBroken = ({ isSoon }: KeepOff) => startsSomething || !isSoon;
+  const isBroken = ({ isSoon }: KeepOffOrder) => startsSomething || !isSoon;
 
   const named = ordersNamedIn(clause, orders);
   if (named.length > 0) return named.filter(isBroken);
@@ -211,7 +212,7 @@ function ordersAgainst(
 /** What is still right in a clause that contradicts an order: the same advice for other nodes, or its alternative. */
 function remainderOfClause(
   clause: string,
-  against: readonly KeepOff[],
+  against: readonly KeepOffOrder[],
   orders: NodeOrders,
   affectedNodes: readonly string[],
 ): string | undefined {
@@ -247,7 +248,7 @@ function startableNodes({ keepOff, away }: NodeOrders, affectedNodes: readonly s
   return candidates.filter((name) => keepOff.every(({ node }) => node !== name));
 }
 
-const ordersNamedIn = (text: string, { keepOff }: NodeOrders): readonly KeepOff[] =>
+const ordersNamedIn = (text: string, { keepOff }: NodeOrders): readonly KeepOffOrder[] =>
   keepOff.filter(({ node }) => namesNode(text, node));
 
 const namesNode = (text: string, node: string): boolean => new RegExp(nodePattern(node), 'i').test(text);

@@ -34,7 +34,7 @@ const pod = z.object({
   claims: z.array(z.string()),
 });
 
-export const kubernetesFacts = {
+export const kubernetesFactSchemas = {
   health: z.object({ failing: z.array(z.string()), certificateEnds: z.number().optional() }),
   nodes: z.array(node),
   pods: z.object({
@@ -53,16 +53,16 @@ export const kubernetesFacts = {
   snapshots: z.object({ by: z.string().optional(), newest: z.number().optional() }),
 };
 
-export type KubernetesTopic = keyof typeof kubernetesFacts;
-export type KubernetesFacts = { [T in KubernetesTopic]: z.output<(typeof kubernetesFacts)[T]> };
+export type KubernetesTopic = keyof typeof kubernetesFactSchemas;
+export type KubernetesFacts = { [T in KubernetesTopic]: z.output<(typeof kubernetesFactSchemas)[T]> };
 export type KubernetesNode = z.output<typeof node>;
 export type KubernetesPod = z.output<typeof pod>;
 
 /** One reading can be misleading, because a pod in a crash loop runs between its crashes. */
-export const isServing = ({ waits, isUnready, isLeaving }: KubernetesPod): boolean =>
+export const isPodServing = ({ waits, isUnready, isLeaving }: KubernetesPod): boolean =>
   !waits && !isUnready && !isLeaving;
 
-export const KUBERNETES_TOPICS = Object.keys(kubernetesFacts) as KubernetesTopic[];
+export const KUBERNETES_TOPICS = Object.keys(kubernetesFactSchemas) as KubernetesTopic[];
 
 export const kubernetesEndpoint = (topic: KubernetesTopic): string => `kubernetes:${topic}`;
 

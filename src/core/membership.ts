@@ -8,7 +8,7 @@ export interface Membership {
   /** When it answered, in epoch milliseconds. */
   readonly at: number;
   readonly quorate: boolean;
-  readonly members: readonly Member[];
+  readonly members: readonly ClusterMember[];
   readonly qdevice?: {
     readonly state: string;
     readonly votes: number;
@@ -30,7 +30,7 @@ export interface Membership {
   readonly cutOff: readonly string[];
 }
 
-export interface Member {
+export interface ClusterMember {
   readonly name: string;
   readonly online: boolean;
   readonly votes: number;

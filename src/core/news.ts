@@ -1,10 +1,10 @@
-import type { Offer } from './card.ts';
+import type { CommandOffer } from './card.ts';
 import type { NewsKind } from './news-kinds.ts';
-import type { Curves } from './picture.ts';
+import type { CurvesPicture } from './picture.ts';
 import type { Json } from './plan.ts';
 import type { Severity } from './severity.ts';
 import type { SystemReport, SystemSettings } from './systems.ts';
-import type { Site } from './where.ts';
+import type { ClusterSite } from './where.ts';
 
 export { NEWS_KINDS, type NewsKind } from './news-kinds.ts';
 export type { Severity };
@@ -58,7 +58,7 @@ export interface DataLoss {
 }
 
 /** What a failed backup is to be blamed on. */
-export type Culprit = 'script' | 'node' | 'guest' | 'storage';
+export type BackupCulprit = 'script' | 'node' | 'guest' | 'storage';
 
 /** One thing that happened or changed its state. It is also one line of `bascule replay --json`. */
 export interface News {
@@ -85,7 +85,7 @@ export interface News {
   /** The keys of the alerts that would explain it, if one is open: `guest/104` for a site of that guest. */
   readonly explainedBy?: readonly string[];
   /** For a failed backup, what is at fault as far as its errors say. */
-  readonly blames?: readonly Culprit[];
+  readonly blames?: readonly BackupCulprit[];
   readonly guest?: GuestName;
   readonly guests?: readonly (GuestName & {
     readonly result?: string;
@@ -110,8 +110,8 @@ export interface News {
   /** One or a few short lines for people, the decisive fact first. */
   readonly text: string;
   /** The buttons that help with it. */
-  readonly offers?: readonly Offer[];
-  readonly picture?: Curves;
+  readonly offers?: readonly CommandOffer[];
+  readonly picture?: CurvesPicture;
   /**
    * Whatever else is known: `cause`, `failCount`, `fencedAt`, `reason`, `percent` … `replay --json` prints these at the
    * top level.
@@ -127,17 +127,17 @@ export interface News {
 export interface Detector<M extends object = object> {
   readonly name: string;
   /** Its memory before it has seen anything. */
-  readonly blank: M;
+  readonly initialMemory: M;
   /** Whether it reads the answers of that endpoint. */
-  wants(endpoint: string): boolean;
+  readsEndpoint(endpoint: string): boolean;
   /** It also gets the answers of a node without quorum, which report an outdated state. */
-  readonly frozen?: boolean;
-  see(memory: M, observation: Observation, world: Readonly<DetectorWorld>): Step<M>;
+  readonly seesWithoutQuorum?: boolean;
+  readAnswer(memory: M, observation: Observation, world: Readonly<DetectorWorld>): DetectorStep<M>;
   /** Lets time pass without an answer, for timeouts and deadlines. It is called at least every 10 s. */
-  pass?(memory: M, at: number, world: Readonly<DetectorWorld>): Step<M>;
+  passTime?(memory: M, at: number, world: Readonly<DetectorWorld>): DetectorStep<M>;
 }
 
-export interface Step<M> {
+export interface DetectorStep<M> {
   readonly memory: M;
   readonly news: readonly News[];
 }
@@ -228,7 +228,7 @@ export interface MonitoringLimits {
   readonly systems: SystemSettings;
   /** It shortens the minutes for which a system's trouble is given the chance to go away by itself. */
   readonly systemSeconds?: number;
-  readonly sites: readonly Site[];
+  readonly sites: readonly ClusterSite[];
   /** The nodes that can be asked over SSH. */
   readonly withAgent: readonly string[];
   /** The addresses of the machines outside the cluster that hold copies, by name. It is undefined without a config. */
@@ -246,7 +246,7 @@ export interface StoredMonitoring {
 }
 
 /** A webhook that reached a bot which does not lead. It waits in the store for the leader. */
-export interface Hint {
+export interface QueuedWebhook {
   /** It is the same when the same thing is reported again. */
   readonly key: string;
   readonly observation: Observation;
@@ -257,17 +257,17 @@ export interface Hint {
  * memory that they came of, so that a killed process neither loses them nor finds them again. Their reader must cope
  * with getting the same news twice.
  */
-export interface MonitoringRows {
-  watchMemory(cluster: string): Promise<StoredMonitoring | undefined>;
+export interface MonitoringStore {
+  loadMonitoring(cluster: string): Promise<StoredMonitoring | undefined>;
   /** (leader) Replaces the whole row. */
-  saveWatch(cluster: string, stored: StoredMonitoring): Promise<void>;
+  saveMonitoring(cluster: string, stored: StoredMonitoring): Promise<void>;
   /** (leader) Empties the list `untaken`. */
-  newsTaken(cluster: string): Promise<void>;
+  markNewsTaken(cluster: string): Promise<void>;
 
   /** It returns `known` if this webhook waits already, and `full` if `limit` webhooks do. */
-  keepHint(webhook: Hint, limit: number): Promise<'kept' | 'known' | 'full'>;
+  queueWebhook(webhook: QueuedWebhook, limit: number): Promise<'kept' | 'known' | 'full'>;
   /** The webhook that has waited longest. */
-  nextHint(): Promise<Hint | undefined>;
+  nextWebhook(): Promise<QueuedWebhook | undefined>;
   /** (leader) Deletes a webhook once it was posted. */
-  forgetHint(key: string): Promise<void>;
+  forgetWebhook(key: string): Promise<void>;
 }

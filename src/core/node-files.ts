@@ -6,7 +6,7 @@ import type { FilePath } from './effects.ts';
 export type FolderContents = readonly { readonly path: string; readonly target?: string }[];
 
 /** At most this many names of a folder are listed. The node program has the same limit. */
-export const MOST_LISTED = 20_000;
+export const MAX_FOLDER_ENTRIES = 20_000;
 
 /** Names a file or folder in a snapshot, or in `live` of a replica. The path starts at the volume's root. */
 export type PackArgs = FilePath & {
@@ -18,9 +18,9 @@ export type PackArgs = FilePath & {
 };
 
 /** The largest archive that may travel through the bot. The node program has the same limit. */
-export const ARCHIVE_LIMIT = 1024 ** 3;
+export const MAX_ARCHIVE_BYTES = 1024 ** 3;
 
-export interface Packed {
+export interface PackedArchive {
   readonly bytes: number;
   readonly sha256: string;
   /** The number of sockets that were left out, since no archive can hold them. */
@@ -28,7 +28,7 @@ export interface Packed {
 }
 
 /** Which other mounts hold the same data. A program from before 1.5.0 does not report it. */
-export interface Sharing {
+export interface MountSharing {
   /** It is there if the path lies in a bind mount. `path` is then the path on the node. */
   readonly bind?: { readonly key: string; readonly dataset: string; readonly path: string } | undefined;
   /**
@@ -39,7 +39,7 @@ export interface Sharing {
   readonly sharers?: readonly { readonly vmid?: number | undefined; readonly path: string }[] | undefined;
 }
 
-export interface FileVersions extends Sharing {
+export interface FileVersions extends MountSharing {
   readonly path: string;
   readonly dataset: string;
   readonly volume: string;
@@ -72,7 +72,7 @@ export interface FileVersion {
   readonly identity: string;
 }
 
-export interface FileFacts extends Sharing {
+export interface FileFacts extends MountSharing {
   readonly path: string;
   readonly from: string;
   readonly type: string;
@@ -88,7 +88,7 @@ export interface FileFacts extends Sharing {
   readonly complete?: boolean;
 }
 
-export interface FileShown extends FileFacts {
+export interface ShownFileContent extends FileFacts {
   readonly text?: string;
   readonly binary?: boolean;
   readonly target?: string;

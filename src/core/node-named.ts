@@ -1,8 +1,8 @@
 import type { Node } from './cluster.ts';
-import { perObject } from './per-object.ts';
+import { cachePerObject } from './per-object.ts';
 
-const byName = perObject((nodes: readonly Node[]) => Map.groupBy(nodes, ({ name }) => name.toLowerCase()));
+const byName = cachePerObject((nodes: readonly Node[]) => Map.groupBy(nodes, ({ name }) => name.toLowerCase()));
 
 /** The name may be in upper or lower case. */
-export const nodeNamed = (nodes: readonly Node[], name: string): Node | undefined =>
+export const findNodeByName = (nodes: readonly Node[], name: string): Node | undefined =>
   byName(nodes).get(name.trim().toLowerCase())?.[0];

@@ -1,6 +1,13 @@
-import type { Answer, ProbeAnswer } from './cluster.ts';
+import type { CallResult, ProbeAnswer } from './cluster.ts';
 import type { FilePath } from './effects.ts';
-import type { FileFacts, FileShown, FileVersions, FolderContents, PackArgs, Packed } from './node-files.ts';
+import type {
+  FileFacts,
+  FileVersions,
+  FolderContents,
+  PackArgs,
+  PackedArchive,
+  ShownFileContent,
+} from './node-files.ts';
 import type { GuestType, Json, NodeCall } from './plan.ts';
 import type { NodeAnswer, NodeQuestions } from './systems.ts';
 
@@ -10,19 +17,19 @@ export * from './node-files.ts';
 export type { FilePath };
 
 /** `dry-run` answers what a verb would do, and `probe` says what became of a change (adapters/ssh/agent/README.md). */
-export type Mode = 'run' | 'probe' | 'dry-run';
+export type NodeRequestMode = 'run' | 'probe' | 'dry-run';
 
 /** One request to the node program. It travels as one JSON object on standard input, with `v: 1` added. */
 export interface NodeRequest {
   /** A verb of the node program, such as `hello`. */
   readonly verb: string;
-  readonly mode: Mode;
+  readonly mode: NodeRequestMode;
   /** The id of the run, or a made-up one for reading. The node writes it into its log and its answer. */
   readonly id: string;
   readonly args: Json;
 }
 
-export interface RequestLimits {
+export interface NodeRequestLimits {
   /** It counts from when the request is sent. The default is 60, and the maximum is an hour. */
   readonly seconds?: number;
   /** The size limit of the answer. The default is 1 MiB, and the maximum is 16 MiB. */
@@ -32,7 +39,7 @@ export interface RequestLimits {
 }
 
 /** What the node program says about itself. */
-export interface Hello {
+export interface NodeProgramInfo {
   readonly version: string;
   /** The hash of its own file, in hex. It detects another version, but cannot protect against root on that node. */
   readonly sha256: string;
@@ -52,7 +59,7 @@ export interface Hello {
 /**
  * A machine showed another host key: it was replaced, or somebody intercepts the connection. Nothing was sent to it.
  */
-export interface ChangedKey {
+export interface ChangedHostKey {
   /** The name of the node, or `the jump host`. */
   readonly node: string;
   readonly expected: readonly string[];
@@ -62,11 +69,16 @@ export interface ChangedKey {
 /**
  * Does the work on nodes that the Proxmox API cannot do. All methods throw Failed, whose `sent` says how far they got.
  */
-export interface Ssh {
+export interface NodeProgramTransport {
   /** Whether this node can be asked at all. */
   has(node: string): boolean;
   /** Sends a request to the node program. The answer is untrusted, so the caller must parse it. */
-  ask(node: string, request: NodeRequest, limits?: RequestLimits, archive?: AsyncIterable<Uint8Array>): Promise<Json>;
+  ask(
+    node: string,
+    request: NodeRequest,
+    limits?: NodeRequestLimits,
+    archive?: AsyncIterable<Uint8Array>,
+  ): Promise<Json>;
   /**
    * Streams the archive that follows the answer of a verb. It may throw Failed halfway through. The caller must check
    * the archive against its length and SHA-256.
@@ -76,9 +88,9 @@ export interface Ssh {
    * Says which program is installed. It does not insist on the expected SHA-256, so that `doctor` can report a wrong
    * one.
    */
-  hello(node: string): Promise<Hello>;
+  hello(node: string): Promise<NodeProgramInfo>;
   /** The listener is called for every login that was given up because the host key differs from the pinned one. */
-  onChangedKey?(listener: (changed: ChangedKey) => void): void;
+  onChangedKey?(listener: (changed: ChangedHostKey) => void): void;
   close(): Promise<void>;
 }
 
@@ -90,7 +102,7 @@ export interface SshConnection {
   readonly writer: NodeWriter;
   close(): Promise<void>;
   /** The listener is called for every login that was given up because the host key differs from the pinned one. */
-  onChangedKey?(listener: (changed: ChangedKey) => void): void;
+  onChangedKey?(listener: (changed: ChangedHostKey) => void): void;
 }
 
 /** Makes the calls of a plan on the nodes of one cluster. Their placeholders are already filled. */
@@ -104,7 +116,7 @@ export interface NodeWriter {
     run: string,
     onLog?: (line: string) => void,
     archive?: AsyncIterable<Uint8Array>,
-  ): Promise<Answer>;
+  ): Promise<CallResult>;
   /** Finds out what became of exactly that call. It throws Failed if the node cannot say now. */
   probe(call: NodeCall, run: string): Promise<ProbeAnswer>;
 }
@@ -118,7 +130,7 @@ export interface NodeReader {
   /** Whether this node can be asked at all. */
   has(node: string): boolean;
   /** Says which program is installed, and what root allows it to do. */
-  hello(node: string): Promise<Hello>;
+  hello(node: string): Promise<NodeProgramInfo>;
   zfsSnapshots(node: string, vmid: number): Promise<ZfsSnapshots>;
   users(node: string, vmid: number): Promise<readonly CtUser[]>;
   /** Every line in the authorized keys of a jump account on this node. */
@@ -138,33 +150,39 @@ export interface NodeReader {
   /** What the nginx of a container serves. */
   webSites(node: string, vmid: number): Promise<WebSites>;
   /** Where a domain leads and whether a port is open, as seen from inside container `vmid`. */
-  reached(node: string, args: ReachArgs): Promise<Reached>;
+  checkReach(node: string, args: DomainReachArgs): Promise<DomainReach>;
   /**
    * With `volume` (`storage:name`), the path starts at that volume's root. That is how replicas on other nodes are
    * read.
    */
   versions(node: string, vmid: number, path: FilePath, volume?: string): Promise<FileVersions>;
   stat(node: string, vmid: number, path: FilePath, from: string, volume?: string): Promise<FileFacts>;
-  show(node: string, vmid: number, path: FilePath, from: string, volume?: string): Promise<FileShown>;
+  show(node: string, vmid: number, path: FilePath, from: string, volume?: string): Promise<ShownFileContent>;
   /** Every name inside a folder, or undefined if there are too many. A program from before 1.3.0 refuses. */
-  below(node: string, vmid: number, path: FilePath, from: string, volume?: string): Promise<FolderContents | undefined>;
+  folderContents(
+    node: string,
+    vmid: number,
+    path: FilePath,
+    from: string,
+    volume?: string,
+  ): Promise<FolderContents | undefined>;
   /** Whether the node's program lets only root access a copy that it puts beside a file, as it does since 1.3.0. */
-  closesCopies(node: string): Promise<boolean>;
+  restrictsCopiesToRoot(node: string): Promise<boolean>;
   /** Whether an undo on this node notices changes anywhere inside a restored folder, as it does since 1.5.0. */
-  checksFolders(node: string): Promise<boolean>;
+  undoChecksFolders(node: string): Promise<boolean>;
   /**
    * Whether `lostGuest` on this node reports raw mounts, cloud-init snippets and shared folders. Earlier programs do
    * not.
    */
-  tellsTies(node: string): Promise<boolean>;
+  reportsNodeTies(node: string): Promise<boolean>;
   /** Whether the node's program tells volumes apart by their storage, as it does since 1.5.0, and not by name alone. */
   knowsStorages(node: string): Promise<boolean>;
   /** Whether the node's program reads inside bind mounts, as it does since 1.5.0. */
   opensBindMounts(node: string): Promise<boolean>;
   /** The length and SHA-256 that a file or folder of a snapshot has as an archive. */
-  packed(node: string, args: PackArgs): Promise<Packed>;
+  measureArchive(node: string, args: PackArgs): Promise<PackedArchive>;
   /** Streams that archive. `args` are those of the verb `file.pack`, including `bytes`. */
-  pack(node: string, args: NodeCall['args']): AsyncIterable<Uint8Array>;
+  streamArchive(node: string, args: NodeCall['args']): AsyncIterable<Uint8Array>;
   /** Asks the node program what a change would do, without doing it. It throws whatever the change would throw. */
   dryRun(call: Pick<NodeCall, 'node' | 'verb' | 'args' | 'asIs'>): Promise<Json>;
 }
@@ -192,14 +210,14 @@ export interface WebSite {
   readonly edited: boolean;
 }
 
-export interface ReachArgs {
+export interface DomainReachArgs {
   readonly vmid: number;
   readonly domain: string;
   readonly address: string;
   readonly port: number;
 }
 
-export interface Reached {
+export interface DomainReach {
   /** The addresses of the domain. The list is empty if DNS does not know it. */
   readonly addresses: readonly string[];
   readonly open: boolean;

@@ -6,7 +6,7 @@ export interface PbsConnection {
   /**
    * The raw answers about its newest tasks and how full its datastores are, with `via: 'pbs:<name>'`. It never throws.
    */
-  look(): Promise<readonly Omit<Observation, 'cluster'>[]>;
+  observe(): Promise<readonly Omit<Observation, 'cluster'>[]>;
   /** The raw answer of one more endpoint, such as `/nodes/localhost/tasks/UPID/log?limit=500`. It never throws. */
   read(endpoint: string): Promise<Omit<Observation, 'cluster'>>;
   close(): Promise<void>;

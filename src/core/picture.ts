@@ -2,16 +2,16 @@
  * A picture on a card, as plain data. An adapter draws it, and the platforms show it as an image. `alt` says the same
  * in words. All texts are untrusted and plain, as on the card.
  */
-export type Picture = BackupCalendar | FailoverTimeline | Curves;
+export type Picture = BackupCalendar | FailoverTimeline | CurvesPicture;
 
 /** Draws a picture as PNG. If that fails, the card shows the `alt` text instead. */
-export type Draw = (picture: Picture) => Promise<Uint8Array>;
+export type DrawPicture = (picture: Picture) => Promise<Uint8Array>;
 
 /**
  * The backups of a guest, with one character for each night: `f` fine, `w` with warnings, `x` failed, `-` no backup,
  * and a blank if it is unknown.
  */
-export type Nights = string;
+export type NightCodes = string;
 
 export interface BackupCalendar {
   readonly kind: 'backup-calendar';
@@ -19,7 +19,7 @@ export interface BackupCalendar {
   /** The date of the morning after the last night: `2026-12-23`. */
   readonly last: string;
   /** The worst guest comes first. All rows have the same number of nights, with the newest last. */
-  readonly rows: readonly { readonly name: string; readonly nights: Nights }[];
+  readonly rows: readonly { readonly name: string; readonly nights: NightCodes }[];
   /** The number of guests that are left out. */
   readonly left: number;
 }
@@ -51,7 +51,7 @@ export interface FailoverRow {
 }
 
 /** Values over time, one chart below the other. Times are epoch seconds. */
-export interface Curves {
+export interface CurvesPicture {
   readonly kind: 'curves';
   readonly alt: string;
   /** The zone in which the times are written. The card of an alert fills in that of the cluster. */
@@ -81,4 +81,4 @@ export interface Curve {
   readonly isForecast?: true;
 }
 
-export const pictureName = ({ kind }: Picture): string => `${kind}.png`;
+export const pictureFileName = ({ kind }: Picture): string => `${kind}.png`;

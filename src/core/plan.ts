@@ -1,26 +1,26 @@
 import { createHash } from 'node:crypto';
 import type { Fact } from './card.ts';
-import type { Change, ChangedGuest } from './changes/change.ts';
+import type { ChangedGuest, PlanChange } from './changes/change.ts';
 import type { Effect } from './effects.ts';
-import { canonical, type Json } from './json.ts';
+import { canonicalJson, type Json } from './json.ts';
 import type { Probe } from './probe.ts';
 
 export {
+  type ApiCall,
   type ArchiveSource,
+  type BackupJobMembers,
   type BackupSource,
-  type Call,
   type Effect,
   isApiCall,
-  isKeepRecord,
   isNodeCall,
-  type JobMembers,
-  type KeepRecord,
+  isRecordWrite,
   type NodeCall,
   type NodeSource,
+  type RecordWrite,
 } from './effects.ts';
 export type { GuestType } from './guests.ts';
-export { type Filling, fillHoles, MARKER, stamp, stampTime } from './holes.ts';
-export { canonical, type Json } from './json.ts';
+export { fillPlaceholders, formatStamp, type PlaceholderValues, parseStamp, RUN_MARKER } from './holes.ts';
+export { canonicalJson, type Json } from './json.ts';
 export type { Probe } from './probe.ts';
 
 /**
@@ -34,7 +34,7 @@ export interface Plan<I extends Intent = AnyIntent> {
   /** The name of the cluster in the config. */
   readonly cluster: string;
   /** What the plan acts on. It is part of the fingerprint. */
-  readonly target: Target;
+  readonly target: PlanTarget;
   /**
    * A short phrase that begins with its verb: `Create CT 112 robotoff on ovh1`. Cards put the state or result before
    * it.
@@ -50,14 +50,14 @@ export interface Plan<I extends Intent = AnyIntent> {
    * Conditions that held at planning, and must hold again before the first step. Their codes are part of the
    * fingerprint.
    */
-  readonly guards: readonly Guard[];
+  readonly guards: readonly PlanGuard[];
   /** Facts that help people judge, such as ages, free space and uptime. They are not part of the fingerprint. */
   readonly observations: readonly Fact[];
   /**
    * The dangers that were found. Their codes are part of the fingerprint: a new one needs a new approval, but one that
    * has gone does not.
    */
-  readonly risks: readonly Risk[];
+  readonly risks: readonly PlanRisk[];
   /** What checks want to say before and after the run that is not a danger. It is not part of the fingerprint. */
   readonly notes?: readonly string[];
   readonly steps: readonly PlannedStep[];
@@ -71,7 +71,7 @@ export interface Plan<I extends Intent = AnyIntent> {
   /**
    * What the plan's steps do besides its own command. Policies are asked about each as if it had been requested alone.
    */
-  readonly also?: readonly OtherAction[];
+  readonly also?: readonly AdditionalAction[];
   /**
    * The beginning of a command that does the same for only some of the guests; their vmids are appended to it. It is
    * not part of the fingerprint.
@@ -91,7 +91,7 @@ export type Intent = { readonly [key: string]: Json | undefined };
 export type AnyIntent = Record<never, never>;
 
 /** An action that a plan takes besides that of its command. */
-export interface OtherAction {
+export interface AdditionalAction {
   readonly action: string;
   readonly risk: 'routine' | 'disruptive' | 'destructive';
   /** The person whom the action is about. */
@@ -104,13 +104,13 @@ export type PlanBody<I extends Intent = AnyIntent> = Omit<Plan<I>, 'command' | '
   readonly refusal?: string;
 };
 
-export const wholePlan = (
+export const completePlan = (
   { name, version }: { readonly name: string; readonly version: number },
   cluster: string,
   draft: PlanBody,
 ): Plan => ({ command: name, version, cluster, ...draft });
 
-export interface Target {
+export interface PlanTarget {
   readonly kind: 'guest' | 'node' | 'replication' | 'cluster' | 'person';
   readonly id: string;
   readonly name: string;
@@ -125,14 +125,14 @@ export interface Target {
 }
 
 /** A condition that must hold for a plan to run. */
-export interface Guard {
+export interface PlanGuard {
   /** A stable name with its parameters: `quorate`, `node-online:ovh1`, `free:ovh1/local-zfs>=8GiB`. */
   readonly code: string;
   readonly says: string;
 }
 
 /** A danger of a plan, which people read before they approve it. */
-export interface Risk {
+export interface PlanRisk {
   /** A stable name: `ha-managed`, `running`, `no-recent-backup`, `last-replica`, `prod-tag`, `quorum-margin-0` … */
   readonly code: string;
   /** It spells out the consequence. */
@@ -146,26 +146,26 @@ export interface Risk {
 }
 
 /** The same danger for another guest is another danger. */
-export function riskKey({ code, vmid }: Risk): string {
+export function riskKey({ code, vmid }: PlanRisk): string {
   if (vmid === undefined) return code;
   return `${vmid}:${code}`;
 }
 
 /** Everything that an approval of this danger covers. */
-export const riskKeys = (risk: Risk): readonly string[] => [
+export const riskKeys = (risk: PlanRisk): readonly string[] => [
   riskKey(risk),
   ...(risk.items ?? []).map((item) => `${riskKey(risk)}:${item}`),
 ];
 
 /** Whether any step of the plan can be undone. */
-export const wayBack = ({ steps }: Pick<Plan, 'steps'>): boolean => steps.some(({ undo = [] }) => undo.length > 0);
+export const hasUndoSteps = ({ steps }: Pick<Plan, 'steps'>): boolean => steps.some(({ undo = [] }) => undo.length > 0);
 
 /**
  * Whether the plan may still be undone after its last step. That is not so once it has destroyed a guest, because the
  * earlier steps only prepared for that.
  */
-export const canTurnBack = (plan: Pick<Plan, 'steps'>): boolean =>
-  wayBack(plan) && plan.steps.at(-1)?.probe.kind !== 'guest-gone';
+export const canUndoAfterLastStep = (plan: Pick<Plan, 'steps'>): boolean =>
+  hasUndoSteps(plan) && plan.steps.at(-1)?.probe.kind !== 'guest-gone';
 
 export interface PlannedStep<E extends Effect = Effect> {
   /** It is short, and unique within the plan: `create`, `start`, `replicate`. */
@@ -215,7 +215,7 @@ export interface PlannedStep<E extends Effect = Effect> {
    * The step may run in parallel with neighbours that have this too. It only affects speed, so it is not part of the
    * fingerprint.
    */
-  readonly beside?: Beside;
+  readonly beside?: ParallelLimit;
   /**
    * The step is for a guest that this run has made, and does not begin once the vmid belongs to another guest. It is
    * not part of the fingerprint.
@@ -226,7 +226,7 @@ export interface PlannedStep<E extends Effect = Effect> {
    */
   readonly whileOff?: OffNode;
   /** What Proxmox does by itself because of this call, such as the moves of HA when a maintenance begins. */
-  readonly causes?: readonly Change[];
+  readonly causes?: readonly PlanChange[];
 }
 
 /** A node that somebody saw to be off, or that HA fenced, at the time `since` in epoch seconds. */
@@ -235,7 +235,7 @@ export interface OffNode {
   readonly since: number;
 }
 
-export interface Beside {
+export interface ParallelLimit {
   /** At most this many steps run at once. */
   readonly most: number;
   /** The step fills the network, so only one such step runs at a time. */
@@ -257,7 +257,7 @@ export interface UndoCall {
  * and risks, locks, and every call with its probe and undo. It does not cover observations, texts for people, ages, or
  * the id of the run, which is still a placeholder here.
  */
-export function fingerprint(plan: Plan, risks: readonly string[] = plan.risks.flatMap(riskKeys)): string {
+export function planFingerprint(plan: Plan, risks: readonly string[] = plan.risks.flatMap(riskKeys)): string {
   const hashed = {
     command: plan.command,
     version: plan.version,
@@ -282,5 +282,5 @@ export function fingerprint(plan: Plan, risks: readonly string[] = plan.risks.fl
     })),
     locks: [...plan.locks].sort(),
   };
-  return createHash('sha256').update(canonical(hashed)).digest('hex');
+  return createHash('sha256').update(canonicalJson(hashed)).digest('hex');
 }

@@ -1,17 +1,17 @@
-import type { Sizes } from './changes/change.ts';
+import type { PlannedSizes } from './changes/change.ts';
 import type { Guest } from './guests.ts';
-import { count } from './text/format.ts';
+import { countOf } from './text/format.ts';
 
 /** What policies are asked: may this person take this action on this resource, in these circumstances? */
-export interface Question {
+export interface PolicyQuestion {
   readonly person: { readonly id: string; readonly roles: readonly string[]; readonly automation?: string };
   /** The action of a command, such as `ct.create`, or a built-in one: `guest.see`, `approve`, `deny`, `withdraw` … */
   readonly action: string;
-  readonly resource: Resource;
-  readonly context: Circumstances;
+  readonly resource: PolicyResource;
+  readonly context: PolicyCircumstances;
 }
 
-export type Resource =
+export type PolicyResource =
   | { readonly type: 'Cluster'; readonly cluster: string }
   | { readonly type: 'Node'; readonly cluster: string; readonly node: string }
   | {
@@ -43,13 +43,13 @@ export type Resource =
   | { readonly type: 'Bot' };
 
 /** What policies read as `context`. */
-export interface Circumstances {
+export interface PolicyCircumstances {
   readonly platform: string;
   readonly channel: string;
   readonly risk: string;
   readonly riskCodes: readonly string[];
   /** The sizes that the guest is to get. */
-  readonly sizes?: Sizes;
+  readonly sizes?: PlannedSizes;
   /** The day from 1 (Monday) to 7, and the minutes since midnight, in the cluster's time zone. */
   readonly weekday: number;
   readonly minuteOfDay: number;
@@ -77,20 +77,21 @@ export interface Circumstances {
 }
 
 /** One of several things that are decided together, by the same person and with the same votes. */
-export interface Aspect {
+export interface PolicyAspect {
   readonly action: string;
-  readonly resource: Resource;
+  readonly resource: PolicyResource;
   /**
    * What differs from the circumstances that all aspects share. If `risk` is above the action's own, the action counts
    * as one of that risk's group.
    */
-  readonly context: Pick<Circumstances, 'risk'> & Partial<Pick<Circumstances, 'riskCodes' | 'sizes' | 'confirmed'>>;
+  readonly context: Pick<PolicyCircumstances, 'risk'> &
+    Partial<Pick<PolicyCircumstances, 'riskCodes' | 'sizes' | 'confirmed'>>;
   /** The permit of another aspect covers it, so only forbids count. */
   readonly permitted?: boolean;
 }
 
 /** Something that is still missing before policies allow a request. Cards show exactly these. */
-export type Need =
+export type PolicyNeed =
   | {
       readonly kind: 'approvals';
       readonly role: string;
@@ -107,11 +108,15 @@ export type Need =
   | { readonly kind: 'reason' };
 
 /** Describes a need as cards show it: `1 of 2 approvals from sre`. `word` is what has to be typed to confirm. */
-export function needLine(need: Need, requester = 'the requester', word = "the target's name or number"): string {
+export function describePolicyNeed(
+  need: PolicyNeed,
+  requester = 'the requester',
+  word = "the target's name or number",
+): string {
   const proof = `the proof of ${requester}, by a signature, that the account is theirs`;
   switch (need.kind) {
     case 'approvals': {
-      const approvals = `${need.have} of ${count(need.need, 'approval')} from ${need.role}`;
+      const approvals = `${need.have} of ${countOf(need.need, 'approval')} from ${need.role}`;
       if (need.orProof) return `${approvals}, or ${proof}`;
       return approvals;
     }
@@ -129,12 +134,12 @@ export function needLine(need: Need, requester = 'the requester', word = "the ta
   }
 }
 
-export interface Verdict {
+export interface PolicyVerdict {
   /**
    * `needs` means that it is allowed once all `needs` are met. With `denied`, nothing on a card can change the answer.
    */
   readonly answer: 'allowed' | 'needs' | 'denied';
-  readonly needs: readonly Need[];
+  readonly needs: readonly PolicyNeed[];
   /** The `@id` of each policy that decided. */
   readonly policies: readonly string[];
   /** For a denial, one line that tells people the reason. */
@@ -154,33 +159,33 @@ export interface RefusedPart {
 }
 
 /** If a policy about this particular guest forbids a schedule to take the action by itself, it returns the reason. */
-export type HeldBack = (action: string, guest: Guest) => string | undefined;
+export type WhyHeldBack = (action: string, guest: Guest) => string | undefined;
 
 /** Answers questions by the policies. */
-export interface Judge {
+export interface PolicyJudge {
   /** The pools that any policy names. */
   readonly pools: readonly string[];
   /** It never throws for a well-formed question. An error in the evaluation becomes a denial that names it. */
-  decide(question: Question): Verdict;
+  decide(question: PolicyQuestion): PolicyVerdict;
   /**
    * Gives the strictest answer, with the fewest needs that satisfy all aspects. A denial names the first one refused.
    */
-  decideAll<A extends Aspect>(
-    asked: Pick<Question, 'person' | 'context'>,
+  decideAll<A extends PolicyAspect>(
+    asked: Pick<PolicyQuestion, 'person' | 'context'>,
     aspects: readonly [A, ...A[]],
-  ): { readonly verdict: Verdict; readonly refused?: A };
+  ): { readonly verdict: PolicyVerdict; readonly refused?: A };
   /** The risk level that an action has by itself. */
   riskOf(action: string): string | undefined;
   /** A cheap yes or no, for filtering lists. */
-  allows(question: Question): boolean;
+  allows(question: PolicyQuestion): boolean;
   /** Whether no policy for this action reads the resource, so that one answer holds for a whole list. */
-  isBlind(action: string): boolean;
+  ignoresResource(action: string): boolean;
   /** Whether a policy for this action asks if a guest is protected, which the list of guests does not say. */
   asksProtection(action: string): boolean;
 }
 
 /** The circumstances before anybody has approved, confirmed or proven anything. */
-export const NOTHING_GIVEN = {
+export const NOTHING_APPROVED = {
   approvals: {},
   approvers: 0,
   confirmed: false,
@@ -188,4 +193,4 @@ export const NOTHING_GIVEN = {
   secondFactor: false,
   proven: false,
   reason: '',
-} as const satisfies Partial<Circumstances>;
+} as const satisfies Partial<PolicyCircumstances>;

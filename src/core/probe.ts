@@ -1,6 +1,6 @@
-import type { KeepRecord, NodeCall } from './effects.ts';
+import type { NodeCall, RecordWrite } from './effects.ts';
 import type { GuestType } from './guests.ts';
-import type { Filling } from './holes.ts';
+import type { PlaceholderValues } from './holes.ts';
 import type { Json } from './json.ts';
 
 /**
@@ -187,10 +187,10 @@ export type Probe =
   /** The node program probes exactly that call itself. */
   | { readonly kind: 'node-verb'; readonly call: NodeCall }
   /** The kept record is as this run wrote it, or is gone if the run removed it. */
-  | { readonly kind: 'book'; readonly call: KeepRecord };
+  | { readonly kind: 'book'; readonly call: RecordWrite };
 
 /** What a probe needs to know about its step. */
-export interface Trace extends Filling {
+export interface StepTrace extends PlaceholderValues {
   /** When the journal recorded that the step was about to make its call, in epoch milliseconds. */
   readonly intentAt: number;
   readonly upid?: string;

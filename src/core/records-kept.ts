@@ -1,9 +1,9 @@
 import { z } from 'zod';
 import { fail } from './failure.ts';
-import { type Json, stampTime } from './plan.ts';
+import { type Json, parseStamp } from './plan.ts';
 
 /** An end that is not a valid time would never come: access would stay open, and a silence would last for ever. */
-export const endStamp = z.string().refine((text) => !Number.isNaN(stampTime(text)), 'is not a time');
+export const endStampSchema = z.string().refine((text) => !Number.isNaN(parseStamp(text)), 'is not a time');
 
 /**
  * Reads the records that the bot keeps besides its requests, such as grants and silences, each kind in a collection of
@@ -28,30 +28,30 @@ export interface KeptRecord {
 }
 
 /** The GitHub logins of people whose login is not in the config. The key is the person's id when it was written. */
-export const LINKS = 'links';
+export const GITHUB_LINK_RECORDS = 'links';
 /** Who may log in to which container. The key is `<cluster>/<vmid>/<user>`. */
-export const GRANTS = 'grants';
+export const GRANT_RECORDS = 'grants';
 /** Approved grants for containers that do not run yet. The key is that of the grant. */
-export const QUEUE = 'queue';
+export const QUEUED_GRANT_RECORDS = 'queue';
 /** Changes of GitHub keys that somebody has reviewed and decided to leave alone. The key is the person's id. */
-export const KEPT = 'kept';
+export const IGNORED_KEY_CHANGE_RECORDS = 'kept';
 /** The ids of second factors that no longer count. The key is the person's id. */
-export const FACTOR_RESETS = 'factor-resets';
+export const FACTOR_RESET_RECORDS = 'factor-resets';
 
 /** The nodes that were drained and have not returned. The key is `<cluster>/<node>`. */
-export const DRAINS = 'drains';
+export const DRAIN_RECORDS = 'drains';
 
 const fingerprints = z.array(z.string()).readonly();
 
 /** It links a person to a GitHub login, as the scripts mkuser and mkuseralias did. */
-export const linkSchema = z.strictObject({
+export const githubLinkSchema = z.strictObject({
   person: z.string(),
   login: z.string(),
   githubId: z.number(),
   /** The Linux user name, if it is not the login in lower case. */
   name: z.string().optional(),
 });
-export type Link = z.infer<typeof linkSchema>;
+export type GithubLink = z.infer<typeof githubLinkSchema>;
 
 export const grantSchema = z.strictObject({
   /** The run that first granted it. Its lines in authorized_keys have the marker `bascule:<id>`. */
@@ -74,7 +74,7 @@ export const grantSchema = z.strictObject({
   jump: z.strictObject({ node: z.string(), account: z.string(), address: z.string() }).optional(),
   /** Both are stamps (`20261121T003152Z`). An imported grant has no `until`, and lasts until somebody revokes it. */
   from: z.string(),
-  until: endStamp.optional(),
+  until: endStampSchema.optional(),
   /** The access was set up by hand, and then imported. */
   adopted: z.boolean().optional(),
 });

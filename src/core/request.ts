@@ -1,4 +1,4 @@
-import type { Actor, Place, Posted } from './chat.ts';
+import type { Actor, ChatPlace, PostedMessage } from './chat.ts';
 import type { Json, Plan } from './plan.ts';
 
 /**
@@ -40,7 +40,7 @@ const STATE_LABELS: Readonly<Record<RequestState, string>> = {
 export const STOPPED_ON_REQUEST = 'stopped on request';
 
 /** Describes a state in words that can follow "the request is". */
-export const stateInWords = (state: RequestState): string => STATE_LABELS[state];
+export const describeRequestState = (state: RequestState): string => STATE_LABELS[state];
 
 /** A request to change a cluster. Its run and all its audit records have the same id. Times are epoch milliseconds. */
 export interface RequestRecord {
@@ -55,8 +55,8 @@ export interface RequestRecord {
   /** The id of the person who asked. `actor` is the account that they used. */
   readonly requester: string;
   readonly actor: Actor;
-  readonly place: Place;
-  readonly posted?: Posted;
+  readonly place: ChatPlace;
+  readonly posted?: PostedMessage;
   readonly plan: Plan;
   readonly fingerprint: string;
   readonly votes: readonly Vote[];
@@ -83,7 +83,7 @@ export interface Vote {
   readonly kind: 'approve' | 'deny' | 'confirm' | 'proof' | 'break-glass';
   readonly actor: Actor;
   /** Where the vote was cast. Policies may be asked about that again before the run. */
-  readonly place: Place;
+  readonly place: ChatPlace;
   /** The roles that the person held when they voted. They are looked up again before the run. */
   readonly roles: readonly string[];
   readonly fingerprint: string;
@@ -96,7 +96,7 @@ export interface Vote {
 }
 
 /** The reason that the requester gave when they confirmed, or else with the command. It is empty if they gave none. */
-export function reasonOf({
+export function requesterReason({
   options,
   requester,
   votes,
@@ -149,12 +149,12 @@ export interface StepRecord {
 /** The note of a step ends with its warnings. Each line of them begins with this, as in the logs of Proxmox. */
 const WARNING_PREFIX = 'WARN: ';
 
-export function withWarnings(note: string, warnings: readonly string[]): string {
+export function noteWithWarnings(note: string, warnings: readonly string[]): string {
   const lines = warnings.flatMap((warning) => warning.split('\n'));
   return [note, ...lines.map((line) => `${WARNING_PREFIX}${line}`)].join('\n');
 }
 
-export function warningsOf({ note }: Pick<StepRecord, 'note'>): readonly string[] {
+export function stepWarnings({ note }: Pick<StepRecord, 'note'>): readonly string[] {
   return note
     .split('\n')
     .filter((line) => line.startsWith(WARNING_PREFIX))

@@ -1,15 +1,15 @@
-import type { Card, Offer } from './card.ts';
+import type { Card, CommandOffer } from './card.ts';
 import type { Clock } from './clock.ts';
 import type { VisibleCluster } from './cluster.ts';
 import type { Defaults } from './defaults.ts';
 import type { Github } from './github.ts';
 import type { NodeReader } from './nodes.ts';
 import type { Json } from './plan.ts';
-import type { HeldBack } from './policy.ts';
+import type { WhyHeldBack } from './policy.ts';
 import type { KeptRecords } from './records-kept.ts';
 import type { RequestRecord } from './request.ts';
 import type { SystemReport } from './systems.ts';
-import type { BotHome, Site } from './where.ts';
+import type { BotLocation, ClusterSite } from './where.ts';
 
 /**
  * Work that runs on a schedule. It reads, posts notices and requests commands as `Automation::<name>`. It has no
@@ -45,8 +45,8 @@ export interface ScheduleContext {
   readonly kept: KeptRecords;
   readonly github: Pick<Github, 'keys'>;
   readonly defaults: Defaults;
-  readonly sites: readonly Site[];
-  readonly bot: BotHome;
+  readonly sites: readonly ClusterSite[];
+  readonly bot: BotLocation;
   /** The systems as monitoring last saw them. It is undefined before monitoring has checked. */
   readonly systems?: readonly SystemReport[];
   /** The requests of this cluster that are still open, or ended a short while ago. */
@@ -57,11 +57,11 @@ export interface ScheduleContext {
    * Requests a command in the schedule's name. It returns the request, or the reason why there is none: the budget is
    * used up, a policy refused, or there is nothing to do.
    */
-  ask(
+  requestCommand(
     command: string,
     options: Readonly<Record<string, string>>,
   ): Promise<{ readonly request?: RequestRecord; readonly refused?: string }>;
-  readonly heldBack?: HeldBack;
+  readonly heldBack?: WhyHeldBack;
   /**
    * What this schedule last stored for this cluster with {@link remember}, if anything. An older version may have
    * written it, so parse it.
@@ -73,7 +73,7 @@ export interface ScheduleContext {
    */
   remember(value: Json): Promise<void>;
   /** Posts a notice where the cluster's alerts go, or edits the one that has the same key. */
-  tell(notice: Notice): Promise<void>;
+  postNotice(notice: Notice): Promise<void>;
 }
 
 /** A message that the bot posts of its own accord. A later notice with the same key edits it in place. */
@@ -82,7 +82,7 @@ export interface Notice {
   readonly key: string;
   readonly card: Omit<Card, 'actions'>;
   /** Commands that help, as buttons. A click is judged and planned as if that person had typed the command. */
-  readonly offers?: readonly Offer[];
+  readonly offers?: readonly CommandOffer[];
   /**
    * The notice names guests of any pool and tag, so it is not posted in channels that get alerts of only some guests.
    */

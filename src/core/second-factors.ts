@@ -29,18 +29,18 @@ export interface StoredEnrolment extends Enrolment {
 }
 
 /** The storage of enrolments. The bot and a terminal use it at the same time. */
-export interface Enrolments {
+export interface EnrolmentStore {
   all(): Promise<readonly StoredEnrolment[]>;
   /** Each person has one enrolment, so a new one replaces the old. */
   write(enrolment: StoredEnrolment): Promise<void>;
   /** It marks exactly this enrolment. A newer one of the same person stays as it is. */
-  told(enrolment: Enrolment): Promise<void>;
+  markAudited(enrolment: Enrolment): Promise<void>;
   forget(enrolment: Enrolment): Promise<void>;
   close(): Promise<void>;
 }
 
 /** What the running bot does with second factors. */
-export interface Factors {
+export interface SecondFactorChecker {
   /** It throws Failed if somebody is enrolled and the key is missing or readable by others. */
   ready(): Promise<void>;
   enrolled(person: string): Promise<Enrolment | undefined>;
@@ -50,8 +50,8 @@ export interface Factors {
    */
   check(person: string, code: string, at: number): Promise<number | undefined>;
   /** The enrolments and removals that were made at the terminal and are not in the audit yet. */
-  news(): Promise<readonly (Enrolment & { readonly removed: boolean })[]>;
-  told(enrolment: Enrolment): Promise<void>;
+  unaudited(): Promise<readonly (Enrolment & { readonly removed: boolean })[]>;
+  markAudited(enrolment: Enrolment): Promise<void>;
   /** Deletes the enrolment, so that nothing of its secret remains. */
   forget(enrolment: Enrolment): Promise<void>;
   close(): Promise<void>;

@@ -8,7 +8,7 @@ export interface ServiceRule {
 }
 
 /** It rules out patterns, paths, options and templates, which systemctl would read as something other than one unit. */
-export const UNIT_NAME = /^(?=.{1,100}$)([A-Za-z][\w.:-]*(?:@\w[\w.:-]*)?)$/;
+export const SYSTEMD_UNIT_NAME = /^(?=.{1,100}$)([A-Za-z][\w.:-]*(?:@\w[\w.:-]*)?)$/;
 
-export const MOST_CONTAINERS = 100;
-export const MOST_UNITS = 20;
+export const MAX_CONTAINERS_PER_NODE = 100;
+export const MAX_UNITS_PER_CONTAINER = 20;

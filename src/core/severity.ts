@@ -2,4 +2,4 @@
 export const SEVERITIES = ['info', 'notice', 'warning', 'error', 'critical'] as const;
 export type Severity = (typeof SEVERITIES)[number];
 
-export const weight = (severity: Severity): number => SEVERITIES.indexOf(severity);
+export const severityRank = (severity: Severity): number => SEVERITIES.indexOf(severity);

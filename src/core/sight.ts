@@ -3,7 +3,7 @@ import type { Plan } from './plan.ts';
 /**
  * Which guests of one cluster a person may not see. It filters what the bot has stored: alerts, requests and the audit.
  */
-export interface Sight {
+export interface GuestVisibility {
   /** Whether any guest may be hidden. If none is, nothing has to be filtered. */
   readonly isLimited: boolean;
   /** Call it only with a number that is certainly a vmid. It also answers for guests that no longer exist. */
@@ -12,10 +12,10 @@ export interface Sight {
   readonly hidden: ReadonlyMap<number, string>;
 }
 
-export const SEES_ALL: Sight = { isLimited: false, hides: () => false, hidden: new Map() };
+export const SEES_ALL: GuestVisibility = { isLimited: false, hides: () => false, hidden: new Map() };
 
 /** Which of the guests that a plan changes are hidden from its requester. */
-export function sightOfRequester({ guests = [] }: Pick<Plan, 'guests'>): Sight {
+export function visibilityOfRequester({ guests = [] }: Pick<Plan, 'guests'>): GuestVisibility {
   const hidden = new Map(guests.filter(({ isHidden }) => isHidden).map(({ vmid, name }) => [vmid, name]));
   return { isLimited: hidden.size > 0, hides: (vmid) => hidden.has(vmid), hidden };
 }
@@ -32,10 +32,10 @@ const HIDDEN = '(hidden)';
 /** A list of hidden guests becomes a single one, so that their number is hidden too. */
 const SEVERAL_HIDDEN = /\(hidden\)(?:(?:, ?| and | or )\(hidden\))+/g;
 
-export const namesHidden = (text: string, { hidden }: Sight): boolean =>
+export const mentionsHiddenGuest = (text: string, { hidden }: GuestVisibility): boolean =>
   [...text.matchAll(GUEST_MENTION)].some(([, vmid]) => hidden.has(Number(vmid)));
 
-export function withoutHidden(text: string, { hidden }: Sight): string {
+export function redactHiddenGuests(text: string, { hidden }: GuestVisibility): string {
   let redacted = '';
   let position = 0;
   for (const { 0: mention, 1: vmid, 2: nextWord, index } of text.matchAll(GUEST_MENTION)) {
@@ -52,22 +52,22 @@ export function withoutHidden(text: string, { hidden }: Sight): string {
 /**
  * Removes what plain JSON says about hidden guests. Lists lose their entries about such a guest, and texts its name.
  */
-export function jsonWithoutHidden<T>(value: T, visibility: Sight): T {
+export function redactHiddenGuestsInJson<T>(value: T, visibility: GuestVisibility): T {
   if (!visibility.isLimited) return value;
-  if (typeof value === 'string') return withoutHidden(value, visibility) as T;
+  if (typeof value === 'string') return redactHiddenGuests(value, visibility) as T;
   if (Array.isArray(value)) {
     const visible = value.filter((entry) => !isAboutHidden(entry, visibility));
-    return visible.map((entry) => jsonWithoutHidden(entry, visibility)) as T;
+    return visible.map((entry) => redactHiddenGuestsInJson(entry, visibility)) as T;
   }
   if (typeof value !== 'object' || value === null) return value;
   const entries = Object.entries(value).filter(([key]) => !visibility.hidden.has(Number(key)));
-  return Object.fromEntries(entries.map(([key, inner]) => [key, jsonWithoutHidden(inner, visibility)])) as T;
+  return Object.fromEntries(entries.map(([key, inner]) => [key, redactHiddenGuestsInJson(inner, visibility)])) as T;
 }
 
-function isAboutHidden(entry: unknown, visibility: Sight): boolean {
+function isAboutHidden(entry: unknown, visibility: GuestVisibility): boolean {
   if (typeof entry === 'number') return visibility.hidden.has(entry);
   if (typeof entry !== 'object' || entry === null) return false;
   const { vmid, guest, job } = entry as Readonly<Record<string, unknown>>;
-  if (typeof job === 'string' && namesHidden(job, visibility)) return true;
+  if (typeof job === 'string' && mentionsHiddenGuest(job, visibility)) return true;
   return [vmid, guest].some((number) => typeof number === 'number' && visibility.hides(number));
 }

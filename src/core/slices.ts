@@ -1,4 +1,4 @@
-import { giveWay, pacer } from './give-way.ts';
+import { createPacer, giveWay } from './give-way.ts';
 
 /**
  * Loops over long lists that pause now and then, so that people's commands are answered. A short list needs no pause.
@@ -15,7 +15,7 @@ export async function inSlices<T, R>(
 ): Promise<R[]> {
   // Building a long list has already used up this turn of the event loop.
   if (items.length > size) await giveWay();
-  const pace = pacer();
+  const pace = createPacer();
   const results: R[] = [];
   for (let start = 0; start < items.length; start += size) {
     if (start > 0) await pace();
@@ -30,7 +30,7 @@ export async function allInSlices<T, R>(items: readonly T[], work: (item: T) => 
   for (let start = 0; start < items.length; start += SLICE_SIZE) {
     // It always pauses, because most of the work comes after its first `await`, where no pacer can measure it.
     if (start > 0) await giveWay();
-    slices.push(begun(Promise.all(items.slice(start, start + SLICE_SIZE).map((item) => work(item)))));
+    slices.push(awaitLater(Promise.all(items.slice(start, start + SLICE_SIZE).map((item) => work(item)))));
   }
   return (await Promise.all(slices)).flat();
 }
@@ -39,7 +39,7 @@ export async function allInSlices<T, R>(items: readonly T[], work: (item: T) => 
 const DEFAULT_LIMIT = 50;
 
 /** Works like `allInSlices`, with at most `limit` items under way. After a failure no more are begun. */
-export async function fewAtOnce<T, R>(
+export async function mapWithLimit<T, R>(
   items: readonly T[],
   work: (item: T) => Promise<R>,
   limit = DEFAULT_LIMIT,
@@ -58,7 +58,7 @@ export async function fewAtOnce<T, R>(
 const SHORT_SLICE_SIZE = 5;
 
 export async function* eachInSlices<T>(items: readonly T[]): AsyncGenerator<T> {
-  const pace = pacer();
+  const pace = createPacer();
   for (const [index, item] of items.entries()) {
     if (index === SHORT_SLICE_SIZE) await giveWay();
     else if (index > SHORT_SLICE_SIZE) await pace();
@@ -69,7 +69,7 @@ export async function* eachInSlices<T>(items: readonly T[]): AsyncGenerator<T> {
 /**
  * Marks a promise that is awaited later, or never. Otherwise Node would treat its failure as unhandled in the meantime.
  */
-export function begun<T>(work: Promise<T>): Promise<T> {
+export function awaitLater<T>(work: Promise<T>): Promise<T> {
   work.catch(() => undefined);
   return work;
 }

@@ -1,17 +1,17 @@
-import type { AuditFilter, Head } from './audit-chain.ts';
+import type { AuditFilter, AuditHead } from './audit-chain.ts';
 import type { Card } from './card.ts';
-import type { Place, Posted } from './chat.ts';
-import type { IncidentRows } from './incident.ts';
-import type { MonitoringRows } from './news.ts';
+import type { ChatPlace, PostedMessage } from './chat.ts';
+import type { IncidentStore } from './incident.ts';
+import type { MonitoringStore } from './news.ts';
 import type { KeptRecord } from './records-kept.ts';
 import type { AuditEntry, RequestRecord, RequestState, StepRecord, Vote } from './request.ts';
-import type { Joining, LetterRows, Membership } from './spread.ts';
+import type { BotMembership, JoinOptions, LetterStore } from './spread.ts';
 
 /**
  * The bot's database. Every method is one transaction, and audit entries go into the same transaction as the change
  * that they describe. Methods marked (leader) throw {@link LostLead} if another process has taken the lead.
  */
-export interface Store extends IncidentRows, MonitoringRows {
+export interface Store extends IncidentStore, MonitoringStore {
   readonly kind: 'sqlite' | 'postgres';
   /**
    * Makes this process the one that runs things, or returns false if another one is. `onLost` is called once if its
@@ -24,21 +24,21 @@ export interface Store extends IncidentRows, MonitoringRows {
    * undefined while a process leads that has not joined, and no such process gets the lead while one that has joined
    * lives.
    */
-  join(options: Joining): Promise<Membership<Store> | undefined>;
-  readonly letters: LetterRows;
+  join(options: JoinOptions): Promise<BotMembership<Store> | undefined>;
+  readonly letters: LetterStore;
 
   /** Returns true the first time that a delivery id is seen, and false for every repeat. */
   firstSeen(delivery: string, at: number): Promise<boolean>;
   /** Forgets deliveries seen before `at`. */
   forgetDeliveries(at: number): Promise<void>;
 
-  audit(entries: readonly NewAudit[]): Promise<void>;
+  audit(entries: readonly NewAuditEntry[]): Promise<void>;
   auditOf(id: string): Promise<readonly AuditEntry[]>;
   /** Returns the records that follow number `after`, in order. */
   auditFrom(after: number, limit: number): Promise<readonly AuditEntry[]>;
   /** The newest record comes first. */
   searchAudit(filter: AuditFilter): Promise<readonly AuditEntry[]>;
-  auditHead(): Promise<Head>;
+  auditHead(): Promise<AuditHead>;
   /** Records which key seals the audit from now on, if the key has changed. */
   beginSealing(at: number): Promise<void>;
 
@@ -52,33 +52,33 @@ export interface Store extends IncidentRows, MonitoringRows {
   requests(filter: RequestFilter): Promise<readonly RequestRecord[]>;
   /** Deletes the requests that ended before `at`, with their steps, votes, buttons and messages. The audit stays. */
   forgetRequests(at: number): Promise<void>;
-  button(ref: string): Promise<Button | undefined>;
+  button(ref: string): Promise<RequestButton | undefined>;
   reserved(cluster: string, except?: string): Promise<ReadonlySet<string>>;
 
   /**
    * Stores one vote for each person, kind and fingerprint. It returns false if the vote was there already or the
    * request has ended. A vote with a second factor replaces one without.
    */
-  vote(request: string, vote: Vote, audit: readonly NewAudit[], extras?: VoteMore): Promise<boolean>;
+  vote(request: string, vote: Vote, audit: readonly NewAuditEntry[], extras?: VoteExtras): Promise<boolean>;
   /**
    * Counts an attempt at a second factor before the code is checked, so that guesses sent all at once count too. A
    * right code resets the count.
    * - `locked`: the code must not be checked before this time.
    * - `last`: if this code is wrong too, the account is locked until this time.
    */
-  tryCode(by: CodeBy, at: number): Promise<{ readonly locked: number } | { readonly last?: number }>;
+  countCodeAttempt(by: CodeSender, at: number): Promise<{ readonly locked: number } | { readonly last?: number }>;
   /** Resets the count after a new enrolment. */
-  forgetTries(person: string): Promise<void>;
+  forgetCodeAttempts(person: string): Promise<void>;
   /**
    * Changes the state if it is one of `from`, and otherwise returns false. A final state releases reservations and
    * locks.
    */
-  move(
+  changeRequestState(
     request: string,
     from: readonly RequestState[],
     to: RequestState,
-    patch: MovePatch,
-    audit: readonly NewAudit[],
+    patch: RequestPatch,
+    audit: readonly NewAuditEntry[],
   ): Promise<boolean>;
 
   /**
@@ -92,32 +92,32 @@ export interface Store extends IncidentRows, MonitoringRows {
   /** Whether a step of any run has started that task. */
   hasTask(upid: string): Promise<boolean>;
   /** (leader) Replaces the whole row of a step. */
-  writeStep(step: StoredStep, audit: readonly NewAudit[]): Promise<void>;
+  writeStep(step: StoredStep, audit: readonly NewAuditEntry[]): Promise<void>;
   /** If the request is not running, it does nothing and returns false. */
-  askToStop(request: string, audit: readonly NewAudit[]): Promise<boolean>;
+  askToStop(request: string, audit: readonly NewAuditEntry[]): Promise<boolean>;
   stopAsked(request: string): Promise<boolean>;
 
   /** Queues `card` as the content of a message. A newer card replaces an older one. */
-  wish(message: {
+  queueMessage(message: {
     readonly key: string;
-    readonly place: Place;
+    readonly place: ChatPlace;
     readonly card: Card;
     readonly at: number;
   }): Promise<void>;
   /** The messages whose latest card has not been delivered. */
-  undelivered(): Promise<readonly Message[]>;
-  message(key: string): Promise<Message | undefined>;
+  undelivered(): Promise<readonly OutboxMessage[]>;
+  message(key: string): Promise<OutboxMessage | undefined>;
   /** The messages that were queued before `before` and have never been posted, oldest first. They are still retried. */
-  deadLetters(before: number, limit: number): Promise<readonly Message[]>;
+  deadLetters(before: number, limit: number): Promise<readonly OutboxMessage[]>;
   /** It is called before the first attempt to post. From then on the message may exist on the platform. */
-  sending(key: string): Promise<void>;
+  markSending(key: string): Promise<void>;
   /** `version` is the one that was read before sending, so that a newer card stays undelivered. */
-  delivered(key: string, posted: Posted, version: number): Promise<void>;
+  markDelivered(key: string, posted: PostedMessage, version: number): Promise<void>;
 
   keptRecords(collection: string): Promise<readonly KeptRecord[]>;
   keptRecord(collection: string, key: string): Promise<KeptRecord | undefined>;
   /** (leader) Replaces a record, or removes it if its value is null. */
-  keepRecord(entry: KeptRecord, audit: readonly NewAudit[]): Promise<void>;
+  writeRecord(entry: KeptRecord, audit: readonly NewAuditEntry[]): Promise<void>;
 
   /** Stores the commands behind the buttons of notices. Saving the same ref again changes nothing. */
   saveOffers(offers: readonly StoredOffer[]): Promise<void>;
@@ -127,21 +127,21 @@ export interface Store extends IncidentRows, MonitoringRows {
    * Moves a schedule's next time from `due` to `next`, and returns whether it was still `due`. For a schedule that was
    * never seen, it stores `next` and returns false.
    */
-  advance(schedule: string, due: number, next: number): Promise<boolean>;
+  advanceSchedule(schedule: string, due: number, next: number): Promise<boolean>;
   /** It returns undefined for a schedule that was never seen. */
-  due(schedule: string): Promise<number | undefined>;
+  scheduleDueAt(schedule: string): Promise<number | undefined>;
 
   /** The counts that the bot publishes as metrics. */
-  figures(): Promise<Figures>;
+  counts(): Promise<StoreCounts>;
 
   setting(name: string): Promise<string | undefined>;
   saveSetting(name: string, value: string): Promise<void>;
   /** Makes a round trip to the database. If that does not work, it returns false or throws. */
-  answers(): Promise<boolean>;
+  ping(): Promise<boolean>;
   close(): Promise<void>;
 }
 
-export interface Figures {
+export interface StoreCounts {
   readonly requests: readonly {
     readonly cluster: string;
     readonly command: string;
@@ -170,18 +170,18 @@ export class LostLead extends Error {
   override readonly name = 'LostLead';
 }
 
-export type NewAudit = Pick<AuditEntry, 'at' | 'id' | 'kind' | 'who' | 'body'>;
+export type NewAuditEntry = Pick<AuditEntry, 'at' | 'id' | 'kind' | 'who' | 'body'>;
 
 export interface NewRequest {
   readonly record: RequestRecord;
-  readonly buttons: readonly Button[];
+  readonly buttons: readonly RequestButton[];
   readonly replaces?: string;
-  readonly audit: readonly NewAudit[];
+  readonly audit: readonly NewAuditEntry[];
 }
 
 export type ButtonVerb = 'approve' | 'deny' | 'confirm' | 'withdraw' | 'stop' | 'break-glass' | 'review';
 
-export interface Button {
+export interface RequestButton {
   readonly ref: string;
   readonly request: string;
   readonly verb: ButtonVerb;
@@ -189,27 +189,27 @@ export interface Button {
   readonly fingerprint: string;
 }
 
-export interface VoteMore {
+export interface VoteExtras {
   /** The vote ends the request in the same transaction, so that no approval can come in between. */
-  readonly denied?: MovePatch;
+  readonly denied?: RequestPatch;
   /**
    * The code of a second factor, which is used up in the same transaction. The vote throws Failed if the code was used
    * before, or is older than one that was.
    */
-  readonly code?: CodeBy & { readonly step: number };
+  readonly code?: CodeSender & { readonly step: number };
 }
 
 /**
  * Who typed a code. Attempts are counted for each account (`slack:U0123456789`), so that nobody can lock out another
  * person, or lock a person out of their other accounts.
  */
-export interface CodeBy {
+export interface CodeSender {
   readonly person: string;
   readonly account: string;
 }
 
 /** What changes in a request together with its state. */
-export interface MovePatch {
+export interface RequestPatch {
   readonly note?: string;
   readonly approvedAt?: number;
   readonly startedAt?: number;
@@ -228,12 +228,12 @@ export interface StoredStep extends StepRecord {
 }
 
 /** A message in the outbox, with the card that it is meant to show. */
-export interface Message {
+export interface OutboxMessage {
   readonly key: string;
-  readonly place: Place;
+  readonly place: ChatPlace;
   readonly card: Card;
   readonly version: number;
-  readonly posted?: Posted;
+  readonly posted?: PostedMessage;
   /** An attempt to post it was begun, and its answer was never seen. */
   readonly perhaps: boolean;
   /** The version that was delivered last, or 0 before the first. */

@@ -13,23 +13,23 @@ interface Pace {
 }
 
 /** The pace for what costs a node more, or changes slowly. */
-export const unhurried = ({ systems }: Pace): number => 5 * systems;
+export const slowPaceSeconds = ({ systems }: Pace): number => 5 * systems;
 
 /** Backups are listed seldom, because listing a datastore reads a folder for each group. */
-export const BACKUPS_PACE = 6 * HOUR;
+export const BACKUPS_PACE_SECONDS = 6 * HOUR;
 
 /** For each system, the pace of the slowest question that reports its current state. */
-export function slowestPaces(pace: Pace): Record<SystemName, number> {
-  const slow = Math.max(unhurried(pace), pace.health);
+export function slowestPaceBySystem(pace: Pace): Record<SystemName, number> {
+  const slow = Math.max(slowPaceSeconds(pace), pace.health);
   return {
     ceph: pace.systems,
     san: slow,
-    network: unhurried(pace),
+    network: slowPaceSeconds(pace),
     vpn: pace.systems,
     storage: slow,
     kubernetes: pace.systems,
     nodes: slow,
-    backups: Math.max(slow, BACKUPS_PACE),
+    backups: Math.max(slow, BACKUPS_PACE_SECONDS),
     // Its report is as old as the list of guests and storages, which is read at least every ten minutes.
     space: 10 * MINUTE,
     web: pace.systems,

@@ -1,5 +1,5 @@
 import type { Table } from './card.ts';
-import type { SeenCopies } from './copies.ts';
+import type { ZfsCopyReport } from './copies.ts';
 import type { Json } from './json.ts';
 import type { ServiceRule } from './services.ts';
 import type { Severity } from './severity.ts';
@@ -67,7 +67,7 @@ export interface SystemAdvice {
 }
 
 /** For each entry of a list, the vmid of the guest that it is about, or null if everybody may see it. */
-export type GuestMarks = readonly (number | null)[];
+export type GuestOfEachEntry = readonly (number | null)[];
 
 export interface SystemReport {
   readonly system: SystemName;
@@ -94,9 +94,9 @@ export interface SystemReport {
    */
   readonly recovery?: readonly string[];
   /** It serves the commands that say whether a guest has a copy. */
-  readonly copies?: SeenCopies;
+  readonly copies?: ZfsCopyReport;
   /** An entry that is marked with a guest is shown only to people who may see that guest. */
-  readonly marks?: { readonly [list in 'lines' | 'unknown' | 'recovery' | 'rows']?: GuestMarks };
+  readonly marks?: { readonly [list in 'lines' | 'unknown' | 'recovery' | 'rows']?: GuestOfEachEntry };
 }
 
 /**
@@ -145,7 +145,7 @@ export interface SystemSettings {
 }
 
 /** The setting in the store that holds when `bascule backup` last saved it, in epoch milliseconds. */
-export const STORE_BACKED_UP = 'backed-up';
+export const STORE_BACKUP_SETTING = 'backed-up';
 
 /**
  * A node's answer to one question. `absent` means that it has no such program or device, and `refused` that its node

@@ -4,7 +4,7 @@ import { toSeconds } from './time-units.ts';
 /** The results of probing a site or a port once, either by the node program inside the proxy or by the bot itself. */
 
 /** A parsed entry of `systems.web`. */
-export interface Address {
+export interface WebAddress {
   readonly protocol: 'https' | 'http' | 'tcp';
   /** An IPv6 address has no brackets. */
   readonly host: string;
@@ -20,7 +20,7 @@ const DEFAULT_PORTS = { https: 443, http: 80 } as const;
 const HOST = /^([\w.-]+|\[[\da-f:]+\])$/i;
 
 /** It returns undefined for anything but `https://…`, `http://…` and `host:port`. */
-export function readAddress(text: string): Address | undefined {
+export function parseWebAddress(text: string): WebAddress | undefined {
   if (/\s/.test(text)) return undefined;
   const isHostAndPort = /^[^/]+:\d+$/.test(text);
   const url = URL.parse(isHostAndPort ? `tcp://${text}` : text);
@@ -34,8 +34,8 @@ export function readAddress(text: string): Address | undefined {
   return { host, path, protocol, port: Number(url.port || DEFAULT_PORTS[protocol]), shown: url.origin };
 }
 
-export const addressEndpoint = (name: string): string => `web:${name}`;
-export const addressName = (endpoint: string): string | undefined => /^web:([\w.-]+)$/.exec(endpoint)?.[1];
+export const webEndpoint = (name: string): string => `web:${name}`;
+export const nameInWebEndpoint = (endpoint: string): string | undefined => /^web:([\w.-]+)$/.exec(endpoint)?.[1];
 
 /** The name of the question that the proxy's node is asked. */
 export const SITES_QUESTION = 'sites';
@@ -52,10 +52,10 @@ const visit = z.object({
   /** The certificate that was served. */
   certificate: z.object({ starts: time, ends: time }).optional().catch(undefined),
 });
-export type Visit = z.output<typeof visit>;
+export type WebVisit = z.output<typeof visit>;
 
 /** A port that takes connections has neither a status nor a failure. */
-export const addressAnswer = visit.extend({
+export const addressAnswerSchema = visit.extend({
   address: z.string().max(300),
   guest: z.int().optional(),
   /** If the bot's machine would not trust the certificate, this is OpenSSL's code for the reason. */
@@ -63,7 +63,7 @@ export const addressAnswer = visit.extend({
 });
 
 /** It never throws, because getting no answer is a result too. */
-export type AskAddress = (address: string) => Promise<z.input<typeof addressAnswer>>;
+export type ProbeAddress = (address: string) => Promise<z.input<typeof addressAnswerSchema>>;
 
 const siteName = z.string().min(1).max(300);
 
@@ -80,7 +80,7 @@ const proxySite = visit.extend({
 });
 export type ProxySite = z.output<typeof proxySite>;
 
-export const proxyAnswer = z.object({
+export const proxyAnswerSchema = z.object({
   vmid: z.int(),
   /** Whether nginx accepts its files. If it does not, it lists no sites. */
   valid: z.boolean(),
@@ -90,4 +90,4 @@ export const proxyAnswer = z.object({
   /** The guests that have the address of each upstream. It is there only when it was asked for. */
   guests: z.record(z.string(), z.array(z.int())).optional(),
 });
-export type ProxyAnswer = z.output<typeof proxyAnswer>;
+export type ProxyAnswer = z.output<typeof proxyAnswerSchema>;

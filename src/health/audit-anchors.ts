@@ -2,19 +2,19 @@ import { createHmac } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import type { Config } from '../config/schema.ts';
-import type { Head } from '../core/audit-chain.ts';
-import type { Anchor } from '../core/audit-check.ts';
-import type { Place } from '../core/chat.ts';
+import type { AuditHead } from '../core/audit-chain.ts';
+import type { AuditAnchor } from '../core/audit-check.ts';
+import type { ChatPlace } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
 import { fail } from '../core/failure.ts';
 import { requestStatus } from '../core/http.ts';
 import type { Log } from '../core/log.ts';
 import type { Store } from '../core/store.ts';
-import { fileProblem } from '../core/text/file-problem.ts';
+import { describeFileError } from '../core/text/file-problem.ts';
 import { MINUTE, toMs } from '../core/time-units.ts';
 import type { Notices } from '../messages/notices.ts';
 import type { Outbox } from '../messages/outbox.ts';
-import { alertPlace } from '../messages/places.ts';
+import { placeOfSetting } from '../messages/places.ts';
 
 /** Anchors say outside the store where the audit ends, so that nobody can remove its last records unnoticed. */
 
@@ -34,7 +34,7 @@ export interface AuditAnchorsParts {
 interface Target {
   /** The name is shown to people and stored, so it holds no secret. */
   readonly name: string;
-  write(head: Head, at: number): Promise<void>;
+  write(head: AuditHead, at: number): Promise<void>;
 }
 
 export class AuditAnchors {
@@ -57,7 +57,7 @@ export class AuditAnchors {
     const targets: Target[] = [];
     if (this.#file) targets.push(this.#file);
     if (anchor.webhook) targets.push(webhookTarget(anchor.webhook));
-    if (anchor.chat) targets.push(chatTarget(alertPlace(anchor.chat), parts.outbox));
+    if (anchor.chat) targets.push(chatTarget(placeOfSetting(anchor.chat), parts.outbox));
     this.#targets = targets;
   }
 
@@ -66,7 +66,7 @@ export class AuditAnchors {
   }
 
   /** A decision must not be cut off the audit, so it is anchored in the file at once. Messages so often would be noise. */
-  soon(): void {
+  anchorNow(): void {
     this.#wake.abort();
   }
 
@@ -128,7 +128,7 @@ export class AuditAnchors {
   async #compareWithLastAnchor(): Promise<void> {
     const { file } = this.#parts.config.audit.anchor;
     if (file === undefined || !existsSync(file)) return;
-    const anchor = readAnchors(file).at(-1);
+    const anchor = readAuditAnchors(file).at(-1);
     if (!anchor) return;
     const [entry] = await this.#parts.store.auditFrom(anchor.seq - 1, 1);
     if (entry?.seq === anchor.seq && entry.hash === anchor.hash) return;
@@ -143,7 +143,7 @@ export class AuditAnchors {
     ]);
   }
 
-  async #recordFailure(target: Target, head: Head, error: Error): Promise<void> {
+  async #recordFailure(target: Target, head: AuditHead, error: Error): Promise<void> {
     const why = (error as NodeJS.ErrnoException).code ?? error.message;
     this.#parts.log.warn({ target: target.name, why }, 'the audit anchor was not written; it is tried again');
     if (this.#failing.has(target.name)) return;
@@ -210,7 +210,7 @@ function webhookTarget({ url, secret }: { readonly url: string; readonly secret:
 }
 
 /** The outbox sees to it that the message arrives. */
-function chatTarget(place: Place, outbox: Pick<Outbox, 'show'>): Target {
+function chatTarget(place: ChatPlace, outbox: Pick<Outbox, 'show'>): Target {
   return {
     name: `${place.platform} ${place.channel}`,
     async write({ seq, hash }) {
@@ -230,7 +230,7 @@ function chatTarget(place: Place, outbox: Pick<Outbox, 'show'>): Target {
 const HEAD_PATTERN = /^([1-9]\d{0,14}):([0-9a-f]{64})$/;
 
 /** Parses `SEQ:HASH`, as messages and webhooks have it. `from` names its source for people. */
-export function readHead(text: string, from: string): Anchor {
+export function parseAuditAnchor(text: string, from: string): AuditAnchor {
   const [, seq, hash] = HEAD_PATTERN.exec(text.trim()) ?? [];
   if (seq !== undefined && hash !== undefined) return { seq: Number(seq), hash, from };
   return fail('bad-input', {
@@ -241,14 +241,14 @@ export function readHead(text: string, from: string): Anchor {
 }
 
 /** Returns the anchors in the order of writing. Throws Failed for a file that cannot be read or holds something else. */
-export function readAnchors(path: string): readonly Anchor[] {
+export function readAuditAnchors(path: string): readonly AuditAnchor[] {
   let text: string;
   try {
     text = readFileSync(path, 'utf8');
   } catch (error) {
     return fail('not-found', {
       what: 'The audit was not checked',
-      why: fileProblem(path, error),
+      why: describeFileError(path, error),
       next: 'correct its path: audit.anchor.file in the config, or --anchor',
     });
   }
@@ -256,6 +256,6 @@ export function readAnchors(path: string): readonly Anchor[] {
   const lines = text.split('\n').slice(0, -1);
   return lines.filter(Boolean).map((line) => {
     const [at = '', head = ''] = line.split(' ');
-    return readHead(head, `${path}, ${at}`);
+    return parseAuditAnchor(head, `${path}, ${at}`);
   });
 }

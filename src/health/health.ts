@@ -1,6 +1,6 @@
 import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { CONTENT_TYPE } from './prometheus.ts';
+import { PROMETHEUS_CONTENT_TYPE } from './prometheus.ts';
 
 export interface HealthParts {
   /** Whether the process leads, its chats are connected and its store answers. */
@@ -52,7 +52,7 @@ async function respondWithReadiness({ ready }: HealthParts, response: ServerResp
 
 async function respondWithMetrics(collect: () => Promise<string>, response: ServerResponse): Promise<void> {
   try {
-    respond(response, 200, await collect(), CONTENT_TYPE);
+    respond(response, 200, await collect(), PROMETHEUS_CONTENT_TYPE);
   } catch {
     respond(response, 503, 'the store does not answer\n');
   }

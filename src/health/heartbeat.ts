@@ -11,7 +11,7 @@ export interface HeartbeatParts {
   /** Whether this process leads and is connected to its chats, and no other bot has stopped monitoring its clusters. */
   readonly leading: () => boolean;
   /** Counts the checks of clusters since the start. It returns undefined if no cluster is monitored. */
-  readonly looks: () => number | undefined;
+  readonly checkCount: () => number | undefined;
 }
 
 const INTERVAL_MS = toMs(MINUTE);
@@ -42,8 +42,8 @@ export class Heartbeat {
 
   /** Makes one call if the bot is healthy, and says whether it arrived. */
   async ping(): Promise<boolean> {
-    const { url, log, leading, looks } = this.#parts;
-    const checks = looks();
+    const { url, log, leading, checkCount } = this.#parts;
+    const checks = checkCount();
     const isMonitoringStalled = checks !== undefined && checks === this.#checksAtLastPing;
     this.#checksAtLastPing = checks ?? -1;
     if (!leading() || isMonitoringStalled) return false;

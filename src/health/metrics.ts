@@ -3,16 +3,16 @@ import type { Clock } from '../core/clock.ts';
 import type { Incident } from '../core/incident.ts';
 import type { DetectorWorld } from '../core/news.ts';
 import type { RequestState } from '../core/request.ts';
-import type { Figures, Store } from '../core/store.ts';
+import type { Store, StoreCounts } from '../core/store.ts';
 import { toSeconds } from '../core/time-units.ts';
 import type { OutboxCounts } from '../messages/outbox.ts';
 import type { WebhookCounts } from '../monitoring/webhooks.ts';
-import { exposition, type Family, type Sample } from './prometheus.ts';
+import { formatPrometheus, type MetricFamily, type MetricSample } from './prometheus.ts';
 
 /** The answer of `/metrics` is counted at each request, from the store and from what monitoring knows now. */
 
 export interface MetricParts {
-  readonly store: Pick<Store, 'figures' | 'incidents'>;
+  readonly store: Pick<Store, 'counts' | 'incidents'>;
   readonly outbox: { readonly counts: OutboxCounts };
   readonly clock: Pick<Clock, 'now'>;
   readonly leading: () => boolean;
@@ -26,7 +26,7 @@ export interface MetricParts {
 export interface MonitoringFigures {
   counts(): ReadonlyMap<string, PollFigures>;
   /** Returns undefined before the first check of the cluster. */
-  memory(cluster: string): Remembered | undefined;
+  memory(cluster: string): MemoryForMetrics | undefined;
 }
 
 /** `looks` counts checks, `missed` those without an answer, and `broken` answers that could not be processed. Times are milliseconds. */
@@ -39,7 +39,7 @@ export interface PollFigures {
   readonly news: number;
 }
 
-export interface Remembered {
+export interface MemoryForMetrics {
   readonly world: Pick<DetectorWorld, 'syncs' | 'guests'>;
   readonly parts: Readonly<Record<string, unknown>>;
 }
@@ -47,7 +47,7 @@ export interface Remembered {
 export async function metricsText(parts: MetricParts): Promise<string> {
   const { store, outbox, clock, leading, watch, hooks, commands = new Map() } = parts;
   const now = toSeconds(clock.now());
-  const [figures, open] = await Promise.all([store.figures(), store.incidents({ states: ['open'], limit: 5000 })]);
+  const [figures, open] = await Promise.all([store.counts(), store.incidents({ states: ['open'], limit: 5000 })]);
   const { delivered, failed, elsewhere } = outbox.counts;
   const families = [
     family('leading', '1: this process is the active one. 0: it stands by.', [{ value: leading() ? 1 : 0 }]),
@@ -90,19 +90,19 @@ export async function metricsText(parts: MetricParts): Promise<string> {
     family('webhooks_total', 'Webhooks of PVE and PBS since the start, by result.', webhookSamples(hooks)),
   ];
   if (watch) families.push(...monitoringFamilies(watch, now));
-  return exposition(families);
+  return formatPrometheus(families);
 }
 
 const yesOrNo = (value: unknown): string => (value ? 'yes' : 'no');
 
-function incidentSamples(open: readonly Incident[]): readonly Sample[] {
+function incidentSamples(open: readonly Incident[]): readonly MetricSample[] {
   const byLabels = Map.groupBy(open, ({ cluster, severity, acknowledged, held }) =>
     JSON.stringify({ cluster, severity, acknowledged: yesOrNo(acknowledged), held: yesOrNo(held) }),
   );
   return [...byLabels].map(([labels, incidents]) => ({ labels: JSON.parse(labels), value: incidents.length }));
 }
 
-function oldestMessageAge({ waitingSince }: Figures, now: number): number {
+function oldestMessageAge({ waitingSince }: StoreCounts, now: number): number {
   if (waitingSince === undefined) return 0;
   return Math.max(0, now - toSeconds(waitingSince));
 }
@@ -110,7 +110,7 @@ function oldestMessageAge({ waitingSince }: Figures, now: number): number {
 const RUN_STATES: readonly RequestState[] = ['approved', 'running', 'undoing', 'in-doubt', 'done', 'failed'];
 
 /** States without any run are included, since an alarm needs the zero before the one. */
-function runSamples({ requests }: Figures): readonly Sample[] {
+function runSamples({ requests }: StoreCounts): readonly MetricSample[] {
   const clusters = new Set(requests.map(({ cluster }) => cluster));
   return [...clusters].flatMap((cluster) =>
     RUN_STATES.map((state) => {
@@ -121,22 +121,22 @@ function runSamples({ requests }: Figures): readonly Sample[] {
 }
 
 /** Webhooks are never counted by address: a stranger could make up any number of those. */
-const webhookSamples = (counts: MetricParts['hooks']): readonly Sample[] =>
+const webhookSamples = (counts: MetricParts['hooks']): readonly MetricSample[] =>
   Object.entries(counts ?? {}).map(([name, value]) => ({
     labels: { result: name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`) },
     value,
   }));
 
-const family = (name: string, help: string, samples: readonly Sample[]): Family => ({
+const family = (name: string, help: string, samples: readonly MetricSample[]): MetricFamily => ({
   name: `bascule_${name}`,
   help,
   samples,
 });
 
-const platformSamples = (counts: ReadonlyMap<string, number>): readonly Sample[] =>
+const platformSamples = (counts: ReadonlyMap<string, number>): readonly MetricSample[] =>
   [...counts].map(([platform, value]) => ({ labels: { platform }, value }));
 
-function monitoringFamilies(monitoring: MonitoringFigures, now: number): readonly Family[] {
+function monitoringFamilies(monitoring: MonitoringFigures, now: number): readonly MetricFamily[] {
   const counts = [...monitoring.counts()];
   const memories: ClusterMemory[] = [];
   for (const [cluster] of counts) {
@@ -197,7 +197,7 @@ function monitoringFamilies(monitoring: MonitoringFigures, now: number): readonl
 
 interface ClusterMemory {
   readonly cluster: string;
-  readonly memory: Remembered;
+  readonly memory: MemoryForMetrics;
 }
 
 /** These schemas read the little that is needed of the detectors' memory. Any other shape counts as unknown. */
@@ -213,7 +213,7 @@ const quorumMemory = z.object({
 const EARLIEST_REAL_SYNC = 1_000_000_000;
 
 /** Only existing jobs count. The last sync of a removed one is remembered, and would grow old for ever. */
-function replicationAgeSamples({ cluster, memory }: ClusterMemory, now: number): readonly Sample[] {
+function replicationAgeSamples({ cluster, memory }: ClusterMemory, now: number): readonly MetricSample[] {
   const jobs = replicationMemory.safeParse(memory.parts['replication']).data?.jobs;
   return Object.entries(memory.world.syncs)
     .filter(([job, { lastSync }]) => lastSync >= EARLIEST_REAL_SYNC && (!jobs || job in jobs))
@@ -223,7 +223,7 @@ function replicationAgeSamples({ cluster, memory }: ClusterMemory, now: number):
     }));
 }
 
-function lastBackupSamples({ cluster, memory }: ClusterMemory): readonly Sample[] {
+function lastBackupSamples({ cluster, memory }: ClusterMemory): readonly MetricSample[] {
   const lastBackups = coverageMemory.safeParse(memory.parts['coverage']).data?.good ?? {};
   return Object.entries(lastBackups)
     .filter(([vmid]) => Number(vmid) in memory.world.guests)
@@ -231,7 +231,7 @@ function lastBackupSamples({ cluster, memory }: ClusterMemory): readonly Sample[
 }
 
 /** There is no sample while the votes are unknown. */
-function quorumMarginSamples({ cluster, memory }: ClusterMemory): readonly Sample[] {
+function quorumMarginSamples({ cluster, memory }: ClusterMemory): readonly MetricSample[] {
   const nodes = haMemory.safeParse(memory.parts['ha']).data?.nodes;
   const quorum = quorumMemory.safeParse(memory.parts['quorum']).data;
   if (!nodes || !quorum) return [];

@@ -1,21 +1,21 @@
 /** This file writes the text format of Prometheus, version 0.0.4, which `/metrics` answers with. */
 
-export interface Family {
+export interface MetricFamily {
   /** The name ends in `_total` when the value only grows, as in `bascule_polls_total`. */
   readonly name: string;
   readonly help: string;
-  readonly samples: readonly Sample[];
+  readonly samples: readonly MetricSample[];
 }
 
-export interface Sample {
+export interface MetricSample {
   readonly labels?: Readonly<Record<string, string>>;
   readonly value: number;
 }
 
-export const CONTENT_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
+export const PROMETHEUS_CONTENT_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 
 /** Families without samples are left out: nothing is known, which is not zero. */
-export function exposition(families: readonly Family[]): string {
+export function formatPrometheus(families: readonly MetricFamily[]): string {
   return families
     .filter(({ samples }) => samples.length > 0)
     .map(({ name, help, samples }) => {

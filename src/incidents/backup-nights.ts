@@ -1,6 +1,12 @@
 import { DateTime } from 'luxon';
 import { z } from 'zod';
-import { type BackupNights, movedTo, type NightResult, nightOf, withResults } from '../core/backup-nights.ts';
+import {
+  advanceToNight,
+  type BackupNights,
+  backupNightOf,
+  type NightResult,
+  withNightResults,
+} from '../core/backup-nights.ts';
 import type { News } from '../core/news.ts';
 import { eachInSlices } from '../core/slices.ts';
 import { toMs } from '../core/time-units.ts';
@@ -17,7 +23,7 @@ const RESULTS_PER_SLICE = 20;
 const ENDED_BACKUP_KINDS = /^backup-(succeeded|partial|failed|aborted|node-died)/;
 
 /** Records how each guest's backups went, for the calendar: Proxmox forgets its tasks, and storages prune their archives. */
-export class KeptNights {
+export class BackupNightRecorder {
   readonly #parts: IncidentParts;
   /** For each cluster, this is the last night whose missing backups were recorded. */
   readonly #completedNights = new Map<string, string>();
@@ -27,24 +33,24 @@ export class KeptNights {
   }
 
   /** Records what the news of backup runs say about each guest. */
-  async note(cluster: string, news: readonly News[], at: number): Promise<void> {
+  async recordRuns(cluster: string, news: readonly News[], at: number): Promise<void> {
     const runs = news.filter(({ kind }) => ENDED_BACKUP_KINDS.test(kind));
     const results: NightResult[] = [];
     for await (const run of eachInSlices(runs)) {
       const runSeconds = run.startedAt ?? run.endedAt ?? run.at;
       const runAt = runSeconds === undefined ? at : toMs(runSeconds);
-      const night = nightOf(runAt, this.#zone(cluster));
+      const night = backupNightOf(runAt, this.#zone(cluster));
       for (const guest of run.guests ?? []) results.push({ vmid: guest.vmid, night, result: resultLetter(guest) });
     }
     if (results.length > 0) await this.#addResults(cluster, await this.of(cluster, at), results);
   }
 
   /** Records once each morning which guests got no backup. If no backup of any guest can be seen, that is unknown. */
-  async pass(cluster: string, at: number): Promise<void> {
+  async recordMissing(cluster: string, at: number): Promise<void> {
     const { guests, lastGood } = this.#parts;
     const zone = this.#zone(cluster);
     const { hour } = DateTime.fromMillis(at, { zone });
-    const night = nightOf(at, zone);
+    const night = backupNightOf(at, zone);
     if (hour < MORNING_HOUR || hour >= NOON_HOUR || this.#completedNights.get(cluster) === night) return;
 
     const vmids = (guests?.(cluster) ?? []).map(({ vmid }) => vmid);
@@ -63,7 +69,7 @@ export class KeptNights {
     const results: NightResult[] = [];
     for await (const vmid of eachInSlices(withoutResult)) {
       const lastBackup = lastBackups.get(vmid);
-      const isBackedUp = lastBackup !== undefined && nightOf(toMs(lastBackup), zone) === night;
+      const isBackedUp = lastBackup !== undefined && backupNightOf(toMs(lastBackup), zone) === night;
       results.push({ vmid, night, result: isBackedUp ? 'f' : '-' });
     }
     await this.#addResults(cluster, { last: stored.last, guests: histories }, results);
@@ -73,14 +79,14 @@ export class KeptNights {
   async of(cluster: string, at: number): Promise<BackupNights> {
     const text = await this.#parts.store.setting(settingKey(cluster));
     const stored = storedNights.safeParse(JSON.parse(text ?? 'null')).data;
-    return movedTo(stored ?? { last: '', guests: {} }, nightOf(at, this.#zone(cluster)));
+    return advanceToNight(stored ?? { last: '', guests: {} }, backupNightOf(at, this.#zone(cluster)));
   }
 
   async #addResults(cluster: string, before: BackupNights, results: readonly NightResult[]): Promise<void> {
     let nights = before;
     const slices = Map.groupBy(results, (_, index) => Math.floor(index / RESULTS_PER_SLICE));
-    for await (const slice of eachInSlices([...slices.values()])) nights = withResults(nights, slice);
-    await keepNights(this.#parts.store, cluster, nights);
+    for await (const slice of eachInSlices([...slices.values()])) nights = withNightResults(nights, slice);
+    await saveBackupNights(this.#parts.store, cluster, nights);
   }
 
   #zone(cluster: string): string {
@@ -88,7 +94,7 @@ export class KeptNights {
   }
 }
 
-export const keepNights = (
+export const saveBackupNights = (
   store: Pick<IncidentParts['store'], 'saveSetting'>,
   cluster: string,
   nights: BackupNights,

@@ -1,7 +1,7 @@
 import type { News } from '../core/news.ts';
 import { titleLineOf } from './card-text.ts';
-import { badGuests, groupOf, isFailedBackup } from './kinds.ts';
-import { haveOneWire, isOfSystem, saysWire } from './system-groups.ts';
+import { groupOfKind, guestsWithProblem, isFailedBackup } from './kinds.ts';
+import { isNetworkFault, isSystemNews, mayShareNetworkFault } from './system-groups.ts';
 
 /** This file decides which problems have one cause, as far as can be seen. They share a card, and notify once. */
 
@@ -10,33 +10,33 @@ const SAME_CHECK_WITHIN = 20;
 
 export function haveOneCause(one: News, other: News): boolean {
   // When a system's alert moves to another node it keeps its start time, which says nothing about the new cause.
-  if (one.incident === other.incident && isOfSystem(one)) return false;
-  if (stateOneCause(one, other) || haveOneWire(one, other) || concernSameStorage(one, other)) return true;
+  if (one.incident === other.incident && isSystemNews(one)) return false;
+  if (haveStatedCause(one, other) || mayShareNetworkFault(one, other) || concernSameStorage(one, other)) return true;
   if (one.cause !== undefined && other.cause !== undefined) return false;
   return failAlike(one, other) || beganTogether(one, other);
 }
 
 /** A cause that detectors state holds however long ago the first problem began, unlike one guessed from words and times. */
-export const stateOneCause = (one: News, other: News): boolean =>
+export const haveStatedCause = (one: News, other: News): boolean =>
   (one.cause !== undefined && one.cause === other.cause) || explains(one, other) || explains(other, one);
 
 const explains = ({ incident }: News, { explainedBy = [] }: News): boolean => explainedBy.includes(incident);
 
 /** A guest whose backup failed soon has no recent one. The card of the failure already names its last successful backup. */
-export function followsFromFailures(news: News, open: readonly News[]): boolean {
-  const old = badGuests(news);
+export function followsFromFailedBackups(news: News, open: readonly News[]): boolean {
+  const old = guestsWithProblem(news);
   if (news.kind !== 'backup-too-old' || old.length === 0) return false;
   const failed = new Set(open.filter(({ kind }) => isFailedBackup(kind)).flatMap(affectedVmids));
   return old.every(({ vmid }) => failed.has(vmid));
 }
 
-const affectedVmids = (news: News): number[] => badGuests(news).map(({ vmid }) => vmid);
+const affectedVmids = (news: News): number[] => guestsWithProblem(news).map(({ vmid }) => vmid);
 
 /** An offline storage and the backups that fail because of it are one problem, whichever is reported first. */
 function concernSameStorage(one: News, other: News): boolean {
   const storage = one.facts?.['storage'];
   if (storage === undefined || storage !== other.facts?.['storage']) return false;
-  const groups = [groupOf(one.kind), groupOf(other.kind)].sort().join();
+  const groups = [groupOfKind(one.kind), groupOfKind(other.kind)].sort().join();
   // A backup that failed for its hook script or its guest names its storage too.
   const blamesOther = ({ blames }: News) => blames !== undefined && !blames.includes('storage');
   if (groups === 'backup,storage') return !blamesOther(one) && !blamesOther(other);
@@ -47,14 +47,14 @@ function concernSameStorage(one: News, other: News): boolean {
 
 /** Jobs often fail one after the other, each with the same error about another guest. */
 function failAlike(one: News, other: News): boolean {
-  const group = groupOf(one.kind);
+  const group = groupOfKind(one.kind);
   const isJob = group === 'backup' || group === 'replication';
-  return isJob && group === groupOf(other.kind) && reasonWithoutNumbers(one) === reasonWithoutNumbers(other);
+  return isJob && group === groupOfKind(other.kind) && reasonWithoutNumbers(one) === reasonWithoutNumbers(other);
 }
 
 function reasonWithoutNumbers(news: News): string {
   const { facts = {}, text } = news;
-  const guestError = badGuests(news).find(({ error }) => error !== undefined)?.error;
+  const guestError = guestsWithProblem(news).find(({ error }) => error !== undefined)?.error;
   const candidates = [facts['rootCause'], guestError, facts['error'], facts['reason']];
   const reason = candidates.find((candidate) => typeof candidate === 'string') ?? titleLineOf(text);
   return reason.replace(/\d+/g, '');
@@ -62,7 +62,7 @@ function reasonWithoutNumbers(news: News): string {
 
 function beganTogether(one: News, other: News): boolean {
   // Problems that a network fault can explain are judged by mayShareNetworkFault alone.
-  if (saysWire(one) || saysWire(other)) return false;
+  if (isNetworkFault(one) || isNetworkFault(other)) return false;
   const oneStart = one.startedAt ?? one.at;
   const otherStart = other.startedAt ?? other.at;
   if (one.kind !== other.kind || oneStart === undefined || otherStart === undefined) return false;

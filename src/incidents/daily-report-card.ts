@@ -1,20 +1,20 @@
 import { DateTime } from 'luxon';
-import type { Card, Text } from '../core/card.ts';
-import { type Incident, type Silence, silenceText } from '../core/incident.ts';
-import { type KeepOff, orderLine } from '../core/keep-off.ts';
+import type { Card, CardText } from '../core/card.ts';
+import { describeSilence, type Incident, type Silence } from '../core/incident.ts';
+import { type KeepOffOrder, keepOffLine } from '../core/keep-off.ts';
 import type { News } from '../core/news.ts';
 import type { BackupCalendar } from '../core/picture.ts';
 import type { SystemReport } from '../core/systems.ts';
-import { count, date, dayAndTime, dayNear, duration } from '../core/text/format.ts';
-import { said } from '../core/text/said.ts';
+import { countOf, formatDate, formatDayNear, formatDuration, formatWeekdayAndTime } from '../core/text/format.ts';
+import { cardText } from '../core/text/said.ts';
 import { toMs, toSeconds } from '../core/time-units.ts';
-import { guestName, guestNames } from '../monitoring/detectors/guest-names.ts';
+import { listVmidsAndNames, vmidAndName } from '../monitoring/detectors/guest-names.ts';
 import { incidentCard, withoutAge } from './card.ts';
-import { type Notes, notedLines, warningLines } from './daily-report-notes.ts';
-import { isUnseen } from './ending.ts';
+import { backupWarningLines, type DailyNotes, dailyNoteLines } from './daily-report-notes.ts';
+import { hasEndedWithoutProof } from './ending.ts';
 import { openMembers } from './group.ts';
-import { badGuests, isFailedBackup } from './kinds.ts';
-import type { Vitals } from './parts.ts';
+import { guestsWithProblem, isFailedBackup } from './kinds.ts';
+import type { OldestCopies } from './parts.ts';
 
 /** The daily report says what is open, how the backups went, and what is easily forgotten. */
 
@@ -23,7 +23,7 @@ const MAX_OPEN_LINES = 5;
 const MAX_ENDED_LINES = 8;
 
 /** In a backup test, a backup is restored to see whether that works. */
-export interface BackupTest {
+export interface BackupTestResult {
   /** The vmid and the name, such as `103 nutrition`. */
   readonly guest: string;
   readonly passed: boolean;
@@ -33,73 +33,77 @@ export interface BackupTest {
   readonly at: number;
 }
 
-export interface DailyReportScene {
+export interface DailyReportFacts {
   readonly cluster: string;
   readonly zone: string;
   readonly now: number;
-  readonly notes: Notes;
+  readonly notes: DailyNotes;
   /** These are the open incidents, and those that were resolved since the last daily report. */
   readonly incidents: readonly Incident[];
   readonly silences: readonly Silence[];
-  readonly keepOff?: readonly KeepOff[];
-  readonly vitals?: Vitals;
+  readonly keepOff?: readonly KeepOffOrder[];
+  readonly vitals?: OldestCopies;
   /** These tests ran since the last daily report. */
-  readonly tests?: readonly BackupTest[];
+  readonly tests?: readonly BackupTestResult[];
   /** The calendar is given only on Mondays. */
   readonly backups?: BackupCalendar | undefined;
   readonly systems?: readonly SystemReport[] | undefined;
   readonly nameOf: (person: string) => string;
 }
 
-export function dailyReportCard(scene: DailyReportScene): Card {
+export function dailyReportCard(scene: DailyReportFacts): Card {
   const { cluster, incidents, now, zone, notes } = scene;
   const open = incidents.filter(({ state }) => state === 'open');
   const ended = incidents.filter(({ state, resolvedAt = 0 }) => state === 'resolved' && resolvedAt >= notes.since);
-  const unproven = ended.filter(isUnseen);
-  const resolved = ended.filter((incident) => !isUnseen(incident));
+  const unproven = ended.filter(hasEndedWithoutProof);
+  const resolved = ended.filter((incident) => !hasEndedWithoutProof(incident));
   const recentNews = incidents.flatMap(({ news }) => news).filter((news) => happenedSince(news, notes.since));
 
   const lines = [
-    ...(scene.keepOff ?? []).map(orderLine),
+    ...(scene.keepOff ?? []).map(keepOffLine),
     ...openLines(open, scene),
     ...endedLines(unproven, 'ended without proof', scene),
     backupSummary(notes, recentNews, open),
-    ...warningLines(notes, recentNews),
+    ...backupWarningLines(notes, recentNews),
     ...testLines(scene),
     ...silenceLines(scene),
-    ...notedLines(notes, 'lines'),
+    ...dailyNoteLines(notes, 'lines'),
   ];
-  if (isWeekly(now, zone)) lines.push(...Object.values(notes.updates), ...adviceLines(scene));
+  if (isWeeklyReportDay(now, zone)) lines.push(...Object.values(notes.updates), ...adviceLines(scene));
   if (open.length > 0) lines.push('Next: {root}alert list');
 
-  const problems = open.length === 0 ? 'no open problems' : count(open.length, 'open problem');
+  const problems = open.length === 0 ? 'no open problems' : countOf(open.length, 'open problem');
   return {
     title: `Daily report, cluster ${cluster}: ${problems}`,
     tone: open.length + unproven.length === 0 ? 'good' : 'plain',
     lines,
-    details: [...endedLines(resolved, 'resolved', scene), ...notedLines(notes, 'details'), ...oldestCopyLines(scene)],
+    details: [
+      ...endedLines(resolved, 'resolved', scene),
+      ...dailyNoteLines(notes, 'details'),
+      ...oldestCopyLines(scene),
+    ],
     picture: scene.backups,
-    footer: `${date(now, zone)} · since ${dayAndTime(notes.since, zone)}`,
+    footer: `${formatDate(now, zone)} · since ${formatWeekdayAndTime(notes.since, zone)}`,
   };
 }
 
-const cardTitle = (incident: Incident, scene: DailyReportScene): string =>
+const cardTitle = (incident: Incident, scene: DailyReportFacts): string =>
   incidentCard(incident, { ...scene, disabled: new Set() }).title;
 
 /** Each line links to the card of its alert, where the buttons are. */
-function openLines(open: readonly Incident[], scene: DailyReportScene): readonly Text[] {
+function openLines(open: readonly Incident[], scene: DailyReportFacts): readonly CardText[] {
   const lines = open.slice(0, MAX_OPEN_LINES).map((incident) => {
     const { openedAt, held, id } = incident;
     const link = { says: withoutAge(cardTitle(incident, scene)), to: { alert: id } };
     const whyNotPosted = held ? ` (${held})` : '';
-    return said`${link}, since ${dayNear(openedAt, scene.now, scene.zone)}${whyNotPosted}`;
+    return cardText`${link}, since ${formatDayNear(openedAt, scene.now, scene.zone)}${whyNotPosted}`;
   });
   if (open.length > MAX_OPEN_LINES) lines.push(`and ${open.length - MAX_OPEN_LINES} more`);
   return lines;
 }
 
 /** An alert that ended before anybody had to be notified appears here for the first time. */
-function endedLines(ended: readonly Incident[], how: string, scene: DailyReportScene): readonly string[] {
+function endedLines(ended: readonly Incident[], how: string, scene: DailyReportFacts): readonly string[] {
   const lines = ended.slice(0, MAX_ENDED_LINES).map((incident) => cardTitle(incident, scene));
   if (ended.length > MAX_ENDED_LINES) lines.push(`and ${ended.length - MAX_ENDED_LINES} more ${how}`);
   return lines;
@@ -112,10 +116,10 @@ function happenedSince({ at, endedAt = at, startedAt }: News, since: number): bo
 }
 
 function distinctAffectedGuests(news: readonly News[]) {
-  return [...new Map(news.flatMap(badGuests).map((guest) => [guest.vmid, guest])).values()];
+  return [...new Map(news.flatMap(guestsWithProblem).map((guest) => [guest.vmid, guest])).values()];
 }
 
-function backupSummary(notes: Notes, recentNews: readonly News[], open: readonly Incident[]): string {
+function backupSummary(notes: DailyNotes, recentNews: readonly News[], open: readonly Incident[]): string {
   const failedRuns = recentNews.filter(({ kind }) => isFailedBackup(kind));
   const failed = distinctAffectedGuests(failedRuns);
   const failedVmids = new Set(failed.map(({ vmid }) => vmid));
@@ -132,28 +136,30 @@ function backupSummary(notes: Notes, recentNews: readonly News[], open: readonly
   const successfulRuns = notes.counts['backup-succeeded'] ?? 0;
 
   const parts: string[] = [];
-  if (backedUp.size > 0) parts.push(`${count(backedUp.size, 'guest')} OK`);
-  else if (successfulRuns > 0) parts.push(`${count(successfulRuns, 'run')} OK`);
-  if (failed.length > 0) parts.push(`${failed.length} FAILED (${guestNames(failed)})`);
-  if (tooOld.length > 0) parts.push(`${tooOld.length} too old (${guestNames(tooOld)})`);
-  if (withoutJob.length > 0) parts.push(`${withoutJob.length} without a backup job (${guestNames(withoutJob)})`);
+  if (backedUp.size > 0) parts.push(`${countOf(backedUp.size, 'guest')} OK`);
+  else if (successfulRuns > 0) parts.push(`${countOf(successfulRuns, 'run')} OK`);
+  if (failed.length > 0) parts.push(`${failed.length} FAILED (${listVmidsAndNames(failed)})`);
+  if (tooOld.length > 0) parts.push(`${tooOld.length} too old (${listVmidsAndNames(tooOld)})`);
+  if (withoutJob.length > 0) parts.push(`${withoutJob.length} without a backup job (${listVmidsAndNames(withoutJob)})`);
   if (parts.length === 0) return 'Backups: none seen';
   return `Backups: ${parts.join(', ')}`;
 }
 
-function testLines({ tests = [], zone }: DailyReportScene): readonly string[] {
+function testLines({ tests = [], zone }: DailyReportFacts): readonly string[] {
   if (tests.length === 0) return [];
   const failedFirst = tests.toSorted((a, b) => Number(a.passed) - Number(b.passed) || a.at - b.at);
-  const results = failedFirst.map((test) => `${test.guest} ${testResult(test)} (${dayAndTime(test.at, zone)})`);
+  const results = failedFirst.map(
+    (test) => `${test.guest} ${testResult(test)} (${formatWeekdayAndTime(test.at, zone)})`,
+  );
   return [`Backup tests: ${results.join(', ')}`];
 }
 
-function testResult({ passed, checked }: BackupTest): string {
+function testResult({ passed, checked }: BackupTestResult): string {
   if (!passed) return 'FAILED';
   return checked ? 'passed' : 'starts, services not checked';
 }
 
-function adviceLines({ systems = [] }: DailyReportScene): readonly string[] {
+function adviceLines({ systems = [] }: DailyReportFacts): readonly string[] {
   const advised: string[] = [];
   for (const { title, advice = [] } of systems) {
     if (advice.length > 0) advised.push(`${title} (${advice.length})`);
@@ -163,24 +169,25 @@ function adviceLines({ systems = [] }: DailyReportScene): readonly string[] {
 }
 
 /** The oldest replica and the oldest backup show what would be lost if everything failed now. */
-function oldestCopyLines({ vitals, now }: DailyReportScene): readonly string[] {
+function oldestCopyLines({ vitals, now }: DailyReportFacts): readonly string[] {
   const { replication, backup } = vitals ?? {};
-  const age = (at: number) => `${duration(toSeconds(now) - at)} old`;
+  const age = (at: number) => `${formatDuration(toSeconds(now) - at)} old`;
   const lines: string[] = [];
   if (replication) lines.push(`Oldest replica: ${replication.job}, ${age(replication.lastSync)}`);
-  if (backup) lines.push(`Oldest backup: ${guestName(backup)}, ${age(backup.at)}`);
+  if (backup) lines.push(`Oldest backup: ${vmidAndName(backup)}, ${age(backup.at)}`);
   return lines;
 }
 
 /** A silence with no end is easily forgotten, so every report names it. */
-function silenceLines({ silences, nameOf }: DailyReportScene): readonly string[] {
+function silenceLines({ silences, nameOf }: DailyReportFacts): readonly string[] {
   return silences
     .filter(({ until }) => until === undefined)
     .map((silence) => {
       const { by, reason, id } = silence;
-      return `Silenced with no end: ${silenceText(silence)} by ${nameOf(by)}: ${reason} (${id})`;
+      return `Silenced with no end: ${describeSilence(silence)} by ${nameOf(by)}: ${reason} (${id})`;
     });
 }
 
 /** Monday's report also has what is posted only once a week, such as available updates. */
-export const isWeekly = (now: number, zone: string): boolean => DateTime.fromMillis(now, { zone }).weekday === MONDAY;
+export const isWeeklyReportDay = (now: number, zone: string): boolean =>
+  DateTime.fromMillis(now, { zone }).weekday === MONDAY;

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import type { News } from '../core/news.ts';
-import { canonical } from '../core/plan.ts';
-import { someOf } from '../monitoring/detectors/guest-names.ts';
+import { canonicalJson } from '../core/plan.ts';
+import { listFirstNames } from '../monitoring/detectors/guest-names.ts';
 
 /** The notes hold what has happened since the last daily report. They are stored as JSON. */
-export const notesSchema = z.strictObject({
+export const dailyNotesSchema = z.strictObject({
   /** The notes begin at this time, in epoch milliseconds. */
   since: z.number(),
   /** This counts the news of each kind. */
@@ -21,9 +21,9 @@ export const notesSchema = z.strictObject({
   /** These are hashes of the newest news, so that one which arrives twice counts once. */
   seen: z.array(z.string()),
 });
-export type Notes = z.infer<typeof notesSchema>;
+export type DailyNotes = z.infer<typeof dailyNotesSchema>;
 
-export const blankNotes = (since: number): Notes => ({
+export const emptyDailyNotes = (since: number): DailyNotes => ({
   since,
   counts: {},
   backedUp: [],
@@ -41,10 +41,10 @@ const MAX_WARNINGS_SHOWN = 5;
 /** News of these kinds get no line of their own while their severity is only `info`. */
 const ROUTINE_KINDS = /^(backup-(succeeded$|verify|sync)|datastore-|site-)/;
 
-export function noted(before: Notes, news: readonly News[]): Notes {
+export function addToDailyNotes(before: DailyNotes, news: readonly News[]): DailyNotes {
   let notes = before;
   for (const item of news) {
-    const hash = createHash('sha256').update(canonical(item)).digest('base64').slice(0, 12);
+    const hash = createHash('sha256').update(canonicalJson(item)).digest('base64').slice(0, 12);
     if (notes.seen.includes(hash)) continue;
     notes = { ...addNote(notes, item), seen: [...notes.seen, hash].slice(-MAX_HASHES) };
   }
@@ -64,7 +64,7 @@ function reportLine({ kind, text }: News): string {
   return title;
 }
 
-function addNote(notes: Notes, news: News): Notes {
+function addNote(notes: DailyNotes, news: News): DailyNotes {
   if (news.kind === 'updates-available') return { ...notes, updates: withUpdate(notes.updates, news) };
   return {
     ...notes,
@@ -75,7 +75,7 @@ function addNote(notes: Notes, news: News): Notes {
   };
 }
 
-function withUpdate(updates: Notes['updates'], news: News): Notes['updates'] {
+function withUpdate(updates: DailyNotes['updates'], news: News): DailyNotes['updates'] {
   const key = news.node ?? news.incident;
   const { [key]: _, ...others } = updates;
   if (news.facts?.['count'] === 0) return others;
@@ -88,7 +88,7 @@ function backedUpVmids({ kind, guest, guests }: News): readonly number[] {
   return guest ? [guest.vmid] : [];
 }
 
-function withLine(before: Notes['lines'], news: News): Notes['lines'] {
+function withLine(before: DailyNotes['lines'], news: News): DailyNotes['lines'] {
   const lines = { ...before };
   const isOnlyCounted = (ROUTINE_KINDS.test(news.kind) && news.severity === 'info') || remarksOf(news).length > 0;
   if (!isOnlyCounted) {
@@ -103,7 +103,7 @@ function withLine(before: Notes['lines'], news: News): Notes['lines'] {
 const remarksFact = z.array(z.object({ words: z.string(), guests: z.array(z.string()) }));
 const remarksOf = ({ facts }: News) => remarksFact.safeParse(facts?.['remarks']).data ?? [];
 
-type Warnings = NonNullable<Notes['warnings']>;
+type Warnings = NonNullable<DailyNotes['warnings']>;
 
 function withWarnings(before: Warnings, news: News): Warnings {
   const warnings = new Map(Object.entries(before));
@@ -116,11 +116,11 @@ function withWarnings(before: Warnings, news: News): Warnings {
 }
 
 /** Lists each warning once, in its own words. `runs` belong to alerts, which is why they are not in the notes. */
-export function warningLines(notes: Notes, runs: readonly News[]): readonly string[] {
+export function backupWarningLines(notes: DailyNotes, runs: readonly News[]): readonly string[] {
   const warnings = Object.entries(runs.reduce(withWarnings, notes.warnings ?? {}));
   const lines = warnings
     .slice(0, MAX_WARNINGS_SHOWN)
-    .map(([text, affected]) => `Backup warning (${someOf(affected, 3)}): ${text}`);
+    .map(([text, affected]) => `Backup warning (${listFirstNames(affected, 3)}): ${text}`);
   if (warnings.length > lines.length) lines.push(`and ${warnings.length - lines.length} more warnings`);
   return lines;
 }
@@ -128,12 +128,12 @@ export function warningLines(notes: Notes, runs: readonly News[]): readonly stri
 const isReportedOnce = (key: string): boolean => key.startsWith('system-backup-missing/');
 
 /** A line that no later report repeats belongs to the card's `lines`, where it is read. The others are `details`. */
-export function notedLines({ lines }: Notes, section: 'lines' | 'details'): readonly string[] {
+export function dailyNoteLines({ lines }: DailyNotes, section: 'lines' | 'details'): readonly string[] {
   const inSection = Object.entries(lines).filter(([key]) => isReportedOnce(key) === (section === 'lines'));
   return [...new Set(inSection.map(([, line]) => line))];
 }
 
 /** Returns the notes with which the next report begins. Updates stay in them until they were posted. */
-export function afterReport({ seen, updates }: Notes, now: number, wereUpdatesPosted: boolean): Notes {
-  return { ...blankNotes(now), seen, updates: wereUpdatesPosted ? {} : updates };
+export function notesAfterReport({ seen, updates }: DailyNotes, now: number, wereUpdatesPosted: boolean): DailyNotes {
+  return { ...emptyDailyNotes(now), seen, updates: wereUpdatesPosted ? {} : updates };
 }

@@ -1,28 +1,39 @@
 import { DateTime } from 'luxon';
-import { calendarPicture, lastNights } from '../core/backup-calendar.ts';
-import { changesOf } from '../core/changes/of-step.ts';
-import { silencesOf } from '../core/incident.ts';
+import { backupCalendarPicture, lastBackupNights } from '../core/backup-calendar.ts';
+import { changesOfPlan } from '../core/changes/of-step.ts';
+import { readActiveSilences } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import type { BackupCalendar } from '../core/picture.ts';
 import { eachInSlices } from '../core/slices.ts';
 import { placeKey } from '../messages/places.ts';
-import type { KeptNights } from './backup-nights.ts';
-import { type BackupTest, type DailyReportScene, dailyReportCard, isWeekly } from './daily-report-card.ts';
-import { afterReport, blankNotes, type Notes, noted, notesSchema } from './daily-report-notes.ts';
-import type { OpenOrders } from './node-orders.ts';
+import type { BackupNightRecorder } from './backup-nights.ts';
+import {
+  type BackupTestResult,
+  type DailyReportFacts,
+  dailyReportCard,
+  isWeeklyReportDay,
+} from './daily-report-card.ts';
+import {
+  addToDailyNotes,
+  type DailyNotes,
+  dailyNotesSchema,
+  emptyDailyNotes,
+  notesAfterReport,
+} from './daily-report-notes.ts';
+import type { KeepOffOrders } from './node-orders.ts';
 import type { IncidentParts } from './parts.ts';
-import { nextTime } from './quiet-hours.ts';
-import { routesOf } from './routes.ts';
+import { nextTimeOfDay } from './quiet-hours.ts';
+import { clusterAlertRoutes } from './routes.ts';
 
 /** Collects notes for the daily report, and posts it when it is due. Both the notes and the due time are stored. */
 export class DailyReport {
   readonly #parts: IncidentParts;
-  readonly #nights: KeptNights;
-  readonly #orders: OpenOrders;
+  readonly #nights: BackupNightRecorder;
+  readonly #orders: KeepOffOrders;
   /** Each cluster's due time is cached here, so that a tick need not ask the store. */
   readonly #nextDueAt = new Map<string, number>();
 
-  constructor(parts: IncidentParts, nights: KeptNights, orders: OpenOrders) {
+  constructor(parts: IncidentParts, nights: BackupNightRecorder, orders: KeepOffOrders) {
     this.#orders = orders;
     this.#parts = parts;
     this.#nights = nights;
@@ -31,7 +42,7 @@ export class DailyReport {
   async note(cluster: string, news: readonly News[], at: number): Promise<void> {
     if (news.length === 0) return;
     let notes = await this.#loadNotes(cluster, at);
-    for await (const item of eachInSlices(news)) notes = noted(notes, [item]);
+    for await (const item of eachInSlices(news)) notes = addToDailyNotes(notes, [item]);
     await this.#saveNotes(cluster, notes);
   }
 
@@ -41,33 +52,33 @@ export class DailyReport {
     const settings = config.clusters[cluster];
     if (!settings || (this.#nextDueAt.get(cluster) ?? 0) > now) return;
     const deadlineKey = `digest/${cluster}/${settings.digest.at}/${settings.zone}`;
-    const dueAt = await store.due(deadlineKey);
+    const dueAt = await store.scheduleDueAt(deadlineKey);
     if (dueAt !== undefined && dueAt > now) {
       this.#nextDueAt.set(cluster, dueAt);
       return;
     }
 
-    const nextAt = nextTime(settings.digest.at, settings.zone, now);
+    const nextAt = nextTimeOfDay(settings.digest.at, settings.zone, now);
     if (dueAt === undefined) {
       // The first report covers the time from now on.
       await this.#saveNotes(cluster, await this.#loadNotes(cluster, now));
-      await store.advance(deadlineKey, now, nextAt);
+      await store.advanceSchedule(deadlineKey, now, nextAt);
     } else {
       const scene = await this.#gatherFacts(cluster, settings.zone, now);
       // It is posted before the deadline moves. Its key is the day, so a crash in between yields the same message again.
       await this.#post(scene);
-      await store.advance(deadlineKey, dueAt, nextAt);
-      await this.#saveNotes(cluster, afterReport(scene.notes, now, isWeekly(now, settings.zone)));
+      await store.advanceSchedule(deadlineKey, dueAt, nextAt);
+      await this.#saveNotes(cluster, notesAfterReport(scene.notes, now, isWeeklyReportDay(now, settings.zone)));
     }
     this.#nextDueAt.set(cluster, nextAt);
   }
 
-  async #gatherFacts(cluster: string, zone: string, now: number): Promise<DailyReportScene> {
+  async #gatherFacts(cluster: string, zone: string, now: number): Promise<DailyReportFacts> {
     const { nameOf, store, vitals } = this.#parts;
     const notes = await this.#loadNotes(cluster, now);
     const open = await store.incidents({ cluster, states: ['open'] });
     const resolved = await store.incidents({ cluster, states: ['resolved'], since: notes.since });
-    const silences = await silencesOf({ entries: (collection) => store.keptRecords(collection) }, cluster, now);
+    const silences = await readActiveSilences({ entries: (collection) => store.keptRecords(collection) }, cluster, now);
     return {
       cluster,
       zone,
@@ -80,7 +91,7 @@ export class DailyReport {
       keepOff: (await this.#orders.of(cluster)).keepOff,
       tests: await this.#backupTests(cluster, notes.since),
       systems: this.#parts.systems?.(cluster),
-      backups: isWeekly(now, zone) ? await this.#calendar(cluster, now) : undefined,
+      backups: isWeeklyReportDay(now, zone) ? await this.#calendar(cluster, now) : undefined,
     };
   }
 
@@ -88,26 +99,26 @@ export class DailyReport {
     const guests = this.#parts.guests?.(cluster) ?? [];
     const nights = await this.#nights.of(cluster, now);
     if (!guests.some(({ vmid }) => nights.guests[vmid])) return undefined;
-    return calendarPicture(lastNights(nights, guests));
+    return backupCalendarPicture(lastBackupNights(nights, guests));
   }
 
-  async #backupTests(cluster: string, since: number): Promise<readonly BackupTest[]> {
+  async #backupTests(cluster: string, since: number): Promise<readonly BackupTestResult[]> {
     const ended = await this.#parts.store.requests({ cluster, since, states: ['done', 'failed'], limit: 1000 });
     return ended
       .filter(({ command }) => command === 'backup test')
       .map(({ createdAt, endedAt = createdAt, plan, state }) => ({
         guest: `${plan.target.id} ${plan.target.name}`,
         passed: state === 'done',
-        checked: changesOf(plan).some(({ kind }) => kind === 'run-script'),
+        checked: changesOfPlan(plan).some(({ kind }) => kind === 'run-script'),
         at: endedAt,
       }));
   }
 
-  async #post(scene: DailyReportScene): Promise<void> {
+  async #post(scene: DailyReportFacts): Promise<void> {
     const { config, outbox } = this.#parts;
     const { cluster, now, zone } = scene;
     const day = DateTime.fromMillis(now, { zone }).toISODate();
-    for (const { place, digest, tags, pools } of routesOf(config, cluster)) {
+    for (const { place, digest, tags, pools } of clusterAlertRoutes(config, cluster)) {
       if (!digest) continue;
       // The calendar names every guest, so a channel that is meant for only some of them does not get it.
       const isForSomeGuests = tags.length + pools.length > 0;
@@ -116,13 +127,13 @@ export class DailyReport {
     }
   }
 
-  async #loadNotes(cluster: string, now: number): Promise<Notes> {
+  async #loadNotes(cluster: string, now: number): Promise<DailyNotes> {
     const text = await this.#parts.store.setting(`incidents/${cluster}/notes`);
     // Another version of Bascule may have stored another shape, and a daily report is not worth stopping for.
-    return notesSchema.safeParse(JSON.parse(text ?? 'null')).data ?? blankNotes(now);
+    return dailyNotesSchema.safeParse(JSON.parse(text ?? 'null')).data ?? emptyDailyNotes(now);
   }
 
-  #saveNotes(cluster: string, notes: Notes): Promise<void> {
+  #saveNotes(cluster: string, notes: DailyNotes): Promise<void> {
     return this.#parts.store.saveSetting(`incidents/${cluster}/notes`, JSON.stringify(notes));
   }
 }

@@ -1,35 +1,35 @@
 import type { Incident } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import { titleLineOf } from './card-text.ts';
-import { latest } from './group.ts';
+import { newestPerMember } from './group.ts';
 
 /** An alert is called resolved only with proof that the thing is OK again. Every other end has words of its own. */
 
 /** `unseen` is an end without proof. `lapsed` is the end of a one-off event, such as a mail, whose card closes after a day. */
-export type Ending = 'resolved' | 'unseen' | 'lapsed';
+export type IncidentEnding = 'resolved' | 'unseen' | 'lapsed';
 
 /** Returns undefined while the incident is open. */
-export function endingOf({ state, news }: Pick<Incident, 'state' | 'news'>): Ending | undefined {
+export function incidentEnding({ state, news }: Pick<Incident, 'state' | 'news'>): IncidentEnding | undefined {
   if (state === 'open') return undefined;
-  const members = latest(news);
+  const members = newestPerMember(news);
   if (members.some(({ unseen }) => unseen)) return 'unseen';
   return members.some(({ phase }) => phase !== 'ends') ? 'lapsed' : 'resolved';
 }
 
-export function isUnseen(incident: Pick<Incident, 'state' | 'news'>): boolean {
-  const ending = endingOf(incident);
+export function hasEndedWithoutProof(incident: Pick<Incident, 'state' | 'news'>): boolean {
+  const ending = incidentEnding(incident);
   return ending !== undefined && ending !== 'resolved';
 }
 
 /** These words stand before the title of an alert that has ended. */
-export const ENDING_WORDS: Readonly<Record<Ending, string>> = {
+export const ENDING_LABELS: Readonly<Record<IncidentEnding, string>> = {
   resolved: 'Resolved',
   unseen: 'No longer seen',
   lapsed: 'Closed after a day',
 };
 
 /** Returns the line that stands for this news in a list of several. */
-export function headline({ text, unseen }: Pick<News, 'text' | 'unseen'>): string {
+export function newsHeadline({ text, unseen }: Pick<News, 'text' | 'unseen'>): string {
   const title = titleLineOf(text);
-  return unseen ? `${ENDING_WORDS.unseen}: ${title}` : title;
+  return unseen ? `${ENDING_LABELS.unseen}: ${title}` : title;
 }

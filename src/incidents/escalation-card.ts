@@ -1,10 +1,10 @@
 import type { Card } from '../core/card.ts';
 import type { Escalation, Incident } from '../core/incident.ts';
-import { sentence } from '../core/text/format.ts';
-import { said, wordsOf } from '../core/text/said.ts';
-import { type CardScene, incidentCard } from './card.ts';
+import { capitalize } from '../core/text/format.ts';
+import { cardText, cardTextAsString } from '../core/text/said.ts';
+import { type AlertCardContext, incidentCard } from './card.ts';
 import { isNextStepLine, linkToAlert } from './card-text.ts';
-import { gravest, openMembers } from './group.ts';
+import { openMembers, worstKindAndSeverity } from './group.ts';
 
 /** An escalation is a new message about a change of an open alert. Its title is what a phone shows. */
 
@@ -14,28 +14,28 @@ const URGENT_STEP = /\b(OFF|NOW)\b/;
 const TITLE_PREFIXES: Readonly<Record<Escalation['why'], string>> = { new: 'NEW', worse: 'WORSE', asks: 'CHANGED' };
 
 /** Whether one of the problems that the escalation reported is still open. */
-export function stillHolds(incident: Incident, { members }: Escalation): boolean {
+export function isEscalationCurrent(incident: Incident, { members }: Escalation): boolean {
   return incident.state === 'open' && openMembers(incident).some((news) => members.includes(news.incident));
 }
 
 /** The card says what is true now, and not what was true when it was posted: an old order must not stay in the channel. */
-export function escalationCard(incident: Incident, escalation: Escalation, scene: CardScene): Card {
+export function escalationCard(incident: Incident, escalation: Escalation, scene: AlertCardContext): Card {
   const narrowed = narrowToEscalation(incident, escalation);
   const { title, tone, lines = [], table, code, footer } = incidentCard(narrowed, scene);
-  const detailsLine = said`Details: ${linkToAlert(incident.id)}`;
-  if (!stillHolds(incident, escalation)) return { title, tone, lines: [detailsLine] };
+  const detailsLine = cardText`Details: ${linkToAlert(incident.id)}`;
+  if (!isEscalationCurrent(incident, escalation)) return { title, tone, lines: [detailsLine] };
 
-  const nextStepLine = lines.map(wordsOf).find(isNextStepLine);
+  const nextStepLine = lines.map(cardTextAsString).find(isNextStepLine);
   const step = nextStepLine?.slice('Next: '.length).replace(/\.( .*)?$/, '');
   const isUrgent = escalation.why === 'asks' && step !== undefined && URGENT_STEP.test(step);
-  const prefix = isUrgent ? `${sentence(step)}.` : `${TITLE_PREFIXES[escalation.why]}:`;
+  const prefix = isUrgent ? `${capitalize(step)}.` : `${TITLE_PREFIXES[escalation.why]}:`;
   const job = narrowed === incident ? [] : jobLines(narrowed);
   return { title: `${prefix} ${title}`, tone, lines: [...job, ...lines, detailsLine], table, code, footer };
 }
 
 /** Once a later escalation says it all, an earlier one only links to the alert. */
-export function outdatedCard(incident: Incident, { why, title }: Escalation): Card {
-  const lines = [said`It has changed since: ${linkToAlert(incident.id)}`];
+export function outdatedEscalationCard(incident: Incident, { why, title }: Escalation): Card {
+  const lines = [cardText`It has changed since: ${linkToAlert(incident.id)}`];
   return { title: `${TITLE_PREFIXES[why]}: ${title}`, tone: 'plain', lines };
 }
 
@@ -49,7 +49,7 @@ function narrowToEscalation(incident: Incident, { members }: Escalation): Incide
   );
   if (!first || (members.includes(incident.key) && !isOneOfMany)) return incident;
   const state = openMembers({ news }).length > 0 ? incident.state : 'resolved';
-  return { ...incident, ...gravest(news, first), state, news };
+  return { ...incident, ...worstKindAndSeverity(news, first), state, news };
 }
 
 /** The jobs of a storm may all have the same title, so a single one is named. A card of several names them in its table. */

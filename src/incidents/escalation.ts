@@ -1,13 +1,13 @@
 import type { Escalation, Incident } from '../core/incident.ts';
 import type { News, NewsKind, Severity } from '../core/news.ts';
-import { SEVERITIES, weight } from '../core/severity.ts';
+import { SEVERITIES, severityRank } from '../core/severity.ts';
 import { DAY, HOUR, MINUTE, toMs } from '../core/time-units.ts';
-import { followsFromFailures, haveOneCause } from './causes.ts';
-import { headline } from './ending.ts';
-import { FLAPPING, GROUPED, isFlapping, openMembers } from './group.ts';
-import { atLeast, badGuests } from './kinds.ts';
+import { followsFromFailedBackups, haveOneCause } from './causes.ts';
+import { newsHeadline } from './ending.ts';
+import { FLAP_WINDOW_MS, GROUP_WINDOW_MS, isFlapping, openMembers } from './group.ts';
+import { guestsWithProblem, hasSeverityAtLeast } from './kinds.ts';
 import { replicasAtRisk } from './lost-changes.ts';
-import { isOfSystem } from './system-groups.ts';
+import { isSystemNews } from './system-groups.ts';
 
 /**
  * An edit notifies nobody. This file decides, for every kind of news, when a change of an open alert must notify again:
@@ -37,7 +37,7 @@ const FOLLOW_UP_KINDS: ReadonlySet<NewsKind> = new Set([
 const KINDS_WITH_LEVELS = /^(disk|storage|drive)-/;
 
 /** This is what an alert had not reported before. */
-export type Change = Pick<Escalation, 'why' | 'severity' | 'title' | 'members' | 'points'>;
+export type AlertChange = Pick<Escalation, 'why' | 'severity' | 'title' | 'members' | 'points'>;
 
 /** A point is one statement of a news item: a severity, an affected thing, or a next step. */
 interface Point {
@@ -48,11 +48,11 @@ interface Point {
 }
 
 /** Returns undefined where an edit of the card is enough. */
-export function changeOf(before: Incident, after: Incident, at: number): Change | undefined {
+export function findNotifiableChange(before: Incident, after: Incident, at: number): AlertChange | undefined {
   if (after.state !== 'open') return undefined;
   const reported = reportedPointNames(before, at);
   const unreported = currentProblems(after.news)
-    .filter((news) => atLeast(news.severity, 'warning'))
+    .filter((news) => hasSeverityAtLeast(news.severity, 'warning'))
     .flatMap(pointsOf)
     .filter((point) => !reported.has(point.name) && !isImprovement(point, before));
   const explained = explainedByKnownCause(before, [...new Set(unreported.map(({ news }) => news))], at);
@@ -62,7 +62,7 @@ export function changeOf(before: Incident, after: Incident, at: number): Change 
   return {
     why: mainReason(points, before),
     severity: points.map(({ news }) => news.severity).reduce(higherSeverity),
-    title: headline(last.news),
+    title: newsHeadline(last.news),
     members: [...new Set(points.map(({ news }) => news.incident))],
     points: points.slice(0, MAX_POINTS).map(({ name }) => name),
   };
@@ -76,10 +76,11 @@ const isKeepOff = ({ name }: Point): boolean => name.endsWith(KEEP_OFF);
 function isImprovement({ why, news }: Point, before: Incident): boolean {
   if (why !== 'asks' || !KINDS_WITH_LEVELS.test(news.kind)) return false;
   const previous = openMembers(before).find(({ incident }) => incident === news.incident);
-  return previous !== undefined && weight(news.severity) < weight(previous.severity);
+  return previous !== undefined && severityRank(news.severity) < severityRank(previous.severity);
 }
 
-const higherSeverity = (one: Severity, other: Severity): Severity => (weight(other) > weight(one) ? other : one);
+const higherSeverity = (one: Severity, other: Severity): Severity =>
+  severityRank(other) > severityRank(one) ? other : one;
 
 /** The log that names the cause is read a moment after the failure. A person who opens the notification sees both. */
 function isEarlyRefinement(points: readonly Point[], before: Incident, at: number): boolean {
@@ -105,7 +106,7 @@ function currentProblems(history: readonly News[]): News[] {
     const { incident, phase, kind, guest, node, jobId } = news;
     if (phase === 'ends') byMember.delete(incident);
     if (phase === 'ends' || phase === 'note') continue;
-    const topic = isOfSystem(news) ? kind : [kind, guest?.vmid, node, jobId].join();
+    const topic = isSystemNews(news) ? kind : [kind, guest?.vmid, node, jobId].join();
     const byTopic = byMember.get(incident) ?? new Map<string, News>();
     byMember.set(incident, byTopic.set(topic, news));
   }
@@ -118,7 +119,7 @@ export const isCriticalNow = ({ news }: Incident): boolean =>
 
 function pointsOf(news: News): Point[] {
   const point = (why: Point['why'], name: string): Point => ({ why, name: `${news.incident} ${why} ${name}`, news });
-  const severities = SEVERITIES.filter((severity) => atLeast(news.severity, severity));
+  const severities = SEVERITIES.filter((severity) => hasSeverityAtLeast(news.severity, severity));
   const partReason = KINDS_WITH_LEVELS.test(news.kind) ? 'worse' : 'new';
   return [
     ...severities.map((severity) => point('worse', severity)),
@@ -134,7 +135,7 @@ function problemNames(news: News): string[] {
   // Guests that merely suffer from a pool or a node are not problems of their own.
   const isAboutGuests = guest !== undefined || /^(backup|guest)-/.test(kind);
   if (!isAboutGuests) return [kind];
-  return [kind, ...badGuests(news).map(({ vmid }) => `${kind} ${vmid}`)];
+  return [kind, ...guestsWithProblem(news).map(({ vmid }) => `${kind} ${vmid}`)];
 }
 
 function stepNames(news: News): string[] {
@@ -163,7 +164,7 @@ function reportedPointNames(incident: Incident, at: number): ReadonlySet<string>
   const onCard = pointNames(currentProblems(news));
   if (isAcknowledgedOrSnoozed(incident, at) && !isFlapping(incident)) return new Set(onCard);
 
-  const isRecent = (time: number) => at - time < FLAPPING;
+  const isRecent = (time: number) => at - time < FLAP_WINDOW_MS;
   const recentEnds = news.filter((item) => item.phase === 'ends' && isRecent(endTimeMs(item) ?? changedAt));
   const justEnded = new Set(recentEnds.map((end) => end.incident));
   return new Set([
@@ -181,12 +182,12 @@ function endTimeMs({ endedAt, at }: News): number | undefined {
 /** Returns those of `fresh` that are one more victim of a cause which the card has reported, and no more severe. */
 function explainedByKnownCause(before: Incident, fresh: readonly News[], at: number): ReadonlySet<News> {
   const open = currentProblems(before.news);
-  const isStormGoingOn = at - before.changedAt <= GROUPED && !isAcknowledgedOrSnoozed(before, at);
+  const isStormGoingOn = at - before.changedAt <= GROUP_WINDOW_MS && !isAcknowledgedOrSnoozed(before, at);
   const isExplained = (news: News): boolean => {
-    if (followsFromFailures(news, open)) return true;
+    if (followsFromFailedBackups(news, open)) return true;
     // Later news about the same thing have the same cause, of course, and are judged by what they say.
     if (!isStormGoingOn || open.some((known) => isAboutSameThing(news, known))) return false;
-    return open.some((known) => atLeast(known.severity, news.severity) && haveOneCause(news, known));
+    return open.some((known) => hasSeverityAtLeast(known.severity, news.severity) && haveOneCause(news, known));
   };
   return new Set(fresh.filter(isExplained));
 }
@@ -196,10 +197,10 @@ function isAboutSameThing(one: News, other: News): boolean {
 }
 
 /** Returns the incident with that change among its escalations. Its card is already posted at `places`. */
-export function escalated(
+export function addEscalation(
   before: Incident,
   after: Incident,
-  change: Change,
+  change: AlertChange,
   places: readonly string[],
   at: number,
 ): Incident {
@@ -207,7 +208,7 @@ export function escalated(
   const past = earlier.filter((escalation) => escalation.at <= at);
   const pending = earlier.find((escalation) => escalation.at > at);
   const merged = pending ? mergeChanges(pending, change) : change;
-  const isUrgent = isAcknowledgedOrSnoozed(before, at) || weight(change.severity) > weight(before.severity);
+  const isUrgent = isAcknowledgedOrSnoozed(before, at) || severityRank(change.severity) > severityRank(before.severity);
   const added: Escalation = {
     ...merged,
     number: (past.at(-1)?.number ?? 0) + 1,
@@ -217,12 +218,12 @@ export function escalated(
   };
   const escalations = [...past, added].slice(-MAX_ESCALATIONS);
   // A warning beside a critical problem that somebody has acknowledged must not wake them for that problem again.
-  if (!atLeast(merged.severity, after.severity)) return { ...after, escalations };
+  if (!hasSeverityAtLeast(merged.severity, after.severity)) return { ...after, escalations };
   const { acknowledged: _, snoozed: __, ...unanswered } = after;
   return { ...unanswered, escalations };
 }
 
-const mergeChanges = (pending: Change, change: Change): Change => ({
+const mergeChanges = (pending: AlertChange, change: AlertChange): AlertChange => ({
   why: pending.why,
   title: pending.title,
   severity: higherSeverity(pending.severity, change.severity),
@@ -240,19 +241,23 @@ function endOfPause(past: readonly Escalation[], severity: Severity, at: number)
 }
 
 /** Returns the newest escalation that is due and has at least this severity. */
-export function lastEscalation({ escalations = [] }: Incident, minimum: Severity, now: number): Escalation | undefined {
-  return escalations.findLast(({ at, severity }) => at <= now && atLeast(severity, minimum));
+export function lastDueEscalation(
+  { escalations = [] }: Incident,
+  minimum: Severity,
+  now: number,
+): Escalation | undefined {
+  return escalations.findLast(({ at, severity }) => at <= now && hasSeverityAtLeast(severity, minimum));
 }
 
 /** A person who acknowledges or snoozes has just read the card, so a pending escalation has nothing to add. */
-export function withoutWaiting(incident: Incident, at: number): Incident {
+export function withoutPendingEscalation(incident: Incident, at: number): Incident {
   const { escalations } = incident;
   if (!escalations) return incident;
   return { ...incident, escalations: escalations.filter((escalation) => escalation.at <= at) };
 }
 
 /** Whether somebody acknowledged or snoozed the alert when that change was already on its card. */
-export function isAnswered(
+export function isEscalationAnswered(
   { acknowledged, snoozed }: Incident,
   escalation: Escalation | undefined,
   now: number,

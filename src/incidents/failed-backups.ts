@@ -1,15 +1,15 @@
-import type { Offer } from '../core/card.ts';
+import type { CommandOffer } from '../core/card.ts';
 import { asText } from '../core/json.ts';
 import type { News } from '../core/news.ts';
-import { guestName, guestNames } from '../monitoring/detectors/guest-names.ts';
-import { badGuests, isFailedBackup } from './kinds.ts';
+import { listVmidsAndNames, vmidAndName } from '../monitoring/detectors/guest-names.ts';
+import { guestsWithProblem, isFailedBackup } from './kinds.ts';
 
 /** Returns the members without those guests whose backup failed but who have been backed up since. */
-export function withoutBackedUp(members: readonly News[], history: readonly News[]): readonly News[] {
+export function withoutBackedUpGuests(members: readonly News[], history: readonly News[]): readonly News[] {
   const remaining = members.flatMap((member): News[] => {
     if (!isFailedBackup(member.kind) || member.phase === 'ends') return [member];
     const backedUp = backedUpSince(member, history);
-    const failed = badGuests(member);
+    const failed = guestsWithProblem(member);
     const stillFailed = failed.filter(({ vmid }) => !backedUp.has(vmid));
     if (stillFailed.length === failed.length) return [member];
     if (stillFailed.length === 0) return [];
@@ -25,15 +25,15 @@ function backedUpSince(failure: News, history: readonly News[]): ReadonlySet<num
   return new Set(backedUp.map(({ vmid }) => vmid));
 }
 
-type Guests = ReturnType<typeof badGuests>;
+type Guests = ReturnType<typeof guestsWithProblem>;
 
 function partlyFixedText({ text }: News, failed: Guests, stillFailed: Guests): string {
   const [, ...lines] = text.split('\n');
   const backedUp = failed.filter((guest) => !stillFailed.includes(guest));
-  const isOutdated = (line: string) => backedUp.some((guest) => line.startsWith(`${guestName(guest)}: `));
+  const isOutdated = (line: string) => backedUp.some((guest) => line.startsWith(`${vmidAndName(guest)}: `));
   return [
-    `Backup FAILED: ${guestNames(stillFailed, 2)}`,
-    `Backed up again: ${guestNames(backedUp, 3)}`,
+    `Backup FAILED: ${listVmidsAndNames(stillFailed, 2)}`,
+    `Backed up again: ${listVmidsAndNames(backedUp, 3)}`,
     ...lines.filter((line) => !isOutdated(line)),
   ].join('\n');
 }
@@ -41,23 +41,23 @@ function partlyFixedText({ text }: News, failed: Guests, stillFailed: Guests): s
 const MAX_BUTTONS = 3;
 
 /** A retry on a storage that is still full would fail as well, so the first button shows what fills it. */
-export function backupOffers(open: readonly News[]): readonly Offer[] {
+export function failedBackupOffers(open: readonly News[]): readonly CommandOffer[] {
   const fullStorages = open.filter(({ kind }) => kind === 'storage-full');
   const wouldFailAgain = (error = '') =>
     fullStorages.length > 0 && !error.startsWith('Hook script') && /no space|out of space|quota/i.test(error);
   const failures = open.filter(({ kind }) => isFailedBackup(kind) || kind === 'backup-too-old');
-  const retriable = failures.flatMap(badGuests).filter(({ error }) => !wouldFailAgain(error));
+  const retriable = failures.flatMap(guestsWithProblem).filter(({ error }) => !wouldFailAgain(error));
   const vmids = [...new Set(retriable.map(({ vmid }) => vmid))];
   return [...fullStorages.slice(0, MAX_BUTTONS).map(showSpaceOffer), ...vmids.slice(0, MAX_BUTTONS).map(retryOffer)];
 }
 
-function showSpaceOffer({ facts, node }: News): Offer {
+function showSpaceOffer({ facts, node }: News): CommandOffer {
   const storage = asText(facts?.['storage']);
   const options: Record<string, string> = { storage };
   if (node) options['node'] = node;
   return { label: `Show what fills ${storage || 'it'}`, style: 'primary', command: 'storage space', options };
 }
 
-function retryOffer(vmid: number): Offer {
+function retryOffer(vmid: number): CommandOffer {
   return { label: `Retry ${vmid}`, style: 'primary', command: 'backup run', options: { vmid: String(vmid) } };
 }

@@ -1,28 +1,28 @@
 import { z } from 'zod';
-import type { Card, Offer, Table } from '../core/card.ts';
-import { SENT_COPY } from '../core/copies.ts';
+import type { Card, CommandOffer, Table } from '../core/card.ts';
+import { ZFS_COPY_PREFIX } from '../core/copies.ts';
 import type { Incident } from '../core/incident.ts';
 import type { GuestName, News } from '../core/news.ts';
-import { clock, duration, size, zoneName } from '../core/text/format.ts';
+import { formatBytes, formatClockTime, formatDuration, formatZoneName } from '../core/text/format.ts';
 import { toMs } from '../core/time-units.ts';
-import { guestName, guestNames } from '../monitoring/detectors/guest-names.ts';
-import { missingFact, wayToDisks, whereDisksAre } from '../monitoring/detectors/ha/copies.ts';
-import { lossText } from '../monitoring/detectors/ha/data-loss.ts';
-import { AFTER_ERROR, ORDERED } from '../monitoring/detectors/ha/failover.ts';
+import { listVmidsAndNames, vmidAndName } from '../monitoring/detectors/guest-names.ts';
+import { describeWhereDisksAre, missingDisksFact, stepsToReachDisks } from '../monitoring/detectors/ha/copies.ts';
+import { describeDataLoss } from '../monitoring/detectors/ha/data-loss.ts';
+import { HA_ERROR_ADVICE, ORDERLY_SHUTDOWN_CAUSE } from '../monitoring/detectors/ha/failover.ts';
 import { clockWithZone, titleLineOf } from './card-text.ts';
-import { ENDING_WORDS } from './ending.ts';
+import { ENDING_LABELS } from './ending.ts';
 import {
-  failbackOffers,
-  homeward,
+  describeWorkLeft,
+  guestsFailingBack,
   jobsToDisable,
-  keepLines,
-  leftToDo,
+  type LostChangeSafeguards,
+  lostChangesLines,
   mustStayOff,
-  type Since,
-  upSince,
-  wasRemoved,
+  nodeUpSince,
+  stopFailbackOffers,
+  wasNodeRemoved,
 } from './lost-changes.ts';
-import { recoveredOf } from './recovered-guests.ts';
+import { recoveredGuestsOf } from './recovered-guests.ts';
 
 /** This is the card of a node whose guests HA started elsewhere: which are down, which run where, and what was lost. */
 
@@ -32,27 +32,27 @@ const MAX_GUEST_LINES = 4;
 const MAX_DISABLE_BUTTONS = 6;
 
 /** These news are about one guest that left a failed node. */
-export type Failover = News & { readonly guest: NonNullable<News['guest']> };
+export type FailoverNews = News & { readonly guest: NonNullable<News['guest']> };
 
-const isFailover = (news: News): news is Failover =>
+const isFailover = (news: News): news is FailoverNews =>
   /^ha-failover(-failed)?$/.test(news.kind) && news.guest !== undefined;
 
-const byVmid = (a: Failover, b: Failover): number => a.guest.vmid - b.guest.vmid;
+const byVmid = (a: FailoverNews, b: FailoverNews): number => a.guest.vmid - b.guest.vmid;
 
 /** Returns the newest failover of each guest. */
-export function failoversOf({ news }: Pick<Incident, 'news'>): readonly Failover[] {
+export function failoversOf({ news }: Pick<Incident, 'news'>): readonly FailoverNews[] {
   const newest = new Map(news.filter(isFailover).map((failover) => [failover.guest.vmid, failover]));
   return [...newest.values()].sort(byVmid);
 }
 
 /** Besides HA's failovers, this returns the guests that a person started elsewhere: they lose changes in the same way. */
-export function movesOf(incident: Pick<Incident, 'news'>): readonly Failover[] {
+export function failoversAndRecoveries(incident: Pick<Incident, 'news'>): readonly FailoverNews[] {
   const recovery = incident.news.findLast(({ facts }) => Array.isArray(facts?.['recovered']));
   if (!recovery) return failoversOf(incident);
   const fencedAt = recovery.facts?.['fencedAt'];
   const facts: News['facts'] = fencedAt ? { byHand: true, fencedAt } : { byHand: true };
-  const byHand = recoveredOf(incident).map(
-    ({ to, dataLoss, upAt, ...guest }): Failover => ({
+  const byHand = recoveredGuestsOf(incident).map(
+    ({ to, dataLoss, upAt, ...guest }): FailoverNews => ({
       ...recovery,
       guest,
       from: recovery.node,
@@ -65,47 +65,51 @@ export function movesOf(incident: Pick<Incident, 'news'>): readonly Failover[] {
   return [...failoversOf(incident), ...byHand].sort(byVmid);
 }
 
-export const isByHand = ({ facts }: News): boolean => facts?.['byHand'] === true;
+export const isRecoveredByHand = ({ facts }: News): boolean => facts?.['byHand'] === true;
 
-export const isFailed = ({ kind }: News): boolean => kind === 'ha-failover-failed';
+export const isFailedFailover = ({ kind }: News): boolean => kind === 'ha-failover-failed';
 
-const missingDisksOf = ({ facts }: Failover) => missingFact.safeParse(facts?.['missingDisks']).data;
+const missingDisksOf = ({ facts }: FailoverNews) => missingDisksFact.safeParse(facts?.['missingDisks']).data;
 
 /** Nothing will start such a guest by itself: HA gave up, it has no disks, or a person has only moved it. */
-const staysDown = (move: Failover): boolean =>
-  isFailed(move) || missingDisksOf(move) !== undefined || (isByHand(move) && move.endedAt === undefined);
+const staysDown = (move: FailoverNews): boolean =>
+  isFailedFailover(move) ||
+  missingDisksOf(move) !== undefined ||
+  (isRecoveredByHand(move) && move.endedAt === undefined);
 
 /** Whether somebody switched the node off on purpose. Then it is no alarm that its other guests are down. */
-export function isShutDown(moves: readonly Failover[]): boolean {
-  const byHa = moves.filter((move) => !isByHand(move));
-  return byHa.length > 0 && byHa.every((move) => !isFailed(move) && move.facts?.['cause'] === ORDERED);
+export function wasShutDownOnPurpose(moves: readonly FailoverNews[]): boolean {
+  const byHa = moves.filter((move) => !isRecoveredByHand(move));
+  return (
+    byHa.length > 0 && byHa.every((move) => !isFailedFailover(move) && move.facts?.['cause'] === ORDERLY_SHUTDOWN_CAUSE)
+  );
 }
 
 type Body = Pick<Card, 'title' | 'lines' | 'table' | 'details'>;
 
-export function failoverCard(incident: Incident, zone: string, safeguards: Since): Body {
-  const moves = movesOf(incident);
+export function failoverCard(incident: Incident, zone: string, safeguards: LostChangeSafeguards): Body {
+  const moves = failoversAndRecoveries(incident);
   const node = moves[0]?.from ?? incident.key;
   const isOpen = incident.state === 'open';
-  const wasShutDown = isShutDown(moves);
+  const wasShutDown = wasShutDownOnPurpose(moves);
   const hasTable = moves.length > MAX_GUEST_LINES;
-  const unmanaged = isOpen ? downNames(incident) : [];
+  const unmanaged = isOpen ? unmanagedGuestNames(incident) : [];
 
   const lines = [
     ...lossLines(moves),
-    ...moves.filter(isFailed).flatMap((move) => failedStartLines(move, isOpen)),
+    ...moves.filter(isFailedFailover).flatMap((move) => failedStartLines(move, isOpen)),
     ...otherNewsLines(incident),
   ];
   if (wasShutDown) lines.push(...unmanaged.map((names) => `Down until ${node} is back: ${names}`));
-  lines.push(...nodeBackLines(incident, node), ...keepLines(incident, node, zone, safeguards));
+  lines.push(...nodeBackLines(incident, node), ...lostChangesLines(incident, node, zone, safeguards));
   if (isOpen) {
-    const isKeptOff = mustStayOff(incident, safeguards) && upSince(incident) === undefined;
+    const isKeptOff = mustStayOff(incident, safeguards) && nodeUpSince(incident) === undefined;
     lines.push(...moves.flatMap((move) => missingDiskLines(move, isKeptOff)));
   }
 
   const details: string[] = [];
   if (!hasTable) details.push(...moves.filter(({ endedAt }) => endedAt !== undefined).map(describeDowntime));
-  if (!isOpen) details.push(...wasDownLines(incident));
+  if (!isOpen) details.push(...unmanagedDowntimeLines(incident));
   if (!wasShutDown) details.push(...unmanaged.map((names) => `Not managed by HA, not started elsewhere: ${names}`));
   if (unmanaged.length > 0) details.push(...sentCopyLines(incident));
   details.push(...nodeTimeLines(moves, node, zone), ...replicaLines(moves, zone), ...memoryLines(moves));
@@ -119,25 +123,25 @@ export function failoverCard(incident: Incident, zone: string, safeguards: Since
   };
 }
 
-function failedStartLines(move: Failover, isOpen: boolean): readonly string[] {
+function failedStartLines(move: FailoverNews, isOpen: boolean): readonly string[] {
   const { guest, node, to } = move;
   const missingDisks = missingDisksOf(move);
-  const failure = `${guestName(guest)} did not start on ${node ?? to ?? 'another node'}`;
-  if (isOpen) return missingDisks ? [] : [`${failure}: ${AFTER_ERROR}.`];
+  const failure = `${vmidAndName(guest)} did not start on ${node ?? to ?? 'another node'}`;
+  if (isOpen) return missingDisks ? [] : [`${failure}: ${HA_ERROR_ADVICE}.`];
   const lines = [`${failure}, and was not seen running since.`];
-  if (missingDisks) lines.push(whereDisksAre(guest, missingDisks));
+  if (missingDisks) lines.push(describeWhereDisksAre(guest, missingDisks));
   return lines;
 }
 
 function sentCopyLines({ news }: Incident): readonly string[] {
-  const newest = news.findLast(({ text }) => text.includes(SENT_COPY));
+  const newest = news.findLast(({ text }) => text.includes(ZFS_COPY_PREFIX));
   if (!newest) return [];
-  return newest.text.split('\n').filter((line) => line.startsWith(SENT_COPY));
+  return newest.text.split('\n').filter((line) => line.startsWith(ZFS_COPY_PREFIX));
 }
 
 /** An example is `Failover from ovh2: 104 mongodb DOWN, 103 nutrition runs on ovh3`. */
-function openTitle(incident: Incident, moves: readonly Failover[], node: string): string {
-  const wasShutDown = isShutDown(moves);
+function openTitle(incident: Incident, moves: readonly FailoverNews[], node: string): string {
+  const wasShutDown = wasShutDownOnPurpose(moves);
   const down = moves.filter(staysDown).map(({ guest }) => guest);
   if (!wasShutDown) down.push(...unmanagedGuests(incident));
   const moved = moves.filter((move) => !staysDown(move));
@@ -154,10 +158,10 @@ function openTitle(incident: Incident, moves: readonly Failover[], node: string)
 
 function nameOrCount(guests: readonly GuestName[]): string {
   if (guests.length > 2) return `${guests.length} guests`;
-  return guests.map(guestName).join(' and ');
+  return guests.map(vmidAndName).join(' and ');
 }
 
-function describeNewNodes(moves: readonly Failover[], verb: 'start' | 'run'): string {
+function describeNewNodes(moves: readonly FailoverNews[], verb: 'start' | 'run'): string {
   const guests = nameOrCount(moves.map(({ guest }) => guest));
   const inflected = moves.length === 1 ? `${verb}s` : verb;
   const nodes = [...new Set(moves.flatMap(({ to }) => to ?? []))];
@@ -165,90 +169,92 @@ function describeNewNodes(moves: readonly Failover[], verb: 'start' | 'run'): st
   return `${guests} ${inflected} on ${nodes.join(separator)}`;
 }
 
-function resolvedTitle(incident: Incident, node: string, safeguards: Since): string {
-  if (wasRemoved(incident)) return `${ENDING_WORDS.unseen}: ${node} was removed from the cluster after its failover`;
+function resolvedTitle(incident: Incident, node: string, safeguards: LostChangeSafeguards): string {
+  if (wasNodeRemoved(incident))
+    return `${ENDING_LABELS.unseen}: ${node} was removed from the cluster after its failover`;
   const failovers = failoversOf(incident);
-  const notStarted = failovers.filter(isFailed).map(({ guest }) => guest);
-  const workLeft = leftToDo(incident, safeguards);
+  const notStarted = failovers.filter(isFailedFailover).map(({ guest }) => guest);
+  const workLeft = describeWorkLeft(incident, safeguards);
 
   const problems: string[] = [];
   if (notStarted.length > 0) problems.push(`${nameOrCount(notStarted)} NOT started again`);
   if (workLeft) problems.push(workLeft);
   if (problems.length > 0) return `${node} is back, ${problems.join(', ')}`;
-  const event = isShutDown(failovers) ? 'shutdown' : 'failover';
+  const event = wasShutDownOnPurpose(failovers) ? 'shutdown' : 'failover';
   return `Resolved: ${node} is back after its ${event}`;
 }
 
 /** Says which guests moved, how long each was down and what it lost, and which had to wait for their node. */
-export function costLines(incident: Incident): readonly string[] {
-  const moves = movesOf(incident);
+export function failoverCostLines(incident: Incident): readonly string[] {
+  const moves = failoversAndRecoveries(incident);
   const moveLines = moves.length > MAX_GUEST_LINES ? lossLines(moves) : moves.map(describeCost);
-  return [...moveLines, ...wasDownLines(incident)];
+  return [...moveLines, ...unmanagedDowntimeLines(incident)];
 }
 
-function describeCost(move: Failover): string {
-  if (isFailed(move)) return `${guestName(move.guest)}: failover FAILED`;
-  return `${describeDowntime(move)}, ${lossText(move.dataLoss)}`;
+function describeCost(move: FailoverNews): string {
+  if (isFailedFailover(move)) return `${vmidAndName(move.guest)}: failover FAILED`;
+  return `${describeDowntime(move)}, ${describeDataLoss(move.dataLoss)}`;
 }
 
-function describeDowntime({ guest, to, startedAt, endedAt }: Failover): string {
-  if (startedAt === undefined || endedAt === undefined) return `${guestName(guest)} starts on ${to ?? 'another node'}`;
-  return `${guestName(guest)} was down ${duration(endedAt - startedAt)}`;
+function describeDowntime({ guest, to, startedAt, endedAt }: FailoverNews): string {
+  if (startedAt === undefined || endedAt === undefined)
+    return `${vmidAndName(guest)} starts on ${to ?? 'another node'}`;
+  return `${vmidAndName(guest)} was down ${formatDuration(endedAt - startedAt)}`;
 }
 
-function describeLoss(move: Failover): string {
+function describeLoss(move: FailoverNews): string {
   const { guest, dataLoss, to } = move;
-  const loss = lossText(dataLoss);
-  if (isByHand(move)) return `${guestName(guest)}, recovered by hand on ${to ?? 'another node'}: ${loss}.`;
-  if (/^lost (up|only)/.test(loss)) return `${guestName(guest)} ${loss}.`;
-  return `${guestName(guest)}: ${loss}.`;
+  const loss = describeDataLoss(dataLoss);
+  if (isRecoveredByHand(move)) return `${vmidAndName(guest)}, recovered by hand on ${to ?? 'another node'}: ${loss}.`;
+  if (/^lost (up|only)/.test(loss)) return `${vmidAndName(guest)} ${loss}.`;
+  return `${vmidAndName(guest)}: ${loss}.`;
 }
 
 /** For a guest that cannot start where HA took it, this says where its data is and how to bring the two together. */
-function missingDiskLines(move: Failover, isKeptOff: boolean): readonly string[] {
+function missingDiskLines(move: FailoverNews, isKeptOff: boolean): readonly string[] {
   const missingDisks = missingDisksOf(move);
   if (!missingDisks) return [];
-  return [whereDisksAre(move.guest, missingDisks), ...wayToDisks(move.guest, missingDisks, isKeptOff)];
+  return [describeWhereDisksAre(move.guest, missingDisks), ...stepsToReachDisks(move.guest, missingDisks, isKeptOff)];
 }
 
-function lossLines(moves: readonly Failover[]): readonly string[] {
-  const moved = moves.filter((move) => !isFailed(move) && missingDisksOf(move) === undefined);
+function lossLines(moves: readonly FailoverNews[]): readonly string[] {
+  const moved = moves.filter((move) => !isFailedFailover(move) && missingDisksOf(move) === undefined);
   if (moves.length <= MAX_GUEST_LINES) return moved.map(describeLoss);
   const worstLoss = Math.max(0, ...moved.map(({ dataLoss }) => dataLoss?.seconds?.[1] ?? 0));
   const unknownCount = moved.filter(({ dataLoss }) => !dataLoss?.seconds).length;
   const unknown = unknownCount > 0 ? `; of ${unknownCount} it is UNKNOWN` : '';
-  return [`Each lost up to ${duration(worstLoss)} of changes${unknown}.`];
+  return [`Each lost up to ${formatDuration(worstLoss)} of changes${unknown}.`];
 }
 
-function movesTable(moves: readonly Failover[]): Table {
+function movesTable(moves: readonly FailoverNews[]): Table {
   const rows = moves.map((move) => {
     const { guest, startedAt, endedAt, dataLoss } = move;
-    const downtime = endedAt === undefined || startedAt === undefined ? '…' : duration(endedAt - startedAt);
-    return [guestName(guest), runsOnCell(move), downtime, lossText(dataLoss)];
+    const downtime = endedAt === undefined || startedAt === undefined ? '…' : formatDuration(endedAt - startedAt);
+    return [vmidAndName(guest), runsOnCell(move), downtime, describeDataLoss(dataLoss)];
   });
   return { columns: ['Guest', 'Runs on', 'Was down', 'Changes'], rows };
 }
 
-function runsOnCell(move: Failover): string {
-  if (isFailed(move)) return 'FAILED';
+function runsOnCell(move: FailoverNews): string {
+  if (isFailedFailover(move)) return 'FAILED';
   const node = move.to ?? '';
-  return isByHand(move) ? `${node}, by hand` : node;
+  return isRecoveredByHand(move) ? `${node}, by hand` : node;
 }
 
-function nodeTimeLines(moves: readonly Failover[], node: string, zone: string): readonly string[] {
+function nodeTimeLines(moves: readonly FailoverNews[], node: string, zone: string): readonly string[] {
   const lostAt = Math.min(...moves.map(({ startedAt, at }) => startedAt ?? at ?? Number.POSITIVE_INFINITY));
   const fencedAt = moves.map(({ facts }) => facts?.['fencedAt']).find((time) => typeof time === 'number');
   if (!Number.isFinite(lostAt)) {
     return fencedAt === undefined ? [] : [`${node}: fenced ${clockWithZone(fencedAt, zone)}`];
   }
-  const state = isShutDown(moves) ? 'off' : 'unreachable';
-  const times = [`${state} since ${clock(lostAt, zone)}`];
-  if (fencedAt !== undefined) times.push(`fenced ${clock(fencedAt, zone)}`);
-  return [`${node}: ${times.join(', ')} ${zoneName(toMs(lostAt), zone)}`];
+  const state = wasShutDownOnPurpose(moves) ? 'off' : 'unreachable';
+  const times = [`${state} since ${formatClockTime(lostAt, zone)}`];
+  if (fencedAt !== undefined) times.push(`fenced ${formatClockTime(fencedAt, zone)}`);
+  return [`${node}: ${times.join(', ')} ${formatZoneName(toMs(lostAt), zone)}`];
 }
 
 /** Says from which replica each guest runs now. */
-function replicaLines(moves: readonly Failover[], zone: string): readonly string[] {
+function replicaLines(moves: readonly FailoverNews[], zone: string): readonly string[] {
   const replicas: string[] = [];
   for (const { dataLoss, guest } of moves) {
     if (dataLoss?.lastSync === undefined) continue;
@@ -271,38 +277,44 @@ function unmanagedGuests({ news }: Pick<Incident, 'news'>): readonly GuestName[]
 }
 
 /** Returns one text that names all guests which HA does not start elsewhere, or an empty list if there are none. */
-export function downNames(incident: Pick<Incident, 'news'>): readonly string[] {
+export function unmanagedGuestNames(incident: Pick<Incident, 'news'>): readonly string[] {
   const guests = unmanagedGuests(incident);
-  return guests.length === 0 ? [] : [guestNames(guests)];
+  return guests.length === 0 ? [] : [listVmidsAndNames(guests)];
 }
 
 /** When the node is up again, HA still does not start the guests that it does not manage. */
 function nodeBackLines(incident: Incident, node: string): readonly string[] {
-  if (incident.state === 'resolved' || upSince(incident) === undefined) return [];
-  return downNames(incident).map((names) => `${node} is back, but does not run yet: ${names}.`);
+  if (incident.state === 'resolved' || nodeUpSince(incident) === undefined) return [];
+  return unmanagedGuestNames(incident).map((names) => `${node} is back, but does not run yet: ${names}.`);
 }
 
 /** Only a node that was fenced or shut down has certainly stopped its guests: an unreachable one may have run on. */
-export function wasDownLines(incident: Pick<Incident, 'news'>): readonly string[] {
+export function unmanagedDowntimeLines(incident: Pick<Incident, 'news'>): readonly string[] {
   const wasCertainlyOff = incident.news.some(
     ({ kind, facts }) => /^(node-(fenced|shutdown|reboot)|ha-failover)/.test(kind) || facts?.['fencedAt'] !== undefined,
   );
   const state = wasCertainlyOff ? 'Was down' : 'Was unreachable, but may have run on';
-  return downNames(incident).map((names) => `${state}, not managed by HA: ${names}`);
+  return unmanagedGuestNames(incident).map((names) => `${state}, not managed by HA: ${names}`);
 }
 
 const memoryFact = z.object({ node: z.string(), used: z.number(), total: z.number() });
 
 /** Shows whether the nodes that took the guests have enough memory for them. */
-function memoryLines(moves: readonly Failover[]): readonly string[] {
+function memoryLines(moves: readonly FailoverNews[]): readonly string[] {
   const readings = moves.flatMap(({ facts }) => memoryFact.safeParse(facts?.['memory']).data ?? []);
-  const byNode = new Map(readings.map(({ node, used, total }) => [node, `${node} ${size(used)} of ${size(total)}`]));
+  const byNode = new Map(
+    readings.map(({ node, used, total }) => [node, `${node} ${formatBytes(used)} of ${formatBytes(total)}`]),
+  );
   if (byNode.size === 0) return [];
   return [`Memory used: ${[...byNode.values()].join(', ')}`];
 }
 
-function failbackLines(moves: readonly Failover[], node: string, safeguards: Since): readonly string[] {
-  const vmids = homeward(moves, safeguards);
+function failbackLines(
+  moves: readonly FailoverNews[],
+  node: string,
+  safeguards: LostChangeSafeguards,
+): readonly string[] {
+  const vmids = guestsFailingBack(moves, safeguards);
   if (vmids.length === 0) return [];
   const guests = vmids.length > MAX_GUEST_LINES ? `${vmids.length} guests` : vmids.join(', ');
   return [`HA moves back to ${node} when it is up: ${guests}`];
@@ -321,12 +333,12 @@ function otherNewsLines({ news, state }: Incident): readonly string[] {
 }
 
 /** Returns the buttons that stop replication and failback from deleting the changes which only the failed node has. */
-export function disableOffers(incident: Incident, safeguards: Since): readonly Offer[] {
+export function keepLostChangesOffers(incident: Incident, safeguards: LostChangeSafeguards): readonly CommandOffer[] {
   if (incident.state === 'resolved') return [];
   const jobs = jobsToDisable(incident, safeguards).slice(0, MAX_DISABLE_BUTTONS);
-  return [...jobs.map(disableJobOffer), ...failbackOffers(incident, safeguards)];
+  return [...jobs.map(disableJobOffer), ...stopFailbackOffers(incident, safeguards)];
 }
 
-function disableJobOffer(job: string): Offer {
+function disableJobOffer(job: string): CommandOffer {
   return { label: `Disable replication ${job}`, style: 'danger', command: 'replication disable', options: { job } };
 }

@@ -1,9 +1,15 @@
 import type { Incident } from '../core/incident.ts';
 import type { DataLoss } from '../core/news.ts';
 import type { FailoverRow, FailoverTimeline } from '../core/picture.ts';
-import { clock, count, duration } from '../core/text/format.ts';
-import { guestName } from '../monitoring/detectors/guest-names.ts';
-import { type Failover, isByHand, isFailed, isShutDown, movesOf } from './failover-card.ts';
+import { countOf, formatClockTime, formatDuration } from '../core/text/format.ts';
+import { vmidAndName } from '../monitoring/detectors/guest-names.ts';
+import {
+  type FailoverNews,
+  failoversAndRecoveries,
+  isFailedFailover,
+  isRecoveredByHand,
+  wasShutDownOnPurpose,
+} from './failover-card.ts';
 
 /** The picture shows what a failover cost each guest. Its alt text says the same in words. */
 
@@ -12,10 +18,12 @@ const MAX_ROWS = 8;
 
 /** There is no picture while a guest is still starting: it would be another one every few seconds. */
 export function failoverPicture(incident: Incident, zone: string): FailoverTimeline | undefined {
-  const moves = movesOf(incident);
-  const isFinished = moves.every((move) => isFailed(move) || isByHand(move) || move.endedAt !== undefined);
+  const moves = failoversAndRecoveries(incident);
+  const isFinished = moves.every(
+    (move) => isFailedFailover(move) || isRecoveredByHand(move) || move.endedAt !== undefined,
+  );
   const signsOfLife = moves.flatMap(({ dataLoss, startedAt }) => dataLoss?.lastAlive ?? startedAt ?? []);
-  if (!isFinished || signsOfLife.length === 0 || isShutDown(moves)) return undefined;
+  if (!isFinished || signsOfLife.length === 0 || wasShutDownOnPurpose(moves)) return undefined;
 
   const node = moves[0]?.from ?? incident.key.replace(/^node\//, '');
   const aliveAt = Math.min(...signsOfLife);
@@ -24,28 +32,28 @@ export function failoverPicture(incident: Incident, zone: string): FailoverTimel
   const rows = worstFirst.slice(0, MAX_ROWS).map((move) => timelineRow(move, aliveAt));
   const left = moves.length - rows.length;
 
-  const fenced = fencedAt === undefined ? '' : `, fenced ${clock(fencedAt, zone)}`;
+  const fenced = fencedAt === undefined ? '' : `, fenced ${formatClockTime(fencedAt, zone)}`;
   const sentences = [
-    `${node}: last sign of life ${clock(aliveAt, zone)}${fenced}.`,
+    `${node}: last sign of life ${formatClockTime(aliveAt, zone)}${fenced}.`,
     ...rows.map((row) => describeRow(row, zone)),
   ];
-  if (left > 0) sentences.push(`And ${count(left, 'more guest')}.`);
+  if (left > 0) sentences.push(`And ${countOf(left, 'more guest')}.`);
   return { kind: 'failover-timeline', alt: sentences.join(' '), zone, node, aliveAt, fencedAt, rows, left };
 }
 
 /** The cost is the downtime plus the lost changes. A guest that is still down costs most. */
-function costInSeconds({ dataLoss, endedAt, startedAt = 0 }: Failover): number {
+function costInSeconds({ dataLoss, endedAt, startedAt = 0 }: FailoverNews): number {
   if (endedAt === undefined) return Number.MAX_VALUE;
   return (dataLoss?.seconds?.[1] ?? 0) + endedAt - startedAt;
 }
 
-function timelineRow(move: Failover, nodeAliveAt: number): FailoverRow {
+function timelineRow(move: FailoverNews, nodeAliveAt: number): FailoverRow {
   const { dataLoss, endedAt, guest, startedAt = nodeAliveAt } = move;
-  const upAt = isFailed(move) ? undefined : endedAt;
-  const downtime = upAt === undefined ? 'still DOWN' : `down ${duration(upAt - startedAt)}`;
+  const upAt = isFailedFailover(move) ? undefined : endedAt;
+  const downtime = upAt === undefined ? 'still DOWN' : `down ${formatDuration(upAt - startedAt)}`;
   const hasLostNothing = dataLoss?.seconds?.[1] === 0;
   return {
-    name: guestName(guest),
+    name: vmidAndName(guest),
     says: `${shortLossText(dataLoss)}, ${downtime}`,
     copiedAt: hasLostNothing ? undefined : dataLoss?.lastSync,
     aliveAt: dataLoss?.lastAlive ?? startedAt,
@@ -57,12 +65,12 @@ function timelineRow(move: Failover, nodeAliveAt: number): FailoverRow {
 function shortLossText(loss: DataLoss | undefined): string {
   if (!loss?.seconds) return 'lost changes UNKNOWN';
   const [, atMost] = loss.seconds;
-  return atMost === 0 ? 'no changes lost' : `lost up to ${duration(atMost)}`;
+  return atMost === 0 ? 'no changes lost' : `lost up to ${formatDuration(atMost)}`;
 }
 
 function describeRow({ name, says, copiedAt, upAt }: FailoverRow, zone: string): string {
   const parts = [says];
-  if (copiedAt !== undefined) parts.unshift(`last copy ${clock(copiedAt, zone)}`);
-  if (upAt !== undefined) parts.push(`runs again ${clock(upAt, zone)}`);
+  if (copiedAt !== undefined) parts.unshift(`last copy ${formatClockTime(copiedAt, zone)}`);
+  if (upAt !== undefined) parts.push(`runs again ${formatClockTime(upAt, zone)}`);
   return `${name}: ${parts.join(', ')}.`;
 }

@@ -1,13 +1,13 @@
-import type { Offer } from '../core/card.ts';
+import type { CommandOffer } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
 import { asText } from '../core/json.ts';
 import type { News } from '../core/news.ts';
-import { backupOffers, withoutBackedUp } from './failed-backups.ts';
-import { disableOffers } from './failover-card.ts';
+import { failedBackupOffers, withoutBackedUpGuests } from './failed-backups.ts';
+import { keepLostChangesOffers } from './failover-card.ts';
 import { openMembers } from './group.ts';
-import { badGuests } from './kinds.ts';
-import type { Since } from './lost-changes.ts';
-import { recoverOffers } from './recovered-card.ts';
+import { guestsWithProblem } from './kinds.ts';
+import type { LostChangeSafeguards } from './lost-changes.ts';
+import { recoverGuestOffers } from './recovered-card.ts';
 
 /** These are the buttons of an open alert that help to fix its problem. */
 
@@ -15,23 +15,23 @@ import { recoverOffers } from './recovered-card.ts';
 const MAX_BUTTONS = 3;
 
 /** Returns the buttons that detectors have attached to their news. */
-export function offersFromDetectors(open: readonly News[]): readonly Offer[] {
+export function offersFromDetectors(open: readonly News[]): readonly CommandOffer[] {
   const byLabel = new Map(open.flatMap(({ offers = [] }) => offers).map((offer) => [offer.label, offer]));
   return [...byLabel.values()].slice(0, MAX_BUTTONS);
 }
 
-export function offersToFix(incident: Incident, safeguards: Since): readonly Offer[] {
-  const forFailedNode = [...disableOffers(incident, safeguards), ...recoverOffers(incident)];
+export function offersToFix(incident: Incident, safeguards: LostChangeSafeguards): readonly CommandOffer[] {
+  const forFailedNode = [...keepLostChangesOffers(incident, safeguards), ...recoverGuestOffers(incident)];
   if (forFailedNode.length > 0) return forFailedNode;
 
-  const open = withoutBackedUp(openMembers(incident), incident.news);
+  const open = withoutBackedUpGuests(openMembers(incident), incident.news);
   if (incident.kind === 'backup-not-covered') return addToBackupJobOffers(open);
   if (/^replication-(failed|overdue|never-run)$/.test(incident.kind)) return replicationOffers(open);
 
   const offline = open.filter((news) => news.kind === 'storage-offline' && !news.incident.includes('/pbs:'));
   if (offline.length > 0) return offline.slice(0, MAX_BUTTONS).map(silenceStorageOffer);
 
-  const forBackups = backupOffers(open);
+  const forBackups = failedBackupOffers(open);
   if (forBackups.length > 0) return forBackups;
 
   const isAboutQuorum = /^(quorum|qdevice|votes|link)-/.test(incident.kind);
@@ -39,15 +39,15 @@ export function offersToFix(incident: Incident, safeguards: Since): readonly Off
   return [];
 }
 
-function addToBackupJobOffers(open: readonly News[]): readonly Offer[] {
-  const vmids = [...new Set(open.flatMap(badGuests).map(({ vmid }) => vmid))];
+function addToBackupJobOffers(open: readonly News[]): readonly CommandOffer[] {
+  const vmids = [...new Set(open.flatMap(guestsWithProblem).map(({ vmid }) => vmid))];
   if (vmids.length === 0) return [];
   const vmid = vmids.join(',');
   const guests = vmids.length === 1 ? vmid : `all ${vmids.length}`;
   return [{ label: `Add ${guests} to a backup job`, style: 'primary', command: 'backup cover', options: { vmid } }];
 }
 
-function replicationOffers(open: readonly News[]): readonly Offer[] {
+function replicationOffers(open: readonly News[]): readonly CommandOffer[] {
   const causesByJob = new Map<string, string>();
   for (const { facts, jobId } of open) {
     if (jobId) causesByJob.set(jobId, asText(facts?.['rootCause']));
@@ -61,7 +61,7 @@ function replicationOffers(open: readonly News[]): readonly Offer[] {
 }
 
 /** A storage may be off on purpose. Only it is silenced: other alerts of its node and of backups are still posted. */
-function silenceStorageOffer({ incident, node }: News): Offer {
+function silenceStorageOffer({ incident, node }: News): CommandOffer {
   const storage = incident.replace(/^.*\//, '');
   const command = 'alert silence';
   if (node) return { label: `Silence ${storage} on ${node}…`, command, options: { storage, node, reason: '' } };

@@ -2,12 +2,12 @@ import type { Card, Table } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
 import { asText } from '../core/json.ts';
 import type { News, NewsKind } from '../core/news.ts';
-import { sentence } from '../core/text/format.ts';
-import { guestName, someOf } from '../monitoring/detectors/guest-names.ts';
+import { capitalize } from '../core/text/format.ts';
+import { listFirstNames, vmidAndName } from '../monitoring/detectors/guest-names.ts';
 import { isNextStepLine, titleLineOf } from './card-text.ts';
-import { ENDING_WORDS, endingOf } from './ending.ts';
-import { badGuests, isFailedBackup } from './kinds.ts';
-import { isOfSystem } from './system-groups.ts';
+import { ENDING_LABELS, incidentEnding } from './ending.ts';
+import { guestsWithProblem, isFailedBackup } from './kinds.ts';
+import { isSystemNews } from './system-groups.ts';
 
 /** Several problems that seem to have one cause share this card, with one title and one table. */
 
@@ -24,8 +24,8 @@ export function groupCard(
   const ended = members.filter(({ phase }) => phase === 'ends');
   const openRows = open.flatMap(problemRows);
   const endedRows = ended.map((news) => [rowName(news), news.unseen ? 'no longer seen' : 'OK again']);
-  const table = tableOf([...openRows, ...endedRows]);
-  if (state === 'resolved' || open.length === 0) return { title: endTitle(members), lines: [], table };
+  const table = membersTable([...openRows, ...endedRows]);
+  if (state === 'resolved' || open.length === 0) return { title: endedGroupTitle(members), lines: [], table };
 
   const lines = commonReasonLines(openRows.map(([, reason]) => reason));
   const step = commonNextStep(open);
@@ -44,18 +44,18 @@ function commonReasonLines(reasons: readonly string[]): string[] {
 }
 
 /** A member is called OK only when an answer of the cluster has shown that. */
-export function endTitle(members: readonly News[]): string {
-  const listNames = (items: readonly News[]) => someOf([...new Set(items.map(subject))], 2);
-  const ending = endingOf({ state: 'resolved', news: members }) ?? 'resolved';
+export function endedGroupTitle(members: readonly News[]): string {
+  const listNames = (items: readonly News[]) => listFirstNames([...new Set(items.map(describeNewsSubject))], 2);
+  const ending = incidentEnding({ state: 'resolved', news: members }) ?? 'resolved';
   if (ending === 'resolved') return `Resolved: ${listNames(members)} are OK again`;
   const okAgain = members.filter(({ phase, unseen }) => phase === 'ends' && !unseen);
   const unproven = members.filter((member) => !okAgain.includes(member));
-  const title = `${ENDING_WORDS[ending]}: ${listNames(unproven)}`;
+  const title = `${ENDING_LABELS[ending]}: ${listNames(unproven)}`;
   if (okAgain.length === 0) return title;
   return `${title}; OK again: ${listNames(okAgain)}`;
 }
 
-export function tableOf(allRows: Table['rows']): Table {
+export function membersTable(allRows: Table['rows']): Table {
   const rows = allRows.slice(0, MAX_ROWS);
   if (allRows.length > MAX_ROWS) rows.push([`… ${allRows.length - MAX_ROWS} more`, '']);
   return { columns: ['What', 'State'], rows };
@@ -63,7 +63,7 @@ export function tableOf(allRows: Table['rows']): Table {
 
 /** The cause stands first, as in `Storage NOT AVAILABLE: nfs; Backup FAILED: 103, 117 and 5 more`. */
 function openTitle(open: readonly News[], okAgainCount: number): string {
-  const byProblem = [...Map.groupBy(open, titleOfNews)];
+  const byProblem = [...Map.groupBy(open, problemLabel)];
   const parts = byProblem.slice(0, 3).map(([problem, members]) => `${problem}: ${listSubjects(members)}`);
   if (okAgainCount > 0) parts.push(`${okAgainCount} OK again`);
   return parts.join('; ');
@@ -73,8 +73,8 @@ function openTitle(open: readonly News[], okAgainCount: number): string {
 function listSubjects(members: readonly News[]): string {
   const names = [...new Set(members.flatMap(subjectNames))];
   const areDatastoreJobs = names.length < members.length && members.every((news) => datastoreTask(news));
-  if (areDatastoreJobs) return `${members.length} jobs of ${someOf(names, 2)}`;
-  return someOf(names, 2);
+  if (areDatastoreJobs) return `${members.length} jobs of ${listFirstNames(names, 2)}`;
+  return listFirstNames(names, 2);
 }
 
 const isRootCause = ({ kind }: News): boolean => kind.startsWith('storage-');
@@ -107,17 +107,17 @@ const TITLES: Partial<Record<NewsKind, string>> = {
   'guest-locked': 'Guest LOCKED',
 };
 
-export function titleOfNews({ kind, facts }: News): string {
+export function problemLabel({ kind, facts }: News): string {
   if (kind === 'storage-full' && Number(facts?.['percent']) >= 99.5) return 'Storage FULL';
-  return TITLES[kind] ?? sentence(kind.replaceAll('-', ' '));
+  return TITLES[kind] ?? capitalize(kind.replaceAll('-', ' '));
 }
 
 function subjectNames(news: News): readonly string[] {
   const { facts, incident, jobId, kind, node } = news;
-  if (isOfSystem(news)) return [asText(facts?.['subject'])];
+  if (isSystemNews(news)) return [asText(facts?.['subject'])];
   if (kind.startsWith('link-')) return [incident.replace('link/', 'corosync link ')];
-  const guests = badGuests(news);
-  if (!isRootCause(news) && guests.length > 0) return guests.map(guestName);
+  const guests = guestsWithProblem(news);
+  if (!isRootCause(news) && guests.length > 0) return guests.map(vmidAndName);
   const isAboutStorage = isRootCause(news) || kind.startsWith('zfs-');
   const storage = facts?.['storage'] ?? facts?.['pool'];
   if (isAboutStorage && typeof storage === 'string') return [node ? `${storage} on ${node}` : storage];
@@ -125,7 +125,7 @@ function subjectNames(news: News): readonly string[] {
 }
 
 /** Names the guests, storage, link or job that the news is about. */
-export const subject = (news: News): string => someOf(subjectNames(news), 2);
+export const describeNewsSubject = (news: News): string => listFirstNames(subjectNames(news), 2);
 
 /** In `Sync FAILED: datastore backups to offsite` the task is `Sync`, and the target is what follows the colon. */
 function datastoreTask({ facts, text }: News): { readonly task: string; readonly target: string } | undefined {
@@ -139,16 +139,16 @@ function datastoreTask({ facts, text }: News): { readonly task: string; readonly
 /** One datastore may have several rows, so each names its task. */
 function rowName(news: News): string {
   const { task, target } = datastoreTask(news) ?? {};
-  if (!task || !target) return subject(news);
+  if (!task || !target) return describeNewsSubject(news);
   if (news.jobId) return `${task} ${news.jobId}, ${target}`;
   return `${task}, ${target}`;
 }
 
 /** Each guest whose backup failed has its own row, with its own reason. */
 function problemRows(news: News): readonly (readonly [name: string, reason: string])[] {
-  const guests = badGuests(news);
+  const guests = guestsWithProblem(news);
   if (!isFailedBackup(news.kind) || guests.length === 0) return [[rowName(news), shortReason(news)]];
-  return guests.map((guest) => [guestName(guest), guest.error ?? shortReason(news)]);
+  return guests.map((guest) => [vmidAndName(guest), guest.error ?? shortReason(news)]);
 }
 
 /** If all members that merely follow from the cause ask for the same step, it is that one. Otherwise it is the cause's. */
@@ -159,7 +159,7 @@ function commonNextStep(open: readonly News[]): string | undefined {
 }
 
 function shortReason(news: News): string {
-  const guestError = badGuests(news).find((guest) => guest.error)?.error;
+  const guestError = guestsWithProblem(news).find((guest) => guest.error)?.error;
   if (guestError) return guestError;
   const reason = news.facts?.['error'] ?? news.facts?.['reason'];
   return typeof reason === 'string' ? reason : titleLineOf(news.text);

@@ -1,13 +1,21 @@
 import { createHash } from 'node:crypto';
 import type { Incident } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
-import { canonical } from '../core/plan.ts';
-import { weight } from '../core/severity.ts';
+import { canonicalJson } from '../core/plan.ts';
+import { severityRank } from '../core/severity.ts';
 import { eachInSlices } from '../core/slices.ts';
 import { DAY, HOUR, MINUTE, toMs } from '../core/time-units.ts';
-import { followsFromFailures, haveOneCause, stateOneCause } from './causes.ts';
-import { groupOf, isDigest, isFailedBackup, isMoment, isNote } from './kinds.ts';
-import { haveOneWire, isDamage, isOfSystem, isOnWire, outgrows, saysWire, wouldHide } from './system-groups.ts';
+import { followsFromFailedBackups, haveOneCause, haveStatedCause } from './causes.ts';
+import { groupOfKind, isFailedBackup, isForDailyReport, isOneOffEvent, neverOpensIncident } from './kinds.ts';
+import {
+  isDataAtRisk,
+  isNetworkFault,
+  isSystemNews,
+  mayBeNetworkFault,
+  mayShareNetworkFault,
+  outgrowsSharedCard,
+  wouldHideCritical,
+} from './system-groups.ts';
 
 /**
  * News become incidents here. All functions are pure, and the same news twice change nothing. Times are epoch milliseconds.
@@ -16,12 +24,12 @@ import { haveOneWire, isDamage, isOfSystem, isOnWire, outgrows, saysWire, wouldH
  */
 
 /** A problem that opens again within this time is the same one. */
-export const FLAPPING = toMs(30 * MINUTE);
+export const FLAP_WINDOW_MS = toMs(30 * MINUTE);
 /** From its third opening on, a problem is muted until it has been OK for {@link CALM_MS}. */
 const FLAPS_UNTIL_MUTED = 2;
 const CALM_MS = toMs(30 * MINUTE);
 /** A group takes in a problem that opens within this time of its last change. */
-export const GROUPED = toMs(15 * MINUTE);
+export const GROUP_WINDOW_MS = toMs(15 * MINUTE);
 /** An older group takes in no more problems. */
 const MAX_GROUP_AGE_MS = toMs(6 * HOUR);
 /** This many cards of one group within an hour are a storm, whatever its cause. What follows joins the newest card. */
@@ -33,24 +41,28 @@ const OLDEST_NEWS_KEPT = 20;
 const NEWEST_NEWS_KEPT = 80;
 const MAX_MEMBERS = 600;
 
-export interface Grouped {
+export interface GroupedNews {
   /** These incidents are new or have changed. */
   readonly changed: readonly Incident[];
   /** This holds the news that each incident has just received, by its id, for its thread. */
-  readonly told: ReadonlyMap<string, readonly News[]>;
+  readonly newsById: ReadonlyMap<string, readonly News[]>;
   /** These news go to the daily report. */
   readonly notes: readonly News[];
 }
 
 /** `known` must hold every open incident of the cluster, and those that were resolved within {@link FLAPPING}. */
-export function fold(known: readonly Incident[], news: readonly News[], at: number): Grouped {
+export function groupNews(known: readonly Incident[], news: readonly News[], at: number): GroupedNews {
   const { add, result } = startGrouping(known, at);
   for (const item of news) add(item);
   return result();
 }
 
 /** Does the same as {@link fold}, but lets other work run in between, since news may come by the hundred. */
-export async function foldGivingWay(known: readonly Incident[], news: readonly News[], at: number): Promise<Grouped> {
+export async function groupNewsInSlices(
+  known: readonly Incident[],
+  news: readonly News[],
+  at: number,
+): Promise<GroupedNews> {
   const { add, result } = startGrouping(known, at);
   for await (const item of eachInSlices(news)) add(item);
   return result();
@@ -74,11 +86,11 @@ function startGrouping(known: readonly Incident[], at: number) {
     if (split) update(split.oldIncident, []);
     const outcome = split?.newIncident ?? assignNews(current, news, at);
     if (outcome === 'duplicate') return;
-    if (outcome === 'note' || isDigest(news)) notes.push(news);
+    if (outcome === 'note' || isForDailyReport(news)) notes.push(news);
     if (outcome !== 'note') update(outcome, [news]);
   }
 
-  return { add, result: (): Grouped => ({ changed: [...changed.values()], told: newsById, notes }) };
+  return { add, result: (): GroupedNews => ({ changed: [...changed.values()], newsById: newsById, notes }) };
 }
 
 /** A system's problem that has become too severe for a shared card moves to another one, with all its news. */
@@ -87,8 +99,8 @@ function splitOffMember(
   news: News,
   at: number,
 ): { readonly oldIncident: Incident; readonly newIncident: Incident } | undefined {
-  if (!isOfSystem(news)) return undefined;
-  const source = known.find((incident) => incident.state === 'open' && outgrows(incident, news, at));
+  if (!isSystemNews(news)) return undefined;
+  const source = known.find((incident) => incident.state === 'open' && outgrowsSharedCard(incident, news, at));
   if (!source || isRepeat(source, news)) return undefined;
   const moving = source.news.filter((item) => item.incident === news.incident);
   const staying = source.news.filter((item) => item.incident !== news.incident);
@@ -97,7 +109,13 @@ function splitOffMember(
 
   const target = findByNetworkFault(known, news, at) ?? { ...openIncident(known, news, at, 0), news: [] };
   return {
-    oldIncident: { ...source, ...gravest(staying, first), key: first.incident, news: staying, changedAt: at },
+    oldIncident: {
+      ...source,
+      ...worstKindAndSeverity(staying, first),
+      key: first.incident,
+      news: staying,
+      changedAt: at,
+    },
     newIncident: appendNews({ ...target, news: [...target.news, ...moving] }, news, at),
   };
 }
@@ -108,7 +126,7 @@ function assignNews(known: readonly Incident[], news: News, at: number): Inciden
   if (open) return isRepeat(open, news) ? 'duplicate' : appendNews(open, news, at);
 
   const holdsThisNews = (incident: Incident) => incident.news.some((other) => isSameNews(other, news));
-  if (news.phase === 'ends' || isNote(news)) return known.some(holdsThisNews) ? 'duplicate' : 'note';
+  if (news.phase === 'ends' || neverOpensIncident(news)) return known.some(holdsThisNews) ? 'duplicate' : 'note';
 
   const [previous] = known
     .filter((incident) => incident.state === 'resolved' && hasMember(incident, news.incident))
@@ -118,8 +136,8 @@ function assignNews(known: readonly Incident[], news: News, at: number): Inciden
     if (holdsThisNews(previous)) return 'duplicate';
     // Late news about what is resolved, such as the exact time at which a guest ran again, open nothing.
     if (news.phase === 'goes-on') return { ...previous, news: trimHistory([...previous.news, news]), changedAt: at };
-    if (at - (previous.resolvedAt ?? previous.changedAt) <= FLAPPING) flaps = previous.flaps + 1;
-    if (flaps > FLAPS_UNTIL_MUTED && (previous.severity === 'critical' || !wouldHide(previous, news, at))) {
+    if (at - (previous.resolvedAt ?? previous.changedAt) <= FLAP_WINDOW_MS) flaps = previous.flaps + 1;
+    if (flaps > FLAPS_UNTIL_MUTED && (previous.severity === 'critical' || !wouldHideCritical(previous, news, at))) {
       const { resolvedAt: _, ...reopened } = previous;
       return appendNews({ ...reopened, state: 'open', flaps }, news, at);
     }
@@ -152,13 +170,13 @@ const hasMember = ({ key, news }: Incident, memberKey: string): boolean =>
 
 /** Returns the newest news of each member that has not ended. */
 export function openMembers({ news }: Pick<Incident, 'news'>): readonly News[] {
-  return latest(news).filter(({ phase }) => phase !== 'ends');
+  return newestPerMember(news).filter(({ phase }) => phase !== 'ends');
 }
 
 const isOpenBackupFailure = ({ kind, phase }: News): boolean => isFailedBackup(kind) && phase !== 'ends';
 
 /** Returns the newest news of each member, oldest member first. Notes are skipped: they say nothing about its state. */
-export function latest(history: readonly News[]): readonly News[] {
+export function newestPerMember(history: readonly News[]): readonly News[] {
   const members = new Map<string, Map<string, News>>();
   for (const news of history) {
     if (news.phase === 'note') continue;
@@ -176,29 +194,31 @@ export function latest(history: readonly News[]): readonly News[] {
 
 /** A problem with another cause finds no group. It gets a card of its own, which notifies and is acknowledged by itself. */
 function findGroup(known: readonly Incident[], news: News, at: number): Incident | undefined {
-  if (isDamage(news)) return undefined;
+  if (isDataAtRisk(news)) return undefined;
   const withStatedCause = known.find(
-    (incident) => canJoin(incident, news, at) && openMembers(incident).some((member) => stateOneCause(member, news)),
+    (incident) => canJoin(incident, news, at) && openMembers(incident).some((member) => haveStatedCause(member, news)),
   );
   if (withStatedCause) return withStatedCause;
-  const group = groupOf(news.kind);
+  const group = groupOfKind(news.kind);
   if (group === undefined) return undefined;
 
   const recent = known
-    .filter(({ changedAt, openedAt }) => at - changedAt <= GROUPED && at - openedAt <= MAX_GROUP_AGE_MS)
+    .filter(({ changedAt, openedAt }) => at - changedAt <= GROUP_WINDOW_MS && at - openedAt <= MAX_GROUP_AGE_MS)
     .filter((incident) => canJoin(incident, news, at));
   const withLikelyCause = recent
-    .filter(({ kind }) => groupOf(kind) !== undefined)
+    .filter(({ kind }) => groupOfKind(kind) !== undefined)
     .find((incident) => openMembers(incident).some((member) => haveOneCause(member, news)));
   if (withLikelyCause) return withLikelyCause;
-  if (saysWire(news)) return undefined;
+  if (isNetworkFault(news)) return undefined;
 
-  const sameGroup = recent.filter((incident) => groupOf(incident.kind) === group && !incident.news.some(saysWire));
+  const sameGroup = recent.filter(
+    (incident) => groupOfKind(incident.kind) === group && !incident.news.some(isNetworkFault),
+  );
   const notPostedYet = sameGroup.find(({ openedAt }) => openedAt === at);
   if (notPostedYet) return notPostedYet;
 
   const withinHour = known.filter(
-    ({ state, kind, openedAt }) => state === 'open' && groupOf(kind) === group && at - openedAt < toMs(HOUR),
+    ({ state, kind, openedAt }) => state === 'open' && groupOfKind(kind) === group && at - openedAt < toMs(HOUR),
   );
   if (withinHour.length < STORM_CARDS) return undefined;
   const [newest] = sameGroup.toSorted((a, b) => b.openedAt - a.openedAt);
@@ -207,15 +227,16 @@ function findGroup(known: readonly Incident[], news: News, at: number): Incident
 
 function canJoin(incident: Incident, news: News, at: number): boolean {
   if (incident.state !== 'open' || incident.held !== undefined) return false;
-  if (incident.news.some(isDamage) || wouldHide(incident, news, at)) return false;
+  if (incident.news.some(isDataAtRisk) || wouldHideCritical(incident, news, at)) return false;
   // With more members than are kept, the end of one would be missed.
-  return incident.news.length < MAX_MEMBERS || latest(incident.news).length < MAX_MEMBERS;
+  return incident.news.length < MAX_MEMBERS || newestPerMember(incident.news).length < MAX_MEMBERS;
 }
 
 function findByNetworkFault(known: readonly Incident[], news: News, at: number): Incident | undefined {
-  if (!isOnWire(news)) return undefined;
+  if (!mayBeNetworkFault(news)) return undefined;
   return known.find(
-    (incident) => canJoin(incident, news, at) && openMembers(incident).some((member) => haveOneWire(member, news)),
+    (incident) =>
+      canJoin(incident, news, at) && openMembers(incident).some((member) => mayShareNetworkFault(member, news)),
   );
 }
 
@@ -223,12 +244,12 @@ function findByFailedBackup(known: readonly Incident[], news: News): Incident | 
   if (news.kind !== 'backup-too-old') return undefined;
   return known
     .filter(({ state, held }) => state === 'open' && held === undefined)
-    .find((incident) => followsFromFailures(news, openMembers(incident)));
+    .find((incident) => followsFromFailedBackups(news, openMembers(incident)));
 }
 
 /** Later news with the same topic replace the earlier ones. */
 const topicOf = ({ incident, kind, phase, guest, node, jobId, from }: News): string =>
-  canonical([incident, kind, phase, guest?.vmid ?? null, node ?? null, jobId ?? null, from ?? null]);
+  canonicalJson([incident, kind, phase, guest?.vmid ?? null, node ?? null, jobId ?? null, from ?? null]);
 
 /** The time at which each was reported does not count. */
 const isSameNews = (a: News, b: News): boolean =>
@@ -259,7 +280,7 @@ function appendNews(incident: Incident, news: News, at: number): Incident {
   const candidates = hasRetraction ? kept : [incident, ...kept];
   const updated: Incident = {
     ...incident,
-    ...gravest(candidates, news),
+    ...worstKindAndSeverity(candidates, news),
     news: trimHistory([...kept, news]),
     changedAt: at,
   };
@@ -277,11 +298,11 @@ function isRetractedBy(earlier: News, { incident, guest, facts }: News): boolean
 type Rated = Pick<Incident, 'kind' | 'severity'> & { readonly phase?: News['phase'] };
 
 /** Returns the kind and severity of the first of the most severe problems, or those of `news` if there is no problem. */
-export function gravest(earlier: readonly Rated[], news: News): Pick<Incident, 'kind' | 'severity'> {
+export function worstKindAndSeverity(earlier: readonly Rated[], news: News): Pick<Incident, 'kind' | 'severity'> {
   const problems = [...earlier, news].filter(({ phase }) => phase !== 'ends' && phase !== 'note');
   let worst: Rated = problems[0] ?? news;
   for (const problem of problems) {
-    if (weight(problem.severity) > weight(worst.severity)) worst = problem;
+    if (severityRank(problem.severity) > severityRank(worst.severity)) worst = problem;
   }
   return { kind: worst.kind, severity: worst.severity };
 }
@@ -292,11 +313,11 @@ const hasOpenMembers = (incident: Incident): boolean => openMembers(incident).le
 export const isFlapping = ({ flaps }: Pick<Incident, 'flaps'>): boolean => flaps >= FLAPS_UNTIL_MUTED;
 
 /** A flapping incident ends when it has been OK for long enough, and a one-off event ends after a day. */
-export function settle(incident: Incident, at: number): Incident {
+export function resolveIfExpired(incident: Incident, at: number): Incident {
   if (incident.state !== 'open') return incident;
   const unchangedMs = at - incident.changedAt;
   const hasStoppedFlapping = isFlapping(incident) && !hasOpenMembers(incident) && unchangedMs >= CALM_MS;
-  const hasLapsed = isMoment(incident) && unchangedMs >= ONE_OFF_OPEN_MS;
+  const hasLapsed = isOneOffEvent(incident) && unchangedMs >= ONE_OFF_OPEN_MS;
   if (!hasStoppedFlapping && !hasLapsed) return incident;
   return { ...incident, state: 'resolved', resolvedAt: at, changedAt: at };
 }
@@ -304,7 +325,7 @@ export function settle(incident: Incident, at: number): Incident {
 /** A long history keeps its oldest and newest news, the newest of every member, and every guest that was moved. */
 function trimHistory(history: readonly News[]): readonly News[] {
   if (history.length <= OLDEST_NEWS_KEPT + NEWEST_NEWS_KEPT) return history;
-  const members = new Set(latest(history).slice(-MAX_MEMBERS));
+  const members = new Set(newestPerMember(history).slice(-MAX_MEMBERS));
   return history.filter((news, index) => {
     const isOldestOrNewest = index < OLDEST_NEWS_KEPT || index >= history.length - NEWEST_NEWS_KEPT;
     return isOldestOrNewest || members.has(news) || news.kind.startsWith('ha-failover');
@@ -318,7 +339,7 @@ function trimHistory(history: readonly News[]): readonly News[] {
 function newIncidentId(news: News, at: number, known: readonly Incident[]): string {
   const alphabet = '23456789abcdefghjkmnpqrstvwxyz';
   const bytes = createHash('sha256')
-    .update(canonical([news.cluster, news.incident, at]))
+    .update(canonicalJson([news.cluster, news.incident, at]))
     .digest();
   const text = [...bytes].map((byte) => alphabet[byte % alphabet.length]).join('');
   for (let length = 5; ; length += 1) {

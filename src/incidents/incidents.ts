@@ -1,37 +1,37 @@
 import { fail } from '../core/failure.ts';
 import {
-  type Alerts,
+  type AlertReader,
   type Escalation,
   type Incident,
+  readActiveSilences,
   type Silence,
-  silencesOf,
-  type TestSent,
+  type TestAlertResult,
 } from '../core/incident.ts';
 import { KeyedQueue } from '../core/keyed-queue.ts';
 import type { News, Severity } from '../core/news.ts';
 import { eachInSlices } from '../core/slices.ts';
 import { LostLead, type StoredOffer } from '../core/store.ts';
 import { toSeconds } from '../core/time-units.ts';
-import { messageKey, noticeOf } from '../messages/keys.ts';
+import { incidentCardKey, incidentKeyPrefix } from '../messages/keys.ts';
 import { placeKey } from '../messages/places.ts';
-import { postAllBack } from './all-back.ts';
-import { KeptNights } from './backup-nights.ts';
+import { postNodeFullyBack } from './all-back.ts';
+import { BackupNightRecorder } from './backup-nights.ts';
 import { DailyReport } from './daily-report.ts';
-import { changeOf, escalated, withoutWaiting } from './escalation.ts';
-import { FLAPPING, fold, foldGivingWay, settle } from './group.ts';
-import { badGuests } from './kinds.ts';
+import { addEscalation, findNotifiableChange, withoutPendingEscalation } from './escalation.ts';
+import { FLAP_WINDOW_MS, groupNews, groupNewsInSlices, resolveIfExpired } from './group.ts';
+import { guestsWithProblem } from './kinds.ts';
 import { replicasAtRisk } from './lost-changes.ts';
 import { IncidentMessages } from './messages.ts';
-import { type Baseline, hasExisted, heldSinceStart, MonitoringStarted } from './monitoring-started.ts';
-import { OpenOrders } from './node-orders.ts';
+import { heldAsExistingReason, isHeldAsExisting, MonitoringStarted, type StartUpPhase } from './monitoring-started.ts';
+import { KeepOffOrders } from './node-orders.ts';
 import type { Pagers } from './pagers.ts';
 import type { IncidentParts } from './parts.ts';
 import { QuietSummary } from './quiet-summary.ts';
 import { isReminderDue } from './reminders.ts';
-import { type GuestMarks, heldThere, withRouteMentions } from './routes.ts';
-import { silencedBy } from './silences.ts';
+import { type GuestRoutingFacts, routeQuietUntil, withRouteMentions } from './routes.ts';
+import { silencedReason } from './silences.ts';
 
-export interface KnownGuest extends GuestMarks {
+export interface KnownGuest extends GuestRoutingFacts {
   readonly vmid: number;
   readonly name?: string;
 }
@@ -40,16 +40,16 @@ export interface KnownGuest extends GuestMarks {
  * Turns the news of monitoring into alerts in chat. Everything that must survive a restart is in the store: what is open,
  * who acknowledged it, which reminders were sent, and when the next daily report is due. Only the leader does this work.
  */
-export class Incidents implements Omit<Alerts, 'systems'> {
+export class Incidents implements Omit<AlertReader, 'systems'> {
   readonly #parts: IncidentParts;
   readonly #messages: IncidentMessages;
-  readonly #orders: OpenOrders;
+  readonly #orders: KeepOffOrders;
   /** The changes of one cluster happen one after the other. */
   readonly #clusterQueue = new KeyedQueue();
   readonly #monitoringStarted: MonitoringStarted;
   readonly #dailyReport: DailyReport;
   readonly #quietSummary: QuietSummary;
-  readonly #nights: KeptNights;
+  readonly #nights: BackupNightRecorder;
   /** Monitoring has completed a check of these clusters since this process began. */
   readonly #checkedClusters = new Set<string>();
 
@@ -58,10 +58,10 @@ export class Incidents implements Omit<Alerts, 'systems'> {
 
   constructor(parts: IncidentParts) {
     this.#parts = parts;
-    this.#orders = new OpenOrders(parts);
+    this.#orders = new KeepOffOrders(parts);
     this.#messages = new IncidentMessages(parts, this.#orders);
     this.#monitoringStarted = new MonitoringStarted(parts, this.#orders);
-    this.#nights = new KeptNights(parts);
+    this.#nights = new BackupNightRecorder(parts);
     this.#dailyReport = new DailyReport(parts, this.#nights, this.#orders);
     this.#quietSummary = new QuietSummary(parts, this.#messages);
   }
@@ -83,26 +83,26 @@ export class Incidents implements Omit<Alerts, 'systems'> {
     });
   }
 
-  async #handleNews(cluster: string, news: readonly News[], baseline: Baseline, at: number): Promise<void> {
+  async #handleNews(cluster: string, news: readonly News[], baseline: StartUpPhase, at: number): Promise<void> {
     const { store } = this.#parts;
     const open = await store.incidents({ cluster, states: ['open'], limit: 5000 });
-    const resolved = await store.incidents({ cluster, states: ['resolved'], since: at - FLAPPING, limit: 5000 });
+    const resolved = await store.incidents({ cluster, states: ['resolved'], since: at - FLAP_WINDOW_MS, limit: 5000 });
     const known = [...open, ...resolved];
-    const { changed, told: newsById, notes } = await foldGivingWay(known, news, at);
+    const { changed, newsById, notes } = await groupNewsInSlices(known, news, at);
 
     const silences = changed.length > 0 ? await this.silences(cluster) : [];
     for await (const incident of eachInSlices(changed)) {
       const before = known.find(({ id }) => id === incident.id);
-      const change = before && changeOf(before, incident, at);
+      const change = before && findNotifiableChange(before, incident, at);
       const hasChangedSinceStart = change !== undefined && at >= baseline.until;
-      const heldAsExisting = hasChangedSinceStart ? undefined : heldSinceStart(incident, before, baseline, at);
+      const heldAsExisting = hasChangedSinceStart ? undefined : heldAsExistingReason(incident, before, baseline, at);
       const withAdvice = this.#messages.withThreadAdvice(incident, newsById.get(incident.id) ?? []);
-      let next = withHeldReason(withAdvice, heldAsExisting ?? silencedBy(incident, silences));
-      if (change) next = escalated(before, next, change, await this.#messages.postedPlaceKeys(incident), at);
+      let next = withHeldReason(withAdvice, heldAsExisting ?? silencedReason(incident, silences));
+      if (change) next = addEscalation(before, next, change, await this.#messages.postedPlaceKeys(incident), at);
       await this.#save(next);
     }
     await this.#dailyReport.note(cluster, notes, at);
-    await this.#nights.note(cluster, news, at);
+    await this.#nights.recordRuns(cluster, news, at);
 
     const alsoAffected = await this.#updateOrdersAndFindAffected(cluster, known, changed);
     for await (const { id } of eachInSlices([...changed, ...alsoAffected])) {
@@ -112,7 +112,7 @@ export class Incidents implements Omit<Alerts, 'systems'> {
       await this.#messages.postInThread(incident, newsById.get(id) ?? []);
     }
     for (const note of notes.filter(({ kind }) => kind === 'host-back')) {
-      await postAllBack(this.#parts, this.#messages, note, known, await this.silences(cluster));
+      await postNodeFullyBack(this.#parts, this.#messages, note, known, await this.silences(cluster));
     }
   }
 
@@ -151,7 +151,7 @@ export class Incidents implements Omit<Alerts, 'systems'> {
     }
     await this.#runIsolated('the first look', () => this.#monitoringStarted.show(cluster, at));
     await this.#runIsolated('quiet hours', () => this.#quietSummary.postIfDue(cluster, at));
-    await this.#runIsolated('the backups of the night', () => this.#nights.pass(cluster, at));
+    await this.#runIsolated('the backups of the night', () => this.#nights.recordMissing(cluster, at));
     // A report that was missed while the bot was down is about a night that monitoring has yet to see.
     if (this.#checkedClusters.has(cluster) || !config.clusters[cluster]?.watch.enabled) {
       await this.#runIsolated('the daily report', () => this.#dailyReport.postIfDue(cluster, at));
@@ -159,8 +159,8 @@ export class Incidents implements Omit<Alerts, 'systems'> {
   }
 
   async #tickIncident(before: Incident, silences: readonly Silence[], at: number): Promise<void> {
-    const held = hasExisted(before) ? before.held : silencedBy(before, silences);
-    let incident = withHeldReason(settle(before, at), held);
+    const held = isHeldAsExisting(before) ? before.held : silencedReason(before, silences);
+    let incident = withHeldReason(resolveIfExpired(before, at), held);
     if (incident.state !== before.state || incident.held !== before.held) await this.#save(incident);
     incident = await this.#remindIfDue(incident, at);
     await this.#messages.show(incident);
@@ -219,7 +219,7 @@ export class Incidents implements Omit<Alerts, 'systems'> {
       const incident = await this.get(id);
       if (incident.state === 'resolved') refuse(action, 'it is resolved');
       const at = this.#parts.clock.now();
-      const next = change(withoutWaiting(incident, at), at);
+      const next = change(withoutPendingEscalation(incident, at), at);
       await this.#save(next);
       await this.#messages.show(next);
       return next;
@@ -227,37 +227,37 @@ export class Incidents implements Omit<Alerts, 'systems'> {
   }
 
   /** Posts an alert of that severity wherever a real one would go. */
-  async test(cluster: string, severity: Severity, person: string): Promise<readonly TestSent[]> {
+  async test(cluster: string, severity: Severity, person: string): Promise<readonly TestAlertResult[]> {
     const { clock, outbox, nameOf, store } = this.#parts;
     const now = clock.now();
     const incident = testIncident(cluster, severity, nameOf(person), now);
-    const results: Promise<TestSent>[] = [];
+    const results: Promise<TestAlertResult>[] = [];
     for (const route of this.#messages.routes(incident)) {
       const place = placeKey(route.place);
-      const quietUntil = heldThere(route, severity, this.#messages.zone(cluster), now);
+      const quietUntil = routeQuietUntil(route, severity, this.#messages.zone(cluster), now);
       if (quietUntil !== undefined) {
         results.push(Promise.resolve({ place, quietUntil }));
         continue;
       }
-      const key = messageKey(incident.id, route.place);
+      const key = incidentCardKey(incident.id, route.place);
       if (!(await store.message(key))) {
         await outbox.show(key, route.place, withRouteMentions(await this.card(incident), route));
       }
-      results.push(outbox.fate(key).then(({ posted, why }) => ({ place, note: posted?.note, failed: why })));
+      results.push(outbox.firstTryResult(key).then(({ posted, why }) => ({ place, note: posted?.note, failed: why })));
     }
     return Promise.all([...results, ...(this.pagers?.test(incident) ?? [])]);
   }
 
-  list(filter: Parameters<Alerts['list']>[0]): Promise<readonly Incident[]> {
+  list(filter: Parameters<AlertReader['list']>[0]): Promise<readonly Incident[]> {
     return this.#parts.store.incidents(filter);
   }
 
   async get(id: string): Promise<Incident> {
     const incident = await this.#parts.store.incident(id.toLowerCase());
-    return incident ?? this.unknown(id);
+    return incident ?? this.failNotFound(id);
   }
 
-  unknown(id: string): never {
+  failNotFound(id: string): never {
     return fail('not-found', {
       what: 'Nothing was done',
       why: `there is no alert ${id}`,
@@ -267,7 +267,7 @@ export class Incidents implements Omit<Alerts, 'systems'> {
 
   /** Returns the vmids of the guests that the incident is about. */
   guestsOf({ news }: Incident): readonly number[] {
-    return [...new Set(news.flatMap(badGuests).map(({ vmid }) => vmid))];
+    return [...new Set(news.flatMap(guestsWithProblem).map(({ vmid }) => vmid))];
   }
 
   /** Returns the guests of a cluster as monitoring last saw them. */
@@ -287,7 +287,7 @@ export class Incidents implements Omit<Alerts, 'systems'> {
 
   silences(cluster: string) {
     const { clock, store } = this.#parts;
-    return silencesOf({ entries: (collection) => store.keptRecords(collection) }, cluster, clock.now());
+    return readActiveSilences({ entries: (collection) => store.keptRecords(collection) }, cluster, clock.now());
   }
 
   systems(cluster: string) {
@@ -299,8 +299,8 @@ export class Incidents implements Omit<Alerts, 'systems'> {
   }
 
   /** Whether the button belongs to an alert, and a message still shows it. */
-  async stands(offer: StoredOffer): Promise<boolean> {
-    return offer.notice.startsWith(noticeOf('')) && (await this.#messages.showsOffer(offer));
+  async showsOffer(offer: StoredOffer): Promise<boolean> {
+    return offer.notice.startsWith(incidentKeyPrefix('')) && (await this.#messages.showsOffer(offer));
   }
 
   /** After a start, this catches up on cards and threads that had fallen behind when the previous process ended. */
@@ -330,7 +330,7 @@ export class Incidents implements Omit<Alerts, 'systems'> {
 function testIncident(cluster: string, severity: Severity, askedBy: string, now: number): Incident {
   const text = `TEST ALERT, ${severity}: nothing is wrong\nAsked for by ${askedBy}.`;
   const news: News = { kind: 'test', severity, cluster, incident: 'test', phase: 'opens', at: toSeconds(now), text };
-  const [incident] = fold([], [news], now).changed;
+  const [incident] = groupNews([], [news], now).changed;
   if (!incident) throw new Error('a test alert became no incident');
   return { ...incident, id: `test-${now.toString(36)}` };
 }

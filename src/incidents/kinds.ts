@@ -1,11 +1,12 @@
 import type { Incident } from '../core/incident.ts';
 import type { News, NewsKind, Severity } from '../core/news.ts';
-import { weight } from '../core/severity.ts';
+import { severityRank } from '../core/severity.ts';
 import { toMs, toSeconds } from '../core/time-units.ts';
 
 /** This file sorts the kinds of news: which belong together, which deserve a card, and which never end by themselves. */
 
-export const atLeast = (severity: Severity, minimum: Severity): boolean => weight(severity) >= weight(minimum);
+export const hasSeverityAtLeast = (severity: Severity, minimum: Severity): boolean =>
+  severityRank(severity) >= severityRank(minimum);
 
 /** What went well and what somebody did on purpose appears only in the daily report, whatever its phase. */
 const DAILY_REPORT_KINDS: ReadonlySet<NewsKind> = new Set([
@@ -23,10 +24,10 @@ const DAILY_REPORT_KINDS: ReadonlySet<NewsKind> = new Set([
 ]);
 
 /** Such news appear in the daily report even when they belong to an open incident. */
-export const isDigest = ({ kind, phase }: News): boolean => phase === 'note' || DAILY_REPORT_KINDS.has(kind);
+export const isForDailyReport = ({ kind, phase }: News): boolean => phase === 'note' || DAILY_REPORT_KINDS.has(kind);
 
 /** Such news never open an incident, but they may be a line of one that is open. */
-export const isNote = (news: News): boolean => isDigest(news) || news.severity === 'info';
+export const neverOpensIncident = (news: News): boolean => isForDailyReport(news) || news.severity === 'info';
 
 /**
  * News of one group that open within minutes of each other have one cause more often than not: an offline storage, a full
@@ -51,7 +52,7 @@ const GROUPS: readonly (readonly [RegExp, string])[] = [
   [/^guest-(?!runs-twice)/, 'guest'],
 ];
 
-export const groupOf = (kind: NewsKind): string | undefined => GROUPS.find(([kinds]) => kinds.test(kind))?.[1];
+export const groupOfKind = (kind: NewsKind): string | undefined => GROUPS.find(([kinds]) => kinds.test(kind))?.[1];
 
 /** To Proxmox a share that hangs is a storage that is offline, and the errors of a drive once came only by mail. */
 const KIND_ALIASES: Partial<Record<NewsKind, NewsKind>> = {
@@ -60,7 +61,7 @@ const KIND_ALIASES: Partial<Record<NewsKind, NewsKind>> = {
 };
 
 /** Returns the names under which channels and silences may refer to this kind. */
-export const namesOf = (kind: NewsKind): readonly string[] => [kind, KIND_ALIASES[kind] ?? []].flat();
+export const kindWithAliases = (kind: NewsKind): readonly string[] => [kind, KIND_ALIASES[kind] ?? []].flat();
 
 export const isFailedBackup = (kind: NewsKind): boolean => /^backup-(partial|failed|aborted|node-died)$/.test(kind);
 
@@ -74,7 +75,7 @@ const KINDS_SEEN_IN_FIRST_CHECK =
 const FIRST_CHECK_MARGIN_MS = toMs(5);
 
 /** Both times are epoch milliseconds. */
-export interface Start {
+export interface MonitoringStart {
   /** Monitoring of the cluster began at this time. */
   readonly since: number;
   /** By this time everything had been asked once. */
@@ -82,7 +83,7 @@ export interface Start {
 }
 
 /** Whether the problem began before monitoring did, or may have. */
-export function stoodBefore(news: News, start: Start): boolean {
+export function predatesMonitoring(news: News, start: MonitoringStart): boolean {
   // Data that are stalled must wake somebody, however long ago that began.
   if (news.facts?.['nature'] === 'data' && news.severity === 'critical') return false;
   if (LASTING_KINDS.test(news.kind)) return !beganAfterFirstCheck(news, start);
@@ -91,7 +92,7 @@ export function stoodBefore(news: News, start: Start): boolean {
   return happenedAt !== undefined && happenedAt < Math.floor(toSeconds(start.since));
 }
 
-function beganAfterFirstCheck({ kind, incident, phase, startedAt, at }: News, { looked }: Start): boolean {
+function beganAfterFirstCheck({ kind, incident, phase, startedAt, at }: News, { looked }: MonitoringStart): boolean {
   if (phase !== 'opens') return false;
   // Only a guest that monitoring has seen running counts as down.
   if (kind === 'guest-down' && /^guest\/\d+$/.test(incident)) return true;
@@ -111,13 +112,13 @@ const ONE_OFF_KINDS: ReadonlySet<NewsKind> = new Set([
 ]);
 
 /** A disk's errors are no one-off event, and neither are guests that stay down after an outage: their end is reported. */
-export const isMoment = ({ news }: Pick<Incident, 'news'>): boolean =>
+export const isOneOffEvent = ({ news }: Pick<Incident, 'news'>): boolean =>
   news.every(
     ({ kind, incident, facts }) => ONE_OFF_KINDS.has(kind) && !incident.startsWith('disk/') && !facts?.['stillDown'],
   );
 
 /** Returns the guests that have the problem. Those of a backup run that went well are left out. */
-export function badGuests(news: News): readonly NonNullable<News['guests']>[number][] {
+export function guestsWithProblem(news: News): readonly NonNullable<News['guests']>[number][] {
   const { guest, guests = [] } = news;
   const affected = guests.filter(({ result }) => result === undefined || !/^(ok|good|success|warnings?)/i.test(result));
   if (affected.length === 0 && guest) return [guest];

@@ -1,8 +1,12 @@
-import type { Offer } from '../core/card.ts';
+import type { CommandOffer } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
-import { someOf } from '../monitoring/detectors/guest-names.ts';
-import { enableOffer, failbackOffer, restoreOffer } from '../monitoring/detectors/ha/cleanup-news.ts';
+import { listFirstNames } from '../monitoring/detectors/guest-names.ts';
+import {
+  enableReplicationOffer,
+  failbackOffer,
+  restoreLostFileOffer,
+} from '../monitoring/detectors/ha/cleanup-news.ts';
 import { clockWithZone } from './card-text.ts';
 
 /**
@@ -11,20 +15,20 @@ import { clockWithZone } from './card-text.ts';
  */
 
 /** This is what has been done about the lost changes since the node failed, in chat or in Proxmox. */
-export interface Since {
+export interface LostChangeSafeguards {
   /** These replication jobs are disabled. */
   readonly disabled: ReadonlySet<string>;
   /** These of the disabled jobs had already run, and deleted the changes. */
   readonly overwritten?: ReadonlySet<string>;
   /** The failback of these guests was switched off. */
-  readonly staying?: ReadonlySet<number>;
+  readonly failbackOff?: ReadonlySet<number>;
   /** HA will move these guests back. It is undefined unless monitoring has reported that since their failover. */
-  readonly homeward?: ReadonlySet<number>;
+  readonly failingBack?: ReadonlySet<number>;
   /** These guests run on the failed node again. */
-  readonly home?: ReadonlySet<number>;
+  readonly movedBack?: ReadonlySet<number>;
 }
 
-export interface AtRisk {
+export interface ReplicaAtRisk {
   /** This replication job, such as `103-0`, deletes the changes on the node once that is back. */
   readonly job: string;
   /** This is the name of the failed node. */
@@ -37,13 +41,13 @@ type WithNews = Pick<Incident, 'news'>;
 const MAX_NAMES = 8;
 const MAX_BUTTONS_PER_KIND = 3;
 
-const listNames = (names: readonly (string | number)[]): string => someOf(names.map(String), MAX_NAMES);
+const listNames = (names: readonly (string | number)[]): string => listFirstNames(names.map(String), MAX_NAMES);
 
-export const guestOfJob = (job: string): number => Number(job.split('-')[0]);
+export const vmidOfReplicationJob = (job: string): number => Number(job.split('-')[0]);
 
-const guestsOfJobs = (jobs: readonly string[]): number[] => [...new Set(jobs.map(guestOfJob))];
+const guestsOfJobs = (jobs: readonly string[]): number[] => [...new Set(jobs.map(vmidOfReplicationJob))];
 
-export function replicasAtRisk({ news }: WithNews): readonly AtRisk[] {
+export function replicasAtRisk({ news }: WithNews): readonly ReplicaAtRisk[] {
   const nodesByJob = new Map<string, string>();
   for (const { facts } of news) {
     const rescue = facts?.['rescue'];
@@ -57,75 +61,80 @@ export function replicasAtRisk({ news }: WithNews): readonly AtRisk[] {
 
 const jobsAtRisk = (incident: WithNews): readonly string[] => replicasAtRisk(incident).map(({ job }) => job);
 
-const disabledJobs = (incident: WithNews, { disabled }: Since): readonly string[] =>
+const disabledJobs = (incident: WithNews, { disabled }: LostChangeSafeguards): readonly string[] =>
   jobsAtRisk(incident).filter((job) => disabled.has(job));
 
-export const jobsToDisable = (incident: WithNews, { disabled }: Since): readonly string[] =>
+export const jobsToDisable = (incident: WithNews, { disabled }: LostChangeSafeguards): readonly string[] =>
   jobsAtRisk(incident).filter((job) => !disabled.has(job));
 
 /**
  * Returns the guests that HA moves back as soon as their node is up. A move replicates first, by any job to that node,
  * even a disabled one (PVE::LXC::Migrate, PVE::QemuMigrate). So disabling alone does not keep what the node holds.
  */
-export function homeward(news: readonly News[], safeguards: Since): readonly number[] {
+export function guestsFailingBack(news: readonly News[], safeguards: LostChangeSafeguards): readonly number[] {
   const guestsAtRisk = guestsOfJobs(jobsAtRisk({ news }));
   const vmids = new Set<number>();
   for (const { facts, guest } of news) {
     if (!guest) continue;
-    const isTracked = safeguards.homeward !== undefined && guestsAtRisk.includes(guest.vmid);
-    const hasFailback = isTracked ? safeguards.homeward.has(guest.vmid) : facts?.['failback'] === true;
+    const isTracked = safeguards.failingBack !== undefined && guestsAtRisk.includes(guest.vmid);
+    const hasFailback = isTracked ? safeguards.failingBack.has(guest.vmid) : facts?.['failback'] === true;
     if (hasFailback) vmids.add(guest.vmid);
   }
-  return [...vmids].filter((vmid) => !safeguards.staying?.has(vmid) && !safeguards.home?.has(vmid));
+  return [...vmids].filter((vmid) => !safeguards.failbackOff?.has(vmid) && !safeguards.movedBack?.has(vmid));
 }
 
 /** Returns the guests whose failback would delete lost changes. */
-function riskyFailbacks(incident: WithNews, safeguards: Since): readonly number[] {
+function riskyFailbacks(incident: WithNews, safeguards: LostChangeSafeguards): readonly number[] {
   const guestsAtRisk = guestsOfJobs(jobsAtRisk(incident));
-  return homeward(incident.news, safeguards).filter((vmid) => guestsAtRisk.includes(vmid));
+  return guestsFailingBack(incident.news, safeguards).filter((vmid) => guestsAtRisk.includes(vmid));
 }
 
 /** Whether starting the node would delete changes that only it has. */
-export const mustStayOff = (incident: WithNews, safeguards: Since): boolean =>
+export const mustStayOff = (incident: WithNews, safeguards: LostChangeSafeguards): boolean =>
   jobsToDisable(incident, safeguards).length > 0 || riskyFailbacks(incident, safeguards).length > 0;
 
 /** Returns epoch seconds, or undefined while the node is away. */
-export function upSince({ news }: WithNews): number | undefined {
+export function nodeUpSince({ news }: WithNews): number | undefined {
   const upAt = news.findLast(({ kind }) => /^node-(lost|back)$/.test(kind))?.facts?.['up'];
   return typeof upAt === 'number' ? upAt : undefined;
 }
 
 /** Whether the node was taken out of the cluster, so that no button can reach it. */
-export const wasRemoved = ({ news }: WithNews): boolean =>
+export const wasNodeRemoved = ({ news }: WithNews): boolean =>
   news.some(({ kind, facts }) => kind === 'node-back' && facts?.['removed'] === true);
 
 /** These buttons switch a failback off, so that the move does not delete what only the failed node has. */
-export const failbackOffers = (incident: WithNews, safeguards: Since): readonly Offer[] =>
+export const stopFailbackOffers = (incident: WithNews, safeguards: LostChangeSafeguards): readonly CommandOffer[] =>
   riskyFailbacks(incident, safeguards)
     .slice(0, MAX_BUTTONS_PER_KIND)
     .map((vmid) => failbackOffer(vmid, false));
 
 /** Returns the guests whose failback is still switched off, although no lost changes of theirs are kept any more. */
-function failbacksLeftOff(incident: WithNews, safeguards: Since): readonly number[] {
+function failbacksLeftOff(incident: WithNews, safeguards: LostChangeSafeguards): readonly number[] {
   const withDisabledJob = guestsOfJobs(disabledJobs(incident, safeguards));
-  const hasKeptChanges = (vmid: number) => !safeguards.home?.has(vmid) && withDisabledJob.includes(vmid);
-  return guestsOfJobs(jobsAtRisk(incident)).filter((vmid) => safeguards.staying?.has(vmid) && !hasKeptChanges(vmid));
+  const hasKeptChanges = (vmid: number) => !safeguards.movedBack?.has(vmid) && withDisabledJob.includes(vmid);
+  return guestsOfJobs(jobsAtRisk(incident)).filter(
+    (vmid) => safeguards.failbackOff?.has(vmid) && !hasKeptChanges(vmid),
+  );
 }
 
 /** Once the node is back, people first copy out what only it has. Then they enable replication, which deletes it. */
-export function returnOffers(incident: Pick<Incident, 'news' | 'state'>, safeguards: Since): readonly Offer[] {
-  if (incident.state !== 'resolved' || wasRemoved(incident)) return [];
-  const { home, overwritten } = safeguards;
+export function offersAfterNodeReturn(
+  incident: Pick<Incident, 'news' | 'state'>,
+  safeguards: LostChangeSafeguards,
+): readonly CommandOffer[] {
+  if (incident.state !== 'resolved' || wasNodeRemoved(incident)) return [];
+  const { movedBack, overwritten } = safeguards;
   const disabled = replicasAtRisk(incident).filter(({ job }) => safeguards.disabled.has(job));
-  const kept = disabled.filter(({ job }) => !home?.has(guestOfJob(job)) && !overwritten?.has(job));
-  const restorable = kept.filter(({ job }) => !isVm(incident, guestOfJob(job)));
+  const kept = disabled.filter(({ job }) => !movedBack?.has(vmidOfReplicationJob(job)) && !overwritten?.has(job));
+  const restorable = kept.filter(({ job }) => !isVm(incident, vmidOfReplicationJob(job)));
 
-  const offers: Offer[] = [];
-  if (kept.length > 0) offers.push(...failbackOffers(incident, safeguards));
+  const offers: CommandOffer[] = [];
+  if (kept.length > 0) offers.push(...stopFailbackOffers(incident, safeguards));
   for (const { job, returns } of restorable.slice(0, MAX_BUTTONS_PER_KIND)) {
-    offers.push(restoreOffer(guestOfJob(job), returns));
+    offers.push(restoreLostFileOffer(vmidOfReplicationJob(job), returns));
   }
-  for (const { job } of disabled.slice(0, MAX_BUTTONS_PER_KIND)) offers.push(enableOffer(job));
+  for (const { job } of disabled.slice(0, MAX_BUTTONS_PER_KIND)) offers.push(enableReplicationOffer(job));
   for (const vmid of failbacksLeftOff(incident, safeguards).slice(0, MAX_BUTTONS_PER_KIND)) {
     offers.push(failbackOffer(vmid, true));
   }
@@ -138,8 +147,8 @@ function isVm({ news }: WithNews, vmid: number): boolean {
 }
 
 /** Says for a title what is left to do once the node is back, such as `replication 103-0 DISABLED`. */
-export function leftToDo(incident: WithNews, safeguards: Since): string | undefined {
-  if (wasRemoved(incident)) return undefined;
+export function describeWorkLeft(incident: WithNews, safeguards: LostChangeSafeguards): string | undefined {
+  if (wasNodeRemoved(incident)) return undefined;
   const disabled = disabledJobs(incident, safeguards);
   if (disabled.length > 0) return `replication ${listNames(disabled)} DISABLED`;
   const leftOff = failbacksLeftOff(incident, safeguards);
@@ -148,14 +157,19 @@ export function leftToDo(incident: WithNews, safeguards: Since): string | undefi
 }
 
 /** Says whether the node still has the lost changes, and how to keep them. */
-export function keepLines(incident: Incident, node: string, zone: string, safeguards: Since): readonly string[] {
+export function lostChangesLines(
+  incident: Incident,
+  node: string,
+  zone: string,
+  safeguards: LostChangeSafeguards,
+): readonly string[] {
   if (replicasAtRisk(incident).length === 0) return [];
-  if (wasRemoved(incident)) return [`Only the disks of ${node} may still have the lost changes.`];
+  if (wasNodeRemoved(incident)) return [`Only the disks of ${node} may still have the lost changes.`];
   if (incident.state === 'resolved') return linesAfterReturn(incident, node, zone, safeguards);
 
   const disabled = disabledJobs(incident, safeguards);
   const failbacks = riskyFailbacks(incident, safeguards);
-  const unsafe = disabled.filter((job) => failbacks.includes(guestOfJob(job)));
+  const unsafe = disabled.filter((job) => failbacks.includes(vmidOfReplicationJob(job)));
   const tooLate = disabled.filter((job) => safeguards.overwritten?.has(job));
   const safe = disabled.filter((job) => !unsafe.includes(job) && !tooLate.includes(job));
   const isAtRisk = mustStayOff(incident, safeguards);
@@ -168,17 +182,22 @@ export function keepLines(incident: Incident, node: string, zone: string, safegu
   }
   if (safe.length > 0) lines.push(`Disabled: ${listNames(safe)}. What ${node} has of them is kept.`);
   if (tooLate.length > 0) lines.push(`Disabled too late: ${listNames(tooLate)} had deleted them already.`);
-  if (!isAtRisk && upSince(incident) === undefined) {
+  if (!isAtRisk && nodeUpSince(incident) === undefined) {
     lines.push(`${node} may be started now. Until these jobs are enabled again, they copy nothing.`);
   }
   return lines;
 }
 
-function atRiskLines(incident: Incident, node: string, zone: string, safeguards: Since): readonly string[] {
+function atRiskLines(
+  incident: Incident,
+  node: string,
+  zone: string,
+  safeguards: LostChangeSafeguards,
+): readonly string[] {
   const jobs = jobsToDisable(incident, safeguards);
   const remedy = describeRemedy(jobs, riskyFailbacks(incident, safeguards));
   const threat = jobs.length > 0 ? 'replication' : 'the HA failback';
-  const upAt = upSince(incident);
+  const upAt = nodeUpSince(incident);
   if (upAt === undefined) {
     return [
       `Only ${node} may still have them.`,
@@ -199,9 +218,14 @@ function describeRemedy(jobs: readonly string[], failbacks: readonly number[]): 
   return `disable replication ${listNames(jobs)} and ${failback}`;
 }
 
-function linesAfterReturn(incident: Incident, node: string, zone: string, safeguards: Since): readonly string[] {
+function linesAfterReturn(
+  incident: Incident,
+  node: string,
+  zone: string,
+  safeguards: LostChangeSafeguards,
+): readonly string[] {
   const disabled = disabledJobs(incident, safeguards);
-  const movedBack = disabled.filter((job) => safeguards.home?.has(guestOfJob(job)));
+  const movedBack = disabled.filter((job) => safeguards.movedBack?.has(vmidOfReplicationJob(job)));
   const tooLate = disabled.filter((job) => !movedBack.includes(job) && safeguards.overwritten?.has(job));
   const kept = disabled.filter((job) => !movedBack.includes(job) && !tooLate.includes(job));
   const overwritten = [...jobsToDisable(incident, safeguards), ...tooLate];
@@ -224,8 +248,8 @@ function linesAfterReturn(incident: Incident, node: string, zone: string, safegu
   const [firstDisabled] = disabled;
   if (firstKept !== undefined) {
     const keptGuests = guestsOfJobs(kept);
-    const failbacks = homeward(incident.news, safeguards).filter((vmid) => keptGuests.includes(vmid));
-    const staying = keptGuests.filter((vmid) => safeguards.staying?.has(vmid));
+    const failbacks = guestsFailingBack(incident.news, safeguards).filter((vmid) => keptGuests.includes(vmid));
+    const staying = keptGuests.filter((vmid) => safeguards.failbackOff?.has(vmid));
     lines.push(
       `${node} has the lost changes of ${listGuests(kept)} until ${listNames(kept)} runs or the guest moves there.`,
     );

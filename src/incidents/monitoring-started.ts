@@ -1,18 +1,18 @@
 import { z } from 'zod';
 import type { Card } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
-import { heededCard } from '../core/keep-off.ts';
+import { applyOrdersToCard } from '../core/keep-off.ts';
 import type { News } from '../core/news.ts';
-import { count } from '../core/text/format.ts';
+import { countOf } from '../core/text/format.ts';
 import { toMs } from '../core/time-units.ts';
 import { placeKey } from '../messages/places.ts';
 import { titleLineOf } from './card-text.ts';
 import { openMembers } from './group.ts';
-import { badGuests, type Start, stoodBefore } from './kinds.ts';
-import type { OpenOrders } from './node-orders.ts';
+import { guestsWithProblem, type MonitoringStart, predatesMonitoring } from './kinds.ts';
+import type { KeepOffOrders } from './node-orders.ts';
 import type { IncidentParts } from './parts.ts';
-import { routesOf } from './routes.ts';
-import { isOfSystem } from './system-groups.ts';
+import { clusterAlertRoutes } from './routes.ts';
+import { isSystemNews } from './system-groups.ts';
 
 /**
  * When monitoring of a cluster starts, it finds problems that have existed for days. They share one card, and from then
@@ -21,17 +21,17 @@ import { isOfSystem } from './system-groups.ts';
 
 /** The start-up phase lasts from `since` to `until`, in epoch milliseconds. */
 const baselineSchema = z.strictObject({ since: z.number(), until: z.number() });
-export type Baseline = z.infer<typeof baselineSchema> & Start;
+export type StartUpPhase = z.infer<typeof baselineSchema> & MonitoringStart;
 
 /** Within this time every endpoint is asked twice. */
 const START_UP_MS = toMs(150);
 /** This is stored with an incident, as the reason why it is not posted. */
-export const EXISTED = 'existed when monitoring started';
+export const EXISTED_AT_START = 'existed when monitoring started';
 /** Earlier releases stored this reason instead. */
 const EXISTED_IN_EARLIER_RELEASES = 'as found at the first look';
 
-export const hasExisted = ({ held }: Pick<Incident, 'held'>): boolean =>
-  held === EXISTED || held === EXISTED_IN_EARLIER_RELEASES;
+export const isHeldAsExisting = ({ held }: Pick<Incident, 'held'>): boolean =>
+  held === EXISTED_AT_START || held === EXISTED_IN_EARLIER_RELEASES;
 
 const MAX_ROWS = 30;
 
@@ -39,30 +39,32 @@ const MAX_ROWS = 30;
  * Returns the reason to hold back an incident that existed when monitoring started. It is held until it gets worse,
  * something happens to it, or it affects another guest.
  */
-export function heldSinceStart(
+export function heldAsExistingReason(
   incident: Incident,
   before: Incident | undefined,
-  baseline: Baseline,
+  baseline: StartUpPhase,
   at: number,
 ): string | undefined {
   const isStartingUp = at < baseline.until;
   if (!before) {
-    const isOld = isStartingUp && incident.news.every((news) => stoodBefore(news, baseline));
-    return isOld ? EXISTED : undefined;
+    const isOld = isStartingUp && incident.news.every((news) => predatesMonitoring(news, baseline));
+    return isOld ? EXISTED_AT_START : undefined;
   }
-  if (!hasExisted(before) || before.severity !== incident.severity) return undefined;
+  if (!isHeldAsExisting(before) || before.severity !== incident.severity) return undefined;
   const added = incident.news.filter((news) => !before.news.includes(news));
-  const hasChanged = added.some((news) => !stoodBefore(news, baseline) || (!isStartingUp && widens(before, news)));
+  const hasChanged = added.some(
+    (news) => !predatesMonitoring(news, baseline) || (!isStartingUp && widens(before, news)),
+  );
   if (hasChanged && incident.state === 'open') return undefined;
-  return EXISTED;
+  return EXISTED_AT_START;
 }
 
 /** Whether the news begins anew or names another guest. A problem that many share can grow for as long as it is open. */
 function widens(before: Incident, news: News): boolean {
   if (news.phase === 'ends' || news.phase === 'note') return false;
   const wasOpen = openMembers(before).some(({ incident }) => incident === news.incident);
-  const knownVmids = new Set(before.news.flatMap(badGuests).map(({ vmid }) => vmid));
-  return !wasOpen || badGuests(news).some(({ vmid }) => !knownVmids.has(vmid));
+  const knownVmids = new Set(before.news.flatMap(guestsWithProblem).map(({ vmid }) => vmid));
+  return !wasOpen || guestsWithProblem(news).some(({ vmid }) => !knownVmids.has(vmid));
 }
 
 const ONLY_CHANGES = 'From now on, only changes are posted here.';
@@ -76,7 +78,7 @@ type ClusterSize = ReturnType<NonNullable<IncidentParts['size']>>;
 function problemsOf(incident: Incident): readonly (Pick<Incident, 'id'> & Pick<News, 'severity' | 'text'>)[] {
   const { id } = incident;
   const open = openMembers(incident);
-  if (open.some(isOfSystem)) return open.map(({ severity, text }) => ({ id, severity, text }));
+  if (open.some(isSystemNews)) return open.map(({ severity, text }) => ({ id, severity, text }));
   // An open member comes first, since the very last news may be good news about another guest or node.
   const newest = open.at(-1) ?? incident.news.at(-1);
   if (!newest) throw new Error(`alert ${id} has no news`);
@@ -84,16 +86,16 @@ function problemsOf(incident: Incident): readonly (Pick<Incident, 'id'> & Pick<N
 }
 
 function startCard(cluster: string, incidents: readonly Incident[], size: ClusterSize): Card {
-  const problems = incidents.filter(hasExisted).flatMap(problemsOf);
+  const problems = incidents.filter(isHeldAsExisting).flatMap(problemsOf);
   const intro = [ONLY_CHANGES];
-  if (size) intro.unshift(`The bot sees ${count(size.nodes, 'node')} and ${count(size.guests, 'guest')}.`);
+  if (size) intro.unshift(`The bot sees ${countOf(size.nodes, 'node')} and ${countOf(size.guests, 'guest')}.`);
   const [first] = problems;
   if (!first) {
     const title = `Monitoring started: no problems on cluster ${cluster}`;
     return { title, tone: 'good', lines: [...intro, COMMANDS_TO_TRY] };
   }
 
-  const title = `Monitoring started: ${count(problems.length, 'existing problem')} on cluster ${cluster}`;
+  const title = `Monitoring started: ${countOf(problems.length, 'existing problem')} on cluster ${cluster}`;
   // A single problem is shown whole, with its own next step.
   if (problems.length === 1) {
     return { title, tone: 'warning', lines: [...first.text.split('\n'), ...intro, COMMANDS_TO_TRY] };
@@ -112,7 +114,7 @@ function startCard(cluster: string, incidents: readonly Incident[], size: Cluste
  * A clock that was ahead at the start, and is set right, would make the start-up phase last for hours, and all that
  * happens in them would count as old. Nobody knows how much of the phase is left then, so it ends at once.
  */
-function correctForClockSetBack(baseline: Baseline, at: number): Baseline {
+function correctForClockSetBack(baseline: StartUpPhase, at: number): StartUpPhase {
   const { since, until, looked } = baseline;
   if (at >= since) return baseline;
   const shiftMs = until - at;
@@ -122,16 +124,16 @@ function correctForClockSetBack(baseline: Baseline, at: number): Baseline {
 /** Tracks each cluster's start-up phase, and posts the one card that lists its existing problems. */
 export class MonitoringStarted {
   readonly #parts: IncidentParts;
-  readonly #orders: OpenOrders;
-  readonly #baselines = new Map<string, Baseline>();
+  readonly #orders: KeepOffOrders;
+  readonly #baselines = new Map<string, StartUpPhase>();
 
-  constructor(parts: IncidentParts, orders: OpenOrders) {
+  constructor(parts: IncidentParts, orders: KeepOffOrders) {
     this.#parts = parts;
     this.#orders = orders;
   }
 
   /** Returns when the cluster's start-up phase began and ends. The very first call begins it. */
-  async baseline(cluster: string, at: number): Promise<Baseline> {
+  async baseline(cluster: string, at: number): Promise<StartUpPhase> {
     const known = this.#baselines.get(cluster) ?? (await this.#load(cluster));
     const baseline = known ? correctForClockSetBack(known, at) : { since: at, until: at + START_UP_MS };
     if (baseline !== known) await this.#save(cluster, baseline);
@@ -139,7 +141,7 @@ export class MonitoringStarted {
     return baseline;
   }
 
-  async #load(cluster: string): Promise<Baseline | undefined> {
+  async #load(cluster: string): Promise<StartUpPhase | undefined> {
     const { store } = this.#parts;
     const text = await store.setting(`incidents/${cluster}/baseline`);
     const stored = baselineSchema.safeParse(JSON.parse(text ?? 'null')).data;
@@ -148,7 +150,7 @@ export class MonitoringStarted {
     return { ...stored, looked: firstCheckAt || undefined };
   }
 
-  async #save(cluster: string, { since, until, looked }: Baseline): Promise<void> {
+  async #save(cluster: string, { since, until, looked }: StartUpPhase): Promise<void> {
     const { store } = this.#parts;
     await store.saveSetting(`incidents/${cluster}/baseline`, JSON.stringify({ since, until }));
     if (looked !== undefined) await store.saveSetting(`incidents/${cluster}/looked`, String(looked));
@@ -169,8 +171,8 @@ export class MonitoringStarted {
     if (at >= until) return;
     const { config, outbox, size, store } = this.#parts;
     const open = await store.incidents({ cluster, states: ['open'] });
-    const card = heededCard(startCard(cluster, open, size?.(cluster)), await this.#orders.of(cluster));
-    const placesByKey = new Map(routesOf(config, cluster).map(({ place }) => [placeKey(place), place]));
+    const card = applyOrdersToCard(startCard(cluster, open, size?.(cluster)), await this.#orders.of(cluster));
+    const placesByKey = new Map(clusterAlertRoutes(config, cluster).map(({ place }) => [placeKey(place), place]));
     for (const [key, place] of placesByKey) await outbox.show(`baseline/${cluster}/${key}`, place, card);
   }
 }

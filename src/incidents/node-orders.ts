@@ -1,9 +1,15 @@
-import { changesOf } from '../core/changes/of-step.ts';
+import { changesOfPlan } from '../core/changes/of-step.ts';
 import type { Incident } from '../core/incident.ts';
-import { type KeepOff, NO_ORDERS, type NodeOrders } from '../core/keep-off.ts';
+import { type KeepOffOrder, NO_ORDERS, type NodeOrders } from '../core/keep-off.ts';
 import { toMs } from '../core/time-units.ts';
-import { keptFact } from '../monitoring/detectors/ha/cleanup-news.ts';
-import { guestOfJob, mustStayOff, replicasAtRisk, type Since, upSince } from './lost-changes.ts';
+import { lostChangesProtectionFact } from '../monitoring/detectors/ha/cleanup-news.ts';
+import {
+  type LostChangeSafeguards,
+  mustStayOff,
+  nodeUpSince,
+  replicasAtRisk,
+  vmidOfReplicationJob,
+} from './lost-changes.ts';
 import type { IncidentMessagesParts } from './parts.ts';
 
 /** This file works out from a cluster's open alerts which nodes must stay off, and what has been done about that. */
@@ -22,9 +28,10 @@ type Parts = Pick<IncidentMessagesParts, 'clock' | 'config' | 'marks'> & {
 };
 
 /** Reads the orders anew from the store, since only the leader learns when one is given or lifted. */
-export const storedOrders = (parts: Parts, cluster: string): Promise<NodeOrders> => new OpenOrders(parts).of(cluster);
+export const loadKeepOffOrders = (parts: Parts, cluster: string): Promise<NodeOrders> =>
+  new KeepOffOrders(parts).of(cluster);
 
-export class OpenOrders {
+export class KeepOffOrders {
   readonly #parts: Parts;
   readonly #byCluster = new Map<string, ClusterOrders>();
 
@@ -49,7 +56,7 @@ export class OpenOrders {
   async update(cluster: string, open: readonly Incident[]): Promise<boolean> {
     const before = this.#byCluster.get(cluster)?.orders ?? NO_ORDERS;
     const hasNoQuorum = open.some(({ key }) => key === 'quorum');
-    const keepOff: KeepOff[] = [];
+    const keepOff: KeepOffOrder[] = [];
     const away: string[] = [];
     for (const incident of open.filter(isOfAbsentNode).toSorted((a, b) => a.key.localeCompare(b.key, 'en'))) {
       const order = { node: incident.key.slice('node/'.length), alert: incident.id };
@@ -64,37 +71,37 @@ export class OpenOrders {
   }
 
   /** Returns what protects this alert's lost changes now: what monitoring saw, plus what our runs changed a moment ago. */
-  async safeguards(incident: Incident): Promise<Since> {
+  async safeguards(incident: Incident): Promise<LostChangeSafeguards> {
     const risks = replicasAtRisk(incident);
     if (risks.length === 0) return { disabled: new Set() };
     const { cluster, openedAt, state } = incident;
     const { clock, config, marks, store } = this.#parts;
     const observed = await this.#observedSafeguards(incident);
     const disabled = new Set(observed?.disabled);
-    const staying = new Set(observed?.staying);
-    const homeward = observed?.homeward && new Set(observed.homeward);
+    const failbackOff = new Set(observed?.staying);
+    const failingBack = observed?.homeward && new Set(observed.homeward);
 
     const interval = config.clusters[cluster]?.watch.replication ?? 0;
     const observedUntil = clock.now() - toMs(interval + MONITORING_MARGIN);
     const runs = await store.requests({ states: ['done'], cluster, since: openedAt });
     const unobservedRuns = runs.filter(({ createdAt, endedAt = createdAt }) => !observed || endedAt > observedUntil);
-    for (const change of unobservedRuns.toReversed().flatMap(({ plan }) => changesOf(plan))) {
+    for (const change of unobservedRuns.toReversed().flatMap(({ plan }) => changesOfPlan(plan))) {
       if (change.kind === 'replication' && change.how === 'disable') disabled.add(change.job);
       if (change.kind === 'replication' && change.how === 'enable') disabled.delete(change.job);
       if (change.kind !== 'ha' || change.failback === undefined) continue;
-      if (!change.failback) staying.add(change.vmid);
-      else if (staying.delete(change.vmid)) homeward?.add(change.vmid);
+      if (!change.failback) failbackOff.add(change.vmid);
+      else if (failbackOff.delete(change.vmid)) failingBack?.add(change.vmid);
     }
 
-    const home = new Set<number>();
+    const movedBack = new Set<number>();
     // While the node is away, some lists still show its guests there.
     if (state === 'resolved') {
       for (const { job, returns } of risks) {
-        const vmid = guestOfJob(job);
-        if (marks?.(cluster, vmid)?.node === returns) home.add(vmid);
+        const vmid = vmidOfReplicationJob(job);
+        if (marks?.(cluster, vmid)?.node === returns) movedBack.add(vmid);
       }
     }
-    return { disabled, staying, home, overwritten: new Set(observed?.overwritten), homeward };
+    return { disabled, failbackOff, movedBack, overwritten: new Set(observed?.overwritten), failingBack };
   }
 
   /** Returns undefined where monitoring does not track the jobs: for a guest that ran twice, and for alerts of earlier releases. */
@@ -113,14 +120,14 @@ const NOTHING_DONE = { disabled: [], staying: [], overwritten: [], homeward: und
 
 function newestSafeguards(news: Incident['news']) {
   const fact = news.findLast(({ facts }) => facts?.['kept'])?.facts?.['kept'];
-  return keptFact.safeParse(fact).data ?? NOTHING_DONE;
+  return lostChangesProtectionFact.safeParse(fact).data ?? NOTHING_DONE;
 }
 
 /** A failover that was found afterwards has no news about the node itself, which is up by then. */
 const isOfAbsentNode = (incident: Incident): boolean =>
   incident.key.startsWith('node/') &&
   incident.news.some(({ kind }) => /^node-(lost|shutdown|reboot)$/.test(kind)) &&
-  upSince(incident) === undefined;
+  nodeUpSince(incident) === undefined;
 
 const isAboutToLoseChanges = ({ news }: Incident): boolean =>
   news.findLast(({ kind }) => /^node-(lost|shutdown|reboot)$/.test(kind))?.facts?.['soonOff'] === true;

@@ -1,8 +1,8 @@
-import type { Outage } from '../core/command.ts';
+import type { NodeOutage } from '../core/command.ts';
 import type { News } from '../core/news.ts';
 
 /** Reads a node's absence from the news about it. Returns undefined if monitoring has never missed the node. */
-export function outageIn(news: readonly News[]): Outage | undefined {
+export function outageFromNews(news: readonly News[]): NodeOutage | undefined {
   const signs = news.flatMap(signsOfLife);
   if (signs.length === 0) return undefined;
   const aliveAt = Math.max(...signs);

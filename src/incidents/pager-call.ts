@@ -1,13 +1,13 @@
 import type { Config } from '../config/schema.ts';
 import { requestStatus } from '../core/http.ts';
 import type { Severity } from '../core/news.ts';
-import { cut, visibleBlock } from '../core/text/untrusted.ts';
+import { truncate, visibleBlock } from '../core/text/untrusted.ts';
 import { toMs } from '../core/time-units.ts';
 
 export type Pager = Config['pagers'][string];
 
 /** This is what one call sends to a pager or phone service. */
-export interface Page {
+export interface PagerMessage {
   readonly id: string;
   readonly state: 'alerting' | 'acknowledged' | 'ok';
   /** This is the number of the escalation that last woke somebody, or 0. */
@@ -27,7 +27,7 @@ const TIMEOUT_MS = toMs(10);
 /** Returns why the page did not arrive, or undefined if the service took it. The URL may hold a key, so it is never named. */
 export async function callPager(
   { url, fields }: Pick<Pager, 'url' | 'fields'>,
-  page: Page,
+  page: PagerMessage,
   signal?: AbortSignal,
 ): Promise<string | undefined> {
   if (!('routing_key' in fields)) return postJson(url, genericPayload(fields, page), signal);
@@ -55,7 +55,10 @@ async function postJson(url: string, json: object, signal: AbortSignal | undefin
 }
 
 /** Only a new alert has a `priority`: that something is resolved must wake nobody. */
-function genericPayload({ priority, ...fields }: Pager['fields'], { round: _, replaces: __, ...page }: Page): object {
+function genericPayload(
+  { priority, ...fields }: Pager['fields'],
+  { round: _, replaces: __, ...page }: PagerMessage,
+): object {
   const payload = { ...page, message: visibleBlock(page.message), at: new Date(page.at).toISOString(), ...fields };
   if (page.state === 'alerting' && priority !== undefined) return { ...payload, priority };
   return payload;
@@ -67,7 +70,7 @@ const ACTIONS = { alerting: 'trigger', acknowledged: 'acknowledge', ok: 'resolve
  * Builds an event of PagerDuty's Events API v2, which other on-call services take as well. A second trigger with the
  * same key wakes nobody there, so each round has its own key.
  */
-function pagerDutyEvent(fields: Pager['fields'], page: Page): object {
+function pagerDutyEvent(fields: Pager['fields'], page: PagerMessage): object {
   const { id, state, round, title, message, severity, cluster, at } = page;
   const roundSuffix = round === 0 ? '' : `/${round}`;
   return {
@@ -75,7 +78,7 @@ function pagerDutyEvent(fields: Pager['fields'], page: Page): object {
     event_action: ACTIONS[state],
     dedup_key: `bascule/${cluster}/${id}${roundSuffix}`,
     payload: {
-      summary: cut(title, 1024),
+      summary: truncate(title, 1024),
       source: cluster,
       severity: severity === 'notice' ? 'info' : severity,
       timestamp: new Date(at).toISOString(),

@@ -1,16 +1,16 @@
 import type { Config } from '../config/schema.ts';
 import type { Card } from '../core/card.ts';
 import type { Clock } from '../core/clock.ts';
-import type { Escalation, Incident, TestSent } from '../core/incident.ts';
+import type { Escalation, Incident, TestAlertResult } from '../core/incident.ts';
 import type { Log } from '../core/log.ts';
 import type { Store } from '../core/store.ts';
-import { wordsOf } from '../core/text/said.ts';
+import { cardTextAsString } from '../core/text/said.ts';
 import { DAY, MINUTE, toMs } from '../core/time-units.ts';
 import { withRoot } from '../messages/command-prefix.ts';
 import type { Notices } from '../messages/notices.ts';
-import { isAnswered, lastEscalation } from './escalation.ts';
-import { atLeast } from './kinds.ts';
-import { callPager, type Page, type Pager } from './pager-call.ts';
+import { isEscalationAnswered, lastDueEscalation } from './escalation.ts';
+import { hasSeverityAtLeast } from './kinds.ts';
+import { callPager, type Pager, type PagerMessage } from './pager-call.ts';
 
 export interface PagersParts {
   readonly config: Pick<Config, 'pagers'>;
@@ -81,9 +81,9 @@ export class Pagers {
   }
 
   /** Sends a test alert at once, and does not try again. */
-  test(incident: Incident | undefined): readonly Promise<TestSent>[] {
+  test(incident: Incident | undefined): readonly Promise<TestAlertResult>[] {
     if (!incident) return [];
-    const concerned = this.#pagers().filter(([, { severity }]) => atLeast(incident.severity, severity));
+    const concerned = this.#pagers().filter(([, { severity }]) => hasSeverityAtLeast(incident.severity, severity));
     return concerned.map(async ([name, pager]) => {
       const page = await this.#buildPage(incident, { state: 'alerting', round: 0 });
       const failed = await callPager(pager, page, this.#stop.signal);
@@ -108,16 +108,16 @@ export class Pagers {
   async #updatePager(name: string, pager: Pager, incidents: readonly Incident[]): Promise<void> {
     const { clock, store } = this.#parts;
     for (const incident of incidents) {
-      if (!atLeast(incident.severity, pager.severity)) continue;
+      if (!hasSeverityAtLeast(incident.severity, pager.severity)) continue;
       const key = `paged/${name}/${incident.id}`;
       if (!this.#lastCalls.has(key)) this.#lastCalls.set(key, parseCall(await store.setting(key)));
       const lastCall = this.#lastCalls.get(key);
-      const escalation = lastEscalation(incident, pager.severity, clock.now());
+      const escalation = lastDueEscalation(incident, pager.severity, clock.now());
       const call = nextCall(incident, escalation, lastCall, clock.now());
       if (!call) continue;
       if ((this.#failing.get(name)?.retryAt ?? 0) > clock.now() || this.#stop.signal.aborted) return;
 
-      let page: Page;
+      let page: PagerMessage;
       if (lastCall && call.round > lastCall.round) {
         page = { ...(await this.#buildPage(incident, call, escalation)), replaces: lastCall.round };
       } else {
@@ -131,10 +131,10 @@ export class Pagers {
     }
   }
 
-  async #buildPage(incident: Incident, call: Call, escalation?: Escalation): Promise<Page> {
+  async #buildPage(incident: Incident, call: Call, escalation?: Escalation): Promise<PagerMessage> {
     const { id, severity, cluster, openedAt } = incident;
     const { title, lines = [] } = await this.#parts.card(incident, escalation);
-    const message = withRoot(lines.map(wordsOf).join('\n'), '');
+    const message = withRoot(lines.map(cardTextAsString).join('\n'), '');
     return { id, ...call, title: withRoot(title, ''), message, severity, cluster, at: escalation?.at ?? openedAt };
   }
 
@@ -167,7 +167,7 @@ export class Pagers {
 }
 
 /** This is what a service learns about an alert from one call. */
-type Call = Pick<Page, 'state' | 'round'>;
+type Call = Pick<PagerMessage, 'state' | 'round'>;
 
 /** In the store a call is `alerting`, and after an escalation `alerting/2`. */
 const serializeCall = ({ state, round }: Call): string => (round === 0 ? state : `${state}/${round}`);
@@ -186,7 +186,7 @@ function nextCall(
   now: number,
 ): Call | undefined {
   if (incident.state === 'resolved') return stateChange(lastCall, 'ok');
-  if (isAnswered(incident, escalation, now)) {
+  if (isEscalationAnswered(incident, escalation, now)) {
     return incident.acknowledged ? stateChange(lastCall, 'acknowledged') : undefined;
   }
   if (incident.held !== undefined) return undefined;

@@ -5,14 +5,14 @@ import type { Store } from '../core/store.ts';
 import type { SystemReport } from '../core/systems.ts';
 import type { Outbox } from '../messages/outbox.ts';
 import type { OldestBackup } from '../monitoring/detectors/backups/last-backups.ts';
-import type { GuestMarks } from './routes.ts';
+import type { GuestRoutingFacts } from './routes.ts';
 
 /** These types say what the classes of this folder need from the rest of the bot. */
 
 export interface IncidentMessagesParts {
   readonly config: Pick<Config, 'clusters' | ChatService>;
   readonly store: Pick<Store, 'message' | 'saveOffers' | 'requests' | 'incidents'>;
-  readonly outbox: Pick<Outbox, 'show' | 'fate'>;
+  readonly outbox: Pick<Outbox, 'show' | 'firstTryResult'>;
   readonly clock: { now(): number };
   /** Whether the bot has a command of this name. */
   readonly known: (command: string) => boolean;
@@ -20,11 +20,11 @@ export interface IncidentMessagesParts {
   /** Returns the time of a guest's last successful backup, in epoch seconds. */
   readonly lastGood?: (cluster: string, vmid: number) => number | undefined;
   /** Returns a guest's tags, pool and node as monitoring last saw them. */
-  readonly marks?: (cluster: string, vmid: number) => GuestMarks | undefined;
+  readonly marks?: (cluster: string, vmid: number) => GuestRoutingFacts | undefined;
 }
 
 /** These are the oldest replica and the oldest backup among the guests that should have one. Times are epoch seconds. */
-export interface Vitals {
+export interface OldestCopies {
   readonly replication?: { readonly job: string; readonly lastSync: number };
   readonly backup?: OldestBackup;
 }
@@ -35,7 +35,7 @@ export interface IncidentParts extends IncidentMessagesParts {
   /** Returns the guests as monitoring last saw them, without templates. */
   readonly guests?: (cluster: string) => readonly { readonly vmid: number; readonly name?: string }[];
   /** Returns the oldest copies of a cluster, as monitoring knows them. */
-  readonly vitals?: (cluster: string) => Vitals | undefined;
+  readonly vitals?: (cluster: string) => OldestCopies | undefined;
   readonly systems?: (cluster: string) => readonly SystemReport[] | undefined;
   /** Returns undefined until monitoring has completed its first check. */
   readonly size?: (cluster: string) => { readonly nodes: number; readonly guests: number } | undefined;

@@ -16,7 +16,7 @@ export interface QuietHours {
  * both changes of the clocks. A time that is skipped in spring is the moment of the jump. With a time that comes twice in
  * autumn, they begin at the first and end at the second.
  */
-export function quietUntil({ from, to, days }: QuietHours, zone: string, now: number): number | undefined {
+export function quietHoursEnd({ from, to, days }: QuietHours, zone: string, now: number): number | undefined {
   const today = DateTime.fromMillis(now, { zone }).startOf('day');
   for (const daysAgo of [1, 0]) {
     const startDay = today.minus({ days: daysAgo });
@@ -56,7 +56,7 @@ function findClockJumpBefore(at: DateTime): number {
 }
 
 /** Returns the next moment at which clocks show that time, in epoch milliseconds. */
-export function nextTime(time: string, zone: string, now: number): number {
+export function nextTimeOfDay(time: string, zone: string, now: number): number {
   const today = DateTime.fromMillis(now, { zone }).startOf('day');
   for (let day = today; ; day = day.plus({ days: 1 })) {
     const { first } = occurrences(day, time);

@@ -1,22 +1,22 @@
 import type { Card } from '../core/card.ts';
-import type { Place } from '../core/chat.ts';
+import type { ChatPlace } from '../core/chat.ts';
 import type { Incident } from '../core/incident.ts';
-import { dayAndTime } from '../core/text/format.ts';
+import { formatWeekdayAndTime } from '../core/text/format.ts';
 import { DAY, toMs } from '../core/time-units.ts';
-import { messageKey } from '../messages/keys.ts';
+import { incidentCardKey } from '../messages/keys.ts';
 import { placeKey } from '../messages/places.ts';
-import { isUnseen } from './ending.ts';
-import { costLines } from './failover-card.ts';
+import { hasEndedWithoutProof } from './ending.ts';
+import { failoverCostLines } from './failover-card.ts';
 import type { IncidentMessages } from './messages.ts';
 import type { IncidentParts } from './parts.ts';
-import { heldThere, routesOf } from './routes.ts';
+import { clusterAlertRoutes, routeQuietUntil } from './routes.ts';
 
 /** Quiet hours last a day at most, and the bot may have been away at their end. */
 const LOOK_BACK_MS = toMs(2 * DAY);
 
 /** These critical incidents were never posted at this place, because of its quiet hours. */
 interface MissedAlerts {
-  readonly place: Place;
+  readonly place: ChatPlace;
   readonly incidents: [Incident, ...Incident[]];
 }
 
@@ -35,8 +35,8 @@ export class QuietSummary {
   async postIfDue(cluster: string, now: number): Promise<void> {
     const { config, outbox, store } = this.#parts;
     const zone = this.#messages.zone(cluster);
-    const quietEnds = routesOf(config, cluster)
-      .map((route) => heldThere(route, 'critical', zone, now))
+    const quietEnds = clusterAlertRoutes(config, cluster)
+      .map((route) => routeQuietUntil(route, 'critical', zone, now))
       .join();
     if (this.#quietEnds.get(cluster) === quietEnds) return;
     for (const [key, { place, incidents }] of await this.#findMissedAlerts(cluster, now)) {
@@ -56,8 +56,8 @@ export class QuietSummary {
       if (severity !== 'critical' || held !== undefined || resolvedAt === undefined) continue;
       for (const route of this.#messages.routes(incident)) {
         const { place } = route;
-        const quietEnd = heldThere(route, severity, zone, resolvedAt);
-        if (quietEnd === undefined || quietEnd > now || (await store.message(messageKey(id, place)))) continue;
+        const quietEnd = routeQuietUntil(route, severity, zone, resolvedAt);
+        if (quietEnd === undefined || quietEnd > now || (await store.message(incidentCardKey(id, place)))) continue;
         const key = `quiet/${cluster}/${quietEnd}/${placeKey(place)}`;
         const missed = byMessage.get(key);
         if (missed) missed.incidents.push(incident);
@@ -74,14 +74,14 @@ export class QuietSummary {
     const lines = linesByIncident.flat();
     const footer = `Cluster ${first.cluster} · more about one: {root}alert show id:${first.id}`;
     const alerts = `${incidents.length} critical alerts during quiet hours`;
-    const unprovenCount = incidents.filter(isUnseen).length;
+    const unprovenCount = incidents.filter(hasEndedWithoutProof).length;
     if (unprovenCount === 0) return { title: `Resolved: ${alerts}`, tone: 'good', lines, footer };
     return { title: `Ended: ${alerts}, ${unprovenCount} not known to be resolved`, tone: 'plain', lines, footer };
   }
 
   async #summaryLines(incident: Incident): Promise<readonly string[]> {
     const { title } = await this.#messages.card(incident);
-    const opened = dayAndTime(incident.openedAt, this.#messages.zone(incident.cluster));
-    return [`${incident.id} ${opened}: ${title.replace(/^Resolved: /, '')}`, ...costLines(incident)];
+    const opened = formatWeekdayAndTime(incident.openedAt, this.#messages.zone(incident.cluster));
+    return [`${incident.id} ${opened}: ${title.replace(/^Resolved: /, '')}`, ...failoverCostLines(incident)];
   }
 }

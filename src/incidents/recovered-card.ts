@@ -1,15 +1,15 @@
 import { z } from 'zod';
-import type { Card, Offer } from '../core/card.ts';
+import type { Card, CommandOffer } from '../core/card.ts';
 import type { Incident } from '../core/incident.ts';
 import { asText } from '../core/json.ts';
-import { guestName } from '../monitoring/detectors/guest-names.ts';
-import { lossText } from '../monitoring/detectors/ha/data-loss.ts';
+import { vmidAndName } from '../monitoring/detectors/guest-names.ts';
+import { describeDataLoss } from '../monitoring/detectors/ha/data-loss.ts';
 import { clockWithZone } from './card-text.ts';
-import { ENDING_WORDS } from './ending.ts';
-import { downNames } from './failover-card.ts';
-import { keepLines, leftToDo, type Since, wasRemoved } from './lost-changes.ts';
-import { outageIn } from './outage.ts';
-import { guestFact, type Recovered, recoveredOf } from './recovered-guests.ts';
+import { ENDING_LABELS } from './ending.ts';
+import { unmanagedGuestNames } from './failover-card.ts';
+import { describeWorkLeft, type LostChangeSafeguards, lostChangesLines, wasNodeRemoved } from './lost-changes.ts';
+import { outageFromNews } from './outage.ts';
+import { guestFact, type RecoveredGuest, recoveredGuestsOf } from './recovered-guests.ts';
 
 /** HA leaves some guests of a failed node to people. Here are the buttons that start them elsewhere, and the card after that. */
 
@@ -19,8 +19,12 @@ const MAX_BUTTONS = 3;
 type Guest = z.output<typeof guestFact>;
 
 /** Says which guest runs where and from which copy, what only the node itself still has, and how to keep that. */
-export function recoveredCard(incident: Incident, zone: string, safeguards: Since): Pick<Card, 'title' | 'lines'> {
-  const guests = recoveredOf(incident);
+export function recoveredGuestsCard(
+  incident: Incident,
+  zone: string,
+  safeguards: LostChangeSafeguards,
+): Pick<Card, 'title' | 'lines'> {
+  const guests = recoveredGuestsOf(incident);
   const node = incident.news.find((news) => news.node !== undefined)?.node ?? incident.key.replace(/^node\//, '');
   const isOpen = incident.state === 'open';
   const locations = guests.map((guest) => `${labelOf(guest)} on ${guest.to}`).join(', ');
@@ -29,37 +33,37 @@ export function recoveredCard(incident: Incident, zone: string, safeguards: Sinc
   if (guests.length > MAX_GUEST_LINES) lines.push(`Started elsewhere: ${locations}.`);
   else lines.push(...guests.map((guest) => describeRecovery(guest, zone)));
   if (isOpen) {
-    lines.push(...downNames(incident).map((names) => `Not started elsewhere: ${names}`));
-  } else if (!wasRemoved(incident)) {
+    lines.push(...unmanagedGuestNames(incident).map((names) => `Not started elsewhere: ${names}`));
+  } else if (!wasNodeRemoved(incident)) {
     const pronoun = guests.length === 1 ? 'it' : 'them';
     lines.push(`${node} does not start ${pronoun} again.`);
   }
-  lines.push(...keepLines(incident, node, zone, safeguards));
+  lines.push(...lostChangesLines(incident, node, zone, safeguards));
 
   if (isOpen) return { title: `Node UNREACHABLE: ${node}, started elsewhere: ${locations}`, lines };
   return { title: resolvedTitle(incident, node, safeguards), lines };
 }
 
-function resolvedTitle(incident: Incident, node: string, safeguards: Since): string {
-  if (wasRemoved(incident)) return `${ENDING_WORDS.unseen}: ${node} was removed from the cluster`;
-  const workLeft = leftToDo(incident, safeguards);
+function resolvedTitle(incident: Incident, node: string, safeguards: LostChangeSafeguards): string {
+  if (wasNodeRemoved(incident)) return `${ENDING_LABELS.unseen}: ${node} was removed from the cluster`;
+  const workLeft = describeWorkLeft(incident, safeguards);
   if (workLeft) return `${node} is back, ${workLeft}`;
   return `${node} is back`;
 }
 
-const labelOf = ({ vmid, name }: Guest): string => guestName({ vmid, name: name || undefined });
+const labelOf = ({ vmid, name }: Guest): string => vmidAndName({ vmid, name: name || undefined });
 
 /** An example is `104 mongodb was started on ovh1 from its copy of 13:37:45 CET: lost up to 3 min 46 s of changes.` */
-function describeRecovery(guest: Recovered, zone: string): string {
+function describeRecovery(guest: RecoveredGuest, zone: string): string {
   const { dataLoss, to } = guest;
   let text = `${labelOf(guest)} was started on ${to}`;
   if (dataLoss?.lastSync !== undefined) text += ` from its copy of ${clockWithZone(dataLoss.lastSync, zone)}`;
-  if (dataLoss) text += `: ${lossText(dataLoss)}`;
+  if (dataLoss) text += `: ${describeDataLoss(dataLoss)}`;
   return `${text}.`;
 }
 
 /** The buttons start guests elsewhere once their node has been unreachable for long, and in place when it is back. */
-export function recoverOffers({ news, state }: Incident): readonly Offer[] {
+export function recoverGuestOffers({ news, state }: Incident): readonly CommandOffer[] {
   const nodeNews = news.findLast(({ kind }) => /^node-(lost|back|shutdown|reboot|maintenance)$/.test(kind));
   if (state === 'resolved' || nodeNews?.kind !== 'node-lost') return [];
   const nodeState = asText(nodeNews.facts?.['state']);
@@ -68,17 +72,17 @@ export function recoverOffers({ news, state }: Incident): readonly Offer[] {
   const stillDown = z.array(guestFact).safeParse(nodeNews.facts?.['stillDown']).data ?? [];
   const guests = stillDown.slice(0, MAX_BUTTONS);
   if (nodeState === 'up') return guests.map(startInPlaceOffer);
-  const isFenced = outageIn(news)?.fencedAt !== undefined;
+  const isFenced = outageFromNews(news)?.fencedAt !== undefined;
   return guests.map((guest) => startElsewhereOffer(guest, isFenced));
 }
 
-function startInPlaceOffer({ vmid, type }: Guest): Offer {
+function startInPlaceOffer({ vmid, type }: Guest): CommandOffer {
   const command = type === 'qemu' ? 'vm start' : 'ct start';
   return { label: `Start ${vmid}`, style: 'primary', command, options: { vmid: String(vmid) } };
 }
 
 /** HA's fencing during this outage proves that the node is off. Without it, a person has to say what they saw. */
-function startElsewhereOffer({ vmid, type }: Guest, isFenced: boolean): Offer {
+function startElsewhereOffer({ vmid, type }: Guest, isFenced: boolean): CommandOffer {
   const command = type === 'qemu' ? 'vm recover' : 'ct recover';
   if (isFenced) return { label: `Start ${vmid} elsewhere`, command, options: { vmid: String(vmid) } };
   return { label: `Start ${vmid} elsewhere…`, command, options: { vmid: String(vmid), seen: '' } };

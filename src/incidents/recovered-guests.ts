@@ -17,9 +17,9 @@ const lossFact = z.object({
 const recoveredFact = z.array(
   guestFact.extend({ to: z.string(), dataLoss: lossFact.optional(), upAt: z.number().optional() }),
 );
-export type Recovered = z.output<typeof recoveredFact>[number];
+export type RecoveredGuest = z.output<typeof recoveredFact>[number];
 
-export function recoveredOf({ news }: Pick<Incident, 'news'>): readonly Recovered[] {
+export function recoveredGuestsOf({ news }: Pick<Incident, 'news'>): readonly RecoveredGuest[] {
   const fact = news.findLast(({ facts }) => Array.isArray(facts?.['recovered']))?.facts?.['recovered'];
   return recoveredFact.safeParse(fact).data ?? [];
 }

@@ -6,7 +6,7 @@ const FIRST_DELAY = 15 * MINUTE;
 /** The first delay counts from the opening of the alert, and each other from the reminder before. No more follow. */
 const REMINDER_DELAYS = [FIRST_DELAY, 45 * MINUTE, 180 * MINUTE];
 /** Nobody is reminded of an alert until some place has shown it for this long. */
-export const READABLE = toMs(FIRST_DELAY);
+export const FIRST_REMINDER_MS = toMs(FIRST_DELAY);
 
 /** People are reminded only of an open, critical alert that is not held back, acknowledged or snoozed. */
 export function isReminderDue(incident: Incident, now: number): boolean {
@@ -30,7 +30,7 @@ const newestCriticalEscalation = ({ escalations = [] }: Incident) =>
   escalations.findLast(({ severity }) => severity === 'critical');
 
 /** Counts up to the last reminder, from when the alert became critical: a disk may have been a warning for days before. */
-export function unansweredFor({ openedAt, remindedAt = openedAt, escalations = [] }: Incident): number {
+export function secondsUnanswered({ openedAt, remindedAt = openedAt, escalations = [] }: Incident): number {
   const critical = escalations.findLast(({ severity, at }) => severity === 'critical' && at < remindedAt);
   return toSeconds(remindedAt - (critical?.at ?? openedAt));
 }

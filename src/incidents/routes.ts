@@ -1,16 +1,16 @@
 import type { Config } from '../config/schema.ts';
 import type { Card } from '../core/card.ts';
-import type { Place } from '../core/chat.ts';
+import type { ChatPlace } from '../core/chat.ts';
 import type { Incident } from '../core/incident.ts';
 import type { Severity } from '../core/news.ts';
 import type { ChatService } from '../core/platforms.ts';
-import { alertPlace, placeKey, places } from '../messages/places.ts';
-import { atLeast, badGuests, namesOf } from './kinds.ts';
-import { type QuietHours, quietUntil } from './quiet-hours.ts';
+import { noticePlaces, placeKey, placeOfSetting } from '../messages/places.ts';
+import { guestsWithProblem, hasSeverityAtLeast, kindWithAliases } from './kinds.ts';
+import { type QuietHours, quietHoursEnd } from './quiet-hours.ts';
 
 /** A route is one entry of a cluster's `alerts:` in the config. It says which incidents go to which place. */
-export interface Route {
-  readonly place: Place;
+export interface AlertRoute {
+  readonly place: ChatPlace;
   /** An incident must have at least this severity. */
   readonly severity: Severity;
   /** These are patterns such as `backup-failed` or `backup-*`. An empty list accepts every kind. */
@@ -25,35 +25,42 @@ export interface Route {
 }
 
 /** This is what routing needs to know about a guest. */
-export interface GuestMarks {
+export interface GuestRoutingFacts {
   readonly tags: readonly string[];
   readonly pool?: string;
   readonly node?: string;
 }
 
-type GuestLookup = (vmid: number) => GuestMarks | undefined;
+type GuestLookup = (vmid: number) => GuestRoutingFacts | undefined;
 
 const DEFAULT_RULES = { severity: 'warning', kinds: [], tags: [], pools: [], mentions: [], digest: true } as const;
 
-export function routesOf(config: Pick<Config, 'clusters' | ChatService>, cluster: string): readonly Route[] {
+export function clusterAlertRoutes(
+  config: Pick<Config, 'clusters' | ChatService>,
+  cluster: string,
+): readonly AlertRoute[] {
   const { alerts = [] } = config.clusters[cluster] ?? {};
-  if (alerts.length === 0) return places(config, cluster).map((place) => ({ place, ...DEFAULT_RULES }));
+  if (alerts.length === 0) return noticePlaces(config, cluster).map((place) => ({ place, ...DEFAULT_RULES }));
   return alerts.map((alert) => {
     const { severity, kinds, tags, pools, mentions, quiet, digest } = alert;
-    return { place: alertPlace(alert), severity, kinds, tags, pools, mentions, digest, quiet };
+    return { place: placeOfSetting(alert), severity, kinds, tags, pools, mentions, digest, quiet };
   });
 }
 
 /** An error or worse that no route accepts goes to the first place all the same: routes sort alerts, and lose none. */
-export function routesFor(routes: readonly Route[], incident: Incident, findGuest: GuestLookup): readonly Route[] {
-  const accepting = mergeByPlace(routes.filter((route) => whyNotThere(route, incident, findGuest) === undefined));
-  if (accepting.length > 0 || !atLeast(incident.severity, 'error')) return accepting;
+export function routesForIncident(
+  routes: readonly AlertRoute[],
+  incident: Incident,
+  findGuest: GuestLookup,
+): readonly AlertRoute[] {
+  const accepting = mergeByPlace(routes.filter((route) => whyRouteRejects(route, incident, findGuest) === undefined));
+  if (accepting.length > 0 || !hasSeverityAtLeast(incident.severity, 'error')) return accepting;
   return routes.slice(0, 1);
 }
 
 /** Two routes to one channel make one message. If one of them has no quiet hours, the message has none. */
-function mergeByPlace(routes: readonly Route[]): readonly Route[] {
-  const byPlace = new Map<string, Route>();
+function mergeByPlace(routes: readonly AlertRoute[]): readonly AlertRoute[] {
+  const byPlace = new Map<string, AlertRoute>();
   for (const route of routes) {
     const key = placeKey(route.place);
     const earlier = byPlace.get(key);
@@ -68,8 +75,8 @@ function mergeByPlace(routes: readonly Route[]): readonly Route[] {
 }
 
 /** Says why the route does not accept the incident, or returns undefined if it does. */
-export function whyNotThere(route: Route, incident: Incident, findGuest: GuestLookup): string | undefined {
-  if (!atLeast(incident.severity, route.severity)) {
+export function whyRouteRejects(route: AlertRoute, incident: Incident, findGuest: GuestLookup): string | undefined {
+  if (!hasSeverityAtLeast(incident.severity, route.severity)) {
     return `${incident.severity} is below the severity of this channel, ${route.severity}`;
   }
   if (!acceptsGuests(route, incident, findGuest)) return 'no guest of it has the tags or pools of this channel';
@@ -77,15 +84,15 @@ export function whyNotThere(route: Route, incident: Incident, findGuest: GuestLo
   return undefined;
 }
 
-function acceptsKinds(route: Route, incident: Incident): boolean {
+function acceptsKinds(route: AlertRoute, incident: Incident): boolean {
   if (route.kinds.length === 0) return true;
-  const kinds = [incident.kind, ...incident.news.map(({ kind }) => kind)].flatMap(namesOf);
+  const kinds = [incident.kind, ...incident.news.map(({ kind }) => kind)].flatMap(kindWithAliases);
   return kinds.some((kind) => route.kinds.some((pattern) => matchesPattern(pattern, kind)));
 }
 
-function acceptsGuests({ tags, pools }: Route, incident: Incident, findGuest: GuestLookup): boolean {
+function acceptsGuests({ tags, pools }: AlertRoute, incident: Incident, findGuest: GuestLookup): boolean {
   if (tags.length + pools.length === 0) return true;
-  return incident.news.flatMap(badGuests).some(({ vmid }) => {
+  return incident.news.flatMap(guestsWithProblem).some(({ vmid }) => {
     const guest = findGuest(vmid);
     // For a guest that cannot be looked up just now, this route may be the right one: better twice than never.
     if (guest === undefined) return true;
@@ -100,11 +107,16 @@ function matchesPattern(pattern: string, kind: string): boolean {
 }
 
 /** Returns until when the route's quiet hours hold back that severity, or undefined if it may be posted now. */
-export function heldThere({ quiet }: Route, severity: Severity, zone: string, now: number): number | undefined {
+export function routeQuietUntil(
+  { quiet }: AlertRoute,
+  severity: Severity,
+  zone: string,
+  now: number,
+): number | undefined {
   if (!quiet || (severity === 'critical' && quiet.breakThrough)) return undefined;
-  return quietUntil(quiet, zone, now);
+  return quietHoursEnd(quiet, zone, now);
 }
 
-export function withRouteMentions(card: Card, { mentions }: Route): Card {
+export function withRouteMentions(card: Card, { mentions }: AlertRoute): Card {
   return mentions.length > 0 ? { ...card, mentions } : card;
 }

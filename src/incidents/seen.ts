@@ -1,12 +1,14 @@
-import { guestsToBackUp, lastBackup, oldestBackup } from '../monitoring/detectors/backups/last-backups.ts';
+import { guestsToBackUp, lastBackupTime, oldestBackup } from '../monitoring/detectors/backups/last-backups.ts';
 import type { Poller } from '../monitoring/poller.ts';
 import type { IncidentParts } from './parts.ts';
 
 /** Incidents ask monitoring for these facts, besides getting its news. */
-export type Seen = Required<Pick<IncidentParts, 'lastGood' | 'marks' | 'size' | 'guests' | 'vitals' | 'systems'>>;
+export type MonitoringFacts = Required<
+  Pick<IncidentParts, 'lastGood' | 'marks' | 'size' | 'guests' | 'vitals' | 'systems'>
+>;
 
-export const seenBy = (poller: Poller): Seen => ({
-  lastGood: (cluster, vmid) => lastBackup(poller.memory(cluster), vmid),
+export const monitoringFactsFrom = (poller: Poller): MonitoringFacts => ({
+  lastGood: (cluster, vmid) => lastBackupTime(poller.memory(cluster), vmid),
   marks: (cluster, vmid) => poller.guest(cluster, vmid),
   systems: (cluster) => poller.systems(cluster),
   size: (cluster) => poller.size(cluster),

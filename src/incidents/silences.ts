@@ -1,32 +1,32 @@
-import { type Incident, type Silence, silenceText } from '../core/incident.ts';
+import { describeSilence, type Incident, type Silence } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import { openMembers } from './group.ts';
-import { badGuests, namesOf } from './kinds.ts';
-import { isOfSystem } from './system-groups.ts';
+import { guestsWithProblem, kindWithAliases } from './kinds.ts';
+import { isSystemNews } from './system-groups.ts';
 
 /** Returns the reason not to post the incident, or undefined unless silences cover all of it. */
-export function silencedBy(incident: Incident, silences: readonly Silence[]): string | undefined {
+export function silencedReason(incident: Incident, silences: readonly Silence[]): string | undefined {
   if (silences.length === 0) return undefined;
   const open = openMembers(incident);
   const members = open.length > 0 ? open : incident.news;
-  const covering = members.map((news) => silences.find((silence) => covers(silence, news)));
+  const covering = members.map((news) => silences.find((silence) => silenceCovers(silence, news)));
   const [first] = covering;
   if (first === undefined || covering.includes(undefined)) return undefined;
-  return `silenced: ${silenceText(first)}, ${first.reason}`;
+  return `silenced: ${describeSilence(first)}, ${first.reason}`;
 }
 
 /** Everything that the silence names must match. A guest matches only when no other guest has the problem too. */
-export function covers({ node, vmid, storage, kind }: Silence, news: News): boolean {
-  if (kind !== undefined && !namesOf(news.kind).includes(kind)) return false;
+export function silenceCovers({ node, vmid, storage, kind }: Silence, news: News): boolean {
+  if (kind !== undefined && !kindWithAliases(news.kind).includes(kind)) return false;
   if (node !== undefined && ![news.node, news.from, nodeOf(news.incident)].includes(node)) return false;
   if (storage !== undefined && storage !== storageOf(news)) return false;
   if (vmid === undefined) return true;
-  const guests = badGuests(news);
+  const guests = guestsWithProblem(news);
   return guests.length > 0 && guests.every((guest) => guest.vmid === vmid);
 }
 
 function storageOf(news: News): unknown {
-  if (isOfSystem(news)) return news.facts?.['storage'];
+  if (isSystemNews(news)) return news.facts?.['storage'];
   // The key is `storage/nas`, or `storage/ovh1/local` for a storage that each node has for itself.
   return /^storage\/(?:.*\/)?([^/]+)$/.exec(news.incident)?.[1];
 }

@@ -1,14 +1,14 @@
 import { z } from 'zod';
-import type { Card, Offer } from '../core/card.ts';
+import type { Card, CommandOffer } from '../core/card.ts';
 import type { News } from '../core/news.ts';
-import { weight } from '../core/severity.ts';
+import { severityRank } from '../core/severity.ts';
 import { SITE_LINK_CUT, SYSTEM_NAMES, type SystemName } from '../core/systems.ts';
-import { count } from '../core/text/format.ts';
-import { someOf } from '../monitoring/detectors/guest-names.ts';
+import { countOf } from '../core/text/format.ts';
+import { listFirstNames } from '../monitoring/detectors/guest-names.ts';
 import { isNextStepLine } from './card-text.ts';
-import { headline } from './ending.ts';
-import { endTitle, subject, tableOf } from './group-card.ts';
-import { isEverywhere, isOnWire } from './system-groups.ts';
+import { newsHeadline } from './ending.ts';
+import { describeNewsSubject, endedGroupTitle, membersTable } from './group-card.ts';
+import { affectsAllNodes, mayBeNetworkFault } from './system-groups.ts';
 
 /** Several problems of the systems under the guests share this card: their likely cause, what they mean, and what to do. */
 
@@ -24,12 +24,12 @@ interface LikelyCause {
 export function systemsCard(members: readonly News[]): Pick<Card, 'title' | 'lines' | 'table' | 'code'> {
   const open = sortCausesFirst(members.filter(({ phase }) => phase !== 'ends'));
   const ended = members.filter(({ phase }) => phase === 'ends');
-  const table = tableOf([...open, ...ended].map((news) => [subject(news), headline(news)]));
+  const table = membersTable([...open, ...ended].map((news) => [describeNewsSubject(news), newsHeadline(news)]));
   if (open.length === 0) return { title: endedTitle(sortCausesFirst(ended)), table };
 
   const isFew = open.length <= MAX_DESCRIBED;
   const described = isFew ? open : firstOfEachKind(open);
-  const worst = open.reduce((most, news) => (weight(news.severity) > weight(most.severity) ? news : most));
+  const worst = open.reduce((most, news) => (severityRank(news.severity) > severityRank(most.severity) ? news : most));
   const cause = findLikelyCause(open);
   const withOwnSteps = cause ? urgentProblems(open, worst) : described;
   const steps = withOwnSteps.slice(0, MAX_DESCRIBED).map(splitText);
@@ -46,7 +46,7 @@ export function systemsCard(members: readonly News[]): Pick<Card, 'title' | 'lin
 
   let { title } = splitText(worst);
   if (cause && !isSiteLink(worst)) title = `${cause.title}: ${title}`;
-  if (open.length > 1) title += `, and ${count(open.length - 1, 'more problem')}`;
+  if (open.length > 1) title += `, and ${countOf(open.length - 1, 'more problem')}`;
   return {
     title,
     lines,
@@ -56,8 +56,8 @@ export function systemsCard(members: readonly News[]): Pick<Card, 'title' | 'lin
 }
 
 function endedTitle(ended: readonly News[]): string {
-  if (ended.some(({ unseen }) => unseen)) return endTitle(ended);
-  return `Resolved: ${someOf([...new Set(ended.map(subject))], 2)}`;
+  if (ended.some(({ unseen }) => unseen)) return endedGroupTitle(ended);
+  return `Resolved: ${listFirstNames([...new Set(ended.map(describeNewsSubject))], 2)}`;
 }
 
 function firstOfEachKind(problems: readonly News[]): readonly News[] {
@@ -67,7 +67,7 @@ function firstOfEachKind(problems: readonly News[]): readonly News[] {
 
 /** These problems keep their own next step beside that of the likely cause. */
 function urgentProblems(open: readonly News[], worst: News): readonly News[] {
-  const urgent = open.filter(isEverywhere);
+  const urgent = open.filter(affectsAllNodes);
   if (worst.severity === 'critical') urgent.unshift(worst);
   return [...new Set(urgent)].filter((news) => !isSiteLink(news));
 }
@@ -101,7 +101,7 @@ function layerRank({ kind }: News): number {
 }
 
 const sortCausesFirst = (problems: readonly News[]): News[] =>
-  problems.toSorted((a, b) => layerRank(a) - layerRank(b) || weight(b.severity) - weight(a.severity));
+  problems.toSorted((a, b) => layerRank(a) - layerRank(b) || severityRank(b.severity) - severityRank(a.severity));
 
 const affectedNodes = (problems: readonly News[]): string[] =>
   [...new Set(problems.flatMap(({ node, facts }) => node ?? textsFact.parse(facts?.['nodes'])))].sort();
@@ -110,7 +110,7 @@ const isSiteLink = ({ incident }: News): boolean => incident === SITE_LINK_CUT;
 
 /** Returns undefined where nothing points at the network: three Ceph disks may as well have one controller. */
 function findLikelyCause(open: readonly News[]): LikelyCause | undefined {
-  const suspects = open.filter(isOnWire);
+  const suspects = open.filter(mayBeNetworkFault);
   const [first] = suspects;
   if (!first || suspects.length < 2) return undefined;
   if (suspects.some(isSiteLink)) {
@@ -138,7 +138,7 @@ function findLikelyCause(open: readonly News[]): LikelyCause | undefined {
 
   const [node] = nodes;
   if (node !== undefined && nodes.length === 1) {
-    if (suspects.some(isEverywhere)) return undefined;
+    if (suspects.some(affectsAllNodes)) return undefined;
     return {
       title: `Likely the network of ${node}`,
       explanation: `a cable, network card or switch port of ${node}`,
@@ -147,7 +147,7 @@ function findLikelyCause(open: readonly News[]): LikelyCause | undefined {
   }
   return {
     title: 'Likely the network',
-    explanation: `a switch or line that ${someOf(nodes, 3) || 'the nodes'} share`,
+    explanation: `a switch or line that ${listFirstNames(nodes, 3) || 'the nodes'} share`,
     nextStep: 'check that switch or line first. Do not reboot nodes or replace disks for this.',
   };
 }
@@ -155,7 +155,7 @@ function findLikelyCause(open: readonly News[]): LikelyCause | undefined {
 const LABELS: Partial<Record<SystemName, string>> = { ceph: 'Ceph', san: 'SAN', vpn: 'VPN', kubernetes: 'Kubernetes' };
 
 /** Returns buttons that show the affected systems. They are two at most, and the likely cause comes first. */
-export function systemOffers(open: readonly News[]): readonly Offer[] {
+export function systemOffers(open: readonly News[]): readonly CommandOffer[] {
   const systems = sortCausesFirst(open).flatMap(({ facts }) =>
     SYSTEM_NAMES.filter((name) => name === facts?.['system']),
   );

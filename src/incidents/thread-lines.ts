@@ -1,6 +1,6 @@
-import type { AdvisingLine, Incident } from '../core/incident.ts';
-import { hasStep, heededNews, NO_ORDERS, type NodeOrders } from '../core/keep-off.ts';
-import { jobsToDisable, mustStayOff, replicasAtRisk, type Since, upSince } from './lost-changes.ts';
+import type { AdviceLine, Incident } from '../core/incident.ts';
+import { applyOrdersToNews, hasNextStep, NO_ORDERS, type NodeOrders } from '../core/keep-off.ts';
+import { jobsToDisable, type LostChangeSafeguards, mustStayOff, nodeUpSince, replicasAtRisk } from './lost-changes.ts';
 
 /** A thread line reports what happened at the time. What it asks for or warns of must still be right now. */
 
@@ -8,10 +8,10 @@ import { jobsToDisable, mustStayOff, replicasAtRisk, type Since, upSince } from 
 const MAX_ADVISING_LINES = 20;
 
 /** `When ovh2 starts, it deletes …` is no step, but it becomes outdated like one. */
-const isAdvice = (line: string): boolean => hasStep(line) || /\bdeletes\b/.test(line);
+const isAdvice = (line: string): boolean => hasNextStep(line) || /\bdeletes\b/.test(line);
 
 /** Records in the incident those new thread lines that may need correcting, since later news replace theirs. */
-export function withAdvisingLines(incident: Incident, lines: readonly AdvisingLine[]): Incident {
+export function withAdvisingLines(incident: Incident, lines: readonly AdviceLine[]): Incident {
   const newestByHash = new Map(lines.map((line) => [line.print, line]));
   const added = [...newestByHash.values()].filter(({ text }) => text.split('\n').slice(1).some(isAdvice));
   if (added.length === 0 && !incident.advising) return incident;
@@ -20,10 +20,10 @@ export function withAdvisingLines(incident: Incident, lines: readonly AdvisingLi
 }
 
 /** Returns what should now stand below the title of a thread line. */
-export function linesNow(
+export function currentThreadLines(
   incident: Incident,
-  line: Omit<AdvisingLine, 'print'>,
-  scene: Since & { readonly orders?: NodeOrders },
+  line: Omit<AdviceLine, 'print'>,
+  scene: LostChangeSafeguards & { readonly orders?: NodeOrders },
 ): readonly string[] {
   const [, ...original] = line.text.split('\n');
   const isAboutNode = incident.key.startsWith('node/');
@@ -31,17 +31,17 @@ export function linesNow(
     if (!original.some(isAdvice)) return original;
     return [...original.filter((text) => !isAdvice(text)), ...currentStep(incident, scene)];
   }
-  const [, ...withOrders] = heededNews(line, ordersOfOthers(incident, scene.orders)).text.split('\n');
+  const [, ...withOrders] = applyOrdersToNews(line, ordersFromOtherAlerts(incident, scene.orders)).text.split('\n');
   if (incident.state === 'open') return withOrders;
   // The thread of a resolved alert is never edited again, so no order may be left in it.
   return original.filter((text, index) => text === withOrders[index] && !(isAboutNode && isAdvice(text)));
 }
 
-function currentStep(incident: Incident, safeguards: Since): readonly string[] {
+function currentStep(incident: Incident, safeguards: LostChangeSafeguards): readonly string[] {
   if (incident.state === 'resolved') return [];
   const node = incident.key.slice('node/'.length);
   const jobs = jobsToDisable(incident, safeguards).join(', ');
-  if (upSince(incident) !== undefined) {
+  if (nodeUpSince(incident) !== undefined) {
     if (!jobs) return [];
     return [`Next: disable replication ${jobs} NOW, or it deletes the lost changes on ${node}.`];
   }
@@ -51,7 +51,7 @@ function currentStep(incident: Incident, safeguards: Since): readonly string[] {
 }
 
 /** Leaves out the order that this alert gives itself, since it has its own words for that. */
-export const ordersOfOthers = ({ id }: Pick<Incident, 'id'>, orders = NO_ORDERS): NodeOrders => ({
+export const ordersFromOtherAlerts = ({ id }: Pick<Incident, 'id'>, orders = NO_ORDERS): NodeOrders => ({
   ...orders,
   keepOff: orders.keepOff.filter(({ alert }) => alert !== id),
 });

@@ -1,15 +1,15 @@
 import type { Incident } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
-import { jsonWithoutHidden, namesHidden, type Sight } from '../core/sight.ts';
-import { guestNames } from '../monitoring/detectors/guest-names.ts';
-import { gravest, openMembers } from './group.ts';
-import { subject, titleOfNews } from './group-card.ts';
-import { badGuests, isFailedBackup } from './kinds.ts';
+import { type GuestVisibility, mentionsHiddenGuest, redactHiddenGuestsInJson } from '../core/sight.ts';
+import { listVmidsAndNames } from '../monitoring/detectors/guest-names.ts';
+import { openMembers, worstKindAndSeverity } from './group.ts';
+import { describeNewsSubject, problemLabel } from './group-card.ts';
+import { guestsWithProblem, isFailedBackup } from './kinds.ts';
 
 /** This file trims an alert for a person who may see only some guests. Everybody may see problems of a node or storage. */
 
 /** Returns undefined where the whole incident is about hidden guests. */
-export function visibleIncident(incident: Incident, sight: Sight): Incident | undefined {
+export function visibleIncident(incident: Incident, sight: GuestVisibility): Incident | undefined {
   if (!sight.isLimited) return incident;
   const news: News[] = [];
   for (const item of incident.news) {
@@ -24,8 +24,8 @@ export function visibleIncident(incident: Incident, sight: Sight): Incident | un
   const { escalations: _, ...withoutEscalations } = incident;
   const trimmed: Incident = {
     ...withoutEscalations,
-    ...gravest(news, first),
-    ...jsonWithoutHidden({ held, snoozed }, sight),
+    ...worstKindAndSeverity(news, first),
+    ...redactHiddenGuestsInJson({ held, snoozed }, sight),
     key: first.incident,
     news,
   };
@@ -35,30 +35,32 @@ export function visibleIncident(incident: Incident, sight: Sight): Incident | un
 }
 
 /** Whether a hidden guest's problem is still open in the incident. Acknowledging or snoozing would mute that too. */
-export const isAlsoOfOthers = (incident: Incident, sight: Sight): boolean =>
-  openMembers(incident).some((news) => isAboutGuests(news) && badGuests(news).some(({ vmid }) => sight.hides(vmid)));
+export const concernsHiddenGuests = (incident: Incident, sight: GuestVisibility): boolean =>
+  openMembers(incident).some(
+    (news) => isAboutGuests(news) && guestsWithProblem(news).some(({ vmid }) => sight.hides(vmid)),
+  );
 
 const isAboutGuests = ({ guest, guests = [], kind }: News): boolean =>
   guest !== undefined || (guests.length > 0 && /^(backup|guest)-/.test(kind));
 
-function isWhollyHidden({ guest, incident, jobId, kind }: News, sight: Sight): boolean {
+function isWhollyHidden({ guest, incident, jobId, kind }: News, sight: GuestVisibility): boolean {
   if (guest) return sight.hides(guest.vmid);
   // The id of a replication job begins with the vmid of its guest.
   if (jobId && kind.startsWith('replication-')) return sight.hides(Number.parseInt(jobId, 10));
-  return namesHidden(incident, sight);
+  return mentionsHiddenGuest(incident, sight);
 }
 
-function visibleNews(news: News, earlier: readonly News[], sight: Sight): News | undefined {
+function visibleNews(news: News, earlier: readonly News[], sight: GuestVisibility): News | undefined {
   if (isWhollyHidden(news, sight)) return undefined;
   const trimmed = withoutHiddenGuests(news, sight);
-  if (!isAboutGuests(news) || badGuests(trimmed).length > 0) return trimmed;
+  if (!isAboutGuests(news) || guestsWithProblem(trimmed).length > 0) return trimmed;
 
   // None of the person's guests has this problem. If one had it before, it has ended for them.
   const open = openMembers({ news: earlier }).find(({ incident }) => incident === news.incident);
   if (!open || news.phase === 'note') return undefined;
   if (news.phase !== 'ends' && isFailedBackup(news.kind) && open.node !== news.node) return undefined;
   if (news.phase === 'ends' && trimmed.text === news.text) return trimmed;
-  return { ...trimmed, phase: 'ends', text: `OK again: ${subject(open)}` };
+  return { ...trimmed, phase: 'ends', text: `OK again: ${describeNewsSubject(open)}` };
 }
 
 /** This matches `3 guests`. */
@@ -67,21 +69,23 @@ const COUNTS_GUESTS = /\b\d+ (?:other )?(?:guests?|containers?|VMs?)\b/;
 const COUNTS_ANY = /\b\d+ (?:more|of \d+|OK)\b/;
 
 /** A line that names or counts hidden guests is left out whole: with holes it would still say how many they are. */
-function withoutHiddenGuests(news: News, sight: Sight): News {
+function withoutHiddenGuests(news: News, sight: GuestVisibility): News {
   const { guests = [], facts, text } = news;
   const visible = guests.filter(({ vmid }) => !sight.hides(vmid));
   const hidden = guests.filter(({ vmid }) => sight.hides(vmid)).map(({ vmid, name = '' }) => [vmid, name] as const);
   const sightWithNames = hidden.length > 0 ? { ...sight, hidden: new Map([...sight.hidden, ...hidden]) } : sight;
   const revealsHidden = (line: string) =>
-    namesHidden(line, sightWithNames) || COUNTS_GUESTS.test(line) || (hidden.length > 0 && COUNTS_ANY.test(line));
+    mentionsHiddenGuest(line, sightWithNames) ||
+    COUNTS_GUESTS.test(line) ||
+    (hidden.length > 0 && COUNTS_ANY.test(line));
 
-  const trimmed = { ...news, ...jsonWithoutHidden({ facts, guests: news.guests }, sightWithNames) };
+  const trimmed = { ...news, ...redactHiddenGuestsInJson({ facts, guests: news.guests }, sightWithNames) };
   const [title = '', ...body] = text.split('\n');
   if (![title, ...body].some(revealsHidden)) return trimmed;
 
-  const titleSubject = subject(isAboutGuests(news) ? trimmed : { ...trimmed, guests: [] });
-  const lines = [revealsHidden(title) ? `${titleOfNews(trimmed)}: ${titleSubject}` : title];
-  if (!isAboutGuests(news) && visible.length > 0) lines.push(`It concerns ${guestNames(visible)}.`);
+  const titleSubject = describeNewsSubject(isAboutGuests(news) ? trimmed : { ...trimmed, guests: [] });
+  const lines = [revealsHidden(title) ? `${problemLabel(trimmed)}: ${titleSubject}` : title];
+  if (!isAboutGuests(news) && visible.length > 0) lines.push(`It concerns ${listVmidsAndNames(visible)}.`);
   lines.push(...body.filter((line) => !revealsHidden(line)));
   return { ...trimmed, text: lines.join('\n') };
 }

@@ -1,12 +1,12 @@
-import { namesHidden, type Sight, withoutHidden } from '../core/sight.ts';
-import type { GuestMarks, SystemName, SystemReport, SystemTrouble } from '../core/systems.ts';
-import { count } from '../core/text/format.ts';
+import { type GuestVisibility, mentionsHiddenGuest, redactHiddenGuests } from '../core/sight.ts';
+import type { GuestOfEachEntry, SystemName, SystemReport, SystemTrouble } from '../core/systems.ts';
+import { countOf } from '../core/text/format.ts';
 
 /** The reports of these systems speak of guests throughout. In others, a number such as 104 is more likely a disk or a count. */
 const SYSTEMS_ABOUT_GUESTS: readonly SystemName[] = ['space', 'web', 'services', 'copies'];
 
 /** Trims the report of a system for a person who may see only some guests. */
-export function visibleReport(report: SystemReport, sight: Sight): SystemReport {
+export function visibleSystemReport(report: SystemReport, sight: GuestVisibility): SystemReport {
   if (!sight.isLimited) return report;
   const { marks = {}, table, copies, ...rest } = report;
   const isAboutGuests = SYSTEMS_ABOUT_GUESTS.includes(report.system);
@@ -14,9 +14,9 @@ export function visibleReport(report: SystemReport, sight: Sight): SystemReport 
   /** A text that is marked with a guest is judged by that guest, and any other by its words. */
   const mayShow = (text: string, vmid: number | null | undefined): boolean => {
     if (vmid) return !isHidden(vmid);
-    return !isAboutGuests || !namesHidden(text, sight);
+    return !isAboutGuests || !mentionsHiddenGuest(text, sight);
   };
-  const visibleTexts = (texts: readonly string[] | undefined, vmids: GuestMarks = []) =>
+  const visibleTexts = (texts: readonly string[] | undefined, vmids: GuestOfEachEntry = []) =>
     texts?.filter((text, index) => mayShow(text, vmids[index]));
 
   let troubles = report.troubles.filter(({ guest }) => !isHidden(guest?.vmid));
@@ -46,17 +46,17 @@ export function visibleReport(report: SystemReport, sight: Sight): SystemReport 
 const isOverflowRow = ([first = '']: readonly string[]): boolean => first.startsWith('… ');
 
 const summarize = (troubles: readonly SystemTrouble[]): string =>
-  troubles.length > 0 ? count(troubles.length, 'problem') : 'OK';
+  troubles.length > 0 ? countOf(troubles.length, 'problem') : 'OK';
 
 /** Everybody may see the problem of a pool or node, but its lines may name guests. */
-function withoutHiddenGuests(trouble: SystemTrouble, sight: Sight): SystemTrouble {
+function withoutHiddenGuests(trouble: SystemTrouble, sight: GuestVisibility): SystemTrouble {
   const { title, means, next, commands, guests } = trouble;
-  const mayShow = (text: string) => !namesHidden(text, sight);
+  const mayShow = (text: string) => !mentionsHiddenGuest(text, sight);
   return {
     ...trouble,
-    title: withoutHidden(title, sight),
+    title: redactHiddenGuests(title, sight),
     means: means.filter(mayShow),
-    next: withoutHidden(next, sight),
+    next: redactHiddenGuests(next, sight),
     commands: commands?.filter(mayShow),
     guests: guests && { ...guests, all: guests.all.filter(({ vmid }) => !sight.hides(vmid)) },
   };

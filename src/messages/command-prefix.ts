@@ -1,7 +1,7 @@
-import type { Card, Text } from '../core/card.ts';
-import type { Chat, Place, Reply } from '../core/chat.ts';
+import type { Card, CardText } from '../core/card.ts';
+import type { Chat, ChatPlace, Reply } from '../core/chat.ts';
 import { PLATFORM_IDS, PLATFORMS } from '../core/platforms.ts';
-import { withWords } from '../core/text/said.ts';
+import { mapCardTextWords } from '../core/text/said.ts';
 import { type FindLink, withLinks } from './links.ts';
 
 /**
@@ -25,7 +25,7 @@ function cardWithPrefix(card: Card, root: string, nameOf: NameOf): Card {
     return text.replace(PERSON_ID, (id) => nameOf(id));
   };
   const fill = (text: string) => withNames(withRoot(text, root));
-  const fillText = (text: Text) => withWords(text, fill);
+  const fillText = (text: CardText) => mapCardTextWords(text, fill);
 
   const { details, facts, footer, lines, progress, table, title } = card;
   const filled = { ...card, title: fill(title) };
@@ -45,9 +45,9 @@ export function chatWithPrefix(
   nameOf: NameOf = (id) => id,
   findLink: FindLink = async () => undefined,
 ): Chat {
-  const prepare = (card: Card, reader: Pick<Place, 'platform' | 'channel'>) =>
+  const prepare = (card: Card, reader: Pick<ChatPlace, 'platform' | 'channel'>) =>
     withLinks(cardWithPrefix(card, root, nameOf), reader, findLink);
-  const withPreparedReplies = <T extends { readonly place: Place; readonly reply: Reply }>(ask: T): T => ({
+  const withPreparedReplies = <T extends { readonly place: ChatPlace; readonly reply: Reply }>(ask: T): T => ({
     ...ask,
     reply: async (card: Card, key?: string) => ask.reply(await prepare(card, ask.place), key),
   });
@@ -75,8 +75,8 @@ export function chatWithPrefix(
     update: async (posted, card) => chat.update(posted, await prepare(card, posted)),
     linkTo: (posted) => chat.linkTo?.(posted),
     groupsOf: (userId, groups) => chat.groupsOf(userId, groups),
-    lastGroupsOf: (userId, groups) => chat.lastGroupsOf(userId, groups),
-    ended: () => chat.ended?.(),
+    lastKnownGroupsOf: (userId, groups) => chat.lastKnownGroupsOf(userId, groups),
+    connectionFailure: () => chat.connectionFailure?.(),
     stop: () => chat.stop(),
   };
 }

@@ -1,8 +1,8 @@
-import type { ChangedKey } from '../core/nodes.ts';
+import type { ChangedHostKey } from '../core/nodes.ts';
 import type { Notice } from '../core/schedule.ts';
 
 /** Reports a changed SSH host key: once for each machine and key, however often the bot tries to connect. */
-export function changedKeyNotice({ node, expected, seen }: ChangedKey): Notice {
+export function changedKeyNotice({ node, expected, seen }: ChangedHostKey): Notice {
   return {
     key: `host-key/${node}/${seen}`,
     card: {

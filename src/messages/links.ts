@@ -1,10 +1,10 @@
 import type { Config } from '../config/schema.ts';
-import type { Card, Link, ShownFact, Text } from '../core/card.ts';
-import type { Chat, Place, Posted } from '../core/chat.ts';
+import type { Card, CardFact, CardLink, CardText } from '../core/card.ts';
+import type { Chat, ChatPlace, PostedMessage } from '../core/chat.ts';
 import { PLATFORMS } from '../core/platforms.ts';
 import type { Store } from '../core/store.ts';
-import { calledKey, messageKey, mirrorKey, requestKey } from './keys.ts';
-import { alertPlace, approvalPlaces, calledPlaces, isDirect, placeKey, places } from './places.ts';
+import { escalatedCardKey, incidentCardKey, mirroredCardKey, requestCardKey } from './keys.ts';
+import { approvalPlaces, escalationPlaces, isDirectMessage, noticePlaces, placeKey, placeOfSetting } from './places.ts';
 
 /** A card can link to an alert or a request. This file finds the address of the message that shows it. */
 
@@ -14,14 +14,14 @@ export interface LinkParts {
   readonly chats: readonly Pick<Chat, 'platform' | 'linkTo'>[];
 }
 
-type Reader = Pick<Place, 'platform' | 'channel'>;
-export type FindLink = (to: Link['to'], reader: Reader) => Promise<string | undefined>;
+type Reader = Pick<ChatPlace, 'platform' | 'channel'>;
+export type FindLink = (to: CardLink['to'], reader: Reader) => Promise<string | undefined>;
 
 /** Links to the message about an alert or a request: in the reader's channel, else on their platform, else on another. */
 export function linkFinder(parts: LinkParts): FindLink {
   const byPlatform = new Map(parts.chats.map((chat) => [chat.platform, chat]));
   return async (to, reader) => {
-    const messages: Posted[] = [];
+    const messages: PostedMessage[] = [];
     for (const key of new Set(await messageKeysOf(to, parts))) {
       const posted = (await parts.store.message(key))?.posted;
       // A message without an id was given up.
@@ -35,25 +35,25 @@ export function linkFinder(parts: LinkParts): FindLink {
   };
 }
 
-async function messageKeysOf(to: Link['to'], { config, store }: LinkParts): Promise<readonly string[]> {
+async function messageKeysOf(to: CardLink['to'], { config, store }: LinkParts): Promise<readonly string[]> {
   if ('alert' in to) {
     const incident = await store.incident(to.alert);
     const cluster = incident?.cluster ?? '';
     const { alerts = [] } = config.clusters[cluster] ?? {};
-    const channels = alerts.length > 0 ? alerts.map(alertPlace) : places(config, cluster);
-    return channels.map((place) => messageKey(to.alert, place));
+    const channels = alerts.length > 0 ? alerts.map(placeOfSetting) : noticePlaces(config, cluster);
+    return channels.map((place) => incidentCardKey(to.alert, place));
   }
   const request = await store.request(to.request);
   if (!request) return [];
   return [
-    requestKey(request.id),
-    ...approvalPlaces(config, request).map((place) => mirrorKey(request.id, place)),
-    ...calledPlaces(config, request).map((place) => calledKey(request.id, place)),
+    requestCardKey(request.id),
+    ...approvalPlaces(config, request).map((place) => mirroredCardKey(request.id, place)),
+    ...escalationPlaces(config, request).map((place) => escalatedCardKey(request.id, place)),
   ];
 }
 
-function canOpen(posted: Posted, reader: Reader): boolean {
-  if (isDirect(posted)) return placeKey(posted) === placeKey(reader);
+function canOpen(posted: PostedMessage, reader: Reader): boolean {
+  if (isDirectMessage(posted)) return placeKey(posted) === placeKey(reader);
   return PLATFORMS[posted.platform].hasPublicLinks || posted.platform === reader.platform;
 }
 
@@ -63,7 +63,7 @@ export async function withLinks(card: Card, reader: Reader, findLink: FindLink):
   const texts = [...(lines ?? []), ...(details ?? []), ...(facts ?? []).map(({ value }) => value)];
   if (!texts.some(hasLink)) return card;
 
-  const resolveText = async (text: Text): Promise<Text> => {
+  const resolveText = async (text: CardText): Promise<CardText> => {
     if (typeof text === 'string') return text;
     const parts = text.map(async (part) => {
       if (typeof part === 'string' || !('says' in part)) return part;
@@ -71,7 +71,7 @@ export async function withLinks(card: Card, reader: Reader, findLink: FindLink):
     });
     return Promise.all(parts);
   };
-  const resolveFact = async ({ label, value }: ShownFact) => ({ label, value: await resolveText(value) });
+  const resolveFact = async ({ label, value }: CardFact) => ({ label, value: await resolveText(value) });
 
   const linked = { ...card };
   if (lines) linked.lines = await Promise.all(lines.map(resolveText));
@@ -80,5 +80,5 @@ export async function withLinks(card: Card, reader: Reader, findLink: FindLink):
   return linked;
 }
 
-const hasLink = (text: Text): boolean =>
+const hasLink = (text: CardText): boolean =>
   typeof text !== 'string' && text.some((part) => typeof part !== 'string' && 'says' in part);

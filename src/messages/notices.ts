@@ -1,14 +1,14 @@
 import { createHash } from 'node:crypto';
 import type { Config } from '../config/schema.ts';
-import type { Action, Card, Offer } from '../core/card.ts';
+import type { Card, CardButton, CommandOffer } from '../core/card.ts';
 import type { Clock } from '../core/clock.ts';
-import { heededCard, type NodeOrders } from '../core/keep-off.ts';
-import { canonical } from '../core/plan.ts';
+import { applyOrdersToCard, type NodeOrders } from '../core/keep-off.ts';
+import { canonicalJson } from '../core/plan.ts';
 import type { Notice } from '../core/schedule.ts';
 import type { Store, StoredOffer } from '../core/store.ts';
 import { HOUR, toMs } from '../core/time-units.ts';
 import type { Outbox } from './outbox.ts';
-import { places, tellsOfAll } from './places.ts';
+import { coversAllGuests, noticePlaces } from './places.ts';
 
 export interface NoticeParts {
   readonly config: Config;
@@ -34,16 +34,16 @@ export class Notices {
     const buttons = offers.map((offer) => ({ offer, stored: { ...storedOffer(cluster, key, offer), at } }));
     await store.saveOffers(buttons.map(({ stored }) => stored));
     // A notice has no asker, so it cannot be private.
-    const { private: _, ...publicCard } = heededCard(card, await this.#parts.orders(cluster));
+    const { private: _, ...publicCard } = applyOrdersToCard(card, await this.#parts.orders(cluster));
     const actions = buttons.map(({ offer, stored }) => buttonFor(offer, stored));
     const shown: Card = actions.length > 0 ? { ...publicCard, actions } : publicCard;
-    for (const [index, place] of places(config, cluster, whole && tellsOfAll).entries())
+    for (const [index, place] of noticePlaces(config, cluster, whole && coversAllGuests).entries())
       await outbox.show(noticeKey(cluster, key, index), place, shown);
   }
 
   /** Whether the notice still shows this button. One from an older state of the notice may no longer make sense. */
-  async stands({ cluster, notice, ref }: StoredOffer): Promise<boolean> {
-    for (const index of places(this.#parts.config, cluster).keys()) {
+  async stillShows({ cluster, notice, ref }: StoredOffer): Promise<boolean> {
+    for (const index of noticePlaces(this.#parts.config, cluster).keys()) {
       const message = await this.#parts.store.message(noticeKey(cluster, notice, index));
       if (message?.card.actions?.some((action) => action.ref === ref)) return true;
     }
@@ -51,13 +51,13 @@ export class Notices {
   }
 }
 
-function buttonFor({ label, style }: Offer, { ref }: StoredOffer): Action {
+function buttonFor({ label, style }: CommandOffer, { ref }: StoredOffer): CardButton {
   if (style) return { ref, label, style };
   return { ref, label };
 }
 
 /** Adds buttons to the answer to a command; `labels` has the label of each stored offer, in the same order. */
-export function withButtons(card: Card, offers: readonly StoredOffer[], labels: readonly Offer[]): Card {
+export function withButtons(card: Card, offers: readonly StoredOffer[], labels: readonly CommandOffer[]): Card {
   if (offers.length === 0) return card;
   const actions = labels.map((offer, index) => {
     const stored = offers[index];
@@ -68,19 +68,23 @@ export function withButtons(card: Card, offers: readonly StoredOffer[], labels: 
 }
 
 /** The stored offers of an answer have a `notice` that begins with this. */
-export const ANSWER = 'answer/';
+export const ANSWER_NOTICE_PREFIX = 'answer/';
 /** An answer is never edited, so its buttons expire instead. */
 const ANSWER_BUTTONS_LIFE_MS = toMs(HOUR);
 
 export const isFreshAnswer = ({ at, notice }: StoredOffer, now: number): boolean =>
-  notice.startsWith(ANSWER) && now - at < ANSWER_BUTTONS_LIFE_MS;
+  notice.startsWith(ANSWER_NOTICE_PREFIX) && now - at < ANSWER_BUTTONS_LIFE_MS;
 
 const noticeKey = (cluster: string, key: string, index: number): string => `notice/${cluster}/${key}/${index}`;
 
 /** The same button of the same notice always gets the same reference, so that a restart stores no second one. */
-export function storedOffer(cluster: string, notice: string, { command, options }: Offer): Omit<StoredOffer, 'at'> {
+export function storedOffer(
+  cluster: string,
+  notice: string,
+  { command, options }: CommandOffer,
+): Omit<StoredOffer, 'at'> {
   const hash = createHash('sha256')
-    .update(canonical([cluster, notice, command, options]))
+    .update(canonicalJson([cluster, notice, command, options]))
     .digest('hex');
   return { ref: `offer.${hash.slice(0, 20)}`, notice, cluster, command, options };
 }

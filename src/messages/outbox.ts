@@ -1,10 +1,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Card } from '../core/card.ts';
-import type { Chat, Place, Platform, Posted, Reply } from '../core/chat.ts';
+import type { Chat, ChatPlace, Platform, PostedMessage, Reply } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
 import { Failed } from '../core/failure.ts';
 import type { Log } from '../core/log.ts';
-import type { Message, Store } from '../core/store.ts';
+import type { OutboxMessage, Store } from '../core/store.ts';
 import { DAY, MINUTE, toMs } from '../core/time-units.ts';
 import type { Fallback } from './fallback.ts';
 
@@ -31,7 +31,7 @@ export interface OutboxParts {
    */
   readonly limit?: number;
   /** Where an alert goes whose own place cannot be reached; undefined: nowhere, or it is no alert. */
-  readonly elsewhere?: (key: string, place: Place) => Fallback | undefined;
+  readonly elsewhere?: (key: string, place: ChatPlace) => Fallback | undefined;
 }
 
 const DEAD_LETTER_AFTER_MS = toMs(10 * MINUTE);
@@ -43,8 +43,8 @@ const FIRST_TRY_WITHIN_MS = 8_000;
 const MAX_DEAD_LETTERS = 100;
 
 /** What became of a message: posted, perhaps without something, or not, and why. */
-export interface Fate {
-  readonly posted?: Posted;
+export interface DeliveryResult {
+  readonly posted?: PostedMessage;
   readonly why?: string;
 }
 
@@ -69,7 +69,7 @@ export class Outbox {
   /** For each thread, this resolves when its last queued message has been posted or has given up its turn. */
   readonly #threadQueues = new Map<string, Promise<void>>();
   /** Where each message is copied to while its own platform is unreachable. */
-  readonly #copyPlaces = new Map<string, Place>();
+  readonly #copyPlaces = new Map<string, ChatPlace>();
   readonly #counts = {
     delivered: new Map<string, number>(),
     failed: new Map<string, number>(),
@@ -89,8 +89,8 @@ export class Outbox {
    * Makes the message `key` show `card`. Resolves once that is stored; delivery goes on by itself, first through
    * `reply`.
    */
-  async show(key: string, place: Place, card: Card, reply?: Reply): Promise<void> {
-    await this.#store.wish({ key, place, card, at: this.#clock.now() });
+  async show(key: string, place: ChatPlace, card: Card, reply?: Reply): Promise<void> {
+    await this.#store.queueMessage({ key, place, card, at: this.#clock.now() });
     this.#deliver(key, place, reply);
     // Its own platform may not be tried again for minutes.
     const copy = this.#copyPlaces.get(key);
@@ -103,7 +103,7 @@ export class Outbox {
   }
 
   /** What became of the first try, if that is known soon. */
-  async fate(key: string): Promise<Fate> {
+  async firstTryResult(key: string): Promise<DeliveryResult> {
     const tried = this.#deliveries.get(key)?.tried.promise;
     if (tried) {
       const settled = new AbortController();
@@ -136,9 +136,9 @@ export class Outbox {
 
   /** Describes the backlog for people, with numbers and channels but no content. */
   async status(): Promise<readonly string[]> {
-    const { backlog } = await this.#store.figures();
+    const { backlog } = await this.#store.counts();
     const dead = await this.#store.deadLetters(this.#clock.now() - this.#limitMs, MAX_DEAD_LETTERS);
-    const describe = ({ key, place }: Message) =>
+    const describe = ({ key, place }: OutboxMessage) =>
       [`${place.platform} ${place.channel}`, this.#lastErrors.get(key)].filter(Boolean).join(': ');
     const places = [...new Set(dead.map(describe))];
     let deadLetters = `dead letters: ${dead.length}`;
@@ -151,7 +151,7 @@ export class Outbox {
     ];
   }
 
-  #deliver(key: string, place: Place, reply?: Reply): void {
+  #deliver(key: string, place: ChatPlace, reply?: Reply): void {
     const underWay = this.#deliveries.get(key);
     if (underWay) {
       underWay.hasNewContent = true;
@@ -166,7 +166,7 @@ export class Outbox {
 
   /** Order is kept in threads only: in a channel one message waits for no other. */
   async #inThreadOrder(
-    { platform, channel, thread }: Place,
+    { platform, channel, thread }: ChatPlace,
     send: (endTurn: () => void) => Promise<void>,
   ): Promise<void> {
     if (thread === undefined) return send(() => undefined);
@@ -185,7 +185,7 @@ export class Outbox {
 
   async #sendUntilDelivered(
     key: string,
-    place: Place,
+    place: ChatPlace,
     delivery: Delivery,
     endTurn: () => void,
     reply?: Reply,
@@ -238,7 +238,7 @@ export class Outbox {
     if (message?.posted) {
       if (now - failingSince < GIVE_UP_AFTER_MS) return false;
       this.#log.warn({ key, why }, 'a message could not be updated for a day; it stays as it is');
-      await this.#store.delivered(key, message.posted, message.version);
+      await this.#store.markDelivered(key, message.posted, message.version);
       this.#lastErrors.delete(key);
       return true;
     }
@@ -247,7 +247,7 @@ export class Outbox {
     if (now - message.at < GIVE_UP_AFTER_MS && !isTestAlert(key)) return false;
     this.#log.warn({ key, why }, 'a message was refused and is given up');
     this.#givenUp.set(`${message.place.platform} ${message.place.channel}`, why);
-    await this.#store.delivered(key, { ...message.place, message: NEVER_POSTED, note: why }, message.version);
+    await this.#store.markDelivered(key, { ...message.place, message: NEVER_POSTED, note: why }, message.version);
     return true;
   }
 
@@ -262,8 +262,8 @@ export class Outbox {
       if (!message) return;
       const undeliveredSince = message.posted ? failingSince : message.at;
       if (this.#clock.now() - undeliveredSince < this.#limitMs) return;
-      const { place, twin } = this.#findFallback(key, message.place) ?? {};
-      if (!place || !this.#chats.has(place.platform) || (twin && (await this.#store.message(twin)))) return;
+      const { place, twinKey } = this.#findFallback(key, message.place) ?? {};
+      if (!place || !this.#chats.has(place.platform) || (twinKey && (await this.#store.message(twinKey)))) return;
       const isNew = (await this.#store.message(copyKeyOf(key))) === undefined;
       // Nobody there knew of the alert, so the news that it is resolved can wait.
       if (isNew && message.posted && message.card.tone === 'good') return;
@@ -290,7 +290,7 @@ export class Outbox {
    * that is still there is followed by a new one once, and once more when it is resolved, since it shows an old state.
    * Nobody is mentioned again. Returns the new message, or undefined where none was posted.
    */
-  async #replaceUneditable({ key, posted, card }: Message, error: unknown): Promise<Posted | undefined> {
+  async #replaceUneditable({ key, posted, card }: OutboxMessage, error: unknown): Promise<PostedMessage | undefined> {
     const { kind, why } = error instanceof Failed ? error.failure : {};
     if (!posted || (kind !== 'not-found' && kind !== 'conflict')) throw error;
     const isResolved = !card.actions?.length && (card.tone === 'good' || card.tone === 'plain');
@@ -304,7 +304,7 @@ export class Outbox {
     this.#log.warn({ key, why }, 'a message cannot be updated any more; it is posted anew');
     const { mentions: _, ...withoutMentions } = card;
     const { message: _old, note: _note, ...place } = posted;
-    await this.#store.wish({ key: replacementKey, place, card: withoutMentions, at: this.#clock.now() });
+    await this.#store.queueMessage({ key: replacementKey, place, card: withoutMentions, at: this.#clock.now() });
     await this.#send(replacementKey);
     return (await this.#store.message(replacementKey))?.posted;
   }
@@ -313,11 +313,11 @@ export class Outbox {
   async #abandon(key: string): Promise<void> {
     const message = await this.#store.message(key);
     if (message && !message.posted)
-      await this.#store.delivered(key, { ...message.place, message: NEVER_POSTED }, message.version);
+      await this.#store.markDelivered(key, { ...message.place, message: NEVER_POSTED }, message.version);
   }
 
   /** A thread that is gone or locked will never take the reply, and the card above it shows the state anyway. */
-  async #dropIfThreadIsGone({ key, place }: Message, error: unknown): Promise<void> {
+  async #dropIfThreadIsGone({ key, place }: OutboxMessage, error: unknown): Promise<void> {
     if (place.thread === undefined || !(error instanceof Failed) || error.failure.kind !== 'not-found') throw error;
     this.#log.warn({ key, why: error.failure.why }, 'a reply was not posted: its thread takes none');
     await this.#abandon(key);
@@ -332,7 +332,7 @@ export class Outbox {
     else await this.#post(chat, message, reply);
   }
 
-  async #update(chat: Chat, message: Message, posted: Posted): Promise<void> {
+  async #update(chat: Chat, message: OutboxMessage, posted: PostedMessage): Promise<void> {
     // The new content was the same as the one before.
     if (message.shows >= message.version) return;
     let current = posted;
@@ -346,9 +346,9 @@ export class Outbox {
     await this.#noteDelivered(message, current);
   }
 
-  async #post(chat: Chat, message: Message, reply?: Reply): Promise<void> {
+  async #post(chat: Chat, message: OutboxMessage, reply?: Reply): Promise<void> {
     const { card, key, place } = message;
-    await this.#store.sending(key);
+    await this.#store.markSending(key);
     let posted = await reply?.(card, key);
     try {
       posted ??= await chat.post(place, card, key, message.perhaps || reply !== undefined);
@@ -360,8 +360,8 @@ export class Outbox {
     await this.#noteDelivered(message, posted);
   }
 
-  async #noteDelivered({ card, key, place, version }: Message, posted: Posted): Promise<void> {
-    await this.#store.delivered(key, posted, version);
+  async #noteDelivered({ card, key, place, version }: OutboxMessage, posted: PostedMessage): Promise<void> {
+    await this.#store.markDelivered(key, posted, version);
     increment(this.#counts.delivered, place.platform);
     await this.#updateCopy(key, card);
   }

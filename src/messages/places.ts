@@ -1,5 +1,5 @@
 import type { Config } from '../config/schema.ts';
-import type { Place, Platform } from '../core/chat.ts';
+import type { ChatPlace, Platform } from '../core/chat.ts';
 import { type ChatService, PLATFORM_IDS, PLATFORMS, platformOfChannel } from '../core/platforms.ts';
 import type { RequestRecord } from '../core/request.ts';
 
@@ -15,41 +15,42 @@ type AlertRule = Config['clusters'][string]['alerts'][number];
  * Where the bot posts about a cluster by itself: in its alert channels, or else in its first channel. A notice has no
  * kind, tag or pool, so it goes to the alert channels without a filter or, if all have one, to those that `fits` accepts.
  */
-export function places(
+export function noticePlaces(
   config: ChannelConfig,
   cluster: string,
   fits: (rule: AlertRule) => boolean = () => true,
-): readonly Place[] {
+): readonly ChatPlace[] {
   const { alerts = [], channels = [] } = config.clusters[cluster] ?? {};
   if (alerts.length === 0) return channels.slice(0, 1).map((channel) => channelPlace(channel, config));
   const unfiltered = alerts.filter(({ kinds, tags, pools }) => kinds.length + tags.length + pools.length === 0);
-  if (unfiltered.length > 0) return unfiltered.map(alertPlace);
-  return alerts.filter(fits).map(alertPlace);
+  if (unfiltered.length > 0) return unfiltered.map(placeOfSetting);
+  return alerts.filter(fits).map(placeOfSetting);
 }
 
 /** Whether a channel gets the alerts of every guest. */
-export const tellsOfAll = ({ pools, tags }: AlertRule): boolean => pools.length + tags.length === 0;
+export const coversAllGuests = ({ pools, tags }: AlertRule): boolean => pools.length + tags.length === 0;
 
 /** A channel that gets the alerts of only some guests is not shown what is requested for others. */
-function placesAboutTarget(config: ChannelConfig, { cluster, plan: { target } }: Request): readonly Place[] {
-  return places(config, cluster, (rule) => {
-    if (tellsOfAll(rule)) return true;
+function placesAboutTarget(config: ChannelConfig, { cluster, plan: { target } }: Request): readonly ChatPlace[] {
+  return noticePlaces(config, cluster, (rule) => {
+    if (coversAllGuests(rule)) return true;
     if (rule.pools.includes(target.pool ?? '')) return true;
     return (target.tags ?? []).some((tag) => rule.tags.includes(tag.toLowerCase()));
   });
 }
 
 /** Whether the place is a conversation with the bot, which only one person sees. */
-export const isDirect = ({ platform, channel }: Place): boolean => PLATFORMS[platform].isDirectChannel(channel);
+export const isDirectMessage = ({ platform, channel }: ChatPlace): boolean =>
+  PLATFORMS[platform].isDirectChannel(channel);
 
 /** Where a request is shown beside where it was made, so that every approver sees it on their platform. */
-export function approvalPlaces(config: ChannelConfig, request: Request): readonly Place[] {
+export function approvalPlaces(config: ChannelConfig, request: Request): readonly ChatPlace[] {
   const { place: origin, cluster } = request;
-  const isOnSamePlatform = ({ platform }: Place) => platform === origin.platform;
-  const isElsewhere = (place: Place) => placeKey(place) !== placeKey(origin);
+  const isOnSamePlatform = ({ platform }: ChatPlace) => platform === origin.platform;
+  const isElsewhere = (place: ChatPlace) => placeKey(place) !== placeKey(origin);
 
   const defaults = defaultApprovalPlaces(config, request);
-  const configured = config.clusters[cluster]?.approvals.shownIn?.map(alertPlace);
+  const configured = config.clusters[cluster]?.approvals.shownIn?.map(placeOfSetting);
   if (!configured) return defaults.filter(isElsewhere);
   // Without a channel on its own platform, nobody else there would see a request from a direct message.
   if (!configured.some(isOnSamePlatform)) configured.push(...defaults.filter(isOnSamePlatform));
@@ -57,12 +58,12 @@ export function approvalPlaces(config: ChannelConfig, request: Request): readonl
 }
 
 /** The first shared channel on each platform. */
-function defaultApprovalPlaces(config: ChannelConfig, request: Request): readonly Place[] {
+function defaultApprovalPlaces(config: ChannelConfig, request: Request): readonly ChatPlace[] {
   const { channels = [] } = config.clusters[request.cluster] ?? {};
   const candidates = channels.map((channel) => channelPlace(channel, config));
-  if (isDirect(request.place)) candidates.push(...placesAboutTarget(config, request));
+  if (isDirectMessage(request.place)) candidates.push(...placesAboutTarget(config, request));
   else candidates.unshift(request.place);
-  const firstByPlatform = new Map<Platform, Place>();
+  const firstByPlatform = new Map<Platform, ChatPlace>();
   for (const place of candidates) if (!firstByPlatform.has(place.platform)) firstByPlatform.set(place.platform, place);
   return [...firstByPlatform.values()];
 }
@@ -71,32 +72,32 @@ function defaultApprovalPlaces(config: ChannelConfig, request: Request): readonl
 export function sharedPlaces(
   config: ChannelConfig,
   cluster: string,
-  alerts = places(config, cluster),
-): readonly Place[] {
+  alerts = noticePlaces(config, cluster),
+): readonly ChatPlace[] {
   if (alerts.length > 0) return alerts;
-  return (config.clusters[cluster]?.approvals.shownIn ?? []).map(alertPlace);
+  return (config.clusters[cluster]?.approvals.shownIn ?? []).map(placeOfSetting);
 }
 
 /** The channels that the team reads, or else the channel of the request. Empty where only the requester would see it. */
-export function loudPlaces(
+export function announcementPlaces(
   config: ChannelConfig,
   { cluster, place }: Pick<Request, 'cluster' | 'place'>,
-  alerts = places(config, cluster),
-): readonly Place[] {
+  alerts = noticePlaces(config, cluster),
+): readonly ChatPlace[] {
   const shared = sharedPlaces(config, cluster, alerts);
-  if (shared.length > 0 || isDirect(place)) return shared;
+  if (shared.length > 0 || isDirectMessage(place)) return shared;
   return [{ platform: place.platform, channel: place.channel }];
 }
 
 /** Where a request is shown again when nobody has answered it. */
-export const calledPlaces = (config: ChannelConfig, request: Request): readonly Place[] =>
-  loudPlaces(config, request, placesAboutTarget(config, request));
+export const escalationPlaces = (config: ChannelConfig, request: Request): readonly ChatPlace[] =>
+  announcementPlaces(config, request, placesAboutTarget(config, request));
 
 /** Of the ids that the config lists to be mentioned, those that belong to the platform. */
-export const onPlatform = (ids: readonly string[], platform: Platform): readonly string[] =>
+export const mentionsOnPlatform = (ids: readonly string[], platform: Platform): readonly string[] =>
   ids.filter((id) => PLATFORMS[platform].mentionId.test(id));
 
-export function alertPlace(setting: ChannelSetting): Place {
+export function placeOfSetting(setting: ChannelSetting): ChatPlace {
   for (const platform of PLATFORM_IDS) {
     const channel = setting[platform];
     if (channel !== undefined) return { platform, channel };
@@ -104,8 +105,8 @@ export function alertPlace(setting: ChannelSetting): Place {
   throw new Error('a channel of the config names no platform');
 }
 
-export const placeKey = ({ platform, channel }: Place): string => `${platform}:${channel}`;
+export const placeKey = ({ platform, channel }: ChatPlace): string => `${platform}:${channel}`;
 
-function channelPlace(channel: string, config: ChannelConfig): Place {
+function channelPlace(channel: string, config: ChannelConfig): ChatPlace {
   return { platform: platformOfChannel(channel, config), channel };
 }

@@ -1,34 +1,34 @@
 import type { MonitoringRules } from '../config/schema.ts';
 import type { ClusterConnection } from '../core/cluster.ts';
-import { pacer } from '../core/give-way.ts';
+import { createPacer } from '../core/give-way.ts';
 import type { Observation } from '../core/news.ts';
 import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
-import { linksEvery } from './detectors/corosync-links.ts';
-import { alsoLook, listsOfServer, logsOfServer } from './detectors/detector-list.ts';
-import { HA } from './detectors/ha/answers.ts';
+import { corosyncPollInterval } from './detectors/corosync-links.ts';
+import { backupServerListsToAsk, backupServerLogsToAsk, followUpEndpoints } from './detectors/detector-list.ts';
+import { HA_STATUS_ENDPOINT } from './detectors/ha/answers.ts';
 import type { DetectorMemory } from './detectors/index.ts';
-import { haStandsStill } from './detectors/no-answer.ts';
+import { isHaStatusStale } from './detectors/no-answer.ts';
 import {
-  Calendar,
-  hasQuorum,
-  type Known,
-  learn,
-  MANAGER,
-  nothingKnown,
+  CLUSTER_STATUS_PATH,
+  HA_MANAGER_PATH,
+  isAnswerQuorate,
+  type KnownCluster,
+  learnFromAnswer,
   onlineNodes,
-  type Question,
-  questions,
-  STATUS,
+  type PollQuestion,
+  PollSchedule,
+  pollQuestionsFor,
+  UNKNOWN_CLUSTER,
 } from './endpoints.ts';
-import { makeRoomFor } from './heap-room.ts';
-import { inTurn } from './in-turn.ts';
+import { widenHeapIfManyGuests } from './heap-room.ts';
+import { askInOrder } from './in-turn.ts';
 import { clusterConfigOf } from './limits.ts';
 import { ClusterMemory } from './memory.ts';
 import { MissingNodes } from './missing-nodes.ts';
-import { NodeLinks } from './node-links.ts';
+import { CorosyncLinkPoller } from './node-links.ts';
 import type { PollCounts, PollerParts } from './parts.ts';
 import { RestingNodes } from './resting-nodes.ts';
-import { SystemLooks } from './system-looks.ts';
+import { SystemPoller } from './system-looks.ts';
 
 /** An answer may call for a follow-up question, and its answer for another, up to this depth. */
 const MAX_FOLLOW_UP_DEPTH = 3;
@@ -44,19 +44,19 @@ export class ClusterPoller {
   readonly cluster: string;
   readonly counts: PollCounts = { looks: 0, missed: 0, seenAt: 0, lag: 0, broken: 0, news: 0 };
   /** The number of polls in a row that got no answer. */
-  misses = 0;
-  readonly systems: SystemLooks;
+  missedPollsInARow = 0;
+  readonly systems: SystemPoller;
   readonly #connection: ClusterConnection;
   readonly #parts: PollerParts;
-  readonly #schedule = new Calendar();
+  readonly #schedule = new PollSchedule();
   readonly #resting = new RestingNodes();
-  readonly #pbsSchedule = new Calendar();
-  readonly #linkPoller: NodeLinks | undefined;
+  readonly #pbsSchedule = new PollSchedule();
+  readonly #linkPoller: CorosyncLinkPoller | undefined;
   readonly #missingNodes: MissingNodes;
   #ended = false;
-  #known: Known = nothingKnown;
+  #known: KnownCluster = UNKNOWN_CLUSTER;
   /** The questions are worked out again only when what is known of the cluster changes. */
-  #questionCache: { readonly known: Known; readonly all: readonly Question[] } | undefined;
+  #questionCache: { readonly known: KnownCluster; readonly all: readonly PollQuestion[] } | undefined;
   readonly #memory: ClusterMemory;
   #hasPolled = false;
   #lastPoll: Promise<void> = Promise.resolve();
@@ -66,12 +66,12 @@ export class ClusterPoller {
     this.#connection = connection;
     this.#parts = parts;
     this.#memory = new ClusterMemory(cluster, parts, this.counts);
-    this.systems = new SystemLooks(cluster, connection, parts, this.#memory);
+    this.systems = new SystemPoller(cluster, connection, parts, this.#memory);
     this.#missingNodes = new MissingNodes(connection, parts.clock, async (answer) => {
       if (!this.#ended) await this.#memory.see(answer);
     });
     const nodes = parts.nodes?.get(cluster);
-    this.#linkPoller = nodes && new NodeLinks({ cluster, nodes, clock: parts.clock, log: parts.log });
+    this.#linkPoller = nodes && new CorosyncLinkPoller({ cluster, nodes, clock: parts.clock, log: parts.log });
   }
 
   get memory(): DetectorMemory | undefined {
@@ -79,16 +79,16 @@ export class ClusterPoller {
   }
 
   /** Processes a webhook at once, even during a poll. It resolves when the resulting news is handed on. */
-  async hear(observation: Observation): Promise<void> {
+  async processWebhook(observation: Observation): Promise<void> {
     await this.#memory.load();
     await this.#memory.see(observation);
     this.#resting.wake();
-    this.#schedule.hasten((endpoint) => /^\/cluster\/|\/(replication|tasks)(\?|$)/.test(endpoint));
+    this.#schedule.makeDue((endpoint) => /^\/cluster\/|\/(replication|tasks)(\?|$)/.test(endpoint));
     await this.#memory.publishNews();
   }
 
   /** Polls run one after the other, no matter who starts them. */
-  round(): Promise<void> {
+  poll(): Promise<void> {
     const poll = this.#lastPoll.then(() => this.#poll());
     this.#lastPoll = poll.catch(() => undefined);
     return poll;
@@ -97,15 +97,15 @@ export class ClusterPoller {
   async #poll(): Promise<void> {
     await this.#memory.load();
     const { clock } = this.#parts;
-    const giveWay = pacer();
+    const giveWay = createPacer();
     await this.#memory.publishNews();
     this.counts.looks += 1;
     if (await this.#pollStatus()) {
-      this.misses = 0;
+      this.missedPollsInARow = 0;
       this.counts.seenAt = clock.now();
       await this.#pollDueQuestions();
     } else {
-      this.misses += 1;
+      this.missedPollsInARow += 1;
       this.counts.missed += 1;
     }
     await this.#pollBackupServers();
@@ -124,14 +124,14 @@ export class ClusterPoller {
 
   /** The status comes first: it shows who answers, and whether that node has quorum. It returns false if no node answers. */
   async #pollStatus(): Promise<boolean> {
-    const firstAnswer = await this.#connection.look(STATUS);
-    await this.#missingNodes.asked(firstAnswer);
+    const firstAnswer = await this.#connection.observe(CLUSTER_STATUS_PATH);
+    await this.#missingNodes.askIfAnyMissing(firstAnswer);
     const before = this.#known.nodes;
     const answer = await this.#processAnswer(firstAnswer);
     const { nodes } = this.#known;
     const hasNodeReturned = nodes !== before && onlineNodes(nodes).some((node) => before[node] === false);
     // What runs on a node that is back must be compared with where its guests belong by now.
-    if (hasNodeReturned) this.#schedule.hasten((endpoint) => endpoint === '/cluster/resources');
+    if (hasNodeReturned) this.#schedule.makeDue((endpoint) => endpoint === '/cluster/resources');
     return answer.status === 200;
   }
 
@@ -139,34 +139,34 @@ export class ClusterPoller {
     const due = this.#takeDueQuestions();
     const before = this.#known;
     await this.#askAll(due.filter(({ node }) => node === undefined));
-    makeRoomFor(this.#memory.loaded.world.guests);
+    widenHeapIfManyGuests(this.#memory.loaded.world.guests);
     const hasHaChanged = before.ha !== this.#known.ha;
-    if (hasHaChanged && !due.some(({ endpoint }) => endpoint === MANAGER))
-      await this.#processAnswer(await this.#connection.look(MANAGER));
+    if (hasHaChanged && !due.some(({ endpoint }) => endpoint === HA_MANAGER_PATH))
+      await this.#processAnswer(await this.#connection.observe(HA_MANAGER_PATH));
     // The most important news goes out before the nodes are asked, since one of them may be slow to answer.
     await this.#memory.publishNews();
 
     const hasBackupEnded = before.ended !== '' && before.ended !== this.#known.ended;
-    if (hasBackupEnded) this.#schedule.hasten((endpoint) => endpoint.includes('/content?'));
+    if (hasBackupEnded) this.#schedule.makeDue((endpoint) => endpoint.includes('/content?'));
     // The first answers may have made more questions due, such as those about backup storages in the very first poll.
     const nodeQuestions = [...due.filter(({ node }) => node !== undefined), ...this.#takeDueQuestions()];
-    await this.#askAll(this.#resting.awake(nodeQuestions, this.#nowInSeconds()));
+    await this.#askAll(this.#resting.withoutResting(nodeQuestions, this.#nowInSeconds()));
     await this.#askFollowUps();
   }
 
   async #askFollowUps(): Promise<void> {
     for (let depth = 0; depth < MAX_FOLLOW_UP_DEPTH; depth += 1) {
-      const endpoints = alsoLook(this.#memory.loaded.parts, this.#nowInSeconds());
+      const endpoints = followUpEndpoints(this.#memory.loaded.parts, this.#nowInSeconds());
       if (endpoints.length === 0) return;
       const limit = MAX_FOLLOW_UPS + Object.keys(this.#known.nodes).length;
       await this.#askAll(endpoints.slice(0, limit).map((endpoint) => ({ endpoint })));
     }
   }
 
-  #takeDueQuestions(): Question[] {
+  #takeDueQuestions(): PollQuestion[] {
     if (this.#questionCache?.known !== this.#known)
-      this.#questionCache = { known: this.#known, all: questions(this.#known, this.#rules()) };
-    return this.#schedule.take(this.#questionCache.all, this.#parts.clock.now());
+      this.#questionCache = { known: this.#known, all: pollQuestionsFor(this.#known, this.#rules()) };
+    return this.#schedule.takeDue(this.#questionCache.all, this.#parts.clock.now());
   }
 
   #rules(): MonitoringRules {
@@ -178,11 +178,11 @@ export class ClusterPoller {
   }
 
   /** The answers are processed in the order of the questions. */
-  async #askAll(toAsk: readonly Pick<Question, 'endpoint'>[]): Promise<void> {
-    const answers = inTurn(toAsk, ({ endpoint }) => this.#connection.look(endpoint));
+  async #askAll(toAsk: readonly Pick<PollQuestion, 'endpoint'>[]): Promise<void> {
+    const answers = askInOrder(toAsk, ({ endpoint }) => this.#connection.observe(endpoint));
     // HA's answer may make the bot try other nodes, and the remaining questions would follow it to one without quorum.
-    if (toAsk.some(({ endpoint }) => endpoint === HA)) await Promise.all(answers);
-    const giveWay = pacer();
+    if (toAsk.some(({ endpoint }) => endpoint === HA_STATUS_ENDPOINT)) await Promise.all(answers);
+    const giveWay = createPacer();
     for (const pending of answers) {
       const answer = await pending;
       await giveWay();
@@ -198,18 +198,18 @@ export class ClusterPoller {
   async #processAnswer(answer: Observation): Promise<Observation> {
     await this.#memory.see(answer);
     const { endpoint, status } = answer;
-    if (status === 0 || status >= 595) this.#schedule.again(endpoint, this.#parts.clock.now() + RETRY_MS);
+    if (status === 0 || status >= 595) this.#schedule.retryAt(endpoint, this.#parts.clock.now() + RETRY_MS);
     let trusted = answer;
     // If no node knows better, the frozen answer is all there is.
     if (!this.#isCurrent(answer)) trusted = (await this.#askOtherNodes(answer)) ?? answer;
-    this.#known = learn(this.#known, trusted);
+    this.#known = learnFromAnswer(this.#known, trusted);
     return trusted;
   }
 
   async #askOtherNodes(frozen: Observation): Promise<Observation | undefined> {
     const tried = [frozen.via];
     while (tried.length <= Object.keys(this.#known.nodes).length + 1) {
-      const answer = await this.#connection.look(frozen.endpoint, { not: tried });
+      const answer = await this.#connection.observe(frozen.endpoint, { not: tried });
       if (answer.status === 0 || tried.includes(answer.via)) return undefined;
       await this.#memory.see(answer);
       if (this.#isCurrent(answer)) return answer;
@@ -220,8 +220,9 @@ export class ClusterPoller {
 
   /** The detectors must have seen the answer already, since they notice when HA stands still. */
   #isCurrent(answer: Observation): boolean {
-    const isHaFrozen = answer.endpoint === HA && answer.status === 200 && haStandsStill(this.#memory.loaded.parts);
-    return hasQuorum(answer) && !isHaFrozen;
+    const isHaFrozen =
+      answer.endpoint === HA_STATUS_ENDPOINT && answer.status === 200 && isHaStatusStale(this.#memory.loaded.parts);
+    return isAnswerQuorate(answer) && !isHaFrozen;
   }
 
   async #pollBackupServers(): Promise<void> {
@@ -229,20 +230,20 @@ export class ClusterPoller {
     const serverQuestions = Object.entries(config.pbs)
       .filter(([, { cluster }]) => cluster === this.cluster)
       .map(([name, { every }]) => ({ endpoint: name, every }));
-    const due = this.#pbsSchedule.take(serverQuestions, clock.now());
+    const due = this.#pbsSchedule.takeDue(serverQuestions, clock.now());
     const servers = due.flatMap(({ endpoint }) => pbs.get(endpoint) ?? []);
     const see = (answer: Omit<Observation, 'cluster'>) => this.#memory.see({ ...answer, cluster: this.cluster });
 
-    const overviews = await Promise.all(servers.map((server) => server.look()));
+    const overviews = await Promise.all(servers.map((server) => server.observe()));
     for (const answer of overviews.flat()) await see(answer);
     const logs = servers.flatMap((server) =>
-      logsOfServer(this.#memory.loaded.parts, server.name).map((log) => server.read(log)),
+      backupServerLogsToAsk(this.#memory.loaded.parts, server.name).map((log) => server.read(log)),
     );
     for (const answer of await Promise.all(logs)) await see(answer);
     // This takes two passes, because only the list of namespaces shows which lists of backups there are.
     for (let pass = 0; pass < 2; pass += 1) {
       const lists = servers.flatMap((server) => {
-        const endpoints = listsOfServer(this.#memory.loaded.parts, server.name, this.#nowInSeconds());
+        const endpoints = backupServerListsToAsk(this.#memory.loaded.parts, server.name, this.#nowInSeconds());
         return endpoints.slice(0, MAX_PBS_LISTS).map((endpoint) => server.read(endpoint));
       });
       for (const answer of await Promise.all(lists)) await see(answer);
@@ -251,8 +252,8 @@ export class ClusterPoller {
 
   /** The poll does not wait for this, since an SSH connection that hangs must not hold up monitoring. */
   #startLinkPoll(): void {
-    if (this.misses > 0 || !this.#linkPoller) return;
-    const every = linksEvery(this.#memory.loaded.parts, this.#rules().links);
+    if (this.missedPollsInARow > 0 || !this.#linkPoller) return;
+    const every = corosyncPollInterval(this.#memory.loaded.parts, this.#rules().links);
     this.#linkPoller.begin(onlineNodes(this.#known.nodes), every, async (observation) => {
       if (this.#ended) return;
       await this.#memory.see(observation);

@@ -3,13 +3,13 @@ import type { MonitoringRules } from '../config/schema.ts';
 import type { Observation } from '../core/news.ts';
 import { toMs } from '../core/time-units.ts';
 import {
-  type ClusterStatus,
-  HA,
-  type HaCurrent,
-  quorumSaid,
+  HA_STATUS_ENDPOINT,
+  type HaCurrentAnswer,
+  type HaServiceRow,
+  isQuorateByAnswer,
+  type MembershipAnswer,
   readClusterStatus,
-  readCurrent,
-  type ServiceRow,
+  readHaCurrent,
 } from './detectors/ha/answers.ts';
 import { storageRows } from './detectors/resources.ts';
 import { tasksWithUpid } from './detectors/task-rows.ts';
@@ -19,7 +19,7 @@ import { tasksWithUpid } from './detectors/task-rows.ts';
  * little before its interval is over, so that hundreds of them do not fall on the same second.
  */
 
-export interface Question {
+export interface PollQuestion {
   readonly endpoint: string;
   /** The interval, in seconds. */
   readonly every: number;
@@ -28,7 +28,7 @@ export interface Question {
 }
 
 /** The questions depend on these facts about a cluster, which are learnt from earlier answers. */
-export interface Known {
+export interface KnownCluster {
   /** Whether each node is online. */
   readonly nodes: Readonly<Record<string, boolean>>;
   /** The storages that hold backups. A shared one is listed for one node only. */
@@ -36,24 +36,24 @@ export interface Known {
   /** It is false if the cluster has no replication job at all. */
   readonly replicates: boolean;
   /** HA's last status. It stays the same object until more than its timestamps change, and then more is asked. */
-  readonly ha: HaCurrent | undefined;
+  readonly ha: HaCurrentAnswer | undefined;
   /** The UPIDs of the backup tasks that have ended, one a line. When it changes, the backups are listed again. */
   readonly ended: string;
 }
 
-export const nothingKnown: Known = { nodes: {}, backups: [], replicates: true, ha: undefined, ended: '' };
+export const UNKNOWN_CLUSTER: KnownCluster = { nodes: {}, backups: [], replicates: true, ha: undefined, ended: '' };
 
-export const STATUS = '/cluster/status';
-export const MANAGER = '/cluster/ha/status/manager_status';
+export const CLUSTER_STATUS_PATH = '/cluster/status';
+export const HA_MANAGER_PATH = '/cluster/ha/status/manager_status';
 
-export function onlineNodes(nodes: Known['nodes']): string[] {
+export function onlineNodes(nodes: KnownCluster['nodes']): string[] {
   return Object.keys(nodes).filter((node) => nodes[node]);
 }
 
-export function questions(known: Known, rules: MonitoringRules): Question[] {
-  const all: Question[] = [
-    { endpoint: HA, every: rules.status },
-    { endpoint: MANAGER, every: rules.replication },
+export function pollQuestionsFor(known: KnownCluster, rules: MonitoringRules): PollQuestion[] {
+  const all: PollQuestion[] = [
+    { endpoint: HA_STATUS_ENDPOINT, every: rules.status },
+    { endpoint: HA_MANAGER_PATH, every: rules.replication },
     { endpoint: '/cluster/tasks', every: rules.status },
     { endpoint: '/cluster/resources', every: rules.resources },
     { endpoint: '/cluster/config/nodes', every: rules.replication },
@@ -80,10 +80,10 @@ export function questions(known: Known, rules: MonitoringRules): Question[] {
 }
 
 /** Keeps when each endpoint is due, in epoch milliseconds. */
-export class Calendar {
+export class PollSchedule {
   readonly #dueAt = new Map<string, number>();
   readonly #random: () => number;
-  #lastQuestions: readonly Question[] = [];
+  #lastQuestions: readonly PollQuestion[] = [];
   #lastTakenAt = Number.NEGATIVE_INFINITY;
 
   constructor(random: () => number = Math.random) {
@@ -91,7 +91,7 @@ export class Calendar {
   }
 
   /** Returns the questions that are due, and schedules their next time. A clock that was set back makes all of them due. */
-  take(all: readonly Question[], now: number): Question[] {
+  takeDue(all: readonly PollQuestion[], now: number): PollQuestion[] {
     if (now < this.#lastTakenAt) this.#dueAt.clear();
     this.#lastTakenAt = now;
     const due = all.filter(({ endpoint }) => (this.#dueAt.get(endpoint) ?? 0) <= now);
@@ -107,12 +107,12 @@ export class Calendar {
   }
 
   /** Makes these endpoints due in the next poll. */
-  hasten(matches: (endpoint: string) => boolean): void {
+  makeDue(matches: (endpoint: string) => boolean): void {
     for (const endpoint of this.#dueAt.keys()) if (matches(endpoint)) this.#dueAt.delete(endpoint);
   }
 
   /** Makes an endpoint that got no answer due at `at`, unless it is due earlier anyway. */
-  again(endpoint: string, at: number): void {
+  retryAt(endpoint: string, at: number): void {
     const due = this.#dueAt.get(endpoint);
     if (due !== undefined && due > at) this.#dueAt.set(endpoint, at);
   }
@@ -122,17 +122,17 @@ export class Calendar {
  * Returns what is known after one answer, which is the same object if the answer holds nothing new. The caller must check
  * whether the answer is frozen, as that of a node without quorum may be.
  */
-export function learn(known: Known, { endpoint, status, data }: Observation): Known {
-  const withFact = <K extends keyof Known>(key: K, value: Known[K]): Known => {
+export function learnFromAnswer(known: KnownCluster, { endpoint, status, data }: Observation): KnownCluster {
+  const withFact = <K extends keyof KnownCluster>(key: K, value: KnownCluster[K]): KnownCluster => {
     if (isDeepStrictEqual(known[key], value)) return known;
     return { ...known, [key]: value };
   };
   if (status !== 200) return known;
   switch (endpoint) {
-    case STATUS:
+    case CLUSTER_STATUS_PATH:
       return withMembers(known, readClusterStatus(data).nodes);
-    case HA:
-      return withHa(known, readCurrent(data));
+    case HA_STATUS_ENDPOINT:
+      return withHa(known, readHaCurrent(data));
     case '/cluster/resources':
       return withFact('backups', backupStoragesIn(known, data));
     case '/cluster/replication':
@@ -144,14 +144,14 @@ export function learn(known: Known, { endpoint, status, data }: Observation): Kn
   }
 }
 
-function withMembers(known: Known, rows: ClusterStatus['nodes']): Known {
+function withMembers(known: KnownCluster, rows: MembershipAnswer['nodes']): KnownCluster {
   const isSame =
     rows.length === Object.keys(known.nodes).length && rows.every((row) => known.nodes[row.name] === row.online);
   if (isSame || rows.length === 0) return known;
   return { ...known, nodes: Object.fromEntries(rows.map((row) => [row.name, row.online])) };
 }
 
-function withHa(known: Known, ha: HaCurrent): Known {
+function withHa(known: KnownCluster, ha: HaCurrentAnswer): KnownCluster {
   return isSameHa(known.ha, ha) ? known : { ...known, ha };
 }
 
@@ -161,8 +161,8 @@ function endedBackupTasksIn(data: unknown): string {
   return upids.sort().join('\n');
 }
 
-function backupStoragesIn(known: Known, data: unknown): Known['backups'] {
-  const storages = new Map<string, Known['backups'][number]>();
+function backupStoragesIn(known: KnownCluster, data: unknown): KnownCluster['backups'] {
+  const storages = new Map<string, KnownCluster['backups'][number]>();
   for (const { content, status, node, storage, shared } of storageRows(data)) {
     if (!/\bbackup\b/.test(content) || status === 'unknown' || !known.nodes[node]) continue;
     const key = shared ? storage : `${node}/${storage}`;
@@ -172,19 +172,19 @@ function backupStoragesIn(known: Known, data: unknown): Known['backups'] {
 }
 
 /** Proxmox lists services in the order of their names; another order costs one question more. */
-function isSameHa(before: HaCurrent | undefined, now: HaCurrent): boolean {
+function isSameHa(before: HaCurrentAnswer | undefined, now: HaCurrentAnswer): boolean {
   if (!before || before.quorate !== now.quorate || before.master?.node !== now.master?.node) return false;
   if (before.lrms.length !== now.lrms.length || before.services.length !== now.services.length) return false;
   return now.services.every((row, index) => isSameService(row, before.services[index]));
 }
 
-function isSameService(a: ServiceRow, b: ServiceRow | undefined): boolean {
+function isSameService(a: HaServiceRow, b: HaServiceRow | undefined): boolean {
   if (!b) return false;
   return a.sid === b.sid && a.node === b.node && a.crm === b.crm && a.state === b.state && a.request === b.request;
 }
 
 /** It is false only if the answering node says that it has no quorum. All else that it reports is then frozen. */
-export function hasQuorum(answer: Observation): boolean {
-  if (answer.endpoint !== STATUS && answer.endpoint !== HA) return true;
-  return quorumSaid(answer) !== false;
+export function isAnswerQuorate(answer: Observation): boolean {
+  if (answer.endpoint !== CLUSTER_STATUS_PATH && answer.endpoint !== HA_STATUS_ENDPOINT) return true;
+  return isQuorateByAnswer(answer) !== false;
 }

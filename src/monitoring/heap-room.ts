@@ -6,7 +6,7 @@ const MANY_GUESTS = 1000;
 let isHeapWidened = false;
 
 /** Lets the heap double between collections once a cluster is large, which trades memory for CPU. */
-export function makeRoomFor(guests: Readonly<Record<number, unknown>>): void {
+export function widenHeapIfManyGuests(guests: Readonly<Record<number, unknown>>): void {
   if (isHeapWidened || Object.keys(guests).length < MANY_GUESTS) return;
   isHeapWidened = true;
   letHeapDouble();

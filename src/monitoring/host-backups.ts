@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { Observation } from '../core/news.ts';
 import type { PbsConnection } from '../core/pbs.ts';
-import type { HostBackup, UnreadPlace } from './detectors/systems/backups/memory.ts';
+import type { HostBackup, UnreadBackupSource } from './detectors/systems/backups/memory.ts';
 
 const datastoresSchema = z.array(z.object({ store: z.string().regex(/^\w[\w.-]*$/) }));
 const namespacesSchema = z.array(z.object({ ns: z.string() }));
@@ -19,13 +19,13 @@ const MAX_NAMESPACES = 200;
 
 class UnreadableError extends Error {}
 
-type Row = HostBackup | UnreadPlace;
+type Row = HostBackup | UnreadBackupSource;
 
 /**
  * Lists what proxmox-backup-client has saved on these servers, which Proxmox VE does not show. A server or a datastore
  * that cannot be read gets a row that says so, since a partial list would look like missing backups.
  */
-export async function hostBackups(
+export async function readHostBackups(
   servers: readonly PbsConnection[],
 ): Promise<Pick<Observation, 'status' | 'data' | 'error'>> {
   const byServer = await Promise.all(servers.map((server) => orUnreadRow(`PBS ${server.name}`, readServer(server))));

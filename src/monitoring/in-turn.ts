@@ -11,7 +11,7 @@ const ENOUGH_ANSWERS = 18;
  * Returns the answers in the order of the questions. One question is asked at a time while that goes quickly, and more at
  * once while answers are slow, so that a node that hangs holds up no question to the others.
  */
-export function inTurn<Q, A>(questions: readonly Q[], ask: (question: Q) => Promise<A>): Promise<A>[] {
+export function askInOrder<Q, A>(questions: readonly Q[], ask: (question: Q) => Promise<A>): Promise<A>[] {
   if (questions.length === 0) return [];
   const jobs = questions.map((question) => ({ question, answer: Promise.withResolvers<A>() }));
   const answers = jobs.map(({ answer }) => answer.promise);

@@ -1,7 +1,7 @@
 import type { Config } from '../config/schema.ts';
 import type { MonitoringLimits } from '../core/news.ts';
 import type { SystemSettings } from '../core/systems.ts';
-import { DEFAULT_LIMITS } from './detectors/index.ts';
+import { DEFAULT_MONITORING_LIMITS } from './detectors/index.ts';
 
 /** This file turns the config of a cluster into the limits and settings that its detectors get. */
 
@@ -14,7 +14,7 @@ export function clusterConfigOf(config: Config, cluster: string): Config['cluste
 export function monitoringLimitsOf(config: Config, cluster: string): MonitoringLimits {
   const { watch, sites, shell } = clusterConfigOf(config, cluster);
   return {
-    ...DEFAULT_LIMITS,
+    ...DEFAULT_MONITORING_LIMITS,
     pace: { systems: watch.systems, health: watch.health, slow: watch.slow },
     systems: systemSettingsOf(config, cluster),
     sites: Object.entries(sites).map(([name, nodes]) => ({ name, nodes })),

@@ -1,16 +1,16 @@
-import { givingWay, type Stepwise } from '../core/give-way.ts';
+import { runGivingWay, type Stepwise } from '../core/give-way.ts';
 import { KeyedQueue } from '../core/keyed-queue.ts';
 import type { MonitoringLimits, News, Observation } from '../core/news.ts';
 import { LostLead } from '../core/store.ts';
 import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
 import {
-  asks,
-  blankMemory,
+  blankDetectorMemory,
+  type DetectionResult,
   type DetectorMemory,
-  passing,
-  readMemory,
-  type Watched,
-  watching,
+  detectNewsInSteps,
+  detectTimedNewsInSteps,
+  readDetectorMemory,
+  systemQuestionsToAsk,
 } from './detectors/index.ts';
 import { monitoringLimitsOf } from './limits.ts';
 import type { PollCounts, PollerParts } from './parts.ts';
@@ -58,20 +58,23 @@ export class ClusterMemory {
   }
 
   see(observation: Observation): Promise<void> {
-    return this.#runDetectors((memory, onDefect) => watching(memory, observation, this.#limits, onDefect), observation);
+    return this.#runDetectors(
+      (memory, onDefect) => detectNewsInSteps(memory, observation, this.#limits, onDefect),
+      observation,
+    );
   }
 
   /** Lets the detectors see that time has passed, since silence is news too. */
   passTime(): Promise<void> {
     return this.#runDetectors((memory, onDefect) =>
-      passing(memory, toSeconds(this.#parts.clock.now()), this.#limits, onDefect),
+      detectTimedNewsInSteps(memory, toSeconds(this.#parts.clock.now()), this.#limits, onDefect),
     );
   }
 
   /** Lists the questions that the detectors of the systems want asked. */
-  asks(): ReturnType<typeof asks> {
+  systemQuestions(): ReturnType<typeof systemQuestionsToAsk> {
     try {
-      return asks(this.loaded, toSeconds(this.#parts.clock.now()), this.#limits);
+      return systemQuestionsToAsk(this.loaded, toSeconds(this.#parts.clock.now()), this.#limits);
     } catch (error) {
       this.#reportDefect(error);
       return [];
@@ -79,13 +82,13 @@ export class ClusterMemory {
   }
 
   #runDetectors(
-    detect: (memory: DetectorMemory, onDefect: (error: unknown) => void) => Stepwise<Watched>,
+    detect: (memory: DetectorMemory, onDefect: (error: unknown) => void) => Stepwise<DetectionResult>,
     observation?: Observation,
   ): Promise<void> {
     const onDefect = (error: unknown) => this.#reportDefect(error, observation);
     return this.#withMemoryLock(async () => {
       this.#dirty = true;
-      const { news } = await givingWay(detect(this.loaded, onDefect));
+      const { news } = await runGivingWay(detect(this.loaded, onDefect));
       this.#pendingNews.push(...news);
       if (news.length > 0) this.#newsAt = this.#parts.clock.now();
     }).catch(onDefect);
@@ -124,7 +127,7 @@ export class ClusterMemory {
         log.error({ cluster: this.#cluster, error: String((error as Error).stack) }, 'news could not be posted');
         return;
       }
-      await store.newsTaken(this.#cluster);
+      await store.markNewsTaken(this.#cluster);
       this.#pendingNews = this.#pendingNews.slice(untaken.length);
       this.#storedNews = [];
       this.#counts.news += untaken.length;
@@ -152,7 +155,7 @@ export class ClusterMemory {
       this.#dirty = false;
       this.#savedAt = clock.now();
       this.#storedNews = [...this.#pendingNews];
-      await store.saveWatch(this.#cluster, { at: this.#savedAt, memory: this.#memory, untaken: this.#storedNews });
+      await store.saveMonitoring(this.#cluster, { at: this.#savedAt, memory: this.#memory, untaken: this.#storedNews });
     });
   }
 
@@ -163,9 +166,9 @@ export class ClusterMemory {
   /** Loads what the previous process knew. News that it stored and could not hand on goes out first. */
   async load(): Promise<void> {
     if (this.#memory) return;
-    const saved = await this.#parts.store.watchMemory(this.#cluster);
+    const saved = await this.#parts.store.loadMonitoring(this.#cluster);
     if (this.#memory) return;
-    this.#memory = saved ? readMemory(saved.memory, this.#cluster) : blankMemory(this.#cluster);
+    this.#memory = saved ? readDetectorMemory(saved.memory, this.#cluster) : blankDetectorMemory(this.#cluster);
     this.#storedNews = saved?.untaken ?? [];
     this.#pendingNews = [...this.#storedNews, ...this.#pendingNews];
   }

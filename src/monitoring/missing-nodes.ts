@@ -3,7 +3,7 @@ import type { ClusterConnection } from '../core/cluster.ts';
 import type { Observation } from '../core/news.ts';
 import { toMs } from '../core/time-units.ts';
 import { readClusterStatus } from './detectors/ha/answers.ts';
-import { STATUS } from './endpoints.ts';
+import { CLUSTER_STATUS_PATH } from './endpoints.ts';
 
 /** While the same nodes are missing, they are asked again after this time. */
 const ASK_AGAIN_MS = toMs(20);
@@ -13,7 +13,7 @@ const ASK_AGAIN_MS = toMs(20);
  * waits for that only the first time, since an address that does not answer takes seconds. Later it runs alongside.
  */
 export class MissingNodes {
-  readonly #connection: Pick<ClusterConnection, 'lookEverywhere'>;
+  readonly #connection: Pick<ClusterConnection, 'observeAllNodes'>;
   readonly #clock: Clock;
   readonly #see: (answer: Observation) => Promise<void>;
   /** The names of the nodes that were missing last time, joined by commas. */
@@ -22,7 +22,7 @@ export class MissingNodes {
   #asking: Promise<void> | undefined;
 
   constructor(
-    connection: Pick<ClusterConnection, 'lookEverywhere'>,
+    connection: Pick<ClusterConnection, 'observeAllNodes'>,
     clock: Clock,
     see: (answer: Observation) => Promise<void>,
   ) {
@@ -32,7 +32,7 @@ export class MissingNodes {
   }
 
   /** It takes the cluster status as one node reports it, before the detectors see that. */
-  async asked({ status, data }: Observation): Promise<void> {
+  async askIfAnyMissing({ status, data }: Observation): Promise<void> {
     if (status !== 200) return;
     const { nodes, quorate } = readClusterStatus(data);
     if (quorate !== true) return;
@@ -51,7 +51,7 @@ export class MissingNodes {
   async #askEveryAddress(missing: readonly string[]): Promise<void> {
     this.#askedAt = this.#clock.now();
     try {
-      const answers = await this.#connection.lookEverywhere(STATUS);
+      const answers = await this.#connection.observeAllNodes(CLUSTER_STATUS_PATH);
       // The answers of the other nodes reach the detectors through the ordinary poll.
       for (const answer of answers) if (missing.includes(answer.via)) await this.#see(answer);
     } finally {

@@ -4,13 +4,13 @@ import type { Log } from '../core/log.ts';
 import type { Observation } from '../core/news.ts';
 import type { NodeReader, QuorumFacts } from '../core/nodes.ts';
 import { toMs, toSeconds } from '../core/time-units.ts';
-import { QUORUM_FACTS } from './detectors/corosync-links.ts';
+import { QUORUM_FACTS_ENDPOINT } from './detectors/corosync-links.ts';
 
-export type LinkView = Pick<NodeReader, 'has' | 'quorumFacts'>;
+export type CorosyncLinkReader = Pick<NodeReader, 'has' | 'quorumFacts'>;
 
 interface NodeLinksParts {
   readonly cluster: string;
-  readonly nodes: LinkView;
+  readonly nodes: CorosyncLinkReader;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -19,7 +19,7 @@ interface NodeLinksParts {
  * Reads the Corosync links of the nodes over SSH, since no API shows them. It asks sparingly, and never twice at once. A
  * node that cannot be asked is left out: other detectors report that it is unreachable.
  */
-export class NodeLinks {
+export class CorosyncLinkPoller {
   readonly #parts: NodeLinksParts;
   #busy = false;
   #begunAt = Number.NEGATIVE_INFINITY;
@@ -50,7 +50,7 @@ export class NodeLinks {
     const answers = await Promise.all(nodes.map(async (node) => [node, await this.#readQuorumFacts(node)] as const));
     const data = Object.fromEntries(answers.filter(([, facts]) => facts !== undefined));
     if (Object.keys(data).length === 0) return;
-    await see({ cluster, at: toSeconds(clock.now()), via: 'ssh', endpoint: QUORUM_FACTS, status: 200, data });
+    await see({ cluster, at: toSeconds(clock.now()), via: 'ssh', endpoint: QUORUM_FACTS_ENDPOINT, status: 200, data });
   }
 
   async #readQuorumFacts(node: string): Promise<QuorumFacts | undefined> {

@@ -1,17 +1,17 @@
 import { kubernetesTopic } from '../core/kubernetes.ts';
 import type { Observation } from '../core/news.ts';
-import { STORE_BACKED_UP } from '../core/systems.ts';
+import { STORE_BACKUP_SETTING } from '../core/systems.ts';
 import { toSeconds } from '../core/time-units.ts';
-import { addressName } from '../core/web.ts';
-import { HOST_BACKUPS, STORE_BACKUP } from './detectors/systems/backups/memory.ts';
-import { hostBackups } from './host-backups.ts';
+import { nameInWebEndpoint } from '../core/web.ts';
+import { HOST_BACKUPS_ENDPOINT, STORE_BACKUP_ENDPOINT } from './detectors/systems/backups/memory.ts';
+import { readHostBackups } from './host-backups.ts';
 import type { PollerParts } from './parts.ts';
 
 /**
  * Asks a system that is neither Proxmox VE nor a node: Kubernetes, the backup servers, a web site or the bot's store. The
  * result is empty if there is nothing to ask.
  */
-export async function lookOutside(endpoint: string, cluster: string, parts: PollerParts): Promise<Observation[]> {
+export async function askOutsideSystem(endpoint: string, cluster: string, parts: PollerParts): Promise<Observation[]> {
   const answer = await askSystem(endpoint, cluster, parts);
   if (!answer) return [];
   return [{ cluster, at: toSeconds(parts.clock.now()), via: endpoint, endpoint, ...answer }];
@@ -19,12 +19,12 @@ export async function lookOutside(endpoint: string, cluster: string, parts: Poll
 
 async function askSystem(endpoint: string, cluster: string, parts: PollerParts) {
   const { config, pbs, store, kubernetes } = parts;
-  const address = addressName(endpoint);
+  const address = nameInWebEndpoint(endpoint);
   if (address !== undefined) return probeWebAddress(address, cluster, parts);
-  if (endpoint === HOST_BACKUPS)
-    return hostBackups([...pbs.values()].filter(({ name }) => config.pbs[name]?.cluster === cluster));
-  if (endpoint === STORE_BACKUP) {
-    const backedUpAt = await store.setting(STORE_BACKED_UP);
+  if (endpoint === HOST_BACKUPS_ENDPOINT)
+    return readHostBackups([...pbs.values()].filter(({ name }) => config.pbs[name]?.cluster === cluster));
+  if (endpoint === STORE_BACKUP_ENDPOINT) {
+    const backedUpAt = await store.setting(STORE_BACKUP_SETTING);
     if (backedUpAt === undefined) return { status: 200, data: {} };
     return { status: 200, data: { newest: toSeconds(Number(backedUpAt)) } };
   }

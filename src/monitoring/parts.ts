@@ -7,8 +7,8 @@ import type { News } from '../core/news.ts';
 import type { NodeReader } from '../core/nodes.ts';
 import type { PbsConnection } from '../core/pbs.ts';
 import type { Store } from '../core/store.ts';
-import type { AskAddress } from '../core/web.ts';
-import type { LinkView } from './node-links.ts';
+import type { ProbeAddress } from '../core/web.ts';
+import type { CorosyncLinkReader } from './node-links.ts';
 
 /** The pollers are given these when they are created. */
 export interface PollerParts {
@@ -16,10 +16,10 @@ export interface PollerParts {
   readonly clusters: ReadonlyMap<string, ClusterConnection>;
   readonly pbs: ReadonlyMap<string, PbsConnection>;
   /** It has an entry for each cluster whose nodes can be asked over SSH. */
-  readonly nodes?: ReadonlyMap<string, LinkView & Pick<NodeReader, 'systemFacts'>>;
+  readonly nodes?: ReadonlyMap<string, CorosyncLinkReader & Pick<NodeReader, 'systemFacts'>>;
   /** The key is the name of the Proxmox cluster. */
   readonly kubernetes?: ReadonlyMap<string, KubernetesConnection>;
-  readonly askAddress?: AskAddress;
+  readonly askAddress?: ProbeAddress;
   readonly store: Store;
   readonly clock: Clock;
   readonly log: Log;

@@ -41,13 +41,13 @@ export class Poller {
 
   /** Polls whatever is due, now. */
   async poll(cluster: string): Promise<void> {
-    await this.#pollers.get(cluster)?.round();
+    await this.#pollers.get(cluster)?.poll();
     await this.#pollers.get(cluster)?.systems.settled();
   }
 
   /** Processes a webhook at once, and then has its cluster polled early. */
   async hear(observation: Observation): Promise<void> {
-    await this.#pollers.get(observation.cluster)?.hear(observation);
+    await this.#pollers.get(observation.cluster)?.processWebhook(observation);
     this.#wakeUps.get(observation.cluster)?.abort();
   }
 
@@ -118,9 +118,12 @@ export class Poller {
         const wakeUp = new AbortController();
         this.#wakeUps.set(poller.cluster, wakeUp);
         const begunAt = clock.now();
-        await poller.round();
+        await poller.poll();
 
-        const pauseMs = poller.misses === 0 ? intervalMs : Math.min(MAX_BACK_OFF_MS, intervalMs * poller.misses);
+        const pauseMs =
+          poller.missedPollsInARow === 0
+            ? intervalMs
+            : Math.min(MAX_BACK_OFF_MS, intervalMs * poller.missedPollsInARow);
         // The pause counts from the beginning of a poll, however slowly a node answers. The jitter only shortens it, so
         // nothing is asked later than promised.
         dueAt = begunAt + pauseMs * (1 - 0.05 * Math.random());

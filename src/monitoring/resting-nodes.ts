@@ -1,8 +1,8 @@
 import type { Observation } from '../core/news.ts';
 import { MINUTE } from '../core/time-units.ts';
-import { type ConfiguredJob, configuredJobs } from './detectors/replication/configured.ts';
-import { type JobRow, readJobRows } from './detectors/replication/job.ts';
-import type { Known, Question } from './endpoints.ts';
+import { type ConfiguredReplicationJob, configuredReplicationJobs } from './detectors/replication/configured.ts';
+import { type PolledReplicationJob, readPolledReplicationJobs } from './detectors/replication/job.ts';
+import type { KnownCluster, PollQuestion } from './endpoints.ts';
 
 /** With fewer nodes the questions cost little, and a run that somebody starts by hand is seen within the minute. */
 const MANY_NODES = 50;
@@ -17,12 +17,12 @@ const NODE_REPLICATION = /^\/nodes\/[^/]+\/replication$/;
 export class RestingNodes {
   /** For each endpoint, the time in which it is not asked, in epoch seconds. */
   readonly #rests = new Map<string, { readonly from: number; readonly until: number }>();
-  #known: Known | undefined;
-  #jobs = new Map<string, ConfiguredJob>();
+  #known: KnownCluster | undefined;
+  #jobs = new Map<string, ConfiguredReplicationJob>();
   #isLargeAndAllOnline = false;
 
   /** `known` already includes this answer. */
-  see({ endpoint, status, data, at }: Observation, known: Known): void {
+  see({ endpoint, status, data, at }: Observation, known: KnownCluster): void {
     if (known.nodes !== this.#known?.nodes || known.ha !== this.#known.ha) {
       const online = Object.values(known.nodes);
       this.#isLargeAndAllOnline = online.length > MANY_NODES && !online.includes(false);
@@ -30,9 +30,9 @@ export class RestingNodes {
       this.wake();
     }
     if (!this.#isLargeAndAllOnline || status !== 200 || !Array.isArray(data)) return;
-    if (endpoint === '/cluster/replication') this.#seeJobs(configuredJobs(data));
+    if (endpoint === '/cluster/replication') this.#seeJobs(configuredReplicationJobs(data));
     else if (NODE_REPLICATION.test(endpoint))
-      this.#rests.set(endpoint, { from: at, until: endOfRest(readJobRows(data), at) });
+      this.#rests.set(endpoint, { from: at, until: endOfRest(readPolledReplicationJobs(data), at) });
   }
 
   wake(): void {
@@ -40,7 +40,7 @@ export class RestingNodes {
   }
 
   /** Leaves out the questions to resting nodes. `at` is in epoch seconds. */
-  awake(due: readonly Question[], at: number): Question[] {
+  withoutResting(due: readonly PollQuestion[], at: number): PollQuestion[] {
     return due.filter(({ endpoint }) => {
       const rest = this.#rests.get(endpoint);
       return !rest || at < rest.from || at >= rest.until;
@@ -48,21 +48,21 @@ export class RestingNodes {
   }
 
   /** Any change of the jobs ends all rests, but a change of their order does not. */
-  #seeJobs(jobs: readonly ConfiguredJob[]): void {
+  #seeJobs(jobs: readonly ConfiguredReplicationJob[]): void {
     if (jobs.length === this.#jobs.size && jobs.every((job) => isSameJob(job, this.#jobs.get(job.id)))) return;
     this.#jobs = new Map(jobs.map((job) => [job.id, job]));
     this.wake();
   }
 }
 
-const isSameJob = (job: ConfiguredJob, known: ConfiguredJob | undefined): boolean =>
+const isSameJob = (job: ConfiguredReplicationJob, known: ConfiguredReplicationJob | undefined): boolean =>
   job.disable === known?.disable &&
   job.source === known.source &&
   job.target === known.target &&
   job.schedule === known.schedule &&
   job.remove_job === known.remove_job;
 
-function endOfRest(jobs: readonly JobRow[], at: number): number {
+function endOfRest(jobs: readonly PolledReplicationJob[], at: number): number {
   let until = at + MAX_REST_SECONDS;
   for (const job of jobs) {
     if (job.disable) continue;
@@ -72,5 +72,5 @@ function endOfRest(jobs: readonly JobRow[], at: number): number {
   return until;
 }
 
-const isWaitingForNextRun = ({ fail_count, pid, last_sync, remove_job }: JobRow, at: number): boolean =>
+const isWaitingForNextRun = ({ fail_count, pid, last_sync, remove_job }: PolledReplicationJob, at: number): boolean =>
   fail_count === 0 && pid === undefined && remove_job === undefined && last_sync > 0 && last_sync <= at;

@@ -2,11 +2,11 @@ import type { ClusterConnection } from '../core/cluster.ts';
 import { Failed } from '../core/failure.ts';
 import type { Observation } from '../core/news.ts';
 import { toMs, toSeconds } from '../core/time-units.ts';
-import { ANSWERED, nodeQuestion } from './detectors/systems/readings.ts';
-import type { Ask } from './detectors/systems/system.ts';
-import { inTurn } from './in-turn.ts';
+import { NODE_ANSWER_STATUS, parseNodeQuestion } from './detectors/systems/readings.ts';
+import type { SystemQuery } from './detectors/systems/system.ts';
+import { askInOrder } from './in-turn.ts';
 import type { ClusterMemory } from './memory.ts';
-import { lookOutside } from './outside-looks.ts';
+import { askOutsideSystem } from './outside-looks.ts';
 import type { PollerParts } from './parts.ts';
 
 /** Polls come a little early, so a question counts as due after this share of its interval. */
@@ -19,7 +19,7 @@ const PAUSE_AMONG_MANY_MS = toMs(28);
  * Asks the questions about systems such as Ceph or a SAN. They run beside the polls of the cluster, because a storage that
  * hangs must not hold up the news of a failover.
  */
-export class SystemLooks {
+export class SystemPoller {
   readonly #cluster: string;
   readonly #connection: ClusterConnection;
   readonly #parts: PollerParts;
@@ -62,13 +62,13 @@ export class SystemLooks {
     this.#ended = true;
   }
 
-  #takeDueQuestions(): Ask[] {
+  #takeDueQuestions(): SystemQuery[] {
     const now = this.#parts.clock.now();
     if (this.#asked.size > MANY_QUESTIONS && Math.abs(now - this.#roundAt) < PAUSE_AMONG_MANY_MS) return [];
     this.#roundAt = now;
-    const due = new Map<string, Ask>();
+    const due = new Map<string, SystemQuery>();
     const round = ++this.#round;
-    for (const ask of this.#memory.asks()) {
+    for (const ask of this.#memory.systemQuestions()) {
       let last = this.#asked.get(ask.endpoint);
       if (!last) {
         last = { at: Number.NEGATIVE_INFINITY, wantedIn: round };
@@ -85,32 +85,32 @@ export class SystemLooks {
     return [...due.values()];
   }
 
-  async #askAll(calls: readonly (readonly [string, readonly Ask[]])[]): Promise<void> {
+  async #askAll(calls: readonly (readonly [string, readonly SystemQuery[]])[]): Promise<void> {
     await Promise.all(
-      inTurn(calls, ([target, asks]) => this.#askAndProcess(target, asks).finally(() => this.#busy.delete(target))),
+      askInOrder(calls, ([target, asks]) => this.#askAndProcess(target, asks).finally(() => this.#busy.delete(target))),
     );
     if (this.#ended) return;
     await this.#memory.passTime();
     await this.#memory.publishNews();
   }
 
-  async #askAndProcess(target: string, asks: readonly Ask[]): Promise<void> {
+  async #askAndProcess(target: string, asks: readonly SystemQuery[]): Promise<void> {
     if (this.#ended) return;
     const answers = await this.#askTarget(target, asks);
     for (const answer of answers) if (!this.#ended) await this.#memory.see(answer);
   }
 
-  async #askTarget(target: string, asks: readonly Ask[]): Promise<Observation[]> {
-    if (target.startsWith('/')) return [await this.#connection.look(target)];
-    if (target.includes(':')) return lookOutside(target, this.#cluster, this.#parts);
+  async #askTarget(target: string, asks: readonly SystemQuery[]): Promise<Observation[]> {
+    if (target.startsWith('/')) return [await this.#connection.observe(target)];
+    if (target.includes(':')) return askOutsideSystem(target, this.#cluster, this.#parts);
     return this.#askNode(target, asks);
   }
 
-  async #askNode(node: string, asks: readonly Ask[]): Promise<Observation[]> {
+  async #askNode(node: string, asks: readonly SystemQuery[]): Promise<Observation[]> {
     const { clock, nodes } = this.#parts;
     const reader = nodes?.get(this.#cluster);
     if (!reader?.has(node)) return [];
-    const originOf = ({ endpoint }: Ask) => ({
+    const originOf = ({ endpoint }: SystemQuery) => ({
       cluster: this.#cluster,
       at: toSeconds(clock.now()),
       via: 'ssh',
@@ -121,7 +121,7 @@ export class SystemLooks {
       const answers = await reader.systemFacts(node, fieldsByQuestion);
       return asks.map((ask) => {
         const answer = answers[questionNameOf(ask)] ?? { state: 'failed', why: 'the node left this question out' };
-        const status = ANSWERED[answer.state];
+        const status = NODE_ANSWER_STATUS[answer.state];
         if (answer.state === 'ok') return { ...originOf(ask), status, data: answer.facts };
         return { ...originOf(ask), status, error: answer.why };
       });
@@ -134,15 +134,16 @@ export class SystemLooks {
 }
 
 /** The target is a node, or else the endpoint itself: a path of the API, or an outside system with a colon in its name. */
-const targetOf = ({ endpoint }: Ask): string => nodeQuestion(endpoint)?.node ?? endpoint;
+const targetOf = ({ endpoint }: SystemQuery): string => parseNodeQuestion(endpoint)?.node ?? endpoint;
 
-function questionNameOf({ endpoint }: Ask): string {
-  const parsed = nodeQuestion(endpoint);
+function questionNameOf({ endpoint }: SystemQuery): string {
+  const parsed = parseNodeQuestion(endpoint);
   if (!parsed) throw new Error(`${endpoint} is not a question to a node`);
   return parsed.question;
 }
 
 function failureAsAnswer({ failure: { kind, why, next } }: Failed): Pick<Observation, 'status' | 'error'> {
-  if (kind === 'forbidden' || kind === 'bad-input') return { status: ANSWERED.refused, error: `${why}: ${next}` };
-  return { status: ANSWERED.unreachable, error: why };
+  if (kind === 'forbidden' || kind === 'bad-input')
+    return { status: NODE_ANSWER_STATUS.refused, error: `${why}: ${next}` };
+  return { status: NODE_ANSWER_STATUS.unreachable, error: why };
 }

@@ -2,9 +2,9 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Config } from '../config/schema.ts';
-import { type Clock, seldom } from '../core/clock.ts';
+import { type Clock, createThrottle } from '../core/clock.ts';
 import type { Log } from '../core/log.ts';
-import type { MonitoringRows, Observation } from '../core/news.ts';
+import type { MonitoringStore, Observation } from '../core/news.ts';
 import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
 import { readNotification } from './detectors/notification-text.ts';
 
@@ -18,7 +18,7 @@ export interface WebhooksParts {
   readonly config: Pick<Config, 'clusters' | 'pbs'>;
   readonly where: { readonly host: string; readonly port: number };
   readonly hear: (observation: Observation) => Promise<void>;
-  readonly store: Pick<MonitoringRows, 'keepHint' | 'nextHint' | 'forgetHint'>;
+  readonly store: Pick<MonitoringStore, 'queueWebhook' | 'nextWebhook' | 'forgetWebhook'>;
   readonly leading: () => boolean;
   readonly clock: Clock;
   readonly log: Log;
@@ -42,7 +42,7 @@ export interface Webhooks {
   readonly url: string;
   readonly counts: Readonly<WebhookCounts>;
   /** The leader calls this to process the webhooks that were stored on standby. */
-  takeUp(): Promise<void>;
+  processStored(): Promise<void>;
   /** Stops accepting webhooks, and resolves when the accepted ones are processed. */
   stop(): Promise<void>;
 }
@@ -85,7 +85,7 @@ export async function serveWebhooks(parts: WebhooksParts): Promise<Webhooks> {
   return {
     url: webhooksUrl({ host: where.host, port }),
     counts: receiver.counts,
-    takeUp: () => receiver.processStored(),
+    processStored: () => receiver.processStored(),
     async stop() {
       const closed = new Promise<void>((resolve) => server.close(() => resolve()));
       server.closeIdleConnections();
@@ -118,8 +118,8 @@ class WebhookReceiver {
 
   constructor(parts: WebhooksParts) {
     this.#parts = parts;
-    this.#routes = doorsOf(parts.config);
-    this.#mayLogRefusal = seldom(parts.clock.now);
+    this.#routes = webhookRoutesOf(parts.config);
+    this.#mayLogRefusal = createThrottle(parts.clock.now);
   }
 
   async answer(request: IncomingMessage): Promise<Reply> {
@@ -138,10 +138,10 @@ class WebhookReceiver {
 
   async processStored(): Promise<void> {
     const { store } = this.#parts;
-    for (let webhook = await store.nextHint(); webhook; webhook = await store.nextHint()) {
+    for (let webhook = await store.nextWebhook(); webhook; webhook = await store.nextWebhook()) {
       if (this.#isRepeat(webhook.key)) this.counts.repeated += 1;
       else await this.#process(webhook.observation);
-      await store.forgetHint(webhook.key);
+      await store.forgetWebhook(webhook.key);
     }
   }
 
@@ -198,7 +198,7 @@ class WebhookReceiver {
     const key = createHash('sha256').update(path).update('\0').update(body).digest('base64');
     const data = body.toString('utf8');
     const observation = { cluster, at: toSeconds(clock.now()), via: 'webhook', endpoint: path, status: 200, data };
-    if (!this.#parts.leading()) return store.keepHint({ key, observation }, MAX_WAITING);
+    if (!this.#parts.leading()) return store.queueWebhook({ key, observation }, MAX_WAITING);
     if (this.#isRepeat(key)) return 'known';
     void this.#process(observation, body.length);
     return 'kept';
@@ -236,7 +236,7 @@ class WebhookReceiver {
 }
 
 /** Lists the routes by their path. One without a secret accepts nothing. */
-export function doorsOf({ clusters, pbs }: WebhooksParts['config']): ReadonlyMap<string, Route> {
+export function webhookRoutesOf({ clusters, pbs }: WebhooksParts['config']): ReadonlyMap<string, Route> {
   const routes = new Map<string, Route>();
   for (const [name, { watch }] of Object.entries(clusters))
     routes.set(`/hooks/pve/${name}`, { cluster: name, secret: watch.hookSecret });

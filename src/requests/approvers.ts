@@ -1,9 +1,9 @@
-import { either, type People } from '../access/people.ts';
+import { joinWithOr, type People } from '../access/people.ts';
 import type { RequestRecord } from '../core/request.ts';
 import type { Planning } from './planning.ts';
 
 /** Lists the people whose approval would not count, whatever their role. */
-export function cannotApprove({ action, plan, requester, votes }: RequestRecord): readonly string[] {
+export function excludedApprovers({ action, plan, requester, votes }: RequestRecord): readonly string[] {
   const haveApproved = votes.filter(({ kind }) => kind === 'approve').map(({ person }) => person);
   const excluded = [requester, ...haveApproved];
   // Nobody approves the reset of their own second factor.
@@ -20,13 +20,13 @@ interface ApproversParts {
  * Lists the people whose approval would not count, and those whom a policy keeps from approving this request, as for its
  * pool. Where a policy keeps everybody, it is rather about the time or the channel, and nobody is singled out.
  */
-export function notToCall(
+export function peopleNotToMention(
   request: RequestRecord,
   role: string,
   { people, planning }: ApproversParts,
 ): readonly string[] {
-  const except = cannotApprove(request);
-  const holders = people.mayBeHere.filter(({ id, roles }) => roles.includes(role) && !except.includes(id));
+  const except = excludedApprovers(request);
+  const holders = people.possibleClickers.filter(({ id, roles }) => roles.includes(role) && !except.includes(id));
   const able = holders.filter(
     (holder) => planning.mayDecide('approve', request, holder, request.place, true).answer !== 'denied',
   );
@@ -36,9 +36,9 @@ export function notToCall(
 }
 
 /** Says who could still approve the request: by name where they are known, and otherwise by the role. */
-export function approversOf(request: RequestRecord, role: string, parts: ApproversParts): string {
+export function describeApprovers(request: RequestRecord, role: string, parts: ApproversParts): string {
   const { people } = parts;
-  const except = notToCall(request, role, parts);
-  const names = people.namesWith(role, except);
-  return names.length > 0 ? either(names) : people.whoHas(role, except);
+  const except = peopleNotToMention(request, role, parts);
+  const names = people.namesWithRole(role, except);
+  return names.length > 0 ? joinWithOr(names) : people.describeRoleHolders(role, except);
 }

@@ -1,25 +1,25 @@
-import { typedAgain } from '../commands/parse.ts';
-import type { Action, Card } from '../core/card.ts';
-import type { Answered } from '../core/command.ts';
-import { wayBack } from '../core/plan.ts';
-import { planned } from '../core/plan-title.ts';
+import { formatCommandLine } from '../commands/parse.ts';
+import type { Card, CardButton } from '../core/card.ts';
+import type { CardWithOffers } from '../core/command.ts';
+import { hasUndoSteps } from '../core/plan.ts';
+import { titleInSentence } from '../core/plan-title.ts';
 import type { RequestRecord, RunRecord } from '../core/request.ts';
-import { said } from '../core/text/said.ts';
-import { quoted } from './denial.ts';
+import { cardText } from '../core/text/said.ts';
+import { quotedReasonLines } from './denial.ts';
 import { failedRunCard, unknownResultCard } from './failed-cards.ts';
-import { sentence } from './failures.ts';
-import { buttonRef, type CardScene, footer, planCard } from './plan-card.ts';
+import { capitalizeUnlessName } from './failures.ts';
+import { buttonRef, planCard, type RequestCardContext, requestFooter } from './plan-card.ts';
 import { begunStepLines, isUndoStep, stepWarningLines } from './step-lines.ts';
-import { waitingCard } from './waiting.ts';
+import { waitingRequestCard } from './waiting.ts';
 
 /** An expired card offers its command to be typed again up to this length. A longer one is in `approval show`. */
 const MAX_COMMAND_LENGTH = 200;
 
 /** Makes the one card of a request, in whatever state it is. A command's own preview and result are in its handler. */
-export function requestCard(request: RequestRecord, scene: CardScene): Answered {
+export function requestCard(request: RequestRecord, scene: RequestCardContext): CardWithOffers {
   switch (request.state) {
     case 'waiting':
-      return waitingCard(request, scene);
+      return waitingRequestCard(request, scene);
     case 'approved':
       return approvedCard(request, scene);
     case 'running':
@@ -36,44 +36,48 @@ export function requestCard(request: RequestRecord, scene: CardScene): Answered 
   }
 }
 
-function approvedCard(request: RequestRecord, scene: CardScene): Card {
+function approvedCard(request: RequestRecord, scene: RequestCardContext): Card {
   const card: Card = { ...planCard(request, scene), tone: 'busy' };
   if (!request.note)
-    return { ...card, title: `Approved, starts now: ${planned(request.plan)}`, footer: footer(request, scene) };
+    return {
+      ...card,
+      title: `Approved, starts now: ${titleInSentence(request.plan)}`,
+      footer: requestFooter(request, scene),
+    };
   // The note says for which other run it waits. Only then is there time to cancel it.
   return {
     ...card,
-    title: `Approved, not started yet: ${planned(request.plan)}`,
-    lines: [...request.note.split('\n').map(sentence), ...(card.lines ?? [])],
+    title: `Approved, not started yet: ${titleInSentence(request.plan)}`,
+    lines: [...request.note.split('\n').map(capitalizeUnlessName), ...(card.lines ?? [])],
     actions: [{ ref: buttonRef(request.id, 'withdraw', request.fingerprint), label: 'Cancel request' }],
-    footer: footer(request, scene),
+    footer: requestFooter(request, scene),
   };
 }
 
-function runningCard(request: RequestRecord, scene: CardScene): Card {
+function runningCard(request: RequestRecord, scene: RequestCardContext): Card {
   const total = request.plan.steps.length;
   const done = scene.steps.filter((step) => step.state === 'done' && !isUndoStep(step)).length;
   const underWay = scene.steps.filter((step) => step.state === 'intent').map(({ says }) => says);
   const isUndoing = request.state === 'undoing';
 
   const lines: string[] = [];
-  if (isUndoing) lines.push(sentence(request.note));
+  if (isUndoing) lines.push(capitalizeUnlessName(request.note));
   if (scene.stopping) lines.push(describeStopping(request, underWay.length));
   const details = [...begunStepLines(scene.steps)];
   if (scene.log) details.push(scene.log);
   const betweenSteps = isUndoing ? 'Undoing what was done' : 'Getting ready';
   return {
-    title: `${runningState(request, scene, done)}: ${planned(request.plan)}`,
+    title: `${runningState(request, scene, done)}: ${titleInSentence(request.plan)}`,
     tone: 'busy',
     lines,
     progress: { done, total, says: summarizeSteps(underWay) || betweenSteps },
     actions: stopButton(request, scene),
     details,
-    footer: footer(request, scene),
+    footer: requestFooter(request, scene),
   };
 }
 
-function runningState({ plan, state }: RequestRecord, scene: CardScene, stepsDone: number): string {
+function runningState({ plan, state }: RequestRecord, scene: RequestCardContext, stepsDone: number): string {
   if (state === 'undoing') return 'Undoing';
   if (scene.stopping) return 'Stopping';
   const total = plan.steps.length;
@@ -83,15 +87,18 @@ function runningState({ plan, state }: RequestRecord, scene: CardScene, stepsDon
 
 function describeStopping({ plan }: RequestRecord, stepsUnderWay: number): string {
   const first = stepsUnderWay > 1 ? 'The steps that run now end first' : 'The step that runs now ends first';
-  if (wayBack(plan)) return `${first}, then what was done is undone.`;
+  if (hasUndoSteps(plan)) return `${first}, then what was done is undone.`;
   return `${first}, then nothing more begins.`;
 }
 
-function stopButton({ fingerprint, id, plan, state }: RequestRecord, scene: CardScene): Action[] | undefined {
+function stopButton(
+  { fingerprint, id, plan, state }: RequestRecord,
+  scene: RequestCardContext,
+): CardButton[] | undefined {
   if (state === 'undoing' || scene.stopping) return undefined;
   // A step that is under way is never cut off, so a run of one step without an undo cannot be stopped.
-  if (plan.steps.length <= 1 && !wayBack(plan)) return undefined;
-  const label = wayBack(plan) ? 'Stop and undo' : 'Stop here';
+  if (plan.steps.length <= 1 && !hasUndoSteps(plan)) return undefined;
+  const label = hasUndoSteps(plan) ? 'Stop and undo' : 'Stop here';
   return [{ ref: buttonRef(id, 'stop', fingerprint), label, style: 'danger' }];
 }
 
@@ -101,28 +108,31 @@ function summarizeSteps([first = '', ...others]: readonly string[]): string {
   return `${first}, and ${others.length} more`;
 }
 
-function doneCard(request: RequestRecord, scene: CardScene): Answered {
-  if (scene.lapse && !scene.over) return { ...scene.lapse.card, footer: footer(request, scene) };
+function doneCard(request: RequestRecord, scene: RequestCardContext): CardWithOffers {
+  if (scene.lapse && !scene.hasResultEnded) return { ...scene.lapse.card, footer: requestFooter(request, scene) };
   const { id, state, left, approvedAt, startedAt, endedAt, plan } = request;
-  const over = scene.over ? true : undefined;
+  const over = scene.hasResultEnded ? true : undefined;
   const run: RunRecord = { id, state, steps: scene.steps, left, approvedAt, startedAt, endedAt, over };
-  let card: Answered = scene.command?.result(plan, run) ?? { title: `Done: ${planned(plan)}`, tone: 'good' };
+  let card: CardWithOffers = scene.command?.result(plan, run) ?? {
+    title: `Done: ${titleInSentence(plan)}`,
+    tone: 'good',
+  };
   if (plan.notes) card = { ...card, lines: [...(card.lines ?? []), ...plan.notes] };
 
-  const isShownByCommand = (line: string) => scene.command?.tellsItself?.(plan, line) ?? false;
+  const isShownByCommand = (line: string) => scene.command?.explainsWarning?.(plan, line) ?? false;
   const warnings = stepWarningLines(request, scene.steps, isShownByCommand);
-  if (warnings.length === 0) return { ...card, footer: footer(request, scene) };
+  if (warnings.length === 0) return { ...card, footer: requestFooter(request, scene) };
   return {
     ...card,
     title: `${card.title}, with WARNINGS`,
     tone: card.tone === 'bad' ? 'bad' : 'warning',
     lines: [...warnings, ...(card.lines ?? [])],
-    footer: footer(request, scene),
+    footer: requestFooter(request, scene),
   };
 }
 
 /** The request was denied, cancelled, expired or outdated. What it would have done is kept only in the details. */
-function neverRanCard(request: RequestRecord, scene: CardScene): Card {
+function neverRanCard(request: RequestRecord, scene: RequestCardContext): Card {
   const { facts = [], lines: planLines = [], details = [] } = planCard(request, scene);
   const { note, plan, state } = request;
   const denial = request.votes.find(({ kind }) => kind === 'deny');
@@ -134,17 +144,17 @@ function neverRanCard(request: RequestRecord, scene: CardScene): Card {
   if (state === 'expired') result = 'Expired';
   if (state === 'superseded') result = 'Outdated, see the newer card';
 
-  const lines = [...quoted(denial?.reason)];
-  if (note && !denial && endedBy === undefined) lines.push(sentence(note));
+  const lines = [...quotedReasonLines(denial?.reason)];
+  if (note && !denial && endedBy === undefined) lines.push(capitalizeUnlessName(note));
   lines.push('Nothing was changed.');
-  const command = `${scene.root}${typedAgain(request.command, request.options)}`;
+  const command = `${scene.root}${formatCommandLine(request.command, request.options)}`;
   if (state === 'expired' && command.length <= MAX_COMMAND_LENGTH)
     lines.push(`Next: if it is still needed, ${command}`);
   return {
-    title: `${result}: ${planned(plan)}`,
+    title: `${result}: ${titleInSentence(plan)}`,
     tone: 'plain',
     lines,
-    details: [...planLines, ...facts.map(({ label, value }) => said`${label}: ${value}`), ...details],
-    footer: footer(request, scene),
+    details: [...planLines, ...facts.map(({ label, value }) => cardText`${label}: ${value}`), ...details],
+    footer: requestFooter(request, scene),
   };
 }

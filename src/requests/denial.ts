@@ -1,6 +1,6 @@
 import type { Card } from '../core/card.ts';
-import type { Place } from '../core/chat.ts';
-import { planned } from '../core/plan-title.ts';
+import type { ChatPlace } from '../core/chat.ts';
+import { titleInSentence } from '../core/plan-title.ts';
 import type { RequestRecord } from '../core/request.ts';
 import { HOUR, toMs } from '../core/time-units.ts';
 
@@ -16,15 +16,15 @@ export function isFreshDenial({ actor, endedAt, requester, state, votes }: Reque
   return isFresh && actor.platform !== 'bot' && denial !== undefined && denial.person !== requester;
 }
 
-export function denialCard(request: RequestRecord, nameOf: (person: string) => string, { platform }: Place): Card {
+export function denialCard(request: RequestRecord, nameOf: (person: string) => string, { platform }: ChatPlace): Card {
   const denial = request.votes.find(({ kind }) => kind === 'deny');
   return {
-    title: `DENIED by ${nameOf(denial?.person ?? '')}: ${planned(request.plan)}`,
+    title: `DENIED by ${nameOf(denial?.person ?? '')}: ${titleInSentence(request.plan)}`,
     tone: 'warning',
-    lines: quoted(denial?.reason),
+    lines: quotedReasonLines(denial?.reason),
     mentions: request.actor.platform === platform ? [request.actor.id] : [],
   };
 }
 
 /** A reason is shown in quotes, since it is in a person's own words. */
-export const quoted = (reason: string | undefined): readonly string[] => (reason ? [`"${reason}"`] : []);
+export const quotedReasonLines = (reason: string | undefined): readonly string[] => (reason ? [`"${reason}"`] : []);

@@ -1,12 +1,12 @@
 import { randomBytes } from 'node:crypto';
-import { riskOf } from '../core/changes/risk.ts';
-import type { Actor, Place } from '../core/chat.ts';
+import { riskOfPlan } from '../core/changes/risk.ts';
+import type { Actor, ChatPlace } from '../core/chat.ts';
 import type { ChangeCommand } from '../core/command.ts';
 import type { Person } from '../core/person.ts';
-import { fingerprint, type NodeCall, type Plan } from '../core/plan.ts';
-import type { Verdict } from '../core/policy.ts';
+import { type NodeCall, type Plan, planFingerprint } from '../core/plan.ts';
+import type { PolicyVerdict } from '../core/policy.ts';
 import type { RequestRecord } from '../core/request.ts';
-import type { Button, ButtonVerb, NewAudit } from '../core/store.ts';
+import type { ButtonVerb, NewAuditEntry, RequestButton } from '../core/store.ts';
 import { buttonRef } from './plan-card.ts';
 
 /** These functions make a request as it is first stored: its record, its buttons, and its entries in the audit. */
@@ -14,14 +14,14 @@ import { buttonRef } from './plan-card.ts';
 export interface Submitter {
   readonly person: Person;
   readonly actor: Actor;
-  readonly place: Place;
+  readonly place: ChatPlace;
   /** The earlier request whose plan has changed, and which this one replaces. */
   readonly replaces?: RequestRecord;
   /** Why people are asked again. */
   readonly note?: string;
 }
 
-export function draftOf(
+export function draftRequest(
   command: ChangeCommand,
   options: Readonly<Record<string, string>>,
   plan: Plan,
@@ -29,18 +29,18 @@ export function draftOf(
   { now, expiresAt }: { readonly now: number; readonly expiresAt: number },
 ): RequestRecord {
   return {
-    id: newId(),
+    id: newRequestId(),
     state: 'waiting',
     cluster: plan.cluster,
     command: command.name,
     action: command.action,
-    risk: riskOf(command.risk, plan),
+    risk: riskOfPlan(command.risk, plan),
     options,
     requester: person.id,
     actor,
     place,
     plan,
-    fingerprint: fingerprint(plan),
+    fingerprint: planFingerprint(plan),
     votes: [],
     createdAt: now,
     expiresAt,
@@ -51,7 +51,7 @@ export function draftOf(
 
 const VERBS: readonly ButtonVerb[] = ['approve', 'deny', 'confirm', 'withdraw', 'stop', 'break-glass', 'review'];
 
-export function buttonsOf(request: RequestRecord): Button[] {
+export function requestButtons(request: RequestRecord): RequestButton[] {
   return VERBS.map((verb) => ({
     ref: buttonRef(request.id, verb, request.fingerprint),
     request: request.id,
@@ -64,8 +64,8 @@ const auditEntry = (
   { createdAt: at, id }: RequestRecord,
   kind: string,
   who: string,
-  body: NewAudit['body'],
-): NewAudit => ({
+  body: NewAuditEntry['body'],
+): NewAuditEntry => ({
   at,
   id,
   kind,
@@ -73,11 +73,11 @@ const auditEntry = (
   body,
 });
 
-function clusterAndVmid({ cluster, target: { vmid } }: Plan): NewAudit['body'] {
+function clusterAndVmid({ cluster, target: { vmid } }: Plan): NewAuditEntry['body'] {
   return vmid === undefined ? { cluster } : { cluster, vmid };
 }
 
-export function refusedEntry(draft: RequestRecord, verdict: Verdict): NewAudit {
+export function refusalAuditEntry(draft: RequestRecord, verdict: PolicyVerdict): NewAuditEntry {
   const { command, options, plan, requester } = draft;
   return auditEntry(draft, 'refused', requester, {
     command,
@@ -87,11 +87,11 @@ export function refusedEntry(draft: RequestRecord, verdict: Verdict): NewAudit {
   });
 }
 
-export function submittedEntries(
+export function submissionAuditEntries(
   record: RequestRecord,
-  { answer, needs, policies }: Verdict,
+  { answer, needs, policies }: PolicyVerdict,
   replaces: RequestRecord | undefined,
-): NewAudit[] {
+): NewAuditEntry[] {
   const { actor, command, id, note, options, place, plan, requester } = record;
   const asked: Record<string, unknown> = {
     command,
@@ -129,7 +129,7 @@ function withoutScripts<T>(value: T): T {
 }
 
 /** An id is 40 random bits, written as eight letters and digits that cannot be mistaken for each other. */
-export function newId(): string {
+export function newRequestId(): string {
   const alphabet = '0123456789abcdefghjkmnpqrstvwxyz';
   return [...randomBytes(8)].map((byte) => alphabet[byte & 31]).join('');
 }

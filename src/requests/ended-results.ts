@@ -1,10 +1,10 @@
-import type { Registry } from '../commands/registry.ts';
+import type { CommandRegistry } from '../commands/registry.ts';
 import type { Card } from '../core/card.ts';
-import type { ChangeCommand, Lapse } from '../core/command.ts';
+import type { ChangeCommand, ResultLapse } from '../core/command.ts';
 import type { RequestRecord } from '../core/request.ts';
 import type { Store, StoredOffer } from '../core/store.ts';
-import { requestKey } from '../messages/keys.ts';
-import { ANSWER } from '../messages/notices.ts';
+import { requestCardKey } from '../messages/keys.ts';
+import { ANSWER_NOTICE_PREFIX } from '../messages/notices.ts';
 import { isUndoStep } from './step-lines.ts';
 
 /**
@@ -14,7 +14,7 @@ import { isUndoStep } from './step-lines.ts';
 
 interface Parts {
   readonly store: Pick<Store, 'message' | 'request' | 'requests' | 'steps'> & Settings;
-  readonly registry: Registry;
+  readonly registry: CommandRegistry;
 }
 
 const MAX_REQUESTS = 500;
@@ -23,14 +23,14 @@ const MAX_REQUESTS = 500;
 function endingCommandOf(name: string, { registry }: Parts): string | undefined {
   const command = registry.commands.get(name);
   if (!command || !('plan' in command)) return undefined;
-  return (command as ChangeCommand).until;
+  return (command as ChangeCommand).endedBy;
 }
 
 const haveSameTarget = (a: RequestRecord, b: RequestRecord): boolean =>
   a.cluster === b.cluster && a.plan.target.kind === b.plan.target.kind && a.plan.target.id === b.plan.target.id;
 
 /** Says whether a later run has ended what the card of this one says. */
-export async function hasEnded(request: RequestRecord, parts: Parts): Promise<boolean> {
+export async function hasResultEnded(request: RequestRecord, parts: Parts): Promise<boolean> {
   const until = endingCommandOf(request.command, parts);
   if (until === undefined || request.state !== 'done') return false;
   const { cluster, createdAt, endedAt = createdAt } = request;
@@ -47,7 +47,7 @@ export async function hasEnded(request: RequestRecord, parts: Parts): Promise<bo
 }
 
 /** Lists the ids of the requests whose results this run ends, so that their cards can be redrawn. */
-export async function endedBy(request: RequestRecord, parts: Parts): Promise<readonly string[]> {
+export async function resultsEndedBy(request: RequestRecord, parts: Parts): Promise<readonly string[]> {
   const endsResults = [...parts.registry.commands.keys()].some(
     (name) => endingCommandOf(name, parts) === request.command,
   );
@@ -59,19 +59,19 @@ export async function endedBy(request: RequestRecord, parts: Parts): Promise<rea
 }
 
 /** Lists the results of the same command about the same target that no later run has ended. */
-export async function standingLike(request: RequestRecord, parts: Parts): Promise<readonly RequestRecord[]> {
+export async function standingResultsLike(request: RequestRecord, parts: Parts): Promise<readonly RequestRecord[]> {
   const done = await parts.store.requests({ cluster: request.cluster, states: ['done'], limit: MAX_REQUESTS });
   const earlier = done.filter(
     (other) => other.id !== request.id && other.command === request.command && haveSameTarget(other, request),
   );
   const alike = request.state === 'done' ? [request, ...earlier] : earlier;
-  const ended = await Promise.all(alike.map((other) => hasEnded(other, parts)));
+  const ended = await Promise.all(alike.map((other) => hasResultEnded(other, parts)));
   return alike.filter((_, index) => !ended[index]);
 }
 
 /** The latest finding that the results about one target are no longer true. It is stored as JSON. */
-export interface KeptLapse {
-  readonly lapse: Lapse;
+export interface StoredLapse {
+  readonly lapse: ResultLapse;
   /** The id of the newest run about that target at the time. */
   readonly run: string;
   /** When it was found, in epoch milliseconds. */
@@ -85,26 +85,26 @@ type Settings = Pick<Store, 'setting' | 'saveSetting'>;
 const lapseSettingKey = ({ cluster, command, plan }: RequestRecord): string =>
   `lapse/${cluster}/${command}/${plan.target.id}`;
 
-export async function keptLapse(request: RequestRecord, store: Settings): Promise<KeptLapse | undefined> {
+export async function readStoredLapse(request: RequestRecord, store: Settings): Promise<StoredLapse | undefined> {
   return JSON.parse((await store.setting(lapseSettingKey(request))) ?? 'null') ?? undefined;
 }
 
-export const keepLapse = (request: RequestRecord, lapse: KeptLapse | undefined, store: Settings): Promise<void> =>
+export const storeLapse = (request: RequestRecord, lapse: StoredLapse | undefined, store: Settings): Promise<void> =>
   store.saveSetting(lapseSettingKey(request), JSON.stringify(lapse ?? null));
 
 /** Resolves what the card shows in place of its result. A lapse from before the run's end is ignored: the run has checked. */
-export async function lapseOf(request: RequestRecord, parts: Parts): Promise<Lapse | undefined> {
+export async function lapseOfResult(request: RequestRecord, parts: Parts): Promise<ResultLapse | undefined> {
   if (request.state !== 'done' || endingCommandOf(request.command, parts) === undefined) return undefined;
-  const stored = await keptLapse(request, parts.store);
+  const stored = await readStoredLapse(request, parts.store);
   return stored && stored.at >= (request.endedAt ?? 0) ? stored.lapse : undefined;
 }
 
 /** Says whether the card of a request still shows this button. */
-export async function stillOffers({ notice, ref }: StoredOffer, parts: Parts): Promise<boolean> {
-  if (!notice.startsWith(ANSWER)) return false;
-  const id = notice.slice(ANSWER.length);
+export async function cardStillOffers({ notice, ref }: StoredOffer, parts: Parts): Promise<boolean> {
+  if (!notice.startsWith(ANSWER_NOTICE_PREFIX)) return false;
+  const id = notice.slice(ANSWER_NOTICE_PREFIX.length);
   const request = await parts.store.request(id);
   if (!request || endingCommandOf(request.command, parts) === undefined) return false;
-  const card: Card | undefined = (await parts.store.message(requestKey(id)))?.card;
+  const card: Card | undefined = (await parts.store.message(requestCardKey(id)))?.card;
   return card?.actions?.some((action) => action.ref === ref) ?? false;
 }

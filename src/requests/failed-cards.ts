@@ -1,8 +1,8 @@
 import type { Card } from '../core/card.ts';
-import { planned } from '../core/plan-title.ts';
+import { titleInSentence } from '../core/plan-title.ts';
 import { type RequestRecord, STOPPED_ON_REQUEST, type StepRecord } from '../core/request.ts';
-import { sentence } from './failures.ts';
-import { type CardScene, footer } from './plan-card.ts';
+import { capitalizeUnlessName } from './failures.ts';
+import { type RequestCardContext, requestFooter } from './plan-card.ts';
 import { begunStepLines, isUndoStep, stepWarningLines } from './step-lines.ts';
 
 /** These are the cards of a run that failed, was stopped, or ended with its result unknown. */
@@ -18,13 +18,17 @@ interface Aftermath {
   readonly stillThere: readonly string[];
 }
 
-export function failedRunCard(request: RequestRecord, scene: CardScene): Card {
+export function failedRunCard(request: RequestRecord, scene: RequestCardContext): Card {
   const { commands, stillThere } = splitLeftovers(request);
   const aftermath = aftermathOf(request, scene.steps, stillThere);
   const isStopped = request.note.startsWith(STOPPED_ON_REQUEST);
 
   const noteLines = request.note.split('\n').filter((line) => !stillThere.some((left) => left.endsWith(`: ${line}`)));
-  const lines = [...noteLines.map(sentence), ...aftermathLines(aftermath), ...stepWarningLines(request, scene.steps)];
+  const lines = [
+    ...noteLines.map(capitalizeUnlessName),
+    ...aftermathLines(aftermath),
+    ...stepWarningLines(request, scene.steps),
+  ];
   if (isStopped && aftermath.keepsIndependentSteps) {
     const begun = new Set(scene.steps.filter(({ state }) => state !== 'pending').map(({ name }) => name));
     const notBegun = request.plan.steps.filter(({ name }) => !begun.has(name));
@@ -35,12 +39,12 @@ export function failedRunCard(request: RequestRecord, scene: CardScene): Card {
     lines.push(onlyReads ? 'To see what happened:' : 'To clear it:');
   }
   return {
-    title: `${resultInWords(aftermath, isStopped)}: ${planned(request.plan)}`,
+    title: `${resultInWords(aftermath, isStopped)}: ${titleInSentence(request.plan)}`,
     tone: aftermath.isClosed ? 'plain' : 'bad',
     lines,
     code: commands.length > 0 ? commands : undefined,
     details: begunStepLines(scene.steps, [request.note, ...stillThere].join('\n')),
-    footer: footer(request, scene),
+    footer: requestFooter(request, scene),
   };
 }
 
@@ -73,24 +77,24 @@ function aftermathLines(aftermath: Aftermath): readonly string[] {
   return ['There is nothing to clean up.'];
 }
 
-export function unknownResultCard(request: RequestRecord, scene: CardScene): Card {
+export function unknownResultCard(request: RequestRecord, scene: RequestCardContext): Card {
   const { commands, stillThere } = splitLeftovers(request);
   const { locks, target } = request.plan;
   const label = target.vmid === undefined ? target.name : `${target.vmid} ${target.name}`;
   const lines = [
-    ...request.note.split('\n').map(sentence),
+    ...request.note.split('\n').map(capitalizeUnlessName),
     ...stillThere,
     ...stepWarningLines(request, scene.steps),
     `Next: check ${label} in Proxmox, then close this: ${scene.root}run cancel id:${request.id}`,
   ];
   if (locks.length > 0) lines.push(`Until then, other changes to ${label} wait.`);
   return {
-    title: `Result UNKNOWN: ${planned(request.plan)}`,
+    title: `Result UNKNOWN: ${titleInSentence(request.plan)}`,
     tone: 'bad',
     lines,
     code: commands.length > 0 ? commands : undefined,
     details: begunStepLines(scene.steps, [request.note, ...stillThere].join('\n')),
-    footer: footer(request, scene),
+    footer: requestFooter(request, scene),
   };
 }
 

@@ -1,7 +1,7 @@
 import type { Card } from '../core/card.ts';
 import type { Failure } from '../core/failure.ts';
 import type { Person } from '../core/person.ts';
-import type { Verdict } from '../core/policy.ts';
+import type { PolicyVerdict } from '../core/policy.ts';
 
 /** These cards say why something did not happen. Only the person who asked sees them. */
 
@@ -10,7 +10,7 @@ export function failureCard(failure: Failure, details: readonly string[] = []): 
   const lines = failure.why
     .split('\n')
     .filter((line) => line !== '')
-    .map(sentence);
+    .map(capitalizeUnlessName);
   if (failure.next) lines.push(`Next: ${failure.next}`);
   let card: Card = { title: failure.what, tone: isSerious ? 'bad' : 'warning', lines };
   if (details.length > 0) card = { ...card, details };
@@ -22,15 +22,15 @@ const PLAIN_BEGINNING =
   /^(?:(?:an?|accepted|all|another|at|cancelled|denied|for|in|it|its|most|no|nobody|none|not|nothing|only|one|other|several|somebody|stopped|the|there|they|this|what|waits|who|you|your)\b|[a-z]+(?: \S+)? failed: )/;
 
 /** Capitalises a reason unless it may begin with a name: `ovh2 is offline` keeps its small letter. */
-export function sentence(text: string): string {
+export function capitalizeUnlessName(text: string): string {
   if (!PLAIN_BEGINNING.test(text)) return text;
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
 /** Turns the refusal of a policy into a failure. `next` says whom to ask, and `doubt` that some roles are unknown. */
-export function notAllowed(
+export function notAllowedFailure(
   what: string,
-  { part, unpermitted, why }: Verdict,
+  { part, unpermitted, why }: PolicyVerdict,
   { roles }: Pick<Person, 'roles'>,
   next: string,
   doubt?: string,
@@ -52,7 +52,7 @@ function rolesInWords(roles: readonly string[]): string {
 }
 
 /** The details of a refusal are for those who write policies. */
-export function decidedBy({ part, policies, unpermitted, why }: Verdict): readonly string[] {
+export function verdictDetails({ part, policies, unpermitted, why }: PolicyVerdict): readonly string[] {
   const details: string[] = [];
   // A refused part names its action already.
   if (unpermitted && !part) details.push(why);
@@ -60,7 +60,7 @@ export function decidedBy({ part, policies, unpermitted, why }: Verdict): readon
   return details;
 }
 
-export function brokenCard(reference: string): Card {
+export function internalErrorCard(reference: string): Card {
   return {
     title: 'Not finished: an error in Bascule',
     tone: 'bad',

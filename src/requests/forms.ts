@@ -1,7 +1,7 @@
-import type { Prompt, PromptField } from '../core/card.ts';
-import type { Click } from '../core/chat.ts';
+import type { ButtonForm, ButtonFormField } from '../core/card.ts';
+import type { ButtonClick } from '../core/chat.ts';
 import { fail } from '../core/failure.ts';
-import type { Need } from '../core/policy.ts';
+import type { PolicyNeed } from '../core/policy.ts';
 import type { RequestRecord } from '../core/request.ts';
 import type { ButtonVerb } from '../core/store.ts';
 
@@ -20,24 +20,25 @@ const LABEL_MAX = 45;
 const HINT_MAX = 100;
 
 /** People confirm by typing the vmid, since it cannot be mistaken. A target without one is confirmed by its name. */
-export function typedWord(request: Pick<RequestRecord, 'plan'>): string {
+export function confirmationWord(request: Pick<RequestRecord, 'plan'>): string {
   const { name, vmid } = request.plan.target;
   return vmid === undefined ? name : String(vmid);
 }
 
-const hasNeed = (needs: readonly Need[], kind: Need['kind']): boolean => needs.some((need) => need.kind === kind);
+const hasNeed = (needs: readonly PolicyNeed[], kind: PolicyNeed['kind']): boolean =>
+  needs.some((need) => need.kind === kind);
 
 /** Returns the form behind a button, or undefined when a click is enough. */
-export function promptFor(
+export function formForButton(
   verb: ButtonVerb,
   request: RequestRecord,
-  needs: readonly Need[],
+  needs: readonly PolicyNeed[],
   needsSecondFactor: boolean,
-): Prompt | undefined {
+): ButtonForm | undefined {
   if (verb === 'review') return reviewForm;
   if (verb === 'deny') return { title: 'Deny', fields: [denialReasonField(hasNeed(needs, 'reason'))] };
   const isOverride = verb === 'break-glass';
-  const fields: PromptField[] = [];
+  const fields: ButtonFormField[] = [];
   if (hasNeed(needs, 'reason')) fields.push(reasonField(isOverride ? 'What is the emergency?' : 'Why is it needed?'));
   if (hasNeed(needs, 'typed-confirmation')) fields.push(wordField(request));
   if (needsSecondFactor) fields.push(codeField);
@@ -46,7 +47,7 @@ export function promptFor(
   return { title: verb === 'approve' ? 'Approve' : 'Confirm', fields };
 }
 
-const codeField: PromptField = {
+const codeField: ButtonFormField = {
   name: CODE,
   label: 'Code of your authenticator app',
   hint: 'Six digits; each code counts once',
@@ -54,19 +55,19 @@ const codeField: PromptField = {
 };
 
 /** A code counts once, so it is never kept to be sent again. */
-export const withoutCode = ({ [CODE]: _, ...answers }: Readonly<Record<string, string>>) => answers;
+export const withoutSecondFactorCode = ({ [CODE]: _, ...answers }: Readonly<Record<string, string>>) => answers;
 
-export const codeIn = (answers: Click['answers'] = {}): string => answers[CODE] ?? '';
+export const readSecondFactorCode = (answers: ButtonClick['answers'] = {}): string => answers[CODE] ?? '';
 
-function wordField(request: RequestRecord): PromptField {
-  const word = typedWord(request);
+function wordField(request: RequestRecord): ButtonFormField {
+  const word = confirmationWord(request);
   const label = `Type ${word} to confirm`;
   const field = { name: TYPED, most: 250 };
   if (label.length <= LABEL_MAX) return { ...field, label, hint: request.plan.title.slice(0, HINT_MAX) };
   return { ...field, label: 'Type its name to confirm', hint: word.slice(0, HINT_MAX) };
 }
 
-const reasonField = (label: string): PromptField => ({
+const reasonField = (label: string): ButtonFormField => ({
   name: REASON,
   label,
   hint: 'Shown on the card and kept in the audit',
@@ -74,28 +75,29 @@ const reasonField = (label: string): PromptField => ({
   most: REASON_MAX,
 });
 
-const denialReasonField = (isNeeded: boolean): PromptField => ({
+const denialReasonField = (isNeeded: boolean): ButtonFormField => ({
   ...reasonField('Why not?'),
   hint: 'Whoever asked reads it, and it is kept in the audit',
   optional: !isNeeded,
 });
 
-const reviewForm: Prompt = {
+const reviewForm: ButtonForm = {
   title: 'Review',
   fields: [{ name: NOTE, label: 'What did you find?', optional: true, long: true, most: REASON_MAX }],
 };
 
-export const noteIn = (answers: Click['answers'] = {}): string => onOneLine(answers[NOTE] ?? '').slice(0, REASON_MAX);
+export const readReviewNote = (answers: ButtonClick['answers'] = {}): string =>
+  onOneLine(answers[NOTE] ?? '').slice(0, REASON_MAX);
 
 const onOneLine = (text: string): string => text.trim().replaceAll(/\s*\n\s*/g, ' ');
 
 /** Reads whether the word was typed, and the reason. Throws Failed when something that a policy asks for is missing. */
-export function confirmed(
+export function readConfirmation(
   request: RequestRecord,
-  needs: readonly Need[],
-  answers: Click['answers'] = {},
+  needs: readonly PolicyNeed[],
+  answers: ButtonClick['answers'] = {},
 ): { readonly typed: boolean; readonly reason: string } {
-  const word = typedWord(request);
+  const word = confirmationWord(request);
   const typed = answers[TYPED]?.trim() === word;
   if (!typed && hasNeed(needs, 'typed-confirmation'))
     fail('bad-input', {
@@ -109,7 +111,7 @@ export function confirmed(
 }
 
 /** Reads why somebody denies a request. It may be empty only where no policy asks for a reason. */
-export function whyDenied(needs: readonly Need[], answers: Click['answers'] = {}): string {
+export function readDenialReason(needs: readonly PolicyNeed[], answers: ButtonClick['answers'] = {}): string {
   const isEmpty = onOneLine(answers[REASON] ?? '') === '';
   if (isEmpty && !hasNeed(needs, 'reason')) return '';
   return requireReason(answers, 'Not denied');

@@ -2,7 +2,11 @@ import type { ChangedGuest } from '../core/changes/change.ts';
 import type { Plan } from '../core/plan.ts';
 
 /** Describes how the guests differ between two plans. `label` must not name a guest that the requester may not see. */
-export function guestChanges(before: Plan, now: Plan, label: (guest: ChangedGuest) => string): readonly string[] {
+export function describeGuestChanges(
+  before: Plan,
+  now: Plan,
+  label: (guest: ChangedGuest) => string,
+): readonly string[] {
   if (!before.guests || !now.guests) return [];
   const earlier = existingByKey(before.guests);
   const later = existingByKey(now.guests);

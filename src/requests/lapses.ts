@@ -1,26 +1,26 @@
 import type { People } from '../access/people.ts';
-import type { Registry } from '../commands/registry.ts';
+import type { CommandRegistry } from '../commands/registry.ts';
 import type { Config } from '../config/schema.ts';
 import type { Card } from '../core/card.ts';
-import type { Place } from '../core/chat.ts';
+import type { ChatPlace } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
 import type { ClusterConnection } from '../core/cluster.ts';
-import type { ChangeCommand, Lapse } from '../core/command.ts';
+import type { ChangeCommand, ResultLapse } from '../core/command.ts';
 import { Failed } from '../core/failure.ts';
-import { canonical } from '../core/json.ts';
+import { canonicalJson } from '../core/json.ts';
 import type { Log } from '../core/log.ts';
 import type { RequestRecord } from '../core/request.ts';
 import type { Store } from '../core/store.ts';
 import type { Outbox } from '../messages/outbox.ts';
-import { calledPlaces, placeKey } from '../messages/places.ts';
-import { keepLapse, keptLapse, standingLike } from './ended-results.ts';
+import { escalationPlaces, placeKey } from '../messages/places.ts';
+import { readStoredLapse, standingResultsLike, storeLapse } from './ended-results.ts';
 import type { RequestMessages } from './messages.ts';
 import type { Planning } from './planning.ts';
 
-export interface LapsesParts {
+export interface ResultRechecksParts {
   readonly config: Config;
   readonly store: Store;
-  readonly registry: Registry;
+  readonly registry: CommandRegistry;
   readonly people: People;
   readonly planning: Planning;
   readonly clusters: ReadonlyMap<string, ClusterConnection>;
@@ -31,7 +31,7 @@ export interface LapsesParts {
   readonly onBroken: (error: unknown) => void;
 }
 
-type ResultCheck = NonNullable<ChangeCommand['watch']>;
+type ResultCheck = NonNullable<ChangeCommand['recheck']>;
 
 const CHECK_EVERY_MS = 15_000;
 
@@ -39,12 +39,12 @@ const CHECK_EVERY_MS = 15_000;
  * People act on a result such as "may go off" hours after it was posted. So the bot checks it again for as long
  * as it stands. Once it is no longer true, the card says so, and since an edit notifies nobody, a new message does too.
  */
-export class Lapses {
-  readonly #parts: LapsesParts;
+export class ResultRechecks {
+  readonly #parts: ResultRechecksParts;
   #round: Promise<void> | undefined;
   #checkedAt = Number.NEGATIVE_INFINITY;
 
-  constructor(parts: LapsesParts) {
+  constructor(parts: ResultRechecksParts) {
     this.#parts = parts;
   }
 
@@ -67,45 +67,49 @@ export class Lapses {
   async #checkAll(): Promise<void> {
     const { registry, store } = this.#parts;
     for (const command of registry.commands.values()) {
-      if (!('watch' in command) || !command.watch) continue;
-      for (const { run } of await store.keptRecords(command.watch.shelf)) {
+      if (!('recheck' in command) || !command.recheck) continue;
+      for (const { run } of await store.keptRecords(command.recheck.collection)) {
         const request = await store.request(run);
-        if (request?.endedAt !== undefined) await this.#checkResult(request, command.watch);
+        if (request?.endedAt !== undefined) await this.#checkResult(request, command.recheck);
       }
     }
   }
 
   async #checkResult(request: RequestRecord, check: ResultCheck): Promise<void> {
     const { clock, messages, store } = this.#parts;
-    const stored = await keptLapse(request, store);
+    const stored = await readStoredLapse(request, store);
     const before = stored?.run === request.id ? stored : undefined;
     const lapse = await this.#findLapse(request, check, before?.lapse);
-    const isUnchanged = stored === before && canonical(lapse ?? null) === canonical(before?.lapse ?? null);
+    const isUnchanged = stored === before && canonicalJson(lapse ?? null) === canonicalJson(before?.lapse ?? null);
     if (isUnchanged) return;
-    const standing = await standingLike(request, this.#parts);
+    const standing = await standingResultsLike(request, this.#parts);
     const at = clock.now();
     // A new reason gets a new message. Otherwise the last one is edited.
     const isKnown = before && lapse?.reasons.every((reason) => before.lapse.reasons.includes(reason));
     const message = isKnown ? before.message : `lapse/${request.id}/${at}`;
     if (lapse && standing.length > 0) {
       await this.#post(message, request, lapse.card);
-      await keepLapse(request, { run: request.id, at, lapse, message }, store);
+      await storeLapse(request, { run: request.id, at, lapse, message }, store);
     } else {
       if (stored && !lapse) await this.#post(stored.message, request, { title: stored.lapse.resolved, tone: 'good' });
-      await keepLapse(request, undefined, store);
+      await storeLapse(request, undefined, store);
     }
     for (const { id } of standing) await messages.draw(id);
   }
 
   /** A cluster that does not answer leaves things as they were: monitoring reports that. */
-  async #findLapse(request: RequestRecord, check: ResultCheck, before: Lapse | undefined): Promise<Lapse | undefined> {
+  async #findLapse(
+    request: RequestRecord,
+    check: ResultCheck,
+    before: ResultLapse | undefined,
+  ): Promise<ResultLapse | undefined> {
     const { clusters, log, people, planning } = this.#parts;
     const everything = clusters.get(request.cluster)?.reader();
     if (!everything) return before;
     try {
       const { person } = await people.identify(request.actor);
       const reader = planning.viewFor(person, request.place, everything);
-      return await check.look(request.plan, { reader, everything, before });
+      return await check.findLapse(request.plan, { reader, everything, before });
     } catch (error) {
       if (!(error instanceof Failed))
         log.error({ run: request.id, error: String((error as Error).stack) }, 'a result could not be checked again');
@@ -116,8 +120,8 @@ export class Lapses {
   /** Posts where the request was made and where alerts go, and mentions the requester. */
   async #post(message: string, request: RequestRecord, { title, tone, lines }: Card): Promise<void> {
     const { actor } = request;
-    const origin: Place = { platform: request.place.platform, channel: request.place.channel };
-    const places = [origin, ...calledPlaces(this.#parts.config, request)];
+    const origin: ChatPlace = { platform: request.place.platform, channel: request.place.channel };
+    const places = [origin, ...escalationPlaces(this.#parts.config, request)];
     const placesByKey = new Map(places.map((place) => [placeKey(place), place]));
     for (const [key, place] of placesByKey) {
       const mentions = place.platform === actor.platform ? [actor.id] : [];

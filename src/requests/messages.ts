@@ -1,35 +1,35 @@
 import type { People } from '../access/people.ts';
-import type { Registry } from '../commands/registry.ts';
+import type { CommandRegistry } from '../commands/registry.ts';
 import type { Config } from '../config/schema.ts';
 import type { Card } from '../core/card.ts';
-import type { Place, Posted, Reply } from '../core/chat.ts';
+import type { ChatPlace, PostedMessage, Reply } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
-import type { Answered } from '../core/command.ts';
+import type { CardWithOffers } from '../core/command.ts';
 import { KeyedQueue } from '../core/keyed-queue.ts';
 import type { Log } from '../core/log.ts';
 import type { RequestRecord, RequestState, StepRecord } from '../core/request.ts';
-import { jsonWithoutHidden, sightOfRequester } from '../core/sight.ts';
+import { redactHiddenGuestsInJson, visibilityOfRequester } from '../core/sight.ts';
 import type { Store, StoredOffer, StoredStep } from '../core/store.ts';
 import { DAY, toMs } from '../core/time-units.ts';
-import { calledKey, mirrorKey, requestKey } from '../messages/keys.ts';
-import { ANSWER, storedOffer, withButtons } from '../messages/notices.ts';
+import { escalatedCardKey, mirroredCardKey, requestCardKey } from '../messages/keys.ts';
+import { ANSWER_NOTICE_PREFIX, storedOffer, withButtons } from '../messages/notices.ts';
 import type { Outbox } from '../messages/outbox.ts';
-import { approvalPlaces, calledPlaces, isDirect, placeKey } from '../messages/places.ts';
-import { HOLDING, laneOf, rivalLine, rivalsOf } from '../runs/queue.ts';
-import { approversOf } from './approvers.ts';
+import { approvalPlaces, escalationPlaces, isDirectMessage, placeKey } from '../messages/places.ts';
+import { describeRivalRun, LOCK_HOLDING_STATES, requestsSharingLocks, runLaneOf } from '../runs/queue.ts';
+import { describeApprovers } from './approvers.ts';
 import { requestCard } from './cards.ts';
 import { denialCard, isFreshDenial } from './denial.ts';
-import { endedBy, hasEnded, lapseOf, stillOffers } from './ended-results.ts';
-import { brokenCard } from './failures.ts';
-import type { Override } from './override.ts';
-import type { CardScene } from './plan-card.ts';
-import { type Planning, rootOf } from './planning.ts';
-import { refusedToAll } from './refused-to-all.ts';
+import { cardStillOffers, hasResultEnded, lapseOfResult, resultsEndedBy } from './ended-results.ts';
+import { internalErrorCard } from './failures.ts';
+import type { EmergencyOverride } from './override.ts';
+import type { RequestCardContext } from './plan-card.ts';
+import { commandPrefixAt, type Planning } from './planning.ts';
+import { buttonsRefusedToAll } from './refused-to-all.ts';
 
 /** Log lines edit the card at most once in so many milliseconds. A change of state always does. */
-export const LOG_EDIT = 1000;
+export const LOG_EDIT_MS = 1000;
 /** The thread shows so many lines from the end of a step's log. */
-export const LOG_LINES = 40;
+export const THREAD_LOG_LINES = 40;
 /** Cards of requests that ended longer ago are not redrawn when the bot starts. */
 const REDRAW_WITHIN_MS = toMs(DAY);
 const OPEN_STATES = ['waiting', 'approved', 'running', 'undoing', 'in-doubt'] as const;
@@ -40,9 +40,9 @@ export interface RequestMessagesParts {
   readonly config: Config;
   readonly store: Store;
   readonly people: People;
-  readonly registry: Registry;
+  readonly registry: CommandRegistry;
   readonly planning: Planning;
-  readonly override: Pick<Override, 'unheard'>;
+  readonly override: Pick<EmergencyOverride, 'refusalWithoutAlertChannel'>;
   readonly outbox: Outbox;
   readonly clock: Clock;
   readonly log: Log;
@@ -55,7 +55,7 @@ export class RequestMessages {
   /** A card is drawn by one caller at a time. Each reads the store when its turn comes, so the last drawing is the newest. */
   readonly #drawing = new KeyedQueue();
   /** The ids of the requests whose card says that group roles are unknown, until it is drawn again. */
-  readonly unsure = new Set<string>();
+  readonly withUnknownRoles = new Set<string>();
   /** It is called when somebody has voted, or a request has another state. */
   onChanged: () => void = () => undefined;
 
@@ -70,7 +70,7 @@ export class RequestMessages {
   }
 
   /** Makes the card for somebody who reads it in another place than where it was posted. */
-  async cardFor(request: RequestRecord, place: Place): Promise<Card> {
+  async cardFor(request: RequestRecord, place: ChatPlace): Promise<Card> {
     return this.#cardWithButtons(
       request,
       await this.#readScene(request, await this.#parts.store.steps(request.id)),
@@ -82,7 +82,7 @@ export class RequestMessages {
   async draw(id: string, log?: string): Promise<void> {
     if (log !== undefined) {
       const now = this.#parts.clock.now();
-      if (now - (this.#logEditedAt.get(id) ?? 0) < LOG_EDIT) return;
+      if (now - (this.#logEditedAt.get(id) ?? 0) < LOG_EDIT_MS) return;
       this.#logEditedAt.set(id, now);
     }
     await this.#drawing.run(id, async () => {
@@ -94,12 +94,12 @@ export class RequestMessages {
     if (log !== undefined) return;
     const request = await this.#parts.store.request(id);
     if (!request) return;
-    for (const endedId of await endedBy(request, this.#parts)) await this.draw(endedId);
+    for (const endedId of await resultsEndedBy(request, this.#parts)) await this.draw(endedId);
   }
 
   /** Says whether the card of a request, which is kept up to date, still shows this button. */
-  stands(offer: StoredOffer): Promise<boolean> {
-    return stillOffers(offer, this.#parts);
+  stillShowsOffer(offer: StoredOffer): Promise<boolean> {
+    return cardStillOffers(offer, this.#parts);
   }
 
   /** Shows a request as it stands; its first post goes out as `reply`. */
@@ -125,7 +125,7 @@ export class RequestMessages {
     const { outbox } = this.#parts;
     const scene = await this.#readScene(request, steps, log);
     await outbox.show(
-      requestKey(request.id),
+      requestCardKey(request.id),
       request.place,
       await this.#cardWithButtons(request, scene, request.place),
       reply,
@@ -139,7 +139,7 @@ export class RequestMessages {
   /** Posts the denial below the requester's own card, and mentions them. */
   async #notifyOfDenial(request: RequestRecord, { nameOf }: SharedScene): Promise<void> {
     const { outbox, store } = this.#parts;
-    const posted = (await store.message(requestKey(request.id)))?.posted;
+    const posted = (await store.message(requestCardKey(request.id)))?.posted;
     if (!posted) return;
     const place = threadOf(posted);
     await outbox.show(`denied/${request.id}`, place, denialCard(request, nameOf, place));
@@ -150,11 +150,11 @@ export class RequestMessages {
     const { config, store } = this.#parts;
     const copies: CardCopy[] = [];
     for (const place of approvalPlaces(config, request)) {
-      const key = mirrorKey(request.id, place);
+      const key = mirroredCardKey(request.id, place);
       if (needsApproval || (await store.message(key))) copies.push({ key, place });
     }
-    for (const place of calledPlaces(config, request)) {
-      const key = calledKey(request.id, place);
+    for (const place of escalationPlaces(config, request)) {
+      const key = escalatedCardKey(request.id, place);
       const message = await store.message(key);
       if (message) copies.push({ key, place, mentioning: { mentions: message.card.mentions ?? [] } });
     }
@@ -162,12 +162,12 @@ export class RequestMessages {
   }
 
   /** Posts the card as a new message where alerts go. `mentions` says who is mentioned there. */
-  async callFor(request: RequestRecord, mentions: (place: Place) => readonly string[]): Promise<void> {
+  async escalate(request: RequestRecord, mentions: (place: ChatPlace) => readonly string[]): Promise<void> {
     await this.#drawing.run(request.id, async () => {
       const { config, outbox, store } = this.#parts;
       const scene = await this.#readScene(request, []);
-      for (const place of calledPlaces(config, request)) {
-        const key = calledKey(request.id, place);
+      for (const place of escalationPlaces(config, request)) {
+        const key = escalatedCardKey(request.id, place);
         if (await store.message(key)) continue;
         await outbox.show(key, place, {
           ...(await this.#cardWithButtons(request, scene, place)),
@@ -178,11 +178,11 @@ export class RequestMessages {
   }
 
   /** Posts below every message that shows the request by now. Resolves whether there was one. */
-  async below(request: RequestRecord, name: string, card: (place: Place) => Card): Promise<boolean> {
+  async postBelow(request: RequestRecord, name: string, card: (place: ChatPlace) => Card): Promise<boolean> {
     const { outbox, store } = this.#parts;
     const keys = [
-      requestKey(request.id),
-      ...approvalPlaces(this.#parts.config, request).map((place) => mirrorKey(request.id, place)),
+      requestCardKey(request.id),
+      ...approvalPlaces(this.#parts.config, request).map((place) => mirroredCardKey(request.id, place)),
     ];
     let wasPosted = false;
     for (const key of keys) {
@@ -198,30 +198,30 @@ export class RequestMessages {
   /** A schedule's request gets no card until it needs people. From then on its card is kept up to date to the end. */
   async #isUnannounced({ actor, id, state }: RequestRecord): Promise<boolean> {
     if (actor.platform !== 'bot' || STATES_THAT_NEED_PEOPLE.has(state)) return false;
-    return (await this.#parts.store.message(requestKey(id))) === undefined;
+    return (await this.#parts.store.message(requestCardKey(id))) === undefined;
   }
 
   async #readScene(request: RequestRecord, steps: readonly StepRecord[], log?: string): Promise<SharedScene> {
     const { clock, people, planning, registry, config, store } = this.#parts;
     const command = registry.commands.get(request.command);
-    const verdict = await planning.standing(request);
-    if (verdict.doubt) this.unsure.add(request.id);
-    else this.unsure.delete(request.id);
+    const verdict = await planning.currentNeeds(request);
+    if (verdict.doubt) this.withUnknownRoles.add(request.id);
+    else this.withUnknownRoles.delete(request.id);
     const needsApproval = verdict.needs.some(({ kind }) => kind === 'approvals');
-    const isOnlyInDirectMessage = isDirect(request.place) && approvalPlaces(config, request).length === 0;
+    const isOnlyInDirectMessage = isDirectMessage(request.place) && approvalPlaces(config, request).length === 0;
     const stopping = request.state === 'running' && (await store.stopAsked(request.id));
     return {
       command: command && 'plan' in command ? command : undefined,
       requester: request.requester,
       nameOf: (id) => people.nameOf(id),
-      approvers: (role) => approversOf(request, role, this.#parts),
+      approvers: (role) => describeApprovers(request, role, this.#parts),
       zone: config.clusters[request.cluster]?.zone ?? 'UTC',
       now: clock.now(),
       verdict,
-      unseen: needsApproval && isOnlyInDirectMessage,
+      isHiddenFromApprovers: needsApproval && isOnlyInDirectMessage,
       steps,
-      over: await hasEnded(request, this.#parts),
-      lapse: await lapseOf(request, this.#parts),
+      hasResultEnded: await hasResultEnded(request, this.#parts),
+      lapse: await lapseOfResult(request, this.#parts),
       stopping,
       rivals: await this.#rivalLines(request),
       log,
@@ -230,42 +230,49 @@ export class RequestMessages {
 
   /** In an emergency nobody should wonder whether an earlier run is in the way. */
   async #rivalLines(request: RequestRecord): Promise<readonly string[]> {
-    if (request.state !== 'waiting' || laneOf(request) !== 'emergency') return [];
-    const begun = await this.#parts.store.requests({ states: HOLDING, cluster: request.cluster, limit: 500 });
-    return rivalsOf(request, begun).map((rival) => rivalLine(request, rival));
+    if (request.state !== 'waiting' || runLaneOf(request) !== 'emergency') return [];
+    const begun = await this.#parts.store.requests({
+      states: LOCK_HOLDING_STATES,
+      cluster: request.cluster,
+      limit: 500,
+    });
+    return requestsSharingLocks(request, begun).map((rival) => describeRivalRun(request, rival));
   }
 
-  async #cardWithButtons(request: RequestRecord, scene: SharedScene, place: Place): Promise<Card> {
+  async #cardWithButtons(request: RequestRecord, scene: SharedScene, place: ChatPlace): Promise<Card> {
     const { offers = [], ...whole } = this.#cardOrErrorCard(request, scene, place);
     const card = withoutHiddenGuests(whole, request);
     if (offers.length === 0) return card;
     const at = request.endedAt ?? this.#parts.clock.now();
-    const stored = offers.map((offer) => ({ ...storedOffer(request.cluster, `${ANSWER}${request.id}`, offer), at }));
+    const stored = offers.map((offer) => ({
+      ...storedOffer(request.cluster, `${ANSWER_NOTICE_PREFIX}${request.id}`, offer),
+      at,
+    }));
     await this.#parts.store.saveOffers(stored);
     return withButtons(card, stored, offers);
   }
 
-  #cardOrErrorCard(request: RequestRecord, scene: SharedScene, place: Place): Answered {
+  #cardOrErrorCard(request: RequestRecord, scene: SharedScene, place: ChatPlace): CardWithOffers {
     try {
-      let refused: CardScene['refused'];
-      if (request.state === 'waiting') refused = refusedToAll(request, place, scene.now, this.#parts);
-      return requestCard(request, { ...scene, refused, root: rootOf(place, this.#parts.config) });
+      let refusedButtons: RequestCardContext['refusedButtons'];
+      if (request.state === 'waiting') refusedButtons = buttonsRefusedToAll(request, place, scene.now, this.#parts);
+      return requestCard(request, { ...scene, refusedButtons, root: commandPrefixAt(place, this.#parts.config) });
     } catch (error) {
       this.#parts.log.error({ run: request.id, error: String((error as Error).stack) }, 'a card could not be made');
-      return brokenCard(request.id);
+      return internalErrorCard(request.id);
     }
   }
 
   /** A step that has a task or a log gets a message in the thread of the card. */
   async stepEnded(request: RequestRecord, step: StoredStep, log: readonly string[]): Promise<void> {
-    const posted = (await this.#parts.store.message(requestKey(request.id)))?.posted;
+    const posted = (await this.#parts.store.message(requestCardKey(request.id)))?.posted;
     if (!posted || (step.upid === undefined && log.length === 0)) return;
     let card: Card = {
       title: `${step.says}: ${STEP_RESULTS[step.state] ?? step.state}`,
       tone: step.state === 'done' ? 'plain' : 'bad',
       lines: step.note.split('\n').slice(0, 5),
     };
-    if (log.length > 0) card = { ...card, code: [log.slice(-LOG_LINES).join('\n')] };
+    if (log.length > 0) card = { ...card, code: [log.slice(-THREAD_LOG_LINES).join('\n')] };
     if (step.upid !== undefined) card = { ...card, footer: step.upid };
     await this.#parts.outbox.show(
       `thread/${request.id}/${step.n}`,
@@ -278,7 +285,7 @@ export class RequestMessages {
 /** A drain moves guests that the requester may not see. People who may see them find them in `approval show` and `run show`. */
 function withoutHiddenGuests(card: Card, { plan }: RequestRecord): Card {
   const { actions: _buttons, ...words } = card;
-  return { ...card, ...jsonWithoutHidden(words, sightOfRequester(plan)) };
+  return { ...card, ...redactHiddenGuestsInJson(words, visibilityOfRequester(plan)) };
 }
 
 const STEP_RESULTS: Readonly<Partial<Record<StoredStep['state'], string>>> = {
@@ -288,15 +295,15 @@ const STEP_RESULTS: Readonly<Partial<Record<StoredStep['state'], string>>> = {
 };
 
 /** The part of a card's context that is the same in every place. */
-type SharedScene = Omit<CardScene, 'root' | 'refused'>;
+type SharedScene = Omit<RequestCardContext, 'root' | 'refusedButtons'>;
 
 interface CardCopy {
   readonly key: string;
-  readonly place: Place;
+  readonly place: ChatPlace;
   readonly mentioning?: Pick<Card, 'mentions'>;
 }
 
-const threadOf = ({ platform, channel, message, thread }: Posted): Place => ({
+const threadOf = ({ platform, channel, message, thread }: PostedMessage): ChatPlace => ({
   platform,
   channel,
   thread: thread ?? message,

@@ -1,19 +1,19 @@
-import type { Outage } from '../core/command.ts';
+import type { NodeOutage } from '../core/command.ts';
 import type { Store } from '../core/store.ts';
-import { outageIn } from '../incidents/outage.ts';
+import { outageFromNews } from '../incidents/outage.ts';
 
 /**
  * Resolves what monitoring saw of an unreachable node: its last sign of life, and whether HA has fenced it since. It is
  * undefined if monitoring has never missed the node.
  */
-export async function outageOf(
+export async function readNodeOutage(
   store: Pick<Store, 'incidents'>,
   cluster: string,
   node: string,
-): Promise<Outage | undefined> {
+): Promise<NodeOutage | undefined> {
   const outageInIncidents = async (state: 'open' | 'resolved') => {
     const incidents = await store.incidents({ cluster, states: [state] });
-    return outageIn(incidents.filter(({ key }) => key === `node/${node}`).flatMap(({ news }) => news));
+    return outageFromNews(incidents.filter(({ key }) => key === `node/${node}`).flatMap(({ news }) => news));
   };
   const [current, earlier] = await Promise.all([outageInIncidents('open'), outageInIncidents('resolved')]);
   const aliveAt = Math.max(current?.aliveAt ?? 0, earlier?.aliveAt ?? 0);

@@ -3,22 +3,22 @@ import type { People } from '../access/people.ts';
 import { overrideVote } from '../access/questions.ts';
 import type { Config } from '../config/schema.ts';
 import type { Card } from '../core/card.ts';
-import type { Place } from '../core/chat.ts';
+import type { ChatPlace } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
 import { Failed, type Failure, failure } from '../core/failure.ts';
-import { planned, toDecide } from '../core/plan-title.ts';
-import { needLine } from '../core/policy.ts';
-import { type RequestRecord, stateInWords, type Vote } from '../core/request.ts';
+import { titleForApprovers, titleInSentence } from '../core/plan-title.ts';
+import { describePolicyNeed } from '../core/policy.ts';
+import { describeRequestState, type RequestRecord, type Vote } from '../core/request.ts';
 import type { Store } from '../core/store.ts';
-import { dateAndTime } from '../core/text/format.ts';
-import { nextTime } from '../incidents/quiet-hours.ts';
-import { routesOf } from '../incidents/routes.ts';
+import { formatDateAndTime } from '../core/text/format.ts';
+import { nextTimeOfDay } from '../incidents/quiet-hours.ts';
+import { clusterAlertRoutes } from '../incidents/routes.ts';
 import type { Outbox } from '../messages/outbox.ts';
-import { loudPlaces, onPlatform, placeKey, sharedPlaces } from '../messages/places.ts';
+import { announcementPlaces, mentionsOnPlatform, placeKey, sharedPlaces } from '../messages/places.ts';
 import { buttonRef } from './plan-card.ts';
 import type { Planning } from './planning.ts';
 
-export interface OverrideParts {
+export interface EmergencyOverrideParts {
   readonly config: Config;
   readonly store: Store;
   readonly people: People;
@@ -51,15 +51,15 @@ type Review = z.infer<typeof reviewSchema>;
  * bot can. From the next morning on, the others are asked each morning to review it, until one of them signs. All of this
  * is kept in the store.
  */
-export class Override {
-  readonly #parts: OverrideParts;
+export class EmergencyOverride {
+  readonly #parts: EmergencyOverrideParts;
 
-  constructor(parts: OverrideParts) {
+  constructor(parts: EmergencyOverrideParts) {
     this.#parts = parts;
   }
 
   /** Says why nobody else would see the alarm, if so: a direct message, or a channel of one's own, is no place for it. */
-  unheard(cluster: string): Failure | undefined {
+  refusalWithoutAlertChannel(cluster: string): Failure | undefined {
     if (sharedPlaces(this.#parts.config, cluster).length > 0) return undefined;
     return failure('forbidden', {
       what: 'Emergency override NOT ALLOWED: nobody else would see it',
@@ -69,7 +69,7 @@ export class Override {
   }
 
   /** If the request has an override, raises the alarm and stores the review: once, however often it is called, and before the run. */
-  async broken(request: RequestRecord): Promise<void> {
+  async raiseAlarm(request: RequestRecord): Promise<void> {
     const vote = overrideVote(request);
     if (!vote) return;
     const stored = await this.#readReview(request.id);
@@ -77,7 +77,7 @@ export class Override {
     const { outbox } = this.#parts;
     const lacked = await this.#describeMissingApprovals(request);
     // The alarm comes before the record that it was raised. After a crash in between, its key keeps it from being repeated.
-    for (const place of loudPlaces(this.#parts.config, request))
+    for (const place of announcementPlaces(this.#parts.config, request))
       await outbox.show(
         `glass/${request.id}/${vote.at}/${placeKey(place)}`,
         place,
@@ -95,7 +95,7 @@ export class Override {
       if (!review || review.signed || review.due > clock.now()) continue;
       const request = await store.request(key);
       if (!request) continue;
-      for (const place of loudPlaces(this.#parts.config, request)) {
+      for (const place of announcementPlaces(this.#parts.config, request)) {
         const message = reviewKey(request, place, review.asked);
         await outbox.show(message, place, {
           ...this.#reviewCard(request, review),
@@ -107,22 +107,22 @@ export class Override {
   }
 
   /** Says why this person cannot sign the review, if so. */
-  async unsignable(request: RequestRecord, person: string): Promise<Failure | undefined> {
+  async refusalToSign(request: RequestRecord, person: string): Promise<Failure | undefined> {
     const { people } = this.#parts;
     const review = await this.#readReview(request.id);
     const refusal = (kind: Failure['kind'], why: string, next = '') =>
-      failure(kind, { what: `Review not signed: ${planned(request.plan)}`, why, next });
+      failure(kind, { what: `Review not signed: ${titleInSentence(request.plan)}`, why, next });
     if (!review) return refusal('not-found', 'There is nothing to review');
     if (review.signed) return refusal('conflict', `${people.nameOf(review.signed.by)} has signed it already`);
-    if (people.surelyTwo(person, review.by)) return undefined;
+    if (people.areDifferentHumans(person, review.by)) return undefined;
     const why = `${people.nameOf(review.by)} used the emergency override, so somebody else has to review it`;
-    return refusal('forbidden', why, `ask ${people.whoHas('operator', [person, review.by])}`);
+    return refusal('forbidden', why, `ask ${people.describeRoleHolders('operator', [person, review.by])}`);
   }
 
   /** Records that this person has reviewed the override. Throws Failed when it is not theirs to sign. */
   async sign(request: RequestRecord, person: string, note: string): Promise<void> {
     const { clock, outbox } = this.#parts;
-    const refused = await this.unsignable(request, person);
+    const refused = await this.refusalToSign(request, person);
     if (refused) throw new Failed(refused);
     const review = await this.#readReview(request.id);
     if (!review) throw new Error(`the review of request ${request.id} is gone`);
@@ -135,7 +135,7 @@ export class Override {
       who: person,
       body: { note, of: review.by },
     });
-    for (const place of loudPlaces(this.#parts.config, request))
+    for (const place of announcementPlaces(this.#parts.config, request))
       for (let n = 0; n < review.asked; n += 1)
         await outbox.show(reviewKey(request, place, n), place, this.#reviewCard(request, signed));
   }
@@ -150,13 +150,13 @@ export class Override {
     const otherVotes = request.votes.filter(({ kind }) => kind !== 'break-glass');
     const { needs } = planning.judge(request, otherVotes, person, request.place);
     const approvals = needs.filter(({ kind }) => kind === 'approvals');
-    return approvals.map((need) => needLine(need)).join('; ');
+    return approvals.map((need) => describePolicyNeed(need)).join('; ');
   }
 
-  #alarmCard(request: RequestRecord, { person, reason = '' }: Vote, lacked: string, place: Place): Card {
+  #alarmCard(request: RequestRecord, { person, reason = '' }: Vote, lacked: string, place: ChatPlace): Card {
     const name = this.#parts.people.nameOf(person);
     return {
-      title: `EMERGENCY OVERRIDE by ${name}: ${toDecide(request.plan)}`,
+      title: `EMERGENCY OVERRIDE by ${name}: ${titleForApprovers(request.plan)}`,
       tone: 'bad',
       lines: [
         `It runs without approval. Reason: ${reason}`,
@@ -172,9 +172,9 @@ export class Override {
   #reviewCard(request: RequestRecord, { at, by, lacked, reason, signed }: Review): Card {
     const { config, people } = this.#parts;
     const zone = config.clusters[request.cluster]?.zone ?? 'UTC';
-    const time = dateAndTime(at, zone);
-    const subject = `emergency override by ${people.nameOf(by)}, ${planned(request.plan)}`;
-    let stateLine = `The request is ${stateInWords(request.state)}`;
+    const time = formatDateAndTime(at, zone);
+    const subject = `emergency override by ${people.nameOf(by)}, ${titleInSentence(request.plan)}`;
+    let stateLine = `The request is ${describeRequestState(request.state)}`;
     if (request.note) stateLine += `: ${request.note.split('\n')[0]!}`;
     const lines = [`Reason: ${reason}`, stateLine];
     const details = [`${time}, with ${lacked || 'fewer approvals than it needs'}`];
@@ -195,30 +195,31 @@ export class Override {
   }
 
   /** Lists everybody whom the config mentions there for the worst alerts or for unanswered requests, or else the operators. */
-  #accountsToMention({ cluster }: RequestRecord, place: Place, by: string): readonly string[] {
+  #accountsToMention({ cluster }: RequestRecord, place: ChatPlace, by: string): readonly string[] {
     const { config, people } = this.#parts;
-    const routes = routesOf(config, cluster).filter((route) => placeKey(route.place) === placeKey(place));
+    const routes = clusterAlertRoutes(config, cluster).filter((route) => placeKey(route.place) === placeKey(place));
     const configured = [
       ...routes.flatMap(({ mentions }) => mentions),
       ...(config.clusters[cluster]?.approvals.escalateTo ?? []),
     ];
-    const onThisPlatform = onPlatform([...new Set(configured)], place.platform);
+    const onThisPlatform = mentionsOnPlatform([...new Set(configured)], place.platform);
     if (onThisPlatform.length > 0) return onThisPlatform;
-    return people.holders('operator', place.platform, [by]);
+    return people.mentionsForRole('operator', place.platform, [by]);
   }
 
   #nextMorning({ cluster }: RequestRecord, now: number): number {
     const { digest, zone } = this.#parts.config.clusters[cluster] ?? { digest: { at: '08:00' }, zone: 'UTC' };
-    return nextTime(digest.at, zone, now);
+    return nextTimeOfDay(digest.at, zone, now);
   }
 
   #write(key: string, value: Review, ...audit: Parameters<Store['audit']>[0]): Promise<void> {
     const plain = JSON.parse(JSON.stringify(value));
-    return this.#parts.store.keepRecord(
+    return this.#parts.store.writeRecord(
       { shelf: RECORD_KIND, key, value: plain, run: key, at: this.#parts.clock.now() },
       audit,
     );
   }
 }
 
-const reviewKey = ({ id }: RequestRecord, place: Place, n: number): string => `review/${id}/${placeKey(place)}/${n}`;
+const reviewKey = ({ id }: RequestRecord, place: ChatPlace, n: number): string =>
+  `review/${id}/${placeKey(place)}/${n}`;

@@ -1,14 +1,14 @@
-import type { Card, Text } from '../core/card.ts';
-import type { ChangeCommand, Lapse } from '../core/command.ts';
-import type { Verdict } from '../core/policy.ts';
-import { type RequestRecord, reasonOf, type StepRecord } from '../core/request.ts';
+import type { Card, CardText } from '../core/card.ts';
+import type { ChangeCommand, ResultLapse } from '../core/command.ts';
+import type { PolicyVerdict } from '../core/policy.ts';
+import { type RequestRecord, requesterReason, type StepRecord } from '../core/request.ts';
 import type { ButtonVerb } from '../core/store.ts';
-import { withWords } from '../core/text/said.ts';
+import { mapCardTextWords } from '../core/text/said.ts';
 
 /** This file holds what all cards of a request share, whatever state it is in. */
 
 /** All that a card shows besides the stored request. */
-export interface CardScene {
+export interface RequestCardContext {
   readonly command: ChangeCommand | undefined;
   readonly requester: string;
   readonly nameOf: (person: string) => string;
@@ -19,18 +19,18 @@ export interface CardScene {
   /** What people type before a command on the card's platform. */
   readonly root: string;
   /** Nobody who could approve it sees any of its cards. */
-  readonly unseen?: boolean;
+  readonly isHiddenFromApprovers?: boolean;
   /** Buttons that would refuse whoever presses them. */
-  readonly refused?: ReadonlySet<ButtonVerb> | undefined;
+  readonly refusedButtons?: ReadonlySet<ButtonVerb> | undefined;
   /** What the policies say of the request as it stands. */
-  readonly verdict: Pick<Verdict, 'needs' | 'why'>;
+  readonly verdict: Pick<PolicyVerdict, 'needs' | 'why'>;
   readonly steps: readonly StepRecord[];
   /** What the card of an emergency says of other runs on its guest. */
   readonly rivals?: readonly string[];
   /** A later run has ended the state that the result describes, for example by giving a drained node guests again. */
-  readonly over?: boolean;
+  readonly hasResultEnded?: boolean;
   /** It is set if a later check has found that the result is no longer true. */
-  readonly lapse?: Lapse | undefined;
+  readonly lapse?: ResultLapse | undefined;
   /** Somebody has asked the run to stop, and its current step goes on to its end. */
   readonly stopping?: boolean;
   /** The newest log line of the step under way. */
@@ -43,29 +43,31 @@ export function buttonRef(request: string, verb: ButtonVerb, fingerprint: string
 }
 
 /** Shows what the request would do: the command's own preview, its dangers, and why it is wanted. */
-export function planCard(request: RequestRecord, scene: CardScene): Card {
+export function planCard(request: RequestRecord, scene: RequestCardContext): Card {
   const { plan } = request;
   const preview = scene.command?.preview(plan) ?? { title: plan.title, tone: 'plain' as const };
   const previewLines = preview.lines ?? [];
   const risks = [...new Set(plan.risks.map((risk) => risk.says))].filter((line) => !previewLines.includes(line));
   // A preview may name a command about this very request, whose id it does not know.
   const withRunId = (text: string) => text.replaceAll('{run}', request.id);
-  const lines: Text[] = [...previewLines, ...risks, ...(plan.notes ?? [])].map((line) => withWords(line, withRunId));
+  const lines: CardText[] = [...previewLines, ...risks, ...(plan.notes ?? [])].map((line) =>
+    mapCardTextWords(line, withRunId),
+  );
   lines.push(...(scene.rivals ?? []));
-  const reason = reasonOf(request);
+  const reason = requesterReason(request);
   const showsReason = preview.facts?.some(({ value }) => value === reason);
   if (reason !== '' && !showsReason) lines.push(`Reason: ${reason}`);
   return { ...preview, lines, code: preview.code?.map(withRunId) };
 }
 
 /** Every card of a request ends with its id, its cluster, who asked and who approved. */
-export function footer(request: RequestRecord, scene: Pick<CardScene, 'nameOf'>): string {
+export function requestFooter(request: RequestRecord, scene: Pick<RequestCardContext, 'nameOf'>): string {
   const { cluster, id, requester } = request;
   const parts = [id, cluster, `asked by ${scene.nameOf(requester)}`, describeApproval(request, scene)];
   return parts.filter(Boolean).join(' · ');
 }
 
-function describeApproval(request: RequestRecord, { nameOf }: Pick<CardScene, 'nameOf'>): string {
+function describeApproval(request: RequestRecord, { nameOf }: Pick<RequestCardContext, 'nameOf'>): string {
   if (request.state === 'waiting') return '';
   const votes = request.votes.filter((vote) => vote.fingerprint === request.fingerprint);
   const names = votes.filter((vote) => vote.kind === 'approve').map((vote) => nameOf(vote.person));

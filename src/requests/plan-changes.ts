@@ -1,11 +1,11 @@
 import type { Card } from '../core/card.ts';
 import type { ChangedGuest } from '../core/changes/change.ts';
 import type { ChangeCommand } from '../core/command.ts';
-import { canonical } from '../core/json.ts';
+import { canonicalJson } from '../core/json.ts';
 import type { Plan } from '../core/plan.ts';
 import { guestLabel } from '../core/pve/guest-label.ts';
-import { wordsOf } from '../core/text/said.ts';
-import { guestChanges } from './guest-changes.ts';
+import { cardTextAsString } from '../core/text/said.ts';
+import { describeGuestChanges } from './guest-changes.ts';
 
 /** Each change gets a line, up to this number. The rest is only counted. */
 const MAX_CHANGES = 4;
@@ -13,13 +13,13 @@ const MAX_CHANGES = 4;
 const MAX_VALUE_LENGTH = 60;
 
 /** Describes how a plan differs from the one before it, for people who have read that one. */
-export function planChanges(
+export function describePlanChanges(
   command: Pick<ChangeCommand, 'preview'>,
   before: Plan,
   now: Plan,
   label: (guest: ChangedGuest) => string = guestLabel,
 ): readonly string[] {
-  const changes = [...guestChanges(before, now, label), ...clearestDifferences(command, before, now)];
+  const changes = [...describeGuestChanges(before, now, label), ...clearestDifferences(command, before, now)];
   const surplus = changes.length - MAX_CHANGES;
   if (surplus <= 1) return changes;
   return [...changes.slice(0, MAX_CHANGES), `and ${surplus} more changes`];
@@ -48,13 +48,17 @@ function compare(before: readonly string[], now: readonly string[]): readonly st
 
 /** Splits the words of a card into clauses: `1 core, 8 GiB disk. No HA.` has three. */
 function clausesOf({ facts = [], lines = [], title }: Card): readonly string[] {
-  const texts = [title, ...lines.map(wordsOf), ...facts.map(({ label, value }) => `${label}: ${wordsOf(value)}`)];
+  const texts = [
+    title,
+    ...lines.map(cardTextAsString),
+    ...facts.map(({ label, value }) => `${label}: ${cardTextAsString(value)}`),
+  ];
   return texts.flatMap((text) => text.split(/, |(?<=[.;]) /)).map((clause) => clause.replace(/[.;]$/, ''));
 }
 
 function intentPhrases({ intent }: Plan): readonly string[] {
   return Object.entries(intent).flatMap(([name, value]) => {
-    const text = typeof value === 'string' ? value : canonical(value);
+    const text = typeof value === 'string' ? value : canonicalJson(value);
     const words = name.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
     if (text.length > MAX_VALUE_LENGTH) return [];
     return [`${words} ${text}`];

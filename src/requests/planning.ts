@@ -1,33 +1,33 @@
-import { everybody, finder, recordsOf } from '../access/github-links.ts';
-import { mayRestoreGone } from '../access/gone-guests.ts';
+import { listKnownPeople, personFinder, recordsWithCurrentIds } from '../access/github-links.ts';
+import { mayRestoreDestroyedGuest } from '../access/gone-guests.ts';
 import { type People, roleTable } from '../access/people.ts';
-import { aspectsOf, decisionAspects, type OwnAction } from '../access/plan-questions.ts';
+import { decisionAspects, type OwnAction, planAspects } from '../access/plan-questions.ts';
 import { withProtection } from '../access/protection.ts';
 import {
-  changedResource,
+  changedGuestResource,
   guestResource,
   guestsToSee,
   overrideVote,
-  question,
-  reading,
+  type PolicyScene,
+  policyQuestion,
+  readingContext,
   requestResource,
-  type Scene,
-  tally,
+  tallyVotes,
 } from '../access/questions.ts';
-import type { ReadOnly } from '../access/read-only.ts';
-import { scopedView } from '../access/visible-cluster.ts';
-import { recordsFor } from '../access/visible-records.ts';
+import type { ReadOnlyMode } from '../access/read-only.ts';
+import { visibleClusterOf } from '../access/visible-cluster.ts';
+import { visibleRecords } from '../access/visible-records.ts';
 import { botHome } from '../config/bot-home.ts';
 import type { Config } from '../config/schema.ts';
 import type { ChangedGuest } from '../core/changes/change.ts';
-import type { Check } from '../core/changes/check.ts';
-import { checkedPlan } from '../core/changes/checked-plan.ts';
-import { isAbove } from '../core/changes/risk.ts';
-import type { Place } from '../core/chat.ts';
+import type { PlanCheck } from '../core/changes/check.ts';
+import { makeCheckedPlan } from '../core/changes/checked-plan.ts';
+import { isRiskAbove } from '../core/changes/risk.ts';
+import type { ChatPlace } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
 import type { ClusterConnection, ClusterReader, Guest, VisibleCluster } from '../core/cluster.ts';
-import type { ChangeCommand, PlanContext, Records } from '../core/command.ts';
-import { seenCopies } from '../core/copies.ts';
+import type { ChangeCommand, PlanContext, RequestHistory } from '../core/command.ts';
+import { findZfsCopyReport } from '../core/copies.ts';
 import type { Defaults } from '../core/defaults.ts';
 import { fail } from '../core/failure.ts';
 import type { Github } from '../core/github.ts';
@@ -36,29 +36,36 @@ import type { NodeReader, SshConnection } from '../core/nodes.ts';
 import type { Person } from '../core/person.ts';
 import type { OffNode, Plan } from '../core/plan.ts';
 import { PLATFORMS } from '../core/platforms.ts';
-import type { Circumstances, HeldBack, Judge, Need, Resource, Verdict } from '../core/policy.ts';
+import type {
+  PolicyCircumstances,
+  PolicyJudge,
+  PolicyNeed,
+  PolicyResource,
+  PolicyVerdict,
+  WhyHeldBack,
+} from '../core/policy.ts';
 import { guestLabel } from '../core/pve/guest-label.ts';
-import { type RequestRecord, reasonOf, type Vote } from '../core/request.ts';
+import { type RequestRecord, requesterReason, type Vote } from '../core/request.ts';
 import type { Store } from '../core/store.ts';
 import type { SystemReport } from '../core/systems.ts';
-import { noNodes } from '../runs/no-nodes.ts';
-import { outageOf } from './outages.ts';
-import { refusedPart } from './refused-part.ts';
-import { mayRunAgain } from './still-off.ts';
+import { nodesWithoutSsh } from '../runs/no-nodes.ts';
+import { readNodeOutage } from './outages.ts';
+import { describeRefusedPart } from './refused-part.ts';
+import { whyNodeMayBeOn } from './still-off.ts';
 import { withUnseenPools } from './unseen-pools.ts';
 
 export interface PlanningParts {
   readonly config: Config;
   readonly store: Store;
-  readonly judge: Judge;
-  readonly checks: readonly Check[];
+  readonly judge: PolicyJudge;
+  readonly checks: readonly PlanCheck[];
   readonly clusters: ReadonlyMap<string, ClusterConnection>;
   /** A cluster without SSH access to its nodes has no entry. */
   readonly ssh: ReadonlyMap<string, Pick<SshConnection, 'reader'>>;
   readonly defaults: ReadonlyMap<string, Defaults>;
   readonly github: Github;
   readonly people: People;
-  readonly readOnly: ReadOnly;
+  readonly readOnly: ReadOnlyMode;
   readonly clock: Clock;
   /** Returns the systems of a cluster, such as Ceph or a SAN, as monitoring last saw them. */
   readonly systems?: (cluster: string) => readonly SystemReport[] | undefined;
@@ -79,7 +86,7 @@ export class Planning {
   }
 
   /** An emergency override stands for every approval a policy can ask for, and for nothing else. */
-  #grantedByOverride(votes: readonly Vote[], fingerprint: string): Partial<Circumstances> {
+  #grantedByOverride(votes: readonly Vote[], fingerprint: string): Partial<PolicyCircumstances> {
     const vote = overrideVote({ votes, fingerprint });
     if (!vote) return {};
     const roles = Object.keys(roleTable(this.#parts.config));
@@ -89,37 +96,37 @@ export class Planning {
     return vote.factor ? { ...granted, secondFactor: true } : granted;
   }
 
-  scene(person: Person, place: Place, cluster: string): Scene {
+  scene(person: Person, place: ChatPlace, cluster: string): PolicyScene {
     const { clock, config, readOnly } = this.#parts;
     return {
       person,
       place,
       now: clock.now(),
       zone: config.clusters[cluster]?.zone ?? 'UTC',
-      readonly: readOnly.of(cluster) !== undefined,
+      readonly: readOnly.holdOn(cluster) !== undefined,
     };
   }
 
   /** Says whether a cluster is read-only just now. */
-  holds(cluster: string): boolean {
-    return this.#parts.readOnly.of(cluster) !== undefined;
+  isReadOnly(cluster: string): boolean {
+    return this.#parts.readOnly.holdOn(cluster) !== undefined;
   }
 
   /** Narrows a reader to what this person may see of its cluster. */
-  viewFor(person: Person, place: Place, reader: ClusterReader): VisibleCluster {
+  viewFor(person: Person, place: ChatPlace, reader: ClusterReader): VisibleCluster {
     const scene = this.scene(person, place, reader.name);
     const { clusters, judge } = this.#parts;
     const sees = (guest: Guest) =>
-      judge.allows(question(scene, 'guest.see', 'read', guestResource(reader.name, guest)));
+      judge.allows(policyQuestion(scene, 'guest.see', 'read', guestResource(reader.name, guest)));
     // Where no policy depends on the guest, the answer about the first one holds for all.
     let seesAll: boolean | undefined;
     const seesLikeFirst = (guest: Guest) => (seesAll ??= sees(guest));
     const addProtection = (guests: readonly Guest[]) => withProtection(guests, reader);
-    const view = scopedView(
+    const view = visibleClusterOf(
       reader,
-      judge.isBlind('guest.see') ? seesLikeFirst : sees,
-      (node) => judge.allows(question(scene, 'node.see', 'read', { type: 'Node', cluster: reader.name, node })),
-      (guest, where) => mayRestoreGone(judge, scene, guest, { ...where, clusters: [...clusters.keys()] }),
+      judge.ignoresResource('guest.see') ? seesLikeFirst : sees,
+      (node) => judge.allows(policyQuestion(scene, 'node.see', 'read', { type: 'Node', cluster: reader.name, node })),
+      (guest, where) => mayRestoreDestroyedGuest(judge, scene, guest, { ...where, clusters: [...clusters.keys()] }),
       judge.asksProtection('guest.see') ? addProtection : undefined,
     );
     if (!judge.asksProtection('file.contents')) return view;
@@ -135,34 +142,36 @@ export class Planning {
   }
 
   /** Lists the names of the clusters that this person may know of. */
-  clusters(person: Person, place: Place): readonly string[] {
+  visibleClusters(person: Person, place: ChatPlace): readonly string[] {
     const { clusters, judge } = this.#parts;
     return [...clusters.keys()].filter((cluster) =>
-      judge.allows(question(this.scene(person, place, cluster), 'cluster.see', 'read', { type: 'Cluster', cluster })),
+      judge.allows(
+        policyQuestion(this.scene(person, place, cluster), 'cluster.see', 'read', { type: 'Cluster', cluster }),
+      ),
     );
   }
 
   /** Gives the stored requests and the audit, as far as this person may see them. */
-  records(person: Person, place: Place): Records {
+  records(person: Person, place: ChatPlace): RequestHistory {
     const { judge, store } = this.#parts;
     const sees = (request: RequestRecord): boolean =>
       judge.allows(
-        question(this.scene(person, place, request.cluster), 'request.see', 'read', requestResource(request)),
+        policyQuestion(this.scene(person, place, request.cluster), 'request.see', 'read', requestResource(request)),
       );
-    return recordsFor(store, sees, () => this.clusters(person, place));
+    return visibleRecords(store, sees, () => this.visibleClusters(person, place));
   }
 
   nodes(cluster: string): NodeReader {
-    return this.#parts.ssh.get(cluster)?.reader ?? noNodes(cluster);
+    return this.#parts.ssh.get(cluster)?.reader ?? nodesWithoutSsh(cluster);
   }
 
   /** A run asks this after a restart or a long wait, before a step that relies on a node being off. */
-  async mayRunAgain(cluster: string, off: OffNode, unmonitoredSeconds: number): Promise<string | undefined> {
+  async whyNodeMayBeOn(cluster: string, off: OffNode, unmonitoredSeconds: number): Promise<string | undefined> {
     const { clusters, config, store } = this.#parts;
     const reader = clusters.get(cluster)?.reader();
     if (!reader) return `cluster ${cluster} is no longer in the config`;
     const zone = config.clusters[cluster]?.zone ?? 'UTC';
-    return mayRunAgain(off, unmonitoredSeconds, { store, reader, nodes: this.nodes(cluster), zone });
+    return whyNodeMayBeOn(off, unmonitoredSeconds, { store, reader, nodes: this.nodes(cluster), zone });
   }
 
   defaults(cluster: string): Defaults {
@@ -179,7 +188,7 @@ export class Planning {
   async plan(
     command: ChangeCommand,
     values: Readonly<Record<string, unknown>>,
-    asking: { person: Person; place: Place; cluster: string; except?: string; previous?: Plan },
+    asking: { person: Person; place: ChatPlace; cluster: string; except?: string; previous?: Plan },
   ): Promise<Plan> {
     const { clusters, clock, config, github, people, store } = this.#parts;
     const connection = clusters.get(asking.cluster);
@@ -191,12 +200,12 @@ export class Planning {
         next: `name one of ${[...clusters.keys()].join(', ')}`,
       });
     const everything = connection.reader();
-    const kept = recordsOf(store, people);
+    const kept = recordsWithCurrentIds(store, people);
     let underWay: Promise<readonly Plan[]> | undefined;
     const context: PlanContext = {
       asker: asking.person,
       clock,
-      root: rootOf(asking.place, config),
+      root: commandPrefixAt(asking.place, config),
       zone: settings.zone,
       reader: this.viewFor(asking.person, asking.place, everything),
       everything,
@@ -207,23 +216,23 @@ export class Planning {
       previous: asking.previous,
       heldBack: asking.person.automation ? this.heldBack(asking.person, asking.place, asking.cluster) : undefined,
       nodes: this.nodes(asking.cluster),
-      copies: seenCopies(this.#parts.systems?.(asking.cluster)),
-      outage: (node) => outageOf(store, asking.cluster, node),
-      keptOff: async () => (await this.#parts.orders(asking.cluster)).keepOff,
+      copies: findZfsCopyReport(this.#parts.systems?.(asking.cluster)),
+      outage: (node) => readNodeOutage(store, asking.cluster, node),
+      keepOffOrders: async () => (await this.#parts.orders(asking.cluster)).keepOff,
       kept,
       records: this.records(asking.person, asking.place),
       github: { keys: (login, options) => github.keys(login, options) },
       factor: this.#parts.factor,
-      rolesOf: (person) => people.sourcesOf(person),
-      findPerson: finder(people, kept, asking.place.platform),
-      people: () => everybody(people, kept),
-      clusters: this.clusters(asking.person, asking.place).flatMap((name) => {
+      rolesOf: (person) => people.roleSourcesOf(person),
+      findPerson: personFinder(people, kept, asking.place.platform),
+      people: () => listKnownPeople(people, kept),
+      clusters: this.visibleClusters(asking.person, asking.place).flatMap((name) => {
         const other = name === asking.cluster ? everything : clusters.get(name)?.reader();
         if (!other) return [];
         return [{ name, reader: this.viewFor(asking.person, asking.place, other), nodes: this.nodes(name) }];
       }),
     };
-    const plan = await checkedPlan(command, values, context, this.#parts.checks);
+    const plan = await makeCheckedPlan(command, values, context, this.#parts.checks);
     return withUnseenPools(plan, this.#parts.judge.pools, everything);
   }
 
@@ -232,28 +241,28 @@ export class Planning {
     request: Pick<RequestRecord, 'plan' | 'action' | 'risk' | 'requester' | 'fingerprint' | 'options'>,
     votes: readonly Vote[],
     person: Person,
-    place: Place,
-  ): Verdict {
+    place: ChatPlace,
+  ): PolicyVerdict {
     const { judge } = this.#parts;
     const { plan, requester, options } = request;
     const scene = this.scene(person, place, plan.cluster);
-    const aspects = aspectsOf(plan, this.#ownAction(request), person.automation !== undefined);
-    const decide = (counted: readonly Vote[]): Verdict => {
-      const asked = reading(scene);
+    const aspects = planAspects(plan, this.#ownAction(request), person.automation !== undefined);
+    const decide = (counted: readonly Vote[]): PolicyVerdict => {
+      const asked = readingContext(scene);
       const context = {
         ...asked.context,
-        ...tally(counted, requester, request.fingerprint),
+        ...tallyVotes(counted, requester, request.fingerprint),
         ...this.#grantedByOverride(counted, request.fingerprint),
-        reason: reasonOf({ options, requester, votes: counted }),
+        reason: requesterReason({ options, requester, votes: counted }),
       };
       const { verdict, refused } = judge.decideAll({ ...asked, context }, aspects);
       if (!refused) return verdict;
-      const part = refusedPart({
+      const part = describeRefusedPart({
         plan,
         action: request.action,
         refused,
-        isRaised: isAbove(refused.context.risk, judge.riskOf(request.action) ?? ''),
-        label: (guest) => this.label(guest, person, place),
+        isRaised: isRiskAbove(refused.context.risk, judge.riskOf(request.action) ?? ''),
+        label: (guest) => this.labelGuest(guest, person, place),
       });
       if (!part) return verdict;
       return { ...verdict, part: { ...part, why: verdict.why }, why: [...part.lines, verdict.why].join(' ') };
@@ -261,9 +270,9 @@ export class Planning {
     let verdict = decide(votes);
     // Where each approval needs a second factor, one without it does not count, and is asked for as if it were not there.
     const { needs } = verdict;
-    const validVotes = votes.filter((vote) => vote.factor || !takesFactor(vote.kind, needs));
+    const validVotes = votes.filter((vote) => vote.factor || !needsSecondFactorFor(vote.kind, needs));
     if (validVotes.length < votes.length) verdict = decide(validVotes);
-    if (provable(request)) return verdict;
+    if (acceptsOwnProof(request)) return verdict;
     return { ...verdict, needs: verdict.needs.map(withoutProof) };
   }
 
@@ -273,18 +282,24 @@ export class Planning {
   }
 
   /** Names a guest as `CT 103 robotoff`, unless this person may not see it. */
-  label(guest: ChangedGuest, person: Person, place: Place): string {
-    const about = question(this.scene(person, place, guest.cluster), 'guest.see', 'read', changedResource(guest));
+  labelGuest(guest: ChangedGuest, person: Person, place: ChatPlace): string {
+    const about = policyQuestion(
+      this.scene(person, place, guest.cluster),
+      'guest.see',
+      'read',
+      changedGuestResource(guest),
+    );
     return this.#parts.judge.allows(about) ? guestLabel(guest) : 'a guest that you may not see';
   }
 
   /** Where a rule binds the schedule in the whole cluster, no guest is held back: its request waits, or is refused. */
-  heldBack(person: Person, place: Place, cluster: string): HeldBack {
+  heldBack(person: Person, place: ChatPlace, cluster: string): WhyHeldBack {
     const { judge } = this.#parts;
     return (action, guest) => {
-      if (judge.isBlind(action)) return undefined;
+      if (judge.ignoresResource(action)) return undefined;
       const scene = this.scene(person, place, cluster);
-      const ask = (resource: Resource) => judge.decide(question(scene, action, judge.riskOf(action) ?? '', resource));
+      const ask = (resource: PolicyResource) =>
+        judge.decide(policyQuestion(scene, action, judge.riskOf(action) ?? '', resource));
       const { answer, policies, why } = ask(guestResource(cluster, guest));
       if (answer === 'allowed' || ask({ type: 'Cluster', cluster }).answer !== 'allowed') return undefined;
       if (answer === 'denied') return why;
@@ -293,7 +308,9 @@ export class Planning {
   }
 
   /** Resolves what a waiting request still needs. While the requester's roles are unknown, `doubt` says so and it only waits. */
-  async standing(request: RequestRecord): Promise<Pick<Verdict, 'needs' | 'why'> & { readonly doubt?: string }> {
+  async currentNeeds(
+    request: RequestRecord,
+  ): Promise<Pick<PolicyVerdict, 'needs' | 'why'> & { readonly doubt?: string }> {
     if (request.state !== 'waiting') return { needs: [], why: '' };
     const { person, doubt } = await this.#parts.people.identify(request.actor);
     const verdict = this.judge(request, request.votes, person, request.place);
@@ -310,14 +327,14 @@ export class Planning {
     action: string,
     request: RequestRecord,
     person: Person,
-    place: Place,
+    place: ChatPlace,
     secondFactor = false,
     now?: number,
-  ): Verdict {
+  ): PolicyVerdict {
     let scene = this.scene(person, place, request.cluster);
     if (now !== undefined) scene = { ...scene, now };
     const { judge } = this.#parts;
-    const asked = question(scene, action, 'control', requestResource(request), { secondFactor });
+    const asked = policyQuestion(scene, action, 'control', requestResource(request), { secondFactor });
     // Denying, cancelling and stopping only prevent something, so they are judged for the request as a whole.
     if (action !== 'approve' && action !== 'break-glass') return judge.decide(asked);
     const { verdict } = judge.decideAll(asked, decisionAspects(action, request, this.#ownAction(request)));
@@ -325,12 +342,14 @@ export class Planning {
     return CHANGES_HIDDEN_GUEST;
   }
 
-  #seesEveryGuest(plan: Plan, scene: Scene): boolean {
-    return guestsToSee(plan).every((guest) => this.#parts.judge.allows(question(scene, 'guest.see', 'read', guest)));
+  #seesEveryGuest(plan: Plan, scene: PolicyScene): boolean {
+    return guestsToSee(plan).every((guest) =>
+      this.#parts.judge.allows(policyQuestion(scene, 'guest.see', 'read', guest)),
+    );
   }
 }
 
-const CHANGES_HIDDEN_GUEST: Verdict = {
+const CHANGES_HIDDEN_GUEST: PolicyVerdict = {
   answer: 'denied',
   needs: [],
   policies: [],
@@ -342,14 +361,14 @@ async function plansUnderWay(store: Store, cluster: string, except: string | und
   return requests.filter(({ id }) => id !== except).map(({ plan }) => plan);
 }
 
-const onlyRequesterCanGive = (need: Need): boolean =>
+const onlyRequesterCanGive = (need: PolicyNeed): boolean =>
   need.kind !== 'approvals' && !(need.kind === 'second-factor' && need.of === 'approvers');
 
 const SCHEDULE_CANNOT_GIVE =
   'a policy asks this schedule for what only people can give, such as a reason. Next: an admin adds “principal is Person” to it';
 
 /** A signature shows that an account belongs to the requester; it says nothing about anybody else. */
-export function provable({ plan, requester }: Pick<RequestRecord, 'plan' | 'requester'>): boolean {
+export function acceptsOwnProof({ plan, requester }: Pick<RequestRecord, 'plan' | 'requester'>): boolean {
   return plan.target.kind === 'person' && plan.target.id === requester;
 }
 
@@ -357,18 +376,18 @@ export function provable({ plan, requester }: Pick<RequestRecord, 'plan' | 'requ
 const VERB_WITH_FACTOR = { approvers: 'approve', requester: 'confirm' } as const;
 
 /** Says whether such a click counts only with a second factor. An override stands in for anybody who would have given one. */
-export function takesFactor(verb: string, needs: readonly Need[]): boolean {
+export function needsSecondFactorFor(verb: string, needs: readonly PolicyNeed[]): boolean {
   const whose = needs.find((need) => need.kind === 'second-factor')?.of;
   return whose !== undefined && (verb === VERB_WITH_FACTOR[whose] || verb === 'break-glass');
 }
 
-function withoutProof(need: Need): Need {
+function withoutProof(need: PolicyNeed): PolicyNeed {
   if (need.kind !== 'approvals') return need;
   const { orProof: _, ...rest } = need;
   return rest;
 }
 
 /** What stands before a command in texts: `/pve ` with its blank, `/` on Discord. */
-export function rootOf(place: Pick<Place, 'platform'>, config: Pick<Config, 'slack'>): string {
+export function commandPrefixAt(place: Pick<ChatPlace, 'platform'>, config: Pick<Config, 'slack'>): string {
   return PLATFORMS[place.platform].commandPrefix(config);
 }

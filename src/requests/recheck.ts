@@ -1,20 +1,20 @@
 import type { People } from '../access/people.ts';
-import { checkOptions, parseStructured } from '../commands/parse.ts';
-import type { Registry } from '../commands/registry.ts';
-import { riskOf } from '../core/changes/risk.ts';
+import { checkOptions, parseStructuredCommand } from '../commands/parse.ts';
+import type { CommandRegistry } from '../commands/registry.ts';
+import { riskOfPlan } from '../core/changes/risk.ts';
 import type { Clock } from '../core/clock.ts';
 import type { ChangeCommand, PlanContext } from '../core/command.ts';
 import { Failed, fail, failure } from '../core/failure.ts';
 import type { Log } from '../core/log.ts';
 import type { Person } from '../core/person.ts';
-import { fingerprint, type Plan, type Risk, riskKeys } from '../core/plan.ts';
-import { planned } from '../core/plan-title.ts';
-import type { Need } from '../core/policy.ts';
+import { type Plan, type PlanRisk, planFingerprint, riskKeys } from '../core/plan.ts';
+import { titleInSentence } from '../core/plan-title.ts';
+import type { PolicyNeed } from '../core/policy.ts';
 import type { RequestRecord, Vote } from '../core/request.ts';
 import { LostLead, type Store } from '../core/store.ts';
 import type { LastCheckResult } from '../runs/parts.ts';
-import { planChanges } from './plan-changes.ts';
-import { type Planning, takesFactor } from './planning.ts';
+import { describePlanChanges } from './plan-changes.ts';
+import { needsSecondFactorFor, type Planning } from './planning.ts';
 import type { Requests } from './requests.ts';
 
 /** A schedule may throw away so many plans for one thing that it asked for. */
@@ -23,7 +23,7 @@ const MAX_REPLANS = 10;
 export interface LastCheckParts {
   readonly store: Store;
   readonly people: People;
-  readonly registry: Registry;
+  readonly registry: CommandRegistry;
   readonly planning: Planning;
   readonly requests: Requests;
   readonly clock: Clock;
@@ -53,7 +53,7 @@ export class LastCheck {
       return {
         go: false,
         failure: failure('internal', {
-          what: `Not run: ${planned(request.plan)}`,
+          what: `Not run: ${titleInSentence(request.plan)}`,
           why: 'an error in Bascule while it was planned again',
           next: `ask an admin to look in the bot’s log for ${request.id}`,
         }),
@@ -63,8 +63,8 @@ export class LastCheck {
 
   async #check(request: RequestRecord): Promise<LastCheckResult> {
     const { clock, people, requests } = this.#parts;
-    if (requests.tooLate(request, clock.now())) {
-      await requests.outdated(request);
+    if (requests.isApprovalTooOld(request, clock.now())) {
+      await requests.expireApproval(request);
       return { go: false, became: 'waiting' };
     }
     const command = this.#approvedCommand(request);
@@ -73,7 +73,7 @@ export class LastCheck {
     // If the account now belongs to another person, the requester could have approved their own request under that name.
     if (person.id !== request.requester)
       return fail('changed', {
-        what: `Not run: ${planned(request.plan)}`,
+        what: `Not run: ${titleInSentence(request.plan)}`,
         why: `the account that asked belonged to ${request.requester}, and now belongs to ${person.id}`,
         next: 'ask for it again',
       });
@@ -83,15 +83,15 @@ export class LastCheck {
 
   /** Throws Failed when what is stored is not what was approved, or would mean something else by now. */
   #approvedCommand(request: RequestRecord): ChangeCommand {
-    const what = `Not run: ${planned(request.plan)}`;
-    if (fingerprint(request.plan) !== request.fingerprint)
+    const what = `Not run: ${titleInSentence(request.plan)}`;
+    if (planFingerprint(request.plan) !== request.fingerprint)
       return fail('changed', {
         what,
         why: 'the stored plan is not the one that was approved: somebody changed the store',
         next: `ask an admin to check {root}audit show id:${request.id}`,
       });
     const command = this.#parts.registry.commands.get(request.command);
-    const isSameCommand = command?.action === request.action && riskOf(command.risk, request.plan) === request.risk;
+    const isSameCommand = command?.action === request.action && riskOfPlan(command.risk, request.plan) === request.risk;
     if (!command || !('plan' in command) || !isSameCommand || command.version !== request.plan.version)
       return fail('changed', {
         what,
@@ -108,7 +108,7 @@ export class LastCheck {
     person: Person,
   ): Promise<LastCheckResult | undefined> {
     const { planning, registry, requests } = this.#parts;
-    const values = checkOptions(parseStructured(request.command, request.options, registry, ''), '');
+    const values = checkOptions(parseStructuredCommand(request.command, request.options, registry, ''), '');
     const plan = await planning.plan(command, values, {
       person,
       place: request.place,
@@ -120,7 +120,7 @@ export class LastCheck {
     const approvedRisks = request.plan.risks.flatMap(riskKeys);
     const approved = new Set(approvedRisks);
     const newRisks = plan.risks.filter((risk) => riskKeys(risk).some((key) => !approved.has(key)));
-    if (newRisks.length === 0 && fingerprint(plan, approvedRisks) === request.fingerprint) return undefined;
+    if (newRisks.length === 0 && planFingerprint(plan, approvedRisks) === request.fingerprint) return undefined;
     await this.#assertNotReplanningForever(request);
     const { refused } = await requests.submit(command, request.options, plan, {
       person,
@@ -129,11 +129,13 @@ export class LastCheck {
       replaces: request,
       note: [
         whyAskedAgain(request.plan, newRisks),
-        ...planChanges(command, request.plan, plan, (guest) => planning.label(guest, person, request.place)),
+        ...describePlanChanges(command, request.plan, plan, (guest) =>
+          planning.labelGuest(guest, person, request.place),
+        ),
       ].join('\n'),
     });
     if (refused)
-      return fail('forbidden', { what: `Not run: ${planned(plan)}`, why: refused.why, next: 'ask an admin' });
+      return fail('forbidden', { what: `Not run: ${titleInSentence(plan)}`, why: refused.why, next: 'ask an admin' });
     return { go: false, became: 'superseded' };
   }
 
@@ -148,7 +150,7 @@ export class LastCheck {
     await store.audit([{ at: clock.now(), id: request.id, kind: 'verdict', who: 'bot', body }]);
     if (answer === 'allowed') return { go: true };
     if (answer === 'denied')
-      return fail('forbidden', { what: `Not run: ${planned(request.plan)}`, why, next: 'ask an admin' });
+      return fail('forbidden', { what: `Not run: ${titleInSentence(request.plan)}`, why, next: 'ask an admin' });
     return this.#askForMissingVotes(request, kept, dropped, needs);
   }
 
@@ -157,7 +159,7 @@ export class LastCheck {
     request: RequestRecord,
     kept: readonly Vote[],
     dropped: readonly Vote[],
-    needs: readonly Need[],
+    needs: readonly PolicyNeed[],
   ): Promise<LastCheckResult> {
     const { people } = this.#parts;
     // If a vote were kept although its person has lost a role, it would be counted as before and come back here for ever.
@@ -166,7 +168,7 @@ export class LastCheck {
       return current !== undefined && vote.roles.some((role) => !current.roles.includes(role));
     });
     const withoutRight = [...dropped, ...withFewerRoles];
-    const withoutFactor = kept.filter((vote) => !vote.factor && takesFactor(vote.kind, needs));
+    const withoutFactor = kept.filter((vote) => !vote.factor && needsSecondFactorFor(vote.kind, needs));
     const namesOf = (votes: readonly Vote[]) => votes.map((vote) => people.nameOf(vote.person)).join(', ');
     let note = `${namesOf(withoutRight) || 'somebody'} may no longer approve this`;
     if (withoutFactor.length > 0) note = `${namesOf(withoutFactor)} approved without a second factor that still counts`;
@@ -190,7 +192,7 @@ export class LastCheck {
       earlier = replaces;
     }
     fail('changed', {
-      what: `Not run: ${planned(plan)}`,
+      what: `Not run: ${titleInSentence(plan)}`,
       why: 'its plan changes each time it is made',
       next: 'check what keeps changing there; the schedule asks again when it is due',
     });
@@ -228,11 +230,11 @@ export class LastCheck {
   #mayBeSecondAccount(vote: Vote, { requester }: RequestRecord, counted: readonly Vote[]): boolean {
     if (vote.kind !== 'approve') return false;
     const approvers = counted.filter(({ kind }) => kind === 'approve').map(({ person }) => person);
-    return [requester, ...approvers].some((id) => !this.#parts.people.surelyTwo(id, vote.person));
+    return [requester, ...approvers].some((id) => !this.#parts.people.areDifferentHumans(id, vote.person));
   }
 }
 
-function whyAskedAgain(before: Plan, newRisks: readonly Risk[]): string {
+function whyAskedAgain(before: Plan, newRisks: readonly PlanRisk[]): string {
   if (newRisks.length > 0) return `new since the last plan: ${newRisks.map((risk) => risk.says).join('; ')}`;
   if (!before.guests) return 'the plan changed with an update of Bascule, so it must be approved again';
   return 'the plan changed, so it must be approved again';

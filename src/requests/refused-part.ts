@@ -1,4 +1,4 @@
-import { isTarget, type PlanAspect } from '../access/plan-questions.ts';
+import { isPlanTarget, type PlanAspect } from '../access/plan-questions.ts';
 import type { ChangedGuest } from '../core/changes/change.ts';
 import type { Plan } from '../core/plan.ts';
 import type { RefusedPart } from '../core/policy.ts';
@@ -16,11 +16,17 @@ interface Refusal {
 }
 
 /** Says which guest and which effect a refusal is about, where that is not simply what the person asked for. */
-export function refusedPart({ plan, action, refused, isRaised, label }: Refusal): Omit<RefusedPart, 'why'> | undefined {
+export function describeRefusedPart({
+  plan,
+  action,
+  refused,
+  isRaised,
+  label,
+}: Refusal): Omit<RefusedPart, 'why'> | undefined {
   const { guest } = refused;
   if (!guest) return undefined;
   if (refused.action === action) {
-    if (isTarget(plan, guest)) return undefined;
+    if (isPlanTarget(plan, guest)) return undefined;
     return { lines: [`It also changes ${label(guest)}.`] };
   }
   const countsAs = `it counts as ${refused.action.replace('.', ' ')} (${refused.context.risk}).`;

@@ -1,15 +1,15 @@
 import type { People } from '../access/people.ts';
-import type { Place } from '../core/chat.ts';
+import type { ChatPlace } from '../core/chat.ts';
 import type { RequestRecord } from '../core/request.ts';
 import type { ButtonVerb } from '../core/store.ts';
-import { cannotApprove } from './approvers.ts';
-import type { Override } from './override.ts';
+import { excludedApprovers } from './approvers.ts';
+import type { EmergencyOverride } from './override.ts';
 import type { Planning } from './planning.ts';
 
-export interface RefusedParts {
-  readonly people: Pick<People, 'mayBeHere'>;
+export interface RefusedButtonsParts {
+  readonly people: Pick<People, 'possibleClickers'>;
   readonly planning: Pick<Planning, 'mayDecide'>;
-  readonly override: Pick<Override, 'unheard'>;
+  readonly override: Pick<EmergencyOverride, 'refusalWithoutAlertChannel'>;
 }
 
 const DECISIONS = ['approve', 'deny', 'break-glass'] as const;
@@ -18,18 +18,18 @@ const DECISIONS = ['approve', 'deny', 'break-glass'] as const;
 const SAMPLED_TIMES = 4;
 
 /** Finds the buttons of a waiting request that would refuse whoever presses them in that place, now and until it expires. */
-export function refusedToAll(
+export function buttonsRefusedToAll(
   request: RequestRecord,
-  place: Place,
+  place: ChatPlace,
   now: number,
-  { override, people, planning }: RefusedParts,
+  { override, people, planning }: RefusedButtonsParts,
 ): ReadonlySet<ButtonVerb> {
   const remainingMs = Math.max(0, request.expiresAt - now);
   const times = Array.from({ length: SAMPLED_TIMES }, (_, n) => now + (remainingMs * n) / SAMPLED_TIMES);
-  const everybody = people.mayBeHere;
+  const everybody = people.possibleClickers;
   const somebodyMay = (verb: (typeof DECISIONS)[number]): boolean => {
-    if (verb === 'break-glass' && override.unheard(request.cluster)) return false;
-    const except = verb === 'approve' ? cannotApprove(request) : [];
+    if (verb === 'break-glass' && override.refusalWithoutAlertChannel(request.cluster)) return false;
+    const except = verb === 'approve' ? excludedApprovers(request) : [];
     return everybody.some(
       (person) =>
         !except.includes(person.id) &&

@@ -1,18 +1,18 @@
 import type { People } from '../access/people.ts';
 import type { Config } from '../config/schema.ts';
 import type { Card } from '../core/card.ts';
-import type { Place } from '../core/chat.ts';
+import type { ChatPlace } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
-import { toDecide } from '../core/plan-title.ts';
-import type { Need } from '../core/policy.ts';
+import { titleForApprovers } from '../core/plan-title.ts';
+import type { PolicyNeed } from '../core/policy.ts';
 import type { RequestRecord } from '../core/request.ts';
 import type { Store } from '../core/store.ts';
 import { toSeconds } from '../core/time-units.ts';
-import { isDirect, onPlatform } from '../messages/places.ts';
-import { approversOf, notToCall } from './approvers.ts';
+import { isDirectMessage, mentionsOnPlatform } from '../messages/places.ts';
+import { describeApprovers, peopleNotToMention } from './approvers.ts';
 import type { RequestMessages } from './messages.ts';
 import type { Planning } from './planning.ts';
-import { waitsFor } from './waiting.ts';
+import { describeMissingVotes } from './waiting.ts';
 
 export interface RemindersParts {
   readonly config: Config;
@@ -62,42 +62,42 @@ export class Reminders {
   async #post(request: RequestRecord, stage: Stage): Promise<boolean> {
     const { config, people, planning, messages } = this.#parts;
     // Nobody could answer while the cluster is read-only.
-    if (planning.holds(request.cluster)) return false;
+    if (planning.isReadOnly(request.cluster)) return false;
     const { person, doubt } = await people.identify(request.actor);
     if (doubt) return false;
     const { needs } = planning.judge(request, request.votes, person, request.place);
     const role = needs.find((need) => need.kind === 'approvals')?.role;
     // A plan that only its requester has to confirm is nobody else's business.
     if (role === undefined && !request.votes.some(({ kind }) => kind === 'approve')) return true;
-    const mentionsIn = (place: Place) => this.#accountsToMention(request, role, place);
+    const mentionsIn = (place: ChatPlace) => this.#accountsToMention(request, role, place);
     if (stage === 'remind')
-      return messages.below(request, 'reminder', (place) => this.#reminderCard(request, needs, mentionsIn(place)));
+      return messages.postBelow(request, 'reminder', (place) => this.#reminderCard(request, needs, mentionsIn(place)));
     if (role === undefined) return true;
     const escalateTo = config.clusters[request.cluster]?.approvals.escalateTo ?? [];
-    await messages.callFor(request, (place) => {
-      const onThisPlatform = onPlatform(escalateTo, place.platform);
+    await messages.escalate(request, (place) => {
+      const onThisPlatform = mentionsOnPlatform(escalateTo, place.platform);
       return onThisPlatform.length > 0 ? onThisPlatform : mentionsIn(place);
     });
     return true;
   }
 
   /** Lists the accounts of those who could approve there, or the requester's own once no approval is missing. */
-  #accountsToMention(request: RequestRecord, role: string | undefined, place: Place): readonly string[] {
+  #accountsToMention(request: RequestRecord, role: string | undefined, place: ChatPlace): readonly string[] {
     const { platform } = place;
     if (role === undefined) return request.actor.platform === platform ? [request.actor.id] : [];
-    if (isDirect(place)) return [];
-    return this.#parts.people.holders(role, platform, notToCall(request, role, this.#parts));
+    if (isDirectMessage(place)) return [];
+    return this.#parts.people.mentionsForRole(role, platform, peopleNotToMention(request, role, this.#parts));
   }
 
-  #reminderCard(request: RequestRecord, needs: readonly Need[], mentions: readonly string[]): Card {
+  #reminderCard(request: RequestRecord, needs: readonly PolicyNeed[], mentions: readonly string[]): Card {
     const { people } = this.#parts;
-    const missing = waitsFor(request, {
+    const missing = describeMissingVotes(request, {
       verdict: { needs, why: '' },
       nameOf: (id) => people.nameOf(id),
-      approvers: (role) => approversOf(request, role, this.#parts),
+      approvers: (role) => describeApprovers(request, role, this.#parts),
     });
     return {
-      title: `Still waiting, nobody answered: ${toDecide(request.plan)}`,
+      title: `Still waiting, nobody answered: ${titleForApprovers(request.plan)}`,
       tone: 'warning',
       lines: [`Waiting for ${missing.join(', and for ')}`, 'Next: decide with the buttons on the card above.'],
       mentions,

@@ -1,22 +1,22 @@
 import type { People } from '../access/people.ts';
-import type { RightCode } from '../access/second-factor.ts';
+import type { VerifiedCode } from '../access/second-factor.ts';
 import type { Config } from '../config/schema.ts';
-import type { Actor, Place, Reply } from '../core/chat.ts';
+import type { Actor, ChatPlace, Reply } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
 import type { ChangeCommand } from '../core/command.ts';
 import { Failed, type Failure, fail, failure } from '../core/failure.ts';
 import type { Person } from '../core/person.ts';
 import type { Plan } from '../core/plan.ts';
-import { planned } from '../core/plan-title.ts';
-import type { Verdict } from '../core/policy.ts';
-import { type RequestRecord, stateInWords, type Vote } from '../core/request.ts';
-import type { NewAudit, Store } from '../core/store.ts';
+import { titleInSentence } from '../core/plan-title.ts';
+import type { PolicyVerdict } from '../core/policy.ts';
+import { describeRequestState, type RequestRecord, type Vote } from '../core/request.ts';
+import type { NewAuditEntry, Store } from '../core/store.ts';
 import { HOUR, MINUTE, toMs } from '../core/time-units.ts';
-import { waitedInVain } from '../runs/queue.ts';
-import { buttonsOf, draftOf, refusedEntry, type Submitter, submittedEntries } from './draft.ts';
+import { expiredWhileWaitingNote } from '../runs/queue.ts';
+import { draftRequest, refusalAuditEntry, requestButtons, type Submitter, submissionAuditEntries } from './draft.ts';
 import type { RequestMessages } from './messages.ts';
-import type { Override } from './override.ts';
-import { type Planning, provable } from './planning.ts';
+import type { EmergencyOverride } from './override.ts';
+import { acceptsOwnProof, type Planning } from './planning.ts';
 
 export interface RequestsParts {
   readonly config: Config;
@@ -24,15 +24,15 @@ export interface RequestsParts {
   readonly people: People;
   readonly planning: Planning;
   readonly messages: RequestMessages;
-  readonly override: Override;
+  readonly override: EmergencyOverride;
   readonly clock: Clock;
 }
 
 /** A vote as it arrives, by a button or as a proof. */
-export interface Cast {
+export interface IncomingVote {
   readonly person: Person;
   readonly actor: Actor;
-  readonly place: Place;
+  readonly place: ChatPlace;
   readonly kind: Vote['kind'];
   /** They typed the target's name or number to confirm. */
   readonly typed?: boolean;
@@ -40,7 +40,7 @@ export interface Cast {
   /** The ids of the policies that allowed this vote. */
   readonly policies?: readonly string[];
   /** The checked code of their second factor. */
-  readonly code?: RightCode;
+  readonly code?: VerifiedCode;
 }
 
 /** An approved run starts within five minutes of the last vote or asks again: what people saw must still hold. */
@@ -63,30 +63,30 @@ export class Requests {
     options: Readonly<Record<string, string>>,
     plan: Plan,
     submitter: Submitter & { reply?: Reply },
-  ): Promise<{ readonly request?: RequestRecord; readonly refused?: Verdict }> {
+  ): Promise<{ readonly request?: RequestRecord; readonly refused?: PolicyVerdict }> {
     const { clock, config, store, messages, planning } = this.#parts;
     const now = clock.now();
-    const draft = draftOf(command, options, plan, submitter, {
+    const draft = draftRequest(command, options, plan, submitter, {
       now,
       expiresAt: now + toMs(config.requestHours * HOUR),
     });
     const verdict = planning.judge(draft, [], submitter.person, submitter.place);
     if (verdict.answer === 'denied') {
-      await store.audit([refusedEntry(draft, verdict)]);
+      await store.audit([refusalAuditEntry(draft, verdict)]);
       return { refused: verdict };
     }
     let record = draft;
     if (verdict.answer === 'allowed') record = { ...draft, state: 'approved', approvedAt: now };
     const { taken } = await store.createRequest({
       record,
-      buttons: buttonsOf(record),
+      buttons: requestButtons(record),
       replaces: submitter.replaces?.id,
-      audit: submittedEntries(record, verdict, submitter.replaces),
+      audit: submissionAuditEntries(record, verdict, submitter.replaces),
     });
     if (taken) {
       const [kind = 'it', , value = ''] = taken.slot.split('/');
       fail('conflict', {
-        what: `Not planned: ${planned(plan)}`,
+        what: `Not planned: ${titleInSentence(plan)}`,
         why: `${kind} ${value} belongs to request ${taken.by}, which has not ended yet`,
         next: `choose another one, or cancel that request: {root}run cancel id:${taken.by}`,
       });
@@ -97,7 +97,7 @@ export class Requests {
   }
 
   /** Counts one vote and asks the policies again. Resolves what to show the person who clicked if it was not counted. */
-  async vote(request: RequestRecord, cast: Cast): Promise<Failure | undefined> {
+  async vote(request: RequestRecord, cast: IncomingVote): Promise<Failure | undefined> {
     const { person, kind, policies = [], code } = cast;
     const { store, clock, people } = this.#parts;
     const now = clock.now();
@@ -131,14 +131,14 @@ export class Requests {
    * Counts the requester's own proof for their request as it waits now. Throws Failed when it has ended, is somebody else's,
    * not about an account of theirs, or counted already.
    */
-  async prove(id: string, person: Person, { actor, place }: Pick<Cast, 'actor' | 'place'>): Promise<void> {
+  async prove(id: string, person: Person, { actor, place }: Pick<IncomingVote, 'actor' | 'place'>): Promise<void> {
     const request = await this.#parts.store.request(id);
     const refuse = (kind: 'forbidden' | 'conflict', why: string, next: string) =>
       fail(kind, { what: 'The proof was not counted', why, next });
     if (!request) return refuse('conflict', `there is no request ${id}`, 'ask for it again');
     if (request.requester !== person.id)
       return refuse('forbidden', `only ${this.#parts.people.nameOf(request.requester)} can prove it`, '');
-    if (!provable(request))
+    if (!acceptsOwnProof(request))
       return refuse(
         'forbidden',
         'a signature shows that an account is yours, and this is about something else',
@@ -147,7 +147,7 @@ export class Requests {
     if (request.state !== 'waiting')
       return refuse(
         'conflict',
-        `request ${id} is ${stateInWords(request.state)}`,
+        `request ${id} is ${describeRequestState(request.state)}`,
         'ask for it again if it is still needed',
       );
     const failed = await this.vote(request, { person, actor, place, kind: 'proof' });
@@ -159,18 +159,18 @@ export class Requests {
     const { store, people, clock } = this.#parts;
     const request = await store.request(id);
     if (request?.state !== 'waiting') return;
-    await this.#parts.override.broken(request);
+    await this.#parts.override.raiseAlarm(request);
     if (request.expiresAt <= clock.now()) return this.#expireOne(request, clock.now());
     // In the next three cases the request goes on waiting, and its card says for what.
-    if (this.#parts.planning.holds(request.cluster)) return this.#parts.messages.draw(id);
+    if (this.#parts.planning.isReadOnly(request.cluster)) return this.#parts.messages.draw(id);
     const { person, doubt } = await people.identify(request.actor);
     if (doubt) return this.#parts.messages.draw(id);
     const verdict = this.#parts.planning.judge(request, request.votes, person, request.place);
     if (verdict.answer === 'needs') return this.#parts.messages.draw(id);
     const at = clock.now();
     if (verdict.answer === 'allowed') {
-      if (this.tooLate(request, at)) return this.sendBack(request, request.votes, TOO_LATE);
-      const moved = await store.move(id, ['waiting'], 'approved', { approvedAt: at, note: '' }, [
+      if (this.isApprovalTooOld(request, at)) return this.sendBack(request, request.votes, TOO_LATE);
+      const moved = await store.changeRequestState(id, ['waiting'], 'approved', { approvedAt: at, note: '' }, [
         {
           at,
           id,
@@ -181,7 +181,7 @@ export class Requests {
       ]);
       if (moved) this.onApproved();
     } else {
-      await store.move(id, ['waiting'], 'denied', { endedAt: at, note: verdict.why }, [
+      await store.changeRequestState(id, ['waiting'], 'denied', { endedAt: at, note: verdict.why }, [
         {
           at,
           id,
@@ -201,7 +201,7 @@ export class Requests {
   async recount(): Promise<void> {
     const { people, store, messages } = this.#parts;
     for (const request of await store.requests({ states: ['waiting'], limit: 500 })) {
-      if (request.votes.length === 0 && !messages.unsure.has(request.id)) continue;
+      if (request.votes.length === 0 && !messages.withUnknownRoles.has(request.id)) continue;
       const identities = await Promise.all([request, ...request.votes].map(({ actor }) => people.identify(actor)));
       // While somebody's roles are unknown, the last check would only send it back again.
       if (identities.every(({ doubt }) => doubt === undefined)) await this.reassess(request.id);
@@ -216,15 +216,25 @@ export class Requests {
   ): Promise<'withdrawn' | 'stopping' | 'closed' | 'already-over'> {
     const { store, clock, people } = this.#parts;
     const at = clock.now();
-    const entry = (kind: string, state: string): NewAudit => ({ at, id, kind, who: by, body: { state, policies } });
+    const entry = (kind: string, state: string): NewAuditEntry => ({
+      at,
+      id,
+      kind,
+      who: by,
+      body: { state, policies },
+    });
     const name = people.nameOf(by);
     const cancelled = { endedAt: at, note: `cancelled by ${name}` };
-    if (await store.move(id, ['waiting', 'approved'], 'withdrawn', cancelled, [entry('outcome', 'withdrawn')])) {
+    if (
+      await store.changeRequestState(id, ['waiting', 'approved'], 'withdrawn', cancelled, [
+        entry('outcome', 'withdrawn'),
+      ])
+    ) {
       await this.#parts.messages.changed(id);
       return 'withdrawn';
     }
     const closed = { note: `its result was unknown; ${name} checked and closed it` };
-    if (await store.move(id, ['in-doubt'], 'failed', closed, [entry('outcome', 'closed')])) {
+    if (await store.changeRequestState(id, ['in-doubt'], 'failed', closed, [entry('outcome', 'closed')])) {
       await this.#parts.messages.changed(id);
       // Its locks are free now, so a run that waited for them may start.
       this.onApproved();
@@ -243,21 +253,21 @@ export class Requests {
     const at = clock.now();
     // Another run may hold a request back for so long that nobody remembers what they approved.
     for (const request of await store.requests({ states: ['approved'], limit: 500 }))
-      if (this.tooLate(request, at)) await this.outdated(request);
+      if (this.isApprovalTooOld(request, at)) await this.expireApproval(request);
     for (const request of await store.requests({ states: ['waiting'], limit: 500 }))
       if (request.expiresAt <= at) await this.#expireOne(request, at);
   }
 
   async #expireOne({ id }: RequestRecord, at: number): Promise<void> {
     const note = 'nobody decided in time';
-    await this.#parts.store.move(id, ['waiting'], 'expired', { endedAt: at, note }, [
+    await this.#parts.store.changeRequestState(id, ['waiting'], 'expired', { endedAt: at, note }, [
       { at, id, kind: 'outcome', who: 'bot', body: { state: 'expired' } },
     ]);
     await this.#parts.messages.changed(id);
   }
 
   /** An approval ages from its last vote, not from when votes were counted: that may have waited for the bot or a platform. */
-  tooLate(request: RequestRecord, at: number): boolean {
+  isApprovalTooOld(request: RequestRecord, at: number): boolean {
     const votes = request.votes.filter((vote) => vote.fingerprint === request.fingerprint);
     let approvedAt = request.approvedAt;
     if (votes.length > 0) approvedAt = Math.max(...votes.map((vote) => vote.at));
@@ -268,14 +278,14 @@ export class Requests {
    * Deals with a request that was approved too long ago: its approvers are asked again. A schedule's request that needed no
    * vote ends instead, since nobody could approve it and it would keep its names reserved for nothing.
    */
-  async outdated(request: RequestRecord): Promise<void> {
+  async expireApproval(request: RequestRecord): Promise<void> {
     if (request.actor.platform !== 'bot' || request.votes.length > 0) {
-      const why = request.note === '' ? TOO_LATE : waitedInVain(request.note);
+      const why = request.note === '' ? TOO_LATE : expiredWhileWaitingNote(request.note);
       return this.sendBack(request, request.votes, why);
     }
     const endedAt = this.#parts.clock.now();
     const note = 'another run was in its way for too long; the schedule asks again when it is due';
-    await this.#parts.store.move(request.id, ['approved'], 'expired', { endedAt, note }, [
+    await this.#parts.store.changeRequestState(request.id, ['approved'], 'expired', { endedAt, note }, [
       { at: endedAt, id: request.id, kind: 'outcome', who: 'bot', body: { state: 'expired', note } },
     ]);
     await this.#parts.messages.changed(request.id);
@@ -285,16 +295,22 @@ export class Requests {
   async sendBack({ id }: RequestRecord, dropped: readonly Vote[], note: string): Promise<void> {
     const at = this.#parts.clock.now();
     const persons = [...new Set(dropped.map((vote) => vote.person))];
-    const entry = (kind: string): NewAudit => ({ at, id, kind, who: 'bot', body: { persons, why: note } });
-    const entries: NewAudit[] = [];
+    const entry = (kind: string): NewAuditEntry => ({ at, id, kind, who: 'bot', body: { persons, why: note } });
+    const entries: NewAuditEntry[] = [];
     if (persons.length > 0) entries.push(entry('votes-dropped'));
     entries.push(entry('asks-again'));
-    await this.#parts.store.move(id, ['approved', 'waiting'], 'waiting', { note, dropVotes: persons }, entries);
+    await this.#parts.store.changeRequestState(
+      id,
+      ['approved', 'waiting'],
+      'waiting',
+      { note, dropVotes: persons },
+      entries,
+    );
     await this.#parts.messages.changed(id);
   }
 }
 
-function voteOf({ fingerprint }: RequestRecord, cast: Cast, at: number): Vote {
+function voteOf({ fingerprint }: RequestRecord, cast: IncomingVote, at: number): Vote {
   const { person, actor, place, kind, typed = false, reason, code } = cast;
   const factor = code !== undefined;
   const vote = { person: person.id, kind, actor, place, roles: person.roles, fingerprint, typed, factor };
@@ -302,7 +318,7 @@ function voteOf({ fingerprint }: RequestRecord, cast: Cast, at: number): Vote {
   return { ...vote, at };
 }
 
-function voteEntry({ id }: RequestRecord, vote: Vote, policies: readonly string[]): NewAudit {
+function voteEntry({ id }: RequestRecord, vote: Vote, policies: readonly string[]): NewAuditEntry {
   const { at, kind, person, fingerprint, actor, place, roles, typed, factor, reason } = vote;
   const body: Record<string, unknown> = {
     vote: kind,
@@ -318,7 +334,7 @@ function voteEntry({ id }: RequestRecord, vote: Vote, policies: readonly string[
 }
 
 function noLongerWaiting(request: RequestRecord | undefined): Failure {
-  const state = request ? stateInWords(request.state) : 'gone';
+  const state = request ? describeRequestState(request.state) : 'gone';
   return failure('conflict', {
     what: `Not counted: the request is ${state}`,
     why: request?.plan.title ?? '',

@@ -1,5 +1,5 @@
-import { type RequestRecord, type StepRecord, warningsOf } from '../core/request.ts';
-import { duration } from '../core/text/format.ts';
+import { type RequestRecord, type StepRecord, stepWarnings } from '../core/request.ts';
+import { formatDuration } from '../core/text/format.ts';
 import { toSeconds } from '../core/time-units.ts';
 
 /** These functions write the lines about single steps on the card of a run. */
@@ -37,7 +37,7 @@ function durationSuffix({ startedAt, endedAt }: StepRecord): string {
   if (startedAt === undefined || endedAt === undefined) return '';
   const seconds = toSeconds(endedAt - startedAt);
   if (seconds < 10) return ` (${seconds.toFixed(1)} s)`;
-  return ` (${duration(seconds)})`;
+  return ` (${formatDuration(seconds)})`;
 }
 
 /** Lists the warnings of the steps that are done and stay. Where a run has several steps, each warning names its own. */
@@ -49,7 +49,7 @@ export function stepWarningLines(
   const lines: string[] = [];
   for (const step of steps) {
     if (step.state !== 'done') continue;
-    const [first, ...others] = warningsOf(step).filter((line) => !isAlreadyShown(line));
+    const [first, ...others] = stepWarnings(step).filter((line) => !isAlreadyShown(line));
     if (first === undefined) continue;
     const heading = plan.steps.length > 1 ? `Warning (${step.says})` : 'Warning';
     lines.push(`${heading}: ${first}`, ...others);

@@ -1,6 +1,6 @@
 import type { ClusterReader } from '../core/cluster.ts';
 import type { Plan } from '../core/plan.ts';
-import { hasRight } from '../core/pve/rights.ts';
+import { hasPrivilegeOnPath } from '../core/pve/rights.ts';
 
 /**
  * Proxmox shows a guest's pool only to a token with Pool.Audit on it (VE 9.2, source). So a guest that shows no pool
@@ -16,7 +16,7 @@ export async function withUnseenPools(
   );
   if (policyPools.length === 0 || withoutPool.size === 0) return plan;
   const rights = await reader.permissions();
-  const mayBeIn = policyPools.filter((pool) => !hasRight(rights, `/pool/${pool}`, 'Pool.Audit'));
+  const mayBeIn = policyPools.filter((pool) => !hasPrivilegeOnPath(rights, `/pool/${pool}`, 'Pool.Audit'));
   if (mayBeIn.length === 0) return plan;
   const value = `the bot’s token lacks Pool.Audit, so the rules of ${mayBeIn.join(', ')} hold for every guest`;
   return {

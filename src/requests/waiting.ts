@@ -1,12 +1,12 @@
-import type { Action, Card, Text } from '../core/card.ts';
-import { toDecide } from '../core/plan-title.ts';
-import type { Need } from '../core/policy.ts';
+import type { Card, CardButton, CardText } from '../core/card.ts';
+import { titleForApprovers } from '../core/plan-title.ts';
+import type { PolicyNeed } from '../core/policy.ts';
 import type { RequestRecord } from '../core/request.ts';
 import type { ButtonVerb } from '../core/store.ts';
-import { count, sentence } from '../core/text/format.ts';
-import { endMoment, said } from '../core/text/said.ts';
-import { typedWord } from './forms.ts';
-import { buttonRef, type CardScene, footer, planCard } from './plan-card.ts';
+import { capitalize, countOf } from '../core/text/format.ts';
+import { cardEndTime, cardText } from '../core/text/said.ts';
+import { confirmationWord } from './forms.ts';
+import { buttonRef, planCard, type RequestCardContext, requestFooter } from './plan-card.ts';
 
 /** This is the card of a request that waits for people: what it would do, for whom it waits, and the buttons. */
 
@@ -21,59 +21,60 @@ const VOTED = {
   'break-glass': 'used the EMERGENCY OVERRIDE',
 } as const;
 
-export function waitingCard(request: RequestRecord, scene: CardScene): Card {
+export function waitingRequestCard(request: RequestRecord, scene: RequestCardContext): Card {
   const { facts = [], lines: planLines = [], details = [], ...card } = planCard(request, scene);
   const { needs, why } = scene.verdict;
-  const factLines = facts.map(({ label, value }) => said`${label}: ${value}`);
+  const factLines = facts.map(({ label, value }) => cardText`${label}: ${value}`);
   const roomForFacts = Math.max(0, LINES_READ - planLines.length);
 
-  const lines: Text[] = [...askedAgainLines(request.note), ...planLines, ...factLines.slice(0, roomForFacts)];
-  if (scene.unseen)
+  const lines: CardText[] = [...askedAgainLines(request.note), ...planLines, ...factLines.slice(0, roomForFacts)];
+  if (scene.isHiddenFromApprovers)
     lines.push(
       'Nobody else sees this card. Next: ask in a channel, or ask an admin to add one under alerts: in the config',
     );
-  else if (scene.refused?.has('approve') && needs.some(({ kind }) => kind === 'approvals'))
+  else if (scene.refusedButtons?.has('approve') && needs.some(({ kind }) => kind === 'approvals'))
     lines.push('Nobody may approve this here. Next: ask an admin to add somebody who may');
   if (why) lines.push(`Not now: ${why}`);
   lines.push(statusLine(request, scene));
   return {
     ...card,
-    title: `${stateOf(needs, why)}: ${toDecide(request.plan)}`,
+    title: `${stateOf(needs, why)}: ${titleForApprovers(request.plan)}`,
     lines,
     actions: waitingActions(request, scene),
     details: [...factLines.slice(roomForFacts), ...details],
-    footer: footer(request, scene),
+    footer: requestFooter(request, scene),
   };
 }
 
 /** Says who has voted so far, what is still missing, and until when. */
-function statusLine(request: RequestRecord, scene: CardScene): Text {
+function statusLine(request: RequestRecord, scene: RequestCardContext): CardText {
   const votes = request.votes
     .filter((vote) => vote.fingerprint === request.fingerprint && vote.kind !== 'deny')
     .map((vote) => `${scene.nameOf(vote.person)} ${VOTED[vote.kind]}`);
   const soFar = votes.length > 0 ? votes.join(', ') : `${scene.nameOf(request.requester)} asks`;
-  const until = endMoment(request.expiresAt, scene.now, scene.zone);
+  const until = cardEndTime(request.expiresAt, scene.now, scene.zone);
   let waiting = 'Open';
-  if (scene.verdict.needs.length > 0) waiting = `Waiting for ${waitsFor(request, scene).join(', and for ')}`;
-  return said`${soFar}. ${waiting} until ${until}`;
+  if (scene.verdict.needs.length > 0)
+    waiting = `Waiting for ${describeMissingVotes(request, scene).join(', and for ')}`;
+  return cardText`${soFar}. ${waiting} until ${until}`;
 }
 
 /** The first line of the note says why people are asked again. Each further line is one change of the plan. */
 function askedAgainLines(note: string): readonly string[] {
   const [why, ...changes] = note.split('\n');
   if (!why) return [];
-  return [`Asked again: ${why}`, ...changes.map(sentence)];
+  return [`Asked again: ${why}`, ...changes.map(capitalize)];
 }
 
-function stateOf(needs: readonly Need[], why: string): string {
+function stateOf(needs: readonly PolicyNeed[], why: string): string {
   if (why !== '') return 'On hold';
   return needs.some(({ kind }) => kind === 'approvals') ? 'Approval needed' : 'Confirmation needed';
 }
 
 /** Describes what is still missing. Each phrase is worded to follow "waiting for". */
-export function waitsFor(
+export function describeMissingVotes(
   request: RequestRecord,
-  { approvers, nameOf, verdict }: Pick<CardScene, 'approvers' | 'nameOf' | 'verdict'>,
+  { approvers, nameOf, verdict }: Pick<RequestCardContext, 'approvers' | 'nameOf' | 'verdict'>,
 ): readonly string[] {
   const { needs } = verdict;
   const requester = nameOf(request.requester);
@@ -82,15 +83,15 @@ export function waitsFor(
   for (const need of needs) {
     if (need.kind !== 'approvals') continue;
     const noun = need.have > 0 ? 'more approval' : 'approval';
-    let phrase = `${count(need.need - need.have, noun)} (${approvers(need.role)})`;
+    let phrase = `${countOf(need.need - need.have, noun)} (${approvers(need.role)})`;
     if (factorOf === 'approvers') phrase += ', each with a second factor';
     if (need.orProof) phrase += `, or for ${requester} to ${PROVE}`;
     phrases.push(phrase);
   }
 
-  const misses = (kind: Need['kind']) => needs.some((need) => need.kind === kind);
+  const misses = (kind: PolicyNeed['kind']) => needs.some((need) => need.kind === kind);
   const requesterTasks: string[] = [];
-  if (misses('typed-confirmation')) requesterTasks.push(`type ${typedWord(request)}`);
+  if (misses('typed-confirmation')) requesterTasks.push(`type ${confirmationWord(request)}`);
   else if (misses('confirmation')) requesterTasks.push('confirm');
   if (misses('reason')) requesterTasks.push('give a reason');
   if (factorOf === 'requester') requesterTasks.push('use the second factor');
@@ -101,11 +102,11 @@ export function waitsFor(
 
 const PROVE = 'prove by a signature that the account is theirs';
 
-function waitingActions(request: RequestRecord, { refused, verdict }: CardScene): Action[] {
+function waitingActions(request: RequestRecord, { refusedButtons, verdict }: RequestCardContext): CardButton[] {
   const { needs, why } = verdict;
-  const misses = (...kinds: Need['kind'][]) => needs.some(({ kind }) => kinds.includes(kind));
+  const misses = (...kinds: PolicyNeed['kind'][]) => needs.some(({ kind }) => kinds.includes(kind));
   const needsApproval = misses('approvals');
-  const buttons: (Omit<Action, 'ref'> & { readonly verb: ButtonVerb })[] = [];
+  const buttons: (Omit<CardButton, 'ref'> & { readonly verb: ButtonVerb })[] = [];
   if (misses('confirmation', 'typed-confirmation', 'reason')) {
     // It runs at once only where nobody else has to agree.
     let label = needsApproval ? 'Confirm' : 'Run it';
@@ -121,6 +122,6 @@ function waitingActions(request: RequestRecord, { refused, verdict }: CardScene)
   buttons.push({ verb: 'withdraw', label: 'Cancel request' });
   if (needsApproval) buttons.push({ verb: 'break-glass', label: 'Emergency override…' });
   return buttons
-    .filter(({ verb }) => !refused?.has(verb))
+    .filter(({ verb }) => !refusedButtons?.has(verb))
     .map(({ verb, ...action }) => ({ ref: buttonRef(request.id, verb, request.fingerprint), ...action }));
 }

@@ -1,29 +1,34 @@
-import type { Cluster } from '../core/cluster.ts';
+import type { ClusterWriter } from '../core/cluster.ts';
 import { fail } from '../core/failure.ts';
 import {
-  canonical,
+  canonicalJson,
   type Effect,
-  type Filling,
-  fillHoles,
+  fillPlaceholders,
   isApiCall,
   isNodeCall,
   type Json,
-  MARKER,
+  type PlaceholderValues,
   type Plan,
   type Probe,
+  RUN_MARKER,
 } from '../core/plan.ts';
-import { revertsStep } from './settings-left.ts';
+import { isRevertOfStep } from './settings-left.ts';
 
 /**
  * This is the writer that a run gets: it does the effects of its approved plan and no others, with the named holes filled.
  * An effect that is not in the plan is a bug or an attack; either way it is not sent. `signedBy` is written behind the
  * run's marker in what Proxmox keeps. It is no part of the approved plan, since it names those who approved.
  */
-export function approvedWriter(writer: Cluster, plan: Plan, filling: Filling, signedBy = ''): Cluster {
+export function restrictToApprovedPlan(
+  writer: ClusterWriter,
+  plan: Plan,
+  filling: PlaceholderValues,
+  signedBy = '',
+): ClusterWriter {
   const allowed = new Set<string>();
-  for (const step of plan.steps) for (const { call } of [step, ...(step.undo ?? [])]) allowed.add(canonical(call));
+  for (const step of plan.steps) for (const { call } of [step, ...(step.undo ?? [])]) allowed.add(canonicalJson(call));
   const isApproved = (call: Effect): boolean =>
-    allowed.has(canonical(call)) || (isApiCall(call) && plan.steps.some((step) => revertsStep(call, step)));
+    allowed.has(canonicalJson(call)) || (isApiCall(call) && plan.steps.some((step) => isRevertOfStep(call, step)));
   return {
     name: writer.name,
     followTask: (upid, onLog) => writer.followTask(upid, onLog),
@@ -52,16 +57,16 @@ export function approvedWriter(writer: Cluster, plan: Plan, filling: Filling, si
 function withSignature(call: Effect, signedBy: string): Effect {
   if (!isApiCall(call) || signedBy === '') return call;
   const sign = (value: Json): Json => {
-    if (typeof value === 'string' && value.endsWith(MARKER)) return `${value} ${signedBy}`;
+    if (typeof value === 'string' && value.endsWith(RUN_MARKER)) return `${value} ${signedBy}`;
     return value;
   };
   const params = Object.entries(call.params).map(([name, value]) => [name, sign(value)] as const);
   return { ...call, params: Object.fromEntries(params) as typeof call.params };
 }
 
-function withHolesFilled(value: Effect | Probe, filling: Filling, name: string): Json {
+function withHolesFilled(value: Effect | Probe, filling: PlaceholderValues, name: string): Json {
   try {
-    return fillHoles(value as unknown as Json, filling);
+    return fillPlaceholders(value as unknown as Json, filling);
   } catch (error) {
     return fail(
       'internal',

@@ -2,26 +2,26 @@ import { isNodeCall, type PlannedStep } from '../core/plan.ts';
 import type { StoredStep } from '../core/store.ts';
 
 /** The commands to type after a step went wrong. The node program logs every call of a run and how it ended. */
-export function linesByHand({ byHand = [], call }: PlannedStep, run: string): readonly string[] {
+export function manualCleanupLines({ byHand = [], call }: PlannedStep, run: string): readonly string[] {
   const lines = byHand.map((line) => line.replaceAll('{run}', run));
   if (isNodeCall(call)) lines.push(`ssh root@${call.node} journalctl -t bascule-node -g ${run}`);
   return lines;
 }
 
 /** Describes what a step leaves on purpose. It is undefined if the plan says nothing, or what the step made is not known. */
-export function staying({ stays }: PlannedStep, { result }: StoredStep): string | undefined {
+export function describeWhatStays({ stays }: PlannedStep, { result }: StoredStep): string | undefined {
   if (!stays?.includes('{made}')) return stays;
   if (typeof result !== 'string') return undefined;
   return stays.replaceAll('{made}', () => result);
 }
 
 /** Describes what earlier steps made, such as the backup that brings back what a later step may have destroyed. */
-export function madeBefore(steps: readonly PlannedStep[], rows: readonly StoredStep[]): readonly string[] {
+export function describeWhatStepsMade(steps: readonly PlannedStep[], rows: readonly StoredStep[]): readonly string[] {
   const lines: string[] = [];
   for (const [n, step] of steps.entries()) {
     const doneRow = rows.find((row) => row.n === n && row.state === 'done');
     if (!doneRow || !step.stays?.includes('{made}')) continue;
-    const line = staying(step, doneRow);
+    const line = describeWhatStays(step, doneRow);
     if (line !== undefined) lines.push(line);
   }
   return lines;

@@ -1,7 +1,7 @@
 import type { Clock } from '../core/clock.ts';
 import type { Notice } from '../core/schedule.ts';
 import type { Store } from '../core/store.ts';
-import { clock, duration } from '../core/text/format.ts';
+import { formatClockTime, formatDuration } from '../core/text/format.ts';
 import { HOUR, MINUTE, toMs, toSeconds } from '../core/time-units.ts';
 
 const SIGN_EVERY_MS = toMs(MINUTE);
@@ -11,7 +11,7 @@ const LONG_ABSENCE_MS = toMs(HOUR);
 const REPORTED_GAP_MS = toMs(5 * MINUTE);
 
 /** A long time in which no bot was the leader. It is stored as JSON. */
-export interface Absence {
+export interface BotAbsence {
   /** When a bot led again, in epoch milliseconds. */
   readonly until: number;
   /** How long it lasted. */
@@ -22,14 +22,14 @@ export interface Absence {
  * A time in which nothing was monitored, in epoch milliseconds. Nobody could be notified then, since every message goes
  * through the store.
  */
-export interface Gap {
+export interface MonitoringGap {
   readonly from: number;
   readonly until: number;
   readonly cause: 'stopped' | 'crashed' | 'stalled';
 }
 
 /** Tells a restart from a long absence. The leader writes a sign of life to the store every minute and when it stops. */
-export class Alive {
+export class DowntimeTracker {
   readonly #store: Pick<Store, 'setting' | 'saveSetting'>;
   readonly #clock: Clock;
   #signedAt = Number.NEGATIVE_INFINITY;
@@ -44,21 +44,21 @@ export class Alive {
    * Resolves the last long absence. It stays stored for later starts, since an outage often ends in several. Ask once,
    * before the first sign of life is written.
    */
-  async absence(): Promise<Absence | undefined> {
+  async absence(): Promise<BotAbsence | undefined> {
     const until = this.#clock.now();
     const aliveAt = Number(await this.#store.setting('alive'));
     if (aliveAt > 0 && until - aliveAt > LONG_ABSENCE_MS)
-      await this.#store.saveSetting('absence', JSON.stringify({ until, ms: until - aliveAt } satisfies Absence));
+      await this.#store.saveSetting('absence', JSON.stringify({ until, ms: until - aliveAt } satisfies BotAbsence));
     const stored = await this.#store.setting('absence');
     if (stored === undefined) return undefined;
-    return JSON.parse(stored) as Absence;
+    return JSON.parse(stored) as BotAbsence;
   }
 
   /**
    * Resolves the time since a bot last monitored, if that is long. A start that fails does not end the gap, so it stays
    * stored until {@link started}. Ask once, before the first sign of life is written.
    */
-  async gapBeforeStart(): Promise<Gap | undefined> {
+  async gapBeforeStart(): Promise<MonitoringGap | undefined> {
     const until = this.#clock.now();
     const { from, cause } = await this.#gapBeginning();
     if (from > 0) await this.#store.saveSetting('gap', JSON.stringify({ from, cause }));
@@ -67,9 +67,9 @@ export class Alive {
     return undefined;
   }
 
-  async #gapBeginning(): Promise<Omit<Gap, 'until'>> {
+  async #gapBeginning(): Promise<Omit<MonitoringGap, 'until'>> {
     const stored = await this.#store.setting('gap');
-    if (stored) return JSON.parse(stored) as Omit<Gap, 'until'>;
+    if (stored) return JSON.parse(stored) as Omit<MonitoringGap, 'until'>;
     const from = Number(await this.#store.setting('alive'));
     const neverSignedOff = (await this.#store.setting('leading')) === 'yes';
     return { from, cause: neverSignedOff ? 'crashed' : 'stopped' };
@@ -83,7 +83,7 @@ export class Alive {
    * Returns the time since the last call, if that is long: the process was paused, or waited for its store. The monotonic
    * clock must agree, since a clock that was set forward is no gap.
    */
-  standstill(): Gap | undefined {
+  gapSinceLastTick(): MonitoringGap | undefined {
     const until = this.#clock.now();
     const monotonicMs = performance.now();
     const last = this.#lastTick;
@@ -93,12 +93,12 @@ export class Alive {
   }
 
   async signOff(): Promise<void> {
-    await this.sign(0);
+    await this.writeSignOfLife(0);
     await this.#store.saveSetting('leading', 'no');
   }
 
   /** Writes a sign of life, unless the last one is younger than `everyMs`. */
-  async sign(everyMs = SIGN_EVERY_MS): Promise<void> {
+  async writeSignOfLife(everyMs = SIGN_EVERY_MS): Promise<void> {
     const now = this.#clock.now();
     if (Math.abs(now - this.#signedAt) < everyMs) return;
     this.#signedAt = now;
@@ -106,9 +106,9 @@ export class Alive {
   }
 }
 
-export function gapNotice(cluster: string, { from, until, cause }: Gap, zone: string): Notice {
-  const began = clock(toSeconds(from), zone, until);
-  const ended = clock(toSeconds(until), zone, until);
+export function monitoringGapNotice(cluster: string, { from, until, cause }: MonitoringGap, zone: string): Notice {
+  const began = formatClockTime(toSeconds(from), zone, until);
+  const ended = formatClockTime(toSeconds(until), zone, until);
   const minutes = Math.round((until - from) / toMs(MINUTE));
   const explanations = {
     stopped: `Bascule was stopped at ${began}, and runs again since ${ended}.`,
@@ -120,7 +120,7 @@ export function gapNotice(cluster: string, { from, until, cause }: Gap, zone: st
   return {
     key: `gap/${from}`,
     card: {
-      title: `NOT monitored for ${duration(minutes * MINUTE)}: cluster ${cluster}`,
+      title: `NOT monitored for ${formatDuration(minutes * MINUTE)}: cluster ${cluster}`,
       tone: cause === 'stopped' ? 'plain' : 'warning',
       lines,
     },

@@ -1,23 +1,24 @@
-import type { Cluster, ProbeAnswer, Trace } from '../core/cluster.ts';
+import type { ClusterWriter, ProbeAnswer, StepTrace } from '../core/cluster.ts';
 import { Failed } from '../core/failure.ts';
 import type { PlannedStep } from '../core/plan.ts';
 import type { RequestRecord } from '../core/request.ts';
-import type { NewAudit, StoredStep } from '../core/store.ts';
+import type { NewAuditEntry, StoredStep } from '../core/store.ts';
 import type { StepWork } from './journaled-step.ts';
 import type { RunnerParts } from './parts.ts';
-import type { SameGuest } from './same-guest.ts';
+import type { SameGuestCheck } from './same-guest.ts';
 import { performStep } from './step.ts';
 
 /** The rows of undo calls are numbered from here on, behind the plan's own steps. Each step has room for ten. */
-export const UNDO_FROM = 1000;
-export const undoRow = (stepNumber: number, undoIndex: number): number => UNDO_FROM + stepNumber * 10 + undoIndex;
+export const FIRST_UNDO_ROW = 1000;
+export const undoRowNumber = (stepNumber: number, undoIndex: number): number =>
+  FIRST_UNDO_ROW + stepNumber * 10 + undoIndex;
 
 /** What the parts of one run share. */
-export interface RunScene {
+export interface RunContext {
   readonly parts: RunnerParts;
   readonly request: RequestRecord;
-  readonly writer: Cluster;
-  readonly sameGuest: SameGuest;
+  readonly writer: ClusterWriter;
+  readonly sameGuest: SameGuestCheck;
   readonly signal: AbortSignal;
   /** Why nothing more may begin, if the bot was away for long. What is under way is still followed to its end. */
   readonly cutOff: string | undefined;
@@ -27,13 +28,13 @@ export interface RunScene {
  * The stored rows of one run, and the only way to a call: each call is written down before and after it is sent. A row's
  * number `n` is the index of its step in the plan, or the number of an undo row.
  */
-export class Journal {
+export class RunJournal {
   readonly #parts: RunnerParts;
   readonly #request: RequestRecord;
-  readonly #context: RunScene;
+  readonly #context: RunContext;
   #rows: readonly StoredStep[] = [];
 
-  constructor(context: RunScene) {
+  constructor(context: RunContext) {
     this.#parts = context.parts;
     this.#request = context.request;
     this.#context = context;
@@ -56,7 +57,7 @@ export class Journal {
   }
 
   isDone(name: string): boolean {
-    return this.#rows.some((row) => row.n < UNDO_FROM && row.name === name && row.state === 'done');
+    return this.#rows.some((row) => row.n < FIRST_UNDO_ROW && row.name === name && row.state === 'done');
   }
 
   /** Sends the call, or goes on with it where an earlier process has left it. */
@@ -103,7 +104,7 @@ export class Journal {
 
   /** Asks the cluster what is so now. A cluster that does not answer gives `unknown`. */
   async probe(probe: PlannedStep['probe'], row?: StoredStep): Promise<ProbeAnswer> {
-    let trace: Trace = { run: this.#request.id, intentAt: row?.startedAt ?? this.#request.startedAt ?? 0 };
+    let trace: StepTrace = { run: this.#request.id, intentAt: row?.startedAt ?? this.#request.startedAt ?? 0 };
     if (row?.upid) trace = { ...trace, upid: row.upid };
     try {
       return await this.#context.writer.probe(probe, trace);
@@ -113,7 +114,7 @@ export class Journal {
     }
   }
 
-  auditEntry(kind: string, body: NewAudit['body']): NewAudit {
+  auditEntry(kind: string, body: NewAuditEntry['body']): NewAuditEntry {
     return { at: this.#parts.clock.now(), id: this.#request.id, kind, who: 'bot', body };
   }
 }

@@ -1,8 +1,8 @@
 import type { Clock } from '../core/clock.ts';
-import type { Cluster, ProbeAnswer, TaskEnd, Trace } from '../core/cluster.ts';
+import type { ClusterWriter, ProbeAnswer, StepTrace, TaskResult } from '../core/cluster.ts';
 import { Failed } from '../core/failure.ts';
 import type { Effect, Probe } from '../core/plan.ts';
-import { withWarnings } from '../core/request.ts';
+import { noteWithWarnings } from '../core/request.ts';
 import type { StoredStep } from '../core/store.ts';
 import { throwIfInterrupted, unlessInterrupted } from './interrupted.ts';
 
@@ -25,7 +25,7 @@ export interface StepWork {
 }
 
 export interface StepTools {
-  readonly writer: Cluster;
+  readonly writer: ClusterWriter;
   readonly clock: Clock;
   /** The id of the run. */
   readonly run: string;
@@ -71,7 +71,7 @@ export class JournaledStep {
   /** They go into the note if the step ends as done. */
   warnings: readonly string[] = [];
   #row: StoredStep;
-  #taskEnd: TaskEnd | undefined;
+  #taskEnd: TaskResult | undefined;
 
   constructor(work: StepWork, row: StoredStep, tools: StepTools) {
     this.work = work;
@@ -84,7 +84,7 @@ export class JournaledStep {
   }
 
   /** How the task of the latest call ended, once that has been seen. */
-  get taskEnd(): TaskEnd | undefined {
+  get taskEnd(): TaskResult | undefined {
     return this.#taskEnd;
   }
 
@@ -102,7 +102,7 @@ export class JournaledStep {
     return this.tools.clock.now() - (this.#row.startedAt ?? 0);
   }
 
-  get #trace(): Trace {
+  get #trace(): StepTrace {
     const { startedAt, upid } = this.#row;
     const trace = { run: this.tools.run, intentAt: startedAt ?? this.tools.clock.now() };
     return upid ? { ...trace, upid } : trace;
@@ -129,7 +129,7 @@ export class JournaledStep {
   async end(state: 'done' | 'failed' | 'in-doubt', why: string, { ours = false } = {}): Promise<StoredStep> {
     const interruptions = state === 'failed' ? await this.#interruptions() : [];
     const warnings = state === 'done' ? this.warnings : [];
-    const note = withWarnings([why, ...interruptions].join('\n'), warnings);
+    const note = noteWithWarnings([why, ...interruptions].join('\n'), warnings);
     return this.#write({ state, note, ours, endedAt: this.tools.clock.now() }, 'result');
   }
 
@@ -167,7 +167,7 @@ export class JournaledStep {
    * Follows a task to its end, and keeps its warnings and its result. A task may take hours. A bot that stops does not
    * wait for it, since its UPID is in the journal.
    */
-  async awaitTask(upid: string): Promise<TaskEnd> {
+  async awaitTask(upid: string): Promise<TaskResult> {
     const following = this.tools.writer.followTask(upid, (line) => this.log(line));
     const end = await unlessInterrupted(following, this.tools).finally(() => throwIfInterrupted(this.tools.signal));
     this.#taskEnd = end;
@@ -189,13 +189,13 @@ export class JournaledStep {
 }
 
 /** The first line is the exit status. The others are what the task's log says of the cause. */
-export function describeTaskFailure({ cause = [], exit, killed }: TaskEnd): string {
+export function describeTaskFailure({ cause = [], exit, killed }: TaskResult): string {
   if (killed) return `the task was killed: ${exit}`;
   return [exit, ...cause].join('\n');
 }
 
 /** The failure of a task is a warning too, since its step may end as done all the same. */
-function taskWarnings(end: TaskEnd): readonly string[] {
+function taskWarnings(end: TaskResult): readonly string[] {
   if (!end.ok) return [describeTaskFailure(end)];
   if (end.warnings === 0) return [];
   if (end.warned?.length) return end.warned;

@@ -1,4 +1,4 @@
-import type { ProbeAnswer, TaskEnd } from '../core/cluster.ts';
+import type { ProbeAnswer, TaskResult } from '../core/cluster.ts';
 import { Failed } from '../core/failure.ts';
 import { isNodeCall } from '../core/plan.ts';
 import type { StoredStep } from '../core/store.ts';
@@ -69,7 +69,7 @@ export class LostAnswer {
   async continueFrom(seen: ProbeAnswer, reason: string): Promise<StoredStep> {
     const step = this.#step;
     // The task is read even now, for its warnings and for the cause of a failure.
-    let taskEnd: TaskEnd | undefined;
+    let taskEnd: TaskResult | undefined;
     const isOurs = seen.state === 'done' || seen.state === 'partial';
     if (isOurs && (await this.#becameTask(seen))) taskEnd = await this.#findTaskEnd(seen);
     if (taskEnd) step.update({ upid: step.row.upid ?? seen.upid });
@@ -120,7 +120,7 @@ export class LostAnswer {
   }
 
   /** A probe may find a task that nobody has followed. Resolves undefined if there is none, or its node does not answer. */
-  async #findTaskEnd({ upid }: ProbeAnswer): Promise<TaskEnd | undefined> {
+  async #findTaskEnd({ upid }: ProbeAnswer): Promise<TaskResult | undefined> {
     const step = this.#step;
     if (step.taskEnd || upid === undefined) return step.taskEnd;
     try {

@@ -2,7 +2,7 @@ import { fail } from '../core/failure.ts';
 import type { NodeReader } from '../core/nodes.ts';
 
 /** Stands in for the nodes of a cluster without `shell:` in the config. Each question fails and says what SSH is needed for. */
-export function noNodes(cluster: string): NodeReader {
+export function nodesWithoutSsh(cluster: string): NodeReader {
   const refusing = (purpose: string) => async () =>
     fail('unavailable', {
       what: `The nodes of ${cluster} were not asked`,
@@ -22,18 +22,18 @@ export function noNodes(cluster: string): NodeReader {
     logins: refusing('seeing who can log in to the nodes'),
     lostGuest: refusing('starting the guests of a node that is off'),
     webSites: refusing('publishing web sites'),
-    reached: refusing('publishing web sites'),
+    checkReach: refusing('publishing web sites'),
     versions: refusing('finding a file in snapshots'),
     stat: refusing('finding a file in snapshots'),
     show: refusing('reading a file of a container'),
-    below: refusing('finding a file in snapshots'),
+    folderContents: refusing('finding a file in snapshots'),
     knowsStorages: refusing('seeing the volumes of a guest'),
-    tellsTies: refusing('recovering a guest'),
-    closesCopies: refusing('restoring files'),
-    checksFolders: refusing('restoring files'),
+    reportsNodeTies: refusing('recovering a guest'),
+    restrictsCopiesToRoot: refusing('restoring files'),
+    undoChecksFolders: refusing('restoring files'),
     opensBindMounts: refusing('restoring files'),
-    packed: refusing('reading a replica'),
-    async *pack() {
+    measureArchive: refusing('reading a replica'),
+    async *streamArchive() {
       yield await refusing('reading a replica')();
     },
     dryRun: refusing('changing what is inside a container'),

@@ -3,21 +3,21 @@ import { Failed, fail } from '../core/failure.ts';
 import type { NodeReader, NodeWriter, SshConnection } from '../core/nodes.ts';
 import type { NodeCall } from '../core/plan.ts';
 import {
-  ambiguityIn,
-  corrected,
-  type OldListing,
-  oldListing,
-  oldListingByFiles,
-  UPDATE_PROGRAM,
-  unlistedIn,
+  correctOldZfsListing,
+  findVolumeAmbiguity,
+  HOW_TO_UPDATE_NODE_PROGRAM,
+  type OldZfsListing,
+  readOldZfsListing,
+  readOldZfsListingByFiles,
+  unlistedDatasets,
 } from '../core/pve/old-listing.ts';
-import { zfsVolumeOf } from '../core/pve/zfs-volumes.ts';
+import { parseZfsVolid } from '../core/pve/zfs-volumes.ts';
 
 /**
  * Keeps a node program from before 1.5.0 away from volumes that it would mix up. Every read and every step passes here,
  * so it also holds for a run that was approved before the bot was updated.
  */
-export function guardingOldPrograms(ssh: SshConnection, cluster: Pick<ClusterConnection, 'reader'>): SshConnection {
+export function withOldProgramGuard(ssh: SshConnection, cluster: Pick<ClusterConnection, 'reader'>): SshConnection {
   const guard = new OldProgramGuard(ssh.reader, cluster);
   return { ...ssh, reader: guardedReader(ssh.reader, guard), writer: guardedWriter(ssh.writer, guard) };
 }
@@ -44,9 +44,9 @@ class OldProgramGuard {
     const [first] = zfs.volumes;
     const isCurrentProgram = first ? first.storage !== undefined : await this.#nodes.knowsStorages(node);
     if (isCurrentProgram) return zfs;
-    const listing = await oldListing(node, zfs, { reader: this.#cluster.reader(), nodes: this.#nodes });
+    const listing = await readOldZfsListing(node, zfs, { reader: this.#cluster.reader(), nodes: this.#nodes });
     if (zfs.here) assertAllVolumesListed(node, listing);
-    return corrected(listing);
+    return correctOldZfsListing(listing);
   }
 
   /** Does `work` with the volume as that node's program wants it named. */
@@ -89,16 +89,16 @@ class OldProgramGuard {
   }
 
   /** Resolves undefined for a current program. Throws Failed where an old one would get the volume or snapshot wrong. */
-  async #checkedOldListing(node: string, { vmid, from }: VolumeQuery): Promise<OldListing | undefined> {
+  async #checkedOldListing(node: string, { vmid, from }: VolumeQuery): Promise<OldZfsListing | undefined> {
     const listing = await this.#listingIfOldProgram(node, vmid);
     if (!listing) return undefined;
-    const ambiguity = ambiguityIn(listing);
+    const ambiguity = findVolumeAmbiguity(listing);
     if (ambiguity) failAsTooOld(node, `could take one disk of ${vmid} for another: ${ambiguity}`);
     if (from !== undefined && !/^\w[\w.:-]*$/.test(from)) failAsTooOld(node, `cannot use a snapshot called "${from}"`);
     return listing;
   }
 
-  async #listingIfOldProgram(node: string, vmid: number): Promise<OldListing | undefined> {
+  async #listingIfOldProgram(node: string, vmid: number): Promise<OldZfsListing | undefined> {
     try {
       if (!this.#nodes.has(node) || (await this.#nodes.knowsStorages(node))) return undefined;
       return await this.#readListing(node, vmid);
@@ -109,21 +109,21 @@ class OldProgramGuard {
     }
   }
 
-  async #readListing(node: string, vmid: number): Promise<OldListing> {
+  async #readListing(node: string, vmid: number): Promise<OldZfsListing> {
     const sources = { reader: this.#cluster.reader(), nodes: this.#nodes };
     try {
-      return await oldListing(node, await this.#nodes.zfsSnapshots(node, vmid), sources);
+      return await readOldZfsListing(node, await this.#nodes.zfsSnapshots(node, vmid), sources);
     } catch (error) {
       const isForbidden = error instanceof Failed && error.failure.kind === 'forbidden';
       if (!isForbidden) throw error;
-      const listing = await oldListingByFiles(node, vmid, sources);
+      const listing = await readOldZfsListingByFiles(node, vmid, sources);
       if (!listing) throw error;
       return listing;
     }
   }
 }
 
-const shortVolumeName = (volume: string | undefined) => volume && (zfsVolumeOf(volume)?.volume ?? volume);
+const shortVolumeName = (volume: string | undefined) => volume && (parseZfsVolid(volume)?.volume ?? volume);
 
 const snapshotArgument = ({ from }: NodeCall['args']) => (typeof from === 'string' ? from : undefined);
 
@@ -132,13 +132,13 @@ function failAsTooOld(node: string, harm: string): never {
     what: `Nothing was done on ${node}`,
     // Some cards show only the reason, so it names the way out too.
     why: `The program on ${node} needs an update (bascule setup node). Before 1.5.0 it ${harm}`,
-    next: UPDATE_PROGRAM,
+    next: HOW_TO_UPDATE_NODE_PROGRAM,
     sent: 'no',
   });
 }
 
-function assertAllVolumesListed(node: string, listing: OldListing): void {
-  const [dataset] = unlistedIn(listing);
+function assertAllVolumesListed(node: string, listing: OldZfsListing): void {
+  const [dataset] = unlistedDatasets(listing);
   if (dataset === undefined) return;
   fail('unavailable', {
     what: `The volumes of guest ${listing.zfs.vmid} are unknown`,
@@ -158,13 +158,15 @@ function guardedReader(nodes: NodeReader, guard: OldProgramGuard): NodeReader {
       guard.withVolumeName(node, { vmid, volume, from }, (name) => nodes.stat(node, vmid, path, from, name)),
     show: (node, vmid, path, from, volume) =>
       guard.withVolumeName(node, { vmid, volume, from }, (name) => nodes.show(node, vmid, path, from, name)),
-    below: (node, vmid, path, from, volume) =>
-      guard.withVolumeName(node, { vmid, volume, from }, (name) => nodes.below(node, vmid, path, from, name)),
-    packed: (node, source) =>
-      guard.withVolumeName(node, source, (name) => nodes.packed(node, { ...source, volume: name ?? source.volume })),
-    async *pack(node, args) {
+    folderContents: (node, vmid, path, from, volume) =>
+      guard.withVolumeName(node, { vmid, volume, from }, (name) => nodes.folderContents(node, vmid, path, from, name)),
+    measureArchive: (node, source) =>
+      guard.withVolumeName(node, source, (name) =>
+        nodes.measureArchive(node, { ...source, volume: name ?? source.volume }),
+      ),
+    async *streamArchive(node, args) {
       const volume = await guard.volumeFor(node, args);
-      yield* nodes.pack(node, volume === undefined ? args : { ...args, volume });
+      yield* nodes.streamArchive(node, volume === undefined ? args : { ...args, volume });
     },
     async dryRun(call) {
       await guard.assertSafeToChange(call);

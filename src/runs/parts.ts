@@ -18,7 +18,7 @@ export type LastCheckResult =
     };
 
 /** What the runner asks of the rest of the bot, and reports to it. */
-export interface RunnerSide {
+export interface RunnerHooks {
   /** Plans again, and checks guards and votes once more, right before the first step. */
   lastCheck(request: RequestRecord): Promise<LastCheckResult>;
   /** Reports that something on the card of the request has changed. */
@@ -29,7 +29,7 @@ export interface RunnerSide {
    * Says why guests of that node may be running there by now, or undefined if it is still off. No bot has monitored the
    * node for `unmonitoredSeconds`.
    */
-  mayRunAgain(cluster: string, off: OffNode, unmonitoredSeconds: number): Promise<string | undefined>;
+  whyNodeMayBeOn(cluster: string, off: OffNode, unmonitoredSeconds: number): Promise<string | undefined>;
   nameOf(personId: string): string;
 }
 
@@ -40,7 +40,7 @@ export interface RunnerParts {
   readonly ssh: ReadonlyMap<string, SshConnection>;
   readonly clock: Clock;
   readonly log: Log;
-  readonly side: RunnerSide;
+  readonly side: RunnerHooks;
   /** If it is set, the runner takes only the requests of this cluster. */
   readonly cluster?: string;
   /** Says whether the requests of a cluster are left to another runner. */

@@ -1,5 +1,5 @@
-import type { Change, ChangeKind } from '../core/changes/change.ts';
-import { changesOf } from '../core/changes/of-step.ts';
+import type { ChangeKind, PlanChange } from '../core/changes/change.ts';
+import { changesOfPlan } from '../core/changes/of-step.ts';
 import { Failed } from '../core/failure.ts';
 import type { RequestRecord, RequestState } from '../core/request.ts';
 
@@ -28,17 +28,17 @@ const LONG_CHANGES: ReadonlySet<ChangeKind> = new Set([
 ]);
 
 /** In these states a request has begun and holds its locks. */
-export const HOLDING: readonly RequestState[] = ['running', 'undoing', 'in-doubt'];
+export const LOCK_HOLDING_STATES: readonly RequestState[] = ['running', 'undoing', 'in-doubt'];
 
 /** Each lane has its own places, so that long runs never hold up short ones. An emergency needs no place. */
-export type Lane = 'emergency' | 'short' | 'long';
+export type RunLane = 'emergency' | 'short' | 'long';
 
 type WithPlan = Pick<RequestRecord, 'plan'>;
 
 /** A stored plan may hold a call that this version does not know. Its own run reports that; it must not stop the others. */
-function knownChanges({ plan }: WithPlan): readonly Change[] {
+function knownChanges({ plan }: WithPlan): readonly PlanChange[] {
   try {
-    return changesOf(plan);
+    return changesOfPlan(plan);
   } catch (error) {
     if (error instanceof Failed) return [];
     throw error;
@@ -47,23 +47,23 @@ function knownChanges({ plan }: WithPlan): readonly Change[] {
 
 const recoveries = (request: WithPlan) => knownChanges(request).filter((change) => change.kind === 'recover');
 
-const isLong = (change: Change): boolean =>
+const isLong = (change: PlanChange): boolean =>
   LONG_CHANGES.has(change.kind) || (change.kind === 'replication' && change.how === 'run');
 
-export function laneOf(request: WithPlan): Lane {
+export function runLaneOf(request: WithPlan): RunLane {
   if (recoveries(request).length > 0) return 'emergency';
   return knownChanges(request).some(isLong) ? 'long' : 'short';
 }
 
 /** A run that this process works on. */
-export interface Admitted {
-  readonly lane: Lane;
+export interface AdmittedRun {
+  readonly lane: RunLane;
   /** When this process took it up, in epoch milliseconds. */
   readonly since: number;
 }
 
 /** Returns the note of a request whose lane is full, and otherwise undefined. */
-export function waitsForPlace(lane: Lane, runs: readonly Admitted[], now: number): string | undefined {
+export function fullLaneNote(lane: RunLane, runs: readonly AdmittedRun[], now: number): string | undefined {
   if (lane === 'emergency') return undefined;
   const inLane = runs.filter((run) => run.lane === lane);
   const holdingPlaces = inLane.filter((run) => lane === 'long' || now - run.since < SHORT_RUN_MS);
@@ -73,7 +73,7 @@ export function waitsForPlace(lane: Lane, runs: readonly Admitted[], now: number
 }
 
 /** Returns the note of a request that needs a lock which `holder` has. */
-export function waitsForRun(request: WithPlan, holder: RequestRecord): string {
+export function waitingForRunNote(request: WithPlan, holder: RequestRecord): string {
   const sharesGuest = sharedLocks(request, holder).some((lock) => lock.startsWith('guest/'));
   const where = sharesGuest ? 'on the same guest' : 'that may not run at the same time';
   const waits = `waits for run ${holder.id} ${where} (${holder.command})`;
@@ -82,30 +82,33 @@ export function waitsForRun(request: WithPlan, holder: RequestRecord): string {
 }
 
 /** Rewords the note of a waiting run once its approval has expired. */
-export const waitedInVain = (note: string): string =>
+export const expiredWhileWaitingNote = (note: string): string =>
   `it was approved too long ago, and could not start within 5 min\n${note.replace(/^waits/, 'it waited')}`;
 
 const sharedLocks = (a: WithPlan, b: WithPlan): readonly string[] =>
   a.plan.locks.filter((lock) => b.plan.locks.includes(lock));
 
 /** Picks the other requests that want or hold a lock of this one. */
-export const rivalsOf = (request: RequestRecord, others: readonly RequestRecord[]): readonly RequestRecord[] =>
+export const requestsSharingLocks = (
+  request: RequestRecord,
+  others: readonly RequestRecord[],
+): readonly RequestRecord[] =>
   others.filter((other) => other.id !== request.id && sharedLocks(request, other).length > 0);
 
 /**
  * A recovery has proved that the guest's node is off, so whatever a run did with the guest there has ended. It waits only
  * for another recovery, which may be starting the same guest on a node that is up.
  */
-export function overtakes(request: WithPlan, holder: WithPlan): boolean {
+export function recoveryOvertakes(request: WithPlan, holder: WithPlan): boolean {
   const nodesOff = recoveries(request).map(({ from }) => from);
   return nodesOff.length > 0 && recoveries(holder).every(({ target }) => nodesOff.includes(target));
 }
 
 /** The card that asks for the approval of a recovery has this line for each other run on its guest. */
-export function rivalLine(request: WithPlan, rival: RequestRecord): string {
+export function describeRivalRun(request: WithPlan, rival: RequestRecord): string {
   const run = `Run ${rival.id} (${rival.command})`;
   const state = rival.state === 'in-doubt' ? 'ended with its result UNKNOWN' : 'has not ended';
-  if (overtakes(request, rival))
+  if (recoveryOvertakes(request, rival))
     return `${run} on this guest ${state}. This does not wait for it, and that run changes the guest no more.`;
   return `${run} on this guest ${state}. This waits for it, so that the guest does not run twice.`;
 }

@@ -1,17 +1,17 @@
-import { canTurnBack, type PlannedStep } from '../core/plan.ts';
+import { canUndoAfterLastStep, type PlannedStep } from '../core/plan.ts';
 import { type RequestRecord, STOPPED_ON_REQUEST } from '../core/request.ts';
 import type { StoredStep } from '../core/store.ts';
-import { approvedWriter } from './approved-effects.ts';
-import { linesByHand, madeBefore } from './by-hand.ts';
-import { runWriter } from './effects.ts';
+import { restrictToApprovedPlan } from './approved-effects.ts';
+import { describeWhatStepsMade, manualCleanupLines } from './by-hand.ts';
+import { routingWriter } from './effects.ts';
 import { throwIfInterrupted } from './interrupted.ts';
-import { Journal, UNDO_FROM } from './journal.ts';
+import { FIRST_UNDO_ROW, RunJournal } from './journal.ts';
 import type { RunnerParts } from './parts.ts';
-import { hasWaited, sinceLastSign } from './pauses.ts';
-import { SameGuest } from './same-guest.ts';
-import { groupsOf, type Numbered, sideBySide } from './side-by-side.ts';
-import { signature } from './signature.ts';
-import { Undoing } from './undoing.ts';
+import { lastStepHasWaited, secondsSinceLastStep } from './pauses.ts';
+import { SameGuestCheck } from './same-guest.ts';
+import { groupParallelSteps, type NumberedStep, runStepsInParallel } from './side-by-side.ts';
+import { runSignature } from './signature.ts';
+import { RunUndo } from './undoing.ts';
 
 /** Ends the run. It is called only once the steps that run beside each other have ended. */
 type EndRun = () => Promise<void>;
@@ -22,12 +22,12 @@ interface StepInDoubt {
 }
 
 /** Takes one run from wherever its journal stands to its end. */
-export class Run {
+export class PlanRun {
   readonly #parts: RunnerParts;
   readonly #request: RequestRecord;
-  readonly #journal: Journal;
-  readonly #undoing: Undoing;
-  readonly #sameGuest: SameGuest;
+  readonly #journal: RunJournal;
+  readonly #undoing: RunUndo;
+  readonly #sameGuest: SameGuestCheck;
   readonly #signal: AbortSignal;
   readonly #cutOff: string | undefined;
   /** A line for each step that failed or was skipped while the run went on. */
@@ -52,25 +52,30 @@ export class Run {
     const approvers = request.votes
       .filter(({ kind, fingerprint }) => kind === 'approve' && fingerprint === request.fingerprint)
       .map(({ person }) => parts.side.nameOf(person));
-    const signedBy = signature(parts.side.nameOf(request.requester), approvers);
-    const writer = approvedWriter(runWriter(connection, id, parts), plan, { run: id, approvedAt }, signedBy);
-    this.#sameGuest = new SameGuest(request, connection.lookout, parts, signal);
+    const signedBy = runSignature(parts.side.nameOf(request.requester), approvers);
+    const writer = restrictToApprovedPlan(
+      routingWriter(connection, id, parts),
+      plan,
+      { run: id, approvedAt },
+      signedBy,
+    );
+    this.#sameGuest = new SameGuestCheck(request, connection.guestLookup, parts, signal);
     const context = { parts, request, writer, sameGuest: this.#sameGuest, signal, cutOff };
-    this.#journal = new Journal(context);
-    this.#undoing = new Undoing(context, this.#journal, connection.lookout);
+    this.#journal = new RunJournal(context);
+    this.#undoing = new RunUndo(context, this.#journal, connection.guestLookup);
   }
 
   async finish(): Promise<void> {
     const { plan } = this.#request;
     await this.#journal.load();
-    this.#unattendedSeconds = sinceLastSign(this.#journal.rows, this.#parts.clock.now());
+    this.#unattendedSeconds = secondsSinceLastStep(this.#journal.rows, this.#parts.clock.now());
     if (this.#request.state === 'undoing') return this.#undo(this.#whyUndoing());
-    for (const group of groupsOf(plan.steps)) {
+    for (const group of groupParallelSteps(plan.steps)) {
       const endRun = await this.#performGroup(group);
       if (endRun) return endRun();
     }
     // Somebody may have cancelled while the last step ran. A run that cannot be undone counts as done all the same.
-    if (canTurnBack(plan) && (await this.#isCancelled())) return this.#startUndo(STOPPED_ON_REQUEST);
+    if (canUndoAfterLastStep(plan) && (await this.#isCancelled())) return this.#startUndo(STOPPED_ON_REQUEST);
     if (this.#stepsInDoubt.length > 0) return this.#endWithStepsInDoubt();
     if (this.#failureLines.length === 0) return this.#end('done', '', []);
     const summary = `${this.#failureLines.length} of ${plan.steps.length} steps did not work`;
@@ -83,7 +88,7 @@ export class Run {
   }
 
   /** Steps that have begun come first, and are followed to their end even when nothing more may begin. */
-  async #performGroup(group: readonly Numbered[]): Promise<EndRun | undefined> {
+  async #performGroup(group: readonly NumberedStep[]): Promise<EndRun | undefined> {
     const [first] = group;
     if (first && group.length === 1) return this.#performStep(first);
 
@@ -91,7 +96,7 @@ export class Run {
     const begun = group.filter(({ n }) => this.#journal.hasBegun(n));
     const notBegun = group.filter(({ n }) => !this.#journal.hasBegun(n));
     let endRun: EndRun | undefined;
-    await sideBySide([...begun, ...notBegun], async (step) => {
+    await runStepsInParallel([...begun, ...notBegun], async (step) => {
       if (endRun && !this.#journal.hasBegun(step.n)) return;
       endRun = (await this.#performStep(step)) ?? endRun;
       this.#unfinished.delete(step.planned.name);
@@ -100,7 +105,7 @@ export class Run {
   }
 
   /** Resolves how the run ends if it goes no further, and otherwise undefined. */
-  async #performStep({ n, planned }: Numbered): Promise<EndRun | undefined> {
+  async #performStep({ n, planned }: NumberedStep): Promise<EndRun | undefined> {
     // A step that has begun is followed to its end, even after a cancel and a restart.
     const isNew = !this.#journal.hasBegun(n);
     if (isNew && (await this.#isCancelled())) return () => this.#startUndo(STOPPED_ON_REQUEST);
@@ -149,7 +154,7 @@ export class Run {
     // Nothing is undone: the earlier steps were for a guest that is gone, and their undo would now hit another one.
     const left = [
       ...(await this.#undoing.leftByIndependentSteps()),
-      ...madeBefore(this.#request.plan.steps, this.#journal.rows),
+      ...describeWhatStepsMade(this.#request.plan.steps, this.#journal.rows),
     ];
     return () => this.#end('failed', `${planned.says}: not done, ${objection}`, left);
   }
@@ -175,7 +180,7 @@ export class Run {
 
   /** After a long absence of the bot, the run is neither continued nor undone: nobody would expect either any more. */
   async #endAfterAbsence(why: string): Promise<void> {
-    const begun = this.#journal.rows.filter(({ n, state }) => n < UNDO_FROM && state !== 'pending');
+    const begun = this.#journal.rows.filter(({ n, state }) => n < FIRST_UNDO_ROW && state !== 'pending');
     const results = begun.map(({ says, state, note }) => {
       if (state === 'done') return `${says}: done`;
       return `${says}: ${note.replaceAll('\n', '; ')}`;
@@ -194,18 +199,18 @@ export class Run {
     const hasEnded = row !== undefined && row.state !== 'pending' && row.state !== 'intent';
     if (!whileOff || hasEnded) return undefined;
     const wasResumed = this.#unattendedSeconds !== undefined;
-    if (!wasResumed && !hasWaited(this.#journal.rows, this.#parts.clock.now())) return undefined;
-    return this.#parts.side.mayRunAgain(this.#request.cluster, whileOff, this.#unattendedSeconds ?? 0);
+    if (!wasResumed && !lastStepHasWaited(this.#journal.rows, this.#parts.clock.now())) return undefined;
+    return this.#parts.side.whyNodeMayBeOn(this.#request.cluster, whileOff, this.#unattendedSeconds ?? 0);
   }
 
   #whyUndoing(): string {
-    const failed = this.#journal.rows.find((row) => row.n < UNDO_FROM && row.state === 'failed');
+    const failed = this.#journal.rows.find((row) => row.n < FIRST_UNDO_ROW && row.state === 'failed');
     if (failed) return `${failed.says} failed: ${failed.note}`;
     return this.#request.note || STOPPED_ON_REQUEST;
   }
 
   async #startUndo(note: string): Promise<void> {
-    await this.#parts.store.move(this.#request.id, ['running'], 'undoing', { note }, [
+    await this.#parts.store.changeRequestState(this.#request.id, ['running'], 'undoing', { note }, [
       this.#journal.auditEntry('undo', { why: note }),
     ]);
     await this.#parts.side.changed(this.#request.id);
@@ -228,8 +233,8 @@ export class Run {
   }
 
   async #endInDoubt(planned: PlannedStep, row: StoredStep): Promise<void> {
-    const left = [`${planned.says}: ${row.note}`, ...linesByHand(planned, this.#request.id)];
-    left.push(...madeBefore(this.#request.plan.steps.slice(0, row.n), this.#journal.rows));
+    const left = [`${planned.says}: ${row.note}`, ...manualCleanupLines(planned, this.#request.id)];
+    left.push(...describeWhatStepsMade(this.#request.plan.steps.slice(0, row.n), this.#journal.rows));
     const later = this.#request.plan.steps.slice(row.n + 1).map((step) => step.says);
     if (later.length > 0) left.push(`Not begun: ${later.join('; ')}`);
     await this.#end('in-doubt', `it is unknown whether "${planned.name}" took effect`, left);
@@ -248,9 +253,13 @@ export class Run {
   async #end(state: 'done' | 'failed' | 'in-doubt', note: string, left: readonly string[]): Promise<void> {
     const endedAt = this.#parts.clock.now();
     const upids = this.#journal.rows.map(({ upid }) => upid).filter(Boolean);
-    await this.#parts.store.move(this.#request.id, ['running', 'undoing'], state, { endedAt, note, left }, [
-      this.#journal.auditEntry('outcome', { state, note, left, upids }),
-    ]);
+    await this.#parts.store.changeRequestState(
+      this.#request.id,
+      ['running', 'undoing'],
+      state,
+      { endedAt, note, left },
+      [this.#journal.auditEntry('outcome', { state, note, left, upids })],
+    );
     await this.#parts.side.changed(this.#request.id);
   }
 }

@@ -1,13 +1,22 @@
-import { fingerprint } from '../core/plan.ts';
+import { planFingerprint } from '../core/plan.ts';
 import type { RequestRecord } from '../core/request.ts';
-import { LostLead, type NewAudit } from '../core/store.ts';
-import { duration } from '../core/text/format.ts';
+import { LostLead, type NewAuditEntry } from '../core/store.ts';
+import { formatDuration } from '../core/text/format.ts';
 import { toSeconds } from '../core/time-units.ts';
-import type { Absence } from './downtime.ts';
+import type { BotAbsence } from './downtime.ts';
 import { Interrupted } from './interrupted.ts';
 import type { RunnerParts } from './parts.ts';
-import { type Admitted, HOLDING, type Lane, laneOf, overtakes, rivalsOf, waitsForPlace, waitsForRun } from './queue.ts';
-import { Run } from './run.ts';
+import {
+  type AdmittedRun,
+  fullLaneNote,
+  LOCK_HOLDING_STATES,
+  type RunLane,
+  recoveryOvertakes,
+  requestsSharingLocks,
+  runLaneOf,
+  waitingForRunNote,
+} from './queue.ts';
+import { PlanRun } from './run.ts';
 
 const PLAN_WAS_ALTERED =
   'the stored plan is not the one that was approved: somebody changed the store. Check the audit';
@@ -15,10 +24,10 @@ const PLAN_WAS_ALTERED =
 /** Runs approved requests, one at a time for each guest, and resumes what an earlier process left. It never plans. */
 export class Runner {
   readonly #parts: RunnerParts;
-  readonly #running = new Map<string, Admitted & { readonly ended: Promise<void> }>();
+  readonly #running = new Map<string, AdmittedRun & { readonly ended: Promise<void> }>();
   readonly #stop = new AbortController();
   /** The bot's last long absence. Runs that began before it begin no further step. It is set before the first `wake`. */
-  absence: Absence | undefined;
+  absence: BotAbsence | undefined;
   #waking: Promise<void> = Promise.resolve();
 
   constructor(parts: RunnerParts) {
@@ -49,7 +58,7 @@ export class Runner {
     const ready = await store.requests({ states: ['running', 'undoing', 'approved'], cluster, limit: 200 });
     for (const request of [...ready].reverse()) {
       if (leaves?.(request.cluster) || this.#running.has(request.id)) continue;
-      const lane = laneOf(request);
+      const lane = runLaneOf(request);
       const waitNote = await this.#whyItWaits(request, lane);
       if (waitNote !== undefined) {
         await this.#setNote(request, waitNote);
@@ -63,12 +72,12 @@ export class Runner {
   }
 
   /** Resolves undefined if the request may begin. It then holds its locks, unless it is an emergency that overtakes. */
-  async #whyItWaits(request: RequestRecord, lane: Lane): Promise<string | undefined> {
+  async #whyItWaits(request: RequestRecord, lane: RunLane): Promise<string | undefined> {
     const { clock, store } = this.#parts;
     // A run that an earlier process has begun goes on even if its lane is full.
     const isNew = request.state === 'approved';
     if (isNew) {
-      const laneIsFull = waitsForPlace(lane, [...this.#running.values()], clock.now());
+      const laneIsFull = fullLaneNote(lane, [...this.#running.values()], clock.now());
       if (laneIsFull !== undefined) return laneIsFull;
     }
     const holderId = await store.lock(request.id, request.plan.locks);
@@ -76,27 +85,32 @@ export class Runner {
     const rivals = await this.#findRivals(request);
     const holder = rivals.find((rival) => rival.id === holderId);
     if (!holder) return `waits for run ${holderId}`;
-    const mayOvertake = isNew && lane === 'emergency' && overtakes(request, holder);
-    if (!mayOvertake) return waitsForRun(request, holder);
+    const mayOvertake = isNew && lane === 'emergency' && recoveryOvertakes(request, holder);
+    if (!mayOvertake) return waitingForRunNote(request, holder);
     // An emergency takes the locks of others only after its last check.
-    const blocker = rivals.find((rival) => HOLDING.includes(rival.state) && !overtakes(request, rival));
-    return blocker && waitsForRun(request, blocker);
+    const blocker = rivals.find(
+      (rival) => LOCK_HOLDING_STATES.includes(rival.state) && !recoveryOvertakes(request, rival),
+    );
+    return blocker && waitingForRunNote(request, blocker);
   }
 
   async #findRivals(request: RequestRecord): Promise<readonly RequestRecord[]> {
-    return rivalsOf(request, await this.#parts.store.requests({ states: ['approved', ...HOLDING], limit: 500 }));
+    return requestsSharingLocks(
+      request,
+      await this.#parts.store.requests({ states: ['approved', ...LOCK_HOLDING_STATES], limit: 500 }),
+    );
   }
 
   /** Resolves whether the request now holds all its locks. An emergency takes them from the runs that it overtakes. */
   async #takeLocks(request: RequestRecord): Promise<boolean> {
-    const rivals = laneOf(request) === 'emergency' ? await this.#findRivals(request) : [];
-    const overtaken = rivals.filter((rival) => overtakes(request, rival)).map(({ id }) => id);
+    const rivals = runLaneOf(request) === 'emergency' ? await this.#findRivals(request) : [];
+    const overtaken = rivals.filter((rival) => recoveryOvertakes(request, rival)).map(({ id }) => id);
     return (await this.#parts.store.lock(request.id, request.plan.locks, overtaken)) === undefined;
   }
 
   async #setNote(request: RequestRecord, note: string): Promise<void> {
     if (request.note === note) return;
-    await this.#parts.store.move(request.id, [request.state], request.state, { note }, []);
+    await this.#parts.store.changeRequestState(request.id, [request.state], request.state, { note }, []);
     await this.#parts.side.changed(request.id);
   }
 
@@ -112,8 +126,8 @@ export class Runner {
       // The request is read again: it may have been sent back and approved once more during the last check, and time
       // limits count from the later approval.
       const begun = (await this.#parts.store.request(request.id)) ?? request;
-      if (fingerprint(begun.plan) !== begun.fingerprint) return await this.#endInDoubt(begun, PLAN_WAS_ALTERED);
-      await new Run(this.#parts, begun, this.#stop.signal, this.#whyCutOff(begun)).finish();
+      if (planFingerprint(begun.plan) !== begun.fingerprint) return await this.#endInDoubt(begun, PLAN_WAS_ALTERED);
+      await new PlanRun(this.#parts, begun, this.#stop.signal, this.#whyCutOff(begun)).finish();
     } catch (error) {
       if (error instanceof Interrupted) return;
       if (!(error instanceof LostLead))
@@ -130,7 +144,7 @@ export class Runner {
 
   #whyCutOff({ startedAt }: RequestRecord): string | undefined {
     if (!this.absence || startedAt === undefined || startedAt >= this.absence.until) return undefined;
-    return `the bot was away for ${duration(toSeconds(this.absence.ms))} in the middle of this run`;
+    return `the bot was away for ${formatDuration(toSeconds(this.absence.ms))} in the middle of this run`;
   }
 
   /**
@@ -142,7 +156,7 @@ export class Runner {
     if (state !== 'running' || !clusters.has(cluster)) return false;
     if ((await store.steps(id)).length > 0 || (await store.stopAsked(id))) return false;
     const why = 'the bot ended before the first step';
-    return store.move(id, ['running'], 'approved', {}, [
+    return store.changeRequestState(id, ['running'], 'approved', {}, [
       { at: clock.now(), id, kind: 'looks-again', who: 'bot', body: { why } },
     ]);
   }
@@ -156,9 +170,13 @@ export class Runner {
       if (begun.some((row) => row.n === n)) left.push(...byHand);
     const endedAt = this.#parts.clock.now();
     const upids = rows.map(({ upid }) => upid).filter(Boolean);
-    await this.#parts.store.move(request.id, ['running', 'undoing'], 'in-doubt', { endedAt, note, left }, [
-      { at: endedAt, id: request.id, kind: 'outcome', who: 'bot', body: { state: 'in-doubt', note, left, upids } },
-    ]);
+    await this.#parts.store.changeRequestState(
+      request.id,
+      ['running', 'undoing'],
+      'in-doubt',
+      { endedAt, note, left },
+      [{ at: endedAt, id: request.id, kind: 'outcome', who: 'bot', body: { state: 'in-doubt', note, left, upids } }],
+    );
     await this.#parts.side.changed(request.id);
   }
 
@@ -167,11 +185,17 @@ export class Runner {
     const { store, clock, side } = this.#parts;
     const check = await side.lastCheck(request);
     const at = clock.now();
-    const entry = (kind: string, body: NewAudit['body']): NewAudit => ({ at, id: request.id, kind, who: 'bot', body });
+    const entry = (kind: string, body: NewAuditEntry['body']): NewAuditEntry => ({
+      at,
+      id: request.id,
+      kind,
+      who: 'bot',
+      body,
+    });
     if (check.go) {
       // If the request was sent back and approved again meanwhile, it has lost its locks, perhaps to another run.
       if (!(await this.#takeLocks(request))) return false;
-      const moved = await store.move(request.id, ['approved'], 'running', { startedAt: at, note: '' }, [
+      const moved = await store.changeRequestState(request.id, ['approved'], 'running', { startedAt: at, note: '' }, [
         entry('run', { fingerprint: request.fingerprint }),
       ]);
       if (moved) await side.changed(request.id);
@@ -179,7 +203,7 @@ export class Runner {
     }
     if (check.failure) {
       const note = `${check.failure.why.replace(/\.$/, '')}. Nothing was changed\nNext: ${check.failure.next}`;
-      await store.move(request.id, ['approved'], 'failed', { endedAt: at, note }, [
+      await store.changeRequestState(request.id, ['approved'], 'failed', { endedAt: at, note }, [
         entry('outcome', { state: 'failed', failure: check.failure }),
       ]);
     }

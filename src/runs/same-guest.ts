@@ -2,12 +2,12 @@ import { type ChangedGuest, type GuestChange, isGuestChange } from '../core/chan
 import { changesOfStep } from '../core/changes/of-step.ts';
 import type { Clock } from '../core/clock.ts';
 import { Failed } from '../core/failure.ts';
-import type { GuestLookout, GuestNow } from '../core/guest-now.ts';
-import { fillHoles, isKeepRecord, MARKER, type PlannedStep } from '../core/plan.ts';
+import type { CurrentGuest, GuestLookup } from '../core/guest-now.ts';
+import { fillPlaceholders, isRecordWrite, type PlannedStep, RUN_MARKER } from '../core/plan.ts';
 import { hasMarker } from '../core/pve/guest-config.ts';
 import { guestLabel } from '../core/pve/guest-label.ts';
 import type { RequestRecord } from '../core/request.ts';
-import { fewAtOnce } from '../core/slices.ts';
+import { mapWithLimit } from '../core/slices.ts';
 import { toMs } from '../core/time-units.ts';
 import type { RunnerParts } from './parts.ts';
 
@@ -24,18 +24,18 @@ interface CheckedChange {
  * A drain takes hours, and people work in Proxmox meanwhile. So before each call a run checks whether the number still
  * belongs to the guest that was approved, and whether that guest is as the step expects it.
  */
-export class SameGuest {
+export class SameGuestCheck {
   readonly #request: RequestRecord;
-  readonly #lookout: GuestLookout;
+  readonly #lookout: GuestLookup;
   readonly #clock: Clock;
   readonly #store: RunnerParts['store'];
   readonly #signal: AbortSignal;
   /** The changes of each step. Plans of earlier versions name no guests, so their runs go on without these checks. */
   readonly #changes: readonly (readonly GuestChange[])[];
   /** Each guest, by vmid, as it was before the latest step that changes it. */
-  readonly #before = new Map<number, GuestNow>();
+  readonly #before = new Map<number, CurrentGuest>();
 
-  constructor(request: RequestRecord, lookout: GuestLookout, { clock, store }: RunnerParts, signal: AbortSignal) {
+  constructor(request: RequestRecord, lookout: GuestLookup, { clock, store }: RunnerParts, signal: AbortSignal) {
     this.#request = request;
     const { guests, steps } = request.plan;
     this.#changes = guests ? steps.map(changesToCheck) : [];
@@ -70,7 +70,7 @@ export class SameGuest {
 
   /** Describes what step `n` has done to running guests although it failed, in lines for its card. */
   async interruptions(n: number, startedAt: number): Promise<readonly string[]> {
-    const lines = await fewAtOnce(this.#checkedChanges(n), async ({ change, guest }) => {
+    const lines = await mapWithLimit(this.#checkedChanges(n), async ({ change, guest }) => {
       const before = this.#before.get(guest.vmid);
       const wasRunning = before ? before.status === 'running' : impliesRunning(change);
       if (!wasRunning || !mayInterrupt(change)) return [];
@@ -118,7 +118,7 @@ export class SameGuest {
   async #firstObjection(n: number, findObjection: (checked: CheckedChange) => Promise<string | undefined>) {
     const overtaken = await this.#whyOvertaken(n);
     if (overtaken !== undefined) return overtaken;
-    const objections = await fewAtOnce(this.#checkedChanges(n), (checked) =>
+    const objections = await mapWithLimit(this.#checkedChanges(n), (checked) =>
       findObjection(checked).catch((error: unknown) => {
         if (!(error instanceof Failed)) throw error;
         return `${guestLabel(checked.guest)} could not be checked first: ${error.failure.why}`;
@@ -127,8 +127,8 @@ export class SameGuest {
     return objections.find((why) => why !== undefined);
   }
 
-  #readGuest(n: number, { node, type, vmid }: ChangedGuest): Promise<GuestNow | undefined> {
-    return this.#lookout.now({ node: this.#expectedNode(n, vmid) ?? node, type, vmid });
+  #readGuest(n: number, { node, type, vmid }: ChangedGuest): Promise<CurrentGuest | undefined> {
+    return this.#lookout.find({ node: this.#expectedNode(n, vmid) ?? node, type, vmid });
   }
 
   /** The node on which step `n` expects the guest. Steps of HA and of jobs expect none: they work wherever it is. */
@@ -150,7 +150,7 @@ export class SameGuest {
   }
 
   /** Resolves undefined for a guest that cannot be read, as for one that is gone. */
-  async #tryReadGuest(n: number, guest: ChangedGuest): Promise<GuestNow | undefined> {
+  async #tryReadGuest(n: number, guest: ChangedGuest): Promise<CurrentGuest | undefined> {
     try {
       return await this.#readGuest(n, guest);
     } catch (error) {
@@ -160,12 +160,12 @@ export class SameGuest {
   }
 
   /** The first `stepsSent` steps of this run may themselves have changed the name or the MAC address of the guest. */
-  async #whyAnotherGuest(found: GuestNow, guest: ChangedGuest, stepsSent: number): Promise<string | undefined> {
+  async #whyAnotherGuest(found: CurrentGuest, guest: ChangedGuest, stepsSent: number): Promise<string | undefined> {
     const { id, createdAt } = this.#request;
     const isAnother = `another guest now has this number: ${guest.vmid} is no longer the ${guest.name} that was approved`;
     if (found.type !== guest.type) return isAnother;
     if (guest.isNew) {
-      const marker = fillHoles(MARKER, { run: id });
+      const marker = fillPlaceholders(RUN_MARKER, { run: id });
       return hasMarker(found.description, marker) ? undefined : isAnother;
     }
     const earlierChanges = this.#changes.slice(0, stepsSent).flat();
@@ -184,7 +184,7 @@ export class SameGuest {
   }
 
   /** A guest that was stopped meanwhile is no objection to a move: it moves, and stays off. */
-  #whyUnexpectedState(found: GuestNow, { change, guest }: CheckedChange, n: number): string | undefined {
+  #whyUnexpectedState(found: CurrentGuest, { change, guest }: CheckedChange, n: number): string | undefined {
     const label = guestLabel(guest);
     const node = this.#expectedNode(n, guest.vmid) ?? found.node;
     const hasArrived = change.kind === 'move' && change.target === found.node;
@@ -204,7 +204,7 @@ const guestChanges = ({ call, probe }: PlannedStep): readonly GuestChange[] =>
 
 function changesToCheck(step: PlannedStep): readonly GuestChange[] {
   // A step that only writes a record of the bot does not touch the guest.
-  return isKeepRecord(step.call) ? [] : guestChanges(step);
+  return isRecordWrite(step.call) ? [] : guestChanges(step);
 }
 
 function needsCheck(change: GuestChange): boolean {
@@ -226,14 +226,14 @@ const mayInterrupt = ({ kind }: GuestChange): boolean => ['move', 'stop', 'rollb
 const impliesRunning = (change: GuestChange): boolean =>
   change.kind === 'stop' || (change.kind === 'move' && change.running);
 
-function wasRestarted(found: GuestNow, before: GuestNow | undefined, stepMs: number): boolean {
+function wasRestarted(found: CurrentGuest, before: CurrentGuest | undefined, stepMs: number): boolean {
   // A VM that is migrated live has another process on the other node.
   if (found.type === 'qemu' && before !== undefined && before.node !== found.node) return false;
   if (before?.pid !== undefined && found.pid !== undefined) return before.pid !== found.pid;
   return found.uptime !== undefined && toMs(found.uptime) < stepMs;
 }
 
-function describeGuestDown(found: GuestNow, change: GuestChange): readonly string[] {
+function describeGuestDown(found: CurrentGuest, change: GuestChange): readonly string[] {
   if (change.kind === 'stop' && change.how !== 'reboot') return [];
   const down = `${guestLabel(found)} is DOWN on ${found.node}: it ran before, and does not run now.`;
   // A guest that is half rolled back must not be started.

@@ -1,5 +1,5 @@
-import type { Settings } from '../core/guest-settings.ts';
-import { type Call, isApiCall, type PlannedStep, type Probe, type UndoCall } from '../core/plan.ts';
+import type { GuestSettings } from '../core/guest-settings.ts';
+import { type ApiCall, isApiCall, type PlannedStep, type Probe, type UndoCall } from '../core/plan.ts';
 
 /**
  * Proxmox writes new settings down as pending, and then applies them one by one. It refuses the call when one cannot be
@@ -10,7 +10,7 @@ type SettingsProbe = Extract<Probe, { readonly kind: 'guest-settings' }>;
 
 /** A step that changes settings, with the values that its undo would set again. */
 export interface SettingsChange {
-  readonly call: Call;
+  readonly call: ApiCall;
   readonly wanted: SettingsProbe;
   readonly old: SettingsProbe['values'];
 }
@@ -25,7 +25,7 @@ export function settingsChangeOf({ call, probe, undo = [] }: PlannedStep): Setti
  * Lists the keys that are pending with the step's value while the old one is in force. Where another value was pending before,
  * dropping ours would not bring that back: the undo of the step does that.
  */
-export function leftPending({ wanted, old }: SettingsChange, settings: Settings): readonly string[] {
+export function keysLeftPending({ wanted, old }: SettingsChange, settings: GuestSettings): readonly string[] {
   return Object.keys(wanted.values).filter((key) => {
     const { now = '', next } = settings.get(key) ?? {};
     return next !== undefined && (next ?? '') === wanted.values[key] && now === old[key];
@@ -40,7 +40,7 @@ interface ChangedSetting {
 }
 
 /** Lists the settings that are no longer as they were before the step, now or from the next start on. */
-export function changedSettings({ wanted, old }: SettingsChange, settings: Settings): readonly ChangedSetting[] {
+export function changedSettings({ wanted, old }: SettingsChange, settings: GuestSettings): readonly ChangedSetting[] {
   const changed: ChangedSetting[] = [];
   for (const [key, wantedValue] of Object.entries(wanted.values)) {
     const { now = '', next } = settings.get(key) ?? {};
@@ -50,7 +50,7 @@ export function changedSettings({ wanted, old }: SettingsChange, settings: Setti
   return changed;
 }
 
-export function revertOf({ call, wanted, old }: SettingsChange, keys: readonly string[]): UndoCall {
+export function revertPendingCall({ call, wanted, old }: SettingsChange, keys: readonly string[]): UndoCall {
   return {
     says: `Dropping the pending change of ${keys.join(', ')}`,
     call: { method: 'PUT', path: call.path, params: { revert: keys.join(',') } },
@@ -60,7 +60,7 @@ export function revertOf({ call, wanted, old }: SettingsChange, keys: readonly s
 }
 
 /** Says whether a call only drops pending settings of this step. An approval of a setting also covers dropping it again. */
-export function revertsStep({ method, path, params }: Call, step: PlannedStep): boolean {
+export function isRevertOfStep({ method, path, params }: ApiCall, step: PlannedStep): boolean {
   const change = settingsChangeOf(step);
   const { revert, ...others } = params;
   if (!change || method !== 'PUT' || path !== change.call.path || Object.keys(others).length > 0) return false;

@@ -2,14 +2,14 @@ import type { PlannedStep } from '../core/plan.ts';
 import { Interrupted } from './interrupted.ts';
 
 /** A step with its index `n` in the plan. */
-export interface Numbered {
+export interface NumberedStep {
   readonly n: number;
   readonly planned: PlannedStep;
 }
 
 /** Neighbours that may run beside each other are one group; every other step is by itself. */
-export function groupsOf(steps: readonly PlannedStep[]): readonly (readonly Numbered[])[] {
-  const groups: Numbered[][] = [];
+export function groupParallelSteps(steps: readonly PlannedStep[]): readonly (readonly NumberedStep[])[] {
+  const groups: NumberedStep[][] = [];
   for (const [n, planned] of steps.entries()) {
     const last = groups.at(-1);
     if (planned.beside && last?.at(-1)?.planned.beside) last.push({ n, planned });
@@ -19,10 +19,13 @@ export function groupsOf(steps: readonly PlannedStep[]): readonly (readonly Numb
 }
 
 /** Works through the steps in their order, as many at once as each allows. A light step may overtake a heavy one. */
-export async function sideBySide(steps: readonly Numbered[], work: (step: Numbered) => Promise<void>): Promise<void> {
+export async function runStepsInParallel(
+  steps: readonly NumberedStep[],
+  work: (step: NumberedStep) => Promise<void>,
+): Promise<void> {
   const waiting = [...steps];
-  const running = new Map<Numbered, Promise<void>>();
-  const mayStart = ({ planned: { beside } }: Numbered): boolean => {
+  const running = new Map<NumberedStep, Promise<void>>();
+  const mayStart = ({ planned: { beside } }: NumberedStep): boolean => {
     const isHeavyRunning = [...running.keys()].some(({ planned }) => planned.beside?.heavy);
     if (beside?.heavy && isHeavyRunning) return false;
     return running.size < (beside?.most ?? 1);

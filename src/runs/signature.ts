@@ -1,4 +1,4 @@
-import { cut } from '../core/text/untrusted.ts';
+import { truncate } from '../core/text/untrusted.ts';
 
 const MAX_NAME_LENGTH = 40;
 const MAX_APPROVERS = 3;
@@ -6,7 +6,7 @@ const MAX_APPROVERS = 3;
 /**
  * Says who asked and who approved, for the notes and comments that Proxmox keeps: its own task log names only the token.
  */
-export function signature(requester: string, approvers: readonly string[]): string {
+export function runSignature(requester: string, approvers: readonly string[]): string {
   const byRequester = `by ${plainName(requester)}`;
   if (approvers.length === 0) return byRequester;
   const names = approvers.slice(0, MAX_APPROVERS).map(plainName);
@@ -24,5 +24,5 @@ function plainName(name: string): string {
     .replaceAll(/(\p{M}{3})\p{M}+/gu, '$1')
     .replaceAll(/ +/g, ' ')
     .trim();
-  return cut(plain, MAX_NAME_LENGTH) || 'somebody';
+  return truncate(plain, MAX_NAME_LENGTH) || 'somebody';
 }

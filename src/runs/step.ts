@@ -1,4 +1,4 @@
-import type { Answer, ProbeAnswer, TaskEnd } from '../core/cluster.ts';
+import type { CallResult, ProbeAnswer, TaskResult } from '../core/cluster.ts';
 import { Failed, type Failure } from '../core/failure.ts';
 import { isNodeCall, type Probe } from '../core/plan.ts';
 import type { StoredStep } from '../core/store.ts';
@@ -54,7 +54,7 @@ class StepPerformer implements NormalCourse {
     const step = this.#step;
     throwIfInterrupted(step.tools.signal);
     await step.writeIntent();
-    let answer: Answer;
+    let answer: CallResult;
     try {
       answer = await this.#call();
     } catch (error) {
@@ -69,7 +69,7 @@ class StepPerformer implements NormalCourse {
     return this.followTask(answer.upid);
   }
 
-  #call(): Promise<Answer> {
+  #call(): Promise<CallResult> {
     const { work, tools } = this.#step;
     const answer = tools.writer.send(work.call, (line) => this.#step.log(line));
     if (!isNodeCall(work.call)) return answer;
@@ -130,7 +130,7 @@ class StepPerformer implements NormalCourse {
   }
 
   async followTask(upid: string): Promise<StoredStep> {
-    let end: TaskEnd;
+    let end: TaskResult;
     try {
       end = await this.#step.awaitTask(upid);
     } catch (error) {

@@ -1,15 +1,21 @@
 import type { Clock } from '../core/clock.ts';
 import { Failed } from '../core/failure.ts';
-import type { GuestLookout } from '../core/guest-now.ts';
-import type { Settings } from '../core/guest-settings.ts';
-import { isNodeCall, MARKER, type PlannedStep, type UndoCall } from '../core/plan.ts';
+import type { GuestLookup } from '../core/guest-now.ts';
+import type { GuestSettings } from '../core/guest-settings.ts';
+import { isNodeCall, type PlannedStep, RUN_MARKER, type UndoCall } from '../core/plan.ts';
 import type { RequestRecord } from '../core/request.ts';
 import type { StoredStep } from '../core/store.ts';
-import { linesByHand, staying } from './by-hand.ts';
-import { type Journal, type RunScene, UNDO_FROM, undoRow } from './journal.ts';
+import { describeWhatStays, manualCleanupLines } from './by-hand.ts';
+import { FIRST_UNDO_ROW, type RunContext, type RunJournal, undoRowNumber } from './journal.ts';
 import type { StepWork } from './journaled-step.ts';
-import type { SameGuest } from './same-guest.ts';
-import { changedSettings, leftPending, revertOf, type SettingsChange, settingsChangeOf } from './settings-left.ts';
+import type { SameGuestCheck } from './same-guest.ts';
+import {
+  changedSettings,
+  keysLeftPending,
+  revertPendingCall,
+  type SettingsChange,
+  settingsChangeOf,
+} from './settings-left.ts';
 
 /** The last undo row of a step is kept for dropping the settings that the step left pending. */
 const REVERT_INDEX = 9;
@@ -32,15 +38,15 @@ interface NotOurs {
  * Undoes what a run has done, and describes what is still there. A step with `alone` is called independent here: it is
  * never undone because another one failed.
  */
-export class Undoing {
+export class RunUndo {
   readonly #request: RequestRecord;
-  readonly #journal: Journal;
-  readonly #sameGuest: SameGuest;
-  readonly #lookout: GuestLookout;
+  readonly #journal: RunJournal;
+  readonly #sameGuest: SameGuestCheck;
+  readonly #lookout: GuestLookup;
   readonly #clock: Clock;
   readonly #cutOff: string | undefined;
 
-  constructor({ cutOff, parts, request, sameGuest }: RunScene, journal: Journal, lookout: GuestLookout) {
+  constructor({ cutOff, parts, request, sameGuest }: RunContext, journal: RunJournal, lookout: GuestLookup) {
     this.#request = request;
     this.#journal = journal;
     this.#sameGuest = sameGuest;
@@ -62,7 +68,7 @@ export class Undoing {
         continue;
       }
       if (!planned.undo?.length) {
-        left.push(staying(planned, row) ?? `${planned.name} was done and cannot be undone: ${row.note}`);
+        left.push(describeWhatStays(planned, row) ?? `${planned.name} was done and cannot be undone: ${row.note}`);
         continue;
       }
       const remains = await this.#sendUndoCalls(n, planned, planned.undo);
@@ -84,7 +90,7 @@ export class Undoing {
     for (const [n, planned] of this.#request.plan.steps.entries()) {
       const row = this.#journal.row(n);
       if (planned.goesWith === undefined || !row || row.state === 'pending' || row.state === 'undone') continue;
-      const parent = this.#journal.rows.find((other) => other.n < UNDO_FROM && other.name === planned.goesWith);
+      const parent = this.#journal.rows.find((other) => other.n < FIRST_UNDO_ROW && other.name === planned.goesWith);
       if (parent?.state === 'undone') {
         if (row.state === 'done') await this.#markUndone(row);
         continue;
@@ -120,7 +126,7 @@ export class Undoing {
   #describeLeftover(planned: PlannedStep, { evidence, next }: Leftover): readonly string[] {
     const lines = [`${planned.says}: ${evidence}`];
     if (next !== undefined) lines.push(`Next: ${next}`);
-    return [...lines, ...linesByHand(planned, this.#request.id)];
+    return [...lines, ...manualCleanupLines(planned, this.#request.id)];
   }
 
   async #findLeftover(planned: PlannedStep, row: StoredStep): Promise<Leftover> {
@@ -175,15 +181,15 @@ export class Undoing {
   }
 
   #hasUndoBegun({ n }: StoredStep): boolean {
-    return this.#journal.hasBegun(undoRow(n, 0));
+    return this.#journal.hasBegun(undoRowNumber(n, 0));
   }
 
   /** Resolves no lines if the step was undone. Otherwise they say what is still there, and what to type to clear it. */
   async #sendUndoCalls(n: number, planned: PlannedStep, undoCalls: readonly UndoCall[]): Promise<string[]> {
-    const byHand = linesByHand(planned, this.#request.id);
+    const byHand = manualCleanupLines(planned, this.#request.id);
     const againstRepeat = () => this.#sameGuest.objectionToRepeatOrUndo(n);
     for (const [index, undo] of undoCalls.entries()) {
-      const rowNumber = undoRow(n, index);
+      const rowNumber = undoRowNumber(n, index);
       const begun = this.#journal.rows.find((row) => row.n === rowNumber && row.state !== 'pending');
 
       const notOurs = await this.#checkMarker(undo, begun);
@@ -227,10 +233,10 @@ export class Undoing {
     if (!change) return;
     const settings = await this.#readSettings(change);
     if (!settings || (await this.#sameGuest.objectionToRepeatOrUndo(n))) return;
-    const keys = leftPending(change, settings);
-    const rowNumber = undoRow(n, REVERT_INDEX);
+    const keys = keysLeftPending(change, settings);
+    const rowNumber = undoRowNumber(n, REVERT_INDEX);
     if (keys.length === 0 && !this.#journal.hasBegun(rowNumber)) return;
-    const { says, call, probe } = revertOf(change, keys);
+    const { says, call, probe } = revertPendingCall(change, keys);
     await this.#journal.perform(rowNumber, `undo:${planned.name}:revert`, says, {
       call,
       probe,
@@ -239,9 +245,9 @@ export class Undoing {
     });
   }
 
-  async #readSettings({ wanted }: SettingsChange): Promise<Settings | undefined> {
+  async #readSettings({ wanted }: SettingsChange): Promise<GuestSettings | undefined> {
     try {
-      return (await this.#lookout.now(wanted))?.settings;
+      return (await this.#lookout.find(wanted))?.settings;
     } catch (error) {
       if (error instanceof Failed) return undefined;
       throw error;
@@ -253,8 +259,8 @@ export class Undoing {
     if (!('vmid' in probe) || !('type' in probe)) return undefined;
     const { node, type, vmid } = probe;
     // The probe asks whether the thing with our marker is gone, so "absent" means that it is still there.
-    let isGone: UndoCall['probe'] = { kind: 'guest-gone', node, type, vmid, identity: MARKER };
-    if (probe.kind === 'snapshot-gone') isGone = { ...probe, identity: MARKER };
+    let isGone: UndoCall['probe'] = { kind: 'guest-gone', node, type, vmid, identity: RUN_MARKER };
+    if (probe.kind === 'snapshot-gone') isGone = { ...probe, identity: RUN_MARKER };
     const seen = await this.#journal.probe(isGone);
     if (seen.state === 'absent') return undefined;
     if (seen.state === 'done') return { state: 'gone', why: 'it was removed meanwhile' };

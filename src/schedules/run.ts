@@ -1,31 +1,31 @@
 import { DateTime } from 'luxon';
 import { z } from 'zod';
-import { everybody, recordsOf } from '../access/github-links.ts';
+import { listKnownPeople, recordsWithCurrentIds } from '../access/github-links.ts';
 import { schedulePerson } from '../access/people.ts';
 import type { ChatParts } from '../chat/parts.ts';
-import { checkOptions, parseStructured } from '../commands/parse.ts';
+import { checkOptions, parseStructuredCommand } from '../commands/parse.ts';
 import { CLUSTER_OPTION } from '../commands/registry.ts';
 import { botHome } from '../config/bot-home.ts';
-import { sitesOf } from '../config/sites.ts';
-import type { Place } from '../core/chat.ts';
+import { configuredSites } from '../config/sites.ts';
+import type { ChatPlace } from '../core/chat.ts';
 import { Failed, type Failure, failure } from '../core/failure.ts';
 import type { Person } from '../core/person.ts';
-import { type Json, stamp } from '../core/plan.ts';
+import { formatStamp, type Json } from '../core/plan.ts';
 import type { Schedule, ScheduleContext } from '../core/schedule.ts';
 import { LostLead } from '../core/store.ts';
-import { count, dateTimeWithZone } from '../core/text/format.ts';
+import { countOf, formatIsoDateTimeWithZone } from '../core/text/format.ts';
 import { DAY, toMs } from '../core/time-units.ts';
 import type { Notices } from '../messages/notices.ts';
-import { places } from '../messages/places.ts';
-import { newId } from '../requests/draft.ts';
-import { rootOf } from '../requests/planning.ts';
+import { noticePlaces } from '../messages/places.ts';
+import { newRequestId } from '../requests/draft.ts';
+import { commandPrefixAt } from '../requests/planning.ts';
 
-export interface ScheduleParts extends Omit<ChatParts, 'aliases'> {
+export interface ScheduleRunParts extends Omit<ChatParts, 'aliases'> {
   readonly notices: Notices;
 }
 
 /** Runs a schedule once on one cluster. A failure is posted once, and so is its end. Only what breaks the bot is thrown. */
-export async function workOf(schedule: Schedule, cluster: string, parts: ScheduleParts): Promise<void> {
+export async function runSchedule(schedule: Schedule, cluster: string, parts: ScheduleRunParts): Promise<void> {
   const run = new ScheduleRun(schedule, cluster, parts);
   try {
     await schedule.run(run.context());
@@ -37,8 +37,8 @@ export async function workOf(schedule: Schedule, cluster: string, parts: Schedul
   await run.reportSuccess();
 }
 
-function logDefect({ name }: Schedule, error: unknown, { log }: ScheduleParts): Failure {
-  const reference = newId();
+function logDefect({ name }: Schedule, error: unknown, { log }: ScheduleRunParts): Failure {
+  const reference = newRequestId();
   log.error(
     { reference, automation: name, error: String((error as Error)?.stack ?? error) },
     'an error in Bascule: a schedule failed',
@@ -59,16 +59,16 @@ type Slot = 'kept' | 'failing';
 class ScheduleRun {
   readonly #schedule: Schedule;
   readonly #cluster: string;
-  readonly #parts: ScheduleParts;
+  readonly #parts: ScheduleRunParts;
   readonly #person: Person;
-  readonly #place: Place;
+  readonly #place: ChatPlace;
 
-  constructor(schedule: Schedule, cluster: string, parts: ScheduleParts) {
+  constructor(schedule: Schedule, cluster: string, parts: ScheduleRunParts) {
     this.#schedule = schedule;
     this.#cluster = cluster;
     this.#parts = parts;
     this.#person = schedulePerson(schedule.name);
-    const [place] = places(parts.config, cluster);
+    const [place] = noticePlaces(parts.config, cluster);
     if (!place) throw new Error(`${cluster} has no channel where ${schedule.name} could post`);
     this.#place = place;
   }
@@ -78,31 +78,34 @@ class ScheduleRun {
     const cluster = this.#cluster;
     const connection = clusters.get(cluster);
     if (!connection) throw new Error(`there is no cluster ${cluster}`);
-    const kept = recordsOf(store, people);
+    const kept = recordsWithCurrentIds(store, people);
     return {
       cluster,
       clock,
       zone: this.#zone(),
-      root: rootOf(this.#place, config),
+      root: commandPrefixAt(this.#place, config),
       reader: planning.viewFor(this.#person, this.#place, connection.reader()),
       nodes: planning.nodes(cluster),
       kept,
       github: { keys: (login, options) => github.keys(login, options) },
       defaults: planning.defaults(cluster),
-      sites: sitesOf(config, cluster),
+      sites: configuredSites(config, cluster),
       bot: botHome(config),
       systems: this.#parts.incidents.systems(cluster),
       requests: (states) => store.requests({ states, cluster, limit: 500 }),
-      people: () => everybody(people, kept),
-      ask: (command, options) => this.#ask(command, options),
+      people: () => listKnownPeople(people, kept),
+      requestCommand: (command, options) => this.#ask(command, options),
       heldBack: planning.heldBack(this.#person, this.#place, cluster),
       recall: () => this.#load('kept'),
       remember: (value) => this.#save('kept', value),
-      tell: (notice) => this.#parts.notices.post(cluster, notice),
+      postNotice: (notice) => this.#parts.notices.post(cluster, notice),
     };
   }
 
-  async #ask(command: string, options: Readonly<Record<string, string>>): ReturnType<ScheduleContext['ask']> {
+  async #ask(
+    command: string,
+    options: Readonly<Record<string, string>>,
+  ): ReturnType<ScheduleContext['requestCommand']> {
     const { log } = this.#parts;
     try {
       if (await this.#checkBudgetUsedUp()) return { refused: 'its budget for today is used up' };
@@ -120,7 +123,7 @@ class ScheduleRun {
 
   async #submit(name: string, options: Readonly<Record<string, string>>) {
     const { clusters, planning, registry, requests } = this.#parts;
-    const parsed = parseStructured(name, options, registry, '');
+    const parsed = parseStructuredCommand(name, options, registry, '');
     const { command } = parsed;
     if (!('plan' in command)) throw new Error(`${this.#schedule.name} asks for ${name}, which changes nothing`);
     const values = checkOptions(parsed, '');
@@ -147,8 +150,8 @@ class ScheduleRun {
         title: `Schedule PAUSED: ${name} on cluster ${this.#cluster}`,
         tone: 'warning',
         lines: [
-          `It made ${count(budget, 'request')} in 24 hours and may not make more (its budget).`,
-          `Next: check them with ${rootOf(this.#place, config)}approval list state:all. If they are right, raise automations.${name}.budget in the config.`,
+          `It made ${countOf(budget, 'request')} in 24 hours and may not make more (its budget).`,
+          `Next: check them with ${commandPrefixAt(this.#place, config)}approval list state:all. If they are right, raise automations.${name}.budget in the config.`,
         ],
       },
     });
@@ -169,7 +172,7 @@ class ScheduleRun {
     const now = clock.now();
     const previous = await this.#loadFailure();
     if (previous?.why === problem.why) return;
-    const state = { since: now, key: `automation/${name}/${stamp(now)}`, ...previous, why: problem.why };
+    const state = { since: now, key: `automation/${name}/${formatStamp(now)}`, ...previous, why: problem.why };
     await this.#save('failing', state);
     await notices.post(this.#cluster, {
       key: state.key,
@@ -224,6 +227,6 @@ class ScheduleRun {
   }
 
   #formatTime(at: number): string {
-    return dateTimeWithZone(at, this.#zone());
+    return formatIsoDateTimeWithZone(at, this.#zone());
   }
 }

@@ -1,14 +1,14 @@
-import { nextDue } from '../config/cron.ts';
+import { nextCronTime } from '../config/cron.ts';
 import type { Config } from '../config/schema.ts';
 import { fail } from '../core/failure.ts';
 import { giveWay } from '../core/give-way.ts';
 import type { Schedule } from '../core/schedule.ts';
-import { nearest } from '../core/text/nearest.ts';
+import { findClosestMatch } from '../core/text/nearest.ts';
 import { HOUR, MINUTE, toMs } from '../core/time-units.ts';
-import { places } from '../messages/places.ts';
-import { type ScheduleParts, workOf } from './run.ts';
+import { noticePlaces } from '../messages/places.ts';
+import { runSchedule, type ScheduleRunParts } from './run.ts';
 
-export interface SchedulesParts extends ScheduleParts {
+export interface SchedulesParts extends ScheduleRunParts {
   readonly automations: readonly Schedule[];
   /** This is called when the store is out of reach, or another process leads. */
   readonly onBroken: (error: unknown) => void;
@@ -36,9 +36,9 @@ export class Schedules {
   constructor(parts: SchedulesParts) {
     this.#parts = parts;
     const { automations: schedules, config, log } = parts;
-    checkNames(config, schedules);
+    assertSchedulesExist(config, schedules);
     for (const cluster of Object.keys(config.clusters)) {
-      if (schedules.length > 0 && places(config, cluster).length === 0) {
+      if (schedules.length > 0 && noticePlaces(config, cluster).length === 0) {
         log.warn({ cluster }, 'no schedule runs here: set alerts:, so that somebody hears when one fails');
       }
     }
@@ -81,7 +81,7 @@ export class Schedules {
     if (!schedule) throw new Error(`there is no schedule ${name}`);
     // Two runs at once would both ask for what is missing.
     while (this.#running) await this.#running;
-    const run = workOf(schedule, cluster, this.#parts);
+    const run = runSchedule(schedule, cluster, this.#parts);
     this.#running = run
       .catch(() => undefined)
       .finally(() => {
@@ -94,7 +94,7 @@ export class Schedules {
     const { automations: schedules, clock, clusters, config } = this.#parts;
     let now = clock.now();
     for (const cluster of clusters.keys()) {
-      if (places(config, cluster).length === 0) continue;
+      if (noticePlaces(config, cluster).length === 0) continue;
       for (const schedule of schedules) {
         if (this.#stopped) return;
         const isEnabled = config.automations[schedule.name]?.enabled ?? !schedule.optIn;
@@ -102,7 +102,7 @@ export class Schedules {
         const isTriggered = this.#triggered.delete(`${cluster}/${schedule.name}`);
         const isDue = await this.#claimIfDue(schedule, cluster, now);
         if (!isDue && !isTriggered) continue;
-        await workOf(schedule, cluster, this.#parts);
+        await runSchedule(schedule, cluster, this.#parts);
         now = clock.now();
       }
     }
@@ -119,15 +119,15 @@ export class Schedules {
 
     // Each row that is written waits for the disk, so other work gets its turn first.
     await giveWay();
-    const dueAt = await store.due(key);
+    const dueAt = await store.scheduleDueAt(key);
     if (dueAt !== undefined && dueAt > now && dueAt - now < TRUSTED_WITHIN_MS) {
       this.#cacheNotDue(key, now, dueAt);
       return false;
     }
-    const nextAt = nextDue(pattern, zone, now);
-    if (dueAt === undefined || dueAt <= now) return store.advance(key, dueAt ?? now, nextAt);
+    const nextAt = nextCronTime(pattern, zone, now);
+    if (dueAt === undefined || dueAt <= now) return store.advanceSchedule(key, dueAt ?? now, nextAt);
     // A stored time beyond the next one means that our clock was ahead when the schedule last ran.
-    if (dueAt > nextAt) await store.advance(key, dueAt, nextAt);
+    if (dueAt > nextAt) await store.advanceSchedule(key, dueAt, nextAt);
     this.#cacheNotDue(key, now, Math.min(dueAt, nextAt));
     return false;
   }
@@ -138,12 +138,12 @@ export class Schedules {
 }
 
 /** Throws Failed for a schedule that does not exist: a person who mistypes its name must not believe that it is off. */
-export function checkNames(config: Pick<Config, 'automations'>, schedules: readonly Schedule[]): void {
+export function assertSchedulesExist(config: Pick<Config, 'automations'>, schedules: readonly Schedule[]): void {
   const knownNames = schedules.map(({ name }) => name);
   const unknownNames = Object.keys(config.automations).filter((name) => !knownNames.includes(name));
   if (unknownNames.length === 0) return;
   const problems = unknownNames.map((name) => {
-    const suggestion = nearest(name, knownNames);
+    const suggestion = findClosestMatch(name, knownNames);
     const hint = suggestion ? `, did you mean ${suggestion}?` : '';
     return `automations: there is no schedule ${name}${hint}`;
   });

@@ -1,27 +1,27 @@
 import { Failed } from '../core/failure.ts';
-import { canonical } from '../core/json.ts';
+import { canonicalJson } from '../core/json.ts';
 import type { RequestRecord } from '../core/request.ts';
 import { MINUTE, toMs } from '../core/time-units.ts';
-import { COMMANDS, policyAgainst, stopCommand } from './allowed.ts';
-import { askerOf, follow, obstacleOf } from './asking.ts';
-import { leftovers, unknown } from './leftovers.ts';
-import { Made } from './made.ts';
+import { chooseStopCommand, findPolicyObstacle, STEP_COMMANDS } from './allowed.ts';
+import { followOrder, identifySponsor, obstacleFromFailure } from './asking.ts';
+import { findSelftestLeftovers, unknownLeftover } from './leftovers.ts';
+import { SelftestResources } from './made.ts';
 import type { SelftestParts } from './parts.ts';
 import {
-  type Cause,
-  hasHeld,
-  type Leftover,
-  type Obstacle,
-  type Order,
-  outcomeOf,
-  type Progress,
-  type Result,
+  type CommandOrder,
+  hasStepPassed,
+  type ObstacleCause,
+  SELFTEST_STEP_LABELS,
+  SELFTEST_STEP_NAMES,
+  type SelftestLeftover,
+  type SelftestObstacle,
+  type SelftestProgress,
+  type SelftestStepName,
+  type SelftestStepResult,
   type Sponsor,
-  STEP_NAMES,
-  STEPS,
-  type StepName,
+  selftestOutcomeOf,
 } from './progress.ts';
-import { NEEDS, type Scene, steps } from './steps.ts';
+import { SELFTEST_STEPS, type SelftestStepContext, STEP_PREREQUISITES } from './steps.ts';
 
 /**
  * Takes a selftest one move further: from the stored progress to the one to store next. A move that is repeated makes
@@ -29,44 +29,48 @@ import { NEEDS, type Scene, steps } from './steps.ts';
  */
 
 /** How long the Start button is offered. */
-export const OFFERED = toMs(10 * MINUTE);
+export const START_OFFER_LIFETIME_MS = toMs(10 * MINUTE);
 /** How long the cluster may take to show the result of a run. */
 const RESULT_LAG_MS = toMs(MINUTE);
 /** How long to wait for a cluster that does not answer, before the leftovers are reported as unknown. */
 const ANSWER_TIMEOUT_MS = toMs(10 * MINUTE);
 
-export async function advance(progress: Progress, parts: SelftestParts): Promise<Progress> {
+export async function advanceSelftest(progress: SelftestProgress, parts: SelftestParts): Promise<SelftestProgress> {
   const { interrupted, offeredAt, phase, sponsor } = progress;
   if (!sponsor) {
-    if (interrupted) return unstarted(progress, 'interrupted');
-    if (parts.clock.now() - offeredAt > OFFERED) return unstarted(progress, 'not-started');
+    if (interrupted) return endUnstarted(progress, 'interrupted');
+    if (parts.clock.now() - offeredAt > START_OFFER_LIFETIME_MS) return endUnstarted(progress, 'not-started');
     return progress;
   }
   if (phase === 'testing') return advanceTesting(progress, sponsor, parts);
   return advanceRemoval(progress, sponsor, parts);
 }
 
-export const unstarted = (progress: Progress, cause: Cause): Progress => ({
-  ...withoutRest(progress, cause),
+export const endUnstarted = (progress: SelftestProgress, cause: ObstacleCause): SelftestProgress => ({
+  ...giveUpRemainingSteps(progress, cause),
   phase: 'ended',
   waiting: '',
 });
 
 /** Gives up the steps that are left, and goes on to remove what was made. */
-export function withoutRest(progress: Progress, cause: Cause): Progress {
+export function giveUpRemainingSteps(progress: SelftestProgress, cause: ObstacleCause): SelftestProgress {
   const results = { ...progress.results };
   if (!progress.onlyRemoves) {
-    for (const step of STEP_NAMES)
+    for (const step of SELFTEST_STEP_NAMES)
       results[step] ??= { obstacle: progress.site.skips[step] ?? { cause }, ms: 0, waitedMs: 0 };
   }
   return { ...progress, results, phase: 'removing', current: undefined, lookingSince: undefined };
 }
 
-async function advanceTesting(progress: Progress, sponsor: Sponsor, parts: SelftestParts): Promise<Progress> {
-  const step = STEP_NAMES.find((name) => !progress.results[name]);
-  if (!step || (progress.interrupted && !progress.current)) return withoutRest(progress, 'interrupted');
+async function advanceTesting(
+  progress: SelftestProgress,
+  sponsor: Sponsor,
+  parts: SelftestParts,
+): Promise<SelftestProgress> {
+  const step = SELFTEST_STEP_NAMES.find((name) => !progress.results[name]);
+  if (!step || (progress.interrupted && !progress.current)) return giveUpRemainingSteps(progress, 'interrupted');
   if (!progress.current) return beginStep(step, progress, sponsor, parts);
-  const status = await follow(progress, progress.interrupted === true, parts);
+  const status = await followOrder(progress, progress.interrupted === true, parts);
   const { request } = status;
   let updated = progress;
   if (request) updated = { ...progress, runs: { ...progress.runs, [step]: request.id } };
@@ -77,57 +81,74 @@ async function advanceTesting(progress: Progress, sponsor: Sponsor, parts: Selft
   if (progress.interrupted) return finishStep(step, updated, { cause: 'interrupted' }, request, parts);
   const now = parts.clock.now();
   const { lookingSince = now } = progress;
-  const timeoutMs = Math.max(RESULT_LAG_MS, toMs(steps[step].resultTimeout ?? 0));
+  const timeoutMs = Math.max(RESULT_LAG_MS, toMs(SELFTEST_STEPS[step].resultTimeout ?? 0));
   if (now - lookingSince > timeoutMs)
     return finishStep(step, updated, { cause: 'not-seen', detail: problem }, request, parts);
-  return { ...updated, lookingSince, waiting: `Waiting to see the result of "${STEPS[step]}": ${problem}` };
+  return {
+    ...updated,
+    lookingSince,
+    waiting: `Waiting to see the result of "${SELFTEST_STEP_LABELS[step]}": ${problem}`,
+  };
 }
 
-const stepContext = (progress: Progress, sponsor: Sponsor, parts: SelftestParts): Scene => ({
+const stepContext = (progress: SelftestProgress, sponsor: Sponsor, parts: SelftestParts): SelftestStepContext => ({
   progress,
   sponsor,
   parts,
-  made: new Made(progress, parts),
+  made: new SelftestResources(progress, parts),
 });
 
 async function beginStep(
-  step: StepName,
-  progress: Progress,
+  step: SelftestStepName,
+  progress: SelftestProgress,
   sponsor: Sponsor,
   parts: SelftestParts,
-): Promise<Progress> {
+): Promise<SelftestProgress> {
   const order = await prepareOrder(step, progress, sponsor, parts).catch((error: unknown) => {
-    if (error instanceof Failed) return obstacleOf(error.failure);
+    if (error instanceof Failed) return obstacleFromFailure(error.failure);
     throw error;
   });
   if ('cause' in order) return finishStep(step, progress, order, undefined, parts);
-  return { ...progress, current: { order, since: parts.clock.now() }, waiting: `Planning: ${STEPS[step]}` };
+  return {
+    ...progress,
+    current: { order, since: parts.clock.now() },
+    waiting: `Planning: ${SELFTEST_STEP_LABELS[step]}`,
+  };
 }
 
 async function prepareOrder(
-  step: StepName,
-  progress: Progress,
+  step: SelftestStepName,
+  progress: SelftestProgress,
   sponsor: Sponsor,
   parts: SelftestParts,
-): Promise<Order | Obstacle> {
+): Promise<CommandOrder | SelftestObstacle> {
   const { id, site } = progress;
   if (site.skips[step]) return site.skips[step];
-  if (!NEEDS[step].every((earlier) => hasHeld(progress, earlier))) return { cause: 'needs-earlier' };
+  if (!STEP_PREREQUISITES[step].every((earlier) => hasStepPassed(progress, earlier))) return { cause: 'needs-earlier' };
   const context = stepContext(progress, sponsor, parts);
   const obstacle =
-    policyAgainst(step, await askerOf(sponsor, parts), site, parts) ?? (await steps[step].findObstacle?.(context));
+    findPolicyObstacle(step, await identifySponsor(sponsor, parts), site, parts) ??
+    (await SELFTEST_STEPS[step].findObstacle?.(context));
   if (obstacle) return obstacle;
   // The container is addressed by name, so that a renewed plan cannot hit another guest that has taken its vmid.
   const guest: Record<string, string> = {};
   if (step !== 'create') guest['vmid'] = (await context.made.container()).name;
-  const reason = `selftest ${id}, step ${STEP_NAMES.indexOf(step) + 1} of ${STEP_NAMES.length}`;
-  return { command: COMMANDS[step][0], options: { ...guest, ...(await steps[step].options(context)), reason } };
+  const reason = `selftest ${id}, step ${SELFTEST_STEP_NAMES.indexOf(step) + 1} of ${SELFTEST_STEP_NAMES.length}`;
+  return {
+    command: STEP_COMMANDS[step][0],
+    options: { ...guest, ...(await SELFTEST_STEPS[step].options(context)), reason },
+  };
 }
 
 /** Returns what is wrong with the result of the step, or undefined if all is as it should be. */
-async function checkStepResult(step: StepName, progress: Progress, sponsor: Sponsor, parts: SelftestParts) {
+async function checkStepResult(
+  step: SelftestStepName,
+  progress: SelftestProgress,
+  sponsor: Sponsor,
+  parts: SelftestParts,
+) {
   try {
-    return await steps[step].checkResult(stepContext(progress, sponsor, parts));
+    return await SELFTEST_STEPS[step].checkResult(stepContext(progress, sponsor, parts));
   } catch (error) {
     if (error instanceof Failed) return error.failure.why;
     throw error;
@@ -139,25 +160,25 @@ async function checkStepResult(step: StepName, progress: Progress, sponsor: Spon
  * changed nothing, so the selftest goes on.
  */
 function finishStep(
-  step: StepName,
-  progress: Progress,
-  obstacle: Obstacle | undefined,
+  step: SelftestStepName,
+  progress: SelftestProgress,
+  obstacle: SelftestObstacle | undefined,
   request: RequestRecord | undefined,
   parts: SelftestParts,
-): Progress {
+): SelftestProgress {
   const results = { ...progress.results, [step]: resultOf(progress, obstacle, request, parts) };
   const next = { ...progress, results, current: undefined, lookingSince: undefined };
   if (!obstacle || !request) return next;
   const cause = progress.interrupted ? 'interrupted' : 'ended-early';
-  return withoutRest(next, cause);
+  return giveUpRemainingSteps(next, cause);
 }
 
 function resultOf(
-  { current }: Progress,
-  obstacle: Obstacle | undefined,
+  { current }: SelftestProgress,
+  obstacle: SelftestObstacle | undefined,
   request: RequestRecord | undefined,
   { clock }: SelftestParts,
-): Result {
+): SelftestStepResult {
   const now = clock.now();
   const since = current?.since ?? now;
   const ms = now - since;
@@ -168,10 +189,14 @@ function resultOf(
 /**
  * Each removal is requested only once. A person who denies it is not asked again, and is shown what to type instead.
  */
-async function advanceRemoval(progress: Progress, sponsor: Sponsor, parts: SelftestParts): Promise<Progress> {
+async function advanceRemoval(
+  progress: SelftestProgress,
+  sponsor: Sponsor,
+  parts: SelftestParts,
+): Promise<SelftestProgress> {
   const { current, removals } = progress;
   if (current) {
-    const status = await follow(progress, false, parts);
+    const status = await followOrder(progress, false, parts);
     if ('waiting' in status) return { ...progress, waiting: status.waiting };
     const obstacle = 'obstacle' in status ? status.obstacle : undefined;
     const result = resultOf(progress, obstacle, status.request, parts);
@@ -182,7 +207,7 @@ async function advanceRemoval(progress: Progress, sponsor: Sponsor, parts: Selft
   const { lookingSince = now } = progress;
   const left = await leftoversOrUnknown(progress, sponsor, parts);
   const unanswered = left.find(({ kind }) => kind === 'unknown');
-  const waitWith = (waiting: string): Progress => ({ ...progress, lookingSince, waiting });
+  const waitWith = (waiting: string): SelftestProgress => ({ ...progress, lookingSince, waiting });
   // The order of removals matters, so a node or storage that does not answer gets a moment before the rest goes ahead.
   if (unanswered && now - lookingSince < RESULT_LAG_MS) return waitWith(`Waiting for an answer. ${unanswered.says}`);
   const next = nextRemoval(left, progress);
@@ -198,35 +223,35 @@ async function advanceRemoval(progress: Progress, sponsor: Sponsor, parts: Selft
   const [first] = left;
   const mayLag =
     removals.length > 0 &&
-    removals.every((removal) => outcomeOf(removal) === 'held') &&
+    removals.every((removal) => selftestOutcomeOf(removal) === 'held') &&
     now - lookingSince < RESULT_LAG_MS;
   if (first && mayLag) return waitWith(`Waiting to see it gone: ${first.says}`);
-  return ended(progress, left);
+  return endWithLeftovers(progress, left);
 }
 
 /** Finds the first leftover that a request can remove, and for which none has been made yet. */
-function nextRemoval(left: readonly Leftover[], { id, removals }: Progress) {
-  const requested = new Set(removals.map(({ order }) => canonical({ ...order })));
+function nextRemoval(left: readonly SelftestLeftover[], { id, removals }: SelftestProgress) {
+  const requested = new Set(removals.map(({ order }) => canonicalJson({ ...order })));
   const reason = `selftest ${id}, removing what it made`;
   for (const leftover of left) {
     if (!leftover.order) continue;
     const order = { ...leftover.order, options: { ...leftover.order.options, reason } };
-    if (!requested.has(canonical(order))) return { order, removes: leftover.kind };
+    if (!requested.has(canonicalJson(order))) return { order, removes: leftover.kind };
   }
   return undefined;
 }
 
-async function leftoversOrUnknown(progress: Progress, sponsor: Sponsor, parts: SelftestParts) {
+async function leftoversOrUnknown(progress: SelftestProgress, sponsor: Sponsor, parts: SelftestParts) {
   try {
-    const requester = await askerOf(sponsor, parts);
-    return await leftovers(progress, stopCommand(requester, progress.site, parts), parts);
+    const requester = await identifySponsor(sponsor, parts);
+    return await findSelftestLeftovers(progress, chooseStopCommand(requester, progress.site, parts), parts);
   } catch (error) {
-    if (error instanceof Failed) return [unknown(progress.site.hostname, error.failure.why)];
+    if (error instanceof Failed) return [unknownLeftover(progress.site.hostname, error.failure.why)];
     throw error;
   }
 }
 
-export const ended = (progress: Progress, left: readonly Leftover[]): Progress => ({
+export const endWithLeftovers = (progress: SelftestProgress, left: readonly SelftestLeftover[]): SelftestProgress => ({
   ...progress,
   phase: 'ended',
   current: undefined,

@@ -1,26 +1,26 @@
-import { question } from '../access/questions.ts';
-import { checkOptions, parseStructured } from '../commands/parse.ts';
+import { policyQuestion } from '../access/questions.ts';
+import { checkOptions, parseStructuredCommand } from '../commands/parse.ts';
 import { CLUSTER_OPTION } from '../commands/registry.ts';
-import { changesOf } from '../core/changes/of-step.ts';
+import { changesOfPlan } from '../core/changes/of-step.ts';
 import { Failed, type Failure, fail } from '../core/failure.ts';
 import type { Plan } from '../core/plan.ts';
-import { planned } from '../core/plan-title.ts';
+import { titleInSentence } from '../core/plan-title.ts';
 import type { RequestRecord } from '../core/request.ts';
 import { toMs } from '../core/time-units.ts';
-import { approversOf } from '../requests/approvers.ts';
-import { waitsFor } from '../requests/waiting.ts';
-import { type Asker, commandNamed } from './allowed.ts';
+import { describeApprovers } from '../requests/approvers.ts';
+import { describeMissingVotes } from '../requests/waiting.ts';
+import { changeCommandNamed, type SelftestRequester } from './allowed.ts';
 import type { SelftestParts } from './parts.ts';
-import type { Obstacle, Order, Progress, Sponsor } from './progress.ts';
+import type { CommandOrder, SelftestObstacle, SelftestProgress, Sponsor } from './progress.ts';
 
 /**
  * Makes an ordinary request in the name of the person who pressed Start, and follows it to its end. Nothing here
  * approves or runs anything.
  */
 
-export type Standing = { readonly request?: RequestRecord } & (
+export type OrderStatus = { readonly request?: RequestRecord } & (
   | { readonly waiting: string }
-  | { readonly obstacle: Obstacle }
+  | { readonly obstacle: SelftestObstacle }
   | { readonly done: RequestRecord }
 );
 
@@ -31,7 +31,11 @@ const RETRY_WINDOW_MS = toMs(30);
  * Submits the current order unless that was done before, and returns the status of its request. With `isInterrupted`, a
  * request whose run has not begun is cancelled.
  */
-export async function follow(progress: Progress, isInterrupted: boolean, parts: SelftestParts): Promise<Standing> {
+export async function followOrder(
+  progress: SelftestProgress,
+  isInterrupted: boolean,
+  parts: SelftestParts,
+): Promise<OrderStatus> {
   const { current, sponsor } = progress;
   if (!current || !sponsor) throw new Error('the selftest follows a request that nobody made');
   const request = await findRequest(current.order, sponsor, progress, parts);
@@ -48,15 +52,15 @@ export async function follow(progress: Progress, isInterrupted: boolean, parts: 
     if (isTransient && at - current.since < RETRY_WINDOW_MS) return { waiting: `Waiting to ask again: ${failure.why}` };
     const body = { ...current.order, cluster, failure: { ...failure } };
     await parts.store.audit([{ at, id: progress.id, kind: 'not-planned', who: sponsor.person, body }]);
-    return { obstacle: obstacleOf(failure) };
+    return { obstacle: obstacleFromFailure(failure) };
   }
 }
 
 /** Finds the request by its options, because a renewed plan has another id but the same options. */
 async function findRequest(
-  { command, options }: Order,
+  { command, options }: CommandOrder,
   { person }: Sponsor,
-  { offeredAt, site }: Progress,
+  { offeredAt, site }: SelftestProgress,
   { store }: SelftestParts,
 ): Promise<RequestRecord | undefined> {
   const requests = await store.requests({ requester: person, cluster: site.cluster, since: offeredAt, limit: 500 });
@@ -68,40 +72,48 @@ async function findRequest(
   );
 }
 
-export function planOf(
-  { command, options }: Order,
-  requester: Asker,
+export function planOrder(
+  { command, options }: CommandOrder,
+  requester: SelftestRequester,
   cluster: string,
   parts: SelftestParts,
 ): Promise<Plan> {
-  const values = checkOptions(parseStructured(command, options, parts.registry, ''), '');
-  return parts.planning.plan(commandNamed(command, parts), values, { ...requester, cluster });
+  const values = checkOptions(parseStructuredCommand(command, options, parts.registry, ''), '');
+  return parts.planning.plan(changeCommandNamed(command, parts), values, { ...requester, cluster });
 }
 
 /** Identifies the sponsor with the roles that they have now, as if they had just typed the command. */
-export async function askerOf({ actor, place }: Sponsor, { people }: SelftestParts): Promise<Asker> {
+export async function identifySponsor(
+  { actor, place }: Sponsor,
+  { people }: SelftestParts,
+): Promise<SelftestRequester> {
   const { person, doubt } = await people.identify(actor);
   if (doubt) fail('unavailable', { what: 'Nothing was asked for', why: doubt, next: 'try again in a minute' });
   return { person, place };
 }
 
-async function submitOrder(order: Order, sponsor: Sponsor, cluster: string, parts: SelftestParts): Promise<Standing> {
+async function submitOrder(
+  order: CommandOrder,
+  sponsor: Sponsor,
+  cluster: string,
+  parts: SelftestParts,
+): Promise<OrderStatus> {
   const { clusters, judge, planning, requests } = parts;
-  const requester = await askerOf(sponsor, parts);
+  const requester = await identifySponsor(sponsor, parts);
   if (requester.person.id !== sponsor.person)
     fail('changed', {
       what: 'Nothing was asked for',
       why: 'the account that pressed Start is somebody else’s now',
       next: '',
     });
-  const command = commandNamed(order.command, parts);
+  const command = changeCommandNamed(order.command, parts);
   const scene = planning.scene(requester.person, requester.place, cluster);
   const early = judge.decide(
-    question(scene, command.action, command.risk, { type: 'Cluster', cluster }, { early: true }),
+    policyQuestion(scene, command.action, command.risk, { type: 'Cluster', cluster }, { early: true }),
   );
   if (early.answer === 'denied') fail('forbidden', { what: `${command.name} NOT ALLOWED`, why: early.why, next: '' });
-  const plan = await planOf(order, requester, cluster, parts);
-  const obstacle = planAgainst(plan);
+  const plan = await planOrder(order, requester, cluster, parts);
+  const obstacle = findPlanObstacle(plan);
   if (obstacle) return { obstacle };
   const options = { ...order.options };
   if (clusters.size > 1) options[CLUSTER_OPTION] = cluster;
@@ -111,23 +123,27 @@ async function submitOrder(order: Order, sponsor: Sponsor, cluster: string, part
 }
 
 /** Refuses what a command may do but a selftest may not: touch or leave behind something that is not its own. */
-export function planAgainst(plan: Plan): Obstacle | undefined {
-  if (changesOf(plan).some(({ kind }) => kind === 'download-template'))
+export function findPlanObstacle(plan: Plan): SelftestObstacle | undefined {
+  if (changesOfPlan(plan).some(({ kind }) => kind === 'download-template'))
     return { cause: 'no-template', detail: 'download it first, or name another one with --template' };
   if (plan.risks.some(({ code }) => code === 'used-number')) return { cause: 'used-number' };
   return undefined;
 }
 
-export function obstacleOf({ kind, sent, why }: Failure): Obstacle {
+export function obstacleFromFailure({ kind, sent, why }: Failure): SelftestObstacle {
   if (kind === 'no-privilege') return { cause: 'no-right', detail: why };
   if (kind === 'forbidden' && sent === 'refused') return { cause: 'node-forbids', detail: why };
   if (kind === 'forbidden') return { cause: 'policy', detail: why };
   return { cause: 'not-planned', code: kind, detail: why };
 }
 
-async function requestStatus(request: RequestRecord, isInterrupted: boolean, parts: SelftestParts): Promise<Standing> {
+async function requestStatus(
+  request: RequestRecord,
+  isInterrupted: boolean,
+  parts: SelftestParts,
+): Promise<OrderStatus> {
   const { id, note, state } = request;
-  const about = `${planned(request.plan)} (request ${id})`;
+  const about = `${titleInSentence(request.plan)} (request ${id})`;
   if (isInterrupted && (state === 'waiting' || state === 'approved')) {
     await parts.requests.cancel(id, 'selftest');
     return { waiting: `Cancelling: ${about}` };
@@ -162,14 +178,17 @@ async function requestStatus(request: RequestRecord, isInterrupted: boolean, par
 }
 
 async function describeWhatIsAwaited(request: RequestRecord, parts: SelftestParts): Promise<string> {
-  const verdict = await parts.planning.standing(request);
+  const verdict = await parts.planning.currentNeeds(request);
   if (verdict.why) return `a hold to end (${verdict.why})`;
-  const approvers = (role: string) => approversOf(request, role, parts);
-  const wanted = waitsFor(request, { verdict, approvers, nameOf: (id) => parts.people.nameOf(id) });
+  const approvers = (role: string) => describeApprovers(request, role, parts);
+  const wanted = describeMissingVotes(request, { verdict, approvers, nameOf: (id) => parts.people.nameOf(id) });
   return wanted.join(', and for ') || 'the votes to be counted';
 }
 
-async function failedRunObstacle({ id, left, note, plan }: RequestRecord, { store }: SelftestParts): Promise<Obstacle> {
+async function failedRunObstacle(
+  { id, left, note, plan }: RequestRecord,
+  { store }: SelftestParts,
+): Promise<SelftestObstacle> {
   const step = (await store.steps(id)).find(({ state }) => state === 'failed' || state === 'in-doubt');
   return { cause: 'run-failed', code: step && plan.steps[step.n]?.probe.kind, detail: [note, ...left].join('\n') };
 }

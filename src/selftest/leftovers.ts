@@ -1,21 +1,26 @@
 import { CLUSTER_OPTION } from '../commands/registry.ts';
-import { typedAgain } from '../commands/typed-again.ts';
+import { formatCommandLine } from '../commands/typed-again.ts';
 import type { GuestDetail } from '../core/cluster.ts';
 import { Failed } from '../core/failure.ts';
 import { guestLabel } from '../core/pve/guest-label.ts';
-import { Made } from './made.ts';
+import { SelftestResources } from './made.ts';
 import type { SelftestParts } from './parts.ts';
-import type { Leftover, Order, Progress } from './progress.ts';
+import type { CommandOrder, SelftestLeftover, SelftestProgress } from './progress.ts';
 
 /**
  * Lists what still exists of all that a selftest has made, in the order of removal. Snapshots, replication and replicas
  * go with the container. Throws Failed while the cluster cannot tell whether the selftest's guests exist.
  */
-export async function leftovers(progress: Progress, stop: string, parts: SelftestParts): Promise<readonly Leftover[]> {
-  const made = new Made(progress, parts);
+export async function findSelftestLeftovers(
+  progress: SelftestProgress,
+  stop: string,
+  parts: SelftestParts,
+): Promise<readonly SelftestLeftover[]> {
+  const made = new SelftestResources(progress, parts);
   const clusterOption: Record<string, string> = {};
   if (parts.clusters.size > 1) clusterOption[CLUSTER_OPTION] = progress.site.cluster;
-  const chatLine = ({ command, options }: Order) => `{root}${typedAgain(command, { ...options, ...clusterOption })}`;
+  const chatLine = ({ command, options }: CommandOrder) =>
+    `{root}${formatCommandLine(command, { ...options, ...clusterOption })}`;
   const [container, copy] = await Promise.all([made.guest('create'), made.guest('restore')]);
   const search = { made, progress, container, chatLine, stop };
   const lists = await Promise.all([
@@ -29,33 +34,36 @@ export async function leftovers(progress: Progress, stop: string, parts: Selftes
   return lists.flat();
 }
 
-export const unknown = (what: string, why: string): Leftover => ({
+export const unknownLeftover = (what: string, why: string): SelftestLeftover => ({
   kind: 'unknown',
   says: `Perhaps ${what}, which could not be looked for: ${why}`,
   lines: ['run bascule selftest again once that works'],
 });
 
 /** A node or storage that does not answer must not keep the rest from being removed. */
-async function orUnknown(what: string, lookup: Promise<readonly Leftover[]>): Promise<readonly Leftover[]> {
+async function orUnknown(
+  what: string,
+  lookup: Promise<readonly SelftestLeftover[]>,
+): Promise<readonly SelftestLeftover[]> {
   try {
     return await lookup;
   } catch (error) {
-    if (error instanceof Failed) return [unknown(what, error.failure.why)];
+    if (error instanceof Failed) return [unknownLeftover(what, error.failure.why)];
     throw error;
   }
 }
 
 interface Search {
-  readonly made: Made;
-  readonly progress: Progress;
+  readonly made: SelftestResources;
+  readonly progress: SelftestProgress;
   readonly container: GuestDetail | undefined;
   /** Writes an order as the line that a person would type in chat. */
-  readonly chatLine: (order: Order) => string;
+  readonly chatLine: (order: CommandOrder) => string;
   /** The command that stops a container. */
   readonly stop: string;
 }
 
-async function accessLeftovers({ container, chatLine, made }: Search): Promise<readonly Leftover[]> {
+async function accessLeftovers({ container, chatLine, made }: Search): Promise<readonly SelftestLeftover[]> {
   const grant = await made.grant();
   if (grant) {
     const order = {
@@ -77,7 +85,7 @@ async function guestLeftovers(
   step: 'create' | 'restore',
   found: GuestDetail | undefined,
   search: Search,
-): Promise<readonly Leftover[]> {
+): Promise<readonly SelftestLeftover[]> {
   const kind = step === 'create' ? 'container' : 'copy';
   const run = await search.made.run(step);
   const vmid = await search.made.vmid(step);
@@ -86,7 +94,7 @@ async function guestLeftovers(
     const commands = ['ct destroy'];
     if (found.status !== 'stopped') commands.unshift(search.stop);
     const orders = commands.map((command) => ({ command, options: { vmid: found.name } }));
-    const leftover: Leftover = {
+    const leftover: SelftestLeftover = {
       kind,
       says: `${guestLabel(found)} on ${found.node}`,
       lines: orders.map(search.chatLine),
@@ -100,7 +108,7 @@ async function guestLeftovers(
   return [{ kind, says: `Perhaps CT ${vmid}, half made: check that it is`, lines: run.left }];
 }
 
-async function backupLeftovers({ container, chatLine, made }: Search): Promise<readonly Leftover[]> {
+async function backupLeftovers({ container, chatLine, made }: Search): Promise<readonly SelftestLeftover[]> {
   const found = await made.backup();
   if (!found) return [];
   const { node, volid } = found;
@@ -112,15 +120,15 @@ async function backupLeftovers({ container, chatLine, made }: Search): Promise<r
 
 const pvesmFreeLine = (node: string, volid: string): string => `ssh root@${node} pvesm free ${volid}`;
 
-const nodesUsed = ({ site }: Progress): readonly string[] =>
+const nodesUsed = ({ site }: SelftestProgress): readonly string[] =>
   [site.container?.node, site.target].flatMap((node) => node ?? []);
 
 /**
  * Finds what should have been deleted with the guest. All of it belongs to the selftest, which makes no guest under a
  * vmid that anything had before.
  */
-async function tracesOfDestroyedGuest(vmid: number, { made, progress }: Search): Promise<readonly Leftover[]> {
-  const found: Leftover[] = [];
+async function tracesOfDestroyedGuest(vmid: number, { made, progress }: Search): Promise<readonly SelftestLeftover[]> {
+  const found: SelftestLeftover[] = [];
   for (const { comment, id, target } of await made.reader.replicationJobs())
     if (made.isMarked('replicate', comment))
       found.push({
@@ -138,7 +146,7 @@ async function tracesOfDestroyedGuest(vmid: number, { made, progress }: Search):
 async function jobBackups(step: 'create' | 'restore', ownGuest: GuestDetail | undefined, { made, progress }: Search) {
   const vmid = await made.vmid(step);
   if (vmid === undefined || !(ownGuest || (await made.reader.vmidFree(vmid)))) return [];
-  const found = new Map<string, Leftover>();
+  const found = new Map<string, SelftestLeftover>();
   for (const node of nodesUsed(progress))
     for (const { notes, volid } of await made.reader.backups({ vmid, node }))
       if (!made.isMarked('backup', notes))

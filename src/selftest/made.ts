@@ -1,47 +1,47 @@
-import { changesOf } from '../core/changes/of-step.ts';
+import { changesOfPlan } from '../core/changes/of-step.ts';
 import type { Backup, ClusterReader, GuestDetail } from '../core/cluster.ts';
 import { fail } from '../core/failure.ts';
 import type { JumpKey, NodeReader } from '../core/nodes.ts';
-import { fillHoles, MARKER } from '../core/plan.ts';
+import { fillPlaceholders, RUN_MARKER } from '../core/plan.ts';
 import { hasMarker } from '../core/pve/guest-config.ts';
-import { GRANTS, type Grant, grantSchema, readRecords } from '../core/records-kept.ts';
+import { GRANT_RECORDS, type Grant, grantSchema, readRecords } from '../core/records-kept.ts';
 import type { RequestRecord } from '../core/request.ts';
-import { readerOf, type SelftestParts } from './parts.ts';
-import type { Progress, StepName } from './progress.ts';
+import { openClusterReader, type SelftestParts } from './parts.ts';
+import type { SelftestProgress, SelftestStepName } from './progress.ts';
 
 /**
  * Reads what a selftest has made, for the length of one check. A thing belongs to the selftest if it carries the
  * marker of the run that made it, never because of its vmid.
  */
-export class Made {
+export class SelftestResources {
   readonly reader: ClusterReader;
   readonly nodes: NodeReader;
-  readonly #progress: Pick<Progress, 'runs' | 'site'>;
+  readonly #progress: Pick<SelftestProgress, 'runs' | 'site'>;
   readonly #parts: SelftestParts;
 
-  constructor(progress: Pick<Progress, 'runs' | 'site'>, parts: SelftestParts) {
+  constructor(progress: Pick<SelftestProgress, 'runs' | 'site'>, parts: SelftestParts) {
     this.#progress = progress;
     this.#parts = parts;
-    this.reader = readerOf(parts, progress.site.cluster);
+    this.reader = openClusterReader(parts, progress.site.cluster);
     this.nodes = parts.planning.nodes(progress.site.cluster);
   }
 
   /** The request of a step, once its run has begun. */
-  async run(step: StepName): Promise<RequestRecord | undefined> {
+  async run(step: SelftestStepName): Promise<RequestRecord | undefined> {
     const id = this.#progress.runs[step];
     if (id === undefined) return undefined;
     const request = await this.#parts.store.request(id);
     return request?.startedAt === undefined ? undefined : request;
   }
 
-  isMarked(step: StepName, text: string | undefined): boolean {
+  isMarked(step: SelftestStepName, text: string | undefined): boolean {
     const run = this.#progress.runs[step];
-    return run !== undefined && hasMarker(text, fillHoles(MARKER, { run }));
+    return run !== undefined && hasMarker(text, fillPlaceholders(RUN_MARKER, { run }));
   }
 
   async vmid(step: 'create' | 'restore'): Promise<number | undefined> {
     const run = await this.run(step);
-    return run && changesOf(run.plan).find((change) => change.kind === 'create')?.vmid;
+    return run && changesOfPlan(run.plan).find((change) => change.kind === 'create')?.vmid;
   }
 
   /** Returns undefined if the guest is gone or another guest has its vmid. Throws Failed while that is unknown. */
@@ -79,7 +79,7 @@ export class Made {
 
   async grant(): Promise<Grant | undefined> {
     const entries = (collection: string) => this.#parts.store.keptRecords(collection);
-    const grants = await readRecords({ entries }, GRANTS, grantSchema);
+    const grants = await readRecords({ entries }, GRANT_RECORDS, grantSchema);
     return grants.find(({ id }) => id === this.#progress.runs.grant);
   }
 
@@ -93,7 +93,7 @@ export class Made {
   async jumpKeys(): Promise<readonly JumpKey[]> {
     const { jump } = this.#parts.planning.defaults(this.reader.name).ssh;
     const run = await this.run('grant');
-    if (!jump || !run || !changesOf(run.plan).some(({ kind }) => kind === 'jump-keys')) return [];
+    if (!jump || !run || !changesOfPlan(run.plan).some(({ kind }) => kind === 'jump-keys')) return [];
     const keys = await this.nodes.jumpKeys(jump.node, jump.account);
     return keys.filter(({ marker }) => this.isMarked('grant', marker));
   }

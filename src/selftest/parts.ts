@@ -8,7 +8,7 @@ export interface SelftestParts extends Omit<ChatParts, 'aliases' | 'incidents'> 
 }
 
 /** Opens a new reader. Each check needs its own, because a reader caches the answers that it got. */
-export function readerOf({ clusters }: Pick<SelftestParts, 'clusters'>, cluster: string): ClusterReader {
+export function openClusterReader({ clusters }: Pick<SelftestParts, 'clusters'>, cluster: string): ClusterReader {
   const reader = clusters.get(cluster)?.reader();
   if (reader) return reader;
   return fail('not-found', {

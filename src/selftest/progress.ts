@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { Actor, Place } from '../core/chat.ts';
+import type { Actor, ChatPlace } from '../core/chat.ts';
 import type { FailureKind } from '../core/failure.ts';
 import type { Probe } from '../core/probe.ts';
 import type { Store } from '../core/store.ts';
@@ -15,7 +15,7 @@ const name = z.string().regex(/^\w[\w.:/+-]{0,127}$/);
  * This is all that a terminal can say. It names no person and no command, so writing it gains an intruder nothing but
  * a card in chat.
  */
-export const wishSchema = z.object({
+export const selftestWishSchema = z.object({
   id: z.string().regex(/^[0-9a-z]{8}$/),
   cluster: name,
   node: name.optional(),
@@ -26,19 +26,19 @@ export const wishSchema = z.object({
   at: z.number(),
   stop: z.boolean().optional(),
 });
-export type Wish = z.infer<typeof wishSchema>;
+export type SelftestWish = z.infer<typeof selftestWishSchema>;
 
-export function readWish(text: string | undefined): Wish | undefined {
+export function readSelftestWish(text: string | undefined): SelftestWish | undefined {
   if (!text) return undefined;
   try {
-    return wishSchema.safeParse(JSON.parse(text)).data;
+    return selftestWishSchema.safeParse(JSON.parse(text)).data;
   } catch {
     return undefined;
   }
 }
 
 /** The steps in their order, with what people call them. */
-export const STEPS = {
+export const SELFTEST_STEP_LABELS = {
   create: 'create a container',
   grant: 'give SSH access',
   revoke: 'end SSH access',
@@ -49,14 +49,14 @@ export const STEPS = {
   backup: 'back up',
   restore: 'restore the backup',
 } as const;
-export type StepName = keyof typeof STEPS;
-export const STEP_NAMES = Object.keys(STEPS) as readonly StepName[];
+export type SelftestStepName = keyof typeof SELFTEST_STEP_LABELS;
+export const SELFTEST_STEP_NAMES = Object.keys(SELFTEST_STEP_LABELS) as readonly SelftestStepName[];
 
 /** `held` means that the step passed. */
-export type Outcome = 'held' | 'skipped' | 'failed' | 'not tried';
+export type SelftestOutcome = 'held' | 'skipped' | 'failed' | 'not tried';
 
 /** Every reason why a step did not pass. The report uses only these words, so they must name nothing of a site. */
-export const CAUSES = {
+export const OBSTACLE_CAUSES = {
   'read-only-mode': ['skipped', 'the bot is in read-only mode'],
   'read-only-token': ['skipped', 'the token may not create guests'],
   'no-right': ['skipped', 'the token lacks a right'],
@@ -87,48 +87,48 @@ export const CAUSES = {
   'not-started': ['not tried', 'nobody pressed Start'],
   interrupted: ['not tried', 'the selftest was interrupted'],
   'ended-early': ['not tried', 'the selftest ended early'],
-} as const satisfies Record<string, readonly [Outcome, string]>;
-export type Cause = keyof typeof CAUSES;
+} as const satisfies Record<string, readonly [SelftestOutcome, string]>;
+export type ObstacleCause = keyof typeof OBSTACLE_CAUSES;
 
-export interface Obstacle {
-  readonly cause: Cause;
+export interface SelftestObstacle {
+  readonly cause: ObstacleCause;
   /** How a plan was refused, or which kind of step of a run failed. */
   readonly code?: FailureKind | Probe['kind'];
   /** This text may contain names of the site, so it goes to the terminal and the card but never into the report. */
   readonly detail?: string;
 }
 
-export interface Result {
+export interface SelftestStepResult {
   /** A step without an obstacle has passed. */
-  readonly obstacle?: Obstacle;
+  readonly obstacle?: SelftestObstacle;
   /** How long the step took in all. */
   readonly ms: number;
   /** How much of that time passed until people had decided. */
   readonly waitedMs: number;
 }
 
-export const outcomeOf = ({ obstacle }: Pick<Result, 'obstacle'>): Outcome =>
-  obstacle ? CAUSES[obstacle.cause][0] : 'held';
+export const selftestOutcomeOf = ({ obstacle }: Pick<SelftestStepResult, 'obstacle'>): SelftestOutcome =>
+  obstacle ? OBSTACLE_CAUSES[obstacle.cause][0] : 'held';
 
 /**
  * A command as a person would type it. Its option `reason` names the selftest and the step, which lets the bot find
  * the request again.
  */
-export interface Order {
+export interface CommandOrder {
   readonly command: string;
   readonly options: Readonly<Record<string, string>>;
 }
 
 /** What the survey found before any request was made, and which steps are skipped because of it. */
-export interface Site {
+export interface SelftestSite {
   readonly cluster: string;
   readonly hostname: string;
   /** This is absent if no container can be made; `skips.create` then says why. */
-  readonly container?: Container;
+  readonly container?: SelftestContainer;
   /** The node that the container is replicated and moved to. */
   readonly target?: string;
   readonly backupStorage?: string;
-  readonly skips: Readonly<Partial<Record<StepName, Obstacle>>>;
+  readonly skips: Readonly<Partial<Record<SelftestStepName, SelftestObstacle>>>;
   /** What people should know before they start the selftest. */
   readonly notes: readonly string[];
   /** These are kept as the cluster gave them. The report takes only values that it recognises. */
@@ -141,7 +141,7 @@ export interface Site {
   };
 }
 
-export interface Container {
+export interface SelftestContainer {
   /** The vmid that was free during the survey. The request chooses one again. */
   readonly vmid: number;
   readonly node: string;
@@ -149,17 +149,17 @@ export interface Container {
   readonly tags: readonly string[];
   readonly pool?: string;
   /** The options for `ct create`. */
-  readonly options: Order['options'];
+  readonly options: CommandOrder['options'];
 }
 
 /** The person who pressed Start. Every request is made in their name. */
 export interface Sponsor {
   readonly person: string;
   readonly actor: Actor;
-  readonly place: Place;
+  readonly place: ChatPlace;
 }
 
-export const LEFTOVERS = {
+export const LEFTOVER_LABELS = {
   access: 'SSH access',
   copy: 'the restored copy',
   backup: 'the backup',
@@ -170,42 +170,42 @@ export const LEFTOVERS = {
   unknown: 'perhaps something that could not be looked for',
 } as const;
 
-export interface Leftover {
-  readonly kind: keyof typeof LEFTOVERS;
+export interface SelftestLeftover {
+  readonly kind: keyof typeof LEFTOVER_LABELS;
   /** What is still there, in words for people. */
   readonly says: string;
   /** What to type, in chat with `{root}` or on a node. */
   readonly lines: readonly string[];
   /** The next request that removes it, where there is one. */
-  readonly order?: Order;
+  readonly order?: CommandOrder;
 }
 
 interface SubmittedOrder {
-  readonly order: Order;
+  readonly order: CommandOrder;
   /** What the order removes. This is absent for the order of a step. */
-  readonly removes?: Leftover['kind'];
+  readonly removes?: SelftestLeftover['kind'];
 }
 
-export interface Progress {
+export interface SelftestProgress {
   readonly id: string;
   readonly phase: 'offered' | 'testing' | 'removing' | 'ended';
   /** When the Start button was offered, in epoch milliseconds. */
   readonly offeredAt: number;
-  readonly site: Site;
+  readonly site: SelftestSite;
   /** This selftest only removes what an earlier one has left, and has that one's `site` and `runs`. */
   readonly onlyRemoves?: true;
   readonly sponsor?: Sponsor;
   /** The id of each step's request. What the step made carries that id as its marker. */
-  readonly runs: Readonly<Partial<Record<StepName, string>>>;
-  readonly results: Readonly<Partial<Record<StepName, Result>>>;
+  readonly runs: Readonly<Partial<Record<SelftestStepName, string>>>;
+  readonly results: Readonly<Partial<Record<SelftestStepName, SelftestStepResult>>>;
   /**
    * The order under way. It is stored before it is submitted, so that a restart finds its request instead of making a
    * second one.
    */
   readonly current?: SubmittedOrder & { readonly since: number };
   /** The requests that were made to remove something. None is made twice. */
-  readonly removals: readonly (Result & SubmittedOrder)[];
-  readonly left: readonly Leftover[];
+  readonly removals: readonly (SelftestStepResult & SubmittedOrder)[];
+  readonly left: readonly SelftestLeftover[];
   /** The terminal has stopped or is gone, so no further step begins. */
   readonly interrupted?: true;
   /** Since when the bot has been waiting to see a result or to get an answer, in epoch milliseconds. */
@@ -215,25 +215,25 @@ export interface Progress {
 }
 
 /** The store's setting that holds the progress of the last selftest. */
-export const PROGRESS = 'selftest/progress';
+export const SELFTEST_PROGRESS_SETTING = 'selftest/progress';
 /** The store's setting that holds when the bot last heard a terminal. */
-export const HEARD = 'selftest/heard';
+export const SELFTEST_HEARD_SETTING = 'selftest/heard';
 
-export async function readProgress(store: Pick<Store, 'setting'>): Promise<Progress | undefined> {
-  const text = await store.setting(PROGRESS);
+export async function readSelftestProgress(store: Pick<Store, 'setting'>): Promise<SelftestProgress | undefined> {
+  const text = await store.setting(SELFTEST_PROGRESS_SETTING);
   if (!text) return undefined;
-  return JSON.parse(text) as Progress;
+  return JSON.parse(text) as SelftestProgress;
 }
 
-export const hasHeld = ({ results }: Pick<Progress, 'results'>, step: StepName): boolean =>
+export const hasStepPassed = ({ results }: Pick<SelftestProgress, 'results'>, step: SelftestStepName): boolean =>
   results[step] !== undefined && !results[step].obstacle;
 
-export type Verdict = 'passed' | 'failed' | 'incomplete' | 'skipped';
+export type SelftestVerdict = 'passed' | 'failed' | 'incomplete' | 'skipped';
 
 /** Judges a selftest that has ended. Skipped steps do not count against it, unless all were skipped. */
-export function verdictOf({ left, onlyRemoves, removals, results }: Progress): Verdict {
-  const outcomes = Object.values(results).map(outcomeOf);
-  if (left.length > 0 || [...outcomes, ...removals.map(outcomeOf)].includes('failed')) return 'failed';
+export function selftestVerdictOf({ left, onlyRemoves, removals, results }: SelftestProgress): SelftestVerdict {
+  const outcomes = Object.values(results).map(selftestOutcomeOf);
+  if (left.length > 0 || [...outcomes, ...removals.map(selftestOutcomeOf)].includes('failed')) return 'failed';
   if (onlyRemoves || outcomes.includes('not tried')) return 'incomplete';
   return outcomes.includes('held') ? 'passed' : 'skipped';
 }

@@ -1,17 +1,26 @@
-import type { Click } from '../core/chat.ts';
+import type { ButtonClick } from '../core/chat.ts';
 import { Failed, fail } from '../core/failure.ts';
 import { KeyedQueue } from '../core/keyed-queue.ts';
 import type { Person } from '../core/person.ts';
 import { LostLead, type StoredOffer } from '../core/store.ts';
 import { MINUTE, toMs } from '../core/time-units.ts';
-import { places } from '../messages/places.ts';
-import { advance, ended, unstarted, withoutRest } from './advance.ts';
-import { policyAgainst } from './allowed.ts';
-import { leftovers, unknown } from './leftovers.ts';
+import { noticePlaces } from '../messages/places.ts';
+import { advanceSelftest, endUnstarted, endWithLeftovers, giveUpRemainingSteps } from './advance.ts';
+import { findPolicyObstacle } from './allowed.ts';
+import { findSelftestLeftovers, unknownLeftover } from './leftovers.ts';
 import type { SelftestParts } from './parts.ts';
-import { HEARD, PROGRESS, type Progress, readProgress, readWish, type Site, verdictOf, type Wish } from './progress.ts';
-import { survey } from './survey.ts';
-import { leftLines, noticeOf, START, whyOf } from './words.ts';
+import {
+  readSelftestProgress,
+  readSelftestWish,
+  SELFTEST_HEARD_SETTING,
+  SELFTEST_PROGRESS_SETTING,
+  type SelftestProgress,
+  type SelftestSite,
+  type SelftestWish,
+  selftestVerdictOf,
+} from './progress.ts';
+import { surveySite } from './survey.ts';
+import { describeSelftestObstacle, SELFTEST_START_COMMAND, selftestLeftoverLines, selftestNotice } from './words.ts';
 
 export interface SelftestsParts extends SelftestParts {
   /** Reads the wish that a terminal has written last. */
@@ -53,8 +62,8 @@ export class Selftests {
   }
 
   /** Finds out what a selftest would do, and changes nothing. */
-  survey(wish: Wish): Promise<Site> {
-    return survey(wish, this.#parts);
+  survey(wish: SelftestWish): Promise<SelftestSite> {
+    return surveySite(wish, this.#parts);
   }
 
   /** Listens for a terminal. The work goes on beside the bot's ticks, since a cluster may be slow to answer. */
@@ -62,11 +71,11 @@ export class Selftests {
     const { clock, store, wished } = this.#parts;
     if (!this.#isResumed) {
       this.#isResumed = true;
-      const stored = await readProgress(store);
+      const stored = await readSelftestProgress(store);
       this.#lastId = stored?.id;
       if (stored && stored.phase !== 'ended') this.#workInBackground(() => this.#drive(stored));
     }
-    const wish = readWish(await wished());
+    const wish = readSelftestWish(await wished());
     const now = clock.now();
     const isFresh = wish !== undefined && Math.abs(now - wish.at) < WISH_LIFETIME_MS;
     if (isFresh && wish.id !== this.#lastId && !wish.stop && !this.#working) {
@@ -78,10 +87,10 @@ export class Selftests {
     this.#watchHeartbeat(currentWish, now);
     if (Math.abs(now - this.#answeredAt) < PACE_MS) return;
     this.#answeredAt = now;
-    await store.saveSetting(HEARD, String(now));
+    await store.saveSetting(SELFTEST_HEARD_SETTING, String(now));
   }
 
-  #watchHeartbeat(wish: Wish | undefined, now: number): void {
+  #watchHeartbeat(wish: SelftestWish | undefined, now: number): void {
     if (wish && wish.at !== this.#heartbeat.beat) this.#heartbeat = { beat: wish.at, at: now, ticks: 0 };
     this.#heartbeat.ticks += 1;
     const isSilent = this.#heartbeat.ticks > SILENT_TICKS && now - this.#heartbeat.at > SILENCE_MS;
@@ -105,23 +114,31 @@ export class Selftests {
   }
 
   owns({ command }: StoredOffer): boolean {
-    return command === START;
+    return command === SELFTEST_START_COMMAND;
   }
 
   /** Handles a press of Start. Throws Failed if the person may not create the container, or may not remove it again. */
-  pressed({ options }: StoredOffer, { actor, place }: Click, person: Person, doubt: string | undefined): Promise<void> {
-    return this.#progressQueue.run(PROGRESS, async () => {
+  pressed(
+    { options }: StoredOffer,
+    { actor, place }: ButtonClick,
+    person: Person,
+    doubt: string | undefined,
+  ): Promise<void> {
+    return this.#progressQueue.run(SELFTEST_PROGRESS_SETTING, async () => {
       const what = 'The selftest was not started';
-      const before = await readProgress(this.#parts.store);
+      const before = await readSelftestProgress(this.#parts.store);
       if (before?.phase !== 'offered' || before.id !== options['id'])
         return fail('changed', { what, why: 'Somebody was faster, or it has ended', next: 'see its card' });
       if (doubt) fail('unavailable', { what, why: doubt, next: 'try again in a minute' });
-      const obstacle = policyAgainst('create', { person, place }, before.site, this.#parts);
+      const obstacle = findPolicyObstacle('create', { person, place }, before.site, this.#parts);
       if (obstacle) {
-        await this.#audit(before, 'refused', person.id, { why: whyOf(obstacle), actor: { ...actor } });
+        await this.#audit(before, 'refused', person.id, {
+          why: describeSelftestObstacle(obstacle),
+          actor: { ...actor },
+        });
         fail('forbidden', {
           what,
-          why: `Only somebody who may create, stop and destroy its container can start it\n${obstacle.detail ?? whyOf(obstacle)}`,
+          why: `Only somebody who may create, stop and destroy its container can start it\n${obstacle.detail ?? describeSelftestObstacle(obstacle)}`,
           next: 'ask an admin to press Start',
         });
       }
@@ -131,21 +148,21 @@ export class Selftests {
     });
   }
 
-  async #offer(wish: Wish): Promise<Progress> {
+  async #offer(wish: SelftestWish): Promise<SelftestProgress> {
     const { clock, config, store } = this.#parts;
     const initial = { id: wish.id, phase: 'offered', results: {}, removals: [] } as const;
     const earlier = await this.#earlierLeftovers();
     const scope = earlier ?? { site: await this.#guardedSurvey(wish), runs: {}, left: [] };
     const waiting = 'Waiting in chat for an admin to press Start, for up to 10 min';
-    const offered: Progress = { ...initial, ...scope, offeredAt: clock.now(), waiting };
-    const isPossible = !scope.site.skips.create && places(config, scope.site.cluster).length > 0;
-    const progress = isPossible ? offered : unstarted(offered, 'not-started');
-    await store.saveSetting(PROGRESS, JSON.stringify(progress));
+    const offered: SelftestProgress = { ...initial, ...scope, offeredAt: clock.now(), waiting };
+    const isPossible = !scope.site.skips.create && noticePlaces(config, scope.site.cluster).length > 0;
+    const progress = isPossible ? offered : endUnstarted(offered, 'not-started');
+    await store.saveSetting(SELFTEST_PROGRESS_SETTING, JSON.stringify(progress));
     return progress;
   }
 
   /** A defect in the survey must not crash the bot, because the same wish would crash it again after the restart. */
-  async #guardedSurvey(wish: Wish): Promise<Site> {
+  async #guardedSurvey(wish: SelftestWish): Promise<SelftestSite> {
     try {
       return await this.survey(wish);
     } catch (error) {
@@ -155,12 +172,12 @@ export class Selftests {
   }
 
   /** Finds what the last selftest has left, if a request can still remove some of it. */
-  async #earlierLeftovers(): Promise<Pick<Progress, 'site' | 'runs' | 'left' | 'onlyRemoves'> | undefined> {
-    const last = await readProgress(this.#parts.store);
+  async #earlierLeftovers(): Promise<Pick<SelftestProgress, 'site' | 'runs' | 'left' | 'onlyRemoves'> | undefined> {
+    const last = await readSelftestProgress(this.#parts.store);
     if (!last || last.left.length === 0 || !this.#parts.clusters.has(last.site.cluster)) return undefined;
     const { runs, site } = last;
     try {
-      const left = await leftovers(last, 'ct stop', this.#parts);
+      const left = await findSelftestLeftovers(last, 'ct stop', this.#parts);
       if (!left.some(({ order }) => order)) return undefined;
       return { site, runs, left, onlyRemoves: true };
     } catch (error) {
@@ -169,16 +186,16 @@ export class Selftests {
     }
   }
 
-  async #drive(first: Progress): Promise<void> {
+  async #drive(first: SelftestProgress): Promise<void> {
     const { clock, store, wished } = this.#parts;
     const { signal } = this.#stop;
     if (first.phase === 'ended') return;
     await this.#show(first);
     while (!signal.aborted) {
-      const { before, after } = await this.#progressQueue.run(PROGRESS, async () => {
-        const stored = (await readProgress(store)) ?? first;
+      const { before, after } = await this.#progressQueue.run(SELFTEST_PROGRESS_SETTING, async () => {
+        const stored = (await readSelftestProgress(store)) ?? first;
         // The wish is read here too, because ticks are seconds apart and a whole step fits between two of them.
-        const wish = readWish(await wished());
+        const wish = readSelftestWish(await wished());
         if (wish?.id === stored.id && wish.stop) this.#isAbandoned = true;
         let progress = stored;
         if (this.#isAbandoned) progress = { ...stored, interrupted: true };
@@ -192,13 +209,13 @@ export class Selftests {
     }
   }
 
-  async #move(progress: Progress): Promise<Progress> {
+  async #move(progress: SelftestProgress): Promise<SelftestProgress> {
     try {
-      return await advance(progress, this.#parts);
+      return await advanceSelftest(progress, this.#parts);
     } catch (error) {
       this.#logDefect(progress.id, error);
-      if (progress.phase === 'testing') return withoutRest(progress, 'defect');
-      return ended(progress, [unknown(progress.site.hostname, 'an error in Bascule')]);
+      if (progress.phase === 'testing') return giveUpRemainingSteps(progress, 'defect');
+      return endWithLeftovers(progress, [unknownLeftover(progress.site.hostname, 'an error in Bascule')]);
     }
   }
 
@@ -213,38 +230,38 @@ export class Selftests {
   /**
    * The card is posted before the progress is stored, because nothing draws it again once the stored phase is `ended`.
    */
-  async #save(progress: Progress): Promise<void> {
+  async #save(progress: SelftestProgress): Promise<void> {
     const { notices, store } = this.#parts;
     const { id, left, phase, site, sponsor } = progress;
     await this.#show(progress);
     if (phase === 'ended' && sponsor) {
       await this.#audit(progress, 'selftest', 'bot', {
-        verdict: verdictOf(progress),
+        verdict: selftestVerdictOf(progress),
         left: left.map(({ says }) => says),
       });
       // Leftovers get a card of their own, because an edit notifies nobody and the terminal may be gone.
       const card = {
         title: `Selftest left something on cluster ${site.cluster}`,
         tone: 'warning',
-        lines: leftLines(progress),
+        lines: selftestLeftoverLines(progress),
       } as const;
       if (left.length > 0) await notices.post(site.cluster, { key: `selftest/${id}/left`, whole: true, card });
     }
-    await store.saveSetting(PROGRESS, JSON.stringify(progress));
+    await store.saveSetting(SELFTEST_PROGRESS_SETTING, JSON.stringify(progress));
   }
 
-  #show(progress: Progress): Promise<void> {
+  #show(progress: SelftestProgress): Promise<void> {
     const { notices, people } = this.#parts;
     return notices.post(
       progress.site.cluster,
-      noticeOf(progress, (person) => people.nameOf(person)),
+      selftestNotice(progress, (person) => people.nameOf(person)),
     );
   }
 
-  #audit({ id, site }: Progress, kind: string, who: string, details: object): Promise<void> {
+  #audit({ id, site }: SelftestProgress, kind: string, who: string, details: object): Promise<void> {
     const { clock, store } = this.#parts;
     return store.audit([
-      { at: clock.now(), id, kind, who, body: { command: START, cluster: site.cluster, ...details } },
+      { at: clock.now(), id, kind, who, body: { command: SELFTEST_START_COMMAND, cluster: site.cluster, ...details } },
     ]);
   }
 }

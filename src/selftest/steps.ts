@@ -1,35 +1,42 @@
-import { finder, recordsOf } from '../access/github-links.ts';
+import { personFinder, recordsWithCurrentIds } from '../access/github-links.ts';
 import type { GuestDetail } from '../core/cluster.ts';
 import { Failed } from '../core/failure.ts';
 import type { JumpKey } from '../core/nodes.ts';
-import { stamp } from '../core/plan.ts';
+import { formatStamp } from '../core/plan.ts';
 import { HOUR, MINUTE } from '../core/time-units.ts';
-import type { Made } from './made.ts';
+import type { SelftestResources } from './made.ts';
 import type { SelftestParts } from './parts.ts';
-import { hasHeld, type Obstacle, type Order, type Progress, type Sponsor, type StepName } from './progress.ts';
+import {
+  type CommandOrder,
+  hasStepPassed,
+  type SelftestObstacle,
+  type SelftestProgress,
+  type SelftestStepName,
+  type Sponsor,
+} from './progress.ts';
 
 /** What each step requests, and how its result is checked afterwards. A run that says "done" proves nothing. */
 
-export interface Scene {
-  readonly progress: Progress;
+export interface SelftestStepContext {
+  readonly progress: SelftestProgress;
   readonly sponsor: Sponsor;
-  readonly made: Made;
+  readonly made: SelftestResources;
   readonly parts: SelftestParts;
 }
 
 interface Step {
   /** Finds an obstacle that cannot be known before somebody has pressed Start. */
-  findObstacle?(context: Scene): Promise<Obstacle | undefined>;
+  findObstacle?(context: SelftestStepContext): Promise<SelftestObstacle | undefined>;
   /** The options of the step's command, apart from the one that names the container. */
-  options(context: Scene): Promise<Order['options']>;
+  options(context: SelftestStepContext): Promise<CommandOrder['options']>;
   /** Returns what is wrong with the result, or undefined if all is as it should be. */
-  checkResult(context: Scene): Promise<string | undefined>;
+  checkResult(context: SelftestStepContext): Promise<string | undefined>;
   /** For how many seconds `checkResult` is repeated, if the usual time is too short. */
   readonly resultTimeout?: number;
 }
 
 /** The earlier steps that must have passed before a step can begin. */
-export const NEEDS: Readonly<Record<StepName, readonly StepName[]>> = {
+export const STEP_PREREQUISITES: Readonly<Record<SelftestStepName, readonly SelftestStepName[]>> = {
   create: [],
   grant: ['create'],
   revoke: ['grant'],
@@ -61,7 +68,7 @@ const create: Step = {
 
 const grant: Step = {
   async findObstacle({ parts: { github, people, store }, sponsor }) {
-    const findPerson = finder(people, recordsOf(store, people), sponsor.place.platform);
+    const findPerson = personFinder(people, recordsWithCurrentIds(store, people), sponsor.place.platform);
     const person = await findPerson(sponsor.person);
     if (!person?.github) return { cause: 'no-github', detail: 'link one with {root}person add' };
     const { keys } = await github.keys(person.github);
@@ -114,9 +121,12 @@ const file: Step = {
 };
 
 /** The restored file stands beside the current one, and holds the name that the container was made with. */
-async function checkRestoredFile({ node, vmid }: GuestDetail, { made, progress }: Scene): Promise<string | undefined> {
+async function checkRestoredFile(
+  { node, vmid }: GuestDetail,
+  { made, progress }: SelftestStepContext,
+): Promise<string | undefined> {
   const approvedAt = (await made.run('file'))?.approvedAt ?? 0;
-  const path = `${FILE}.restored-${stamp(approvedAt)}`;
+  const path = `${FILE}.restored-${formatStamp(approvedAt)}`;
   const { text } = await made.nodes.show(node, vmid, { path }, 'live');
   if (text?.trim() === progress.site.hostname) return undefined;
   return `${path} in CT ${vmid} has another content`;
@@ -167,7 +177,7 @@ const restore: Step = {
     const { made, progress } = context;
     const copy = await made.guest('restore');
     if (!copy || copy.lock || copy.volumes.length === 0) return 'there is no finished copy with a disk';
-    if (!hasHeld(progress, 'file') || !made.nodes.has(copy.node)) return undefined;
+    if (!hasStepPassed(progress, 'file') || !made.nodes.has(copy.node)) return undefined;
     // No template has the restored file, so finding it proves that data came through the move and the backup.
     try {
       return await checkRestoredFile(copy, context);
@@ -178,7 +188,7 @@ const restore: Step = {
   },
 };
 
-export const steps: Readonly<Record<StepName, Step>> = {
+export const SELFTEST_STEPS: Readonly<Record<SelftestStepName, Step>> = {
   create,
   grant,
   revoke,

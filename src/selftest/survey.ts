@@ -1,22 +1,29 @@
 import { schedulePerson } from '../access/people.ts';
-import { changesOf } from '../core/changes/of-step.ts';
-import type { Place } from '../core/chat.ts';
+import { changesOfPlan } from '../core/changes/of-step.ts';
+import type { ChatPlace } from '../core/chat.ts';
 import type { ClusterReader, Storage } from '../core/cluster.ts';
 import { Failed } from '../core/failure.ts';
-import type { Hello } from '../core/nodes.ts';
-import { covers } from '../core/pve/backup-jobs.ts';
-import { scheduleText } from '../core/pve/calendar-event.ts';
-import { DRAINS } from '../core/records-kept.ts';
-import { places } from '../messages/places.ts';
-import { policyAgainst, rightsAgainst } from './allowed.ts';
-import { obstacleOf, planAgainst, planOf } from './asking.ts';
-import { readerOf, type SelftestParts } from './parts.ts';
-import { type Container, type Obstacle, type Site, STEP_NAMES, type StepName, type Wish } from './progress.ts';
-import { NEEDS } from './steps.ts';
+import type { NodeProgramInfo } from '../core/nodes.ts';
+import { backupJobIncludes } from '../core/pve/backup-jobs.ts';
+import { describeSchedule } from '../core/pve/calendar-event.ts';
+import { DRAIN_RECORDS } from '../core/records-kept.ts';
+import { noticePlaces } from '../messages/places.ts';
+import { findMissingRight, findPolicyObstacle } from './allowed.ts';
+import { findPlanObstacle, obstacleFromFailure, planOrder } from './asking.ts';
+import { openClusterReader, type SelftestParts } from './parts.ts';
+import {
+  SELFTEST_STEP_NAMES,
+  type SelftestContainer,
+  type SelftestObstacle,
+  type SelftestSite,
+  type SelftestStepName,
+  type SelftestWish,
+} from './progress.ts';
+import { STEP_PREREQUISITES } from './steps.ts';
 
 /** Finds out what the site has and lacks, before any request is made. The survey changes nothing. */
 
-type Skips = Partial<Record<StepName, Obstacle | undefined>>;
+type Skips = Partial<Record<SelftestStepName, SelftestObstacle | undefined>>;
 
 /** Any usual template fits on a disk of this size. */
 const LARGEST_DISK_GIB = 8;
@@ -27,19 +34,32 @@ const REQUIRED_VERBS = {
   file: ['file.versions', 'file.show', 'file.restore'],
 } as const;
 
-export async function survey(wish: Wish, parts: SelftestParts): Promise<Site> {
-  const emptySite: Site = { cluster: wish.cluster, hostname: `selftest-${wish.id}`, skips: {}, notes: [], facts: {} };
+export async function surveySite(wish: SelftestWish, parts: SelftestParts): Promise<SelftestSite> {
+  const emptySite: SelftestSite = {
+    cluster: wish.cluster,
+    hostname: `selftest-${wish.id}`,
+    skips: {},
+    notes: [],
+    facts: {},
+  };
   try {
     const site = await inspectCluster(emptySite, wish, parts);
     return { ...site, skips: allSkips(site, parts) };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    return { ...emptySite, skips: allSkips({ ...emptySite, skips: { create: obstacleOf(error.failure) } }, parts) };
+    return {
+      ...emptySite,
+      skips: allSkips({ ...emptySite, skips: { create: obstacleFromFailure(error.failure) } }, parts),
+    };
   }
 }
 
-async function inspectCluster(emptySite: Site, wish: Wish, parts: SelftestParts): Promise<Site> {
-  const reader = readerOf(parts, wish.cluster);
+async function inspectCluster(
+  emptySite: SelftestSite,
+  wish: SelftestWish,
+  parts: SelftestParts,
+): Promise<SelftestSite> {
+  const reader = openClusterReader(parts, wish.cluster);
   const [version, nodes, rights] = await Promise.all([reader.version(), reader.nodes(), reader.permissions()]);
   const facts = { pve: version.text, nodes: nodes.length };
   const mayCreate = [...rights.values()].some((granted) => granted.has('VM.Allocate'));
@@ -68,9 +88,9 @@ async function inspectCluster(emptySite: Site, wish: Wish, parts: SelftestParts)
     skips.migrate = { cause };
   }
   if (!backups) skips.backup = whyNoBackups(storages, container.node, target, wish);
-  const storageOf = (step: StepName) => (step === 'backup' && backups ? backups.id : container.storage);
-  for (const step of STEP_NAMES)
-    skips[step] ??= rightsAgainst(step, rights, { ...container, storage: storageOf(step) }, parts);
+  const storageOf = (step: SelftestStepName) => (step === 'backup' && backups ? backups.id : container.storage);
+  for (const step of SELFTEST_STEP_NAMES)
+    skips[step] ??= findMissingRight(step, rights, { ...container, storage: storageOf(step) }, parts);
 
   const notes = await backupJobNotes(container, target, reader);
   if (backups?.type === 'pbs') notes.push(pbsNote(backups));
@@ -91,31 +111,31 @@ async function inspectCluster(emptySite: Site, wish: Wish, parts: SelftestParts)
 }
 
 /** Adds to the site's skipped steps those that the policies allow to nobody, and those that need a skipped step. */
-function allSkips(site: Site, parts: SelftestParts): Site['skips'] {
+function allSkips(site: SelftestSite, parts: SelftestParts): SelftestSite['skips'] {
   const place = chatPlaceOf(site.cluster, parts);
   // If everybody is refused, the refusal of the person with the most roles says best what is in the way.
-  const people = parts.people.mayBeHere.toSorted((a, b) => b.roles.length - a.roles.length);
+  const people = parts.people.possibleClickers.toSorted((a, b) => b.roles.length - a.roles.length);
   const skips: Skips = {};
-  for (const step of STEP_NAMES) {
-    const refusals = people.map((person) => policyAgainst(step, { person, place }, site, parts));
+  for (const step of SELFTEST_STEP_NAMES) {
+    const refusals = people.map((person) => findPolicyObstacle(step, { person, place }, site, parts));
     const forbidden = refusals.includes(undefined) ? undefined : refusals[0];
     if (site.skips[step]) skips[step] = site.skips[step];
-    else if (NEEDS[step].some((earlier) => skips[earlier])) skips[step] = { cause: 'needs-earlier' };
+    else if (STEP_PREREQUISITES[step].some((earlier) => skips[earlier])) skips[step] = { cause: 'needs-earlier' };
     else skips[step] = forbidden;
   }
   return skips;
 }
 
-const chatPlaceOf = (cluster: string, { config }: SelftestParts): Place =>
-  places(config, cluster)[0] ?? { platform: 'web', channel: '' };
+const chatPlaceOf = (cluster: string, { config }: SelftestParts): ChatPlace =>
+  noticePlaces(config, cluster)[0] ?? { platform: 'web', channel: '' };
 
 /** Lets `ct create` choose node and storage, as it would for anybody. Its plan is only read, never submitted. */
 async function placeContainer(
-  { cluster, hostname }: Site,
-  wish: Wish,
+  { cluster, hostname }: SelftestSite,
+  wish: SelftestWish,
   reader: ClusterReader,
   parts: SelftestParts,
-): Promise<Container | Obstacle> {
+): Promise<SelftestContainer | SelftestObstacle> {
   const { ct } = parts.planning.defaults(cluster);
   const storage = wish.storage ?? ct.storage;
   const template = wish.template ?? ct.template;
@@ -129,14 +149,14 @@ async function placeContainer(
   if (wish.node) options['node'] = wish.node;
   try {
     const requester = { person: schedulePerson('selftest'), place: chatPlaceOf(cluster, parts) };
-    const plan = await planOf({ command: 'ct create', options }, requester, cluster, parts);
+    const plan = await planOrder({ command: 'ct create', options }, requester, cluster, parts);
     const { vmid = 0, node = '', tags = [], pool } = plan.target;
-    const creation = changesOf(plan).find((change) => change.kind === 'create');
+    const creation = changesOfPlan(plan).find((change) => change.kind === 'create');
     const chosen = creation?.given['rootfs']?.split(':')[0] ?? storage;
-    return planAgainst(plan) ?? { vmid, node, storage: chosen, tags, pool, options: { ...wanted, node } };
+    return findPlanObstacle(plan) ?? { vmid, node, storage: chosen, tags, pool, options: { ...wanted, node } };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    const obstacle = obstacleOf(error.failure);
+    const obstacle = obstacleFromFailure(error.failure);
     const isAboutSite = ['bad-input', 'not-found', 'conflict'].includes(error.failure.kind);
     if (!isAboutSite) return obstacle;
     const cause = (await hasTemplate(template, wish.node, reader)) ? 'no-place' : 'no-template';
@@ -157,12 +177,12 @@ async function hasTemplate(template: string, namedNode: string | undefined, read
 }
 
 /** Chooses the node to replicate and move to. The nodes that new containers replicate to by default come first. */
-async function chooseTargetNode(container: Container, reader: ClusterReader, parts: SelftestParts) {
+async function chooseTargetNode(container: SelftestContainer, reader: ClusterReader, parts: SelftestParts) {
   const { bridge, replicateTo } = parts.planning.defaults(reader.name).ct;
   const others = (await reader.nodes()).filter(({ name, online }) => online && name !== container.node);
   const isUsual = ({ name }: { readonly name: string }) => Number(replicateTo.includes(name));
   for (const { name } of others.toSorted((a, b) => isUsual(b) - isUsual(a))) {
-    if (await parts.store.keptRecord(DRAINS, `${reader.name}/${name}`)) continue;
+    if (await parts.store.keptRecord(DRAIN_RECORDS, `${reader.name}/${name}`)) continue;
     const [storages, bridges] = await Promise.all([reader.storages(name), reader.bridges(name)]);
     if (bridges.includes(bridge) && storages.some(({ id, active }) => active && id === container.storage)) return name;
   }
@@ -173,7 +193,7 @@ async function chooseTargetNode(container: Container, reader: ClusterReader, par
  * Chooses a backup storage that both nodes have, since the move may be skipped. A backup server comes last, because it
  * often lets nobody delete.
  */
-function chooseBackupStorage(here: readonly Storage[], there: readonly Storage[], { backupStorage }: Wish) {
+function chooseBackupStorage(here: readonly Storage[], there: readonly Storage[], { backupStorage }: SelftestWish) {
   const takesBackups = ({ active, content }: Storage) => active && content.includes('backup');
   const isServer = ({ type }: Storage) => Number(type === 'pbs');
   return here
@@ -182,7 +202,12 @@ function chooseBackupStorage(here: readonly Storage[], there: readonly Storage[]
     .toSorted((a, b) => isServer(a) - isServer(b) || (b.free ?? 0) - (a.free ?? 0))[0];
 }
 
-function whyNoBackups(here: readonly Storage[], node: string, target: string | undefined, wish: Wish): Obstacle {
+function whyNoBackups(
+  here: readonly Storage[],
+  node: string,
+  target: string | undefined,
+  wish: SelftestWish,
+): SelftestObstacle {
   const { backupStorage } = wish;
   if (backupStorage === undefined) return { cause: 'no-backup-storage' };
   const named = here.find(({ id }) => id === backupStorage);
@@ -194,18 +219,25 @@ function whyNoBackups(here: readonly Storage[], node: string, target: string | u
 const pbsNote = ({ id }: Storage): string =>
   `${id} is a backup server. If it does not let Proxmox VE delete backups, you have to delete this one there.`;
 
-async function greetNodeProgram(node: string, cluster: string, { planning }: SelftestParts): Promise<Hello | Obstacle> {
+async function greetNodeProgram(
+  node: string,
+  cluster: string,
+  { planning }: SelftestParts,
+): Promise<NodeProgramInfo | SelftestObstacle> {
   const nodes = planning.nodes(cluster);
   if (!nodes.has(node)) return { cause: 'no-ssh', detail: node };
   try {
     return await nodes.hello(node);
   } catch (error) {
-    if (error instanceof Failed) return obstacleOf(error.failure);
+    if (error instanceof Failed) return obstacleFromFailure(error.failure);
     throw error;
   }
 }
 
-function findProgramObstacle(verbs: readonly string[], program: Hello | Obstacle): Obstacle | undefined {
+function findProgramObstacle(
+  verbs: readonly string[],
+  program: NodeProgramInfo | SelftestObstacle,
+): SelftestObstacle | undefined {
   if ('cause' in program) return program;
   if (verbs.some((verb) => !program.known.includes(verb)))
     return { cause: 'old-program', detail: 'bascule setup node prints the current one' };
@@ -218,14 +250,15 @@ function findProgramObstacle(verbs: readonly string[], program: Hello | Obstacle
  * A backup job for all guests, or for the pool, includes the container by itself. No job is changed for a test, so
  * people are warned instead.
  */
-async function backupJobNotes(container: Container, target: string | undefined, reader: ClusterReader) {
+async function backupJobNotes(container: SelftestContainer, target: string | undefined, reader: ClusterReader) {
   try {
     const coveringJobs = (await reader.backupJobs()).filter(
-      (job) => job.enabled && [container.node, target].some((node) => node && covers(job, { ...container, node })),
+      (job) =>
+        job.enabled && [container.node, target].some((node) => node && backupJobIncludes(job, { ...container, node })),
     );
     return coveringJobs.map(({ id, pool, schedule }) => {
       const selection = pool ? `the pool ${pool}` : 'all guests';
-      return `Backup job ${id} takes ${selection}, so this container too if the job runs meanwhile (${scheduleText(schedule)}). The job is not changed.`;
+      return `Backup job ${id} takes ${selection}, so this container too if the job runs meanwhile (${describeSchedule(schedule)}). The job is not changed.`;
     });
   } catch (error) {
     if (!(error instanceof Failed)) throw error;

@@ -1,17 +1,17 @@
 import type { Notice } from '../core/schedule.ts';
-import { count } from '../core/text/format.ts';
+import { countOf } from '../core/text/format.ts';
 import {
-  CAUSES,
-  hasHeld,
-  type Obstacle,
-  outcomeOf,
-  type Progress,
-  type Result,
-  type Site,
-  STEP_NAMES,
-  STEPS,
-  type StepName,
-  verdictOf,
+  hasStepPassed,
+  OBSTACLE_CAUSES,
+  SELFTEST_STEP_LABELS,
+  SELFTEST_STEP_NAMES,
+  type SelftestObstacle,
+  type SelftestProgress,
+  type SelftestSite,
+  type SelftestStepName,
+  type SelftestStepResult,
+  selftestOutcomeOf,
+  selftestVerdictOf,
 } from './progress.ts';
 
 /**
@@ -20,19 +20,19 @@ import {
  */
 
 /** The command name that the Start button carries. It is not a registered command, so nobody can type it. */
-export const START = 'selftest';
+export const SELFTEST_START_COMMAND = 'selftest';
 
-export function whyOf({ cause, detail }: Obstacle): string {
-  const [, reason] = CAUSES[cause];
+export function describeSelftestObstacle({ cause, detail }: SelftestObstacle): string {
+  const [, reason] = OBSTACLE_CAUSES[cause];
   if (!detail) return reason;
   return `${reason} (${detail.replaceAll('\n', '; ')})`;
 }
 
 /** Describes all that the selftest will do, for people to read before they start it. */
-export function planLines(site: Site): readonly string[] {
+export function selftestPlanLines(site: SelftestSite): readonly string[] {
   const { backupStorage = '', container, hostname, notes, skips, target = '' } = site;
   if (!container || skips.create) return noContainerLines(skips.create ?? { cause: 'no-place' });
-  const descriptions: Readonly<Record<StepName, string>> = {
+  const descriptions: Readonly<Record<SelftestStepName, string>> = {
     create: `Create container ${hostname} on ${container.node}, storage ${container.storage}: not protected, not managed by HA, added to no backup job`,
     grant: 'Give whoever starts it SSH access, with their GitHub keys',
     revoke: 'End that access',
@@ -43,9 +43,9 @@ export function planLines(site: Site): readonly string[] {
     backup: `Back it up to ${backupStorage}; no other backup is deleted`,
     restore: 'Restore that backup as a stopped copy',
   };
-  const lines = STEP_NAMES.map((step, index) => {
+  const lines = SELFTEST_STEP_NAMES.map((step, index) => {
     const obstacle = skips[step];
-    if (obstacle) return `${index + 1}. ${resultLine(step, { obstacle })}`;
+    if (obstacle) return `${index + 1}. ${selftestResultLine(step, { obstacle })}`;
     return `${index + 1}. ${descriptions[step]}`;
   });
   return [
@@ -57,41 +57,41 @@ export function planLines(site: Site): readonly string[] {
 }
 
 /** If no node can take the container, the refusal of `ct create` already says so, with a line for each node. */
-function noContainerLines({ cause, detail }: Obstacle): readonly string[] {
+function noContainerLines({ cause, detail }: SelftestObstacle): readonly string[] {
   const detailLines = detail?.split('\n') ?? [];
   if (cause === 'no-place' && detail) return ['No container can be made.', ...detailLines];
-  return [`No container can be made: ${CAUSES[cause][1]}.`, ...detailLines];
+  return [`No container can be made: ${OBSTACLE_CAUSES[cause][1]}.`, ...detailLines];
 }
 
-function requestsLine({ skips }: Site): string {
-  const steps = STEP_NAMES.filter((step) => !skips[step]).length;
+function requestsLine({ skips }: SelftestSite): string {
+  const steps = SELFTEST_STEP_NAMES.filter((step) => !skips[step]).length;
   // The container is stopped and destroyed; the backup and the stopped copy take one request each.
   const removals = 2 + Number(!skips.backup) + Number(!skips.restore);
-  return `Expect up to ${steps + removals} requests to confirm or approve in chat: ${count(steps, 'step')}, and ${removals} that remove.`;
+  return `Expect up to ${steps + removals} requests to confirm or approve in chat: ${countOf(steps, 'step')}, and ${removals} that remove.`;
 }
 
-export function offerLines({ left, onlyRemoves, site }: Progress): readonly string[] {
-  if (!onlyRemoves) return planLines(site);
+export function selftestOfferLines({ left, onlyRemoves, site }: SelftestProgress): readonly string[] {
+  if (!onlyRemoves) return selftestPlanLines(site);
   return ['An earlier selftest has left something. This one only removes it:', ...left.map(({ says }) => says)];
 }
 
 const OUTCOME_LABELS = { held: 'OK', skipped: 'Skipped', failed: 'FAILED', 'not tried': 'Not tried' } as const;
 
-function outcomeLine(subject: string, result: Pick<Result, 'obstacle'>): string {
-  const line = `${OUTCOME_LABELS[outcomeOf(result)]}: ${subject}`;
+function outcomeLine(subject: string, result: Pick<SelftestStepResult, 'obstacle'>): string {
+  const line = `${OUTCOME_LABELS[selftestOutcomeOf(result)]}: ${subject}`;
   if (!result.obstacle) return line;
-  return `${line}: ${whyOf(result.obstacle)}`;
+  return `${line}: ${describeSelftestObstacle(result.obstacle)}`;
 }
 
-export const resultLine = (step: StepName, result: Pick<Result, 'obstacle'>): string =>
-  outcomeLine(STEPS[step], result);
+export const selftestResultLine = (step: SelftestStepName, result: Pick<SelftestStepResult, 'obstacle'>): string =>
+  outcomeLine(SELFTEST_STEP_LABELS[step], result);
 
 /** Lists the steps and removals that have ended so far, oldest first. Lines are only ever added at the end. */
-export function resultLines({ removals, results }: Progress): readonly string[] {
+export function selftestResultLines({ removals, results }: SelftestProgress): readonly string[] {
   const lines: string[] = [];
-  for (const step of STEP_NAMES) {
+  for (const step of SELFTEST_STEP_NAMES) {
     const result = results[step];
-    if (result) lines.push(resultLine(step, result));
+    if (result) lines.push(selftestResultLine(step, result));
   }
   for (const removal of removals) {
     const { command, options } = removal.order;
@@ -100,16 +100,21 @@ export function resultLines({ removals, results }: Progress): readonly string[] 
   return lines;
 }
 
-export function leftLines({ left, runs }: Progress): readonly string[] {
+export function selftestLeftoverLines({ left, runs }: SelftestProgress): readonly string[] {
   if (left.length === 0) return [runs.create ? 'Nothing of it is left.' : 'Nothing was changed.'];
   return left.flatMap(({ lines, says }) => [`STILL THERE: ${says}`, ...lines.map((line) => `Next: ${line}`)]);
 }
 
-export const VERDICTS = { passed: 'PASSED', failed: 'FAILED', incomplete: 'NOT finished', skipped: 'SKIPPED' } as const;
+export const SELFTEST_VERDICT_LABELS = {
+  passed: 'PASSED',
+  failed: 'FAILED',
+  incomplete: 'NOT finished',
+  skipped: 'SKIPPED',
+} as const;
 
-export function tally(progress: Progress): string {
+export function describePassedSteps(progress: SelftestProgress): string {
   if (progress.onlyRemoves) return 'it was only to remove what an earlier one left';
-  return `${STEP_NAMES.filter((step) => hasHeld(progress, step)).length} of ${count(STEP_NAMES.length, 'step')} held`;
+  return `${SELFTEST_STEP_NAMES.filter((step) => hasStepPassed(progress, step)).length} of ${countOf(SELFTEST_STEP_NAMES.length, 'step')} held`;
 }
 
 const NEXT_BY_PHASE = {
@@ -119,7 +124,7 @@ const NEXT_BY_PHASE = {
 
 const VERDICT_TONES = { passed: 'good', failed: 'bad', incomplete: 'warning', skipped: 'warning' } as const;
 
-export function noticeOf(progress: Progress, nameOf: (person: string) => string): Notice {
+export function selftestNotice(progress: SelftestProgress, nameOf: (person: string) => string): Notice {
   const { id, phase, site, sponsor } = progress;
   const about = { key: `selftest/${id}`, whole: true } as const;
   let footer = `${id} · ${site.cluster}`;
@@ -128,22 +133,22 @@ export function noticeOf(progress: Progress, nameOf: (person: string) => string)
     const lines = [
       'Somebody ran bascule selftest on the machine of the bot. If you did not expect that, press nothing.',
       'If you press Start, each step is requested in your name, and is confirmed or approved here as always.',
-      ...offerLines(progress),
+      ...selftestOfferLines(progress),
     ];
-    const offers = [{ label: 'Start', style: 'primary', command: START, options: { id } } as const];
+    const offers = [{ label: 'Start', style: 'primary', command: SELFTEST_START_COMMAND, options: { id } } as const];
     return {
       ...about,
       offers,
       card: { title: `Start a selftest on cluster ${site.cluster}?`, tone: 'plain', lines, footer },
     };
   }
-  const details = sponsor ? resultLines(progress) : [];
+  const details = sponsor ? selftestResultLines(progress) : [];
   if (phase !== 'ended') {
     const lines = [NEXT_BY_PHASE[phase], ...site.notes];
     return {
       ...about,
       card: {
-        title: `Selftest running on cluster ${site.cluster}: ${tally(progress)}`,
+        title: `Selftest running on cluster ${site.cluster}: ${describePassedSteps(progress)}`,
         tone: 'busy',
         lines,
         details,
@@ -157,12 +162,12 @@ export function noticeOf(progress: Progress, nameOf: (person: string) => string)
       card: {
         title: `Selftest not started on cluster ${site.cluster}`,
         tone: 'plain',
-        lines: leftLines(progress),
+        lines: selftestLeftoverLines(progress),
         footer,
       },
     };
-  const verdict = verdictOf(progress);
+  const verdict = selftestVerdictOf(progress);
   const tone = VERDICT_TONES[verdict];
-  const title = `Selftest ${VERDICTS[verdict]} on cluster ${site.cluster}: ${tally(progress)}`;
-  return { ...about, card: { title, tone, lines: leftLines(progress), details, footer } };
+  const title = `Selftest ${SELFTEST_VERDICT_LABELS[verdict]} on cluster ${site.cluster}: ${describePassedSteps(progress)}`;
+  return { ...about, card: { title, tone, lines: selftestLeftoverLines(progress), details, footer } };
 }

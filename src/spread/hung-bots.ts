@@ -1,12 +1,12 @@
 import { z } from 'zod';
 import type { Card } from '../core/card.ts';
 import type { Clock } from '../core/clock.ts';
-import type { Roster } from '../core/spread.ts';
+import type { BotRoster } from '../core/spread.ts';
 import type { Store } from '../core/store.ts';
 import { toMs } from '../core/time-units.ts';
 import type { Notices } from '../messages/notices.ts';
 
-export interface HungParts {
+export interface HungBotsParts {
   readonly clock: Pick<Clock, 'now'>;
   readonly store: Pick<Store, 'setting' | 'saveSetting'>;
   readonly notices: Pick<Notices, 'post'>;
@@ -25,21 +25,21 @@ const SETTING_KEY = 'spread/hung';
 
 /** Finds other bots whose session lives while they do nothing. It only decides when to take over; the store makes that safe. */
 export class HungBots {
-  readonly #parts: HungParts;
+  readonly #parts: HungBotsParts;
   /** This says for each bot's id when we first saw it hang. */
   #hungSince: ReadonlyMap<number, number> = new Map();
   #openNotices: OpenNotices | undefined;
 
-  constructor(parts: HungParts) {
+  constructor(parts: HungBotsParts) {
     this.#parts = parts;
   }
 
-  get any(): boolean {
+  get isAnyHung(): boolean {
     return this.#hungSince.size > 0;
   }
 
   /** Returns the ids of the bots that are to lose their clusters. */
-  look({ members }: Roster, ownId: number): ReadonlySet<number> {
+  findHung({ members }: BotRoster, ownId: number): ReadonlySet<number> {
     const now = this.#parts.clock.now();
     const hung = members.filter(({ id, silentFor = 0 }) => id !== ownId && silentFor > HUNG_AFTER_MS);
     this.#hungSince = new Map(hung.map(({ id }) => [id, this.#hungSince.get(id) ?? now]));
@@ -47,8 +47,8 @@ export class HungBots {
     return new Set(pastGrace.map(([id]) => id));
   }
 
-  /** The leader calls this after {@link look}. Each cluster of a hung bot gets one message, which later says how that ended. */
-  async report({ members, owners }: Roster): Promise<void> {
+  /** The leader calls this after {@link findHung}. Each cluster of a hung bot gets one message, which later says how that ended. */
+  async report({ members, owners }: BotRoster): Promise<void> {
     const { clock, clusters, notices, store } = this.#parts;
     const known = this.#openNotices ?? openNoticesSchema.parse(JSON.parse((await store.setting(SETTING_KEY)) ?? '[]'));
     const added = [...owners]

@@ -1,7 +1,7 @@
 import type { Clock } from '../core/clock.ts';
 import { KeyedQueue } from '../core/keyed-queue.ts';
 import type { Log } from '../core/log.ts';
-import type { Address } from '../core/spread.ts';
+import type { LetterAddress } from '../core/spread.ts';
 import { LostLead, type Store } from '../core/store.ts';
 import { toMs } from '../core/time-units.ts';
 
@@ -31,7 +31,7 @@ export class Inbox<Letter> {
   }
 
   /** It never rejects: errors go to `onBroken`. */
-  async read(address: Address): Promise<void> {
+  async read(address: LetterAddress): Promise<void> {
     const key = `${address.cluster}/${address.topic}`;
     if (this.#queued.has(key)) return;
     this.#queued.add(key);
@@ -44,7 +44,7 @@ export class Inbox<Letter> {
     await this.#queue.settled();
   }
 
-  async #drain(key: string, address: Address): Promise<void> {
+  async #drain(key: string, address: LetterAddress): Promise<void> {
     const { store, clock, log } = this.#parts;
     this.#queued.delete(key);
     const failedAt = this.#failedAt.get(key);

@@ -1,14 +1,14 @@
 import type { News, Observation } from '../core/news.ts';
-import type { ChangedKey } from '../core/nodes.ts';
+import type { ChangedHostKey } from '../core/nodes.ts';
 import type { Store } from '../core/store.ts';
-import type { RunnerSide } from '../runs/parts.ts';
+import type { RunnerHooks } from '../runs/parts.ts';
 import { Inbox, type InboxParts } from './inbox.ts';
-import type { Checked, ToLeader, ToOwner } from './letters.ts';
+import type { LastCheckAnswer, LetterToLeader, LetterToOwner } from './letters.ts';
 
 /** Only the leader can do these things, since it alone is connected to the chats. */
-export interface LeaderSide extends Pick<RunnerSide, 'lastCheck' | 'changed' | 'stepEnded'> {
+export interface LeaderSide extends Pick<RunnerHooks, 'lastCheck' | 'changed' | 'stepEnded'> {
   news(cluster: string, news: readonly News[]): Promise<void>;
-  hostKey(cluster: string, changed: ChangedKey): Promise<void>;
+  hostKey(cluster: string, changed: ChangedHostKey): Promise<void>;
   /** Draws the cards of the cluster's requests again. */
   redraw(cluster: string): Promise<void>;
 }
@@ -21,8 +21,8 @@ export interface LeaderParts extends InboxParts {
 /** The inbox does what owners ask of the leader. Without `answer` it skips last checks, since nobody waits for them any more. */
 export function leaderInbox(
   parts: LeaderParts,
-  answer?: (cluster: string, letter: ToOwner) => Promise<void>,
-): Inbox<ToLeader> {
+  answer?: (cluster: string, letter: LetterToOwner) => Promise<void>,
+): Inbox<LetterToLeader> {
   const { leader, store } = parts;
   return new Inbox(parts, async (cluster, letter) => {
     switch (letter.kind) {
@@ -42,7 +42,7 @@ export function leaderInbox(
       case 'check': {
         if (!answer) return;
         const request = await store.request(letter.run);
-        let checked: Checked = { go: false };
+        let checked: LastCheckAnswer = { go: false };
         if (request?.state === 'approved') checked = await leader.lastCheck(request);
         return answer(cluster, { kind: 'checked', question: letter.question, answer: checked });
       }
@@ -51,12 +51,12 @@ export function leaderInbox(
 }
 
 /** A bot that leads alone reads the letters that were on their way when `spread` was switched off, or a backup was made. */
-export async function readLeftLetters(
+export async function readLeftoverLetters(
   parts: LeaderParts,
   hear: (observation: Observation) => Promise<void>,
 ): Promise<void> {
   const asLeader = leaderInbox(parts);
-  const asOwner = new Inbox<ToOwner>(parts, async (_, letter) => {
+  const asOwner = new Inbox<LetterToOwner>(parts, async (_, letter) => {
     if (letter.kind === 'webhook') await hear(letter.observation);
   });
   const addresses = await parts.store.letters.addresses();

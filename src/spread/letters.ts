@@ -1,35 +1,35 @@
 import type { Clock } from '../core/clock.ts';
 import type { News, Observation } from '../core/news.ts';
-import type { ChangedKey } from '../core/nodes.ts';
-import type { Address } from '../core/spread.ts';
+import type { ChangedHostKey } from '../core/nodes.ts';
+import type { LetterAddress } from '../core/spread.ts';
 import type { Store, StoredStep } from '../core/store.ts';
-import type { RunnerSide } from '../runs/parts.ts';
+import type { RunnerHooks } from '../runs/parts.ts';
 
 /** Letters are what the owner of a cluster and the leader send each other. They lie in the store, and are part of its format. */
 
-export type Checked = Awaited<ReturnType<RunnerSide['lastCheck']>>;
+export type LastCheckAnswer = Awaited<ReturnType<RunnerHooks['lastCheck']>>;
 
-export type ToLeader =
+export type LetterToLeader =
   | { readonly kind: 'news'; readonly news: readonly News[] }
   /** The leader answers this with `checked` and the same `question`. */
   | { readonly kind: 'check'; readonly run: string; readonly question: string }
   | { readonly kind: 'changed'; readonly run: string; readonly line?: string | undefined }
   | { readonly kind: 'step-ended'; readonly run: string; readonly step: StoredStep; readonly log: readonly string[] }
-  | { readonly kind: 'host-key'; readonly changed: ChangedKey }
+  | { readonly kind: 'host-key'; readonly changed: ChangedHostKey }
   | { readonly kind: 'new-owner' };
 
-export type ToOwner =
-  | { readonly kind: 'checked'; readonly question: string; readonly answer: Checked }
+export type LetterToOwner =
+  | { readonly kind: 'checked'; readonly question: string; readonly answer: LastCheckAnswer }
   | { readonly kind: 'webhook'; readonly observation: Observation }
   | { readonly kind: 'new-leader' };
 
 /** Each run has a topic of its own, so that a slow last check holds up neither news nor other runs. */
-export const toLeader = (cluster: string, letter: ToLeader): [Address, ToLeader] => [
+export const addressToLeader = (cluster: string, letter: LetterToLeader): [LetterAddress, LetterToLeader] => [
   { reader: 'leader', cluster, topic: 'run' in letter ? `run/${letter.run}` : letter.kind },
   letter,
 ];
 
-export const toOwner = (cluster: string, letter: ToOwner): [Address, ToOwner] => [
+export const addressToOwner = (cluster: string, letter: LetterToOwner): [LetterAddress, LetterToOwner] => [
   { reader: 'owner', cluster, topic: letter.kind },
   letter,
 ];
@@ -37,12 +37,12 @@ export const toOwner = (cluster: string, letter: ToOwner): [Address, ToOwner] =>
 const POLL_MS = 250;
 
 /** Waits until the leader has handled all news of the cluster. Returns false if `signal` aborts first. */
-export async function newsAreRead(
+export async function waitUntilNewsAreRead(
   cluster: string,
   { store, clock }: { readonly store: Pick<Store, 'letters'>; readonly clock: Clock },
   signal: AbortSignal,
 ): Promise<boolean> {
-  const [address] = toLeader(cluster, { kind: 'news', news: [] });
+  const [address] = addressToLeader(cluster, { kind: 'news', news: [] });
   while (!signal.aborted && (await store.letters.next(address))) await clock.wait(POLL_MS, signal);
   return !signal.aborted;
 }

@@ -1,23 +1,29 @@
 import { randomUUID } from 'node:crypto';
-import { seldom } from '../core/clock.ts';
+import { createThrottle } from '../core/clock.ts';
 import { KeyedQueue } from '../core/keyed-queue.ts';
 import type { News } from '../core/news.ts';
-import type { Ownership } from '../core/spread.ts';
+import type { ClusterOwnership } from '../core/spread.ts';
 import type { Store } from '../core/store.ts';
 import { toMs } from '../core/time-units.ts';
 import type { PollerParts } from '../monitoring/parts.ts';
 import { Poller } from '../monitoring/poller.ts';
-import { LOG_EDIT, LOG_LINES } from '../requests/messages.ts';
-import { Alive } from '../runs/downtime.ts';
+import { LOG_EDIT_MS, THREAD_LOG_LINES } from '../requests/messages.ts';
+import { DowntimeTracker } from '../runs/downtime.ts';
 import { Interrupted } from '../runs/interrupted.ts';
-import type { RunnerParts, RunnerSide } from '../runs/parts.ts';
+import type { RunnerHooks, RunnerParts } from '../runs/parts.ts';
 import { Runner } from '../runs/runner.ts';
 import { Inbox } from './inbox.ts';
-import { type Checked, newsAreRead, type ToLeader, type ToOwner, toLeader } from './letters.ts';
-import { summaryOf } from './summaries.ts';
+import {
+  addressToLeader,
+  type LastCheckAnswer,
+  type LetterToLeader,
+  type LetterToOwner,
+  waitUntilNewsAreRead,
+} from './letters.ts';
+import { summarizeCluster } from './summaries.ts';
 
 export interface OwnerParts extends Omit<PollerParts, 'onNews'>, Pick<RunnerParts, 'ssh'> {
-  readonly side: Pick<RunnerSide, 'mayRunAgain' | 'nameOf'>;
+  readonly side: Pick<RunnerHooks, 'whyNodeMayBeOn' | 'nameOf'>;
   /** Loads the names of people that the leader has learnt, since a run signs with them. */
   readonly loadNames: () => Promise<void>;
   readonly polls?: 'always' | 'by hand';
@@ -31,38 +37,39 @@ const HANDED_OVER = 'the cluster is handed over; its next owner asks again';
 export class OwnedCluster {
   readonly poller: Poller;
   readonly runner: Runner;
-  readonly inbox: Inbox<ToOwner>;
+  readonly inbox: Inbox<LetterToOwner>;
   readonly #cluster: string;
-  readonly #ownership: Ownership<Store>;
+  readonly #ownership: ClusterOwnership<Store>;
   readonly #parts: OwnerParts;
   /** These last checks wait for the leader, keyed by their question. An answer of undefined ends the wait. */
-  readonly #pendingChecks = new Map<string, (answer: Checked | undefined) => void>();
+  readonly #pendingChecks = new Map<string, (answer: LastCheckAnswer | undefined) => void>();
   /** Each run has a function that says whether a line of its log would be shown by now. */
   readonly #logThrottles = new Map<string, () => boolean>();
   readonly #writes = new KeyedQueue();
   readonly #stop = new AbortController();
-  #published: ReturnType<typeof summaryOf>;
+  #published: ReturnType<typeof summarizeCluster>;
   #publishing: Promise<void> = Promise.resolve();
   #hasCompletedCheck = false;
   #released: Promise<void> | undefined;
 
-  constructor(cluster: string, ownership: Ownership<Store>, parts: OwnerParts) {
+  constructor(cluster: string, ownership: ClusterOwnership<Store>, parts: OwnerParts) {
     this.#cluster = cluster;
     this.#ownership = ownership;
     this.#parts = parts;
     const clusters = new Map([...parts.clusters].filter(([name]) => name === cluster));
     const clusterParts = { ...parts, clusters, store: ownership.store };
     this.poller = new Poller({ ...clusterParts, onNews: (_, news) => this.#sendNews(news) });
-    const side: RunnerSide = {
-      mayRunAgain: async (...args) => {
+    const side: RunnerHooks = {
+      whyNodeMayBeOn: async (...args) => {
         // Only incidents show that a node was up again, and the leader writes those from our news.
-        if (await newsAreRead(cluster, parts, this.#stop.signal)) return parts.side.mayRunAgain(...args);
+        if (await waitUntilNewsAreRead(cluster, parts, this.#stop.signal)) return parts.side.whyNodeMayBeOn(...args);
         throw new Interrupted(HANDED_OVER);
       },
       nameOf: parts.side.nameOf,
       lastCheck: ({ id }) => this.#askForLastCheck(id),
       changed: (run, line) => this.#sendProgress(run, line),
-      stepEnded: ({ id }, step, log) => this.#send({ kind: 'step-ended', run: id, step, log: log.slice(-LOG_LINES) }),
+      stepEnded: ({ id }, step, log) =>
+        this.#send({ kind: 'step-ended', run: id, step, log: log.slice(-THREAD_LOG_LINES) }),
     };
     this.runner = new Runner({ ...clusterParts, side, cluster });
     this.inbox = new Inbox({ ...parts, store: ownership }, (_, letter) => this.#handleLetter(letter));
@@ -70,7 +77,7 @@ export class OwnedCluster {
 
   async start(): Promise<void> {
     const { store, clock, loadNames, polls, onBroken } = this.#parts;
-    this.runner.absence = await new Alive(store, clock).absence();
+    this.runner.absence = await new DowntimeTracker(store, clock).absence();
     await loadNames();
     await this.#send({ kind: 'new-owner' });
     if (polls !== 'by hand') this.poller.start();
@@ -96,7 +103,7 @@ export class OwnedCluster {
     await this.#ownership.release();
   }
 
-  async #handleLetter(letter: ToOwner): Promise<void> {
+  async #handleLetter(letter: LetterToOwner): Promise<void> {
     if (letter.kind === 'webhook') {
       await this.poller.hear(letter.observation);
     } else if (letter.kind === 'checked') {
@@ -109,9 +116,9 @@ export class OwnedCluster {
   }
 
   /** The wait outlasts a change of the leader, since the next one finds the letter. */
-  async #askForLastCheck(run: string): Promise<Checked> {
+  async #askForLastCheck(run: string): Promise<LastCheckAnswer> {
     const question = randomUUID();
-    const { promise, resolve } = Promise.withResolvers<Checked | undefined>();
+    const { promise, resolve } = Promise.withResolvers<LastCheckAnswer | undefined>();
     this.#pendingChecks.set(question, resolve);
     if (this.#stop.signal.aborted) resolve(undefined);
     else await this.#send({ kind: 'check', run, question });
@@ -126,7 +133,7 @@ export class OwnedCluster {
     if (line === undefined) {
       this.#logThrottles.delete(run);
     } else {
-      const isLineDue = this.#logThrottles.get(run) ?? seldom(() => this.#parts.clock.now(), LOG_EDIT);
+      const isLineDue = this.#logThrottles.get(run) ?? createThrottle(() => this.#parts.clock.now(), LOG_EDIT_MS);
       this.#logThrottles.set(run, isLineDue);
       if (!isLineDue()) return;
     }
@@ -140,8 +147,8 @@ export class OwnedCluster {
     await this.#send({ kind: 'news', news });
   }
 
-  #send(letter: ToLeader): Promise<void> {
-    return this.#writes.run('letters', () => this.#ownership.send(...toLeader(this.#cluster, letter)));
+  #send(letter: LetterToLeader): Promise<void> {
+    return this.#writes.run('letters', () => this.#ownership.send(...addressToLeader(this.#cluster, letter)));
   }
 
   async #keepPublishing(): Promise<void> {
@@ -153,7 +160,7 @@ export class OwnedCluster {
 
   #publish(): Promise<void> {
     return this.#writes.run('summary', async () => {
-      const summary = summaryOf(this.poller, this.#cluster);
+      const summary = summarizeCluster(this.poller, this.#cluster);
       if (!summary) return;
       const changedGuests = summary.guests === this.#published?.guests ? undefined : summary.guests;
       if (changedGuests !== undefined || summary.pulse !== this.#published?.pulse) {

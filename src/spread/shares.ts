@@ -1,11 +1,11 @@
-import type { Roster } from '../core/spread.ts';
+import type { BotRoster } from '../core/spread.ts';
 
 /**
  * Returns the id of the bot that should have each cluster: even shares, with as few moves as possible. Every bot works
  * this out by itself, and gets the same result from the same roster. A bot gets only clusters of its own config, which
  * differs from the others' while a change is rolled out.
  */
-export function shares({ members, owners }: Roster): ReadonlyMap<string, number> {
+export function assignClusters({ members, owners }: BotRoster): ReadonlyMap<string, number> {
   const bots = members.map(({ id, clusters }) => ({ id, knows: new Set(clusters), load: 0 }));
   type Bot = (typeof bots)[number];
   const clusters = [...new Set(members.flatMap((member) => member.clusters))].sort();

@@ -1,17 +1,17 @@
 import type { Observation } from '../core/news.ts';
-import type { ChangedKey } from '../core/nodes.ts';
-import type { Bell, Membership } from '../core/spread.ts';
+import type { ChangedHostKey } from '../core/nodes.ts';
+import type { BotMembership, WakeUpBell } from '../core/spread.ts';
 import { LostLead, type Store } from '../core/store.ts';
 import { toMs } from '../core/time-units.ts';
-import { HungBots, type HungParts } from './hung-bots.ts';
+import { HungBots, type HungBotsParts } from './hung-bots.ts';
 import type { Inbox } from './inbox.ts';
 import { type LeaderSide, leaderInbox } from './leader.ts';
-import { type ToLeader, type ToOwner, toLeader, toOwner } from './letters.ts';
+import { addressToLeader, addressToOwner, type LetterToLeader, type LetterToOwner } from './letters.ts';
 import { OwnedCluster, type OwnerParts } from './owned-cluster.ts';
-import { shares } from './shares.ts';
-import { Summaries } from './summaries.ts';
+import { assignClusters } from './shares.ts';
+import { ClusterSummaries } from './summaries.ts';
 
-export interface SpreadParts extends OwnerParts, Pick<HungParts, 'notices'> {
+export interface SpreadParts extends OwnerParts, Pick<HungBotsParts, 'notices'> {
   /** This is the URL of the store. */
   readonly url: string;
   /** It is used only while this bot leads. */
@@ -23,15 +23,15 @@ const POLL_MS = toMs(1);
 
 /** This bot is one of several that share the clusters. It claims its share, hands over the excess, and reads its letters. */
 export class Spread {
-  readonly summaries: Summaries;
+  readonly summaries: ClusterSummaries;
   readonly #parts: SpreadParts;
   readonly #hung: HungBots;
   readonly #owned = new Map<string, OwnedCluster>();
   /** For each cluster, this is the hung bot from which it could not be taken. */
   readonly #blockedBy = new Map<string, number | undefined>();
-  readonly #pauses = new Map<Bell, AbortController>();
-  #joined: Membership<Store> | undefined;
-  #leaderInbox: Inbox<ToLeader> | undefined;
+  readonly #pauses = new Map<WakeUpBell, AbortController>();
+  #joined: BotMembership<Store> | undefined;
+  #leaderInbox: Inbox<LetterToLeader> | undefined;
   /** These clusters are in the config of at least one bot. */
   #configuredClusters: ReadonlySet<string> | undefined;
   #loops: Promise<unknown> = Promise.resolve();
@@ -40,7 +40,7 @@ export class Spread {
   constructor(parts: SpreadParts) {
     this.#parts = parts;
     this.#hung = new HungBots(parts);
-    this.summaries = new Summaries(parts.clock);
+    this.summaries = new ClusterSummaries(parts.clock);
   }
 
   /** Joins the other bots, if this one has not yet. Returns false while a bot leads that does everything alone. */
@@ -50,8 +50,8 @@ export class Spread {
     this.#joined = await store.join({
       url,
       clusters: [...clusters.keys()],
-      lost: (why) => onBroken(new Error(`this process no longer has its clusters: ${why}`)),
-      rung: (bell) => this.#pauses.get(bell)?.abort(),
+      onSessionLost: (why) => onBroken(new Error(`this process no longer has its clusters: ${why}`)),
+      onBell: (bell) => this.#pauses.get(bell)?.abort(),
     });
     if (!this.#joined) return false;
     const loops = [
@@ -69,7 +69,7 @@ export class Spread {
       await this.refresh(cluster);
       await leader.news(cluster, items);
     };
-    const send = (cluster: string, letter: ToOwner) => this.#membership.send(...toOwner(cluster, letter));
+    const send = (cluster: string, letter: LetterToOwner) => this.#membership.send(...addressToOwner(cluster, letter));
     this.#leaderInbox = leaderInbox({ ...this.#parts, leader: { ...leader, news } }, send);
     for (const cluster of clusters.keys()) await send(cluster, { kind: 'new-leader' });
   }
@@ -85,11 +85,11 @@ export class Spread {
   }
 
   hear(observation: Observation): Promise<void> {
-    return this.#membership.send(...toOwner(observation.cluster, { kind: 'webhook', observation }));
+    return this.#membership.send(...addressToOwner(observation.cluster, { kind: 'webhook', observation }));
   }
 
-  hostKey(cluster: string, changed: ChangedKey): Promise<void> {
-    return this.#membership.send(...toLeader(cluster, { kind: 'host-key', changed }));
+  hostKey(cluster: string, changed: ChangedHostKey): Promise<void> {
+    return this.#membership.send(...addressToLeader(cluster, { kind: 'host-key', changed }));
   }
 
   /** Whether no bot has the cluster in its config any more. */
@@ -117,7 +117,7 @@ export class Spread {
   status(): readonly string[] {
     if (!this.#joined) return ['has no clusters while a bot without spread: true leads'];
     const lines = [`clusters of this bot: ${[...this.#owned.keys()].sort().join(', ') || 'none'}`];
-    if (this.#hung.any) {
+    if (this.#hung.isAnyHung) {
       lines.push('another bot HANGS. Next: kill the one whose /healthz does not answer, and start it again');
     }
     for (const cluster of this.stalled) {
@@ -139,12 +139,12 @@ export class Spread {
     await Promise.all([...released, this.#leaderInbox?.stop()]);
   }
 
-  get #membership(): Membership<Store> {
+  get #membership(): BotMembership<Store> {
     if (!this.#joined) throw new Error('this bot has not joined the others yet');
     return this.#joined;
   }
 
-  async #loop(bell: Bell, work: () => Promise<void>): Promise<void> {
+  async #loop(bell: WakeUpBell, work: () => Promise<void>): Promise<void> {
     while (!this.#stopped) {
       const pause = new AbortController();
       this.#pauses.set(bell, pause);
@@ -165,11 +165,11 @@ export class Spread {
       }
     }
     this.#configuredClusters = new Set(roster.members.flatMap(({ clusters }) => clusters));
-    const hung = this.#hung.look(roster, id);
+    const hung = this.#hung.findHung(roster, id);
     if (this.#leaderInbox) await this.#hung.report(roster);
     const workingMembers = roster.members.filter((member) => !hung.has(member.id));
     const clustersWithRuns = await this.#membership.withRuns();
-    for (const [cluster, assignedId] of shares({ ...roster, members: workingMembers })) {
+    for (const [cluster, assignedId] of assignClusters({ ...roster, members: workingMembers })) {
       if (this.#stopped) return;
       const owned = this.#owned.get(cluster);
       const owner = roster.members.find((member) => member.id === roster.owners.get(cluster));

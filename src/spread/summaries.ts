@@ -1,9 +1,9 @@
 import type { Clock } from '../core/clock.ts';
 import { KeyedQueue } from '../core/keyed-queue.ts';
-import type { Membership } from '../core/spread.ts';
+import type { BotMembership } from '../core/spread.ts';
 import { MINUTE, toMs } from '../core/time-units.ts';
-import type { GuestMarks } from '../incidents/routes.ts';
-import { type Seen, seenBy } from '../incidents/seen.ts';
+import type { GuestRoutingFacts } from '../incidents/routes.ts';
+import { type MonitoringFacts, monitoringFactsFrom } from '../incidents/seen.ts';
 import type { Poller } from '../monitoring/poller.ts';
 
 /**
@@ -14,12 +14,12 @@ import type { Poller } from '../monitoring/poller.ts';
 interface Pulse {
   /** This counts monitoring's checks of the cluster. */
   readonly looks?: number;
-  readonly size?: ReturnType<Seen['size']>;
-  readonly systems?: ReturnType<Seen['systems']>;
-  readonly vitals?: ReturnType<Seen['vitals']>;
+  readonly size?: ReturnType<MonitoringFacts['size']>;
+  readonly systems?: ReturnType<MonitoringFacts['systems']>;
+  readonly vitals?: ReturnType<MonitoringFacts['vitals']>;
 }
 
-interface Guest extends GuestMarks {
+interface Guest extends GuestRoutingFacts {
   readonly vmid: number;
   readonly name?: string;
   /** The last successful backup was made at this time, in epoch seconds. */
@@ -28,10 +28,10 @@ interface Guest extends GuestMarks {
 }
 
 /** Returns both halves as JSON, or undefined while monitoring remembers nothing. */
-export function summaryOf(poller: Poller, cluster: string): { pulse: string; guests: string } | undefined {
+export function summarizeCluster(poller: Poller, cluster: string): { pulse: string; guests: string } | undefined {
   const memory = poller.memory(cluster);
   if (!memory) return undefined;
-  const facts = seenBy(poller);
+  const facts = monitoringFactsFrom(poller);
   const nonTemplates = new Set(facts.guests(cluster).map(({ vmid }) => vmid));
   const guests = Object.values(memory.world.guests).map(({ vmid, name, node, tags, pool }): Guest => {
     const template = nonTemplates.has(vmid) ? undefined : true;
@@ -58,13 +58,13 @@ interface ClusterSummary {
 }
 
 /** Holds the leader's copies of the summaries. */
-export class Summaries {
+export class ClusterSummaries {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #byCluster = new Map<string, ClusterSummary>();
   readonly #queue = new KeyedQueue();
   #firstRefreshAt: number | undefined;
 
-  readonly seen: Seen = {
+  readonly seen: MonitoringFacts = {
     lastGood: (cluster, vmid) => this.#byCluster.get(cluster)?.guests.get(vmid)?.lastGood,
     marks: (cluster, vmid) => this.#byCluster.get(cluster)?.guests.get(vmid),
     size: (cluster) => this.#byCluster.get(cluster)?.pulse.size,
@@ -78,7 +78,7 @@ export class Summaries {
   }
 
   /** Reads what has changed, of one cluster or of all. */
-  refresh(source: Pick<Membership<unknown>, 'pulses' | 'guests'>, onlyCluster?: string): Promise<void> {
+  refresh(source: Pick<BotMembership<unknown>, 'pulses' | 'guests'>, onlyCluster?: string): Promise<void> {
     return this.#queue.run('all', async () => {
       const now = this.#clock.now();
       this.#firstRefreshAt ??= now;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { goneGuests, mayRestoreGone } from '../../src/access/gone-guests.ts';
+import { findDestroyedGuests, mayRestoreDestroyedGuest } from '../../src/access/gone-guests.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { judge, site, someActions } from '../fakes/policy-questions.ts';
 import { backup, fakeView, fourNodes, NOW } from '../views/fake-view.ts';
@@ -15,7 +15,7 @@ describe('a destroyed guest', () => {
     const place = { platform: 'slack', channel: 'C1' } as const;
     const scene = { person, place, now: NOW, zone: 'UTC', readonly: true };
     const where = { nodes: ['ovh1', 'ovh2'], pools: ['web'], clusters: ['ovh', 'lab'] };
-    return mayRestoreGone(judge({ actions, siteDir: site({ 'rules.cedar': rules }) }), scene, gone, where);
+    return mayRestoreDestroyedGuest(judge({ actions, siteDir: site({ 'rules.cedar': rules }) }), scene, gone, where);
   };
 
   test('is there for who may restore it, and not for who only looks', () => {
@@ -37,7 +37,7 @@ describe('a destroyed guest', () => {
     const volid = 'backups:backup/vzdump-lxc-130-2026_11_15-02_02_11.tar.zst';
     world.backups = [backup(130, 12, { volid, notes: 'nightly: shop' }), backup(103, 12, { notes: 'shop' })];
     world.archived = { [volid]: { name: 'shop', tags: ['prod'] } };
-    const find = (wanted: string) => goneGuests(fakeView(world), ['ovh1', 'ovh2'], wanted, 'lxc');
+    const find = (wanted: string) => findDestroyedGuests(fakeView(world), ['ovh1', 'ovh2'], wanted, 'lxc');
     expect(await find('130')).toMatchObject([{ vmid: 130, name: 'shop', tags: ['prod'] }]);
     expect(await find('Shop')).toMatchObject([{ vmid: 130 }]);
     expect(await find('103')).toEqual([]);

@@ -4,8 +4,8 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import { createServer as createTls } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
 import { makeCertificate } from '../../adapters/simulator/certificate.ts';
-import { askAddress } from '../../adapters/sites/index.ts';
-import { systems } from '../../src/config/schema-systems.ts';
+import { probeAddress } from '../../adapters/sites/index.ts';
+import { systemsSchema } from '../../src/config/schema-systems.ts';
 
 async function place(server: Server): Promise<string> {
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -33,12 +33,12 @@ test.each([
 ])('a site that %s is asked once, and neither its path nor its words are kept', async (_, text, outcome) => {
   const requests: string[] = [];
   const address = `http://${await place(createServer(saying(text, requests)))}`;
-  expect(await askAddress(`${address}/health`)).toEqual({ address, ...outcome });
+  expect(await probeAddress(`${address}/health`)).toEqual({ address, ...outcome });
   expect(requests).toEqual([expect.stringMatching(/^GET \/health HTTP/)]);
 });
 
 test('a site that drips half a status line is silent', async () => {
-  expect(await askAddress(`http://${await place(createServer(saying('HTTP/1')))}`, 50)).toMatchObject({
+  expect(await probeAddress(`http://${await place(createServer(saying('HTTP/1')))}`, 50)).toMatchObject({
     failure: 'silent',
   });
 });
@@ -46,7 +46,7 @@ test('a site that drips half a status line is silent', async () => {
 test('a self-signed certificate is read, and the site is up', async () => {
   const own = makeCertificate(['localhost'], ['127.0.0.1']);
   const server = createTls(own, saying('HTTP/1.1 200 OK\r\n'));
-  const { status, certificate, untrusted } = await askAddress(`https://${await place(server)}`);
+  const { status, certificate, untrusted } = await probeAddress(`https://${await place(server)}`);
   expect([status, untrusted]).toEqual([200, 'DEPTH_ZERO_SELF_SIGNED_CERT']);
   const { validFromDate, validToDate } = new X509Certificate(own.cert);
   expect(certificate).toMatchObject({ starts: validFromDate.toJSON(), ends: validToDate.toJSON() });
@@ -55,14 +55,15 @@ test('a self-signed certificate is read, and the site is up', async () => {
 test('a port is open or refuses, and https to plain http fails in the handshake', async () => {
   const server = createServer(saying('HTTP/1.1 400 Bad Request\r\n\r\n'));
   const address = await place(server);
-  expect(await askAddress(address)).toEqual({ address });
-  expect(await askAddress(`https://${address}`)).toMatchObject({ failure: 'handshake' });
+  expect(await probeAddress(address)).toEqual({ address });
+  expect(await probeAddress(`https://${address}`)).toMatchObject({ failure: 'handshake' });
   server.close();
-  expect(await askAddress(address)).toEqual({ address, failure: 'refused' });
+  expect(await probeAddress(address)).toEqual({ address, failure: 'refused' });
 });
 
 test('the config refuses an address with a secret or of another form, and does not repeat it', () => {
-  const problems = (address: unknown) => JSON.stringify(systems.safeParse({ web: { shop: address } }).error?.issues);
+  const problems = (address: unknown) =>
+    JSON.stringify(systemsSchema.safeParse({ web: { shop: address } }).error?.issues);
   for (const address of ['https://olga:hunter2@shop.example.org', { address: 'https://shop.example.org/?t=hunter2' }]) {
     expect(problems(address)).toContain('must be without a user, a password');
     expect(problems(address)).not.toContain('hunter2');

@@ -1,14 +1,14 @@
 import { DatabaseSync } from 'node:sqlite';
 import { expect } from 'vitest';
 import { checkAudit, openAudit } from '../../adapters/store/audit-reader.ts';
-import { sealer } from '../../src/core/audit-chain.ts';
+import { createAuditSealer } from '../../src/core/audit-chain.ts';
 import { attacksOn, type Scene } from './attack.ts';
 
 /**
  * Somebody can write the file of the store and wants it to say something else; the key that seals it is not there. Each
  * kind of change is tried on both databases in test/audit/chain.test.ts; here it is done beside a bot at work.
  */
-const key = sealer(Buffer.alloc(32, 7));
+const key = createAuditSealer(Buffer.alloc(32, 7));
 const attack = attacksOn({ sealer: key }, async ({ alice, oscar }) => {
   for (const text of ['quorum', 'ct list', 'node list', 'ct show 103', 'ct show 104']) await oscar.says(text);
   await oscar.says('ct destroy vmid:115 confirm:115');

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { createDiscord, register } from '../../adapters/discord/index.ts';
+import { createDiscord, registerCommands } from '../../adapters/discord/index.ts';
 import { connectProxmox } from '../../adapters/proxmox/index.ts';
 import { type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
 import { openStore, type SqlStore } from '../../adapters/store/index.ts';
-import { assemble } from '../../src/app.ts';
+import { assembleBot } from '../../src/app.ts';
 import type { Bot } from '../../src/bot.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { makeLog } from '../../src/core/log.ts';
@@ -38,7 +38,7 @@ beforeAll(async () => {
   const entry = config.clusters['off']!;
   const { token: botToken, guildId, apiUrl } = discord;
   store = await openStore({ file: ':memory:' });
-  bot = assemble({
+  bot = assembleBot({
     config,
     chats: [createDiscord({ botToken, guildId, apiUrl, log: () => undefined })],
     store,
@@ -57,7 +57,7 @@ beforeAll(async () => {
     onBroken: (error) => logged.push(`BROKEN ${String(error)}`),
   });
   await bot.start();
-  await register({ botToken, guildId, apiUrl }, bot.receiver.menu);
+  await registerCommands({ botToken, guildId, apiUrl }, bot.receiver.menu);
 });
 afterAll(async () => {
   await bot?.stop();

@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { wordsOf } from '../../src/core/text/said.ts';
+import { cardTextAsString } from '../../src/core/text/said.ts';
 import { enrolled, type Phone } from '../fakes/authenticator.ts';
 import { type Name, OPS, PEOPLE } from '../fakes/bot-world.ts';
 import { attacksOn, type Scene } from './attack.ts';
@@ -43,7 +43,7 @@ async function presses(
     place: { platform: 'slack', channel: OPS },
     ref,
     ...(given === undefined ? {} : { answers: typeof given === 'string' ? { code: given } : given }),
-    reply: async ({ title, lines = [] }) => void told.push(title, ...lines.map(wordsOf)),
+    reply: async ({ title, lines = [] }) => void told.push(title, ...lines.map(cardTextAsString)),
   });
   return told.join('\n');
 }

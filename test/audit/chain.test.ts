@@ -5,10 +5,10 @@ import { checkAudit, openAudit } from '../../adapters/store/audit-reader.ts';
 import type { SqlStore } from '../../adapters/store/index.ts';
 import { migrate } from '../../adapters/store/migrations.ts';
 import type { Tables } from '../../adapters/store/schema.ts';
-import { linkHash, sealer } from '../../src/core/audit-chain.ts';
-import type { CheckOptions } from '../../src/core/audit-check.ts';
+import { auditEntryHash, createAuditSealer } from '../../src/core/audit-chain.ts';
+import type { AuditCheckOptions } from '../../src/core/audit-check.ts';
 import type { AuditEntry } from '../../src/core/request.ts';
-import type { NewAudit } from '../../src/core/store.ts';
+import type { NewAuditEntry } from '../../src/core/store.ts';
 import { type Ground, groundsOn } from '../fakes/guards.ts';
 import { startPostgres } from '../fakes/postgres.ts';
 
@@ -16,11 +16,11 @@ const postgres = await startPostgres();
 afterAll(() => postgres?.stop());
 const grounds = groundsOn(postgres);
 
-const ours = sealer(Buffer.alloc(32, 1));
-const later = sealer(Buffer.alloc(32, 2));
-const theirs = sealer(Buffer.alloc(32, 3));
+const ours = createAuditSealer(Buffer.alloc(32, 1));
+const later = createAuditSealer(Buffer.alloc(32, 2));
+const theirs = createAuditSealer(Buffer.alloc(32, 3));
 
-const said = (n: number): NewAudit => ({
+const said = (n: number): NewAuditEntry => ({
   at: 1000 * n,
   id: `r${n}`,
   kind: 'read',
@@ -37,7 +37,7 @@ async function hashAnew(db: Kysely<Tables>): Promise<void> {
   for (const row of await db.selectFrom('audit').selectAll().orderBy('seq').execute()) {
     seq = Number(row.seq);
     const entry = { ...row, seq, at: Number(row.at), body: JSON.parse(row.body_json) as AuditEntry['body'], previous };
-    const hash = linkHash(entry);
+    const hash = auditEntryHash(entry);
     await db.updateTable('audit').set({ previous, hash }).where('seq', '=', row.seq).execute();
     previous = hash;
   }
@@ -138,7 +138,7 @@ describe.each(Object.keys(grounds))('the audit on %s', (name) => {
       }
     };
     /** Beside the store, which stays open. */
-    const look = async (options: CheckOptions = { keys: [ours] }) => {
+    const look = async (options: AuditCheckOptions = { keys: [ours] }) => {
       const reader = openAudit(ground.where);
       try {
         return await checkAudit(reader, options);
@@ -146,7 +146,7 @@ describe.each(Object.keys(grounds))('the audit on %s', (name) => {
         await reader.close();
       }
     };
-    const firstWrong = async (options?: CheckOptions) => (await look(options)).wrong[0]?.says ?? '';
+    const firstWrong = async (options?: AuditCheckOptions) => (await look(options)).wrong[0]?.says ?? '';
 
     test('is whole beside the bot that writes it', async () => {
       const writing = Array.from({ length: 40 }, (_, n) => store.audit([said(n), said(n)]));
@@ -255,7 +255,7 @@ describe.each(Object.keys(grounds))('the audit on %s', (name) => {
       let previous = '0'.repeat(64);
       for (let seq = 1; seq <= 3; seq += 1) {
         const { at, id, kind, who, body } = said(seq);
-        const hash = linkHash({ seq, at, id, kind, who, body, previous });
+        const hash = auditEntryHash({ seq, at, id, kind, who, body, previous });
         await sql`insert into audit (seq, at, id, kind, who, body_json, previous, hash)
           values (${seq}, ${at}, ${id}, ${kind}, ${who}, ${JSON.stringify(body)}, ${previous}, ${hash})`.execute(db);
         previous = hash;

@@ -6,15 +6,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { checkAudit, openAudit } from '../../adapters/store/audit-reader.ts';
-import { inWords } from '../../src/cli/audit/verify.ts';
+import { describeAuditCheck } from '../../src/cli/audit/verify.ts';
 import { configSchema } from '../../src/config/schema.ts';
-import { sealer } from '../../src/core/audit-chain.ts';
+import { createAuditSealer } from '../../src/core/audit-chain.ts';
 import { makeLog } from '../../src/core/log.ts';
-import { AuditAnchors, readAnchors, readHead } from '../../src/health/audit-anchors.ts';
-import { signature } from '../../src/runs/signature.ts';
+import { AuditAnchors, parseAuditAnchor, readAuditAnchors } from '../../src/health/audit-anchors.ts';
+import { runSignature } from '../../src/runs/signature.ts';
 import { OPS, openWorld, PEOPLE, type World } from '../fakes/bot-world.ts';
 
-const key = sealer(Buffer.alloc(32, 7));
+const key = createAuditSealer(Buffer.alloc(32, 7));
 const folder = mkdtempSync(join(tmpdir(), 'bascule-anchor-'));
 const anchors = join(folder, 'anchors.log');
 /** What the webhook was sent, and what it answers. */
@@ -121,7 +121,7 @@ test.each([
   ['slack:U123',                       [],                         'by slack U123'],
   [`z${'\u0301'.repeat(500)}`,         [],                         `by ${`z${'\u0301'.repeat(4)}`.normalize('NFC')}`],
 ])('the name %j with the approvers %j is written safely', (name, approvers, text) => {
-  expect(signature(name, approvers)).toBe(text);
+  expect(runSignature(name, approvers)).toBe(text);
 });
 
 describe('what was not done', () => {
@@ -209,7 +209,7 @@ describe('audit show', () => {
 describe('the end of the audit', () => {
   test('stands in the file as soon as a run is over, long before the hour is', async () => {
     const outcome = await latest('outcome');
-    await world.slack.waitFor(async () => readAnchors(anchors).at(-1)!.seq >= outcome!.seq, 'the anchor');
+    await world.slack.waitFor(async () => readAuditAnchors(anchors).at(-1)!.seq >= outcome!.seq, 'the anchor');
     expect(heard).toHaveLength(1);
   });
 
@@ -217,9 +217,9 @@ describe('the end of the audit', () => {
     world.clock.passes(HOUR);
     await world.slack.waitFor(() => heard.length > 1, 'the webhook');
     await world.settled();
-    const seqs = readAnchors(anchors).map(({ seq }) => seq);
+    const seqs = readAuditAnchors(anchors).map(({ seq }) => seq);
     expect(seqs).toEqual([...new Set(seqs)].sort((a, b) => a - b));
-    const told = heard.map(({ body }) => readHead(JSON.parse(body).head, 'webhook').seq);
+    const told = heard.map(({ body }) => parseAuditAnchor(JSON.parse(body).head, 'webhook').seq);
     expect(told).toEqual([...new Set(told)].sort((a, b) => a - b));
     const { body, signature: signed } = heard.at(-1)!;
     expect(signed).toBe(`sha256=${createHmac('sha256', 'a secret of sixteen').update(body).digest('hex')}`);
@@ -230,12 +230,12 @@ describe('the end of the audit', () => {
   test('goes into the file at once after a decision, and nobody is sent a message for it', async () => {
     const file = join(folder, 'decisions.log');
     const { anchors: hour, records, shown } = hourly(file);
-    const ends = () => (existsSync(file) ? readAnchors(file).map((anchor) => anchor.seq) : []);
+    const ends = () => (existsSync(file) ? readAuditAnchors(file).map((anchor) => anchor.seq) : []);
     hour.start();
     await expect.poll(() => shown).toEqual(['anchor/1']);
     for (const seq of [2, 5]) {
       records(seq);
-      hour.soon();
+      hour.anchorNow();
       await expect.poll(() => ends().at(-1)).toBe(seq);
     }
     expect([ends(), shown]).toEqual([[1, 2, 5], ['anchor/1']]);
@@ -255,7 +255,7 @@ describe('the end of the audit', () => {
     await passes(0);
     for (let seq = 2; seq <= 122; seq += 1) {
       records(seq);
-      if (decided) hour.soon();
+      if (decided) hour.anchorNow();
       await passes(30_000);
     }
     expect(shown).toEqual(['anchor/1', 'anchor/121']);
@@ -270,7 +270,7 @@ describe('the end of the audit', () => {
     const actor = { platform: 'slack', id: PEOPLE.alice.slack, name: 'alice' } as const;
     const vote = { person: 'alice', kind: 'confirm', actor, place, roles: ['admin'], fingerprint } as const;
     await store.vote(id, { ...vote, typed: false, factor: false, at: clock.now() }, []);
-    const soon = vi.spyOn(AuditAnchors.prototype, 'soon');
+    const soon = vi.spyOn(AuditAnchors.prototype, 'anchorNow');
     await bot.requests.recount();
     expect(soon).not.toHaveBeenCalled();
     await bot.requests.cancel(id, 'alice');
@@ -280,7 +280,7 @@ describe('the end of the audit', () => {
 
   test('proves the newest record, and tells when it is gone', async () => {
     const reader = openAudit(world.config.store as { file: string });
-    const proofs = { keys: [key], anchors: readAnchors(anchors) };
+    const proofs = { keys: [key], anchors: readAuditAnchors(anchors) };
     expect(await checkAudit(reader, proofs)).toMatchObject({
       wrongs: 0,
       anchored: { seq: proofs.anchors.at(-1)!.seq },
@@ -291,7 +291,7 @@ describe('the end of the audit', () => {
   test.each([5, 7])('is proven up to where it was anchored, and no further, with %i records', (last) => {
     const found = { records: last, first: 1, last, wrong: [], wrongs: 0, unsealed: 0, unknown: 0 };
     const anchored = { seq: 5, hash: 'a'.repeat(64), from: 'anchors.log, 03:00' };
-    const said = inWords('store', { ...found, anchored }, true, [anchored]).join('\n');
+    const said = describeAuditCheck('store', { ...found, anchored }, true, [anchored]).join('\n');
     expect(said).toContain('Proved: nothing is missing up to record 5 (anchors.log, 03:00)');
     expect(said.includes('The 2 newer records have no anchor.')).toBe(last === 7);
     expect(said).toContain(`Not proved: that ${last} is the last record`);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { standingOf } from '../../src/core/copies.ts';
+import { diskCopyStatusOf } from '../../src/core/copies.ts';
 import { Night } from '../monitoring/systems/storage-night.ts';
 import { T0 } from '../monitoring/timeline.ts';
 import { mounted, nodeWith } from './storage-node.ts';
@@ -70,7 +70,7 @@ mp4: tank:subvol-101-disk-4,mp=/old
   const says = async (more: Record<string, Snapshots>) => {
     const target = await nodeOf({ ...lagging, ...more });
     const night = new Night('Copies', { 'ssh:ovh1/copies': source.facts, 'ssh:ovh3/copies': target.facts });
-    return standingOf(night.report?.copies?.guests[101]?.disks ?? [], T0)?.says;
+    return diskCopyStatusOf(night.report?.copies?.guests[101]?.disks ?? [], T0)?.says;
   };
   expect(await says({})).toBe('NO copy of mp0, mp1 (tank/my images); the rest: copy on ovh3 is 20 h old');
   expect(await says({ 'tank/b': hourly(2, 1), 'tank/c d': hourly(3, 5) })).toBe('copy on ovh3 is 20 h old');

@@ -1,10 +1,10 @@
 import { test } from 'vitest';
 import { addSyncoid } from '../../adapters/simulator/systems/copies.ts';
-import { stalls } from '../../adapters/simulator/systems/drives.ts';
-import { hostOf } from '../../adapters/simulator/systems/hosts.ts';
+import { poolStalls } from '../../adapters/simulator/systems/drives.ts';
+import { hostStateOf } from '../../adapters/simulator/systems/hosts.ts';
 import { addBonds, setBondLeg } from '../../adapters/simulator/systems/network.ts';
 import { addSan, setSanPath } from '../../adapters/simulator/systems/san.ts';
-import { insideOf, runOutOfMemory } from '../../adapters/simulator/systems/services.ts';
+import { containerServicesOf, runOutOfMemory } from '../../adapters/simulator/systems/services.ts';
 import { addShare, setShareHanging } from '../../adapters/simulator/systems/shares.ts';
 import { fillDisk } from '../../adapters/simulator/systems/space.ts';
 import { addTunnels, setTunnel } from '../../adapters/simulator/systems/vpn.ts';
@@ -60,7 +60,7 @@ test('the node’s units, clock, kernel and disks', async () => {
   const { says, world } = await openTwin();
   for (const name of ['units/none-failed', 'kernelpin/none', 'asleep/none']) await says(name);
   await says('clock/synchronised', 'offset');
-  hostOf(world, NODE).failed.push('pvestatd.service');
+  hostStateOf(world, NODE).failed.push('pvestatd.service');
   await says('units/failed');
 });
 
@@ -73,8 +73,8 @@ test('units, kills and disks of containers', async () => {
   );
   const idle = world.guest(703)!;
   for (const state of ['looping', 'failed', 'stopped', 'missing'] as const)
-    insideOf(world.guest(702)!).units.set(state, state);
-  insideOf(idle).hasSystemd = false;
+    containerServicesOf(world.guest(702)!).units.set(state, state);
+  containerServicesOf(idle).hasSystemd = false;
   await says('ctunits/every-state', 'restarts');
   await says('ctunits/unread');
 
@@ -101,7 +101,7 @@ test('a pool that stalls and is suspended, and the copies of its guest', async (
   await saysOf('copies/written', disk, 'id', 'newest', 'older', series);
 
   await saysOf('txgs/healthy', faint);
-  stalls(world).set(NODE, 1_795_000_000);
+  poolStalls(world).set(NODE, 1_795_000_000);
   await saysOf('txgs/stalled', faint, 'syncing');
   world.node(NODE).pools = new Map([['faint', 'SUSPENDED']]);
   await saysOf('txgs/suspended', faint, 'syncing');

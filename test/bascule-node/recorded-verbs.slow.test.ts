@@ -1,7 +1,7 @@
 import { chmodSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'vitest';
-import { webOf } from '../../adapters/simulator/systems/web.ts';
+import { webStateOf } from '../../adapters/simulator/systems/web.ts';
 import { recording } from './recordings.ts';
 import { openTwin } from './twin.ts';
 
@@ -73,7 +73,7 @@ test('a web site, from its name to its removal', async () => {
   put(vmid, 'etc/nginx/conf.d/behind.conf', 'server {\n');
   for (const call of ['sites-invalid', 'remove-invalid']) await says(`proxy/${call}`);
   remove('etc/nginx/conf.d/behind.conf');
-  webOf(world).nginxRuns = false;
+  webStateOf(world).nginxRuns = false;
   await says('sites/stopped', ...dates);
   await says('proxy/remove');
 });

@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import type { GuestSpec } from '../../adapters/simulator/cluster/types.ts';
-import { HandClock, startSimulator } from '../../adapters/simulator/index.ts';
+import { ManualClock, startSimulator } from '../../adapters/simulator/index.ts';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
 import { gist, recording } from './recordings.ts';
 
@@ -20,7 +20,7 @@ export async function openTwin(...guests: (Partial<GuestSpec> & { vmid: number }
   const simulator = await startSimulator({
     pve: '9.2',
     speed: 0,
-    clock: new HandClock(),
+    clock: new ManualClock(),
     ssh: { programSha256: nodeProgramSha256() },
     world: {
       cluster: 'off',

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { Agent, request } from 'undici';
 import type { WorldSpec } from '../../adapters/simulator/cluster/types.ts';
 import { basculeRights, type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
-import type { Notice } from '../../adapters/simulator/notifications/index.ts';
+import type { PveNotification } from '../../adapters/simulator/notifications/index.ts';
 import { createSlack } from '../../adapters/slack/index.ts';
 import { openStore } from '../../adapters/store/index.ts';
-import { assemble, connectClusters } from '../../src/app.ts';
+import { assembleBot, connectClusters } from '../../src/app.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { makeLog } from '../../src/core/log.ts';
@@ -85,7 +85,7 @@ async function openBot(folder: string, slack: FakeSlack, clusters: ReadonlyMap<s
     people: {},
   });
   const { botToken, appToken, apiUrl } = slack;
-  const bot = assemble({
+  const bot = assembleBot({
     config,
     chats: [createSlack({ botToken, appToken, apiUrl, root: '/pve', log: () => undefined })],
     store: await openStore({ file: join(folder, 'alerts.sqlite') }),
@@ -133,7 +133,7 @@ async function hookToPost(slack: FakeSlack, simulator: Simulator, url: string): 
   };
 }
 
-const fencing = (node: string): Notice => ({
+const fencing = (node: string): PveNotification => ({
   type: 'fencing',
   severity: 'error',
   title: `Trying to fence node '${node}' `,

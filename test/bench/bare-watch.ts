@@ -1,6 +1,11 @@
 import { setTimeout } from 'node:timers/promises';
 import { Agent, request } from 'undici';
-import { Calendar, nothingKnown, questions, STATUS } from '../../src/monitoring/endpoints.ts';
+import {
+  CLUSTER_STATUS_PATH,
+  PollSchedule,
+  pollQuestionsFor,
+  UNKNOWN_CLUSTER,
+} from '../../src/monitoring/endpoints.ts';
 
 /**
  * The requests of monitoring at their pace, and `JSON.parse`: nothing is checked, judged or stored. So it cannot know,
@@ -9,7 +14,7 @@ import { Calendar, nothingKnown, questions, STATUS } from '../../src/monitoring/
 const { url, clusters, nodes, guests, type, watch } = JSON.parse(process.argv[2]!);
 
 const known = {
-  ...nothingKnown,
+  ...UNKNOWN_CLUSTER,
   nodes: Object.fromEntries(Array.from({ length: nodes }, (_, n) => [`node${n + 1}`, true])),
   backups: [{ node: 'node1', storage: 'backups' }],
 };
@@ -22,7 +27,7 @@ const ofSystems = [
     (_, n) => `/nodes/node${(n % nodes) + 1}/qemu/${101 + n}/agent/get-fsinfo`,
   ),
 ];
-const all = [...questions(known, watch), ...ofSystems.map((endpoint) => ({ endpoint, every: watch.health }))];
+const all = [...pollQuestionsFor(known, watch), ...ofSystems.map((endpoint) => ({ endpoint, every: watch.health }))];
 
 async function watchOne(): Promise<never> {
   const dispatcher = new Agent({ connections: 16, allowH2: false, connect: { rejectUnauthorized: false } });
@@ -30,11 +35,11 @@ async function watchOne(): Promise<never> {
     JSON.parse(await (await request(`${url}/api2/json${endpoint}`, { dispatcher })).body.text());
   // The server may close an idle connection under a request. Bascule then asks once more too.
   const get = ({ endpoint }: { readonly endpoint: string }) => once(endpoint).catch(() => once(endpoint));
-  const calendar = new Calendar();
+  const calendar = new PollSchedule();
   for (;;) {
     const next = setTimeout(watch.status * 1000 * (1 - 0.05 * Math.random()));
-    await get({ endpoint: STATUS });
-    await Promise.all(calendar.take(all, Date.now()).map(get));
+    await get({ endpoint: CLUSTER_STATUS_PATH });
+    await Promise.all(calendar.takeDue(all, Date.now()).map(get));
     await next;
   }
 }

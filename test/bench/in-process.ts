@@ -1,10 +1,10 @@
 import { Agent, buildConnector, request } from 'undici';
 import { connectProxmox } from '../../adapters/proxmox/index.ts';
 import { openStore } from '../../adapters/store/index.ts';
-import { assemble } from '../../src/app.ts';
+import { assembleBot } from '../../src/app.ts';
 import { connectSsh } from '../../src/cli/connect-ssh.ts';
 import { type Config, configSchema } from '../../src/config/schema.ts';
-import type { Chat, Receiver } from '../../src/core/chat.ts';
+import type { Chat, ChatListener } from '../../src/core/chat.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { makeLog } from '../../src/core/log.ts';
 import { LAUNCH_FLAGS } from '../../src/core/v8-flags.cjs';
@@ -27,18 +27,18 @@ export function inProcess(file: string, cluster: Cluster) {
 
 /** The same with any config in which Alice has her Slack account. `polls`: as of the bot. */
 export async function inProcessWith(config: Config, file: string, polls?: 'by hand') {
-  const { promise: desk, resolve } = Promise.withResolvers<Receiver>();
+  const { promise: desk, resolve } = Promise.withResolvers<ChatListener>();
   const chat: Chat = {
     platform: 'slack',
     start: async (one) => resolve(one),
     post: async () => ({ platform: 'slack', channel: OPS, message: '1' }),
     update: async () => undefined,
     groupsOf: async () => [],
-    lastGroupsOf: () => [],
+    lastKnownGroupsOf: () => [],
     stop: async () => undefined,
   };
   const store = await openStore({ file });
-  const bot = assemble({
+  const bot = assembleBot({
     config,
     chats: [chat],
     store,

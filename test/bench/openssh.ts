@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { NodeSSH } from 'node-ssh';
 import type { Client } from 'ssh2';
-import { COMMAND, openSsh } from '../../adapters/ssh/index.ts';
+import { FORCED_COMMAND, openSsh } from '../../adapters/ssh/index.ts';
 import { systemClock } from '../../src/core/clock.ts';
 
 const SSHD = '/usr/sbin/sshd';
@@ -175,7 +175,7 @@ async function freePort(): Promise<number> {
 /** As bare as ssh2 allows: exec, write, gather, parse. */
 function plainExec(connection: Client): Promise<unknown> {
   return new Promise((resolve, reject) => {
-    connection.exec(COMMAND, (error, channel) => {
+    connection.exec(FORCED_COMMAND, (error, channel) => {
       if (error) return reject(error);
       const chunks: Buffer[] = [];
       channel.on('data', (chunk: Buffer) => chunks.push(chunk));

@@ -6,7 +6,7 @@ import { openStore } from '../../adapters/store/index.ts';
 import { migrate } from '../../adapters/store/migrations.ts';
 import { openSqlite } from '../../adapters/store/sqlite.ts';
 import { automations } from '../../handlers/index.ts';
-import { assemble } from '../../src/app.ts';
+import { assembleBot } from '../../src/app.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import type { Chat } from '../../src/core/chat.ts';
 import { systemClock as clock } from '../../src/core/clock.ts';
@@ -53,11 +53,11 @@ async function idleBot({ urls, token, fingerprint }: Cluster) {
     post: (_, { title }) => delay(1, { platform: 'slack', channel: OPS, message: `${titles.push(title)}` }),
     update: async () => undefined,
     groupsOf: async () => [],
-    lastGroupsOf: () => [],
+    lastKnownGroupsOf: () => [],
     stop: async () => undefined,
   };
   const store = await openStore(config.store);
-  const bot = assemble({
+  const bot = assembleBot({
     config,
     chats: [chat],
     store,
@@ -80,7 +80,7 @@ async function schedules(): Promise<Row[]> {
   const { bot, store, titles } = await idleBot(cluster);
   const rows: Row[] = [];
   for (const name of automations.map((one) => one.name).filter(isWanted)) {
-    const once = () => costOf(() => bot.automations.run('off', name).then(() => bot.outbox.settled()));
+    const once = () => costOf(() => bot.schedules.run('off', name).then(() => bot.outbox.settled()));
     const [first, second] = [await once(), await once()];
     rows.push(
       {

@@ -68,7 +68,10 @@ async function measure(clusters: number): Promise<Cost> {
       (name) =>
         [
           name,
-          { name, look: (endpoint: string) => look(name, endpoint) } as Partial<ClusterConnection> as ClusterConnection,
+          {
+            name,
+            observe: (endpoint: string) => look(name, endpoint),
+          } as Partial<ClusterConnection> as ClusterConnection,
         ] as const,
     );
     const poller = new Poller({

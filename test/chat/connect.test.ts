@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { connectChats } from '../../src/chat/connect.ts';
-import type { Chat, Receiver } from '../../src/core/chat.ts';
+import type { Chat, ChatListener } from '../../src/core/chat.ts';
 import { Failed, failure } from '../../src/core/failure.ts';
 import { makeLog } from '../../src/core/log.ts';
 import { hurried, openWorld } from '../fakes/bot-world.ts';
@@ -31,7 +31,7 @@ test('a platform that refuses us ends the start, with its reason; no waiting men
   const refused = new Failed(failure('refused', { what: 'not started', why: 'Slack says token_revoked', next: '' }));
   const chat = { platform: 'slack', start: () => Promise.reject(refused) } as unknown as Chat;
   const { signal } = new AbortController();
-  const parts = { chats: [chat], desk: {} as Receiver, clock: hurried, log: makeLog('silent'), signal };
+  const parts = { chats: [chat], receiver: {} as ChatListener, clock: hurried, log: makeLog('silent'), signal };
   await expect(connectChats(parts)).rejects.toThrow('token_revoked');
 });
 
@@ -45,7 +45,13 @@ test('a platform that comes back and then refuses us is not asked for ever', asy
   };
   const chat = { platform: 'slack', start } as unknown as Chat;
   const stop = new AbortController();
-  const parts = { chats: [chat], desk: {} as Receiver, clock: hurried, log: makeLog('silent'), signal: stop.signal };
+  const parts = {
+    chats: [chat],
+    receiver: {} as ChatListener,
+    clock: hurried,
+    log: makeLog('silent'),
+    signal: stop.signal,
+  };
   const missing = await connectChats(parts);
   await expect.poll(() => asked).toBe(3);
   await new Promise((resolve) => setTimeout(resolve, 50));

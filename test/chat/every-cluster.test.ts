@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { askEvery } from '../../src/chat/every-cluster.ts';
+import { askEveryCluster } from '../../src/chat/every-cluster.ts';
 import type { Card } from '../../src/core/card.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import type { ReadCommand } from '../../src/core/command.ts';
@@ -9,7 +9,7 @@ const quorum = { name: 'quorum', summary: '', examples: [], options: {}, action:
 const command: ReadCommand = { ...quorum, answer: () => Promise.reject(new Error('it is asked by cluster')) };
 
 const says = (answers: Readonly<Record<string, () => Card | Promise<Card>>>, clock = systemClock) =>
-  askEvery(command, Object.keys(answers), async (cluster) => answers[cluster]!(), '/pve ', clock);
+  askEveryCluster(command, Object.keys(answers), async (cluster) => answers[cluster]!(), '/pve ', clock);
 const card = (title: string, tone: Card['tone']) => () => ({ title, tone });
 
 describe('a question to every cluster', () => {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { commands } from '../../handlers/index.ts';
 import type { Card } from '../../src/core/card.ts';
-import { type Command, shownName } from '../../src/core/command.ts';
+import { type Command, shownCommandName } from '../../src/core/command.ts';
 import type { News } from '../../src/core/news.ts';
 import { type Name, OPS, openWorld, PEOPLE, type World } from '../fakes/bot-world.ts';
 import { PROXY } from '../handlers/proxy/proxy.ts';
@@ -107,7 +107,7 @@ afterAll(async () => {
 
 /** Its examples as Oscar would type them here. */
 async function linesOf(command: Command): Promise<readonly string[]> {
-  const name = shownName(command);
+  const name = shownCommandName(command);
   const { options, examples } = command;
   const takes = (source: string) => Object.keys(options).find((key) => options[key]?.completes === source);
   const [request, incident] = [takes('request'), takes('incident')];
@@ -158,7 +158,7 @@ async function leaksOf(lines: readonly string[]): Promise<readonly string[]> {
 describe('somebody who may see only some guests', () => {
   test('reads of no others in the answer to any command', async () => {
     // Read-only mode would keep the commands after it from being planned.
-    const tried = commands.filter((command) => !('turn' in command));
+    const tried = commands.filter((command) => !('switchMode' in command));
     const lines = (await Promise.all(tried.map(linesOf))).flat();
     expect(await leaksOf([...lines, ...MORE])).toEqual([]);
   }, 120_000);

@@ -1,25 +1,25 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { aliases } from '../../handlers/aliases.ts';
+import { translateAlias } from '../../handlers/aliases.ts';
 import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/parts/options.ts';
 import {
   checkOptions,
+  formatCommandLine,
   missingOptions,
-  nearest,
-  type Parsed,
-  parseStructured,
-  parseText,
-  typedAgain,
+  nearestName,
+  type ParsedCommand,
+  parseCommandText,
+  parseStructuredCommand,
 } from '../../src/commands/parse.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';
-import { cutWords, quoteWord } from '../../src/commands/tokens.ts';
+import { quoteWord, splitCommandWords } from '../../src/commands/tokens.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { failureNow } from '../fakes/failures.ts';
 
 const ROOT = '/pve ';
 const registry = makeRegistry(commands, ['off', 'lab'], sharedOptions);
-const parse = (text: string): Parsed => parseText(text, registry, aliases, ROOT);
+const parse = (text: string): ParsedCommand => parseCommandText(text, registry, translateAlias, ROOT);
 const read = (text: string) => {
   const { command, options } = parse(text);
   return [command.name, options];
@@ -55,7 +55,7 @@ const anyText = fc.oneof(
 
 describe('cutting what was typed into words', () => {
   test('names, values and bare words are told apart', () => {
-    const { bare, named } = cutWords(' ct  create hostname:robotoff\tNODE:ovh1 note:a:b ');
+    const { bare, named } = splitCommandWords(' ct  create hostname:robotoff\tNODE:ovh1 note:a:b ');
     expect(bare).toEqual(['ct', 'create']);
     expect([...named]).toEqual([
       ['hostname', 'robotoff'],
@@ -80,27 +80,34 @@ describe('cutting what was typed into words', () => {
     ["note:'a\\b c'", 'a\\b c'],
     ['note:"line\nline"', 'line\nline'],
   ])('%s is read as its author meant it', (text, value) => {
-    expect([...cutWords(text).named]).toEqual([['note', value]]);
+    expect([...splitCommandWords(text).named]).toEqual([['note', value]]);
   });
 
   test('quotes around a whole word keep it one bare word, colon or not', () => {
-    expect(cutWords('help "ct create" "a:b"')).toEqual({ bare: ['help', 'ct create', 'a:b'], named: new Map() });
+    expect(splitCommandWords('help "ct create" "a:b"')).toEqual({
+      bare: ['help', 'ct create', 'a:b'],
+      named: new Map(),
+    });
   });
 
   test('a quote that is never closed is refused and shows where it begins', () => {
-    const { why, next } = failureNow(() => cutWords('ct create hostname:“robotoff node:ovh1'));
+    const { why, next } = failureNow(() => splitCommandWords('ct create hostname:“robotoff node:ovh1'));
     expect(why).toBe('It begins at “robotoff node:ovh1');
     expect(next).toBe('end it with ”');
   });
 
   test('an option given twice is refused, whatever its case', () => {
-    expect(failureNow(() => cutWords('ct list node:ovh1 Node:ovh2')).what).toBe('Not run: node: is given twice');
-    expect(failureNow(() => cutWords('ct list node:ovh1 node:ovh1')).what).toBe('Not run: node: is given twice');
+    expect(failureNow(() => splitCommandWords('ct list node:ovh1 Node:ovh2')).what).toBe(
+      'Not run: node: is given twice',
+    );
+    expect(failureNow(() => splitCommandWords('ct list node:ovh1 node:ovh1')).what).toBe(
+      'Not run: node: is given twice',
+    );
   });
 
   test('4,000 characters are read, one more is not', () => {
-    expect(cutWords('x'.repeat(4000)).bare).toHaveLength(1);
-    expect(failureNow(() => cutWords('x'.repeat(4001))).why).toContain('4001 characters');
+    expect(splitCommandWords('x'.repeat(4000)).bare).toHaveLength(1);
+    expect(failureNow(() => splitCommandWords('x'.repeat(4001))).why).toContain('4001 characters');
   });
 
   test('any value can be quoted so that it is read back the same', () => {
@@ -108,7 +115,7 @@ describe('cutting what was typed into words', () => {
       fc.property(fc.array(anyText, { maxLength: 4 }), (values) => {
         const text = values.map((value, n) => `o${n}:${quoteWord(value)}`).join(' ');
         fc.pre(text.length <= 4000);
-        const { bare, named } = cutWords(text);
+        const { bare, named } = splitCommandWords(text);
         expect(bare).toEqual([]);
         expect([...named]).toEqual(values.map((value, n) => [`o${n}`, value]));
       }),
@@ -120,7 +127,7 @@ describe('cutting what was typed into words', () => {
     fc.assert(
       fc.property(anyText, (text) => {
         soundOrFailed(() => {
-          const { bare, named } = cutWords(text);
+          const { bare, named } = splitCommandWords(text);
           for (const word of [...bare, ...named.values()]) if (!text.includes('\\')) expect(text).toContain(word);
         });
       }),
@@ -189,7 +196,9 @@ describe('reading a command', () => {
   });
 
   test('on Discord the way on is written as people type it there', () => {
-    expect(failureNow(() => parseText('ct crate', registry, aliases, '/')).next).toBe('did you mean /ct create?');
+    expect(failureNow(() => parseCommandText('ct crate', registry, translateAlias, '/')).next).toBe(
+      'did you mean /ct create?',
+    );
   });
 
   test('names that every object has are no options and no commands', () => {
@@ -197,9 +206,9 @@ describe('reading a command', () => {
       expect(failureNow(() => parse(`ct create ${name}:x`)).kind).toBe('bad-input');
       expect(failureNow(() => parse(name)).kind).toBe('bad-input');
       expect(failureNow(() => parse(`ct ${name}`)).kind).toBe('bad-input');
-      expect(failureNow(() => parseStructured(name, {}, registry, ROOT)).kind).toBe('bad-input');
+      expect(failureNow(() => parseStructuredCommand(name, {}, registry, ROOT)).kind).toBe('bad-input');
       const own = JSON.parse(`{"hostname":"a","${name}":"x"}`) as Record<string, string>;
-      expect(failureNow(() => parseStructured('ct create', own, registry, ROOT)).what).toBe(
+      expect(failureNow(() => parseStructuredCommand('ct create', own, registry, ROOT)).what).toBe(
         `ct create was not run: it has no option ${name}:`,
       );
     }
@@ -226,7 +235,7 @@ describe('reading a command', () => {
         fc.oneof(fc.constantFrom(...registry.commands.keys()), anyText),
         fc.dictionary(names, anyText, { maxKeys: 5 }),
         (name, options) => {
-          soundOrFailed(() => checkOptions(parseStructured(name, options, registry, ROOT), ROOT));
+          soundOrFailed(() => checkOptions(parseStructuredCommand(name, options, registry, ROOT), ROOT));
         },
       ),
       { numRuns: 2000 },
@@ -251,10 +260,10 @@ describe('one command, however it arrives', () => {
   test('options from a form and options from text are the same options', () => {
     fc.assert(
       fc.property(filled, ([name, options]) => {
-        const text = typedAgain(name, options);
+        const text = formatCommandLine(name, options);
         fc.pre(text.length <= 4000);
         const fromText = parse(text);
-        const fromForm = parseStructured(name, options, registry, ROOT);
+        const fromForm = parseStructuredCommand(name, options, registry, ROOT);
         expect(fromText.command).toBe(fromForm.command);
         expect({ ...fromText.options }).toEqual(fromForm.options);
       }),
@@ -263,7 +272,7 @@ describe('one command, however it arrives', () => {
   });
 
   test('a field left empty in a form is an option not given', () => {
-    expect(parseStructured('ct create', { hostname: 'a', node: '' }, registry, ROOT).options).toEqual({
+    expect(parseStructuredCommand('ct create', { hostname: 'a', node: '' }, registry, ROOT).options).toEqual({
       hostname: 'a',
     });
   });
@@ -305,14 +314,14 @@ describe('checking options', () => {
 
 describe('did you mean', () => {
   test('a near word is found, a far one is not', () => {
-    expect(nearest('hostnme', ['hostname', 'node'])).toBe('hostname');
-    expect(nearest('frobnicate', ['hostname', 'node'])).toBeUndefined();
-    expect(nearest('', ['node'])).toBeUndefined();
-    expect(nearest('anything', [])).toBeUndefined();
+    expect(nearestName('hostnme', ['hostname', 'node'])).toBe('hostname');
+    expect(nearestName('frobnicate', ['hostname', 'node'])).toBeUndefined();
+    expect(nearestName('', ['node'])).toBeUndefined();
+    expect(nearestName('anything', [])).toBeUndefined();
   });
 
   test('an exact word is always its own nearest', () => {
     const words = [...registry.commands.keys()];
-    for (const word of words) expect(nearest(word, words)).toBe(word);
+    for (const word of words) expect(nearestName(word, words)).toBe(word);
   });
 });

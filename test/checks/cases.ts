@@ -1,7 +1,7 @@
-import { aliases } from '../../handlers/aliases.ts';
+import { translateAlias } from '../../handlers/aliases.ts';
 import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/parts/options.ts';
-import { parseText } from '../../src/commands/parse.ts';
+import { parseCommandText } from '../../src/commands/parse.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';
 import type { ChangeCommand } from '../../src/core/command.ts';
 import { type Around, defaults } from '../views/ask.ts';
@@ -71,7 +71,7 @@ function withProxy(published: boolean): Around {
     defaults: { ...defaults, proxy: { vmid: 117, template, addresses: ['203.0.113.10'] } },
     nodes: fakeNodes(['ovh2'], {
       webSites: async () => ({ sites, names: [] }),
-      reached: async () => ({ addresses: ['203.0.113.10'], open: true }),
+      checkReach: async () => ({ addresses: ['203.0.113.10'], open: true }),
       dryRun: async () => ({ would: [] }),
     }),
   };
@@ -121,7 +121,12 @@ const more: Readonly<Record<string, Normal>> = {
 
 /** A command that is in no table is tried with its own first example, so that nobody has to add it. */
 function byExample(command: ChangeCommand): Normal {
-  const parsed = parseText(command.examples[0]!, makeRegistry([command], ['off'], sharedOptions), aliases, '');
+  const parsed = parseCommandText(
+    command.examples[0]!,
+    makeRegistry([command], ['off'], sharedOptions),
+    translateAlias,
+    '',
+  );
   return [parsed.options, nothing];
 }
 

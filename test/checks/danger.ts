@@ -1,4 +1,4 @@
-import type { Change } from '../../src/core/changes/change.ts';
+import type { PlanChange } from '../../src/core/changes/change.ts';
 import type { Plan } from '../../src/core/plan.ts';
 import type { Around } from '../views/ask.ts';
 import type { FakeGuest, FakeWorld } from '../views/fake-view.ts';
@@ -17,7 +17,7 @@ export interface Scene {
   /** As it was made while the danger was not there. */
   readonly plan: Plan;
   /** One of its changes that the check looks at. */
-  readonly change: Change;
+  readonly change: PlanChange;
   /** The guest of that change; there is none where the run makes it. */
   readonly guest: FakeGuest | undefined;
 }

@@ -1,19 +1,19 @@
 import { readdirSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { checks } from '../../handlers/checks/index.ts';
-import { type Change, isGuestChange } from '../../src/core/changes/change.ts';
-import type { Check } from '../../src/core/changes/check.ts';
-import { changesFor, checkedPlan } from '../../src/core/changes/checked-plan.ts';
-import { changesOf, changesOfStep } from '../../src/core/changes/of-step.ts';
+import { isGuestChange, type PlanChange } from '../../src/core/changes/change.ts';
+import type { PlanCheck } from '../../src/core/changes/check.ts';
+import { changesForCheck, makeCheckedPlan } from '../../src/core/changes/checked-plan.ts';
+import { changesOfPlan, changesOfStep } from '../../src/core/changes/of-step.ts';
 import { Failed } from '../../src/core/failure.ts';
-import { canonical, type Plan } from '../../src/core/plan.ts';
+import { canonicalJson, type Plan } from '../../src/core/plan.ts';
 import { planContext, planOf } from '../views/ask.ts';
 import { type Case, cases } from './cases.ts';
 import type { Danger } from './danger.ts';
 
 /** Every changing command, against every check that its changes call for, in a world where that danger is present. */
 
-const dangers = new Map<Check, Danger>();
+const dangers = new Map<PlanCheck, Danger>();
 for (const check of checks) dangers.set(check, (await import(`./dangers/${check.name}.ts`)).danger);
 
 /** The plan, or the words of its refusal. */
@@ -29,11 +29,11 @@ async function outcomeOf(planning: Promise<Plan>): Promise<Plan | string> {
 function wordsOf(outcome: Plan | string): string {
   if (typeof outcome === 'string') return outcome;
   const { risks, observations, notes = [], guests = [] } = outcome;
-  return canonical([risks, observations, notes, guests.map(({ actions }) => actions)]);
+  return canonicalJson([risks, observations, notes, guests.map(({ actions }) => actions)]);
 }
 
 /** The world of a case with the danger in it; there is none where this change cannot meet the danger. */
-function endangered(one: Case, plan: Plan, { arrange }: Danger, change: Change) {
+function endangered(one: Case, plan: Plan, { arrange }: Danger, change: PlanChange) {
   const world = one.world();
   const guest = world.guests.find(({ vmid }) => isGuestChange(change) && vmid === change.vmid);
   const arranged = arrange({ world, around: one.around, plan, change, guest });
@@ -42,16 +42,17 @@ function endangered(one: Case, plan: Plan, { arrange }: Danger, change: Change) 
 
 type Endangered = ReturnType<typeof endangered>[number];
 
-async function expectNoticed(one: Case, plan: Plan, check: Check, { change, world, around }: Endangered) {
+async function expectNoticed(one: Case, plan: Plan, check: PlanCheck, { change, world, around }: Endangered) {
   const { said } = dangers.get(check)!;
   // A command that has thought of nothing.
   const careless = { ...one.command, plan: async () => ({ ...plan, risks: [], observations: [], notes: [] }) };
-  const alone = await outcomeOf(checkedPlan(careless, {}, planContext(world, around), [check]));
-  expect(wordsOf(alone), `the check alone, for ${canonical(change)}`).toMatch(said);
+  const alone = await outcomeOf(makeCheckedPlan(careless, {}, planContext(world, around), [check]));
+  expect(wordsOf(alone), `the check alone, for ${canonicalJson(change)}`).toMatch(said);
 
   const again = await outcomeOf(planOf(one.command.name, one.options, world, around));
-  const goesAhead = typeof again !== 'string' && changesOf(again).some((made) => canonical(made) === canonical(change));
-  if (goesAhead) expect(wordsOf(again), `the command, for ${canonical(change)}`).toMatch(said);
+  const goesAhead =
+    typeof again !== 'string' && changesOfPlan(again).some((made) => canonicalJson(made) === canonicalJson(change));
+  if (goesAhead) expect(wordsOf(again), `the command, for ${canonicalJson(change)}`).toMatch(said);
 }
 
 const planned = await Promise.all(
@@ -67,13 +68,15 @@ for (const { one, plan } of planned) {
     test('is planned where nothing speaks against it, and says what each step changes and to which guests', () => {
       if (typeof plan === 'string') throw new Error(`refused: ${plan}\nGive it a world in test/checks/cases.ts.`);
       for (const step of plan.steps) expect(changesOfStep(step), step.name).not.toEqual([]);
-      const changed = changesOf(plan).filter(isGuestChange);
+      const changed = changesOfPlan(plan).filter(isGuestChange);
       expect(plan.guests?.map(({ vmid }) => vmid)).toEqual(expect.arrayContaining(changed.map(({ vmid }) => vmid)));
     });
     if (typeof plan === 'string') return;
 
     for (const [check, danger] of dangers) {
-      const worlds = changesFor(check, changesOf(plan)).flatMap((change) => endangered(one, plan, danger, change));
+      const worlds = changesForCheck(check, changesOfPlan(plan)).flatMap((change) =>
+        endangered(one, plan, danger, change),
+      );
       if (worlds.length === 0) continue;
       tried.add(check.name);
       test(`does not pass the danger of the check ${check.name} in silence`, async () => {

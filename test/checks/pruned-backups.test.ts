@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { changesOf } from '../../src/core/changes/of-step.ts';
+import { changesOfPlan } from '../../src/core/changes/of-step.ts';
 import type { BackupJob } from '../../src/core/cluster.ts';
 import { type Plan, riskKeys } from '../../src/core/plan.ts';
 import { planOf } from '../views/ask.ts';
@@ -148,7 +148,9 @@ describe('a move', () => {
     const chosen = async (...jobs: readonly BackupJob[]) => {
       const world = withBackups([30, 20], ...jobs);
       const plans = [planOf('ct migrate', { vmid: '110' }, world), planOf('node drain', { node: 'ovh1' }, world)];
-      const moves = (await Promise.all(plans)).flatMap((plan) => changesOf(plan).filter((one) => one.kind === 'move'));
+      const moves = (await Promise.all(plans)).flatMap((plan) =>
+        changesOfPlan(plan).filter((one) => one.kind === 'move'),
+      );
       return moves.filter(({ vmid }) => vmid === 110).map(({ target }) => target);
     };
     const short = { keep: { last: 1 } };
@@ -171,7 +173,7 @@ describe('a move', () => {
       dryRun: async () => ({ would: [] }),
     });
     const plan = await planOf('ct recover', { vmid: '110' }, world, { nodes, outage: { fencedAt: NOW / 1000 - 600 } });
-    expect(changesOf(plan).find((change) => change.kind === 'recover')?.target).toBe(other);
+    expect(changesOfPlan(plan).find((change) => change.kind === 'recover')?.target).toBe(other);
   });
 
   test('to a node without the storage of its job says that its backups end', async () => {

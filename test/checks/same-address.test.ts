@@ -84,5 +84,5 @@ test('among thousands of guests few are read, the copy is among them, and the ca
   const { observations, risks } = await planOf('vm start', { vmid: '200' }, world);
   expect(risks.map(({ code }) => code)).toContain('same-address');
   expect(observations.map(({ label }) => label)).toContain('Addresses not compared');
-  expect(world.asked.filter((method) => method === 'guestConfigured').length).toBeLessThan(210);
+  expect(world.asked.filter((method) => method === 'guestDetailFromConfig').length).toBeLessThan(210);
 });

@@ -3,20 +3,20 @@ import { type AddressInfo, createServer } from 'node:net';
 import { describe, expect, test } from 'vitest';
 import { commands } from '../../handlers/index.ts';
 import { expandRoles } from '../../policies/index.ts';
-import { explain, type Imagined } from '../../src/access/explain.ts';
+import { type AssumedCircumstances, policyExplanationLines } from '../../src/access/explain.ts';
 import { roleTable } from '../../src/access/people.ts';
-import { judgeFor } from '../../src/app.ts';
+import { loadJudge } from '../../src/app.ts';
 import { readArguments } from '../../src/cli/arguments.ts';
-import { backup } from '../../src/cli/backup.ts';
-import { portOf, pveOf } from '../../src/cli/option-values.ts';
-import { systemError } from '../../src/cli/system-errors.ts';
-import { verbs } from '../../src/cli/verbs.ts';
+import { backUpStore } from '../../src/cli/backup.ts';
+import { readPortOption, readPveOption } from '../../src/cli/option-values.ts';
+import { asSystemFailure } from '../../src/cli/system-errors.ts';
+import { CLI_VERBS } from '../../src/cli/verbs.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { serveHealth } from '../../src/health/health.ts';
 import { failureNow } from '../fakes/failures.ts';
 
-function explained(command: string, imagined: Imagined = {}, more: Record<string, unknown> = {}): string {
-  return explain({ ...explaining(more), command, imagined }).join('\n');
+function explained(command: string, imagined: AssumedCircumstances = {}, more: Record<string, unknown> = {}): string {
+  return policyExplanationLines({ ...explaining(more), command, imagined }).join('\n');
 }
 
 function explaining(more: Record<string, unknown> = {}) {
@@ -26,7 +26,7 @@ function explaining(more: Record<string, unknown> = {}) {
     ...more,
   });
   const roles = expandRoles(roleTable(config));
-  return { config, judge: judgeFor(config), roles, commands, now: 0 };
+  return { config, judge: loadJudge(config), roles, commands, now: 0 };
 }
 
 describe('bascule policy explain', () => {
@@ -52,7 +52,9 @@ describe('bascule policy explain', () => {
   test('every command can be explained', () => {
     const parts = explaining();
     for (const { name: command } of commands)
-      expect(explain({ ...parts, command, imagined: {} }).join('\n'), command).not.toContain('could not be asked');
+      expect(policyExplanationLines({ ...parts, command, imagined: {} }).join('\n'), command).not.toContain(
+        'could not be asked',
+      );
   });
 
   test('what is not there is refused with what there is', () => {
@@ -150,7 +152,7 @@ describe('the command line', () => {
   test('help is of everything, of one verb, or of all that begin with a word, wherever it is asked for', () => {
     const all = typed();
     for (const line of [['help'], ['--help'], ['-h'], ['--config', 'x']]) expect(typed(...line)).toBe(all);
-    for (const [name, { says }] of verbs) {
+    for (const [name, { says }] of CLI_VERBS) {
       expect(all).toContain(`bascule ${name}`);
       expect(all).toContain(says);
     }
@@ -168,7 +170,7 @@ describe('the command line', () => {
   });
 
   test('every example in the help can be typed', () => {
-    const examples = [...verbs.values()].flatMap((verb) => verb.examples);
+    const examples = [...CLI_VERBS.values()].flatMap((verb) => verb.examples);
     expect(examples.length).toBeGreaterThan(15);
     for (const example of examples) {
       const words = example
@@ -186,30 +188,30 @@ describe('the command line', () => {
     const status = { ready: async () => true, status: async () => ({}) as never, metrics: async () => '' };
     const busy = await serveHealth({ host: '127.0.0.1', port }, status).catch((error: unknown) => error);
     taken.close();
-    expect(systemError(busy)).toMatchObject({
+    expect(asSystemFailure(busy)).toMatchObject({
       why: `listen EADDRINUSE: address already in use 127.0.0.1:${port}`,
       next: 'stop the program that uses this port, or choose another port',
     });
     const store = { file: ':memory:' };
-    const nowhere = await backup('/nowhere/b.gz', { store, keys: '/nowhere' }).catch((error: unknown) => error);
-    expect(systemError(nowhere)).toMatchObject({
+    const nowhere = await backUpStore('/nowhere/b.gz', { store, keys: '/nowhere' }).catch((error: unknown) => error);
+    expect(asSystemFailure(nowhere)).toMatchObject({
       why: expect.stringContaining('/nowhere/b.gz'),
       next: expect.stringMatching(/^check the path/),
     });
     const empty = Object.assign(new Error('relation "audit" does not exist'), { code: '42P01' });
-    expect(systemError(empty)?.next).toContain('still empty');
-    expect(systemError(new TypeError('x is not a function'))).toBeUndefined();
+    expect(asSystemFailure(empty)?.next).toContain('still empty');
+    expect(asSystemFailure(new TypeError('x is not a function'))).toBeUndefined();
   });
 
   test('a port is a port, and a version one that is simulated', () => {
-    expect([portOf('0', '--port'), portOf('65535', '--port'), portOf(undefined, '--port')]).toEqual([
-      0,
-      65_535,
-      undefined,
-    ]);
+    expect([
+      readPortOption('0', '--port'),
+      readPortOption('65535', '--port'),
+      readPortOption(undefined, '--port'),
+    ]).toEqual([0, 65_535, undefined]);
     for (const wrong of ['abc', '65536', '-1', '', '1e3'])
-      expect(failureNow(() => portOf(wrong, '--port')).kind).toBe('bad-input');
-    expect([pveOf('8.4'), pveOf('9.2'), pveOf(undefined)]).toEqual(['8.4', '9.2', '9.2']);
-    expect(failureNow(() => pveOf('7')).next).toBe('use --pve 8.4 or --pve 9.2');
+      expect(failureNow(() => readPortOption(wrong, '--port')).kind).toBe('bad-input');
+    expect([readPveOption('8.4'), readPveOption('9.2'), readPveOption(undefined)]).toEqual(['8.4', '9.2', '9.2']);
+    expect(failureNow(() => readPveOption('7')).next).toBe('use --pve 8.4 or --pve 9.2');
   });
 });

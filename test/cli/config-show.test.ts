@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { configLines } from '../../src/cli/config-show.ts';
-import { examineConfig } from '../../src/config/read.ts';
+import { readConfigWithRemarks } from '../../src/config/read.ts';
 
 /** What people check after they have edited the file. */
 
@@ -13,7 +13,7 @@ function shown(lines: string): readonly string[] {
   const file = join(mkdtempSync(join(tmpdir(), 'bascule-show-')), 'bascule.yaml');
   writeFileSync(file, lines);
   const env = { BOT: 'xoxb-1234567890-abcdefghij', APP: 'xapp-1-A012-123-abcdef' };
-  return configLines(examineConfig(file, env, 'none')).map((line) => line.trim());
+  return configLines(readConfigWithRemarks(file, env, 'none')).map((line) => line.trim());
 }
 
 const file = `

@@ -8,7 +8,7 @@ import { openStore } from '../../adapters/store/index.ts';
 import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/parts/options.ts';
 import { auditSealer } from '../../src/app.ts';
-import { doctor } from '../../src/cli/doctor/index.ts';
+import { runDoctor } from '../../src/cli/doctor/index.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';
 import { parseConfig } from '../../src/config/read.ts';
 import { configSchema } from '../../src/config/schema.ts';
@@ -44,7 +44,11 @@ beforeAll(async () => {
     }),
     where: { host: '127.0.0.1', port: 0 },
     hear: async () => undefined,
-    store: { keepHint: async () => 'kept', nextHint: async () => undefined, forgetHint: async () => undefined },
+    store: {
+      queueWebhook: async () => 'kept',
+      nextWebhook: async () => undefined,
+      forgetWebhook: async () => undefined,
+    },
     leading: () => true,
     clock: systemClock,
     log: makeLog('silent'),
@@ -75,7 +79,7 @@ const site = () => ({
 async function examined(config: object) {
   writeFileSync(file, JSON.stringify(config));
   const lines: string[] = [];
-  const sound = await doctor(file, (line) => lines.push(line));
+  const sound = await runDoctor(file, (line) => lines.push(line));
   return { sound, lines, complaints: lines.filter((line) => !line.startsWith('ok ')) };
 }
 

@@ -3,9 +3,9 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
 import { setExternalCeph } from '../../adapters/simulator/systems/external-ceph.ts';
 import { addSites } from '../../adapters/simulator/systems/web.ts';
-import { troubles } from '../../adapters/simulator/troubles.ts';
+import { demoTroubles } from '../../adapters/simulator/troubles.ts';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
-import { examine } from '../../src/cli/doctor/check.ts';
+import { runDoctorChecks } from '../../src/cli/doctor/check.ts';
 import { externalCephChecks } from '../../src/cli/doctor/external-ceph.ts';
 import { siteChecks } from '../../src/cli/doctor/sites.ts';
 import { configSchema } from '../../src/config/schema.ts';
@@ -24,7 +24,7 @@ async function linesOf(checks: typeof siteChecks, more: object): Promise<string[
   const off = { urls, token: simulator.token('bascule@pve!watch'), fingerprints: [fingerprint], ...more };
   const config = configSchema.parse({ clusters: { off } });
   const lines: string[] = [];
-  await examine(checks('off', config.clusters['off']!, config), (line) => lines.push(line));
+  await runDoctorChecks(checks('off', config.clusters['off']!, config), (line) => lines.push(line));
   return lines;
 }
 
@@ -47,7 +47,7 @@ test('the sites of the proxy have one line, which says when they cannot be asked
   expect(await line()).toMatch(/^WARN .* not monitored: there is no SSH access to ovh1 → bascule init --ssh$/);
   const shell = sshOf(simulator);
   expect(await line({ shell })).toBe('ok    off: sites of the proxy: 3 of 3 sites asked, none is down');
-  troubles.find(({ id }) => id === 'site-hangs')!.begin(simulator);
+  demoTroubles.find(({ id }) => id === 'site-hangs')!.begin(simulator);
   expect(await line({ shell })).toMatch(/^WARN .*: down: query\.example\.org → /);
 });
 

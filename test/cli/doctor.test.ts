@@ -1,16 +1,16 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { nodeProgramSha256, nodeVerbs } from '../../adapters/ssh/agent/program.ts';
-import { COMMAND } from '../../adapters/ssh/agent-command.ts';
-import { examineNode } from '../../adapters/ssh/doctor.ts';
+import { FORCED_COMMAND } from '../../adapters/ssh/agent-command.ts';
+import { checkNodeSetup } from '../../adapters/ssh/doctor.ts';
 import { nodeSetup } from '../../adapters/ssh/setup.ts';
-import { publicKeyOf, setupText } from '../../adapters/ssh/setup-text.ts';
-import { examine, findingLine } from '../../src/cli/doctor/check.ts';
+import { describeNodeSetup, publicKeyOf } from '../../adapters/ssh/setup-text.ts';
+import { findingLine, runDoctorChecks } from '../../src/cli/doctor/check.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
-import type { Hello, Ssh } from '../../src/core/nodes.ts';
+import type { NodeProgramInfo, NodeProgramTransport } from '../../src/core/nodes.ts';
 
 /** What `bascule doctor` says of a node; that a real node answers so is proved in the system tests. */
-const soundHello: Hello = {
+const soundHello: NodeProgramInfo = {
   version: '1.0.0',
   sha256: nodeProgramSha256(),
   known: nodeVerbs(),
@@ -22,10 +22,10 @@ const soundHello: Hello = {
 const file = (name: string) => ({ name, path: `/etc/${name}`, there: true, sound: true, mode: '0644' });
 const soundSetup = {
   files: ['helper', 'config', 'sudoers', 'sshd', 'keys'].map(file),
-  keys: [{ options: `restrict,command="${COMMAND}"`, fingerprint: 'SHA256:x' }],
+  keys: [{ options: `restrict,command="${FORCED_COMMAND}"`, fingerprint: 'SHA256:x' }],
   sudo: ['(root) NOPASSWD: /usr/local/sbin/bascule-node ""'],
   sshd: {
-    forcecommand: COMMAND,
+    forcecommand: FORCED_COMMAND,
     permittty: 'no',
     authorizedkeysfile: '/etc/ssh/bascule-keys/%u',
     permitrootlogin: 'prohibit-password',
@@ -34,7 +34,7 @@ const soundSetup = {
 };
 const expected = { account: 'bascule', jump: 'bascule-jump', sudo: true };
 
-function shellThat(hello: Partial<Hello>, setup: object = {}): Ssh {
+function shellThat(hello: Partial<NodeProgramInfo>, setup: object = {}): NodeProgramTransport {
   return {
     has: () => true,
     hello: async () => ({ ...soundHello, ...hello }),
@@ -44,8 +44,10 @@ function shellThat(hello: Partial<Hello>, setup: object = {}): Ssh {
   };
 }
 
-const said = async (hello: Partial<Hello>, setup?: object) =>
-  (await examineNode('ovh1', shellThat(hello, setup), expected)).filter(({ state }) => state !== 'ok').map(findingLine);
+const said = async (hello: Partial<NodeProgramInfo>, setup?: object) =>
+  (await checkNodeSetup('ovh1', shellThat(hello, setup), expected))
+    .filter(({ state }) => state !== 'ok')
+    .map(findingLine);
 
 test('a node that is as it was set up has nothing to say', async () => {
   expect(await said({})).toEqual([]);
@@ -57,7 +59,7 @@ test('a helper of another version is found by its checksum', async () => {
   ]);
 });
 
-test.each<[string, Partial<Hello>, object, string]>([
+test.each<[string, Partial<NodeProgramInfo>, object, string]>([
   [
     'a verb the node refuses',
     { verbs: nodeVerbs().filter((verb) => verb !== 'file.restore') },
@@ -76,7 +78,7 @@ test.each<[string, Partial<Hello>, object, string]>([
   [
     'a key that forces another command first',
     {},
-    { keys: [{ options: `command="sh",restrict,command="${COMMAND}"`, fingerprint: '' }] },
+    { keys: [{ options: `command="sh",restrict,command="${FORCED_COMMAND}"`, fingerprint: '' }] },
     '1 of its keys can do more',
   ],
   [
@@ -115,7 +117,7 @@ test('what cannot be looked at is one line with a remedy, and the rest is still 
     { about: 'node ovh2', look: down },
     { about: 'clock', look: async () => [{ about: 'clock', state: 'ok' as const, says: 'right' }] },
   ];
-  expect(await examine(checks, (line) => lines.push(line))).toBe(false);
+  expect(await runDoctorChecks(checks, (line) => lines.push(line))).toBe(false);
   expect(lines).toEqual(['FAIL  node ovh2: connection refused → look at that node', 'ok    clock: right']);
 });
 
@@ -126,7 +128,7 @@ test('what nobody thought of is one line as well, and no stack', async () => {
     Object.assign(new AggregateError([]), { code: 'EHOSTDOWN' }),
   ];
   const checks = looks.map((error) => ({ about: 'store', look: () => Promise.reject(error) }));
-  expect(await examine(checks, (line) => lines.push(line))).toBe(false);
+  expect(await runDoctorChecks(checks, (line) => lines.push(line))).toBe(false);
   expect(lines).toEqual([
     expect.stringMatching(/^FAIL {2}store: connect ECONNREFUSED → .+$/),
     expect.stringMatching(/^FAIL {2}store: EHOSTDOWN → .+$/),
@@ -147,7 +149,7 @@ test('the set-up is told whole before anybody runs it', () => {
     vmids: ['100-199'],
     verbs: nodeVerbs(),
   });
-  const text = setupText(setup);
+  const text = describeNodeSetup(setup);
   for (const part of [setup.helperSha256, setup.sudoers.trim(), 'PermitRootLogin', '"vmids"', 'bascule doctor'])
     expect(text).toContain(part);
 });

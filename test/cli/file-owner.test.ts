@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { openStore } from '../../adapters/store/index.ts';
 import { auditSealer } from '../../src/app.ts';
-import { rotate } from '../../src/cli/audit/rotate.ts';
-import { backup, restore } from '../../src/cli/backup.ts';
-import { asBot } from '../../src/cli/file-owner.ts';
+import { rotateAuditKey } from '../../src/cli/audit/rotate.ts';
+import { backUpStore, restoreStore } from '../../src/cli/backup.ts';
+import { withBotFileOwnership } from '../../src/cli/file-owner.ts';
 
 const BOT = 4242;
 const quiet = () => undefined;
@@ -26,13 +26,13 @@ test.skipIf(process.getuid?.() !== 0)(
       return { store: { file: join(folder, name, 'var', 'x.sqlite') }, keys: join(folder, name, 'var', 'keys') };
     };
     const old = home('old');
-    await asBot(old, 'x', async () => (await openStore(old.store, auditSealer(old.keys))).close());
-    await asBot(old, 'x', () => rotate(old, quiet));
+    await withBotFileOwnership(old, 'x', async () => (await openStore(old.store, auditSealer(old.keys))).close());
+    await withBotFileOwnership(old, 'x', () => rotateAuditKey(old, quiet));
     expect(foreign(join(folder, 'old'))).toEqual([]);
 
-    await backup(join(folder, 'backup.gz'), old, quiet);
+    await backUpStore(join(folder, 'backup.gz'), old, quiet);
     const fresh = home('fresh');
-    await asBot(fresh, 'x', () => restore(join(folder, 'backup.gz'), fresh, quiet));
+    await withBotFileOwnership(fresh, 'x', () => restoreStore(join(folder, 'backup.gz'), fresh, quiet));
     expect(foreign(join(folder, 'fresh'))).toEqual([]);
 
     // The bot could put a link there, to become the owner of what it leads to.
@@ -41,9 +41,9 @@ test.skipIf(process.getuid?.() !== 0)(
     writeFileSync(secret, '');
     symlinkSync(secret, join(fresh.keys, 'file'));
     symlinkSync(join(folder, 'of-root'), join(fresh.keys, 'folder'));
-    await asBot(fresh, 'x', async () => undefined);
+    await withBotFileOwnership(fresh, 'x', async () => undefined);
     symlinkSync(join(folder, 'of-root'), join(folder, 'fresh', 'other'));
-    await asBot({ ...fresh, keys: join(folder, 'fresh', 'other') }, 'x', async () => undefined);
+    await withBotFileOwnership({ ...fresh, keys: join(folder, 'fresh', 'other') }, 'x', async () => undefined);
     expect([lstatSync(secret).uid, lstatSync(join(folder, 'of-root')).uid]).toEqual([0, 0]);
     rmSync(folder, { recursive: true });
   },

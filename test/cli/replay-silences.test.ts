@@ -7,7 +7,7 @@ import { replayMessages } from '../../src/cli/replay-messages.ts';
 import { readSilences } from '../../src/cli/replay-silences.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { fail } from '../../src/core/failure.ts';
-import { SILENCES } from '../../src/core/incident.ts';
+import { SILENCE_RECORDS } from '../../src/core/incident.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'replay-silences-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -48,9 +48,9 @@ test('a replay holds back what is silenced now, also beside a bot that runs, and
   const store = await openStore({ file });
   await store.lead(() => undefined);
   const value = { id: 's1', cluster: 'home', storage: 'nas', reason: 'only on at night', by: 'oscar' };
-  await store.keepRecord({ shelf: SILENCES, key: 's1', value, run: 'x', at: 0 }, []);
+  await store.writeRecord({ shelf: SILENCE_RECORDS, key: 's1', value, run: 'x', at: 0 }, []);
   const ended = { ...value, id: 's2', storage: 'tape', until: '20261201T000000Z' };
-  await store.keepRecord({ shelf: SILENCES, key: 's2', value: ended, run: 'x', at: 0 }, []);
+  await store.writeRecord({ shelf: SILENCE_RECORDS, key: 's2', value: ended, run: 'x', at: 0 }, []);
   const { text, remark } = await replayed(await readSilences(() => ({ file }), NOW));
   await store.close();
   expect(text).toContain('Not posted: storage-offline, Storage NOT AVAILABLE: nas');

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { aliases } from '../../handlers/aliases.ts';
+import { translateAlias } from '../../handlers/aliases.ts';
 import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/parts/options.ts';
-import { scopedView } from '../../src/access/visible-cluster.ts';
-import { checkOptions, missingOptions, parseText } from '../../src/commands/parse.ts';
+import { visibleClusterOf } from '../../src/access/visible-cluster.ts';
+import { checkOptions, missingOptions, parseCommandText } from '../../src/commands/parse.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';
 import type { ClusterReader } from '../../src/core/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
@@ -23,7 +23,7 @@ const guests = [
   { vmid: 200, name: 'docker-staging', type: 'qemu' },
   { vmid: 205, name: 'vm102', type: 'qemu' },
 ];
-const reader = scopedView(
+const reader = visibleClusterOf(
   { name: 'demo', guests: async () => guests } as unknown as ClusterReader,
   () => true,
   () => true,
@@ -32,7 +32,7 @@ const reader = scopedView(
 /** `ct show vmid=102`; `ct create memory=2048 asks hostname`; or what, why and next of a refusal. */
 async function outcome(line: string): Promise<string> {
   try {
-    const parsed = parseText(line, registry, aliases, '/pve ');
+    const parsed = parseCommandText(line, registry, translateAlias, '/pve ');
     const missing = missingOptions(parsed);
     const complete = Object.fromEntries(missing.map((name) => [name, FILLED[name] ?? 'wiki']));
     const values = checkOptions({ ...parsed, options: { ...parsed.options, ...complete } }, '/pve ');

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { examineText } from '../../src/config/read.ts';
+import { parseConfigWithRemarks } from '../../src/config/read.ts';
 
 /** The settings of one cluster with these in `house.ct`, or why the file was refused. */
 function containers(rules: string, watch = '') {
   const text = `clusters:\n  home: { urls: ['https://a:8006'], token: a@pve!b=c, house: { ct: { ${rules} } }, watch: { ${watch} } }`;
   try {
-    const { house, watch } = examineText(text, 'bascule.yaml', {}).config.clusters['home']!;
+    const { house, watch } = parseConfigWithRemarks(text, 'bascule.yaml', {}).config.clusters['home']!;
     return { ...house.ct, ...watch };
   } catch (error) {
     return (error as { failure: { why: string } }).failure.why;
@@ -39,7 +39,8 @@ describe('sizes in the config have the units that people use in the chat', () =>
   test('a percentage may have its sign, and hours may be minutes', () => {
     expect(containers('', 'storageFull: 85%')).toMatchObject({ storageFull: 85 });
     expect(containers('', 'storageFull: 850%')).toContain('storageFull: must be 99 or less');
-    const read = (hours: string) => examineText(`requestHours: ${hours}\nclusters: {}`, 'a', {}).config.requestHours;
+    const read = (hours: string) =>
+      parseConfigWithRemarks(`requestHours: ${hours}\nclusters: {}`, 'a', {}).config.requestHours;
     expect([read('90min'), read('2h'), read("'3'"), read('0.5')]).toEqual([1.5, 2, 3, 0.5]);
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { examineText } from '../../src/config/read.ts';
+import { parseConfigWithRemarks } from '../../src/config/read.ts';
 import { readConfigDuration } from '../../src/core/text/read-duration.ts';
 
 const HOUR = 3600;
@@ -8,7 +8,7 @@ const MONTH = 30 * 24 * HOUR;
 /** What is read of one cluster with these settings, and the remarks on them. */
 function clusterWith(...lines: readonly string[]) {
   const text = ['clusters:', '  home:', '    urls: [https://a:8006]', '    token: a@pve!b=c', ...lines].join('\n');
-  const { config, remarks } = examineText(text, 'bascule.yaml', {});
+  const { config, remarks } = parseConfigWithRemarks(text, 'bascule.yaml', {});
   return { ...config.clusters['home']!, remarks };
 }
 

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { configLines } from '../../src/cli/config-show.ts';
 import { readScript } from '../../src/config/defaults.ts';
-import { examineConfig } from '../../src/config/read.ts';
+import { readConfigWithRemarks } from '../../src/config/read.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { Failed } from '../../src/core/failure.ts';
 
@@ -22,7 +22,7 @@ function saidOf(content: string | Uint8Array, more: NodeJS.ProcessEnv = {}): str
   const file = join(folder, 'bascule.yaml');
   writeFileSync(file, content, { mode: 0o600 });
   try {
-    const read = examineConfig(file, { ...env, ...more });
+    const read = readConfigWithRemarks(file, { ...env, ...more });
     return [...configLines(read), ...read.remarks].join('\n');
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
@@ -120,7 +120,7 @@ describe('config snippets that people wrote', () => {
     expect(quoted['PVE_TOKEN']).toMatch(/^"/);
     const file = join(folder, 'bascule.yaml');
     writeFileSync(file, around('readonly: true'), { mode: 0o600 });
-    const { config } = examineConfig(file, quoted);
+    const { config } = readConfigWithRemarks(file, quoted);
     expect(config.clusters['home']?.token).toBe('bascule@pve!watch=00000000-0000-0000-0000-000000000000');
   });
 });

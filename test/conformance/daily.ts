@@ -1,5 +1,5 @@
 import type { GuestSpec, WorldSpec } from '../../adapters/simulator/cluster/types.ts';
-import type { Pve, Simulator } from '../../adapters/simulator/index.ts';
+import type { SimulatedPveVersion, Simulator } from '../../adapters/simulator/index.ts';
 import type { Scenario, Step } from './scenarios.ts';
 
 /** The recordings of daily work: moving, sizes, restoring, HA, backup jobs and lost nodes. */
@@ -34,7 +34,13 @@ const db = ct(102, 'db');
 const cache = ct(111, 'cache', { config: { memory: 256, swap: 128, cores: 1 } });
 const haRound: Step = (simulator) => simulator.haRound();
 
-const scenario = (pve: Pve, name: string, spec: WorldSpec, steps: Step[], entry = 'pve1'): Scenario => ({
+const scenario = (
+  pve: SimulatedPveVersion,
+  name: string,
+  spec: WorldSpec,
+  steps: Step[],
+  entry = 'pve1',
+): Scenario => ({
   pve,
   name,
   world: spec,
@@ -59,7 +65,7 @@ const archived =
     });
 const moved = { ...db, node: 'pve2', running: true };
 
-const off = (pve: Pve, names: string): Scenario =>
+const off = (pve: SimulatedPveVersion, names: string): Scenario =>
   scenario(pve, 'a node without power', world([web, db], { ha: [{ sid: 'ct:102' }] }), [
     haRound,
     (simulator) => simulator.unplug('pve2'),

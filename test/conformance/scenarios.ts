@@ -1,5 +1,5 @@
 import type { GuestSpec, WorldSpec } from '../../adapters/simulator/cluster/types.ts';
-import type { Pve, Simulator } from '../../adapters/simulator/index.ts';
+import type { SimulatedPveVersion, Simulator } from '../../adapters/simulator/index.ts';
 import { ct100, ct102, ct110, ct120, labcluster, labnode, vm200 } from './labcluster.ts';
 import type { Player } from './replay.ts';
 
@@ -8,7 +8,7 @@ export type Step = string | ((simulator: Simulator, player: Player) => void | Pr
 
 export interface Scenario {
   name: string;
-  pve: Pve;
+  pve: SimulatedPveVersion;
   world: WorldSpec;
   /** The node asked. */
   entry: string;

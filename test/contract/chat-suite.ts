@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Card } from '../../src/core/card.ts';
-import type { Chat, Place, Posted } from '../../src/core/chat.ts';
+import type { Chat, ChatPlace, PostedMessage } from '../../src/core/chat.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { cards, destroyPrompt, hostile, OUR_URL } from '../fakes/sample-cards.ts';
 import { NODES, type ScriptedDesk, scriptedDesk } from './desk.ts';
@@ -10,9 +10,9 @@ export type Who = 'alice' | 'bob';
 /** Two people in one channel (`place`) of a platform, as its own wire shows them. `open` does not start the chat. */
 export interface ChatDriver {
   readonly chat: Chat;
-  readonly place: Place;
+  readonly place: ChatPlace;
   /** Another channel of the same platform that both people read. */
-  readonly elsewhere: Place;
+  readonly elsewhere: ChatPlace;
   /** Types a command without its root: `ct create hostname:a node:ovh1`. Resolves once it is sent. */
   says(who: Who, text: string): Promise<void>;
   /** Presses the newest button with that label on what `who` sees. */
@@ -163,7 +163,7 @@ export function chatSuite(name: string, open: () => Promise<ChatDriver>, lacks: 
         expect(first).toBeInstanceOf(Failed);
         expect((first as Failed).failure.sent).toBe('unknown');
       }
-      const posted: Posted = await post(cards.quorum, 'alert-7', true);
+      const posted: PostedMessage = await post(cards.quorum, 'alert-7', true);
       expect(driver.posts('alert-7')).toBe(1);
       await driver.chat.update(posted, { title: 'resolved', tone: 'good' });
       await shows('bob', 'resolved');

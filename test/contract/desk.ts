@@ -1,23 +1,23 @@
-import type { Card, Prompt } from '../../src/core/card.ts';
+import type { ButtonForm, Card } from '../../src/core/card.ts';
 import type {
   Actor,
-  Ask,
-  Choice,
-  Click,
+  ButtonClick,
+  ChatListener,
+  CommandForm,
+  CompletionChoice,
   CompletionQuery,
   FieldErrors,
-  Filled,
-  Form,
+  FilledForm,
+  IncomingCommand,
   MenuEntry,
-  Receiver,
 } from '../../src/core/chat.ts';
 
 /** A Desk that answers from a script and remembers what it was asked. */
-export interface ScriptedDesk extends Receiver {
+export interface ScriptedDesk extends ChatListener {
   /** Every command delivered, repeats included. */
-  readonly asks: Ask[];
+  readonly asks: IncomingCommand[];
   /** Every click delivered, repeats included. */
-  readonly clicks: Click[];
+  readonly clicks: ButtonClick[];
   /** Each delivery once, as the core handles them: `ct create hostname:a node:b`. */
   readonly handled: string[];
   readonly completions: CompletionQuery[];
@@ -25,10 +25,10 @@ export interface ScriptedDesk extends Receiver {
   readonly answers: Map<string, Card>;
   /** Answers to clicks by ref, told only to the person who clicked. */
   readonly clickAnswers: Map<string, Card>;
-  readonly prompts: Map<string, Prompt>;
+  readonly prompts: Map<string, ButtonForm>;
   homeCards: Card[];
   /** What is wrong with a filled form. */
-  errors: (filled: Filled) => FieldErrors;
+  errors: (filled: FilledForm) => FieldErrors;
 }
 
 const option = (name: string, required = false, completes = false, choices?: readonly string[]) => ({
@@ -64,14 +64,14 @@ export const menu: readonly MenuEntry[] = [
 export const NODES = ['ovh1', 'ovh2', 'ovh3', 'ovh4'];
 
 /** A command as one text, however the platform took it apart. */
-export function spoken(input: Ask['input']): string {
+export function spoken(input: IncomingCommand['input']): string {
   if ('text' in input) return input.text;
   return [input.command, ...Object.entries(input.options).map(([name, value]) => `${name}:${value}`)].join(' ');
 }
 
 const entryOf = (text: string) => menu.find((one) => text === one.name || text.startsWith(`${one.name} `)) ?? undefined;
 
-function formFor(text: string): Form | undefined {
+function formFor(text: string): CommandForm | undefined {
   const found = entryOf(text.trim());
   if (!found) return undefined;
   const typed = new Map(
@@ -119,7 +119,7 @@ export function scriptedDesk(): ScriptedDesk {
     form: async (text) => formFor(text),
     check: async (filled) => desk.errors(filled),
     errors: () => ({}),
-    async complete(query): Promise<readonly Choice[]> {
+    async complete(query): Promise<readonly CompletionChoice[]> {
       desk.completions.push(query);
       const values = query.option === 'node' ? NODES : [];
       return values

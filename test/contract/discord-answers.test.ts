@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import type { Card, Prompt } from '../../src/core/card.ts';
-import type { Posted } from '../../src/core/chat.ts';
+import type { ButtonForm, Card } from '../../src/core/card.ts';
+import type { PostedMessage } from '../../src/core/chat.ts';
 import { failureOf } from '../fakes/failures.ts';
 import { destroyPrompt } from '../fakes/sample-cards.ts';
 import { openRoom, type Room } from './discord-room.ts';
@@ -38,7 +38,7 @@ test('a public answer to a private command becomes a message of the channel', as
 });
 
 test('several answers to one command come one after the other, each to whom it is for', async () => {
-  const posted: (Posted | undefined)[] = [];
+  const posted: (PostedMessage | undefined)[] = [];
   room.desk.command = async (ask) => {
     const answers = [ask.reply(plain('One')), ask.reply(secret('Two')), ask.reply(plain('Three'), 'key-3')];
     posted.push(...(await Promise.all(answers)));
@@ -53,7 +53,7 @@ test('several answers to one command come one after the other, each to whom it i
 });
 
 test('an answer is edited after its 15 minutes, and by a bot that was restarted', async () => {
-  let posted: Posted | undefined;
+  let posted: PostedMessage | undefined;
   room.desk.command = async (ask) => {
     posted = await ask.reply(plain('Creating'), 'run-1');
   };
@@ -62,7 +62,7 @@ test('an answer is edited after its 15 minutes, and by a bot that was restarted'
   room.discord.clock.advance(16 * 60_000);
   await room.chat.update(posted!, plain('Created'));
   expect(shownTo()).toEqual(['Created']);
-  await room.again().update(JSON.parse(JSON.stringify(posted)) as Posted, plain('Created and replicated'));
+  await room.again().update(JSON.parse(JSON.stringify(posted)) as PostedMessage, plain('Created and replicated'));
   expect(shownTo()).toEqual(['Created and replicated']);
 });
 
@@ -228,7 +228,7 @@ test.each([
 });
 
 test('a form that comes too late to be opened asks to press again, and nothing is done', async () => {
-  let answer: (prompt: Prompt) => void = () => {};
+  let answer: (prompt: ButtonForm) => void = () => {};
   room.desk.prompt = () => new Promise((resolve) => (answer = resolve));
   await room.chat.post(room.place, { ...plain('Destroy?'), actions: [{ ref: 'd1', label: 'Destroy' }] }, 'k', false);
   alice().clicks(room.discord.messages('ops')[0]!, 'Destroy');

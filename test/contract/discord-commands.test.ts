@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { discordCommands, finder, weight } from '../../adapters/discord/commands.ts';
-import { type RegisterOptions, register, told } from '../../adapters/discord/index.ts';
+import { countCommandCharacters, createCommandFinder, discordCommands } from '../../adapters/discord/commands.ts';
+import { describeCommandChanges, type RegisterOptions, registerCommands } from '../../adapters/discord/index.ts';
 import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/parts/options.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';
@@ -65,7 +65,7 @@ describe('commands on Discord', () => {
 
   test('a noun that is also a command keeps its answer under a verb of its own', () => {
     const both = [entry('cluster'), entry('cluster status'), entry('cluster show')];
-    const find = finder(both);
+    const find = createCommandFinder(both);
     expect(asJson(both).flatMap(commandProblems)).toEqual([]);
     expect(find('cluster', 'status')?.name).toBe('cluster status');
     expect(find('cluster', 'all')?.name).toBe('cluster');
@@ -73,7 +73,7 @@ describe('commands on Discord', () => {
   });
 
   test('every command of the menu is found again by what Discord calls it', () => {
-    const find = finder(menu);
+    const find = createCommandFinder(menu);
     for (const one of discordCommands(menu)) {
       const verbs = (one.options ?? []).filter((part) => part.type === 1);
       const found = verbs.length > 0 ? verbs.map((verb) => find(one.name, verb.name)) : [find(one.name)];
@@ -89,8 +89,8 @@ describe('commands on Discord', () => {
 
   test('the weight of a command is counted as Discord counts it', () => {
     for (const command of discordCommands(menu)) {
-      expect(weight(command)).toBe(commandCharacters(command as unknown as Json));
-      expect(weight(command)).toBeLessThanOrEqual(8000);
+      expect(countCommandCharacters(command)).toBe(commandCharacters(command as unknown as Json));
+      expect(countCommandCharacters(command)).toBeLessThanOrEqual(8000);
     }
   });
 
@@ -147,22 +147,22 @@ describe('bascule setup discord', () => {
   const puts = () => discord.calls('put-commands').length;
 
   test('registers all commands at once, and says so', async () => {
-    const outcome = await register(options, menu);
+    const outcome = await registerCommands(options, menu);
     expect(outcome).toMatchObject({ changed: true, added: ['ct', 'quorum', 'whoami'], altered: [], removed: [] });
-    expect(told(outcome)).toEqual(['added: /ct /quorum /whoami']);
+    expect(describeCommandChanges(outcome)).toEqual(['added: /ct /quorum /whoami']);
     expect(discord.world.commands.guild.map((one) => one.name).sort()).toEqual(['ct', 'quorum', 'whoami']);
   });
 
   test('leaves Discord alone when nothing changed', async () => {
-    await register(options, menu);
-    const outcome = await register({ ...options, applicationId: discord.applicationId }, [...menu]);
+    await registerCommands(options, menu);
+    const outcome = await registerCommands({ ...options, applicationId: discord.applicationId }, [...menu]);
     expect(outcome.changed).toBe(false);
-    expect(told(outcome)).toEqual(['Discord already has these commands. Nothing was changed.']);
+    expect(describeCommandChanges(outcome)).toEqual(['Discord already has these commands. Nothing was changed.']);
     expect(puts()).toBe(1);
   });
 
   test('does not mistake what Discord adds to a command for a change', async () => {
-    await register(options, menu);
+    await registerCommands(options, menu);
     const filledIn = (part: Json): Json => ({
       ...part,
       name_localizations: null,
@@ -174,30 +174,30 @@ describe('bascule setup discord', () => {
       default_member_permissions: '0',
       contexts: null,
     }));
-    expect((await register(options, menu)).changed).toBe(false);
+    expect((await registerCommands(options, menu)).changed).toBe(false);
   });
 
   test('says which commands came, changed and went', async () => {
-    await register(options, menu);
+    await registerCommands(options, menu);
     const changed = [
       entry('ct list'),
       entry('quorum', menu[1]!.options as MenuOption[], menu[1]!.summary),
       entry('node list'),
     ];
-    const outcome = await register(options, changed);
+    const outcome = await registerCommands(options, changed);
     expect(outcome).toMatchObject({ changed: true, added: ['node'], altered: ['ct'], removed: ['whoami'] });
-    expect(told(outcome)).toEqual(['added: /node', 'changed: /ct', 'removed: /whoami']);
+    expect(describeCommandChanges(outcome)).toEqual(['added: /node', 'changed: /ct', 'removed: /whoami']);
   });
 
   test('a wrong token, server or id is told without the token', async () => {
     const wrong = { ...options, botToken: 'MTIzNDU2Nzg5MDEyMzQ1Njc4.secret.secret' };
-    const failed = await failureOf(register(wrong, menu));
+    const failed = await failureOf(registerCommands(wrong, menu));
     expect(failed).toMatchObject({ next: expect.stringContaining('bot token'), status: 401 });
     expect(JSON.stringify(failed)).not.toContain('secret');
-    expect(await failureOf(register({ ...options, guildId: '100000000000000001' }, menu))).toMatchObject({
+    expect(await failureOf(registerCommands({ ...options, guildId: '100000000000000001' }, menu))).toMatchObject({
       status: 403,
     });
-    expect(await failureOf(register({ ...options, guildId: '../../users' }, menu))).toMatchObject({
+    expect(await failureOf(registerCommands({ ...options, guildId: '../../users' }, menu))).toMatchObject({
       kind: 'bad-input',
     });
     expect(puts()).toBe(0);

@@ -1,5 +1,5 @@
 import { createDiscord } from '../../adapters/discord/index.ts';
-import { markOf, nonceOf } from '../../adapters/discord/message-ids.ts';
+import { footerMarkOf, nonceOf } from '../../adapters/discord/message-ids.ts';
 import { tinyPng } from '../fakes/sample-cards.ts';
 import { type DiscordMessage, type FakeDiscord, startDiscord } from '../platforms/discord.ts';
 import type { ChatDriver, Who } from './chat-suite.ts';
@@ -94,8 +94,9 @@ export async function discordDriver(): Promise<DiscordDriver> {
     posts: (key) =>
       [channel, elsewhere]
         .flatMap((where) => discord.messages(where))
-        .filter((message) => message.nonce === nonceOf(key) || JSON.stringify(message.embeds).includes(markOf(key)))
-        .length,
+        .filter(
+          (message) => message.nonce === nonceOf(key) || JSON.stringify(message.embeds).includes(footerMarkOf(key)),
+        ).length,
     close: () => discord.stop(),
   };
 }

@@ -1,9 +1,9 @@
 import { DiscordAPIError } from 'discord.js';
 import { describe, expect, test } from 'vitest';
-import type { Calls } from '../../adapters/discord/api.ts';
-import { EDIT_EVERY_MS, edits } from '../../adapters/discord/edits.ts';
-import { membership } from '../../adapters/discord/members.ts';
-import { sessionPauses } from '../../adapters/discord/session-pauses.ts';
+import type { DiscordApi } from '../../adapters/discord/api.ts';
+import { createEditQueue, EDIT_EVERY_MS } from '../../adapters/discord/edits.ts';
+import { createRoleLookup } from '../../adapters/discord/members.ts';
+import { createIdentifyThrottler } from '../../adapters/discord/session-pauses.ts';
 import type { Card } from '../../src/core/card.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import { Failed, failure } from '../../src/core/failure.ts';
@@ -39,7 +39,7 @@ const posted = (message: string) => ({ platform: 'discord' as const, channel: '1
 function scripted(answers: (Error | undefined)[] = []) {
   const clock = handClock();
   const sent: { at: number; message: string; title: string }[] = [];
-  const editing = edits(async ({ message }, { title }) => {
+  const editing = createEditQueue(async ({ message }, { title }) => {
     const answer = answers.shift();
     sent.push({ at: clock.now(), message, title });
     if (answer) throw answer;
@@ -124,7 +124,7 @@ test('new sessions that end at once are begun more and more rarely, so that Disc
       now += ms;
     },
   };
-  const pauses = sessionPauses(clock);
+  const pauses = createIdentifyThrottler(clock);
   while (now < 86_400_000) {
     await pauses.waitForIdentify(0, new AbortController().signal);
     begun.push(now);
@@ -138,7 +138,7 @@ test('new sessions that end at once are begun more and more rarely, so that Disc
 });
 
 test('a session whose connection ended while it waited is not begun', async () => {
-  const pauses = sessionPauses(handClock());
+  const pauses = createIdentifyThrottler(handClock());
   const gone = new AbortController();
   await pauses.waitForIdentify(0, gone.signal);
   const waiting = pauses.waitForIdentify(0, gone.signal);
@@ -154,8 +154,8 @@ test('a membership is asked for again once it is ten seconds old, counted from t
       asked++;
       return { roles: [`${asked}`] };
     },
-  } as unknown as Calls;
-  const { groupsOf } = membership(calls, '100000000000000001', clock);
+  } as unknown as DiscordApi;
+  const { groupsOf } = createRoleLookup(calls, '100000000000000001', clock);
   const ask = () => groupsOf('100000000000000002', ['1', '2']);
   expect(await ask()).toEqual(['1']);
   await clock.turn(10_000);
@@ -174,18 +174,22 @@ test('the roles Discord told last are remembered for a week, and until it says t
     if (next instanceof Error) throw next;
     return next;
   };
-  const { groupsOf, lastGroupsOf } = membership({ member } as unknown as Calls, '100000000000000001', clock);
+  const { groupsOf, lastKnownGroupsOf } = createRoleLookup(
+    { member } as unknown as DiscordApi,
+    '100000000000000001',
+    clock,
+  );
   const who = '100000000000000002';
-  expect(lastGroupsOf(who, ['1'])).toEqual([]);
+  expect(lastKnownGroupsOf(who, ['1'])).toEqual([]);
   await groupsOf(who, ['1']);
   await clock.turn(7 * 86_400_000);
   await expect(groupsOf(who, ['1'])).rejects.toThrow();
-  expect(lastGroupsOf(who, ['1', '2'])).toEqual(['1']);
+  expect(lastKnownGroupsOf(who, ['1', '2'])).toEqual(['1']);
   await clock.turn(1);
-  expect(lastGroupsOf(who, ['1'])).toEqual([]);
+  expect(lastKnownGroupsOf(who, ['1'])).toEqual([]);
   await groupsOf(who, ['1']);
-  expect(lastGroupsOf(who, ['1'])).toEqual(['1']);
+  expect(lastKnownGroupsOf(who, ['1'])).toEqual(['1']);
   await clock.turn(11_000);
   await groupsOf(who, ['1']);
-  expect(lastGroupsOf(who, ['1'])).toEqual([]);
+  expect(lastKnownGroupsOf(who, ['1'])).toEqual([]);
 });

@@ -131,10 +131,10 @@ test.each([
 ])('a connection that Discord ends with %i while the bot runs is told with its reason', async (code, why, next) => {
   const room = await openRoom();
   cleanups.push(room.close);
-  expect(room.chat.ended?.()).toBeUndefined();
+  expect(room.chat.connectionFailure?.()).toBeUndefined();
   room.discord.gateway.close(code);
-  await until(() => room.chat.ended?.() !== undefined);
-  expect(room.chat.ended?.()).toMatchObject({ kind: 'refused', why, next: expect.stringContaining(next) });
+  await until(() => room.chat.connectionFailure?.() !== undefined);
+  expect(room.chat.connectionFailure?.()).toMatchObject({ kind: 'refused', why, next: expect.stringContaining(next) });
   expect(room.events.filter(({ level }) => level === 'error')).toMatchObject([{ code, reason: why }]);
 });
 
@@ -147,25 +147,25 @@ test('a bot that is removed from its server says so with the link that invites i
   expect(sent('GUILD_DELETE', { unavailable: true })).toBe(1);
   sent('GUILD_DELETE', { id: '100000000000000009' });
   sent('GUILD_DELETE');
-  await until(() => room.chat.ended?.() !== undefined);
-  expect(room.chat.ended?.()).toMatchObject({
+  await until(() => room.chat.connectionFailure?.() !== undefined);
+  expect(room.chat.connectionFailure?.()).toMatchObject({
     why: `the bot is not a member of the server ${world.guildId}`,
     next: expect.stringContaining('invite it: https://discord.com/oauth2/'),
   });
   expect(room.events.filter(({ level }) => level === 'error')).toHaveLength(1);
   sent('GUILD_CREATE', { channels: [], members: [], roles: [] });
-  await until(() => room.chat.ended?.() === undefined);
+  await until(() => room.chat.connectionFailure?.() === undefined);
 });
 
 test('a connection that Discord ended is not made again', async () => {
   const [ended, broken] = [await openRoom(), await openRoom()];
   cleanups.push(ended.close, broken.close);
   ended.discord.gateway.close(4004);
-  await until(() => ended.chat.ended?.() !== undefined);
+  await until(() => ended.chat.connectionFailure?.() !== undefined);
   // By the time that the other one is back, this one would be too.
   broken.discord.gateway.close(4000);
   await broken.discord.waitFor(() => broken.discord.gateway.sessions[0]?.resumes === 1, 'a resume');
-  expect(broken.chat.ended?.()).toBeUndefined();
+  expect(broken.chat.connectionFailure?.()).toBeUndefined();
   expect(ended.discord.gateway.live()).toEqual([]);
   expect(ended.discord.calls('get-gateway')).toHaveLength(1);
 });

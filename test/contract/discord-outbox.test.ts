@@ -69,5 +69,7 @@ test('a person hears why an alert did not reach a forum', async () => {
   const forum = room.discord.channel('cases');
   room.discord.world.channels.get(forum)!.type = 15;
   await outbox.show('alert/1', { ...room.place, channel: forum }, waiting('Node UNREACHABLE: ovh2'));
-  expect(await outbox.fate('alert/1')).toEqual({ why: '#cases is a forum, where only threads can be posted' });
+  expect(await outbox.firstTryResult('alert/1')).toEqual({
+    why: '#cases is a forum, where only threads can be posted',
+  });
 });

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import type { Form } from '../../src/core/chat.ts';
+import type { CommandForm } from '../../src/core/chat.ts';
 import { menu } from './desk.ts';
 import { openRoom, type Room, registered } from './discord-room.ts';
 
@@ -17,7 +17,7 @@ afterEach(() => room.close());
 test('"SSH access…" on a person asks for the rest, and is sent as ssh grant for them', async () => {
   const { desk, discord } = room;
   const asked: string[] = [];
-  desk.form = async (text): Promise<Form> => {
+  desk.form = async (text): Promise<CommandForm> => {
     asked.push(text);
     return { command: 'ssh grant', title: 'ssh grant', fields: options };
   };

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Card } from '../../src/core/card.ts';
-import type { Posted } from '../../src/core/chat.ts';
+import type { PostedMessage } from '../../src/core/chat.ts';
 import { failureOf } from '../fakes/failures.ts';
 import { cards } from '../fakes/sample-cards.ts';
 import { openRoom, type Room } from './discord-room.ts';
@@ -23,8 +23,8 @@ const text = () => room.discord.visibleText(room.discord.messages('ops').at(-1)!
 const STOPS = 'this card stops changing 15 minutes after the last command or click';
 
 /** Asks for a command, and returns the message that answers it. */
-async function answered(command: string, card: Card, key?: string): Promise<Posted> {
-  let posted: Posted | undefined;
+async function answered(command: string, card: Card, key?: string): Promise<PostedMessage> {
+  let posted: PostedMessage | undefined;
   room.desk.command = async (ask) => {
     posted = await ask.reply(card, key);
   };

@@ -1,5 +1,5 @@
 import { createDiscord, type DiscordEvent, discordCommands } from '../../adapters/discord/index.ts';
-import type { Chat, MenuEntry, Place } from '../../src/core/chat.ts';
+import type { Chat, ChatPlace, MenuEntry } from '../../src/core/chat.ts';
 import { tinyPng } from '../fakes/sample-cards.ts';
 import { type FakeDiscord, startDiscord } from '../platforms/discord.ts';
 import { type ScriptedDesk, menu as samples, scriptedDesk } from './desk.ts';
@@ -8,7 +8,7 @@ export interface Room {
   readonly discord: FakeDiscord;
   readonly chat: Chat;
   readonly desk: ScriptedDesk;
-  readonly place: Place;
+  readonly place: ChatPlace;
   readonly events: DiscordEvent[];
   /** A second bot with the same token, as after a restart; not started. */
   again(): Chat;

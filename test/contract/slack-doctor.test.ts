@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { examineSlack } from '../../adapters/slack/doctor.ts';
-import { SCOPES } from '../../adapters/slack/manifest.ts';
+import { REQUIRED_SCOPES } from '../../adapters/slack/manifest.ts';
 import { type FakeSlack, startSlack } from '../platforms/slack.ts';
 
 let slack: FakeSlack;
@@ -33,7 +33,7 @@ test('a channel that the app is not in is refused by name, and one that does not
 });
 
 test('an app of before, which may not describe channels, still passes, with a warning', async () => {
-  slack.world.scopes = new Set(SCOPES);
+  slack.world.scopes = new Set(REQUIRED_SCOPES);
   expect(await said('C000OPS')).toBe('ok: the bot is in it');
   const { botToken, apiUrl } = slack;
   const findings = await examineSlack({ botToken, apiUrl, channels: [], groups: [] });

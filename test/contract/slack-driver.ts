@@ -1,5 +1,5 @@
 import { createSlack, type SlackChat, type SlackEvent } from '../../adapters/slack/index.ts';
-import type { Place } from '../../src/core/chat.ts';
+import type { ChatPlace } from '../../src/core/chat.ts';
 import { tinyPng } from '../fakes/sample-cards.ts';
 import { type Exchange, type FakeSlack, type SlackMessage, startSlack } from '../platforms/slack.ts';
 import type { ChatDriver, Who } from './chat-suite.ts';
@@ -26,8 +26,8 @@ export async function slackDriver(mode: 'socket' | 'http', editEveryMs = 50): Pr
   // A loaded machine must not run into Slack's three seconds.
   slack.clock.freeze();
   const people = { alice: slack.user(IDS.alice, { name: 'alice' }), bob: slack.user(IDS.bob, { name: 'bob' }) };
-  const place: Place = { platform: 'slack', channel: 'C000OPS' };
-  const elsewhere: Place = { platform: 'slack', channel: 'C000DEV' };
+  const place: ChatPlace = { platform: 'slack', channel: 'C000OPS' };
+  const elsewhere: ChatPlace = { platform: 'slack', channel: 'C000DEV' };
   const log: SlackEvent[] = [];
   const way =
     mode === 'socket'

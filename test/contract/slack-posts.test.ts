@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { SlackApi } from '../../adapters/slack/api.ts';
 import { groupLookup } from '../../adapters/slack/groups.ts';
 import type { Card } from '../../src/core/card.ts';
-import type { Place } from '../../src/core/chat.ts';
+import type { ChatPlace } from '../../src/core/chat.ts';
 import { failureOf } from '../fakes/failures.ts';
 import { cards } from '../fakes/sample-cards.ts';
 import { type ScriptedDesk, scriptedDesk } from './desk.ts';
@@ -23,7 +23,7 @@ describe('posts, edits and groups', () => {
     await driver.chat.stop();
     await driver.close();
   });
-  const systemError: Place = { platform: 'slack', channel: 'C000PRIVATE' };
+  const systemError: ChatPlace = { platform: 'slack', channel: 'C000PRIVATE' };
 
   test.each([
     ['a reset', { kind: 'reset', stored: true }],
@@ -77,7 +77,7 @@ describe('posts, edits and groups', () => {
 
   test('a lost message is found among hundreds of others, in threads too', async () => {
     const parent = await driver.chat.post(driver.place, card('incident'), 'parent', false);
-    const thread: Place = { ...driver.place, thread: parent.message };
+    const thread: ChatPlace = { ...driver.place, thread: parent.message };
     for (const place of [driver.place, thread]) {
       driver.slack.failNext('chat.postMessage', { kind: 'reset', stored: true });
       const key = `lost-${place.thread ?? 'channel'}`;
@@ -198,8 +198,8 @@ describe('posts, edits and groups', () => {
     driver.slack.group('S000SRE', ['U000ALICE', 'U0000BOB']);
     driver.slack.group('S000DBA', ['U0000BOB']);
     await driver.chat.groupsOf('U000ALICE', ['S000SRE']);
-    expect(driver.chat.lastGroupsOf('U0000BOB', ['S000SRE', 'S000DBA'])).toEqual(['S000SRE']);
-    expect(driver.chat.lastGroupsOf('U000CAROL', ['S000SRE'])).toEqual([]);
+    expect(driver.chat.lastKnownGroupsOf('U0000BOB', ['S000SRE', 'S000DBA'])).toEqual(['S000SRE']);
+    expect(driver.chat.lastKnownGroupsOf('U000CAROL', ['S000SRE'])).toEqual([]);
   });
 });
 
@@ -208,7 +208,7 @@ test.each([1, 3, 4, 7, 20])(
   async (count) => {
     let now = 0;
     const calls: number[] = [];
-    const api = { once: async () => ({ users: [calls.push(now)] }) } as unknown as SlackApi;
+    const api = { call: async () => ({ users: [calls.push(now)] }) } as unknown as SlackApi;
     const { groupsOf } = groupLookup(api, () => now);
     const groups = Array.from({ length: count }, (_, n) => `S${n}`);
     for (; now < 300_000; now += 1000) await groupsOf('U000ALICE', groups);

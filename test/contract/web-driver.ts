@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { createWeb } from '../../adapters/web/index.ts';
 import type { CardView, TextView } from '../../adapters/web/render.ts';
-import type { Chat, Place } from '../../src/core/chat.ts';
+import type { Chat, ChatPlace } from '../../src/core/chat.ts';
 import { tinyPng } from '../fakes/sample-cards.ts';
 import type { ChatDriver, Who } from './chat-suite.ts';
 import { type Listener, listen, openSession, post, type Session, type WireMessage } from './web-client.ts';
@@ -14,7 +14,7 @@ const people = [
   { id: 'alice', name: 'Alice', about: 'admin' },
   { id: 'bob', name: 'Bob', about: 'admin' },
 ];
-const place: Place = { platform: 'web', channel: 'ops' };
+const place: ChatPlace = { platform: 'web', channel: 'ops' };
 
 /** As a browser in the cluster's zone shows it. */
 const wordsOf = (text: TextView): string =>
@@ -112,7 +112,7 @@ export async function webDriver(): Promise<ChatDriver> {
     platform: 'web',
     update: (posted, card) => web.update(posted, card),
     groupsOf: (userId, groups) => web.groupsOf(userId, groups),
-    lastGroupsOf: (userId, groups) => web.lastGroupsOf(userId, groups),
+    lastKnownGroupsOf: (userId, groups) => web.lastKnownGroupsOf(userId, groups),
     stop: () => web.stop(),
     async start(desk) {
       await web.start(desk);

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { createWeb, type Web } from '../../adapters/web/index.ts';
-import { createMessages } from '../../adapters/web/messages.ts';
+import { createPageMessages } from '../../adapters/web/messages.ts';
 import type { Card } from '../../src/core/card.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import { type ScriptedDesk, scriptedDesk } from './desk.ts';
@@ -205,7 +205,7 @@ describe('messages of the web page', () => {
 });
 
 test('the store keeps the newest messages and still knows the keys of the dropped ones', () => {
-  const messages = createMessages(2, () => 0);
+  const messages = createPageMessages(2, () => 0);
   const first = messages.add({ channel: 'ops', text: '1' }, 'k');
   messages.add({ channel: 'ops', text: '2' });
   messages.add({ channel: 'ops', text: '3' });

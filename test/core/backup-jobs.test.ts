@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { covers } from '../../src/core/pve/backup-jobs.ts';
+import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 
 const job = { all: false, vmids: [], exclude: [103] };
 
@@ -13,5 +13,5 @@ test.each([
     { vmid: 103, node: 'ovh2', pool: 'web' },
     { vmid: 104, node: 'ovh2' },
   ];
-  expect(guests.filter((guest) => covers(wanted, guest)).map(({ vmid }) => vmid)).toEqual(taken);
+  expect(guests.filter((guest) => backupJobIncludes(wanted, guest)).map(({ vmid }) => vmid)).toEqual(taken);
 });

@@ -1,10 +1,10 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseSchedule } from '../../adapters/simulator/cluster/schedule.ts';
-import { longestGap, readSchedule, scheduleText } from '../../src/core/pve/calendar-event.ts';
+import { checkCalendarEvent, describeSchedule, longestGapBetweenRuns } from '../../src/core/pve/calendar-event.ts';
 
 const problem = (text: string): string => {
-  const reading = readSchedule(text);
+  const reading = checkCalendarEvent(text);
   return 'problem' in reading ? reading.problem : 'accepted';
 };
 
@@ -39,7 +39,7 @@ describe('replication schedules', () => {
     '0/2:30',
     '8,12:0/20',
   ])('%s is accepted', (text) => {
-    expect(readSchedule(text)).toEqual({ value: text });
+    expect(checkCalendarEvent(text)).toEqual({ value: text });
   });
 
   test.each([
@@ -106,7 +106,7 @@ describe('replication schedules', () => {
     fc.assert(
       fc.property(schedule, (text) => {
         fc.pre(text.length <= 128);
-        expect(readSchedule(text)).toEqual({ value: text });
+        expect(checkCalendarEvent(text)).toEqual({ value: text });
         expect(parseSchedule(text)).toBeDefined();
       }),
     );
@@ -118,7 +118,7 @@ describe('replication schedules', () => {
       fc.property(
         fc.array(alphabet, { maxLength: 16 }).map((all) => all.join('')),
         (text) => {
-          const reading = readSchedule(text);
+          const reading = checkCalendarEvent(text);
           if ('value' in reading) expect(parseSchedule(reading.value)).toBeDefined();
         },
       ),
@@ -146,7 +146,7 @@ test.each([
   ['mon..fri 22', 3],
   ['what a later release may write', 1],
 ] as const)('a job that runs %s leaves %i days at most between two runs', (schedule, days) => {
-  expect(longestGap(schedule)).toBe(days * 86_400);
+  expect(longestGapBetweenRuns(schedule)).toBe(days * 86_400);
 });
 
 test.each([
@@ -157,5 +157,5 @@ test.each([
   ['02:30', 'daily at 02:30'],
   ['mon..fri 22:00', 'mon..fri 22:00'],
 ])('a card says %s as %s', (schedule, text) => {
-  expect(scheduleText(schedule)).toBe(text);
+  expect(describeSchedule(schedule)).toBe(text);
 });

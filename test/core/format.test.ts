@@ -1,19 +1,19 @@
 import { expect, test } from 'vitest';
 import {
-  clock,
-  date,
-  dateAndTime,
-  dateTimeWithZone,
-  dayAndTime,
-  duration,
-  fileSize,
-  mebibytes,
-  size,
-  span,
-  timeWithZone,
-  usedOf,
+  formatAge,
+  formatBytes,
+  formatClockTime,
+  formatDate,
+  formatDateAndTime,
+  formatDuration,
+  formatFileSize,
+  formatIsoDateTimeWithZone,
+  formatMiB,
+  formatTimeWithZone,
+  formatUsedOfTotal,
+  formatWeekdayAndTime,
 } from '../../src/core/text/format.ts';
-import { endMoment, momentNear, said, wordsOf } from '../../src/core/text/said.ts';
+import { cardEndTime, cardText, cardTextAsString, cardTimeNear } from '../../src/core/text/said.ts';
 
 const at = Date.parse('2026-09-12T12:02:11Z');
 const PARIS = 'Europe/Paris';
@@ -26,17 +26,17 @@ test.each([
   [412.4 * 1024 ** 3, '412 GiB', '412 GiB'],
   [2.5 * 1024 ** 4, '2.5 TiB', '2.5 TiB'],
 ])('%i bytes of a disk are %s, of a file %s', (bytes, ofDisk, ofFile) => {
-  expect([size(bytes), fileSize(bytes)]).toEqual([ofDisk, ofFile]);
+  expect([formatBytes(bytes), formatFileSize(bytes)]).toEqual([ofDisk, ofFile]);
 });
 
 test('memory is told in the unit it was chosen in, and as used of all', () => {
-  expect([mebibytes(512), mebibytes(2048), mebibytes(2560), mebibytes(3000)]).toEqual([
+  expect([formatMiB(512), formatMiB(2048), formatMiB(2560), formatMiB(3000)]).toEqual([
     '512 MiB',
     '2 GiB',
     '2.5 GiB',
     '3000 MiB',
   ]);
-  expect(usedOf(27 * 1024 ** 3, 32 * 1024 ** 3)).toBe('27/32 GiB');
+  expect(formatUsedOfTotal(27 * 1024 ** 3, 32 * 1024 ** 3)).toBe('27/32 GiB');
 });
 
 test.each([
@@ -48,24 +48,24 @@ test.each([
   [7500, '2 h 5 min', '2 h 5 min'],
   [90_000, '1 d 1 h', '1 d 1 h'],
 ])('%i seconds are %s as an age, and %s where each second counts', (seconds, age, exact) => {
-  expect([span(seconds), duration(seconds)]).toEqual([age, exact]);
+  expect([formatAge(seconds), formatDuration(seconds)]).toEqual([age, exact]);
 });
 
 test('times are those of the cluster, with the day or the zone where they could be misread', () => {
-  expect(dayAndTime(at, PARIS)).toBe('Sat 14:02');
-  expect(date(at, PARIS)).toBe('Sat 12 Sep');
-  expect(dateAndTime(at, PARIS)).toBe('Sat 12 Sep 14:02');
-  expect(momentNear(at, at - 3_600_000, PARIS).text).toBe('14:02 CEST');
-  expect(momentNear(at, at - 86_400_000, PARIS).text).toBe('Sat 14:02 CEST');
-  expect(momentNear(at, at - 10 * 86_400_000, PARIS).text).toBe('Sat 12 Sep 14:02 CEST');
-  expect(timeWithZone(at, PARIS)).toBe('14:02 CEST');
-  expect(dateTimeWithZone(at, PARIS)).toBe('2026-09-12 14:02 CEST');
-  expect(clock(at / 1000, PARIS)).toBe('14:02:11');
-  expect(clock(at / 1000, PARIS, at + 86_400_000)).toBe('Sat 12 Sep 14:02');
+  expect(formatWeekdayAndTime(at, PARIS)).toBe('Sat 14:02');
+  expect(formatDate(at, PARIS)).toBe('Sat 12 Sep');
+  expect(formatDateAndTime(at, PARIS)).toBe('Sat 12 Sep 14:02');
+  expect(cardTimeNear(at, at - 3_600_000, PARIS).text).toBe('14:02 CEST');
+  expect(cardTimeNear(at, at - 86_400_000, PARIS).text).toBe('Sat 14:02 CEST');
+  expect(cardTimeNear(at, at - 10 * 86_400_000, PARIS).text).toBe('Sat 12 Sep 14:02 CEST');
+  expect(formatTimeWithZone(at, PARIS)).toBe('14:02 CEST');
+  expect(formatIsoDateTimeWithZone(at, PARIS)).toBe('2026-09-12 14:02 CEST');
+  expect(formatClockTime(at / 1000, PARIS)).toBe('14:02:11');
+  expect(formatClockTime(at / 1000, PARIS, at + 86_400_000)).toBe('Sat 12 Sep 14:02');
 });
 
 test('what ends says how long until then at most, so that it stays true while the message stands', () => {
-  const left = (seconds: number) => endMoment(at, at - seconds * 1000, PARIS).left;
+  const left = (seconds: number) => cardEndTime(at, at - seconds * 1000, PARIS).left;
   expect([60, 300, 301, 3600, 3601, 86_400, 90_000].map(left)).toEqual([
     'less than 5 min left',
     'less than 5 min left',
@@ -79,8 +79,8 @@ test('what ends says how long until then at most, so that it stays true while th
 });
 
 test('a text with a time in it reads as words where only words can stand', () => {
-  const until = endMoment(at, at - 600_000, PARIS);
-  expect(said`Open until ${until}, ${2} of ${'3'}`).toEqual(['Open until ', until, ', 2 of 3']);
-  expect(wordsOf(said`Open until ${until}`)).toBe('Open until 14:02 CEST (less than 10 min left)');
-  expect(said`Open ${'for'} ${2} h`).toBe('Open for 2 h');
+  const until = cardEndTime(at, at - 600_000, PARIS);
+  expect(cardText`Open until ${until}, ${2} of ${'3'}`).toEqual(['Open until ', until, ', 2 of 3']);
+  expect(cardTextAsString(cardText`Open until ${until}`)).toBe('Open until 14:02 CEST (less than 10 min left)');
+  expect(cardText`Open ${'for'} ${2} h`).toBe('Open for 2 h');
 });

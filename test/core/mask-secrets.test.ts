@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { Masker } from '../../src/core/text/mask-secrets.ts';
+import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
 
 /** What looks like a secret in a file is never shown; what is none stays readable. */
 
-const mask = (text: string): string => new Masker().mask(text);
+const mask = (text: string): string => new SecretMasker().mask(text);
 
 /** Every line holds HUNTER2xyz where its secret is. */
 const SECRETS = [
@@ -198,7 +198,7 @@ describe('masking', () => {
   });
 
   test('gives one secret one number in all texts, and another secret another', () => {
-    const masker = new Masker();
+    const masker = new SecretMasker();
     expect(masker.mask('password=old\ntoken=same')).toBe('password=***secret-1***\ntoken=***secret-2***');
     expect(masker.mask('password=new\ntoken=same')).toBe('password=***secret-3***\ntoken=***secret-2***');
     expect(masker.count).toBe(3);

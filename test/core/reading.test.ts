@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { DateTime } from 'luxon';
 import { describe, expect, test } from 'vitest';
-import { isThanks, withoutSurroundings } from '../../src/core/text/addressed.ts';
+import { isThanks, stripCommandSurroundings } from '../../src/core/text/addressed.ts';
 import { readDuration } from '../../src/core/text/read-duration.ts';
-import { endInText } from '../../src/core/text/read-end.ts';
+import { splitOffTimeLimit } from '../../src/core/text/read-end.ts';
 import { readTypedSchedule } from '../../src/core/text/read-schedule.ts';
 import { readSize } from '../../src/core/text/read-size.ts';
 import { readTime } from '../../src/core/text/read-time.ts';
@@ -144,11 +144,11 @@ test.each([
   ['```\npct list\n```', 'pct list'],
   ['hey @bascule, `$ pct list`', 'pct list'],
   ['ssh who @oscar', 'ssh who @oscar'],
-])('of %j remains %j', (text, rest) => expect(withoutSurroundings(text, '/pve ')).toBe(rest));
+])('of %j remains %j', (text, rest) => expect(stripCommandSurroundings(text, '/pve ')).toBe(rest));
 
 describe('an end at the end of a reason', () => {
   const ends = (text: string) => {
-    const read = endInText(text, { zone, now });
+    const read = splitOffTimeLimit(text, { zone, now });
     if ('problem' in read) return read.problem;
     return [read.text, ...(read.end ? [DateTime.fromMillis(read.end, { zone }).toFormat('yyyy-MM-dd HH:mm')] : [])];
   };

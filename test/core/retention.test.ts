@@ -1,11 +1,16 @@
 import { expect, test } from 'vitest';
-import { keepFrom, keepParameter, keepText, pruned } from '../../src/core/pve/retention.ts';
+import {
+  backupsToPrune,
+  describeBackupRetention,
+  retentionFromProxmox,
+  retentionParameter,
+} from '../../src/core/pve/retention.ts';
 
 const PARIS = 'Europe/Paris';
 const at = (time: string, isProtected = false) => ({ at: Date.parse(`${time}+01:00`) / 1000, protected: isProtected });
 const days = (...times: string[]) => times.map((time) => at(`2026-${time}`));
 const gone = (backups: ReturnType<typeof days>, rule: string) =>
-  pruned(backups, keepFrom(rule)!, PARIS).map((backup) =>
+  backupsToPrune(backups, retentionFromProxmox(rule)!, PARIS).map((backup) =>
     new Date(backup.at * 1000 + 3_600_000).toISOString().slice(5, 16),
   );
 
@@ -31,13 +36,13 @@ test('protected backups neither count nor go', () => {
 
 test('a rule without any number above 0 keeps everything, as Proxmox does', () => {
   expect(gone(days('12-22T02:30', '12-21T02:30'), 'keep-last=0')).toEqual([]);
-  expect(keepFrom({ 'keep-all': '1' })).toBe('all');
-  expect(keepFrom(undefined)).toBeUndefined();
+  expect(retentionFromProxmox({ 'keep-all': '1' })).toBe('all');
+  expect(retentionFromProxmox(undefined)).toBeUndefined();
 });
 
 test('is written for people and for Proxmox', () => {
-  const keep = keepFrom({ 'keep-weekly': '4', 'keep-last': '3', 'keep-daily': 7 })!;
-  expect([keepText(keep), keepParameter(keep)]).toEqual([
+  const keep = retentionFromProxmox({ 'keep-weekly': '4', 'keep-last': '3', 'keep-daily': 7 })!;
+  expect([describeBackupRetention(keep), retentionParameter(keep)]).toEqual([
     'the last 3, 7 daily, 4 weekly',
     'keep-last=3,keep-daily=7,keep-weekly=4',
   ]);

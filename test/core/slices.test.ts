@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { allInSlices, fewAtOnce, inSlices } from '../../src/core/slices.ts';
+import { allInSlices, inSlices, mapWithLimit } from '../../src/core/slices.ts';
 
 const numbers = Array.from({ length: 250 }, (_, n) => n);
 
@@ -40,7 +40,7 @@ test('of few at once, one that is slow holds up no other, and the answers stay i
     open -= 1;
     return n;
   };
-  expect(await fewAtOnce(numbers, ask, 3)).toEqual(numbers);
+  expect(await mapWithLimit(numbers, ask, 3)).toEqual(numbers);
   expect(most).toBe(3);
 });
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { PHONE_WIDTH, tableTexts } from '../../src/core/text/table.ts';
+import { layOutTable, PHONE_WIDTH } from '../../src/core/text/table.ts';
 
 const columns = ['Guest', 'Last successful', 'Note', 'Storage', 'Size'];
 
@@ -12,7 +12,7 @@ test('up to three short columns stand beside each other, numbers flush right', (
       ['ovh2', '12', 'down'],
     ],
   };
-  expect(tableTexts(table)).toEqual(['Node  Votes  State', 'ovh1      1  up', 'ovh2     12  down']);
+  expect(layOutTable(table)).toEqual(['Node  Votes  State', 'ovh1      1  up', 'ovh2     12  down']);
 });
 
 test('with more columns, what decides is the first line and everything else is below it', () => {
@@ -20,7 +20,7 @@ test('with more columns, what decides is the first line and everything else is b
     ['102 wiki', '10 h ago', '', 'backups', '4 GiB'],
     ['110 metabase', 'none found', 'OVERDUE', '', ''],
   ];
-  expect(tableTexts({ columns, rows })).toEqual([
+  expect(layOutTable({ columns, rows })).toEqual([
     'Guest         Last successful',
     '102 wiki      10 h ago\n  backups · Size 4 GiB',
     '110 metabase  none found\n  OVERDUE',
@@ -29,7 +29,7 @@ test('with more columns, what decides is the first line and everything else is b
 
 test('a long text goes on in the next line instead of being cut', () => {
   const rows = [['103 nutrition', 'memory 512 MiB instead of 2 GiB, and no backup job']];
-  expect(tableTexts({ columns: ['Guest', 'Differs'], rows })).toEqual([
+  expect(layOutTable({ columns: ['Guest', 'Differs'], rows })).toEqual([
     'Guest\n  Differs',
     '103 nutrition\n  memory 512 MiB instead of 2 GiB, and\n  no backup job',
   ]);
@@ -44,7 +44,7 @@ test('no line is wider than a phone, apart from a single word, and no word is lo
   });
   fc.assert(
     fc.property(table, (any) => {
-      const shown = tableTexts(any).join('\n');
+      const shown = layOutTable(any).join('\n');
       for (const line of shown.split('\n')) expect(line.length).toBeLessThanOrEqual(PHONE_WIDTH);
       for (const text of any.rows.flat().flatMap((one) => one.split(' '))) expect(shown).toContain(text);
     }),

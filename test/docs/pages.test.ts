@@ -4,11 +4,11 @@ import { describe, expect, test } from 'vitest';
 import { Simulator } from '../../adapters/simulator/simulator.ts';
 import { generatedPages } from '../../bin/generate/manual.ts';
 import { documentedSettings } from '../../bin/generate/manual-settings.ts';
-import { aliases } from '../../handlers/aliases.ts';
+import { translateAlias } from '../../handlers/aliases.ts';
 import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/parts/options.ts';
-import { verbs } from '../../src/cli/verbs.ts';
-import { checkOptions, missingOptions, parseText } from '../../src/commands/parse.ts';
+import { CLI_VERBS } from '../../src/cli/verbs.ts';
+import { checkOptions, missingOptions, parseCommandText } from '../../src/commands/parse.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';
 import { MANUAL, PAGES, read, root } from './pages.ts';
 
@@ -66,7 +66,7 @@ describe('what the pages name exists', () => {
       ...read(page).matchAll(/(?:bascule --|src\/main\.ts) ([a-z]+)(?: ([a-z]+))?/g),
     ]);
     expect(named.length).toBeGreaterThan(15);
-    const unknown = named.filter(([, first, second]) => !verbs.has(first!) && !verbs.has(`${first} ${second}`));
+    const unknown = named.filter(([, first, second]) => !CLI_VERBS.has(first!) && !CLI_VERBS.has(`${first} ${second}`));
     expect(unknown.map(([text]) => text)).toEqual([]);
   });
 
@@ -93,7 +93,7 @@ describe('what the pages name exists', () => {
     ];
     expect(typed.length).toBeGreaterThan(60);
     for (const line of typed) {
-      const parsed = parseText(line, registry, aliases, '/pve ');
+      const parsed = parseCommandText(line, registry, translateAlias, '/pve ');
       expect(missingOptions(parsed), line).toEqual([]);
       expect(() => checkOptions(parsed, '/pve '), line).not.toThrow();
     }
@@ -102,7 +102,7 @@ describe('what the pages name exists', () => {
   test('habits that README.md promises to understand are understood', () => {
     for (const line of ['pct list', 'pvecm status']) {
       expect(README).toContain(`\`${line}\``);
-      expect(parseText(line, registry, aliases, '/pve ').command.risk).toBe('read');
+      expect(parseCommandText(line, registry, translateAlias, '/pve ').command.risk).toBe('read');
     }
   });
 });

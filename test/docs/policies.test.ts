@@ -3,11 +3,11 @@ import { describe, expect, test } from 'vitest';
 import { commands } from '../../handlers/index.ts';
 import { BUILT_IN_ACTIONS, expandRoles, lintPolicies } from '../../policies/index.ts';
 import { roleTable } from '../../src/access/people.ts';
-import { judgeFor, policyOptions } from '../../src/app.ts';
+import { loadJudge, policyOptions } from '../../src/app.ts';
 import { testPolicies } from '../../src/cli/policy/cases.ts';
 import { configSchema } from '../../src/config/schema.ts';
-import type { Circumstances } from '../../src/core/policy.ts';
-import { needLine } from '../../src/core/policy.ts';
+import type { PolicyCircumstances } from '../../src/core/policy.ts';
+import { describePolicyNeed } from '../../src/core/policy.ts';
 import { ask, judge, request, robotoff, site, tuesday, votesOf } from '../fakes/policy-questions.ts';
 
 const readme = readFileSync(new URL('../../docs/policies.md', import.meta.url), 'utf8');
@@ -41,7 +41,7 @@ describe('docs/policies.md', () => {
       policy: { directory },
     });
     const roles = expandRoles(roleTable(config));
-    const tested = testPolicies(yaml, 'policies.md', { config, judge: judgeFor(config), roles, commands });
+    const tested = testPolicies(yaml, 'policies.md', { config, judge: loadJudge(config), roles, commands });
     expect(tested.filter(({ wrong }) => wrong !== undefined)).toEqual([]);
     expect(tested).toHaveLength(15);
     expect(lintPolicies(policyOptions(config))).toEqual([]);
@@ -52,13 +52,13 @@ describe('docs/policies.md', () => {
     const { decide } = bound(siteDir);
 
     const one = { approvals: { operator: 1, sre: 1 }, approvers: 1 };
-    expect(decide(ask('olga', 'ct.create', robotoff, one)).needs.map((need) => needLine(need))).toEqual([
+    expect(decide(ask('olga', 'ct.create', robotoff, one)).needs.map((need) => describePolicyNeed(need))).toEqual([
       '1 of 2 approvals from sre',
     ]);
     expect(decide(ask('olga', 'ct.create', { ...robotoff, tags: [] }, one)).answer).toBe('allowed');
 
     const quiet = { ...robotoff, tags: [] };
-    const hours = (over: Partial<Circumstances>) =>
+    const hours = (over: Partial<PolicyCircumstances>) =>
       decide(ask('ada', 'ct.destroy', quiet, { ...votesOf(1), typed: true, ...over }));
     expect(hours({ weekday: 5, minuteOfDay: 16 * 60 + 59 }).answer).toBe('allowed');
     expect(hours({ weekday: 5, minuteOfDay: 17 * 60 }).why).toBe(

@@ -1,6 +1,15 @@
 import { createWeb, type GuideStep, type Web } from '../../adapters/web/index.ts';
 import type { Card } from '../../src/core/card.ts';
-import type { Actor, Ask, Choice, Click, MenuEntry, Panel, Posted, Receiver } from '../../src/core/chat.ts';
+import type {
+  Actor,
+  ButtonClick,
+  ChatListener,
+  CompletionChoice,
+  DemoPanel,
+  IncomingCommand,
+  MenuEntry,
+  PostedMessage,
+} from '../../src/core/chat.ts';
 import { spoken } from '../contract/desk.ts';
 import { cards, destroyPrompt, hostile } from '../fakes/sample-cards.ts';
 
@@ -62,9 +71,9 @@ const MENU: readonly MenuEntry[] = [
 
 export interface ScriptedDemo {
   readonly web: Web;
-  readonly desk: Receiver;
-  readonly asks: Ask[];
-  readonly clicks: Click[];
+  readonly desk: ChatListener;
+  readonly asks: IncomingCommand[];
+  readonly clicks: ButtonClick[];
   /** Whose plug is in. */
   readonly plugs: Map<string, boolean>;
 }
@@ -72,10 +81,10 @@ export interface ScriptedDemo {
 /** Not started yet: call `web.start(desk)`. */
 export function createScriptedDemo(port = 0): ScriptedDemo {
   const plugs = new Map(NODES.map((node) => [node, true]));
-  const asks: Ask[] = [];
-  const clicks: Click[] = [];
-  const plans = new Map<string, { asker: Actor; hostname: string; node: string; posted: Posted | undefined }>();
-  const panel: Panel = {
+  const asks: IncomingCommand[] = [];
+  const clicks: ButtonClick[] = [];
+  const plans = new Map<string, { asker: Actor; hostname: string; node: string; posted: PostedMessage | undefined }>();
+  const panel: DemoPanel = {
     title: 'Power plugs',
     switches: async () => [...plugs].map(([id, on]) => ({ id, label: id, on, hint: on ? 'plugged in' : 'no power' })),
     flip: async (id, on) => void plugs.set(id, on),
@@ -92,7 +101,7 @@ export function createScriptedDemo(port = 0): ScriptedDemo {
     log: { warn: console.warn, error: console.error },
   });
 
-  const run = async (ref: string, click: Click) => {
+  const run = async (ref: string, click: ButtonClick) => {
     const plan = plans.get(ref);
     if (!plan) return void (await click.reply({ title: 'Nothing left to approve', tone: 'warning', private: true }));
     if (plan.asker.id === click.actor.id)
@@ -122,7 +131,7 @@ export function createScriptedDemo(port = 0): ScriptedDemo {
     });
   };
 
-  const desk: Receiver = {
+  const desk: ChatListener = {
     menu: MENU,
     async command(ask) {
       asks.push(ask);
@@ -148,7 +157,7 @@ export function createScriptedDemo(port = 0): ScriptedDemo {
       const fields = found.options.map((one) => ({ ...one, value: optionOf(said, one.name) }));
       return { command: found.name, title: found.summary, fields };
     },
-    async complete({ option, typed, limit }): Promise<readonly Choice[]> {
+    async complete({ option, typed, limit }): Promise<readonly CompletionChoice[]> {
       const values = option === 'node' ? NODES : option === 'name' ? Object.keys(hostile) : ['103', '110'];
       return values
         .filter((value) => value.startsWith(typed))
@@ -164,7 +173,11 @@ export function createScriptedDemo(port = 0): ScriptedDemo {
 }
 
 /** In the order of the story. */
-function guideOf(asks: readonly Ask[], clicks: readonly Click[], plugs: Map<string, boolean>): readonly GuideStep[] {
+function guideOf(
+  asks: readonly IncomingCommand[],
+  clicks: readonly ButtonClick[],
+  plugs: Map<string, boolean>,
+): readonly GuideStep[] {
   const said = (wanted: string) => asks.filter(({ input }) => spoken(input).startsWith(wanted)).length;
   return [
     {

@@ -1,6 +1,6 @@
 import { TOTP } from 'otpauth';
-import { openFactors } from '../../src/app.ts';
-import { meet } from '../../src/cli/enrol.ts';
+import { openSecondFactors } from '../../src/app.ts';
+import { enrolInteractively } from '../../src/cli/enrol.ts';
 import type { Config } from '../../src/config/schema.ts';
 import type { Clock } from '../../src/core/clock.ts';
 
@@ -15,11 +15,11 @@ const MINUTE = 60_000;
 
 /** Enrols somebody as at the terminal, a minute ago, so that the code of now is not used up. The bot may run meanwhile. */
 export async function enrolled(config: Pick<Config, 'keys' | 'store'>, person: string, clock: Clock): Promise<Phone> {
-  const factors = openFactors(config);
+  const factors = openSecondFactors(config);
   let secret = '';
   const code = (away = 0) => new TOTP({ secret }).generate({ timestamp: clock.now() + away });
   try {
-    await meet(
+    await enrolInteractively(
       factors,
       person,
       { ...clock, now: () => clock.now() - MINUTE },

@@ -3,16 +3,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createDiscord } from '../../adapters/discord/index.ts';
 import { connectProxmox, type ProxmoxOptions } from '../../adapters/proxmox/index.ts';
-import type { Clock as SimulatorClock } from '../../adapters/simulator/cluster/types.ts';
+import type { SimulatorClock } from '../../adapters/simulator/cluster/types.ts';
 import { type Simulator, type SimulatorOptions, startSimulator } from '../../adapters/simulator/index.ts';
 import { createSlack } from '../../adapters/slack/index.ts';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
 import { openStore, type SqlStore } from '../../adapters/store/index.ts';
-import { assemble } from '../../src/app.ts';
+import { assembleBot } from '../../src/app.ts';
 import type { Bot } from '../../src/bot.ts';
 import { connectSsh } from '../../src/cli/connect-ssh.ts';
 import { type Config, configSchema } from '../../src/config/schema.ts';
-import type { Sealer } from '../../src/core/audit-chain.ts';
+import type { AuditSealer } from '../../src/core/audit-chain.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { makeLog } from '../../src/core/log.ts';
@@ -138,7 +138,7 @@ export interface WorldOptions {
   /** A Discord server beside Slack, where everybody has an account as well; the cluster has a channel on both. */
   readonly discord?: FakeDiscord;
   /** The audit is sealed, with this key. */
-  readonly sealer?: Sealer;
+  readonly sealer?: AuditSealer;
   /** These schedules instead of the bot's own. */
   readonly automations?: readonly Schedule[];
 }
@@ -213,7 +213,7 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
   let open = await openBot(parts);
   let closed = false;
   const settled = async () => {
-    await open.bot.automations.settled();
+    await open.bot.schedules.settled();
     await open.bot.runner.settled();
     await open.bot.outbox.settled();
   };
@@ -247,8 +247,8 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
     },
     settled,
     async runs(automation) {
-      await open.bot.automations.settled();
-      await open.bot.automations.run('off', automation);
+      await open.bot.schedules.settled();
+      await open.bot.schedules.run('off', automation);
       await settled();
     },
     async polls() {
@@ -438,7 +438,7 @@ async function openBot({ config, simulator, slack, logged, clock, options }: Bot
       ...(options.timings ? { timings: options.timings } : {}),
     }),
   );
-  const bot = assemble({
+  const bot = assembleBot({
     config,
     chats: options.discord ? [chat, discordOf(options.discord)] : [chat],
     store,

@@ -1,8 +1,8 @@
-import { register } from '../../adapters/discord/index.ts';
+import { registerCommands } from '../../adapters/discord/index.ts';
 import { connectProxmox } from '../../adapters/proxmox/index.ts';
 import { type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
 import { openStore, type SqlStore } from '../../adapters/store/index.ts';
-import { assemble } from '../../src/app.ts';
+import { assembleBot } from '../../src/app.ts';
 import type { Bot } from '../../src/bot.ts';
 import { type Config, configSchema } from '../../src/config/schema.ts';
 import type { Clock } from '../../src/core/clock.ts';
@@ -30,7 +30,7 @@ export const WIRES: Readonly<Record<string, () => Promise<Wire>>> = {
       driver,
       ids: driver.ids,
       // What `bascule setup discord` does; the driver's own commands are gone after it.
-      ready: async (bot) => void (await register({ botToken, guildId, apiUrl }, bot.receiver.menu)),
+      ready: async (bot) => void (await registerCommands({ botToken, guildId, apiUrl }, bot.receiver.menu)),
     };
   },
   'the web page': async () => ({ driver: await webDriver(), ids: { alice: 'alice', bob: 'bob' } }),
@@ -86,7 +86,7 @@ export async function openWired(
   });
   const { urls, token, fingerprints = [] } = config.clusters['off']!;
   const store = await openStore(config.store);
-  const bot = assemble({
+  const bot = assembleBot({
     config,
     chats: [driver.chat],
     store,

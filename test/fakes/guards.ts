@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Kysely } from 'kysely';
-import { openStore, type SealerOf, type SqlStore, type Where } from '../../adapters/store/index.ts';
+import { type AuditSealerFactory, openStore, type SqlStore, type StoreLocation } from '../../adapters/store/index.ts';
 import { openPostgres } from '../../adapters/store/postgres.ts';
 import type { Tables } from '../../adapters/store/schema.ts';
 import { openSqlite } from '../../adapters/store/sqlite.ts';
@@ -10,8 +10,8 @@ import type { Postgres } from './postgres.ts';
 
 /** A database of its own for one test, and how to open it again from scratch. */
 export interface Ground {
-  readonly where: Where;
-  open(sealerOf?: SealerOf): Promise<SqlStore>;
+  readonly where: StoreLocation;
+  open(sealerOf?: AuditSealerFactory): Promise<SqlStore>;
   /** The tables, past the store. */
   raw(): Kysely<Tables>;
   clear(): void;

@@ -1,4 +1,4 @@
-import { wordsOf } from '../../src/core/text/said.ts';
+import { cardTextAsString } from '../../src/core/text/said.ts';
 import { type Name, OPS, PEOPLE, type World } from './bot-world.ts';
 
 /** Presses a button of the newest request that its card does not show; what only that person is told. */
@@ -11,7 +11,8 @@ export async function guesses(world: World, who: Name, verb: string): Promise<st
     place: { platform: 'slack', channel: OPS },
     ref: `${id}.${verb}.${fingerprint.slice(0, 8)}`,
     answers: { reason: 'it burns' },
-    reply: async ({ details = [], lines = [], title }) => void told.push(...[title, ...lines, ...details].map(wordsOf)),
+    reply: async ({ details = [], lines = [], title }) =>
+      void told.push(...[title, ...lines, ...details].map(cardTextAsString)),
   });
   return told.join('\n');
 }

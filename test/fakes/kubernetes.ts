@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import { Certificates } from '../../adapters/simulator/certificate.ts';
+import { ClusterCertificates } from '../../adapters/simulator/certificate.ts';
 
 /** Objects made after the API of Kubernetes; test/system/systems/kubernetes.test.ts has a real server take and list them. */
 
@@ -56,7 +56,7 @@ export type FakeKubernetes = Awaited<ReturnType<typeof startKubernetes>>;
 
 /** An API server on loopback, with pages of two. */
 export async function startKubernetes() {
-  const { authority, node } = new Certificates(['localhost'], ['127.0.0.1']);
+  const { authority, node } = new ClusterCertificates(['localhost'], ['127.0.0.1']);
   const token = `head.${Buffer.from('{"sub":"system:serviceaccount:shop:bascule"}').toString('base64url')}.signature`;
   const lists: Record<string, object[]> = {
     nodes: [aNode('k1'), aNode('k2'), aNode('k3')],

@@ -1,7 +1,7 @@
 import { generateKeyPairSync } from 'node:crypto';
-import { read } from '../../adapters/ssh/answer.ts';
+import { readNodeResult } from '../../adapters/ssh/answer.ts';
 import { Failed, failure } from '../../src/core/failure.ts';
-import type { NodeRequest, Ssh } from '../../src/core/nodes.ts';
+import type { NodeProgramTransport, NodeRequest } from '../../src/core/nodes.ts';
 import type { Json } from '../../src/core/plan.ts';
 import type { NodeWorld } from '../bascule-node/world.ts';
 
@@ -17,7 +17,7 @@ export interface Trouble {
   readonly first?: () => void;
 }
 
-export interface PerlShell extends Ssh {
+export interface PerlShell extends NodeProgramTransport {
   /** In the order they were made, whatever became of them; looks of probes too. */
   readonly asked: { readonly node: string; readonly verb: string; readonly mode: string; readonly args: Json }[];
   /** `ct.keys.set`, `file.stat` … of the changes only. */
@@ -58,7 +58,7 @@ export function perlShell(node: NodeWorld): PerlShell {
       if (typeof trouble?.how === 'object') await trouble.how.slow;
       const stdout = Buffer.from(JSON.stringify(answer));
       const changes = mode === 'run' && !limits.looks;
-      return read({ stdout, stderr, end: 'closed', code }, { node: name, verb, id, changes });
+      return readNodeResult({ stdout, stderr, end: 'closed', code }, { node: name, verb, id, changes });
     },
     hello: () => Promise.reject(new Error('nobody greets here')),
     close: async () => undefined,

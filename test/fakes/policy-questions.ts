@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll } from 'vitest';
 import { loadPolicies, type PolicyAction, type PolicyOptions } from '../../policies/index.ts';
 import { Failed } from '../../src/core/failure.ts';
-import type { Circumstances, Judge, Question, Resource } from '../../src/core/policy.ts';
+import type { PolicyCircumstances, PolicyJudge, PolicyQuestion, PolicyResource } from '../../src/core/policy.ts';
 
 /** A small named world for questions of policy: the people, the things and the ordinary Tuesday they meet on. */
 
@@ -16,7 +16,7 @@ export const someActions: readonly PolicyAction[] = [
   { action: 'run.cancel', risk: 'control' },
 ];
 
-export const robotoff: Extract<Resource, { type: 'Guest' }> = {
+export const robotoff: Extract<PolicyResource, { type: 'Guest' }> = {
   type: 'Guest',
   cluster: 'ovh',
   vmid: 103,
@@ -27,7 +27,7 @@ export const robotoff: Extract<Resource, { type: 'Guest' }> = {
   protected: false,
 };
 
-export const request = (over: Partial<Extract<Resource, { type: 'Request' }>> = {}): Resource => ({
+export const request = (over: Partial<Extract<PolicyResource, { type: 'Request' }>> = {}): PolicyResource => ({
   type: 'Request',
   cluster: 'ovh',
   id: 'r1',
@@ -40,7 +40,7 @@ export const request = (over: Partial<Extract<Resource, { type: 'Request' }>> = 
 });
 
 /** Tuesday, 14:02, nobody has said anything yet. */
-export const tuesday: Circumstances = {
+export const tuesday: PolicyCircumstances = {
   platform: 'slack',
   channel: 'C1',
   risk: 'routine',
@@ -69,9 +69,9 @@ const people: Readonly<Record<string, readonly string[]>> = {
 export function ask(
   who: string,
   action: string,
-  resource: Resource = robotoff,
-  over: Partial<Circumstances> = {},
-): Question {
+  resource: PolicyResource = robotoff,
+  over: Partial<PolicyCircumstances> = {},
+): PolicyQuestion {
   return { person: { id: who, roles: people[who] ?? [] }, action, resource, context: { ...tuesday, ...over } };
 }
 
@@ -79,9 +79,9 @@ export function ask(
 export function asksItself(
   automation: string,
   action: string,
-  resource: Resource = robotoff,
-  over: Partial<Circumstances> = {},
-): Question {
+  resource: PolicyResource = robotoff,
+  over: Partial<PolicyCircumstances> = {},
+): PolicyQuestion {
   const person = { id: `automation:${automation}`, roles: [], automation };
   return { person, action, resource, context: { ...tuesday, ...over } };
 }
@@ -89,7 +89,7 @@ export function asksItself(
 /** Votes of so many operators. */
 export const votesOf = (count: number, role = 'operator') => ({ approvals: { [role]: count }, approvers: count });
 
-export function judge(over: Partial<PolicyOptions> = {}): Judge {
+export function judge(over: Partial<PolicyOptions> = {}): PolicyJudge {
   return loadPolicies({ preset: 'team', roles: {}, actions: someActions, ...over });
 }
 

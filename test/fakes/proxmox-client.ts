@@ -1,6 +1,12 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { connectProxmox, type ProxmoxEvent } from '../../adapters/proxmox/index.ts';
-import { demoWorld, type Pve, type Simulator, startSimulator, type WorldSpec } from '../../adapters/simulator/index.ts';
+import {
+  demoWorld,
+  type SimulatedPveVersion,
+  type Simulator,
+  startSimulator,
+  type WorldSpec,
+} from '../../adapters/simulator/index.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import type { ClusterConnection } from '../../src/core/cluster.ts';
 
@@ -26,7 +32,10 @@ export interface Setting {
   close(): Promise<void>;
 }
 
-export async function setUp(pve: Pve, change: (world: WorldSpec) => WorldSpec = (world) => world): Promise<Setting> {
+export async function setUp(
+  pve: SimulatedPveVersion,
+  change: (world: WorldSpec) => WorldSpec = (world) => world,
+): Promise<Setting> {
   const sim = await startSimulator({ pve, world: change(demoWorld(pve)), taskMs: 30 });
   const events: ProxmoxEvent[] = [];
   const clock = hurriedClock();

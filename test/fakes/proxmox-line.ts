@@ -1,6 +1,6 @@
 import { afterEach } from 'vitest';
-import { Client, type ProxmoxEvent } from '../../adapters/proxmox/client.ts';
-import type { Trust } from '../../adapters/proxmox/tls.ts';
+import { ProxmoxClient, type ProxmoxEvent } from '../../adapters/proxmox/client.ts';
+import type { TlsTrust } from '../../adapters/proxmox/tls.ts';
 import { Replay } from './proxmox-recordings.ts';
 
 export const secret = '6f1d4a52-7c1e-4d0e-9a55-0c7e1d2b3a4f';
@@ -25,15 +25,22 @@ const short = { connect: 800, local: 800, read: 800, write: 800 };
 /** A client of these servers that gives up within a second. */
 export function connect(
   servers: readonly { url: string }[],
-  tls: Trust,
+  tls: TlsTrust,
   onEvent?: (event: ProxmoxEvent) => void,
-): Client {
-  const client = new Client({ name: 'off', urls: servers.map(({ url }) => url), token, tls, timings: short, onEvent });
+): ProxmoxClient {
+  const client = new ProxmoxClient({
+    name: 'off',
+    urls: servers.map(({ url }) => url),
+    token,
+    tls,
+    timings: short,
+    onEvent,
+  });
   open.push(client);
   return client;
 }
 
-export const pinned = (...servers: readonly Replay[]): Trust => ({
+export const pinned = (...servers: readonly Replay[]): TlsTrust => ({
   fingerprints: servers.map((server) => server.certificate.fingerprint),
 });
 

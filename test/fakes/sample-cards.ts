@@ -1,6 +1,6 @@
-import type { Action, Card, Prompt } from '../../src/core/card.ts';
+import type { ButtonForm, Card, CardButton } from '../../src/core/card.ts';
 
-export const destroyPrompt: Prompt = {
+export const destroyPrompt: ButtonForm = {
   title: 'Destroy CT 103',
   fields: [
     { name: 'typed', label: 'Type the vmid again', hint: 'CT 103 robotoff' },
@@ -199,7 +199,7 @@ const TIME = { at: 1_794_744_000_000, text: '14:00 CET' };
 
 /** One card with `text` in every field a renderer shows. Refs are ours and stay harmless. */
 export function cardFullOf(text: string): Card {
-  const actions: Action[] = [
+  const actions: CardButton[] = [
     { ref: 'h1', label: text, style: 'primary' },
     { ref: 'h2', label: text, style: 'danger' },
   ];

@@ -1,5 +1,5 @@
 import { afterEach } from 'vitest';
-import { openSsh, type Ssh, type SshOptions } from '../../adapters/ssh/index.ts';
+import { type NodeProgramTransport, openSsh, type SshAccessOptions } from '../../adapters/ssh/index.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import { newKey, type ShellServer, type ShellServerOptions, startSshServer } from './ssh-server.ts';
 
@@ -37,13 +37,13 @@ export function turnedClock(): TurnedClock {
 export const botKey = newKey();
 
 export interface Opened {
-  readonly shell: Ssh;
+  readonly shell: NodeProgramTransport;
   readonly clock: TurnedClock;
   readonly logged: { level: string; fields: Record<string, unknown>; text: string }[];
 }
 
 /** A shell to one node, `ovh1`, on this server. */
-export function openTo(server: Pick<ShellServer, 'port' | 'hostKey'>, more: Partial<SshOptions> = {}): Opened {
+export function openTo(server: Pick<ShellServer, 'port' | 'hostKey'>, more: Partial<SshAccessOptions> = {}): Opened {
   const clock = turnedClock();
   const logged: Opened['logged'] = [];
   const note = (level: string) => (fields: object, text: string) => {
@@ -73,7 +73,7 @@ export function nodesAndShells() {
       open.push(() => server.close());
       return server;
     },
-    to(server: Pick<ShellServer, 'port' | 'hostKey'>, more: Partial<SshOptions> = {}): Opened {
+    to(server: Pick<ShellServer, 'port' | 'hostKey'>, more: Partial<SshAccessOptions> = {}): Opened {
       const opened = openTo(server, more);
       open.push(() => opened.shell.close());
       return opened;

@@ -4,11 +4,11 @@ import { connectProxmox } from '../../adapters/proxmox/index.ts';
 import { type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
 import { openStore, type SqlStore } from '../../adapters/store/index.ts';
 import { commands } from '../../handlers/index.ts';
-import { assemble } from '../../src/app.ts';
+import { assembleBot } from '../../src/app.ts';
 import type { Bot } from '../../src/bot.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import type { Card } from '../../src/core/card.ts';
-import type { Actor, Ask, Chat, Place, Posted } from '../../src/core/chat.ts';
+import type { Actor, Chat, ChatPlace, IncomingCommand, PostedMessage } from '../../src/core/chat.ts';
 import { makeLog } from '../../src/core/log.ts';
 import { hurried } from '../fakes/bot-world.ts';
 import { UNLIMITED } from '../fakes/limits.ts';
@@ -19,7 +19,7 @@ import { wholeBots } from './inputs.ts';
 function room() {
   const shown = new Map<string, Card>();
   let posts = 0;
-  const put = (card: Card): Posted => {
+  const put = (card: Card): PostedMessage => {
     posts += 1;
     shown.set(`m${posts}`, card);
     return { platform: 'web', channel: 'ops', message: `m${posts}` };
@@ -29,7 +29,7 @@ function room() {
     start: async () => undefined,
     stop: async () => undefined,
     groupsOf: async () => [],
-    lastGroupsOf: () => [],
+    lastKnownGroupsOf: () => [],
     post: async (_place, card) => put(card),
     update: async (posted, card) => void shown.set(posted.message, card),
   };
@@ -67,10 +67,10 @@ const who = fc.oneof(
   { weight: 1, arbitrary: text },
 );
 const actor: fc.Arbitrary<Actor> = fc.tuple(who, text).map(([id, name]) => ({ platform: 'web' as const, id, name }));
-const place: fc.Arbitrary<Place> = fc
+const place: fc.Arbitrary<ChatPlace> = fc
   .tuple(fc.oneof(fc.constant('ops'), text), fc.option(text, { nil: undefined }))
   .map(([channel, thread]) => ({ platform: 'web' as const, channel, ...(thread === undefined ? {} : { thread }) }));
-const input: fc.Arbitrary<Ask['input']> = fc.oneof(
+const input: fc.Arbitrary<IncomingCommand['input']> = fc.oneof(
   fc.record({ text }),
   fc.tuple(fc.constantFrom(...names), text).map(([name, rest]) => ({ text: `${name} ${rest}` })),
   fc
@@ -117,7 +117,7 @@ describe('whatever is said', () => {
       limits: UNLIMITED,
     });
     store = await openStore({ file: ':memory:' });
-    bot = assemble({
+    bot = assembleBot({
       config,
       chats: [web.chat],
       store,
@@ -151,7 +151,7 @@ describe('whatever is said', () => {
   });
 
   /** Says it and waits for all that comes of it; the answers. */
-  async function answersTo(ask: Pick<Ask, 'actor' | 'place' | 'input'>): Promise<readonly Card[]> {
+  async function answersTo(ask: Pick<IncomingCommand, 'actor' | 'place' | 'input'>): Promise<readonly Card[]> {
     deliveries += 1;
     const got: Card[] = [];
     await bot.receiver.command({

@@ -1,36 +1,36 @@
 import fc from 'fast-check';
-import { actorOf, answersIn, placeOf, wordsOf } from '../../adapters/discord/inputs.ts';
+import { discordActor, discordPlace, readModalAnswers, readSlashCommand } from '../../adapters/discord/inputs.ts';
 import { withPicture } from '../../adapters/discord/pictures.ts';
-import { body, refOf } from '../../adapters/discord/render.ts';
-import { rememberedSchema } from '../../adapters/github/cache.ts';
-import { judge, readOffer } from '../../adapters/github/keys.ts';
-import { signerOf } from '../../adapters/github/signature.ts';
-import { refused } from '../../adapters/proxmox/errors.ts';
-import { jobFrom, stateFrom } from '../../adapters/proxmox/replication.ts';
+import { refInCustomId, renderEmbedMessage } from '../../adapters/discord/render.ts';
+import { cachedLoginSchema } from '../../adapters/github/cache.ts';
+import { applyKeyRules, parseKeyList } from '../../adapters/github/keys.ts';
+import { verifySshSignature } from '../../adapters/github/signature.ts';
+import { failureFromRefusal } from '../../adapters/proxmox/errors.ts';
+import { replicationJobFrom, replicationStateFrom } from '../../adapters/proxmox/replication.ts';
 import * as proxmox from '../../adapters/proxmox/schema.ts';
 import { snapshotsFrom } from '../../adapters/proxmox/snapshots.ts';
 import { deliveryId } from '../../adapters/slack/deduplicate.ts';
-import { filled, memoryOf } from '../../adapters/slack/forms.ts';
-import { decoded } from '../../adapters/slack/http.ts';
+import { readFilledFields, readModalMetadata } from '../../adapters/slack/forms.ts';
+import { decodeSlackBody } from '../../adapters/slack/http.ts';
 import { renderCard } from '../../adapters/slack/render.ts';
 import { typedText } from '../../adapters/slack/text.ts';
-import { read as readAnswer } from '../../adapters/ssh/answer.ts';
+import { readNodeResult as readAnswer } from '../../adapters/ssh/answer.ts';
 import * as shell from '../../adapters/ssh/schema.ts';
 import { render } from '../../adapters/web/render.ts';
 import * as web from '../../adapters/web/schema.ts';
-import { aliases } from '../../handlers/aliases.ts';
+import { translateAlias } from '../../handlers/aliases.ts';
 import { commands } from '../../handlers/index.ts';
-import { cluster, reason } from '../../handlers/parts/options.ts';
-import { checkOptions, missingOptions, parseStructured, parseText } from '../../src/commands/parse.ts';
+import { clusterOption, reasonOption } from '../../handlers/parts/options.ts';
+import { checkOptions, missingOptions, parseCommandText, parseStructuredCommand } from '../../src/commands/parse.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';
 import type { Card } from '../../src/core/card.ts';
 import { Failed } from '../../src/core/failure.ts';
-import { fromConfig, hasMarker, macOf } from '../../src/core/pve/guest-config.ts';
-import { Masker } from '../../src/core/text/mask-secrets.ts';
-import { causeAbove } from '../../src/monitoring/detectors/backups/failure-cause.ts';
+import { firstMacOf, hasMarker, parseGuestSetup } from '../../src/core/pve/guest-config.ts';
+import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
+import { findCauseInLinesAbove } from '../../src/monitoring/detectors/backups/failure-cause.ts';
 import { readVzdumpLog } from '../../src/monitoring/detectors/backups/vzdump-log.ts';
 import { readBackupNotification, readNotification } from '../../src/monitoring/detectors/notification-text.ts';
-import { rootCause } from '../../src/monitoring/detectors/replication/job.ts';
+import { replicationRootCause } from '../../src/monitoring/detectors/replication/job.ts';
 import { cardFullOf, foreign } from '../fakes/sample-cards.ts';
 import { Living } from '../monitoring/living.ts';
 import { liveMarkup as liveOnDiscord } from '../platforms/discord-text.ts';
@@ -46,7 +46,7 @@ export interface Reader<T = never> {
   readonly reads: (input: T) => void;
 }
 
-const registry = makeRegistry(commands, ['off', 'two'], { cluster, reason });
+const registry = makeRegistry(commands, ['off', 'two'], { cluster: clusterOption, reason: reasonOption });
 const names = commands.map(({ name }) => name);
 const options = [...new Set(commands.flatMap((command) => Object.keys(command.options)))];
 const reader = <T>(share: number, input: fc.Arbitrary<T>, reads: (input: T) => unknown): Reader => ({
@@ -181,7 +181,7 @@ const textsIn = (value: unknown): string[] =>
 export const readers: Readonly<Record<string, Reader>> = {
   'what people type': reader(0.18, typed, (line) => {
     may(() => {
-      const parsed = parseText(line, registry, aliases, '/pve ');
+      const parsed = parseCommandText(line, registry, translateAlias, '/pve ');
       missingOptions(parsed);
       checkOptions(parsed, '/pve ');
     });
@@ -192,7 +192,7 @@ export const readers: Readonly<Record<string, Reader>> = {
       fc.oneof(fc.constantFrom(...names), text),
       fc.dictionary(fc.oneof(fc.constantFrom(...options), text), text, { maxKeys: 4 }),
     ),
-    ([name, values]) => may(() => checkOptions(parseStructured(name, values, registry, '/'), '/')),
+    ([name, values]) => may(() => checkOptions(parseStructuredCommand(name, values, registry, '/'), '/')),
   ),
   'deliveries of Slack': reader(
     0.1,
@@ -215,11 +215,11 @@ export const readers: Readonly<Record<string, Reader>> = {
     ([value, type]) => {
       const raw = JSON.stringify(value) ?? '';
       for (const sent of [raw, `payload=${encodeURIComponent(raw.toWellFormed())}`, `text=${raw}`]) {
-        const read = decoded(sent, type);
+        const read = decodeSlackBody(sent, type);
         if (read) deliveryId(read);
       }
-      memoryOf(raw);
-      if (typeof value === 'object' && value !== null && !Array.isArray(value)) filled(value as never);
+      readModalMetadata(raw);
+      if (typeof value === 'object' && value !== null && !Array.isArray(value)) readFilledFields(value as never);
       typedText(raw);
     },
   ),
@@ -254,11 +254,11 @@ export const readers: Readonly<Record<string, Reader>> = {
     }),
     (fields) => {
       const interaction = fields as never;
-      actorOf(interaction);
-      placeOf(interaction);
-      wordsOf(interaction);
-      answersIn(interaction);
-      refOf(fields.customId);
+      discordActor(interaction);
+      discordPlace(interaction);
+      readSlashCommand(interaction);
+      readModalAnswers(interaction);
+      refInCustomId(fields.customId);
     },
   ),
   'posts of the web page': reader(
@@ -288,16 +288,16 @@ export const readers: Readonly<Record<string, Reader>> = {
     },
   ),
   'answers of Proxmox': reader(0.1, rows, (data) => {
-    for (const schema of schemas) may(() => proxmox.readAs(schema as never, data, attempt));
-    const jobs = proxmox.ReplicationJobs.safeParse(data);
-    if (jobs.success) jobs.data.map(jobFrom);
-    const states = proxmox.ReplicationStates.safeParse(data);
-    if (states.success) states.data.map(stateFrom);
-    const snapshots = proxmox.SnapshotRows.safeParse(data);
+    for (const schema of schemas) may(() => proxmox.parseProxmoxAnswer(schema as never, data, attempt));
+    const jobs = proxmox.ReplicationJobsAnswer.safeParse(data);
+    if (jobs.success) jobs.data.map(replicationJobFrom);
+    const states = proxmox.ReplicationStatesAnswer.safeParse(data);
+    if (states.success) states.data.map(replicationStateFrom);
+    const snapshots = proxmox.SnapshotsAnswer.safeParse(data);
     if (snapshots.success) snapshotsFrom(snapshots.data);
     const config = proxmox.GuestConfigAnswer.safeParse(data);
-    if (config.success) [macOf(config.data), fromConfig(config.data)];
-    refused(attempt, { status: 500, reason: JSON.stringify(data) ?? '', body: data });
+    if (config.success) [firstMacOf(config.data), parseGuestSetup(config.data)];
+    failureFromRefusal(attempt, { status: 500, reason: JSON.stringify(data) ?? '', body: data });
   }),
   'answers that the watch sees': reader(0.05, fc.tuple(fc.constantFrom(...ENDPOINTS), rows), ([endpoint, data]) => {
     const watch = new Living();
@@ -318,9 +318,9 @@ export const readers: Readonly<Record<string, Reader>> = {
       text,
     ),
     ([keys, more]) => {
-      judge(readOffer(keys), { weakRsa: 'allow' });
-      signerOf(more, `-----BEGIN SSH SIGNATURE-----\n${keys.join('\n')}\n-----END SSH SIGNATURE-----`);
-      rememberedSchema.safeParse({ login: more, lines: keys, broken: [] });
+      applyKeyRules(parseKeyList(keys), { weakRsa: 'allow' });
+      verifySshSignature(more, `-----BEGIN SSH SIGNATURE-----\n${keys.join('\n')}\n-----END SSH SIGNATURE-----`);
+      cachedLoginSchema.safeParse({ login: more, lines: keys, broken: [] });
     },
   ),
   'answers of the node’s program': reader(
@@ -364,13 +364,13 @@ export const readers: Readonly<Record<string, Reader>> = {
   ),
   'logs of backups': reader(0.07, log(VZDUMP), (lines) => {
     readVzdumpLog(lines);
-    causeAbove(lines, lines.at(-1) ?? '');
+    findCauseInLinesAbove(lines, lines.at(-1) ?? '');
   }),
   'logs of replications': reader(0.04, fc.tuple(log(REPLICATION), text), ([lines, error]) => {
-    rootCause(lines, { source: 'ovh1', target: 'ovh3', error });
+    replicationRootCause(lines, { source: 'ovh1', target: 'ovh3', error });
   }),
   'files of containers, before their secrets are masked': reader(0.04, fc.array(text, { maxLength: 4 }), (lines) => {
-    new Masker().mask(lines.join('\n'));
+    new SecretMasker().mask(lines.join('\n'));
     hasMarker(lines.join('\n'), 'bascule:x');
   }),
   'cards full of it, on every platform': reader(0.03, text, (evil) => {
@@ -378,7 +378,7 @@ export const readers: Readonly<Record<string, Reader>> = {
     const onSlack = renderCard(card);
     nothingLive('Slack', foreign(liveOnSlack(onSlack as never)), [onSlack.text, onSlack.blocks]);
     for (const png of [undefined, [0]]) {
-      const onDiscord = withPicture(body(card), png);
+      const onDiscord = withPicture(renderEmbedMessage(card), png);
       nothingLive('Discord', foreign(liveOnDiscord(onDiscord as never)), onDiscord);
     }
     nothingLive('the page', { mentions: [], links: [] }, render(card));

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { aliases } from '../../handlers/aliases.ts';
+import { translateAlias } from '../../handlers/aliases.ts';
 import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/parts/options.ts';
-import { checkOptions, parseText } from '../../src/commands/parse.ts';
+import { checkOptions, parseCommandText } from '../../src/commands/parse.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';
 
 const words = (text: string) => text.split(' ');
@@ -81,12 +81,12 @@ const same: Readonly<Record<string, string>> = {
 
 describe('habits', () => {
   test.each(Object.entries(same))('%s becomes %s', (typed, ours) => {
-    expect(aliases(words(typed))).toEqual({ text: ours });
+    expect(translateAlias(words(typed))).toEqual({ text: ours });
   });
 
   test('every translation is a command that our own parser takes as it is', () => {
     for (const ours of Object.values(same)) {
-      const parsed = parseText(ours, registry, () => undefined, '/pve ');
+      const parsed = parseCommandText(ours, registry, () => undefined, '/pve ');
       expect(() => checkOptions(parsed, '/pve '), ours).not.toThrow();
     }
   });
@@ -110,7 +110,7 @@ describe('habits', () => {
     'approve r-1',
     'pvesr frobnicate',
   ])('%s is answered with a hint', (typed) => {
-    const answer = aliases(words(typed));
+    const answer = translateAlias(words(typed));
     expect(answer).toHaveProperty('hint');
     expect(answer).not.toHaveProperty('text');
   });
@@ -127,7 +127,7 @@ describe('habits', () => {
       '{root}ct migrate vmid:103 target:ovh2 for a container, {root}vm migrate vmid:103 target:ovh2 for a VM',
     ],
   ])('%s is answered with the command and what was typed', (typed, hint) => {
-    expect(aliases(words(typed))).toEqual({ hint });
+    expect(translateAlias(words(typed))).toEqual({ hint });
   });
 
   test.each([
@@ -137,7 +137,7 @@ describe('habits', () => {
     ['ha-manager crm-command node-maintenance disable ovh2', /shutdown|reboot|node:ovh2/],
     ['reboot 103', /node/],
   ])('%s is not answered with a line that does something else', (typed, other) => {
-    const answer = aliases(words(typed));
+    const answer = translateAlias(words(typed));
     expect(answer).toHaveProperty('hint');
     expect(JSON.stringify(answer)).not.toMatch(other);
   });
@@ -156,7 +156,7 @@ describe('habits', () => {
     'pct rollback 103',
     'pct listsnapshot',
   ])('%s is not translated with an option dropped', (typed) => {
-    expect(aliases(words(typed))).toHaveProperty('hint');
+    expect(translateAlias(words(typed))).toHaveProperty('hint');
   });
 
   test.each([
@@ -169,7 +169,7 @@ describe('habits', () => {
     'pct snapshot 103 v2;reboot',
     'pct rollback 103 snapshot:v2',
   ])('%s smuggles nothing into a command', (typed) => {
-    expect(aliases(words(typed))).not.toHaveProperty('text');
+    expect(translateAlias(words(typed))).not.toHaveProperty('text');
   });
 
   test.each([
@@ -183,12 +183,12 @@ describe('habits', () => {
     'nodes please',
     'ct 103 constructor',
   ])("%j is nobody's habit", (typed) => {
-    expect(aliases(words(typed))).toBeUndefined();
+    expect(translateAlias(words(typed))).toBeUndefined();
   });
 
   test('no habit hides a command of ours', () => {
     for (const command of commands) {
-      const parsed = parseText(command.examples[0]!, registry, () => ({ text: 'help' }), '/pve ');
+      const parsed = parseCommandText(command.examples[0]!, registry, () => ({ text: 'help' }), '/pve ');
       expect(parsed.command.name).toBe(command.name);
     }
   });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { GuestSetup } from '../../src/core/cluster.ts';
 import type { Plan } from '../../src/core/plan.ts';
-import { fromConfig } from '../../src/core/pve/guest-config.ts';
+import { parseGuestSetup } from '../../src/core/pve/guest-config.ts';
 import { changeGuest, switchOff } from '../checks/danger.ts';
 import { answerOf, planOf, refusalOf } from '../views/ask.ts';
 import { fakeNodes, zfsOf, zfsSnapshot } from '../views/fake-nodes.ts';
@@ -17,7 +17,7 @@ const USUAL: Readonly<Record<number, Config>> = {
 /** 103 is a running container on ovh1 with a replica on ovh3, and 200 a running VM on ovh3. */
 function having(vmid: number, now: Config, pending?: Config): FakeWorld {
   const world = fourNodes();
-  const setup = (more: Config): GuestSetup => fromConfig({ ...USUAL[vmid], unprivileged: '1', ...now, ...more });
+  const setup = (more: Config): GuestSetup => parseGuestSetup({ ...USUAL[vmid], unprivileged: '1', ...now, ...more });
   changeGuest(world, vmid, { ...setup({}), next: pending && setup(pending) });
   const rights = ['Sys.Audit', 'Sys.Console', 'VM.Audit', 'VM.Backup', 'VM.Replicate', 'Datastore.Audit', 'SDN.Audit'];
   world.permissions = { '/': rights };
@@ -156,7 +156,7 @@ describe('a recovery', () => {
   test('says what the program of an earlier release cannot tell', async () => {
     const world = fourNodes();
     expect(says(await recovered(world))).not.toContain('could NOT be checked');
-    const around = { nodes: { ...nodes, tellsTies: async () => false }, outage: { fencedAt: NOW / 1000 - 600 } };
+    const around = { nodes: { ...nodes, reportsNodeTies: async () => false }, outage: { fencedAt: NOW / 1000 - 600 } };
     expect(says(await planOf('ct recover', { vmid: '103' }, world, around))).toContain(
       'raw mounts (lxc.mount.entry) and id map could NOT be checked',
     );

@@ -1,20 +1,20 @@
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { effectText, inParts } from '../../handlers/approval/parts/effects.ts';
+import { describeEffect, splitIntoCardParts } from '../../handlers/approval/parts/effects.ts';
 import { createCtStep } from '../../src/core/pve/create-destroy-steps.ts';
 
 /** What `approval show` says a step will do: everything, one argument a line. */
 
 test('an API call is told with its parameters', () => {
   const { call } = createCtStep('ovh1', 112, 'a', { hostname: 'a', description: 'one\ntwo', unprivileged: 1 });
-  expect(effectText(call)).toBe(
+  expect(describeEffect(call)).toBe(
     'POST /nodes/ovh1/lxc\n  vmid=112\n  hostname=a\n  description=one\\ntwo\n  unprivileged=1',
   );
 });
 
 test('a node call is told with its node and cluster, each line of a list by itself', () => {
   const args = { vmid: 103, sudo: false, lines: ['ssh-ed25519 AAAA a', 'ssh-ed25519 BBBB b'], none: [] };
-  expect(effectText({ cluster: 'off', node: 'ovh1', verb: 'ct.keys.set', args })).toBe(
+  expect(describeEffect({ cluster: 'off', node: 'ovh1', verb: 'ct.keys.set', args })).toBe(
     [
       'ct.keys.set on ovh1 of off',
       '  vmid=103',
@@ -29,7 +29,7 @@ test('a node call is told with its node and cluster, each line of a list by itse
 
 test('a script is told whole, below its size and SHA-256, without its secrets', () => {
   const script = `#!/bin/sh\nDB_PASSWORD=not-a-real-secret\n${'echo é\n'.repeat(200)}${'x'.repeat(450)}\n\nexit 0\n`;
-  const text = effectText({ cluster: 'off', node: 'ovh1', verb: 'ct.script', args: { vmid: 103, script } });
+  const text = describeEffect({ cluster: 'off', node: 'ovh1', verb: 'ct.script', args: { vmid: 103, script } });
   const sum = createHash('sha256').update(script).digest('hex');
   const lines = text.split('\n');
   expect(lines.slice(2, 5)).toEqual([
@@ -45,7 +45,7 @@ test('a script is told whole, below its size and SHA-256, without its secrets', 
     '  | ',
     '  | exit 0',
   ]);
-  const parts = inParts(text);
+  const parts = splitIntoCardParts(text);
   expect(parts.length).toBeGreaterThan(1);
   expect(parts.join('\n')).toBe(text);
   expect(Math.max(...parts.map(({ length }) => length))).toBeLessThanOrEqual(2000);
@@ -53,7 +53,7 @@ test('a script is told whole, below its size and SHA-256, without its secrets', 
 
 test('an entry of our own books is told field by field, or that it goes', () => {
   const value = { person: 'bob', sudo: true, jump: { node: 'ovh1', ports: [{ n: 22 }] }, old: null };
-  expect(effectText({ shelf: 'grants', key: 'off/103/bob', value })).toBe(
+  expect(describeEffect({ shelf: 'grants', key: 'off/103/bob', value })).toBe(
     [
       "save off/103/bob in the bot's records (grants)",
       '  person=bob',
@@ -66,6 +66,8 @@ test('an entry of our own books is told field by field, or that it goes', () => 
       '  old=null',
     ].join('\n'),
   );
-  expect(effectText({ shelf: 'grants', key: 'k', value: 'x' })).toBe("save k in the bot's records (grants)\n  value=x");
-  expect(effectText({ shelf: 'grants', key: 'k', value: null })).toBe("remove k from the bot's records (grants)");
+  expect(describeEffect({ shelf: 'grants', key: 'k', value: 'x' })).toBe(
+    "save k in the bot's records (grants)\n  value=x",
+  );
+  expect(describeEffect({ shelf: 'grants', key: 'k', value: null })).toBe("remove k from the bot's records (grants)");
 });

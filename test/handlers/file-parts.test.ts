@@ -1,21 +1,27 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { textOf } from '../../handlers/file/parts/backups.ts';
-import { beginning, difference } from '../../handlers/file/parts/diff.ts';
-import { contentNames, onlyThere, shorten, type Version, versionOf } from '../../handlers/file/parts/group-versions.ts';
+import { decodeIfText } from '../../handlers/file/parts/backups.ts';
+import { diffTexts, firstLinesForCard } from '../../handlers/file/parts/diff.ts';
 import {
-  bytesOf,
-  isProtected,
-  onVolume,
-  pathOf,
+  labelContents,
+  type SourcedVersion,
+  thinOutVersions,
+  toSourcedVersion,
+  versionsOnlyOnReplicas,
+} from '../../handlers/file/parts/group-versions.ts';
+import {
+  displayPath,
+  isSecretPath,
+  locateOnVolume,
+  pathFromBytes,
+  pathToBytes,
   readPath,
-  shownPath,
-  split,
+  splitPath,
   typedPath,
 } from '../../handlers/parts/paths.ts';
-import { cutWords } from '../../src/commands/tokens.ts';
+import { splitCommandWords } from '../../src/commands/tokens.ts';
 import type { FileVersion } from '../../src/core/nodes.ts';
-import { Masker } from '../../src/core/text/mask-secrets.ts';
+import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
 
 /** The parts that versions of files are shown with: paths, folding, names of contents, differences. */
 
@@ -34,11 +40,11 @@ const told = (from: string, more: Partial<FileVersion> = {}): FileVersion => ({
   identity: `id-${from}`,
   ...more,
 });
-const version = (name: string, more: Partial<Version> = {}): Version => ({
-  ...versionOf(told(name), 'ovh1', false),
+const version = (name: string, more: Partial<SourcedVersion> = {}): SourcedVersion => ({
+  ...toSourcedVersion(told(name), 'ovh1', false),
   ...more,
 });
-const backup = (name: string, size: number, mtime: number): Version => ({
+const backup = (name: string, size: number, mtime: number): SourcedVersion => ({
   name,
   source: 'backup',
   node: 'ovh1',
@@ -72,13 +78,13 @@ describe('a path', () => {
 
   test('is bytes: what is no UTF-8 travels as base64 and is shown for what it is', () => {
     const bytes = Buffer.from([0x2f, 0x61, 0xff, 0x20, 0x62]);
-    const read = readPath(`base64:${bytes.toString('base64')}`) as { value: Parameters<typeof bytesOf>[0] };
-    expect(bytesOf(read.value).equals(bytes)).toBe(true);
-    expect(shownPath(read.value)).toBe('/a\\xff b');
+    const read = readPath(`base64:${bytes.toString('base64')}`) as { value: Parameters<typeof pathToBytes>[0] };
+    expect(pathToBytes(read.value).equals(bytes)).toBe(true);
+    expect(displayPath(read.value)).toBe('/a\\xff b');
     expect(readPath('base64:L2V0Yw==')).toEqual({ value: { path: '/etc' } });
     expect(readPath('/etc/nginx/')).toEqual({ value: { path: '/etc/nginx' } });
     expect(readPath('/')).toEqual({ value: { path: '/' } });
-    expect(shownPath({ path: '/a\u202Eb' })).toBe('/a\\u{202E}b');
+    expect(displayPath({ path: '/a\u202Eb' })).toBe('/a\\u{202E}b');
   });
 
   test('typed again is the same path', () => {
@@ -88,16 +94,16 @@ describe('a path', () => {
     fc.assert(
       fc.property(name, (text) => {
         fc.pre(!('problem' in readPath(text)) && text.trim() === text);
-        expect(cutWords(`path:${typedPath({ path: text })}`).named.get('path')).toBe(text);
+        expect(splitCommandWords(`path:${typedPath({ path: text })}`).named.get('path')).toBe(text);
       }),
     );
   });
 
   test('falls into folder and name', () => {
-    expect(split({ path: '/etc/x' })).toEqual({ folder: { path: '/etc' }, name: Buffer.from('x') });
-    expect(split({ path: '/etc' })).toEqual({ folder: { path: '/' }, name: Buffer.from('etc') });
-    expect(split({ path: '/' })).toBeUndefined();
-    expect(split(pathOf(Buffer.from('/é/ü')))).toEqual({ folder: { path: '/é' }, name: Buffer.from('ü') });
+    expect(splitPath({ path: '/etc/x' })).toEqual({ folder: { path: '/etc' }, name: Buffer.from('x') });
+    expect(splitPath({ path: '/etc' })).toEqual({ folder: { path: '/' }, name: Buffer.from('etc') });
+    expect(splitPath({ path: '/' })).toBeUndefined();
+    expect(splitPath(pathFromBytes(Buffer.from('/é/ü')))).toEqual({ folder: { path: '/é' }, name: Buffer.from('ü') });
   });
 
   test('lies on the volume with the longest mount point that begins it', () => {
@@ -108,8 +114,8 @@ describe('a path', () => {
       volume('mp1', '/host/dir', '/bind'),
     ];
     const at = (path: string) => {
-      const found = onVolume(volumes, { path });
-      return found && [found.name, shownPath(found.path)];
+      const found = locateOnVolume(volumes, { path });
+      return found && [found.name, displayPath(found.path)];
     };
     expect(at('/etc/x')).toEqual(['local-zfs:subvol-103-disk-0', '/etc/x']);
     expect(at('/srv/data/db/x')).toEqual(['tank:subvol-103-disk-1', '/db/x']);
@@ -146,7 +152,7 @@ describe('a path', () => {
     '/etc/redis/users.acl',
     '/var/lib/snmp/snmpd.conf',
   ])('%s says that it holds secrets', (path) => {
-    expect(isProtected({ path })).toBe(true);
+    expect(isSecretPath({ path })).toBe(true);
   });
 
   test.each([
@@ -162,7 +168,7 @@ describe('a path', () => {
     '/etc/snmp/snmpd.conf',
     '/',
   ])('%s does not', (path) => {
-    expect(isProtected({ path })).toBe(false);
+    expect(isSecretPath({ path })).toBe(false);
   });
 });
 
@@ -173,7 +179,7 @@ describe('replicas', () => {
       node: 'ovh3',
       versions: [told('live'), told('__replicate_103-0_9__'), told('__replicate_103-0_8__'), told('s2'), told('old')],
     };
-    expect(onlyThere(own, [replica]).map(({ name, source }) => [name, source])).toEqual([
+    expect(versionsOnlyOnReplicas(own, [replica]).map(({ name, source }) => [name, source])).toEqual([
       ['ovh3:__replicate_103-0_9__', 'replica'],
       ['ovh3:__replicate_103-0_8__', 'replica'],
       ['ovh3:old', 'replica'],
@@ -182,19 +188,20 @@ describe('replicas', () => {
 
   test('of one snapshot on two nodes count once; a namesake is another snapshot', () => {
     const on = (node: string, guid: string) => ({ node, versions: [told('live'), told('old', { guid })] });
-    expect(onlyThere([], [on('ovh2', '7'), on('ovh3', '7'), on('ovh4', '8')]).map(({ name }) => name)).toEqual([
-      'ovh2:old',
-      'ovh4:old',
-    ]);
+    expect(
+      versionsOnlyOnReplicas([], [on('ovh2', '7'), on('ovh3', '7'), on('ovh4', '8')]).map(({ name }) => name),
+    ).toEqual(['ovh2:old', 'ovh4:old']);
   });
 
   test('without a snapshot are told by what stands there', () => {
-    expect(onlyThere([], [{ node: 'ovh3', versions: [told('live')] }]).map(({ name }) => name)).toEqual(['ovh3:live']);
+    expect(versionsOnlyOnReplicas([], [{ node: 'ovh3', versions: [told('live')] }]).map(({ name }) => name)).toEqual([
+      'ovh3:live',
+    ]);
   });
 });
 
 describe('names of contents', () => {
-  const marks = (...versions: Version[]) => contentNames(versions).join(', ');
+  const marks = (...versions: SourcedVersion[]) => labelContents(versions).join(', ');
 
   test('are the same for the same text, by hash or by being the very same file', () => {
     expect(
@@ -222,19 +229,19 @@ describe('names of contents', () => {
   test('keep two hashes apart that share an identity, or a size and a time with a backup', () => {
     const alike = { size: 10, mtime: 500, identity: '1' };
     const [newer, older] = [9000, 1000].map((taken) => version(`s${taken}`, { ...alike, taken, sha256: `${taken}` }));
-    const saved = (taken: number): Version => ({ ...backup(`pbs:${taken}`, 10, 500), taken });
+    const saved = (taken: number): SourcedVersion => ({ ...backup(`pbs:${taken}`, 10, 500), taken });
     expect(marks(newer!, saved(8000), saved(2000), older!)).toBe('older 1, older 1?, older 2?, older 2');
   });
 
   test('are not given to folders and what nobody looked at', () => {
     const folder = version('live', { type: 'directory' });
-    expect(contentNames([folder, version('s', { type: 'unread' }), version('a')])).toEqual(['', '', 'older 1']);
+    expect(labelContents([folder, version('s', { type: 'unread' }), version('a')])).toEqual(['', '', 'older 1']);
   });
 
   test('call only the content that is there now current, and number the others from the newest', () => {
     const many = Array.from({ length: 3 }, (_, at) => version(`s${at}`, { identity: String(at) }));
-    expect(contentNames(many)).toEqual(['older 1', 'older 2', 'older 3']);
-    expect(contentNames([version('live', { identity: '1' }), ...many])).toEqual([
+    expect(labelContents(many)).toEqual(['older 1', 'older 2', 'older 3']);
+    expect(labelContents([version('live', { identity: '1' }), ...many])).toEqual([
       'current',
       'older 1',
       'current',
@@ -246,10 +253,10 @@ describe('names of contents', () => {
 describe('a long list', () => {
   test('loses first what is like its neighbours, and keeps both ends of every stretch', () => {
     const marks = [...'AAAAABBBC'];
-    expect(shorten(marks, 6)).toEqual({ kept: [0, 1, 4, 5, 7, 8], alike: 3 });
-    expect(shorten(marks, 100)).toEqual({ kept: [0, 1, 2, 3, 4, 5, 6, 7, 8], alike: 0 });
-    expect(shorten([...'ABCDEF'], 3)).toEqual({ kept: [0, 1, 2], alike: 0 });
-    expect(shorten(['', '', '', ''], 2)).toEqual({ kept: [0, 1], alike: 0 });
+    expect(thinOutVersions(marks, 6)).toEqual({ kept: [0, 1, 4, 5, 7, 8], alike: 3 });
+    expect(thinOutVersions(marks, 100)).toEqual({ kept: [0, 1, 2, 3, 4, 5, 6, 7, 8], alike: 0 });
+    expect(thinOutVersions([...'ABCDEF'], 3)).toEqual({ kept: [0, 1, 2], alike: 0 });
+    expect(thinOutVersions(['', '', '', ''], 2)).toEqual({ kept: [0, 1], alike: 0 });
   });
 
   test('is never longer than asked, and what is left out is counted', () => {
@@ -258,7 +265,7 @@ describe('a long list', () => {
         fc.array(fc.constantFrom('A', 'B', ''), { maxLength: 60 }),
         fc.integer({ min: 2, max: 30 }),
         (marks, most) => {
-          const { kept, alike } = shorten(marks, most);
+          const { kept, alike } = thinOutVersions(marks, most);
           expect(kept.length).toBeLessThanOrEqual(most);
           expect(kept.length + alike).toBeLessThanOrEqual(marks.length);
           expect(kept).toEqual([...kept].sort((a, b) => a - b));
@@ -271,7 +278,7 @@ describe('a long list', () => {
 
 describe('a difference', () => {
   test('is unified and counted', () => {
-    expect(difference('a\nb\nc\n', 'a\nB\nc\nd\n')).toEqual({
+    expect(diffTexts('a\nb\nc\n', 'a\nB\nc\nd\n')).toEqual({
       text: '@@ -1,3 +1,4 @@\n a\n-b\n+B\n c\n+d',
       added: 2,
       removed: 1,
@@ -282,29 +289,29 @@ describe('a difference', () => {
   test('is bounded in lines and in width, and given up where it is too much', () => {
     const old = Array.from({ length: 300 }, (_, at) => `old ${at}`).join('\n');
     const now = Array.from({ length: 300 }, (_, at) => `new ${at}`).join('\n');
-    const found = difference(old, now)!;
+    const found = diffTexts(old, now)!;
     expect([found.text.split('\n').length, found.added, found.more > 500]).toEqual([80, 300, true]);
-    expect(difference('x\n', 'y'.repeat(5000))!.text.length).toBeLessThan(700);
+    expect(diffTexts('x\n', 'y'.repeat(5000))!.text.length).toBeLessThan(700);
     const lines = (word: string) => Array.from({ length: 3000 }, (_, at) => `${word} ${at}`).join('\n');
-    expect(difference(lines('a'), lines('b'))).toBeUndefined();
+    expect(diffTexts(lines('a'), lines('b'))).toBeUndefined();
   });
 
   test('of masked texts shows that a secret changed and not what it was', () => {
-    const masker = new Masker();
-    const found = difference(masker.mask('a=1\npassword=old1\n'), masker.mask('a=1\npassword=new2\n'))!;
+    const masker = new SecretMasker();
+    const found = diffTexts(masker.mask('a=1\npassword=old1\n'), masker.mask('a=1\npassword=new2\n'))!;
     expect(found.text).toBe('@@ -1,2 +1,2 @@\n a=1\n-password=***secret-1***\n+password=***secret-2***');
-    expect(difference(masker.mask('password=old1\n'), masker.mask('password=old1\n'))!.added).toBe(0);
+    expect(diffTexts(masker.mask('password=old1\n'), masker.mask('password=old1\n'))!.added).toBe(0);
   });
 
   test('a beginning has as many lines as a card bears', () => {
-    expect(beginning('a\nb\n')).toEqual({ text: 'a\nb', more: 0 });
-    expect(beginning('x\n'.repeat(100)).more).toBe(60);
+    expect(firstLinesForCard('a\nb\n')).toEqual({ text: 'a\nb', more: 0 });
+    expect(firstLinesForCard('x\n'.repeat(100)).more).toBe(60);
   });
 });
 
 test('bytes out of a backup are text or not, and a letter cut in two is no sign of binary', () => {
-  expect(textOf(Buffer.from('grüße'), true)).toBe('grüße');
-  expect(textOf(Buffer.from('ü').subarray(0, 1), false)).toBe('');
-  expect(textOf(Buffer.from('ü').subarray(0, 1), true)).toBeUndefined();
-  expect(textOf(Buffer.from([0x61, 0]), true)).toBeUndefined();
+  expect(decodeIfText(Buffer.from('grüße'), true)).toBe('grüße');
+  expect(decodeIfText(Buffer.from('ü').subarray(0, 1), false)).toBe('');
+  expect(decodeIfText(Buffer.from('ü').subarray(0, 1), true)).toBeUndefined();
+  expect(decodeIfText(Buffer.from([0x61, 0]), true)).toBeUndefined();
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { scopedView } from '../../src/access/visible-cluster.ts';
+import { visibleClusterOf } from '../../src/access/visible-cluster.ts';
 import type { ClusterReader } from '../../src/core/cluster.ts';
 import { failureOf } from '../fakes/failures.ts';
 
@@ -11,7 +11,7 @@ const guests = [
   { vmid: 105, name: 'Twin', type: 'lxc' },
   { vmid: 201, name: 'docker-prod', type: 'qemu' },
 ];
-const reader = scopedView(
+const reader = visibleClusterOf(
   { name: 'off', guests: async () => guests } as unknown as ClusterReader,
   () => true,
   () => true,

@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { sourceOf } from '../../adapters/pictures/index.ts';
-import { samplesFrom } from '../../adapters/proxmox/history.ts';
-import { History } from '../../adapters/proxmox/schema.ts';
+import { pictureAsSvg } from '../../adapters/pictures/index.ts';
+import { historySamplesFrom } from '../../adapters/proxmox/history.ts';
+import { RrdAnswer } from '../../adapters/proxmox/schema.ts';
 import { graphCard } from '../../handlers/parts/graphs.ts';
-import type { Curves } from '../../src/core/picture.ts';
+import type { CurvesPicture } from '../../src/core/picture.ts';
 import { OPS, openWorld, type World } from '../fakes/bot-world.ts';
 
 describe('in chat', () => {
@@ -38,10 +38,16 @@ describe('from what Proxmox has recorded', () => {
   const NOW = Date.UTC(2026, 11, 1, 12) / 1000;
   const GIB = 1024 ** 3;
   const cardOf = (rows: unknown[]) =>
-    graphCard('VM 200 erp', { command: 'vm show', options: { vmid: '200' } }, 'day', samplesFrom(History.parse(rows)), {
-      clock: { now: () => NOW * 1000, wait: async () => undefined },
-      zone: 'Europe/Paris',
-    });
+    graphCard(
+      'VM 200 erp',
+      { command: 'vm show', options: { vmid: '200' } },
+      'day',
+      historySamplesFrom(RrdAnswer.parse(rows)),
+      {
+        clock: { now: () => NOW * 1000, wait: async () => undefined },
+        zone: 'Europe/Paris',
+      },
+    );
   const day = (change: (minute: number) => object = () => ({})) =>
     Array.from({ length: 1440 }, (_, minute) => ({
       time: NOW - 86_400 + minute * 60,
@@ -49,7 +55,7 @@ describe('from what Proxmox has recorded', () => {
       ...{ diskread: 0, diskwrite: 2048, netin: 100, netout: 100 },
       ...change(minute),
     }));
-  const chartsOf = (rows: unknown[]) => (cardOf(rows).picture as Curves).charts;
+  const chartsOf = (rows: unknown[]) => (cardOf(rows).picture as CurvesPicture).charts;
 
   test('of a root disk the words say where it is heading, or that it is as it was', () => {
     const words = (disk: (minute: number) => number) =>
@@ -76,7 +82,7 @@ describe('from what Proxmox has recorded', () => {
     const card = cardOf(day().map((row, minute) => (minute >= 480 && minute < 960 ? { time: row.time } : row)));
     expect(card.facts?.[0]?.value).toBe('10 % on average');
     expect(card.footer).toContain('gaps');
-    const [, line] = /<path d="(M[^"]*h0L[^"]*)"/.exec(sourceOf(card.picture!))!;
+    const [, line] = /<path d="(M[^"]*h0L[^"]*)"/.exec(pictureAsSvg(card.picture!))!;
     expect(line!.match(/M/g)).toHaveLength(2);
   });
 

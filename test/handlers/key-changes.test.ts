@@ -1,20 +1,20 @@
 import { describe, expect, test } from 'vitest';
-import { insideOf } from '../../handlers/ssh/parts/compare-grants.ts';
+import { compareAccountsWithGrants } from '../../handlers/ssh/parts/compare-grants.ts';
 import {
-  changesOf,
-  diffLines,
-  holds,
-  isKept,
-  keptOf,
-  lookAt,
-  placesOf,
-  seenState,
-  shortType,
+  findKeyChanges,
+  hashGithubKeys,
+  isCoveredByKeepDecision,
+  isGrantActive,
+  keepDecisionFor,
+  keyDiffLines,
+  listGrantedPlaces,
+  lookUpGrantedKeys,
+  shortKeyType,
 } from '../../handlers/ssh/parts/key-changes.ts';
-import { matched } from '../../handlers/ssh/parts/match-accounts.ts';
-import { syncSteps } from '../../handlers/ssh/parts/steps.ts';
+import { matchAccountsToPeople } from '../../handlers/ssh/parts/match-accounts.ts';
+import { syncKeysSteps } from '../../handlers/ssh/parts/steps.ts';
 import { Failed, failure } from '../../src/core/failure.ts';
-import type { GithubKey, KeysSeen } from '../../src/core/github.ts';
+import type { FetchedGithubKeys, GithubKey } from '../../src/core/github.ts';
 import type { CtKey, CtUser } from '../../src/core/nodes.ts';
 import type { Grant } from '../../src/core/records-kept.ts';
 import { dss, ed25519, fingerprint, rsa } from '../platforms/github-keys.ts';
@@ -30,7 +30,7 @@ const githubKey = (line: string, bits?: number): GithubKey => ({
   line,
   ...(bits ? { bits } : {}),
 });
-const seen = (lines: readonly string[], more: Partial<KeysSeen> = {}): KeysSeen => ({
+const seen = (lines: readonly string[], more: Partial<FetchedGithubKeys> = {}): FetchedGithubKeys => ({
   login: 'alice-hub',
   id: 7,
   keys: lines.map((line) => githubKey(line)),
@@ -90,27 +90,29 @@ const user = (keys: readonly CtKey[], more: Partial<CtUser> = {}): CtUser => ({
 
 describe('what has changed', () => {
   test('nothing, when GitHub shows the granted keys in another order', () => {
-    expect(changesOf([grant({}, [OLD, OTHER])], seen([OTHER, OLD]))).toEqual([]);
+    expect(findKeyChanges([grant({}, [OLD, OTHER])], seen([OTHER, OLD]))).toEqual([]);
   });
 
   test('added and removed keys, each named once, and where one of them is not so everywhere', () => {
-    const changes = changesOf([grant({ sudo: true }), grant({ vmid: 110 }, [OLD, NEW])], seen([NEW]));
-    expect(diffLines(changes)).toEqual([`+ ${fingerprint(NEW)} ed25519; only 103`, `− ${fingerprint(OLD)} ed25519`]);
-    expect(placesOf(changes.map((change) => change.grant))).toBe('103 (sudo), 110');
+    const changes = findKeyChanges([grant({ sudo: true }), grant({ vmid: 110 }, [OLD, NEW])], seen([NEW]));
+    expect(keyDiffLines(changes)).toEqual([`+ ${fingerprint(NEW)} ed25519; only 103`, `− ${fingerprint(OLD)} ed25519`]);
+    expect(listGrantedPlaces(changes.map((change) => change.grant))).toBe('103 (sudo), 110');
   });
 
   test('a key that is on GitHub still but too weak by now says so', () => {
     const weak = rsa(2048);
     const refused = [{ why: 'RSA of 2048 bits', type: 'ssh-rsa', fingerprint: fingerprint(weak) }];
-    const changes = changesOf([grant({}, [weak])], seen([], { refused }));
-    expect(diffLines(changes)).toEqual([`− ${fingerprint(weak)} rsa; still on GitHub, but too weak: RSA of 2048 bits`]);
+    const changes = findKeyChanges([grant({}, [weak])], seen([], { refused }));
+    expect(keyDiffLines(changes)).toEqual([
+      `− ${fingerprint(weak)} rsa; still on GitHub, but too weak: RSA of 2048 bits`,
+    ]);
   });
 
   test('types are short and tell the length of RSA', () => {
     const strong = rsa(3072);
-    const changes = changesOf([grant()], { ...seen([]), keys: [githubKey(OLD), githubKey(strong, 3072)] });
-    expect(diffLines(changes)).toEqual([`+ ${fingerprint(strong)} rsa-3072`]);
-    expect(['sk-ssh-ed25519@openssh.com', 'ecdsa-sha2-nistp256', dss()].map(shortType)).toEqual([
+    const changes = findKeyChanges([grant()], { ...seen([]), keys: [githubKey(OLD), githubKey(strong, 3072)] });
+    expect(keyDiffLines(changes)).toEqual([`+ ${fingerprint(strong)} rsa-3072`]);
+    expect(['sk-ssh-ed25519@openssh.com', 'ecdsa-sha2-nistp256', dss()].map(shortKeyType)).toEqual([
       'sk-ed25519',
       'ecdsa-256',
       'dss',
@@ -119,27 +121,33 @@ describe('what has changed', () => {
 
   test('places name the account where it is not the login, and each jump once', () => {
     const jump = { node: 'ovh1', account: 'bascule-jump', address: '10.1.0.103' };
-    expect(placesOf([grant({ vmid: 110, jump }), grant({ jump, user: 'ali' })])).toBe('103 (ali), 110, jump ovh1');
+    expect(listGrantedPlaces([grant({ vmid: 110, jump }), grant({ jump, user: 'ali' })])).toBe(
+      '103 (ali), 110, jump ovh1',
+    );
   });
 
   test('kept is for the very same keys of the very same account', () => {
-    const kept = keptOf('alice', seen([NEW, OTHER]));
-    expect(isKept(kept, seen([OTHER, NEW]))).toBe(true);
-    expect(isKept(kept, seen([OTHER]))).toBe(false);
-    expect(isKept(kept, seen([OTHER, NEW], { id: 8 }))).toBe(false);
-    expect(isKept(undefined, seen([]))).toBe(false);
-    expect(seenState(seen([OLD]))).not.toBe(seenState(seen([OLD], { id: 8 })));
+    const kept = keepDecisionFor('alice', seen([NEW, OTHER]));
+    expect(isCoveredByKeepDecision(kept, seen([OTHER, NEW]))).toBe(true);
+    expect(isCoveredByKeepDecision(kept, seen([OTHER]))).toBe(false);
+    expect(isCoveredByKeepDecision(kept, seen([OTHER, NEW], { id: 8 }))).toBe(false);
+    expect(isCoveredByKeepDecision(undefined, seen([]))).toBe(false);
+    expect(hashGithubKeys(seen([OLD]))).not.toBe(hashGithubKeys(seen([OLD], { id: 8 })));
   });
 
   test('a lease holds until its end, and one without an end for ever', () => {
-    expect([grant(), grant({ until: '20261121T080000Z' })].map((one) => holds(one, NOW))).toEqual([true, false]);
+    expect([grant(), grant({ until: '20261121T080000Z' })].map((one) => isGrantActive(one, NOW))).toEqual([
+      true,
+      false,
+    ]);
     const endless: Pick<Grant, 'until'> = {};
-    expect(holds(endless, NOW)).toBe(true);
+    expect(isGrantActive(endless, NOW)).toBe(true);
   });
 });
 
 describe('looking at GitHub', () => {
-  const look = (keys: () => Promise<KeysSeen>, login?: string) => lookAt([grant()], login, { keys });
+  const look = (keys: () => Promise<FetchedGithubKeys>, login?: string) =>
+    lookUpGrantedKeys([grant()], login, { keys });
 
   test('asks for the login that is linked now, else for the one that was granted', async () => {
     const asked: string[] = [];
@@ -147,8 +155,8 @@ describe('looking at GitHub', () => {
       asked.push(login);
       return seen([OLD]);
     };
-    await lookAt([grant()], 'alice-new', { keys });
-    await lookAt([grant()], undefined, { keys });
+    await lookUpGrantedKeys([grant()], 'alice-new', { keys });
+    await lookUpGrantedKeys([grant()], undefined, { keys });
     expect(asked).toEqual(['alice-new', 'alice-hub']);
   });
 
@@ -186,7 +194,7 @@ describe('other keys for a grant', () => {
   const lines = (step: { call: unknown }) => (step.call as { args: { lines: string[] } }).args.lines;
 
   test('keep its end, inside and on the jump node, and the book is written last', () => {
-    const steps = syncSteps(grant({ jump }), 'ovh2', keys, { alone: true, suffix: '103' });
+    const steps = syncKeysSteps(grant({ jump }), 'ovh2', keys, { alone: true, suffix: '103' });
     expect(steps.map(({ name }) => name)).toEqual(['keys 103', 'jump 103', 'book 103']);
     expect(lines(steps[0]!)).toEqual([`${LEASE} ${NEW} bascule:r1`]);
     expect(lines(steps[1]!)[0]).toContain(LEASE);
@@ -197,12 +205,12 @@ describe('other keys for a grant', () => {
   });
 
   test('of a container that cannot be asked change the way in and the book', () => {
-    const steps = syncSteps(grant({ jump }), 'ovh2', keys, { reachable: false });
+    const steps = syncKeysSteps(grant({ jump }), 'ovh2', keys, { reachable: false });
     expect(steps.map(({ name }) => name)).toEqual(['jump', 'book']);
   });
 
   test('none at all leave no line', () => {
-    const steps = syncSteps(grant({ jump }), 'ovh2', { lines: [], fingerprints: [] });
+    const steps = syncKeysSteps(grant({ jump }), 'ovh2', { lines: [], fingerprints: [] });
     expect(steps.slice(0, 2).map(lines)).toEqual([[], []]);
   });
 });
@@ -213,7 +221,7 @@ describe('accounts made by hand', () => {
   const none = new Set<string>();
 
   test('belong to the one person whose key they have; other lines stay', () => {
-    const { matches, stays } = matched([user([foreign(OLD), foreign(NEW)])], [alice, oscar], none);
+    const { matches, stays } = matchAccountsToPeople([user([foreign(OLD), foreign(NEW)])], [alice, oscar], none);
     expect(matches.map(({ who, keys }) => [who.id, keys.map(({ line }) => line)])).toEqual([['alice', [OLD]]]);
     expect(stays).toEqual([
       `alice-hub: ${fingerprint(NEW)} ed25519 (by hand): nobody who is linked here has it on GitHub`,
@@ -228,27 +236,29 @@ describe('accounts made by hand', () => {
     ['another file', user([foreign(OLD, { file: '/home/alice-hub/.ssh/authorized_keys2' })]), 'authorized_keys2'],
     ['a line that is no key', user([{ file: 'x', line: 1, ours: false, unreadable: 'oops' }]), '"oops": no key'],
   ])('are not taken over: %s', (_, account, why) => {
-    const { matches, stays } = matched([account], [alice, oscar], none);
+    const { matches, stays } = matchAccountsToPeople([account], [alice, oscar], none);
     expect(matches).toEqual([]);
     expect(stays.join('\n')).toContain(why);
   });
 
   test('that are granted already are not taken over, nor a key that two people have', () => {
-    expect(matched([user([foreign(OLD)])], [alice], new Set(['alice-hub'])).stays[0]).toContain(
+    expect(matchAccountsToPeople([user([foreign(OLD)])], [alice], new Set(['alice-hub'])).stays[0]).toContain(
       'the bot manages this account already',
     );
     const twin = { ...oscar, seen: seen([OLD], { id: 9 }) };
-    expect(matched([user([foreign(OLD)])], [alice, twin], none).stays[0]).toContain('Alice and Oscar both have it');
+    expect(matchAccountsToPeople([user([foreign(OLD)])], [alice, twin], none).stays[0]).toContain(
+      'Alice and Oscar both have it',
+    );
   });
 
   test('lines that are ours are none of it', () => {
-    expect(matched([user([ours(OLD)])], [alice], none)).toEqual({ matches: [], stays: [] });
+    expect(matchAccountsToPeople([user([ours(OLD)])], [alice], none)).toEqual({ matches: [], stays: [] });
   });
 });
 
 describe('what stands in a container', () => {
   const says = (users: readonly CtUser[], grants: readonly Grant[] = [grant()]) =>
-    insideOf(103, users, grants, NOW).map(({ kind, says: text }) => `${kind}: ${text}`);
+    compareAccountsWithGrants(103, users, grants, NOW).map(({ kind, says: text }) => `${kind}: ${text}`);
 
   test('as granted is no finding', () => {
     expect(says([user([ours(OLD)])])).toEqual([]);
@@ -278,8 +288,8 @@ describe('what stands in a container', () => {
   });
 
   test('foreign lines are told as such, and the same line has the same name every night', () => {
-    const [first] = insideOf(103, [user([ours(OLD), foreign(NEW)])], [grant()], NOW);
-    const [again] = insideOf(103, [user([foreign(NEW, { line: 9 }), ours(OLD)])], [grant()], NOW);
+    const [first] = compareAccountsWithGrants(103, [user([ours(OLD), foreign(NEW)])], [grant()], NOW);
+    const [again] = compareAccountsWithGrants(103, [user([foreign(NEW, { line: 9 }), ours(OLD)])], [grant()], NOW);
     expect(first).toMatchObject({ kind: 'foreign', says: expect.stringContaining('(by hand) was added by hand') });
     expect(again?.id).toBe(first?.id);
   });

@@ -3,10 +3,10 @@ import { describe, expect, test } from 'vitest';
 import { commandIndex } from '../../bin/generate/command-index.ts';
 import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/parts/options.ts';
-import { checkOptions, missingOptions, parseText } from '../../src/commands/parse.ts';
+import { checkOptions, missingOptions, parseCommandText } from '../../src/commands/parse.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';
-import { shownName } from '../../src/core/command.ts';
-import { wordsOf } from '../../src/core/text/said.ts';
+import { shownCommandName } from '../../src/core/command.ts';
+import { cardTextAsString } from '../../src/core/text/said.ts';
 import { answerOf, menuOf } from '../views/ask.ts';
 import { fourNodes } from '../views/fake-view.ts';
 
@@ -16,13 +16,13 @@ describe('the menu', () => {
   test('is written from the files: one for each command, named like it', () => {
     expect(readFileSync(new URL('index.ts', folder), 'utf8')).toBe(commandIndex());
     for (const command of commands) {
-      const file = new URL(`${shownName(command).replace(' ', '/')}.ts`, folder);
+      const file = new URL(`${shownCommandName(command).replace(' ', '/')}.ts`, folder);
       expect(existsSync(file), `${command.name} is in ${file.pathname}`).toBe(true);
     }
   });
 
   test('has no name twice', () => {
-    const names = commands.flatMap((command) => [...new Set([command.name, shownName(command)])]);
+    const names = commands.flatMap((command) => [...new Set([command.name, shownCommandName(command)])]);
     expect(names).toHaveLength(new Set(names).size);
   });
 
@@ -57,7 +57,7 @@ describe('the menu', () => {
       }
       const registry = makeRegistry(commands, ['off'], sharedOptions);
       for (const example of command.examples) {
-        const parsed = parseText(example, registry, () => undefined, '/pve ');
+        const parsed = parseCommandText(example, registry, () => undefined, '/pve ');
         expect(parsed.command.name).toBe(command.name);
         expect(missingOptions(parsed)).toEqual([]);
         expect(() => checkOptions(parsed, '/pve ')).not.toThrow();
@@ -79,7 +79,7 @@ describe('help', () => {
     const card = await answerOf('help', {}, fourNodes());
     const shown = card.facts!.flatMap(({ label, value }) => [
       label,
-      ...wordsOf(value)
+      ...cardTextAsString(value)
         .split(', ')
         .map((verb) => `${label} ${verb}`),
     ]);

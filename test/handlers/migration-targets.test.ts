@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { Place } from '../../handlers/parts/migration/parts.ts';
-import { surroundingsOf } from '../../handlers/parts/migration/read.ts';
+import type { MigrationTarget } from '../../handlers/parts/migration/parts.ts';
+import { readMigrationFacts } from '../../handlers/parts/migration/read.ts';
 import { migrationTargets } from '../../handlers/parts/migration/targets.ts';
 import type { Storage, Volume } from '../../src/core/cluster.ts';
 import { anywhere, type FakeGuest, type FakeWorld, fakeView, fourNodes, GIB, job } from '../views/fake-view.ts';
@@ -14,14 +14,14 @@ async function places(vmid: number, change: Partial<FakeGuest> = {}, world: Fake
   world.guests = world.guests.map((guest) => (guest.vmid === vmid ? { ...guest, ...change } : guest));
   const view = fakeView(world);
   const guest = await view.guestDetail(await view.findGuest(String(vmid)));
-  return migrationTargets(guest, await surroundingsOf(guest, { reader: view, everything: view, kept, underWay }));
+  return migrationTargets(guest, await readMigrationFacts(guest, { reader: view, everything: view, kept, underWay }));
 }
 
-const names = (all: readonly Place[]) => all.map(({ node }) => node);
-const possible = (all: readonly Place[]) => names(all.filter(({ against }) => against.length === 0));
-const why = (all: readonly Place[], node: string) =>
+const names = (all: readonly MigrationTarget[]) => all.map(({ node }) => node);
+const possible = (all: readonly MigrationTarget[]) => names(all.filter(({ against }) => against.length === 0));
+const why = (all: readonly MigrationTarget[], node: string) =>
   all.find((place) => place.node === node)!.against.map((a) => a.why);
-const risks = (all: readonly Place[], node: string) =>
+const risks = (all: readonly MigrationTarget[], node: string) =>
   all.find((place) => place.node === node)!.risks.map((r) => r.says);
 const disk = (more: Partial<Volume> = {}): Volume => ({
   ...{ key: 'scsi0', storage: 'local-zfs', volid: 'local-zfs:vm-200-disk-0', size: '80G', replicate: true },
@@ -227,7 +227,7 @@ describe('where HA lets a guest go', () => {
     const view = fakeView(world);
     const guest = await view.guestDetail(await view.findGuest('103'));
     const reader = fakeView(world, (vmid) => vmid === 103);
-    const all = migrationTargets(guest, await surroundingsOf(guest, { reader, everything: view, kept, underWay }));
+    const all = migrationTargets(guest, await readMigrationFacts(guest, { reader, everything: view, kept, underWay }));
     expect(why(all, 'ovh2')).toEqual(['An HA rule keeps it apart from another guest, which is on ovh2']);
   });
 

@@ -1,19 +1,19 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
-  type Call,
-  canonical,
-  fillHoles,
-  fingerprint,
+  type ApiCall,
+  canonicalJson,
+  fillPlaceholders,
   type Json,
-  type KeepRecord,
-  MARKER,
   type NodeCall,
   type Plan,
+  planFingerprint,
+  type RecordWrite,
+  RUN_MARKER,
 } from '../../src/core/plan.ts';
 import { createCtStep } from '../../src/core/pve/create-destroy-steps.ts';
 import { startStep } from '../../src/core/pve/guest-power-steps.ts';
-import { nodeStep, recordStep } from '../../src/core/pve/node-operations.ts';
+import { nodeProgramStep, recordStep } from '../../src/core/pve/node-operations.ts';
 import { addReplicationStep } from '../../src/core/pve/replication-steps.ts';
 
 /** What people approve is hashed, what only informs them is not. */
@@ -25,9 +25,14 @@ const keysOf = (vmid: number, seconds: number): NodeCall => ({
   cluster: 'off',
   node: 'ovh1',
   verb: 'ct.keys.set',
-  args: { vmid, user: 'bob', marker: MARKER, lines: [`expiry-time="{expiry:${seconds}}" ssh-ed25519 AAAA ${MARKER}`] },
+  args: {
+    vmid,
+    user: 'bob',
+    marker: RUN_MARKER,
+    lines: [`expiry-time="{expiry:${seconds}}" ssh-ed25519 AAAA ${RUN_MARKER}`],
+  },
 });
-const noteOf = (vmid: number, seconds: number): KeepRecord => ({
+const noteOf = (vmid: number, seconds: number): RecordWrite => ({
   shelf: 'grants',
   key: `off/${vmid}/bob`,
   value: { id: '{run}', from: '{stamp}', until: `{until:${seconds}}` },
@@ -58,7 +63,7 @@ const plans: fc.Arbitrary<Plan> = fc
       createCtStep(node, vmid, hostname, { hostname, memory: 1024 }),
       startStep({ node, type: 'lxc', vmid, name: hostname }, { undo: true }),
       addReplicationStep(`${vmid}-0`, target, '*/5', text),
-      nodeStep(keysOf(vmid, 28_800), { name: 'keys', says: text }),
+      nodeProgramStep(keysOf(vmid, 28_800), { name: 'keys', says: text }),
       recordStep(noteOf(vmid, 28_800), null, { name: 'note', says: text }),
     ],
     reserves: [`vmid/off/${vmid}`],
@@ -87,7 +92,7 @@ const shown: Readonly<Record<string, Change>> = {
 
 const changedCall = (plan: Plan, n: number, change: object) =>
   step(plan, n, { call: { ...plan.steps[n]!.call, ...change } });
-const params = (plan: Plan) => (plan.steps[0]!.call as Call).params;
+const params = (plan: Plan) => (plan.steps[0]!.call as ApiCall).params;
 const changedUndo = (plan: Plan, change: object) =>
   step(plan, 0, { undo: plan.steps[0]!.undo!.map((undo) => ({ ...undo, ...change })) });
 
@@ -112,7 +117,7 @@ const hashed: Readonly<Record<string, Change>> = {
   'what it waits for': (plan) => step(plan, 1, { settle: undefined }),
   'an undo call': (plan) => changedUndo(plan, { call: { method: 'DELETE', path: '/x', params: {} } }),
   'an undo that no longer looks for our mark': (plan) => changedUndo(plan, { needsMarker: false }),
-  'the length of a lease': (plan) => step(plan, 3, nodeStep(keysOf(plan.target.vmid!, 28_801), { name: 'keys', says: '' })),
+  'the length of a lease': (plan) => step(plan, 3, nodeProgramStep(keysOf(plan.target.vmid!, 28_801), { name: 'keys', says: '' })),
   'the length of a lease in our book': (plan) => step(plan, 4, recordStep(noteOf(plan.target.vmid!, 28_801), null, { name: 'note', says: '' })),
   'what was in our book before': (plan) => step(plan, 4, recordStep(noteOf(plan.target.vmid!, 28_800), { id: 'r0' }, { name: 'note', says: '' })),
   'the node of a node call': (plan) => changedCall(plan, 3, { node: 'ovh2' }),
@@ -127,14 +132,14 @@ const hashed: Readonly<Record<string, Change>> = {
 describe('the fingerprint', () => {
   test.each(Object.entries(shown))('does not change with %s', (_what, change) => {
     fc.assert(
-      fc.property(plans, (plan) => fingerprint(change(plan)) === fingerprint(plan)),
+      fc.property(plans, (plan) => planFingerprint(change(plan)) === planFingerprint(plan)),
       { numRuns: 40 },
     );
   });
 
   test.each(Object.entries(hashed))('changes with %s', (_what, change) => {
     fc.assert(
-      fc.property(plans, (plan) => fingerprint(change(plan)) !== fingerprint(plan)),
+      fc.property(plans, (plan) => planFingerprint(change(plan)) !== planFingerprint(plan)),
       { numRuns: 40 },
     );
   });
@@ -143,8 +148,8 @@ describe('the fingerprint', () => {
     fc.assert(
       fc.property(plans, fc.integer({ min: 0, max: Date.UTC(2100, 0) }), (plan, approvedAt) => {
         // Filled in, as an approval on that day would have it, it would be another plan each time.
-        const filled = fillHoles(plan as unknown as Json, { run: 'r1', approvedAt }) as unknown as Plan;
-        expect(fingerprint(filled)).not.toBe(fingerprint(plan));
+        const filled = fillPlaceholders(plan as unknown as Json, { run: 'r1', approvedAt }) as unknown as Plan;
+        expect(planFingerprint(filled)).not.toBe(planFingerprint(plan));
       }),
       { numRuns: 40 },
     );
@@ -152,7 +157,7 @@ describe('the fingerprint', () => {
 
   test('survives the store: written as JSON and read again it is the same', () => {
     fc.assert(
-      fc.property(plans, (plan) => fingerprint(JSON.parse(JSON.stringify(plan)) as Plan) === fingerprint(plan)),
+      fc.property(plans, (plan) => planFingerprint(JSON.parse(JSON.stringify(plan)) as Plan) === planFingerprint(plan)),
       { numRuns: 100 },
     );
   });
@@ -162,8 +167,8 @@ describe('the fingerprint', () => {
       fc.property(plans, (plan) => {
         const before = { ...plan, risks: [...plan.risks, { code: 'NEW', says: '' }] };
         const had = before.risks.map((risk) => risk.code);
-        expect(fingerprint(plan, had)).toBe(fingerprint(before));
-        expect(fingerprint(plan)).not.toBe(fingerprint(before));
+        expect(planFingerprint(plan, had)).toBe(planFingerprint(before));
+        expect(planFingerprint(plan)).not.toBe(planFingerprint(before));
       }),
       { numRuns: 40 },
     );
@@ -173,8 +178,8 @@ describe('the fingerprint', () => {
     fc.assert(
       fc.property(json, json, (a, b) => {
         const same = JSON.stringify(sorted(a)) === JSON.stringify(sorted(b));
-        expect(canonical(a) === canonical(b)).toBe(same);
-        expect(JSON.stringify(sorted(JSON.parse(canonical(a)) as Json))).toBe(JSON.stringify(sorted(a)));
+        expect(canonicalJson(a) === canonicalJson(b)).toBe(same);
+        expect(JSON.stringify(sorted(JSON.parse(canonicalJson(a)) as Json))).toBe(JSON.stringify(sorted(a)));
       }),
     );
   });

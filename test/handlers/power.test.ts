@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ChangeCommand } from '../../src/core/command.ts';
-import { wordsOf } from '../../src/core/text/said.ts';
+import { cardTextAsString } from '../../src/core/text/said.ts';
 import { commandNamed, planOf } from '../views/ask.ts';
 import { fourNodes } from '../views/fake-view.ts';
 
@@ -10,7 +10,7 @@ async function atTheEnd(command: string, ha: 'started' | 'ignored' | undefined):
   const world = fourNodes();
   if (ha) world.services = [{ sid, node: 'ovh1', state: ha, requested: ha }];
   const { preview } = commandNamed(command) as ChangeCommand;
-  return wordsOf(preview(await planOf(command, { vmid }, world)).lines![0]!);
+  return cardTextAsString(preview(await planOf(command, { vmid }, world)).lines![0]!);
 }
 
 const FORCED = 'If that takes longer, it is FORCED OFF: unsaved data is lost.';

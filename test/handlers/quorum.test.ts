@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Card } from '../../src/core/card.ts';
-import type { Site } from '../../src/core/command.ts';
+import type { ClusterSite } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { Incident } from '../../src/core/incident.ts';
 import type { QuorumFacts } from '../../src/core/nodes.ts';
@@ -8,7 +8,7 @@ import { answerOf, noAlerts } from '../views/ask.ts';
 import { fakeNodes, quorumFacts } from '../views/fake-nodes.ts';
 import { type FakeWorld, fourNodes } from '../views/fake-view.ts';
 
-const sites: readonly Site[] = [
+const sites: readonly ClusterSite[] = [
   { name: 'Roubaix', nodes: ['ovh1', 'ovh2'] },
   { name: 'Strasbourg', nodes: ['ovh3', 'ovh4'] },
 ];
@@ -19,7 +19,7 @@ const off = (world: FakeWorld, ...names: string[]) => {
 const text = (card: Card) => [card.title, ...(card.lines ?? [])].join('\n');
 
 describe('quorum', () => {
-  const ask = async (world: FakeWorld, places: readonly Site[] = []) =>
+  const ask = async (world: FakeWorld, places: readonly ClusterSite[] = []) =>
     answerOf('quorum', {}, world, { sites: places });
 
   test('one node down of four: the votes, who is missing, nothing to spare, what a cut would do', async () => {

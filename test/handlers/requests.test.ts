@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import type { Records } from '../../src/core/command.ts';
+import type { RequestHistory } from '../../src/core/command.ts';
 import type { Plan } from '../../src/core/plan.ts';
 import type { AuditEntry, RequestRecord, RunRecord } from '../../src/core/request.ts';
-import { wordsOf } from '../../src/core/text/said.ts';
+import { cardTextAsString } from '../../src/core/text/said.ts';
 import { actOf, answerOf, noRecords, planOf } from '../views/ask.ts';
 import { fourNodes, NOW } from '../views/fake-view.ts';
 
@@ -79,7 +79,7 @@ describe('requests', () => {
     hash: 'f'.repeat(64),
     seal: '',
   };
-  const records = async (more: Partial<RequestRecord> = {}): Promise<Records> => {
+  const records = async (more: Partial<RequestRecord> = {}): Promise<RequestHistory> => {
     const found = request(await planOf('ct stop', { vmid: '117' }, fourNodes()), more);
     return {
       requests: async () => [found],
@@ -93,7 +93,7 @@ describe('requests', () => {
   test('what waits is listed with who asked and until when, and leads to its card', async () => {
     const card = await answerOf('approval list', {}, fourNodes(), { records: await records() });
     expect(card.title).toBe('1 request waiting for approval');
-    expect(card.lines?.map(wordsOf)).toEqual([
+    expect(card.lines?.map(cardTextAsString)).toEqual([
       'Stop CT 117 wiki on ovh2: asked by alice 14:00 CET, open until 15:00 CET (less than 1 h left) · r-1',
     ]);
     expect((await answerOf('approval list', {}, fourNodes())).title).toBe('No pending requests');

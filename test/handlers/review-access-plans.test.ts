@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { ChangeCommand } from '../../src/core/command.ts';
-import { isKeepRecord, isNodeCall, type NodeCall, type Plan } from '../../src/core/plan.ts';
+import { isNodeCall, isRecordWrite, type NodeCall, type Plan } from '../../src/core/plan.ts';
 import { type Around, commandNamed, defaults, planOf, refusalOf } from '../views/ask.ts';
 import {
   access,
@@ -188,7 +188,7 @@ describe('ending access', () => {
     const there = accessGranted({ adopted: true, jump: undefined });
     const [later] = (await planOf('ssh revoke', ask, stopped(), around(there))).steps
       .map(({ call }) => call)
-      .filter(isKeepRecord);
+      .filter(isRecordWrite);
     expect(later!.value).not.toHaveProperty('account');
     there.kept.push(queueEntry('revoke', granted({ adopted: true, jump: undefined })));
     there.users[103] = [user('alice-hub', { ours: false, keys: [key('alice', 'bascule:r-1')] })];
@@ -200,7 +200,7 @@ describe('ending access', () => {
     world.guests[0] = { ...world.guests[0]!, type: 'qemu' };
     const plan = await planOf('ssh revoke', ask, world, around(accessGranted()));
     expect(verbs(plan)).toEqual(['jump.keys.set']);
-    expect(plan.steps.some(({ call }) => isKeepRecord(call) && call.value === null)).toBe(true);
+    expect(plan.steps.some(({ call }) => isRecordWrite(call) && call.value === null)).toBe(true);
   });
 
   test('does not promise an end of sudo that a group gives', async () => {

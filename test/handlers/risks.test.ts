@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { ChangeCommand } from '../../src/core/command.ts';
-import { fingerprint, isApiCall, type Plan } from '../../src/core/plan.ts';
+import { isApiCall, type Plan, planFingerprint } from '../../src/core/plan.ts';
 import { commandNamed, defaults, planOf } from '../views/ask.ts';
 import { fourNodes, GIB, job, NOW, snapshot } from '../views/fake-view.ts';
 
@@ -177,9 +177,9 @@ describe('risks', () => {
   test('a namesake made since is another snapshot: votes for the old one do not count', async () => {
     const world = fourNodes();
     const remove = () => planOf('snapshot delete', { vmid: '103', snapshot: 'before-upgrade' }, world);
-    const before = fingerprint(await remove());
+    const before = planFingerprint(await remove());
     world.snapshots[103] = [snapshot('before-upgrade', 1, { description: 'bascule:r-0' })];
-    expect(fingerprint(await remove())).not.toBe(before);
+    expect(planFingerprint(await remove())).not.toBe(before);
   });
 
   test('a snapshot on a storage that is nearly full says what it will hold on to', async () => {

@@ -1,18 +1,18 @@
 import { DateTime } from 'luxon';
 import { describe, expect, test } from 'vitest';
 import {
-  type Keep,
-  keepOf,
-  keptUntil,
-  scheduledAs,
-  scheduledName,
-  scheduledNote,
-  upkeepOf,
+  planSnapshotUpkeep,
+  type SnapshotRetention,
+  scheduledClassOf,
+  scheduledSnapshotName,
+  scheduledSnapshotNote,
+  snapshotKeptUntil,
+  snapshotRetentionOf,
 } from '../../handlers/parts/snapshot-retention.ts';
 import { snapshots as automation } from '../../handlers/schedules/snapshots.ts';
 import type { Snapshot } from '../../src/core/cluster.ts';
 import type { SnapshotClass } from '../../src/core/defaults.ts';
-import { fingerprint, type Plan } from '../../src/core/plan.ts';
+import { type Plan, planFingerprint } from '../../src/core/plan.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
 import type { Notice, ScheduleContext } from '../../src/core/schedule.ts';
 import { type Around, BOT, defaults, planOf, refusalOf } from '../views/ask.ts';
@@ -27,15 +27,27 @@ const DAY = 86_400;
 const at = (text: string, zone = PARIS): number => DateTime.fromISO(text, { zone }).toSeconds();
 
 function made(kind: SnapshotClass, time: number, more: Partial<Snapshot> = {}): Snapshot {
-  const name = scheduledName(kind, time);
-  return { name, at: time, description: `${scheduledNote(kind)}\nbascule:r-1`, usable: true, memory: false, ...more };
+  const name = scheduledSnapshotName(kind, time);
+  return {
+    name,
+    at: time,
+    description: `${scheduledSnapshotNote(kind)}\nbascule:r-1`,
+    usable: true,
+    memory: false,
+    ...more,
+  };
 }
 
 /** What a schedule that runs at these times has made, each on the world the earlier ones left. */
-function lived(times: readonly number[], keep: Keep, zone = PARIS, before: readonly Snapshot[] = []): Snapshot[] {
+function lived(
+  times: readonly number[],
+  keep: SnapshotRetention,
+  zone = PARIS,
+  before: readonly Snapshot[] = [],
+): Snapshot[] {
   let all = [...before];
   for (const now of times) {
-    const { make, remove } = upkeepOf(all, keep, now, zone);
+    const { make, remove } = planSnapshotUpkeep(all, keep, now, zone);
     all = [...all.filter((each) => !remove.includes(each)), ...make.map((kind) => made(kind, now))];
   }
   return all;
@@ -48,21 +60,26 @@ describe('which are due', () => {
   const keep = { hourly: 36 * HOUR, daily: 5 * DAY, weekly: 28 * DAY, monthly: 60 * DAY };
 
   test('at first one of every class, and within the same hour none any more', () => {
-    const first = upkeepOf([], keep, at('2026-11-18T05:07'), PARIS);
+    const first = planSnapshotUpkeep([], keep, at('2026-11-18T05:07'), PARIS);
     expect(first).toEqual({ make: ['hourly', 'daily', 'weekly', 'monthly'], remove: [] });
     const all = first.make.map((kind) => made(kind, at('2026-11-18T05:07')));
-    expect(upkeepOf(all, keep, at('2026-11-18T05:59:59'), PARIS).make).toEqual([]);
-    expect(upkeepOf(all, keep, at('2026-11-18T06:00'), PARIS).make).toEqual(['hourly']);
-    expect(upkeepOf(all, keep, at('2026-11-19T00:00'), PARIS).make).toEqual(['hourly', 'daily']);
-    expect(upkeepOf(all, keep, at('2026-11-23T00:00'), PARIS).make).toEqual(['hourly', 'daily', 'weekly']);
-    expect(upkeepOf(all, keep, at('2026-12-01T00:00'), PARIS).make).toEqual(['hourly', 'daily', 'weekly', 'monthly']);
+    expect(planSnapshotUpkeep(all, keep, at('2026-11-18T05:59:59'), PARIS).make).toEqual([]);
+    expect(planSnapshotUpkeep(all, keep, at('2026-11-18T06:00'), PARIS).make).toEqual(['hourly']);
+    expect(planSnapshotUpkeep(all, keep, at('2026-11-19T00:00'), PARIS).make).toEqual(['hourly', 'daily']);
+    expect(planSnapshotUpkeep(all, keep, at('2026-11-23T00:00'), PARIS).make).toEqual(['hourly', 'daily', 'weekly']);
+    expect(planSnapshotUpkeep(all, keep, at('2026-12-01T00:00'), PARIS).make).toEqual([
+      'hourly',
+      'daily',
+      'weekly',
+      'monthly',
+    ]);
   });
 
   test('days begin at midnight of the cluster, not of UTC', () => {
     const all = [made('daily', at('2026-11-18T12:07'))];
-    expect(upkeepOf(all, { daily: DAY }, at('2026-11-18T23:59'), PARIS).make).toEqual([]);
-    expect(upkeepOf(all, { daily: DAY }, at('2026-11-19T00:01'), PARIS).make).toEqual(['daily']);
-    expect(upkeepOf(all, { daily: DAY }, at('2026-11-19T00:01'), 'Pacific/Honolulu').make).toEqual([]);
+    expect(planSnapshotUpkeep(all, { daily: DAY }, at('2026-11-18T23:59'), PARIS).make).toEqual([]);
+    expect(planSnapshotUpkeep(all, { daily: DAY }, at('2026-11-19T00:01'), PARIS).make).toEqual(['daily']);
+    expect(planSnapshotUpkeep(all, { daily: DAY }, at('2026-11-19T00:01'), 'Pacific/Honolulu').make).toEqual([]);
   });
 
   test('clocks forward: the hour that is not there is not made up for', () => {
@@ -114,16 +131,16 @@ describe('which are due', () => {
 
   test('after a downtime one of each class is made, not one for every hour that was missed', () => {
     const before = lived(hours('2026-11-10T00:07', 4), keep);
-    expect(upkeepOf(before, keep, at('2026-11-18T05:07'), PARIS).make).toEqual(['hourly', 'daily', 'weekly']);
+    expect(planSnapshotUpkeep(before, keep, at('2026-11-18T05:07'), PARIS).make).toEqual(['hourly', 'daily', 'weekly']);
     const after = lived([at('2026-11-18T05:07')], keep, PARIS, before);
-    expect(upkeepOf(after, keep, at('2026-11-18T05:08'), PARIS).make).toEqual([]);
+    expect(planSnapshotUpkeep(after, keep, at('2026-11-18T05:08'), PARIS).make).toEqual([]);
   });
 
   test('a clock set back a little makes nothing twice, and one that was far ahead does not stop the schedule', () => {
     const now = at('2026-11-18T05:07');
-    expect(upkeepOf([made('hourly', now + 1200)], keep, now, PARIS).make).not.toContain('hourly');
+    expect(planSnapshotUpkeep([made('hourly', now + 1200)], keep, now, PARIS).make).not.toContain('hourly');
     const ahead = made('hourly', at('2030-01-01T00:07'));
-    const { make, remove } = upkeepOf([ahead], keep, now, PARIS);
+    const { make, remove } = planSnapshotUpkeep([ahead], keep, now, PARIS);
     expect(make).toContain('hourly');
     expect(remove).toEqual([]);
   });
@@ -131,7 +148,7 @@ describe('which are due', () => {
   test('one that is half made does not count, and is never deleted', () => {
     const now = at('2026-11-18T05:07');
     const half = made('hourly', now - 60 * DAY, { usable: false });
-    const { make, remove } = upkeepOf([half, made('hourly', now - HOUR)], { hourly: DAY }, now, PARIS);
+    const { make, remove } = planSnapshotUpkeep([half, made('hourly', now - HOUR)], { hourly: DAY }, now, PARIS);
     expect({ make, remove }).toEqual({ make: ['hourly'], remove: [] });
   });
 });
@@ -146,9 +163,9 @@ describe('which are past their time', () => {
   test('the newest of a class stays until another is there, however old it is', () => {
     const now = at('2026-11-18T05:07');
     const old = [made('daily', now - 20 * DAY), made('daily', now - 19 * DAY)];
-    expect(upkeepOf(old, { daily: 5 * DAY }, now, PARIS).remove).toEqual([old[0]]);
+    expect(planSnapshotUpkeep(old, { daily: 5 * DAY }, now, PARIS).remove).toEqual([old[0]]);
     const after = [...old.slice(1), made('daily', now)];
-    expect(upkeepOf(after, { daily: 5 * DAY }, now + 60, PARIS).remove).toEqual([old[1]]);
+    expect(planSnapshotUpkeep(after, { daily: 5 * DAY }, now + 60, PARIS).remove).toEqual([old[1]]);
   });
 
   test('only what the schedule itself made: name, note, mark and class must all agree', () => {
@@ -166,23 +183,25 @@ describe('which are past their time', () => {
       made('hourly', past, { description: 'scheduled hourly\nxbascule:r-1' }),
     ];
     const all = [...others, ours, made('hourly', now)];
-    expect(others.map(scheduledAs)).toEqual(others.map(() => undefined));
-    expect(upkeepOf(all, { hourly: HOUR, daily: HOUR }, now, PARIS).remove).toEqual([ours]);
+    expect(others.map(scheduledClassOf)).toEqual(others.map(() => undefined));
+    expect(planSnapshotUpkeep(all, { hourly: HOUR, daily: HOUR }, now, PARIS).remove).toEqual([ours]);
   });
 
   test('a class no rule keeps any more is left alone', () => {
     const now = at('2026-11-18T05:07');
     const weekly = [made('weekly', now - 90 * DAY), made('weekly', now - 80 * DAY)];
-    expect(upkeepOf(weekly, { hourly: HOUR }, now, PARIS).remove).toEqual([]);
-    expect(keptUntil(weekly[0]!, { hourly: HOUR })).toBeUndefined();
-    expect(keptUntil(weekly[0]!, { weekly: DAY })).toBe(now - 89 * DAY);
+    expect(planSnapshotUpkeep(weekly, { hourly: HOUR }, now, PARIS).remove).toEqual([]);
+    expect(snapshotKeptUntil(weekly[0]!, { hourly: HOUR })).toBeUndefined();
+    expect(snapshotKeptUntil(weekly[0]!, { weekly: DAY })).toBe(now - 89 * DAY);
   });
 
   test('where Proxmox does not tell the time, the name does', () => {
     const now = at('2026-11-18T05:07');
     const nameless = made('hourly', now - 40 * HOUR, { at: 0 });
-    expect(keptUntil(nameless, { hourly: HOUR })).toBe(now - 39 * HOUR);
-    expect(upkeepOf([nameless, made('hourly', now)], { hourly: HOUR }, now, PARIS).remove).toEqual([nameless]);
+    expect(snapshotKeptUntil(nameless, { hourly: HOUR })).toBe(now - 39 * HOUR);
+    expect(planSnapshotUpkeep([nameless, made('hourly', now)], { hourly: HOUR }, now, PARIS).remove).toEqual([
+      nameless,
+    ]);
   });
 });
 
@@ -193,15 +212,17 @@ describe('rules', () => {
   ];
 
   test('a guest has what any of its rules keeps, the longest of each class', () => {
-    expect(keepOf({ vmid: 103, tags: [] }, rules)).toEqual({ hourly: 10 });
-    expect(keepOf({ vmid: 103, tags: ['prod'] }, rules)).toEqual({ hourly: 20, daily: 5 });
-    expect(keepOf({ vmid: 104, tags: ['test'] }, rules)).toBeUndefined();
+    expect(snapshotRetentionOf({ vmid: 103, tags: [] }, rules)).toEqual({ hourly: 10 });
+    expect(snapshotRetentionOf({ vmid: 103, tags: ['prod'] }, rules)).toEqual({ hourly: 20, daily: 5 });
+    expect(snapshotRetentionOf({ vmid: 104, tags: ['test'] }, rules)).toBeUndefined();
   });
 
   test('names fit what Proxmox takes, in every class', () => {
     for (const kind of ['hourly', 'daily', 'weekly', 'monthly'] as const)
-      expect(scheduledName(kind, at('2026-11-21T06:00'))).toMatch(new RegExp(`^bascule-${kind}-20261121T0500$`));
-    expect(scheduledName('monthly', 0).length).toBeLessThanOrEqual(40);
+      expect(scheduledSnapshotName(kind, at('2026-11-21T06:00'))).toMatch(
+        new RegExp(`^bascule-${kind}-20261121T0500$`),
+      );
+    expect(scheduledSnapshotName('monthly', 0).length).toBeLessThanOrEqual(40);
   });
 });
 
@@ -264,7 +285,7 @@ describe('snapshot keep', () => {
     const before = await keep(world);
     world.guests.push({ vmid: 290, name: 'new', node: 'ovh1', status: 'running', tags: ['many'], networks: [] });
     const later = await keep(world, { previous: before, now: NOW + 65 * 60_000 });
-    expect(fingerprint(later)).toBe(fingerprint(before));
+    expect(planFingerprint(later)).toBe(planFingerprint(before));
   });
 
   test('a guest that is locked, down or cannot be snapshotted is left alone, and it says so', async () => {
@@ -323,7 +344,7 @@ describe('snapshot keep', () => {
         people: async () => [],
         recall: async () => undefined,
         remember: async () => {},
-        async ask(command, options) {
+        async requestCommand(command, options) {
           asked.push(command);
           if (refuses) return { refused: 'the budget of today is used up' };
           const plan = await planOf(command, options, world, {
@@ -333,7 +354,7 @@ describe('snapshot keep', () => {
           open.push(plan);
           return { request: { plan } as RequestRecord };
         },
-        tell: async (notice) => void notices.push(notice),
+        postNotice: async (notice) => void notices.push(notice),
       };
       return { context, asked, notices, open };
     }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { linuxName } from '../../handlers/ssh/parts/steps.ts';
+import { linuxAccountName } from '../../handlers/ssh/parts/steps.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import { type Around, answerOf, defaults, refusalOf } from '../views/ask.ts';
 import {
@@ -120,7 +120,7 @@ describe('refusals', () => {
 describe('names of Linux accounts', () => {
   const why = (login: string, alias?: string) => {
     try {
-      return linuxName(login, alias);
+      return linuxAccountName(login, alias);
     } catch (error) {
       if (error instanceof Failed) return error.failure.why;
       throw error;

@@ -5,8 +5,8 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { makeLog } from '../../src/core/log.ts';
 import { serveHealth } from '../../src/health/health.ts';
 import { Heartbeat } from '../../src/health/heartbeat.ts';
-import { metricsText, type Remembered } from '../../src/health/metrics.ts';
-import { exposition } from '../../src/health/prometheus.ts';
+import { type MemoryForMetrics, metricsText } from '../../src/health/metrics.ts';
+import { formatPrometheus } from '../../src/health/prometheus.ts';
 import { openWorld } from '../fakes/bot-world.ts';
 
 /** What somebody outside sees of the bot: probes, numbers, and a sign of life. */
@@ -100,12 +100,12 @@ describe('over HTTP', () => {
 
 describe('metrics', () => {
   const NOW = 1_800_000_000;
-  const told = async (memory?: Remembered) => {
+  const told = async (memory?: MemoryForMetrics) => {
     const none = new Map<string, number>();
     const counts = { looks: 3, missed: 1, seenAt: (NOW - 10) * 1000, lag: 250, broken: 0, news: 2 };
     return metricsText({
       store: {
-        figures: async () => ({ requests: [], votes: [], backlog: 2, waitingSince: (NOW - 60) * 1000 }),
+        counts: async () => ({ requests: [], votes: [], backlog: 2, waitingSince: (NOW - 60) * 1000 }),
         incidents: async () => [],
       },
       outbox: { counts: { delivered: none, failed: none, elsewhere: none } },
@@ -156,7 +156,7 @@ describe('metrics', () => {
 
   test('keep odd names from breaking the format', () => {
     const samples = [{ labels: { a: 'x"y\\z\nq\ud800' }, value: Number.NaN }];
-    expect(exposition([{ name: 'm', help: 'h', samples }])).toBe(
+    expect(formatPrometheus([{ name: 'm', help: 'h', samples }])).toBe(
       '# HELP m h\n# TYPE m gauge\nm{a="x\\"y\\\\z\\nq\ufffd"} NaN\n',
     );
     // Two names that come out the same are one series: twice the same is refused as a whole.
@@ -164,7 +164,7 @@ describe('metrics', () => {
       labels: { a },
       value: 1,
     }));
-    expect(exposition([{ name: 'm', help: 'h', samples: same }]).split('\n')).toEqual([
+    expect(formatPrometheus([{ name: 'm', help: 'h', samples: same }]).split('\n')).toEqual([
       '# HELP m h',
       '# TYPE m gauge',
       'm{a="\ufffd"} 1',
@@ -192,7 +192,7 @@ describe('the sign of life', () => {
   test('is sent while the bot leads and looks, and not otherwise', async () => {
     const { url, pings } = await monitor();
     let [leading, looks] = [false, 0];
-    const man = new Heartbeat({ url, clock, log, leading: () => leading, looks: () => looks });
+    const man = new Heartbeat({ url, clock, log, leading: () => leading, checkCount: () => looks });
     expect(await man.ping()).toBe(false);
     [leading, looks] = [true, 1];
     expect(await man.ping()).toBe(true);
@@ -207,7 +207,7 @@ describe('the sign of life', () => {
     const { url } = await monitor(404);
     const nowhere = url.replace(/:\d+/, ':9');
     for (const each of [url, nowhere]) {
-      const man = new Heartbeat({ url: each, clock, log, leading: () => true, looks: () => undefined });
+      const man = new Heartbeat({ url: each, clock, log, leading: () => true, checkCount: () => undefined });
       expect(await man.ping()).toBe(false);
     }
     expect(logged.join('\n')).toMatch(/404/);

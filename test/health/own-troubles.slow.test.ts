@@ -3,9 +3,9 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { createDiscord } from '../../adapters/discord/index.ts';
-import type { Receiver } from '../../src/core/chat.ts';
+import type { ChatListener } from '../../src/core/chat.ts';
 import { systemClock } from '../../src/core/clock.ts';
-import { Alive, gapNotice } from '../../src/runs/downtime.ts';
+import { DowntimeTracker, monitoringGapNotice } from '../../src/runs/downtime.ts';
 import { openWorld, type World } from '../fakes/bot-world.ts';
 import { startDiscord } from '../platforms/discord.ts';
 
@@ -72,16 +72,16 @@ test('Discord’s gateway counts as lost when it stays cut, and not when the ses
   const { token: botToken, guildId, apiUrl } = discord;
   const chat = createDiscord({ botToken, guildId, apiUrl, clock, log: ({ says }) => logged.push(says) });
   onTestFinished(() => chat.stop().then(() => discord.stop()));
-  await chat.start({ menu: [] } as unknown as Receiver);
+  await chat.start({ menu: [] } as unknown as ChatListener);
   discord.gateway.drop();
   await expect.poll(() => logged.join(), { interval: 5 }).toContain('is cut');
-  expect(chat.ended?.()).toBeUndefined();
+  expect(chat.connectionFailure?.()).toBeUndefined();
   // discord.js waits half a second before it connects again.
   ahead += 31_000;
-  expect(chat.ended?.()?.why).toBe('the connection to its gateway is cut');
+  expect(chat.connectionFailure?.()?.why).toBe('the connection to its gateway is cut');
   await expect.poll(() => logged.join(), { timeout: 10_000 }).toContain('resumed');
   ahead += 31_000;
-  expect(chat.ended?.()).toBeUndefined();
+  expect(chat.connectionFailure?.()).toBeUndefined();
 });
 
 test('a bot that was stopped, or could not write its store, says from when to when, but not after a quick restart', async () => {
@@ -111,9 +111,9 @@ test('starts that fail again and again are one gap', async () => {
   let now = Date.parse('2026-10-07T10:00:00Z');
   const clock = { ...systemClock, now: () => now };
   const starts = async () => {
-    const alive = new Alive(store, clock);
+    const alive = new DowntimeTracker(store, clock);
     const gap = await alive.gapBeforeStart();
-    await alive.sign();
+    await alive.writeSignOfLife();
     return { alive, gap };
   };
   await (await starts()).alive.started();
@@ -122,7 +122,7 @@ test('starts that fail again and again are one gap', async () => {
     await starts();
   }
   const { alive, gap } = await starts();
-  expect(gapNotice('off', gap!, 'UTC').card.lines?.[0]).toMatch(/at about 10:00.*again since 10:30/);
+  expect(monitoringGapNotice('off', gap!, 'UTC').card.lines?.[0]).toMatch(/at about 10:00.*again since 10:30/);
   await alive.started();
   expect((await starts()).gap).toBeUndefined();
 });
@@ -130,13 +130,15 @@ test('starts that fail again and again are one gap', async () => {
 test('a process that stood still has a gap, and one whose clock was set forward has none', () => {
   let now = Date.parse('2026-10-07T10:00:00Z');
   const steady = vi.spyOn(performance, 'now').mockReturnValue(0);
-  const alive = new Alive(settings(), { ...systemClock, now: () => now });
-  alive.standstill();
+  const alive = new DowntimeTracker(settings(), { ...systemClock, now: () => now });
+  alive.gapSinceLastTick();
   now += 120 * MINUTE;
-  expect(alive.standstill()).toBeUndefined();
+  expect(alive.gapSinceLastTick()).toBeUndefined();
   now += 10 * MINUTE;
   steady.mockReturnValue(10 * MINUTE);
-  expect(gapNotice('off', alive.standstill()!, 'UTC').card.lines?.[0]).toMatch(/stood still from 12:00.* to 12:10/);
+  expect(monitoringGapNotice('off', alive.gapSinceLastTick()!, 'UTC').card.lines?.[0]).toMatch(
+    /stood still from 12:00.* to 12:10/,
+  );
 });
 
 test('when a cluster answers again, its alert says from when to when it was not monitored', async () => {

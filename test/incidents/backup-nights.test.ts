@@ -1,10 +1,10 @@
 import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { openStore } from '../../adapters/store/index.ts';
-import { lastNights } from '../../src/core/backup-calendar.ts';
+import { lastBackupNights } from '../../src/core/backup-calendar.ts';
 import type { News } from '../../src/core/news.ts';
-import { KeptNights } from '../../src/incidents/backup-nights.ts';
+import { BackupNightRecorder } from '../../src/incidents/backup-nights.ts';
 import { dailyReportCard } from '../../src/incidents/daily-report-card.ts';
-import { blankNotes } from '../../src/incidents/daily-report-notes.ts';
+import { emptyDailyNotes } from '../../src/incidents/daily-report-notes.ts';
 import type { IncidentParts } from '../../src/incidents/parts.ts';
 import { openWorld } from '../fakes/bot-world.ts';
 import { cards } from '../fakes/sample-cards.ts';
@@ -50,7 +50,7 @@ test('each morning the guests without a backup are written down, once monitoring
   const good: Record<number, number> = {};
   const guests = [{ vmid: 102 }, { vmid: 103 }, { vmid: 104 }];
   const config = { clusters: { off: { zone: 'Europe/Paris' } } };
-  const nights = new KeptNights({
+  const nights = new BackupNightRecorder({
     store,
     config,
     guests: () => guests,
@@ -58,22 +58,22 @@ test('each morning the guests without a backup are written down, once monitoring
   } as unknown as IncidentParts);
   const at = (time: string) => Date.parse(`${time}+01:00`);
   const newest = async (time: string) =>
-    lastNights(await nights.of('off', at(time)), guests)
+    lastBackupNights(await nights.of('off', at(time)), guests)
       .guests.toSorted((a, b) => a.vmid - b.vmid)
       .map((guest) => guest.nights.slice(-2));
 
-  await nights.pass('off', at('2026-12-22T07:00'));
+  await nights.recordMissing('off', at('2026-12-22T07:00'));
   expect(await newest('2026-12-22T07:00')).toEqual(['  ', '  ', '  ']);
 
   good[102] = at('2026-12-23T02:00') / 1000;
-  await nights.note(
+  await nights.recordRuns(
     'off',
     [run(at('2026-12-23T02:10') / 1000, [{ vmid: 103, result: 'ok', warned: true }])],
     at('2026-12-23T02:12'),
   );
-  await nights.pass('off', at('2026-12-23T05:59'));
+  await nights.recordMissing('off', at('2026-12-23T05:59'));
   expect(await newest('2026-12-23T05:59')).toEqual(['  ', ' w', '  ']);
-  await nights.pass('off', at('2026-12-23T06:00'));
+  await nights.recordMissing('off', at('2026-12-23T06:00'));
   expect(await newest('2026-12-23T06:00')).toEqual([' f', ' w', ' -']);
   await store.close();
 });
@@ -83,7 +83,7 @@ test('the report of a Monday has the picture', () => {
     cluster: 'off',
     zone: 'UTC',
     now: Date.UTC(2026, 10, 23, 8),
-    notes: blankNotes(0),
+    notes: emptyDailyNotes(0),
     incidents: [],
     silences: [],
     nameOf: String,

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { body } from '../../adapters/discord/render.ts';
+import { renderEmbedMessage } from '../../adapters/discord/render.ts';
 import { renderCard } from '../../adapters/slack/render.ts';
 import { render } from '../../adapters/web/render.ts';
 import type { Card } from '../../src/core/card.ts';
 import type { Incident } from '../../src/core/incident.ts';
 import type { News } from '../../src/core/news.ts';
-import { incidentCard, offersFor, withoutAge } from '../../src/incidents/card.ts';
-import { fold } from '../../src/incidents/group.ts';
+import { incidentCard, incidentOffers, withoutAge } from '../../src/incidents/card.ts';
+import { groupNews } from '../../src/incidents/group.ts';
 import { failover, news, of, scene, T } from './samples.ts';
 
 /** What the cards of incidents say, and how they look on each platform. */
@@ -29,11 +29,13 @@ test('a backup run keeps its own words and shows the errors they leave out', () 
     lines: ['103 robotoff: No space left on device'],
   });
   expect(card.table?.rows).toEqual([['117 wiki', 'failed', 'locked']]);
-  expect(offersFor(of(run), scene, () => true).map(({ label }) => label)).toEqual(
+  expect(incidentOffers(of(run), scene, () => true).map(({ label }) => label)).toEqual(
     expect.arrayContaining(['Retry 103', 'Retry 117', 'Acknowledge']),
   );
   // Without such a command there is no such button.
-  expect(offersFor(of(run), scene, (name) => name === 'alert ack').map(({ label }) => label)).toEqual(['Acknowledge']);
+  expect(incidentOffers(of(run), scene, (name) => name === 'alert ack').map(({ label }) => label)).toEqual([
+    'Acknowledge',
+  ]);
 });
 
 test.each([
@@ -41,7 +43,7 @@ test.each([
   ['storage/PVE1/tank', 'PVE1', 'Silence tank on PVE1…', { storage: 'tank', node: 'PVE1', reason: '' }],
 ])('a storage that is away (%s) can be silenced by itself', (incident, node, label, options) => {
   const away = of(news({ kind: 'storage-offline', incident, node, text: 'Storage NOT AVAILABLE' } as Partial<News>));
-  expect(offersFor(away, scene, () => true)).toContainEqual({ label, command: 'alert silence', options });
+  expect(incidentOffers(away, scene, () => true)).toContainEqual({ label, command: 'alert silence', options });
 });
 
 test('the guests of a node that was only unreachable are not said to have been down', () => {
@@ -76,7 +78,7 @@ describe('on every platform', () => {
       ...card,
       mentions: ['U0ONCALL1', 'S0ONCALL', 'here', '100000000000000001', 'role:100000000000000009', '<!channel>'],
     };
-    const all = { slack: renderCard(called), discord: body(called), web: render(called) };
+    const all = { slack: renderCard(called), discord: renderEmbedMessage(called), web: render(called) };
     await expect(`${JSON.stringify(all, null, 2)}\n`).toMatchFileSnapshot(`../golden/incidents/${name}.json`);
     expect(all.discord.allowed_mentions).toEqual({
       parse: [],
@@ -123,7 +125,7 @@ test('a guest whose backup failed is not told once more when its last successful
       guests: vmids.map((vmid) => ({ vmid })),
       text: `Backup TOO OLD: ${vmids.join()}`,
     });
-  const later = (one: News) => fold([of(failed)], [one], (T + 7200) * 1000).changed;
+  const later = (one: News) => groupNews([of(failed)], [one], (T + 7200) * 1000).changed;
   expect(later(old(103)).map(({ id }) => id)).toEqual([of(failed).id]);
   expect(incidentCard(later(old(103))[0]!, scene)).toMatchObject({ title: 'Backup FAILED: 103 on ovh1' });
   expect(incidentCard(later(old(103))[0]!, scene).details).toContain('Backup TOO OLD: 103');
@@ -132,8 +134,8 @@ test('a guest whose backup failed is not told once more when its last successful
 
 test('a backup that fails is told with the last successful one, while it fails', () => {
   const failed = news({ kind: 'backup-failed', guests: [{ vmid: 103, error: 'no space' }, { vmid: 117 }] });
-  const lastGood = (vmid: number) => (vmid === 103 ? Date.UTC(2026, 10, 17, 2, 14) / 1000 : undefined);
-  const lines = (incident: Incident) => incidentCard(incident, { ...scene, zone: 'UTC', lastGood }).lines;
+  const lastBackupAt = (vmid: number) => (vmid === 103 ? Date.UTC(2026, 10, 17, 2, 14) / 1000 : undefined);
+  const lines = (incident: Incident) => incidentCard(incident, { ...scene, zone: 'UTC', lastBackupAt }).lines;
   expect(lines(of(failed))).toContain('Last successful backup: 103 Tue 02:14');
   expect(lines({ ...of(failed), state: 'resolved' })?.join()).not.toContain('Last successful');
 });

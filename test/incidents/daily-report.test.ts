@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
 import type { News } from '../../src/core/news.ts';
-import { wordsOf } from '../../src/core/text/said.ts';
-import { dailyReportCard, isWeekly } from '../../src/incidents/daily-report-card.ts';
-import { afterReport, blankNotes, noted } from '../../src/incidents/daily-report-notes.ts';
+import { cardTextAsString } from '../../src/core/text/said.ts';
+import { dailyReportCard, isWeeklyReportDay } from '../../src/incidents/daily-report-card.ts';
+import { addToDailyNotes, emptyDailyNotes, notesAfterReport } from '../../src/incidents/daily-report-notes.ts';
 import { news, of, T } from './samples.ts';
 
 /** The daily report. */
 
 test('updates are posted on Mondays alone, and kept until then', () => {
   const updates = news({ kind: 'updates-available', severity: 'info', node: 'ovh1', text: 'ovh1: 12 updates' });
-  const notes = noted(blankNotes(0), [updates, { ...updates, text: 'ovh1: 14 updates' }]);
+  const notes = addToDailyNotes(emptyDailyNotes(0), [updates, { ...updates, text: 'ovh1: 14 updates' }]);
   const on = (day: number) => ({
     cluster: 'off',
     zone: 'UTC',
@@ -20,11 +20,12 @@ test('updates are posted on Mondays alone, and kept until then', () => {
     nameOf: String,
   });
   expect(dailyReportCard(on(22)).lines).not.toContain('ovh1: 14 updates');
-  const left = ({ now, zone }: ReturnType<typeof on>) => afterReport(notes, now, isWeekly(now, zone)).updates;
+  const left = ({ now, zone }: ReturnType<typeof on>) =>
+    notesAfterReport(notes, now, isWeeklyReportDay(now, zone)).updates;
   expect(left(on(22))).toEqual({ ovh1: 'ovh1: 14 updates' });
   expect(dailyReportCard(on(23)).lines).toContain('ovh1: 14 updates');
   expect(left(on(23))).toEqual({});
-  const installed = noted(notes, [{ ...updates, text: 'ovh1: 0 updates', facts: { count: 0 } }]);
+  const installed = addToDailyNotes(notes, [{ ...updates, text: 'ovh1: 0 updates', facts: { count: 0 } }]);
   expect(dailyReportCard({ ...on(23), notes: installed }).lines?.join()).not.toContain('ovh1');
 });
 
@@ -37,8 +38,8 @@ test('the report counts the backups since the one before: those that failed once
   const scene = { cluster: 'off', zone: 'UTC', incidents: [open], silences: [], nameOf: String };
   const on = (day: number) => {
     const now = (T + day * 86_400) * 1000;
-    const { lines = [] } = dailyReportCard({ ...scene, now, notes: blankNotes(now - 86_400_000) });
-    return lines.map(wordsOf).find((line) => line.startsWith('Backups'));
+    const { lines = [] } = dailyReportCard({ ...scene, now, notes: emptyDailyNotes(now - 86_400_000) });
+    return lines.map(cardTextAsString).find((line) => line.startsWith('Backups'));
   };
   expect(on(0.5)).toBe('Backups: 1 guest OK, 1 FAILED (103)');
   expect(on(1.5)).toBe('Backups: none seen');
@@ -57,7 +58,8 @@ test('the report says once that backups have warnings, and what they say, and co
     text: `Backup done with warnings: 2 guests on pve1, in 1 min\n${efi}`,
   });
   const scene = { cluster: 'off', zone: 'UTC', now: T * 1000, incidents: [], silences: [], nameOf: String };
-  const report = (...said: readonly News[]) => dailyReportCard({ ...scene, notes: noted(blankNotes(0), said) });
+  const report = (...said: readonly News[]) =>
+    dailyReportCard({ ...scene, notes: addToDailyNotes(emptyDailyNotes(0), said) });
   expect(report(warned, warned)).toMatchObject({
     title: 'Daily report, cluster off: no open problems',
     lines: ['Backups: 2 guests OK'],
@@ -73,7 +75,15 @@ test('the report names the oldest copies: what would be lost if everything faile
     replication: { job: '104-0', lastSync: now / 1000 - 15 * 60 },
     backup: { vmid: 117, name: 'wiki', at: now / 1000 - 30 * 3600 },
   };
-  const scene = { cluster: 'off', zone: 'UTC', now, notes: blankNotes(0), incidents: [], silences: [], nameOf: String };
+  const scene = {
+    cluster: 'off',
+    zone: 'UTC',
+    now,
+    notes: emptyDailyNotes(0),
+    incidents: [],
+    silences: [],
+    nameOf: String,
+  };
   expect(dailyReportCard({ ...scene, vitals })).toMatchObject({
     title: 'Daily report, cluster off: no open problems',
     lines: ['Backups: none seen'],
@@ -84,10 +94,10 @@ test('the report names the oldest copies: what would be lost if everything faile
 test('open problems stand first, each with its title, and one next step', () => {
   const open = of(news({ text: 'Node UNREACHABLE: ovh2, for 1 min 3 s\nNext: check power and network of ovh2.' }));
   const now = (T + 3600) * 1000;
-  const scene = { cluster: 'off', zone: 'UTC', now, notes: blankNotes(0), silences: [], nameOf: String };
+  const scene = { cluster: 'off', zone: 'UTC', now, notes: emptyDailyNotes(0), silences: [], nameOf: String };
   const { title, lines } = dailyReportCard({ ...scene, incidents: [open] });
   expect(title).toBe('Daily report, cluster off: 1 open problem');
-  expect(lines?.map(wordsOf)).toEqual([
+  expect(lines?.map(cardTextAsString)).toEqual([
     'Node UNREACHABLE: ovh2, since Thu 12:41',
     'Backups: none seen',
     'Next: {root}alert list',
@@ -98,5 +108,7 @@ test('a missing backup of etcd stands in the report itself, however busy the day
   const missing = news({ kind: 'system-backup-missing', text: 'No backup found: etcd' });
   const moves = Array.from({ length: 20 }, (_, n) => news({ kind: 'planned-migration', incident: `ha/${n}` }));
   const scene = { cluster: 'off', zone: 'UTC', now: T * 1000, incidents: [], silences: [], nameOf: String };
-  expect(dailyReportCard({ ...scene, notes: noted(blankNotes(0), [missing, ...moves]) }).lines).toContain(missing.text);
+  expect(
+    dailyReportCard({ ...scene, notes: addToDailyNotes(emptyDailyNotes(0), [missing, ...moves]) }).lines,
+  ).toContain(missing.text);
 });

@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { NEWS_KINDS, type News, type NewsKind } from '../../src/core/news.ts';
-import { groupOf, isDigest } from '../../src/incidents/kinds.ts';
+import { groupOfKind, isForDailyReport } from '../../src/incidents/kinds.ts';
 import { type Night, openNight, textOf } from './night.ts';
 
 /** The four rules of alerts, held against every kind of news. A new kind is tested without a line more. */
@@ -29,7 +29,7 @@ const end = (kind: NewsKind, more: Partial<News> = {}) =>
 const once = (words: string) => [expect.stringContaining(words)];
 
 const { digest = [], alerts = [] } = Object.groupBy(NEWS_KINDS, (kind) =>
-  isDigest({ kind, phase: 'opens' } as News) ? 'digest' : 'alerts',
+  isForDailyReport({ kind, phase: 'opens' } as News) ? 'digest' : 'alerts',
 );
 
 test.each(digest)('%s waits for the daily report', async (kind) => {
@@ -112,7 +112,7 @@ describe.each(alerts)('%s', (kind) => {
   });
 
   // Each node, and the quorum, has a thread of its own.
-  if (groupOf(kind) === undefined) return;
+  if (groupOfKind(kind) === undefined) return;
   test('a storm with one cause is one card and one call', async () => {
     for (const thing of ['alpha', 'beta', 'gamma', 'delta', 'epsilon']) {
       await night.hears(trouble(kind, thing, { cause: 'rain' }));

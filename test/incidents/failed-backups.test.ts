@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { Incident } from '../../src/core/incident.ts';
 import type { News } from '../../src/core/news.ts';
-import { incidentCard, offersFor } from '../../src/incidents/card.ts';
-import { fold } from '../../src/incidents/group.ts';
+import { incidentCard, incidentOffers } from '../../src/incidents/card.ts';
+import { groupNews } from '../../src/incidents/group.ts';
 
 /** One backup job whose parts run on two nodes, and the storage that they all write to. */
 const T0 = Date.UTC(2026, 10, 21, 1);
@@ -46,14 +46,15 @@ const storage = (more: Partial<News> = {}): News => ({
 function told(...news: readonly News[]): readonly Incident[] {
   const all = new Map<string, Incident>();
   for (const [minute, one] of news.entries())
-    for (const incident of fold([...all.values()], [one], T0 + minute * 60_000).changed) all.set(incident.id, incident);
+    for (const incident of groupNews([...all.values()], [one], T0 + minute * 60_000).changed)
+      all.set(incident.id, incident);
   return [...all.values()];
 }
 
 const scene = { zone: 'UTC', now: T0, nameOf: String, disabled: new Set<string>() };
 const shown = (incident: Incident | undefined) => {
   const { title, table } = incidentCard(incident!, scene);
-  const buttons = offersFor(incident!, scene, () => true).map(({ label }) => label);
+  const buttons = incidentOffers(incident!, scene, () => true).map(({ label }) => label);
   return {
     title,
     rows: table?.rows.map(([name]) => name),

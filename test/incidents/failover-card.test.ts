@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { wordsOf } from '../../src/core/text/said.ts';
-import { incidentCard, offersFor } from '../../src/incidents/card.ts';
+import { cardTextAsString } from '../../src/core/text/said.ts';
+import { incidentCard, incidentOffers } from '../../src/incidents/card.ts';
 import { failover, moved, news, of, scene, T, unreachable } from './samples.ts';
 
 /** The card of a failover: who is down, what was lost, and how to keep what the failed node still has. */
@@ -23,7 +23,7 @@ test('a failover says who is down, who runs where, what was lost, and what the r
     'ovh2: unreachable since 13:41:21, fenced 13:43:21 CET',
     'Started from replica: 103-0 of 13:37:45 CET, 110-0 of 13:37:50 CET',
   ]);
-  expect(offersFor(failover, scene, () => true).map(({ label }) => label)).toEqual([
+  expect(incidentOffers(failover, scene, () => true).map(({ label }) => label)).toEqual([
     'Disable replication 103-0',
     'Disable replication 110-0',
     'Acknowledge',
@@ -44,7 +44,7 @@ test('a node that is up again before its guests run elsewhere is not told to be 
 
 test('the button asks what somebody saw, unless HA has fenced the node since it was last there', () => {
   const button = (...all: Parameters<typeof of>) =>
-    offersFor(of(...all), scene, () => true).find(({ command }) => command === 'ct recover');
+    incidentOffers(of(...all), scene, () => true).find(({ command }) => command === 'ct recover');
   const down = { stillDown: [{ vmid: 117, type: 'lxc', name: 'wiki' }] };
   const fenced = news({ startedAt: T, facts: { ...down, state: 'fenced', fencedAt: T + 120 } });
   expect(button(fenced)).toMatchObject({ label: 'Start 117 elsewhere', options: { vmid: '117' } });
@@ -61,7 +61,7 @@ test('a job that was disabled is out of danger, and so is its button', () => {
   const { lines } = incidentCard(failover, { ...scene, disabled });
   expect(lines).toContain('Disabled: 103-0. What ovh2 has of them is kept.');
   expect(lines).toContain('If it must start: first disable replication 110-0.');
-  expect(offersFor(failover, { ...scene, disabled }, () => true)[0]).toMatchObject({
+  expect(incidentOffers(failover, { ...scene, disabled }, () => true)[0]).toMatchObject({
     label: 'Disable replication 110-0',
   });
 });
@@ -75,9 +75,10 @@ test('a guest that HA takes home deletes the lost changes, whether its job is di
   expect(incidentCard(goesHome, { ...scene, disabled: new Set(['103-0']) }).lines).toContain(
     'Disabled: 103-0, but the HA failback of 103 deletes them too: stop it as well.',
   );
-  const buttons = (since: object) => offersFor(goesHome, { ...scene, ...since }, () => true).map(({ label }) => label);
+  const buttons = (since: object) =>
+    incidentOffers(goesHome, { ...scene, ...since }, () => true).map(({ label }) => label);
   expect(buttons({}).slice(0, 2)).toEqual(['Disable replication 103-0', 'Stop failback of 103']);
-  const since = { disabled: new Set(['103-0']), staying: new Set([103]) };
+  const since = { disabled: new Set(['103-0']), failbackOff: new Set([103]) };
   expect(incidentCard(goesHome, { ...scene, ...since }).lines).toContain(
     'Disabled: 103-0. What ovh2 has of them is kept.',
   );
@@ -91,13 +92,13 @@ test('when the node is back, the card asks to stop a failback that would delete 
   const disabled = new Set(['103-0']);
   const lines = (more: object) => incidentCard(over, { ...scene, disabled, ...more }).lines;
   const buttons = (more: object) =>
-    offersFor(over, { ...scene, disabled, ...more }, () => true).map(({ label }) => label);
+    incidentOffers(over, { ...scene, disabled, ...more }, () => true).map(({ label }) => label);
   expect(lines({})).toContain('HA moves 103 there by itself. Next: stop its failback NOW.');
   expect(buttons({})).toEqual(['Stop failback of 103', 'Restore a file of 103…', 'Enable replication 103-0']);
-  const staying = new Set([103]);
-  expect(buttons({ staying })).toEqual(['Restore a file of 103…', 'Enable replication 103-0']);
-  expect(lines({ staying })).toContain('After that, allow the HA failback of 103 again.');
-  const home = { home: new Set([103]) };
+  const failbackOff = new Set([103]);
+  expect(buttons({ failbackOff })).toEqual(['Restore a file of 103…', 'Enable replication 103-0']);
+  expect(lines({ failbackOff })).toContain('After that, allow the HA failback of 103 again.');
+  const home = { movedBack: new Set([103]) };
   expect(lines(home)).toEqual(
     expect.arrayContaining([
       '103 moved back to ovh2, which deleted the lost changes there. 103-0 is still disabled.',
@@ -111,25 +112,25 @@ test('once nothing is kept any more, the card reminds of the failback that is st
   const facts = { rescue: [{ job: '103-0', returns: 'ovh2' }], failback: true };
   const back = news({ kind: 'node-back', phase: 'ends', endedAt: T + 600, text: 'ovh2 is back, after 10 min' });
   const over = { ...of(unreachable, moved(103, 'robotoff', T - 216, { facts }), back), state: 'resolved' as const };
-  const enabled = { ...scene, disabled: new Set<string>(), staying: new Set([103]) };
+  const enabled = { ...scene, disabled: new Set<string>(), failbackOff: new Set([103]) };
   expect(incidentCard(over, enabled).lines).toEqual(
     expect.arrayContaining([
       'HA failback of 103 is still OFF: HA does not move it home.',
       'Next: {root}ha set vmid:103 failback:yes',
     ]),
   );
-  const offers = (since: typeof enabled) => offersFor(over, since, () => true);
+  const offers = (since: typeof enabled) => incidentOffers(over, since, () => true);
   expect(offers(enabled)).toEqual([
     { label: 'Allow failback of 103', command: 'ha set', options: { vmid: '103', failback: 'yes' } },
   ]);
-  expect(offers({ ...enabled, staying: new Set() })).toEqual([]);
+  expect(offers({ ...enabled, failbackOff: new Set() })).toEqual([]);
 });
 
 test('while the node is back and guests on it do not run, the card names them and starts them', () => {
   const facts = { stillDown: [{ vmid: 117, type: 'lxc', name: 'wiki' }], state: 'up', up: T + 300 };
   const up = of(unreachable, moved(103, 'robotoff', T - 216), news({ startedAt: T, facts }));
   expect(incidentCard(up, scene).lines).toContain('ovh2 is back, but does not run yet: 117 wiki.');
-  const offers = offersFor(up, { ...scene, disabled: new Set(['103-0']) }, () => true);
+  const offers = incidentOffers(up, { ...scene, disabled: new Set(['103-0']) }, () => true);
   expect(offers[0]).toMatchObject({ label: 'Start 117', command: 'ct start', options: { vmid: '117' } });
 });
 
@@ -151,7 +152,7 @@ test('changes that were kept are still there when the node is back, and the card
   );
   expect(card('103-0', '110-0').lines?.join()).not.toContain('no longer');
   const buttons = (...disabled: string[]) =>
-    offersFor(over, { ...scene, disabled: new Set(disabled) }, () => true).map(({ label }) => label);
+    incidentOffers(over, { ...scene, disabled: new Set(disabled) }, () => true).map(({ label }) => label);
   expect(buttons()).toEqual([]);
   expect(buttons('103-0')).toEqual(['Restore a file of 103…', 'Enable replication 103-0']);
 });
@@ -214,7 +215,7 @@ test('of a node that somebody shut down it says what that cost, and calls nobody
 test('a guest that was restarted says since when it was down in the zone of the reader, or names the zone', () => {
   const text = '103 robotoff was restarted';
   const restarted = of(news({ kind: 'guest-restarted', phase: 'opens', startedAt: T, endedAt: T + 60, text }));
-  const line = incidentCard(restarted, scene).lines?.find((one) => wordsOf(one).startsWith('Down from about'));
+  const line = incidentCard(restarted, scene).lines?.find((one) => cardTextAsString(one).startsWith('Down from about'));
   expect(line).toMatchObject(['Down from about ', { at: T * 1000 }, ' to ', { at: (T + 60) * 1000 }, '.']);
-  expect(wordsOf(line!)).toMatch(/\d\d:\d\d CET to .*\d\d:\d\d CET\.$/);
+  expect(cardTextAsString(line!)).toMatch(/\d\d:\d\d CET to .*\d\d:\d\d CET\.$/);
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { sourceOf } from '../../adapters/pictures/index.ts';
+import { pictureAsSvg } from '../../adapters/pictures/index.ts';
 import type { News } from '../../src/core/news.ts';
 import { incidentCard } from '../../src/incidents/card.ts';
 import { moved, of, scene, T } from './samples.ts';
@@ -30,7 +30,7 @@ test('it comes once nothing starts any more, the worst first, and says in words 
 });
 
 test('the drawing has the times of the node, and beside each bar what it means', () => {
-  const words = [...sourceOf(pictureOf(nutrition)!).matchAll(/<text [^>]*>([^<]*)</g)].map(([, word]) => word);
+  const words = [...pictureAsSvg(pictureOf(nutrition)!).matchAll(/<text [^>]*>([^<]*)</g)].map(([, word]) => word);
   expect(words.slice(0, 4)).toEqual([
     'ovh2: last sign of life 13:41:21',
     'fenced 13:43:21',

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { News } from '../../src/core/news.ts';
-import { fold, foldGivingWay } from '../../src/incidents/group.ts';
+import { groupNews, groupNewsInSlices } from '../../src/incidents/group.ts';
 
 test('many news become the same incidents while other work gets its turn', async () => {
   const full = { kind: 'storage-full', severity: 'warning', cluster: 'off', phase: 'opens', text: 'full' } as const;
@@ -9,6 +9,6 @@ test('many news become the same incidents while other work gets its turn', async
   setImmediate(() => {
     overtaken = true;
   });
-  expect(await foldGivingWay([], news, 1000)).toEqual(fold([], news, 1000));
+  expect(await groupNewsInSlices([], news, 1000)).toEqual(groupNews([], news, 1000));
   expect(overtaken).toBe(true);
 });

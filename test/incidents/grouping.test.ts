@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import type { Incident } from '../../src/core/incident.ts';
 import type { News } from '../../src/core/news.ts';
 import { incidentCard } from '../../src/incidents/card.ts';
-import { fold, openMembers, settle } from '../../src/incidents/group.ts';
-import { silencedBy } from '../../src/incidents/silences.ts';
+import { groupNews, openMembers, resolveIfExpired } from '../../src/incidents/group.ts';
+import { silencedReason } from '../../src/incidents/silences.ts';
 
 /** News become incidents. Times: epoch milliseconds; a fake cluster `off`. */
 
@@ -35,7 +35,7 @@ function lived(steps: readonly (readonly [number, ...News[]])[]): { all: Inciden
   const all = new Map<string, Incident>();
   const notes: News[] = [];
   for (const [minute, ...news] of steps) {
-    const folded = fold([...all.values()], news, T0 + minute * MINUTE);
+    const folded = groupNews([...all.values()], news, T0 + minute * MINUTE);
     for (const incident of folded.changed) all.set(incident.id, incident);
     notes.push(...folded.notes);
   }
@@ -164,14 +164,14 @@ describe('a cause that is stated', () => {
 describe('the same again', () => {
   test('the same news change nothing, whether open or over', () => {
     const once = lived([[0, node()]]).all;
-    expect(fold(once, [node(), node()], T0 + MINUTE).changed).toEqual([]);
+    expect(groupNews(once, [node(), node()], T0 + MINUTE).changed).toEqual([]);
     const over = lived([
       [0, node()],
       [3, node({ phase: 'ends', kind: 'node-back', severity: 'info', text: 'back' })],
     ]);
     expect(over.all[0]!.state).toBe('resolved');
-    expect(fold(over.all, [node()], T0 + 4 * MINUTE).changed).toEqual([]);
-    expect(fold(over.all, [over.all[0]!.news[1]!], T0 + 4 * MINUTE)).toMatchObject({ changed: [], notes: [] });
+    expect(groupNews(over.all, [node()], T0 + 4 * MINUTE).changed).toEqual([]);
+    expect(groupNews(over.all, [over.all[0]!.news[1]!], T0 + 4 * MINUTE)).toMatchObject({ changed: [], notes: [] });
   });
 
   test('a later word about the same thing takes the place of the earlier one', () => {
@@ -242,8 +242,8 @@ describe('flapping', () => {
     const { all } = lived(steps);
     expect(all.map(({ state }) => state)).toEqual(['resolved', 'resolved', 'open']);
     const last = all.at(-1)!;
-    expect(settle(last, last.changedAt + 29 * MINUTE)).toBe(last);
-    expect(settle(last, last.changedAt + 30 * MINUTE)).toMatchObject({ state: 'resolved' });
+    expect(resolveIfExpired(last, last.changedAt + 29 * MINUTE)).toBe(last);
+    expect(resolveIfExpired(last, last.changedAt + 30 * MINUTE)).toMatchObject({ state: 'resolved' });
   });
 
   test('what comes back hours later is new', () => {
@@ -262,27 +262,27 @@ describe('silences', () => {
   const of = (...news: News[]) => lived([[0, ...news]]).all[0]!;
 
   test('a node, a guest or a kind, each for itself and together', () => {
-    expect(silencedBy(of(node()), [{ ...silence, node: 'ovh2' }])).toBe('silenced: node ovh2, new RAM');
-    expect(silencedBy(of(node()), [{ ...silence, node: 'ovh3' }])).toBeUndefined();
-    expect(silencedBy(of(backup(103)), [{ ...silence, vmid: 103, kind: 'backup-failed' }])).toBeDefined();
-    expect(silencedBy(of(backup(103)), [{ ...silence, vmid: 103, kind: 'backup-too-old' }])).toBeUndefined();
+    expect(silencedReason(of(node()), [{ ...silence, node: 'ovh2' }])).toBe('silenced: node ovh2, new RAM');
+    expect(silencedReason(of(node()), [{ ...silence, node: 'ovh3' }])).toBeUndefined();
+    expect(silencedReason(of(backup(103)), [{ ...silence, vmid: 103, kind: 'backup-failed' }])).toBeDefined();
+    expect(silencedReason(of(backup(103)), [{ ...silence, vmid: 103, kind: 'backup-too-old' }])).toBeUndefined();
   });
 
   test('a storage that may be away, but not the backups that fail for it', () => {
     const away = (incident: string) =>
       of({ ...backup(0), kind: 'storage-offline', incident, facts: { storage: 'nas' }, guests: [] });
     const nas = [{ ...silence, storage: 'nas' }];
-    expect(silencedBy(away('storage/nas'), nas)).toBe('silenced: storage nas, new RAM');
-    expect(silencedBy(away('storage/ovh1/nas'), nas)).toBeDefined();
-    expect(silencedBy(away('storage/nas2'), nas)).toBeUndefined();
-    expect(silencedBy(of(backup(103, { facts: { storage: 'nas' } })), nas)).toBeUndefined();
+    expect(silencedReason(away('storage/nas'), nas)).toBe('silenced: storage nas, new RAM');
+    expect(silencedReason(away('storage/ovh1/nas'), nas)).toBeDefined();
+    expect(silencedReason(away('storage/nas2'), nas)).toBeUndefined();
+    expect(silencedReason(of(backup(103, { facts: { storage: 'nas' } })), nas)).toBeUndefined();
   });
 
   test('a group is silent only when all of it is', () => {
     const both = of(backup(103), backup(117));
-    expect(silencedBy(both, [{ ...silence, vmid: 103 }])).toBeUndefined();
+    expect(silencedReason(both, [{ ...silence, vmid: 103 }])).toBeUndefined();
     expect(
-      silencedBy(both, [
+      silencedReason(both, [
         { ...silence, vmid: 103 },
         { ...silence, vmid: 117 },
       ]),
@@ -293,6 +293,6 @@ describe('silences', () => {
         { vmid: 117, result: 'ok' },
       ],
     });
-    expect(silencedBy(of(run), [{ ...silence, vmid: 103 }])).toBeDefined();
+    expect(silencedReason(of(run), [{ ...silence, vmid: 103 }])).toBeDefined();
   });
 });

@@ -1,9 +1,9 @@
 import { afterEach, expect, test } from 'vitest';
 import { addCeph } from '../../adapters/simulator/systems/ceph.ts';
 import { sharedOptions } from '../../handlers/parts/options.ts';
-import { requestSide } from '../../src/bot-parts.ts';
+import { buildRequestPipeline } from '../../src/bot-parts.ts';
 import type { Card } from '../../src/core/card.ts';
-import { wordsOf } from '../../src/core/text/said.ts';
+import { cardTextAsString } from '../../src/core/text/said.ts';
 import { OPS, openWorld, type World } from '../fakes/bot-world.ts';
 
 /** A node with Ceph disks loses power. People act in Proxmox as well as in chat, and no card contradicts another. */
@@ -109,13 +109,13 @@ test('a request that needs the node says the order, and so do the notices of a b
   const outbox = { show: async (_key: string, _place: unknown, card: Card) => void posted.push(card) };
   const { config, store, clock } = world;
   const follower = { config, store, clock, chats: [], clusters: [], ssh: [], commands: [], sharedOptions, judge: {} };
-  const { notices } = requestSide(follower as never, outbox as never, undefined);
+  const { notices } = buildRequestPipeline(follower as never, outbox as never, undefined);
   const card: Card = { title: 'Something hangs', tone: 'warning', lines: ['Next: reboot ovh2.'] };
   await notices.post('off', { key: 'first', card });
   world.simulator.world.state.ha.resources.get('ct:103')!.failback = 0;
   await goesOn(20);
   await notices.post('off', { key: 'second', card });
-  expect(posted.map(({ lines = [] }) => wordsOf(lines[0]!))).toEqual([
+  expect(posted.map(({ lines = [] }) => cardTextAsString(lines[0]!))).toEqual([
     expect.stringMatching(/^Next: keep ovh2 OFF/),
     'Next: reboot ovh2.',
   ]);

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { heededCard, heededNews, type NodeOrders } from '../../src/core/keep-off.ts';
-import { wordsOf } from '../../src/core/text/said.ts';
+import { applyOrdersToCard, applyOrdersToNews, type NodeOrders } from '../../src/core/keep-off.ts';
+import { cardTextAsString } from '../../src/core/text/said.ts';
 
 /** Steps of kinds that do not exist yet, while ovh2 must stay off. */
 
@@ -12,7 +12,7 @@ const orders = (more: Partial<NodeOrders> = {}): NodeOrders => ({
   ...more,
 });
 const stepOf = (step: string, nodes: readonly string[] = [], given = orders()) =>
-  heededNews({ text: `Trouble\nNext: ${step}`, nodes }, given).text.replace('Trouble\nNext: ', '');
+  applyOrdersToNews({ text: `Trouble\nNext: ${step}`, nodes }, given).text.replace('Trouble\nNext: ', '');
 
 test.each([
   ['names the node', 'revive ovh2. Then press its button.', []],
@@ -48,8 +48,11 @@ test('before HA has taken its guests, nobody is sent to start the node, but its 
 });
 
 test('a card of trouble that only names the node says the order too, and leads to its alert', () => {
-  const { lines = [] } = heededCard({ title: 'ovh2 is unreachable', tone: 'warning', lines: ['3 of 4'] }, orders());
-  expect(lines.map(wordsOf)).toEqual(['3 of 4', ORDER.replace('keep', 'Keep')]);
+  const { lines = [] } = applyOrdersToCard(
+    { title: 'ovh2 is unreachable', tone: 'warning', lines: ['3 of 4'] },
+    orders(),
+  );
+  expect(lines.map(cardTextAsString)).toEqual(['3 of 4', ORDER.replace('keep', 'Keep')]);
   expect(lines[1]).toContainEqual({ says: 'alert k3f9w', to: { alert: 'k3f9w' } });
 });
 
@@ -58,6 +61,9 @@ test('without quorum the order is said, and only the other nodes are to be broug
   expect(stepOf(step, ['ovh2', 'ovh4'], orders({ hasNoQuorum: true }))).toBe(
     `${ORDER} Check the network between the nodes. Bring back ovh4, which is unreachable.`,
   );
-  const { lines = [] } = heededCard({ title: 'Quorum LOST on cluster off', tone: 'bad', lines: ['1 of 4'] }, orders());
-  expect(lines.map(wordsOf)).toContain(ORDER.replace('keep', 'Keep'));
+  const { lines = [] } = applyOrdersToCard(
+    { title: 'Quorum LOST on cluster off', tone: 'bad', lines: ['1 of 4'] },
+    orders(),
+  );
+  expect(lines.map(cardTextAsString)).toContain(ORDER.replace('keep', 'Keep'));
 });

@@ -1,17 +1,17 @@
 import { openStore } from '../../adapters/store/index.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import type { Card } from '../../src/core/card.ts';
-import type { Place } from '../../src/core/chat.ts';
+import type { ChatPlace } from '../../src/core/chat.ts';
 import { makeLog } from '../../src/core/log.ts';
 import type { News } from '../../src/core/news.ts';
-import { wordsOf } from '../../src/core/text/said.ts';
+import { cardTextAsString } from '../../src/core/text/said.ts';
 import { Incidents } from '../../src/incidents/incidents.ts';
 import { Pagers } from '../../src/incidents/pagers.ts';
 import { listen } from '../platforms/loopback.ts';
 
 /** Alerts and a pager without a chat or a cluster, quick enough to live through a night for every kind of news. */
 
-export const textOf = ({ title, lines = [] }: Card): string => [title, ...lines.map(wordsOf)].join('\n');
+export const textOf = ({ title, lines = [] }: Card): string => [title, ...lines.map(cardTextAsString)].join('\n');
 
 export async function openNight(settings: { alerts?: object[]; fields?: object } = {}) {
   const pages: Record<string, unknown>[] = [];
@@ -33,14 +33,14 @@ export async function openNight(settings: { alerts?: object[]; fields?: object }
   /** Messages of the channel that notified, as they were when they were posted. */
   const notified: Card[] = [];
   const outbox = {
-    async show(key: string, place: Place, card: Card) {
+    async show(key: string, place: ChatPlace, card: Card) {
       const isAlarm = key.startsWith('incident/') && !key.includes('/reminder/') && place.thread === undefined;
       if (isAlarm && !(await store.message(key))) notified.push(card);
-      await store.wish({ key, place, card, at: now });
+      await store.queueMessage({ key, place, card, at: now });
       const { posted = { ...place, message: key }, version } = (await store.message(key))!;
-      await store.delivered(key, posted, version);
+      await store.markDelivered(key, posted, version);
     },
-    fate: async () => ({}),
+    firstTryResult: async () => ({}),
   };
   const log = makeLog('error');
   const incidents = new Incidents({ config, store, clock, outbox, log, known: () => true, nameOf: String });

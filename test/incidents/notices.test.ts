@@ -12,7 +12,7 @@ test('what a schedule posts does not ask to start a node that must stay off', as
     schedule: '0 0 1 1 *',
     budget: 0,
     run: (context) =>
-      context.tell({
+      context.postNotice({
         key: 'on',
         card: { title: 'ovh2 is off', tone: 'warning', lines: ['Next: switch ovh2 on again'] },
       }),

@@ -1,15 +1,15 @@
 import fc from 'fast-check';
 import { DateTime } from 'luxon';
 import { describe, expect, test } from 'vitest';
-import { nextTime, quietUntil } from '../../src/incidents/quiet-hours.ts';
+import { nextTimeOfDay, quietHoursEnd } from '../../src/incidents/quiet-hours.ts';
 
 /** Quiet hours and the digest's time, in the cluster's zone, through both changes of the clocks. */
 
 const PARIS = 'Europe/Paris';
 const at = (iso: string) => Date.parse(iso);
 const night = { from: '22:00', to: '07:00', breakThrough: false };
-const until = (hours: Parameters<typeof quietUntil>[0], iso: string) => {
-  const end = quietUntil(hours, PARIS, at(iso));
+const until = (hours: Parameters<typeof quietHoursEnd>[0], iso: string) => {
+  const end = quietHoursEnd(hours, PARIS, at(iso));
   return end === undefined ? undefined : new Date(end).toISOString();
 };
 
@@ -64,7 +64,7 @@ describe('quiet hours', () => {
         zone,
         fc.integer({ min: at('2026-01-01'), max: at('2027-12-31') }),
         (from, to, where, now) => {
-          const end = quietUntil({ from, to, breakThrough: false }, where, now);
+          const end = quietHoursEnd({ from, to, breakThrough: false }, where, now);
           if (end !== undefined) {
             expect(end).toBeGreaterThan(now);
             expect(end - now).toBeLessThanOrEqual(26 * 3_600_000);
@@ -80,9 +80,11 @@ test('the digest comes once a day by the clock, also when the clocks change', ()
   let now = at('2026-03-27T12:00:00Z');
   const days: string[] = [];
   for (let n = 0; n < 4; n += 1) {
-    now = nextTime('08:00', PARIS, now);
+    now = nextTimeOfDay('08:00', PARIS, now);
     days.push(DateTime.fromMillis(now, { zone: PARIS }).toFormat('dd HH:mm'));
   }
   expect(days).toEqual(['28 08:00', '29 08:00', '30 08:00', '31 08:00']);
-  expect(new Date(nextTime('02:30', PARIS, at('2026-10-24T12:00:00Z'))).toISOString()).toBe('2026-10-25T00:30:00.000Z');
+  expect(new Date(nextTimeOfDay('02:30', PARIS, at('2026-10-24T12:00:00Z'))).toISOString()).toBe(
+    '2026-10-25T00:30:00.000Z',
+  );
 });

@@ -4,10 +4,10 @@ import { describe, expect, test } from 'vitest';
 import { readRecording } from '../../src/cli/replay.ts';
 import type { Incident } from '../../src/core/incident.ts';
 import { incidentCard } from '../../src/incidents/card.ts';
-import { fold } from '../../src/incidents/group.ts';
-import { coverageDetector } from '../../src/monitoring/detectors/backups/coverage.ts';
+import { groupNews } from '../../src/incidents/group.ts';
+import { backupCoverageDetector } from '../../src/monitoring/detectors/backups/coverage.ts';
 import { oldestBackup } from '../../src/monitoring/detectors/backups/last-backups.ts';
-import { blankMemory, watch } from '../../src/monitoring/detectors/index.ts';
+import { blankDetectorMemory, detectNews } from '../../src/monitoring/detectors/index.ts';
 
 /** Recorded answers of real HA code through the watch and into incidents: what the channel would show. */
 
@@ -15,11 +15,11 @@ const events = fileURLToPath(new URL('../recordings/events/ha', import.meta.url)
 
 function lived(file: string) {
   const { cluster, observations } = readRecording(readFileSync(`${events}/${file}.json`, 'utf8'), file);
-  let memory = blankMemory(cluster);
+  let memory = blankDetectorMemory(cluster);
   const all = new Map<string, Incident>();
   const titles: string[] = [];
-  const take = (news: Parameters<typeof fold>[1], at: number) => {
-    for (const incident of fold([...all.values()], news, at * 1000).changed) {
+  const take = (news: Parameters<typeof groupNews>[1], at: number) => {
+    for (const incident of groupNews([...all.values()], news, at * 1000).changed) {
       all.set(incident.id, incident);
       const { title } = incidentCard(incident, {
         zone: 'Europe/Paris',
@@ -31,7 +31,7 @@ function lived(file: string) {
     }
   };
   for (const observation of observations) {
-    const seen = watch(memory, observation);
+    const seen = detectNews(memory, observation);
     memory = seen.memory;
     take(seen.news, observation.at);
     // Told once more, as after a crash between taking and noting that it was taken.
@@ -55,7 +55,7 @@ describe('recorded', () => {
     expect(text).toContain('first disable replication 103-0, 110-0 and the HA failback of 103, 110.');
     expect(titles.length).toBeGreaterThan(1);
     expect(oldestBackup(memory)).toEqual({});
-    const coverage = { ...coverageDetector.blank, good: { 110: 50, 103: 100, 999: 1 } };
+    const coverage = { ...backupCoverageDetector.initialMemory, good: { 110: 50, 103: 100, 999: 1 } };
     expect(oldestBackup({ ...memory, parts: { ...memory.parts, coverage } })).toEqual({
       backup: { vmid: 110, at: 50, name: 'metabase' },
     });

@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import type { Incident } from '../../src/core/incident.ts';
 import { isReminderDue } from '../../src/incidents/reminders.ts';
-import { type Route, routesFor } from '../../src/incidents/routes.ts';
-import { covers } from '../../src/incidents/silences.ts';
+import { type AlertRoute, routesForIncident } from '../../src/incidents/routes.ts';
+import { silenceCovers } from '../../src/incidents/silences.ts';
 import { failover, news, of, T } from './samples.ts';
 
 /** Where an incident is posted, and when somebody is reminded of it. */
 
 describe('routes', () => {
-  const route = (more: Partial<Route>): Route => ({
+  const route = (more: Partial<AlertRoute>): AlertRoute => ({
     place: { platform: 'slack', channel: 'C1' },
     severity: 'warning',
     kinds: [],
@@ -19,8 +19,10 @@ describe('routes', () => {
     ...more,
   });
   const backup = of(news({ kind: 'backup-failed', severity: 'error', incident: 'backup/1', guest: { vmid: 103 } }));
-  const to = (routes: Route[], incident = backup, tags: string[] | undefined = ['prod']) =>
-    routesFor(routes, incident, () => (tags ? { tags, pool: 'web' } : undefined)).map(({ place }) => place.channel);
+  const to = (routes: AlertRoute[], incident = backup, tags: string[] | undefined = ['prod']) =>
+    routesForIncident(routes, incident, () => (tags ? { tags, pool: 'web' } : undefined)).map(
+      ({ place }) => place.channel,
+    );
   const at = (channel: string) => ({ place: { platform: 'slack', channel } as const });
 
   test('by severity, kind, tag and pool', () => {
@@ -35,7 +37,7 @@ describe('routes', () => {
   test('a share that hangs reaches the channel, and meets the silence, of storages that are offline', () => {
     const hangs = news({ kind: 'share-trouble', severity: 'warning', incident: 'storage/share/nas' });
     expect(to([route({ ...at('s'), kinds: ['storage-*'] })], of(hangs))).toEqual(['s']);
-    expect(covers({ kind: 'storage-offline' } as never, hangs)).toBe(true);
+    expect(silenceCovers({ kind: 'storage-offline' } as never, hangs)).toBe(true);
   });
 
   test('an error that no rule takes is told all the same, and a warning is not', () => {
@@ -45,7 +47,7 @@ describe('routes', () => {
   });
 
   test('a guest nobody can look up just now is told to all who ask for tags', () => {
-    expect(routesFor([route({ ...at('dev'), tags: ['dev'] })], backup, () => undefined)).toHaveLength(1);
+    expect(routesForIncident([route({ ...at('dev'), tags: ['dev'] })], backup, () => undefined)).toHaveLength(1);
   });
 });
 

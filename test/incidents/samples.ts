@@ -1,6 +1,6 @@
 import type { Incident } from '../../src/core/incident.ts';
 import type { News } from '../../src/core/news.ts';
-import { fold } from '../../src/incidents/group.ts';
+import { groupNews } from '../../src/incidents/group.ts';
 
 /** A cluster `off` whose node ovh2 fails. 13:41:21 in Paris is 12:41:21 UTC. */
 
@@ -12,7 +12,7 @@ export const scene = {
   disabled: new Set<string>(),
 };
 
-export const of = (...news: News[]): Incident => fold([], news, T * 1000).changed[0]!;
+export const of = (...news: News[]): Incident => groupNews([], news, T * 1000).changed[0]!;
 
 export const news = (more: Partial<News>): News => ({
   kind: 'node-lost',

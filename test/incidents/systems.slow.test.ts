@@ -1,11 +1,11 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import type { Incident } from '../../src/core/incident.ts';
 import type { News } from '../../src/core/news.ts';
-import { incidentCard, offersFor } from '../../src/incidents/card.ts';
+import { incidentCard, incidentOffers } from '../../src/incidents/card.ts';
 import { dailyReportCard } from '../../src/incidents/daily-report-card.ts';
-import { blankNotes } from '../../src/incidents/daily-report-notes.ts';
-import { fold } from '../../src/incidents/group.ts';
-import { silencedBy } from '../../src/incidents/silences.ts';
+import { emptyDailyNotes } from '../../src/incidents/daily-report-notes.ts';
+import { groupNews } from '../../src/incidents/group.ts';
+import { silencedReason } from '../../src/incidents/silences.ts';
 import { cards, close, MINUTE, open, openNew, take, world } from './news-world.ts';
 import { scene, T } from './samples.ts';
 
@@ -51,7 +51,7 @@ function after(news: readonly News[], known: readonly Incident[] = []): Incident
   const all = new Map(known.map((one) => [one.id, one]));
   const from = Math.max(T * 1000, ...known.map(({ changedAt }) => changedAt));
   for (const [n, one] of news.entries())
-    for (const next of fold([...all.values()], [one], from + (n + 1) * 1000).changed) all.set(next.id, next);
+    for (const next of groupNews([...all.values()], [one], from + (n + 1) * 1000).changed) all.set(next.id, next);
   return [...all.values()];
 }
 const titles = (all: readonly Incident[]) => all.map((one) => incidentCard(one, scene).title);
@@ -72,7 +72,7 @@ test('a dead switch is one card: the cause, a line for each system, one step, an
     'Next: check that switch or line first. Do not reboot nodes or replace disks for this.',
   ]);
   expect(table?.rows).toHaveLength(16);
-  expect(offersFor(all[0]!, scene, () => true)[0]).toMatchObject({
+  expect(incidentOffers(all[0]!, scene, () => true)[0]).toMatchObject({
     command: 'system show',
     options: { system: 'network' },
   });
@@ -154,14 +154,14 @@ test('a silence holds by node, kind or storage, and not for a card with others o
   const silence = { id: 's', cluster: 'off', reason: 'works', by: 'oscar' };
   const [share] = after([trouble('share', 'nas', 'ovh1', { storage: 'nas' })]);
   for (const what of [{ node: 'ovh1' }, { kind: 'share-trouble' as const }, { storage: 'nas' }])
-    expect(silencedBy(share!, [{ ...silence, ...what }])).toContain('silenced');
-  expect(silencedBy(after(deadSwitch)[0]!, [{ ...silence, node: 'ovh1' }])).toBeUndefined();
+    expect(silencedReason(share!, [{ ...silence, ...what }])).toContain('silenced');
+  expect(silencedReason(after(deadSwitch)[0]!, [{ ...silence, node: 'ovh1' }])).toBeUndefined();
 });
 
 test('only the report of Monday has a line of advice', () => {
   const advice = [{ key: 'ceph/size', says: 'Two copies', next: 'keep three.' }];
   const systems = [{ system: 'ceph' as const, title: 'Ceph', state: 'OK', seenAt: T, troubles: [], advice }];
-  const calm = { ...scene, cluster: 'off', notes: blankNotes(0), incidents: [], silences: [], systems };
+  const calm = { ...scene, cluster: 'off', notes: emptyDailyNotes(0), incidents: [], silences: [], systems };
   const on = (day: number) => dailyReportCard({ ...calm, now: Date.UTC(2026, 10, day, 8) }).lines;
   expect(on(16)).toEqual([...on(17)!, 'Advice on Ceph (1): {root}rules check']);
 });

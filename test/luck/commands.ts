@@ -1,10 +1,10 @@
-import type { Guest } from '../../adapters/simulator/cluster/state.ts';
+import type { SimulatedGuest } from '../../adapters/simulator/cluster/state.ts';
 import type { Simulator } from '../../adapters/simulator/index.ts';
 import type { Dice } from './dice.ts';
 
 /** What somebody might type with the cluster as it is. Some of it is refused, and that is part of the story. */
 
-const nounOf = ({ kind }: Guest): string => (kind === 'lxc' ? 'ct' : 'vm');
+const nounOf = ({ kind }: SimulatedGuest): string => (kind === 'lxc' ? 'ct' : 'vm');
 
 export function someCommand(simulator: Simulator, dice: Dice): string {
   const pressing = whatPresses(simulator, dice);

@@ -1,6 +1,6 @@
 import { DateTime } from 'luxon';
-import { guestsOf } from '../../adapters/simulator/api/backup.ts';
-import type { Guest, Volume } from '../../adapters/simulator/cluster/state.ts';
+import { vmidsOfBackupJob } from '../../adapters/simulator/api/backup.ts';
+import type { SimulatedGuest, SimulatedVolume } from '../../adapters/simulator/cluster/state.ts';
 import type { Simulator } from '../../adapters/simulator/index.ts';
 
 /**
@@ -33,7 +33,7 @@ const ONCE = ['create', 'restore', 'backup', 'resize', 'reboot', 'migrate'];
 
 /** The disk that a node kept when its guest was recovered elsewhere. */
 interface NewerCopy {
-  readonly disk: Volume;
+  readonly disk: SimulatedVolume;
   readonly sent: number | undefined;
   readonly since: number;
 }
@@ -42,8 +42,8 @@ export class Promises {
   readonly #simulator: Simulator;
   readonly #deeds: Deed[] = [];
   /** Backups that no job was to expire, each with the number of deeds before it became one. */
-  readonly #keepsakes = new Map<Volume, number>();
-  readonly #known = new Set<Volume>();
+  readonly #keepsakes = new Map<SimulatedVolume, number>();
+  readonly #known = new Set<SimulatedVolume>();
   #newer: NewerCopy[] = [];
   #guests = new Map<number, GuestState>();
   #homes = new Map<number, string>();
@@ -76,7 +76,7 @@ export class Promises {
     return broken;
   }
 
-  #stateOf(guest: Guest): GuestState {
+  #stateOf(guest: SimulatedGuest): GuestState {
     const { state } = this.#simulator.world;
     const { vmid, kind, config, pending, snapshots, node, running } = guest;
     const pool = [...state.pools].find(([, { vms }]) => vms.includes(vmid))?.[0];
@@ -98,7 +98,7 @@ export class Promises {
 
   #isInJob(vmid: number): boolean {
     const { state } = this.#simulator.world;
-    return [...state.backupJobs.values()].some((job) => guestsOf(job, state).includes(vmid));
+    return [...state.backupJobs.values()].some((job) => vmidsOfBackupJob(job, state).includes(vmid));
   }
 
   #keepLast(): number {
@@ -201,5 +201,5 @@ export class Promises {
   }
 }
 
-const dayOf = ({ ctime }: Volume): string =>
+const dayOf = ({ ctime }: SimulatedVolume): string =>
   DateTime.fromSeconds(ctime, { zone: 'Europe/Paris', locale: 'en-US' }).toFormat('d LLL yyyy');

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import type { Card, Link } from '../../src/core/card.ts';
-import type { Chat, Place, Posted } from '../../src/core/chat.ts';
+import type { Card, CardLink } from '../../src/core/card.ts';
+import type { Chat, ChatPlace, PostedMessage } from '../../src/core/chat.ts';
 import { chatWithPrefix } from '../../src/messages/command-prefix.ts';
 import { linkFinder } from '../../src/messages/links.ts';
 
 /** The same request in #ops on Slack, where it was asked, and on Discord; the alert only on Discord. */
-const posted: Readonly<Record<string, Posted>> = {
+const posted: Readonly<Record<string, PostedMessage>> = {
   'card/r1': { platform: 'slack', channel: 'C0OPS', message: '17.42' },
   'card/r1/discord:100000000000000077': { platform: 'discord', channel: '100000000000000077', message: '99' },
   'card/own': { platform: 'slack', channel: 'D0ALICE', message: '17.43' },
@@ -40,8 +40,8 @@ const find = linkFinder({
       }) as never,
   },
 });
-const ops: Place = { platform: 'slack', channel: 'C0OPS' };
-const request = (id: string): Link['to'] => ({ request: id });
+const ops: ChatPlace = { platform: 'slack', channel: 'C0OPS' };
+const request = (id: string): CardLink['to'] => ({ request: id });
 
 test('a link leads to the message on the reader’s own platform', async () => {
   expect(await find(request('r1'), ops)).toBe('https://slack/C0OPS/17.42');
@@ -63,7 +63,7 @@ test('an address that came with a text is thrown away', async () => {
   let shown: Card | undefined;
   const chat = {
     platform: 'slack',
-    post: async (place: Place, card: Card) => {
+    post: async (place: ChatPlace, card: Card) => {
       shown = card;
       return { ...place, message: '1' };
     },

@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
 import type { Card } from '../../src/core/card.ts';
-import type { Chat, Place, Posted } from '../../src/core/chat.ts';
+import type { Chat, ChatPlace, PostedMessage } from '../../src/core/chat.ts';
 import { chatWithPrefix } from '../../src/messages/command-prefix.ts';
 
-const place: Place = { platform: 'slack', channel: 'C1' };
+const place: ChatPlace = { platform: 'slack', channel: 'C1' };
 const names: Readonly<Record<string, string>> = { 'slack:U0NINA': 'nina', 'discord:42': 'vera' };
 
 /** What reaches the platform of a card. */
 async function posted(card: Card): Promise<Card | undefined> {
   let shown: Card | undefined;
-  const post = async (_: Place, made: Card): Promise<Posted> => {
+  const post = async (_: ChatPlace, made: Card): Promise<PostedMessage> => {
     shown = made;
     return { ...place, message: '1' };
   };

@@ -3,7 +3,7 @@ import { configSchema } from '../../src/config/schema.ts';
 import type { Card } from '../../src/core/card.ts';
 import type { Notice } from '../../src/core/schedule.ts';
 import { defineSchedule } from '../../src/core/schedule.ts';
-import { places } from '../../src/messages/places.ts';
+import { noticePlaces } from '../../src/messages/places.ts';
 import { OPS, openWorld, PEOPLE, type World } from '../fakes/bot-world.ts';
 
 /** Messages of the bot's own accord, and the buttons that help. */
@@ -15,7 +15,7 @@ const teller = defineSchedule({
   summary: 'Tells what the tests say',
   schedule: '0 4 1 1 *',
   budget: 0,
-  run: ({ tell }) => tell(notice),
+  run: ({ postNotice }) => postNotice(notice),
 });
 
 const down: Notice = {
@@ -130,7 +130,10 @@ test('two presses are two requests, as two typed lines are, and one delivery is 
 
 test('alerts go where the config says, or else to the cluster’s first channel, or nowhere', () => {
   const at = (cluster: object, chats: object = {}) =>
-    places(configSchema.parse({ clusters: { off: { urls: ['https://a'], token: 'x', ...cluster } }, ...chats }), 'off');
+    noticePlaces(
+      configSchema.parse({ clusters: { off: { urls: ['https://a'], token: 'x', ...cluster } }, ...chats }),
+      'off',
+    );
   const slack = { slack: { botToken: 'x', appToken: 'y' } };
   const discord = { discord: { botToken: 'x', guild: '123456789012345678' } };
   expect(at({ alerts: [{ slack: 'C1' }, { discord: '1' }, { web: 'ops' }], channels: ['C2'] })).toEqual([

@@ -1,16 +1,16 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { openStore, type SqlStore } from '../../adapters/store/index.ts';
 import type { Card } from '../../src/core/card.ts';
-import type { Chat, Place, Posted } from '../../src/core/chat.ts';
+import type { Chat, ChatPlace, PostedMessage } from '../../src/core/chat.ts';
 import type { Clock } from '../../src/core/clock.ts';
-import { Failed, type FailureKind, failure, type Sent } from '../../src/core/failure.ts';
+import { Failed, type FailureKind, failure, type SentState } from '../../src/core/failure.ts';
 import { makeLog } from '../../src/core/log.ts';
-import { elsewhere } from '../../src/messages/fallback.ts';
+import { createFallbackFinder } from '../../src/messages/fallback.ts';
 import { Outbox } from '../../src/messages/outbox.ts';
 
-const place: Place = { platform: 'slack', channel: 'C1' };
+const place: ChatPlace = { platform: 'slack', channel: 'C1' };
 const card = (title: string): Card => ({ title, tone: 'plain' });
-const down = (sent: Sent, kind: FailureKind = 'unavailable') =>
+const down = (sent: SentState, kind: FailureKind = 'unavailable') =>
   new Failed(failure(kind, { what: 'not posted', why: 'Slack is away', next: 'wait', sent }));
 
 /** Time stands still until a test lets it pass. */
@@ -49,7 +49,7 @@ function scriptedChat(platform: 'slack' | 'discord' = 'slack') {
   const calls: string[] = [];
   /** What the next calls meet: an error before or after the message exists, or a gate to wait at. */
   const script: { readonly error?: Failed; readonly stored?: boolean; readonly gate?: Promise<void> }[] = [];
-  const put = (key: string, made: Card): Posted => {
+  const put = (key: string, made: Card): PostedMessage => {
     const message = `m${room.size + 1}`;
     room.set(message, { key, card: made });
     return { platform, channel: 'C1', message };
@@ -59,7 +59,7 @@ function scriptedChat(platform: 'slack' | 'discord' = 'slack') {
     start: async () => undefined,
     stop: async () => undefined,
     groupsOf: async () => [],
-    lastGroupsOf: () => [],
+    lastKnownGroupsOf: () => [],
     async post(_place, made, key, perhaps) {
       calls.push(`post ${key} ${made.title}${perhaps ? ' perhaps' : ''}`);
       const next = script.shift();
@@ -220,7 +220,7 @@ describe('messages that must arrive', () => {
     await waiting(1);
     await outbox.show('never', place, card('never'));
     await waiting(2);
-    await store.wish({ key: 'fresh', place, card: card('fresh'), at: clock.now() + 1 });
+    await store.queueMessage({ key: 'fresh', place, card: card('fresh'), at: clock.now() + 1 });
     outbox.stop();
     await outbox.settled();
     expect(slack.shows()).toEqual(['lost: lost']);
@@ -344,18 +344,18 @@ describe('messages that must arrive', () => {
   test('a test alert that is refused is not posted later', async () => {
     slack.script.push({ error: down('refused', 'refused') });
     await outbox.show('incident/test-1/slack/C1', place, card('TEST ALERT'));
-    expect(await outbox.fate('incident/test-1/slack/C1')).toEqual({ why: 'Slack is away' });
+    expect(await outbox.firstTryResult('incident/test-1/slack/C1')).toEqual({ why: 'Slack is away' });
     await outbox.settled();
     expect(slack.calls).toHaveLength(1);
-    expect(await outbox.fate('incident/test-1/slack/C1')).toEqual({ why: 'Slack is away' });
+    expect(await outbox.firstTryResult('incident/test-1/slack/C1')).toEqual({ why: 'Slack is away' });
   });
 
   test('whoever waits for it hears what became of a message', async () => {
     await outbox.show('good', place, card('one'));
-    expect((await outbox.fate('good')).posted).toMatchObject({ channel: 'C1' });
+    expect((await outbox.firstTryResult('good')).posted).toMatchObject({ channel: 'C1' });
     slack.script.push({ error: down('refused', 'refused') });
     await outbox.show('bad', place, card('two'));
-    expect(await outbox.fate('bad')).toEqual({ why: 'Slack is away' });
+    expect(await outbox.firstTryResult('bad')).toEqual({ why: 'Slack is away' });
   });
 
   test('no wish is forgotten, not even one that comes as a delivery is just ending', async () => {
@@ -368,8 +368,8 @@ describe('messages that must arrive', () => {
           if (typeof value !== 'function') return value;
           return async (...args: unknown[]) => {
             const result: unknown = await value.apply(target, args);
-            if (name === 'wish' && JSON.stringify(args).includes('two')) await told.promise;
-            if (name === 'delivered') {
+            if (name === 'queueMessage' && JSON.stringify(args).includes('two')) await told.promise;
+            if (name === 'markDelivered') {
               let after = Promise.resolve();
               for (let turn = 0; turn < turns; turn += 1) after = after.then(() => undefined);
               void after.then(told.resolve);
@@ -394,7 +394,7 @@ describe('messages that must arrive', () => {
   });
 
   test('a message for a platform that is not configured any more stays and harms nobody', async () => {
-    await store.wish({ key: 'old', place: { platform: 'discord', channel: '1' }, card: card('x'), at: 1 });
+    await store.queueMessage({ key: 'old', place: { platform: 'discord', channel: '1' }, card: card('x'), at: 1 });
     await outbox.show('k', place, card('one'));
     await outbox.resume();
     await outbox.settled();
@@ -403,7 +403,7 @@ describe('messages that must arrive', () => {
   });
 
   describe('in a thread', () => {
-    const thread: Place = { ...place, thread: '1.1' };
+    const thread: ChatPlace = { ...place, thread: '1.1' };
 
     test('nothing overtakes what was said before it while the platform is away', async () => {
       slack.script.push({ error: down('no') });
@@ -456,7 +456,7 @@ describe('messages that must arrive', () => {
 
   describe('when a platform stays away', () => {
     const key = 'incident/k3f9/slack:C1';
-    const there: Place = { platform: 'discord', channel: '42' };
+    const there: ChatPlace = { platform: 'discord', channel: '42' };
     let discord: ReturnType<typeof scriptedChat>;
     const config = { clusters: { off: { alerts: [{ slack: 'C1' }, { discord: '42' }] } } } as never;
 
@@ -464,7 +464,7 @@ describe('messages that must arrive', () => {
       discord = scriptedChat('discord');
       const log = makeLog('silent');
       const chats = [slack.chat, discord.chat];
-      outbox = new Outbox({ store, chats, clock, log, limit: 20_000, elsewhere: elsewhere(config) });
+      outbox = new Outbox({ store, chats, clock, log, limit: 20_000, elsewhere: createFallbackFinder(config) });
       for (let n = 0; n < 5; n += 1) slack.script.push({ error: down('no') });
     });
 
@@ -522,9 +522,9 @@ describe('messages that must arrive', () => {
       await fails();
       await until(() => discord.shows().length === 1);
       expect(discord.shows()).toEqual(['incident/k3f9/discord:42: ovh2 is lost']);
-      expect(elsewhere(config)('request/r1', place)).toBeUndefined();
-      expect(elsewhere(config)(key, { ...place, thread: '1.1' })).toBeUndefined();
-      expect(elsewhere(config)(key, { ...place, channel: 'C2' })).toBeUndefined();
+      expect(createFallbackFinder(config)('request/r1', place)).toBeUndefined();
+      expect(createFallbackFinder(config)(key, { ...place, thread: '1.1' })).toBeUndefined();
+      expect(createFallbackFinder(config)(key, { ...place, channel: 'C2' })).toBeUndefined();
     });
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { longestGap } from '../../src/core/pve/backup-jobs.ts';
+import { longestGapBetweenRuns } from '../../src/core/pve/backup-jobs.ts';
 import { saidOf } from './cases.ts';
 import { gistOf, Living } from './living.ts';
 import { T0, Timeline } from './timeline.ts';
@@ -143,7 +143,7 @@ test.each([
   ['*-1 02:00', 31],
   ['sun 02:00', 7],
 ])('%s leaves at most %i days between two backups', (schedule, days) => {
-  expect(longestGap(schedule) / DAY).toBe(days);
+  expect(longestGapBetweenRuns(schedule) / DAY).toBe(days);
 });
 
 test('of a night whose run Proxmox skips, since the clocks skip its hour, nothing is told until the next one is missed', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { alsoLook } from '../../src/monitoring/detectors/detector-list.ts';
+import { followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';
 import { saidOf } from './cases.ts';
 import { gistOf, Living } from './living.ts';
 import { good, lines } from './vzdump-lines.ts';
@@ -85,7 +85,7 @@ test('a failed backup to one storage is not over by a good one to another', () =
 test('a long backup that gets on is told after a day, and when it ends', () => {
   const watch = new Living();
   watch.sees('/cluster/tasks', [row(NOW)], NOW + 60);
-  expect(alsoLook(watch.memory.parts, NOW + 7 * HOUR)).toContain(log(NOW));
+  expect(followUpEndpoints(watch.memory.parts, NOW + 7 * HOUR)).toContain(log(NOW));
   for (let hour = 1; hour < 24; hour += 1) {
     watch.sees('/cluster/tasks', [row(NOW)], NOW + hour * HOUR);
     watch.sees(

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { backupNews, verdictOf } from '../../src/monitoring/detectors/backups/news.ts';
+import { backupRunNews, classifyBackupRun } from '../../src/monitoring/detectors/backups/news.ts';
 import { readVzdumpLog } from '../../src/monitoring/detectors/backups/vzdump-log.ts';
 import { Living } from './living.ts';
 import { bad, command, good, lines } from './vzdump-lines.ts';
@@ -30,7 +30,7 @@ const frozen = (vmid: number, ...said: string[]) => [
 /** The text of a run with that log. */
 function textOf(exit: string, ...log: string[]): string {
   const read = readVzdumpLog(log);
-  return backupNews(verdictOf(read, exit), read, { node: 'ovh2' }, { guests: {} }).text;
+  return backupRunNews(classifyBackupRun(read, exit), read, { node: 'ovh2' }, { guests: {} }).text;
 }
 
 describe('a guest that a backup left frozen', () => {

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { readRecording, replay } from '../../src/cli/replay.ts';
-import { changeOf } from '../../src/incidents/escalation.ts';
-import { fold } from '../../src/incidents/group.ts';
+import { findNotifiableChange } from '../../src/incidents/escalation.ts';
+import { groupNews } from '../../src/incidents/group.ts';
 import { groupCard } from '../../src/incidents/group-card.ts';
-import { listsOfServer, logsOfServer } from '../../src/monitoring/detectors/detector-list.ts';
-import { hostBackups } from '../../src/monitoring/host-backups.ts';
+import { backupServerListsToAsk, backupServerLogsToAsk } from '../../src/monitoring/detectors/detector-list.ts';
+import { readHostBackups } from '../../src/monitoring/host-backups.ts';
 import { gistOf, Living } from './living.ts';
 
 /** What a backup server does by itself, as its task list and the logs of its tasks tell it. */
@@ -26,12 +26,12 @@ const task = (type: string, id: string, status: string, start = NOW - 600) => {
 function said(type: string, id: string, status: string, log: readonly string[] | undefined): [string, string] {
   const watch = new Living();
   const [first] = watch.sees('/nodes/localhost/tasks?limit=500', [task(type, id, status)], NOW, PBS);
-  const [endpoint, ...more] = logsOfServer(watch.memory.parts, 'Vault');
+  const [endpoint, ...more] = backupServerLogsToAsk(watch.memory.parts, 'Vault');
   expect(more).toEqual([]);
-  expect(logsOfServer(watch.memory.parts, 'other')).toEqual([]);
+  expect(backupServerLogsToAsk(watch.memory.parts, 'other')).toEqual([]);
   const lines = log?.map((t, n) => ({ n: n + 1, t }));
   const then = watch.sees(endpoint!, lines, NOW + 1, { ...PBS, ...(log ? {} : { status: 403 }) });
-  expect(logsOfServer(watch.memory.parts, 'Vault')).toEqual([]);
+  expect(backupServerLogsToAsk(watch.memory.parts, 'Vault')).toEqual([]);
   return [(then[0] ?? first!).text, first!.text];
 }
 
@@ -132,10 +132,10 @@ function server(watch = new Living(), name = 'Vault') {
     ran: (...tasks: ReturnType<typeof task>[]) => answers('/nodes/localhost/tasks', tasks),
     logs: (...lines: string[]) =>
       answers(
-        logsOfServer(watch.memory.parts, name).at(-1)!,
+        backupServerLogsToAsk(watch.memory.parts, name).at(-1)!,
         lines.map((t) => ({ t: `2026-12-11T14:30:00+01:00: ${t}` })),
       ),
-    asks: () => listsOfServer(watch.memory.parts, name, at),
+    asks: () => backupServerListsToAsk(watch.memory.parts, name, at),
   };
 }
 
@@ -230,9 +230,9 @@ describe('with the list of tasks alone', () => {
     const pbs = server();
     const said = runs.map(([id, status], day) => pbs.ran(listed(type, id, status, NOW + day * DAY)));
     const news = pbs.watch.news.filter(({ incident }) => incident.startsWith('pbs/'));
-    const [before] = fold([], news.slice(0, -1), 0).changed;
-    const [now] = fold(before ? [before] : [], news.slice(-1), DAY * 1000).changed;
-    return { said: said.at(-1)![0], notifies: Boolean(before && now && changeOf(before, now, DAY * 1000)) };
+    const [before] = groupNews([], news.slice(0, -1), 0).changed;
+    const [now] = groupNews(before ? [before] : [], news.slice(-1), DAY * 1000).changed;
+    return { said: said.at(-1)![0], notifies: Boolean(before && now && findNotifiableChange(before, now, DAY * 1000)) };
   }
   const [FIRST, SECOND] = ['tank:vm/201/6B2A0000', 'tank:vm/202/6B2A0100'];
 
@@ -345,6 +345,8 @@ test('a datastore in maintenance hides only its own host backups', async () => {
     const answer = endpoint in answers ? { status: 200, data: answers[endpoint] } : { status: 400, error: 'offline' };
     return { at: NOW, ...PBS, endpoint, ...answer };
   };
-  const { data } = await hostBackups([{ name: 'Vault', read, look: async () => [], close: async () => undefined }]);
+  const { data } = await readHostBackups([
+    { name: 'Vault', read, observe: async () => [], close: async () => undefined },
+  ]);
   expect(data).toMatchObject([{ unread: 'PBS Vault, usb: offline' }, { id: 'pve1' }]);
 });

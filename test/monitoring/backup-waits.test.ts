@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { TaskFindings } from '../../adapters/proxmox/task-findings.ts';
 import { dailyReportCard } from '../../src/incidents/daily-report-card.ts';
-import { blankNotes, noted } from '../../src/incidents/daily-report-notes.ts';
+import { addToDailyNotes, emptyDailyNotes } from '../../src/incidents/daily-report-notes.ts';
 import { Living } from './living.ts';
 import { bad, good, lines } from './vzdump-lines.ts';
 
@@ -89,14 +89,14 @@ test.each([
 
 test('a start or a restore that fails for its id map says so', () => {
   const findings = new TaskFindings();
-  for (const line of ID_MAP) findings.hear(line);
+  for (const line of ID_MAP) findings.readLine(line);
   expect(findings.cause('unable to restore CT 101')).toEqual([WRONG_MAP]);
 });
 
 test('the daily report has each warning of a backup in its own words', () => {
   const warned = (vmid: number, words: string) => good(vmid).toSpliced(3, 0, `WARN: ${words}`);
   const log = [...warned(101, 'old EFI disk'), ...warned(102, 'no notes'), 'TASK WARNINGS: 2'];
-  const notes = noted(blankNotes(0), cluster().ran(NOW, 'WARNINGS: 2', log));
+  const notes = addToDailyNotes(emptyDailyNotes(0), cluster().ran(NOW, 'WARNINGS: 2', log));
   const scene = { cluster: 'off', zone: 'UTC', now: NOW * 1000, incidents: [], silences: [], nameOf: String };
   expect(dailyReportCard({ ...scene, notes }).lines).toEqual([
     'Backups: 2 guests OK',

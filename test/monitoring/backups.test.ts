@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { jobOf, readJobs } from '../../src/monitoring/detectors/backups/jobs.ts';
+import { findBackupJobId, readMonitoredBackupJobs } from '../../src/monitoring/detectors/backups/jobs.ts';
 import { readVzdumpLog } from '../../src/monitoring/detectors/backups/vzdump-log.ts';
-import { alsoLook } from '../../src/monitoring/detectors/detector-list.ts';
+import { followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';
 import { answers, gistOf, Living, recordings } from './living.ts';
 import { bad, command, good, lines } from './vzdump-lines.ts';
 
@@ -34,11 +34,11 @@ describe('a backup run', () => {
   test('is told once, when its log is read, over restarts and lists without end', () => {
     const watch = new Living();
     expect(watch.sees(LIST, [row('RUNNING')], START + 10)).toEqual([]);
-    expect(alsoLook(watch.memory.parts, START + 70)).toEqual([
+    expect(followUpEndpoints(watch.memory.parts, START + 70)).toEqual([
       `/nodes/ovh1/tasks/${encodeURIComponent(upid())}/status`,
     ]);
     expect(watch.sees(LIST, [row('job errors')], START + 310)).toEqual([]);
-    expect(alsoLook(watch.memory.parts, START + 320)).toEqual([log()]);
+    expect(followUpEndpoints(watch.memory.parts, START + 320)).toEqual([log()]);
     const [told] = watch.sees(log(), partial, START + 320);
     expect(told).toMatchObject({
       kind: 'backup-partial',
@@ -251,19 +251,19 @@ describe('a backup run', () => {
     const watch = new Living();
     const rows = [row('OK'), row('job errors', START - 3 * 86_400)];
     watch.sees(LIST, rows, START + 600);
-    expect(alsoLook(watch.memory.parts, START + 600)).toEqual([log()]);
+    expect(followUpEndpoints(watch.memory.parts, START + 600)).toEqual([log()]);
   });
 });
 
 describe('the job behind a run', () => {
-  const jobs = readJobs([
+  const jobs = readMonitoredBackupJobs([
     { id: 'nightly', storage: 'backups', all: '1', enabled: 1, schedule: '02:00', 'next-run': START - 2 + 86_400 },
     { id: 'evening', storage: 'backups', all: 1, enabled: 1, schedule: '20:00', 'next-run': START + 18 * 3600 },
     { id: 'some', storage: 'pbs', vmid: '104,201', node: 'ovh3', schedule: 'sun 04:15' },
   ]);
   const run = (text: string, more = {}) => {
     const { command: read } = readVzdumpLog([`INFO: starting new backup job: vzdump ${text}`]);
-    return jobOf(jobs, { node: 'ovh1', start: START, user: 'root@pam', command: read!, ...more });
+    return findBackupJobId(jobs, { node: 'ovh1', start: START, user: 'root@pam', command: read!, ...more });
   };
 
   test('is found by its command line, and among equal ones by the hour, also when the clocks were changed', () => {

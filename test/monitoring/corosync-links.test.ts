@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { linksEvery, QUORUM_FACTS } from '../../src/monitoring/detectors/corosync-links.ts';
+import { corosyncPollInterval, QUORUM_FACTS_ENDPOINT } from '../../src/monitoring/detectors/corosync-links.ts';
 import { gistOf, Living } from './living.ts';
 
 /** Corosync links that are cut while another still holds: only the nodes themselves tell. */
@@ -26,7 +26,7 @@ function cluster(count = 3) {
   watch.sees('/cluster/status', members(count), NOW);
   const asks = (at: number, views: Readonly<Record<string, readonly string[]>>) => {
     const data = Object.fromEntries(Object.entries(views).map(([via, cut]) => [via, told(via, cut, count)]));
-    return gistOf(watch.sees(QUORUM_FACTS, data, NOW + at, { via: 'ssh' }));
+    return gistOf(watch.sees(QUORUM_FACTS_ENDPOINT, data, NOW + at, { via: 'ssh' }));
   };
   return { watch, asks };
 }
@@ -38,17 +38,17 @@ describe('a corosync link', () => {
   test('that is cut is told once, with the node it is cut at, and when it is whole again', () => {
     const { watch, asks } = cluster();
     expect(asks(0, fine)).toEqual([]);
-    expect(linksEvery(watch.memory.parts, 300)).toBe(300);
+    expect(corosyncPollInterval(watch.memory.parts, 300)).toBe(300);
     expect(asks(300, cable)).toEqual([]);
-    expect(linksEvery(watch.memory.parts, 300)).toBe(30);
+    expect(corosyncPollInterval(watch.memory.parts, 300)).toBe(30);
     expect(asks(330, cable)).toEqual(['link-down warning opens']);
     expect(watch.news.at(-1)).toMatchObject({ node: 'ovh2', startedAt: NOW + 300, facts: { link: 1 } });
     expect(watch.news.at(-1)!.text).toContain('Corosync link 1 DOWN at ovh2');
-    expect(linksEvery(watch.memory.parts, 300)).toBe(300);
+    expect(corosyncPollInterval(watch.memory.parts, 300)).toBe(300);
     expect(asks(360, cable)).toEqual([]);
     expect(asks(390, fine)).toEqual(['link-up info ends']);
     expect(watch.news.at(-1)?.unseen).toBeUndefined();
-    expect(linksEvery(watch.memory.parts, 300)).toBe(300);
+    expect(corosyncPollInterval(watch.memory.parts, 300)).toBe(300);
   });
 
   test('that comes back by itself is no news', () => {
@@ -77,7 +77,7 @@ describe('a corosync link', () => {
     asks(0, cable);
     asks(30, cable);
     const ovh1 = { quorate: true, links: told('ovh1', []).links.slice(0, 1) };
-    expect(watch.sees(QUORUM_FACTS, { ovh1 }, NOW + 60, { via: 'ssh' })).toMatchObject([
+    expect(watch.sees(QUORUM_FACTS_ENDPOINT, { ovh1 }, NOW + 60, { via: 'ssh' })).toMatchObject([
       { unseen: true, text: 'Corosync link 1 at ovh2: the link or a node was removed' },
     ]);
   });
@@ -105,6 +105,6 @@ describe('a corosync link', () => {
     const { watch, asks } = cluster();
     asks(0, cable);
     asks(30, cable);
-    expect(watch.sees(QUORUM_FACTS, data, NOW + 60, { via: 'ssh' })).toEqual([]);
+    expect(watch.sees(QUORUM_FACTS_ENDPOINT, data, NOW + 60, { via: 'ssh' })).toEqual([]);
   });
 });

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { Incident } from '../../src/core/incident.ts';
-import { blankNotes, noted } from '../../src/incidents/daily-report-notes.ts';
-import { fold } from '../../src/incidents/group.ts';
-import { alsoLook } from '../../src/monitoring/detectors/detector-list.ts';
+import { addToDailyNotes, emptyDailyNotes } from '../../src/incidents/daily-report-notes.ts';
+import { groupNews } from '../../src/incidents/group.ts';
+import { followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';
 import { saidOf } from './cases.ts';
 import { gistOf, Living } from './living.ts';
 
@@ -149,13 +149,13 @@ describe('of two different mails of one node', () => {
   test.each(pairs)('%s and then %s, neither takes the place of the other', (a, b) => {
     const watch = new Living();
     let all: readonly Incident[] = [];
-    let notes = blankNotes(0);
+    let notes = emptyDailyNotes(0);
     for (const [n, one] of [a!, b!].entries()) {
       const told = watch.sees('/hooks/pve/off', mails[one], NOW + n * 20);
       expect(told).toHaveLength(1);
-      const folded = fold(all, told, (NOW + n * 20) * 1000);
+      const folded = groupNews(all, told, (NOW + n * 20) * 1000);
       all = [...new Map([...all, ...folded.changed].map((incident) => [incident.id, incident])).values()];
-      notes = noted(notes, folded.notes);
+      notes = addToDailyNotes(notes, folded.notes);
     }
     expect(all.length + Object.keys(notes.lines).length).toBe(2);
     expect(all.every(({ news }) => news.length === 1)).toBe(true);
@@ -193,7 +193,7 @@ describe('a ZFS pool', () => {
   test('names the disk that failed, once its state is read in full', () => {
     const watch = new Living();
     list(watch, 'DEGRADED', NOW);
-    const [endpoint] = alsoLook(watch.memory.parts, NOW);
+    const [endpoint] = followUpEndpoints(watch.memory.parts, NOW);
     expect(endpoint).toBe('/nodes/ovh2/disks/zfs/data');
     const disks = [
       { name: 'sda2', state: 'ONLINE' },
@@ -208,7 +208,7 @@ describe('a ZFS pool', () => {
     expect(watch.sees(endpoint!, state, NOW + 1)[0]!.text).toBe(
       'ZFS pool DEGRADED: data on ovh2, ata-ST4000 failed\nThe pool works, but is less protected if another disk fails.\nNext: check cable and SMART values, and replace what is broken.',
     );
-    expect(alsoLook(watch.memory.parts, NOW + 2)).toEqual([]);
+    expect(followUpEndpoints(watch.memory.parts, NOW + 2)).toEqual([]);
     expect(watch.sees(endpoint!, state, NOW + 900)).toEqual([]);
   });
 
@@ -232,7 +232,7 @@ describe('a ZFS pool', () => {
 test('updates are told by what is installed, where the token may not see the list', () => {
   const watch = new Living();
   watch.sees('/nodes/ovh2/apt/update', undefined, NOW, { status: 403 });
-  expect(alsoLook(watch.memory.parts, NOW)).toEqual(['/nodes/ovh2/apt/versions']);
+  expect(followUpEndpoints(watch.memory.parts, NOW)).toEqual(['/nodes/ovh2/apt/versions']);
   const [told] = watch.sees(
     '/nodes/ovh2/apt/versions',
     [
@@ -243,5 +243,5 @@ test('updates are told by what is installed, where the token may not see the lis
     NOW + 1,
   );
   expect(told!.text).toBe('1 update for ovh2: pve-manager');
-  expect(alsoLook(watch.memory.parts, NOW + 2)).toEqual([]);
+  expect(followUpEndpoints(watch.memory.parts, NOW + 2)).toEqual([]);
 });

@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import { finalNews } from '../../src/cli/replay.ts';
 import type { News, Observation } from '../../src/core/news.ts';
 import { incidentCard } from '../../src/incidents/card.ts';
-import { alsoLook } from '../../src/monitoring/detectors/detector-list.ts';
-import { lossText } from '../../src/monitoring/detectors/ha/data-loss.ts';
-import { blankMemory, type DetectorMemory, watch } from '../../src/monitoring/detectors/index.ts';
+import { followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';
+import { describeDataLoss } from '../../src/monitoring/detectors/ha/data-loss.ts';
+import { blankDetectorMemory, type DetectorMemory, detectNews } from '../../src/monitoring/detectors/index.ts';
 import { of, scene } from '../incidents/samples.ts';
 import { stories } from './stories.ts';
 
@@ -19,11 +19,11 @@ const storages = [
 
 /** 103 has a replica on ovh3; `alone` takes its job away. */
 function failover(config: unknown, { alone = false, status = 200, target = 'ovh3' } = {}) {
-  let memory: DetectorMemory = blankMemory('off');
+  let memory: DetectorMemory = blankDetectorMemory('off');
   const news: News[] = [];
   const asked: string[] = [];
   const see = (one: Observation) => {
-    const seen = watch(memory, one);
+    const seen = detectNews(memory, one);
     memory = JSON.parse(JSON.stringify(seen.memory));
     news.push(...seen.news);
   };
@@ -36,7 +36,7 @@ function failover(config: unknown, { alone = false, status = 200, target = 'ovh3
       continue;
     }
     see(endpoint === '/cluster/resources' ? { ...one, data: [...(one.data as object[]), ...storages] } : one);
-    for (const wanted of alsoLook(memory.parts, one.at)) {
+    for (const wanted of followUpEndpoints(memory.parts, one.at)) {
       if (!wanted.endsWith('/103/config')) continue;
       asked.push(wanted);
       see({ ...one, endpoint: wanted, status, data: config });
@@ -71,7 +71,7 @@ test('mixed: disk by disk', () => {
     mp1: '/mnt/media,mp=/media,shared=1',
   });
   expect(loss.seconds![0]).toBeGreaterThan(200);
-  expect(lossText(loss)).toBe(
+  expect(describeDataLoss(loss)).toBe(
     'rootfs lost up to 4 min 17 s of changes; mp0 on shared storage nfs; mp1 on shared folder',
   );
   const left = failover({
@@ -80,7 +80,7 @@ test('mixed: disk by disk', () => {
   });
   expect(left.loss.seconds).toBeNull();
   expect(left.loss.basis).toBe('rootfs: replication job 103-0 -> ovh3; mp0: no replica on ovh3');
-  expect(lossText(left.loss)).toBe(
+  expect(describeDataLoss(left.loss)).toBe(
     'rootfs lost up to 4 min 17 s of changes; mp0 lost changes UNKNOWN (no replica on ovh3)',
   );
 });

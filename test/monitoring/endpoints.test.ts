@@ -3,7 +3,13 @@ import { configSchema } from '../../src/config/schema.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import type { News, Observation, StoredMonitoring } from '../../src/core/news.ts';
 import { SYSTEM_NAMES } from '../../src/core/systems.ts';
-import { Calendar, hasQuorum, learn, nothingKnown, questions } from '../../src/monitoring/endpoints.ts';
+import {
+  isAnswerQuorate,
+  learnFromAnswer,
+  PollSchedule,
+  pollQuestionsFor,
+  UNKNOWN_CLUSTER,
+} from '../../src/monitoring/endpoints.ts';
 import { Poller } from '../../src/monitoring/poller.ts';
 
 /** When what is asked, without any cluster. */
@@ -33,8 +39,8 @@ describe('the calendar', () => {
   const often = { endpoint: '/b', every: 10 };
 
   test('asks everything first, then each a little before its interval is over', () => {
-    const calendar = new Calendar(() => 1);
-    const names = (now: number) => calendar.take([daily, often], now).map(({ endpoint }) => endpoint);
+    const calendar = new PollSchedule(() => 1);
+    const names = (now: number) => calendar.takeDue([daily, often], now).map(({ endpoint }) => endpoint);
     expect(names(0)).toEqual(['/a', '/b']);
     expect(names(8_999)).toEqual([]);
     expect(names(9_000)).toEqual(['/b']);
@@ -42,22 +48,22 @@ describe('the calendar', () => {
   });
 
   test('asks everything again when the clock was put back, and what went away and came again', () => {
-    const calendar = new Calendar(() => 0);
-    calendar.take([daily, often], 1_000_000_000);
-    expect(calendar.take([daily, often], 1_000_000_000)).toEqual([]);
-    expect(calendar.take([daily, often], 900_000_000)).toEqual([daily, often]);
-    expect(calendar.take([often], 900_010_000)).toEqual([often]);
-    expect(calendar.take([daily], 900_010_001)).toEqual([daily]);
+    const calendar = new PollSchedule(() => 0);
+    calendar.takeDue([daily, often], 1_000_000_000);
+    expect(calendar.takeDue([daily, often], 1_000_000_000)).toEqual([]);
+    expect(calendar.takeDue([daily, often], 900_000_000)).toEqual([daily, often]);
+    expect(calendar.takeDue([often], 900_010_000)).toEqual([often]);
+    expect(calendar.takeDue([daily], 900_010_001)).toEqual([daily]);
   });
 
   test('what is hastened is due at once, what got no answer soon', () => {
-    const calendar = new Calendar(() => 0);
-    calendar.take([daily, often], 0);
-    calendar.hasten((endpoint) => endpoint === '/a');
-    expect(calendar.take([daily, often], 1)).toEqual([daily]);
-    calendar.again('/a', 60_000);
-    calendar.again('/b', 60_000);
-    expect(calendar.take([daily, often], 60_000)).toEqual([daily, often]);
+    const calendar = new PollSchedule(() => 0);
+    calendar.takeDue([daily, often], 0);
+    calendar.makeDue((endpoint) => endpoint === '/a');
+    expect(calendar.takeDue([daily, often], 1)).toEqual([daily]);
+    calendar.retryAt('/a', 60_000);
+    calendar.retryAt('/b', 60_000);
+    expect(calendar.takeDue([daily, often], 60_000)).toEqual([daily, often]);
   });
 });
 
@@ -77,10 +83,10 @@ describe('what is asked', () => {
   });
 
   test('only nodes that are online are asked, shared storages once', () => {
-    let known = learn(nothingKnown, seen('/cluster/status', nodes));
+    let known = learnFromAnswer(UNKNOWN_CLUSTER, seen('/cluster/status', nodes));
     const rows = [storage('ovh1', 'nfs', 1), storage('ovh1', 'local', 0), storage('ovh2', 'nfs', 1), null, 7];
-    known = learn(known, seen('/cluster/resources', rows));
-    const asked = questions(known, watch).map(({ endpoint }) => endpoint);
+    known = learnFromAnswer(known, seen('/cluster/resources', rows));
+    const asked = pollQuestionsFor(known, watch).map(({ endpoint }) => endpoint);
     expect(asked).toContain('/nodes/ovh1/storage/local/content?content=backup');
     expect(asked.filter((endpoint) => endpoint.includes('/storage/nfs/'))).toHaveLength(1);
     expect(asked.filter((endpoint) => endpoint.startsWith('/nodes/ovh2/'))).toEqual([]);
@@ -88,18 +94,18 @@ describe('what is asked', () => {
   });
 
   test('rubbish teaches nothing and takes nothing away', () => {
-    const known = learn(nothingKnown, seen('/cluster/status', nodes));
+    const known = learnFromAnswer(UNKNOWN_CLUSTER, seen('/cluster/status', nodes));
     for (const data of [undefined, null, 'x', 7, {}, [null], [{ type: 'node' }]])
-      expect(learn(known, seen('/cluster/status', data))).toEqual(known);
-    expect(learn(known, seen('/cluster/status', undefined, 595))).toEqual(known);
+      expect(learnFromAnswer(known, seen('/cluster/status', data))).toEqual(known);
+    expect(learnFromAnswer(known, seen('/cluster/status', undefined, 595))).toEqual(known);
   });
 
   test('a node says of itself that it has no quorum, as a number and as text', () => {
-    expect(hasQuorum(seen('/cluster/status', nodes))).toBe(true);
-    expect(hasQuorum(seen('/cluster/status', [{ type: 'cluster', quorate: 0 }]))).toBe(false);
-    expect(hasQuorum(seen('/cluster/ha/status/current', [{ type: 'quorum', quorate: '' }]))).toBe(false);
-    expect(hasQuorum(seen('/cluster/resources', [{ type: 'quorum', quorate: 0 }]))).toBe(true);
-    expect(hasQuorum(seen('/cluster/status', 'html'))).toBe(true);
+    expect(isAnswerQuorate(seen('/cluster/status', nodes))).toBe(true);
+    expect(isAnswerQuorate(seen('/cluster/status', [{ type: 'cluster', quorate: 0 }]))).toBe(false);
+    expect(isAnswerQuorate(seen('/cluster/ha/status/current', [{ type: 'quorum', quorate: '' }]))).toBe(false);
+    expect(isAnswerQuorate(seen('/cluster/resources', [{ type: 'quorum', quorate: 0 }]))).toBe(true);
+    expect(isAnswerQuorate(seen('/cluster/status', 'html'))).toBe(true);
   });
 });
 
@@ -138,7 +144,7 @@ describe('the poller by itself', () => {
           'off',
           {
             name: 'off',
-            async look(endpoint: string, { not }: { not?: readonly string[] } = {}) {
+            async observe(endpoint: string, { not }: { not?: readonly string[] } = {}) {
               if (endpoint === '/cluster/status') {
                 if (under > 0) overlaps.push(endpoint);
                 if (asked.filter((one) => one.endpoint === endpoint).length + 1 >= looks) done();
@@ -159,7 +165,7 @@ describe('the poller by itself', () => {
           'vault',
           {
             name: 'vault',
-            look: async () => [
+            observe: async () => [
               { ...seen('/nodes/localhost/tasks', backupServer, backupServer ? 200 : 0), via: 'pbs:vault' },
             ],
             read: async (endpoint: string) => {
@@ -171,9 +177,9 @@ describe('the poller by itself', () => {
         ],
       ]),
       store: {
-        watchMemory: async () => undefined,
-        saveWatch: async (_: string, stored: StoredMonitoring) => void kept.push(structuredClone(stored)),
-        newsTaken: async () => undefined,
+        loadMonitoring: async () => undefined,
+        saveMonitoring: async (_: string, stored: StoredMonitoring) => void kept.push(structuredClone(stored)),
+        markNewsTaken: async () => undefined,
       } as never,
       clock,
       log: { error: () => undefined } as never,

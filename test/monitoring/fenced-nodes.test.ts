@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Incident } from '../../src/core/incident.ts';
-import { outageOf } from '../../src/requests/outages.ts';
+import { readNodeOutage } from '../../src/requests/outages.ts';
 import { die, lose, powerLoss, recover, run, three } from './node-timelines.ts';
 import { T0, type Timeline, told } from './timeline.ts';
 
@@ -9,7 +9,7 @@ function outage({ observations }: Timeline, state: Incident['state'] = 'open') {
   const news = told(observations).filter(({ incident }) => incident === 'node/ovh2');
   const incidents = async ({ states }: { readonly states?: readonly string[] }) =>
     states?.includes(state) ? [{ key: 'node/ovh2', state, news } as unknown as Incident] : [];
-  return outageOf({ incidents }, 'off', 'ovh2');
+  return readNodeOutage({ incidents }, 'off', 'ovh2');
 }
 
 test('a node without power that HA has fenced is off', async () => {

@@ -1,14 +1,14 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readUpid } from '../../src/core/pve/upid.ts';
-import { QUORUM_FACTS } from '../../src/monitoring/detectors/corosync-links.ts';
-import { alsoLook, otherDetectors } from '../../src/monitoring/detectors/detector-list.ts';
-import { isWebhook } from '../../src/monitoring/detectors/notification-text.ts';
+import { QUORUM_FACTS_ENDPOINT } from '../../src/monitoring/detectors/corosync-links.ts';
+import { followUpEndpoints, otherDetectors } from '../../src/monitoring/detectors/detector-list.ts';
+import { isWebhookEndpoint } from '../../src/monitoring/detectors/notification-text.ts';
 import { Living } from './living.ts';
 
 const UPID = 'UPID:ovh1:0019BF7F:0D94BA38:6AF50F92:vzdump::root@pam:';
 const ENDPOINTS = [
-  QUORUM_FACTS,
+  QUORUM_FACTS_ENDPOINT,
   '/cluster/status',
   '/cluster/config/nodes',
   '/cluster/config/qdevice',
@@ -98,7 +98,7 @@ test('no answer, however spoilt, makes a watcher throw or lose its memory', () =
         at += after;
         watch.sees(endpoint, data, at, { status, via });
         watch.waits(at);
-        for (const wanted of alsoLook(watch.memory.parts, at)) expect(wanted).toMatch(/^\/nodes\//);
+        for (const wanted of followUpEndpoints(watch.memory.parts, at)) expect(wanted).toMatch(/^\/nodes\//);
       }
     }),
     { numRuns: 300 },
@@ -134,11 +134,11 @@ test('every watcher has a name of its own, and hooks are for those that read the
   expect(new Set(names).size).toBe(names.length);
   expect(
     otherDetectors
-      .filter((watcher) => watcher.wants('/hooks/pve/off'))
+      .filter((watcher) => watcher.readsEndpoint('/hooks/pve/off'))
       .map(({ name }) => name)
       .sort(),
   ).toEqual(['backups', 'certificates', 'notifications', 'pbs', 'replication', 'updates', 'zfs']);
-  expect(isWebhook('/nodes/ovh1/hooks')).toBe(false);
+  expect(isWebhookEndpoint('/nodes/ovh1/hooks')).toBe(false);
 });
 
 test.each([

@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
 import type { News } from '../../src/core/news.ts';
-import { upSince } from '../../src/incidents/lost-changes.ts';
-import { blankMemory, watch } from '../../src/monitoring/detectors/index.ts';
+import { nodeUpSince } from '../../src/incidents/lost-changes.ts';
+import { blankDetectorMemory, detectNews } from '../../src/monitoring/detectors/index.ts';
 import { lose, powerLoss, recover, three } from './node-timelines.ts';
 import { Timeline } from './timeline.ts';
 
 /** How alerts of HA and nodes end, and where the disks of a guest are that cannot start. */
 
 function newsOf({ observations }: Timeline): readonly News[] {
-  const memory = blankMemory('off');
-  return observations.flatMap((one) => watch(memory, one).news);
+  const memory = blankDetectorMemory('off');
+  return observations.flatMap((one) => detectNews(memory, one).news);
 }
 const lastOf = (line: Timeline, incident: string) =>
   newsOf(line).findLast((one) => one.incident === incident && !one.kind.startsWith('replication-'));
@@ -69,7 +69,7 @@ test('a failover that is found only when its node is up again says so, and ends 
   const ofNode = () => newsOf(line).filter(({ incident }) => incident === 'node/ovh2');
   line.until(1000);
   expect(ofNode().map(({ kind, phase }) => `${kind} ${phase}`)).toEqual(['ha-failover goes-on', 'node-back goes-on']);
-  expect(upSince({ news: ofNode() })).toBeDefined();
+  expect(nodeUpSince({ news: ofNode() })).toBeDefined();
   expect(lastOf(line.until(1600), 'node/ovh2')).toMatchObject({
     phase: 'ends',
     text: expect.stringMatching(/at most/),

@@ -1,7 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { finalNews } from '../../src/cli/replay.ts';
 import type { Observation } from '../../src/core/news.ts';
-import { blankMemory, pass, readMemory, watch } from '../../src/monitoring/detectors/index.ts';
+import {
+  blankDetectorMemory,
+  detectNews,
+  detectTimedNews,
+  readDetectorMemory,
+} from '../../src/monitoring/detectors/index.ts';
 import { powerLoss, three } from './node-timelines.ts';
 import { stories } from './stories.ts';
 import { gist, T0, Timeline, told } from './timeline.ts';
@@ -98,9 +103,9 @@ describe('a calm cluster', () => {
   });
 
   test('says nothing when only time passes', () => {
-    let memory = blankMemory('off');
-    for (const one of observations) memory = watch(memory, one).memory;
-    for (let at = T0 + 600; at < T0 + 660; at += 10) expect(pass(memory, at).news).toEqual([]);
+    let memory = blankDetectorMemory('off');
+    for (const one of observations) memory = detectNews(memory, one).memory;
+    for (let at = T0 + 600; at < T0 + 660; at += 10) expect(detectTimedNews(memory, at).news).toEqual([]);
   });
 });
 
@@ -185,5 +190,5 @@ describe('a real failover', () => {
 
 test('memory of another shape is begun anew', () => {
   for (const kept of [undefined, null, 7, 'x', {}, { version: 99 }])
-    expect(readMemory(kept, 'off')).toEqual(blankMemory('off'));
+    expect(readDetectorMemory(kept, 'off')).toEqual(blankDetectorMemory('off'));
 });

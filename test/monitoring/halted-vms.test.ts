@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { statusOf } from '../../adapters/proxmox/guests.ts';
+import { guestStatusFrom } from '../../adapters/proxmox/guests.ts';
 import { gistOf, Living } from './living.ts';
 
 const NOW = 1_795_221_000;
@@ -48,4 +48,6 @@ test.each([
   ['stopped', 'stopped', 'stopped'],
   ['unknown', undefined, 'unknown'],
   [undefined, undefined, 'unknown'],
-] as const)('status %s with %s of QEMU is %s', (status, qmp, meant) => expect(statusOf(status, qmp)).toBe(meant));
+] as const)('status %s with %s of QEMU is %s', (status, qmp, meant) =>
+  expect(guestStatusFrom(status, qmp)).toBe(meant),
+);

@@ -1,20 +1,27 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { finalNews, jsonLine, readRecording, replay } from '../../src/cli/replay.ts';
+import { finalNews, newsAsJsonLine, readRecording, replay } from '../../src/cli/replay.ts';
 import type { News, Observation } from '../../src/core/news.ts';
-import { blankMemory, type DetectorMemory, pass, watch } from '../../src/monitoring/detectors/index.ts';
+import {
+  blankDetectorMemory,
+  type DetectorMemory,
+  detectNews,
+  detectTimedNews,
+} from '../../src/monitoring/detectors/index.ts';
 
 /** One watch that lives on, answer by answer; after each it is written down and read back, as over a restart. */
 export class Living {
-  memory: DetectorMemory = blankMemory('off');
+  memory: DetectorMemory = blankDetectorMemory('off');
   readonly news: News[] = [];
 
   sees(endpoint: string, data: unknown, at: number, more: Partial<Observation> = {}): News[] {
-    return this.#take(watch(this.memory, { cluster: 'off', at, via: 'ovh1', endpoint, status: 200, data, ...more }));
+    return this.#take(
+      detectNews(this.memory, { cluster: 'off', at, via: 'ovh1', endpoint, status: 200, data, ...more }),
+    );
   }
 
   waits(at: number): News[] {
-    return this.#take(pass(this.memory, at));
+    return this.#take(detectTimedNews(this.memory, at));
   }
 
   #take({ memory, news }: { memory: DetectorMemory; news: readonly News[] }): News[] {
@@ -46,7 +53,7 @@ export function recordings(folder: string): Recorded[] {
     .filter((file) => file.endsWith('.json') && !file.endsWith('.expected.json'))
     .map((file) => {
       const text = readFileSync(`${events}/${folder}/${file}`, 'utf8');
-      const lines = finalNews(replay(readRecording(text, file))).map((one) => JSON.parse(jsonLine(one)));
+      const lines = finalNews(replay(readRecording(text, file))).map((one) => JSON.parse(newsAsJsonLine(one)));
       const expected = JSON.parse(
         readFileSync(`${events}/${folder}/${file.replace('.json', '.expected.json')}`, 'utf8'),
       );

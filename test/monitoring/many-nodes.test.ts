@@ -4,7 +4,7 @@ import { configSchema } from '../../src/config/schema.ts';
 import { makeLog } from '../../src/core/log.ts';
 import type { News, StoredMonitoring } from '../../src/core/news.ts';
 import { ClusterPoller } from '../../src/monitoring/cluster-poller.ts';
-import { inTurn } from '../../src/monitoring/in-turn.ts';
+import { askInOrder } from '../../src/monitoring/in-turn.ts';
 import { calmCluster, NOT_THERE } from '../fakes/calm-cluster.ts';
 
 /** A calm cluster but for the answers in `instead`, and a store that takes its time. */
@@ -19,28 +19,28 @@ function watching(nodes: number, instead: Record<string, unknown> = {}) {
     endpoint,
     ...(data ? { status: 200, data } : { status: 500, error: NOT_THERE }),
   });
-  const look = async (endpoint: string) => {
+  const observe = async (endpoint: string) => {
     asked.push(endpoint);
     return answer(endpoint, instead[endpoint] ?? calm(endpoint, at));
   };
   const writing = Promise.withResolvers<void>();
-  const saveWatch = async (_: string, { memory, untaken }: StoredMonitoring) => {
+  const saveMonitoring = async (_: string, { memory, untaken }: StoredMonitoring) => {
     writing.resolve();
     await setImmediate();
     stored.push([JSON.stringify(memory), JSON.stringify(untaken)]);
   };
   const poller = new ClusterPoller(
     'off',
-    { look, lookEverywhere: async () => [] } as never,
+    { observe, observeAllNodes: async () => [] } as never,
     {
       config: configSchema.parse({
         clusters: { off: { urls: ['https://127.0.0.1:1'], token: 'a@pve!b=c' } },
         people: {},
       }),
       store: {
-        saveWatch,
-        watchMemory: async () => undefined,
-        newsTaken: async () => undefined,
+        saveMonitoring,
+        loadMonitoring: async () => undefined,
+        markNewsTaken: async () => undefined,
         setting: async () => undefined,
       },
       clock: { now: () => at * 1000 },
@@ -50,7 +50,7 @@ function watching(nodes: number, instead: Record<string, unknown> = {}) {
   );
   const looks = (seconds = 60) => {
     at += seconds;
-    return poller.round();
+    return poller.poll();
   };
   return { poller, asked, news, stored, answer, looks, writing: writing.promise };
 }
@@ -109,7 +109,8 @@ test('the guests are listed afresh before a node that is back is asked which of 
 
 test('what is heard while the store writes is never stored as told without its news', async () => {
   const { poller, stored, answer, writing } = watching(3);
-  const degraded = (name: string) => poller.hear(answer('/nodes/node1/disks/zfs', [{ name, health: 'DEGRADED' }]));
+  const degraded = (name: string) =>
+    poller.processWebhook(answer('/nodes/node1/disks/zfs', [{ name, health: 'DEGRADED' }]));
   await Promise.all([degraded('first'), writing.then(() => degraded('later'))]);
   expect(stored.map((pair) => pair.map((json) => json.includes('node1/later')))).toEqual([
     [false, false],
@@ -119,7 +120,7 @@ test('what is heard while the store writes is never stored as told without its n
 
 test('a node that hangs holds up no question to the others, and answers keep their order', async () => {
   const lastAsked = Promise.withResolvers<void>();
-  const answers = inTurn([1, 2, 3], async (node) => {
+  const answers = askInOrder([1, 2, 3], async (node) => {
     if (node === 1) await lastAsked.promise;
     if (node === 3) lastAsked.resolve();
     return node;

@@ -23,28 +23,28 @@ test('one that gave no answer is asked again, so that people learn that it still
   let answers: Observation[] = [status('ovh1', true)];
   let asked = 0;
   const connection = {
-    lookEverywhere: async () => {
+    observeAllNodes: async () => {
       asked += 1;
       return answers;
     },
   };
   const missing = new MissingNodes(connection, clock, async ({ via }) => void seen.push(via));
-  await missing.asked(status('ovh1', true));
+  await missing.askIfAnyMissing(status('ovh1', true));
   expect([asked, seen]).toEqual([1, []]);
   answers = [status('ovh1', true), status('ovh2', false)];
   for (clock.at = 10_000; clock.at <= 30_000; clock.at += 10_000) {
-    await missing.asked(status('ovh1', true));
+    await missing.askIfAnyMissing(status('ovh1', true));
     await new Promise(setImmediate);
   }
   expect([asked, seen]).toEqual([2, ['ovh2']]);
 });
 
 test('a node that has no quorum itself has nobody asked: it misses all the others', async () => {
-  const lookEverywhere = () => Promise.reject(new Error('nobody is to be asked'));
+  const observeAllNodes = () => Promise.reject(new Error('nobody is to be asked'));
   const missing = new MissingNodes(
-    { lookEverywhere },
+    { observeAllNodes },
     { now: () => 0, wait: async () => undefined },
     async () => undefined,
   );
-  await expect(missing.asked(status('ovh2', false))).resolves.toBeUndefined();
+  await expect(missing.askIfAnyMissing(status('ovh2', false))).resolves.toBeUndefined();
 });

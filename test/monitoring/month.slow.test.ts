@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { wordsOf } from '../../src/core/text/said.ts';
+import { cardTextAsString } from '../../src/core/text/said.ts';
 import { type Message, titleOf, woke } from './month/channel.ts';
 import { life } from './month/life.ts';
 import { Month, ONCALL, OPS } from './month/month.ts';
@@ -75,7 +75,9 @@ describe('in a month', () => {
   test('every morning has its report, which tells of reboots, moves and updates that were no alarm', () => {
     const reports = posted(month, OPS).filter(isReport);
     expect(reports).toHaveLength(30);
-    const said = reports.flatMap(({ states }) => [...states[0]!.card.lines!, ...states[0]!.card.details!]).map(wordsOf);
+    const said = reports
+      .flatMap(({ states }) => [...states[0]!.card.lines!, ...states[0]!.card.details!])
+      .map(cardTextAsString);
     for (const line of [
       /^Resolved: pve1 has rebooted, in \d+ min/,
       /^202 erp moved back from pve1 to pve3/,

@@ -167,14 +167,14 @@ describe('the poller', () => {
     await goesOn(world, 60);
     expect(news.map(({ kind }) => kind)).not.toContain('node-lost');
     expect(world.logged.join('')).toContain('news could not be posted');
-    const left = (await world.store.watchMemory('off'))!.untaken.map(({ kind }) => kind);
+    const left = (await world.store.loadMonitoring('off'))!.untaken.map(({ kind }) => kind);
     expect(left).toContain('node-lost');
     await world.restart();
     news.length = 0;
     listen(world);
     await world.polls();
     expect(news.slice(0, left.length).map(({ kind }) => kind)).toEqual(left);
-    expect((await world.store.watchMemory('off'))!.untaken).toEqual([]);
+    expect((await world.store.loadMonitoring('off'))!.untaken).toEqual([]);
     await goesOn(world, 20);
     expect(news.filter(({ kind, phase }) => kind === 'node-lost' && phase === 'opens')).toHaveLength(1);
   });
@@ -205,7 +205,7 @@ describe('the poller', () => {
       pbs: new Map(),
       store: new Proxy(store, {
         get(target, name) {
-          if (name === 'saveWatch') return async () => Promise.reject(new LostLead('another leads'));
+          if (name === 'saveMonitoring') return async () => Promise.reject(new LostLead('another leads'));
           const value = Reflect.get(target, name);
           return typeof value === 'function' ? value.bind(target) : value;
         },

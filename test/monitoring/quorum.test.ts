@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { QUORUM_FACTS } from '../../src/monitoring/detectors/corosync-links.ts';
+import { QUORUM_FACTS_ENDPOINT } from '../../src/monitoring/detectors/corosync-links.ts';
 import { gistOf, Living } from './living.ts';
 
 /** What the votes rest on: the QDevice, and how many each node has. */
@@ -87,7 +87,7 @@ describe('the QDevice', () => {
   ])('that is gone was removed only if corosync no longer lists it either: %j', (ids, news) => {
     const { watch } = looks(device('Connected'), {}, {});
     const members = ids.map((nodeid) => ({ nodeid }));
-    watch.sees(QUORUM_FACTS, { ovh1: { members } }, NOW + 3 * MINUTE, { via: 'ssh' });
+    watch.sees(QUORUM_FACTS_ENDPOINT, { ovh1: { members } }, NOW + 3 * MINUTE, { via: 'ssh' });
     expect(watch.sees('/cluster/config/qdevice', {}, NOW + 4 * MINUTE)).toMatchObject(news);
   });
 });
@@ -99,9 +99,14 @@ describe('votes', () => {
     gistOf(watch.sees('/cluster/config/nodes', nodes(votes), at));
   const counted = (watch: Living, at: number, ...expected: readonly number[]) =>
     gistOf(
-      watch.sees(QUORUM_FACTS, Object.fromEntries(expected.map((one, n) => [`ovh${n}`, { expected: one }])), at, {
-        via: 'ssh',
-      }),
+      watch.sees(
+        QUORUM_FACTS_ENDPOINT,
+        Object.fromEntries(expected.map((one, n) => [`ovh${n}`, { expected: one }])),
+        at,
+        {
+          via: 'ssh',
+        },
+      ),
     );
 
   test('that somebody changes are told once, until they are as before or a day has passed', () => {

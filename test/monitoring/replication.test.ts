@@ -1,7 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { sentence } from '../../src/core/text/format.ts';
-import { alsoLook } from '../../src/monitoring/detectors/detector-list.ts';
-import { nextStep, readJobRows, rootCause, stateOf } from '../../src/monitoring/detectors/replication/job.ts';
+import { capitalize } from '../../src/core/text/format.ts';
+import { followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';
+import {
+  diagnoseReplicationJob,
+  readPolledReplicationJobs,
+  replicationNextLine,
+  replicationRootCause,
+} from '../../src/monitoring/detectors/replication/job.ts';
 import { answers, gistOf, Living, recordings } from './living.ts';
 import { powerLoss, three } from './node-timelines.ts';
 import { T0 } from './timeline.ts';
@@ -121,9 +126,9 @@ describe('a replication job', () => {
     const watch = new Living();
     watch.sees(LIST, [row()], NOW);
     watch.sees(LIST, [failing(1, NOW + 60)], NOW + 60);
-    expect(alsoLook(watch.memory.parts, NOW + 61)).toContain('/nodes/ovh2/replication/103-0/log?limit=0');
+    expect(followUpEndpoints(watch.memory.parts, NOW + 61)).toContain('/nodes/ovh2/replication/103-0/log?limit=0');
     watch.sees('/nodes/ovh2/replication/103-0/log?limit=0', null, NOW + 62, { status: 403 });
-    expect(alsoLook(watch.memory.parts, NOW + 63)).toEqual([]);
+    expect(followUpEndpoints(watch.memory.parts, NOW + 63)).toEqual([]);
     watch.sees(LIST, [failing(2, NOW + 120)], NOW + 120);
     expect(gistOf(watch.news)).toEqual(['replication-failed error note']);
     const third = failing(3, NOW + 180);
@@ -315,7 +320,7 @@ describe('a replication job', () => {
         phase: 'note',
         text: [
           'Replication FAILED once: 103 to ovh3',
-          sentence(cause),
+          capitalize(cause),
           'It has never run successfully.',
           'It tries again by itself.',
         ].join('\n'),
@@ -336,12 +341,14 @@ test.each([
   ['Host key verification failed.', 'ssh host key of ovh3 not accepted'],
   ['something nobody ever saw', undefined],
 ])('of "%s" the cause is %s', (line, cause) => {
-  expect(rootCause([`2026-11-13 09:45:05 103-0: ${line}`], { source: 'ovh2', target: 'ovh3' })).toBe(cause);
+  expect(replicationRootCause([`2026-11-13 09:45:05 103-0: ${line}`], { source: 'ovh2', target: 'ovh3' })).toBe(cause);
 });
 
 test('a slow pool is no lock that was taken', () => {
   const error = "command 'zfs list -o name -Hp rpool/data' failed: got timeout";
-  expect(rootCause([], { source: 'ovh2', target: 'ovh3', error })).toBe('ZFS on ovh2 did not answer in time');
+  expect(replicationRootCause([], { source: 'ovh2', target: 'ovh3', error })).toBe(
+    'ZFS on ovh2 did not answer in time',
+  );
 });
 
 test.each([
@@ -350,11 +357,11 @@ test.each([
   ['volume x already exists on ovh3', 'Next: if nothing uses x on ovh3, rename or delete it there, then run it again.'],
   [undefined, 'Next: read its log in Proxmox, under Replication.'],
 ])('with the cause "%s" the card says "%s"', (cause, next) => {
-  expect(nextStep(cause)).toBe(next);
+  expect(replicationNextLine(cause)).toBe(next);
 });
 
 test('what is no job is passed over', () => {
-  expect(readJobRows([null, 7, 'x', [], {}, { id: 'x' }])).toEqual([]);
+  expect(readPolledReplicationJobs([null, 7, 'x', [], {}, { id: 'x' }])).toEqual([]);
 });
 
 describe('recorded', () => {
@@ -365,11 +372,11 @@ describe('recorded', () => {
     ({ expected, text }) => {
       const rows = answers(text)
         .filter(({ endpoint }) => /^\/nodes\/\w+\/replication$/.test(endpoint))
-        .flatMap(({ data }) => readJobRows(data));
+        .flatMap(({ data }) => readPolledReplicationJobs(data));
       const logs = answers(text).filter(({ endpoint }) => endpoint.includes('/log'));
       for (const { id, state, nextTry, rootCause } of expected.jobs) {
         const log = logs.find(({ endpoint }) => endpoint.includes(`/${id}/`))?.data ?? [];
-        const told = stateOf(
+        const told = diagnoseReplicationJob(
           rows.find((row) => row.id === id)!,
           expected.now,
           log.map(({ t }: { t: string }) => t),

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { uncoveredGuests } from '../../src/monitoring/detectors/backups/coverage.ts';
-import { readJobs } from '../../src/monitoring/detectors/backups/jobs.ts';
-import { alsoLook } from '../../src/monitoring/detectors/detector-list.ts';
+import { guestsWithoutBackupJob } from '../../src/monitoring/detectors/backups/coverage.ts';
+import { readMonitoredBackupJobs } from '../../src/monitoring/detectors/backups/jobs.ts';
+import { followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';
 import { answers, gistOf, Living, recordings } from './living.ts';
 
 const NOW = 1_795_000_000;
@@ -200,13 +200,13 @@ describe('a guest', () => {
     looks(watch, guest('running'), 0, 60);
     looks(watch, guest('stopped'), 90, 90);
     const at = NOW + 91;
-    expect(alsoLook(watch.memory.parts, at)).toEqual([
+    expect(followUpEndpoints(watch.memory.parts, at)).toEqual([
       '/nodes/ovh1/lxc/117/config',
       '/nodes/ovh1/tasks?vmid=117&source=all&limit=20',
     ]);
     watch.sees('/nodes/ovh1/lxc/117/config', null, at, { status: 403 });
     watch.sees('/nodes/ovh1/tasks?vmid=117&source=all&limit=20', [], at);
-    expect(alsoLook(watch.memory.parts, at)).toEqual([]);
+    expect(followUpEndpoints(watch.memory.parts, at)).toEqual([]);
     expect(looks(watch, guest('stopped'), 120, 900)).toEqual([]);
   });
 
@@ -362,14 +362,14 @@ describe('recorded', () => {
   test('the guests without a backup are those of the list, and jobs that are switched off do not count', () => {
     const { expected, text } = recordings('api').find(({ name }) => name.startsWith('ap-05'))!;
     const data = (endpoint: string) => answers(text).find((one) => one.endpoint === endpoint)!.data;
-    const jobs = readJobs(data('/cluster/backup'));
+    const jobs = readMonitoredBackupJobs(data('/cluster/backup'));
     expect({ jobs: jobs.length, enabled: jobs.filter(({ enabled }) => enabled).length }).toMatchObject({
       jobs: expected.backup.jobs,
       enabled: expected.backup.enabled,
     });
     const none = data('/cluster/backup-info/not-backed-up').map(({ vmid }: { vmid: number }) => vmid);
     expect(
-      uncoveredGuests(
+      guestsWithoutBackupJob(
         jobs,
         none,
         [900, 130, 101].map((vmid) => ({ vmid, node: 'ovh1' })),

@@ -1,6 +1,6 @@
 import { finalNews } from '../../src/cli/replay.ts';
 import type { News, Observation } from '../../src/core/news.ts';
-import { blankMemory, type DetectorMemory, watch } from '../../src/monitoring/detectors/index.ts';
+import { blankDetectorMemory, type DetectorMemory, detectNews } from '../../src/monitoring/detectors/index.ts';
 
 /** A small three-node cluster as its API tells it, poll by poll. Rules and times of pve-ha-manager 5.2: docs/internals/proxmox-behaviour.md. */
 
@@ -256,10 +256,10 @@ export class Timeline {
 
 /** Everything said of nodes, HA and quorum after these answers. */
 export function told(observations: readonly Observation[], between = (memory: DetectorMemory) => memory): News[] {
-  let memory = blankMemory('off');
+  let memory = blankDetectorMemory('off');
   const news: News[] = [];
   for (const observation of observations) {
-    const seen = watch(between(memory), observation);
+    const seen = detectNews(between(memory), observation);
     memory = seen.memory;
     news.push(...seen.news.filter(isOurs));
   }

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { verdictOf } from '../../src/monitoring/detectors/backups/news.ts';
+import { classifyBackupRun } from '../../src/monitoring/detectors/backups/news.ts';
 import { readVzdumpLog } from '../../src/monitoring/detectors/backups/vzdump-log.ts';
 import { bad, command, good } from './vzdump-lines.ts';
 
@@ -73,8 +73,8 @@ describe('the log of a backup', () => {
       expect(cut.exit).toBeUndefined();
       const finished = whole.slice(0, length).filter((line) => line.includes('Finished Backup')).length;
       expect(cut.guests.filter(({ result }) => result === 'ok')).toHaveLength(finished);
-      expect(verdictOf(cut, 'unexpected status').kind).not.toMatch(/succeeded/);
-      expect(verdictOf(cut, 'job errors').kind).not.toMatch(/succeeded/);
+      expect(classifyBackupRun(cut, 'unexpected status').kind).not.toMatch(/succeeded/);
+      expect(classifyBackupRun(cut, 'job errors').kind).not.toMatch(/succeeded/);
     }
   });
 

@@ -150,8 +150,8 @@ describe('webhooks', () => {
     expect(heard).toEqual([]);
     expect(hooks.counts).toMatchObject({ taken: 1, unparseable: 1, repeated: 1, refused: 1 });
     leads = true;
-    await hooks.takeUp();
-    await hooks.takeUp();
+    await hooks.processStored();
+    await hooks.processStored();
     expect(heard.map(({ endpoint, data }) => [endpoint, data]).toSorted()).toEqual([
       ['/hooks/pbs/vault', 'odd'],
       ['/hooks/pve/off', body],
@@ -198,7 +198,7 @@ describe('webhooks', () => {
     await hooks!.stop();
     hooks = undefined;
     await world.alice.reads('ovh2');
-    const known = await world.store.watchMemory('off');
+    const known = await world.store.loadMonitoring('off');
     expect(known?.untaken).toEqual([]);
     expect(JSON.stringify(known?.memory)).toContain('notification');
     await world.polls();
@@ -279,7 +279,7 @@ describe('from the node to the card', () => {
     await alice.reads('103-0', 'local-zfs is not available on ovh3');
     const found = await store.incidents({ states: ['open', 'resolved'] });
     expect(found.map(({ kind }) => kind)).not.toContain('test');
-    expect(JSON.stringify(await store.watchMemory('off'))).toContain('"heard"');
+    expect(JSON.stringify(await store.loadMonitoring('off'))).toContain('"heard"');
   });
 });
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { alsoLook } from '../../src/monitoring/detectors/detector-list.ts';
+import { followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';
 import { gistOf, Living } from './living.ts';
 
 /** Mail of ZED, with the titles and labels of its scripts, as Proxmox forwards it. */
@@ -59,7 +59,7 @@ describe('a mail of ZED', () => {
     });
     expect(told!.text.split('\n')[0]).toBe('ZFS data DAMAGED: tank on PVE-3');
     expect(say(watch, error('data', ' error: 52', ' objid: 54:13'), NOW + 3600)).toEqual([]);
-    const [endpoint] = alsoLook(watch.memory.parts, NOW);
+    const [endpoint] = followUpEndpoints(watch.memory.parts, NOW);
     const [counted] = watch.sees(endpoint!, { errors: "21 data errors, use '-v' for a list" }, NOW + 1);
     expect(counted!.text.split('\n')[0]).toBe('ZFS data DAMAGED: tank on PVE-3, 21 errors');
   });

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { beforeAll, expect, test } from 'vitest';
-import type { Packed } from '../../src/core/nodes.ts';
+import type { PackedArchive } from '../../src/core/nodes.ts';
 import { type Container, container } from './container.ts';
 import { machine, NODE, refusal } from './machine.ts';
 import { record } from './record.ts';
@@ -14,7 +14,7 @@ import { becomeReplica, replicated } from './zfs.ts';
 const REPLICA = 'tank/subvol-330-disk-0';
 const source = { vmid: 330, volume: 'tank:subvol-330-disk-0', path: '/site', from: replicated(330) };
 let original: string;
-let packed: Packed;
+let packed: PackedArchive;
 let archive: Buffer;
 let target: Container;
 
@@ -23,8 +23,8 @@ beforeAll(async () => {
   await machine.sh(`mkdir ${sent.root}/site\n${richFolder(`/${REPLICA}/site`)}`);
   original = await fingerprint(`/${REPLICA}/site`);
   await becomeReplica(330, [sent.dataset, REPLICA]);
-  packed = await machine.reader.packed(NODE, source);
-  archive = await buffer(machine.reader.pack(NODE, { ...source, bytes: packed.bytes }));
+  packed = await machine.reader.measureArchive(NODE, source);
+  archive = await buffer(machine.reader.streamArchive(NODE, { ...source, bytes: packed.bytes }));
 
   target = await container(331, { mounts: ['tank:subvol-331-disk-0,mp=/srv/data'] });
   await target.start();

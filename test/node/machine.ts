@@ -8,7 +8,7 @@ import { nodeReader } from '../../adapters/ssh/reader.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { Failed, type Failure } from '../../src/core/failure.ts';
 import { makeLog } from '../../src/core/log.ts';
-import type { Mode } from '../../src/core/nodes.ts';
+import type { NodeRequestMode } from '../../src/core/nodes.ts';
 import type { Json } from '../../src/core/plan.ts';
 import { RootShell } from './root-shell.ts';
 import { addressOf } from './start.ts';
@@ -21,7 +21,7 @@ const folder = inject('machine');
 const { port, hostKey } = addressOf(folder);
 
 export interface AskOptions {
-  readonly mode?: Mode;
+  readonly mode?: NodeRequestMode;
   readonly id?: string;
   readonly archive?: AsyncIterable<Uint8Array>;
 }

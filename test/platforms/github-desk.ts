@@ -1,9 +1,9 @@
 import {
-  type Github,
+  type CachedLogin,
+  type GithubClient,
   type GithubEvent,
   type GithubOptions,
   openGithub,
-  type Remembered,
 } from '../../adapters/github/index.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import { Failed, type Failure } from '../../src/core/failure.ts';
@@ -50,10 +50,10 @@ export function handClock(): HandClock {
 export interface GithubDesk {
   readonly there: GithubPlatform;
   readonly clock: HandClock;
-  readonly stored: Map<string, Remembered>;
+  readonly stored: Map<string, CachedLogin>;
   readonly logged: GithubEvent[];
   /** A new adapter over the same store, as after a restart. */
-  open(more?: Partial<GithubOptions>): Github;
+  open(more?: Partial<GithubOptions>): GithubClient;
   /** Paths asked so far, as on api.github.com. */
   paths(): readonly string[];
   close(): Promise<void>;
@@ -62,9 +62,9 @@ export interface GithubDesk {
 export async function githubDesk(): Promise<GithubDesk> {
   const clock = handClock();
   const there = await githubPlatform(clock.now);
-  const stored = new Map<string, Remembered>();
+  const stored = new Map<string, CachedLogin>();
   const logged: GithubEvent[] = [];
-  const opened: Github[] = [];
+  const opened: GithubClient[] = [];
   return {
     there,
     clock,

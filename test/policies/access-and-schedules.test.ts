@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { needLine } from '../../src/core/policy.ts';
+import { describePolicyNeed } from '../../src/core/policy.ts';
 import { ask, asksItself, judge, request, robotoff, site, votesOf } from '../fakes/policy-questions.ts';
 
 /** What the shipped policies say of keys, files and the bot's own schedules. */
@@ -9,7 +9,8 @@ const judges = Object.fromEntries(presets.map((preset) => [preset, bound({ prese
   ReturnType<typeof bound>
 >;
 const cluster = { type: 'Cluster', cluster: 'ovh' } as const;
-const lines = (verdict: ReturnType<(typeof judges)['team']['decide']>) => verdict.needs.map((need) => needLine(need));
+const lines = (verdict: ReturnType<(typeof judges)['team']['decide']>) =>
+  verdict.needs.map((need) => describePolicyNeed(need));
 
 describe.each(presets)('preset %s', (preset) => {
   const { decide } = judges[preset];

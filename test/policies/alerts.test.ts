@@ -2,14 +2,14 @@ import { describe, expect, test } from 'vitest';
 import { nextMorning } from '../../handlers/alert/snooze.ts';
 import { commands } from '../../handlers/index.ts';
 import { configSchema } from '../../src/config/schema.ts';
-import type { Resource } from '../../src/core/policy.ts';
+import type { PolicyResource } from '../../src/core/policy.ts';
 import { ask, judge } from '../fakes/policy-questions.ts';
 import { refusalOf } from '../views/ask.ts';
 import { fourNodes } from '../views/fake-view.ts';
 
 /** Who may do what about incidents, what the config says of alerts, and what is refused. */
 
-const here: Resource = { type: 'Cluster', cluster: 'ovh' };
+const here: PolicyResource = { type: 'Cluster', cluster: 'ovh' };
 
 describe.each(['team', 'strict', 'solo'] as const)('preset %s', (preset) => {
   const judged = judge({ preset, actions: commands.map(({ action, risk }) => ({ action, risk })) });

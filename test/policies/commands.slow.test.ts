@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { BUILT_IN_ACTIONS, type PolicyAction } from '../../policies/index.ts';
 import type { Command } from '../../src/core/command.ts';
-import type { Question, Resource } from '../../src/core/policy.ts';
+import type { PolicyQuestion, PolicyResource } from '../../src/core/policy.ts';
 import { judge, request, robotoff, someActions, tuesday } from '../fakes/policy-questions.ts';
 
 const registry = new URL('../../handlers/index.ts', import.meta.url);
@@ -19,7 +19,7 @@ async function everyAction(): Promise<readonly PolicyAction[]> {
 const actions = await everyAction();
 const changes = actions.filter(({ risk }) => risk === 'routine' || risk === 'disruptive' || risk === 'destructive');
 const presets = ['team', 'strict', 'solo'] as const;
-const resources: readonly Resource[] = [
+const resources: readonly PolicyResource[] = [
   { type: 'Cluster', cluster: 'ovh' },
   { type: 'Node', cluster: 'ovh', node: 'ovh1' },
   robotoff,
@@ -29,7 +29,7 @@ const resources: readonly Resource[] = [
 ];
 const everyRole = ['viewer', 'operator', 'admin', 'sre'];
 
-function question(action: string, resource: Resource, roles: readonly string[], over = {}): Question {
+function question(action: string, resource: PolicyResource, roles: readonly string[], over = {}): PolicyQuestion {
   return { person: { id: 'ada', roles }, action, resource, context: { ...tuesday, ...over } };
 }
 

@@ -7,10 +7,10 @@ import {
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { actionUid, contextFor, principalUid, resourceUid } from '../../policies/entities.ts';
-import { readPolicies, shippedFiles, siteFiles } from '../../policies/read.ts';
+import { readPolicies, shippedPolicyFiles, sitePolicyFiles } from '../../policies/read.ts';
 import { expandRoles } from '../../policies/roles.ts';
-import { allActions, schemaFor } from '../../policies/schema.ts';
-import type { Question, Resource } from '../../src/core/policy.ts';
+import { allPolicyActions, buildPolicySchema } from '../../policies/schema.ts';
+import type { PolicyQuestion, PolicyResource } from '../../src/core/policy.ts';
 import { ask, judge, robotoff, site, someActions, tuesday } from '../fakes/policy-questions.ts';
 
 /** Two clusters with nodes of the same names and guests of the same numbers, and roles three levels deep. */
@@ -25,7 +25,7 @@ const holders: Readonly<Record<string, readonly string[]>> = {
   bob: ['boss'],
 };
 /** Who asks: people, and a schedule that is called like one of them. */
-const askers: readonly Question['person'][] = [
+const askers: readonly PolicyQuestion['person'][] = [
   ...Object.entries(holders).map(([id, held]) => ({ id, roles: held })),
   { id: 'automation:snapshots', roles: [], automation: 'snapshots' },
   { id: 'automation:vera', roles: ['viewer'], automation: 'vera' },
@@ -53,7 +53,7 @@ const guest = fc.record({
   pool: fc.option(fc.constantFrom('lab', 'web'), { nil: undefined }),
   protected: fc.boolean(),
 });
-const otherResource: fc.Arbitrary<Resource> = fc.oneof(
+const otherResource: fc.Arbitrary<PolicyResource> = fc.oneof(
   fc.record({ type: fc.constant('Cluster' as const), cluster: fc.constantFrom(...clusters) }),
   fc.record({
     type: fc.constant('Node' as const),
@@ -75,7 +75,7 @@ const who = fc.constantFrom(...askers);
 const votes = fc.record({ operator: fc.nat(2), sre: fc.nat(2) });
 
 /** Everything there is as Cedar entities, written independently of policies/entities.ts; the question's own things win. */
-function wholeWorld(guests: readonly Resource[], resource: Resource): EntityJson[] {
+function wholeWorld(guests: readonly PolicyResource[], resource: PolicyResource): EntityJson[] {
   const all = new Map<string, EntityJson>();
   const add = (type: string, id: string, attrs: EntityJson['attrs'], parents: EntityJson['parents']): void => {
     all.set(`${type}::${id}`, { uid: { type, id }, attrs, parents });
@@ -123,8 +123,8 @@ describe('the slice of the world that a question carries', () => {
     const siteDir = site(ruleFiles);
     const ours = judge({ siteDir, roles });
     const expandedRoles = expandRoles(roles);
-    const schema = schemaFor([...expandedRoles.keys()], allActions(someActions));
-    const policies = readPolicies(shippedFiles('team'), siteFiles(siteDir), schema);
+    const schema = buildPolicySchema([...expandedRoles.keys()], allPolicyActions(someActions));
+    const policies = readPolicies(shippedPolicyFiles('team'), sitePolicyFiles(siteDir), schema);
     const staticPolicies = Object.fromEntries(policies.map(({ id, text }) => [id, text]));
     expect(preparseSchema('slice', schema).type).toBe('success');
     expect(preparsePolicySet('slice', { staticPolicies }).type).toBe('success');
@@ -145,7 +145,7 @@ describe('the slice of the world that a question carries', () => {
               : [...someActions.slice(0, 4).map(({ action }) => action), 'snapshot.keep'];
           const action = possible[pick % possible.length]!;
           const context = { ...tuesday, approvals, approvers: Math.max(approvals.operator, approvals.sre), confirmed };
-          const question: Question = { person, action, resource, context };
+          const question: PolicyQuestion = { person, action, resource, context };
           const whole = statefulIsAuthorized({
             principal: principalUid(person),
             action: actionUid(action),
@@ -181,7 +181,7 @@ describe('the slice of the world that a question carries', () => {
           Bot: 'help',
         };
         const action = pick % 2 === 0 ? possible[resource.type] : 'ct.list';
-        const question: Question = {
+        const question: PolicyQuestion = {
           person: pick % 3 === 0 ? { ...person, roles: [] } : person,
           action,
           resource,
@@ -212,7 +212,7 @@ describe('the slice of the world that a question carries', () => {
       fc.property(guest, who, votes, fc.boolean(), fc.nat(), (resource, person, approvals, confirmed, pick) => {
         const action = someActions[1 + (pick % 3)]!.action;
         const context = { ...tuesday, approvals, approvers: approvals.operator + approvals.sre, confirmed };
-        const question: Question = { person, action, resource, context };
+        const question: PolicyQuestion = { person, action, resource, context };
         const verdict = ours.decide(question);
         if (verdict.answer !== 'needs') return;
         expect(ours.allows({ ...question, context: met(question, verdict.needs, all) })).toBe(true);
@@ -228,7 +228,7 @@ describe('the slice of the world that a question carries', () => {
 
 /** The circumstances once exactly these needs are met, counting votes as the card promises. */
 function met(
-  { context }: Question,
+  { context }: PolicyQuestion,
   needs: ReturnType<ReturnType<typeof judge>['decide']>['needs'],
   all: ReadonlyMap<string, readonly string[]>,
 ) {

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { commands } from '../../handlers/index.ts';
 import { loadPolicies } from '../../policies/index.ts';
-import { aspectsOf, type Judged } from '../../src/access/plan-questions.ts';
+import { type JudgedPlan, planAspects } from '../../src/access/plan-questions.ts';
 import type { ChangedGuest, GuestAction } from '../../src/core/changes/change.ts';
-import { planned } from '../../src/core/plan-title.ts';
-import { type Judge, needLine, type Question } from '../../src/core/policy.ts';
+import { titleInSentence } from '../../src/core/plan-title.ts';
+import { describePolicyNeed, type PolicyJudge, type PolicyQuestion } from '../../src/core/policy.ts';
 import { site, tuesday } from '../fakes/policy-questions.ts';
 
 /** What policies answer about a whole plan: its command, each changed guest, and each effect. */
@@ -23,14 +23,14 @@ function guest(vmid: number, actions: readonly GuestAction[], more?: Partial<Cha
   return { cluster: 'ovh', vmid, type: 'lxc', ...facts, actions, ...more };
 }
 
-const about = (one: ChangedGuest): Judged => ({
+const about = (one: ChangedGuest): JudgedPlan => ({
   cluster: 'ovh',
   target: { kind: 'guest', id: String(one.vmid), name: one.name, vmid: one.vmid },
   risks: [],
   guests: [one],
 });
 
-const onNode = (guests: readonly ChangedGuest[], risks: Judged['risks'] = []): Judged => ({
+const onNode = (guests: readonly ChangedGuest[], risks: JudgedPlan['risks'] = []): JudgedPlan => ({
   cluster: 'ovh',
   target: { kind: 'node', id: 'ovh1', name: 'ovh1' },
   risks,
@@ -38,10 +38,15 @@ const onNode = (guests: readonly ChangedGuest[], risks: Judged['risks'] = []): J
 });
 
 /** What is missing, or `no`. */
-function answer(judge: Judge, action: string, plan: Judged, person: Question['person'] = ADMIN): string {
-  const aspects = aspectsOf(plan, { action, risk: judge.riskOf(action)! }, person.automation !== undefined);
+function answer(
+  judge: PolicyJudge,
+  action: string,
+  plan: JudgedPlan,
+  person: PolicyQuestion['person'] = ADMIN,
+): string {
+  const aspects = planAspects(plan, { action, risk: judge.riskOf(action)! }, person.automation !== undefined);
   const { verdict } = judge.decideAll({ person, context: tuesday }, aspects);
-  return verdict.answer === 'denied' ? 'no' : verdict.needs.map((need) => needLine(need)).join('; ');
+  return verdict.answer === 'denied' ? 'no' : verdict.needs.map((need) => describePolicyNeed(need)).join('; ');
 }
 
 describe.each(['solo', 'team', 'strict'] as const)('in the preset %s', (preset) => {
@@ -126,6 +131,6 @@ describe('the rules of a site', () => {
 });
 
 test('a title keeps a first word in capitals behind a colon', () => {
-  expect(planned({ title: 'DELETE 4 backups: keep 1' })).toBe('DELETE 4 backups: keep 1');
-  expect(planned({ title: 'Stop CT 103' })).toBe('stop CT 103');
+  expect(titleInSentence({ title: 'DELETE 4 backups: keep 1' })).toBe('DELETE 4 backups: keep 1');
+  expect(titleInSentence({ title: 'Stop CT 103' })).toBe('stop CT 103');
 });

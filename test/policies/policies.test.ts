@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { BUILT_IN_ACTIONS } from '../../policies/index.ts';
-import { shippedFiles } from '../../policies/read.ts';
+import { shippedPolicyFiles } from '../../policies/read.ts';
 import { splitPolicies } from '../../policies/split.ts';
 import { ask, judge, request, robotoff, site, someActions, tuesday, votesOf } from '../fakes/policy-questions.ts';
 
@@ -238,7 +238,7 @@ when { context.minuteOfDay * 9223372036854775807 > 3 };`,
 });
 
 describe('the shipped policies', () => {
-  const everything = ['team', 'strict', 'solo'].flatMap((preset) => shippedFiles(preset));
+  const everything = ['team', 'strict', 'solo'].flatMap((preset) => shippedPolicyFiles(preset));
   const sources = new Map([...new Set(everything)].map((file) => [file, readFileSync(file, 'utf8')]));
 
   test('each has a comment in plain words right above its name', () => {

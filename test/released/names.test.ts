@@ -6,20 +6,20 @@ import { afterAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { z } from 'zod';
 import { releasedAgent } from '../../adapters/ssh/agent/released.ts';
-import { COMMAND } from '../../adapters/ssh/agent-command.ts';
+import { FORCED_COMMAND } from '../../adapters/ssh/agent-command.ts';
 import { nodeSetup } from '../../adapters/ssh/setup.ts';
-import { aliases } from '../../handlers/aliases.ts';
+import { translateAlias } from '../../handlers/aliases.ts';
 import { automations, commands } from '../../handlers/index.ts';
-import { kind, sharedOptions } from '../../handlers/parts/options.ts';
+import { alertKindOption, sharedOptions } from '../../handlers/parts/options.ts';
 import { expandRoles, loadPolicies } from '../../policies/index.ts';
-import { groupsOf } from '../../policies/schema.ts';
+import { actionGroupsOf } from '../../policies/schema.ts';
 import { roleTable } from '../../src/access/people.ts';
-import { judgeFor, policyOptions } from '../../src/app.ts';
+import { loadJudge, policyOptions } from '../../src/app.ts';
 import { readArguments } from '../../src/cli/arguments.ts';
 import { testPolicies } from '../../src/cli/policy/cases.ts';
-import { verbs } from '../../src/cli/verbs.ts';
-import { checkOptions, parseText } from '../../src/commands/parse.ts';
-import { isRequired, makeRegistry } from '../../src/commands/registry.ts';
+import { CLI_VERBS } from '../../src/cli/verbs.ts';
+import { checkOptions, parseCommandText } from '../../src/commands/parse.ts';
+import { isOptionRequired, makeRegistry } from '../../src/commands/registry.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { metricsText } from '../../src/health/metrics.ts';
 import { makeSqlite } from './opened.ts';
@@ -41,7 +41,7 @@ const bascule = (...words: string[]) =>
 
 describe('chat commands', () => {
   const registry = makeRegistry(commands, ['off', 'par'], sharedOptions);
-  const read = (text: string) => parseText(text, registry, aliases, '/pve ');
+  const read = (text: string) => parseCommandText(text, registry, translateAlias, '/pve ');
 
   test.each(Object.entries<string>(typed.options))('%s takes %s', (name, listed) => {
     const { options } = registry.commands.get(name)!;
@@ -49,11 +49,11 @@ describe('chat commands', () => {
     for (const [option = '', needed, choices = ''] of before.filter(([option]) => option)) {
       expect(Object.keys(options)).toContain(option);
       if (choices) expect(options[option]!.choices).toEqual(expect.arrayContaining(choices.split('|')));
-      if (!needed) expect(isRequired(options[option]!), option).toBe(false);
+      if (!needed) expect(isOptionRequired(options[option]!), option).toBe(false);
     }
     const needed = before.flatMap(([option, mark]) => (mark ? [option] : []));
     expect(needed).toEqual(
-      expect.arrayContaining(Object.keys(options).filter((option) => isRequired(options[option]!))),
+      expect.arrayContaining(Object.keys(options).filter((option) => isOptionRequired(options[option]!))),
     );
   });
 
@@ -96,7 +96,7 @@ describe('at a terminal', () => {
   test.each<string>(names.terminal)('bascule %s', (line) => {
     const read = readArguments(line.split(' '));
     if (!('verb' in read)) throw new Error('it shows help instead');
-    const [name] = [...verbs].find(([, verb]) => verb === read.verb)!;
+    const [name] = [...CLI_VERBS].find(([, verb]) => verb === read.verb)!;
     expect(line).toContain(name);
     for (const [, option = '', value] of line.matchAll(/--([a-z-]+)(?: ([^- ]\S*))?/g))
       expect([read.options[option as 'tag']].flat(), option).toContain(value ?? true);
@@ -164,7 +164,7 @@ describe('policies of a site', () => {
   });
 
   test('find every action in its group, and every schedule by its name', () => {
-    const risks = new Map<string, string>(commands.map(({ action, risk }) => [action, groupsOf(risk)[0]!]));
+    const risks = new Map<string, string>(commands.map(({ action, risk }) => [action, actionGroupsOf(risk)[0]!]));
     for (const [action, about] of Object.entries<string>(names.actions))
       expect(risks.get(action) ?? about.split(' ')[0], action).toBe(about.split(' ')[0]);
     expect(automations.map(({ name }) => name)).toEqual(expect.arrayContaining(names.schedules));
@@ -172,14 +172,14 @@ describe('policies of a site', () => {
 
   test('pass the tests that a team wrote for them', () => {
     written('site.cedar', released('site.cedar'));
-    const parts = { config, judge: judgeFor(config), roles: expandRoles(roleTable(config)), commands };
+    const parts = { config, judge: loadJudge(config), roles: expandRoles(roleTable(config)), commands };
     const tested = testPolicies(released('site.test.yaml'), 'site.test.yaml', parts);
     expect(tested.filter(({ wrong }) => wrong !== undefined)).toEqual([]);
   });
 });
 
 test.each<string>(names.kinds)('alerts of the kind %s can be routed and silenced', (name) => {
-  expect(kind.schema.parse(name)).toBe(name);
+  expect(alertKindOption.schema.parse(name)).toBe(name);
 });
 
 test('/metrics has every series with its labels', async () => {
@@ -187,7 +187,7 @@ test('/metrics has every series with its labels', async () => {
   const one = new Map([['slack', 1]]);
   const text = await metricsText({
     store: {
-      figures: async () => ({
+      counts: async () => ({
         requests: [{ command: 'ct stop', cluster: 'off', state: 'done', count: 1 }],
         votes: [{ kind: 'approve', count: 1 }],
         backlog: 2,
@@ -228,7 +228,7 @@ describe('a node', () => {
 
   test('goes on with the program and the key it has', () => {
     expect(releasedAgent(sha256)).toBeDefined();
-    expect(COMMAND).toBe(command);
+    expect(FORCED_COMMAND).toBe(command);
   });
 
   test('is set up again in the same files, with the same settings', () => {

@@ -3,14 +3,14 @@ import { dirname, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { Readable } from 'node:stream';
 import { sql } from 'kysely';
-import { putKeys } from '../../adapters/key-files/index.ts';
+import { restoreKeyFiles } from '../../adapters/key-files/index.ts';
 import { connectProxmox } from '../../adapters/proxmox/index.ts';
-import type { Clock } from '../../adapters/simulator/cluster/types.ts';
+import type { SimulatorClock } from '../../adapters/simulator/cluster/types.ts';
 import { dumpStore, loadStore } from '../../adapters/store/backup.ts';
 import { openPostgres } from '../../adapters/store/postgres.ts';
-import { sealer } from '../../src/core/audit-chain.ts';
+import { createAuditSealer } from '../../src/core/audit-chain.ts';
 import { systemClock } from '../../src/core/clock.ts';
-import { type Effect, fillHoles, type Json, type Plan } from '../../src/core/plan.ts';
+import { type Effect, fillPlaceholders, type Json, type Plan } from '../../src/core/plan.ts';
 import { openWorld, type World } from '../fakes/bot-world.ts';
 import { AUDIT_KEY, fill, type Rest } from './scene.ts';
 
@@ -51,7 +51,7 @@ export async function openReleased(store: string, { tookEffect, trouble, url }: 
   const world = await openWorld({
     ssh: true,
     automations: [],
-    sealer: sealer(AUDIT_KEY),
+    sealer: createAuditSealer(AUDIT_KEY),
     simulator: { speed: 0, clock: clockAt(back) },
     ...(url === undefined ? {} : { store: { url } }),
   });
@@ -61,7 +61,7 @@ export async function openReleased(store: string, { tookEffect, trouble, url }: 
     world.slack.world.messages.push(...structuredClone(rest.posted));
     // The same workspace: what people do has ids that the old bot has not seen.
     for (let used = 0; used < 1000; used += 1) world.slack.world.newId('');
-    putKeys(world.config.keys, rest.keys);
+    restoreKeyFiles(world.config.keys, rest.keys);
     const file = join(dirname(world.config.keys), url === undefined ? 'bascule.sqlite' : 'released.sqlite');
     rmSync(`${file}-wal`, { force: true });
     makeSqlite(`${file}.factors`, join(folder, 'factors.sql'));
@@ -75,7 +75,7 @@ export async function openReleased(store: string, { tookEffect, trouble, url }: 
   return { world, rest, runs };
 }
 
-const clockAt = (ahead: number): Clock => ({
+const clockAt = (ahead: number): SimulatorClock => ({
   now: () => Date.now() + ahead,
   after(ms, run) {
     const timer = setTimeout(run, ms);
@@ -125,7 +125,7 @@ async function carryOut(runs: readonly Run[], { config, simulator }: World, took
   for (const { id: run, approvedAt, plan, steps } of runs.filter(({ state }) => state === 'running')) {
     for (const { n, upid } of steps) {
       if (upid === null && !tookEffect) continue;
-      const call = fillHoles(plan.steps[n]!.call as unknown as Json, { run, approvedAt }) as unknown as Effect;
+      const call = fillPlaceholders(plan.steps[n]!.call as unknown as Json, { run, approvedAt }) as unknown as Effect;
       const answer = await writer.send(call);
       await writer.followTask(answer.upid!);
       const done = simulator.tasks.find(answer.upid!)!;

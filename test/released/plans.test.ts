@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { changesOf } from '../../src/core/changes/of-step.ts';
+import { changesOfPlan } from '../../src/core/changes/of-step.ts';
 import type { ChangeCommand } from '../../src/core/command.ts';
-import { fingerprint, type Plan } from '../../src/core/plan.ts';
+import { type Plan, planFingerprint } from '../../src/core/plan.ts';
 import { commandNamed } from '../views/ask.ts';
 
 /** A plan of each command as the release with store format 8 made it, and the fingerprint that it gave it. */
@@ -15,8 +15,8 @@ const stored = readFileSync(join(import.meta.dirname, 'plans-8.jsonl'), 'utf8')
 test.each(stored)('a stored plan of $plan.command keeps its fingerprint, its changes and its cards', (old) => {
   const { plan } = old;
   const { preview, result } = commandNamed(plan.command) as ChangeCommand;
-  expect(fingerprint(plan)).toBe(old.fingerprint);
-  expect(changesOf(plan)).not.toEqual([]);
+  expect(planFingerprint(plan)).toBe(old.fingerprint);
+  expect(changesOfPlan(plan)).not.toEqual([]);
   const cards = [preview(plan), result(plan, { id: 'r-1', state: 'done', steps: [], left: [] })];
   expect(JSON.stringify(cards)).not.toMatch(/undefined|NaN|\[object /);
 });

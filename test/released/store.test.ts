@@ -1,9 +1,9 @@
 import { TOTP } from 'otpauth';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { checkAudit, openAudit } from '../../adapters/store/audit-reader.ts';
-import { openFactors } from '../../src/app.ts';
-import { sealer } from '../../src/core/audit-chain.ts';
-import { GRANTS } from '../../src/core/records-kept.ts';
+import { openSecondFactors } from '../../src/app.ts';
+import { createAuditSealer } from '../../src/core/audit-chain.ts';
+import { GRANT_RECORDS } from '../../src/core/records-kept.ts';
 import { startPostgres } from '../fakes/postgres.ts';
 import { type OpenOptions, openReleased, type Released, stores } from './opened.ts';
 import { AUDIT_KEY, fill } from './scene.ts';
@@ -83,18 +83,22 @@ describe.each(stores.flatMap((store) => engines.map((engine) => ({ store, engine
 
   test('grants, links, silences and second factors hold, and the audit is whole from its first record', async () => {
     const { world, rest } = open;
-    expect(await world.store.keptRecords(GRANTS)).toMatchObject([{ value: { person: 'nina', vmid: 103 } }]);
+    expect(await world.store.keptRecords(GRANT_RECORDS)).toMatchObject([{ value: { person: 'nina', vmid: 103 } }]);
     await world.oscar.says('ssh who 103');
     await world.oscar.reads('nina-hub', '103');
     await world.oscar.says('alert list');
     await world.oscar.reads('node ovh4', 'new disks');
-    const factors = openFactors(world.config);
+    const factors = openSecondFactors(world.config);
     const now = world.clock.now();
     const code = new TOTP({ secret: rest.secret }).generate({ timestamp: now });
     expect(await factors.check('nina', code, now)).toBeDefined();
     await factors.close();
     const reader = openAudit(world.config.store);
-    expect(await checkAudit(reader, { keys: [sealer(AUDIT_KEY)] })).toMatchObject({ wrongs: 0, unsealed: 0, first: 1 });
+    expect(await checkAudit(reader, { keys: [createAuditSealer(AUDIT_KEY)] })).toMatchObject({
+      wrongs: 0,
+      unsealed: 0,
+      first: 1,
+    });
     await reader.close();
   });
 

@@ -1,10 +1,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import { keysIn, putKeys } from '../../adapters/key-files/index.ts';
+import { exportKeyFiles, restoreKeyFiles } from '../../adapters/key-files/index.ts';
 import { schemaVersion } from '../../adapters/store/migrations.ts';
 import { openSqlite } from '../../adapters/store/sqlite.ts';
-import { sealer } from '../../src/core/audit-chain.ts';
+import { createAuditSealer } from '../../src/core/audit-chain.ts';
 import { enrolled } from '../fakes/authenticator.ts';
 import { OPS, openWorld, type World } from '../fakes/bot-world.ts';
 import { AUDIT_KEY, FACTOR_KEY, fill, HOUR, type Rest } from './scene.ts';
@@ -20,11 +20,11 @@ const NOTE = 'Made for tests: these keys open nothing else.';
 const world = await openWorld({
   ssh: true,
   automations: [],
-  sealer: sealer(AUDIT_KEY),
+  sealer: createAuditSealer(AUDIT_KEY),
   simulator: { speed: 0 },
 });
 try {
-  putKeys(world.config.keys, { audit: AUDIT_KEY.toString('hex'), factor: FACTOR_KEY.toString('hex') });
+  restoreKeyFiles(world.config.keys, { audit: AUDIT_KEY.toString('hex'), factor: FACTOR_KEY.toString('hex') });
   const phone = await enrolled(world.config, 'nina', world.clock);
   await leaveBehind(world);
   await write(world, phone.secret);
@@ -79,7 +79,7 @@ async function write({ config, slack, clock }: World, secret: string): Promise<v
   writeFileSync(join(folder, 'store.sql'), sqlOf(file));
   writeFileSync(join(folder, 'factors.sql'), sqlOf(`${file}.factors`));
   const posted = slack.messages(OPS).map((message) => ({ ...message, edits: [] }));
-  const rest: Rest = { note: NOTE, at: clock.now(), keys: keysIn(config.keys), secret, posted };
+  const rest: Rest = { note: NOTE, at: clock.now(), keys: exportKeyFiles(config.keys), secret, posted };
   writeFileSync(join(folder, 'rest.json'), `${JSON.stringify(rest, null, 1)}\n`);
 }
 

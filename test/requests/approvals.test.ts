@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
-import { wordsOf } from '../../src/core/text/said.ts';
+import { cardTextAsString } from '../../src/core/text/said.ts';
 import { OPS, openWorld, TWO_OTHERS, type World, type WorldOptions } from '../fakes/bot-world.ts';
 
 /** Who decides: requesters, approvers, bystanders, and clicks that come twice, late or from the wrong person. */
@@ -54,7 +54,7 @@ describe('nobody approves their own request', () => {
       place: { platform: 'slack', channel: 'C000OPS' },
       ref,
       reply: async (card) => {
-        said.push(...(card.lines ?? []).map(wordsOf));
+        said.push(...(card.lines ?? []).map(cardTextAsString));
         return undefined;
       },
     });

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import type { ChangeCommand } from '../../src/core/command.ts';
-import type { Need } from '../../src/core/policy.ts';
+import type { PolicyNeed } from '../../src/core/policy.ts';
 import type { RequestRecord, StepRecord, Vote } from '../../src/core/request.ts';
-import { wordsOf } from '../../src/core/text/said.ts';
+import { cardTextAsString } from '../../src/core/text/said.ts';
 import { withRoot } from '../../src/messages/command-prefix.ts';
 import { requestCard } from '../../src/requests/cards.ts';
-import type { CardScene } from '../../src/requests/plan-card.ts';
+import type { RequestCardContext } from '../../src/requests/plan-card.ts';
 import { commandNamed, planOf } from '../views/ask.ts';
 import { fourNodes } from '../views/fake-view.ts';
 
@@ -33,7 +33,7 @@ const request: RequestRecord = {
   note: '',
 };
 const approved = { person: 'oscar', kind: 'approve', fingerprint: 'f1' } as Vote;
-const needs: readonly Need[] = [{ kind: 'approvals', role: 'operator', need: 1, have: 0 }];
+const needs: readonly PolicyNeed[] = [{ kind: 'approvals', role: 'operator', need: 1, have: 0 }];
 const step = (name: string, state: StepRecord['state'], note = ''): StepRecord => ({
   name,
   says: { create: 'Creating CT 100', start: 'Starting CT 100' }[name] ?? name,
@@ -45,7 +45,7 @@ const step = (name: string, state: StepRecord['state'], note = ''): StepRecord =
 });
 
 /** Title, lines, progress, code and buttons; details and footer are folded or small. */
-function reads(more: Partial<RequestRecord>, scene: Partial<CardScene> = {}): readonly string[] {
+function reads(more: Partial<RequestRecord>, scene: Partial<RequestCardContext> = {}): readonly string[] {
   const card = requestCard(
     { ...request, ...more },
     {
@@ -64,7 +64,7 @@ function reads(more: Partial<RequestRecord>, scene: Partial<CardScene> = {}): re
   const { actions = [], code = [], lines = [], progress, title } = card;
   const bar = progress ? [`${progress.done}/${progress.total} ${progress.says}`] : [];
   const buttons = actions.length > 0 ? [actions.map(({ label }) => `[${label}]`).join(' ')] : [];
-  return [title, ...lines.map(wordsOf), ...bar, ...code, ...buttons].map((line) => withRoot(line, '/pve '));
+  return [title, ...lines.map(cardTextAsString), ...bar, ...code, ...buttons].map((line) => withRoot(line, '/pve '));
 }
 
 test('waiting for somebody else, who is named, with the time it ends', () => {
@@ -82,7 +82,7 @@ test('waiting for somebody else, who is named, with the time it ends', () => {
 });
 
 test('asked again, with what is new, after one of two has approved', () => {
-  const two: readonly Need[] = [
+  const two: readonly PolicyNeed[] = [
     { kind: 'approvals', role: 'operator', need: 2, have: 1 },
     { kind: 'typed-confirmation' },
   ];

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ChangeCommand } from '../../src/core/command.ts';
-import { planChanges } from '../../src/requests/plan-changes.ts';
+import { describePlanChanges } from '../../src/requests/plan-changes.ts';
 import { commandNamed, planOf } from '../views/ask.ts';
 import { fourNodes } from '../views/fake-view.ts';
 
@@ -10,18 +10,18 @@ const before = await planOf('ct create', wanted, fourNodes());
 
 test('what changed is said in the words that people have read', async () => {
   const bigger = await planOf('ct create', { ...wanted, disk: '16' }, fourNodes());
-  expect(planChanges(create, before, bigger)).toEqual(['16 GiB disk instead of 8 GiB disk']);
+  expect(describePlanChanges(create, before, bigger)).toEqual(['16 GiB disk instead of 8 GiB disk']);
 });
 
 test('ages and free space are no change', () => {
   const later = { ...before, observations: [{ label: 'Free on local-zfs', value: '1 GiB' }] };
-  expect(planChanges(create, before, later)).toEqual([]);
+  expect(describePlanChanges(create, before, later)).toEqual([]);
 });
 
 test('what the card does not show is named by the plan', () => {
   const [first, ...steps] = before.steps;
-  expect(planChanges(create, before, { ...before, intent: { ...before.intent, keepCopies: 3 } })).toEqual([
+  expect(describePlanChanges(create, before, { ...before, intent: { ...before.intent, keepCopies: 3 } })).toEqual([
     'new: keep copies 3',
   ]);
-  expect(planChanges(create, before, { ...before, steps })).toEqual([`no longer: ${first!.says}`]);
+  expect(describePlanChanges(create, before, { ...before, steps })).toEqual([`no longer: ${first!.says}`]);
 });

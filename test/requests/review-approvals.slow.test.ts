@@ -118,10 +118,10 @@ describe('a denial', () => {
     await oscar.says('ct stop 120');
     await oscar.reads('stop CT 120', 'Waiting for 1 approval');
     const { store } = world;
-    const move = store.move.bind(store);
+    const move = store.changeRequestState.bind(store);
     let approved: Promise<unknown> | undefined;
     // Nina approves in the moment between Alice's denial and what follows from it.
-    store.move = async (...given) => {
+    store.changeRequestState = async (...given) => {
       if (given[2] === 'denied' && !approved) {
         approved = nina.clicks('Approve');
         await approved;

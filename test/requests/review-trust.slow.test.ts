@@ -2,13 +2,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { allKeys } from '../../adapters/key-files/rotated.ts';
+import { currentAndReplacedKeys } from '../../adapters/key-files/rotated.ts';
 import { checkAudit, openAudit } from '../../adapters/store/audit-reader.ts';
 import { openStore } from '../../adapters/store/index.ts';
-import { auditSealer, openFactors } from '../../src/app.ts';
-import { rotate } from '../../src/cli/audit/rotate.ts';
-import { backup, restore } from '../../src/cli/backup.ts';
-import { sealer } from '../../src/core/audit-chain.ts';
+import { auditSealer, openSecondFactors } from '../../src/app.ts';
+import { rotateAuditKey } from '../../src/cli/audit/rotate.ts';
+import { backUpStore, restoreStore } from '../../src/cli/backup.ts';
+import { createAuditSealer } from '../../src/core/audit-chain.ts';
 import { enrolled } from '../fakes/authenticator.ts';
 import { OPS, openWorld, PEOPLE, type World } from '../fakes/bot-world.ts';
 import { guesses } from '../fakes/guessed-button.ts';
@@ -78,18 +78,20 @@ test('the key of the audit can be exchanged, and made anew when it is lost for g
     await store.audit([{ at: 2, id: 'r1', kind: 'read', who: 'alice', body: {} }]);
     await store.close();
     const reader = openAudit(config.store);
-    const { wrong, unknown } = await checkAudit(reader, { keys: allKeys(config.keys, 'audit').map(sealer) });
+    const { wrong, unknown } = await checkAudit(reader, {
+      keys: currentAndReplacedKeys(config.keys, 'audit').map(createAuditSealer),
+    });
     await reader.close();
     return { wrong, unknown };
   };
   const said: string[] = [];
   const whole = { wrong: [], unknown: 0 };
   expect(await works()).toEqual(whole);
-  await rotate(config, (line) => said.push(line));
+  await rotateAuditKey(config, (line) => said.push(line));
   expect(await works()).toEqual(whole);
   rmSync(join(config.keys, 'audit.key'));
   await expect(works()).rejects.toThrow('it is missing');
-  await rotate(config, (line) => said.push(line));
+  await rotateAuditKey(config, (line) => said.push(line));
   // The first key is still there; what the second one sealed nobody can prove.
   expect(await works()).toEqual({ wrong: [], unknown: 2 });
   expect(said).toEqual([
@@ -107,12 +109,12 @@ test('a backup of yesterday does not bring back the phone that was exchanged tod
   await (await openStore(config.store)).close();
   await enrolled(config, 'alice', clock);
   await enrolled(config, 'oscar', clock);
-  await backup(join(folder, 'backup.gz'), config, () => undefined);
+  await backUpStore(join(folder, 'backup.gz'), config, () => undefined);
   now += 24 * 60 * MINUTE;
   const phone = await enrolled(config, 'alice', clock);
   for (const end of ['', '-wal', '-shm']) rmSync(`${config.store.file}${end}`, { force: true });
-  await restore(join(folder, 'backup.gz'), config, () => undefined);
-  const factors = openFactors(config);
+  await restoreStore(join(folder, 'backup.gz'), config, () => undefined);
+  const factors = openSecondFactors(config);
   expect(await factors.check('alice', phone.code(), now)).toBeDefined();
   expect((await factors.list()).map(({ person }) => person)).toEqual(['alice', 'oscar']);
   await factors.close();
@@ -131,7 +133,7 @@ test('a run that had begun nothing when the bot died is looked at again, not don
   await world.restart(async () => {
     const store = await openStore(world.config.store);
     await store.lead(() => undefined);
-    await store.move(id, ['approved'], 'running', { startedAt: world.clock.now() }, []);
+    await store.changeRequestState(id, ['approved'], 'running', { startedAt: world.clock.now() }, []);
     await store.close();
     world.clock.passes(48 * 60 * MINUTE);
   });

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Secret } from 'otpauth';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { openFactors } from '../../src/app.ts';
-import { remove } from '../../src/cli/enrol.ts';
+import { openSecondFactors } from '../../src/app.ts';
+import { removeEnrolment } from '../../src/cli/enrol.ts';
 import { enrolled, type Phone } from '../fakes/authenticator.ts';
 import { openWorld, PEOPLE, type World } from '../fakes/bot-world.ts';
 
@@ -188,7 +188,7 @@ describe('a vote given without one', () => {
     await world.bot.requests.reassess(id);
     await world.alice.reads(id, 'Waiting for 1 approval (oscar, nina or vera), each with a second factor');
     const before = rebooted(120);
-    await world.store.move(id, ['waiting'], 'approved', { approvedAt: world.clock.now() }, []);
+    await world.store.changeRequestState(id, ['waiting'], 'approved', { approvedAt: world.clock.now() }, []);
     await world.bot.runner.wake();
     await world.alice.reads(id, 'oscar approved without a second factor');
     expect(await world.request()).toMatchObject({ state: 'waiting', votes: [] });
@@ -237,8 +237,10 @@ describe('a lost phone', () => {
   });
 
   test('what is removed at the terminal opens nothing, and people hear of it', async () => {
-    const factors = openFactors(world.config);
-    expect(await remove(factors, 'nina', world.clock, 'bascule')).toContain('nina has no second factor any more');
+    const factors = openSecondFactors(world.config);
+    expect(await removeEnrolment(factors, 'nina', world.clock, 'bascule')).toContain(
+      'nina has no second factor any more',
+    );
     await factors.close();
     await world.vera.reads('Second factor REMOVED: nina', 'by bascule');
     const id = await asked(117);

@@ -1,17 +1,17 @@
 import { expect, test } from 'vitest';
 import type { Card } from '../../src/core/card.ts';
-import type { Place, Posted } from '../../src/core/chat.ts';
+import type { ChatPlace, PostedMessage } from '../../src/core/chat.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
 import type { StoredStep } from '../../src/core/store.ts';
 import { RequestMessages, type RequestMessagesParts } from '../../src/requests/messages.ts';
 
 /** What of a step reaches the thread below its request's card. */
 
-function told(posted: Posted | undefined, step: Partial<StoredStep>, log: readonly string[]) {
-  const shown: { key: string; place: Place; card: Card }[] = [];
+function told(posted: PostedMessage | undefined, step: Partial<StoredStep>, log: readonly string[]) {
+  const shown: { key: string; place: ChatPlace; card: Card }[] = [];
   const parts = {
     store: { message: async () => (posted ? { posted } : undefined) },
-    outbox: { show: async (key: string, place: Place, card: Card) => void shown.push({ key, place, card }) },
+    outbox: { show: async (key: string, place: ChatPlace, card: Card) => void shown.push({ key, place, card }) },
   } as unknown as RequestMessagesParts;
   const whole: StoredStep = {
     request: 'r1',
@@ -26,7 +26,7 @@ function told(posted: Posted | undefined, step: Partial<StoredStep>, log: readon
   };
   return new RequestMessages(parts).stepEnded({ id: 'r1', plan: {} } as RequestRecord, whole, log).then(() => shown);
 }
-const posted: Posted = { platform: 'slack', channel: 'C1', message: '1.1' };
+const posted: PostedMessage = { platform: 'slack', channel: 'C1', message: '1.1' };
 
 test('what a script printed, although no task of Proxmox did it', async () => {
   const [one] = await told(posted, { state: 'failed', note: 'exit code 3' }, ['begun', 'no such package']);

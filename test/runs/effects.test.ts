@@ -1,26 +1,26 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { Answer, Cluster, ProbeAnswer } from '../../src/core/cluster.ts';
+import type { CallResult, ClusterWriter, ProbeAnswer } from '../../src/core/cluster.ts';
 import type { SshConnection } from '../../src/core/nodes.ts';
 import {
-  canonical,
+  canonicalJson,
   type Effect,
-  type Filling,
-  fillHoles,
+  fillPlaceholders,
+  formatStamp,
   type Json,
   type NodeCall,
+  type PlaceholderValues,
   type Plan,
   type PlannedStep,
   type Probe,
-  stamp,
-  stampTime,
+  parseStamp,
 } from '../../src/core/plan.ts';
-import { nodeStep, recordStep } from '../../src/core/pve/node-operations.ts';
+import { nodeProgramStep, recordStep } from '../../src/core/pve/node-operations.ts';
 import { switchReplicationStep } from '../../src/core/pve/replication-steps.ts';
 import type { KeptRecord } from '../../src/core/records-kept.ts';
-import type { NewAudit } from '../../src/core/store.ts';
-import { approvedWriter } from '../../src/runs/approved-effects.ts';
-import { runWriter } from '../../src/runs/effects.ts';
+import type { NewAuditEntry } from '../../src/core/store.ts';
+import { restrictToApprovedPlan } from '../../src/runs/approved-effects.ts';
+import { routingWriter } from '../../src/runs/effects.ts';
 import { failureOf } from '../fakes/failures.ts';
 import { fakeView, fourNodes } from '../views/fake-view.ts';
 
@@ -38,20 +38,20 @@ const keys: NodeCall = {
   },
 };
 const api = switchReplicationStep('103-0', true);
-const node = nodeStep(keys, { name: 'keys', says: 'k' });
+const node = nodeProgramStep(keys, { name: 'keys', says: 'k' });
 const book = recordStep(
   { shelf: 'grants', key: 'off/103/{run}', value: { at: '{stamp}' } },
   { at: 'old' },
   { name: 'book', says: 'b' },
 );
 const AT = Date.UTC(2026, 10, 21, 0, 31, 52, 999);
-const FILLING: Filling = { run: 'r1', approvedAt: AT };
+const FILLING: PlaceholderValues = { run: 'r1', approvedAt: AT };
 
-function world(steps: readonly PlannedStep[], filling: Filling = FILLING) {
+function world(steps: readonly PlannedStep[], filling: PlaceholderValues = FILLING) {
   const done: [string, unknown][] = [];
   const shelf = new Map<string, KeptRecord>();
-  const audit: NewAudit[] = [];
-  const answer = async (where: string, what: unknown): Promise<Answer> => {
+  const audit: NewAuditEntry[] = [];
+  const answer = async (where: string, what: unknown): Promise<CallResult> => {
     done.push([where, what]);
     return { says: where };
   };
@@ -59,7 +59,7 @@ function world(steps: readonly PlannedStep[], filling: Filling = FILLING) {
     done.push([where, what]);
     return { state: 'done', evidence: where };
   };
-  const off: Cluster = {
+  const off: ClusterWriter = {
     name: 'off',
     send: (effect) => answer('api', effect),
     followTask: () => Promise.reject(new Error('no task')),
@@ -72,10 +72,10 @@ function world(steps: readonly PlannedStep[], filling: Filling = FILLING) {
       probe: (call: NodeCall, run: string) => looked(`lab probe ${run}`, call),
     },
   } as unknown as SshConnection;
-  const writer = runWriter({ writer: off, reader: () => fakeView(fourNodes()) }, filling.run, {
+  const writer = routingWriter({ writer: off, reader: () => fakeView(fourNodes()) }, filling.run, {
     store: {
       keptRecord: async (name, key) => shelf.get(`${name} ${key}`),
-      keepRecord: async (entry, entries) => {
+      writeRecord: async (entry, entries) => {
         audit.push(...entries);
         if (entry.value === null) shelf.delete(`${entry.shelf} ${entry.key}`);
         else shelf.set(`${entry.shelf} ${entry.key}`, entry);
@@ -85,7 +85,7 @@ function world(steps: readonly PlannedStep[], filling: Filling = FILLING) {
     clock: { now: () => 7, wait: async () => undefined },
   });
   const plan = { cluster: 'off', steps } as unknown as Plan;
-  return { writer: approvedWriter(writer, plan, filling), done, shelf, audit };
+  return { writer: restrictToApprovedPlan(writer, plan, filling), done, shelf, audit };
 }
 const trace = { run: 'r1', intentAt: 5 };
 
@@ -135,7 +135,7 @@ describe('a run’s hands', () => {
     ['another verb',             { ...keys, verb: 'ct.user.remove' }],
     ['a line more',              { ...keys, args: { ...keys.args, lines: [...(keys.args['lines'] as string[]), 'x'] } }],
     ['a longer lease',           { ...keys, args: JSON.parse(JSON.stringify(keys.args).replace('3600', '7200')) as NodeCall['args'] }],
-    ['a hole filled by hand',    fillHoles(keys as unknown as Json, FILLING) as unknown as Effect],
+    ['a hole filled by hand',    fillPlaceholders(keys as unknown as Json, FILLING) as unknown as Effect],
     ['more time',                { ...keys, seconds: 3600 }],
     ['another book',             { shelf: 'links', key: 'off/103/{run}', value: { at: '{stamp}' } }],
     ['another entry',            { shelf: 'grants', key: 'off/104/{run}', value: { at: '{stamp}' } }],
@@ -162,7 +162,7 @@ describe('a run’s hands', () => {
   });
 
   test('say so where there is no SSH access', async () => {
-    const { writer } = world([nodeStep({ ...keys, cluster: 'off' }, { name: 'k', says: 'k' })]);
+    const { writer } = world([nodeProgramStep({ ...keys, cluster: 'off' }, { name: 'k', says: 'k' })]);
     const failure = await failureOf(writer.send({ ...keys, cluster: 'off' }));
     expect(failure).toMatchObject({
       kind: 'unavailable',
@@ -178,7 +178,7 @@ describe('an entry of a book', () => {
   const entry = (value: Json, run: string): KeptRecord => ({ shelf: 'links', key: 'a', value, run, at: 1 });
 
   // biome-ignore format: this is a table
-  const cases: readonly [string, KeptRecord | undefined, Json, Answer, ProbeAnswer['state'], string | undefined][] = [
+  const cases: readonly [string, KeptRecord | undefined, Json, CallResult, ProbeAnswer['state'], string | undefined][] = [
     //                              there before        wanted      what it says                                before      whose after
     ['that is not there',           undefined,          { a: 1 },   { says: 'noted' },                          'absent',   'r1'],
     ['that says something else',    entry({}, 'r0'),    { a: 1 },   { says: 'noted' },                          'absent',   'r1'],
@@ -216,9 +216,9 @@ describe('holes', () => {
     fc.assert(
       fc.property(json, filling, (value, one) => {
         const holed: Json = [value, { deep: ['{run} {stamp} {until:60} {expiry:60}'] }];
-        const filled = fillHoles(holed, one);
-        expect(canonical(filled)).toBe(canonical(fillHoles(holed, { ...one })));
-        expect(canonical(fillHoles(filled, { run: 'other', approvedAt: 0 }))).toBe(canonical(filled));
+        const filled = fillPlaceholders(holed, one);
+        expect(canonicalJson(filled)).toBe(canonicalJson(fillPlaceholders(holed, { ...one })));
+        expect(canonicalJson(fillPlaceholders(filled, { run: 'other', approvedAt: 0 }))).toBe(canonicalJson(filled));
       }),
     );
   });
@@ -227,18 +227,18 @@ describe('holes', () => {
     fc.assert(
       fc.property(filling, fc.integer({ min: 0, max: 90 * 86_400 }), (one, seconds) => {
         const second = Math.floor(one.approvedAt / 1000) * 1000;
-        expect(stampTime(fillHoles('{stamp}', one))).toBe(second);
-        const until = fillHoles(`{until:${seconds}}`, one);
-        expect(stampTime(until)).toBe(second + seconds * 1000);
-        expect(fillHoles(`{expiry:${seconds}}`, one)).toBe(until.replace('T', ''));
+        expect(parseStamp(fillPlaceholders('{stamp}', one))).toBe(second);
+        const until = fillPlaceholders(`{until:${seconds}}`, one);
+        expect(parseStamp(until)).toBe(second + seconds * 1000);
+        expect(fillPlaceholders(`{expiry:${seconds}}`, one)).toBe(until.replace('T', ''));
       }),
     );
-    expect(stamp(AT)).toBe('20261121T003152Z');
+    expect(formatStamp(AT)).toBe('20261121T003152Z');
   });
 
   test('without an approval are filled by nobody', () => {
     for (const hole of ['{stamp}', '{until:1}', '{expiry:1}'])
-      expect(() => fillHoles([{ a: hole }] as Json, { run: 'r1' })).toThrow(RangeError);
-    expect(fillHoles('{run} {until:x}', { run: 'r1' })).toBe('r1 {until:x}');
+      expect(() => fillPlaceholders([{ a: hole }] as Json, { run: 'r1' })).toThrow(RangeError);
+    expect(fillPlaceholders('{run} {until:x}', { run: 'r1' })).toBe('r1 {until:x}');
   });
 });

@@ -2,15 +2,15 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { connectNodes } from '../../adapters/ssh/cluster.ts';
 import { openStore, type SqlStore } from '../../adapters/store/index.ts';
-import type { Cluster, ClusterConnection } from '../../src/core/cluster.ts';
+import type { ClusterConnection, ClusterWriter } from '../../src/core/cluster.ts';
 import { Failed, failure } from '../../src/core/failure.ts';
 import { makeLog } from '../../src/core/log.ts';
-import { isApiCall, MARKER, type NodeCall, type PlannedStep } from '../../src/core/plan.ts';
-import { nodeStep, nodeUndo, recordStep } from '../../src/core/pve/node-operations.ts';
+import { isApiCall, type NodeCall, type PlannedStep, RUN_MARKER } from '../../src/core/plan.ts';
+import { nodeProgramStep, nodeProgramUndo, recordStep } from '../../src/core/pve/node-operations.ts';
 import { switchReplicationStep } from '../../src/core/pve/replication-steps.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
 import type { StoredStep } from '../../src/core/store.ts';
-import type { RunnerSide } from '../../src/runs/parts.ts';
+import type { RunnerHooks } from '../../src/runs/parts.ts';
 import { Runner } from '../../src/runs/runner.ts';
 import { type NodeWorld, openNode } from '../bascule-node/world.ts';
 import { furnish, keyLine, type PerlShell, perlShell } from '../fakes/node-agent-shell.ts';
@@ -44,19 +44,19 @@ afterEach(async () => {
   node.remove();
 });
 
-const account = (user = 'bob', more = {}) => call('ct.user.ensure', { user, marker: MARKER, sudo: false, ...more });
-const keys = (user = 'bob', lines = [`expiry-time="{expiry:28800}" ${key} ${MARKER}`]) =>
-  call('ct.keys.set', { user, marker: MARKER, lines });
+const account = (user = 'bob', more = {}) => call('ct.user.ensure', { user, marker: RUN_MARKER, sudo: false, ...more });
+const keys = (user = 'bob', lines = [`expiry-time="{expiry:28800}" ${key} ${RUN_MARKER}`]) =>
+  call('ct.keys.set', { user, marker: RUN_MARKER, lines });
 
-const makeAccount = nodeStep(account(), {
+const makeAccount = nodeProgramStep(account(), {
   name: 'account',
   says: 'Making the account bob',
-  undo: [nodeUndo(call('ct.user.remove', { user: 'bob', home: 'keep' }), 'Removing the account bob')],
+  undo: [nodeProgramUndo(call('ct.user.remove', { user: 'bob', home: 'keep' }), 'Removing the account bob')],
 });
-const setKeys = nodeStep(keys(), {
+const setKeys = nodeProgramStep(keys(), {
   name: 'keys',
   says: 'Setting the keys of bob',
-  undo: [nodeUndo(keys('bob', []), 'Taking the keys of bob out')],
+  undo: [nodeProgramUndo(keys('bob', []), 'Taking the keys of bob out')],
 });
 const grant = { run: '{run}', until: '{until:28800}' };
 const note = recordStep({ shelf: 'grants', key: 'off/103/bob', value: grant }, null, {
@@ -69,9 +69,12 @@ const api: PlannedStep = {
   undo: [{ ...switchReplicationStep('103-0', true), says: 'Disabling it again', needsMarker: false }],
 };
 /** What never works: the account of somebody who is not ours. */
-const foreign = nodeStep(account('olga'), { name: 'foreign', says: 'Making the account olga' });
+const foreign = nodeProgramStep(account('olga'), { name: 'foreign', says: 'Making the account olga' });
 const script = (text: string, seconds = 60) =>
-  nodeStep(call('ct.script', { run: '{run}', script: text }, { seconds }), { name: 'script', says: 'Running it' });
+  nodeProgramStep(call('ct.script', { run: '{run}', script: text }, { seconds }), {
+    name: 'script',
+    says: 'Running it',
+  });
 
 async function approved(steps: readonly PlannedStep[], id = 'r1'): Promise<void> {
   const record = approvedRequest(steps, { id, approvedAt: APPROVED });
@@ -79,7 +82,7 @@ async function approved(steps: readonly PlannedStep[], id = 'r1'): Promise<void>
 }
 
 /** The API says yes to everything, unless told. */
-const cluster: Cluster = {
+const cluster: ClusterWriter = {
   name: 'off',
   async send(effect) {
     sent.push(isApiCall(effect) ? `${effect.method} ${effect.path} ${JSON.stringify(effect.params)}` : 'no API call');
@@ -89,7 +92,7 @@ const cluster: Cluster = {
   probe: async () => ({ state: 'unknown', evidence: 'nobody looks' }),
 };
 
-function runner(more: { lastCheck?: RunnerSide['lastCheck']; ssh?: boolean; writer?: Partial<Cluster> } = {}) {
+function runner(more: { lastCheck?: RunnerHooks['lastCheck']; ssh?: boolean; writer?: Partial<ClusterWriter> } = {}) {
   const clock = {
     now: () => now,
     wait: async (ms: number) => {
@@ -111,7 +114,7 @@ function runner(more: { lastCheck?: RunnerSide['lastCheck']; ssh?: boolean; writ
       changed: async () => undefined,
       stepEnded: async (_request, step, log) => void ended.push({ step, log }),
       nameOf: (id) => id,
-      mayRunAgain: async () => undefined,
+      whyNodeMayBeOn: async () => undefined,
     },
     onBroken: (error) => broken.push(error),
   });
@@ -155,7 +158,7 @@ describe('a run over API, node and books', () => {
   });
 
   test('takes everything back in reverse when a later step fails', async () => {
-    await store.keepRecord({ shelf: 'grants', key: 'off/103/bob', value: { run: 'old' }, run: 'r0', at: 1 }, []);
+    await store.writeRecord({ shelf: 'grants', key: 'off/103/bob', value: { run: 'old' }, run: 'r0', at: 1 }, []);
     const noteOver = recordStep(
       { shelf: 'grants', key: 'off/103/bob', value: grant },
       { run: 'old' },
@@ -184,13 +187,13 @@ describe('a run over API, node and books', () => {
   });
 
   test('does not put back what another run has written over since', async () => {
-    await approved([note, nodeStep(account('olga'), { name: 'foreign', says: 'x' })]);
+    await approved([note, nodeProgramStep(account('olga'), { name: 'foreign', says: 'x' })]);
     shell.trouble({ verb: 'ct.user.ensure', how: 'unreached' });
     const write = store.writeStep.bind(store);
     store.writeStep = async (step, audit) => {
       await write(step, audit);
       if (step.name !== 'foreign' || step.state !== 'failed') return;
-      await store.keepRecord({ shelf: 'grants', key: 'off/103/bob', value: { run: 'r9' }, run: 'r9', at: 2 }, []);
+      await store.writeRecord({ shelf: 'grants', key: 'off/103/bob', value: { run: 'r9' }, run: 'r9', at: 2 }, []);
     };
     const request = await finish();
     expect(request.state).toBe('failed');
@@ -200,7 +203,7 @@ describe('a run over API, node and books', () => {
 
   test('leaves alone what was so before it came', async () => {
     await node.ask('ct.user.ensure', { vmid: 103, user: 'bob', marker: 'bascule:r0', sudo: false });
-    await store.keepRecord({ shelf: 'grants', key: 'off/103/bob', value: 1, run: 'r0', at: 1 }, []);
+    await store.writeRecord({ shelf: 'grants', key: 'off/103/bob', value: 1, run: 'r0', at: 1 }, []);
     const same = recordStep({ shelf: 'grants', key: 'off/103/bob', value: 1 }, 1, { name: 'note', says: 'n' });
     await approved([makeAccount, same, foreign]);
     expect(await finish()).toMatchObject({ state: 'failed', left: [] });
@@ -252,10 +255,10 @@ describe('a lost answer of a node', () => {
   });
 
   test('of work that leaves no trace of who did it is asked for again, not taken back, and named', async () => {
-    const features = nodeStep(call('ct.features', { nesting: true }), {
+    const features = nodeProgramStep(call('ct.features', { nesting: true }), {
       name: 'features',
       says: 'Nesting',
-      undo: [nodeUndo(call('ct.features', { nesting: false }), 'No nesting')],
+      undo: [nodeProgramUndo(call('ct.features', { nesting: false }), 'No nesting')],
     });
     await approved([features, foreign]);
     shell.trouble({ verb: 'ct.features', how: 'lost-after' });
@@ -366,8 +369,8 @@ test('approved once more during its last look, leases begin with the later appro
   await finish(
     runner({
       lastCheck: async ({ id }) => {
-        await store.move(id, ['approved'], 'waiting', {}, []);
-        await store.move(id, ['waiting'], 'approved', { approvedAt: later }, []);
+        await store.changeRequestState(id, ['approved'], 'waiting', {}, []);
+        await store.changeRequestState(id, ['waiting'], 'approved', { approvedAt: later }, []);
         return { go: true };
       },
     }),
@@ -401,7 +404,7 @@ describe('a step', () => {
     await approved([container, inside(makeAccount), inside(foreign)]);
     const refusal = failure('refused', { what: 'w', why: 'it is protected', next: 'n', sent: 'refused' });
     let calls = 0;
-    const writer: Partial<Cluster> = {
+    const writer: Partial<ClusterWriter> = {
       send: async () => {
         calls += 1;
         if (calls > 1) throw new Failed(refusal);
@@ -488,7 +491,7 @@ describe('a lost answer, before or after it was done, of every verb that can be 
         if (first?.[0] === 'lock')
           node.guest(103, '#bascule%3Ar1 made for olga\nhostname: web\nunprivileged: 1\nlock: create\n');
         else if (first) expect((await node.ask(first[0], first[1])).answer.error).toBeUndefined();
-        await approved([nodeStep({ cluster: 'off', node: 'ovh1', verb, args }, { name: 'one', says: 'One' })]);
+        await approved([nodeProgramStep({ cluster: 'off', node: 'ovh1', verb, args }, { name: 'one', says: 'One' })]);
         shell.trouble({ verb, how });
         const { state, note: why } = await finish();
         expect([state, why]).toEqual(['done', '']);

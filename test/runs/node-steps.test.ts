@@ -2,12 +2,12 @@ import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { connectNodes } from '../../adapters/ssh/cluster.ts';
 import { openStore, type SqlStore } from '../../adapters/store/index.ts';
-import type { Cluster, ClusterConnection } from '../../src/core/cluster.ts';
+import type { ClusterConnection, ClusterWriter } from '../../src/core/cluster.ts';
 import { Failed, failure } from '../../src/core/failure.ts';
 import { makeLog } from '../../src/core/log.ts';
-import type { NodeRequest, Ssh } from '../../src/core/nodes.ts';
+import type { NodeProgramTransport, NodeRequest } from '../../src/core/nodes.ts';
 import type { Json, PlannedStep } from '../../src/core/plan.ts';
-import { nodeStep, recordStep } from '../../src/core/pve/node-operations.ts';
+import { nodeProgramStep, recordStep } from '../../src/core/pve/node-operations.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
 import type { StoredStep } from '../../src/core/store.ts';
 import { Interrupted } from '../../src/runs/interrupted.ts';
@@ -38,11 +38,11 @@ const clock = {
   },
 };
 
-const account = nodeStep(call('ct.user.ensure', { user: 'bob', marker: 'bascule:{run}', sudo: false }), {
+const account = nodeProgramStep(call('ct.user.ensure', { user: 'bob', marker: 'bascule:{run}', sudo: false }), {
   name: 'account',
   says: 'Setting up bob in CT 103',
 });
-const script = nodeStep(call('ct.script', { run: '{run}', script: '#!/bin/sh\n' }), {
+const script = nodeProgramStep(call('ct.script', { run: '{run}', script: '#!/bin/sh\n' }), {
   name: 'setup',
   says: 'Running base',
 });
@@ -51,7 +51,7 @@ const note = recordStep({ shelf: 'grants', key: 'off/103/bob', value: 1 }, null,
 /** A node that answers what it is told to; the last answer of each verb and mode repeats. */
 function nodeThat(answers: Readonly<Record<string, readonly (Json | Error)[]>>) {
   const asked: NodeRequest[] = [];
-  const shell: Ssh = {
+  const shell: NodeProgramTransport = {
     pull: () => new Blob([]).stream(),
     has: () => true,
     async ask(_node, request) {
@@ -75,8 +75,8 @@ async function request(steps: readonly PlannedStep[], more: Partial<RequestRecor
   await store.createRequest({ record, buttons: [], audit: [] });
 }
 
-async function finish(shell: Ssh): Promise<RequestRecord> {
-  const writer: Partial<Cluster> = { name: 'off' };
+async function finish(shell: NodeProgramTransport): Promise<RequestRecord> {
+  const writer: Partial<ClusterWriter> = { name: 'off' };
   const one = new Runner({
     store,
     clusters: new Map([['off', { name: 'off', writer } as unknown as ClusterConnection]]),
@@ -88,7 +88,7 @@ async function finish(shell: Ssh): Promise<RequestRecord> {
       changed: async () => undefined,
       stepEnded: async (_request, step, log) => void ended.push({ step, log }),
       nameOf: (id) => id,
-      mayRunAgain: async () => undefined,
+      whyNodeMayBeOn: async () => undefined,
     },
     onBroken: (error) => broken.push(error),
   });
@@ -152,7 +152,7 @@ describe('a bot that stops', () => {
     const unheard: unknown[] = [];
     const hear = (error: unknown) => unheard.push(error);
     process.on('unhandledRejection', hear);
-    const played = (send: Cluster['send']) =>
+    const played = (send: ClusterWriter['send']) =>
       performStep(
         account,
         { request: 'r1', n: 0, name: 'account', says: 'x', state: 'pending', note: '', sent: 0, ours: false },
@@ -253,7 +253,7 @@ describe('a node that answers anything at all', () => {
     'file.undo',
     'file.unpack',
   ];
-  const answering = (answer: Json): Ssh => ({
+  const answering = (answer: Json): NodeProgramTransport => ({
     pull: () => new Blob([]).stream(),
     has: () => true,
     ask: async () => answer,

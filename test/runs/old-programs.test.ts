@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { volumeFindings } from '../../src/cli/doctor/volumes.ts';
 import type { NodeWriter } from '../../src/core/nodes.ts';
-import { guardingOldPrograms } from '../../src/runs/old-programs.ts';
+import { withOldProgramGuard } from '../../src/runs/old-programs.ts';
 import { fakeNodes } from '../views/fake-nodes.ts';
 import { fakeView, fourNodes } from '../views/fake-view.ts';
 
@@ -25,7 +25,7 @@ function oldNode(datasets: readonly string[]) {
   };
   const reader = fakeView(fourNodes());
   const ssh = { cluster: 'off', reader: nodes, writer, close: async () => undefined };
-  return { sent, reader, nodes, writer: guardingOldPrograms(ssh, { reader: () => reader }).writer };
+  return { sent, reader, nodes, writer: withOldProgramGuard(ssh, { reader: () => reader }).writer };
 }
 
 const call = (verb: string) => ({ cluster: 'off', node: 'ovh1', verb, args: { vmid: 103 } });

@@ -32,9 +32,9 @@ describe('what a process that died left untold', () => {
     await oscar.says('ct stop 120');
     await oscar.reads('stop CT 120', 'Waiting for 1 approval');
     const { store } = world;
-    const wish = store.wish.bind(store);
+    const wish = store.queueMessage.bind(store);
     // Killed between the end of the run in the journal and the wish for its last card.
-    store.wish = async (message) => {
+    store.queueMessage = async (message) => {
       const [one] = await store.requests({ limit: 1 });
       if (one?.state !== 'done') await wish(message);
     };
@@ -50,7 +50,7 @@ describe('what a process that died left untold', () => {
   test('a request whose card was never wished for gets one', async () => {
     const { oscar } = await open();
     const { store } = world;
-    store.wish = async () => undefined;
+    store.queueMessage = async () => undefined;
     await oscar.says('ct stop 120');
     await world.becomes('waiting');
     await world.restart();

@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { openStore, type SqlStore } from '../../adapters/store/index.ts';
-import type { Cluster, ClusterConnection, ProbeAnswer } from '../../src/core/cluster.ts';
+import type { ClusterConnection, ClusterWriter, ProbeAnswer } from '../../src/core/cluster.ts';
 import { makeLog } from '../../src/core/log.ts';
-import { fingerprint, isApiCall, type Plan } from '../../src/core/plan.ts';
+import { isApiCall, type Plan, planFingerprint } from '../../src/core/plan.ts';
 import { stopStep } from '../../src/core/pve/guest-power-steps.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
-import type { RunnerSide } from '../../src/runs/parts.ts';
+import type { RunnerHooks } from '../../src/runs/parts.ts';
 import { Runner } from '../../src/runs/runner.ts';
 
 /** The runner alone, on a real store, with a cluster and a last check that do as told. */
@@ -21,7 +21,7 @@ beforeEach(async () => {
 });
 afterEach(() => store.close());
 
-function runner(writer: Partial<Cluster>, lastCheck: RunnerSide['lastCheck'] = async () => ({ go: true })) {
+function runner(writer: Partial<ClusterWriter>, lastCheck: RunnerHooks['lastCheck'] = async () => ({ go: true })) {
   const connection = { name: 'off', writer: { name: 'off', ...writer } } as unknown as ClusterConnection;
   return new Runner({
     store,
@@ -39,7 +39,7 @@ function runner(writer: Partial<Cluster>, lastCheck: RunnerSide['lastCheck'] = a
       changed: async () => undefined,
       stepEnded: async () => undefined,
       nameOf: (id) => id,
-      mayRunAgain: async () => undefined,
+      whyNodeMayBeOn: async () => undefined,
     },
     onBroken: (error) => broken.push(error),
   });
@@ -73,7 +73,7 @@ async function approved(id: string): Promise<void> {
     actor: { platform: 'web', id: 'oscar', name: 'Oscar' },
     place,
     plan,
-    fingerprint: fingerprint(plan),
+    fingerprint: planFingerprint(plan),
     votes: [],
     createdAt: 0,
     expiresAt: 1,
@@ -125,9 +125,9 @@ test('sent back and approved again during its last check, a run does not begin w
     },
     async ({ id }) => {
       if (id === 'r1' && sends.length === 0) {
-        await store.move('r1', ['approved'], 'waiting', {}, []);
+        await store.changeRequestState('r1', ['approved'], 'waiting', {}, []);
         expect(await store.lock('r2', ['guest/off/120'])).toBeUndefined();
-        await store.move('r1', ['waiting'], 'approved', {}, []);
+        await store.changeRequestState('r1', ['waiting'], 'approved', {}, []);
       }
       return { go: true };
     },

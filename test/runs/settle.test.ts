@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Cluster, ProbeAnswer } from '../../src/core/cluster.ts';
+import type { ClusterWriter, ProbeAnswer } from '../../src/core/cluster.ts';
 import { startStep } from '../../src/core/pve/guest-power-steps.ts';
 import { migrateStep } from '../../src/core/pve/migration-step.ts';
 import { deleteReplicaStep } from '../../src/core/pve/replication-steps.ts';
@@ -13,7 +13,7 @@ async function accepted(work: StepWork, seen: ProbeAnswer) {
     now += ms;
   };
   const clock = { now: () => now, wait };
-  const writer: Cluster = {
+  const writer: ClusterWriter = {
     name: 'off',
     send: async () => ({}),
     probe: async () => seen,
@@ -60,7 +60,7 @@ test('a replica that is not deleted within five minutes ends the step, and the n
 async function moved(exits: readonly string[], seen: ProbeAnswer) {
   const left = [...exits];
   const clock = { now: () => 0, wait: async () => undefined };
-  const writer: Cluster = {
+  const writer: ClusterWriter = {
     name: 'off',
     send: async () => ({ upid: 'UPID:ovh1:1' }),
     probe: async () => seen,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { PlannedStep } from '../../src/core/plan.ts';
 import { Interrupted } from '../../src/runs/interrupted.ts';
-import { groupsOf, sideBySide } from '../../src/runs/side-by-side.ts';
+import { groupParallelSteps, runStepsInParallel } from '../../src/runs/side-by-side.ts';
 
 const step = (name: string, beside?: PlannedStep['beside']) =>
   ({ name, ...(beside ? { beside } : {}) }) as unknown as PlannedStep;
@@ -11,8 +11,8 @@ const heavy = (name: string) => step(name, { most: 3, heavy: true });
 /** Each step ends when it is told to. */
 function work(steps: readonly PlannedStep[]) {
   const running = new Map<string, { readonly ends: () => void; readonly fails: (error: Error) => void }>();
-  const [group = []] = groupsOf(steps);
-  const over = sideBySide(group, ({ planned: { name } }) =>
+  const [group = []] = groupParallelSteps(steps);
+  const over = runStepsInParallel(group, ({ planned: { name } }) =>
     new Promise<void>((ends, fails) => running.set(name, { ends, fails })).finally(() => running.delete(name)),
   );
   const settle = () => new Promise((resolve) => setImmediate(resolve));
@@ -51,7 +51,7 @@ test('when the bot stops, the journal is open until each of them has ended', asy
 });
 
 test('a step that may not run beside others waits for all before it, and they for it', () => {
-  const names = groupsOf([light('a'), light('b'), step('c'), step('d'), light('e')]).map((group) =>
+  const names = groupParallelSteps([light('a'), light('b'), step('c'), step('d'), light('e')]).map((group) =>
     group.map(({ planned }) => planned.name),
   );
   expect(names).toEqual([['a', 'b'], ['c'], ['d'], ['e']]);

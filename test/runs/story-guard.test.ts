@@ -2,11 +2,11 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { connectProxmox } from '../../adapters/proxmox/index.ts';
 import { type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
 import { Failed } from '../../src/core/failure.ts';
-import { type Call, MARKER, type Plan } from '../../src/core/plan.ts';
+import { type ApiCall, type Plan, RUN_MARKER } from '../../src/core/plan.ts';
 import { createCtStep } from '../../src/core/pve/create-destroy-steps.ts';
 import { stopStep } from '../../src/core/pve/guest-power-steps.ts';
 import { addReplicationStep } from '../../src/core/pve/replication-steps.ts';
-import { approvedWriter } from '../../src/runs/approved-effects.ts';
+import { restrictToApprovedPlan } from '../../src/runs/approved-effects.ts';
 import { hurried } from '../fakes/bot-world.ts';
 
 /** A run's hands make the calls of its approved plan, over the real wire, and no others. */
@@ -38,7 +38,10 @@ async function writer(approved: Plan) {
     tls: { fingerprints: [simulator.fingerprint] },
     clock: hurried,
   });
-  return { guarded: approvedWriter(connection.writer, approved, { run: 'run1' }), close: () => connection.close() };
+  return {
+    guarded: restrictToApprovedPlan(connection.writer, approved, { run: 'run1' }),
+    close: () => connection.close(),
+  };
 }
 
 const stop = stopStep({ node: 'ovh4', type: 'lxc', vmid: 120, name: 'staging' });
@@ -47,12 +50,12 @@ const create = createCtStep('ovh1', 150, 'fresh', {
   ostemplate: 'local:vztmpl/debian-13-standard_13.1-2_amd64.tar.zst',
   rootfs: 'local-zfs:8',
   unprivileged: 1,
-  description: MARKER,
+  description: RUN_MARKER,
 });
 
 describe('the guard', () => {
   // biome-ignore format: this is a table
-  const systemError: readonly [string, Call][] = [
+  const systemError: readonly [string, ApiCall][] = [
     ['another guest', { ...stop.call, path: '/nodes/ovh4/lxc/103/status/stop' }],
     ['another node', { ...stop.call, path: '/nodes/ovh1/lxc/120/status/stop' }],
     ['another verb', { ...stop.call, path: '/nodes/ovh4/lxc/120/status/reboot' }],
@@ -61,7 +64,7 @@ describe('the guard', () => {
     ['another value', { ...create.call, params: { ...create.call.params, unprivileged: 0 } }],
     ['a parameter less', { ...create.call, params: { vmid: 150, hostname: 'fresh' } }],
     ['a hole that was filled by hand', { ...create.call, params: { ...create.call.params, description: 'bascule:run2' } }],
-    ['an undo of a step that is not in the plan', addReplicationStep('120-0', 'ovh1', '*/5', '').undo![0]!.call as Call],
+    ['an undo of a step that is not in the plan', addReplicationStep('120-0', 'ovh1', '*/5', '').undo![0]!.call as ApiCall],
   ];
 
   test.each(systemError)('%s does not leave the house', async (_what, call) => {

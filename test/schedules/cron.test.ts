@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { DateTime } from 'luxon';
 import { expect, test } from 'vitest';
 import { automations } from '../../handlers/index.ts';
-import { badPattern, nextDue } from '../../src/config/cron.ts';
+import { cronPatternProblem, nextCronTime } from '../../src/config/cron.ts';
 
 const PARIS = 'Europe/Paris';
 
@@ -10,7 +10,7 @@ const PARIS = 'Europe/Paris';
 function times(pattern: string, from: string, count: number): string[] {
   let at = Date.parse(from);
   return Array.from({ length: count }, () => {
-    at = nextDue(pattern, PARIS, at);
+    at = nextCronTime(pattern, PARIS, at);
     return DateTime.fromMillis(at, { zone: PARIS }).toFormat('dd HH:mm ZZ');
   });
 }
@@ -54,23 +54,23 @@ test('it is always later than now, and never repeats itself', () => {
   const at = fc.integer({ min: Date.UTC(2025, 0, 1), max: Date.UTC(2030, 0, 1) });
   fc.assert(
     fc.property(pattern, zone, at, (cron, where, now) => {
-      const next = nextDue(cron, where, now);
+      const next = nextCronTime(cron, where, now);
       expect(next).toBeGreaterThan(now);
-      expect(nextDue(cron, where, next)).toBeGreaterThan(next);
+      expect(nextCronTime(cron, where, next)).toBeGreaterThan(next);
       // Nothing is due in between.
-      expect(nextDue(cron, where, next - 1)).toBe(next);
+      expect(nextCronTime(cron, where, next - 1)).toBe(next);
     }),
     { numRuns: 300 },
   );
 });
 
 test('what is no pattern says why', () => {
-  expect(badPattern('0 3 * * 1', PARIS)).toBeUndefined();
-  expect(badPattern('* * * * * *', PARIS)).toContain('5-part');
-  expect(badPattern('61 * * * *', PARIS)).toContain('Invalid value for minute: 61');
-  expect(badPattern('0 0 30 2 *', PARIS)).toContain('never due');
+  expect(cronPatternProblem('0 3 * * 1', PARIS)).toBeUndefined();
+  expect(cronPatternProblem('* * * * * *', PARIS)).toContain('5-part');
+  expect(cronPatternProblem('61 * * * *', PARIS)).toContain('Invalid value for minute: 61');
+  expect(cronPatternProblem('0 0 30 2 *', PARIS)).toContain('never due');
 });
 
 test.each(automations)('the schedule $name has a pattern that comes due', ({ schedule }) => {
-  expect(badPattern(schedule, 'UTC')).toBeUndefined();
+  expect(cronPatternProblem(schedule, 'UTC')).toBeUndefined();
 });

@@ -46,8 +46,8 @@ async function after(ms: number): Promise<readonly Notice[]> {
     async remember(value) {
       kept = JSON.parse(JSON.stringify(value));
     },
-    ask: async () => ({ refused: 'it asks for nothing' }),
-    tell: async (notice) => void notices.push(notice),
+    requestCommand: async () => ({ refused: 'it asks for nothing' }),
+    postNotice: async (notice) => void notices.push(notice),
   };
   await recoveryPlans.run(context);
   return notices;

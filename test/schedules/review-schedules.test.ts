@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, test } from 'vitest';
 import { commands } from '../../handlers/index.ts';
-import { scheduledName, scheduledNote } from '../../handlers/parts/snapshot-retention.ts';
+import { scheduledSnapshotName, scheduledSnapshotNote } from '../../handlers/parts/snapshot-retention.ts';
 import { snapshots } from '../../handlers/schedules/snapshots.ts';
 import type { ChangeCommand } from '../../src/core/command.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
@@ -55,12 +55,12 @@ const HOUR = 3_600_000;
 test('a schedule that was put off for years by a clock that jumped is due again as usual', async () => {
   await open();
   const name = 'automation/off/morning/7 * * * */Europe/Paris';
-  const due = await world.slack.waitFor(() => world.store.due(name), 'the schedule to have its row');
-  expect(await world.store.advance(name, due!, due! + 10 * 365 * 24 * HOUR)).toBe(true);
+  const due = await world.slack.waitFor(() => world.store.scheduleDueAt(name), 'the schedule to have its row');
+  expect(await world.store.advanceSchedule(name, due!, due! + 10 * 365 * 24 * HOUR)).toBe(true);
   // A running bot may believe for a while what it has read before.
   await world.restart();
   await world.slack.waitFor(
-    async () => (await world.store.due(name))! < world.clock.now() + 2 * HOUR,
+    async () => (await world.store.scheduleDueAt(name))! < world.clock.now() + 2 * HOUR,
     'an hour at most',
   );
   expect(runs).toBe(0);
@@ -76,10 +76,10 @@ test('what a schedule asked for while its guest was held too long ends quietly, 
   await world.alice.clicks('Approve');
   await world.becomes('running', 'ct stop');
   let mine: RequestRecord | undefined;
-  does = async ({ ask }) => {
-    mine = (await ask('ct stop', { vmid: '120' })).request;
+  does = async ({ requestCommand }) => {
+    mine = (await requestCommand('ct stop', { vmid: '120' })).request;
   };
-  await world.bot.automations.run('off', 'morning');
+  await world.bot.schedules.run('off', 'morning');
   await world.slack.waitFor(
     async () => (await world.store.request(mine!.id))?.note.includes('waits for run'),
     'it waits',
@@ -104,8 +104,8 @@ test('what a schedule asked for while its guest was held too long ends quietly, 
 test('a schedule that a rule asks for a reason offers nobody a button for it, and says what to do about the rule', async () => {
   await open();
   world.guest(110)!.running = false;
-  does = ({ ask }) => ask('ct start', { vmid: '110' });
-  await world.bot.automations.run('off', 'morning');
+  does = ({ requestCommand }) => requestCommand('ct start', { vmid: '110' });
+  await world.bot.schedules.run('off', 'morning');
   const card = await world.oscar.reads('start CT 110', 'Not now: a policy asks this schedule', 'principal is Person');
   expect(card).not.toContain('[Run it');
   await world.oscar.denies();
@@ -126,8 +126,8 @@ test('a schedule whose plan is another one each time it is looked at does not pl
   });
   try {
     await open();
-    does = ({ ask }) => ask('ct start', { vmid: '115' });
-    await world.bot.automations.run('off', 'morning');
+    does = ({ requestCommand }) => requestCommand('ct start', { vmid: '115' });
+    await world.bot.schedules.run('off', 'morning');
     const over = await world.becomes('failed', 'ct start');
     expect(over.note).toContain('its plan changes each time it is made');
     await world.oscar.reads('FAILED, nothing changed: start CT 115', 'Its plan changes each time it is made', 'Next:');
@@ -158,9 +158,9 @@ describe('scheduled snapshots', () => {
         .map((hours) => {
           const at = NOW / 1000 - 5 * DAY - hours * 3600;
           return {
-            name: scheduledName('hourly', at),
+            name: scheduledSnapshotName('hourly', at),
             at,
-            description: `${scheduledNote('hourly')}\nbascule:r-1`,
+            description: `${scheduledSnapshotNote('hourly')}\nbascule:r-1`,
             usable: true,
             memory: false,
           };
@@ -192,13 +192,13 @@ describe('scheduled snapshots', () => {
       reader: fakeView(fake),
       defaults: everyone,
       requests: async () => [doubt as unknown as RequestRecord],
-      ask: async (command: string) => {
+      requestCommand: async (command: string) => {
         asked.push(command);
         return { refused: 'x' };
       },
       recall: async () => undefined,
       remember: async () => undefined,
-      tell: async () => undefined,
+      postNotice: async () => undefined,
     } as unknown as ScheduleContext);
     expect(asked).toEqual([]);
   });

@@ -40,7 +40,7 @@ test('a round asks each guest for its configuration, and for nothing else', asyn
   world.clock.stands();
   await world.runs('rules-new');
   const before = world.simulator.requests.length;
-  await world.bot.automations.run('off', 'rules-new');
+  await world.bot.schedules.run('off', 'rules-new');
   const asked = world.simulator.requests.slice(before).flatMap(({ path }) => /\/lxc\/103\/(.+)/.exec(path)?.[1] ?? []);
   expect(asked).toEqual(['config']);
 });

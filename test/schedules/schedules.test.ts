@@ -52,7 +52,7 @@ async function open(options: WorldOptions = {}, policies = permit): Promise<Worl
 }
 
 const HOUR = 3_600_000;
-const start = (context: ScheduleContext) => context.ask('ct start', { vmid: '115' });
+const start = (context: ScheduleContext) => context.requestCommand('ct start', { vmid: '115' });
 const seen = () => world.oscar.sees().join('\n');
 
 /** Lets time pass and waits until the next turn of the bot's clock is over. */
@@ -102,7 +102,7 @@ test('what it may do it does, under its own name, and nobody is bothered', async
 test('what nobody permits it does not do, whatever it asks for; it hears why', async () => {
   await open();
   const heard: unknown[] = [];
-  does = async ({ ask }) => {
+  does = async ({ requestCommand }) => {
     for (const [command, options] of [
       ['ct destroy', { vmid: '120', confirm: '120' }],
       ['ct create', { hostname: 'x', node: 'ovh1' }],
@@ -110,7 +110,7 @@ test('what nobody permits it does not do, whatever it asks for; it hears why', a
       ['ct start', { vmid: '101' }],
       ['ct start', { vmid: '115', force: 'yes' }],
     ] as const)
-      heard.push((await ask(command, options)).refused);
+      heard.push((await requestCommand(command, options)).refused);
   };
   const before = await world.asItStands();
   await world.runs('morning');
@@ -185,9 +185,9 @@ test('it runs when it is due, once for all that was missed, and a restart repeat
 test('two processes with one store run it once', async () => {
   await open();
   await passes(0);
-  const due = await world.store.due('automation/off/morning/7 * * * */Europe/Paris');
+  const due = await world.store.scheduleDueAt('automation/off/morning/7 * * * */Europe/Paris');
   const won = await Promise.all(
-    [1, 2, 3].map((n) => world.store.advance('automation/off/morning/7 * * * */Europe/Paris', due!, due! + n)),
+    [1, 2, 3].map((n) => world.store.advanceSchedule('automation/off/morning/7 * * * */Europe/Paris', due!, due! + n)),
   );
   expect(won.filter(Boolean)).toHaveLength(1);
 });
@@ -247,8 +247,8 @@ test('its budget is counted from what is stored: a restart gives it no more, a d
   await open();
   const heard: unknown[] = [];
   const stop = { vmid: '120' };
-  does = async ({ ask }) => {
-    const { request, refused } = await ask(world.guest(120)?.running ? 'ct stop' : 'ct start', stop);
+  does = async ({ requestCommand }) => {
+    const { request, refused } = await requestCommand(world.guest(120)?.running ? 'ct stop' : 'ct start', stop);
     heard.push(request ? 'asked' : refused);
   };
   for (let n = 0; n < 3; n += 1) {

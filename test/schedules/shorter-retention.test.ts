@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { scheduledName, scheduledNote } from '../../handlers/parts/snapshot-retention.ts';
+import { scheduledSnapshotName, scheduledSnapshotNote } from '../../handlers/parts/snapshot-retention.ts';
 import { snapshots } from '../../handlers/schedules/snapshots.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { Json } from '../../src/core/plan.ts';
@@ -21,8 +21,8 @@ function home() {
   fake.guests = [{ vmid: 300, name: 'wiki', node: 'ovh2', status: 'running', tags: ['prod'], networks: [] }];
   fake.snapshots[300] = [40, 20, 0].map((days) => {
     const at = NOW / 1000 - days * DAY;
-    const description = `${scheduledNote('monthly')}\nbascule:r-1`;
-    return { name: scheduledName('monthly', at), at, description, usable: true, memory: false };
+    const description = `${scheduledSnapshotNote('monthly')}\nbascule:r-1`;
+    return { name: scheduledSnapshotName('monthly', at), at, description, usable: true, memory: false };
   });
   const notices: Notice[] = [];
   const deleted: string[] = [];
@@ -48,8 +48,8 @@ function home() {
         remember: async (value: Json) => {
           memory = value;
         },
-        tell: async (notice: Notice) => void notices.push(notice),
-        ask: async (command: string, options: Record<string, string>) => {
+        postNotice: async (notice: Notice) => void notices.push(notice),
+        requestCommand: async (command: string, options: Record<string, string>) => {
           const plan = await planOf(command, options, fake, { defaults: rulesOf(monthly) });
           deleted.push(...plan.steps.map(({ name }) => name).filter((name) => name.startsWith('delete-')));
           return { request: { plan } as RequestRecord };

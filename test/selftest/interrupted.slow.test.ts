@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
-import { lineOver } from '../../adapters/store/terminal.ts';
+import { selftestChannelOver } from '../../adapters/store/terminal.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
-import { readWish } from '../../src/selftest/progress.ts';
+import { readSelftestWish } from '../../src/selftest/progress.ts';
 import type { World } from '../fakes/bot-world.ts';
 import { agrees, agreeUntil, atTerminal, clusterOf, nextRequest, openStage, progressOf, started } from './stage.ts';
 
@@ -59,8 +59,8 @@ test('after Ctrl-C no step begins, also before the next tick of the bot', async 
   await world.becomes('running', 'ct create');
   vi.spyOn(world.bot.selftests, 'tick').mockResolvedValue();
   terminal.interrupts();
-  const { wished } = lineOver(world.config.store, world.store);
-  await world.slack.waitFor(async () => readWish(await wished())?.stop, 'the wish to stop');
+  const { readRequest } = selftestChannelOver(world.config.store, world.store);
+  await world.slack.waitFor(async () => readSelftestWish(await readRequest())?.stop, 'the wish to stop');
   world.tasks.release();
   await agreeUntil(world);
   await terminal.ended;

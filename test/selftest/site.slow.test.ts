@@ -3,12 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { demoWorld } from '../../adapters/simulator/index.ts';
-import { planLines } from '../../src/selftest/words.ts';
+import { selftestPlanLines } from '../../src/selftest/words.ts';
 import type { World } from '../fakes/bot-world.ts';
 import { agreeUntil, atTerminal, clusterOf, openStage, started } from './stage.ts';
 
 const planOf = async (world: World, wanted = {}) =>
-  planLines(await world.bot.selftests.survey({ id: 'abcd1234', cluster: 'off', at: 0, ...wanted })).join('\n');
+  selftestPlanLines(await world.bot.selftests.survey({ id: 'abcd1234', cluster: 'off', at: 0, ...wanted })).join('\n');
 
 /** Neither is linked to GitHub. */
 const people = {

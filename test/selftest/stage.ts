@@ -1,13 +1,18 @@
 import { onTestFinished } from 'vitest';
-import { openLine } from '../../adapters/store/terminal.ts';
+import { openSelftestChannel } from '../../adapters/store/terminal.ts';
 import { connectSsh } from '../../src/cli/connect-ssh.ts';
-import { reportOf } from '../../src/cli/selftest/report.ts';
-import { watch } from '../../src/cli/selftest/watch.ts';
+import { selftestReport } from '../../src/cli/selftest/report.ts';
+import { followSelftest } from '../../src/cli/selftest/watch.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { makeLog } from '../../src/core/log.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
-import { newId } from '../../src/requests/draft.ts';
-import { type Progress, readProgress, verdictOf, type Wish } from '../../src/selftest/progress.ts';
+import { newRequestId } from '../../src/requests/draft.ts';
+import {
+  readSelftestProgress,
+  type SelftestProgress,
+  type SelftestWish,
+  selftestVerdictOf,
+} from '../../src/selftest/progress.ts';
 import { openWorld, type World, type WorldOptions } from '../fakes/bot-world.ts';
 
 /** A world with a terminal beside its bot, and people who say yes to what a selftest asks. */
@@ -23,13 +28,13 @@ export async function openStage(options: WorldOptions = {}): Promise<World> {
   return world;
 }
 
-export function atTerminal(world: World, wanted: Partial<Wish> = {}, isDemo = false) {
-  const line = openLine(world.config.store);
+export function atTerminal(world: World, wanted: Partial<SelftestWish> = {}, isDemo = false) {
+  const line = openSelftestChannel(world.config.store);
   const ctrlC = new AbortController();
   const said: string[] = [];
-  const id = newId();
+  const id = newRequestId();
   let isKilled = false;
-  const wish = (text: string) => (isKilled ? Promise.reject(new Error('killed')) : line.wish(text));
+  const wish = (text: string) => (isKilled ? Promise.reject(new Error('killed')) : line.writeRequest(text));
   const terminal = {
     line: { ...line, wish },
     clock: world.clock,
@@ -38,8 +43,12 @@ export function atTerminal(world: World, wanted: Partial<Wish> = {}, isDemo = fa
     isDemo,
   };
   let isOver = false;
-  const ended = watch({ id, cluster: 'off', ...wanted }, terminal)
-    .then((progress) => ({ progress, verdict: verdictOf(progress), report: reportOf(progress, world.config) }))
+  const ended = followSelftest({ id, cluster: 'off', ...wanted }, terminal)
+    .then((progress) => ({
+      progress,
+      verdict: selftestVerdictOf(progress),
+      report: selftestReport(progress, world.config),
+    }))
     .finally(() => {
       isOver = true;
       return line.close();
@@ -58,7 +67,7 @@ export function atTerminal(world: World, wanted: Partial<Wish> = {}, isDemo = fa
   };
 }
 
-export const progressOf = async (world: World): Promise<Progress> => (await readProgress(world.store))!;
+export const progressOf = async (world: World): Promise<SelftestProgress> => (await readSelftestProgress(world.store))!;
 
 /** The next request that waits for people; none once the selftest has ended. */
 export async function nextRequest(world: World): Promise<RequestRecord | undefined> {
@@ -89,7 +98,7 @@ export async function agreeUntil(world: World, command?: string): Promise<Reques
   }
 }
 
-export async function started(world: World, wanted: Partial<Wish> = {}) {
+export async function started(world: World, wanted: Partial<SelftestWish> = {}) {
   const terminal = atTerminal(world, wanted);
   await world.alice.clicks('Start', terminal.id);
   await world.slack.waitFor(async () => (await progressOf(world)).sponsor, 'the selftest to start');

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { connect, createServer as createTlsServer } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { Certificates } from '../../adapters/simulator/certificate.ts';
+import { ClusterCertificates } from '../../adapters/simulator/certificate.ts';
 import { beginAt, moment } from './time.ts';
 
 test('a Node that a test starts has the time of that test', () => {
@@ -14,7 +14,7 @@ test('a Node that a test starts has the time of that test', () => {
 
 test.each(['2011', '2061'])('TLS accepts the certificate that a simulator makes in %s', async (at) => {
   beginAt(moment(at));
-  const { authority, node } = new Certificates(['localhost'], ['127.0.0.1']);
+  const { authority, node } = new ClusterCertificates(['localhost'], ['127.0.0.1']);
   const server = createTlsServer(node, (socket) => socket.end()).listen(0, '127.0.0.1');
   onTestFinished(() => new Promise<void>((resolve) => server.close(() => resolve())));
   await once(server, 'listening');

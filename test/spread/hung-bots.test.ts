@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { HungBots, type HungParts } from '../../src/spread/hung-bots.ts';
+import { HungBots, type HungBotsParts } from '../../src/spread/hung-bots.ts';
 
 function scene() {
   const [settings, titles, time] = [new Map<string, string>(), new Map<string, string>(), { now: 0 }];
-  const parts: HungParts = {
+  const parts: HungBotsParts = {
     clock: { now: () => time.now },
     store: {
       setting: async (name) => settings.get(name),
@@ -24,10 +24,10 @@ const roster = (silentFor?: number) => ({
 test('after all stood still, the first to wake gives the others time, and never takes itself for hung', () => {
   const { parts, time } = scene();
   const bots = new HungBots(parts);
-  expect([...bots.look(roster(600_000), 1)]).toEqual([]);
+  expect([...bots.findHung(roster(600_000), 1)]).toEqual([]);
   time.now += 5000;
-  expect([...bots.look(roster(605_000), 1)]).toEqual([2]);
-  expect([...bots.look(roster(undefined), 1)]).toEqual([]);
+  expect([...bots.findHung(roster(605_000), 1)]).toEqual([2]);
+  expect([...bots.findHung(roster(undefined), 1)]).toEqual([]);
 });
 
 test('a hang is one message through changes of the leader, which says when the bot works again', async () => {
@@ -35,7 +35,7 @@ test('a hang is one message through changes of the leader, which says when the b
   const nextLeaderSees = (silentFor: number) => {
     const bots = new HungBots(parts);
     time.now += 1000;
-    bots.look(roster(silentFor), 1);
+    bots.findHung(roster(silentFor), 1);
     return bots.report(roster(silentFor));
   };
   await nextLeaderSees(31_000);

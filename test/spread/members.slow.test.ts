@@ -1,12 +1,12 @@
 import { afterAll, afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { openStore, type SqlStore } from '../../adapters/store/index.ts';
 import { migrate } from '../../adapters/store/migrations.ts';
-import { holdSession, openPostgres } from '../../adapters/store/postgres.ts';
+import { acquireLeaderSession, openPostgres } from '../../adapters/store/postgres.ts';
 import { fromRequest } from '../../adapters/store/rows.ts';
 import { makeLog } from '../../src/core/log.ts';
 import { LostLead } from '../../src/core/store.ts';
 import { Inbox } from '../../src/spread/inbox.ts';
-import { newsAreRead } from '../../src/spread/letters.ts';
+import { waitUntilNewsAreRead } from '../../src/spread/letters.ts';
 import { record, step } from '../adapters/store/world.ts';
 import { startPostgres } from '../fakes/postgres.ts';
 import { until } from '../system/stage.ts';
@@ -25,8 +25,8 @@ async function open(): Promise<SqlStore> {
   return store;
 }
 
-const joins = (store: SqlStore, lost: () => void = nothing) =>
-  store.join({ url, clusters: ['off'], lost, rung: nothing });
+const joins = (store: SqlStore, onSessionLost: () => void = nothing) =>
+  store.join({ url, clusters: ['off'], onSessionLost, onBell: nothing });
 
 async function member() {
   const store = await open();
@@ -64,7 +64,7 @@ describe.skipIf(!postgres)('bots that share a store that was of format 7', () =>
     await first.cut();
     await until('the second has it', () => second.claim('off'));
     await expect(old.store.writeStep(step(1), [])).rejects.toThrow(LostLead);
-    await expect(old.store.saveWatch('off', { at: 1, memory: {}, untaken: [] })).rejects.toThrow(LostLead);
+    await expect(old.store.saveMonitoring('off', { at: 1, memory: {}, untaken: [] })).rejects.toThrow(LostLead);
     await expect(old.send(NEWS, {})).rejects.toThrow(LostLead);
     await expect(old.release()).rejects.toThrow(LostLead);
     expect(await second.store.steps('r1')).toHaveLength(1);
@@ -73,7 +73,7 @@ describe.skipIf(!postgres)('bots that share a store that was of format 7', () =>
   test('a bot that hangs loses its cluster only while it has no call that it might still send', async () => {
     const [first, second] = [await member(), await member()];
     const old = (await first.claim('off'))!;
-    await old.store.move('r1', ['approved'], 'running', {}, []);
+    await old.store.changeRequestState('r1', ['approved'], 'running', {}, []);
     await old.store.writeStep({ ...step(0), state: 'intent', upid: undefined }, []);
     expect(await second.claim('off', first.id)).toBeUndefined();
     await old.store.writeStep({ ...step(0), state: 'intent', upid: 'UPID:ovh1' }, []);
@@ -117,7 +117,7 @@ describe.skipIf(!postgres)('bots that share a store that was of format 7', () =>
     await earlier.query('select pg_advisory_unlock_all()');
     expect(await joins(store)).toBeDefined();
     expect(await leads()).toBe(false);
-    expect(await holdSession(url, nothing)).toBeUndefined();
+    expect(await acquireLeaderSession(url, nothing)).toBeUndefined();
     earlier.release();
     await pool.end();
   });
@@ -128,11 +128,11 @@ describe.skipIf(!postgres)('bots that share a store that was of format 7', () =>
     const owner = (await other.claim('off'))!;
     for (let round = 0; round < 20; round += 1) {
       const moved = await Promise.all([
-        owner.store.move('r1', ['approved'], 'running', {}, []),
-        leader.store.move('r1', ['approved'], 'withdrawn', {}, []),
+        owner.store.changeRequestState('r1', ['approved'], 'running', {}, []),
+        leader.store.changeRequestState('r1', ['approved'], 'withdrawn', {}, []),
       ]);
       expect(moved.sort()).toEqual([false, true]);
-      await leader.store.move('r1', ['running', 'withdrawn'], 'approved', {}, []);
+      await leader.store.changeRequestState('r1', ['running', 'withdrawn'], 'approved', {}, []);
     }
   });
 
@@ -141,8 +141,8 @@ describe.skipIf(!postgres)('bots that share a store that was of format 7', () =>
     for (const n of [1, 2]) await send(NEWS, { n });
     const readsOne = async () => store.letters.forget((await store.letters.next(NEWS))!.id);
     const parts = { store, clock: { now: () => 0, wait: readsOne } };
-    expect(await newsAreRead('off', parts, AbortSignal.abort())).toBe(false);
-    expect(await newsAreRead('off', parts, new AbortController().signal)).toBe(true);
+    expect(await waitUntilNewsAreRead('off', parts, AbortSignal.abort())).toBe(false);
+    expect(await waitUntilNewsAreRead('off', parts, new AbortController().signal)).toBe(true);
     expect(await store.letters.addresses()).toEqual([]);
   });
 

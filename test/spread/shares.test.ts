@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { shares } from '../../src/spread/shares.ts';
+import { assignClusters } from '../../src/spread/shares.ts';
 
 const clusters = Array.from({ length: 100 }, (_, n) => `c${n}`);
 const among = (ids: readonly number[], owners: ReadonlyMap<string, number> = new Map()) =>
-  shares({ members: ids.map((id) => ({ id, clusters })), owners });
+  assignClusters({ members: ids.map((id) => ({ id, clusters })), owners });
 const loads = (given: ReadonlyMap<string, number>) =>
   [...Map.groupBy(given.values(), String).values()].map(({ length }) => length).sort();
 const moved = (from: ReadonlyMap<string, number>, to: ReadonlyMap<string, number>) =>
@@ -34,5 +34,10 @@ test('a cluster goes only to a bot that has it in its config', () => {
     { id: 1, clusters: ['a'] },
     { id: 2, clusters: ['a', 'b', 'c', 'd'] },
   ];
-  expect(Object.fromEntries(shares({ members, owners: new Map([['a', 2]]) }))).toEqual({ a: 1, b: 2, c: 2, d: 2 });
+  expect(Object.fromEntries(assignClusters({ members, owners: new Map([['a', 2]]) }))).toEqual({
+    a: 1,
+    b: 2,
+    c: 2,
+    d: 2,
+  });
 });

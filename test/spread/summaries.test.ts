@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { Summaries } from '../../src/spread/summaries.ts';
+import { ClusterSummaries } from '../../src/spread/summaries.ts';
 
 function published() {
   const state = { now: 0, looks: 1, edition: 1, tags: ['prod'], reads: 0 };
-  const summaries = new Summaries({ now: () => state.now });
+  const summaries = new ClusterSummaries({ now: () => state.now });
   const pulses = async () => [
     { cluster: 'off', edition: state.edition, pulse: JSON.stringify({ looks: state.looks }) },
   ];

@@ -30,8 +30,8 @@ async function turnTo(at: number): Promise<void> {
   world.tasks.passes(Math.max(0, at - world.tasks.now()));
   world.clock.passes(at - world.clock.now());
   // A round that is under way has read the clock already.
-  await world.bot.automations.settled();
-  world.bot.automations.tick();
+  await world.bot.schedules.settled();
+  world.bot.schedules.tick();
   await world.bot.incidents.tick();
   await world.settled();
 }

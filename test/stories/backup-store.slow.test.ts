@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { afterAll, afterEach, expect, test } from 'vitest';
-import { openKey } from '../../adapters/key-files/index.ts';
+import { openKeyFile } from '../../adapters/key-files/index.ts';
 import { loadStore } from '../../adapters/store/backup.ts';
 import { openStore } from '../../adapters/store/index.ts';
-import { backup, restore } from '../../src/cli/backup.ts';
+import { backUpStore, restoreStore } from '../../src/cli/backup.ts';
 import { openWorld, type World } from '../fakes/bot-world.ts';
 
 /** `bascule backup` and `bascule restore`, in the middle of the work. */
@@ -37,12 +37,12 @@ async function busy(): Promise<World> {
 test('what was backed up while a run was under way goes on after it is restored, and an approval still counts', async () => {
   const { alice, becomes, config, guest, restart, tasks } = await busy();
   const file = fresh('backup.gz');
-  await backup(file, config, quiet);
+  await backUpStore(file, config, quiet);
   await restart(async () => {
     const { store } = config;
     if (!('file' in store)) throw new Error('this world has its store in a file');
     for (const end of ['', '-wal', '-shm']) rmSync(`${store.file}${end}`, { force: true });
-    await restore(file, config, quiet);
+    await restoreStore(file, config, quiet);
   });
   tasks.release();
   await becomes('done', 'ct stop');
@@ -54,7 +54,7 @@ test('what was backed up while a run was under way goes on after it is restored,
 test('a store of the version before this one is taken over in the middle of the work', async () => {
   const { alice, becomes, config, guest, restart, tasks } = await busy();
   const file = fresh('backup.gz');
-  await backup(file, config, quiet);
+  await backUpStore(file, config, quiet);
   const [head, ...lines] = gunzipSync(readFileSync(file)).toString().trimEnd().split('\n');
   const before = JSON.parse(head!).schema - 1;
   await restart(async () => {
@@ -80,34 +80,34 @@ test('the keys go into a file of their own that only their owner reads, and come
   const keys = fresh('keys');
   const store = { file: fresh('store.sqlite') };
   await (await openStore(store)).close();
-  const key = openKey(keys, 'audit');
+  const key = openKeyFile(keys, 'audit');
   const file = fresh('backup.gz');
-  await backup(file, { store, keys }, quiet);
+  await backUpStore(file, { store, keys }, quiet);
   expect(statSync(file).mode & 0o77).toBe(0);
   expect(statSync(`${file}.keys`).mode & 0o77).toBe(0);
   expect(gunzipSync(readFileSync(file)).toString()).not.toContain(key.toString('hex'));
 
   const elsewhere = { store: { file: fresh('store.sqlite') }, keys: fresh('keys') };
-  await restore(file, elsewhere, quiet);
-  expect(openKey(elsewhere.keys, 'audit', true)).toEqual(key);
+  await restoreStore(file, elsewhere, quiet);
+  expect(openKeyFile(elsewhere.keys, 'audit', true)).toEqual(key);
 
   const other = { store: { file: fresh('store.sqlite') }, keys: fresh('keys') };
-  openKey(other.keys, 'audit');
-  await expect(restore(file, other, quiet)).rejects.toThrow('another key is there already');
+  openKeyFile(other.keys, 'audit');
+  await expect(restoreStore(file, other, quiet)).rejects.toThrow('another key is there already');
   expect(existsSync(other.store.file)).toBe(false);
 });
 
 test('nothing is restored over a store in use or with a past, nor from a file that is cut, damaged or none', async () => {
   const { config } = await busy();
   const file = fresh('backup.gz');
-  await backup(file, config, quiet);
-  await expect(backup(file, config, quiet)).rejects.toThrow('exists already');
-  await expect(restore(file, config, quiet)).rejects.toThrow('a bot uses this store');
+  await backUpStore(file, config, quiet);
+  await expect(backUpStore(file, config, quiet)).rejects.toThrow('exists already');
+  await expect(restoreStore(file, config, quiet)).rejects.toThrow('a bot uses this store');
 
   const keys = config.keys;
   const used = { file: fresh('used.sqlite') };
-  await restore(file, { store: used, keys }, quiet);
-  await expect(restore(file, { store: used, keys }, quiet)).rejects.toThrow('not empty');
+  await restoreStore(file, { store: used, keys }, quiet);
+  await expect(restoreStore(file, { store: used, keys }, quiet)).rejects.toThrow('not empty');
 
   const whole = gunzipSync(readFileSync(file)).toString().trimEnd().split('\n');
   const broken = (lines: readonly string[]) => gzipSync(`${lines.join('\n')}\n`);
@@ -126,10 +126,10 @@ test('nothing is restored over a store in use or with a past, nor from a file th
     const bad = fresh('bad.gz');
     writeFileSync(bad, bytes);
     const store = { file: fresh('store.sqlite') };
-    await expect(restore(bad, { store, keys }, quiet), why).rejects.toThrow(why);
+    await expect(restoreStore(bad, { store, keys }, quiet), why).rejects.toThrow(why);
     // What was refused can be tried again with a better file.
     copyFileSync(file, `${bad}.good`);
-    await restore(`${bad}.good`, { store, keys }, quiet);
+    await restoreStore(`${bad}.good`, { store, keys }, quiet);
   }
 });
 

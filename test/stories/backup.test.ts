@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { tooOld } from '../../handlers/parts/backups.ts';
+import { maxBackupAge } from '../../handlers/parts/backups.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
 import { openWorld, type World, type WorldOptions } from '../fakes/bot-world.ts';
 
@@ -201,6 +201,6 @@ test('overdue goes by the enabled job that runs most often', () => {
   const job = { all: true, vmids: [], exclude: [] };
   const weekly = { ...job, id: 'w', enabled: true, schedule: 'sat 01:00' };
   const nightly = { ...job, id: 'n', enabled: false, schedule: '02:30' };
-  expect(tooOld([weekly, nightly])).toBe(7 * 86_400 + 7200);
-  expect(tooOld([nightly])).toBe(86_400 + 7200);
+  expect(maxBackupAge([weekly, nightly])).toBe(7 * 86_400 + 7200);
+  expect(maxBackupAge([nightly])).toBe(86_400 + 7200);
 });

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
-import { GRANTS } from '../../src/core/records-kept.ts';
+import { GRANT_RECORDS } from '../../src/core/records-kept.ts';
 import { openWorld, type World, type WorldOptions } from '../fakes/bot-world.ts';
 import { withRounds } from '../fakes/replication-rounds.ts';
 import { ed25519 } from '../platforms/github-keys.ts';
@@ -71,7 +71,7 @@ describe('ct create person: docker: setup:', () => {
     expect(keys).toMatch(/^expiry-time="\d{14}Z" ssh-ed25519 /);
     expect(keys).toContain(ed25519('alice'));
     expect(wayIn()).toContain('permitopen="10.1.0.100:22"');
-    const [entry] = await world.store.keptRecords(GRANTS);
+    const [entry] = await world.store.keptRecords(GRANT_RECORDS);
     const mac = /hwaddr=([^,]+)/.exec(String(guest.config['net0']))?.[1];
     expect(entry).toMatchObject({ key: 'off/100/alice-hub', value: { identity: mac, person: 'alice', sudo: false } });
   });
@@ -106,7 +106,7 @@ describe('ct create person: docker: setup:', () => {
     await world.oscar.reads('Running base in CT 100', 'no mirror');
     expect(world.guest(100)).toBeUndefined();
     expect(wayIn()).not.toContain('10.1.0.100');
-    expect(await world.store.keptRecords(GRANTS)).toEqual([]);
+    expect(await world.store.keptRecords(GRANT_RECORDS)).toEqual([]);
     expect([...world.simulator.world.state.jobs.keys()].filter((id) => id.startsWith('100-'))).toEqual([]);
   });
 

@@ -1,6 +1,6 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterEach, expect, test } from 'vitest';
-import { GRANTS, KEPT } from '../../src/core/records-kept.ts';
+import { GRANT_RECORDS, IGNORED_KEY_CHANGE_RECORDS } from '../../src/core/records-kept.ts';
 import { OPS, type World, type WorldOptions } from '../fakes/bot-world.ts';
 import { ed25519, fingerprint } from '../platforms/github-keys.ts';
 import { accessIn, HOUR, openAccess, REFUSED } from './ssh-access.ts';
@@ -84,7 +84,7 @@ test('a changed key opens one card; a stranger’s click does nothing, Keep sile
   await world.becomes('done', 'ssh keep');
   await world.alice.reads('Resolved: GitHub keys of alice', 'alice decided that');
   expect(keysOf(103)).toBe(before);
-  expect(await world.store.keptRecord(KEPT, 'alice')).toBeDefined();
+  expect(await world.store.keptRecord(IGNORED_KEY_CHANGE_RECORDS, 'alice')).toBeDefined();
   await world.runs('key-drift');
   world.github.change('alice-hub', NEW, OTHER);
   await world.runs('key-drift');
@@ -98,9 +98,9 @@ test('who has access on another cluster too is revoked on this one, and the butt
   await open();
   byHand(103, 'alice', [MINE]);
   await adopted(103);
-  const [entry] = await world.store.keptRecords(GRANTS);
+  const [entry] = await world.store.keptRecords(GRANT_RECORDS);
   const there = { ...(entry!.value as object), cluster: 'zwei' } as never;
-  await world.store.keepRecord({ ...entry!, key: 'zwei/103/alice', value: there }, []);
+  await world.store.writeRecord({ ...entry!, key: 'zwei/103/alice', value: there }, []);
   world.github.change('alice-hub', NEW);
   await world.runs('key-drift');
   await world.oscar.clicks('Remove all access on off', 'GitHub keys CHANGED');

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import { QUEUE } from '../../src/core/records-kept.ts';
+import { QUEUED_GRANT_RECORDS } from '../../src/core/records-kept.ts';
 import type { World, WorldOptions } from '../fakes/bot-world.ts';
 import { ed25519, fingerprint } from '../platforms/github-keys.ts';
 import { accessIn, HOUR, openAccess, REFUSED } from './ssh-access.ts';
@@ -73,7 +73,7 @@ test('a key that people take away from a stopped container is out of it once it 
   expect(await world.becomes('done', 'ssh sync')).toMatchObject({ requester: 'automation:queued-grants' });
   expect(keysOf(103, 'alice-hub')).toMatch(MINE);
   expect(keysOf(103, 'alice-hub')).not.toContain(NEW);
-  expect(await world.store.keptRecords(QUEUE)).toEqual([]);
+  expect(await world.store.keptRecords(QUEUED_GRANT_RECORDS)).toEqual([]);
   await world.runs('access-reconcile');
   expect(world.alice.sees().join('\n')).not.toContain('new finding');
 });
@@ -93,7 +93,10 @@ test('a key that is taken away while a renewal waits for the container is out of
   runs(103, true);
   await world.runs('queued-grants');
   await world.alice.reads('Dropped: SSH access, alice, CT 103', 'None of the keys is on GitHub any more');
-  await world.slack.waitFor(async () => (await world.store.keptRecords(QUEUE)).length === 0, 'an empty queue');
+  await world.slack.waitFor(
+    async () => (await world.store.keptRecords(QUEUED_GRANT_RECORDS)).length === 0,
+    'an empty queue',
+  );
   await world.runs('key-drift');
   await world.slack.waitFor(() => keysOf(103, 'alice-hub') === '', 'no key in 103');
   await world.alice.reads('Resolved: GitHub keys');
@@ -103,20 +106,20 @@ test('what waits for a container is carried out once it runs, and dropped when i
   await open();
   await granted(115, 'expires:8h stopped:wait');
   await world.runs('queued-grants');
-  expect(await world.store.keptRecords(QUEUE)).toHaveLength(1);
+  expect(await world.store.keptRecords(QUEUED_GRANT_RECORDS)).toHaveLength(1);
   runs(115, true);
   await world.runs('queued-grants');
   await world.becomes('done', 'ssh grant');
   expect((await world.request()).requester).toBe('automation:queued-grants');
   expect(keysOf(115, 'alice-hub')).toContain(MINE);
-  expect([(await world.store.keptRecords(QUEUE)).length, (await grants()).length]).toEqual([0, 1]);
+  expect([(await world.store.keptRecords(QUEUED_GRANT_RECORDS)).length, (await grants()).length]).toEqual([0, 1]);
   await world.runs('queued-grants');
   runs(103, false);
   await granted(103, 'expires:2h stopped:wait');
   world.clock.passes(3 * HOUR);
   await world.runs('queued-grants');
   await world.alice.reads('Dropped: SSH access, alice, CT 103', 'Its time ran out before');
-  expect(await world.store.keptRecords(QUEUE)).toHaveLength(0);
+  expect(await world.store.keptRecords(QUEUED_GRANT_RECORDS)).toHaveLength(0);
 });
 
 test('what waits for a container is told as carried out only once somebody has approved it, where a rule wants that', async () => {
@@ -147,7 +150,7 @@ test('an end of access that waits for a container happens once it runs', async (
   runs(103, true);
   await world.runs('queued-grants');
   expect((await world.becomes('done', 'ssh revoke')).requester).toBe('automation:queued-grants');
-  expect([(await world.store.keptRecords(QUEUE)).length, (await grants()).length]).toEqual([0, 0]);
+  expect([(await world.store.keptRecords(QUEUED_GRANT_RECORDS)).length, (await grants()).length]).toEqual([0, 0]);
 });
 
 test('with the jump node down people are let in without it, and an end of access is finished once it answers', async () => {
@@ -172,11 +175,15 @@ test('with the jump node down people are let in without it, and an end of access
   await world.runs('queued-grants');
   await world.runs('access-reconcile');
   expect(world.alice.sees().join('\n')).not.toContain('the account of alice is missing');
-  expect([jump(), (await world.store.keptRecords(QUEUE)).length]).toEqual([before, 1]);
+  expect([jump(), (await world.store.keptRecords(QUEUED_GRANT_RECORDS)).length]).toEqual([before, 1]);
   await world.simulator.plug('ovh1');
   await world.runs('queued-grants');
   expect(await world.becomes('done', 'ssh revoke')).toMatchObject({ requester: 'automation:queued-grants' });
-  expect([jump(), (await world.store.keptRecords(QUEUE)).length, (await grants()).length]).toEqual(['', 0, 1]);
+  expect([jump(), (await world.store.keptRecords(QUEUED_GRANT_RECORDS)).length, (await grants()).length]).toEqual([
+    '',
+    0,
+    1,
+  ]);
 });
 
 test('with the jump node down who has access gets more of it without it, and the earlier way in keeps its end', async () => {
@@ -225,7 +232,7 @@ test('a way in ends as soon as its jump node answers, though the container is st
   runs(103, true);
   await world.runs('queued-grants');
   await world.slack.waitFor(async () => (await grants()).length === 0, 'an empty book');
-  expect(await world.store.keptRecords(QUEUE)).toEqual([]);
+  expect(await world.store.keptRecords(QUEUED_GRANT_RECORDS)).toEqual([]);
 });
 
 test('a way in that ends after its container is gone is told as ended', async () => {

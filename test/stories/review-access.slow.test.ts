@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
-import { GRANTS, LINKS } from '../../src/core/records-kept.ts';
+import { GITHUB_LINK_RECORDS, GRANT_RECORDS } from '../../src/core/records-kept.ts';
 import { openWorld, type World, type WorldOptions } from '../fakes/bot-world.ts';
 import { ed25519, fingerprint } from '../platforms/github-keys.ts';
 import { signingKey } from '../platforms/github-signing.ts';
@@ -21,7 +21,7 @@ const passwd = (vmid: number): string => readFileSync(inside(vmid, 'etc/passwd')
 const keysOf = (vmid: number, user = 'alice-hub'): string =>
   readFileSync(inside(vmid, `home/${user}/.ssh/authorized_keys`), 'utf8');
 const wayIn = (): string => [...world.simulator.agent('ovh1').jumpKeys.values()].join('\n');
-const book = async (shelf = GRANTS) => (await world.store.keptRecords(shelf)).map(({ value }) => value);
+const book = async (shelf = GRANT_RECORDS) => (await world.store.keptRecords(shelf)).map(({ value }) => value);
 
 /** Oscar asks, Nina approves. */
 async function approved(command: string, card: string): Promise<Awaited<ReturnType<World['request']>>> {
@@ -88,7 +88,7 @@ describe('a stolen chat account', () => {
     await world.nina.reads('Proved: evil is yours');
     await world.settled();
     expect(await world.request('person add')).toMatchObject({ id, state: 'waiting' });
-    expect(await book(LINKS)).toMatchObject([{ person: 'nina', login: 'nina-hub' }]);
+    expect(await book(GITHUB_LINK_RECORDS)).toMatchObject([{ person: 'nina', login: 'nina-hub' }]);
   });
 
   test('proves nothing with what was signed for another request, or for another person', async () => {
@@ -109,7 +109,7 @@ describe('a stolen chat account', () => {
     await world.nina.reads('The proof was NOT accepted', 'cancelled');
     await world.settled();
     expect((await world.request('person add')).votes).toEqual([]);
-    expect(await book(LINKS)).toEqual([]);
+    expect(await book(GITHUB_LINK_RECORDS)).toEqual([]);
   });
 });
 
@@ -340,7 +340,7 @@ describe('somebody who was let in before the config listed them', () => {
     await world.runs('queued-grants');
     expect(keysOf(115, 'mallory-hub')).toContain(ed25519('mallory'));
     await approved('person remove person:@mallory', 'remove all access: mallory, 2 containers and the GitHub link');
-    expect([wayIn(), await book(), await book(LINKS)]).toEqual(['', [], []]);
+    expect([wayIn(), await book(), await book(GITHUB_LINK_RECORDS)]).toEqual(['', [], []]);
   });
 
   test('is not asked about again: keys that were kept for them stay kept', async () => {

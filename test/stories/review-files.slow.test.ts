@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
-import { contentNames, shorten } from '../../handlers/file/parts/group-versions.ts';
+import { labelContents, thinOutVersions } from '../../handlers/file/parts/group-versions.ts';
 import { openWorld, type World } from '../fakes/bot-world.ts';
 
 /** Files and versions of them whose owner or node means harm. */
@@ -19,10 +19,10 @@ test('a node that tells of a hundred thousand versions holds nobody up', () => {
     sha256: `h${(n + 1) >> 1}`,
   }));
   // Each is like the next by one of its two names, but two hashes are never one content.
-  const marks = contentNames(versions);
+  const marks = labelContents(versions);
   expect(new Set(marks).size).toBe(50_001);
-  const alike = contentNames(versions.map((version) => ({ ...version, sha256: 'h' })));
-  expect(shorten(alike, 24)).toMatchObject({ alike: 100_000 - 24 });
+  const alike = labelContents(versions.map((version) => ({ ...version, sha256: 'h' })));
+  expect(thinOutVersions(alike, 24)).toMatchObject({ alike: 100_000 - 24 });
 });
 
 describe('while a restore is under way', () => {

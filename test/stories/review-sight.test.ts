@@ -1,25 +1,25 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { usualPatience } from '../../adapters/proxmox/tasks.ts';
-import { ClusterWriter } from '../../adapters/proxmox/writer.ts';
-import { scopedView } from '../../src/access/visible-cluster.ts';
+import { DEFAULT_TASK_POLLING } from '../../adapters/proxmox/tasks.ts';
+import { ProxmoxWriter } from '../../adapters/proxmox/writer.ts';
+import { visibleClusterOf } from '../../src/access/visible-cluster.ts';
 import type { ClusterReader } from '../../src/core/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
-import type { Call } from '../../src/core/plan.ts';
+import type { ApiCall } from '../../src/core/plan.ts';
 import { hurried, openWorld, type World } from '../fakes/bot-world.ts';
 
 /** What is believed, what is shown and what is written down. */
 
 describe('a task that a call should have started', () => {
   const writer = (data: unknown) =>
-    new ClusterWriter(
+    new ProxmoxWriter(
       {
         send: async () => ({ data, url: 'https://ovh1:8006' }),
         attempt: (read: { path: string }) => ({ cluster: 'off', method: 'GET', path: read.path, token: 'a@b!c=d' }),
       } as never,
       hurried,
-      usualPatience,
+      DEFAULT_TASK_POLLING,
     );
-  const create: Call = { method: 'POST', path: '/nodes/ovh1/lxc', params: { vmid: 100 } };
+  const create: ApiCall = { method: 'POST', path: '/nodes/ovh1/lxc', params: { vmid: 100 } };
 
   test.each([null, '', 'OK', 'UPID:ovh1:something else', 7, { upid: 'x' }])(
     'is in doubt when the answer %j does not name it',
@@ -58,7 +58,7 @@ describe('a node that somebody may not see', () => {
     templates: look,
     bridges: look,
   } as unknown as ClusterReader;
-  const scoped = scopedView(
+  const scoped = visibleClusterOf(
     view,
     () => true,
     (node) => node !== 'secret',

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { GRANTS } from '../../src/core/records-kept.ts';
+import { GRANT_RECORDS } from '../../src/core/records-kept.ts';
 import { openWorld, type World, type WorldOptions } from '../fakes/bot-world.ts';
 
 export const HOUR = 3_600_000;
@@ -31,7 +31,9 @@ export function accessIn(world: () => World) {
     keysOf: (vmid: number, user = 'alice'): string =>
       readFileSync(inside(vmid, `home/${user}/.ssh/authorized_keys`), 'utf8'),
     grants: async () =>
-      (await world().store.keptRecords(GRANTS)).map(({ value }) => value as { fingerprints: string[]; id: string }),
+      (await world().store.keptRecords(GRANT_RECORDS)).map(
+        ({ value }) => value as { fingerprints: string[]; id: string },
+      ),
     jump: () => world().simulator.agent('ovh1').jumpKeys.get('bascule-jump') ?? '',
     /** Oscar asks for Alice, Nina approves. */
     async granted(vmid: number, more = ''): Promise<void> {

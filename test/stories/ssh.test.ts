@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
-import { GRANTS, LINKS, QUEUE } from '../../src/core/records-kept.ts';
+import { GITHUB_LINK_RECORDS, GRANT_RECORDS, QUEUED_GRANT_RECORDS } from '../../src/core/records-kept.ts';
 import { openWorld, type World, type WorldOptions } from '../fakes/bot-world.ts';
 import { ed25519, fingerprint, lineOf, str } from '../platforms/github-keys.ts';
 
@@ -21,7 +21,7 @@ const keysOf = (vmid: number, user = 'alice-hub'): string =>
   readFileSync(inside(vmid, `home/${user}/.ssh/authorized_keys`), 'utf8');
 const passwd = (vmid: number): string => readFileSync(inside(vmid, 'etc/passwd'), 'utf8');
 const wayIn = (): string => [...world.simulator.agent('ovh1').jumpKeys.values()].join('\n');
-const book = async (shelf = GRANTS) => (await world.store.keptRecords(shelf)).map(({ value }) => value);
+const book = async (shelf = GRANT_RECORDS) => (await world.store.keptRecords(shelf)).map(({ value }) => value);
 const stampOf = (at: number): string => new Date(at).toISOString().replaceAll(/[-:TZ]|\.\d{3}/g, '');
 
 /** Oscar asks, Nina approves. */
@@ -133,7 +133,7 @@ describe('a grant', () => {
     expect(await world.becomes('done', 'ssh grant')).toMatchObject({ requester: 'automation:queued-grants' });
     const end = stampOf(asked.approvedAt! + 8 * 3_600_000);
     expect(keysOf(115)).toBe(`expiry-time="${end}Z" ${ed25519('alice')} bascule:${asked.id}\n`);
-    expect(await book(QUEUE)).toEqual([]);
+    expect(await book(QUEUED_GRANT_RECORDS)).toEqual([]);
 
     world.guest(115)!.running = false;
     await world.oscar.says('ssh revoke person:@alice');
@@ -146,7 +146,7 @@ describe('a grant', () => {
     await world.runs('queued-grants');
     expect(await world.becomes('done', 'ssh revoke')).toMatchObject({ requester: 'automation:queued-grants' });
     expect(passwd(115)).not.toContain('alice-hub');
-    expect([...(await book()), ...(await book(QUEUE))]).toEqual([]);
+    expect([...(await book()), ...(await book(QUEUED_GRANT_RECORDS))]).toEqual([]);
   });
 
   test('whose connection is lost in the middle is found out about, and ends done once, or undone', async () => {
@@ -228,7 +228,7 @@ describe('a link', () => {
     await world.nina.says(`person prove id:${id} signature:"${signed(sentence)}"`);
     await world.becomes('done', 'person add');
     await world.nina.reads('Proved: nina-hub is yours', fingerprint(lineOf('ssh-ed25519', blob)));
-    expect(await book(LINKS)).toMatchObject([{ person: 'nina', login: 'nina-hub' }]);
+    expect(await book(GITHUB_LINK_RECORDS)).toMatchObject([{ person: 'nina', login: 'nina-hub' }]);
     await world.oscar.says('person list');
     await world.oscar.reads('nina', 'nina-hub', 'chat', 'config');
   });
@@ -264,12 +264,12 @@ describe('a link', () => {
       'Next: before you approve, call nina',
       'Waiting for 1 approval',
     );
-    expect(await book(LINKS)).toEqual([]);
+    expect(await book(GITHUB_LINK_RECORDS)).toEqual([]);
     await world.alice.clicks('Approve');
     await world.oscar.reads('SSH access granted: nina to CT 103', 'nina is linked to nina-hub on GitHub now');
     await world.becomes('done', 'ssh grant');
     expect(keysOf(103, 'nina-hub')).toContain(ed25519('nina'));
-    expect(await book(LINKS)).toMatchObject([{ person: 'nina', login: 'nina-hub' }]);
+    expect(await book(GITHUB_LINK_RECORDS)).toMatchObject([{ person: 'nina', login: 'nina-hub' }]);
   });
 
   test('within a grant is judged like one by itself', async () => {
@@ -293,7 +293,7 @@ describe('a link', () => {
     await approved('person remove person:@vera', 'remove all access: vera, 2 containers and the GitHub link');
     for (const vmid of [103, 104]) expect(passwd(vmid)).not.toContain('vera-hub');
     expect(wayIn()).not.toContain('vera');
-    expect([...(await book()), ...(await book(LINKS))]).toEqual([]);
+    expect([...(await book()), ...(await book(GITHUB_LINK_RECORDS))]).toEqual([]);
     await world.oscar.reads('but NOT everywhere', 'their role viewer in the config, under people: vera');
     await world.oscar.says('ssh grant person:@vera vmid:103');
     await world.oscar.reads('vera is not linked to a GitHub login', 'ssh grant person:vera vmid:103 github:…');

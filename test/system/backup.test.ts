@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { openStore } from '../../adapters/store/index.ts';
-import { openFactors } from '../../src/app.ts';
-import { backup, restore } from '../../src/cli/backup.ts';
+import { openSecondFactors } from '../../src/app.ts';
+import { backUpStore, restoreStore } from '../../src/cli/backup.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { enrolled } from '../fakes/authenticator.ts';
 import { type Postgres, startPostgres } from '../fakes/postgres.ts';
@@ -46,14 +46,14 @@ test('a store goes from a file to PostgreSQL and back without losing a record', 
   const phone = await enrolled({ store: places[0]!, keys }, 'alice', systemClock);
   for (const [at, store] of places.slice(1).entries()) {
     const file = join(folder, `${at}.gz`);
-    await backup(file, { store: places[at]!, keys }, () => undefined);
-    await restore(file, { store, keys }, () => undefined);
+    await backUpStore(file, { store: places[at]!, keys }, () => undefined);
+    await restoreStore(file, { store, keys }, () => undefined);
     const opened = await openStore(store);
     expect(await opened.auditFrom(0, 10_000)).toEqual(whole);
     expect(await opened.brokenLink()).toBeUndefined();
     expect(await opened.setting('name')).toBe('value');
     await opened.close();
-    const factors = openFactors({ store, keys });
+    const factors = openSecondFactors({ store, keys });
     expect(await factors.check('alice', phone.code(), Date.now())).toBeTypeOf('number');
     await factors.close();
   }

@@ -3,7 +3,7 @@ import { flushCompileCache } from 'node:module';
 import { connectProxmox } from '../../adapters/proxmox/index.ts';
 import { createSlack } from '../../adapters/slack/index.ts';
 import { openStore } from '../../adapters/store/index.ts';
-import { assemble } from '../../src/app.ts';
+import { assembleBot } from '../../src/app.ts';
 import { connectSsh } from '../../src/cli/connect-ssh.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import type { Clock } from '../../src/core/clock.ts';
@@ -39,7 +39,7 @@ function killing(store: Store): Store {
   };
   const fromRequest = process.env.KILL_FROM === 'request';
   let armed = !fromRequest;
-  const others = process.env.KILL_OF === 'steps' ? [] : ['move', 'lock'];
+  const others = process.env.KILL_OF === 'steps' ? [] : ['changeRequestState', 'lock'];
   const journal = new Set<PropertyKey>(['writeStep', 'writeBook', ...others]);
   return new Proxy(store, {
     get(target, name) {
@@ -85,7 +85,7 @@ const clusters = Object.entries(config.clusters).map(([name, entry]) =>
     clock,
   }),
 );
-const bot = assemble({
+const bot = assembleBot({
   config,
   chats: [chat],
   store: killing(store),

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { GRANTS } from '../../src/core/records-kept.ts';
+import { GRANT_RECORDS } from '../../src/core/records-kept.ts';
 import { ed25519 } from '../platforms/github-keys.ts';
 import { Killing } from './killing.ts';
 import { openStage, type Stage } from './stage.ts';
@@ -43,7 +43,7 @@ test('a grant that is killed at any write lets its person in once, everywhere, w
       expect(end.exec(wayIn.split('\n').find((line) => line.includes(`:103:${user}`))!)?.[1]).toBe(
         end.exec(lines[0]!)?.[1],
       );
-      const noted = (await look.book(GRANTS)).filter(({ key }) => key === `off/103/${user}`);
+      const noted = (await look.book(GRANT_RECORDS)).filter(({ key }) => key === `off/103/${user}`);
       expect(noted).toEqual([expect.objectContaining({ run: id, value: expect.objectContaining({ id, user }) })]);
       expect((await look.audit(id)).filter(({ kind }) => kind === 'book')).toHaveLength(1);
     },

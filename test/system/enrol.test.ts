@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { TOTP } from 'otpauth';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { openStore } from '../../adapters/store/index.ts';
-import { openFactors } from '../../src/app.ts';
+import { openSecondFactors } from '../../src/app.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { enrolled } from '../fakes/authenticator.ts';
 import { type Postgres, startPostgres } from '../fakes/postgres.ts';
@@ -50,7 +50,7 @@ people: { alice: { slack: U000ALICE, roles: [admin] } }
 `,
   );
   const store = await openStore({ file: join(folder, 'var', 'bascule.sqlite') });
-  const factors = openFactors({
+  const factors = openSecondFactors({
     store: { file: join(folder, 'var', 'bascule.sqlite') },
     keys: join(folder, 'var/keys'),
   });
@@ -67,16 +67,16 @@ describe('in PostgreSQL', () => {
   test('two that open it at once make one table, a new enrolment ends the old, and what is told is told once', async (context) => {
     if (!postgres) return context.skip();
     const where = { store: { url: await postgres.fresh() }, keys: join(folder, 'keys') };
-    const [one, other] = [openFactors(where), openFactors(where)];
+    const [one, other] = [openSecondFactors(where), openSecondFactors(where)];
     expect(await Promise.all([one.list(), other.list()])).toEqual([[], []]);
     const old = await enrolled(where, 'alice', systemClock);
     const phone = await enrolled(where, 'alice', systemClock);
     expect(await other.check('alice', old.code(), Date.now())).toBeUndefined();
     expect(await other.check('alice', phone.code(), Date.now())).toBeTypeOf('number');
-    const [news, ...more] = await one.news();
+    const [news, ...more] = await one.unaudited();
     expect([news?.person, more]).toEqual(['alice', []]);
-    await one.told(news!);
-    expect(await other.news()).toEqual([]);
+    await one.markAudited(news!);
+    expect(await other.unaudited()).toEqual([]);
     await one.forget(news!);
     expect(await other.list()).toEqual([]);
     await Promise.all([one.close(), other.close()]);

@@ -152,7 +152,7 @@ describe.skipIf(unfit() !== undefined)('an archive from elsewhere', () => {
       const { guid } = (await view.versions('node', VMID, { path: of.path })).versions.find(
         ({ from }) => from === SNAP,
       )!;
-      const { bytes, sha256: sum } = await view.packed('node', { ...of, guid });
+      const { bytes, sha256: sum } = await view.measureArchive('node', { ...of, guid });
       const args = { ...argsOf('/etc/app/big', Buffer.alloc(0)), bytes, sha256: sum };
       const call = { cluster: 'off', node: 'node', verb: 'file.unpack', args, seconds: 600 };
       const log: string[] = [];
@@ -163,7 +163,7 @@ describe.skipIf(unfit() !== undefined)('an archive from elsewhere', () => {
         call,
         args.run,
         (line) => log.push(line),
-        view.pack('node', { ...of, guid, bytes }),
+        view.streamArchive('node', { ...of, guid, bytes }),
       );
       expect(answer.says).toBe('restored as /etc/app/big');
       expect(log.join()).toMatch(/\d+ of 201 MiB sent/);
@@ -179,7 +179,7 @@ describe.skipIf(unfit() !== undefined)('an archive from elsewhere', () => {
         failure: { why: 'what was to be sent broke off: the source is gone', sent: 'refused' },
       });
       expect(await writer.probe(next, 'broken')).toMatchObject({ state: 'absent' });
-      await expect(buffer(view.pack('node', { ...of, guid: '1', bytes }))).rejects.toMatchObject({
+      await expect(buffer(view.streamArchive('node', { ...of, guid: '1', bytes }))).rejects.toMatchObject({
         failure: { kind: 'changed' },
       });
     } finally {

@@ -5,7 +5,7 @@ import { createServer, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { proxyAnswer } from '../../src/core/web.ts';
+import { proxyAnswerSchema } from '../../src/core/web.ts';
 import { type NodeWorld, openNode } from '../bascule-node/world.ts';
 import { Living } from '../monitoring/living.ts';
 import { useRealTime } from '../setup/time.ts';
@@ -126,7 +126,7 @@ describe.skipIf(missing.length > 0)('the sites of a real nginx', () => {
   test('are each asked once, and only a status and dates leave the proxy', async () => {
     certificate('wiki', 90);
     const answer = await facts();
-    const { sites, skipped } = proxyAnswer.parse(answer);
+    const { sites, skipped } = proxyAnswerSchema.parse(answer);
     const said = sites.map(({ name, status, failure, upstream }) => [short(name), status ?? failure, upstream?.reach]);
     expect(said.map((one) => one.join(' ').trim())).toEqual([
       ...['login 401', 'circle 302', 'endless 200', 'huge 200', 'drips silent open', 'hangs silent open'],

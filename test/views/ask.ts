@@ -3,27 +3,27 @@ import { join } from 'node:path';
 import { checks } from '../../handlers/checks/index.ts';
 import { commands } from '../../handlers/index.ts';
 import type { Card } from '../../src/core/card.ts';
-import { checkedPlan } from '../../src/core/changes/checked-plan.ts';
+import { makeCheckedPlan } from '../../src/core/changes/checked-plan.ts';
 import type { MenuEntry } from '../../src/core/chat.ts';
 import type {
-  BotHome,
+  BotLocation,
   ChangeCommand,
+  ClusterSite,
   Command,
   ControlCommand,
   ControlContext,
   FindPerson,
-  Outage,
+  NodeOutage,
   PlanContext,
   ReadCommand,
   ReadContext,
-  Records,
-  Site,
+  RequestHistory,
 } from '../../src/core/command.ts';
 import type { Defaults } from '../../src/core/defaults.ts';
 import { Failed, type Failure } from '../../src/core/failure.ts';
 import type { Github } from '../../src/core/github.ts';
-import type { Alerts } from '../../src/core/incident.ts';
-import type { KeepOff } from '../../src/core/keep-off.ts';
+import type { AlertReader } from '../../src/core/incident.ts';
+import type { KeepOffOrder } from '../../src/core/keep-off.ts';
 import { NO_ORDERS } from '../../src/core/keep-off.ts';
 import type { NodeReader } from '../../src/core/nodes.ts';
 import type { Person, RoleSource } from '../../src/core/person.ts';
@@ -35,7 +35,11 @@ import { type FakeWorld, fakeView, NOW } from './fake-view.ts';
 import { goldenJson } from './golden.ts';
 
 /** Where the bot of these tests runs. */
-export const BOT: BotHome = { host: 'chatops', keys: '/var/lib/bascule/keys', file: '/var/lib/bascule/bascule.sqlite' };
+export const BOT: BotLocation = {
+  host: 'chatops',
+  keys: '/var/lib/bascule/keys',
+  file: '/var/lib/bascule/bascule.sqlite',
+};
 
 /** Runs commands against a fake world without the pipeline: parse the options, plan or answer. */
 
@@ -116,7 +120,7 @@ const clock = clockAt();
 
 export interface Around {
   readonly defaults?: Defaults;
-  readonly bot?: BotHome;
+  readonly bot?: BotLocation;
   readonly reserved?: readonly string[];
   /** Epoch milliseconds. */
   readonly now?: number;
@@ -124,24 +128,24 @@ export interface Around {
   readonly asker?: Person;
   /** vmids the asker may see. */
   readonly sees?: (vmid: number) => boolean;
-  readonly sites?: readonly Site[];
-  readonly records?: Records;
+  readonly sites?: readonly ClusterSite[];
+  readonly records?: RequestHistory;
   readonly menu?: readonly MenuEntry[];
   readonly nodes?: NodeReader;
-  readonly outage?: Outage;
-  readonly keptOff?: readonly KeepOff[];
+  readonly outage?: NodeOutage;
+  readonly keptOff?: readonly KeepOffOrder[];
   readonly may?: ReadContext['may'];
   readonly kept?: KeptRecords;
   readonly github?: Pick<Github, 'keys'>;
   readonly findPerson?: FindPerson;
-  readonly alerts?: Alerts;
+  readonly alerts?: AlertReader;
   readonly monitoring?: ReadContext['monitoring'];
   readonly people?: Awaited<ReturnType<PlanContext['people']>>;
   readonly factors?: Readonly<Record<string, Enrolment>>;
   readonly roles?: readonly RoleSource[];
 }
 
-export const noAlerts: Alerts = {
+export const noAlerts: AlertReader = {
   orders: async () => NO_ORDERS,
   list: async () => [],
   get: async (id) => Promise.reject(new Error(`no incident ${id}`)),
@@ -191,7 +195,7 @@ export function planContext(world: FakeWorld, around: Around = {}): PlanContext 
     findPerson: around.findPerson ?? nobody,
     records: around.records ?? noRecords,
     outage: async () => around.outage,
-    keptOff: async () => around.keptOff ?? [],
+    keepOffOrders: async () => around.keptOff ?? [],
     underWay: async () => [],
     people: async () => around.people ?? [],
     clusters: [{ name: world.name, reader: fakeView(world, around.sees), nodes: around.nodes ?? fakeNodes([]) }],
@@ -205,7 +209,7 @@ export async function planOf(
   around: Around = {},
 ): Promise<Plan<Intent>> {
   const command = commandNamed(name) as ChangeCommand;
-  return checkedPlan(command, parse(command, given), planContext(world, around), checks);
+  return makeCheckedPlan(command, parse(command, given), planContext(world, around), checks);
 }
 
 /** The refusal of a plan; fails the test when there is none. */
@@ -224,7 +228,7 @@ export async function refusalOf(
   throw new Error(`${name} was planned although it should have been refused`);
 }
 
-export const noRecords: Records = {
+export const noRecords: RequestHistory = {
   requests: async () => [],
   request: async () => Promise.reject(new Error('no such request')),
   run: async () => Promise.reject(new Error('no such run')),
@@ -258,9 +262,9 @@ export async function answerOf(
     menu: async () => around.menu ?? menuOf(commands),
     mayRun: (command) => (around.menu ?? menuOf(commands)).some(({ name }) => name === command),
     may: around.may ?? (() => true),
-    could: async () => ({ answer: 'allowed', needs: [], policies: [], why: '' }),
+    verdictFor: async () => ({ answer: 'allowed', needs: [], policies: [], why: '' }),
     records: around.records ?? noRecords,
-    holds: [],
+    readOnlyHolds: [],
     clusters: [world.name],
     defaults: around.defaults ?? defaults,
   };
@@ -270,11 +274,11 @@ export async function answerOf(
 export async function actOf(
   name: string,
   given: Readonly<Record<string, string>>,
-  records: Records,
+  records: RequestHistory,
   cancel: ControlContext['cancel'],
 ): Promise<Card> {
   const command = commandNamed(name) as ControlCommand;
-  return command.act(parse(command, given), {
+  return command.actOnRequest(parse(command, given), {
     asker: alice,
     clock,
     root: '/pve ',

@@ -1,15 +1,15 @@
 import { fail } from '../../src/core/failure.ts';
-import type { GithubKey, KeysSeen } from '../../src/core/github.ts';
+import type { FetchedGithubKeys, GithubKey } from '../../src/core/github.ts';
 import type { CtKey, CtUser, JumpKey, NodeReader } from '../../src/core/nodes.ts';
 import type { Json } from '../../src/core/plan.ts';
 import {
-  GRANTS,
+  GITHUB_LINK_RECORDS,
+  GRANT_RECORDS,
   type Grant,
   grantKey,
   type KeptRecord,
   type KeptRecords,
-  LINKS,
-  QUEUE,
+  QUEUED_GRANT_RECORDS,
 } from '../../src/core/records-kept.ts';
 import { ed25519, fingerprint } from '../platforms/github-keys.ts';
 import type { Around } from './ask.ts';
@@ -20,7 +20,7 @@ import { NOW } from './fake-view.ts';
 export interface FakeAccess {
   people: { id: string; name: string; github?: string; alias?: string }[];
   /** By login in lower case; undefined: GitHub is down and nothing is stored. */
-  github: Record<string, KeysSeen | undefined>;
+  github: Record<string, FetchedGithubKeys | undefined>;
   /** By vmid. */
   users: Record<number, CtUser[]>;
   kept: KeptRecord[];
@@ -39,7 +39,12 @@ export const keyOf = (seed: string): GithubKey => {
   return { type: 'ssh-ed25519', fingerprint: fingerprint(line), bits: 256, line };
 };
 
-export const seen = (login: string, id: number, seeds: readonly string[], more: Partial<KeysSeen> = {}): KeysSeen => ({
+export const seen = (
+  login: string,
+  id: number,
+  seeds: readonly string[],
+  more: Partial<FetchedGithubKeys> = {},
+): FetchedGithubKeys => ({
   login,
   id,
   keys: seeds.map(keyOf),
@@ -131,11 +136,11 @@ const entry = (shelf: string, key: string, value: unknown): KeptRecord => ({
   at: NOW - 3_600_000,
 });
 export const grantEntry = (grant: Grant): KeptRecord =>
-  entry(GRANTS, grantKey(grant.cluster, grant.vmid, grant.user), grant);
+  entry(GRANT_RECORDS, grantKey(grant.cluster, grant.vmid, grant.user), grant);
 export const queueEntry = (kind: 'grant' | 'revoke', grant: Grant, more: object = {}): KeptRecord =>
-  entry(QUEUE, grantKey(grant.cluster, grant.vmid, grant.user), { kind, grant, ...more });
+  entry(QUEUED_GRANT_RECORDS, grantKey(grant.cluster, grant.vmid, grant.user), { kind, grant, ...more });
 export const linkEntry = (person: string, login: string, githubId: number, name?: string): KeptRecord =>
-  entry(LINKS, person, { person, login, githubId, ...(name ? { name } : {}) });
+  entry(GITHUB_LINK_RECORDS, person, { person, login, githubId, ...(name ? { name } : {}) });
 
 /** As it is granted in {@link granted}, inside CT 103 too. */
 export function accessGranted(more: Partial<Grant> = {}): FakeAccess {

@@ -1,5 +1,5 @@
-import type { CopiedDisk, SeenCopies } from '../../src/core/copies.ts';
-import type { Alerts } from '../../src/core/incident.ts';
+import type { CopiedDisk, ZfsCopyReport } from '../../src/core/copies.ts';
+import type { AlertReader } from '../../src/core/incident.ts';
 import { noAlerts } from './ask.ts';
 import { NOW } from './fake-view.ts';
 
@@ -12,7 +12,7 @@ export const sentDisk = (vmid: number, host: string): CopiedDisk => ({
 });
 
 /** Monitoring has read every node, and the machine `vault` outside the cluster. */
-export function alertsWith(guests: SeenCopies['guests']): Alerts {
+export function alertsWith(guests: ZfsCopyReport['guests']): AlertReader {
   const copies = { guests, only: {}, unread: [], outside: { vault: '192.0.2.9' } };
   const report = { system: 'copies', title: 'Copies', state: 'OK', seenAt: NOW / 1000, troubles: [], copies } as const;
   return { ...noAlerts, systems: async () => [report] };

@@ -1,4 +1,4 @@
-import type { Records } from '../../src/core/command.ts';
+import type { RequestHistory } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { FilePath, FileVersion, FileVersions, NodeReader } from '../../src/core/nodes.ts';
 import type { Plan } from '../../src/core/plan.ts';
@@ -94,9 +94,9 @@ export function filesOn(files: FakeFiles, asked: string[] = []): NodeReader {
         ...(text === undefined ? { binary: true } : { text, whole: true }),
       };
     },
-    below: async () => [],
-    closesCopies: async () => true,
-    checksFolders: async () => true,
+    folderContents: async () => [],
+    restrictsCopiesToRoot: async () => true,
+    undoChecksFolders: async () => true,
     opensBindMounts: async () => true,
     async dryRun({ verb, node }) {
       asked.push(`dry-run ${verb} ${node}`);
@@ -109,7 +109,7 @@ export function filesOn(files: FakeFiles, asked: string[] = []): NodeReader {
 export function restoredBefore(
   plan: Plan,
   more: { readonly state?: string; readonly undoUntil?: number; readonly cluster?: string } = {},
-): Records {
+): RequestHistory {
   const request = {
     id: 'r-7',
     state: more.state ?? 'done',

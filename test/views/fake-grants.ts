@@ -1,7 +1,7 @@
 import type { GithubKey } from '../../src/core/github.ts';
 import type { CtKey, CtUser } from '../../src/core/nodes.ts';
-import { type Json, stamp } from '../../src/core/plan.ts';
-import { GRANTS, type Grant } from '../../src/core/records-kept.ts';
+import { formatStamp, type Json } from '../../src/core/plan.ts';
+import { GRANT_RECORDS, type Grant } from '../../src/core/records-kept.ts';
 import { ed25519, fingerprint } from '../platforms/github-keys.ts';
 import type { Around } from './ask.ts';
 import { fakeNodes } from './fake-nodes.ts';
@@ -33,7 +33,7 @@ export function fakeGrant(vmid: number, more: Partial<Grant> = {}, lines: readon
     sudo: false,
     lines,
     fingerprints: lines.map(fingerprint),
-    from: stamp(NOW - 3_600_000),
+    from: formatStamp(NOW - 3_600_000),
     ...more,
   };
 }
@@ -71,7 +71,7 @@ export function withGrants(
   users: readonly CtUser[] = [],
 ): Around {
   const entries = grants.map((grant) => ({
-    shelf: GRANTS,
+    shelf: GRANT_RECORDS,
     key: `off/${grant.vmid}/${grant.user}`,
     value: grant as unknown as Json,
     run: grant.id,

@@ -1,4 +1,4 @@
-import type { Monitored } from '../../src/core/command.ts';
+import type { MonitoringSetup } from '../../src/core/command.ts';
 import { SYSTEM_NAMES, type SystemReport, type SystemTrouble } from '../../src/core/systems.ts';
 import { type Around, noAlerts } from './ask.ts';
 import { NOW } from './fake-view.ts';
@@ -18,5 +18,8 @@ export const trouble = (more: Partial<SystemTrouble> = {}): SystemTrouble => ({
 
 export const seeing = (reports: readonly SystemReport[] | undefined, ignored: readonly string[] = []): Around => ({
   alerts: { ...noAlerts, systems: async () => reports },
-  monitoring: { ignored, every: Object.fromEntries(SYSTEM_NAMES.map((name) => [name, 60])) as Monitored['every'] },
+  monitoring: {
+    ignored,
+    every: Object.fromEntries(SYSTEM_NAMES.map((name) => [name, 60])) as MonitoringSetup['every'],
+  },
 });

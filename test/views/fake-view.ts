@@ -1,11 +1,12 @@
 import type { ArchivedGuest } from '../../src/core/backups.ts';
-import type { Ceph } from '../../src/core/ceph.ts';
+import type { CephSummary } from '../../src/core/ceph.ts';
 import type {
   Backup,
   BackupJob,
+  CtTemplate,
   GuestDetail,
-  HaHome,
   HaManager,
+  HaPlacement,
   HaService,
   HaSetup,
   Membership,
@@ -17,16 +18,15 @@ import type {
   RunningBackup,
   Snapshot,
   Storage,
-  Template,
   VisibleCluster,
   Volume,
 } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
-import type { Setting, StoredVolume } from '../../src/core/guest-settings.ts';
+import type { GuestSetting, StoredVolume } from '../../src/core/guest-settings.ts';
 import type { GuestSetup } from '../../src/core/guests.ts';
-import { fromConfig } from '../../src/core/pve/guest-config.ts';
-import type { Keep } from '../../src/core/pve/retention.ts';
-import { storageUse } from '../../src/core/pve/volume-use.ts';
+import { parseGuestSetup } from '../../src/core/pve/guest-config.ts';
+import type { BackupRetention } from '../../src/core/pve/retention.ts';
+import { readStorageUse } from '../../src/core/pve/volume-use.ts';
 
 /** A guest of the fake world; everything a detail adds has a default. */
 export interface FakeGuest extends Partial<GuestDetail> {
@@ -44,7 +44,7 @@ export interface FakeWorld {
   guests: FakeGuest[];
   /** By node. */
   storages: Record<string, Storage[]>;
-  templates: Record<string, Template[]>;
+  templates: Record<string, CtTemplate[]>;
   /** Templates that any node could download. */
   offered?: OfferedTemplate[];
   bridges: Record<string, string[]>;
@@ -54,14 +54,14 @@ export interface FakeWorld {
   states: ReplicationState[];
   services: HaService[];
   /** Where HA may run its guests; those that are not here may run anywhere. */
-  homes?: HaHome[];
+  homes?: HaPlacement[];
   /** Rules or groups; else those of {@link homes}. */
   setup?: HaSetup;
   /** HA itself; else it is well. */
   manager?: HaManager;
   /** By `ct:103`: the node whose maintenance made HA move it. */
   takenFrom?: Record<string, string>;
-  ceph?: Ceph;
+  ceph?: CephSummary;
   /** Models of processors, by node. */
   processors?: Record<string, string>;
   /** `node`: on a storage of that node alone. */
@@ -73,7 +73,7 @@ export interface FakeWorld {
   madeAt?: Record<number, number>;
   backupLimit?: number;
   /** Of the storages; undefined: all are kept. */
-  backupRule?: Keep;
+  backupRule?: BackupRetention;
   /** Files of backups on PBS: by volid, then by path. */
   /** `size`: other than that of its text; null for a further name of a file, which is listed without one. */
   /** Of backups that are of another container than their number says now. */
@@ -86,7 +86,7 @@ export interface FakeWorld {
   /** By vmid, oldest first. */
   snapshots: Record<number, Snapshot[]>;
   /** By vmid: settings beside those that its details tell, and those that wait for its next start. */
-  settings?: Record<number, Record<string, Setting>>;
+  settings?: Record<number, Record<string, GuestSetting>>;
   /** By node and storage, `ovh1/local-zfs`; else the disks and backups that are known otherwise. */
   contents?: Record<string, StoredVolume[]>;
   /** By vmid: disks that only a snapshot still has. */
@@ -143,7 +143,7 @@ const backups: Storage = {
   free: 5000 * GIB,
   total: 8000 * GIB,
 };
-const template = (name: string): Template => ({ volid: `local:vztmpl/${name}.tar.zst`, name, storage: 'local' });
+const template = (name: string): CtTemplate => ({ volid: `local:vztmpl/${name}.tar.zst`, name, storage: 'local' });
 const node = (name: string, memoryUsed: number): Node => ({
   name,
   online: true,
@@ -245,7 +245,7 @@ export function fourNodes(): FakeWorld {
   };
 }
 
-export const anywhere = (sid: string): HaHome => ({
+export const anywhere = (sid: string): HaPlacement => ({
   sid,
   nodes: [],
   strict: false,
@@ -310,7 +310,7 @@ const rootfs = (vmid: number): Volume => ({
 
 /** With what the reader derives from the name and the size of a volume. */
 function derived(volume: Volume): Volume {
-  const { bytes, unlimited, owner, base } = fromConfig({ mp0: `${volume.volid},size=${volume.size}` }).volumes[0]!;
+  const { bytes, unlimited, owner, base } = parseGuestSetup({ mp0: `${volume.volid},size=${volume.size}` }).volumes[0]!;
   return { bytes, unlimited, owner, base, ...volume };
 }
 
@@ -374,8 +374,8 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
         ...(world.processors?.[found.name] ? { cpuModel: world.processors[found.name]! } : {}),
       };
     },
-    workers: async () => 4,
-    movesConnections: async () => world.version.major >= 9,
+    maxWorkers: async () => 4,
+    canMigrateConntrack: async () => world.version.major >= 9,
     guests: async () => guests(),
     guestsOf: async (name) => guests().filter((guest) => guest.node === name),
     guestTemplates: async () => world.guests.filter(({ template, vmid }) => template && sees(vmid)).map(detailed),
@@ -385,8 +385,8 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       );
       return found[0] ?? fail('not-found', { what: `${wanted} was not found`, why: 'no such guest', next: 'ct list' });
     },
-    findGone: async () => undefined,
-    storageUse: (name, storage) => storageUse(name, storage, fakeView(world), ({ vmid }) => sees(vmid)),
+    findDestroyedGuest: async () => undefined,
+    storageUse: (name, storage) => readStorageUse(name, storage, fakeView(world), ({ vmid }) => sees(vmid)),
     async guestDetail({ vmid, node }) {
       nodeUp(node);
       const template = world.guests.find((guest) => guest.template && guest.vmid === vmid && sees(vmid));
@@ -394,15 +394,15 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       return known(vmid) ?? fail('not-found', { what: `${vmid} was not found`, why: 'no such guest', next: 'ct list' });
     },
     vnetZones: async () => new Map(),
-    moveObjections: async () => ({ notAlive: [], alive: [], nodes: new Map() }),
-    guestConfigured(guest) {
+    migrationObstacles: async () => ({ notAlive: [], alive: [], nodes: new Map() }),
+    guestDetailFromConfig(guest) {
       return this.guestDetail(guest);
     },
     async settings({ vmid }) {
       const { cores, memoryTotal, swap, type } = known(vmid)!;
       const now = { cores, memory: (memoryTotal ?? 2 * GIB) / 1024 ** 2, ...(type === 'lxc' ? { swap } : {}) };
       const told = Object.entries(now).map(([key, value]) => [key, { now: String(value) }] as const);
-      return new Map<string, Setting>([...told, ...Object.entries(world.settings?.[vmid] ?? {})]);
+      return new Map<string, GuestSetting>([...told, ...Object.entries(world.settings?.[vmid] ?? {})]);
     },
     async contents(node, storage) {
       nodeUp(node);
@@ -452,11 +452,11 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       return world.states.filter((state) => state.source === name && sees(state.guest));
     },
     haServices: async () => world.services,
-    haHomes: async () =>
+    haPlacements: async () =>
       world.services.map(({ sid }) => world.homes?.find((home) => home.sid === sid) ?? anywhere(sid)),
     haSetup: async () => world.setup ?? setupOf(world),
     haManager: async () => world.manager ?? managerOf(world),
-    haTakenFrom: async () => new Map(Object.entries(world.takenFrom ?? {})),
+    haMaintenanceOrigins: async () => new Map(Object.entries(world.takenFrom ?? {})),
     ceph: async () => world.ceph,
     backups: async ({ vmid, node }) =>
       world.backups
@@ -473,7 +473,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
         ['local-zfs', 'rpool/data'],
         ['tank', 'tank'],
       ]),
-    backupPlaces: async () => [
+    backupStorages: async () => [
       {
         id: 'backups',
         type: 'nfs',
@@ -483,9 +483,9 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       },
     ],
     backupJobs: async () => world.backupJobs,
-    backupRule: async () => world.backupRule ?? 'all',
+    storageRetention: async () => world.backupRule ?? 'all',
     backupLimit: async () => world.backupLimit,
-    madeAt: async ({ vmid }) => world.madeAt?.[vmid],
+    guestCreatedAt: async ({ vmid }) => world.madeAt?.[vmid],
     async runningBackups(name) {
       nodeUp(name);
       return world.runningBackups[name] ?? [];
@@ -542,7 +542,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
     async *backupArchive() {
       yield await fail('internal', { what: 'w', why: 'no plan reads an archive itself', next: 'n' });
     },
-    async weighBackup({ node: name, volid, pathBase64 }) {
+    async summarizeBackupArchive({ node: name, volid, pathBase64 }) {
       nodeUp(name);
       const path = Buffer.from(pathBase64, 'base64').toString();
       const files = Object.entries(world.backupFiles[volid] ?? {}).filter(([file]) =>
@@ -559,12 +559,13 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
         whole: !world.brokenArchives,
       };
     },
-    async cardsOn(node) {
+    async vmidsWithInterfacesOn(node) {
       nodeUp(node);
       const own = guests().filter((guest) => guest.node === node && guest.status === 'running');
       return [...own.map(({ vmid }) => vmid), ...(world.copies?.[node] ?? []).filter(sees)];
     },
-    clockAhead: async () => world.ahead ?? fail('no-privilege', { what: 'w', why: 'Sys.Audit is missing', next: 'n' }),
+    clockAheadMs: async () =>
+      world.ahead ?? fail('no-privilege', { what: 'w', why: 'Sys.Audit is missing', next: 'n' }),
     canSnapshot: async ({ vmid }) => !world.unable.includes(vmid),
     snapshotSetup: async ({ vmid }) => ({ ...detailed(known(vmid)!), ...world.snapshotSetups?.[vmid] }),
     snapshotVolumes: async ({ vmid }) => world.snapshotVolumes?.[vmid] ?? [],

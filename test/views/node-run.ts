@@ -1,4 +1,4 @@
-import { fingerprint, type NodeCall, type Plan, type PlannedStep } from '../../src/core/plan.ts';
+import { type NodeCall, type Plan, type PlannedStep, planFingerprint } from '../../src/core/plan.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
 
 /** A call to ovh1 about CT 103. */
@@ -38,7 +38,7 @@ export function approvedRequest(steps: readonly PlannedStep[], more: Partial<Req
     actor: { platform: 'web', id: 'oscar', name: 'Oscar' },
     place: { platform: 'web', channel: 'ops' },
     plan,
-    fingerprint: fingerprint(plan),
+    fingerprint: planFingerprint(plan),
     votes: [],
     createdAt: 0,
     expiresAt: 1,

@@ -1,13 +1,13 @@
-import type { ProbeAnswer, Trace } from '../../../src/core/cluster.ts';
-import { fillHoles, MARKER, type Probe } from '../../../src/core/plan.ts';
+import type { ProbeAnswer, StepTrace } from '../../../src/core/cluster.ts';
+import { fillPlaceholders, type Probe, RUN_MARKER } from '../../../src/core/plan.ts';
 import { hasMarker } from '../../../src/core/pve/guest-config.ts';
-import { answer, type OurTask } from './lookups.ts';
+import { type OurTask, probeAnswer } from './lookups.ts';
 
 /** Several probes judge and word what they find in the same way. */
 
 export type ProbeOfKind<K extends Probe['kind']> = Extract<Probe, { readonly kind: K }>;
 
-export const stillRunning = ({ upid }: OurTask): ProbeAnswer => answer('running', `task ${upid} still runs`, upid);
+export const stillRunning = ({ upid }: OurTask): ProbeAnswer => probeAnswer('running', `task ${upid} still runs`, upid);
 
 export const describeTaskEnd = (task: OurTask): string => `its task ended: ${task.exit}`;
 
@@ -17,13 +17,13 @@ export function withTaskEnd(evidence: string, task: OurTask | undefined): string
 }
 
 /** A run leaves its mark in the notes or the comment of what it creates. */
-export function hasMarkOfRun(notes: string | undefined, trace: Trace): boolean {
-  return hasMarker(notes, fillHoles(MARKER, trace));
+export function hasMarkOfRun(notes: string | undefined, trace: StepTrace): boolean {
+  return hasMarker(notes, fillPlaceholders(RUN_MARKER, trace));
 }
 
 /** An identity may be the mark of this run, or that of an earlier one. The result is undefined when it is neither. */
-export function matchesMark(notes: string | undefined, identity: string, trace: Trace): boolean | undefined {
-  if (identity.includes('{run}')) return hasMarker(notes, fillHoles(identity, trace));
+export function matchesMark(notes: string | undefined, identity: string, trace: StepTrace): boolean | undefined {
+  if (identity.includes('{run}')) return hasMarker(notes, fillPlaceholders(identity, trace));
   if (identity.startsWith('bascule:')) return hasMarker(notes, identity);
   return undefined;
 }

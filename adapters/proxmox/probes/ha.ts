@@ -1,11 +1,11 @@
 import { z } from 'zod';
-import type { ProbeAnswer, Trace } from '../../../src/core/cluster.ts';
+import type { ProbeAnswer, StepTrace } from '../../../src/core/cluster.ts';
 import { asText } from '../../../src/core/json.ts';
-import type { Asker } from '../client.ts';
-import { reads } from '../endpoints.ts';
-import { readAs } from '../schema.ts';
+import type { ReadOnlyClient } from '../client.ts';
+import { apiReads } from '../endpoints.ts';
+import { parseProxmoxAnswer } from '../schema.ts';
 import { hasMarkOfRun, type ProbeOfKind } from './evidence.ts';
-import { answer, unlessMissing } from './lookups.ts';
+import { probeAnswer, unlessNotFound } from './lookups.ts';
 
 const Entry = z.record(z.string(), z.unknown());
 
@@ -31,18 +31,18 @@ function normalise(key: string, value: unknown): string {
 }
 
 /** Who changed an entry is not recorded; only one that we made has our mark. */
-export async function haEntry(
-  client: Asker,
+export async function probeHaEntry(
+  client: ReadOnlyClient,
   { of: collection, id, want }: ProbeOfKind<'ha-entry'>,
-  trace: Trace,
+  trace: StepTrace,
 ): Promise<ProbeAnswer> {
-  const read = reads.haEntry(collection, id);
-  const answered = await unlessMissing(client.get(read));
-  if (!answered) return answer(want ? 'absent' : 'already', `HA has no ${id}`);
-  if (!want) return answer('absent', `HA still has ${id}`);
-  const entry = readAs(Entry, answered.data, client.attempt(read));
+  const read = apiReads.haEntry(collection, id);
+  const answered = await unlessNotFound(client.get(read));
+  if (!answered) return probeAnswer(want ? 'absent' : 'already', `HA has no ${id}`);
+  if (!want) return probeAnswer('absent', `HA still has ${id}`);
+  const entry = parseProxmoxAnswer(Entry, answered.data, client.attempt(read));
   const differing = Object.keys(want).filter((key) => normalise(key, entry[key]) !== normalise(key, want[key]));
-  if (differing.length > 0) return answer('absent', `${id} has other settings in HA: ${differing.join(', ')}`);
+  if (differing.length > 0) return probeAnswer('absent', `${id} has other settings in HA: ${differing.join(', ')}`);
   const comment = typeof entry['comment'] === 'string' ? entry['comment'] : '';
-  return answer(hasMarkOfRun(comment, trace) ? 'done' : 'already', `HA has ${id} as wanted`);
+  return probeAnswer(hasMarkOfRun(comment, trace) ? 'done' : 'already', `HA has ${id} as wanted`);
 }

@@ -1,35 +1,47 @@
 import type { Clock } from '../../../src/core/clock.ts';
-import type { ProbeAnswer, Trace } from '../../../src/core/cluster.ts';
+import type { ProbeAnswer, StepTrace } from '../../../src/core/cluster.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import type { Probe } from '../../../src/core/plan.ts';
-import type { Asker } from '../client.ts';
-import { backupGone, backupJobKeeps, backupJobTakes, backupMade } from './backup.ts';
-import { cephNoout } from './ceph.ts';
-import { ctCreated, guestConfig, guestGone, guestRestored, guestRunning, guestTask } from './guest.ts';
-import { haEntry } from './ha.ts';
-import type { Timed } from './lookups.ts';
-import { guestMoved } from './migration.ts';
-import { nodePower } from './node.ts';
-import { nodeEmpty } from './node-empty.ts';
-import { guestReplaced, guestUnused } from './replaced.ts';
+import type { ReadOnlyClient } from '../client.ts';
+import { probeBackupGone, probeBackupJobKeeps, probeBackupJobTakes, probeBackupMade } from './backup.ts';
+import { probeCephNoout } from './ceph.ts';
 import {
-  replicationDisabled,
-  replicationExists,
-  replicationGone,
-  replicationRan,
-  replicationRemoved,
-  replicationStays,
+  probeCtCreated,
+  probeGuestConfig,
+  probeGuestGone,
+  probeGuestRestored,
+  probeGuestRunning,
+  probeGuestTask,
+} from './guest.ts';
+import { probeHaEntry } from './ha.ts';
+import type { TimedTrace } from './lookups.ts';
+import { probeGuestMoved } from './migration.ts';
+import { probeNodePower } from './node.ts';
+import { probeNodeEmpty } from './node-empty.ts';
+import { probeGuestReplaced, probeGuestUnused } from './replaced.ts';
+import {
+  probeReplicationDisabled,
+  probeReplicationExists,
+  probeReplicationGone,
+  probeReplicationRan,
+  probeReplicationRemoved,
+  probeReplicationStays,
 } from './replication.ts';
-import { diskSize, guestSettings } from './size.ts';
-import { rolledBack, snapshotExists, snapshotGone } from './snapshot.ts';
-import { templateThere } from './template.ts';
+import { probeDiskSize, probeGuestSettings } from './size.ts';
+import { probeSnapshotExists, probeSnapshotGone, probeSnapshotRolledBack } from './snapshot.ts';
+import { probeTemplateThere } from './template.ts';
 
 /**
  * A probe finds out what became of a call, and checks only once. Right after a lost answer nothing may be visible yet,
  * for any length of time (docs/internals/proxmox-behaviour.md). So `absent` is no proof, and the caller repeats or gives up.
  * A probe never throws for what Proxmox or the network does: it answers `unknown` then.
  */
-export async function probe(client: Asker, clock: Clock, wanted: Probe, trace: Trace): Promise<ProbeAnswer> {
+export async function probeCluster(
+  client: ReadOnlyClient,
+  clock: Clock,
+  wanted: Probe,
+  trace: StepTrace,
+): Promise<ProbeAnswer> {
   try {
     return await runProbe(client, clock, wanted, { ...trace, now: clock.now() });
   } catch (error) {
@@ -38,66 +50,66 @@ export async function probe(client: Asker, clock: Clock, wanted: Probe, trace: T
   }
 }
 
-function runProbe(client: Asker, clock: Clock, wanted: Probe, trace: Timed): Promise<ProbeAnswer> {
+function runProbe(client: ReadOnlyClient, clock: Clock, wanted: Probe, trace: TimedTrace): Promise<ProbeAnswer> {
   switch (wanted.kind) {
     case 'ct-created':
-      return ctCreated(client, wanted, trace);
+      return probeCtCreated(client, wanted, trace);
     case 'guest-restored':
-      return guestRestored(client, wanted, trace);
+      return probeGuestRestored(client, wanted, trace);
     case 'guest-replaced':
-      return guestReplaced(client, wanted, trace);
+      return probeGuestReplaced(client, wanted, trace);
     case 'guest-unused':
-      return guestUnused(client, wanted, trace);
+      return probeGuestUnused(client, wanted, trace);
     case 'guest-running':
-      return guestRunning(client, wanted, trace);
+      return probeGuestRunning(client, wanted, trace);
     case 'guest-task':
-      return guestTask(client, wanted, trace);
+      return probeGuestTask(client, wanted, trace);
     case 'guest-gone':
-      return guestGone(client, wanted, trace);
+      return probeGuestGone(client, wanted, trace);
     case 'guest-config':
-      return guestConfig(client, wanted);
+      return probeGuestConfig(client, wanted);
     case 'guest-moved':
-      return guestMoved(client, wanted, trace);
+      return probeGuestMoved(client, wanted, trace);
     case 'guest-settings':
-      return guestSettings(client, wanted);
+      return probeGuestSettings(client, wanted);
     case 'disk-size':
-      return diskSize(client, wanted, trace);
+      return probeDiskSize(client, wanted, trace);
     case 'template-there':
-      return templateThere(client, wanted, trace);
+      return probeTemplateThere(client, wanted, trace);
     case 'node-power':
-      return nodePower(client, clock, wanted, trace);
+      return probeNodePower(client, clock, wanted, trace);
     case 'node-empty':
-      return nodeEmpty(client, clock, wanted, trace);
+      return probeNodeEmpty(client, clock, wanted, trace);
     case 'replication-exists':
-      return replicationExists(client, wanted, trace);
+      return probeReplicationExists(client, wanted, trace);
     case 'replication-gone':
-      return replicationGone(client, wanted);
+      return probeReplicationGone(client, wanted);
     case 'replication-removed':
-      return replicationRemoved(client, wanted);
+      return probeReplicationRemoved(client, wanted);
     case 'replication-stays':
-      return replicationStays(client, wanted);
+      return probeReplicationStays(client, wanted);
     case 'replication-disabled':
-      return replicationDisabled(client, wanted);
+      return probeReplicationDisabled(client, wanted);
     case 'replication-ran':
-      return replicationRan(client, wanted, trace);
+      return probeReplicationRan(client, wanted, trace);
     case 'backup-made':
-      return backupMade(client, wanted, trace);
+      return probeBackupMade(client, wanted, trace);
     case 'backup-gone':
-      return backupGone(client, wanted);
+      return probeBackupGone(client, wanted);
     case 'backup-job-takes':
-      return backupJobTakes(client, wanted);
+      return probeBackupJobTakes(client, wanted);
     case 'backup-job-keeps':
-      return backupJobKeeps(client, wanted);
+      return probeBackupJobKeeps(client, wanted);
     case 'snapshot-exists':
-      return snapshotExists(client, wanted, trace);
+      return probeSnapshotExists(client, wanted, trace);
     case 'snapshot-gone':
-      return snapshotGone(client, wanted, trace);
+      return probeSnapshotGone(client, wanted, trace);
     case 'snapshot-rolled-back':
-      return rolledBack(client, wanted, trace);
+      return probeSnapshotRolledBack(client, wanted, trace);
     case 'ha-entry':
-      return haEntry(client, wanted, trace);
+      return probeHaEntry(client, wanted, trace);
     case 'ceph-noout':
-      return cephNoout(client, wanted.want);
+      return probeCephNoout(client, wanted.want);
     case 'node-verb':
     case 'book':
       return fail('internal', {

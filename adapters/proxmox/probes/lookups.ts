@@ -1,16 +1,23 @@
-import type { ProbeAnswer, Trace } from '../../../src/core/cluster.ts';
+import type { ProbeAnswer, StepTrace } from '../../../src/core/cluster.ts';
 import { Failed } from '../../../src/core/failure.ts';
 import type { GuestType } from '../../../src/core/plan.ts';
-import type { Config } from '../../../src/core/pve/guest-config.ts';
+import type { GuestConfig } from '../../../src/core/pve/guest-config.ts';
 import { readUpid } from '../../../src/core/pve/upid.ts';
 import { MINUTE, toMs } from '../../../src/core/time-units.ts';
-import type { Asker } from '../client.ts';
-import { reads } from '../endpoints.ts';
+import type { ReadOnlyClient } from '../client.ts';
+import { apiReads } from '../endpoints.ts';
 import { fetchAnswer } from '../fetch-answer.ts';
 import { isGuestResource } from '../guests.ts';
-import { GuestConfigAnswer, GuestStatus, NextVmid, NodeTime, Pending, Resources } from '../schema.ts';
-import { settingsFrom } from '../settings.ts';
-import { ourTasks, taskState } from '../tasks.ts';
+import {
+  GuestConfigAnswer,
+  GuestStatusAnswer,
+  NextVmidAnswer,
+  NodeTimeAnswer,
+  PendingSettingsAnswer,
+  ResourcesAnswer,
+} from '../schema.ts';
+import { guestSettingsFrom } from '../settings.ts';
+import { fetchTaskState, listOurTasks } from '../tasks.ts';
 
 /** These lookups serve all probes. */
 
@@ -19,14 +26,14 @@ const KNOWN_CLOCK_SLACK_MS = 5_000;
 const UNKNOWN_CLOCK_SLACK_MS = toMs(2 * MINUTE);
 
 /** `now` is our time when the probe began. */
-export interface Timed extends Trace {
+export interface TimedTrace extends StepTrace {
   readonly now: number;
 }
 
-export type Since = Pick<Timed, 'intentAt' | 'now'>;
+export type StepTimes = Pick<TimedTrace, 'intentAt' | 'now'>;
 
 /** A probe asks about the guest at this place. */
-export interface Spot {
+export interface ProbedGuest {
   readonly node: string;
   readonly type: GuestType;
   readonly vmid: number;
@@ -39,11 +46,11 @@ export interface OurTask {
   readonly exit: string;
 }
 
-export const answer = (state: ProbeAnswer['state'], evidence: string, upid?: string): ProbeAnswer =>
+export const probeAnswer = (state: ProbeAnswer['state'], evidence: string, upid?: string): ProbeAnswer =>
   upid === undefined ? { state, evidence } : { state, evidence, upid };
 
 /** The result is undefined when Proxmox says that there is no such thing. Other failures are thrown on. */
-export async function unlessMissing<T>(question: Promise<T>): Promise<T | undefined> {
+export async function unlessNotFound<T>(question: Promise<T>): Promise<T | undefined> {
   try {
     return await question;
   } catch (error) {
@@ -62,28 +69,33 @@ export function guestTaskType(type: GuestType, action: string): string {
 /** The storage of `local-zfs:vm-200-disk-0` is `local-zfs`. */
 export const storageOfVolume = (volid: string): string => volid.replace(/:.*/s, '');
 
-export const configOf = (client: Asker, { node, type, vmid }: Spot): Promise<Config | undefined> =>
-  unlessMissing(fetchAnswer(client, reads.guestConfig(node, type, vmid), GuestConfigAnswer));
+export const fetchGuestConfig = (
+  client: ReadOnlyClient,
+  { node, type, vmid }: ProbedGuest,
+): Promise<GuestConfig | undefined> =>
+  unlessNotFound(fetchAnswer(client, apiReads.guestConfig(node, type, vmid), GuestConfigAnswer));
 
-export const statusAt = (client: Asker, { node, type, vmid }: Spot) =>
-  unlessMissing(fetchAnswer(client, reads.guestStatus(node, type, vmid), GuestStatus));
+export const fetchGuestStatus = (client: ReadOnlyClient, { node, type, vmid }: ProbedGuest) =>
+  unlessNotFound(fetchAnswer(client, apiReads.guestStatus(node, type, vmid), GuestStatusAnswer));
 
-export async function settingsAt(client: Asker, { node, type, vmid }: Spot) {
-  const rows = await unlessMissing(fetchAnswer(client, reads.guestSettings(node, type, vmid), Pending));
-  return rows && settingsFrom(rows);
+export async function fetchGuestSettings(client: ReadOnlyClient, { node, type, vmid }: ProbedGuest) {
+  const rows = await unlessNotFound(
+    fetchAnswer(client, apiReads.guestSettings(node, type, vmid), PendingSettingsAnswer),
+  );
+  return rows && guestSettingsFrom(rows);
 }
 
 /** This finds where a guest is now, as far as our token may see. */
-export async function whereIs(client: Asker, vmid: number): Promise<Spot | undefined> {
-  const rows = await fetchAnswer(client, reads.resources(), Resources);
+export async function locateGuest(client: ReadOnlyClient, vmid: number): Promise<ProbedGuest | undefined> {
+  const rows = await fetchAnswer(client, apiReads.resources(), ResourcesAnswer);
   const row = rows.filter(isGuestResource).find((guest) => guest.vmid === vmid);
   return row && { node: row.node, type: row.type, vmid };
 }
 
 /** A vmid is taken when any guest has it, also one that our token may not see. */
-export async function vmidTaken(client: Asker, vmid: number): Promise<boolean> {
+export async function isVmidTaken(client: ReadOnlyClient, vmid: number): Promise<boolean> {
   try {
-    await fetchAnswer(client, reads.vmidFree(vmid), NextVmid);
+    await fetchAnswer(client, apiReads.vmidFree(vmid), NextVmidAnswer);
     return false;
   } catch (error) {
     if (error instanceof Failed && error.failure.kind === 'conflict') return true;
@@ -95,9 +107,9 @@ export async function vmidTaken(client: Asker, vmid: number): Promise<boolean> {
  * This converts the start of the step to the node's clock, by which its tasks are stamped. The result is in
  * milliseconds.
  */
-export async function sinceOn(client: Asker, node: string, trace: Since): Promise<number> {
+export async function stepStartOnNodeMs(client: ReadOnlyClient, node: string, trace: StepTimes): Promise<number> {
   try {
-    const { time } = await fetchAnswer(client, reads.nodeTime(node), NodeTime);
+    const { time } = await fetchAnswer(client, apiReads.nodeTime(node), NodeTimeAnswer);
     return trace.intentAt + (toMs(time) - trace.now) - KNOWN_CLOCK_SLACK_MS;
   } catch (error) {
     if (!(error instanceof Failed) || error.failure.kind === 'unavailable') throw error;
@@ -107,26 +119,26 @@ export async function sinceOn(client: Asker, node: string, trace: Since): Promis
 }
 
 /** Every run's tasks carry our token; the marker alone tells two bots with one token apart. */
-export async function ourTask(
-  client: Asker,
-  spot: Spot,
+export async function findOurTask(
+  client: ReadOnlyClient,
+  spot: ProbedGuest,
   types: readonly string[],
-  trace: Timed,
+  trace: TimedTrace,
 ): Promise<OurTask | undefined> {
   let { upid } = trace;
   if (upid === undefined) {
-    const sinceMs = await sinceOn(client, spot.node, trace);
-    [upid] = await ourTasks(client, spot.node, spot.vmid, types, sinceMs);
+    const sinceMs = await stepStartOnNodeMs(client, spot.node, trace);
+    [upid] = await listOurTasks(client, spot.node, spot.vmid, types, sinceMs);
   }
   if (upid === undefined) return undefined;
-  const state = await unlessMissing(taskState(client, upid, readUpid(upid)?.node ?? spot.node));
+  const state = await unlessNotFound(fetchTaskState(client, upid, readUpid(upid)?.node ?? spot.node));
   return state && { upid, ...state };
 }
 
 const isUnreachable = (error: unknown) => error instanceof Failed && error.failure.kind === 'unavailable';
 
 /** The result is undefined when nobody can be asked now. */
-export async function unlessSilent<T>(question: Promise<T>): Promise<T | undefined> {
+export async function unlessUnreachable<T>(question: Promise<T>): Promise<T | undefined> {
   try {
     return await question;
   } catch (error) {
@@ -139,11 +151,11 @@ export async function unlessSilent<T>(question: Promise<T>): Promise<T | undefin
  * This reads at the guest's node. When the guest is not there or the node is unreachable, it reads where HA has moved
  * it.
  */
-export async function wherever<T>(
-  client: Asker,
-  spot: Spot,
-  readAt: (client: Asker, spot: Spot) => Promise<T | undefined>,
-): Promise<{ readonly spot: Spot; readonly seen: T } | undefined> {
+export async function readWhereGuestIs<T>(
+  client: ReadOnlyClient,
+  spot: ProbedGuest,
+  readAt: (client: ReadOnlyClient, spot: ProbedGuest) => Promise<T | undefined>,
+): Promise<{ readonly spot: ProbedGuest; readonly seen: T } | undefined> {
   let unreachableError: unknown;
   try {
     const here = await readAt(client, spot);
@@ -152,7 +164,7 @@ export async function wherever<T>(
     if (!isUnreachable(error)) throw error;
     unreachableError = error;
   }
-  const moved = await whereIs(client, spot.vmid);
+  const moved = await locateGuest(client, spot.vmid);
   if (moved && (moved.node !== spot.node || moved.type !== spot.type)) {
     const there = await readAt(client, moved);
     if (there === undefined) return undefined;

@@ -1,34 +1,39 @@
 import type { Clock } from '../../../src/core/clock.ts';
 import type { ClusterReader, Guest, HaService, ProbeAnswer } from '../../../src/core/cluster.ts';
 import { haGaveUp, haServiceFor } from '../../../src/core/ha.ts';
-import { needsOf } from '../../../src/core/pve/node-leaves.ts';
-import { isOnItsWay, type StillThere, stillThere, whyStillThere } from '../../../src/core/pve/still-there.ts';
-import type { Asker } from '../client.ts';
-import { View } from '../reader.ts';
+import { reasonsNodeIsNeeded } from '../../../src/core/pve/node-leaves.ts';
+import {
+  describeRemainingGuests,
+  isGuestMigrating,
+  type RemainingGuest,
+  remainingGuests,
+} from '../../../src/core/pve/still-there.ts';
+import type { ReadOnlyClient } from '../client.ts';
+import { ProxmoxReader } from '../reader.ts';
 import type { ProbeOfKind } from './evidence.ts';
-import { answer, guestTaskType, sinceOn, type Timed, unlessSilent } from './lookups.ts';
-import { failedMove } from './migration.ts';
+import { guestTaskType, probeAnswer, stepStartOnNodeMs, type TimedTrace, unlessUnreachable } from './lookups.ts';
+import { whyLastMoveFailed } from './migration.ts';
 
 /** A guest on its way counts on both sides: it has not left before it has arrived. */
-export async function nodeEmpty(
-  client: Asker,
+export async function probeNodeEmpty(
+  client: ReadOnlyClient,
   clock: Clock,
   wanted: ProbeOfKind<'node-empty'>,
-  trace: Timed,
+  trace: TimedTrace,
 ): Promise<ProbeAnswer> {
   const { node, spare, arrive = [] } = wanted;
-  const reader = new View(client, clock, new Map());
+  const reader = new ProxmoxReader(client, clock, new Map());
   const [guests, services, guestsAsNodeSays] = await Promise.all([
     reader.guests(),
     reader.haServices(),
-    unlessSilent(reader.guestsOf(node)),
+    unlessUnreachable(reader.guestsOf(node)),
   ]);
-  const remaining = stillThere(guestsAsNodeSays ?? guests.filter((guest) => guest.node === node), services);
+  const remaining = remainingGuests(guestsAsNodeSays ?? guests.filter((guest) => guest.node === node), services);
   // The maintenance moves only HA's guests. Waiting for any other would take hours, so the last check names it.
   const awaited = spare ? remaining : remaining.filter(({ guest }) => isMovedByHa(guest, services));
-  if (awaited.length > 0) return answer('absent', await explainRemaining(client, node, awaited, trace));
+  if (awaited.length > 0) return probeAnswer('absent', await explainRemaining(client, node, awaited, trace));
   const expected = guests.filter(({ vmid }) => arrive.includes(vmid));
-  const missing = await notArrived(expected, services, reader);
+  const missing = await reportGuestsNotArrived(expected, services, reader);
   if (missing) return missing;
   if (spare) return checkMayGoOff(node, reader);
   return checkMaintenance(node, reader);
@@ -40,26 +45,26 @@ function isMovedByHa(guest: Guest, services: readonly HaService[]): boolean {
 }
 
 /** HA starts a container only in a round after it has moved it, and that start may fail (pve-ha-manager 5.2, source). */
-export async function notArrived(
+export async function reportGuestsNotArrived(
   guests: readonly Guest[],
   services: readonly HaService[],
   reader: ClusterReader,
 ): Promise<ProbeAnswer | undefined> {
   const isDown = async (guest: Guest) => {
-    if (isOnItsWay(guest, services)) return true;
+    if (isGuestMigrating(guest, services)) return true;
     // Somebody may have told HA meanwhile to keep it off.
     if (haServiceFor(guest, services)?.requested !== 'started') return false;
-    return (await unlessSilent(reader.guestDetail(guest)))?.status !== 'running';
+    return (await unlessUnreachable(reader.guestDetail(guest)))?.status !== 'running';
   };
   const downStates = await Promise.all(guests.map(isDown));
   const down = guests.filter((_, index) => downStates[index]);
   if (down.length === 0) return undefined;
   const describe = (guest: Guest) => {
-    if (isOnItsWay(guest, services)) return `${list([guest])} is still being moved`;
-    return `${list([guest])} does not run on ${guest.node}`;
+    if (isGuestMigrating(guest, services)) return `${joinVmidsAndNames([guest])} is still being moved`;
+    return `${joinVmidsAndNames([guest])} does not run on ${guest.node}`;
   };
   const evidence = down.map(describe).join('; ');
-  const absent = answer('absent', evidence);
+  const absent = probeAnswer('absent', evidence);
   if (!down.some((guest) => haGaveUp(haServiceFor(guest, services)))) return absent;
   return { ...absent, gaveUp: `${evidence}: HA gave up (state "error")` };
 }
@@ -67,8 +72,8 @@ export async function notArrived(
 /** The order alone proves nothing: a manager that is disarmed ignores it (PVE 9.2). */
 async function checkMaintenance(node: string, reader: ClusterReader): Promise<ProbeAnswer> {
   const { hastate = 'online' } = (await reader.nodes()).find(({ name }) => name === node) ?? {};
-  if (hastate === 'maintenance') return answer('done', `HA runs no guest on ${node}`);
-  return answer('absent', `HA has not begun the maintenance of ${node} (state "${hastate}")`);
+  if (hastate === 'maintenance') return probeAnswer('done', `HA runs no guest on ${node}`);
+  return probeAnswer('absent', `HA has not begun the maintenance of ${node} (state "${hastate}")`);
 }
 
 async function checkMayGoOff(node: string, reader: ClusterReader): Promise<ProbeAnswer> {
@@ -79,12 +84,15 @@ async function checkMayGoOff(node: string, reader: ClusterReader): Promise<Probe
     reader.membership(),
     reader.ceph(),
   ]);
-  const moving = guests.filter((guest) => isOnItsWay(guest, services));
+  const moving = guests.filter((guest) => isGuestMigrating(guest, services));
   if (moving.length > 0)
-    return answer('absent', `${node} must NOT go off yet: ${list(moving)} is being moved, perhaps to it`);
-  const needs = needsOf(node, { nodes, membership, ceph });
-  if (needs.length === 0) return answer('done', `no guest runs on ${node}`);
-  return answer('absent', `${node} is empty, but must NOT go off: ${needs.map(({ why }) => why).join('; ')}`);
+    return probeAnswer(
+      'absent',
+      `${node} must NOT go off yet: ${joinVmidsAndNames(moving)} is being moved, perhaps to it`,
+    );
+  const needs = reasonsNodeIsNeeded(node, { nodes, membership, ceph });
+  if (needs.length === 0) return probeAnswer('done', `no guest runs on ${node}`);
+  return probeAnswer('absent', `${node} is empty, but must NOT go off: ${needs.map(({ why }) => why).join('; ')}`);
 }
 
 /** At most this many guests are named with the reason why their move failed. */
@@ -92,26 +100,26 @@ const MAX_EXPLAINED = 3;
 
 /** HA tries again and again, and only the tasks of its moves tell what keeps a guest (PVE 9.2, source). */
 async function explainRemaining(
-  client: Asker,
+  client: ReadOnlyClient,
   node: string,
-  remaining: readonly StillThere[],
-  trace: Timed,
+  remaining: readonly RemainingGuest[],
+  trace: TimedTrace,
 ): Promise<string> {
   const guests = remaining.map(({ guest }) => guest);
-  const sinceMs = await sinceOn(client, node, trace);
+  const sinceMs = await stepStartOnNodeMs(client, node, trace);
   const failures = guests.slice(0, MAX_EXPLAINED).map(async (guest) => {
     const type = guestTaskType(guest.type, 'migrate');
-    const why = await unlessSilent(failedMove(client, guest, type, sinceMs, { orBefore: true }));
+    const why = await unlessUnreachable(whyLastMoveFailed(client, guest, type, sinceMs, { orBefore: true }));
     if (why === undefined) return [];
-    return [`${list([guest])} could not be moved: ${why}`];
+    return [`${joinVmidsAndNames([guest])} could not be moved: ${why}`];
   });
   const notRunning = remaining.filter(({ because }) => because !== 'runs');
   return [
-    `${list(guests)} still on ${node}`,
-    ...whyStillThere(node, notRunning, list),
+    `${joinVmidsAndNames(guests)} still on ${node}`,
+    ...describeRemainingGuests(node, notRunning, joinVmidsAndNames),
     ...(await Promise.all(failures)).flat(),
   ].join('\n');
 }
 
-export const list = (guests: readonly Guest[]): string =>
+export const joinVmidsAndNames = (guests: readonly Guest[]): string =>
   guests.map(({ vmid, name }) => `${vmid} ${name}`.trim()).join(', ');

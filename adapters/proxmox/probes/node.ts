@@ -2,36 +2,37 @@ import type { Clock } from '../../../src/core/clock.ts';
 import type { ClusterReader, Node, ProbeAnswer } from '../../../src/core/cluster.ts';
 import { readUpid } from '../../../src/core/pve/upid.ts';
 import { MINUTE, toMs, toSeconds } from '../../../src/core/time-units.ts';
-import type { Asker } from '../client.ts';
-import { reads } from '../endpoints.ts';
+import type { ReadOnlyClient } from '../client.ts';
+import { apiReads } from '../endpoints.ts';
 import { fetchAnswer } from '../fetch-answer.ts';
-import { View } from '../reader.ts';
-import { Tasks } from '../schema.ts';
+import { ProxmoxReader } from '../reader.ts';
+import { TasksAnswer } from '../schema.ts';
 import type { ProbeOfKind } from './evidence.ts';
-import { answer, sinceOn, type Timed, unlessSilent } from './lookups.ts';
-import { list, notArrived } from './node-empty.ts';
+import { probeAnswer, stepStartOnNodeMs, type TimedTrace, unlessUnreachable } from './lookups.ts';
+import { joinVmidsAndNames, reportGuestsNotArrived } from './node-empty.ts';
 
 /** This long after a boot, the probe no longer waits for guests that were to start by themselves. */
 const AUTOSTART_WAIT = 3 * MINUTE;
 /** Uptimes are whole seconds, and 1 at least. */
 const ROUNDED_MS = 1000;
 
-const freshReader = (client: Asker, clock: Clock): ClusterReader => new View(client, clock, new Map());
+const freshReader = (client: ReadOnlyClient, clock: Clock): ClusterReader =>
+  new ProxmoxReader(client, clock, new Map());
 
-export async function nodePower(
-  client: Asker,
+export async function probeNodePower(
+  client: ReadOnlyClient,
   clock: Clock,
   probe: ProbeOfKind<'node-power'>,
-  trace: Timed,
+  trace: TimedTrace,
 ): Promise<ProbeAnswer> {
   const { goes, node, sole, want } = probe;
   const takesApiAlong = want === 'off' && sole;
   const nodes = takesApiAlong ? await nodesUnlessGone(client, clock) : await freshReader(client, clock).nodes();
-  if (nodes === undefined) return answer('done', `${node} no longer answers`);
+  if (nodes === undefined) return probeAnswer('done', `${node} no longer answers`);
   const found = nodes.find(({ name }) => name === node);
-  if (!found?.online) return answer(want === 'off' ? 'done' : 'absent', `${node} is unreachable`);
+  if (!found?.online) return probeAnswer(want === 'off' ? 'done' : 'absent', `${node} is unreachable`);
   const judged = await judgePower(found, freshReader(client, clock), probe, trace);
-  const also = goes && (await unlessSilent(countUnplannedShutdowns(client, node, goes, trace)));
+  const also = goes && (await unlessUnreachable(countUnplannedShutdowns(client, node, goes, trace)));
   if (!also) return judged;
   return { ...judged, result: { also } };
 }
@@ -40,17 +41,17 @@ async function judgePower(
   { hastate = 'online', name, uptime }: Node,
   reader: ClusterReader,
   { arrive = [], starts, want }: ProbeOfKind<'node-power'>,
-  { intentAt, now }: Timed,
+  { intentAt, now }: TimedTrace,
 ): Promise<ProbeAnswer> {
-  if (want === 'off') return answer('absent', `${name} is still up`);
-  if (want === 'ready' && hastate !== 'online') return answer('absent', `${name}: state of HA "${hastate}"`);
+  if (want === 'off') return probeAnswer('absent', `${name} is still up`);
+  if (want === 'ready' && hastate !== 'online') return probeAnswer('absent', `${name}: state of HA "${hastate}"`);
   if (want === 'ready') return checkGuestsReturned(name, arrive, now - intentAt, reader);
   if (uptime === undefined || now - toMs(uptime) < intentAt - ROUNDED_MS)
-    return answer('absent', `${name} has not rebooted`);
+    return probeAnswer('absent', `${name} has not rebooted`);
   const missing = (await reader.guests()).filter(({ vmid, status }) => starts.includes(vmid) && status !== 'running');
   if (missing.length > 0 && uptime < AUTOSTART_WAIT)
-    return answer('absent', `${name} is back, and starts ${list(missing)}`);
-  return answer('done', `${name} is back`);
+    return probeAnswer('absent', `${name} is back, and starts ${joinVmidsAndNames(missing)}`);
+  return probeAnswer('done', `${name} is back`);
 }
 
 /** HA begins a move within two of its rounds of 10 s. A guest that it has not touched by then stays where it is. */
@@ -62,14 +63,15 @@ async function checkGuestsReturned(
   waitedMs: number,
   reader: ClusterReader,
 ): Promise<ProbeAnswer> {
-  const ready = answer('done', `${node} takes guests`);
+  const ready = probeAnswer('done', `${node} takes guests`);
   if (arrive.length === 0) return ready;
   const [guests, services] = await Promise.all([reader.guests(), reader.haServices()]);
   const expected = guests.filter(({ vmid }) => arrive.includes(vmid));
-  const missing = await notArrived(expected, services, reader);
+  const missing = await reportGuestsNotArrived(expected, services, reader);
   if (missing) return missing;
   const away = expected.filter((guest) => guest.node !== node);
-  if (away.length > 0 && waitedMs < HA_BEGINS_MS) return answer('absent', `HA has not begun to move ${list(away)}`);
+  if (away.length > 0 && waitedMs < HA_BEGINS_MS)
+    return probeAnswer('absent', `HA has not begun to move ${joinVmidsAndNames(away)}`);
   return { ...ready, result: { stayed: away.map(({ vmid }) => vmid) } };
 }
 
@@ -77,9 +79,9 @@ async function checkGuestsReturned(
 const TRIES_UNTIL_GONE = 3;
 const RETRY_PAUSE_MS = 10_000;
 
-async function nodesUnlessGone(client: Asker, clock: Clock): Promise<readonly Node[] | undefined> {
+async function nodesUnlessGone(client: ReadOnlyClient, clock: Clock): Promise<readonly Node[] | undefined> {
   for (let tries = 1; ; tries++) {
-    const nodes = await unlessSilent(freshReader(client, clock).nodes());
+    const nodes = await unlessUnreachable(freshReader(client, clock).nodes());
     if (nodes || tries === TRIES_UNTIL_GONE) return nodes;
     await clock.wait(RETRY_PAUSE_MS, client.closing);
   }
@@ -87,16 +89,16 @@ async function nodesUnlessGone(client: Asker, clock: Clock): Promise<readonly No
 
 /** A node that goes down shuts each guest down with a task, which it still knows when it is back (PVE 9.2, source). */
 async function countUnplannedShutdowns(
-  client: Asker,
+  client: ReadOnlyClient,
   node: string,
   goes: readonly number[],
-  trace: Timed,
+  trace: TimedTrace,
 ): Promise<number> {
-  const since = Math.floor(toSeconds(await sinceOn(client, node, trace)));
+  const since = Math.floor(toSeconds(await stepStartOnNodeMs(client, node, trace)));
   const vmids = new Set<string>();
   for (const type of ['vzshutdown', 'qmshutdown'] as const) {
-    const read = reads.shutdowns(node, since, type);
-    for (const { upid } of await fetchAnswer(client, read, Tasks)) {
+    const read = apiReads.shutdowns(node, since, type);
+    for (const { upid } of await fetchAnswer(client, read, TasksAnswer)) {
       const task = readUpid(upid);
       if (task?.type === type && !goes.includes(Number(task.id))) vmids.add(task.id);
     }

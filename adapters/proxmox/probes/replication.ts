@@ -1,90 +1,100 @@
-import type { ProbeAnswer, ReplicationJob, Trace } from '../../../src/core/cluster.ts';
+import type { ProbeAnswer, ReplicationJob, StepTrace } from '../../../src/core/cluster.ts';
 import { ReplicationJobRow, ReplicationStateRow } from '../../../src/core/pve/answers/replication.ts';
 import { toSeconds } from '../../../src/core/time-units.ts';
-import type { Asker } from '../client.ts';
-import { reads } from '../endpoints.ts';
+import type { ReadOnlyClient } from '../client.ts';
+import { apiReads } from '../endpoints.ts';
 import { fetchAnswer } from '../fetch-answer.ts';
-import { jobFrom } from '../replication.ts';
+import { replicationJobFrom } from '../replication.ts';
 import { hasMarkOfRun, type ProbeOfKind } from './evidence.ts';
-import { answer, sinceOn, type Timed, unlessMissing } from './lookups.ts';
+import { probeAnswer, stepStartOnNodeMs, type TimedTrace, unlessNotFound } from './lookups.ts';
 
 /** The job is asked for by id, since the list hides jobs of guests that we may not see; a single one says 403. */
-async function findJob(client: Asker, id: string): Promise<ReplicationJob | undefined> {
-  const row = await unlessMissing(fetchAnswer(client, reads.replicationJob(id), ReplicationJobRow));
-  return row && jobFrom(row);
+async function findJob(client: ReadOnlyClient, id: string): Promise<ReplicationJob | undefined> {
+  const row = await unlessNotFound(fetchAnswer(client, apiReads.replicationJob(id), ReplicationJobRow));
+  return row && replicationJobFrom(row);
 }
 
-export async function replicationExists(
-  client: Asker,
+export async function probeReplicationExists(
+  client: ReadOnlyClient,
   wanted: ProbeOfKind<'replication-exists'>,
-  trace: Trace,
+  trace: StepTrace,
 ): Promise<ProbeAnswer> {
   const job = await findJob(client, wanted.id);
-  if (!job) return answer('absent', `there is no replication job ${wanted.id}`);
+  if (!job) return probeAnswer('absent', `there is no replication job ${wanted.id}`);
   const evidence = `replication job ${wanted.id} goes to ${job.target}`;
-  if (job.removing) return answer('absent', `${evidence}, but is marked for removal`);
-  if (job.target !== wanted.target) return answer('absent', `${evidence}, not to ${wanted.target}`);
-  if (hasMarkOfRun(job.comment, trace)) return answer('done', `${evidence} and carries our mark`);
-  return answer('already', `${evidence} without our mark`);
+  if (job.removing) return probeAnswer('absent', `${evidence}, but is marked for removal`);
+  if (job.target !== wanted.target) return probeAnswer('absent', `${evidence}, not to ${wanted.target}`);
+  if (hasMarkOfRun(job.comment, trace)) return probeAnswer('done', `${evidence} and carries our mark`);
+  return probeAnswer('already', `${evidence} without our mark`);
 }
 
 /** Deleting only marks; the entry goes with the scheduler's next round, and its id is taken until then. */
-export async function replicationGone(client: Asker, wanted: ProbeOfKind<'replication-gone'>): Promise<ProbeAnswer> {
+export async function probeReplicationGone(
+  client: ReadOnlyClient,
+  wanted: ProbeOfKind<'replication-gone'>,
+): Promise<ProbeAnswer> {
   const job = await findJob(client, wanted.id);
-  if (!job) return answer('already', `there is no replication job ${wanted.id}`);
-  if (job.removing) return answer('done', `replication job ${wanted.id} is marked for removal`);
-  return answer('absent', `replication job ${wanted.id} to ${job.target} is still there`);
+  if (!job) return probeAnswer('already', `there is no replication job ${wanted.id}`);
+  if (job.removing) return probeAnswer('done', `replication job ${wanted.id} is marked for removal`);
+  return probeAnswer('absent', `replication job ${wanted.id} to ${job.target} is still there`);
 }
 
 /** The scheduler deletes the copy first and the job after it; a target that is off keeps both (PVE 9.2, source). */
-export async function replicationRemoved(
-  client: Asker,
+export async function probeReplicationRemoved(
+  client: ReadOnlyClient,
   wanted: ProbeOfKind<'replication-removed'>,
 ): Promise<ProbeAnswer> {
   const job = await findJob(client, wanted.id);
-  if (!job) return answer('done', `replication job ${wanted.id} and its copy are gone`);
-  return answer('absent', `${job.target} has not deleted its copy (job ${wanted.id})`);
+  if (!job) return probeAnswer('done', `replication job ${wanted.id} and its copy are gone`);
+  return probeAnswer('absent', `${job.target} has not deleted its copy (job ${wanted.id})`);
 }
 
-export async function replicationStays(client: Asker, wanted: ProbeOfKind<'replication-stays'>): Promise<ProbeAnswer> {
+export async function probeReplicationStays(
+  client: ReadOnlyClient,
+  wanted: ProbeOfKind<'replication-stays'>,
+): Promise<ProbeAnswer> {
   const job = await findJob(client, wanted.id);
-  if (!job && wanted.target === undefined) return answer('already', `there is no replication job ${wanted.id}`);
-  if (!job) return answer('absent', `there is no replication job ${wanted.id}`);
-  if (job.removing) return answer('absent', `replication job ${wanted.id} is marked for removal`);
+  if (!job && wanted.target === undefined) return probeAnswer('already', `there is no replication job ${wanted.id}`);
+  if (!job) return probeAnswer('absent', `there is no replication job ${wanted.id}`);
+  if (job.removing) return probeAnswer('absent', `replication job ${wanted.id} is marked for removal`);
   const hasWantedTarget = wanted.target === undefined || job.target === wanted.target;
-  return answer(hasWantedTarget ? 'already' : 'absent', `replication job ${wanted.id} goes to ${job.target}`);
+  return probeAnswer(hasWantedTarget ? 'already' : 'absent', `replication job ${wanted.id} goes to ${job.target}`);
 }
 
 /** Who switched it is not recorded. */
-export async function replicationDisabled(
-  client: Asker,
+export async function probeReplicationDisabled(
+  client: ReadOnlyClient,
   wanted: ProbeOfKind<'replication-disabled'>,
 ): Promise<ProbeAnswer> {
   const job = await findJob(client, wanted.id);
-  if (!job) return answer('unknown', `there is no replication job ${wanted.id}`);
+  if (!job) return probeAnswer('unknown', `there is no replication job ${wanted.id}`);
   const evidence = `replication job ${wanted.id} is ${job.disabled ? 'disabled' : 'enabled'}`;
-  return answer(job.disabled === wanted.want ? 'already' : 'absent', evidence);
+  return probeAnswer(job.disabled === wanted.want ? 'already' : 'absent', evidence);
 }
 
 /**
  * A replication has no task (PVE 8.4 and 9.2): only the times of the last try and of the last copy tell, by the
  * source's clock.
  */
-export async function replicationRan(
-  client: Asker,
+export async function probeReplicationRan(
+  client: ReadOnlyClient,
   { node, id }: ProbeOfKind<'replication-ran'>,
-  trace: Timed,
+  trace: TimedTrace,
 ): Promise<ProbeAnswer> {
-  const since = Math.floor(toSeconds(await sinceOn(client, node, trace)));
-  const state = await unlessMissing(fetchAnswer(client, reads.replicationStatus(node, id), ReplicationStateRow));
-  if (!state) return answer('unknown', `${node} has no replication job ${id}: its guest has moved, or it was removed`);
+  const since = Math.floor(toSeconds(await stepStartOnNodeMs(client, node, trace)));
+  const state = await unlessNotFound(fetchAnswer(client, apiReads.replicationStatus(node, id), ReplicationStateRow));
+  if (!state)
+    return probeAnswer('unknown', `${node} has no replication job ${id}: its guest has moved, or it was removed`);
   const { last_sync: lastSync, last_try: lastTry, fail_count: failCount } = state;
-  if (lastSync >= since && lastSync > 0) return answer('done', `replication job ${id} has copied since`);
-  if (state.pid !== undefined) return { ...answer('unknown', `replication job ${id} is copying`), underWay: true };
+  if (lastSync >= since && lastSync > 0) return probeAnswer('done', `replication job ${id} has copied since`);
+  if (state.pid !== undefined) return { ...probeAnswer('unknown', `replication job ${id} is copying`), underWay: true };
   if (lastTry >= since && failCount > 0)
-    return answer('absent', `replication job ${id} was tried and failed: ${state.error ?? 'no reason given'}`);
+    return probeAnswer('absent', `replication job ${id} was tried and failed: ${state.error ?? 'no reason given'}`);
   // When a run is requested, Proxmox forgets the time of the last try until the next round of the scheduler.
   if (lastTry === 0)
-    return { ...answer('unknown', `replication job ${id} waits for the next minute of the scheduler`), underWay: true };
-  return answer('absent', `replication job ${id} has not run since`);
+    return {
+      ...probeAnswer('unknown', `replication job ${id} waits for the next minute of the scheduler`),
+      underWay: true,
+    };
+  return probeAnswer('absent', `replication job ${id} has not run since`);
 }

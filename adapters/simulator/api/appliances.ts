@@ -1,6 +1,14 @@
-import { seconds } from '../cluster/clock.ts';
-import { badParameters, broken, type Call, need, type Route, requireStorageOnNode, taskSpec } from './call.ts';
-import { format, node, text } from './verify.ts';
+import { nowInSeconds } from '../cluster/clock.ts';
+import {
+  type ApiRoute,
+  badParameters,
+  type RouteCall,
+  requirePrivileges,
+  requireStorageOnNode,
+  serverError,
+  taskSpec,
+} from './call.ts';
+import { formatParam, nodeParam, textParam } from './verify.ts';
 
 /** Container templates that a node can download: GET and POST /nodes/N/aplinfo (PVE 9.2, source). */
 
@@ -46,12 +54,12 @@ const listAppliances = (): unknown[] =>
     infopage: 'https://pve.proxmox.com/wiki/Linux_Container',
   }));
 
-function downloadAppliance(call: Call): string {
+function downloadAppliance(call: RouteCall): string {
   const { storage: id = '', template = '' } = call.params;
   const wanted = APPLIANCES.find((appliance) => fileNameOf(appliance) === template);
   if (!wanted) throw badParameters({ template: 'no such template' });
   const storage = requireStorageOnNode(call, id);
-  if (!storage.content.includes('vztmpl')) throw broken(`storage '${id}' does not support templates`);
+  if (!storage.content.includes('vztmpl')) throw serverError(`storage '${id}' does not support templates`);
   const target = `${storage.path ?? `/mnt/pve/${id}`}/template/cache/${template}`;
   const url = `${DOWNLOAD_URLS[wanted.section]}/${template}`;
   return call.tasks.start(taskSpec(call, 'download', template), async (run) => {
@@ -72,19 +80,19 @@ function downloadAppliance(call: Call): string {
       format: template.endsWith('.gz') ? 'tgz' : 'tzst',
       size: wanted.size,
       used: wanted.size,
-      ctime: seconds(world.clock),
+      ctime: nowInSeconds(world.clock),
     });
     run.log(`download of '${url}' to '${target}' finished`);
   });
 }
 
-export const applianceRoutes: Route[] = [
-  { method: 'GET', path: '/nodes/{node}/aplinfo', rules: { node }, run: listAppliances },
+export const applianceRoutes: ApiRoute[] = [
+  { method: 'GET', path: '/nodes/{node}/aplinfo', rules: { node: nodeParam }, run: listAppliances },
   {
     method: 'POST',
     path: '/nodes/{node}/aplinfo',
-    rules: { node, storage: format('pve-storage-id'), template: text({ maxLength: 255 }) },
-    may: (call) => need(call, `/storage/${call.params.storage}`, 'Datastore.AllocateTemplate'),
+    rules: { node: nodeParam, storage: formatParam('pve-storage-id'), template: textParam({ maxLength: 255 }) },
+    checkRights: (call) => requirePrivileges(call, `/storage/${call.params.storage}`, 'Datastore.AllocateTemplate'),
     run: downloadAppliance,
   },
 ];

@@ -1,9 +1,9 @@
-import { seconds } from '../cluster/clock.ts';
+import { nowInSeconds } from '../cluster/clock.ts';
 import { nextRun, parseSchedule } from '../cluster/schedule.ts';
-import type { BackupJob } from '../cluster/state.ts';
+import type { SimulatedBackupJob } from '../cluster/state.ts';
 import type { Simulation } from '../simulation.ts';
-import { guestsOf } from './backup.ts';
-import type { Call } from './call.ts';
+import { vmidsOfBackupJob } from './backup.ts';
+import type { RouteCall } from './call.ts';
 import { startBackup } from './vzdump.ts';
 
 /**
@@ -17,12 +17,12 @@ export class BackupScheduler {
 
   constructor(sim: Simulation) {
     this.#sim = sim;
-    this.#lastRound = seconds(sim.world.clock);
+    this.#lastRound = nowInSeconds(sim.world.clock);
   }
 
   round(): void {
     const { world } = this.#sim;
-    const now = seconds(world.clock);
+    const now = nowInSeconds(world.clock);
     const due = [...world.state.backupJobs.values()].filter((job) => {
       if (!job.enabled) return false;
       const schedule = parseSchedule(job.schedule);
@@ -35,17 +35,17 @@ export class BackupScheduler {
   }
 
   /** Does what *Run now* does. A node without quorum runs nothing. */
-  runOnAll(job: BackupJob): void {
+  runOnAll(job: SimulatedBackupJob): void {
     const { world } = this.#sim;
     for (const { name, powered } of world.nodes.values())
       if (powered && world.quorate(name) && (job.node ?? name) === name) this.run(job, name);
   }
 
   /** Runs one node's part of a job, as root@pam. */
-  run(job: BackupJob, name: string): string {
+  run(job: SimulatedBackupJob, name: string): string {
     const { world } = this.#sim;
 
-    const call: Call = {
+    const call: RouteCall = {
       ...this.#sim,
       entry: name,
       node: world.node(name),
@@ -53,12 +53,12 @@ export class BackupScheduler {
       caller: { full: 'root@pam', user: 'root@pam' },
       params: vzdumpParams(job),
     };
-    return startBackup(call, guestsOf(job, world.state), job.id);
+    return startBackup(call, vmidsOfBackupJob(job, world.state), job.id);
   }
 }
 
 /** The order of the keys shows in the command line that the task logs. */
-function vzdumpParams(job: BackupJob): Record<string, string> {
+function vzdumpParams(job: SimulatedBackupJob): Record<string, string> {
   const params: Record<string, string> = {};
   if (job.vmid === 'all') params.all = '1';
   params.storage = job.storage;

@@ -1,6 +1,14 @@
-import { cephComplaint, cephDisks, cephOf, monitorsSeen, setCephFlag } from '../systems/ceph.ts';
-import { type ApiRow, audit, broken, type Call, needs, on, type Route } from './call.ts';
-import { node } from './verify.ts';
+import { cephDisks, cephErrorOn, cephOf, monitorsSeen, setCephFlag } from '../systems/ceph.ts';
+import {
+  type ApiRoute,
+  type ApiRow,
+  isParamOn,
+  privilegeCheck,
+  type RouteCall,
+  requireSysAudit,
+  serverError,
+} from './call.ts';
+import { nodeParam } from './verify.ts';
 
 /** Ceph as Proxmox shows it. The shapes follow the API descriptions of 8.4 and 9.2, and the texts follow Ceph 16.2. */
 
@@ -8,7 +16,7 @@ const OSD_BYTES = 2 ** 41;
 const PLACEMENT_GROUPS = 128;
 const VERSION = '19.2.3';
 
-const osdsOf = (call: Call) => cephDisks(call.world, call.node.name);
+const osdsOf = (call: RouteCall) => cephDisks(call.world, call.node.name);
 
 const healthCheck = (message: string, detail: readonly string[] = [], severity = 'HEALTH_WARN') => ({
   severity,
@@ -17,7 +25,7 @@ const healthCheck = (message: string, detail: readonly string[] = [], severity =
   muted: false,
 });
 
-function cephHealth(call: Call, quorum: readonly string[], degraded: number) {
+function cephHealth(call: RouteCall, quorum: readonly string[], degraded: number) {
   const { hosts, flags } = cephOf(call.world);
   const { down, full } = Object.groupBy(osdsOf(call), ({ state }) => state);
   const monitorsDown = hosts.length - quorum.length;
@@ -41,7 +49,7 @@ function cephHealth(call: Call, quorum: readonly string[], degraded: number) {
   return { status, checks, mutes: [] };
 }
 
-function cephStatus(call: Call): object {
+function cephStatus(call: RouteCall): object {
   const osds = osdsOf(call);
   const quorum = monitorsSeen(call.world, call.node.name);
   const down = osds.filter(({ state }) => state === 'down').length;
@@ -71,7 +79,7 @@ function cephStatus(call: Call): object {
   };
 }
 
-function osdTree(call: Call): object {
+function osdTree(call: RouteCall): object {
   const hosts = [...Map.groupBy(osdsOf(call), ({ host }) => host)].map(([name, disks]) => ({
     type: 'host',
     name,
@@ -92,31 +100,31 @@ function osdTree(call: Call): object {
 }
 
 /** No simulated guest has a disk on Ceph, so the pool is empty. */
-function listPools({ world }: Call): object[] {
+function listPools({ world }: RouteCall): object[] {
   const size = cephOf(world).hosts.length;
   return [
     { pool: 2, pool_name: 'vms', size, min_size: Math.min(2, size), crush_rule_name: 'replicated_rule', bytes_used: 0 },
   ];
 }
 
-function crushMap(call: Call): string {
+function crushMap(call: RouteCall): string {
   const hosts = [...Map.groupBy(osdsOf(call), ({ host }) => host)].map(
     ([host, disks]) => `host ${host} {\n${disks.map(({ id }) => `\titem osd.${id} weight 2.00000\n`).join('')}}\n`,
   );
   return `${hosts.join('')}rule replicated_rule {\n\tstep take default\n\tstep chooseleaf firstn 0 type host\n\tstep emit\n}\n`;
 }
 
-function requireCeph(call: Call): Call {
-  const complaint = cephComplaint(call.world, call.node.name);
-  if (complaint) throw broken(complaint);
+function requireCeph(call: RouteCall): RouteCall {
+  const complaint = cephErrorOn(call.world, call.node.name);
+  if (complaint) throw serverError(complaint);
   return call;
 }
 
-const auditRoute = (path: string, run: Route['run']): Route => ({
+const auditRoute = (path: string, run: ApiRoute['run']): ApiRoute => ({
   method: 'GET',
   path,
-  rules: path.includes('{node}') ? { node } : {},
-  may: audit,
+  rules: path.includes('{node}') ? { node: nodeParam } : {},
+  checkRights: requireSysAudit,
   run,
 });
 
@@ -125,7 +133,7 @@ const flagName = {
   values: 'nobackfill nodeep-scrub nodown noin noout norebalance norecover noscrub notieragent noup pause'.split(' '),
 } as const;
 
-export const cephRoutes: Route[] = [
+export const cephRoutes: ApiRoute[] = [
   auditRoute('/cluster/ceph/status', (call) => call.world.ceph ?? cephStatus(requireCeph(call))),
   auditRoute('/nodes/{node}/ceph/status', (call) => call.world.ceph ?? cephStatus(requireCeph(call))),
   auditRoute('/nodes/{node}/ceph/osd', (call) => osdTree(requireCeph(call))),
@@ -141,9 +149,9 @@ export const cephRoutes: Route[] = [
     method: 'PUT',
     path: '/cluster/ceph/flags/{flag}',
     rules: { flag: flagName, value: { type: 'boolean' } },
-    may: needs(() => '/', 'Sys.Modify'),
+    checkRights: privilegeCheck(() => '/', 'Sys.Modify'),
     run(call) {
-      setCephFlag(requireCeph(call).world, String(call.params['flag']), on(call, 'value'));
+      setCephFlag(requireCeph(call).world, String(call.params['flag']), isParamOn(call, 'value'));
       return null;
     },
   },

@@ -1,19 +1,19 @@
-import type { Pool, Storage } from '../cluster/state.ts';
-import type { Task } from '../cluster/types.ts';
-import { type ApiRow, audit, badParameters, type Call, may, type Route } from './call.ts';
-import { resourceRow, staleAfterMs, visible } from './guest-rows.ts';
+import type { SimulatedPool, SimulatedStorage } from '../cluster/state.ts';
+import type { SimulatedTask } from '../cluster/types.ts';
+import { type ApiRoute, type ApiRow, badParameters, hasPrivilege, type RouteCall, requireSysAudit } from './call.ts';
+import { guestResourceRow, maySeeGuest, STATS_STALE_AFTER_MS } from './guest-rows.ts';
 import { nodeRow } from './node-rows.ts';
 import { taskRow } from './task.ts';
-import { oneOf, optional, vmid } from './verify.ts';
+import { enumParam, optionalParam, vmidParam } from './verify.ts';
 
 /** The routes about the whole cluster: its status, resources, tasks and corosync. */
 
-export const versions = {
+export const PVE_VERSION_ROWS = {
   '8.4': { release: '8.4', repoid: '2606ac850d46da29', version: '8.4.21' },
   '9.2': { release: '9.2', repoid: '14a22df3', version: '9.2.11' },
 };
 
-function clusterStatus(call: Call): unknown[] {
+function clusterStatus(call: RouteCall): unknown[] {
   const { world, entry } = call;
   const isStandalone = world.cluster === undefined;
   const nodes = [...world.nodes.values()].map((node) => ({
@@ -38,9 +38,9 @@ function clusterStatus(call: Call): unknown[] {
   return [clusterRow, ...nodes];
 }
 
-function storageRow(call: Call, node: string, storage: Storage): Record<string, unknown> {
+function storageRow(call: RouteCall, node: string, storage: SimulatedStorage): Record<string, unknown> {
   const { clock } = call.world;
-  const isStale = storage.offlineSince !== undefined && clock.now() - storage.offlineSince > staleAfterMs;
+  const isStale = storage.offlineSince !== undefined && clock.now() - storage.offlineSince > STATS_STALE_AFTER_MS;
   const reachable = call.world.reaches(call.entry, node) && !isStale;
   const row = {
     id: `storage/${node}/${storage.id}`,
@@ -56,47 +56,47 @@ function storageRow(call: Call, node: string, storage: Storage): Record<string, 
   return { ...row, disk: call.world.used(node, storage), maxdisk: storage.total };
 }
 
-function poolRow(call: Call, pool: Pool): ApiRow {
+function poolRow(call: RouteCall, pool: SimulatedPool): ApiRow {
   const row = { id: `/pool/${pool.id}`, pool: pool.id, type: 'pool' };
   const guests = pool.vms.flatMap((id) => call.state.guests.get(id) ?? []);
   if (guests.length === 0) return row;
-  const members = guests.map((guest) => resourceRow(call, guest));
+  const members = guests.map((guest) => guestResourceRow(call, guest));
   const sum = (key: string) => members.reduce((total, member) => total + Number(member[key] ?? 0), 0);
   const uptime = Math.max(...members.map((member) => Number(member.uptime ?? 0)));
   return { ...row, cpu: sum('cpu'), maxcpu: sum('maxcpu'), mem: sum('mem'), maxmem: sum('maxmem'), uptime };
 }
 
 /** Rows that the caller may not see are left out without an error. */
-function listResources(call: Call): ApiRow[] {
+function listResources(call: RouteCall): ApiRow[] {
   const { type } = call.params;
   const isWanted = (kind: string) => type === undefined || type === kind;
   const nodes = [...call.world.nodes.values()];
   const rows: ApiRow[] = [];
   if (type === undefined) {
     for (const pool of call.state.pools.values()) {
-      if (may(call, `/pool/${pool.id}`, 'Pool.Audit')) rows.push(poolRow(call, pool));
+      if (hasPrivilege(call, `/pool/${pool.id}`, 'Pool.Audit')) rows.push(poolRow(call, pool));
     }
   }
   if (isWanted('vm')) {
-    const guests = [...call.state.guests.values()].filter((guest) => visible(call, guest));
-    for (const guest of guests.sort((a, b) => a.vmid - b.vmid)) rows.push(resourceRow(call, guest));
+    const guests = [...call.state.guests.values()].filter((guest) => maySeeGuest(call, guest));
+    for (const guest of guests.sort((a, b) => a.vmid - b.vmid)) rows.push(guestResourceRow(call, guest));
   }
   if (isWanted('node')) {
     for (const node of nodes) rows.push(nodeRow(call, node, 'resources'));
   }
   if (isWanted('storage')) {
     for (const storage of call.state.storages.values()) {
-      if (!may(call, `/storage/${storage.id}`, 'Datastore.Audit')) continue;
+      if (!hasPrivilege(call, `/storage/${storage.id}`, 'Datastore.Audit')) continue;
       for (const node of storage.nodes ?? nodes.map(({ name }) => name)) rows.push(storageRow(call, node, storage));
     }
   }
-  if (isWanted('sdn') && may(call, '/sdn/zones/localnetwork', 'SDN.Audit')) {
+  if (isWanted('sdn') && hasPrivilege(call, '/sdn/zones/localnetwork', 'SDN.Audit')) {
     for (const node of nodes) rows.push(zoneRow(call, node.name));
   }
   return rows;
 }
 
-function zoneRow(call: Call, node: string): ApiRow {
+function zoneRow(call: RouteCall, node: string): ApiRow {
   const status = call.world.reaches(call.entry, node) ? 'ok' : 'unknown';
   if (call.world.pve === '8.4')
     return { id: `sdn/${node}/localnetwork`, node, sdn: 'localnetwork', status, type: 'sdn' };
@@ -111,7 +111,7 @@ function zoneRow(call: Call, node: string): ApiRow {
 }
 
 /** The answer is text although the schema says integer. */
-function nextId(call: Call): string {
+function nextId(call: RouteCall): string {
   const asked = call.params.vmid;
   if (asked !== undefined) {
     if (call.state.guests.has(Number(asked))) throw badParameters({ vmid: `VM ${asked} already exists` });
@@ -123,26 +123,26 @@ function nextId(call: Call): string {
 }
 
 /** Lists the last 25 tasks of each node, running ones and then the newest first. It is empty without Sys.Audit on /. */
-function clusterTasks(call: Call): ApiRow[] {
-  if (!may(call, '/', 'Sys.Audit')) return [];
-  const endOf = (task: Task) => task.endtime ?? Number.MAX_SAFE_INTEGER;
+function clusterTasks(call: RouteCall): ApiRow[] {
+  if (!hasPrivilege(call, '/', 'Sys.Audit')) return [];
+  const endOf = (task: SimulatedTask) => task.endtime ?? Number.MAX_SAFE_INTEGER;
   const tasks = [...call.world.nodes.values()].flatMap((node) => call.tasks.of(node.name).slice(0, 25));
   tasks.sort((a, b) => endOf(b) - endOf(a) || b.starttime - a.starttime);
   return tasks.map(clusterTaskRow);
 }
 
-function clusterTaskRow(task: Task): ApiRow {
+function clusterTaskRow(task: SimulatedTask): ApiRow {
   const { pstart: _pstart, pid, status: _status, ...row } = taskRow(task);
   if (task.status === 'running') return { ...row, saved: '0', pid };
   return { ...row, saved: '1', status: task.exitstatus };
 }
 
-function clusterOptions(call: Call): ApiRow {
-  if (!may(call, '/', 'Sys.Audit')) return { 'allowed-tags': [] };
+function clusterOptions(call: RouteCall): ApiRow {
+  if (!hasPrivilege(call, '/', 'Sys.Audit')) return { 'allowed-tags': [] };
   return { 'allowed-tags': [], description: '', mac_prefix: 'BC:24:11', ...call.world.state.options };
 }
 
-const listCorosyncNodes = (call: Call) =>
+const listCorosyncNodes = (call: RouteCall) =>
   [...call.world.nodes.values()].map((node) => ({
     node: node.name,
     name: node.name,
@@ -152,7 +152,7 @@ const listCorosyncNodes = (call: Call) =>
   }));
 
 /** The keys are corosync's own, with their blanks. Without a QDevice the answer is `{}`. */
-function qdeviceStatus(call: Call): Record<string, string> {
+function qdeviceStatus(call: RouteCall): Record<string, string> {
   const { qdevice } = call.world;
   if (!qdevice) return {};
   const settings = {
@@ -167,7 +167,7 @@ function qdeviceStatus(call: Call): Record<string, string> {
   return { ...settings, State: 'Connected', 'Echo reply': 'Enabled', 'Last poll call': `${time} (${vote})` };
 }
 
-const totemConfig = (call: Call) => ({
+const totemConfig = (call: RouteCall) => ({
   cluster_name: call.world.cluster,
   config_version: String(call.world.nodes.size),
   interface: { 0: { linknumber: '0' } },
@@ -177,19 +177,19 @@ const totemConfig = (call: Call) => ({
   version: '2',
 });
 
-export const clusterRoutes: Route[] = [
-  { method: 'GET', path: '/version', rules: {}, run: (call) => versions[call.world.pve] },
-  { method: 'GET', path: '/cluster/status', rules: {}, may: audit, run: clusterStatus },
+export const clusterRoutes: ApiRoute[] = [
+  { method: 'GET', path: '/version', rules: {}, run: (call) => PVE_VERSION_ROWS[call.world.pve] },
+  { method: 'GET', path: '/cluster/status', rules: {}, checkRights: requireSysAudit, run: clusterStatus },
   {
     method: 'GET',
     path: '/cluster/resources',
-    rules: { type: optional(oneOf('vm', 'storage', 'node', 'sdn')) },
+    rules: { type: optionalParam(enumParam('vm', 'storage', 'node', 'sdn')) },
     run: listResources,
   },
-  { method: 'GET', path: '/cluster/nextid', rules: { vmid: optional(vmid) }, run: nextId },
+  { method: 'GET', path: '/cluster/nextid', rules: { vmid: optionalParam(vmidParam) }, run: nextId },
   { method: 'GET', path: '/cluster/tasks', rules: {}, run: clusterTasks },
   { method: 'GET', path: '/cluster/options', rules: {}, run: clusterOptions },
-  { method: 'GET', path: '/cluster/config/nodes', rules: {}, may: audit, run: listCorosyncNodes },
-  { method: 'GET', path: '/cluster/config/qdevice', rules: {}, may: audit, run: qdeviceStatus },
-  { method: 'GET', path: '/cluster/config/totem', rules: {}, may: audit, run: totemConfig },
+  { method: 'GET', path: '/cluster/config/nodes', rules: {}, checkRights: requireSysAudit, run: listCorosyncNodes },
+  { method: 'GET', path: '/cluster/config/qdevice', rules: {}, checkRights: requireSysAudit, run: qdeviceStatus },
+  { method: 'GET', path: '/cluster/config/totem', rules: {}, checkRights: requireSysAudit, run: totemConfig },
 ];

@@ -1,9 +1,9 @@
-import { type ApiRow, type Call, guestOf } from './call.ts';
+import { type ApiRow, type RouteCall, requireGuestOnNode } from './call.ts';
 import { propertyValue } from './formats.ts';
 
 /** GET …/lxc/ID/interfaces: the addresses inside a running container, here derived from its configuration. */
-export function listContainerInterfaces(call: Call): ApiRow[] | null {
-  const guest = guestOf(call, 'lxc');
+export function listContainerInterfaces(call: RouteCall): ApiRow[] | null {
+  const guest = requireGuestOnNode(call, 'lxc');
   if (!guest.running) return null;
   const rows = [interfaceRow('lo', '00:00:00:00:00:00', '127.0.0.1/8', '::1/128')];
   for (const [key, value] of Object.entries(guest.config)) {

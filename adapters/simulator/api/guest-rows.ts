@@ -1,18 +1,18 @@
 import { MINUTE, toMs, toSeconds } from '../../../src/core/time-units.ts';
-import type { Guest } from '../cluster/state.ts';
-import { guestDigest, guestName, sidOf, type World } from '../cluster/world.ts';
-import { type ApiRow, type Call, may } from './call.ts';
+import type { SimulatedGuest } from '../cluster/state.ts';
+import { configuredGuestName, guestDigest, haSidOf, type World } from '../cluster/world.ts';
+import { type ApiRow, hasPrivilege, type RouteCall } from './call.ts';
 
 /** How a guest appears in lists and status answers. Its load is invented, but stays the same for each guest. */
 
 /** pvestatd's last values are shown this long after a node was lost; then the guest is `unknown`. */
-export const staleAfterMs = toMs(5 * MINUTE);
+export const STATS_STALE_AFTER_MS = toMs(5 * MINUTE);
 
 const GIB = 1024 ** 3;
 const UNIT_BYTES: Record<string, number> = { K: 1024, M: 1024 ** 2, G: GIB, T: 1024 ** 4 };
 
 /** Converts a size such as `8G` to bytes. A bare number is bytes already. */
-export function bytesOf(size: string): number {
+export function diskSizeToBytes(size: string): number {
   const match = /^(\d+(?:\.\d+)?)([KMGT]?)$/.exec(size);
   if (!match) return 0;
   const [, amount, unit = ''] = match;
@@ -20,54 +20,55 @@ export function bytesOf(size: string): number {
 }
 
 /** The configured bytes of the disk with that key; by default of the guest's first disk. */
-export function diskSize(guest: Guest, key = firstDiskKey(guest)): number {
+export function configuredDiskBytes(guest: SimulatedGuest, key = firstDiskKey(guest)): number {
   const line = String(guest.config[key] ?? '');
-  return bytesOf(/(?:^|,)size=([^,]+)/.exec(line)?.[1] ?? '0');
+  return diskSizeToBytes(/(?:^|,)size=([^,]+)/.exec(line)?.[1] ?? '0');
 }
 
-function firstDiskKey({ config, kind }: Guest): string {
+function firstDiskKey({ config, kind }: SimulatedGuest): string {
   if (kind === 'lxc') return 'rootfs';
   return config.scsi0 === undefined ? 'virtio0' : 'scsi0';
 }
 
 /** Bytes of a freshly installed system. */
-export const INSTALLED = 149_487_616;
+export const FRESH_INSTALL_BYTES = 149_487_616;
 
-export const usedOn = (guest: Guest, disk: string): number =>
-  Math.min(diskSize(guest, disk), guest.filled?.[disk] ?? INSTALLED);
+export const usedDiskBytes = (guest: SimulatedGuest, disk: string): number =>
+  Math.min(configuredDiskBytes(guest, disk), guest.filled?.[disk] ?? FRESH_INSTALL_BYTES);
 
-export const storageOf = (guest: Guest, disk: string): string | undefined =>
+export const storageIdOfDisk = (guest: SimulatedGuest, disk: string): string | undefined =>
   /^(\w[\w.-]*):/.exec(String(guest.config[disk]))?.[1];
 
 /** On ZFS a container's disk is only as large as its pool allows. That is imitated only for disks that were filled. */
-export function fillOf(world: World, guest: Guest, disk: string): { used: number; total: number } {
-  const used = usedOn(guest, disk);
-  const size = diskSize(guest, disk);
-  const storage = world.state.storages.get(storageOf(guest, disk) ?? '');
+export function guestDiskUsage(world: World, guest: SimulatedGuest, disk: string): { used: number; total: number } {
+  const used = usedDiskBytes(guest, disk);
+  const size = configuredDiskBytes(guest, disk);
+  const storage = world.state.storages.get(storageIdOfDisk(guest, disk) ?? '');
   if (guest.filled?.[disk] === undefined || storage?.type !== 'zfspool') return { used, total: size };
   return { used, total: Math.min(size, used + storage.total - world.used(guest.node, storage)) };
 }
 
 /** The vCPUs of a VM. It is not meant for containers: one without `cores` has all cores of its node. */
-export const processors = ({ config }: Guest): number => Number(config.sockets ?? 1) * Number(config.cores ?? 1);
+export const vmCpuCount = ({ config }: SimulatedGuest): number =>
+  Number(config.sockets ?? 1) * Number(config.cores ?? 1);
 
-function cpuCount(guest: Guest, nodeCores: number): number {
+function cpuCount(guest: SimulatedGuest, nodeCores: number): number {
   if (guest.kind === 'lxc') return Number(guest.config.cores ?? nodeCores);
-  return processors(guest);
+  return vmCpuCount(guest);
 }
 
-const powerStatus = (guest: Guest) => (guest.running ? 'running' : 'stopped');
-const hasRootfs = (guest: Guest) => guest.kind === 'lxc' && guest.config.rootfs !== undefined;
-const lockAndTags = (guest: Guest) => ({ lock: guest.lock, tags: guest.config.tags });
+const powerStatus = (guest: SimulatedGuest) => (guest.running ? 'running' : 'stopped');
+const hasRootfs = (guest: SimulatedGuest) => guest.kind === 'lxc' && guest.config.rootfs !== undefined;
+const lockAndTags = (guest: SimulatedGuest) => ({ lock: guest.lock, tags: guest.config.tags });
 
-function usageOf(guest: Guest, now: number) {
+function usageOf(guest: SimulatedGuest, now: number) {
   const maxmem = Number(guest.config.memory ?? 512) * 1024 ** 2;
   const stopped = {
     cpu: 0,
-    disk: hasRootfs(guest) ? usedOn(guest, 'rootfs') : 0,
+    disk: hasRootfs(guest) ? usedDiskBytes(guest, 'rootfs') : 0,
     diskread: 0,
     diskwrite: 0,
-    maxdisk: diskSize(guest),
+    maxdisk: configuredDiskBytes(guest),
     maxmem,
     mem: 0,
     netin: 0,
@@ -86,11 +87,11 @@ function usageOf(guest: Guest, now: number) {
 }
 
 /** A row of GET /nodes/N/lxc or /qemu. */
-export function listRow(guest: Guest, now: number, cores: number): ApiRow {
+export function guestListRow(guest: SimulatedGuest, now: number, cores: number): ApiRow {
   const { diskread, diskwrite, ...usage } = usageOf(guest, now);
   const row: ApiRow = {
     vmid: guest.vmid,
-    name: guestName(guest),
+    name: configuredGuestName(guest),
     status: powerStatus(guest),
     cpus: cpuCount(guest, cores),
     ...usage,
@@ -102,8 +103,8 @@ export function listRow(guest: Guest, now: number, cores: number): ApiRow {
   return { ...row, diskread, diskwrite, type: 'lxc', maxswap: Number(guest.config.swap ?? 512) * 1024 ** 2, swap: 0 };
 }
 
-function haSummary(call: Call, guest: Guest): ApiRow {
-  const resource = call.state.ha.resources.get(sidOf(guest));
+function haSummary(call: RouteCall, guest: SimulatedGuest): ApiRow {
+  const resource = call.state.ha.resources.get(haSidOf(guest));
   if (!resource) return { managed: 0 };
   const summary: ApiRow = { managed: 1, state: resource.state ?? 'started' };
   if (resource.group) summary.group = resource.group;
@@ -116,8 +117,8 @@ const PRESSURE_KEYS = ['cpu', 'io', 'memory'].flatMap((resource) => [
 ]);
 
 /** The answer of GET …/status/current. */
-export function statusRow(call: Call, guest: Guest): ApiRow {
-  const row = listRow(guest, call.world.clock.now(), call.node.cores);
+export function guestStatusRow(call: RouteCall, guest: SimulatedGuest): ApiRow {
+  const row = guestListRow(guest, call.world.clock.now(), call.node.cores);
   row.ha = haSummary(call, guest);
   if (call.world.pve === '9.2') {
     for (const key of PRESSURE_KEYS) row[key] = guest.kind === 'lxc' ? '0.00' : 0;
@@ -127,21 +128,21 @@ export function statusRow(call: Call, guest: Guest): ApiRow {
 }
 
 /** The guest as its node last reported it to the node that was asked, or undefined when that report is too old. */
-function lastReported({ entry, world }: Call, guest: Guest, now: number): Guest | undefined {
+function lastReported({ entry, world }: RouteCall, guest: SimulatedGuest, now: number): SimulatedGuest | undefined {
   if (world.reaches(entry, guest.node)) return guest.unreported ? { ...guest, running: false } : guest;
   const { lost } = world.node(guest.node);
-  if (!lost || now - lost.at > staleAfterMs) return undefined;
+  if (!lost || now - lost.at > STATS_STALE_AFTER_MS) return undefined;
   return { ...guest, running: lost.running.has(guest.vmid), startedAt: lost.running.get(guest.vmid) };
 }
 
-function visiblePoolOf(call: Call, guest: Guest): string | undefined {
+function visiblePoolOf(call: RouteCall, guest: SimulatedGuest): string | undefined {
   const pool = [...call.state.pools.values()].find(({ vms }) => vms.includes(guest.vmid));
-  if (!pool || !may(call, `/pool/${pool.id}`, 'Pool.Audit')) return undefined;
+  if (!pool || !hasPrivilege(call, `/pool/${pool.id}`, 'Pool.Audit')) return undefined;
   return pool.id;
 }
 
 /** A row of /cluster/resources. */
-export function resourceRow(call: Call, guest: Guest): ApiRow {
+export function guestResourceRow(call: RouteCall, guest: SimulatedGuest): ApiRow {
   const { world, state } = call;
   const node = world.node(guest.node);
   const now = world.clock.now();
@@ -150,17 +151,18 @@ export function resourceRow(call: Call, guest: Guest): ApiRow {
   const clusterFacts = {
     ...lockAndTags(guest),
     pool: visiblePoolOf(call, guest),
-    hastate: state.ha.manager.services[sidOf(guest)]?.state,
+    hastate: state.ha.manager.services[haSidOf(guest)]?.state,
   };
   const reported = lastReported(call, guest, now);
   if (!reported) return { ...identity, status: 'unknown', ...clusterFacts };
   const usage = usageOf(reported, now);
-  if (reported.running && guest.filled?.['rootfs'] !== undefined) usage.maxdisk = fillOf(world, guest, 'rootfs').total;
+  if (reported.running && guest.filled?.['rootfs'] !== undefined)
+    usage.maxdisk = guestDiskUsage(world, guest, 'rootfs').total;
   const row: ApiRow = {
     ...identity,
     ...usage,
     maxcpu: cpuCount(guest, node.cores),
-    name: guestName(guest),
+    name: configuredGuestName(guest),
     status: powerStatus(reported),
     template: Number(guest.template),
     ...clusterFacts,
@@ -170,8 +172,8 @@ export function resourceRow(call: Call, guest: Guest): ApiRow {
 }
 
 /** The answer of GET …/config. Pending changes are shown as if they were in effect, unless `current` is asked for. */
-export function shownConfig(guest: Guest, current: boolean): ApiRow {
-  const { lxc: rawLines, ...settings } = configOf(guest);
+export function guestConfigRow(guest: SimulatedGuest, current: boolean): ApiRow {
+  const { lxc: rawLines, ...settings } = configFileContent(guest);
   if (!current) Object.assign(settings, guest.pending);
   const row = Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== null));
   if (rawLines !== undefined) {
@@ -182,8 +184,8 @@ export function shownConfig(guest: Guest, current: boolean): ApiRow {
 }
 
 /** The answer of GET …/pending: a row for each setting, with its current and its pending value. Raw lines have none. */
-export function pendingRows(guest: Guest): unknown[] {
-  const { lxc: _rawLines, ...config } = configOf(guest);
+export function pendingSettingRows(guest: SimulatedGuest): unknown[] {
+  const { lxc: _rawLines, ...config } = configFileContent(guest);
   const { pending = {} } = guest;
   const addedKeys = Object.keys(pending).filter((key) => !(key in config));
   return [...Object.keys(config), ...addedKeys].map((key) => {
@@ -193,7 +195,7 @@ export function pendingRows(guest: Guest): unknown[] {
 }
 
 /** The content of the configuration file, with its digest and, while the guest is locked, the lock. */
-export function configOf(guest: Guest): Record<string, unknown> {
+export function configFileContent(guest: SimulatedGuest): Record<string, unknown> {
   const config: Record<string, unknown> = {};
   if (hasRootfs(guest)) config.arch = 'amd64';
   Object.assign(config, guest.config);
@@ -206,4 +208,5 @@ export function configOf(guest: Guest): Record<string, unknown> {
   return config;
 }
 
-export const visible = (call: Call, guest: Guest): boolean => may(call, `/vms/${guest.vmid}`, 'VM.Audit');
+export const maySeeGuest = (call: RouteCall, guest: SimulatedGuest): boolean =>
+  hasPrivilege(call, `/vms/${guest.vmid}`, 'VM.Audit');

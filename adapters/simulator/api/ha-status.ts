@@ -1,13 +1,13 @@
 import { toMs, toSeconds } from '../../../src/core/time-units.ts';
 import type { HaResource } from '../cluster/state.ts';
-import { type ApiRow, audit, type Call, type Route } from './call.ts';
+import { type ApiRoute, type ApiRow, type RouteCall, requireSysAudit } from './call.ts';
 
 /** The status of HA: its master, its nodes, and the state of each resource. */
 
 /** A manager or LRM that has written nothing for more seconds than this is shown as possibly dead. */
 const STALE_AFTER = 30;
 
-const isStale = ({ world }: Call, timestamp: number) => toSeconds(world.clock.now()) - timestamp > STALE_AFTER;
+const isStale = ({ world }: RouteCall, timestamp: number) => toSeconds(world.clock.now()) - timestamp > STALE_AFTER;
 
 /** Writes a time as ctime does, in UTC: `Sat Nov 21 00:33:14 2026`. */
 const ctimeText = (seconds: number): string => {
@@ -15,7 +15,7 @@ const ctimeText = (seconds: number): string => {
   return `${weekday} ${month} ${String(Number(day)).padStart(2, ' ')} ${clock} ${year}`;
 };
 
-function masterRows(call: Call): unknown[] {
+function masterRows(call: RouteCall): unknown[] {
   const { manager } = call.state.ha;
   if (manager.master === undefined || manager.timestamp === undefined) return [];
   const state = isStale(call, manager.timestamp) ? 'old timestamp - dead?' : 'active';
@@ -30,7 +30,7 @@ function masterRows(call: Call): unknown[] {
   ];
 }
 
-function fencingRows(call: Call): unknown[] {
+function fencingRows(call: RouteCall): unknown[] {
   const { manager } = call.state.ha;
   if (call.world.pve === '8.4' || manager.master === undefined) return [];
   return [
@@ -44,7 +44,7 @@ function fencingRows(call: Call): unknown[] {
   ];
 }
 
-function describeLrm(call: Call, lrm: { state: string; mode: string; timestamp: number }): string {
+function describeLrm(call: RouteCall, lrm: { state: string; mode: string; timestamp: number }): string {
   if (isStale(call, lrm.timestamp)) return lrm.mode === 'maintenance' ? 'maintenance mode' : 'old timestamp - dead?';
   const isActive = lrm.state === 'active';
   let state = isActive ? 'active' : 'idle';
@@ -54,7 +54,7 @@ function describeLrm(call: Call, lrm: { state: string; mode: string; timestamp: 
   return `${state}, watchdog ${watchdog}`;
 }
 
-function lrmRows(call: Call): unknown[] {
+function lrmRows(call: RouteCall): unknown[] {
   return Object.entries(call.state.ha.manager.lrm).map(([name, lrm]) => ({
     type: 'lrm',
     id: `lrm:${name}`,
@@ -78,7 +78,7 @@ function displayState(crmState: string | undefined, running: boolean, request: s
   return crmState;
 }
 
-function serviceRow(call: Call, resource: HaResource): unknown {
+function serviceRow(call: RouteCall, resource: HaResource): unknown {
   const service = call.state.ha.manager.services[resource.sid];
   const guest = call.state.guests.get(Number(resource.sid.split(':')[1]));
   const request = requestedState(resource);
@@ -102,7 +102,7 @@ function serviceRow(call: Call, resource: HaResource): unknown {
   return row;
 }
 
-function currentStatus(call: Call): unknown[] {
+function currentStatus(call: RouteCall): unknown[] {
   const quorate = call.world.quorate(call.entry);
   const quorum = {
     type: 'quorum',
@@ -116,7 +116,7 @@ function currentStatus(call: Call): unknown[] {
 }
 
 /** Answers with the manager's raw state. Here `quorate` is a text, which is empty without quorum. */
-function managerStatus(call: Call): unknown {
+function managerStatus(call: RouteCall): unknown {
   const { manager } = call.state.ha;
   const services = Object.entries(manager.services).map(([sid, { failedNodes, ...service }]) => [
     sid,
@@ -142,14 +142,20 @@ function managerStatus(call: Call): unknown {
   };
 }
 
-const lrmResults = (call: Call, name: string) =>
+const lrmResults = (call: RouteCall, name: string) =>
   Object.fromEntries(
     Object.entries(call.state.ha.manager.services)
       .filter(([, { node, running, target }]) => node === name && (running === 1 || target !== undefined))
       .map(([sid, service]) => [service.uid, { sid, state: 'started', exit_code: 0 }]),
   );
 
-export const haStatusRoutes: Route[] = [
-  { method: 'GET', path: '/cluster/ha/status/current', rules: {}, may: audit, run: currentStatus },
-  { method: 'GET', path: '/cluster/ha/status/manager_status', rules: {}, may: audit, run: managerStatus },
+export const haStatusRoutes: ApiRoute[] = [
+  { method: 'GET', path: '/cluster/ha/status/current', rules: {}, checkRights: requireSysAudit, run: currentStatus },
+  {
+    method: 'GET',
+    path: '/cluster/ha/status/manager_status',
+    rules: {},
+    checkRights: requireSysAudit,
+    run: managerStatus,
+  },
 ];

@@ -1,9 +1,17 @@
 import { X509Certificate } from 'node:crypto';
 import { toSeconds } from '../../../src/core/time-units.ts';
-import { drivesOf, smartOf } from '../systems/drives.ts';
-import { disksOfNode, scanOf } from '../systems/pools.ts';
-import { type ApiRow, audit, broken, type Call, needs, on, type Route } from './call.ts';
-import { flag, node, text } from './verify.ts';
+import { drivesOf, readSmartData } from '../systems/drives.ts';
+import { disksOfNode, poolScanLine } from '../systems/pools.ts';
+import {
+  type ApiRoute,
+  type ApiRow,
+  isParamOn,
+  privilegeCheck,
+  type RouteCall,
+  requireSysAudit,
+  serverError,
+} from './call.ts';
+import { flagParam, nodeParam, textParam } from './verify.ts';
 
 /**
  * A node's health: its pools, disks, certificates and updates. The shapes follow the API descriptions of 8.4 and
@@ -11,7 +19,7 @@ import { flag, node, text } from './verify.ts';
  */
 
 /** Each zfspool storage is one pool. */
-function listPools(call: Call) {
+function listPools(call: RouteCall) {
   const storages = call.world.storagesOf(call.node.name, call.state).filter(({ type }) => type === 'zfspool');
   return storages.map((storage) => {
     const besides = call.node.besides?.get(storage.id) ?? 0;
@@ -26,9 +34,9 @@ function listPools(call: Call) {
  * Every pool here is a mirror of two disks. `errors` is what `zpool status -P` prints after that word (PVE 9.2,
  * source).
  */
-function getPool(call: Call): unknown {
+function getPool(call: RouteCall): unknown {
   const found = listPools(call).find(({ name }) => name === call.params['name']);
-  if (!found) throw broken(`cannot open '${call.params['name']}': no such pool\n`);
+  if (!found) throw serverError(`cannot open '${call.params['name']}': no such pool\n`);
   const faulted = call.node.faulted?.get(found.name);
   const damaged = call.node.damaged?.get(found.name) ?? 0;
   const errors = damaged === 0 ? 'No known data errors' : `${damaged} data errors, use '-v' for a list`;
@@ -39,13 +47,19 @@ function getPool(call: Call): unknown {
   }));
   const mirror = { name: 'mirror-0', state: found.health, leaf: 0, children: disks };
   const pool = { name: found.name, state: found.health, leaf: 0, children: [mirror] };
-  return { name: found.name, state: found.health, scan: scanOf(call.world, call.node.name), errors, children: [pool] };
+  return {
+    name: found.name,
+    state: found.health,
+    scan: poolScanLine(call.world, call.node.name),
+    errors,
+    children: [pool],
+  };
 }
 
-function listDisks(call: Call): ApiRow[] {
+function listDisks(call: RouteCall): ApiRow[] {
   // Both disks are in use as a whole, so none is unused or fit for a journal.
   if (call.params['type']) return [];
-  const skipsSmart = on(call, 'skipsmart');
+  const skipsSmart = isParamOn(call, 'skipsmart');
   return drivesOf(call.world, call.node.name).map(({ dev, id, serial, state }) => ({
     devpath: `/dev/${dev}`,
     by_id_link: `/dev/disk/by-id/${id}`,
@@ -53,7 +67,7 @@ function listDisks(call: Call): ApiRow[] {
     model: 'ST4000',
     size: 4e12,
     type: state.lifeLeft === undefined ? 'hdd' : 'ssd',
-    health: skipsSmart ? 'UNKNOWN' : smartOf(state).health,
+    health: skipsSmart ? 'UNKNOWN' : readSmartData(state).health,
     wearout: skipsSmart ? 'N/A' : (state.lifeLeft ?? 'N/A'),
     gpt: 1,
     mounted: 0,
@@ -62,11 +76,11 @@ function listDisks(call: Call): ApiRow[] {
   }));
 }
 
-function getSmart(call: Call): unknown {
+function getSmart(call: RouteCall): unknown {
   const drive = drivesOf(call.world, call.node.name).find(({ dev }) => `/dev/${dev}` === call.params['disk']);
-  if (!drive) throw broken('not a valid block device\n');
-  const { health, ...rest } = smartOf(drive.state);
-  if (on(call, 'healthonly')) return { health };
+  if (!drive) throw serverError('not a valid block device\n');
+  const { health, ...rest } = readSmartData(drive.state);
+  if (isParamOn(call, 'healthonly')) return { health };
   return { health, ...rest };
 }
 
@@ -76,7 +90,7 @@ const epochSeconds = (text: string): number => Math.floor(toSeconds(Date.parse(t
  * The authority comes first, as on a node. All nodes share one certificate here, so a node's `certificateEnds`
  * overrides the end that the certificate states.
  */
-function listCertificates({ node }: Call, pems: readonly string[]): ApiRow[] {
+function listCertificates({ node }: RouteCall, pems: readonly string[]): ApiRow[] {
   const authority = '/CN=Proxmox Virtual Environment/O=PVE Cluster Manager CA';
   return pems.map((pem, index) => {
     const certificate = new X509Certificate(pem);
@@ -109,12 +123,12 @@ const MANAGER_VERSIONS = {
 };
 const RUNNING_KERNELS = { '8.4': '6.8.12-9-pve', '9.2': '6.17.2-1-pve' };
 
-function versionsOf(name: string, { world }: Call): { installed: string; updated: string } {
+function versionsOf(name: string, { world }: RouteCall): { installed: string; updated: string } {
   if (name === 'pve-manager') return MANAGER_VERSIONS[world.pve];
   return { installed: '1.0-1', updated: '1.0-2' };
 }
 
-const packageRow = (name: string, call: Call) => ({
+const packageRow = (name: string, call: RouteCall) => ({
   Arch: 'amd64',
   Description: `${name} as packaged by Proxmox`,
   OldVersion: versionsOf(name, call).installed,
@@ -126,7 +140,7 @@ const packageRow = (name: string, call: Call) => ({
   Version: versionsOf(name, call).updated,
 });
 
-const listUpdates = (call: Call): unknown[] => (call.node.updates ?? []).map((name) => packageRow(name, call));
+const listUpdates = (call: RouteCall): unknown[] => (call.node.updates ?? []).map((name) => packageRow(name, call));
 
 /** `apt/versions` lists only these packages, each of them whether it can be updated or not. */
 const IMPORTANT_PACKAGES = [
@@ -140,7 +154,7 @@ const IMPORTANT_PACKAGES = [
 ];
 
 /** `OldVersion` is the installed one, `Version` the one that apt would install. */
-function listVersions(call: Call): ApiRow[] {
+function listVersions(call: RouteCall): ApiRow[] {
   return IMPORTANT_PACKAGES.map((name) => {
     const { installed } = versionsOf(name, call);
     const row: ApiRow = { ...packageRow(name, call), CurrentState: 'Installed' };
@@ -152,52 +166,58 @@ function listVersions(call: Call): ApiRow[] {
 }
 
 /** `pems` gives the authority's certificate, then that of the nodes. */
-export const healthRoutes = (pems: () => readonly string[]): Route[] => [
-  { method: 'GET', path: '/nodes/{node}/disks/zfs', rules: { node }, may: audit, run: listPools },
+export const healthRoutes = (pems: () => readonly string[]): ApiRoute[] => [
+  {
+    method: 'GET',
+    path: '/nodes/{node}/disks/zfs',
+    rules: { node: nodeParam },
+    checkRights: requireSysAudit,
+    run: listPools,
+  },
   {
     method: 'GET',
     path: '/nodes/{node}/disks/list',
     rules: {
-      node,
-      skipsmart: flag,
-      'include-partitions': flag,
+      node: nodeParam,
+      skipsmart: flagParam,
+      'include-partitions': flagParam,
       type: { type: 'string', optional: true, values: ['unused', 'journal_disks'] },
     },
-    may: audit,
+    checkRights: requireSysAudit,
     run: listDisks,
   },
   {
     method: 'GET',
     path: '/nodes/{node}/disks/smart',
-    rules: { node, disk: text({ pattern: /^\/dev\/[a-zA-Z0-9/]+$/ }), healthonly: flag },
-    may: audit,
+    rules: { node: nodeParam, disk: textParam({ pattern: /^\/dev\/[a-zA-Z0-9/]+$/ }), healthonly: flagParam },
+    checkRights: requireSysAudit,
     run: getSmart,
   },
   {
     method: 'GET',
     path: '/nodes/{node}/disks/zfs/{name}',
-    rules: { node, name: { type: 'string', format: 'pve-storage-id' } },
-    may: audit,
+    rules: { node: nodeParam, name: { type: 'string', format: 'pve-storage-id' } },
+    checkRights: requireSysAudit,
     run: getPool,
   },
   {
     method: 'GET',
     path: '/nodes/{node}/certificates/info',
-    rules: { node },
+    rules: { node: nodeParam },
     run: (call) => listCertificates(call, pems()),
   },
   {
     method: 'GET',
     path: '/nodes/{node}/apt/update',
-    rules: { node },
-    may: needs((params) => `/nodes/${params.node}`, 'Sys.Modify'),
+    rules: { node: nodeParam },
+    checkRights: privilegeCheck((params) => `/nodes/${params.node}`, 'Sys.Modify'),
     run: listUpdates,
   },
   {
     method: 'GET',
     path: '/nodes/{node}/apt/versions',
-    rules: { node },
-    may: needs((params) => `/nodes/${params.node}`, 'Sys.Audit'),
+    rules: { node: nodeParam },
+    checkRights: privilegeCheck((params) => `/nodes/${params.node}`, 'Sys.Audit'),
     run: listVersions,
   },
 ];

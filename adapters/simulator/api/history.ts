@@ -1,17 +1,24 @@
 import { DAY, HOUR, MINUTE, WEEK } from '../../../src/core/time-units.ts';
-import { seconds } from '../cluster/clock.ts';
-import type { Guest } from '../cluster/state.ts';
-import type { Pve } from '../cluster/types.ts';
-import { stalls } from '../systems/drives.ts';
-import { type ApiRow, type Call, guestOf, needs, onGuest, type Route } from './call.ts';
-import { listRow } from './guest-rows.ts';
+import { nowInSeconds } from '../cluster/clock.ts';
+import type { SimulatedGuest } from '../cluster/state.ts';
+import type { SimulatedPveVersion } from '../cluster/types.ts';
+import { poolStalls } from '../systems/drives.ts';
+import {
+  type ApiRoute,
+  type ApiRow,
+  guestPrivilegeCheck,
+  privilegeCheck,
+  type RouteCall,
+  requireGuestOnNode,
+} from './call.ts';
+import { guestListRow } from './guest-rows.ts';
 import { nodeRow } from './node-rows.ts';
-import { node, oneOf, optional, type Rule, vmid } from './verify.ts';
+import { enumParam, nodeParam, optionalParam, type ParamRule, vmidParam } from './verify.ts';
 
 /** `rrddata` of guests and nodes. The past is invented: it ends with today's values, and is busier by day than at night. */
 
 /** For each time frame, the seconds between two rows and the number of rows. */
-const TIME_FRAMES: Record<Pve, Record<string, readonly [step: number, rows: number]>> = {
+const TIME_FRAMES: Record<SimulatedPveVersion, Record<string, readonly [step: number, rows: number]>> = {
   '8.4': { hour: [MINUTE, 70], day: [30 * MINUTE, 70], week: [3 * HOUR, 70], month: [12 * HOUR, 70], year: [WEEK, 70] },
   '9.2': {
     hour: [MINUTE, 60],
@@ -25,12 +32,12 @@ const TIME_FRAMES: Record<Pve, Record<string, readonly [step: number, rows: numb
 
 const KIB = 1024;
 
-function sampleTimes({ world, params }: Call): number[] {
+function sampleTimes({ world, params }: RouteCall): number[] {
   const { timeframe = '' } = params;
   const frame = TIME_FRAMES[world.pve][timeframe];
   if (!frame) throw new Error(`PVE ${world.pve} has no time frame '${timeframe}'`);
   const [step, rows] = frame;
-  const end = step * Math.floor(seconds(world.clock) / step);
+  const end = step * Math.floor(nowInSeconds(world.clock) / step);
   return Array.from({ length: rows }, (_, index) => end - (rows - index) * step);
 }
 
@@ -40,9 +47,9 @@ function activity(time: number, seed: number): number {
   return 1 + 0.5 * byDay + 0.2 * Math.sin(time / 2700 + seed) + 0.1 * Math.sin(time / 410 + 2 * seed);
 }
 
-function guestHistory(call: Call, kind: Guest['kind']): unknown[] {
-  const guest = guestOf(call, kind);
-  const current = listRow(guest, call.world.clock.now(), call.node.cores);
+function guestHistory(call: RouteCall, kind: SimulatedGuest['kind']): unknown[] {
+  const guest = requireGuestOnNode(call, kind);
+  const current = guestListRow(guest, call.world.clock.now(), call.node.cores);
   const sizes = { maxcpu: current['cpus'], maxmem: current['maxmem'], maxdisk: current['maxdisk'] };
   return sampleTimes(call).map((time) => {
     if (!guest.running) return { time, ...sizes, disk: 0 };
@@ -61,9 +68,9 @@ function guestHistory(call: Call, kind: Guest['kind']): unknown[] {
   });
 }
 
-function nodeHistory(call: Call): ApiRow[] {
+function nodeHistory(call: RouteCall): ApiRow[] {
   const current = nodeRow(call, call.node, 'nodes');
-  const stalledSince = stalls(call.world).get(call.node.name) ?? Number.POSITIVE_INFINITY;
+  const stalledSince = poolStalls(call.world).get(call.node.name) ?? Number.POSITIVE_INFINITY;
   return sampleTimes(call).map((time) => {
     const busy = activity(time, call.node.cores);
     let io = { wait: 0.002 * busy, some: 0.4 * busy, full: 0.2 * busy };
@@ -91,27 +98,27 @@ function nodeHistory(call: Call): ApiRow[] {
 }
 
 const FRAMES_UP_TO_YEAR = ['hour', 'day', 'week', 'month', 'year'];
-const nodeTimeFrame: Rule = {
+const nodeTimeFrame: ParamRule = {
   type: 'string',
   valuesIn: { '8.4': FRAMES_UP_TO_YEAR, '9.2': [...FRAMES_UP_TO_YEAR, 'decade'] },
 };
-const frameRules = { timeframe: oneOf(...FRAMES_UP_TO_YEAR), cf: optional(oneOf('AVERAGE', 'MAX')) };
+const frameRules = { timeframe: enumParam(...FRAMES_UP_TO_YEAR), cf: optionalParam(enumParam('AVERAGE', 'MAX')) };
 
-export const historyRoutes: Route[] = [
+export const historyRoutes: ApiRoute[] = [
   ...(['lxc', 'qemu'] as const).map(
-    (kind): Route => ({
+    (kind): ApiRoute => ({
       method: 'GET',
       path: `/nodes/{node}/${kind}/{vmid}/rrddata`,
-      rules: { node, vmid, ...frameRules },
-      may: onGuest('VM.Audit'),
+      rules: { node: nodeParam, vmid: vmidParam, ...frameRules },
+      checkRights: guestPrivilegeCheck('VM.Audit'),
       run: (call) => guestHistory(call, kind),
     }),
   ),
   {
     method: 'GET',
     path: '/nodes/{node}/rrddata',
-    rules: { node, ...frameRules, timeframe: nodeTimeFrame },
-    may: needs((params) => `/nodes/${params.node}`, 'Sys.Audit'),
+    rules: { node: nodeParam, ...frameRules, timeframe: nodeTimeFrame },
+    checkRights: privilegeCheck((params) => `/nodes/${params.node}`, 'Sys.Audit'),
     run: nodeHistory,
   },
 ];

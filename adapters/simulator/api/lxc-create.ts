@@ -1,27 +1,27 @@
 import { randomBytes, randomUUID } from 'node:crypto';
-import { seconds } from '../cluster/clock.ts';
-import type { Guest, Storage, Volume } from '../cluster/state.ts';
+import { nowInSeconds } from '../cluster/clock.ts';
+import type { SimulatedGuest, SimulatedStorage, SimulatedVolume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
 import {
   badParameters,
-  broken,
-  type Call,
-  forbidden,
-  has,
-  label,
-  may,
-  need,
-  needAny,
-  needQuorum,
-  on,
+  guestKindLabel,
+  hasParam,
+  hasPrivilege,
+  isParamOn,
+  permissionDenied,
+  type RouteCall,
   recordEffect,
+  requireAnyPrivilege,
+  requirePrivileges,
+  requireQuorumToWrite,
   requireStorageOnNode,
+  serverError,
   taskSpec,
 } from './call.ts';
 import { splitList } from './formats.ts';
-import { networkRule, privilegeFor } from './lxc-rules.ts';
-import { needBridge } from './networks.ts';
-import { startContainer } from './power.ts';
+import { networkRule, privilegeForSetting } from './lxc-rules.ts';
+import { requireBridgeUse } from './networks.ts';
+import { startGuestAsCaller } from './power.ts';
 import { parseProperties } from './verify.ts';
 
 /**
@@ -33,7 +33,7 @@ const GIB = 1024 ** 3;
 const UNPACKED_BYTES = 640 * 1024 ** 2;
 
 /** These parameters steer the call, and are not written into the configuration. */
-export const notConfiguration = new Set([
+export const NOT_CONTAINER_SETTINGS = new Set([
   'node',
   'vmid',
   'ostemplate',
@@ -55,15 +55,15 @@ export const notConfiguration = new Set([
 
 const NUMERIC_KEY = /^(cores|cpuunits|memory|swap|onboot|protection|unprivileged|console|tty|template|debug)$/;
 
-export const macAddress = (): string =>
+export const randomMacAddress = (): string =>
   ['BC', '24', '11', ...[...randomBytes(3)].map((byte) => byte.toString(16).padStart(2, '0').toUpperCase())].join(':');
 
 /** Proxmox writes a network card back with the keys in its own order, and adds a MAC and a type. */
-export function networkText(value: string, currentMac?: string): string {
+export function storedNetworkLine(value: string, currentMac?: string): string {
   const given = parseProperties(networkRule, value) as Record<string, string>;
   const { name, bridge, ...rest }: Record<string, string> = {
     type: 'veth',
-    hwaddr: currentMac ?? macAddress(),
+    hwaddr: currentMac ?? randomMacAddress(),
     ...given,
   };
   const pairs = [['name', name]];
@@ -73,51 +73,51 @@ export function networkText(value: string, currentMac?: string): string {
 }
 
 /** A value as Proxmox stores it: notes get a final line feed, tags are lower-cased, and numbers become numbers. */
-export function configValue(key: string, value: string, before?: string | number): string | number {
+export function storedConfigValue(key: string, value: string, before?: string | number): string | number {
   if (key === 'description') return value.endsWith('\n') ? value : `${value}\n`;
   if (key === 'tags') return [...new Set(splitList(value.toLowerCase()))].join(';');
-  if (/^net\d+$/.test(key)) return networkText(value, /hwaddr=([^,]+)/.exec(String(before ?? ''))?.[1]);
+  if (/^net\d+$/.test(key)) return storedNetworkLine(value, /hwaddr=([^,]+)/.exec(String(before ?? ''))?.[1]);
   return NUMERIC_KEY.test(key) ? Number(value) : value;
 }
 
 /** Checks each configuration key against its privilege; a pool's rights count for a guest made into it. */
-export function needConfigRights(call: Call, keys: string[], pool?: string): void {
+export function requireConfigRights(call: RouteCall, keys: string[], pool?: string): void {
   const guestPath = `/vms/${call.params.vmid}`;
   for (const key of keys) {
-    const priv = privilegeFor(key);
+    const priv = privilegeForSetting(key);
     if (key === 'features') requireFeatureRights(call, guestPath, pool);
     else if (key === 'hookscript' || /^dev\d+$/.test(key))
-      throw forbidden(`configuring ${key} is only allowed for root@pam`);
-    else if (key === 'unprivileged' && call.world.pve === '9.2' && !on(call, 'unprivileged'))
-      need(call, '/', 'Sys.Modify');
+      throw permissionDenied(`configuring ${key} is only allowed for root@pam`);
+    else if (key === 'unprivileged' && call.world.pve === '9.2' && !isParamOn(call, 'unprivileged'))
+      requirePrivileges(call, '/', 'Sys.Modify');
     else requireOnGuestOrPool(call, guestPath, pool, priv);
-    if (/^net\d+$/.test(key)) needBridge(call, call.params[key] ?? '');
+    if (/^net\d+$/.test(key)) requireBridgeUse(call, call.params[key] ?? '');
   }
 }
 
-function requireOnGuestOrPool(call: Call, guestPath: string, pool: string | undefined, priv: string): void {
-  if (pool !== undefined && may(call, `/pool/${pool}`, priv)) return;
-  need(call, guestPath, priv);
+function requireOnGuestOrPool(call: RouteCall, guestPath: string, pool: string | undefined, priv: string): void {
+  if (pool !== undefined && hasPrivilege(call, `/pool/${pool}`, priv)) return;
+  requirePrivileges(call, guestPath, priv);
 }
 
 /** Proxmox checks who asks, and no privilege: not even root's own tokens may set anything but nesting. */
-function requireFeatureRights(call: Call, guestPath: string, pool: string | undefined): void {
+function requireFeatureRights(call: RouteCall, guestPath: string, pool: string | undefined): void {
   const beyondNesting = splitList(call.params.features ?? '').filter((part) => !part.startsWith('nesting='));
   if (beyondNesting.length > 0 && call.caller.full !== 'root@pam') {
-    throw forbidden('changing feature flags (except nesting) is only allowed for root@pam');
+    throw permissionDenied('changing feature flags (except nesting) is only allowed for root@pam');
   }
   requireOnGuestOrPool(call, guestPath, pool, 'VM.Allocate');
 }
 
 /** A disk to allocate. In `local-zfs:16,mp=/data` the size is a number of GiB without a unit. */
-export interface NewDisk {
+export interface DiskRequest {
   key: string;
-  storage: Storage;
+  storage: SimulatedStorage;
   gib: number;
   options: string[];
 }
 
-export function newDisk(call: Call, key: string, text: string): NewDisk {
+export function parseDiskRequest(call: RouteCall, key: string, text: string): DiskRequest {
   const [volume = '', ...options] = text.replace(/^volume=/, '').split(',');
   const isSize = (part: string) => /^\d+(?:\.\d+)?$/.test(part);
   const volumeWithStorage = isSize(volume) ? `${call.params.storage ?? 'local'}:${volume}` : volume;
@@ -125,58 +125,59 @@ export function newDisk(call: Call, key: string, text: string): NewDisk {
   const storage = requireStorageOnNode(call, id);
   if (!storage.content.includes('rootdir'))
     throw badParameters({ storage: `storage '${id}' does not support container directories` });
-  need(call, `/storage/${id}`, 'Datastore.AllocateSpace');
+  requirePrivileges(call, `/storage/${id}`, 'Datastore.AllocateSpace');
   if (!isSize(size)) {
-    if (storage.type === 'zfspool') throw broken(`unable to parse zfs volume name '${size}'`);
-    throw broken(`unable to parse volume ID '${id}:${size}'`);
+    if (storage.type === 'zfspool') throw serverError(`unable to parse zfs volume name '${size}'`);
+    throw serverError(`unable to parse volume ID '${id}:${size}'`);
   }
   return { key, storage, gib: Number(size), options: options.filter((part) => !part.startsWith('size=')) };
 }
 
 /** `rootfs` comes first, because Proxmox numbers the volumes in this order. Bind mounts are for root@pam only. */
-function requestedDisks(call: Call): NewDisk[] {
+function requestedDisks(call: RouteCall): DiskRequest[] {
   const mounts = Object.keys(call.params).filter((key) => /^mp\d+$/.test(key));
-  if (mounts.length > 0 && !has(call, 'rootfs'))
-    throw broken(`mount points configured, but 'rootfs' not set - aborting`);
-  const disks = [newDisk(call, 'rootfs', call.params.rootfs ?? '4')];
+  if (mounts.length > 0 && !hasParam(call, 'rootfs'))
+    throw serverError(`mount points configured, but 'rootfs' not set - aborting`);
+  const disks = [parseDiskRequest(call, 'rootfs', call.params.rootfs ?? '4')];
   for (const key of mounts.sort()) {
     const text = call.params[key] as string;
-    if (/^(?:volume=)?\//.test(text)) throw broken('Only root can pass arbitrary filesystem paths.');
-    disks.push(newDisk(call, key, text));
+    if (/^(?:volume=)?\//.test(text)) throw serverError('Only root can pass arbitrary filesystem paths.');
+    disks.push(parseDiskRequest(call, key, text));
   }
   return disks;
 }
 
-function checkTemplateAccess(call: Call): void {
+function checkTemplateAccess(call: RouteCall): void {
   const volid = call.params.ostemplate ?? '';
   const storage = /^([a-z][a-z0-9\-_.]*[a-z0-9]):vztmpl\/[^/\s]+$/i.exec(volid)?.[1];
-  if (storage === undefined) throw broken('Only root can pass arbitrary filesystem paths.');
-  if (!call.state.storages.has(storage)) throw broken(`storage '${storage}' does not exist`);
-  needAny(call, `/storage/${storage}`, 'Datastore.AllocateSpace', 'Datastore.Audit');
+  if (storage === undefined) throw serverError('Only root can pass arbitrary filesystem paths.');
+  if (!call.state.storages.has(storage)) throw serverError(`storage '${storage}' does not exist`);
+  requireAnyPrivilege(call, `/storage/${storage}`, 'Datastore.AllocateSpace', 'Datastore.Audit');
 }
 
 /** The call itself checks the rights and the vmid, and takes the lock. The rest happens, and fails, in the task. */
-export function create(call: Call): string {
+export function startContainerCreation(call: RouteCall): string {
   const vmid = Number(call.params.vmid);
   const pool = call.params.pool;
   const existing = call.world.state.guests.get(vmid);
-  needQuorum(call);
-  if (call.world.pve === '9.2' && call.params.unprivileged === '0') need(call, '/', 'Sys.Modify');
-  if (on(call, 'ha-managed')) need(call, '/', 'Sys.Console');
-  if (existing) throw broken(`${label(existing.kind)} ${vmid} already exists on node '${existing.node}'`);
+  requireQuorumToWrite(call);
+  if (call.world.pve === '9.2' && call.params.unprivileged === '0') requirePrivileges(call, '/', 'Sys.Modify');
+  if (isParamOn(call, 'ha-managed')) requirePrivileges(call, '/', 'Sys.Console');
+  if (existing) throw serverError(`${guestKindLabel(existing.kind)} ${vmid} already exists on node '${existing.node}'`);
   checkSshKeys(call.params['ssh-public-keys']);
-  if (pool !== undefined && !call.state.pools.has(pool)) throw forbidden(`pool '${pool}' does not exist`);
+  if (pool !== undefined && !call.state.pools.has(pool)) throw permissionDenied(`pool '${pool}' does not exist`);
   const allowed =
-    may(call, `/vms/${vmid}`, 'VM.Allocate') || (pool !== undefined && may(call, `/pool/${pool}`, 'VM.Allocate'));
-  if (!allowed) throw forbidden();
-  const keys = Object.keys(call.params).filter((key) => !notConfiguration.has(key));
+    hasPrivilege(call, `/vms/${vmid}`, 'VM.Allocate') ||
+    (pool !== undefined && hasPrivilege(call, `/pool/${pool}`, 'VM.Allocate'));
+  if (!allowed) throw permissionDenied();
+  const keys = Object.keys(call.params).filter((key) => !NOT_CONTAINER_SETTINGS.has(key));
   const keysBesideRootfs = keys.filter((key) => key !== 'rootfs');
-  needConfigRights(call, keysBesideRootfs, pool);
-  if (has(call, 'rootfs')) needConfigRights(call, ['rootfs'], pool);
+  requireConfigRights(call, keysBesideRootfs, pool);
+  if (hasParam(call, 'rootfs')) requireConfigRights(call, ['rootfs'], pool);
   checkTemplateAccess(call);
   const disks = requestedDisks(call);
 
-  const guest: Guest = {
+  const guest: SimulatedGuest = {
     vmid,
     kind: 'lxc',
     node: call.node.name,
@@ -201,13 +202,19 @@ function checkSshKeys(keys: string | undefined): void {
     .some(
       (line) => !/^(?:\S+\s+)?(?:ssh-(?:rsa|ed25519|dss)|ecdsa-sha2-\S+|sk-\S+)\s+[A-Za-z0-9+/=]+(?:\s.*)?$/.test(line),
     );
-  if (hasInvalidKey) throw broken('SSH public key validation error');
+  if (hasInvalidKey) throw serverError('SSH public key validation error');
 }
 
 /** As measured, the configuration first holds only the lock. It is whole and unlocked while the task still runs. */
-async function buildContainer(call: Call, guest: Guest, keys: string[], disks: NewDisk[], run: TaskRun): Promise<void> {
+async function buildContainer(
+  call: RouteCall,
+  guest: SimulatedGuest,
+  keys: string[],
+  disks: DiskRequest[],
+  run: TaskRun,
+): Promise<void> {
   const { world, state } = call;
-  const volumes: Volume[] = [];
+  const volumes: SimulatedVolume[] = [];
   try {
     await run.pass(0.1, 'locked');
     const template = call.params.ostemplate as string;
@@ -215,9 +222,9 @@ async function buildContainer(call: Call, guest: Guest, keys: string[], disks: N
       ({ volid, node }) => volid === template && (node === undefined || node === guest.node),
     );
     if (!hasTemplate) throw new Error(`volume '${template}' does not exist`);
-    for (const disk of disks) volumes.push(allocate(call, guest.vmid, disk));
+    for (const disk of disks) volumes.push(allocateContainerVolume(call, guest.vmid, disk));
     await run.pass(0.25, 'unpacking');
-    unpackTemplate(call, volumes[0] as Volume, (disks[0] as NewDisk).storage, template, run);
+    unpackTemplate(call, volumes[0] as SimulatedVolume, (disks[0] as DiskRequest).storage, template, run);
     if (!world.quorate(guest.node))
       throw new Error(
         `unable to open file '/etc/pve/nodes/${guest.node}/lxc/${guest.vmid}.conf.tmp.${call.tasks.nextPid()}' - Permission denied`,
@@ -233,26 +240,30 @@ async function buildContainer(call: Call, guest: Guest, keys: string[], disks: N
     for (const volume of volumes) world.dropVolume(volume.volid, volume.node);
     throw new Error(`unable to create CT ${guest.vmid} - ${(error as Error).message}`);
   }
-  if (on(call, 'ha-managed'))
+  if (isParamOn(call, 'ha-managed'))
     state.ha.resources.set(`ct:${guest.vmid}`, {
       sid: `ct:${guest.vmid}`,
       type: 'ct',
-      state: on(call, 'start') ? 'started' : 'stopped',
+      state: isParamOn(call, 'start') ? 'started' : 'stopped',
     });
-  if (on(call, 'start')) await startContainer(call, guest, run);
+  if (isParamOn(call, 'start')) await startGuestAsCaller(call, guest, run);
 }
 
-function volumeName({ id, type }: Storage, vmid: number, disk: number): { volid: string; format: string } {
+function volumeName({ id, type }: SimulatedStorage, vmid: number, disk: number): { volid: string; format: string } {
   if (type === 'zfspool') return { volid: `${id}:subvol-${vmid}-disk-${disk}`, format: 'subvol' };
   if (type === 'rbd' || type === 'lvmthin') return { volid: `${id}:vm-${vmid}-disk-${disk}`, format: 'raw' };
   return { volid: `${id}:${vmid}/vm-${vmid}-disk-${disk}.raw`, format: 'raw' };
 }
 
-export function allocate(call: Call, vmid: number, { storage, gib: size }: NewDisk): Volume {
+export function allocateContainerVolume(
+  call: RouteCall,
+  vmid: number,
+  { storage, gib: size }: DiskRequest,
+): SimulatedVolume {
   let disk = 0;
   const taken = new Set(call.world.volumesOn(call.node.name, storage.id).map((each) => each.volid));
   while (taken.has(volumeName(storage, vmid, disk).volid)) disk++;
-  const volume: Volume = {
+  const volume: SimulatedVolume = {
     ...volumeName(storage, vmid, disk),
     storage: storage.id,
     node: storage.shared ? undefined : call.node.name,
@@ -261,13 +272,19 @@ export function allocate(call: Call, vmid: number, { storage, gib: size }: NewDi
     size: Math.round(size * GIB),
     used: 0,
     made: randomUUID(),
-    ctime: seconds(call.world.clock),
+    ctime: nowInSeconds(call.world.clock),
   };
   call.world.volumes.push(volume);
   return volume;
 }
 
-function unpackTemplate(call: Call, volume: Volume, storage: Storage, template: string, run: TaskRun): void {
+function unpackTemplate(
+  call: RouteCall,
+  volume: SimulatedVolume,
+  storage: SimulatedStorage,
+  template: string,
+  run: TaskRun,
+): void {
   const file = template.split('/')[1] as string;
   run.log(`extracting archive '${storage.path ?? '/var/lib/vz'}/template/cache/${file}'`);
   const free = storage.total - call.world.used(call.node.name, storage);
@@ -283,14 +300,19 @@ function unpackTemplate(call: Call, volume: Volume, storage: Storage, template: 
   run.log(`Total bytes read: ${UNPACKED_BYTES} (${UNPACKED_BYTES / 1024 ** 2}MiB, 237MiB/s)`);
 }
 
-function initialConfig(call: Call, keys: string[], disks: NewDisk[], volumes: Volume[]): Guest['config'] {
-  const given = Object.fromEntries(keys.map((key) => [key, configValue(key, call.params[key] as string)]));
+function initialConfig(
+  call: RouteCall,
+  keys: string[],
+  disks: DiskRequest[],
+  volumes: SimulatedVolume[],
+): SimulatedGuest['config'] {
+  const given = Object.fromEntries(keys.map((key) => [key, storedConfigValue(key, call.params[key] as string)]));
   const mounts = disks.map(({ key, options, gib: size }, index) => [
     key,
     [volumes[index]?.volid, ...[...options, `size=${size}G`].sort()].join(','),
   ]);
-  const isUnprivileged = has(call, 'unprivileged') ? on(call, 'unprivileged') : call.world.pve === '9.2';
-  const config: Guest['config'] = {
+  const isUnprivileged = hasParam(call, 'unprivileged') ? isParamOn(call, 'unprivileged') : call.world.pve === '9.2';
+  const config: SimulatedGuest['config'] = {
     arch: 'amd64',
     hostname: `CT${call.params.vmid}`,
     memory: 512,

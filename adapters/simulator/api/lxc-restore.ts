@@ -1,34 +1,34 @@
-import type { Guest, Volume } from '../cluster/state.ts';
+import type { SimulatedGuest, SimulatedVolume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
 import {
+  type ApiRoute,
   badParameters,
-  broken,
-  type Call,
-  forbidden,
-  guestOf,
-  label,
-  may,
-  need,
-  needQuorum,
-  on,
-  type Route,
+  guestKindLabel,
+  hasPrivilege,
+  isParamOn,
+  permissionDenied,
+  type RouteCall,
   recordEffect,
+  requireGuestOnNode,
+  requirePrivileges,
+  requireQuorumToWrite,
+  serverError,
   taskSpec,
 } from './call.ts';
 import { volidIn } from './formats.ts';
 import {
-  allocate,
-  configValue,
-  create,
-  type NewDisk,
-  needConfigRights,
-  networkText,
-  newDisk,
-  notConfiguration,
+  allocateContainerVolume,
+  type DiskRequest,
+  NOT_CONTAINER_SETTINGS,
+  parseDiskRequest,
+  requireConfigRights,
+  startContainerCreation,
+  storedConfigValue,
+  storedNetworkLine,
 } from './lxc-create.ts';
-import { createRules } from './lxc-rules.ts';
-import { startContainer } from './power.ts';
-import { checkArchive, needBridges, openArchive, sizeIn } from './restore-archive.ts';
+import { containerCreateRules } from './lxc-rules.ts';
+import { startGuestAsCaller } from './power.ts';
+import { diskBytesInOptions, openArchive, requireArchiveAccess, requireRestoredBridges } from './restore-archive.ts';
 
 /**
  * POST /nodes/N/lxc with `restore=1` restores a container from a backup: as a new one, or with `force=1` over the
@@ -36,36 +36,37 @@ import { checkArchive, needBridges, openArchive, sizeIn } from './restore-archiv
  */
 
 /** The container that `force=1` overwrites. Any other guest with this vmid is an error. */
-function containerToOverwrite(call: Call, vmid: number): Guest | undefined {
+function containerToOverwrite(call: RouteCall, vmid: number): SimulatedGuest | undefined {
   const existing = call.world.state.guests.get(vmid);
   if (!existing) return undefined;
-  if (!on(call, 'force') || existing.kind !== 'lxc' || existing.node !== call.node.name)
-    throw broken(`${label(existing.kind)} ${vmid} already exists on node '${existing.node}'`);
-  if (existing.running) throw broken(`can't overwrite running container`);
-  if (existing.config.protection === 1) throw broken(`unable to restore CT ${vmid} - protection mode enabled`);
-  return guestOf(call, 'lxc');
+  if (!isParamOn(call, 'force') || existing.kind !== 'lxc' || existing.node !== call.node.name)
+    throw serverError(`${guestKindLabel(existing.kind)} ${vmid} already exists on node '${existing.node}'`);
+  if (existing.running) throw serverError(`can't overwrite running container`);
+  if (existing.config.protection === 1) throw serverError(`unable to restore CT ${vmid} - protection mode enabled`);
+  return requireGuestOnNode(call, 'lxc');
 }
 
-function checkStorage(call: Call): void {
+function checkStorage(call: RouteCall): void {
   const id = call.params.storage ?? 'local';
   const storage = call.state.storages.get(id);
-  if (!storage) throw broken(`storage '${id}' does not exist`);
+  if (!storage) throw serverError(`storage '${id}' does not exist`);
   if (!storage.content.includes('rootdir'))
     throw badParameters({ storage: `storage '${id}' does not support container directories` });
-  need(call, `/storage/${id}`, 'Datastore.AllocateSpace');
+  requirePrivileges(call, `/storage/${id}`, 'Datastore.AllocateSpace');
 }
 
-function restoreContainer(call: Call): string {
+function restoreContainer(call: RouteCall): string {
   const vmid = Number(call.params.vmid);
   const archive = call.params.ostemplate ?? '';
-  needQuorum(call);
+  requireQuorumToWrite(call);
   const old = containerToOverwrite(call, vmid);
-  if (!may(call, `/vms/${vmid}`, 'VM.Allocate') && !(old && may(call, `/vms/${vmid}`, 'VM.Backup'))) throw forbidden();
-  const keys = Object.keys(call.params).filter((key) => !notConfiguration.has(key));
-  needConfigRights(call, keys, call.params.pool);
-  checkArchive(call, archive);
+  if (!hasPrivilege(call, `/vms/${vmid}`, 'VM.Allocate') && !(old && hasPrivilege(call, `/vms/${vmid}`, 'VM.Backup')))
+    throw permissionDenied();
+  const keys = Object.keys(call.params).filter((key) => !NOT_CONTAINER_SETTINGS.has(key));
+  requireConfigRights(call, keys, call.params.pool);
+  requireArchiveAccess(call, archive);
   checkStorage(call);
-  const guest: Guest = old ?? {
+  const guest: SimulatedGuest = old ?? {
     vmid,
     kind: 'lxc',
     node: call.node.name,
@@ -88,23 +89,28 @@ function restoreContainer(call: Call): string {
 
     if (call.params.pool !== undefined) call.state.pools.get(call.params.pool)?.vms.push(guest.vmid);
     recordEffect(call, 'restore', vmid, { node: guest.node });
-    if (on(call, 'start')) await startContainer(call, guest, run);
+    if (isParamOn(call, 'start')) await startGuestAsCaller(call, guest, run);
   });
 }
 
 /** The old disks and snapshots are deleted before the archive is unpacked, so a damaged archive leaves nothing. */
-async function restoreFromArchive(call: Call, guest: Guest, archive: string, run: TaskRun): Promise<void> {
+async function restoreFromArchive(
+  call: RouteCall,
+  guest: SimulatedGuest,
+  archive: string,
+  run: TaskRun,
+): Promise<void> {
   const { world } = call;
   run.log(`recovering backed-up configuration from '${archive}'`);
   await run.pass(0.1, 'locked');
   const { backup, config: archived } = openArchive(call, guest, archive);
-  needBridges(call, archived);
+  requireRestoredBridges(call, archived);
   const isPrivileged = guest.config.rootfs !== undefined && !Number(guest.config.unprivileged);
-  if (archived['unprivileged'] !== '1' && !isPrivileged && !may(call, '/', 'Sys.Modify'))
+  if (archived['unprivileged'] !== '1' && !isPrivileged && !hasPrivilege(call, '/', 'Sys.Modify'))
     throw new Error('Permission check failed (/, Sys.Modify)');
-  const allocated: Volume[] = [];
+  const allocated: SimulatedVolume[] = [];
   const diskLines = disksToRestore(call, archived).map((disk) => {
-    const volume = allocate(call, guest.vmid, disk);
+    const volume = allocateContainerVolume(call, guest.vmid, disk);
     allocated.push(volume);
     return [disk.key, [volume.volid, ...disk.options, `size=${disk.gib}G`].join(',')] as const;
   });
@@ -147,17 +153,17 @@ function withoutRawLines({ lxc = '', ...settings }: Record<string, string>, run:
 }
 
 /** The disks that the call gives, or else those of the backup. Only root can restore a bind mount. */
-function disksToRestore(call: Call, archived: Record<string, string>): readonly NewDisk[] {
+function disksToRestore(call: RouteCall, archived: Record<string, string>): readonly DiskRequest[] {
   const isDisk = ([key]: readonly [string, string]) => /^(rootfs|mp\d+)$/.test(key);
   const given = Object.entries(call.params).filter(isDisk);
-  if (given.length > 0) return given.map(([key, text]) => newDisk(call, key, text));
+  if (given.length > 0) return given.map(([key, text]) => parseDiskRequest(call, key, text));
   return Object.entries(archived)
     .filter(isDisk)
     .map(([key, value]) => {
       if (value.startsWith('/')) throw new Error(`restoring '${key}' to bind mount is only possible for root`);
       const options = value.split(',').slice(1);
-      const size = sizeIn(options) / 1024 ** 3;
-      return newDisk(call, key, [`${call.params.storage ?? 'local'}:${size}`, ...options].join(','));
+      const size = diskBytesInOptions(options) / 1024 ** 3;
+      return parseDiskRequest(call, key, [`${call.params.storage ?? 'local'}:${size}`, ...options].join(','));
     });
 }
 
@@ -165,22 +171,22 @@ function disksToRestore(call: Call, archived: Record<string, string>): readonly 
  * The parameters win over the backup. With `unique=1`, though, the network cards are those of the backup with new
  * MACs. Without it, the copy has the MAC of the original unless another is given.
  */
-function mergeConfig(call: Call, archived: Record<string, string>): Guest['config'] {
+function mergeConfig(call: RouteCall, archived: Record<string, string>): SimulatedGuest['config'] {
   const notRestored = /^(digest|lock|parent|template|unused\d+|rootfs|mp\d+)$/;
   const kept = Object.entries(archived).filter(([key]) => !notRestored.test(key));
-  const given = Object.entries(call.params).filter(([key]) => !notConfiguration.has(key));
-  const config = Object.fromEntries([...kept, ...given].map(([key, value]) => [key, configValue(key, value)]));
-  if (!on(call, 'unique')) return config;
+  const given = Object.entries(call.params).filter(([key]) => !NOT_CONTAINER_SETTINGS.has(key));
+  const config = Object.fromEntries([...kept, ...given].map(([key, value]) => [key, storedConfigValue(key, value)]));
+  if (!isParamOn(call, 'unique')) return config;
   const cards = kept.filter(([key]) => /^net\d+$/.test(key));
-  for (const [key, value] of cards) config[key] = networkText(value.replace(/,?hwaddr=[^,]+/, ''));
+  for (const [key, value] of cards) config[key] = storedNetworkLine(value.replace(/,?hwaddr=[^,]+/, ''));
   return config;
 }
 
-export const createRoutes: Route[] = [
+export const containerCreateRoutes: ApiRoute[] = [
   {
     method: 'POST',
     path: '/nodes/{node}/lxc',
-    rules: createRules,
-    run: (call) => (on(call, 'restore') ? restoreContainer(call) : create(call)),
+    rules: containerCreateRules,
+    run: (call) => (isParamOn(call, 'restore') ? restoreContainer(call) : startContainerCreation(call)),
   },
 ];

@@ -1,4 +1,16 @@
-import { flag, format, integer, node, number, oneOf, optional, properties, type Rules, text, vmid } from './verify.ts';
+import {
+  decimalParam,
+  enumParam,
+  flagParam,
+  formatParam,
+  integerParam,
+  nodeParam,
+  optionalParam,
+  type ParamRules,
+  propertyStringParam,
+  textParam,
+  vmidParam,
+} from './verify.ts';
 
 /** The parameters of a container, as the API schemas of 8.4 and 9.2 have them. */
 
@@ -8,53 +20,58 @@ const mountOptions =
 const idMap = /^(?:passthrough|[ug]:\d+:\d+:[1-9]\d*(?:;[ug]:\d+:\d+:[1-9]\d*)*)$/;
 
 const mountKeys = {
-  volume: format('pve-lxc-mp-string'),
-  acl: flag,
-  mountoptions: optional(text({ pattern: mountOptions })),
-  quota: flag,
-  replicate: flag,
-  ro: flag,
-  shared: flag,
-  size: optional(format('disk-size')),
-  idmap: { ...optional(text({ pattern: idMap })), only: '9.2' as const },
+  volume: formatParam('pve-lxc-mp-string'),
+  acl: flagParam,
+  mountoptions: optionalParam(textParam({ pattern: mountOptions })),
+  quota: flagParam,
+  replicate: flagParam,
+  ro: flagParam,
+  shared: flagParam,
+  size: optionalParam(formatParam('disk-size')),
+  idmap: { ...optionalParam(textParam({ pattern: idMap })), only: '9.2' as const },
 };
 
-const rootfs = optional(properties(mountKeys, { defaultKey: 'volume' }));
-const mountPoint = optional(
-  properties(
-    { ...mountKeys, mp: format('pve-lxc-mp-string'), backup: flag, keepattrs: { ...flag, only: '9.2' as const } },
+const rootfs = optionalParam(propertyStringParam(mountKeys, { defaultKey: 'volume' }));
+const mountPoint = optionalParam(
+  propertyStringParam(
+    {
+      ...mountKeys,
+      mp: formatParam('pve-lxc-mp-string'),
+      backup: flagParam,
+      keepattrs: { ...flagParam, only: '9.2' as const },
+    },
     { defaultKey: 'volume' },
   ),
 );
 
-const networkCard = optional(
-  properties({
-    name: text({ pattern: /^[-_.\w\d]+$/ }),
-    bridge: optional(text({ pattern: /^[-_.\w\d]+$/ })),
-    firewall: flag,
-    gw: optional(format('ipv4')),
-    gw6: optional(format('ipv6')),
-    'host-managed': flag,
-    hwaddr: optional(format('mac-addr')),
-    ip: optional(format('pve-ipv4-config')),
-    ip6: optional(format('pve-ipv6-config')),
-    link_down: flag,
-    mtu: optional(integer(64, 65535)),
-    rate: optional(number()),
-    tag: optional(integer(1, 4094)),
-    trunks: optional(text({ pattern: /^\d+(?:;\d+)*$/ })),
-    type: optional(oneOf('veth')),
+const networkCard = optionalParam(
+  propertyStringParam({
+    name: textParam({ pattern: /^[-_.\w\d]+$/ }),
+    bridge: optionalParam(textParam({ pattern: /^[-_.\w\d]+$/ })),
+    firewall: flagParam,
+    gw: optionalParam(formatParam('ipv4')),
+    gw6: optionalParam(formatParam('ipv6')),
+    'host-managed': flagParam,
+    hwaddr: optionalParam(formatParam('mac-addr')),
+    ip: optionalParam(formatParam('pve-ipv4-config')),
+    ip6: optionalParam(formatParam('pve-ipv6-config')),
+    link_down: flagParam,
+    mtu: optionalParam(integerParam(64, 65535)),
+    rate: optionalParam(decimalParam()),
+    tag: optionalParam(integerParam(1, 4094)),
+    trunks: optionalParam(textParam({ pattern: /^\d+(?:;\d+)*$/ })),
+    type: optionalParam(enumParam('veth')),
   }),
 );
 
-const features = optional(
-  properties({
-    force_rw_sys: flag,
-    fuse: flag,
-    keyctl: flag,
-    mknod: flag,
-    mount: optional(text({ pattern: /^[a-zA-Z0-9_; ]+$/ })),
-    nesting: flag,
+const features = optionalParam(
+  propertyStringParam({
+    force_rw_sys: flagParam,
+    fuse: flagParam,
+    keyctl: flagParam,
+    mknod: flagParam,
+    mount: optionalParam(textParam({ pattern: /^[a-zA-Z0-9_; ]+$/ })),
+    nesting: flagParam,
   }),
 );
 
@@ -86,68 +103,68 @@ const osTypes = [
   'unmanaged',
 ];
 
-const containerSettings: Rules = {
-  arch: optional(oneOf('amd64', 'i386', 'arm64', 'armhf', 'riscv32', 'riscv64')),
-  cmode: optional(oneOf('shell', 'console', 'tty')),
-  console: flag,
-  cores: optional(integer(1, 8192)),
-  cpulimit: optional(number(0, 8192)),
-  cpuunits: optional(integer(0, 500000)),
-  debug: flag,
-  description: optional(text({ maxLength: 8192 })),
-  entrypoint: { ...optional(text()), only: '9.2' },
-  env: { ...optional(text()), only: '9.2' },
+const containerSettings: ParamRules = {
+  arch: optionalParam(enumParam('amd64', 'i386', 'arm64', 'armhf', 'riscv32', 'riscv64')),
+  cmode: optionalParam(enumParam('shell', 'console', 'tty')),
+  console: flagParam,
+  cores: optionalParam(integerParam(1, 8192)),
+  cpulimit: optionalParam(decimalParam(0, 8192)),
+  cpuunits: optionalParam(integerParam(0, 500000)),
+  debug: flagParam,
+  description: optionalParam(textParam({ maxLength: 8192 })),
+  entrypoint: { ...optionalParam(textParam()), only: '9.2' },
+  env: { ...optionalParam(textParam()), only: '9.2' },
   features,
-  hookscript: optional(format('pve-volume-id')),
-  hostname: optional(format('dns-name', { maxLength: 255 })),
-  lock: optional(oneOf(...locks)),
-  memory: optional(integer(16)),
+  hookscript: optionalParam(formatParam('pve-volume-id')),
+  hostname: optionalParam(formatParam('dns-name', { maxLength: 255 })),
+  lock: optionalParam(enumParam(...locks)),
+  memory: optionalParam(integerParam(16)),
   'mp[n]': mountPoint,
-  nameserver: optional(format('lxc-ip-with-ll-iface-list')),
+  nameserver: optionalParam(formatParam('lxc-ip-with-ll-iface-list')),
   'net[n]': networkCard,
-  onboot: flag,
-  ostype: optional(oneOf(...osTypes)),
-  protection: flag,
+  onboot: flagParam,
+  ostype: optionalParam(enumParam(...osTypes)),
+  protection: flagParam,
   rootfs,
-  searchdomain: optional(format('dns-name-list')),
-  startup: optional(format('pve-startup-order')),
-  swap: optional(integer(0)),
-  tags: optional(format('pve-tag-list')),
-  template: flag,
-  timezone: optional(format('pve-ct-timezone')),
-  tty: optional(integer(0, 6)),
-  unprivileged: flag,
+  searchdomain: optionalParam(formatParam('dns-name-list')),
+  startup: optionalParam(formatParam('pve-startup-order')),
+  swap: optionalParam(integerParam(0)),
+  tags: optionalParam(formatParam('pve-tag-list')),
+  template: flagParam,
+  timezone: optionalParam(formatParam('pve-ct-timezone')),
+  tty: optionalParam(integerParam(0, 6)),
+  unprivileged: flagParam,
 };
 
-export const createRules: Rules = {
+export const containerCreateRules: ParamRules = {
   ...containerSettings,
-  node,
-  vmid,
-  bwlimit: optional(number(0)),
-  force: flag,
-  'ha-managed': { ...flag, only: '9.2' },
-  'ignore-unpack-errors': flag,
-  ostemplate: text({ maxLength: 255 }),
-  password: optional(text({ minLength: 5 })),
-  pool: optional(format('pve-poolid')),
-  restore: flag,
-  'ssh-public-keys': optional(text()),
-  start: flag,
-  storage: optional(format('pve-storage-id')),
-  unique: flag,
+  node: nodeParam,
+  vmid: vmidParam,
+  bwlimit: optionalParam(decimalParam(0)),
+  force: flagParam,
+  'ha-managed': { ...flagParam, only: '9.2' },
+  'ignore-unpack-errors': flagParam,
+  ostemplate: textParam({ maxLength: 255 }),
+  password: optionalParam(textParam({ minLength: 5 })),
+  pool: optionalParam(formatParam('pve-poolid')),
+  restore: flagParam,
+  'ssh-public-keys': optionalParam(textParam()),
+  start: flagParam,
+  storage: optionalParam(formatParam('pve-storage-id')),
+  unique: flagParam,
 };
 
-export const updateRules: Rules = {
+export const containerUpdateRules: ParamRules = {
   ...containerSettings,
-  node,
-  vmid,
-  delete: optional(format('pve-configid-list')),
-  digest: optional(text({ maxLength: 40 })),
-  revert: optional(format('pve-configid-list')),
+  node: nodeParam,
+  vmid: vmidParam,
+  delete: optionalParam(formatParam('pve-configid-list')),
+  digest: optionalParam(textParam({ maxLength: 40 })),
+  revert: optionalParam(formatParam('pve-configid-list')),
 };
 
 /** Which privilege on the guest a configuration key needs. */
-export function privilegeFor(key: string): string {
+export function privilegeForSetting(key: string): string {
   if (key === 'rootfs' || /^mp\d+$/.test(key)) return 'VM.Config.Disk';
   if (/^(cores|cpulimit|cpuunits)$/.test(key)) return 'VM.Config.CPU';
   if (/^(memory|swap)$/.test(key)) return 'VM.Config.Memory';

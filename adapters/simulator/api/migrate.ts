@@ -1,66 +1,76 @@
 import { migrateGuest } from '../cluster/migration.ts';
-import { devicesOf, unmappedOn } from '../cluster/needs.ts';
-import type { Guest } from '../cluster/state.ts';
-import { sidOf } from '../cluster/world.ts';
+import { hostDevicesOf, unmappedDevicesOn } from '../cluster/needs.ts';
+import type { SimulatedGuest } from '../cluster/state.ts';
+import { haSidOf } from '../cluster/world.ts';
 import {
+  type ApiRoute,
   type ApiRow,
   badParameters,
-  broken,
-  type Call,
-  guestOf,
-  has,
-  label,
-  needQuorum,
-  on,
-  onGuest,
-  type Route,
+  guestKindLabel,
+  guestPrivilegeCheck,
+  hasParam,
+  isParamOn,
+  type RouteCall,
+  requireGuestOnNode,
+  requireQuorumToWrite,
+  serverError,
   taskSpec,
 } from './call.ts';
 import { volidIn } from './formats.ts';
-import { flag, format, integer, node, number, oneOf, optional, type Rules, vmid } from './verify.ts';
+import {
+  decimalParam,
+  enumParam,
+  flagParam,
+  formatParam,
+  integerParam,
+  nodeParam,
+  optionalParam,
+  type ParamRules,
+  vmidParam,
+} from './verify.ts';
 
 /** Migrating guests, and the preconditions that Proxmox reports beforehand. */
 
-function checkRunning(call: Call, guest: Guest, target: string): void {
+function checkRunning(call: RouteCall, guest: SimulatedGuest, target: string): void {
   if (guest.kind === 'lxc') {
-    if (guest.running && !on(call, 'online') && !on(call, 'restart'))
-      throw broken(`can't migrate running container without --online or --restart`);
+    if (guest.running && !isParamOn(call, 'online') && !isParamOn(call, 'restart'))
+      throw serverError(`can't migrate running container without --online or --restart`);
     return;
   }
-  if (guest.lock !== undefined) throw broken(`VM is locked (${guest.lock})`);
+  if (guest.lock !== undefined) throw serverError(`VM is locked (${guest.lock})`);
   if (!guest.running) return;
-  if (!on(call, 'online')) throw broken(`can't migrate running VM without --online`);
+  if (!isParamOn(call, 'online')) throw serverError(`can't migrate running VM without --online`);
   const jobs = [...call.state.jobs.values()].filter((job) => job.guest === guest.vmid);
   if (jobs.length > 0 && !jobs.some((job) => job.target === target))
-    throw broken(
+    throw serverError(
       `Cannot live-migrate replicated VM to node '${target}' - not a replication target. Use 'force' to override.`,
     );
 }
 
-function startMigration(call: Call, kind: Guest['kind']): string {
+function startMigration(call: RouteCall, kind: SimulatedGuest['kind']): string {
   const { target = '' } = call.params;
   if (target === call.node.name) throw badParameters({ target: 'target is local node.' });
-  needQuorum(call);
-  if (!call.world.nodes.has(target)) throw broken(`no such cluster node '${target}'`);
+  requireQuorumToWrite(call);
+  if (!call.world.nodes.has(target)) throw serverError(`no such cluster node '${target}'`);
   for (const key of ['force', 'migration_type', 'migration_network'])
-    if (has(call, key) && call.caller.full !== 'root@pam')
+    if (hasParam(call, key) && call.caller.full !== 'root@pam')
       throw badParameters({ [key]: 'Only root may use this option.' });
-  const guest = guestOf(call, kind);
+  const guest = requireGuestOnNode(call, kind);
   checkRunning(call, guest, target);
-  const service = call.state.ha.manager.services[sidOf(guest)];
+  const service = call.state.ha.manager.services[haSidOf(guest)];
 
-  const haResource = call.state.ha.resources.get(sidOf(guest));
+  const haResource = call.state.ha.resources.get(haSidOf(guest));
   if (haResource && haResource.state !== 'ignored')
     return call.tasks.start(taskSpec(call, 'hamigrate', guest.vmid), async (run) => {
-      run.log(`Requesting HA migration for ${label(kind)} ${guest.vmid} to node ${target}`);
+      run.log(`Requesting HA migration for ${guestKindLabel(kind)} ${guest.vmid} to node ${target}`);
       await run.pass(0.1);
       if (service) service.wanted = target;
     });
   const options = {
     target,
-    restart: on(call, 'restart'),
-    online: on(call, 'online'),
-    withLocalDisks: on(call, 'with-local-disks'),
+    restart: isParamOn(call, 'restart'),
+    online: isParamOn(call, 'online'),
+    withLocalDisks: isParamOn(call, 'with-local-disks'),
   };
   const type = kind === 'lxc' ? 'vzmigrate' : 'qmigrate';
   return call.tasks.start(taskSpec(call, type, guest.vmid), (run) =>
@@ -68,7 +78,7 @@ function startMigration(call: Call, kind: Guest['kind']): string {
   );
 }
 
-function localDiskRow({ config }: Guest, volid: string, size: number): ApiRow {
+function localDiskRow({ config }: SimulatedGuest, volid: string, size: number): ApiRow {
   const [drivename = ''] = Object.entries(config).find(([, value]) => volidIn(value) === volid) ?? [];
   const isUnused = drivename.startsWith('unused');
   return {
@@ -87,10 +97,10 @@ function localDiskRow({ config }: Guest, volid: string, size: number): ApiRow {
 }
 
 /** Proxmox looks at HA's rules for neither kind of guest. For containers it does not even look at the storages. */
-function migrationPreconditions(call: Call, kind: Guest['kind']): ApiRow {
-  needQuorum(call);
-  const guest = guestOf(call, kind);
-  if (guest.lock !== undefined) throw broken(`${label(kind)} is locked (${guest.lock})`);
+function migrationPreconditions(call: RouteCall, kind: SimulatedGuest['kind']): ApiRow {
+  requireQuorumToWrite(call);
+  const guest = requireGuestOnNode(call, kind);
+  if (guest.lock !== undefined) throw serverError(`${guestKindLabel(kind)} is locked (${guest.lock})`);
   const otherNodes = [...call.world.nodes.keys()].filter((name) => name !== call.node.name);
   const row: ApiRow = { running: Number(guest.running) };
   if (kind === 'lxc') {
@@ -100,27 +110,27 @@ function migrationPreconditions(call: Call, kind: Guest['kind']): ApiRow {
     if (call.world.pve === '8.4') return row;
     row['has-dbus-vmstate'] = 1;
   }
-  if (call.state.ha.resources.has(sidOf(guest))) row['dependent-ha-resources'] = [];
+  if (call.state.ha.resources.has(haSidOf(guest))) row['dependent-ha-resources'] = [];
   return row;
 }
 
 /** The storages and mapped devices of the VM that a node lacks. */
-function obstaclesOn(call: Call, guest: Guest, target: string): ApiRow {
+function obstaclesOn(call: RouteCall, guest: SimulatedGuest, target: string): ApiRow {
   const storageIds = new Set(Object.values(guest.config).map((value) => String(value).split(':')[0] ?? ''));
   const missingStorages = [...storageIds].filter((id) => {
     const nodes = call.state.storages.get(id)?.nodes;
     return nodes !== undefined && !nodes.includes(target);
   });
-  const missingDevices = unmappedOn(call.world, guest, target);
+  const missingDevices = unmappedDevicesOn(call.world, guest, target);
   const obstacles: ApiRow = {};
   if (missingStorages.length > 0) obstacles.unavailable_storages = missingStorages;
   if (missingDevices.length > 0) obstacles['unavailable-resources'] = missingDevices;
   return obstacles;
 }
 
-function vmPreconditions(call: Call, guest: Guest, otherNodes: readonly string[]): ApiRow {
+function vmPreconditions(call: RouteCall, guest: SimulatedGuest, otherNodes: readonly string[]): ApiRow {
   const localVolumes = call.world.volumes.filter((volume) => volume.vmid === guest.vmid && volume.node === guest.node);
-  const devices = devicesOf(guest);
+  const devices = hostDevicesOf(guest);
   const mapped = devices.filter(({ mapping }) => mapping !== undefined);
   const canMoveLive = (mapping = '') => call.state.mappings.get(mapping)?.live;
   // A mapped PCI card is no obstacle for a VM that is off. Other mapped devices are listed even then.
@@ -144,44 +154,50 @@ function vmPreconditions(call: Call, guest: Guest, otherNodes: readonly string[]
   };
 }
 
-const ids = { node, vmid };
-const storageMap = optional(format('storage-pair-list'));
-const rules: Record<Guest['kind'], Rules> = {
+const ids = { node: nodeParam, vmid: vmidParam };
+const storageMap = optionalParam(formatParam('storage-pair-list'));
+const rules: Record<SimulatedGuest['kind'], ParamRules> = {
   lxc: {
     ...ids,
-    target: node,
-    online: flag,
-    restart: flag,
-    timeout: optional(integer()),
+    target: nodeParam,
+    online: flagParam,
+    restart: flagParam,
+    timeout: optionalParam(integerParam()),
     'target-storage': storageMap,
-    bwlimit: optional(number(0)),
+    bwlimit: optionalParam(decimalParam(0)),
   },
   qemu: {
     ...ids,
-    target: node,
-    online: flag,
-    force: flag,
-    'with-local-disks': flag,
-    'with-conntrack-state': { ...flag, only: '9.2' },
-    migration_type: optional(oneOf('secure', 'insecure')),
-    migration_network: optional(format('CIDR')),
+    target: nodeParam,
+    online: flagParam,
+    force: flagParam,
+    'with-local-disks': flagParam,
+    'with-conntrack-state': { ...flagParam, only: '9.2' },
+    migration_type: optionalParam(enumParam('secure', 'insecure')),
+    migration_network: optionalParam(formatParam('CIDR')),
     targetstorage: storageMap,
-    bwlimit: optional(integer(0)),
+    bwlimit: optionalParam(integerParam(0)),
   },
 };
 
-export const migrateRoutes: Route[] = (['lxc', 'qemu'] as const).flatMap((kind): Route[] => {
+export const migrateRoutes: ApiRoute[] = (['lxc', 'qemu'] as const).flatMap((kind): ApiRoute[] => {
   const path = `/nodes/{node}/${kind}/{vmid}/migrate`;
-  const requireMigrate = onGuest('VM.Migrate');
+  const requireMigrate = guestPrivilegeCheck('VM.Migrate');
   return [
-    { method: 'POST', path, rules: rules[kind], may: requireMigrate, run: (call) => startMigration(call, kind) },
+    {
+      method: 'POST',
+      path,
+      rules: rules[kind],
+      checkRights: requireMigrate,
+      run: (call) => startMigration(call, kind),
+    },
     {
       method: 'GET',
       path,
       // Containers have this route since PVE 9.
       only: kind === 'lxc' ? '9.2' : undefined,
-      rules: { ...ids, target: optional(node) },
-      may: requireMigrate,
+      rules: { ...ids, target: optionalParam(nodeParam) },
+      checkRights: requireMigrate,
       run: (call) => migrationPreconditions(call, kind),
     },
   ];

@@ -1,34 +1,34 @@
 import { toSeconds } from '../../../src/core/time-units.ts';
 import type { NodeState } from '../cluster/state.ts';
-import { type ApiRow, type Call, may } from './call.ts';
+import { type ApiRow, hasPrivilege, type RouteCall } from './call.ts';
 
 /** How a node appears in lists and in its status. Its load is invented from the guests that run on it. */
 
 /** The folder of the storage `local` lies on the root disk. */
-function rootDisk({ state, world }: Call, node: NodeState): { used: number; total: number } {
+function rootDisk({ state, world }: RouteCall, node: NodeState): { used: number; total: number } {
   const local = state.storages.get('local');
   if (local?.type !== 'dir') return { used: 36_777_775_104, total: 270_553_174_016 };
   return { used: world.used(node.name, local), total: local.total };
 }
 
-const runningGuests = ({ world }: Call, node: NodeState) =>
+const runningGuests = ({ world }: RouteCall, node: NodeState) =>
   [...world.state.guests.values()].filter((guest) => guest.node === node.name && guest.running);
 
 /** The node itself uses 2 GiB, and each running guest a quarter of its memory. */
-function nodeMemory(call: Call, node: NodeState): number {
+function nodeMemory(call: RouteCall, node: NodeState): number {
   let used = 2 * 1024 ** 3;
   for (const guest of runningGuests(call, node)) used += (Number(guest.config.memory ?? 512) * 1024 ** 2) / 4;
   return Math.min(node.memory, used);
 }
 
-const nodeLoad = (call: Call, node: NodeState): number =>
+const nodeLoad = (call: RouteCall, node: NodeState): number =>
   Math.min(0.95, 0.03 + runningGuests(call, node).length * 0.04);
 
-const uptimeOf = ({ world }: Call, node: NodeState): number =>
+const uptimeOf = ({ world }: RouteCall, node: NodeState): number =>
   Math.max(1, Math.floor(toSeconds(world.clock.now() - node.bootedAt)));
 
 /** A row of GET /nodes or of /cluster/resources. Without Sys.Audit the numbers are missing. */
-export function nodeRow(call: Call, node: NodeState, list: 'nodes' | 'resources', fingerprint?: string): ApiRow {
+export function nodeRow(call: RouteCall, node: NodeState, list: 'nodes' | 'resources', fingerprint?: string): ApiRow {
   const online = call.world.reaches(call.entry, node.name);
   const row: ApiRow = {
     id: `node/${node.name}`,
@@ -39,7 +39,7 @@ export function nodeRow(call: Call, node: NodeState, list: 'nodes' | 'resources'
   };
   if (list === 'resources') row['cgroup-mode'] = 2;
   else row.ssl_fingerprint = fingerprint;
-  if (!may(call, `/nodes/${node.name}`, 'Sys.Audit')) return row;
+  if (!hasPrivilege(call, `/nodes/${node.name}`, 'Sys.Audit')) return row;
   const root = rootDisk(call, node);
   row.maxcpu = node.cores;
   row.maxmem = node.memory;
@@ -59,7 +59,7 @@ const KERNELS = { '8.4': '6.8.12-15-pve', '9.2': '6.17.4-2-pve' };
 const MANAGER_VERSIONS = { '8.4': 'pve-manager/8.4.21/2606ac850d46da29', '9.2': 'pve-manager/9.2.11/14a22df3' };
 
 /** GET /nodes/N/status. */
-export function nodeStatus(call: Call): Record<string, unknown> {
+export function nodeStatusRow(call: RouteCall): Record<string, unknown> {
   const { node, world } = call;
 
   const used = nodeMemory(call, node);

@@ -1,14 +1,14 @@
-import { seconds } from '../cluster/clock.ts';
-import { hostOf } from '../systems/hosts.ts';
-import { type ApiRow, type Call, needs, type Route, recordEffect } from './call.ts';
-import { versions } from './cluster.ts';
-import { sdnRoutes, seesBridge, vnetRows } from './networks.ts';
-import { nodeRow, nodeStatus } from './node-rows.ts';
-import { node, oneOf, type Rule } from './verify.ts';
+import { nowInSeconds } from '../cluster/clock.ts';
+import { hostStateOf } from '../systems/hosts.ts';
+import { type ApiRoute, type ApiRow, privilegeCheck, type RouteCall, recordEffect } from './call.ts';
+import { PVE_VERSION_ROWS } from './cluster.ts';
+import { maySeeBridge, sdnRoutes, vnetRows } from './networks.ts';
+import { nodeRow, nodeStatusRow } from './node-rows.ts';
+import { enumParam, nodeParam, type ParamRule } from './verify.ts';
 
 const linuxTypes = ['bridge', 'bond', 'eth', 'alias', 'vlan'];
 const ovsAndOtherTypes = ['OVSBridge', 'OVSBond', 'OVSPort', 'OVSIntPort', 'vnet', 'any_bridge', 'any_local_bridge'];
-const interfaceType: Rule = {
+const interfaceType: ParamRule = {
   type: 'string',
   optional: true,
   valuesIn: {
@@ -18,9 +18,9 @@ const interfaceType: Rule = {
 };
 
 /** Lists the node's bridges, and the one network card behind them. */
-function listInterfaces(call: Call): unknown[] {
+function listInterfaces(call: RouteCall): unknown[] {
   const bridges = call.node.bridges
-    .filter(({ iface }) => seesBridge(call, iface))
+    .filter(({ iface }) => maySeeBridge(call, iface))
     .map(({ iface, cidr }) => ({
       iface,
       type: 'bridge',
@@ -62,7 +62,7 @@ function addressFields(cidr: string | undefined): ApiRow {
  * Lists the cards of every guest that really runs on the node, wherever its configuration is. Numbers are texts, as
  * in Proxmox.
  */
-function guestTraffic({ node: { name, strays }, world }: Call): unknown[] {
+function guestTraffic({ node: { name, strays }, world }: RouteCall): unknown[] {
   return [...world.state.guests.values()]
     .filter(({ node: home, running, vmid }) => strays.has(vmid) || (home === name && running))
     .flatMap(({ config, vmid }) =>
@@ -83,8 +83,8 @@ const SERVICES = [
   'pvestatd',
 ];
 
-function listServices(call: Call): ApiRow[] {
-  const { failed } = hostOf(call.world, call.node.name);
+function listServices(call: RouteCall): ApiRow[] {
+  const { failed } = hostStateOf(call.world, call.node.name);
   return SERVICES.map((name) => {
     const unit = `${name}.service`;
     const row = {
@@ -101,16 +101,16 @@ function listServices(call: Call): ApiRow[] {
 }
 
 /** There is no task, and the answer comes before anything happens: the node begins two seconds later. */
-function rebootOrShutDown(call: Call): null {
+function rebootOrShutDown(call: RouteCall): null {
   const command = call.params.command === 'reboot' ? 'reboot' : 'shutdown';
   recordEffect(call, `node.${command}`, call.node.name);
   for (const listener of call.world.onPowerCommand) listener(call.node, command);
   return null;
 }
 
-const requireNodeAudit = needs((params) => `/nodes/${params.node}`, 'Sys.Audit');
+const requireNodeAudit = privilegeCheck((params) => `/nodes/${params.node}`, 'Sys.Audit');
 
-export const nodeRoutes = (fingerprint: () => string): Route[] => [
+export const nodeRoutes = (fingerprint: () => string): ApiRoute[] => [
   ...sdnRoutes,
   {
     method: 'GET',
@@ -121,51 +121,56 @@ export const nodeRoutes = (fingerprint: () => string): Route[] => [
   {
     method: 'GET',
     path: '/nodes/{node}/status',
-    rules: { node },
-    run: nodeStatus,
-    may: requireNodeAudit,
+    rules: { node: nodeParam },
+    run: nodeStatusRow,
+    checkRights: requireNodeAudit,
   },
   {
     method: 'POST',
     path: '/nodes/{node}/status',
-    rules: { node, command: oneOf('reboot', 'shutdown') },
-    may: needs((params) => `/nodes/${params.node}`, 'Sys.PowerMgmt'),
+    rules: { node: nodeParam, command: enumParam('reboot', 'shutdown') },
+    checkRights: privilegeCheck((params) => `/nodes/${params.node}`, 'Sys.PowerMgmt'),
     run: rebootOrShutDown,
   },
   {
     method: 'GET',
     path: '/nodes/{node}/capabilities/qemu/migration',
     only: '9.2',
-    rules: { node },
+    rules: { node: nodeParam },
     run: () => ({ 'has-dbus-vmstate': 1 }),
-    may: requireNodeAudit,
+    checkRights: requireNodeAudit,
   },
   {
     method: 'GET',
     path: '/nodes/{node}/time',
-    rules: { node },
-    run: ({ world: { clock } }) => ({ timezone: 'UTC', time: seconds(clock), localtime: seconds(clock) }),
-    may: requireNodeAudit,
+    rules: { node: nodeParam },
+    run: ({ world: { clock } }) => ({ timezone: 'UTC', time: nowInSeconds(clock), localtime: nowInSeconds(clock) }),
+    checkRights: requireNodeAudit,
   },
   {
     method: 'GET',
     path: '/nodes/{node}/services',
-    rules: { node },
+    rules: { node: nodeParam },
     run: listServices,
-    may: requireNodeAudit,
+    checkRights: requireNodeAudit,
   },
-  { method: 'GET', path: '/nodes/{node}/version', rules: { node }, run: (call) => versions[call.world.pve] },
+  {
+    method: 'GET',
+    path: '/nodes/{node}/version',
+    rules: { node: nodeParam },
+    run: (call) => PVE_VERSION_ROWS[call.world.pve],
+  },
   {
     method: 'GET',
     path: '/nodes/{node}/netstat',
-    rules: { node },
+    rules: { node: nodeParam },
     run: guestTraffic,
-    may: requireNodeAudit,
+    checkRights: requireNodeAudit,
   },
   {
     method: 'GET',
     path: '/nodes/{node}/network',
-    rules: { node, type: interfaceType },
+    rules: { node: nodeParam, type: interfaceType },
     run: listInterfaces,
   },
 ];

@@ -1,74 +1,92 @@
 import { randomUUID } from 'node:crypto';
-import { seconds } from '../cluster/clock.ts';
-import { devicesOf } from '../cluster/needs.ts';
-import type { Guest, Volume } from '../cluster/state.ts';
+import { nowInSeconds } from '../cluster/clock.ts';
+import { hostDevicesOf } from '../cluster/needs.ts';
+import type { SimulatedGuest, SimulatedVolume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
 import {
   ApiError,
+  type ApiRoute,
   badParameters,
-  broken,
-  type Call,
-  forbidden,
-  has,
-  label,
-  may,
-  need,
-  needQuorum,
-  on,
-  type Route,
+  guestKindLabel,
+  hasParam,
+  hasPrivilege,
+  isParamOn,
+  permissionDenied,
+  type RouteCall,
   recordEffect,
+  requirePrivileges,
+  requireQuorumToWrite,
+  serverError,
   taskSpec,
 } from './call.ts';
 import { volidIn } from './formats.ts';
-import { configValue, macAddress } from './lxc-create.ts';
-import { startContainer } from './power.ts';
-import { checkArchive, findArchive, needBridges, openArchive, sizeIn } from './restore-archive.ts';
-import { flag, format, integer, node, optional, type Rules, text, vmid } from './verify.ts';
+import { randomMacAddress, storedConfigValue } from './lxc-create.ts';
+import { startGuestAsCaller } from './power.ts';
+import {
+  diskBytesInOptions,
+  findArchive,
+  openArchive,
+  requireArchiveAccess,
+  requireRestoredBridges,
+} from './restore-archive.ts';
+import {
+  flagParam,
+  formatParam,
+  integerParam,
+  nodeParam,
+  optionalParam,
+  type ParamRules,
+  textParam,
+  vmidParam,
+} from './verify.ts';
 
 /** POST /nodes/N/qemu with `archive` restores a VM from a backup (qemu-server 9.1, source). */
 
-const rules: Rules = {
-  node,
-  vmid,
-  archive: optional(text({ maxLength: 255 })),
-  force: flag,
-  unique: flag,
-  start: flag,
-  storage: optional(format('pve-storage-id')),
-  pool: optional(format('pve-poolid')),
-  bwlimit: optional(integer(0)),
-  name: optional(format('dns-name')),
-  description: optional(text({ maxLength: 8192 })),
-  'net[n]': optional(text()),
-  'scsi[n]': optional(text()),
-  'virtio[n]': optional(text()),
-  onboot: flag,
-  protection: flag,
-  tags: optional(format('pve-tag-list')),
+const rules: ParamRules = {
+  node: nodeParam,
+  vmid: vmidParam,
+  archive: optionalParam(textParam({ maxLength: 255 })),
+  force: flagParam,
+  unique: flagParam,
+  start: flagParam,
+  storage: optionalParam(formatParam('pve-storage-id')),
+  pool: optionalParam(formatParam('pve-poolid')),
+  bwlimit: optionalParam(integerParam(0)),
+  name: optionalParam(formatParam('dns-name')),
+  description: optionalParam(textParam({ maxLength: 8192 })),
+  'net[n]': optionalParam(textParam()),
+  'scsi[n]': optionalParam(textParam()),
+  'virtio[n]': optionalParam(textParam()),
+  onboot: flagParam,
+  protection: flagParam,
+  tags: optionalParam(formatParam('pve-tag-list')),
 };
 
 const NOT_SETTINGS = new Set(['node', 'vmid', 'archive', 'force', 'unique', 'start', 'storage', 'pool', 'bwlimit']);
 const DISK_KEY = /^(ide|sata|scsi|virtio|efidisk|tpmstate)\d+$/;
 
-function restoreVm(call: Call): string {
+function restoreVm(call: RouteCall): string {
   const { archive, pool, storage } = call.params;
   const id = Number(call.params.vmid);
   if (archive === undefined) throw new ApiError(501, 'the simulator makes VMs out of backups only');
-  needQuorum(call);
-  if (storage !== undefined) need(call, `/storage/${storage}`, 'Datastore.AllocateSpace');
-  const mayAllocateInPool = pool !== undefined && may(call, `/pool/${pool}`, 'VM.Allocate');
-  if (!may(call, `/vms/${id}`, 'VM.Allocate') && !mayAllocateInPool) throw forbidden();
+  requireQuorumToWrite(call);
+  if (storage !== undefined) requirePrivileges(call, `/storage/${storage}`, 'Datastore.AllocateSpace');
+  const mayAllocateInPool = pool !== undefined && hasPrivilege(call, `/pool/${pool}`, 'VM.Allocate');
+  if (!hasPrivilege(call, `/vms/${id}`, 'VM.Allocate') && !mayAllocateInPool) throw permissionDenied();
   const drive = Object.keys(call.params).find((key) => DISK_KEY.test(key));
   if (drive) throw badParameters({ [drive]: `option conflicts with option 'archive'` });
-  checkArchive(call, archive);
+  requireArchiveAccess(call, archive);
   findArchive(call, archive, call.node.name);
-  if (has(call, 'net0')) need(call, `/vms/${id}`, 'VM.Config.Network');
-  if (has(call, 'onboot') || has(call, 'description')) need(call, `/vms/${id}`, 'VM.Config.Options');
+  if (hasParam(call, 'net0')) requirePrivileges(call, `/vms/${id}`, 'VM.Config.Network');
+  if (hasParam(call, 'onboot') || hasParam(call, 'description'))
+    requirePrivileges(call, `/vms/${id}`, 'VM.Config.Options');
   const errorPrefix = `unable to restore VM ${id} -`;
   const existing = call.state.guests.get(id);
-  if (existing && (!on(call, 'force') || existing.kind !== 'qemu' || existing.node !== call.node.name))
-    throw broken(`${errorPrefix} ${label(existing.kind)} ${id} already exists on node '${existing.node}'`);
-  const guest: Guest = existing ?? {
+  if (existing && (!isParamOn(call, 'force') || existing.kind !== 'qemu' || existing.node !== call.node.name))
+    throw serverError(
+      `${errorPrefix} ${guestKindLabel(existing.kind)} ${id} already exists on node '${existing.node}'`,
+    );
+  const guest: SimulatedGuest = existing ?? {
     vmid: id,
     kind: 'qemu',
     node: call.node.name,
@@ -84,15 +102,20 @@ function restoreVm(call: Call): string {
 }
 
 /** A restore that fails leaves a configuration without disks, lock and notes. */
-async function restoreFromArchive(call: Call, guest: Guest, archive: string, run: TaskRun): Promise<void> {
+async function restoreFromArchive(
+  call: RouteCall,
+  guest: SimulatedGuest,
+  archive: string,
+  run: TaskRun,
+): Promise<void> {
   const { params, world } = call;
-  const allocated: Volume[] = [];
+  const allocated: SimulatedVolume[] = [];
   try {
     await run.pass(0.1, 'locked');
     if (guest.config.protection === 1) throw new Error(`unable to restore VM ${guest.vmid} - protection mode enabled`);
     if (guest.running) throw new Error(`unable to restore VM ${guest.vmid} - vm is running`);
     const { backup, config: archived } = openArchive(call, guest, archive);
-    needBridges(call, archived);
+    requireRestoredBridges(call, archived);
     requireDeviceRights(call, { ...guest, config: archived });
     const archivedDisks = Object.entries(archived).filter(
       ([key, value]) => DISK_KEY.test(key) && !/media=cdrom|backup=0/.test(value),
@@ -109,7 +132,7 @@ async function restoreFromArchive(call: Call, guest: Guest, archive: string, run
     const diskLines: Record<string, string> = {};
     for (const [index, [key, line]] of archivedDisks.entries()) {
       const [oldVolid = '', ...options] = line.split(',');
-      const volume = allocateDisk(call, guest, index, oldVolid, sizeIn(options));
+      const volume = allocateDisk(call, guest, index, oldVolid, diskBytesInOptions(options));
       allocated.push(volume);
       diskLines[key] = [volume.volid, ...options].join(',');
     }
@@ -130,30 +153,36 @@ async function restoreFromArchive(call: Call, guest: Guest, archive: string, run
   }
   if (params.pool !== undefined) call.state.pools.get(params.pool)?.vms.push(guest.vmid);
   recordEffect(call, 'restore', guest.vmid, { node: guest.node });
-  if (on(call, 'start')) await startContainer(call, guest, run);
+  if (isParamOn(call, 'start')) await startGuestAsCaller(call, guest, run);
 }
 
 const MAPPING_KINDS: Readonly<Record<string, string>> = { hostpci: 'pci', usb: 'usb', virtiofs: 'dir' };
 
-function requireDeviceRights(call: Call, archived: Guest): void {
-  for (const { key, mapping } of devicesOf(archived)) {
+function requireDeviceRights(call: RouteCall, archived: SimulatedGuest): void {
+  for (const { key, mapping } of hostDevicesOf(archived)) {
     const kind = MAPPING_KINDS[key.replace(/\d+$/, '')];
     if (kind === undefined) continue;
     if (mapping === undefined) {
       const adjective = kind === 'usb' ? 'real' : 'non-mapped';
       throw new Error(`only root can set '${key}' config for ${adjective} devices`);
     }
-    need(call, `/mapping/${kind}/${mapping}`, 'Mapping.Use');
+    requirePrivileges(call, `/mapping/${kind}/${mapping}`, 'Mapping.Use');
   }
 }
 
 /** Without the parameter `storage`, a disk goes to the storage that it was backed up from. */
-function allocateDisk(call: Call, guest: Guest, index: number, oldVolid: string, size: number): Volume {
+function allocateDisk(
+  call: RouteCall,
+  guest: SimulatedGuest,
+  index: number,
+  oldVolid: string,
+  size: number,
+): SimulatedVolume {
   const id = call.params.storage ?? oldVolid.split(':')[0] ?? 'local';
   const storage = call.state.storages.get(id);
   if (!storage?.content.includes('images'))
     throw new Error(`Content type 'images' is not available on storage '${id}'`);
-  const volume: Volume = {
+  const volume: SimulatedVolume = {
     volid: `${id}:vm-${guest.vmid}-disk-${index}`,
     storage: id,
     vmid: guest.vmid,
@@ -162,7 +191,7 @@ function allocateDisk(call: Call, guest: Guest, index: number, oldVolid: string,
     used: 0,
     made: randomUUID(),
     size,
-    ctime: seconds(call.world.clock),
+    ctime: nowInSeconds(call.world.clock),
   };
   if (!storage.shared) volume.node = guest.node;
   call.world.volumes.push(volume);
@@ -170,23 +199,23 @@ function allocateDisk(call: Call, guest: Guest, index: number, oldVolid: string,
 }
 
 const isNetworkCard = (key: string) => /^net\d+$/.test(key);
-const withNewMac = (line: string) => line.replace(/^(\w+)(=[0-9A-Fa-f:]{17})?(?=,|$)/, `$1=${macAddress()}`);
+const withNewMac = (line: string) => line.replace(/^(\w+)(=[0-9A-Fa-f:]{17})?(?=,|$)/, `$1=${randomMacAddress()}`);
 
 /** The parameters win over the backup, and for a VM also over `unique=1`, which makes new MACs and a new UUID. */
-function mergeConfig(call: Call, archived: Record<string, string>): Guest['config'] {
-  const isUnique = on(call, 'unique');
-  const config: Guest['config'] = {};
+function mergeConfig(call: RouteCall, archived: Record<string, string>): SimulatedGuest['config'] {
+  const isUnique = isParamOn(call, 'unique');
+  const config: SimulatedGuest['config'] = {};
   for (const [key, value] of Object.entries(archived)) {
     if (/^(digest|lock|parent|unused\d+)$/.test(key) || DISK_KEY.test(key)) continue;
     if (isNetworkCard(key)) config[key] = isUnique ? withNewMac(value) : value;
-    else config[key] = configValue(key, value);
+    else config[key] = storedConfigValue(key, value);
   }
   for (const [key, value] of Object.entries(call.params)) {
     if (NOT_SETTINGS.has(key)) continue;
-    config[key] = isNetworkCard(key) ? withNewMac(value) : configValue(key, value);
+    config[key] = isNetworkCard(key) ? withNewMac(value) : storedConfigValue(key, value);
   }
   if (isUnique) config.smbios1 = `uuid=${randomUUID()}`;
   return config;
 }
 
-export const qemuRestoreRoutes: Route[] = [{ method: 'POST', path: '/nodes/{node}/qemu', rules, run: restoreVm }];
+export const qemuRestoreRoutes: ApiRoute[] = [{ method: 'POST', path: '/nodes/{node}/qemu', rules, run: restoreVm }];

@@ -1,20 +1,20 @@
-import type { Guest } from '../cluster/state.ts';
+import type { SimulatedGuest } from '../cluster/state.ts';
 import { guestDigest } from '../cluster/world.ts';
 import {
   ApiError,
-  broken,
-  type Call,
-  guestInTask,
-  guestOf,
-  onGuest,
-  type Route,
+  type ApiRoute,
+  guestPrivilegeCheck,
+  type RouteCall,
   recordEffect,
+  requireGuestInTask,
+  requireGuestOnNode,
+  serverError,
   taskSpec,
 } from './call.ts';
 import { volidIn } from './formats.ts';
-import { needWritableConfig } from './guest.ts';
-import { bytesOf, diskSize } from './guest-rows.ts';
-import { flag, node, optional, text, vmid } from './verify.ts';
+import { requireWritableConfig } from './guest.ts';
+import { configuredDiskBytes, diskSizeToBytes } from './guest-rows.ts';
+import { flagParam, nodeParam, optionalParam, textParam, vmidParam } from './verify.ts';
 
 /** PUT …/resize makes a disk larger, never smaller. A size such as `+1G` is added to the current one. */
 
@@ -24,31 +24,34 @@ const missingKeysError = (...missing: string[]): ApiError =>
     errors: Object.fromEntries(missing.map((key) => [key, 'property is missing and it is not optional'])),
   });
 
-function sizesOf(guest: Guest, { disk = '', size = '' }: Call['params']): { current: number; wanted: number } {
-  const current = diskSize(guest, disk);
-  if (size.startsWith('+')) return { current, wanted: current + bytesOf(size.slice(1)) };
-  return { current, wanted: bytesOf(size) };
+function sizesOf(
+  guest: SimulatedGuest,
+  { disk = '', size = '' }: RouteCall['params'],
+): { current: number; wanted: number } {
+  const current = configuredDiskBytes(guest, disk);
+  if (size.startsWith('+')) return { current, wanted: current + diskSizeToBytes(size.slice(1)) };
+  return { current, wanted: diskSizeToBytes(size) };
 }
 
 /** For a container, everything is checked before there is a task. */
-function resizeContainerDisk(call: Call): string {
-  const guest = guestOf(call, 'lxc');
+function resizeContainerDisk(call: RouteCall): string {
+  const guest = requireGuestOnNode(call, 'lxc');
   const { disk = '', digest } = call.params;
   const { current, wanted } = sizesOf(guest, call.params);
-  if (guest.lock !== undefined) throw broken(`CT is locked (${guest.lock})`);
+  if (guest.lock !== undefined) throw serverError(`CT is locked (${guest.lock})`);
   if (digest !== undefined && digest !== guestDigest(guest))
-    throw broken('detected modified configuration - file changed by other user? Try again.');
+    throw serverError('detected modified configuration - file changed by other user? Try again.');
   if (guest.config[disk] === undefined) throw missingKeysError('mp', 'volume');
-  if (wanted < current) throw broken('unable to shrink disk size');
-  if (wanted === current) throw broken('disk is already at specified size');
+  if (wanted < current) throw serverError('unable to shrink disk size');
+  if (wanted === current) throw serverError('disk is already at specified size');
   return startResizeTask(call, async () => growDisk(call, guest, disk, wanted));
 }
 
 /** For a VM, everything is checked inside the task. The current size is accepted and changes nothing. */
-function resizeVmDisk(call: Call): string {
+function resizeVmDisk(call: RouteCall): string {
   const { disk = '', digest } = call.params;
   return startResizeTask(call, async () => {
-    const guest = guestInTask(call, 'qemu');
+    const guest = requireGuestInTask(call, 'qemu');
     if (digest !== undefined && digest !== guestDigest(guest))
       throw new Error('checksum mismatch (file change by other user?)');
     if (guest.lock !== undefined) throw new Error(`VM is locked (${guest.lock})`);
@@ -59,15 +62,15 @@ function resizeVmDisk(call: Call): string {
   });
 }
 
-function startResizeTask(call: Call, change: () => Promise<void>): string {
+function startResizeTask(call: RouteCall, change: () => Promise<void>): string {
   return call.tasks.start(taskSpec(call, 'resize', String(call.params.vmid)), async (run) => {
     await run.pass(0.4, 'working');
     await change();
   });
 }
 
-function growDisk(call: Call, guest: Guest, disk: string, wanted: number): void {
-  needWritableConfig(call, guest.kind, guest.vmid);
+function growDisk(call: RouteCall, guest: SimulatedGuest, disk: string, wanted: number): void {
+  requireWritableConfig(call, guest.kind, guest.vmid);
   setDiskSize(call, guest, disk, wanted);
   recordEffect(call, 'resize', guest.vmid, { node: guest.node });
 }
@@ -80,7 +83,7 @@ const UNITS = [
 ] as const;
 
 /** Writes a size as Proxmox does: in the largest unit that needs no fraction. */
-export function sizeText(bytes: number): string {
+export function diskSizeText(bytes: number): string {
   for (const [unit, unitBytes] of UNITS) {
     if (bytes > 0 && bytes % unitBytes === 0) return `${bytes / unitBytes}${unit}`;
   }
@@ -88,9 +91,14 @@ export function sizeText(bytes: number): string {
 }
 
 /** Sets the size in the configuration and on the storage. For a container's volume on ZFS that is the quota. */
-export function setDiskSize({ world }: Pick<Call, 'world'>, guest: Guest, disk: string, bytes: number): void {
+export function setDiskSize(
+  { world }: Pick<RouteCall, 'world'>,
+  guest: SimulatedGuest,
+  disk: string,
+  bytes: number,
+): void {
   const line = String(guest.config[disk]);
-  const size = `size=${sizeText(bytes)}`;
+  const size = `size=${diskSizeText(bytes)}`;
   guest.config[disk] = line.includes('size=') ? line.replace(/size=[^,]+/, size) : `${line},${size}`;
   const volid = volidIn(guest.config[disk]);
   const volume = world.volumes.find(
@@ -99,23 +107,23 @@ export function setDiskSize({ world }: Pick<Call, 'world'>, guest: Guest, disk: 
   if (volume) volume.size = bytes;
 }
 
-const size = text({ pattern: /^\+?\d+(?:\.\d+)?[KMGT]?$/ });
-const commonRules = { node, vmid, size, digest: optional(text({ maxLength: 40 })) };
+const size = textParam({ pattern: /^\+?\d+(?:\.\d+)?[KMGT]?$/ });
+const commonRules = { node: nodeParam, vmid: vmidParam, size, digest: optionalParam(textParam({ maxLength: 40 })) };
 const VM_DISK_KEY = /^(?:ide[0-3]|sata[0-5]|scsi(?:[12]?\d|30)|virtio(?:\d|1[0-5])|efidisk0|tpmstate0)$/;
 
-export const resizeRoutes: Route[] = [
+export const resizeRoutes: ApiRoute[] = [
   {
     method: 'PUT',
     path: '/nodes/{node}/lxc/{vmid}/resize',
     run: resizeContainerDisk,
-    may: onGuest('VM.Config.Disk'),
-    rules: { ...commonRules, disk: text({ pattern: /^(?:rootfs|mp\d{1,3})$/ }) },
+    checkRights: guestPrivilegeCheck('VM.Config.Disk'),
+    rules: { ...commonRules, disk: textParam({ pattern: /^(?:rootfs|mp\d{1,3})$/ }) },
   },
   {
     method: 'PUT',
     path: '/nodes/{node}/qemu/{vmid}/resize',
     run: resizeVmDisk,
-    may: onGuest('VM.Config.Disk'),
-    rules: { ...commonRules, disk: text({ pattern: VM_DISK_KEY }), skiplock: flag },
+    checkRights: guestPrivilegeCheck('VM.Config.Disk'),
+    rules: { ...commonRules, disk: textParam({ pattern: VM_DISK_KEY }), skiplock: flagParam },
   },
 ];

@@ -1,8 +1,8 @@
 import type { Simulation } from '../simulation.ts';
-import { ApiError, badParameters, broken, type Call, Paged, type Route } from './call.ts';
-import { normaliseBooleans, verify } from './verify.ts';
+import { ApiError, type ApiRoute, badParameters, PagedRows, type RouteCall, serverError } from './call.ts';
+import { normaliseBooleans, verifyParams } from './verify.ts';
 
-export interface Answer {
+export interface RouterAnswer {
   status: number;
   reason: string;
   /** When this is undefined, the answer has no body at all. */
@@ -12,7 +12,7 @@ export interface Answer {
 }
 
 /** What a route gives instead of data when the answer is a file. */
-export class Bytes {
+export class FileAnswer {
   readonly bytes: Buffer;
   constructor(bytes: Buffer) {
     this.bytes = bytes;
@@ -20,25 +20,25 @@ export class Bytes {
 }
 
 interface RoutePattern {
-  route: Route;
+  route: ApiRoute;
   parts: string[];
 }
 
 const splitPath = (path: string) => path.split('/').filter((part) => part !== '');
 
 /** Finds the route, then checks as Proxmox does: login, method, rights, node, parameters. */
-export class Router {
+export class ApiRouter {
   readonly #routes: RoutePattern[];
   readonly #sim: Simulation;
 
-  constructor(sim: Simulation, routes: Route[]) {
+  constructor(sim: Simulation, routes: ApiRoute[]) {
     this.#sim = sim;
     this.#routes = routes
       .filter((route) => !route.only || route.only === sim.world.pve)
       .map((route) => ({ route, parts: splitPath(route.path) }));
   }
 
-  find(method: string, path: string): { route: Route; params: Record<string, string> } | undefined {
+  find(method: string, path: string): { route: ApiRoute; params: Record<string, string> } | undefined {
     const parts = splitPath(path);
     for (const { route, parts: pattern } of this.#routes) {
       if (route.method !== method || pattern.length !== parts.length) continue;
@@ -60,10 +60,10 @@ export class Router {
     path: string,
     authorization: string | undefined,
     params: Record<string, string>,
-  ): Promise<Answer> {
+  ): Promise<RouterAnswer> {
     try {
       const body = await this.#run(entry, method, path, authorization, params);
-      if (body instanceof Bytes) return { status: 200, reason: 'OK', bytes: body.bytes };
+      if (body instanceof FileAnswer) return { status: 200, reason: 'OK', bytes: body.bytes };
       return { status: 200, reason: 'OK', body };
     } catch (error) {
       if (error instanceof ApiError) return errorAnswer(error);
@@ -81,7 +81,7 @@ export class Router {
     const { world } = this.#sim;
     const found = this.find(method, path);
     let caller = { full: '', user: '' };
-    if (!found?.route.open) caller = this.#sim.login(world.viewFrom(entry), authorization);
+    if (!found?.route.isPublic) caller = this.#sim.login(world.viewFrom(entry), authorization);
     if (!found) throw new ApiError(501, `Method '${method} ${path}' not implemented`);
     for (const [name, value] of Object.entries(found.params)) {
       if (Object.hasOwn(sent, name) && sent[name] !== value) {
@@ -93,7 +93,7 @@ export class Router {
     }
     const { route } = found;
     const params = normaliseBooleans(route.rules, { ...sent, ...found.params });
-    const call: Call = {
+    const call: RouteCall = {
       world,
       tasks: this.#sim.tasks,
       access: this.#sim.access,
@@ -106,24 +106,24 @@ export class Router {
       caller,
       params,
     };
-    route.may?.(call);
+    route.checkRights?.(call);
     this.#proxy(call, found.params['node']);
-    const errors = verify(route.rules, params, world.pve);
+    const errors = verifyParams(route.rules, params, world.pve);
     if (errors.size > 0) throw badParameters(Object.fromEntries(errors));
     const result = await route.run(call);
-    if (result instanceof Bytes) return result;
-    if (!(result instanceof Paged)) return { data: result ?? null };
+    if (result instanceof FileAnswer) return result;
+    if (!(result instanceof PagedRows)) return { data: result ?? null };
     if (result.total === 0) return { data: result.data };
     return { data: result.data, total: result.total };
   }
 
   /** A call whose path names another node is passed on by the entry node, if it can reach it. */
-  #proxy(call: Call, name: string | undefined): void {
+  #proxy(call: RouteCall, name: string | undefined): void {
     if (name === undefined || name === 'localhost' || name === call.entry) return;
     const { world } = this.#sim;
     const target = world.nodes.get(name);
     if (!target) {
-      throw broken(
+      throw serverError(
         `hostname lookup '${name}' failed - failed to get address info for: ${name}: Temporary failure in name resolution`,
       );
     }
@@ -144,7 +144,7 @@ function decodeSegment(segment: string): string {
 }
 
 /** The reason phrase is the first line of the message; the body has all of it. */
-export function errorAnswer(error: ApiError): Answer {
+export function errorAnswer(error: ApiError): RouterAnswer {
   const reason = (error.message.split('\n')[0] ?? '').replace(/[^\t\x20-\x7e\x80-\xff]/g, '?');
   if (error.bare) return { status: error.status, reason };
   let { message } = error;

@@ -1,9 +1,9 @@
-import { seconds } from '../cluster/clock.ts';
-import { replicatable, stateOn } from '../cluster/replication.ts';
-import type { Guest, ReplicationJob, Snapshot } from '../cluster/state.ts';
+import { nowInSeconds } from '../cluster/clock.ts';
+import { replicatableVolumes, replicationStateOn } from '../cluster/replication.ts';
+import type { SimulatedGuest, SimulatedReplicationJob, SimulatedSnapshot } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
 import { haltGuest } from '../cluster/world.ts';
-import { type Call, label, on, recordEffect } from './call.ts';
+import { guestKindLabel, isParamOn, type RouteCall, recordEffect } from './call.ts';
 import { volidIn } from './formats.ts';
 
 /**
@@ -14,7 +14,7 @@ import { volidIn } from './formats.ts';
 const snapshotStorages = new Set(['zfspool', 'btrfs', 'rbd', 'lvmthin']);
 
 /** Every disk with its key and volume. CD drives do not count. */
-function disksOf(guest: Guest): (readonly [key: string, volid: string])[] {
+function disksOf(guest: SimulatedGuest): (readonly [key: string, volid: string])[] {
   return Object.entries(guest.config)
     .filter(
       ([key, value]) => /^(rootfs|(mp|scsi|virtio|sata|ide)\d+|efidisk0)$/.test(key) && !/media=cdrom/.test(`${value}`),
@@ -22,38 +22,43 @@ function disksOf(guest: Guest): (readonly [key: string, volid: string])[] {
     .map(([key, value]) => [key, volidIn(value)] as const);
 }
 
-const storageType = (call: Call, volid: string): string | undefined =>
+const storageType = (call: RouteCall, volid: string): string | undefined =>
   call.state.storages.get(volid.split(':')[0] ?? '')?.type;
 
 /**
  * Every disk must support snapshots. vzdump sets `onlyBackedUp`, since it asks only about the mount points that it
  * takes.
  */
-export const canSnapshot = (call: Call, guest: Guest, onlyBackedUp = false): boolean =>
+export const canSnapshot = (call: RouteCall, guest: SimulatedGuest, onlyBackedUp = false): boolean =>
   disksOf(guest)
     .filter(([key]) => !onlyBackedUp || !key.startsWith('mp') || /(?:^|,)backup=1/.test(String(guest.config[key])))
     .every(([, volid]) => volid.endsWith('.qcow2') || snapshotStorages.has(storageType(call, volid) ?? ''));
 
-function zfsDisks(call: Call, guest: Guest): string[] {
+function zfsDisks(call: RouteCall, guest: SimulatedGuest): string[] {
   const volids = disksOf(guest).map(([, volid]) => volid);
   return volids.filter((volid) => storageType(call, volid) === 'zfspool');
 }
 
-function requireSnapshot(guest: Guest, name: string): Snapshot {
+function requireSnapshot(guest: SimulatedGuest, name: string): SimulatedSnapshot {
   const snapshot = guest.snapshots.find((each) => each.name === name);
   if (!snapshot) throw new Error(`snapshot '${name}' does not exist`);
   return snapshot;
 }
 
-function checkLock(guest: Guest): void {
-  if (guest.lock !== undefined) throw new Error(`${label(guest.kind)} is locked (${guest.lock})`);
+function checkLock(guest: SimulatedGuest): void {
+  if (guest.lock !== undefined) throw new Error(`${guestKindLabel(guest.kind)} is locked (${guest.lock})`);
 }
 
-function recordSnapshotEffect(call: Call, kind: string, guest: Guest, name: string, run: TaskRun): void {
+function recordSnapshotEffect(call: RouteCall, kind: string, guest: SimulatedGuest, name: string, run: TaskRun): void {
   recordEffect(call, kind, `${guest.vmid}/${name}`, { node: guest.node, upid: run.upid });
 }
 
-export async function createSnapshot(call: Call, guest: Guest, name: string, run: TaskRun): Promise<void> {
+export async function createSnapshot(
+  call: RouteCall,
+  guest: SimulatedGuest,
+  name: string,
+  run: TaskRun,
+): Promise<void> {
   await run.pass(0.1, 'working');
   if (guest.template) throw new Error(`you can't take a snapshot if it's a template`);
   checkLock(guest);
@@ -61,15 +66,15 @@ export async function createSnapshot(call: Call, guest: Guest, name: string, run
   if (!canSnapshot(call, guest)) throw new Error('snapshot feature is not available');
   let { description = '' } = call.params;
   if (description !== '' && !description.endsWith('\n')) description += '\n';
-  const snapshot: Snapshot = {
+  const snapshot: SimulatedSnapshot = {
     name,
     description,
-    snaptime: seconds(call.world.clock),
+    snaptime: nowInSeconds(call.world.clock),
     snapstate: 'prepare',
     config: { ...guest.config, description },
   };
   if (guest.parent !== undefined) snapshot.parent = guest.parent;
-  if (on(call, 'vmstate') && guest.running) snapshot.vmstate = true;
+  if (isParamOn(call, 'vmstate') && guest.running) snapshot.vmstate = true;
   guest.lock = 'snapshot';
   guest.snapshots.push(snapshot);
   try {
@@ -88,29 +93,40 @@ export async function createSnapshot(call: Call, guest: Guest, name: string, run
   await run.pass(0.1, 'committed');
 }
 
-const replicationJobsOf = (call: Call, guest: Guest): ReplicationJob[] =>
+const replicationJobsOf = (call: RouteCall, guest: SimulatedGuest): SimulatedReplicationJob[] =>
   [...call.state.jobs.values()].filter((job) => job.guest === guest.vmid && !job.removeJob);
 
 /** Replication holds the same lock while it runs; Proxmox waits ten seconds for it. */
-async function waitForReplication(call: Call, guest: Guest, run: TaskRun, complaint: string): Promise<void> {
+async function waitForReplication(
+  call: RouteCall,
+  guest: SimulatedGuest,
+  run: TaskRun,
+  complaint: string,
+): Promise<void> {
   const isReplicating = () =>
-    replicationJobsOf(call, guest).some((job) => stateOn(call.node, job.id).runningSince !== undefined);
+    replicationJobsOf(call, guest).some((job) => replicationStateOn(call.node, job.id).runningSince !== undefined);
   if (!isReplicating()) return;
   await run.pass(2, 'waiting');
   if (isReplicating()) throw new Error(complaint);
 }
 
 /** A job without a snapshot of its own on the disk may need this one as the base of its next run. */
-function checkNotReplicationBase(call: Call, guest: Guest, name: string): void {
-  if (replicationJobsOf(call, guest).length === 0 || replicatable(call.world, call.state, guest).length === 0) return;
+function checkNotReplicationBase(call: RouteCall, guest: SimulatedGuest, name: string): void {
+  if (replicationJobsOf(call, guest).length === 0 || replicatableVolumes(call.world, call.state, guest).length === 0)
+    return;
   for (const job of replicationJobsOf(call, guest)) {
-    const { lastSync, lostBase } = stateOn(call.node, job.id);
+    const { lastSync, lostBase } = replicationStateOn(call.node, job.id);
     if (lastSync === 0 || lostBase)
       throw new Error(`snapshot '${name}' needed by replication job '${job.id}' - run replication first`);
   }
 }
 
-export async function deleteSnapshot(call: Call, guest: Guest, name: string, run: TaskRun): Promise<void> {
+export async function deleteSnapshot(
+  call: RouteCall,
+  guest: SimulatedGuest,
+  name: string,
+  run: TaskRun,
+): Promise<void> {
   await run.pass(0.1, 'working');
   const force = call.params.force === '1';
   if (!force)
@@ -132,7 +148,7 @@ export async function deleteSnapshot(call: Call, guest: Guest, name: string, run
  * ZFS can roll back only to the newest snapshot. Newer snapshots of replication are removed first, and any other
  * newer one prevents the rollback.
  */
-function prepareZfsRollback(call: Call, guest: Guest, wanted: Snapshot, run: TaskRun): void {
+function prepareZfsRollback(call: RouteCall, guest: SimulatedGuest, wanted: SimulatedSnapshot, run: TaskRun): void {
   const volumes = zfsDisks(call, guest);
   if (volumes.length === 0) return;
   const newer = guest.snapshots.slice(guest.snapshots.indexOf(wanted) + 1);
@@ -141,7 +157,7 @@ function prepareZfsRollback(call: Call, guest: Guest, wanted: Snapshot, run: Tas
     throw new Error(`can't rollback, '${wanted.name}' is not most recent snapshot on '${volumes[0]}'`);
   let removed = false;
   for (const job of replicationJobsOf(call, guest)) {
-    const state = stateOn(call.node, job.id);
+    const state = replicationStateOn(call.node, job.id);
     if (state.lastSync < wanted.snaptime || state.lostBase) continue;
     for (const volid of volumes)
       run.log(`WARN: removing replication snapshot '${volid}@__replicate_${job.id}_${state.lastSync}__'`);
@@ -151,7 +167,12 @@ function prepareZfsRollback(call: Call, guest: Guest, wanted: Snapshot, run: Tas
   if (removed) run.log(`WARN: you shouldn't remove '${wanted.name}' before running the next replication!`);
 }
 
-export async function rollBack(call: Call, guest: Guest, name: string, run: TaskRun): Promise<void> {
+export async function rollBackToSnapshot(
+  call: RouteCall,
+  guest: SimulatedGuest,
+  name: string,
+  run: TaskRun,
+): Promise<void> {
   await run.pass(0.1, 'working');
   const lockFile = `/var/lock/pve-manager/pve-migrate-${guest.vmid}`;
   await waitForReplication(call, guest, run, `can't lock file '${lockFile}' - got timeout`);

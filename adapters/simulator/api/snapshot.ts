@@ -1,25 +1,25 @@
-import type { Guest } from '../cluster/state.ts';
+import type { SimulatedGuest } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
 import { guestDigest } from '../cluster/world.ts';
 import {
+  type ApiRoute,
   type ApiRow,
-  broken,
-  type Call,
-  guestInTask,
-  guestOf,
-  needAny,
-  onGuest,
-  type Route,
+  guestPrivilegeCheck,
+  type RouteCall,
+  requireAnyPrivilege,
+  requireGuestInTask,
+  requireGuestOnNode,
+  serverError,
   taskSpec,
 } from './call.ts';
-import { needWritableConfig } from './guest.ts';
-import { canSnapshot, createSnapshot, deleteSnapshot, rollBack } from './snapshot-work.ts';
-import { flag, format, node, oneOf, optional, text, vmid } from './verify.ts';
+import { requireWritableConfig } from './guest.ts';
+import { canSnapshot, createSnapshot, deleteSnapshot, rollBackToSnapshot } from './snapshot-work.ts';
+import { enumParam, flagParam, formatParam, nodeParam, optionalParam, textParam, vmidParam } from './verify.ts';
 
 /** The routes of snapshots. Their failures show up in the task, not in the answer. */
 
-function listSnapshots(call: Call, kind: Guest['kind']): unknown[] {
-  const guest = guestOf(call, kind);
+function listSnapshots(call: RouteCall, kind: SimulatedGuest['kind']): unknown[] {
+  const guest = requireGuestOnNode(call, kind);
   const rows = guest.snapshots.map(({ config: _config, vmstate, snapstate, ...fields }) => {
     const row: ApiRow = { ...fields, snapstate };
     if (kind === 'qemu') row.vmstate = vmstate ? 1 : 0;
@@ -35,35 +35,35 @@ function listSnapshots(call: Call, kind: Guest['kind']): unknown[] {
   return [...rows, current];
 }
 
-type SnapshotWork = (call: Call, guest: Guest, name: string, run: TaskRun) => Promise<void>;
+type SnapshotWork = (call: RouteCall, guest: SimulatedGuest, name: string, run: TaskRun) => Promise<void>;
 
 /** Starts the task; everything that can go wrong with a snapshot goes wrong in there, a missing guest included. */
-function startSnapshotTask(call: Call, kind: Guest['kind'], verb: string, work: SnapshotWork): string {
+function startSnapshotTask(call: RouteCall, kind: SimulatedGuest['kind'], verb: string, work: SnapshotWork): string {
   const { vmid = '', snapname = '' } = call.params;
   const prefix = kind === 'lxc' ? 'vz' : 'qm';
   return call.tasks.start(taskSpec(call, `${prefix}${verb}`, vmid), async (run) => {
-    const guest = guestInTask(call, kind);
-    needWritableConfig(call, kind, guest.vmid);
+    const guest = requireGuestInTask(call, kind);
+    requireWritableConfig(call, kind, guest.vmid);
     await work(call, guest, snapname, run);
   });
 }
 
-function startCreate(call: Call, kind: Guest['kind']): string {
+function startCreate(call: RouteCall, kind: SimulatedGuest['kind']): string {
   const { snapname: name = '' } = call.params;
   if (name === 'current' || (kind === 'lxc' && name === 'vzdump'))
-    throw broken(`unable to use snapshot name '${name}' (reserved name)`);
-  if (kind === 'qemu') guestOf(call, kind);
+    throw serverError(`unable to use snapshot name '${name}' (reserved name)`);
+  if (kind === 'qemu') requireGuestOnNode(call, kind);
   return startSnapshotTask(call, kind, 'snapshot', createSnapshot);
 }
 
-const hasLocalImages = (call: Call, guest: Guest): boolean =>
+const hasLocalImages = (call: RouteCall, guest: SimulatedGuest): boolean =>
   call.world.volumes.some(
     ({ vmid, node, content }) => vmid === guest.vmid && node !== undefined && content === 'images',
   );
 
 /** A linked clone needs a template; a full copy is always possible. */
-function getFeature(call: Call, kind: Guest['kind']): unknown {
-  const guest = guestOf(call, kind);
+function getFeature(call: RouteCall, kind: SimulatedGuest['kind']): unknown {
+  const guest = requireGuestOnNode(call, kind);
   const snapshot = canSnapshot(call, guest);
   const features = { snapshot, clone: snapshot && guest.template, copy: true };
   const hasFeature = Number(features[call.params.feature as keyof typeof features]);
@@ -72,55 +72,63 @@ function getFeature(call: Call, kind: Guest['kind']): unknown {
   return { hasFeature, nodes: [...call.world.nodes.keys()] };
 }
 
-function snapshotConfig(call: Call, kind: Guest['kind']): unknown {
-  const guest = guestOf(call, kind);
+function snapshotConfig(call: RouteCall, kind: SimulatedGuest['kind']): unknown {
+  const guest = requireGuestOnNode(call, kind);
   const snapshot = guest.snapshots.find((each) => each.name === call.params.snapname);
-  if (!snapshot) throw broken(`snapshot '${call.params.snapname}' does not exist`);
+  if (!snapshot) throw serverError(`snapshot '${call.params.snapname}' does not exist`);
   return { ...snapshot.config, snaptime: snapshot.snaptime };
 }
 
-const ids = { node, vmid };
-const snapname = format('pve-configid', { maxLength: 40 });
+const ids = { node: nodeParam, vmid: vmidParam };
+const snapname = formatParam('pve-configid', { maxLength: 40 });
 const snapshotIds = { ...ids, snapname };
-const createRules = { ...snapshotIds, description: optional(text()) };
+const createRules = { ...snapshotIds, description: optionalParam(textParam()) };
 
-export const snapshotRoutes: Route[] = (['lxc', 'qemu'] as const).flatMap((kind): Route[] => {
+export const snapshotRoutes: ApiRoute[] = (['lxc', 'qemu'] as const).flatMap((kind): ApiRoute[] => {
   const path = `/nodes/{node}/${kind}/{vmid}/snapshot`;
   return [
-    { method: 'GET', path, rules: ids, may: onGuest('VM.Audit'), run: (call) => listSnapshots(call, kind) },
+    {
+      method: 'GET',
+      path,
+      rules: ids,
+      checkRights: guestPrivilegeCheck('VM.Audit'),
+      run: (call) => listSnapshots(call, kind),
+    },
     {
       method: 'POST',
       path,
-      rules: kind === 'lxc' ? createRules : { ...createRules, vmstate: flag },
-      may: onGuest('VM.Snapshot'),
+      rules: kind === 'lxc' ? createRules : { ...createRules, vmstate: flagParam },
+      checkRights: guestPrivilegeCheck('VM.Snapshot'),
       run: (call) => startCreate(call, kind),
     },
     {
       method: 'DELETE',
       path: `${path}/{snapname}`,
-      rules: { ...snapshotIds, force: flag },
-      may: onGuest('VM.Snapshot'),
+      rules: { ...snapshotIds, force: flagParam },
+      checkRights: guestPrivilegeCheck('VM.Snapshot'),
       run: (call) => startSnapshotTask(call, kind, 'delsnapshot', deleteSnapshot),
     },
     {
       method: 'GET',
       path: `${path}/{snapname}/config`,
       rules: snapshotIds,
-      may: (call) => needAny(call, `/vms/${call.params.vmid}`, 'VM.Snapshot', 'VM.Snapshot.Rollback', 'VM.Audit'),
+      checkRights: (call) =>
+        requireAnyPrivilege(call, `/vms/${call.params.vmid}`, 'VM.Snapshot', 'VM.Snapshot.Rollback', 'VM.Audit'),
       run: (call) => snapshotConfig(call, kind),
     },
     {
       method: 'POST',
       path: `${path}/{snapname}/rollback`,
-      rules: { ...snapshotIds, start: flag },
-      may: (call) => needAny(call, `/vms/${call.params.vmid}`, 'VM.Snapshot', 'VM.Snapshot.Rollback'),
-      run: (call) => startSnapshotTask(call, kind, 'rollback', rollBack),
+      rules: { ...snapshotIds, start: flagParam },
+      checkRights: (call) =>
+        requireAnyPrivilege(call, `/vms/${call.params.vmid}`, 'VM.Snapshot', 'VM.Snapshot.Rollback'),
+      run: (call) => startSnapshotTask(call, kind, 'rollback', rollBackToSnapshot),
     },
     {
       method: 'GET',
       path: `/nodes/{node}/${kind}/{vmid}/feature`,
-      rules: { ...ids, feature: oneOf('snapshot', 'clone', 'copy'), snapname: optional(snapname) },
-      may: onGuest('VM.Audit'),
+      rules: { ...ids, feature: enumParam('snapshot', 'clone', 'copy'), snapname: optionalParam(snapname) },
+      checkRights: guestPrivilegeCheck('VM.Audit'),
       run: (call) => getFeature(call, kind),
     },
   ];

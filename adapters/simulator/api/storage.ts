@@ -1,37 +1,47 @@
-import type { Storage, Volume } from '../cluster/state.ts';
+import type { SimulatedStorage, SimulatedVolume } from '../cluster/state.ts';
 import { digestOf } from '../cluster/world.ts';
 import { datasetOf } from '../cluster/zfs.ts';
 import {
   ApiError,
+  type ApiRoute,
   type ApiRow,
-  broken,
-  type Call,
-  may,
-  need,
-  needAny,
-  type Route,
+  hasPrivilege,
+  type RouteCall,
+  requireAnyPrivilege,
+  requirePrivileges,
   requireStorageOnNode,
+  serverError,
 } from './call.ts';
 import { splitList } from './formats.ts';
-import { flag, format, integer, node, optional, type Rule, text, vmid } from './verify.ts';
+import {
+  flagParam,
+  formatParam,
+  integerParam,
+  nodeParam,
+  optionalParam,
+  type ParamRule,
+  textParam,
+  vmidParam,
+} from './verify.ts';
 
-const maySeeStorage = (call: Call, id: string) =>
-  may(call, `/storage/${id}`, 'Datastore.Audit') || may(call, `/storage/${id}`, 'Datastore.AllocateSpace');
+const maySeeStorage = (call: RouteCall, id: string) =>
+  hasPrivilege(call, `/storage/${id}`, 'Datastore.Audit') ||
+  hasPrivilege(call, `/storage/${id}`, 'Datastore.AllocateSpace');
 
-function usageRow(call: Call, storage: Storage) {
+function usageRow(call: RouteCall, storage: SimulatedStorage) {
   const settings = { type: storage.type, content: storage.content.join(','), shared: Number(storage.shared) };
   if (storage.offline) return { ...settings, active: 0, enabled: 1, total: 0, used: 0, avail: 0 };
   const used = call.world.used(call.node.name, storage);
   return { ...settings, active: 1, enabled: 1, total: storage.total, used, avail: storage.total - used };
 }
 
-function matchesFilters(storage: Storage, { storage: id, content, target }: Call['params']): boolean {
+function matchesFilters(storage: SimulatedStorage, { storage: id, content, target }: RouteCall['params']): boolean {
   if (id !== undefined && storage.id !== id) return false;
   if (content !== undefined && !splitList(content).some((type) => storage.content.includes(type))) return false;
   return target === undefined || !storage.nodes || storage.nodes.includes(target);
 }
 
-function listStorages(call: Call): ApiRow[] {
+function listStorages(call: RouteCall): ApiRow[] {
   const storages = call.world
     .storagesOf(call.node.name, call.state)
     .filter((storage) => maySeeStorage(call, storage.id) && matchesFilters(storage, call.params));
@@ -42,25 +52,26 @@ function listStorages(call: Call): ApiRow[] {
   });
 }
 
-const requestedStorage = (call: Call): Storage => requireStorageOnNode(call, call.params.storage as string);
+const requestedStorage = (call: RouteCall): SimulatedStorage =>
+  requireStorageOnNode(call, call.params.storage as string);
 
 /**
  * A backup needs rights on its guest, and a snippet the right to manage the storage. Lists leave out what the caller
  * may not read.
  */
-function mayReadVolume(call: Call, storage: Storage, volume: Volume): boolean {
-  if (may(call, `/storage/${storage.id}`, 'Datastore.Allocate')) return true;
+function mayReadVolume(call: RouteCall, storage: SimulatedStorage, volume: SimulatedVolume): boolean {
+  if (hasPrivilege(call, `/storage/${storage.id}`, 'Datastore.Allocate')) return true;
   if (volume.content === 'snippets') return false;
   if (volume.content === 'backup') {
-    const mayWrite = may(call, `/storage/${storage.id}`, 'Datastore.AllocateSpace');
-    return volume.vmid !== undefined && may(call, `/vms/${volume.vmid}`, 'VM.Backup') && mayWrite;
+    const mayWrite = hasPrivilege(call, `/storage/${storage.id}`, 'Datastore.AllocateSpace');
+    return volume.vmid !== undefined && hasPrivilege(call, `/vms/${volume.vmid}`, 'VM.Backup') && mayWrite;
   }
-  return may(call, `/storage/${storage.id}`, 'Datastore.Audit');
+  return hasPrivilege(call, `/storage/${storage.id}`, 'Datastore.Audit');
 }
 
-function listContent(call: Call): unknown[] {
+function listContent(call: RouteCall): unknown[] {
   const storage = requestedStorage(call);
-  if (storage.offline) throw broken(`storage '${storage.id}' is not online`);
+  if (storage.offline) throw serverError(`storage '${storage.id}' is not online`);
   return call.world
     .volumesOn(call.node.name, storage.id)
     .filter((volume) => call.params.content === undefined || volume.content === call.params.content)
@@ -69,7 +80,7 @@ function listContent(call: Call): unknown[] {
     .map(volumeRow);
 }
 
-function volumeRow(volume: Volume): ApiRow {
+function volumeRow(volume: SimulatedVolume): ApiRow {
   const { volid, content, format, size, ctime, vmid } = volume;
   const row: ApiRow = { volid, content, format, size, ctime, vmid };
   if (content === 'backup') row.subtype = /-lxc-|backup\/ct\//.test(volid) ? 'lxc' : 'qemu';
@@ -82,14 +93,14 @@ function volumeRow(volume: Volume): ApiRow {
  * A caller who may back up a guest may delete its backups. Only the task looks whether the file is there or
  * protected.
  */
-function deleteBackup(call: Call): string {
+function deleteBackup(call: RouteCall): string {
   const storage = requestedStorage(call);
   const { volume: volumeName = '' } = call.params;
   const volid = volumeName.startsWith(`${storage.id}:`) ? volumeName : `${storage.id}:${volumeName}`;
   const owner = /:backup\/(?:vzdump-(?:lxc|qemu)-|(?:ct|vm)\/)(\d+)/.exec(volid)?.[1];
   if (owner === undefined) throw new ApiError(501, 'Deleting other volumes than backups is not implemented');
-  need(call, `/storage/${storage.id}`, 'Datastore.AllocateSpace');
-  need(call, `/vms/${owner}`, 'VM.Backup');
+  requirePrivileges(call, `/storage/${storage.id}`, 'Datastore.AllocateSpace');
+  requirePrivileges(call, `/vms/${owner}`, 'VM.Backup');
   const { caller, node: here, tasks, world } = call;
   return tasks.start({ node: here.name, type: 'imgdel', id: `${owner}@${storage.id}`, caller }, async (run) => {
     await run.pass(0.5, 'delete');
@@ -101,13 +112,13 @@ function deleteBackup(call: Call): string {
   });
 }
 
-function listStorageConfig(call: Call): ApiRow[] {
+function listStorageConfig(call: RouteCall): ApiRow[] {
   const storages = [...call.state.storages.values()];
   const digest = digestOf(storages);
   return storages.filter((storage) => maySeeStorage(call, storage.id)).map((storage) => configRow(storage, digest));
 }
 
-function configRow(storage: Storage, digest: string): ApiRow {
+function configRow(storage: SimulatedStorage, digest: string): ApiRow {
   const row: ApiRow = { storage: storage.id, type: storage.type, content: storage.content.join(','), digest };
   if (storage.path) row.path = storage.path;
   if (storage.type === 'zfspool') row.pool = datasetOf(storage);
@@ -117,9 +128,9 @@ function configRow(storage: Storage, digest: string): ApiRow {
   return row;
 }
 
-const ids = { node, storage: format('pve-storage-id') };
-const requireStorageAudit = (call: Call) =>
-  needAny(call, `/storage/${call.params.storage}`, 'Datastore.Audit', 'Datastore.AllocateSpace');
+const ids = { node: nodeParam, storage: formatParam('pve-storage-id') };
+const requireStorageAudit = (call: RouteCall) =>
+  requireAnyPrivilege(call, `/storage/${call.params.storage}`, 'Datastore.Audit', 'Datastore.AllocateSpace');
 const STORAGE_TYPES = [
   'btrfs',
   'cephfs',
@@ -137,45 +148,50 @@ const STORAGE_TYPES = [
   'zfs',
   'zfspool',
 ];
-const storageType: Rule = {
+const storageType: ParamRule = {
   type: 'string',
   optional: true,
   valuesIn: { '8.4': STORAGE_TYPES, '9.2': STORAGE_TYPES.filter((each) => each !== 'glusterfs') },
 };
 
-export const storageRoutes: Route[] = [
+export const storageRoutes: ApiRoute[] = [
   {
     method: 'GET',
     path: '/nodes/{node}/storage',
     run: listStorages,
     rules: {
-      node,
-      content: optional(format('pve-storage-content-list')),
-      storage: optional(format('pve-storage-id')),
-      target: optional(node),
-      enabled: flag,
-      format: flag,
+      node: nodeParam,
+      content: optionalParam(formatParam('pve-storage-content-list')),
+      storage: optionalParam(formatParam('pve-storage-id')),
+      target: optionalParam(nodeParam),
+      enabled: flagParam,
+      format: flagParam,
     },
   },
   {
     method: 'GET',
     path: '/nodes/{node}/storage/{storage}/content',
     run: listContent,
-    may: requireStorageAudit,
-    rules: { ...ids, content: optional(format('pve-storage-content')), vmid: optional(vmid) },
+    checkRights: requireStorageAudit,
+    rules: { ...ids, content: optionalParam(formatParam('pve-storage-content')), vmid: optionalParam(vmidParam) },
   },
   {
     method: 'DELETE',
     path: '/nodes/{node}/storage/{storage}/content/{volume}',
     run: deleteBackup,
-    rules: { node, storage: optional(format('pve-storage-id')), volume: text(), delay: optional(integer(1, 30)) },
+    rules: {
+      node: nodeParam,
+      storage: optionalParam(formatParam('pve-storage-id')),
+      volume: textParam(),
+      delay: optionalParam(integerParam(1, 30)),
+    },
   },
   {
     method: 'GET',
     path: '/nodes/{node}/storage/{storage}/status',
     rules: ids,
     run: (call) => usageRow(call, requestedStorage(call)),
-    may: requireStorageAudit,
+    checkRights: requireStorageAudit,
   },
   { method: 'GET', path: '/storage', rules: { type: storageType }, run: listStorageConfig },
 ];

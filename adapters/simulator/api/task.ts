@@ -1,12 +1,29 @@
-import type { Task } from '../cluster/types.ts';
-import { badParameters, type Call, forbidden, may, Paged, pageOfLog, type Route } from './call.ts';
+import type { SimulatedTask } from '../cluster/types.ts';
+import {
+  type ApiRoute,
+  badParameters,
+  hasPrivilege,
+  PagedRows,
+  pageOfLog,
+  permissionDenied,
+  type RouteCall,
+} from './call.ts';
 import { splitList } from './formats.ts';
-import { flag, format, integer, node, oneOf, optional, text, vmid } from './verify.ts';
+import {
+  enumParam,
+  flagParam,
+  formatParam,
+  integerParam,
+  nodeParam,
+  optionalParam,
+  textParam,
+  vmidParam,
+} from './verify.ts';
 
 const UPID_PATTERN =
   /^UPID:[a-zA-Z0-9](?:[a-zA-Z0-9-]*[a-zA-Z0-9])?:[0-9A-Fa-f]{8}:[0-9A-Fa-f]{8,9}:[0-9A-Fa-f]{8}:[^:\s]+:[^:\s]*:[^:\s]+:$/;
 
-export const taskRow = (task: Task) => ({
+export const taskRow = (task: SimulatedTask) => ({
   upid: task.upid,
   node: task.node,
   pid: task.pid,
@@ -21,21 +38,21 @@ export const taskRow = (task: Task) => ({
 });
 
 /** A token's own tasks are those it started itself; a user's own include those of all their tokens. */
-function isOwnTask(call: Call, task: Task): boolean {
+function isOwnTask(call: RouteCall, task: SimulatedTask): boolean {
   if (task.user !== call.caller.user) return false;
   return call.caller.tokenid === undefined || task.tokenid === call.caller.tokenid;
 }
 
-const mayAuditNode = (call: Call) => may(call, `/nodes/${call.node.name}`, 'Sys.Audit');
+const mayAuditNode = (call: RouteCall) => hasPrivilege(call, `/nodes/${call.node.name}`, 'Sys.Audit');
 
-const statusClass = (task: Task): string => {
+const statusClass = (task: SimulatedTask): string => {
   if (task.exitstatus === 'OK') return 'ok';
   if (task.exitstatus?.startsWith('WARNINGS: ')) return 'warning';
   return task.exitstatus === 'unexpected status' ? 'unknown' : 'error';
 };
 
 /** Running tasks are shown only with `source=active` or `all`: the default is the archive. */
-function matchesFilters(task: Task, params: Call['params']): boolean {
+function matchesFilters(task: SimulatedTask, params: RouteCall['params']): boolean {
   const { source = 'archive', vmid, typefilter, userfilter, since, until, errors, statusfilter } = params;
   const isRunning = task.status === 'running';
   if (source === 'archive' && isRunning) return false;
@@ -50,16 +67,16 @@ function matchesFilters(task: Task, params: Call['params']): boolean {
   return !isRunning && splitList(statusfilter.toLowerCase()).includes(statusClass(task));
 }
 
-function listTasks(call: Call): Paged {
+function listTasks(call: RouteCall): PagedRows {
   const seesAll = mayAuditNode(call);
   const visibleTasks = call.tasks.of(call.node.name).filter((task) => seesAll || isOwnTask(call, task));
   const tasks = visibleTasks.filter((task) => matchesFilters(task, call.params));
   const start = Number(call.params.start ?? 0);
   const limit = Number(call.params.limit ?? 50);
-  return new Paged(tasks.slice(start, start + limit).map(taskRow), tasks.length);
+  return new PagedRows(tasks.slice(start, start + limit).map(taskRow), tasks.length);
 }
 
-function requireTask(call: Call): Task {
+function requireTask(call: RouteCall): SimulatedTask {
   const upid = call.params.upid ?? '';
   if (!UPID_PATTERN.test(upid)) throw badParameters({ upid: 'unable to parse worker upid' });
   const task = call.tasks.of(call.node.name).find((each) => each.upid === upid);
@@ -67,12 +84,12 @@ function requireTask(call: Call): Task {
   const user = fields[7] ?? '';
   const isOwn =
     user === call.caller.full || (call.caller.tokenid === undefined && user.startsWith(`${call.caller.user}!`));
-  if (!isOwn && !mayAuditNode(call)) throw forbidden(`/nodes/${call.node.name}, Sys.Audit`);
+  if (!isOwn && !mayAuditNode(call)) throw permissionDenied(`/nodes/${call.node.name}, Sys.Audit`);
   if (!task) throw badParameters({ upid: 'no such task' });
   return task;
 }
 
-function getStatus(call: Call): unknown {
+function getStatus(call: RouteCall): unknown {
   const task = requireTask(call);
   const { status: _status, endtime: _endtime, ...row } = taskRow(task);
   if (task.status === 'running') return { ...row, status: task.status };
@@ -80,40 +97,40 @@ function getStatus(call: Call): unknown {
 }
 
 /** Proxmox answers an empty log with the one line `no content`. */
-function getLog(call: Call): Paged {
+function getLog(call: RouteCall): PagedRows {
   const task = requireTask(call);
   const lines = task.log.length > 0 ? task.log : ['no content'];
   return pageOfLog(call, lines);
 }
 
-function stopTask(call: Call): null {
+function stopTask(call: RouteCall): null {
   const task = requireTask(call);
   const isOwn = isOwnTask(call, task);
-  if (!isOwn && !may(call, `/nodes/${call.node.name}`, 'Sys.Modify'))
-    throw forbidden(`/nodes/${call.node.name}, Sys.Modify`);
+  if (!isOwn && !hasPrivilege(call, `/nodes/${call.node.name}`, 'Sys.Modify'))
+    throw permissionDenied(`/nodes/${call.node.name}, Sys.Modify`);
   call.tasks.interrupt(task.upid);
   return null;
 }
 
-const taskIds = { node, upid: text() };
+const taskIds = { node: nodeParam, upid: textParam() };
 
-export const taskRoutes: Route[] = [
+export const taskRoutes: ApiRoute[] = [
   {
     method: 'GET',
     path: '/nodes/{node}/tasks',
     run: listTasks,
     rules: {
-      node,
-      start: optional(integer(0)),
-      limit: optional(integer(0)),
-      since: optional(integer()),
-      until: optional(integer()),
-      source: optional(oneOf('archive', 'active', 'all')),
-      vmid: optional(vmid),
-      typefilter: optional(text()),
-      userfilter: optional(text()),
-      statusfilter: optional(format('pve-task-status-type-list')),
-      errors: flag,
+      node: nodeParam,
+      start: optionalParam(integerParam(0)),
+      limit: optionalParam(integerParam(0)),
+      since: optionalParam(integerParam()),
+      until: optionalParam(integerParam()),
+      source: optionalParam(enumParam('archive', 'active', 'all')),
+      vmid: optionalParam(vmidParam),
+      typefilter: optionalParam(textParam()),
+      userfilter: optionalParam(textParam()),
+      statusfilter: optionalParam(formatParam('pve-task-status-type-list')),
+      errors: flagParam,
     },
   },
   { method: 'GET', path: '/nodes/{node}/tasks/{upid}/status', rules: taskIds, run: getStatus },
@@ -121,7 +138,12 @@ export const taskRoutes: Route[] = [
     method: 'GET',
     path: '/nodes/{node}/tasks/{upid}/log',
     run: getLog,
-    rules: { ...taskIds, start: optional(integer(0)), limit: optional(integer(0)), download: flag },
+    rules: {
+      ...taskIds,
+      start: optionalParam(integerParam(0)),
+      limit: optionalParam(integerParam(0)),
+      download: flagParam,
+    },
   },
   { method: 'DELETE', path: '/nodes/{node}/tasks/{upid}', rules: taskIds, run: stopTask },
 ];

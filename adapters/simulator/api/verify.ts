@@ -4,12 +4,12 @@ import { formatCheck } from './formats.ts';
  * Parameter verification in Proxmox's order and words (PVE::JSONSchema): type, format, pattern, length, range,
  * enumeration. All errors are collected, one per parameter.
  */
-export interface Rule {
+export interface ParamRule {
   type: 'string' | 'integer' | 'number' | 'boolean';
   optional?: boolean;
   format?: string;
   /** A property string such as `net0`: its keys, and which key a bare value stands for. */
-  keys?: Record<string, Rule>;
+  keys?: Record<string, ParamRule>;
   defaultKey?: string;
   /** Keys that are another key's value: `virtio=AA:BB:…` is `model=virtio,macaddr=AA:BB:…`. */
   keyAliases?: { key: string; value: string; names: readonly string[] };
@@ -25,28 +25,32 @@ export interface Rule {
   only?: '8.4' | '9.2';
 }
 
-export type Rules = Record<string, Rule>;
+export type ParamRules = Record<string, ParamRule>;
 
-export const optional = (rule: Rule): Rule => ({ ...rule, optional: true });
-export const text = (more: Partial<Rule> = {}): Rule => ({ type: 'string', ...more });
-export const integer = (min?: number, max?: number): Rule => ({ type: 'integer', min, max });
-export const number = (min?: number, max?: number): Rule => ({ type: 'number', min, max });
-export const flag: Rule = { type: 'boolean', optional: true };
-export const format = (name: string, more: Partial<Rule> = {}): Rule => ({ type: 'string', format: name, ...more });
-export const oneOf = (...values: string[]): Rule => ({ type: 'string', values });
-export const properties = (keys: Record<string, Rule>, more: Partial<Rule> = {}): Rule => ({
+export const optionalParam = (rule: ParamRule): ParamRule => ({ ...rule, optional: true });
+export const textParam = (more: Partial<ParamRule> = {}): ParamRule => ({ type: 'string', ...more });
+export const integerParam = (min?: number, max?: number): ParamRule => ({ type: 'integer', min, max });
+export const decimalParam = (min?: number, max?: number): ParamRule => ({ type: 'number', min, max });
+export const flagParam: ParamRule = { type: 'boolean', optional: true };
+export const formatParam = (name: string, more: Partial<ParamRule> = {}): ParamRule => ({
+  type: 'string',
+  format: name,
+  ...more,
+});
+export const enumParam = (...values: string[]): ParamRule => ({ type: 'string', values });
+export const propertyStringParam = (keys: Record<string, ParamRule>, more: Partial<ParamRule> = {}): ParamRule => ({
   type: 'string',
   keys,
   ...more,
 });
 
-export const vmid: Rule = { type: 'integer', format: 'pve-vmid', min: 100, max: 999999999 };
-export const node: Rule = format('pve-node');
+export const vmidParam: ParamRule = { type: 'integer', format: 'pve-vmid', min: 100, max: 999999999 };
+export const nodeParam: ParamRule = formatParam('pve-node');
 
-export const unknownProperty = 'property is not defined in schema and the schema does not allow additional properties';
+export const UNKNOWN_PROPERTY = 'property is not defined in schema and the schema does not allow additional properties';
 const missingProperty = 'property is missing and it is not optional';
 
-function typeError(rule: Rule, value: string): string | undefined {
+function typeError(rule: ParamRule, value: string): string | undefined {
   const fits =
     rule.type === 'string' ||
     (rule.type === 'boolean' && (value === '0' || value === '1')) ||
@@ -56,18 +60,18 @@ function typeError(rule: Rule, value: string): string | undefined {
   return `type check ('${rule.type}') failed - got '${value}'`;
 }
 
-function formatError(rule: Rule, value: string, path: string, pve?: '8.4' | '9.2'): string | undefined {
+function formatError(rule: ParamRule, value: string, path: string, pve?: '8.4' | '9.2'): string | undefined {
   if (rule.format) return formatCheck(rule.format)(value);
   if (!rule.keys) return undefined;
   const parsed = parseProperties(rule, value);
   if (typeof parsed === 'string') return parsed;
-  const errors = verify(rule.keys, parsed, pve);
+  const errors = verifyParams(rule.keys, parsed, pve);
   if (errors.size === 0) return undefined;
   return `format error\n${[...errors].map(([key, error]) => `${path}.${key}: ${error}\n`).join('')}`;
 }
 
 /** Splits `name=eth0,bridge=vmbr0` into its keys and values. A string as the result is Proxmox's complaint. */
-export function parseProperties(rule: Rule, value: string): Record<string, string> | string {
+export function parseProperties(rule: ParamRule, value: string): Record<string, string> | string {
   const parsed: Record<string, string> = {};
   for (const part of value.split(',')) {
     if (part.trim() === '') continue;
@@ -86,7 +90,7 @@ export function parseProperties(rule: Rule, value: string): Record<string, strin
   return parsed;
 }
 
-function verifyValue(rule: Rule, value: string, path: string, pve?: '8.4' | '9.2'): string | undefined {
+function verifyValue(rule: ParamRule, value: string, path: string, pve?: '8.4' | '9.2'): string | undefined {
   const wrongType = typeError(rule, value);
   if (wrongType) return wrongType;
   const complaint = formatError(rule, value, path, pve);
@@ -110,7 +114,7 @@ function verifyValue(rule: Rule, value: string, path: string, pve?: '8.4' | '9.2
 }
 
 /** The rule `net[n]` applies to `net3`. */
-export function ruleFor(rules: Rules, name: string): Rule | undefined {
+export function ruleFor(rules: ParamRules, name: string): ParamRule | undefined {
   if (Object.hasOwn(rules, name)) return rules[name];
   const indexed = /^([a-z]+)\d{1,3}$/.exec(name);
   if (!indexed) return undefined;
@@ -119,13 +123,17 @@ export function ruleFor(rules: Rules, name: string): Rule | undefined {
 }
 
 /** Maps the name of each bad parameter to its complaint. Values must be text, with booleans already `0` or `1`. */
-export function verify(rules: Rules, params: Record<string, string>, pve?: '8.4' | '9.2'): Map<string, string> {
+export function verifyParams(
+  rules: ParamRules,
+  params: Record<string, string>,
+  pve?: '8.4' | '9.2',
+): Map<string, string> {
   const errors = new Map<string, string>();
-  const existsInVersion = (rule: Rule | undefined) => rule && (!rule.only || !pve || rule.only === pve);
+  const existsInVersion = (rule: ParamRule | undefined) => rule && (!rule.only || !pve || rule.only === pve);
   for (const [name, value] of Object.entries(params)) {
     const rule = ruleFor(rules, name);
     if (!rule || !existsInVersion(rule)) {
-      errors.set(name, unknownProperty);
+      errors.set(name, UNKNOWN_PROPERTY);
       continue;
     }
     const error = verifyValue(rule, value, name, pve);
@@ -139,7 +147,7 @@ export function verify(rules: Rules, params: Record<string, string>, pve?: '8.4'
 }
 
 /** Proxmox reads on/yes/true as 1 and off/no/false as 0, lower case only, before it checks the type. */
-export function normaliseBooleans(rules: Rules, params: Record<string, string>): Record<string, string> {
+export function normaliseBooleans(rules: ParamRules, params: Record<string, string>): Record<string, string> {
   return Object.fromEntries(
     Object.entries(params).map(([name, value]) => {
       if (ruleFor(rules, name)?.type !== 'boolean') return [name, value];

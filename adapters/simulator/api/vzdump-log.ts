@@ -1,8 +1,8 @@
 import { HOUR, MINUTE } from '../../../src/core/time-units.ts';
-import type { Guest } from '../cluster/state.ts';
+import type { SimulatedGuest } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
-import { guestName } from '../cluster/world.ts';
-import { type Call, label } from './call.ts';
+import { configuredGuestName } from '../cluster/world.ts';
+import { guestKindLabel, type RouteCall } from './call.ts';
 import { propertyValue } from './formats.ts';
 import { canSnapshot } from './snapshot-work.ts';
 
@@ -11,7 +11,7 @@ import { canSnapshot } from './snapshot-work.ts';
 const ONLINE_AGAIN = 'INFO: guest is online again after <1 seconds';
 
 /** Returns the mode that is really used. For a snapshot vzdump has looked at the disks before, and logs them first. */
-export function logModeAndContents(call: Call, guest: Guest, run: TaskRun): string {
+export function logModeAndContents(call: RouteCall, guest: SimulatedGuest, run: TaskRun): string {
   let mode = call.params.mode ?? 'snapshot';
   if (!guest.running) mode = 'stop';
   if (mode === 'snapshot') {
@@ -37,12 +37,12 @@ export function logModeAndContents(call: Call, guest: Guest, run: TaskRun): stri
 /** `rootfs` gets -1, so that it comes before every mount point. */
 const mountNumber = (key: string): number => Number(/^mp(\d+)$/.exec(key)?.[1] ?? -1);
 
-const mountsOf = ({ config }: Guest) => Object.entries(config).filter(([key]) => /^(rootfs|mp\d+)$/.test(key));
+const mountsOf = ({ config }: SimulatedGuest) => Object.entries(config).filter(([key]) => /^(rootfs|mp\d+)$/.test(key));
 
 const isBackedUp = (key: string, line: string): boolean => key === 'rootfs' || /(?:^|,)backup=1/.test(line);
 
-function logContents(guest: Guest, run: TaskRun): void {
-  run.log(`INFO: ${label(guest.kind)} Name: ${guestName(guest)}`);
+function logContents(guest: SimulatedGuest, run: TaskRun): void {
+  run.log(`INFO: ${guestKindLabel(guest.kind)} Name: ${configuredGuestName(guest)}`);
   const mounts = mountsOf(guest).sort(([a], [b]) => mountNumber(a) - mountNumber(b));
   for (const [key, line] of mounts) run.log(describeMount(key, String(line)));
 }
@@ -55,7 +55,7 @@ function describeMount(key: string, line: string): string {
 }
 
 /** A container is suspended for a moment only when several disks must be of the same time. */
-export function logFreeze(guest: Guest, run: TaskRun): void {
+export function logFreeze(guest: SimulatedGuest, run: TaskRun): void {
   const disks = mountsOf(guest).filter(([key, line]) => isBackedUp(key, String(line)));
   if (disks.length > 1) run.log('INFO: suspend vm to make snapshot');
   run.log(`INFO: create storage snapshot 'vzdump'`);

@@ -1,6 +1,6 @@
-import type { Guest } from '../cluster/state.ts';
-import { guestName } from '../cluster/world.ts';
-import { badParameters, type Call } from './call.ts';
+import type { SimulatedGuest } from '../cluster/state.ts';
+import { configuredGuestName } from '../cluster/world.ts';
+import { badParameters, type RouteCall } from './call.ts';
 
 /** vzdump's `notes-template`, from which a backup gets its notes. */
 
@@ -20,9 +20,9 @@ export function checkNotesTemplate(template = ''): void {
   if (unknown.length > 0) throw templateError(`found unknown: ${unknown.join(', ')}`);
 }
 
-export function expandNotesTemplate(call: Call, guest: Guest): string | undefined {
+export function expandNotesTemplate(call: RouteCall, guest: SimulatedGuest): string | undefined {
   const values: Record<string, string> = {
-    guestname: guestName(guest),
+    guestname: configuredGuestName(guest),
     node: guest.node,
     vmid: String(guest.vmid),
     cluster: call.world.cluster ?? 'standalone node',

@@ -1,15 +1,24 @@
-import { keepFrom, pruned } from '../../../src/core/pve/retention.ts';
+import { backupsToPrune, retentionFromProxmox } from '../../../src/core/pve/retention.ts';
 import { toMs, toSeconds } from '../../../src/core/time-units.ts';
-import type { Guest, Storage, Volume } from '../cluster/state.ts';
+import type { SimulatedGuest, SimulatedStorage, SimulatedVolume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
-import type { Task } from '../cluster/types.ts';
-import { guestName, type World } from '../cluster/world.ts';
-import { localTime } from '../cluster/zone.ts';
-import { type BackupEnd, type BackupRow, vzdumpNotice } from '../notifications/vzdump.ts';
-import { badParameters, type Call, label, need, on, type Route, recordEffect, taskSpec } from './call.ts';
-import { configText } from './file-restore.ts';
+import type { SimulatedTask } from '../cluster/types.ts';
+import { configuredGuestName, type World } from '../cluster/world.ts';
+import { nodeLogTime } from '../cluster/zone.ts';
+import { type GuestBackupResult, type VzdumpResult, vzdumpNotification } from '../notifications/vzdump.ts';
+import {
+  type ApiRoute,
+  badParameters,
+  guestKindLabel,
+  isParamOn,
+  type RouteCall,
+  recordEffect,
+  requirePrivileges,
+  taskSpec,
+} from './call.ts';
+import { configFileText } from './file-restore.ts';
 import { splitList } from './formats.ts';
-import { flag, format, integer, node, oneOf, optional, text } from './verify.ts';
+import { enumParam, flagParam, formatParam, integerParam, nodeParam, optionalParam, textParam } from './verify.ts';
 import { backupSizeText, elapsedText, logFreeze, logModeAndContents } from './vzdump-log.ts';
 import { checkNotesTemplate, expandNotesTemplate } from './vzdump-notes.ts';
 
@@ -17,19 +26,19 @@ import { checkNotesTemplate, expandNotesTemplate } from './vzdump-notes.ts';
  * POST /nodes/N/vzdump and the work of its task (PVE 9.2). A node runs one such task at a time, and the others wait.
  */
 
-function backUpListedGuests(call: Call): string {
+function backUpListedGuests(call: RouteCall): string {
   const { vmid } = call.params;
   checkNotesTemplate(call.params['notes-template']);
   if (vmid === undefined) throw badParameters({ vmid: 'property is missing' });
   const listed = splitList(vmid)
     .map(Number)
     .sort((a, b) => a - b);
-  for (const id of listed) need(call, `/vms/${id}`, 'VM.Backup');
+  for (const id of listed) requirePrivileges(call, `/vms/${id}`, 'VM.Backup');
   return startBackup(call, listed);
 }
 
 /** Listed guests on other nodes are skipped. If none is left, there is no task and the answer is `OK`. */
-export function startBackup(call: Call, listed: readonly number[], jobId?: string): string {
+export function startBackup(call: RouteCall, listed: readonly number[], jobId?: string): string {
   const external = listed.filter((id) => (call.state.guests.get(id)?.node ?? call.node.name) !== call.node.name);
   const local = listed.filter((id) => !external.includes(id));
   if (local.length === 0) return 'OK';
@@ -37,7 +46,7 @@ export function startBackup(call: Call, listed: readonly number[], jobId?: strin
   return call.tasks.start(taskSpec(call, 'vzdump', taskId), async (run) => {
     const command = commandLine(call, local);
     // A storage that cannot be used ends the task before its first line.
-    let target: Storage | undefined;
+    let target: SimulatedStorage | undefined;
     let complaint: string | undefined;
     try {
       target = activateStorage(call, call.params.storage ?? 'local');
@@ -48,7 +57,7 @@ export function startBackup(call: Call, listed: readonly number[], jobId?: strin
       complaint = (error as Error).message;
     }
     const startedAt = call.world.clock.now();
-    const rows = local.map((vmid): BackupRow => ({ vmid, status: 'todo', seconds: 0, bytes: 0, log: [] }));
+    const rows = local.map((vmid): GuestBackupResult => ({ vmid, status: 'todo', seconds: 0, bytes: 0, log: [] }));
     // The task itself sends the notification, just before it ends.
     const notify = (error?: string) =>
       sendNotification(call, { rows, command, seconds: secondsSince(call, startedAt), jobId, error });
@@ -69,25 +78,26 @@ export function startBackup(call: Call, listed: readonly number[], jobId?: strin
 }
 
 /** With `legacy-sendmail` vzdump mails by itself, and no webhook hears of it (PVE 9.2). */
-function sendNotification({ world, node, params }: Call, end: Omit<BackupEnd, 'node'>): void {
+function sendNotification({ world, node, params }: RouteCall, end: Omit<VzdumpResult, 'node'>): void {
   if (params['notification-mode'] === 'legacy-sendmail') return;
-  for (const listener of world.onNotice) listener(vzdumpNotice({ ...end, node: node.name }));
+  for (const listener of world.onNotice) listener(vzdumpNotification({ ...end, node: node.name }));
 }
 
-const secondsSince = ({ world }: Call, startedAt: number) => Math.floor(toSeconds(world.clock.now() - startedAt));
+const secondsSince = ({ world }: RouteCall, startedAt: number) => Math.floor(toSeconds(world.clock.now() - startedAt));
 
-function commandLine(call: Call, vmids: readonly number[]): string {
+function commandLine(call: RouteCall, vmids: readonly number[]): string {
   const { vmid: _vmid, ...params } = call.params;
   const quote = (value: string) => (/^[\w./:=-]+$/.test(value) ? value : `'${value}'`);
   const options = Object.entries(params).map(([key, value]) => `--${key} ${quote(value)}`);
-  if (on(call, 'all')) return `vzdump ${options.join(' ')}`;
+  if (isParamOn(call, 'all')) return `vzdump ${options.join(' ')}`;
   return `vzdump ${vmids.join(' ')} ${options.join(' ')}`;
 }
 
 /** Older vzdump tasks of this node go first (/var/run/vzdump.lock). */
-async function waitForGlobalLock(call: Call, run: TaskRun): Promise<void> {
-  const ownTask = call.tasks.find(run.upid) as Task;
-  const isOtherBackup = (task: Task) => task !== ownTask && task.type === 'vzdump' && task.status === 'running';
+async function waitForGlobalLock(call: RouteCall, run: TaskRun): Promise<void> {
+  const ownTask = call.tasks.find(run.upid) as SimulatedTask;
+  const isOtherBackup = (task: SimulatedTask) =>
+    task !== ownTask && task.type === 'vzdump' && task.status === 'running';
   const ahead = call.tasks.of(call.node.name).filter(isOtherBackup);
   if (ahead.length === 0) return;
   run.log('INFO: trying to get global lock - waiting...');
@@ -96,7 +106,7 @@ async function waitForGlobalLock(call: Call, run: TaskRun): Promise<void> {
 }
 
 /** If the storage cannot be used, no guest is even tried. */
-function activateStorage(call: Call, id: string): Storage {
+function activateStorage(call: RouteCall, id: string): SimulatedStorage {
   const storage = call.state.storages.get(id);
   if (!storage)
     throw new Error(
@@ -111,7 +121,11 @@ function activateStorage(call: Call, id: string): Storage {
 }
 
 /** A backup with `remove=0` is refused when the storage already holds as many as it is to keep (PVE 9.2, source). */
-function checkBackupLimit({ params, world }: Call, { vmid }: Guest, { id, keep = '' }: Storage): void {
+function checkBackupLimit(
+  { params, world }: RouteCall,
+  { vmid }: SimulatedGuest,
+  { id, keep = '' }: SimulatedStorage,
+): void {
   const limit = [...keep.matchAll(/=(\d+)/g)].reduce((sum, [, count]) => sum + Number(count), 0);
   if (limit === 0 || keep.includes('keep-all') || params.remove !== '0') return;
   const backups = world.volumes.filter((volume) => volume.content === 'backup' && volume.vmid === vmid);
@@ -121,13 +135,18 @@ function checkBackupLimit({ params, world }: Call, { vmid }: Guest, { id, keep =
   );
 }
 
-const vzdumpDefaults = ({ params, state }: Call) => {
+const vzdumpDefaults = ({ params, state }: RouteCall) => {
   const { storage = 'local' } = params;
   return { storage, 'prune-backups': state.storages.get(storage)?.keep ?? 'keep-all=1' };
 };
 
 /** If the task is killed, this never returns and the guest stays locked. */
-async function backUpGuest(call: Call, row: BackupRow, storage: Storage, task: TaskRun): Promise<void> {
+async function backUpGuest(
+  call: RouteCall,
+  row: GuestBackupResult,
+  storage: SimulatedStorage,
+  task: TaskRun,
+): Promise<void> {
   const { vmid } = row;
   const startedAt = call.world.clock.now();
   const guest = call.state.guests.get(vmid);
@@ -136,7 +155,7 @@ async function backUpGuest(call: Call, row: BackupRow, storage: Storage, task: T
     task.log(line);
     // These lines belong to the task's log only, and not to the guest's own.
     if (!/^INFO: (Backup started|Backup finished|Failed) at/.test(line))
-      row.log.push(`${vmid}: ${localTime(call.world)} ${line}`);
+      row.log.push(`${vmid}: ${nodeLogTime(call.world)} ${line}`);
   };
   const run: TaskRun = { ...task, log };
   let locked = false;
@@ -144,24 +163,24 @@ async function backUpGuest(call: Call, row: BackupRow, storage: Storage, task: T
     if (!guest) throw new Error(`unable to find VM '${vmid}'`);
     checkBackupLimit(call, guest, storage);
     run.log(`INFO: Starting Backup of VM ${vmid} (${kind})`);
-    run.log(`INFO: Backup started at ${localTime(call.world, startedAt)}`);
+    run.log(`INFO: Backup started at ${nodeLogTime(call.world, startedAt)}`);
     run.log(`INFO: status = ${guest.running ? 'running' : 'stopped'}`);
-    if (guest.lock !== undefined) throw new Error(`${label(kind)} is locked (${guest.lock})`);
+    if (guest.lock !== undefined) throw new Error(`${guestKindLabel(kind)} is locked (${guest.lock})`);
     guest.lock = 'backup';
     locked = true;
-    row.name = guestName(guest);
+    row.name = configuredGuestName(guest);
     const archive = await writeArchive(call, guest, storage, run, startedAt);
     guest.lock = undefined;
     Object.assign(row, archive, { status: 'ok', seconds: secondsSince(call, startedAt) });
     run.log(`INFO: Finished Backup of VM ${vmid} (${elapsedText(row.seconds)})`);
-    run.log(`INFO: Backup finished at ${localTime(call.world)}`);
+    run.log(`INFO: Backup finished at ${nodeLogTime(call.world)}`);
     recordEffect(call, 'backup', vmid, { node: guest.node, upid: run.upid });
   } catch (error) {
     row.status = 'err';
     if (guest && locked) guest.lock = undefined;
     const { message } = error as Error;
     run.log(`ERROR: Backup of VM ${vmid} failed - ${message}`);
-    run.log(`INFO: Failed at ${localTime(call.world)}`);
+    run.log(`INFO: Failed at ${nodeLogTime(call.world)}`);
     if (message === 'received interrupt') {
       run.log('ERROR: Backup job failed - interrupted by signal');
       throw error;
@@ -171,9 +190,9 @@ async function backUpGuest(call: Call, row: BackupRow, storage: Storage, task: T
 
 /** Returns the size and the file name that the notification shows. */
 async function writeArchive(
-  call: Call,
-  guest: Guest,
-  storage: Storage,
+  call: RouteCall,
+  guest: SimulatedGuest,
+  storage: SimulatedStorage,
   run: TaskRun,
   startedAt: number,
 ): Promise<{ readonly bytes: number; readonly file: string }> {
@@ -200,7 +219,7 @@ async function writeArchive(
   const notes = expandNotesTemplate(call, guest);
   if (notes !== undefined) run.log('INFO: adding notes to backup');
   if (call.params.protected === '1') run.log('INFO: marking backup as protected');
-  const backup: Volume = {
+  const backup: SimulatedVolume = {
     volid,
     storage: storage.id,
 
@@ -210,11 +229,11 @@ async function writeArchive(
     size,
     used: size,
     ctime: toSeconds(stampedAt),
-    config: configText(guest),
+    config: configFileText(guest),
   };
   if (!storage.shared) backup.node = guest.node;
   if (notes !== undefined) backup.notes = notes;
-  if (on(call, 'protected')) backup.protected = true;
+  if (isParamOn(call, 'protected')) backup.protected = true;
   call.world.volumes.push(backup);
   call.disks.backUp(guest, backup);
   pruneOlderBackups(call, guest, storage, run);
@@ -226,13 +245,13 @@ async function writeArchive(
 
 /** vzdump prunes after each backup, by the job's retention or else by the storage's. */
 function pruneOlderBackups(
-  call: Call,
-  { vmid, node, kind }: Guest,
-  { id, shared, keep: storageRetention }: Storage,
+  call: RouteCall,
+  { vmid, node, kind }: SimulatedGuest,
+  { id, shared, keep: storageRetention }: SimulatedStorage,
   run: TaskRun,
 ): void {
   const retention = call.params['prune-backups'] ?? storageRetention;
-  const keep = keepFrom(retention);
+  const keep = retentionFromProxmox(retention);
   if (keep === undefined || keep === 'all' || call.params.remove === '0') return;
   run.log(`INFO: prune older backups with retention: ${retention}`);
   const backups = call.world
@@ -240,7 +259,7 @@ function pruneOlderBackups(
     .filter((volume) => volume.vmid === vmid && volume.content === 'backup')
     .filter(({ volid }) => /-lxc-|backup\/ct\//.test(volid) === (kind === 'lxc'))
     .map(({ volid, ctime, protected: isProtected = false }) => ({ volid, at: ctime, protected: isProtected }));
-  const old = pruned(backups, keep, call.world.zone);
+  const old = backupsToPrune(backups, keep, call.world.zone);
   for (const { volid } of old) {
     run.log(`INFO: removing backup '${volid}'`);
     call.world.dropVolume(volid, shared ? undefined : node);
@@ -253,7 +272,7 @@ function pruneOlderBackups(
  * Backups are named after their second. Real ones take longer than that, so two of a guest never share a name. The
  * result is in epoch milliseconds.
  */
-function firstFreeSecond({ volumes }: World, { vmid }: Guest, startedAt: number): number {
+function firstFreeSecond({ volumes }: World, { vmid }: SimulatedGuest, startedAt: number): number {
   const taken = volumes
     .filter((volume) => volume.vmid === vmid && volume.content === 'backup')
     .map(({ ctime }) => ctime);
@@ -263,7 +282,13 @@ function firstFreeSecond({ volumes }: World, { vmid }: Guest, startedAt: number)
 }
 
 /** A Backup Server names a backup in UTC. A file is named in the node's own time. */
-function nameArchive(world: World, storage: Storage, { vmid, kind }: Guest, stampedAt: number, compress = '0') {
+function nameArchive(
+  world: World,
+  storage: SimulatedStorage,
+  { vmid, kind }: SimulatedGuest,
+  stampedAt: number,
+  compress = '0',
+) {
   if (storage.type === 'pbs') {
     const type = kind === 'lxc' ? 'ct' : 'vm';
     const snapshot = `${type}/${vmid}/${new Date(stampedAt).toISOString().slice(0, 19)}Z`;
@@ -273,39 +298,39 @@ function nameArchive(world: World, storage: Storage, { vmid, kind }: Guest, stam
   const extension = kind === 'lxc' ? 'tar' : 'vma';
   const suffix = { zstd: '.zst', gzip: '.gz', '1': '.lzo', lzo: '.lzo' }[compress] ?? '';
   const format = `${extension}${suffix}`;
-  const time = localTime(world, stampedAt).replaceAll(/[-:]/g, '_').replace(' ', '-');
+  const time = nodeLogTime(world, stampedAt).replaceAll(/[-:]/g, '_').replace(' ', '-');
   const name = `vzdump-${kind}-${vmid}-${time}.${format}`;
   const file = `${storage.path ?? `/mnt/pve/${storage.id}`}/dump/${name}`;
   return { volid: `${storage.id}:backup/${name}`, format, description: `vzdump archive '${file}'`, file };
 }
 
-export const vzdumpRoutes: Route[] = [
+export const vzdumpRoutes: ApiRoute[] = [
   {
     method: 'GET',
     path: '/nodes/{node}/vzdump/defaults',
     run: vzdumpDefaults,
-    rules: { node, storage: optional(format('pve-storage-id')) },
+    rules: { node: nodeParam, storage: optionalParam(formatParam('pve-storage-id')) },
   },
   {
     method: 'POST',
     path: '/nodes/{node}/vzdump',
     run: backUpListedGuests,
-    may: (call) => {
+    checkRights: (call) => {
       const id = call.params.storage;
-      if (id !== undefined) need(call, `/storage/${id}`, 'Datastore.AllocateSpace');
+      if (id !== undefined) requirePrivileges(call, `/storage/${id}`, 'Datastore.AllocateSpace');
     },
     rules: {
-      node: optional(node),
-      vmid: optional(format('pve-vmid-list')),
-      storage: optional(format('pve-storage-id')),
-      mode: optional(oneOf('snapshot', 'suspend', 'stop')),
-      compress: optional(oneOf('0', '1', 'gzip', 'lzo', 'zstd')),
-      remove: flag,
-      protected: flag,
-      quiet: flag,
-      bwlimit: optional(integer(0)),
-      'notes-template': optional(text({ maxLength: 1024 })),
-      'notification-mode': optional(oneOf('auto', 'legacy-sendmail', 'notification-system')),
+      node: optionalParam(nodeParam),
+      vmid: optionalParam(formatParam('pve-vmid-list')),
+      storage: optionalParam(formatParam('pve-storage-id')),
+      mode: optionalParam(enumParam('snapshot', 'suspend', 'stop')),
+      compress: optionalParam(enumParam('0', '1', 'gzip', 'lzo', 'zstd')),
+      remove: flagParam,
+      protected: flagParam,
+      quiet: flagParam,
+      bwlimit: optionalParam(integerParam(0)),
+      'notes-template': optionalParam(textParam({ maxLength: 1024 })),
+      'notification-mode': optionalParam(enumParam('auto', 'legacy-sendmail', 'notification-system')),
     },
   },
 ];

@@ -1,10 +1,27 @@
 import { randomUUID } from 'node:crypto';
 import { DAY, HOUR, MINUTE, toMs } from '../../../src/core/time-units.ts';
-import { macAddress, networkText } from '../api/lxc-create.ts';
+import { randomMacAddress, storedNetworkLine } from '../api/lxc-create.ts';
 import { builtInRoles } from '../api/roles.ts';
-import { seconds } from './clock.ts';
-import type { ClusterState, Guest, HaService, NodeState, ReplicationJob, Storage, Volume } from './state.ts';
-import type { Clock, GuestSpec, NodeSpec, Pve, StorageSpec, TokenSpec, UserSpec, WorldSpec } from './types.ts';
+import { nowInSeconds } from './clock.ts';
+import type {
+  ClusterState,
+  NodeState,
+  SimulatedGuest,
+  SimulatedHaService,
+  SimulatedReplicationJob,
+  SimulatedStorage,
+  SimulatedVolume,
+} from './state.ts';
+import type {
+  GuestSpec,
+  NodeSpec,
+  SimulatedPveVersion,
+  SimulatorClock,
+  StorageSpec,
+  TokenSpec,
+  UserSpec,
+  WorldSpec,
+} from './types.ts';
 import { World } from './world.ts';
 
 const GIB = 1024 ** 3;
@@ -13,16 +30,16 @@ const START_ERRORS = { lxc: 'lxc_start_main: 279 No container config specified',
 const byId = <T extends { id: string }>(items: T[]): Map<string, T> => new Map(items.map((item) => [item.id, item]));
 
 /** Turns a written-down world into a running one. */
-export function buildWorld(spec: WorldSpec, pve: Pve, clock: Clock): World {
+export function buildWorld(spec: WorldSpec, pve: SimulatedPveVersion, clock: SimulatorClock): World {
   const nodes = new Map(spec.nodes.map((node, index) => [node.name, buildNode(node, index, clock)]));
-  const storages: Storage[] = spec.storages.map((each) => ({
+  const storages: SimulatedStorage[] = spec.storages.map((each) => ({
     ...each,
     shared: each.shared ?? false,
     total: each.total ?? 500 * GIB,
     used: each.used ?? 0,
     path: each.path ?? defaultPath(each),
   }));
-  const volumes: Volume[] = [];
+  const volumes: SimulatedVolume[] = [];
   const state = buildState(spec, pve, storages);
   for (const template of spec.templates ?? []) volumes.push(...templateVolumes(template, storages, [...nodes.keys()]));
   const guests = (spec.guests ?? []).map((each) => buildGuest(each, storages, volumes, clock));
@@ -46,18 +63,18 @@ export function buildWorld(spec: WorldSpec, pve: Pve, clock: Clock): World {
 
 /** Jobs have run before the world begins: the target holds a copy and the source remembers when. */
 function seedReplication(
-  job: ReplicationJob,
+  job: SimulatedReplicationJob,
   state: ClusterState,
   nodes: Map<string, NodeState>,
-  volumes: Volume[],
-  clock: Clock,
+  volumes: SimulatedVolume[],
+  clock: SimulatorClock,
 ): void {
   const guest = state.guests.get(job.guest);
   const source = guest && nodes.get(guest.node);
   if (!guest || !source) return;
   job.source = source.name;
   const interval = 5 * MINUTE;
-  const lastSync = Math.floor(seconds(clock) / interval) * interval - interval;
+  const lastSync = Math.floor(nowInSeconds(clock) / interval) * interval - interval;
   source.replication.set(job.id, {
     lastSync,
     lastTry: lastSync,
@@ -73,17 +90,17 @@ function seedReplication(
 }
 
 /** HA has settled before the world begins. */
-function seedHa(state: ClusterState, nodes: Map<string, NodeState>, clock: Clock): void {
+function seedHa(state: ClusterState, nodes: Map<string, NodeState>, clock: SimulatorClock): void {
   const { manager, resources } = state.ha;
   if (resources.size === 0) return;
-  const timestamp = seconds(clock);
+  const timestamp = nowInSeconds(clock);
   manager.master = [...nodes.keys()][0];
   manager.timestamp = timestamp;
   for (const resource of resources.values()) {
     const guest = state.guests.get(Number(resource.sid.split(':')[1]));
 
     if (!guest) continue;
-    const service: HaService = {
+    const service: SimulatedHaService = {
       node: guest.node,
       state: guest.running ? 'started' : 'stopped',
       uid: randomUUID().slice(0, 22),
@@ -98,7 +115,7 @@ function seedHa(state: ClusterState, nodes: Map<string, NodeState>, clock: Clock
   }
 }
 
-function buildNode(spec: NodeSpec, index: number, clock: Clock): NodeState {
+function buildNode(spec: NodeSpec, index: number, clock: SimulatorClock): NodeState {
   const nodeid = spec.nodeid ?? index + 1;
   return {
     name: spec.name,
@@ -116,7 +133,7 @@ function buildNode(spec: NodeSpec, index: number, clock: Clock): NodeState {
   };
 }
 
-function buildState(spec: WorldSpec, pve: Pve, storages: Storage[]): ClusterState {
+function buildState(spec: WorldSpec, pve: SimulatedPveVersion, storages: SimulatedStorage[]): ClusterState {
   const builtIn = [...builtInRoles(pve)].map(([id, privs]) => [id, { privs, special: true }] as const);
   const customRoles = (spec.roles ?? []).map((role) => [role.id, { privs: role.privs, special: false }] as const);
   const users = [{ userid: 'root@pam' }, ...(spec.users ?? [])];
@@ -156,7 +173,7 @@ function buildState(spec: WorldSpec, pve: Pve, storages: Storage[]): ClusterStat
 const groupOf = (sid: string, { haRules = [] }: WorldSpec): string | undefined =>
   haRules.find(({ resources }) => resources.split(',').includes(sid))?.name;
 
-function buildHa(spec: WorldSpec, pve: Pve): ClusterState['ha'] {
+function buildHa(spec: WorldSpec, pve: SimulatedPveVersion): ClusterState['ha'] {
   const rules: ClusterState['ha']['rules'] = new Map();
   const groups: ClusterState['ha']['groups'] = new Map();
   for (const [index, rule] of (spec.haRules ?? []).entries()) {
@@ -202,14 +219,14 @@ function buildToken(spec: TokenSpec) {
 
 function templateVolumes(
   template: { volid: string; size?: number; nodes?: string[] },
-  storages: Storage[],
+  storages: SimulatedStorage[],
   nodes: string[],
-): Volume[] {
+): SimulatedVolume[] {
   const storage = template.volid.split(':')[0] as string;
   const shared = storages.find((each) => each.id === storage)?.shared;
   const kind = (['iso', 'snippets'] as const).find((each) => template.volid.includes(`:${each}/`)) ?? 'vztmpl';
   const format = { iso: 'iso', snippets: 'snippet', vztmpl: template.volid.endsWith('.gz') ? 'tgz' : 'tzst' }[kind];
-  const volume: Volume = {
+  const volume: SimulatedVolume = {
     volid: template.volid,
     storage,
     content: kind,
@@ -222,7 +239,12 @@ function templateVolumes(
   return (template.nodes ?? nodes).map((node) => ({ ...volume, node }));
 }
 
-function buildGuest(spec: GuestSpec, storages: Storage[], volumes: Volume[], clock: Clock): Guest {
+function buildGuest(
+  spec: GuestSpec,
+  storages: SimulatedStorage[],
+  volumes: SimulatedVolume[],
+  clock: SimulatorClock,
+): SimulatedGuest {
   const kind = spec.kind ?? 'lxc';
   const storage =
     storages.find((each) => each.id === (spec.storage ?? 'local-zfs')) ??
@@ -247,7 +269,7 @@ function buildGuest(spec: GuestSpec, storages: Storage[], volumes: Volume[], clo
   };
 }
 
-function rootVolume(spec: GuestSpec, kind: Guest['kind'], storage: Storage): Volume {
+function rootVolume(spec: GuestSpec, kind: SimulatedGuest['kind'], storage: SimulatedStorage): SimulatedVolume {
   const size = spec.disk ?? 8;
   const zfs = storage.type === 'zfspool';
   const isSubvolume = kind === 'lxc' && zfs;
@@ -267,10 +289,15 @@ function rootVolume(spec: GuestSpec, kind: Guest['kind'], storage: Storage): Vol
   };
 }
 
-function guestConfig(spec: GuestSpec, kind: Guest['kind'], root: Volume, clock: Clock): Guest['config'] {
+function guestConfig(
+  spec: GuestSpec,
+  kind: SimulatedGuest['kind'],
+  root: SimulatedVolume,
+  clock: SimulatorClock,
+): SimulatedGuest['config'] {
   const disk = `${root.volid},size=${root.size / GIB}G`;
-  const mac = macAddress();
-  const common: Guest['config'] = {};
+  const mac = randomMacAddress();
+  const common: SimulatedGuest['config'] = {};
   if (spec.tags !== undefined) common.tags = spec.tags;
   if (spec.protection) common.protection = 1;
   if (spec.onboot) common.onboot = 1;
@@ -284,7 +311,7 @@ function guestConfig(spec: GuestSpec, kind: Guest['kind'], root: Volume, clock: 
       ostype: 'debian',
       unprivileged: 1,
       rootfs: disk,
-      net0: networkText(`name=eth0,bridge=vmbr0,ip=10.1.0.${spec.vmid}/24,gw=10.1.0.254`, mac),
+      net0: storedNetworkLine(`name=eth0,bridge=vmbr0,ip=10.1.0.${spec.vmid}/24,gw=10.1.0.254`, mac),
     };
   return {
     boot: 'order=scsi0;net0',
@@ -293,7 +320,7 @@ function guestConfig(spec: GuestSpec, kind: Guest['kind'], root: Volume, clock: 
     memory: '4096',
     net0: `virtio=${mac},bridge=vmbr0`,
     scsi0: disk,
-    meta: `creation-qemu=10.0.2,ctime=${seconds(clock)}`,
+    meta: `creation-qemu=10.0.2,ctime=${nowInSeconds(clock)}`,
     smbios1: `uuid=${randomUUID()}`,
     vmgenid: randomUUID(),
   };

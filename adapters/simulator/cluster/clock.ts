@@ -1,7 +1,7 @@
 import { toSeconds } from '../../../src/core/time-units.ts';
-import type { Clock } from './types.ts';
+import type { SimulatorClock } from './types.ts';
 
-export const realClock: Clock = {
+export const realClock: SimulatorClock = {
   now: () => Date.now(),
   after: (ms, run) => {
     const timer = setTimeout(run, ms);
@@ -10,7 +10,7 @@ export const realClock: Clock = {
 };
 
 /** A clock that only moves when told to; timers run in order of their time. */
-export class HandClock implements Clock {
+export class ManualClock implements SimulatorClock {
   #now: number;
   #timers: { at: number; run: () => void }[] = [];
 
@@ -46,4 +46,4 @@ export class HandClock implements Clock {
 }
 
 /** Whole seconds since the epoch, as Proxmox writes times. */
-export const seconds = (clock: Clock): number => Math.floor(toSeconds(clock.now()));
+export const nowInSeconds = (clock: SimulatorClock): number => Math.floor(toSeconds(clock.now()));

@@ -1,10 +1,10 @@
-import { type BackupNights, nightOf } from '../../../src/core/backup-nights.ts';
+import { type BackupNights, backupNightOf } from '../../../src/core/backup-nights.ts';
 import { DAY, HOUR, toMs } from '../../../src/core/time-units.ts';
 import type { SeedPerson } from '../disks/seed.ts';
 import type { SimulatedGithub } from '../github.ts';
-import { seconds } from './clock.ts';
-import type { Volume } from './state.ts';
-import { guestName, type World } from './world.ts';
+import { nowInSeconds } from './clock.ts';
+import type { SimulatedVolume } from './state.ts';
+import { configuredGuestName, type World } from './world.ts';
 
 /** This file gives the demo world a history to explore. It is added only on request, because tests count things. */
 
@@ -12,7 +12,7 @@ const stamp = (at: number): string => new Date(toMs(at)).toISOString().replace(/
 
 /** Snapshots made on the nodes with zfs, which no API shows: six hours, four days, and one of an admin's. */
 export function addHiddenSnapshots(world: World): void {
-  const now = seconds(world.clock);
+  const now = nowInSeconds(world.clock);
   const lastHour = now - (now % HOUR) + 21;
   const midnight = now - (now % DAY) + 21;
   const hourly = [0, 1, 2, 3, 4, 5].map((back) => ({ kind: 'hourly', at: lastHour - back * HOUR }));
@@ -34,7 +34,7 @@ const LOST_KEY = 'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIEWdQeIz98dLdWIqVnnApR/o33
  * Accounts that somebody made by hand before there was a bot: alice in CT 102 with a key she has on GitHub, oscar in
  * CT 110 with one that he has and one that he lost, and a robot in CT 102 that nobody knows.
  */
-export function handMade(vmid: number, github: SimulatedGithub | undefined): readonly SeedPerson[] {
+export function handMadeAccounts(vmid: number, github: SimulatedGithub | undefined): readonly SeedPerson[] {
   const keys = (login: string) => (github?.keys(login) ?? []).slice(0, 1).map((key) => `${key} ${login}@laptop`);
   if (vmid === 102)
     return [
@@ -59,7 +59,7 @@ export function addPbs(world: World): void {
     used: 5_200 * GIB,
     place: { server: '10.0.0.8', datastore: 'main', username: 'pve@pbs', 'encryption-key': '1' },
   });
-  const now = seconds(world.clock);
+  const now = nowInSeconds(world.clock);
   const nightly = now - ((now - HOUR) % DAY);
   const covered = new Set([...world.state.backupJobs.values()].flatMap(({ vmid }) => vmid.split(',').map(Number)));
   for (const guest of world.state.guests.values()) {
@@ -68,7 +68,7 @@ export function addPbs(world: World): void {
       const at = nightly - night * DAY + (guest.vmid % 60);
       const time = new Date(toMs(at)).toISOString().replace('.000', '');
       const size = (1 + (guest.vmid % 7)) * GIB;
-      const volume: Volume = {
+      const volume: SimulatedVolume = {
         volid: `pbs:backup/ct/${guest.vmid}/${time}`,
         storage: 'pbs',
         vmid: guest.vmid,
@@ -78,7 +78,7 @@ export function addPbs(world: World): void {
         // Deduplicated: what a night adds is little.
         used: size / 64,
         ctime: at,
-        notes: guestName(guest),
+        notes: configuredGuestName(guest),
       };
       world.volumes.push(volume);
     }
@@ -98,7 +98,7 @@ const BAD_NIGHTS = [
  * Makes up the backup results of the last month. Nothing else has them, since Proxmox forgets tasks and storages prune
  * archives.
  */
-export function pastNights({ clock, state }: World, zone: string): BackupNights {
+export function pastBackupNights({ clock, state }: World, zone: string): BackupNights {
   const covered = new Set([...state.backupJobs.values()].flatMap(({ vmid }) => vmid.split(',').map(Number)));
   const resultOf = (vmid: number, ago: number) => {
     if (!covered.has(vmid)) return '-';
@@ -109,7 +109,7 @@ export function pastNights({ clock, state }: World, zone: string): BackupNights 
   const nights = (vmid: number) =>
     Array.from({ length: PAST_NIGHTS }, (_, n) => resultOf(vmid, PAST_NIGHTS - n) ?? 'f').join('');
   return {
-    last: nightOf(clock.now(), zone),
+    last: backupNightOf(clock.now(), zone),
     // The newest night is left blank, because the cluster itself reports it.
     guests: Object.fromEntries([...state.guests.keys()].map((vmid) => [vmid, `${nights(vmid)} `])),
   };

@@ -1,4 +1,4 @@
-import type { Task } from './types.ts';
+import type { SimulatedTask } from './types.ts';
 
 /** Which requests a fault is for. Paths are without `/api2/json`; a string matches from its start. */
 export interface RequestMatch {
@@ -108,7 +108,7 @@ export class Faults {
     );
   }
 
-  takeTask(task: Task): TaskFault | undefined {
+  takeTask(task: SimulatedTask): TaskFault | undefined {
     return takeFault(
       this.#tasks,
       (match) =>
@@ -129,7 +129,7 @@ function takeFault<Match, Fault>(armed: Armed<Match, Fault>[], matches: (match: 
 }
 
 /** Something that really happened in the world, once per time it happened. */
-export interface Effect {
+export interface SimulatedEffect {
   /** `create`, `destroy`, `start`, `stop`, `shutdown`, `reboot`, `config`, `replication.create` … */
   kind: string;
   /** vmid, job id, sid … */
@@ -143,10 +143,10 @@ export interface Effect {
 }
 
 /** The log of effects: how a test shows that nothing was done twice. */
-export class Effects {
-  readonly all: Effect[] = [];
+export class EffectLog {
+  readonly all: SimulatedEffect[] = [];
 
-  add(effect: Effect): void {
+  add(effect: SimulatedEffect): void {
     this.all.push(effect);
   }
 

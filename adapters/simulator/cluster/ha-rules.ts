@@ -1,8 +1,8 @@
-import type { ClusterState, HaResource, HaRule } from './state.ts';
+import type { ClusterState, HaResource, SimulatedHaRule } from './state.ts';
 import type { World } from './world.ts';
 
 /** Removes a guest from every rule, and deletes the rules that this leaves empty (PVE 9.2). */
-export function leaveRules({ rules }: Pick<ClusterState['ha'], 'rules'>, sid: string): void {
+export function removeFromHaRules({ rules }: Pick<ClusterState['ha'], 'rules'>, sid: string): void {
   for (const [name, rule] of rules) {
     const members = rule.resources.split(',');
     rule.resources = members.filter((member) => member !== sid).join();
@@ -10,11 +10,11 @@ export function leaveRules({ rules }: Pick<ClusterState['ha'], 'rules'>, sid: st
   }
 }
 
-export const RANKS_AND_NEIGHBOURS = 'resources are in node affinity rules with multiple priorities';
+export const AFFINITY_CONFLICT_MESSAGE = 'resources are in node affinity rules with multiple priorities';
 
 /** A guest in a resource affinity rule may only have nodes of equal priority (pve-ha-manager 5.2, source). */
-export function hasRanksAndNeighbours({ rules }: ClusterState['ha'], rule: HaRule): boolean {
-  const hasPriorities = ({ nodes = '' }: HaRule) =>
+export function hasAffinityConflict({ rules }: ClusterState['ha'], rule: SimulatedHaRule): boolean {
+  const hasPriorities = ({ nodes = '' }: SimulatedHaRule) =>
     new Set(nodes.split(',').map((node) => node.split(':')[1] ?? '0')).size > 1;
   const members = rule.resources.split(',');
   return [...rules.values()]

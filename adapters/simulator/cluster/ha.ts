@@ -1,16 +1,16 @@
 import { randomBytes } from 'node:crypto';
 import { MINUTE, toMs } from '../../../src/core/time-units.ts';
 import { startGuest, stopGuest } from '../api/power.ts';
-import { fencingNotice } from '../notifications/fencing.ts';
-import { seconds } from './clock.ts';
-import type { Effects } from './faults.ts';
+import { fencingNotification } from '../notifications/fencing.ts';
+import { nowInSeconds } from './clock.ts';
+import type { EffectLog } from './faults.ts';
 import { allowedNodes } from './ha-rules.ts';
-import { takeOrders } from './maintenance.ts';
+import { applyMaintenanceOrders } from './maintenance.ts';
 import { migrateGuest } from './migration.ts';
-import { startAll } from './shutdown.ts';
-import type { Guest, HaResource, HaService, NodeState } from './state.ts';
-import type { Tasks, TaskWork } from './tasks.ts';
-import { guestTaskType, haltGuest, sidOf, type World } from './world.ts';
+import { startOnbootGuests } from './shutdown.ts';
+import type { HaResource, NodeState, SimulatedGuest, SimulatedHaService } from './state.ts';
+import type { SimulatedTasks, TaskWork } from './tasks.ts';
+import { guestTaskType, haltGuest, haSidOf, type World } from './world.ts';
 
 /**
  * The HA manager, on a faster clock: every time constant of Proxmox is divided by `speed`. It fences a node that
@@ -21,7 +21,7 @@ const FENCE_DELAY_MS = toMs(MINUTE);
 const LOCK_LIFETIME_MS = toMs(2 * MINUTE);
 const WATCHDOG_MS = toMs(MINUTE);
 const BOOT_MS = toMs(MINUTE);
-export const crmRoundMs = 10_000;
+export const CRM_ROUND_MS = 10_000;
 
 /** Recovery removes these locks. Others stay, and block the start. */
 const STALE_LOCKS = [
@@ -38,10 +38,10 @@ const STALE_LOCKS = [
 
 const uid = () => randomBytes(16).toString('base64').slice(0, 22);
 
-export class HaManager {
+export class SimulatedHaManager {
   readonly #world: World;
-  readonly #tasks: Tasks;
-  readonly #effects: Effects;
+  readonly #tasks: SimulatedTasks;
+  readonly #effects: EffectLog;
   readonly #speed: number;
   readonly #busy = new Set<string>();
   readonly #failures = new Map<string, number>();
@@ -50,7 +50,7 @@ export class HaManager {
   readonly #bootAt = new Map<string, number>();
   readonly #fenced = new Set<string>();
 
-  constructor(world: World, tasks: Tasks, effects: Effects, speed: number) {
+  constructor(world: World, tasks: SimulatedTasks, effects: EffectLog, speed: number) {
     this.#world = world;
     this.#tasks = tasks;
     this.#effects = effects;
@@ -105,7 +105,7 @@ export class HaManager {
     for (const name of this.#toBoot) {
       if (!this.#world.quorate(name)) continue;
       this.#toBoot.delete(name);
-      startAll({ world: this.#world, tasks: this.#tasks, effects: this.#effects }, name);
+      startOnbootGuests({ world: this.#world, tasks: this.#tasks, effects: this.#effects }, name);
     }
   }
 
@@ -113,10 +113,10 @@ export class HaManager {
     const { state, clock } = this.#world;
     const { manager, resources } = state.ha;
     if (resources.size === 0 && Object.keys(manager.services).length === 0) return;
-    const now = seconds(clock);
+    const now = nowInSeconds(clock);
     if (!this.#ensureMaster(quorate, now)) return;
     manager.timestamp = now;
-    takeOrders(this.#world);
+    applyMaintenanceOrders(this.#world);
     this.#updateNodeStatus(quorate);
     for (const sid of Object.keys(manager.services)) if (!resources.has(sid)) delete manager.services[sid];
     for (const resource of resources.values()) this.#manageResource(resource);
@@ -173,7 +173,7 @@ export class HaManager {
   }
 
   #notifyFencing(node: string, done: boolean): void {
-    for (const send of this.#world.onNotice) send(fencingNotice(this.#world, node, done));
+    for (const send of this.#world.onNotice) send(fencingNotification(this.#world, node, done));
   }
 
   #manageResource(resource: HaResource): void {
@@ -200,7 +200,7 @@ export class HaManager {
     else if (nodeStatus === 'online' && !this.#busy.has(resource.sid)) this.#reconcile(resource, service, guest);
   }
 
-  #evacuate(resource: HaResource, service: HaService, guest: Guest): void {
+  #evacuate(resource: HaResource, service: SimulatedHaService, guest: SimulatedGuest): void {
     const { node, wanted } = service;
     if (this.#busy.has(resource.sid) || !this.#world.node(node).powered) return;
     if (!this.#shouldRun(resource)) this.#reconcile(resource, service, guest);
@@ -216,7 +216,7 @@ export class HaManager {
     return resource.state === undefined || resource.state === 'started' || resource.state === 'enabled';
   }
 
-  #reconcile(resource: HaResource, service: HaService, guest: Guest): void {
+  #reconcile(resource: HaResource, service: SimulatedHaService, guest: SimulatedGuest): void {
     if (service.state === 'error') {
       if (resource.state === 'disabled') service.state = 'stopped';
       return;
@@ -251,7 +251,7 @@ export class HaManager {
   /** Finds an online node that the resource prefers to its current one. */
   #failbackNode(
     resource: HaResource,
-    { node, maintenance_node: nodeBeforeMaintenance }: HaService,
+    { node, maintenance_node: nodeBeforeMaintenance }: SimulatedHaService,
   ): string | undefined {
     const { nodes } = allowedNodes(this.#world, resource);
     const currentPriority = nodes.get(node) ?? -1;
@@ -269,8 +269,8 @@ export class HaManager {
    * A container is shut down by a task of its own, copied while it is off, and started in a later round. Until the copy
    * begins it has no lock, and only HA's state shows that it is on its way (pve-ha-manager 5.2, source).
    */
-  #move(guest: Guest, service: HaService, target: string, why: 'asked' | 'by-itself'): void {
-    const sid = sidOf(guest);
+  #move(guest: SimulatedGuest, service: SimulatedHaService, target: string, why: 'asked' | 'by-itself'): void {
+    const sid = haSidOf(guest);
     const isContainer = guest.kind === 'lxc';
     this.#busy.add(sid);
     Object.assign(service, { state: isContainer && why === 'by-itself' ? 'relocate' : 'migrate', target, uid: uid() });
@@ -304,8 +304,14 @@ export class HaManager {
   }
 
   /** Starts or stops the guest in a task of root@pam. */
-  #startOrStop(guest: Guest, verb: 'start' | 'stop', line: string, service?: HaService, resource?: HaResource): void {
-    const sid = sidOf(guest);
+  #startOrStop(
+    guest: SimulatedGuest,
+    verb: 'start' | 'stop',
+    line: string,
+    service?: SimulatedHaService,
+    resource?: HaResource,
+  ): void {
+    const sid = haSidOf(guest);
     this.#busy.add(sid);
     const type = guestTaskType(guest, verb);
     const context = { world: this.#world, tasks: this.#tasks, effects: this.#effects, by: 'root@pam' };
@@ -333,7 +339,7 @@ export class HaManager {
     }
   }
 
-  #recordFailure(service: HaService, resource: HaResource, sid: string): void {
+  #recordFailure(service: SimulatedHaService, resource: HaResource, sid: string): void {
     const failures = (this.#failures.get(sid) ?? 0) + 1;
     this.#failures.set(sid, failures);
     service.failedNodes = [...new Set([...(service.failedNodes ?? []), service.node])];
@@ -341,7 +347,7 @@ export class HaManager {
   }
 
   /** Only the configuration moves: HA does not check that the new node has the disks. */
-  #recover(resource: HaResource, service: HaService, guest: Guest): void {
+  #recover(resource: HaResource, service: SimulatedHaService, guest: SimulatedGuest): void {
     const { manager } = this.#world.state.ha;
     service.state = 'fence';
     this.#busy.delete(resource.sid);

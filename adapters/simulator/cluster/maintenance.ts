@@ -1,7 +1,7 @@
 import type { World } from './world.ts';
 
 /** The HA manager takes up the queued maintenance orders, and each node follows them (measured on PVE 9.2). */
-export function takeOrders({ nodes, state }: World): void {
+export function applyMaintenanceOrders({ nodes, state }: World): void {
   const { orders, requests } = state.ha.manager;
   for (const { node: name, maintenance } of orders.splice(0)) {
     requests[name] = maintenance ? { maintenance: 1 } : {};

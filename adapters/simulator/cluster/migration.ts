@@ -1,12 +1,12 @@
 import { type PowerContext, startGuest } from '../api/power.ts';
-import { seconds } from './clock.ts';
-import { checkNeeds, devicesOf, unmappedOn } from './needs.ts';
-import { replicatable, stateOn } from './replication.ts';
+import { nowInSeconds } from './clock.ts';
+import { assertGuestCanStart, hostDevicesOf, unmappedDevicesOn } from './needs.ts';
+import { replicatableVolumes, replicationStateOn } from './replication.ts';
 import { sendVolumes } from './replication-run.ts';
-import type { Guest, ReplicationJob } from './state.ts';
+import type { SimulatedGuest, SimulatedReplicationJob } from './state.ts';
 import type { TaskRun } from './tasks.ts';
 import { haltGuest, kindLabel, type World } from './world.ts';
-import { localTime } from './zone.ts';
+import { nodeLogTime } from './zone.ts';
 
 /** This file imitates the tasks vzmigrate and qmigrate. The guest's lock is `migrate` while its disks are copied. */
 
@@ -21,7 +21,7 @@ export interface MigrationOptions {
 
 const DISK_KEY = /^(rootfs|mp\d+|scsi\d+|virtio\d+|sata\d+|ide\d+|efidisk0|tpmstate0|unused\d+)$/;
 
-const localDisks = (world: World, { config, vmid, node }: Guest): string[] =>
+const localDisks = (world: World, { config, vmid, node }: SimulatedGuest): string[] =>
   Object.entries(config)
     .filter(([key, value]) => DISK_KEY.test(key) && !/media=cdrom/.test(String(value)))
     .map(([, value]) => String(value).split(',')[0] ?? '')
@@ -33,7 +33,7 @@ const localDisks = (world: World, { config, vmid, node }: Guest): string[] =>
     .sort();
 
 /** The guest's config is not touched when one of these checks fails. */
-function assertCanMigrate(world: World, guest: Guest, options: MigrationOptions): void {
+function assertCanMigrate(world: World, guest: SimulatedGuest, options: MigrationOptions): void {
   const { kind, config, lock, running } = guest;
   if (lock !== undefined) throw new Error(`${kindLabel(guest)} is locked (${lock})`);
   if (kind === 'lxc' && running && options.online) throw new Error('lxc live migration is currently not implemented');
@@ -54,11 +54,11 @@ function assertCanMigrate(world: World, guest: Guest, options: MigrationOptions)
       throw new Error(`can't live migrate attached local disks without with-local-disks option`);
 }
 
-function assertDevicesCanMove(world: World, guest: Guest, target: string): void {
-  const devices = devicesOf(guest);
+function assertDevicesCanMove(world: World, guest: SimulatedGuest, target: string): void {
+  const devices = hostDevicesOf(guest);
   const localDevices = devices.filter(({ mapping }) => mapping === undefined).map(({ key }) => key);
   if (localDevices.length > 0) throw new Error(`can't migrate VM which uses local devices: ${localDevices.join(', ')}`);
-  const missing = unmappedOn(world, guest, target);
+  const missing = unmappedDevicesOn(world, guest, target);
   if (missing.length > 0) throw new Error(`can't migrate to '${target}': missing mapped devices ${missing.join(', ')}`);
   const blocking = devices.filter(({ mapping = '' }) => !world.state.mappings.get(mapping)?.live);
   if (!guest.running || blocking.length === 0) return;
@@ -69,7 +69,7 @@ function assertDevicesCanMove(world: World, guest: Guest, target: string): void 
 /**
  * Proxmox checks this only after it has shut a container down. The reason is in the log, and not in the task's error.
  */
-function assertVolumesCanMove(world: World, guest: Guest, log: (line: string) => void): void {
+function assertVolumesCanMove(world: World, guest: SimulatedGuest, log: (line: string) => void): void {
   for (const [key, value] of Object.entries(guest.config)) {
     const volid = String(value).split(',')[0] ?? '';
     const storage = world.state.storages.get(volid.split(':')[0] ?? '');
@@ -84,15 +84,20 @@ function assertVolumesCanMove(world: World, guest: Guest, log: (line: string) =>
   }
 }
 
-const replicationJobTo = (world: World, guest: Guest, target: string): ReplicationJob | undefined =>
+const replicationJobTo = (world: World, guest: SimulatedGuest, target: string): SimulatedReplicationJob | undefined =>
   [...world.state.jobs.values()].find((job) => job.guest === guest.vmid && job.target === target && !job.removeJob);
 
 /** A node that has the replica gets only the changes. The job then reverses its direction and keeps its state. */
-function replicate(world: World, guest: Guest, job: ReplicationJob, log: (line: string) => void): string[] {
+function replicate(
+  world: World,
+  guest: SimulatedGuest,
+  job: SimulatedReplicationJob,
+  log: (line: string) => void,
+): string[] {
   const node = world.node(guest.node);
-  const state = { ...stateOn(node, job.id) };
-  const started = Math.max(seconds(world.clock), state.lastSync + 1);
-  const volumes = replicatable(world, world.state, guest);
+  const state = { ...replicationStateOn(node, job.id) };
+  const started = Math.max(nowInSeconds(world.clock), state.lastSync + 1);
+  const volumes = replicatableVolumes(world, world.state, guest);
   sendVolumes(world, job, { guest, node, state, started, volumes, log });
   for (const volid of volumes)
     for (const listener of world.onReplicated) listener(job.id, volid, node.name, job.target, started);
@@ -104,7 +109,13 @@ function replicate(world: World, guest: Guest, job: ReplicationJob, log: (line: 
 }
 
 /** A disk whose name is taken on the target gets the next free name; the existing disk keeps its own. */
-function moveVolume(world: World, guest: Guest, volid: string, target: string, log: (line: string) => void): void {
+function moveVolume(
+  world: World,
+  guest: SimulatedGuest,
+  volid: string,
+  target: string,
+  log: (line: string) => void,
+): void {
   const volume = world.volumes.find((candidate) => candidate.volid === volid && candidate.node === guest.node);
   if (!volume) throw new Error(`storage migration for '${volid}' failed - dataset does not exist`);
   const isTaken = (name: string) =>
@@ -120,14 +131,14 @@ function moveVolume(world: World, guest: Guest, volid: string, target: string, l
 
 export async function migrateGuest(
   context: PowerContext,
-  guest: Guest,
+  guest: SimulatedGuest,
   options: MigrationOptions,
   run: TaskRun,
 ): Promise<void> {
   const { world } = context;
   const { target } = options;
   const startedAt = world.clock.now();
-  const log = (line: string) => run.log(`${localTime(world)} ${line}`);
+  const log = (line: string) => run.log(`${nodeLogTime(world)} ${line}`);
   const guestLabel = `${kindLabel(guest)} ${guest.vmid}`;
   const wasRunning = guest.running;
   try {
@@ -143,7 +154,7 @@ export async function migrateGuest(
     const local = localDisks(world, guest);
     for (const volid of local) log(`found local volume '${volid}' (in current VM config)`);
     assertVolumesCanMove(world, guest, log);
-    if (guest.kind === 'qemu' && wasRunning) checkNeeds(world, guest, target, true);
+    if (guest.kind === 'qemu' && wasRunning) assertGuestCanStart(world, guest, target, true);
     await run.pass(0.4, 'copying');
     const job = replicationJobTo(world, guest, target);
     const sent = job ? replicate(world, guest, job, log) : [];

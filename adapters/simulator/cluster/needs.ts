@@ -1,17 +1,17 @@
-import { processors } from '../api/guest-rows.ts';
-import type { Guest } from './state.ts';
-import { checkLayout } from './vm-memory.ts';
+import { vmCpuCount } from '../api/guest-rows.ts';
+import type { SimulatedGuest } from './state.ts';
+import { assertVmLayoutValid } from './vm-memory.ts';
 import type { World } from './world.ts';
 
 /** What a guest needs of the node on which it starts (pve-container 6.1 and qemu-server 9.2, source). */
 
-const settingsMatching = ({ config }: Guest, keys: RegExp): [string, string][] =>
+const settingsMatching = ({ config }: SimulatedGuest, keys: RegExp): [string, string][] =>
   Object.entries(config)
     .filter(([key]) => keys.test(key))
     .map(([key, value]) => [key, String(value)]);
 
 /** Devices and folders of its node that a VM has. `mapping` is the name under which other nodes may have them too. */
-export function devicesOf(guest: Guest): { key: string; mapping?: string }[] {
+export function hostDevicesOf(guest: SimulatedGuest): { key: string; mapping?: string }[] {
   return settingsMatching(guest, /^(hostpci|usb|serial|parallel|virtiofs)\d+$/)
     .filter(([, value]) => !/^(socket|(host=)?spice)\b/.test(value))
     .map(([key, value]) => {
@@ -21,13 +21,13 @@ export function devicesOf(guest: Guest): { key: string; mapping?: string }[] {
 }
 
 /** Lists the config keys of the guest's mapped devices that the node lacks. */
-export const unmappedOn = ({ state }: World, guest: Guest, node: string): string[] =>
-  devicesOf(guest)
+export const unmappedDevicesOn = ({ state }: World, guest: SimulatedGuest, node: string): string[] =>
+  hostDevicesOf(guest)
     .filter(({ mapping }) => mapping !== undefined && !state.mappings.get(mapping)?.nodes.includes(node))
     .map(({ key }) => key);
 
 /** Throws the error that would end the guest's start on that node. A live migration reads no cloud-init file. */
-export function checkNeeds(world: World, guest: Guest, node: string, isLiveMigration = false): void {
+export function assertGuestCanStart(world: World, guest: SimulatedGuest, node: string, isLiveMigration = false): void {
   const { bridges, cores } = world.node(node);
   const scriptKeys = isLiveMigration ? /^hookscript$/ : /^(hookscript|cicustom)$/;
   for (const [, line] of settingsMatching(guest, scriptKeys)) {
@@ -36,10 +36,10 @@ export function checkNeeds(world: World, guest: Guest, node: string, isLiveMigra
     const missing = line.match(/[\w.-]+:snippets\/[^,]+/g)?.find((volid) => !exists(volid));
     if (missing) throw new Error(`script '${missing}' does not exist`);
   }
-  if (guest.kind === 'qemu' && processors(guest) > cores)
+  if (guest.kind === 'qemu' && vmCpuCount(guest) > cores)
     throw new Error(`MAX ${cores} vcpus allowed per VM on this node`);
-  if (guest.kind === 'qemu' && !isLiveMigration) checkLayout(guest);
-  const [unmapped] = unmappedOn(world, guest, node);
+  if (guest.kind === 'qemu' && !isLiveMigration) assertVmLayoutValid(guest);
+  const [unmapped] = unmappedDevicesOn(world, guest, node);
   if (unmapped) throw new Error(`device mapping not found for '${unmapped}'`);
   for (const [, card] of settingsMatching(guest, /^net\d+$/)) {
     const bridge = /(?:^|,)bridge=([^,]+)/.exec(card)?.[1];

@@ -1,4 +1,4 @@
-import type { Guest } from './state.ts';
+import type { SimulatedGuest } from './state.ts';
 
 /** Settings that a running guest takes up at once; others wait for its next start (pve-container 6.1, qemu-server 9.2, source). */
 const LIVE_SETTINGS = {
@@ -7,12 +7,12 @@ const LIVE_SETTINGS = {
 };
 
 /** A VM with hotplug for it takes more memory at once; more cores never, only `vcpus`. */
-function appliesAtOnce({ kind, config }: Guest, key: string): boolean {
+function appliesAtOnce({ kind, config }: SimulatedGuest, key: string): boolean {
   return LIVE_SETTINGS[kind].test(key) || (key === 'memory' && /memory/.test(String(config.hotplug ?? '')));
 }
 
 /** Changes a setting now, or makes it pending. `null` removes the setting. */
-export function setConfig(guest: Guest, key: string, value: string | number | null): void {
+export function setGuestSetting(guest: SimulatedGuest, key: string, value: string | number | null): void {
   const { [key]: _before, ...others } = guest.pending ?? {};
   const isPending =
     guest.running && !appliesAtOnce(guest, key) && String(value ?? '') !== String(guest.config[key] ?? '');
@@ -24,12 +24,12 @@ export function setConfig(guest: Guest, key: string, value: string | number | nu
 /**
  * A start applies the pending settings, and so does a reboot through Proxmox. A reboot from inside the guest does not.
  */
-export function takeUpPending(guest: Guest): void {
+export function applyPendingSettings(guest: SimulatedGuest): void {
   for (const [key, value] of Object.entries(guest.pending ?? {})) assign(guest, key, value);
   delete guest.pending;
 }
 
-function assign({ config }: Guest, key: string, value: string | number | null): void {
+function assign({ config }: SimulatedGuest, key: string, value: string | number | null): void {
   if (value === null) delete config[key];
   else config[key] = value;
 }

@@ -1,7 +1,7 @@
 import { timingSafeEqual } from 'node:crypto';
-import { seconds } from './clock.ts';
+import { nowInSeconds } from './clock.ts';
 import type { Acl, ClusterState } from './state.ts';
-import type { Caller, Clock } from './types.ts';
+import type { ApiCaller, SimulatorClock } from './types.ts';
 
 /** Paths that `GET /access/permissions` always looks at, besides those of the ACL. */
 const wellKnownPaths = ['/', '/access', '/access/groups', '/nodes', '/pool', '/sdn', '/storage', '/vms'];
@@ -12,15 +12,15 @@ const sameText = (a: string, b: string): boolean => {
 };
 
 /** Logins and privileges, as PVE::AccessControl computes them. */
-export class Access {
-  readonly #clock: Clock;
+export class AccessControl {
+  readonly #clock: SimulatorClock;
 
-  constructor(clock: Clock) {
+  constructor(clock: SimulatorClock) {
     this.#clock = clock;
   }
 
   /** Finds the caller of an Authorization header; undefined when the header proves nothing. */
-  login(state: ClusterState, header: string): Caller | undefined {
+  login(state: ClusterState, header: string): ApiCaller | undefined {
     const match = /^PVEAPIToken=([^\s:/!]+@[A-Za-z][A-Za-z0-9.\-_]+)!([A-Za-z][A-Za-z0-9.\-_]+)=(.+)$/.exec(header);
     if (!match) return undefined;
     const [, user = '', tokenid = '', secret = ''] = match;
@@ -32,15 +32,15 @@ export class Access {
   }
 
   #isUnexpired(expire: number): boolean {
-    return expire === 0 || expire > seconds(this.#clock);
+    return expire === 0 || expire > nowInSeconds(this.#clock);
   }
 
-  has(state: ClusterState, caller: Caller, path: string, priv: string): boolean {
+  has(state: ClusterState, caller: ApiCaller, path: string, priv: string): boolean {
     return this.privileges(state, caller, path).has(priv);
   }
 
   /** Maps each privilege of the caller at that path to whether it propagates. */
-  privileges(state: ClusterState, caller: Caller, path: string): Map<string, boolean> {
+  privileges(state: ClusterState, caller: ApiCaller, path: string): Map<string, boolean> {
     const token = caller.tokenid === undefined ? undefined : state.tokens.get(caller.full);
     const owner = this.#privilegesOf(state, caller.user, path);
     if (!token?.privsep) return owner;
@@ -53,7 +53,7 @@ export class Access {
   }
 
   /** Every path the caller can do something at: path to privileges. */
-  all(state: ClusterState, caller: Caller): Map<string, Map<string, boolean>> {
+  all(state: ClusterState, caller: ApiCaller): Map<string, Map<string, boolean>> {
     const paths = new Set([...wellKnownPaths, ...state.acl.map((entry) => entry.path)]);
     for (const pool of state.pools.values()) {
       paths.add(`/pool/${pool.id}`);

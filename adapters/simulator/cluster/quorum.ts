@@ -15,7 +15,7 @@ export interface Qdevice extends QdeviceSpec {
 }
 
 /** Nodes that the given one can see, itself included. */
-export function sideOf(nodes: Iterable<NodeState>, name: string): NodeState[] {
+export function nodesVisibleFrom(nodes: Iterable<NodeState>, name: string): NodeState[] {
   const all = [...nodes];
   const asking = all.find((node) => node.name === name);
   if (!asking?.powered) return [];
@@ -34,14 +34,14 @@ function qdeviceSide(nodes: NodeState[]): number | undefined {
 }
 
 /** `expectedOverride` is the expected votes that somebody set with `pvecm expected`. */
-export function countVotes(
+export function countQuorumVotes(
   nodes: Iterable<NodeState>,
   name: string,
   qdevice: Qdevice | undefined,
   expectedOverride?: number,
 ): Votes {
   const all = [...nodes];
-  const side = sideOf(all, name);
+  const side = nodesVisibleFrom(all, name);
   const qdeviceVotes = qdevice ? (qdevice.votes ?? 1) : 0;
   const expected = expectedOverride ?? sumVotes(all) + qdeviceVotes;
   const votedFor = qdevice?.connected ? qdeviceSide(all) : undefined;

@@ -1,30 +1,37 @@
-import type { Guest, NodeState, ReplicationJob, ReplicationState, Volume } from './state.ts';
+import type {
+  NodeState,
+  SimulatedGuest,
+  SimulatedReplicationJob,
+  SimulatedReplicationState,
+  SimulatedVolume,
+} from './state.ts';
 import type { World } from './world.ts';
 
 /** What one run of a replication job does with the disks; a migration to the target does the same. */
 
 export interface ReplicationRun {
-  guest: Guest;
+  guest: SimulatedGuest;
   node: NodeState;
-  state: ReplicationState;
+  state: SimulatedReplicationState;
   /** Epoch seconds. */
   started: number;
   volumes: string[];
   log: (line: string) => void;
 }
 
-const snapshotName = (job: ReplicationJob, at: number): string => `__replicate_${job.id}_${at}__`;
-const parentOption = ({ parent }: Guest): string => (parent === undefined ? '' : ` --parent_snapname ${parent}`);
+const snapshotName = (job: SimulatedReplicationJob, at: number): string => `__replicate_${job.id}_${at}__`;
+const parentOption = ({ parent }: SimulatedGuest): string =>
+  parent === undefined ? '' : ` --parent_snapname ${parent}`;
 
 /**
  * The snapshot that source and copy both have: of the last run, else the newest one of the guest that was sent. A disk
  * that only has the name of the copy shares none with it, as that of a new guest with the number of a destroyed one.
  */
 function commonSnapshot(
-  job: ReplicationJob,
+  job: SimulatedReplicationJob,
   { guest, state }: ReplicationRun,
-  source: Volume,
-  copy: Volume,
+  source: SimulatedVolume,
+  copy: SimulatedVolume,
 ): string | undefined {
   if (source.made !== copy.made) return undefined;
   if (state.lastSync > 0 && !state.lostBase) return snapshotName(job, state.lastSync);
@@ -37,7 +44,7 @@ function commonSnapshot(
 }
 
 /** Sends the guest's volumes to the job's target, or throws Proxmox's error. */
-export function sendVolumes(world: World, job: ReplicationJob, run: ReplicationRun): void {
+export function sendVolumes(world: World, job: SimulatedReplicationJob, run: ReplicationRun): void {
   const { guest, node, volumes, log, started } = run;
   prepareTarget(world, job, node, `${volumes.join(' ')} --last_sync ${run.state.lastSync}${parentOption(guest)}`);
   for (const volid of volumes) {
@@ -47,7 +54,7 @@ export function sendVolumes(world: World, job: ReplicationJob, run: ReplicationR
   }
   const pairs = volumes.map((volid) => ({
     volid,
-    source: world.volumes.find((volume) => volume.volid === volid && volume.node === node.name) as Volume,
+    source: world.volumes.find((volume) => volume.volid === volid && volume.node === node.name) as SimulatedVolume,
     copy: world.volumes.find((volume) => volume.volid === volid && volume.node === job.target),
   }));
   const bases = new Map<string, string | undefined>();
@@ -87,7 +94,7 @@ interface Stream {
 /** A stream needs some room however little has changed. Its reason is only in the log; the error repeats the command (PVE 9.2). */
 function assertStreamFits(
   world: World,
-  { target }: ReplicationJob,
+  { target }: SimulatedReplicationJob,
   { volid, snapshot, base, bytes, log }: Stream,
 ): void {
   const storage = world.state.storages.get(volid.split(':')[0] ?? '');
@@ -104,7 +111,7 @@ function assertStreamFits(
 }
 
 /** A run first contacts its target by SSH. This throws Proxmox's error when the target is unreachable. */
-export function prepareTarget(world: World, job: ReplicationJob, node: NodeState, args: string): void {
+export function prepareTarget(world: World, job: SimulatedReplicationJob, node: NodeState, args: string): void {
   if (world.reaches(node.name, job.target)) return;
   const ip = world.nodes.get(job.target)?.ip;
   throw new Error(

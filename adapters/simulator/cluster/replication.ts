@@ -1,21 +1,28 @@
 import { MINUTE, toMs, toSeconds } from '../../../src/core/time-units.ts';
-import { seconds } from './clock.ts';
+import { nowInSeconds } from './clock.ts';
 import { prepareTarget, sendVolumes } from './replication-run.ts';
 import { nextRun, parseSchedule } from './schedule.ts';
-import type { ClusterState, Guest, NodeState, ReplicationJob, ReplicationState } from './state.ts';
+import type {
+  ClusterState,
+  NodeState,
+  SimulatedGuest,
+  SimulatedReplicationJob,
+  SimulatedReplicationState,
+} from './state.ts';
 import { kindLabel, type World } from './world.ts';
-import { localTime } from './zone.ts';
+import { nodeLogTime } from './zone.ts';
 
 /** The replication scheduler of every node. Jobs run without task, as in Proxmox. */
 
-export interface RunSettings {
+export interface ReplicationRunSettings {
   /** Milliseconds of one run. */
   runMs: number;
 }
 
-const blankState = (): ReplicationState => ({ lastSync: 0, lastTry: 0, lastNode: '', failCount: 0, log: [] });
+const blankState = (): SimulatedReplicationState => ({ lastSync: 0, lastTry: 0, lastNode: '', failCount: 0, log: [] });
 
-export const stateOn = (node: NodeState, id: string): ReplicationState => node.replication.get(id) ?? blankState();
+export const replicationStateOn = (node: NodeState, id: string): SimulatedReplicationState =>
+  node.replication.get(id) ?? blankState();
 
 const DISK_KEY = /^(rootfs|mp\d+|scsi\d+|virtio\d+|sata\d+|ide\d+|efidisk0|tpmstate0|vmstate|unused\d+)$/;
 
@@ -23,7 +30,7 @@ const DISK_KEY = /^(rootfs|mp\d+|scsi\d+|virtio\d+|sata\d+|ide\d+|efidisk0|tpmst
  * Volumes that would be sent, those of snapshots and unused ones too; throws Proxmox's complaint for one that cannot
  * be. Volumes that belong to another guest are left out.
  */
-export function replicatable(world: World, state: ClusterState, guest: Guest): string[] {
+export function replicatableVolumes(world: World, state: ClusterState, guest: SimulatedGuest): string[] {
   const configs = [guest.config, ...guest.snapshots.map(({ config }) => config)];
   const disks = configs.flatMap((config) => Object.entries(config).filter(([key]) => DISK_KEY.test(key)));
   const volumes = new Set<string>();
@@ -41,14 +48,14 @@ export function replicatable(world: World, state: ClusterState, guest: Guest): s
   return [...volumes].sort();
 }
 
-function unreplicablePathError({ kind }: Guest, path: string): string {
+function unreplicablePathError({ kind }: SimulatedGuest, path: string): string {
   if (kind === 'qemu') return `unable to replicate local file/device '${path}'`;
   const type = path.startsWith('/dev/') ? 'device' : 'bind';
   return `unable to replicate mountpoint type '${type}'`;
 }
 
 /** After a guest has moved to its replica, the job reverses its direction: the old source becomes the target. */
-export function settle(job: ReplicationJob, guest: Guest): void {
+export function reverseJobIfMoved(job: SimulatedReplicationJob, guest: SimulatedGuest): void {
   if (job.source === guest.node) return;
   if (job.target === guest.node && job.source !== undefined) job.target = job.source;
   job.source = guest.node;
@@ -58,7 +65,12 @@ export function settle(job: ReplicationJob, guest: Guest): void {
  * Returns the next run in epoch seconds: 1 while the job is marked for removal, 0 when it fails and its target is
  * unreachable.
  */
-export function nextSync(job: ReplicationJob, state: ReplicationState, targetOnline: boolean, zone = 'UTC'): number {
+export function nextSync(
+  job: SimulatedReplicationJob,
+  state: SimulatedReplicationState,
+  targetOnline: boolean,
+  zone = 'UTC',
+): number {
   if (job.removeJob) return 1;
   if (state.failCount > 0) {
     if (!targetOnline) return 0;
@@ -72,10 +84,10 @@ export function nextSync(job: ReplicationJob, state: ReplicationState, targetOnl
 
 export class ReplicationScheduler {
   readonly #world: World;
-  readonly #settings: RunSettings;
+  readonly #settings: ReplicationRunSettings;
   readonly #cancels = new Set<() => void>();
 
-  constructor(world: World, settings: RunSettings) {
+  constructor(world: World, settings: ReplicationRunSettings) {
     this.#world = world;
     this.#settings = settings;
   }
@@ -90,7 +102,7 @@ export class ReplicationScheduler {
       if (!guest) continue;
       const node = nodes.get(guest.node);
       if (!node?.powered || !this.#world.quorate(node.name)) continue;
-      settle(job, guest);
+      reverseJobIfMoved(job, guest);
       if (job.removeJob) this.#remove(job, guest, node);
       else if (!job.disable) this.#runIfDue(job, guest, node);
     }
@@ -109,16 +121,16 @@ export class ReplicationScheduler {
   }
 
   /** While the target is unreachable both the copy and the job stay, and each minute adds one failure. */
-  #remove(job: ReplicationJob, guest: Guest, node: NodeState): void {
-    const state = stateOn(node, job.id);
+  #remove(job: SimulatedReplicationJob, guest: SimulatedGuest, node: NodeState): void {
+    const state = replicationStateOn(node, job.id);
     if (job.removeJob === 'full') {
       try {
-        const storages = replicatable(this.#world, this.#world.state, guest).map((volid) => volid.split(':')[0]);
+        const storages = replicatableVolumes(this.#world, this.#world.state, guest).map((volid) => volid.split(':')[0]);
         prepareTarget(this.#world, job, node, `--scan ${[...new Set(storages)].join(',')} --last_sync 1 --force`);
       } catch (error) {
         node.replication.set(job.id, state);
         this.#startLog(job, guest, state)(`start job removal - mode 'full'`);
-        this.#recordFailure(job, node, state, seconds(this.#world.clock), (error as Error).message);
+        this.#recordFailure(job, node, state, nowInSeconds(this.#world.clock), (error as Error).message);
         return;
       }
       for (const volume of [...this.#world.volumes]) {
@@ -130,11 +142,11 @@ export class ReplicationScheduler {
     node.replication.delete(job.id);
   }
 
-  #runIfDue(job: ReplicationJob, guest: Guest, node: NodeState): void {
-    const state = stateOn(node, job.id);
+  #runIfDue(job: SimulatedReplicationJob, guest: SimulatedGuest, node: NodeState): void {
+    const state = replicationStateOn(node, job.id);
     const targetOnline = this.#world.reaches(node.name, job.target);
     const due = nextSync(job, state, targetOnline, this.#world.zone);
-    const now = seconds(this.#world.clock);
+    const now = nowInSeconds(this.#world.clock);
     if (state.runningSince !== undefined || due === 0 || due > now) return;
     node.replication.set(job.id, state);
     state.runningSince = this.#world.clock.now();
@@ -147,11 +159,17 @@ export class ReplicationScheduler {
     this.#cancels.add(cancel);
   }
 
-  #finish(job: ReplicationJob, guest: Guest, node: NodeState, state: ReplicationState, started: number): void {
+  #finish(
+    job: SimulatedReplicationJob,
+    guest: SimulatedGuest,
+    node: NodeState,
+    state: SimulatedReplicationState,
+    started: number,
+  ): void {
     const world = this.#world;
     const log = this.#startLog(job, guest, state);
     try {
-      const volumes = replicatable(world, world.state, guest);
+      const volumes = replicatableVolumes(world, world.state, guest);
       log(`volumes => ${volumes.join(',')}`);
       sendVolumes(this.#world, job, { guest, node, state, started, volumes, log });
       for (const volid of volumes)
@@ -170,31 +188,45 @@ export class ReplicationScheduler {
     }
   }
 
-  #startLog(job: ReplicationJob, guest: Guest, state: ReplicationState): (line: string) => void {
+  #startLog(
+    job: SimulatedReplicationJob,
+    guest: SimulatedGuest,
+    state: SimulatedReplicationState,
+  ): (line: string) => void {
     const world = this.#world;
     state.duration = Math.max(0.05, toSeconds(world.clock.now() - (state.runningSince ?? world.clock.now())));
     state.runningSince = undefined;
     state.log = [];
-    const log = (line: string) => state.log.push(`${localTime(world)} ${job.id}: ${line}`);
+    const log = (line: string) => state.log.push(`${nodeLogTime(world)} ${job.id}: ${line}`);
     log('start replication job');
     log(`guest => ${kindLabel(guest)} ${guest.vmid}, running => ${Number(guest.running)}`);
     return log;
   }
 
-  #recordFailure(job: ReplicationJob, node: NodeState, state: ReplicationState, started: number, error: string): void {
+  #recordFailure(
+    job: SimulatedReplicationJob,
+    node: NodeState,
+    state: SimulatedReplicationState,
+    started: number,
+    error: string,
+  ): void {
     Object.assign(state, { lastTry: started, failCount: state.failCount + 1, error });
     // Only the first line of several has the time.
-    state.log.push(...`${localTime(this.#world)} ${job.id}: end replication job with error: ${error}`.split('\n'));
+    state.log.push(...`${nodeLogTime(this.#world)} ${job.id}: end replication job with error: ${error}`.split('\n'));
     this.#notify(job, node, state);
   }
 
   /** Proxmox notifies at the first three failures, then at every 48th, and never when the job works again (PVE 9.2). */
-  #notify(job: ReplicationJob, node: NodeState, { failCount, lastSync, error }: ReplicationState): void {
+  #notify(
+    job: SimulatedReplicationJob,
+    node: NodeState,
+    { failCount, lastSync, error }: SimulatedReplicationState,
+  ): void {
     if (failCount > 3 && failCount % 48 !== 0) return;
     const lines = [
       `Replication job '${job.id}' with target '${job.target}' and schedule '${job.schedule ?? '*/15'}' failed!`,
       '',
-      `Last successful sync: ${localTime(this.#world, toMs(lastSync))}`,
+      `Last successful sync: ${nodeLogTime(this.#world, toMs(lastSync))}`,
       'Next sync try: ERROR',
       `Failure count: ${failCount}`,
       '',

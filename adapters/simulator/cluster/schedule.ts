@@ -1,11 +1,11 @@
 import { DAY, HOUR, MINUTE, toMs, toSeconds } from '../../../src/core/time-units.ts';
-import { offsetOf } from './zone.ts';
+import { zoneOffsetMs } from './zone.ts';
 
 /**
  * Proxmox calendar events: `[WEEKDAYS] [[YYYY-]MM-DD] [HH[,|..|/step][:MM]] [UTC]` and the named ones. A number group
  * without a colon is minutes, so `mon..fri 22` is minute 22 of every hour.
  */
-export interface Schedule {
+export interface CalendarEventFields {
   weekdays?: Set<number>;
   date?: { year?: Set<number>; month: Set<number>; day: Set<number> };
   hours: Set<number>;
@@ -59,7 +59,7 @@ function parseWeekdays(text: string): Set<number> | undefined {
   return values;
 }
 
-function parseDate(text: string): Schedule['date'] | undefined {
+function parseDate(text: string): CalendarEventFields['date'] | undefined {
   const parts = text.split('-');
   if (parts.length < 2 || parts.length > 3) return undefined;
   const day = parseField(parts.at(-1) as string, 1, 31);
@@ -69,9 +69,9 @@ function parseDate(text: string): Schedule['date'] | undefined {
   return { month, day, year };
 }
 
-export function parseSchedule(text: string): Schedule | undefined {
+export function parseSchedule(text: string): CalendarEventFields | undefined {
   const words = (NAMED_SCHEDULES[text.trim().toLowerCase()] ?? text).trim().split(/\s+/);
-  const schedule: Schedule = { hours: new Set(Array(24).keys()), minutes: new Set([0]), utc: false };
+  const schedule: CalendarEventFields = { hours: new Set(Array(24).keys()), minutes: new Set([0]), utc: false };
   if (words.at(-1)?.toUpperCase() === 'UTC') {
     schedule.utc = true;
     words.pop();
@@ -108,14 +108,14 @@ export function parseSchedule(text: string): Schedule | undefined {
  * Where clocks go back, the hour that comes twice counts once; a time that is skipped in spring is not made up for
  * (proxmox-time 2.1 with glibc).
  */
-export function nextRun(schedule: Schedule, after: number, zone = 'UTC'): number {
+export function nextRun(schedule: CalendarEventFields, after: number, zone = 'UTC'): number {
   let at = Math.floor(after / MINUTE) * MINUTE + MINUTE;
   const end = after + 5 * 366 * DAY;
   const { weekdays, date, hours, minutes, utc } = schedule;
   while (at < end) {
-    const offset = utc ? 0 : toSeconds(offsetOf(zone, toMs(at)));
+    const offset = utc ? 0 : toSeconds(zoneOffsetMs(zone, toMs(at)));
     const time = new Date(toMs(at + offset));
-    const isRepeatedHour = !utc && toSeconds(offsetOf(zone, toMs(at - HOUR))) > offset;
+    const isRepeatedHour = !utc && toSeconds(zoneOffsetMs(zone, toMs(at - HOUR))) > offset;
     const dayMatches =
       (!weekdays || weekdays.has(time.getUTCDay())) &&
       (!date ||

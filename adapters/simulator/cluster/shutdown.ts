@@ -1,24 +1,24 @@
 import { startGuest, stopGuest } from '../api/power.ts';
-import type { Effects } from './faults.ts';
-import type { Guest, LrmMode } from './state.ts';
-import type { TaskRun, Tasks } from './tasks.ts';
-import { guestTaskType, kindLabel, sidOf, type World } from './world.ts';
+import type { EffectLog } from './faults.ts';
+import type { LrmMode, SimulatedGuest } from './state.ts';
+import type { SimulatedTasks, TaskRun } from './tasks.ts';
+import { guestTaskType, haSidOf, kindLabel, type World } from './world.ts';
 
 /** A node that shuts down or reboots cleanly stops its guests first, with the tasks that Proxmox writes (PVE 9.2). */
 
 interface Parts {
   readonly world: World;
-  readonly tasks: Tasks;
-  readonly effects: Effects;
+  readonly tasks: SimulatedTasks;
+  readonly effects: EffectLog;
 }
 
 /** Resolves when all guests of the node are stopped; then its power may go. */
-export async function stopAll(parts: Parts, name: string, mode: LrmMode): Promise<void> {
+export async function stopNodeGuests(parts: Parts, name: string, mode: LrmMode): Promise<void> {
   const { world, tasks } = parts;
   const runningGuests = [...world.state.guests.values()].filter(({ node, running }) => node === name && running);
-  const isHaManaged = (guest: Guest) => world.state.ha.resources.has(sidOf(guest));
+  const isHaManaged = (guest: SimulatedGuest) => world.state.ha.resources.has(haSidOf(guest));
   world.node(name).lrmMode = mode;
-  const stop = (guest: Guest) =>
+  const stop = (guest: SimulatedGuest) =>
     runGuestTask(parts, guest, 'shutdown', (run) => stopGuest(rootContext(parts), guest, run, 'shutdown'));
   if (mode === 'maintenance') await waitUntilMoved(world, name, runningGuests.filter(isHaManaged));
   else await Promise.all(runningGuests.filter(isHaManaged).map(stop));
@@ -34,13 +34,13 @@ export async function stopAll(parts: Parts, name: string, mode: LrmMode): Promis
 }
 
 /** In maintenance HA moves its guests away before the node goes down. */
-async function waitUntilMoved(world: World, name: string, guests: readonly Guest[]): Promise<void> {
+async function waitUntilMoved(world: World, name: string, guests: readonly SimulatedGuest[]): Promise<void> {
   while (guests.some(({ node }) => node === name))
     await new Promise<void>((resolve) => world.clock.after(10_000, resolve));
 }
 
 /** Starts the `onboot` guests of a node that is up and has quorum. Those that HA manages are left to HA. */
-export function startAll(parts: Parts, name: string): void {
+export function startOnbootGuests(parts: Parts, name: string): void {
   const { world, tasks } = parts;
   const wanted = [...world.state.guests.values()].filter(
     (guest) =>
@@ -48,7 +48,7 @@ export function startAll(parts: Parts, name: string): void {
       Number(guest.config['onboot'] ?? 0) === 1 &&
       !guest.running &&
       !guest.template &&
-      !world.state.ha.resources.has(sidOf(guest)),
+      !world.state.ha.resources.has(haSidOf(guest)),
   );
   tasks.start({ node: name, type: 'startall', id: '' }, async (run) => {
     for (const guest of wanted) {
@@ -62,7 +62,7 @@ const rootContext = ({ world, tasks, effects }: Parts) => ({ world, tasks, effec
 
 function runGuestTask(
   { tasks }: Parts,
-  guest: Guest,
+  guest: SimulatedGuest,
   verb: string,
   work: (run: TaskRun) => Promise<void>,
 ): Promise<void> {

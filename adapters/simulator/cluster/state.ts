@@ -5,7 +5,7 @@ import type { MappingSpec, VnetSpec } from './types.ts';
  * frozen copy.
  */
 
-export interface Snapshot {
+export interface SimulatedSnapshot {
   name: string;
   description: string;
   snaptime: number;
@@ -17,7 +17,7 @@ export interface Snapshot {
   config: Record<string, string | number>;
 }
 
-export interface Guest {
+export interface SimulatedGuest {
   vmid: number;
   kind: 'lxc' | 'qemu';
   node: string;
@@ -31,7 +31,7 @@ export interface Guest {
   /** Epoch milliseconds of the start. */
   startedAt?: number;
   /** Oldest first. */
-  snapshots: Snapshot[];
+  snapshots: SimulatedSnapshot[];
   /** The snapshot from which the guest's current state descends. */
   parent?: string;
   /** Snapshots of its disks that were made with zfs on the node, which no API shows. Epoch seconds. */
@@ -47,7 +47,7 @@ export interface Guest {
   isAgentSilent?: boolean;
 }
 
-export interface ReplicationJob {
+export interface SimulatedReplicationJob {
   id: string;
   guest: number;
   jobnum: number;
@@ -71,7 +71,7 @@ export interface HaResource {
   failback?: number;
 }
 
-export interface HaRule {
+export interface SimulatedHaRule {
   rule: string;
   type: 'node-affinity' | 'resource-affinity';
   resources: string;
@@ -91,7 +91,7 @@ export interface HaGroup {
   comment?: string;
 }
 
-export interface HaService {
+export interface SimulatedHaService {
   node: string;
   state: string;
   uid: string;
@@ -110,14 +110,14 @@ export interface HaService {
  */
 export type LrmMode = 'restart' | 'shutdown' | 'maintenance';
 
-export interface HaManager {
+export interface HaManagerState {
   master?: string;
   /** Epoch seconds. */
   timestamp?: number;
   nodeStatus: Record<string, string>;
   /** When each node was last seen by the manager, epoch milliseconds. */
   unknownSince: Record<string, number>;
-  services: Record<string, HaService>;
+  services: Record<string, SimulatedHaService>;
   /** The requests to each node. An entry stays, empty, once its request has ended. */
   requests: Record<string, { maintenance?: 1 }>;
   /** Orders that the manager has not yet taken up (/etc/pve/ha/crm_commands). */
@@ -126,7 +126,7 @@ export interface HaManager {
   lrm: Record<string, { state: string; mode: string; timestamp: number }>;
 }
 
-export interface Pool {
+export interface SimulatedPool {
   id: string;
   comment?: string;
   vms: number[];
@@ -139,7 +139,7 @@ export interface User {
   comment?: string;
 }
 
-export interface Token {
+export interface SimulatedToken {
   /** `bascule@pve!operate` */
   id: string;
   user: string;
@@ -157,7 +157,7 @@ export interface Acl {
   propagate: boolean;
 }
 
-export interface Storage {
+export interface SimulatedStorage {
   id: string;
   type: string;
   content: string[];
@@ -178,7 +178,7 @@ export interface Storage {
   offlineSince?: number;
 }
 
-export interface BackupJob {
+export interface SimulatedBackupJob {
   id: string;
   storage: string;
   schedule: string;
@@ -198,29 +198,29 @@ export interface BackupJob {
 
 /** All that lives in /etc/pve, shared by the quorate nodes. */
 export interface ClusterState {
-  guests: Map<number, Guest>;
-  jobs: Map<string, ReplicationJob>;
+  guests: Map<number, SimulatedGuest>;
+  jobs: Map<string, SimulatedReplicationJob>;
   ha: {
     resources: Map<string, HaResource>;
-    rules: Map<string, HaRule>;
+    rules: Map<string, SimulatedHaRule>;
     groups: Map<string, HaGroup>;
-    manager: HaManager;
+    manager: HaManagerState;
   };
-  pools: Map<string, Pool>;
+  pools: Map<string, SimulatedPool>;
   users: Map<string, User>;
-  tokens: Map<string, Token>;
+  tokens: Map<string, SimulatedToken>;
   roles: Map<string, { privs: string[]; special: boolean }>;
   acl: Acl[];
-  storages: Map<string, Storage>;
+  storages: Map<string, SimulatedStorage>;
   vnets: Map<string, VnetSpec>;
   mappings: Map<string, MappingSpec>;
-  backupJobs: Map<string, BackupJob>;
+  backupJobs: Map<string, SimulatedBackupJob>;
   /** What is set in datacenter.cfg beside what every cluster has. */
   options: { max_workers?: number };
 }
 
 /** A volume on one node's storage, or on a shared one (`node` missing). */
-export interface Volume {
+export interface SimulatedVolume {
   volid: string;
   storage: string;
   node?: string;
@@ -246,7 +246,7 @@ export interface Volume {
 }
 
 /** What only the node itself knows: /var/lib/pve-manager/pve-replication-state.json. Epoch seconds, 0 = never. */
-export interface ReplicationState {
+export interface SimulatedReplicationState {
   lastSync: number;
   lastTry: number;
   lastNode: string;
@@ -292,7 +292,7 @@ export interface NodeState {
   lost?: { at: number; running: Map<number, number> };
   /** What it remembers of /etc/pve since it lost quorum. */
   frozen?: ClusterState;
-  replication: Map<string, ReplicationState>;
+  replication: Map<string, SimulatedReplicationState>;
   /** Guests that run on it although their configuration is on another node by now. */
   strays: Set<number>;
 }

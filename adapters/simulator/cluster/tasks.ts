@@ -1,6 +1,6 @@
-import { seconds } from './clock.ts';
+import { nowInSeconds } from './clock.ts';
 import type { Faults, TaskFault } from './faults.ts';
-import type { Caller, Task } from './types.ts';
+import type { ApiCaller, SimulatedTask } from './types.ts';
 import type { World } from './world.ts';
 
 /** What a task's work sees. Throwing ends the task with the error's message as its exit status. */
@@ -24,14 +24,14 @@ interface TaskControls {
 }
 
 const hex = (value: number, digits = 8) => value.toString(16).toUpperCase().padStart(digits, '0');
-const rootCaller: Caller = { full: 'root@pam', user: 'root@pam' };
+const rootCaller: ApiCaller = { full: 'root@pam', user: 'root@pam' };
 
 /** Tasks of all nodes; each node keeps its own list, newest first. */
-export class Tasks {
+export class SimulatedTasks {
   readonly #world: World;
   readonly #faults: Faults;
   readonly #usualMs: number;
-  readonly #byNode = new Map<string, Task[]>();
+  readonly #byNode = new Map<string, SimulatedTask[]>();
   readonly #running = new Map<string, TaskControls>();
   #pid = 1200;
 
@@ -44,11 +44,11 @@ export class Tasks {
     });
   }
 
-  of(node: string): Task[] {
+  of(node: string): SimulatedTask[] {
     return this.#byNode.get(node) ?? [];
   }
 
-  find(upid: string): Task | undefined {
+  find(upid: string): SimulatedTask | undefined {
     return [...this.#byNode.values()].flat().find((task) => task.upid === upid);
   }
 
@@ -58,14 +58,18 @@ export class Tasks {
   }
 
   /** Starts the work and returns its UPID at once. Without a caller it is root@pam's, as HA's and the scheduler's are. */
-  start(spec: { node: string; type: string; id: string; caller?: Caller }, work: TaskWork, ended?: () => void): string {
+  start(
+    spec: { node: string; type: string; id: string; caller?: ApiCaller },
+    work: TaskWork,
+    ended?: () => void,
+  ): string {
     const caller = spec.caller ?? rootCaller;
     const node = this.#world.node(spec.node);
     const pid = this.nextPid();
-    const starttime = seconds(this.#world.clock);
+    const starttime = nowInSeconds(this.#world.clock);
     const pstart = Math.max(1, Math.floor((this.#world.clock.now() - node.bootedAt) / 10));
     const upid = `UPID:${spec.node}:${hex(pid)}:${hex(pstart)}:${hex(starttime)}:${spec.type}:${spec.id}:${caller.full}:`;
-    const task: Task = {
+    const task: SimulatedTask = {
       upid,
       node: spec.node,
       pid,
@@ -83,7 +87,7 @@ export class Tasks {
     return upid;
   }
 
-  async #runToEnd(task: Task, work: TaskWork): Promise<void> {
+  async #runToEnd(task: SimulatedTask, work: TaskWork): Promise<void> {
     const fault = this.#faults.takeTask(task);
     let warnings = 0;
     const controls: TaskControls = { interrupt: () => {}, kill: () => {} };
@@ -111,7 +115,7 @@ export class Tasks {
   }
 
   #pass(
-    task: Task,
+    task: SimulatedTask,
     controls: TaskControls,
     share: number,
     stage: string | undefined,
@@ -126,7 +130,7 @@ export class Tasks {
     return this.#sleep(task, controls, share * this.#usualMs);
   }
 
-  #sleep(task: Task, controls: TaskControls, ms: number): Promise<void> {
+  #sleep(task: SimulatedTask, controls: TaskControls, ms: number): Promise<void> {
     return new Promise((resolve, reject) => {
       const cancel = this.#world.clock.after(ms, () => {
         if (task.status === 'running') resolve();
@@ -142,10 +146,10 @@ export class Tasks {
     });
   }
 
-  #end(task: Task, exitstatus: string): void {
+  #end(task: SimulatedTask, exitstatus: string): void {
     if (task.status === 'stopped') return;
     task.status = 'stopped';
-    task.endtime = seconds(this.#world.clock);
+    task.endtime = nowInSeconds(this.#world.clock);
     task.exitstatus = exitstatus;
     this.#running.delete(task.upid);
     if (exitstatus === 'unexpected status') return;

@@ -1,9 +1,9 @@
 /** These types describe a cluster to simulate. They are plain data, so that a test can write its own. */
 
-export type Pve = '8.4' | '9.2';
+export type SimulatedPveVersion = '8.4' | '9.2';
 
 /** The simulator's only source of time. Real by default; tests may pass their own. */
-export interface Clock {
+export interface SimulatorClock {
   /** Milliseconds since the epoch. */
   now(): number;
   /** Runs `run` after `ms`; the returned function cancels it. */
@@ -192,7 +192,7 @@ export interface WorldSpec {
 }
 
 /** Who calls: `root@pam!rt` acts as `root@pam`. */
-export interface Caller {
+export interface ApiCaller {
   /** The user with the token's name, as UPIDs have it. */
   full: string;
   user: string;
@@ -200,7 +200,7 @@ export interface Caller {
 }
 
 /** One task as its node lists it. */
-export interface Task {
+export interface SimulatedTask {
   upid: string;
   node: string;
   pid: number;

@@ -1,10 +1,10 @@
-import type { Guest } from './state.ts';
+import type { SimulatedGuest } from './state.ts';
 
 /** These are the rules for a VM's memory and processors (qemu-server 9.2, source). Huge pages are not imitated. */
 
 const STATIC_MEMORY_MIB = 1024;
 
-export const plugsMemory = ({ config }: Guest): boolean => /memory/.test(String(config.hotplug ?? ''));
+export const hasMemoryHotplug = ({ config }: SimulatedGuest): boolean => /memory/.test(String(config.hotplug ?? ''));
 
 export const mebibytesIn = (value: string | number | null | undefined): number =>
   Number(/\d+/.exec(`${value}`)?.[0] ?? 512);
@@ -24,7 +24,7 @@ function modulesFor(mib: number): { sum: number; size: number }[] {
  * Returns a running VM's MiB after a hotplug. Whole modules are added until it has enough, or removed until it has no
  * more than asked.
  */
-export function hotplugged({ config }: Guest, mib: number): number {
+export function memoryAfterHotplug({ config }: SimulatedGuest, mib: number): number {
   if (mib < STATIC_MEMORY_MIB) throw new Error(`memory can't be lower than ${STATIC_MEMORY_MIB} MB`);
   const sums = [STATIC_MEMORY_MIB, ...modulesFor(mib).map(({ sum }) => sum)];
   const isGrowing = mib >= mebibytesIn(config.memory);
@@ -33,13 +33,13 @@ export function hotplugged({ config }: Guest, mib: number): number {
 }
 
 /** Throws the error that would end the VM's start. */
-export function checkLayout(guest: Guest): void {
+export function assertVmLayoutValid(guest: SimulatedGuest): void {
   const { config } = guest;
   const memory = mebibytesIn(config.memory);
   const cpuCount = Number(config.sockets ?? 1) * Number(config.cores ?? 1);
   if (Number(config.vcpus ?? 0) > cpuCount) throw new Error('start failed: QEMU exited with code 1');
   const numaNodes = Object.entries(config).filter(([key]) => /^numa\d$/.test(key));
-  if (!plugsMemory(guest)) {
+  if (!hasMemoryHotplug(guest)) {
     const total = numaNodes.reduce((sum, [, line]) => sum + Number(/memory=(\d+)/.exec(`${line}`)?.[1] ?? 0), 0);
     if (Number(config.numa) && total > 0 && total !== memory)
       throw new Error('total memory for NUMA nodes must be equal to vm static memory');

@@ -1,22 +1,22 @@
 import { createHash } from 'node:crypto';
-import type { Notice } from '../notifications/index.ts';
-import { countVotes, type Qdevice, sideOf, type Votes } from './quorum.ts';
-import type { ClusterState, Guest, NodeState, Storage, Volume } from './state.ts';
-import type { Clock, Pve } from './types.ts';
+import type { PveNotification } from '../notifications/index.ts';
+import { countQuorumVotes, nodesVisibleFrom, type Qdevice, type Votes } from './quorum.ts';
+import type { ClusterState, NodeState, SimulatedGuest, SimulatedStorage, SimulatedVolume } from './state.ts';
+import type { SimulatedPveVersion, SimulatorClock } from './types.ts';
 
-export type NodeLoss = (node: NodeState) => void;
+export type NodePowerListener = (node: NodeState) => void;
 
 /**
  * The state of one cluster and the questions everybody asks about it. Changes to /etc/pve go to `state`; a node
  * without quorum answers from its frozen copy.
  */
 export class World {
-  readonly pve: Pve;
-  readonly clock: Clock;
+  readonly pve: SimulatedPveVersion;
+  readonly clock: SimulatorClock;
   readonly cluster: string | undefined;
   readonly state: ClusterState;
   readonly nodes: Map<string, NodeState>;
-  readonly volumes: Volume[];
+  readonly volumes: SimulatedVolume[];
   readonly nextIdFrom: number;
   /** The time zone of every node. */
   readonly zone: string;
@@ -24,19 +24,19 @@ export class World {
   /**
    * These are called when a node loses its power, when it comes back, and when the reachability of any node changes.
    */
-  readonly onPowerLoss: NodeLoss[] = [];
-  readonly onPowerUp: NodeLoss[] = [];
+  readonly onPowerLoss: NodePowerListener[] = [];
+  readonly onPowerUp: NodePowerListener[] = [];
   readonly onReachability: (() => void)[] = [];
   /** These are called when a node is asked to shut down or reboot cleanly. */
   readonly onPowerCommand: ((node: NodeState, command: 'reboot' | 'shutdown') => void)[] = [];
   /** These get what a node would send to its notification targets. */
-  readonly onNotice: ((notice: Notice) => void)[] = [];
+  readonly onNotice: ((notice: PveNotification) => void)[] = [];
   /** Ceph's own answers, if the cluster has Ceph. */
   ceph?: object;
   cephPools?: readonly object[];
   cephMap?: string;
   /** These are called when a guest was rolled back to a snapshot. */
-  readonly onRollback: ((guest: Guest, snapshot: string) => void)[] = [];
+  readonly onRollback: ((guest: SimulatedGuest, snapshot: string) => void)[] = [];
   #expectedVotes: number | undefined;
   /** The unplugged corosync links, such as `ovh2/1`. */
   readonly cutLinks = new Set<string>();
@@ -62,7 +62,7 @@ export class World {
     this.qdevice = parts.qdevice;
   }
 
-  guest(vmid: number): Guest | undefined {
+  guest(vmid: number): SimulatedGuest | undefined {
     return this.state.guests.get(vmid);
   }
 
@@ -73,7 +73,7 @@ export class World {
   }
 
   votes(name: string): Votes {
-    return countVotes(this.nodes.values(), name, this.qdevice, this.#expectedVotes);
+    return countQuorumVotes(this.nodes.values(), name, this.qdevice, this.#expectedVotes);
   }
 
   /** Acts like `pvecm expected`, which holds until more votes than that are present again. */
@@ -90,7 +90,7 @@ export class World {
 
   /** Does `from` see `to`? */
   reaches(from: string, to: string): boolean {
-    return sideOf(this.nodes.values(), from).some((node) => node.name === to);
+    return nodesVisibleFrom(this.nodes.values(), from).some((node) => node.name === to);
   }
 
   /** /etc/pve as that node has it. */
@@ -140,7 +140,7 @@ export class World {
   }
 
   /** Moves only the guest's configuration. If it runs on the old node, it keeps running there unseen. */
-  reassign(guest: Guest, to: string): void {
+  reassign(guest: SimulatedGuest, to: string): void {
     const from = this.node(guest.node);
     if (guest.running && from.powered) from.strays.add(guest.vmid);
     haltGuest(guest);
@@ -148,18 +148,18 @@ export class World {
   }
 
   /** Storages that exist on a node, in configuration order. */
-  storagesOf(name: string, state: ClusterState = this.state): Storage[] {
+  storagesOf(name: string, state: ClusterState = this.state): SimulatedStorage[] {
     return [...state.storages.values()].filter((storage) => !storage.nodes || storage.nodes.includes(name));
   }
 
-  volumesOn(node: string, storage: string): Volume[] {
+  volumesOn(node: string, storage: string): SimulatedVolume[] {
     return this.volumes.filter(
       (volume) => volume.storage === storage && (volume.node === undefined || volume.node === node),
     );
   }
 
   /** Bytes in use on that node's view of a storage. */
-  used(node: string, storage: Storage): number {
+  used(node: string, storage: SimulatedStorage): number {
     const volumes = this.volumesOn(node, storage.id).reduce((total, volume) => total + volume.used, 0);
     return Math.min(storage.total, storage.used + volumes + (this.#filled.get(storageKey(node, storage)) ?? 0));
   }
@@ -183,7 +183,7 @@ export class World {
 
   dropVolume(volid: string, node?: string): void {
     for (let index = this.volumes.length - 1; index >= 0; index--) {
-      const volume = this.volumes[index] as Volume;
+      const volume = this.volumes[index] as SimulatedVolume;
       if (volume.volid === volid && (node === undefined || volume.node === undefined || volume.node === node)) {
         this.volumes.splice(index, 1);
       }
@@ -209,9 +209,9 @@ export class World {
   }
 }
 
-const storageKey = (node: string, { id, shared }: Storage): string => (shared ? id : `${node}/${id}`);
+const storageKey = (node: string, { id, shared }: SimulatedStorage): string => (shared ? id : `${node}/${id}`);
 
-export function haltGuest(guest: Guest): void {
+export function haltGuest(guest: SimulatedGuest): void {
   guest.running = false;
   guest.pid = undefined;
   guest.startedAt = undefined;
@@ -222,27 +222,27 @@ export function digestOf(content: unknown): string {
   return createHash('sha1').update(JSON.stringify(content)).digest('hex');
 }
 
-export function guestDigest(guest: Guest): string {
+export function guestDigest(guest: SimulatedGuest): string {
   const settings = Object.entries(guest.config).sort(([a], [b]) => (a < b ? -1 : 1));
   const content: unknown[] = [settings, guest.lock, guest.snapshots.map(({ name }) => name)];
   if (guest.pending) content.push(guest.pending);
   return digestOf(content);
 }
 
-export function guestName({ kind, config, vmid }: Guest): string {
+export function configuredGuestName({ kind, config, vmid }: SimulatedGuest): string {
   if (kind === 'lxc') return String(config.hostname ?? `CT${vmid}`);
   return String(config.name ?? `VM ${vmid}`);
 }
 
 /** Proxmox's logs and errors call a guest `CT` or `VM`. */
-export const kindLabel = ({ kind }: Guest): string => (kind === 'lxc' ? 'CT' : 'VM');
+export const kindLabel = ({ kind }: SimulatedGuest): string => (kind === 'lxc' ? 'CT' : 'VM');
 
 /** `ct:103` */
-export const sidOf = (guest: Pick<Guest, 'kind' | 'vmid'>): string =>
+export const haSidOf = (guest: Pick<SimulatedGuest, 'kind' | 'vmid'>): string =>
   `${guest.kind === 'lxc' ? 'ct' : 'vm'}:${guest.vmid}`;
 
 /** Names a guest's task as Proxmox does: `vzstart` for a container, `qmstart` for a VM. */
-export function guestTaskType({ kind }: Guest, verb: string): string {
+export function guestTaskType({ kind }: SimulatedGuest, verb: string): string {
   const prefix = kind === 'lxc' ? 'vz' : 'qm';
   return `${prefix}${verb}`;
 }

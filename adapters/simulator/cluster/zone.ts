@@ -6,7 +6,7 @@ const QUARTER_HOUR_MS = toMs(15 * MINUTE);
 const offsets = new Map<string, number>();
 
 /** Milliseconds that clocks there are ahead of UTC at that moment. */
-export function offsetOf(zone: string, at: number): number {
+export function zoneOffsetMs(zone: string, at: number): number {
   if (zone === 'UTC') return 0;
   const quarter = Math.floor(at / QUARTER_HOUR_MS) * QUARTER_HOUR_MS;
   const key = `${zone} ${quarter}`;
@@ -20,6 +20,6 @@ export function offsetOf(zone: string, at: number): number {
 }
 
 /** `2026-10-25 02:30:00`, as logs on a node write it. */
-export function localTime({ zone, clock }: Pick<World, 'zone' | 'clock'>, at = clock.now()): string {
-  return new Date(at + offsetOf(zone, at)).toISOString().slice(0, 19).replace('T', ' ');
+export function nodeLogTime({ zone, clock }: Pick<World, 'zone' | 'clock'>, at = clock.now()): string {
+  return new Date(at + zoneOffsetMs(zone, at)).toISOString().slice(0, 19).replace('T', ' ');
 }

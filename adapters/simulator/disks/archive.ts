@@ -12,7 +12,7 @@ import { hostPath, lstatOf } from './tree.ts';
  * Packs a file or folder of a volume as a tar archive, under its own name. `owner` supplies the owners, which this
  * machine's disk does not know.
  */
-export function packed(
+export function packVolumePath(
   root: string,
   relative: string,
   owner: (relative: string) => { uid: number; gid: number },
@@ -30,7 +30,7 @@ export function packed(
 }
 
 /** Unpacks into an empty folder. Rejects for an archive that names anything outside of it. */
-export async function unpack(archive: Buffer, folder: string): Promise<void> {
+export async function unpackVolumeArchive(archive: Buffer, folder: string): Promise<void> {
   const links: TarHeader[] = [];
   // A container's links may point anywhere. They are made last, so that nothing is written through one.
   const filter = (header: TarHeader): boolean => {

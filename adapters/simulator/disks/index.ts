@@ -3,10 +3,10 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DAY } from '../../../src/core/time-units.ts';
-import { seconds } from '../cluster/clock.ts';
-import type { Guest, Volume } from '../cluster/state.ts';
-import { guestName, type World } from '../cluster/world.ts';
-import { lastChange, type SeedFacts, type SeedPerson, writeDataSeed, writeSeed } from './seed.ts';
+import { nowInSeconds } from '../cluster/clock.ts';
+import type { SimulatedGuest, SimulatedVolume } from '../cluster/state.ts';
+import { configuredGuestName, type World } from '../cluster/world.ts';
+import { lastSeedChangeAt, type SeedFacts, type SeedPerson, writeDataSeed, writeSeed } from './seed.ts';
 import { copyTree } from './tree.ts';
 
 /** One snapshot of a volume, as ZFS has it. */
@@ -23,16 +23,16 @@ export interface DiskSnapshot {
 }
 
 /** The files of one volume on one node. Until something changes them they are the seed, and written only when looked at. */
-export class Disk {
-  readonly volume: Volume;
+export class SimulatedDisk {
+  readonly volume: SimulatedVolume;
   /** `subvol-103-disk-0` */
   readonly name: string;
-  readonly #disks: Disks;
+  readonly #disks: SimulatedDisks;
   #snapshots: DiskSnapshot[] = [];
   #live: string | undefined;
   #changed = false;
 
-  constructor(volume: Volume, disks: Disks) {
+  constructor(volume: SimulatedVolume, disks: SimulatedDisks) {
     this.volume = volume;
     this.name = volume.volid.replace(/.*[:/]/s, '');
     this.#disks = disks;
@@ -112,7 +112,7 @@ export class Disk {
   }
 
   /** Takes over the files and snapshots of another disk, as `zfs receive` does. */
-  receive(source: Disk): void {
+  receive(source: SimulatedDisk): void {
     if (this.#live) rmSync(this.#live, { recursive: true, force: true });
     this.#live = source.#changed ? this.#disks.copied(source.live()) : undefined;
     this.#changed = source.#changed;
@@ -124,27 +124,27 @@ export class Disk {
 }
 
 /** The files of every volume of a world, in one temporary folder that is made when first needed. */
-export class Disks {
+export class SimulatedDisks {
   readonly #world: World;
   /** When the simulation started, in epoch seconds. */
   readonly #began: number;
-  readonly #people: (guest: Guest) => readonly SeedPerson[];
-  readonly #disks = new Map<Volume, Disk>();
+  readonly #people: (guest: SimulatedGuest) => readonly SeedPerson[];
+  readonly #disks = new Map<SimulatedVolume, SimulatedDisk>();
   /** Volumes of the world as it began: their containers are older than it. */
-  readonly #initialVolumes: ReadonlySet<Volume>;
+  readonly #initialVolumes: ReadonlySet<SimulatedVolume>;
   readonly #facts = new Map<number, Omit<SeedFacts, 'at'>>();
-  readonly #copies: { node: string; dataset: string; disk: Disk }[] = [];
-  readonly #backedUpFolders = new Map<Volume, string>();
-  readonly #archives = new Map<Volume, string>();
+  readonly #copies: { node: string; dataset: string; disk: SimulatedDisk }[] = [];
+  readonly #backedUpFolders = new Map<SimulatedVolume, string>();
+  readonly #archives = new Map<SimulatedVolume, string>();
   readonly #shared = new Map<string, string>();
-  readonly #datasets: { node: string; dataset: string; disk: Disk }[] = [];
+  readonly #datasets: { node: string; dataset: string; disk: SimulatedDisk }[] = [];
   #folder: string | undefined;
   #count = 0;
 
   /** `people` lists the accounts that were made by hand in a container before the simulation started. */
-  constructor(world: World, people: (guest: Guest) => readonly SeedPerson[] = () => []) {
+  constructor(world: World, people: (guest: SimulatedGuest) => readonly SeedPerson[] = () => []) {
     this.#world = world;
-    this.#began = seconds(world.clock);
+    this.#began = nowInSeconds(world.clock);
     this.#people = people;
     this.#initialVolumes = new Set(world.volumes);
     world.onRollback.push((guest, name) => {
@@ -154,7 +154,7 @@ export class Disks {
   }
 
   /** Volumes of a guest number on a node, replicas too, in the order of their names. */
-  on(node: string, vmid: number): Disk[] {
+  on(node: string, vmid: number): SimulatedDisk[] {
     return this.#world.volumes
       .filter((volume) => volume.vmid === vmid && isDisk(volume) && (volume.node ?? node) === node)
       .map((volume) => this.#diskOf(volume, node))
@@ -162,47 +162,50 @@ export class Disks {
   }
 
   /** Sends a disk to a data set outside of every storage, as `zfs send | zfs receive rpool/backup/…` does. */
-  copy(source: Disk, node: string, below: string): Disk {
-    const disk = new Disk({ ...source.volume, node }, this);
+  copy(source: SimulatedDisk, node: string, below: string): SimulatedDisk {
+    const disk = new SimulatedDisk({ ...source.volume, node }, this);
     disk.receive(source);
     this.#copies.push({ node, dataset: `${below}/${disk.name}`, disk });
     return disk;
   }
 
-  copiesOn(node: string, vmid: number): { dataset: string; disk: Disk }[] {
+  copiesOn(node: string, vmid: number): { dataset: string; disk: SimulatedDisk }[] {
     return this.#copies.filter((copy) => copy.node === node && copy.disk.vmid === vmid);
   }
 
   /** A data set of a node that is no guest's volume, as containers bind them. It is mounted at `/` and its name. */
-  addDataset(node: string, dataset: string): Disk {
+  addDataset(node: string, dataset: string): SimulatedDisk {
     const storage = [...this.#world.state.storages.values()].find(({ type }) => type === 'zfspool')?.id;
     if (storage === undefined) throw new Error('this world has no ZFS');
     const sizes = { size: 0, used: 0, ctime: this.#began };
-    const disk = new Disk({ volid: dataset, storage, node, content: 'rootdir', format: 'subvol', ...sizes }, this);
+    const disk = new SimulatedDisk(
+      { volid: dataset, storage, node, content: 'rootdir', format: 'subvol', ...sizes },
+      this,
+    );
     this.#datasets.push({ node, dataset, disk });
     return disk;
   }
 
-  datasetsOn(node: string): { dataset: string; disk: Disk }[] {
+  datasetsOn(node: string): { dataset: string; disk: SimulatedDisk }[] {
     return this.#datasets.filter((entry) => entry.node === node);
   }
 
-  ofGuest(guest: Guest): Disk[] {
+  ofGuest(guest: SimulatedGuest): SimulatedDisk[] {
     return this.on(guest.node, guest.vmid);
   }
 
   /** The volume of a guest's `rootfs`. Throws for a guest that has none in this world. */
-  root(guest: Guest): Disk {
+  root(guest: SimulatedGuest): SimulatedDisk {
     const volid = String(guest.config.rootfs ?? '').split(',')[0];
     const disk = this.ofGuest(guest).find((candidate) => candidate.volume.volid === volid);
     if (!disk) throw new Error(`guest ${guest.vmid} has no rootfs in this world`);
     return disk;
   }
 
-  #diskOf(volume: Volume, node: string): Disk {
+  #diskOf(volume: SimulatedVolume, node: string): SimulatedDisk {
     let disk = this.#disks.get(volume);
     if (!disk) {
-      disk = new Disk(volume, this);
+      disk = new SimulatedDisk(volume, this);
       this.#disks.set(volume, disk);
       this.#addPastSnapshots(disk, node);
     }
@@ -211,7 +214,7 @@ export class Disks {
   }
 
   /** Adds the snapshots from before the disk was first used. A replica holds those that existed at its last run. */
-  #addPastSnapshots(disk: Disk, node: string): void {
+  #addPastSnapshots(disk: SimulatedDisk, node: string): void {
     const guest = this.#world.guest(disk.vmid);
     if (!guest) return;
     const source = this.#world.nodes.get(guest.node);
@@ -228,7 +231,7 @@ export class Disks {
   /**
    * Catches up with the snapshots that Proxmox and the node's root made or deleted, since the state announces neither.
    */
-  #syncSnapshots(disk: Disk, node: string): void {
+  #syncSnapshots(disk: SimulatedDisk, node: string): void {
     const guest = this.#world.guest(disk.vmid);
     if (!guest || guest.node !== node || !this.#isConfigured(guest, disk)) return;
     const wanted = guestSnapshots(guest);
@@ -240,7 +243,7 @@ export class Disks {
     for (const snapshot of wanted) if (!disk.snapshot(snapshot.name)) disk.add(snapshot.name, snapshot.at, snapshot.by);
   }
 
-  #isConfigured = (guest: Guest, disk: Disk): boolean =>
+  #isConfigured = (guest: SimulatedGuest, disk: SimulatedDisk): boolean =>
     Object.values(guest.config).some((value) => String(value).split(',')[0] === disk.volume.volid);
 
   #replicate(job: string, volid: string, sourceNode: string, targetNode: string, at: number): void {
@@ -260,7 +263,7 @@ export class Disks {
     const address = /(?:^|,)ip=([^,/]+)/.exec(String(guest?.config.net0 ?? ''))?.[1] ?? '127.0.1.1';
     const facts = {
       vmid,
-      hostname: guest ? guestName(guest) : `CT${vmid}`,
+      hostname: guest ? configuredGuestName(guest) : `CT${vmid}`,
       address,
       born: isInitial ? this.#began - 60 * DAY : ctime,
       began: this.#began,
@@ -271,13 +274,13 @@ export class Disks {
   }
 
   /** A new folder with the untouched files as they were at that moment (epoch seconds). */
-  seeded(disk: Disk, at: number): string {
+  seeded(disk: SimulatedDisk, at: number): string {
     const facts = this.#factsOf(disk.vmid, this.#initialVolumes.has(disk.volume), disk.volume.ctime);
     return this.#seed(facts, at, this.#isRoot(disk));
   }
 
   /** Disks are numbered per storage, so the first mount point on a second storage is a disk-0 too. */
-  #isRoot({ vmid, name, volume }: Disk): boolean {
+  #isRoot({ vmid, name, volume }: SimulatedDisk): boolean {
     const config = Object.entries(this.#world.guest(vmid)?.config ?? {});
     const isMounted = config.some(
       ([key, value]) => /^mp\d+$/.test(key) && String(value).startsWith(`${volume.volid},`),
@@ -286,9 +289,9 @@ export class Disks {
   }
 
   /** Like `seeded`, but read-only: moments between which no file changed share one folder. */
-  shared(disk: Disk, at: number): string {
+  shared(disk: SimulatedDisk, at: number): string {
     const facts = this.#factsOf(disk.vmid, this.#initialVolumes.has(disk.volume), disk.volume.ctime);
-    const since = lastChange({ ...facts, at: Math.min(at, this.#began) });
+    const since = lastSeedChangeAt({ ...facts, at: Math.min(at, this.#began) });
     const key = `${disk.vmid} ${disk.volume.volid} ${facts.born} ${since}`;
     let folder = this.#shared.get(key);
     if (folder === undefined) {
@@ -307,7 +310,7 @@ export class Disks {
   }
 
   /** A backup keeps the root disk's files once somebody has changed them; until then they are the seed. */
-  backUp(guest: Guest, backup: Volume): void {
+  backUp(guest: SimulatedGuest, backup: SimulatedVolume): void {
     const volid = String(guest.config.rootfs ?? '').split(',')[0];
     const volume = this.#world.volumes.find(
       (candidate) => candidate.volid === volid && (candidate.node ?? guest.node) === guest.node,
@@ -316,13 +319,13 @@ export class Disks {
     if (root?.isChanged) this.#backedUpFolders.set(backup, this.copied(root.live()));
   }
 
-  restore(backup: Volume, guest: Guest): void {
+  restore(backup: SimulatedVolume, guest: SimulatedGuest): void {
     const kept = this.#backedUpFolders.get(backup);
     if (kept !== undefined) this.root(guest).fill(kept);
   }
 
   /** The files in a container's backup; backups are as old as the world, or older. */
-  archived(backup: Volume): string {
+  archived(backup: SimulatedVolume): string {
     let folder = this.#archives.get(backup);
     if (folder === undefined) {
       folder = this.#seed(this.#factsOf(backup.vmid ?? 0, true, backup.ctime), backup.ctime, true);
@@ -358,10 +361,10 @@ export class Disks {
   }
 }
 
-const isDisk = ({ content }: Volume): boolean => content === 'rootdir' || content === 'images';
+const isDisk = ({ content }: SimulatedVolume): boolean => content === 'rootdir' || content === 'images';
 
 /** Snapshots that are on a guest's disks now. One that is being made or deleted is there already, or still. */
-function guestSnapshots(guest: Guest): { name: string; at: number; by: 'api' | 'zfs' }[] {
+function guestSnapshots(guest: SimulatedGuest): { name: string; at: number; by: 'api' | 'zfs' }[] {
   return [
     ...guest.snapshots
       .filter((snapshot) => snapshot.snapstate !== 'prepare')

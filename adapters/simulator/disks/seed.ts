@@ -104,7 +104,7 @@ const pastChangeTimes = (facts: SeedFacts): number[] =>
   changeTimes(facts).filter((moment) => moment >= facts.born && moment <= Math.max(facts.at, facts.born));
 
 /** Returns the time of the last change up to `facts.at`. */
-export function lastChange(facts: SeedFacts): number {
+export function lastSeedChangeAt(facts: SeedFacts): number {
   const changedAt = pastChangeTimes(facts).at(-1);
   if (changedAt === undefined) throw new Error(`the files of CT ${facts.vmid} have no creation time`);
   return changedAt;
@@ -145,7 +145,7 @@ function entries(facts: SeedFacts): Entry[] {
   const { born, hostname, address } = facts;
   const revisionTimes = pastChangeTimes(facts);
   const revision = revisionTimes.length - 1;
-  const since = lastChange(facts);
+  const since = lastSeedChangeAt(facts);
   const file = (path: string, text: string | Buffer, when = born, mode = 0o644): Entry => ({
     path,
     mode,

@@ -26,7 +26,7 @@ import { toSeconds } from '../../../src/core/time-units.ts';
 export const hostPath = (root: string, relative: string): Buffer =>
   Buffer.concat([Buffer.from(`${root}/`), Buffer.from(relative, 'latin1')]);
 
-export type Found =
+export type PathLookup =
   | { readonly stat: Stats; readonly relative: string }
   | { readonly missing: true }
   /** The path goes through a symbolic link. `real` is where it leads, if that exists inside the volume. */
@@ -48,20 +48,20 @@ export function lstatOf(root: string, relative: string): Stats | undefined {
  * Looks a path up without following any link, as openat2 with RESOLVE_NO_SYMLINKS does. A link at its end is returned
  * itself.
  */
-export function look(root: string, relative: string): Found {
+export function lookUpPath(root: string, relative: string): PathLookup {
   const names = splitPath(relative);
   for (const [index] of names.entries()) {
     const stat = lstatOf(root, names.slice(0, index + 1).join('/'));
     if (!stat) return { missing: true };
     if (index === names.length - 1) return { stat, relative: names.join('/') };
-    if (stat.isSymbolicLink()) return { link: true, real: resolve(root, relative) };
+    if (stat.isSymbolicLink()) return { link: true, real: resolveInVolume(root, relative) };
     if (!stat.isDirectory()) return { missing: true };
   }
   return { stat: lstatSync(root), relative: '' };
 }
 
 /** Resolves a path as a program in the container would. With `followLast` a link at its end is followed too. */
-export function resolve(root: string, relative: string, followLast = false): string | undefined {
+export function resolveInVolume(root: string, relative: string, followLast = false): string | undefined {
   const remaining = splitPath(relative);
   const resolved: string[] = [];
   for (let steps = 0; ; steps += 1) {
@@ -97,8 +97,8 @@ export function copyTree(
   const [source, target] = [hostPath(fromRoot, from), hostPath(toRoot, to)];
   if (stat.isDirectory()) {
     mkdirSync(target, { mode: 0o700 });
-    for (const name of namesIn(fromRoot, from))
-      copyTree(fromRoot, joined(from, name), toRoot, joined(to, name), copiedInodes);
+    for (const name of listFolderNames(fromRoot, from))
+      copyTree(fromRoot, joinRelative(from, name), toRoot, joinRelative(to, name), copiedInodes);
     chmodSync(target, stat.mode & 0o7777);
     utimesSync(target, toSeconds(stat.atimeMs), toSeconds(stat.mtimeMs));
     return;
@@ -119,10 +119,10 @@ export function copyTree(
   if (stat.nlink > 1) copiedInodes.set(stat.ino, to);
 }
 
-export const joined = (folder: string, name: string): string => (folder === '' ? name : `${folder}/${name}`);
+export const joinRelative = (folder: string, name: string): string => (folder === '' ? name : `${folder}/${name}`);
 
 /** Names in a folder as bytes, sorted as bytes. */
-export const namesIn = (root: string, relative: string): string[] =>
+export const listFolderNames = (root: string, relative: string): string[] =>
   readdirSync(hostPath(root, relative), { encoding: 'buffer' })
     .map((name) => name.toString('latin1'))
     .sort();

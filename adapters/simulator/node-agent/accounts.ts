@@ -1,8 +1,8 @@
 import { DAY } from '../../../src/core/time-units.ts';
-import type { Inside } from './programs-inside.ts';
+import type { RunningContainer } from './programs-inside.ts';
 
 /** An account in a container's passwd, shadow and group, as useradd and userdel leave it. Its strings are bytes. */
-export interface Account {
+export interface ContainerAccount {
   readonly name: string;
   readonly uid: number;
   readonly gecos: string;
@@ -19,15 +19,15 @@ const ACCOUNT_NAME = /^[A-Za-z0-9_][A-Za-z0-9_.-]{0,31}\$?$/;
 const parseRows = (text: string): string[][] => text.split('\n').map((line) => line.split(':'));
 
 /** `now` is in epoch seconds. */
-export function accountsOf(inside: Inside, what: string, now: number): Account[] {
-  const files = ['/etc/passwd', '/etc/shadow', '/etc/group'].map((path) => inside.must(path, what));
+export function usersOf(inside: RunningContainer, what: string, now: number): ContainerAccount[] {
+  const files = ['/etc/passwd', '/etc/shadow', '/etc/group'].map((path) => inside.mustRead(path, what));
   // The real program reads the three files at once, and tells their rows apart by the number of fields.
   const allRows = parseRows(files.join('\n'));
   const rowsOf = (file: keyof typeof FIELD_COUNT) => allRows.filter((row) => row.length === FIELD_COUNT[file]);
   const shadowByName = new Map(rowsOf('shadow').map((row) => [row[0], row]));
   const groups = rowsOf('group').map(([name = '', , , members = '']) => ({ name, members: members.split(',') }));
 
-  const accounts: Account[] = [];
+  const accounts: ContainerAccount[] = [];
   for (const [name = '', , uid = '', , gecos = '', home = '', shell = ''] of rowsOf('passwd')) {
     if (!ACCOUNT_NAME.test(name)) continue;
     const [, password = '', , , , , , expiryDay = ''] = shadowByName.get(name) ?? [];
@@ -51,16 +51,16 @@ const withoutRow = (text: string, name: string): string =>
 
 /** Simulates `useradd --create-home --password '*'`. `what` says what did not happen if it refuses. */
 export function addAccount(
-  inside: Inside,
+  inside: RunningContainer,
   { name, gecos, shell }: { name: string; gecos: string; shell: string },
   what: string,
   now: number,
 ): void {
-  const passwd = inside.must('/etc/passwd', what);
-  const shadow = inside.must('/etc/shadow', what);
-  const group = inside.must('/etc/group', what);
+  const passwd = inside.mustRead('/etc/passwd', what);
+  const shadow = inside.mustRead('/etc/shadow', what);
+  const group = inside.mustRead('/etc/group', what);
   if (parseRows(group).some((row) => row[0] === name))
-    inside.said(
+    inside.failAsProgram(
       what,
       'useradd',
       `useradd: group ${name} exists - if you want to add this user to that group, use -g.`,
@@ -73,17 +73,17 @@ export function addAccount(
   inside.write('/etc/shadow', `${shadow}${name}:*:${Math.floor(now / DAY)}:0:99999:7:::\n`, 0o640);
   inside.write('/etc/group', `${group}${name}:x:${id}:\n`);
   if (!inside.stat(home)) {
-    inside.folder(home, 0o700);
+    inside.makeFolder(home, 0o700);
     inside.write(`${home}/.bashrc`, '# ~/.bashrc\n');
   }
 }
 
 /** Simulates `userdel`, or `userdel --remove` if the home is to go too. */
-export function dropAccount(inside: Inside, { name, home }: Account, removesHome: boolean): void {
+export function removeAccount(inside: RunningContainer, { name, home }: ContainerAccount, removesHome: boolean): void {
   const what = `${name} was not removed`;
-  inside.write('/etc/passwd', withoutRow(inside.must('/etc/passwd', what), name));
-  inside.write('/etc/shadow', withoutRow(inside.must('/etc/shadow', what), name), 0o640);
-  const group = withoutRow(inside.must('/etc/group', what), name).replace(/[^\n]*\n/g, (line) => {
+  inside.write('/etc/passwd', withoutRow(inside.mustRead('/etc/passwd', what), name));
+  inside.write('/etc/shadow', withoutRow(inside.mustRead('/etc/shadow', what), name), 0o640);
+  const group = withoutRow(inside.mustRead('/etc/group', what), name).replace(/[^\n]*\n/g, (line) => {
     const row = line.trimEnd().split(':');
     if (!row[3]?.split(',').includes(name)) return line;
     row[3] = row[3]

@@ -1,6 +1,6 @@
 /** The simulated bascule-node answers with the words and exit codes of the real one (adapters/ssh/agent/README.md). */
 
-export type Kind =
+export type FaultKind =
   | 'bad-input'
   | 'not-found'
   | 'forbidden'
@@ -11,7 +11,7 @@ export type Kind =
   | 'in-doubt'
   | 'internal';
 
-export const exits: Readonly<Record<Kind, number>> = {
+export const FAULT_EXIT_CODES: Readonly<Record<FaultKind, number>> = {
   'bad-input': 2,
   'not-found': 3,
   forbidden: 4,
@@ -24,13 +24,13 @@ export const exits: Readonly<Record<Kind, number>> = {
 };
 
 /** Throwing this ends a call with an expected failure. */
-export class Fault extends Error {
+export class AgentFault extends Error {
   override readonly name = 'Fault';
-  readonly kind: Kind;
+  readonly kind: FaultKind;
   readonly what: string;
   readonly why: string;
   readonly next: string;
-  constructor(kind: Kind, what: string, why: string, next: string) {
+  constructor(kind: FaultKind, what: string, why: string, next: string) {
     super(why);
     this.kind = kind;
     this.what = what;
@@ -39,8 +39,8 @@ export class Fault extends Error {
   }
 }
 
-export function fault(kind: Kind, what: string, why: string, next: string): never {
-  throw new Fault(kind, what, why, next);
+export function fault(kind: FaultKind, what: string, why: string, next: string): never {
+  throw new AgentFault(kind, what, why, next);
 }
 
 export function badInput(why: string): never {
@@ -53,23 +53,23 @@ export function badInput(why: string): never {
 }
 
 /** Bytes travel through the program as strings of one character per byte. */
-export const bytesOf = (text: string): string => Buffer.from(text, 'utf8').toString('latin1');
+export const utf8Bytes = (text: string): string => Buffer.from(text, 'utf8').toString('latin1');
 
 const hexEscape = (character: string): string => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`;
 
 /**
  * Turns bytes into text: UTF-8 if they are valid, otherwise with escapes (\xNN). Control characters are always escaped.
  */
-export function visible(bytes: string, limit = 2000): string {
+export function visibleBytes(bytes: string, limit = 2000): string {
   const part = bytes.slice(0, limit);
-  const text = decoded(part) ?? part.replace(/[^\x20-\x7e\n\t]/g, hexEscape);
+  const text = tryDecodeUtf8(part) ?? part.replace(/[^\x20-\x7e\n\t]/g, hexEscape);
   const printable = text.replace(/[\x00-\x08\x0b-\x1f\x7f-\x9f]/g, hexEscape);
   if (bytes.length > limit) return `${printable}…`;
   return printable;
 }
 
 /** Returns undefined for bytes that are not UTF-8. */
-export function decoded(bytes: string): string | undefined {
+export function tryDecodeUtf8(bytes: string): string | undefined {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(Buffer.from(bytes, 'latin1'));
   } catch {
@@ -78,13 +78,13 @@ export function decoded(bytes: string): string | undefined {
 }
 
 /** Does the same as `visibleBytes`, but gives one short line, as the `why` of a failure needs. */
-export const oneLine = (bytes: string): string => visible(bytes, 400).replace(/\s+/g, ' ').trim();
+export const oneLine = (bytes: string): string => visibleBytes(bytes, 400).replace(/\s+/g, ' ').trim();
 
 /**
  * Writes one line of ASCII JSON with sorted keys. As in Perl, an undefined value is written as null, so an answer must
  * leave out a key that is meant to be absent.
  */
-export function encode(answer: unknown): string {
+export function encodeAnswer(answer: unknown): string {
   const ascii = JSON.stringify(withSortedKeys(answer)).replace(
     /[\u007f-\uffff]/g,
     (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,

@@ -1,65 +1,76 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, rmdirSync } from 'node:fs';
-import { packed, unpack } from '../disks/archive.ts';
+import { packVolumePath, unpackVolumeArchive } from '../disks/archive.ts';
 import { copyTree, hostPath } from '../disks/tree.ts';
-import { badInput, bytesOf, fault, oneLine, visible } from './answer.ts';
-import { type AgentCall, type Verbs, verb } from './call.ts';
+import { badInput, fault, oneLine, utf8Bytes, visibleBytes } from './answer.ts';
+import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
 import * as field from './fields.ts';
-import { mustFind, ownerOf } from './file-versions.ts';
+import { mustOpenEntry, simulatedOwnerOf } from './file-versions.ts';
 import { mustNotBeLocked } from './guest.ts';
-import { configOfPlace, neededSnapshot, type Place, placeOf, versionRoot, type Where } from './paths.ts';
-import { hold, mustFit, namesOf, type Restore, recorded, restoreState, roomFor, toldOf } from './restore.ts';
+import { configOfPlace, type PathArgs, type PathPlace, placeOfPath, requireSnapshot, versionRoot } from './paths.ts';
+import {
+  type FileRestoreArgs,
+  finishRestore,
+  mustFit,
+  prepareFileRestore,
+  restoreAnswer,
+  restorePathsOf,
+  restoreState,
+  withAccess,
+} from './restore.ts';
 import { mustBeWritable } from './sharers.ts';
 
 /** file.pack and file.unpack carry a file or folder from another node or a backup, as a tar archive. */
 
 const ARCHIVE_LIMIT = 1_073_741_824;
 
-interface PackArgs extends Where {
+interface PackArgs extends PathArgs {
   readonly from: string;
   readonly guid?: string;
   readonly bytes?: number;
 }
 
-function mustBeVolume({ bind, path }: Place, what: string): void {
+function mustBeVolume({ bind, path }: PathPlace, what: string): void {
   if (bind === undefined) return;
-  const why = `${visible(path, 300)} is in a bind mount, which no replica or backup holds`;
+  const why = `${visibleBytes(path, 300)} is in a bind mount, which no replica or backup holds`;
   fault('refused', what, why, 'restore it from a snapshot of its data set');
 }
 
 async function filePack(args: PackArgs, call: AgentCall): Promise<object> {
   const what = 'nothing was packed';
-  const place = placeOf(args, call);
+  const place = placeOfPath(args, call);
   mustBeVolume(place, what);
-  if (args.from !== 'live') neededSnapshot(place, args.from, args.guid);
+  if (args.from !== 'live') requireSnapshot(place, args.from, args.guid);
   else if (place.config) badInput('from is live: it may change while it is read');
-  const entry = mustFind(place, versionRoot(place, args.from), args.from, place.relative, what);
+  const entry = mustOpenEntry(place, versionRoot(place, args.from), args.from, place.relative, what);
   if (place.relative === '')
     fault('refused', what, 'a whole volume is not restored by its files', 'name a file or a folder');
-  const archive = await packed(entry.root, entry.relative, (relative) => ownerOf(entry.root, relative));
-  const facts = { vmid: args.vmid, path: visible(place.path, 4000), from: args.from };
+  const archive = await packVolumePath(entry.root, entry.relative, (relative) =>
+    simulatedOwnerOf(entry.root, relative),
+  );
+  const facts = { vmid: args.vmid, path: visibleBytes(place.path, 4000), from: args.from };
   if (args.bytes === undefined)
     return { ...facts, bytes: archive.length, sha256: createHash('sha256').update(archive).digest('hex'), sockets: 0 };
   call.after.archive = archive;
   return { ...facts, bytes: args.bytes };
 }
 
-interface UnpackArgs extends Omit<Restore, 'guid'> {
+interface UnpackArgs extends Omit<FileRestoreArgs, 'guid'> {
   readonly bytes: number;
   readonly sha256: string;
 }
 
 async function fileUnpack(args: UnpackArgs, call: AgentCall): Promise<object> {
   const what = 'nothing was restored';
-  const place = placeOf(args, call);
-  const names = namesOf(place, args);
+  const place = placeOfPath(args, call);
+  const names = restorePathsOf(place, args);
   mustNotBeLocked(configOfPlace(place), what, `CT ${args.vmid}`);
   mustBeVolume(place, what);
   mustBeWritable(place, what, call);
-  const restorePlan = roomFor(args, place, names, call, what);
+  const restorePlan = prepareFileRestore(args, place, names, call, what);
   if (restorePlan.done) return restorePlan.done;
   mustFit(place, args.bytes, what, call);
-  const files = hold(place, 'live', call, 'sandbox');
+  const files = withAccess(place, 'live', call, 'sandbox');
   const folder = files.live + names.temporary;
   const source = place.disk.scratch();
   if (!call.would) await unpackArchive(args, source, names.name, call, what);
@@ -71,8 +82,8 @@ async function fileUnpack(args: UnpackArgs, call: AgentCall): Promise<object> {
   files.moves(`${names.temporary}/${names.name}`, restorePlan.destination);
   files.does(['rmdir', '--', folder], () => rmdirSync(hostPath(files.root, names.temporary)));
   if (call.would) return {};
-  recorded(args, place, names, restorePlan, call);
-  return toldOf(args, place, names, restorePlan, true, call);
+  finishRestore(args, place, names, restorePlan, call);
+  return restoreAnswer(args, place, names, restorePlan, true, call);
 }
 
 /**
@@ -101,11 +112,11 @@ async function unpackArchive(
       `the archive that arrived is not the approved one (SHA-256 ${sum})`,
       'plan it again; nothing was changed',
     );
-  await unpack(archive, folder).catch((error: unknown) =>
+  await unpackVolumeArchive(archive, folder).catch((error: unknown) =>
     fault(
       'refused',
       what,
-      `it could not be copied: ${oneLine(bytesOf(String(error)))}`,
+      `it could not be copied: ${oneLine(utf8Bytes(String(error)))}`,
       'check it inside the container',
     ),
   );
@@ -114,33 +125,33 @@ async function unpackArchive(
     fault(
       'refused',
       what,
-      `the archive contains something else than ${visible(name, 300)}`,
+      `the archive contains something else than ${visibleBytes(name, 300)}`,
       'restore it by hand; nothing was changed',
     );
 }
 
-const aLength: field.Check<number> = (name, value) => {
+const aLength: field.FieldCheck<number> = (name, value) => {
   if (typeof value !== 'number') return badInput(`${name} is not a number`);
   if (!/^[1-9][0-9]{0,15}$/.test(String(value))) return badInput(`${name} is not a length`);
   if (value > ARCHIVE_LIMIT) return badInput(`${name} is more than ${ARCHIVE_LIMIT}`);
   return value;
 };
-const sha256 = field.text(/^([0-9a-f]{64})$/, 'a SHA-256 (64 hex digits)');
-const path = { path: field.path, pathBase64: field.path64 };
+const sha256 = field.aText(/^([0-9a-f]{64})$/, 'a SHA-256 (64 hex digits)');
+const path = { path: field.aPath, pathBase64: field.aPath64 };
 
-export const archiveVerbs: Verbs = {
-  'file.pack': verb({
-    needs: { vmid: field.vmid, from: field.version },
-    may: { ...path, volume: field.volume, guid: field.guid, bytes: aLength },
+export const archiveVerbs: AgentVerbs = {
+  'file.pack': defineVerb({
+    needs: { vmid: field.aVmid, from: field.aVersion },
+    may: { ...path, volume: field.aVolume, guid: field.aGuid, bytes: aLength },
     run: filePack,
   }),
-  'file.unpack': verb({
+  'file.unpack': defineVerb({
     needs: {
-      vmid: field.vmid,
-      run: field.id,
-      from: field.version,
-      overwrite: field.flag,
-      stamp: field.stamp,
+      vmid: field.aVmid,
+      run: field.anId,
+      from: field.aVersion,
+      overwrite: field.aFlag,
+      stamp: field.aStamp,
       bytes: aLength,
       sha256,
     },
@@ -149,8 +160,8 @@ export const archiveVerbs: Verbs = {
     archive: true,
     run: fileUnpack,
     probe: (args, call) => {
-      const place = placeOf(args, call);
-      return restoreState(args, place, namesOf(place, args), call);
+      const place = placeOfPath(args, call);
+      return restoreState(args, place, restorePathsOf(place, args), call);
     },
   }),
 };

@@ -1,26 +1,26 @@
-import { keepFrom, keepParameter } from '../../../src/core/pve/retention.ts';
-import type { BackupJob } from '../cluster/state.ts';
+import { retentionFromProxmox, retentionParameter } from '../../../src/core/pve/retention.ts';
+import type { SimulatedBackupJob } from '../cluster/state.ts';
 import { badInput, fault, oneLine } from './answer.ts';
-import { type AgentCall, type Verbs, verb } from './call.ts';
+import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
 import * as field from './fields.ts';
-import { does } from './guest.ts';
-import { allows } from './ranges.ts';
+import { runOrRecord } from './guest.ts';
+import { mayTouch } from './ranges.ts';
 
 /** backup.cover and backup.retention change backup jobs, which belong to the whole cluster. */
 
-const aBackupJob = field.text(/^([A-Za-z0-9][A-Za-z0-9_.:-]{0,49})$/, 'the id of a backup job');
+const aBackupJob = field.aText(/^([A-Za-z0-9][A-Za-z0-9_.:-]{0,49})$/, 'the id of a backup job');
 const KINDS = '(?:last|hourly|daily|weekly|monthly|yearly)';
-const aRetention = field.text(
+const aRetention = field.aText(
   new RegExp(`^(keep-(?:all=1|${KINDS}=[0-9]{1,4}(?:,keep-${KINDS}=[0-9]{1,4}){0,5}))$`),
   'a retention (keep-daily=7,keep-weekly=4)',
 );
 const someVmids = (name: string, value: unknown): readonly number[] => {
   if (!Array.isArray(value)) return badInput(`${name} is not a list`);
   if (value.length === 0 || value.length > 500) return badInput(`${name} names no guest, or more than 500`);
-  return value.map((item, index) => field.vmid(`${name}[${index}]`, item));
+  return value.map((item, index) => field.aVmid(`${name}[${index}]`, item));
 };
 
-function backupJob({ agent }: AgentCall, id: string, what: string): BackupJob {
+function backupJob({ agent }: AgentCall, id: string, what: string): SimulatedBackupJob {
   const job = agent.world.viewFrom(agent.node).backupJobs.get(id);
   const why = `pvesh said: Parameter verification failed. (400) id: No such job '${id}' (exit code 255)`;
   return job ?? fault('unavailable', what, why, `check it: pvesh get /cluster/backup/${id}`);
@@ -28,7 +28,7 @@ function backupJob({ agent }: AgentCall, id: string, what: string): BackupJob {
 
 /** Changes a job with pvesh, which fails without quorum. */
 function setBackupJob(call: AgentCall, id: string, what: string, settings: readonly string[], work: () => void): void {
-  does(call, 'pvesh', ['set', `/cluster/backup/${id}`, ...settings], '', () => {
+  runOrRecord(call, 'pvesh', ['set', `/cluster/backup/${id}`, ...settings], '', () => {
     if (!call.agent.world.quorate(call.agent.node)) {
       const why = `pvesh said: cfs-lock 'file-jobs_cfg' error: no quorum! (exit code 255)`;
       fault('refused', what, why, `check it: pvesh get /cluster/backup/${id}`);
@@ -46,7 +46,7 @@ interface CoverArgs {
 
 /** A job for all guests lists those that it excludes; any other job lists those that it includes. */
 function jobGuestList(args: CoverArgs, call: AgentCall, what: string) {
-  const forbiddenGuest = args.vmids.find((vmid) => !allows(call.config, vmid));
+  const forbiddenGuest = args.vmids.find((vmid) => !mayTouch(call.config, vmid));
   if (forbiddenGuest !== undefined) {
     const why = `this node does not allow guest ${forbiddenGuest}`;
     fault('forbidden', what, why, 'add it to vmids in /etc/bascule-node.json');
@@ -101,10 +101,10 @@ interface RetentionArgs {
 }
 
 /** Returns '' for a job that follows its storage. */
-function jobRetention({ pruneBackups }: BackupJob): string {
-  const keep = keepFrom(pruneBackups);
+function jobRetention({ pruneBackups }: SimulatedBackupJob): string {
+  const keep = retentionFromProxmox(pruneBackups);
   if (keep === undefined) return '';
-  return keepParameter(keep);
+  return retentionParameter(keep);
 }
 
 function backupRetention({ job: id, keep, was = '' }: RetentionArgs, call: AgentCall): object {
@@ -126,15 +126,15 @@ function backupRetentionProbe({ job: id, keep }: RetentionArgs, call: AgentCall)
   return { state: 'absent', evidence };
 }
 
-export const backupJobVerbs: Verbs = {
-  'backup.cover': verb({
-    needs: { job: aBackupJob, vmids: someVmids, join: field.flag },
+export const backupJobVerbs: AgentVerbs = {
+  'backup.cover': defineVerb({
+    needs: { job: aBackupJob, vmids: someVmids, join: field.aFlag },
     may: {},
     changes: true,
     run: backupCover,
     probe: backupCoverProbe,
   }),
-  'backup.retention': verb({
+  'backup.retention': defineVerb({
     needs: { job: aBackupJob, keep: aRetention },
     may: { was: aRetention },
     changes: true,

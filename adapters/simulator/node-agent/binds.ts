@@ -1,39 +1,39 @@
-import type { Disk } from '../disks/index.ts';
-import { look } from '../disks/tree.ts';
-import { fault, visible } from './answer.ts';
+import type { SimulatedDisk } from '../disks/index.ts';
+import { lookUpPath } from '../disks/tree.ts';
+import { fault, visibleBytes } from './answer.ts';
 import type { AgentCall } from './call.ts';
-import type { GuestConfig } from './guest.ts';
+import type { LocalGuestConfig } from './guest.ts';
 import { datasetHolding, isWithin, plainPath, rawMounts } from './node-folders.ts';
-import type { Files, Place } from './place.ts';
+import type { PathPlace, PlaceFiles } from './place.ts';
 
 /** Finds the place of a path that a container has through a bind mount. */
 
 const NOTHING_DONE = 'nothing was done';
 
-export function mustNotBeRaw(vmid: number, config: GuestConfig, path: string): void {
+export function mustNotBeRaw(vmid: number, config: LocalGuestConfig, path: string): void {
   if (!rawMounts(config.now['lxc']).some(({ point }) => isWithin(path, point))) return;
-  const why = `${visible(path, 300)} is in a raw mount of CT ${vmid} (lxc.mount.entry), where Bascule does not look`;
+  const why = `${visibleBytes(path, 300)} is in a raw mount of CT ${vmid} (lxc.mount.entry), where Bascule does not look`;
   fault('unavailable', NOTHING_DONE, why, 'as root on the node, write a bind mount as a mount point (mpN) instead');
 }
 
-type PathInContainer = Pick<Place, 'vmid' | 'config' | 'path' | 'point' | 'relative' | 'settings'>;
+type PathInContainer = Pick<PathPlace, 'vmid' | 'config' | 'path' | 'point' | 'relative' | 'settings'>;
 
-export function bindPlace(asked: PathInContainer, key: string, call: AgentCall): Place {
+export function bindPlace(asked: PathInContainer, key: string, call: AgentCall): PathPlace {
   const source = plainPath(asked.settings['volume'] ?? '');
   mustNotBeInChildDataset(asked, key, source, call);
-  const where = `${visible(asked.path, 100)} is in the bind mount ${key} of CT ${asked.vmid}`;
+  const where = `${visibleBytes(asked.path, 100)} is in the bind mount ${key} of CT ${asked.vmid}`;
   const { dataset, point, disk } =
     datasetHolding(source, call) ??
     fault(
       'unavailable',
       NOTHING_DONE,
-      `${where}, and ${visible(source, 100)} is not on a ZFS data set (ext4)`,
+      `${where}, and ${visibleBytes(source, 100)} is not on a ZFS data set (ext4)`,
       'only files on ZFS have versions here: use the backups of that folder',
     );
   const below = source.slice(point.length + 1);
-  mustBeFolder(disk, below, `${where}, whose source ${visible(source, 100)}`);
+  mustBeFolder(disk, below, `${where}, whose source ${visibleBytes(source, 100)}`);
   mustBeAllowed(dataset, where, call);
-  const files = filesBelow(disk, below, visible(source.slice(1), 300));
+  const files = filesBelow(disk, below, visibleBytes(source.slice(1), 300));
   const { snapshots } = disk;
   return { ...asked, dataset, storage: undefined, disk: files, snapshots, isFirstOfItsName: false, source, bind: key };
 }
@@ -47,8 +47,8 @@ function mustNotBeInChildDataset(
 ): void {
   const child = datasetHolding(`${source}/${relative}`, call);
   if (!child || child.point.length <= source.length) return;
-  const onNode = visible(child.point, 100);
-  const inContainer = visible(point + child.point.slice(source.length), 100);
+  const onNode = visibleBytes(child.point, 100);
+  const inContainer = visibleBytes(point + child.point.slice(source.length), 100);
   const why = `on the node, ${onNode} is a file system of its own (${child.dataset}), which the bind mount ${key} does not bring into CT ${vmid}`;
   fault(
     'unavailable',
@@ -58,8 +58,8 @@ function mustNotBeInChildDataset(
   );
 }
 
-function mustBeFolder(disk: Disk, below: string, description: string): void {
-  const found = look(disk.live(), below);
+function mustBeFolder(disk: SimulatedDisk, below: string, description: string): void {
+  const found = lookUpPath(disk.live(), below);
   if ('stat' in found && found.stat.isDirectory()) return;
   if ('link' in found || ('stat' in found && found.stat.isSymbolicLink()))
     fault(
@@ -82,9 +82,9 @@ function mustBeAllowed(dataset: string, where: string, { agent: { node }, config
 /**
  * Presents one folder of a data set as a whole disk. It is empty in a version where that folder is missing or a link.
  */
-function filesBelow(disk: Disk, below: string, name: string): Files {
+function filesBelow(disk: SimulatedDisk, below: string, name: string): PlaceFiles {
   const folderIn = (root: string): string => {
-    const found = look(root, below);
+    const found = lookUpPath(root, below);
     const isFolder = 'stat' in found && found.stat.isDirectory();
     if (!isFolder) return disk.scratch();
     return `${root}/${Buffer.from(below, 'latin1').toString()}`;

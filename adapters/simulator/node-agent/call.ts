@@ -1,9 +1,9 @@
-import type { Effects } from '../cluster/faults.ts';
-import type { Tasks } from '../cluster/tasks.ts';
+import type { EffectLog } from '../cluster/faults.ts';
+import type { SimulatedTasks } from '../cluster/tasks.ts';
 import type { World } from '../cluster/world.ts';
-import type { Disks } from '../disks/index.ts';
-import type { ArgsOf, Checks } from './fields.ts';
-import type { Outside } from './outside.ts';
+import type { SimulatedDisks } from '../disks/index.ts';
+import type { ArgsOf, FieldChecks } from './fields.ts';
+import type { OutsideNetwork } from './outside.ts';
 
 /** The node records each restore, for a later probe or undo. */
 export interface RestoreRecord {
@@ -32,9 +32,9 @@ export interface RestoreRecord {
 export interface AgentState {
   readonly node: string;
   readonly world: World;
-  readonly tasks: Tasks;
-  readonly effects: Effects;
-  readonly disks: Disks;
+  readonly tasks: SimulatedTasks;
+  readonly effects: EffectLog;
+  readonly disks: SimulatedDisks;
   /** The program's hash is lower-case hex, as `hello` answers it. */
   readonly sha256: string;
   readonly version: string;
@@ -57,11 +57,11 @@ export interface AgentState {
   readonly log: AgentLogLine[];
   /** These addresses answer a ping although their node has left the cluster. */
   readonly answering: Set<string>;
-  readonly outside: Outside;
+  readonly outside: OutsideNetwork;
   /** Returns the ports on which a running container listens. */
   readonly listens: (vmid: number) => readonly number[];
   /** Stands in for running a post-install script. */
-  readonly script: (text: string, vmid: number) => ScriptEnd;
+  readonly script: (text: string, vmid: number) => ScriptResult;
   /** Returns whole seconds since the epoch. */
   now(): number;
   /** Records that something in a container or on the node really changed. */
@@ -92,7 +92,7 @@ export interface AgentConfig {
   binds?: readonly string[];
 }
 
-export interface ScriptEnd {
+export interface ScriptResult {
   readonly exit: number;
   readonly stdout: string;
   readonly stderr: string;
@@ -122,11 +122,11 @@ export interface AgentCall {
   readonly after: { archive?: Buffer };
 }
 
-export interface Verb {
+export interface AgentVerb {
   /** These fields are required. */
-  readonly needs: Checks;
+  readonly needs: FieldChecks;
   /** These fields are optional. */
-  readonly may: Checks;
+  readonly may: FieldChecks;
   readonly changes: boolean;
   /** An archive follows its request. */
   readonly archive?: boolean;
@@ -135,18 +135,18 @@ export interface Verb {
 }
 
 /** Defines a verb so that the arguments of `run` and `probe` get the types of its fields. */
-export function verb<Needs extends Checks, May extends Checks>(definition: {
+export function defineVerb<Needs extends FieldChecks, May extends FieldChecks>(definition: {
   needs: Needs;
   may: May;
   changes?: boolean;
   archive?: boolean;
   run: (args: ArgsOf<Needs, May>, call: AgentCall) => object | Promise<object>;
   probe?: (args: ArgsOf<Needs, May>, call: AgentCall) => object;
-}): Verb {
-  return { changes: false, ...definition } as Verb;
+}): AgentVerb {
+  return { changes: false, ...definition } as AgentVerb;
 }
 
-export type Verbs = Readonly<Record<string, Verb>>;
+export type AgentVerbs = Readonly<Record<string, AgentVerb>>;
 
 /** A program from before 1.3.0 neither lists folders nor restricts copies to root. */
 export const isBefore130 = ({ agent }: AgentCall): boolean => /^1\.[0-2]\./.test(agent.version);

@@ -1,25 +1,25 @@
-import { cephComplaint, cephOf, setCephFlag } from '../systems/ceph.ts';
+import { cephErrorOn, cephOf, setCephFlag } from '../systems/ceph.ts';
 import { fault } from './answer.ts';
-import { type AgentCall, type Verbs, verb } from './call.ts';
+import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
 import * as field from './fields.ts';
-import { does } from './guest.ts';
+import { runOrRecord } from './guest.ts';
 
 /** ceph.noout sets or clears that one flag of the cluster's Ceph. */
 
 function cephHasNoout({ agent: { world, node } }: AgentCall, what: string): boolean {
-  const complaint = cephComplaint(world, node);
+  const complaint = cephErrorOn(world, node);
   if (complaint) fault('unavailable', what, `pvesh said: ${complaint.trim()} (exit code 255)`, 'check it: ceph -s');
   return cephOf(world).flags.has('noout');
 }
 
-export const cephVerbs: Verbs = {
-  'ceph.noout': verb({
-    needs: { on: field.flag },
+export const cephVerbs: AgentVerbs = {
+  'ceph.noout': defineVerb({
+    needs: { on: field.aFlag },
     may: {},
     changes: true,
     run({ on }, call) {
       if (cephHasNoout(call, 'noout was not changed') === on) return { on, changed: false };
-      does(call, 'pvesh', ['set', '/cluster/ceph/flags/noout', '--value', on ? '1' : '0'], '', () => {
+      runOrRecord(call, 'pvesh', ['set', '/cluster/ceph/flags/noout', '--value', on ? '1' : '0'], '', () => {
         setCephFlag(call.agent.world, 'noout', on);
         call.agent.happened('ceph.noout', on ? 'on' : 'off');
       });

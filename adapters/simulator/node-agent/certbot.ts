@@ -1,7 +1,11 @@
-import { type Kind, oneLine } from './answer.ts';
+import { type FaultKind, oneLine } from './answer.ts';
 
 /** Turns certbot's output (bytes) into the failure that the node program reports. */
-export function certbotTrouble(output: string): { readonly kind: Kind; readonly why: string; readonly next: string } {
+export function certbotTrouble(output: string): {
+  readonly kind: FaultKind;
+  readonly why: string;
+  readonly next: string;
+} {
   if (/Another\sinstance\sof\sCertbot/.test(output))
     return {
       kind: 'conflict',

@@ -1,8 +1,8 @@
-import type { Task } from '../cluster/types.ts';
+import type { SimulatedTask } from '../cluster/types.ts';
 import { badInput, fault, oneLine } from './answer.ts';
-import { type AgentCall, type Verbs, verb } from './call.ts';
+import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
 import * as field from './fields.ts';
-import { type GuestConfig, guestConfig, isRunning, localConfig, mustNotBeLocked, pct } from './guest.ts';
+import { isRunning, type LocalGuestConfig, localConfig, mustNotBeLocked, requireLocalConfig, runPct } from './guest.ts';
 
 /** ct.features and ct.unlock change parts of a container's config that only root may change. */
 
@@ -12,7 +12,7 @@ interface FeaturesArgs {
   readonly keyctl?: boolean;
 }
 
-function featuresOf(config: GuestConfig): Record<string, string> {
+function featuresOf(config: LocalGuestConfig): Record<string, string> {
   const values: Record<string, string> = {};
   for (const part of (config.now.features ?? '').split(',')) {
     const [, name, value] = /^([a-z][a-z_]{1,30})=([A-Za-z0-9;_-]{1,100})$/.exec(part) ?? [];
@@ -35,7 +35,7 @@ const differingFeatures = (current: Record<string, string>, wanted: Record<strin
 
 function ctFeaturesProbe(args: FeaturesArgs, call: AgentCall): object {
   const wanted = featuresWanted(args);
-  const config = guestConfig(call, args.vmid);
+  const config = requireLocalConfig(call, args.vmid);
   const toChange = differingFeatures(featuresOf(config), wanted);
   const evidence = `features: ${oneLine(config.now.features ?? '(none)')}`;
   if (toChange.length === 0) return { state: 'already', evidence: `${evidence}; who set them is not recorded` };
@@ -47,7 +47,7 @@ function ctFeatures(args: FeaturesArgs, call: AgentCall): object {
   const { vmid } = args;
   const what = `the features of CT ${vmid} were not changed`;
   const wanted = featuresWanted(args);
-  const config = guestConfig(call, vmid);
+  const config = requireLocalConfig(call, vmid);
   mustNotBeLocked(config, what, 'it');
   if (config.now.unprivileged !== '1' && Object.values(wanted).includes('1'))
     fault(
@@ -64,7 +64,7 @@ function ctFeatures(args: FeaturesArgs, call: AgentCall): object {
     .sort()
     .map((name) => `${name}=${combined[name]}`)
     .join(',');
-  pct(call, what, vmid, ['set', String(vmid), '--features', setting], () => {
+  runPct(call, what, vmid, ['set', String(vmid), '--features', setting], () => {
     config.guest.config.features = setting;
     call.agent.happened('ct.features', vmid);
   });
@@ -80,11 +80,11 @@ interface UnlockArgs {
 const CREATING_TASK = /^(?:vzcreate|vzrestore|vzclone|vzmigrate|qmrestore)$/;
 
 /** Returns the evidence that the lock may be removed, or ends the call. */
-function rightToUnlock({ vmid, marker, upid }: UnlockArgs, config: GuestConfig, call: AgentCall): string {
+function rightToUnlock({ vmid, marker, upid }: UnlockArgs, config: LocalGuestConfig, call: AgentCall): string {
   const what = `CT ${vmid} was not unlocked`;
   const forbidden = (why: string, next: string) => fault('forbidden', what, why, next);
   const tasks = call.agent.tasks.of(call.agent.node);
-  const isCreating = (task: Task) =>
+  const isCreating = (task: SimulatedTask) =>
     task.status === 'running' && CREATING_TASK.test(task.type) && task.id === String(vmid);
   if (tasks.some(isCreating))
     fault('conflict', what, 'a task that creates it is still running', 'wait for that task, or stop it');
@@ -117,7 +117,7 @@ function ctUnlockProbe({ vmid }: UnlockArgs, call: AgentCall): object {
 function ctUnlock(args: UnlockArgs, call: AgentCall): object {
   const { vmid } = args;
   const what = `CT ${vmid} was not unlocked`;
-  const config = guestConfig(call, vmid);
+  const config = requireLocalConfig(call, vmid);
   const { lock } = config.now;
   if (!lock) return { vmid, changed: false, evidence: 'it is not locked' };
   if (lock !== 'create')
@@ -128,24 +128,24 @@ function ctUnlock(args: UnlockArgs, call: AgentCall): object {
       'check it, then run pct unlock on the node yourself',
     );
   const evidence = rightToUnlock(args, config, call);
-  pct(call, what, vmid, ['unlock', String(vmid)], () => {
+  runPct(call, what, vmid, ['unlock', String(vmid)], () => {
     config.guest.lock = undefined;
     call.agent.happened('ct.unlock', vmid);
   });
   return { vmid, changed: true, evidence };
 }
 
-export const configVerbs: Verbs = {
-  'ct.features': verb({
-    needs: { vmid: field.vmid },
-    may: { nesting: field.flag, keyctl: field.flag },
+export const configVerbs: AgentVerbs = {
+  'ct.features': defineVerb({
+    needs: { vmid: field.aVmid },
+    may: { nesting: field.aFlag, keyctl: field.aFlag },
     changes: true,
     run: ctFeatures,
     probe: ctFeaturesProbe,
   }),
-  'ct.unlock': verb({
-    needs: { vmid: field.vmid, marker: field.marker },
-    may: { upid: field.upid },
+  'ct.unlock': defineVerb({
+    needs: { vmid: field.aVmid, marker: field.aMarker },
+    may: { upid: field.anUpid },
     changes: true,
     run: ctUnlock,
     probe: ctUnlockProbe,

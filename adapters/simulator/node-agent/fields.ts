@@ -1,13 +1,13 @@
-import { badInput, bytesOf, compareBytes, oneLine } from './answer.ts';
+import { badInput, compareBytes, oneLine, utf8Bytes } from './answer.ts';
 
 /** A check of a request's field returns the valid value, or ends the call with the real program's message. */
-export type Check<T> = (name: string, value: unknown) => T;
-export type Checks = Readonly<Record<string, Check<unknown>>>;
-type Checked<C extends Checks> = { readonly [Name in keyof C]: ReturnType<C[Name]> };
-export type ArgsOf<Needs extends Checks, May extends Checks> = Checked<Needs> & Partial<Checked<May>>;
+export type FieldCheck<T> = (name: string, value: unknown) => T;
+export type FieldChecks = Readonly<Record<string, FieldCheck<unknown>>>;
+type Checked<C extends FieldChecks> = { readonly [Name in keyof C]: ReturnType<C[Name]> };
+export type ArgsOf<Needs extends FieldChecks, May extends FieldChecks> = Checked<Needs> & Partial<Checked<May>>;
 
-export const text =
-  (pattern: RegExp, meaning: string): Check<string> =>
+export const aText =
+  (pattern: RegExp, meaning: string): FieldCheck<string> =>
   (name, value) => {
     if (typeof value !== 'string') return badInput(`${name} is not a text`);
     return pattern.exec(value)?.[1] ?? badInput(`${name} is not ${meaning}`);
@@ -18,47 +18,47 @@ function aNumber(name: string, value: unknown): number {
   return value;
 }
 
-export const vmid: Check<number> = (name, value) => {
+export const aVmid: FieldCheck<number> = (name, value) => {
   const number = aNumber(name, value);
   if (!/^[1-9][0-9]{2,8}$/.test(String(number))) return badInput(`${name} is not a guest's number (100 to 999999999)`);
   return number;
 };
 
-export const flag: Check<boolean> = (name, value) => {
+export const aFlag: FieldCheck<boolean> = (name, value) => {
   if (typeof value !== 'boolean') return badInput(`${name} is neither true nor false`);
   return value;
 };
 
-export const id = text(/^([A-Za-z0-9][A-Za-z0-9._:-]{0,63})$/, 'an id (letters, digits, . _ : -, at most 64)');
-export const marker = text(/^(bascule:[A-Za-z0-9][A-Za-z0-9._:-]{0,63})$/, 'a marker of Bascule (bascule:ID)');
-export const user = text(
+export const anId = aText(/^([A-Za-z0-9][A-Za-z0-9._:-]{0,63})$/, 'an id (letters, digits, . _ : -, at most 64)');
+export const aMarker = aText(/^(bascule:[A-Za-z0-9][A-Za-z0-9._:-]{0,63})$/, 'a marker of Bascule (bascule:ID)');
+export const aUser = aText(
   /^([a-z_][a-z0-9_-]{0,31})$/,
   'a user name (a-z, 0-9, _ and -, at most 32, not a digit first)',
 );
-export const upid = text(
+export const anUpid = aText(
   /^(UPID:[A-Za-z0-9-]{1,63}:[0-9A-F]{8}:[0-9A-F]{8,9}:[0-9A-F]{8}:[a-z0-9]{1,32}:[0-9]{0,9}:[A-Za-z0-9@!._-]{1,120}:)$/,
   'a task id (UPID:…)',
 );
 
-const scriptText = text(/^(#!\/[^\0]{1,65000})$/u, 'a script that begins with #! (at most 65000 characters, no NUL)');
+const scriptText = aText(/^(#!\/[^\0]{1,65000})$/u, 'a script that begins with #! (at most 65000 characters, no NUL)');
 
 /** Returns the script as bytes. */
-export const script: Check<string> = (name, value) => bytesOf(scriptText(name, value));
+export const aScript: FieldCheck<string> = (name, value) => utf8Bytes(scriptText(name, value));
 
-export const minutes: Check<number> = (name, value) => {
+export const someMinutes: FieldCheck<number> = (name, value) => {
   const number = aNumber(name, value);
   if (!Number.isInteger(number) || number < 1 || number > 60) return badInput(`${name} is not between 1 and 60`);
   return number;
 };
 
-export const port: Check<number> = (name, value) => {
+export const aPort: FieldCheck<number> = (name, value) => {
   const number = aNumber(name, value);
   if (!Number.isInteger(number) || number < 1 || number > 65_535) return badInput(`${name} is not a port (1 to 65535)`);
   return number;
 };
 
-const aLine = text(/^([\x20-\x7e]{1,16384})$/, 'one line of printable ASCII');
-export const lines: Check<readonly string[]> = (name, value) => {
+const aLine = aText(/^([\x20-\x7e]{1,16384})$/, 'one line of printable ASCII');
+export const someLines: FieldCheck<readonly string[]> = (name, value) => {
   if (!Array.isArray(value)) return badInput(`${name} is not a list`);
   if (value.length > 200) return badInput(`${name} has more than 200 lines`);
   return value.map((item, index) => aLine(`${name}[${index}]`, item));
@@ -66,16 +66,16 @@ export const lines: Check<readonly string[]> = (name, value) => {
 
 const ANY_TEXT = /^(.*)$/s;
 /** Returns a path inside a container as bytes. */
-export const path: Check<string> = (name, value) => {
-  const pathText = text(ANY_TEXT, 'a path')(name, value);
+export const aPath: FieldCheck<string> = (name, value) => {
+  const pathText = aText(ANY_TEXT, 'a path')(name, value);
   const length = [...pathText].length;
   if (length < 1 || length > 4096) return badInput(`${name} is not a path`);
-  return checkedPath(name, bytesOf(pathText));
+  return checkedPath(name, utf8Bytes(pathText));
 };
 
 /** A path that is not UTF-8 comes in base64. */
-export const path64: Check<string> = (name, value) => {
-  const base64 = text(
+export const aPath64: FieldCheck<string> = (name, value) => {
+  const base64 = aText(
     /^((?:[A-Za-z0-9+/]{4})+(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?|[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)$/,
     'base64',
   )(name, value);
@@ -92,29 +92,29 @@ function checkedPath(name: string, bytes: string): string {
   return bytes;
 }
 
-export const version = text(/^(?!\.\.?$)([\w.: -]{1,255}|@live)$/, 'live or the name of a snapshot');
-export const volume = text(
+export const aVersion = aText(/^(?!\.\.?$)([\w.: -]{1,255}|@live)$/, 'live or the name of a snapshot');
+export const aVolume = aText(
   /^((?:[A-Za-z][\w.-]{0,99}:)?(?:subvol|basevol)-[1-9][0-9]{2,8}-[\w.:-]{1,200})$/,
   'a volume (local-zfs:subvol-103-disk-0)',
 );
-export const stamp = text(/^(20[0-9]{6}T[0-9]{6}Z)$/, 'a UTC time (20261121T003152Z)');
-export const guid = text(/^([0-9]{1,20})$/, 'the guid of a snapshot, in quotes');
-export const home = text(/^(keep|remove)$/, 'keep or remove');
+export const aStamp = aText(/^(20[0-9]{6}T[0-9]{6}Z)$/, 'a UTC time (20261121T003152Z)');
+export const aGuid = aText(/^([0-9]{1,20})$/, 'the guid of a snapshot, in quotes');
+export const keepOrRemove = aText(/^(keep|remove)$/, 'keep or remove');
 
-export const foreign = text(/^(adopt|release)$/, 'adopt or release');
+export const adoptOrRelease = aText(/^(adopt|release)$/, 'adopt or release');
 
-export const mac = text(/^([0-9A-F]{2}(?::[0-9A-F]{2}){5})$/, 'a MAC address (BC:24:11:00:01:03)');
+export const aMac = aText(/^([0-9A-F]{2}(?::[0-9A-F]{2}){5})$/, 'a MAC address (BC:24:11:00:01:03)');
 
 /** Checks the fields in the order of their names. Unknown fields and missing required ones end the call. */
 export function checkedArgs(
   verb: string,
-  needs: Checks,
-  may: Checks,
+  needs: FieldChecks,
+  may: FieldChecks,
   args: Readonly<Record<string, unknown>>,
 ): Record<string, unknown> {
   const table = { ...needs, ...may };
   for (const name of Object.keys(args))
-    if (!Object.hasOwn(table, name)) badInput(`${verb} has no field named ${oneLine(bytesOf(name))}`);
+    if (!Object.hasOwn(table, name)) badInput(`${verb} has no field named ${oneLine(utf8Bytes(name))}`);
   const checked: Record<string, unknown> = {};
   const checks = Object.entries(table).sort(([a], [b]) => compareBytes(a, b));
   for (const [name, check] of checks) {

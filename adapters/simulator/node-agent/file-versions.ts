@@ -2,20 +2,28 @@ import { createHash } from 'node:crypto';
 import { readFileSync, readlinkSync, type Stats } from 'node:fs';
 import { toSeconds } from '../../../src/core/time-units.ts';
 import type { DiskSnapshot } from '../disks/index.ts';
-import { hostPath, joined, look, lstatOf, namesIn, resolve } from '../disks/tree.ts';
-import { badInput, decoded, fault, visible } from './answer.ts';
-import { type AgentCall, isBefore130, isBefore150, type Verbs, verb } from './call.ts';
+import { hostPath, joinRelative, listFolderNames, lookUpPath, lstatOf, resolveInVolume } from '../disks/tree.ts';
+import { badInput, fault, tryDecodeUtf8, visibleBytes } from './answer.ts';
+import { type AgentCall, type AgentVerbs, defineVerb, isBefore130, isBefore150 } from './call.ts';
 import * as field from './fields.ts';
 import { localConfig } from './guest.ts';
-import { neededSnapshot, type Place, placeOf, snapshotFacts, versionName, versionRoot, type Where } from './paths.ts';
+import {
+  type PathArgs,
+  type PathPlace,
+  placeOfPath,
+  requireSnapshot,
+  snapshotFacts,
+  versionName,
+  versionRoot,
+} from './paths.ts';
 import { sharedFacts } from './sharers.ts';
-import { type Dataset, datasets, snapshotsOf } from './volumes.ts';
+import { type GuestDataset, guestDatasets, snapshotsOf } from './volumes.ts';
 
 /** These verbs only read: zfs.snapshots, file.versions, file.stat and file.show. */
 
 function zfsSnapshots({ vmid }: { vmid: number }, call: AgentCall): object {
   const config = localConfig(call, vmid);
-  const volumes = datasets(call, vmid);
+  const volumes = guestDatasets(call, vmid);
   const snapshots = volumes.flatMap((volume) =>
     snapshotsOf(call, volume.disk).map((snapshot) => ({
       ...volumeNames(volume, call),
@@ -33,13 +41,13 @@ function zfsSnapshots({ vmid }: { vmid: number }, call: AgentCall): object {
   };
 }
 
-function volumeNames({ dataset, storage, disk, role }: Dataset, call: AgentCall): object {
+function volumeNames({ dataset, storage, disk, role }: GuestDataset, call: AgentCall): object {
   const names = { dataset, volume: disk.name, role };
   if (isBefore150(call)) return names;
   return { ...names, storage };
 }
 
-function volumeFacts(volume: Dataset, call: AgentCall): object {
+function volumeFacts(volume: GuestDataset, call: AgentCall): object {
   const { used, sharedBySnapshots = 0 } = volume.disk.volume;
   const facts = { ...volumeNames(volume, call), type: volume.type, used, refer: used - sharedBySnapshots };
   if (isBefore150(call)) return facts;
@@ -54,11 +62,11 @@ function volumeFacts(volume: Dataset, call: AgentCall): object {
 const uniqueBytes = ({ guid }: DiskSnapshot): number => Number(BigInt(guid) % 40_000_000n);
 
 /** The simulator cannot give files to other owners, so it derives the owner from the path. */
-export function ownerOf(root: string, relative: string): { uid: number; gid: number } {
+export function simulatedOwnerOf(root: string, relative: string): { uid: number; gid: number } {
   if (isCopyRestrictedToRoot(root, relative)) return { uid: 0, gid: 0 };
   const [top, name] = relative.split('/');
   if (top === 'home' && name !== undefined) {
-    const passwd = resolve(root, 'etc/passwd', true);
+    const passwd = resolveInVolume(root, 'etc/passwd', true);
     const text = passwd === undefined ? '' : readFileSync(hostPath(root, passwd), 'latin1');
     const row = text
       .split('\n')
@@ -88,38 +96,49 @@ function kindOf(stat: Stats): string {
   return 'character-device';
 }
 
-export interface Seen {
+export interface OpenedEntry {
   readonly root: string;
   readonly relative: string;
   readonly stat: Stats;
 }
 
-const statFacts = ({ root, relative, stat }: Seen) => ({
+const statFacts = ({ root, relative, stat }: OpenedEntry) => ({
   type: kindOf(stat),
   size: stat.size,
   mode: (stat.mode & 0o7777).toString(8).padStart(4, '0'),
-  ...ownerOf(root, relative),
+  ...simulatedOwnerOf(root, relative),
   // Copies keep times to a fraction of a microsecond only.
   mtime: toSeconds(Math.round(stat.mtimeMs)),
   links: stat.nlink,
 });
 
 /** Finds one version of a path, or ends the call. */
-export function mustFind(place: Place, root: string, from: string, relative: string, what: string): Seen {
-  const found = look(root, relative);
+export function mustOpenEntry(
+  place: PathPlace,
+  root: string,
+  from: string,
+  relative: string,
+  what: string,
+): OpenedEntry {
+  const found = lookUpPath(root, relative);
   if ('stat' in found) return { root, relative, stat: found.stat };
-  let name = visible(`${place.point}/${relative}`, 500);
+  let name = visibleBytes(`${place.point}/${relative}`, 500);
   if (from !== 'live') name += ` in ${from}`;
   if ('missing' in found) return fault('not-found', what, `there is no ${name}`, 'file.versions lists what there is');
-  return fault('refused', what, `${name}: it goes through a symbolic link`, nextOf(realPathOf(place, found.real)));
+  return fault(
+    'refused',
+    what,
+    `${name}: it goes through a symbolic link`,
+    realPathAdvice(shownRealPath(place, found.real)),
+  );
 }
 
-export function realPathOf(place: Place, real: string | undefined): string | null {
+export function shownRealPath(place: PathPlace, real: string | undefined): string | null {
   if (real === undefined) return null;
-  return visible(`${place.point}/${real}`, 4000);
+  return visibleBytes(`${place.point}/${real}`, 4000);
 }
 
-export function nextOf(real: string | null): string {
+export function realPathAdvice(real: string | null): string {
   if (real === null) return 'check it inside the container';
   return `use the real path: ${real}`;
 }
@@ -135,7 +154,7 @@ const sha256Of = (bytes: Buffer | string): string => createHash('sha256').update
  * On ZFS a file keeps its inode in all snapshots, and its change time shows every write. Snapshots are copies here, so
  * the content stands for both. A file that is not read differs from every other copy.
  */
-function identityOf({ root, relative, stat }: Seen): string {
+function identityOf({ root, relative, stat }: OpenedEntry): string {
   let content = `${stat.ino} ${stat.ctimeMs}`;
   if (stat.isSymbolicLink()) content = linkTarget(root, relative);
   if (stat.isFile() && stat.size <= IDENTITY_FILE_LIMIT) content = sha256Of(readFileSync(hostPath(root, relative)));
@@ -143,7 +162,7 @@ function identityOf({ root, relative, stat }: Seen): string {
 }
 
 /** Hashes each content once, within a budget. Programs before 1.5.0 take the same size and time for the same content. */
-function cachingHasher(call: AgentCall): (entry: Seen, identity: string) => string | null {
+function cachingHasher(call: AgentCall): (entry: OpenedEntry, identity: string) => string | null {
   const hashes = new Map<string, string>();
   let budget = 16 * HASH_FILE_LIMIT;
   return ({ root, relative, stat }, identity) => {
@@ -157,8 +176,8 @@ function cachingHasher(call: AgentCall): (entry: Seen, identity: string) => stri
   };
 }
 
-function fileVersions(args: Where, call: AgentCall): object {
-  const place = placeOf(args, call);
+function fileVersions(args: PathArgs, call: AgentCall): object {
+  const place = placeOfPath(args, call);
   const versions: object[] = [];
   const troubles: object[] = [];
   let absent = 0;
@@ -169,10 +188,10 @@ function fileVersions(args: Where, call: AgentCall): object {
   const live = { name: 'live', class: 'live', guid: null, taken: null, hidden: null };
   for (const { name, ...facts } of [live, ...snapshots]) {
     const root = versionRoot(place, name);
-    const found = look(root, place.relative);
+    const found = lookUpPath(root, place.relative);
     if ('missing' in found) absent += 1;
     else if ('link' in found)
-      troubles.push({ from: name, why: 'it goes through a symbolic link', real: realPathOf(place, found.real) });
+      troubles.push({ from: name, why: 'it goes through a symbolic link', real: shownRealPath(place, found.real) });
     else {
       const entry = { root, relative: place.relative, stat: found.stat };
       const identity = identityOf(entry);
@@ -181,7 +200,7 @@ function fileVersions(args: Where, call: AgentCall): object {
   }
   const answer = {
     vmid: args.vmid,
-    path: visible(place.path, 4000),
+    path: visibleBytes(place.path, 4000),
     dataset: place.dataset,
     volume: place.disk.name,
     versions,
@@ -194,17 +213,17 @@ function fileVersions(args: Where, call: AgentCall): object {
 }
 
 /** Counts the entries below a folder, their bytes, and the space that they take on this machine's disk. */
-export function weigh(root: string, relative: string): { entries: number; bytes: number; space: number } {
+export function measureTree(root: string, relative: string): { entries: number; bytes: number; space: number } {
   const sum = { entries: 0, bytes: 0, space: 0 };
-  for (const name of namesIn(root, relative)) {
-    const path = joined(relative, name);
+  for (const name of listFolderNames(root, relative)) {
+    const path = joinRelative(relative, name);
     const stat = lstatOf(root, path);
     if (!stat) continue;
     sum.entries += 1;
     sum.space += stat.blocks * 512;
     if (stat.isFile()) sum.bytes += stat.size;
     if (!stat.isDirectory()) continue;
-    const below = weigh(root, path);
+    const below = measureTree(root, path);
     sum.entries += below.entries;
     sum.bytes += below.bytes;
     sum.space += below.space;
@@ -212,16 +231,16 @@ export function weigh(root: string, relative: string): { entries: number; bytes:
   return sum;
 }
 
-type VersionArgs = Where & { readonly from: string };
+type VersionArgs = PathArgs & { readonly from: string };
 
 function openVersion(args: VersionArgs, call: AgentCall, what: string) {
-  const place = placeOf(args, call);
-  if (args.from !== 'live') neededSnapshot(place, args.from);
+  const place = placeOfPath(args, call);
+  if (args.from !== 'live') requireSnapshot(place, args.from);
   const root = versionRoot(place, args.from);
-  const entry = mustFind(place, root, args.from, place.relative, what);
+  const entry = mustOpenEntry(place, root, args.from, place.relative, what);
   const facts = {
     vmid: args.vmid,
-    path: visible(place.path, 4000),
+    path: visibleBytes(place.path, 4000),
     from: args.from,
     ...statFacts(entry),
     ...sharedFacts(place, call),
@@ -233,9 +252,9 @@ const LIST_LIMIT = 20_000;
 
 /** Lists every name below a folder, with the target of each link. */
 function listTree(root: string, folder: string, above = ''): object[] {
-  return namesIn(root, folder).flatMap((name) => {
-    const relative = joined(folder, name);
-    const path = visible(above + name, 14_000);
+  return listFolderNames(root, folder).flatMap((name) => {
+    const relative = joinRelative(folder, name);
+    const path = visibleBytes(above + name, 14_000);
     const stat = lstatOf(root, relative);
     if (stat?.isDirectory()) return [{ path }, ...listTree(root, relative, `${above}${name}/`)];
     if (stat?.isSymbolicLink()) return [{ path, target: linkTarget(root, relative) }];
@@ -244,7 +263,7 @@ function listTree(root: string, folder: string, above = ''): object[] {
 }
 
 const linkTarget = (root: string, relative: string): string =>
-  visible(readlinkSync(hostPath(root, relative), 'buffer').toString('latin1'), 4000);
+  visibleBytes(readlinkSync(hostPath(root, relative), 'buffer').toString('latin1'), 4000);
 
 function fileStat(args: VersionArgs & { readonly list?: boolean }, call: AgentCall): object {
   if (args.list !== undefined && isBefore130(call)) badInput('file.stat has no argument list');
@@ -255,7 +274,7 @@ function fileStat(args: VersionArgs & { readonly list?: boolean }, call: AgentCa
     if (below.length > LIST_LIMIT) return { ...facts, below: null };
     return { ...facts, below };
   }
-  const { entries, bytes } = weigh(entry.root, entry.relative);
+  const { entries, bytes } = measureTree(entry.root, entry.relative);
   return { ...facts, entries, bytes, complete: true };
 }
 
@@ -268,32 +287,32 @@ function fileShow(args: VersionArgs, call: AgentCall): object {
 }
 
 /** Returns the first 64 KiB if the file is text. */
-function shownFile({ root, relative, stat }: Seen): object {
+function shownFile({ root, relative, stat }: OpenedEntry): object {
   const bytes = readFileSync(hostPath(root, relative)).subarray(0, 65_536).toString('latin1');
   const whole = bytes.length >= stat.size;
   // A cut in the middle of a UTF-8 character is no sign of binary data.
   const part = whole ? bytes : bytes.replace(/[\xc2-\xf4][\x80-\xbf]{0,2}$/, '');
-  if (part.includes('\0') || decoded(part) === undefined) return { binary: true };
-  return { text: visible(part, 80_000), whole };
+  if (part.includes('\0') || tryDecodeUtf8(part) === undefined) return { binary: true };
+  return { text: visibleBytes(part, 80_000), whole };
 }
 
-function shownFolder({ root, relative }: Seen): object {
-  const names = namesIn(root, relative);
+function shownFolder({ root, relative }: OpenedEntry): object {
+  const names = listFolderNames(root, relative);
   const rows = names.slice(0, 1000).flatMap((name) => {
-    const stat = lstatOf(root, joined(relative, name));
+    const stat = lstatOf(root, joinRelative(relative, name));
     if (!stat) return [];
     const nameBase64 = Buffer.from(name, 'latin1').toString('base64');
-    return [{ name: visible(name, 300), nameBase64, type: kindOf(stat), size: stat.size }];
+    return [{ name: visibleBytes(name, 300), nameBase64, type: kindOf(stat), size: stat.size }];
   });
   return { names: rows, whole: names.length <= 1000 };
 }
 
-const pathFields = { path: field.path, pathBase64: field.path64, volume: field.volume };
-const versionFields = { vmid: field.vmid, from: field.version };
+const pathFields = { path: field.aPath, pathBase64: field.aPath64, volume: field.aVolume };
+const versionFields = { vmid: field.aVmid, from: field.aVersion };
 
-export const fileVersionVerbs: Verbs = {
-  'zfs.snapshots': verb({ needs: { vmid: field.vmid }, may: {}, run: zfsSnapshots }),
-  'file.versions': verb({ needs: { vmid: field.vmid }, may: pathFields, run: fileVersions }),
-  'file.stat': verb({ needs: versionFields, may: { ...pathFields, list: field.flag }, run: fileStat }),
-  'file.show': verb({ needs: versionFields, may: pathFields, run: fileShow }),
+export const fileVersionVerbs: AgentVerbs = {
+  'zfs.snapshots': defineVerb({ needs: { vmid: field.aVmid }, may: {}, run: zfsSnapshots }),
+  'file.versions': defineVerb({ needs: { vmid: field.aVmid }, may: pathFields, run: fileVersions }),
+  'file.stat': defineVerb({ needs: versionFields, may: { ...pathFields, list: field.aFlag }, run: fileStat }),
+  'file.show': defineVerb({ needs: versionFields, may: pathFields, run: fileShow }),
 };

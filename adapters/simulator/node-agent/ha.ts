@@ -1,10 +1,10 @@
-import { hasRanksAndNeighbours, leaveRules, RANKS_AND_NEIGHBOURS } from '../cluster/ha-rules.ts';
+import { AFFINITY_CONFLICT_MESSAGE, hasAffinityConflict, removeFromHaRules } from '../cluster/ha-rules.ts';
 import type { HaResource } from '../cluster/state.ts';
 import { badInput, fault } from './answer.ts';
-import { type AgentCall, type Verbs, verb } from './call.ts';
+import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
 import * as field from './fields.ts';
-import { does } from './guest.ts';
-import { allows } from './ranges.ts';
+import { runOrRecord } from './guest.ts';
+import { mayTouch } from './ranges.ts';
 
 /** The ha.* verbs put guests under HA, and say on which nodes it may run them. */
 
@@ -81,13 +81,13 @@ function haRun(
       `ha-manager said: ${why} (exit code 255)`,
       'on the node: ha-manager status',
     );
-  does(call, 'ha-manager', argv, '', () => {
+  runOrRecord(call, 'ha-manager', argv, '', () => {
     if (!agent.world.quorate(agent.node)) refused("cfs-lock 'domain-ha' error: no quorum!");
     const { ha } = agent.world.state;
     const all = ha[file] as Map<string, object>;
     if (!wanted) {
       all.delete(id);
-      if (file === 'resources') leaveRules(ha, id);
+      if (file === 'resources') removeFromHaRules(ha, id);
     } else
       all.set(id, {
         ...newEntryFields(file, id, ha.rules.size),
@@ -116,7 +116,7 @@ function storedSettings(wanted: Settings): Settings {
 /** A rule or group affects every guest in it, so this node must allow each guest that would change. */
 function haMustAllowGuests({ config }: AgentCall, id: string, guests: readonly string[]): void {
   for (const vmid of guests.map((sid) => Number(sid.slice(3))))
-    if (!allows(config, vmid))
+    if (!mayTouch(config, vmid))
       fault(
         'forbidden',
         `${id} was not changed`,
@@ -211,11 +211,11 @@ function haSetRule(args: RuleArgs, call: AgentCall): object {
   if (isAsWanted(current, wanted)) return { id, changed: false };
   if (!wanted) return haRun(call, entry, ['rules', 'remove', id]);
   const rule = { rule: id, type: 'node-affinity', resources: args.guests.join(), nodes: args.nodes, order: 0 } as const;
-  if (hasRanksAndNeighbours(call.agent.world.state.ha, rule))
+  if (hasAffinityConflict(call.agent.world.state.ha, rule))
     fault(
       'refused',
       `HA was not changed: ${id}`,
-      `ha-manager said: ${RANKS_AND_NEIGHBOURS} (exit code 255)`,
+      `ha-manager said: ${AFFINITY_CONFLICT_MESSAGE} (exit code 255)`,
       'on the node: ha-manager status',
     );
   return haRun(call, entry, ['rules', current ? 'set' : 'add', 'node-affinity', id, ...haOptions(wanted)]);
@@ -244,59 +244,59 @@ function haSetGroup(args: GroupArgs, call: AgentCall): object {
   return haRun(call, entry, [current ? 'groupset' : 'groupadd', id, ...haOptions(wanted)]);
 }
 
-const type = field.text(/^(ct|vm)$/, 'ct or vm');
-const state = field.text(/^(started|stopped|disabled|ignored)$/, 'started, stopped, disabled or ignored');
-const aHaName = field.text(/^([A-Za-z][A-Za-z0-9_-]{1,62})$/, 'the name of a rule or group');
-const emptyOrName: field.Check<string> = (key, value) => {
+const type = field.aText(/^(ct|vm)$/, 'ct or vm');
+const state = field.aText(/^(started|stopped|disabled|ignored)$/, 'started, stopped, disabled or ignored');
+const aHaName = field.aText(/^([A-Za-z][A-Za-z0-9_-]{1,62})$/, 'the name of a rule or group');
+const emptyOrName: field.FieldCheck<string> = (key, value) => {
   if (value === '') return '';
   return aHaName(key, value);
 };
-const nodes = field.text(
+const nodes = field.aText(
   /^((?:(?:^|,)[A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?(?::[0-9]{1,3})?){1,64})$/,
   'a list of nodes (ovh1:2,ovh3:1)',
 );
-const aHaGuest = field.text(/^((?:ct|vm):[1-9][0-9]{2,8})$/, 'a guest as HA calls it (ct:103)');
-const guests: field.Check<readonly string[]> = (key, value) => {
+const aHaGuest = field.aText(/^((?:ct|vm):[1-9][0-9]{2,8})$/, 'a guest as HA calls it (ct:103)');
+const guests: field.FieldCheck<readonly string[]> = (key, value) => {
   if (!Array.isArray(value)) return badInput(`${key} is not a list`);
   if (value.length > 200) return badInput(`${key} has more than 200 guests`);
   return value.map((item, index) => aHaGuest(`${key}[${index}]`, item));
 };
 
-const guestFields = { vmid: field.vmid, type };
-const settingFields = { failback: field.flag, group: emptyOrName };
+const guestFields = { vmid: field.aVmid, type };
+const settingFields = { failback: field.aFlag, group: emptyOrName };
 
-export const haVerbs: Verbs = {
-  'ha.add': verb({
-    needs: { ...guestFields, state, marker: field.marker },
+export const haVerbs: AgentVerbs = {
+  'ha.add': defineVerb({
+    needs: { ...guestFields, state, marker: field.aMarker },
     may: settingFields,
     changes: true,
     run: haAdd,
     probe: (args, call) => haProbe(haResource(args), call, args.marker),
   }),
-  'ha.set': verb({
+  'ha.set': defineVerb({
     needs: guestFields,
     may: { ...settingFields, state },
     changes: true,
     run: haSet,
     probe: (args, call) => haProbe(haResource(args), call),
   }),
-  'ha.remove': verb({
+  'ha.remove': defineVerb({
     needs: guestFields,
     may: {},
     changes: true,
     run: haRemove,
     probe: (args, call) => haProbe(removedResource(args), call),
   }),
-  'ha.rule': verb({
+  'ha.rule': defineVerb({
     needs: { rule: aHaName, guests },
-    may: { nodes, strict: field.flag },
+    may: { nodes, strict: field.aFlag },
     changes: true,
     run: haSetRule,
     probe: (args, call) => haProbe(haRule(args), call),
   }),
-  'ha.group': verb({
+  'ha.group': defineVerb({
     needs: { group: aHaName },
-    may: { nodes, strict: field.flag, failback: field.flag },
+    may: { nodes, strict: field.aFlag, failback: field.aFlag },
     changes: true,
     run: haSetGroup,
     probe: (args, call) => haProbe(haGroup(args), call),

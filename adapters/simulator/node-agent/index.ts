@@ -1,23 +1,32 @@
 import { toSeconds } from '../../../src/core/time-units.ts';
-import type { Effects } from '../cluster/faults.ts';
-import type { Tasks } from '../cluster/tasks.ts';
+import type { EffectLog } from '../cluster/faults.ts';
+import type { SimulatedTasks } from '../cluster/tasks.ts';
 import type { World } from '../cluster/world.ts';
-import type { Disks } from '../disks/index.ts';
-import { badInput, bytesOf, encode, exits, Fault, fault, type Kind, oneLine } from './answer.ts';
+import type { SimulatedDisks } from '../disks/index.ts';
+import {
+  AgentFault,
+  badInput,
+  encodeAnswer,
+  FAULT_EXIT_CODES,
+  type FaultKind,
+  fault,
+  oneLine,
+  utf8Bytes,
+} from './answer.ts';
 import type {
   AgentCall,
   AgentConfig,
   AgentLogins,
   AgentLogLine,
   AgentState,
+  AgentVerb,
+  AgentVerbs,
   RestoreRecord,
-  ScriptEnd,
-  Verb,
-  Verbs,
+  ScriptResult,
 } from './call.ts';
 import * as field from './fields.ts';
-import { type Outside, usualOutside } from './outside.ts';
-import { allows } from './ranges.ts';
+import { defaultOutsideNetwork, type OutsideNetwork } from './outside.ts';
+import { mayTouch } from './ranges.ts';
 
 export interface AgentAnswer {
   readonly stdout: string;
@@ -31,8 +40,8 @@ const CONFIG_PATH = '/etc/bascule-node.json';
 const REQUEST_DEPTH = 8;
 const REQUEST_KEYS = ['v', 'id', 'verb', 'mode', 'args'];
 
-const aVerb = field.text(/^([a-z]{2,12}(?:[.][a-z]{2,12}){0,2})$/, 'the name of a verb');
-const aMode = field.text(/^(run|probe|dry-run)$/, 'run, probe or dry-run');
+const aVerb = field.aText(/^([a-z]{2,12}(?:[.][a-z]{2,12}){0,2})$/, 'the name of a verb');
+const aMode = field.aText(/^(run|probe|dry-run)$/, 'run, probe or dry-run');
 
 /** The log line says what a call was about. Each field is set as soon as it has passed its check. */
 interface LoggedFields {
@@ -47,9 +56,9 @@ interface LoggedFields {
 export class NodeAgent implements AgentState {
   readonly node: string;
   readonly world: World;
-  readonly tasks: Tasks;
-  readonly effects: Effects;
-  readonly disks: Disks;
+  readonly tasks: SimulatedTasks;
+  readonly effects: EffectLog;
+  readonly disks: SimulatedDisks;
   sha256: string;
   /** A test may set the version of an earlier release, and the verbs then behave as they did. */
   version = '1.5.1';
@@ -65,21 +74,21 @@ export class NodeAgent implements AgentState {
   readonly logins: AgentLogins = { outside: 'no', between: 'key', sudo: [] };
   readonly log: AgentLogLine[] = [];
   readonly answering = new Set<string>();
-  readonly outside: Outside;
+  readonly outside: OutsideNetwork;
   listens: AgentState['listens'] = () => [22, 80];
-  script: (text: string, vmid: number) => ScriptEnd;
-  readonly #verbs: Verbs;
+  script: (text: string, vmid: number) => ScriptResult;
+  readonly #verbs: AgentVerbs;
   /** Calls run one after the other. */
   #lastCall: Promise<unknown> = Promise.resolve();
 
   constructor(parts: {
     node: string;
     world: World;
-    tasks: Tasks;
-    effects: Effects;
-    disks: Disks;
+    tasks: SimulatedTasks;
+    effects: EffectLog;
+    disks: SimulatedDisks;
     sha256: string;
-    verbs: Verbs;
+    verbs: AgentVerbs;
     script: NodeAgent['script'];
     /** This is the fingerprint of the bot's key. */
     keyFingerprint: string;
@@ -91,7 +100,7 @@ export class NodeAgent implements AgentState {
     this.disks = parts.disks;
     this.sha256 = parts.sha256;
     this.script = parts.script;
-    this.outside = usualOutside(parts.world);
+    this.outside = defaultOutsideNetwork(parts.world);
     this.#verbs = parts.verbs;
     this.setup = {
       // sshd -T prints prohibit-password under its older name.
@@ -127,24 +136,24 @@ export class NodeAgent implements AgentState {
       const after: AgentCall['after'] = {};
       const result = await this.#handle(input, logged, after);
       this.log.push({ ...logged, outcome: 'ok' });
-      return { stdout: encode({ v: 1, id: logged.id, ok: true, result }), code: 0, ...after };
+      return { stdout: encodeAnswer({ v: 1, id: logged.id, ok: true, result }), code: 0, ...after };
     } catch (error) {
-      const { kind, what, why, next } = error instanceof Fault ? error : internalFailure(error);
+      const { kind, what, why, next } = error instanceof AgentFault ? error : internalFailure(error);
       this.log.push({ ...logged, outcome: kind });
       const answer: Record<string, unknown> = { v: 1, ok: false, error: { kind, what, why, next } };
       if (logged.id !== undefined) answer['id'] = logged.id;
-      return { stdout: encode(answer), code: exits[kind] };
+      return { stdout: encodeAnswer(answer), code: FAULT_EXIT_CODES[kind] };
     }
   }
 
   #handle(input: Buffer, logged: LoggedFields, after: AgentCall['after']): object | Promise<object> {
-    const { text: requestText, archive } = framed(input);
+    const { text: requestText, archive } = splitRequestAndArchive(input);
     if (requestText.length > REQUEST_LIMIT) badInput(`the request is larger than ${REQUEST_LIMIT} bytes`);
     const request = parseRequest(requestText);
     for (const key of Object.keys(request).sort())
-      if (!REQUEST_KEYS.includes(key)) badInput(`the request has an unknown field: ${oneLine(bytesOf(key))}`);
+      if (!REQUEST_KEYS.includes(key)) badInput(`the request has an unknown field: ${oneLine(utf8Bytes(key))}`);
     if (request.v !== 1) badInput('v is not 1');
-    logged.id = field.id('id', request.id);
+    logged.id = field.anId('id', request.id);
     const name = aVerb('verb', request.verb);
     const verb = this.#verbs[name];
     if (!verb || !Object.hasOwn(this.#verbs, name)) return badInput(`there is no verb ${name}`);
@@ -161,7 +170,7 @@ export class NodeAgent implements AgentState {
   /** The node's own config is checked before the verb reads anything. */
   #authorizeAndRun(
     name: string,
-    verb: Verb,
+    verb: AgentVerb,
     mode: string,
     args: Record<string, unknown>,
     parts: Omit<AgentCall, 'config'>,
@@ -176,7 +185,7 @@ export class NodeAgent implements AgentState {
       );
     if (!config.verbs.includes(name))
       fault('forbidden', 'nothing was done', `this node does not allow ${name}`, `add it to verbs in ${CONFIG_PATH}`);
-    if (typeof args.vmid === 'number' && !allows(config, args.vmid))
+    if (typeof args.vmid === 'number' && !mayTouch(config, args.vmid))
       fault(
         'forbidden',
         'nothing was done',
@@ -198,18 +207,18 @@ export class NodeAgent implements AgentState {
   }
 }
 
-function internalFailure(error: unknown): { kind: Kind; what: string; why: string; next: string } {
+function internalFailure(error: unknown): { kind: FaultKind; what: string; why: string; next: string } {
   console.error('the simulated bascule-node itself failed:', error);
   return {
     kind: 'internal',
     what: 'the call failed',
-    why: oneLine(bytesOf(String(error))),
+    why: oneLine(utf8Bytes(String(error))),
     next: 'report this with the line in syslog',
   };
 }
 
 /** A request that an archive follows begins with its own length: `+412` and a line break. */
-export function framed(input: Buffer): { readonly text: Buffer; readonly archive?: Buffer } {
+export function splitRequestAndArchive(input: Buffer): { readonly text: Buffer; readonly archive?: Buffer } {
   if (input[0] !== 0x2b) return { text: input };
   const [head = '', digits = ''] = /^\+([0-9]{1,8})[^0-9]?/.exec(input.toString('latin1', 0, 10)) ?? [];
   if (digits === '' || Number(digits) > REQUEST_LIMIT) return badInput('the length of the request is missing after +');

@@ -1,5 +1,5 @@
 import { compareBytes } from './answer.ts';
-import { keyLine, linesOf, markerOf, optionsOf } from './key-lines.ts';
+import { linesWithBreaks, markerOfKey, parseAuthorizedKey, splitKeyOptions } from './key-lines.ts';
 
 /**
  * sshd uses the first unexpired line of a key and ignores the rest. So in a jump account each line also carries the
@@ -17,9 +17,9 @@ interface JumpLineParts {
 
 /** Returns undefined for a line that is not ours. */
 function jumpParts(line: string): JumpLineParts | undefined {
-  const key = keyLine(line.replace(/\n$/, ''));
-  if (!key || markerOf(key) === null) return undefined;
-  const options = optionsOf(key.options);
+  const key = parseAuthorizedKey(line.replace(/\n$/, ''));
+  if (!key || markerOfKey(key) === null) return undefined;
+  const options = splitKeyOptions(key.options);
   const first = options.indexOf('port-forwarding');
   if (first < 0) return undefined;
   const second = options.indexOf('port-forwarding', first + 1);
@@ -39,9 +39,9 @@ function jumpLine({ key, own }: JumpLineParts, borrowed: readonly string[] = [])
 }
 
 /** Removes the borrowed options from a file's text, so that it can be compared with a request. */
-export function unnested(text: string): string {
+export function withoutBorrowedOptions(text: string): string {
   let result = '';
-  for (const line of linesOf(text)) {
+  for (const line of linesWithBreaks(text)) {
     const parts = jumpParts(line);
     result += parts ? jumpLine(parts) : line;
   }
@@ -49,10 +49,10 @@ export function unnested(text: string): string {
 }
 
 /** Writes the text as sshd needs it: foreign lines unchanged, then ours, sorted by expiry. */
-export function nested(text: string): string {
+export function withBorrowedOptions(text: string): string {
   const ours: JumpLineParts[] = [];
   let result = '';
-  for (const line of linesOf(text)) {
+  for (const line of linesWithBreaks(text)) {
     const parts = jumpParts(line);
     if (parts) ours.push(parts);
     else result += line;

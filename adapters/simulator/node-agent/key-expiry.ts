@@ -1,6 +1,6 @@
 import { DateTime } from 'luxon';
 import { fault } from './answer.ts';
-import type { Inside } from './programs-inside.ts';
+import type { RunningContainer } from './programs-inside.ts';
 
 /**
  * sshd reads a key's expiry in UTC (`…Z`) since OpenSSH 9.1, and before that only in local time. A simulated container
@@ -10,10 +10,10 @@ const UTC_EXPIRY = /expiry-time="(\d{8})(\d{0,6})Z"/;
 const LOCAL_EXPIRY = /expiry-time="(\d{8})(\d{0,6})"/;
 const EXPIRY_FORMAT = 'yyyyMMddHHmmss';
 
-const zoneOf = (inside: Inside): string => inside.read('/etc/timezone')?.trim() ?? 'utc';
+const zoneOf = (inside: RunningContainer): string => inside.read('/etc/timezone')?.trim() ?? 'utc';
 
 /** Returns whether the container's sshd reads UTC. The call ends if it is too old for any key to expire. */
-export function mustEndKeys(inside: Inside, what: string): boolean {
+export function mustSupportExpiry(inside: RunningContainer, what: string): boolean {
   const [, major, minor] = /OpenSSH_(\d+)\.(\d+)/.exec(inside.read('/usr/sbin/sshd') ?? '') ?? [];
   if (major === undefined) return true;
   const version = Number(major) * 1000 + Number(minor);
@@ -34,11 +34,11 @@ const convertExpiry = (text: string, option: RegExp, fromZone: string, toZone: s
   });
 
 /** Converts the expiry of these lines to the container's local time, if its sshd needs that. */
-export function linesThere(inside: Inside, what: string, lines: readonly string[]): readonly string[] {
-  if (!lines.some((line) => UTC_EXPIRY.test(line)) || mustEndKeys(inside, what)) return lines;
+export function localizeExpiry(inside: RunningContainer, what: string, lines: readonly string[]): readonly string[] {
+  if (!lines.some((line) => UTC_EXPIRY.test(line)) || mustSupportExpiry(inside, what)) return lines;
   return lines.map((line) => convertExpiry(line, UTC_EXPIRY, 'utc', zoneOf(inside), ''));
 }
 
 /** Converts the expiry in the options of one of our lines back to UTC. */
-export const endInUtc = (inside: Inside, options: string): string =>
+export const expiryInUtc = (inside: RunningContainer, options: string): string =>
   convertExpiry(options, LOCAL_EXPIRY, zoneOf(inside), 'utc', 'Z');

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { badInput, oneLine, visible } from './answer.ts';
+import { badInput, oneLine, visibleBytes } from './answer.ts';
 
 /** This reads and checks lines of authorized_keys as the real program does. Strings hold one byte per character. */
 
@@ -19,7 +19,7 @@ const LINE_WITH_OPTIONS = new RegExp(
 );
 
 /** Returns undefined if it is no key line. */
-export function keyLine(line: string): KeyLine | undefined {
+export function parseAuthorizedKey(line: string): KeyLine | undefined {
   const text = line.replace(/^[ \t]+|[ \t\r\n]+$/g, '');
   if (text === '' || text.startsWith('#')) return undefined;
   const match = BARE_LINE.exec(text) ?? LINE_WITH_OPTIONS.exec(text);
@@ -30,7 +30,7 @@ export function keyLine(line: string): KeyLine | undefined {
 
 /** Parses a line that is known to be a key line, because it was checked or has our marker. */
 export function requireKeyLine(line: string): KeyLine {
-  const key = keyLine(line);
+  const key = parseAuthorizedKey(line);
   if (!key) throw new Error('a checked line has no key');
   return key;
 }
@@ -38,7 +38,7 @@ export function requireKeyLine(line: string): KeyLine {
 const isBase64 = (text: string): boolean => /^[A-Za-z0-9+/]+={0,2}$/.test(text) && text.length % 4 === 0;
 
 /** Returns the fingerprint as ssh-keygen -l prints it, or null when the base64 is invalid. */
-export function fingerprint(base64: string): string | null {
+export function keyBlobFingerprint(base64: string): string | null {
   if (!isBase64(base64)) return null;
   const sum = createHash('sha256').update(Buffer.from(base64, 'base64')).digest('base64');
   return `SHA256:${sum.replace(/=+$/, '')}`;
@@ -119,15 +119,15 @@ const ALLOWED_TYPE =
   /^(?:ssh-(?:rsa|ed25519)|ecdsa-sha2-nistp(?:256|384|521)|sk-(?:ssh-ed25519|ecdsa-sha2-nistp256)@openssh[.]com)$/;
 
 /** Splits options at the commas outside quotes. */
-export const optionsOf = (options: string): string[] => options.match(/(?:[^",]|"(?:[^"\\]|\\.)*")+/g) ?? [];
+export const splitKeyOptions = (options: string): string[] => options.match(/(?:[^",]|"(?:[^"\\]|\\.)*")+/g) ?? [];
 
 /** Splits a file into lines that keep their line break. */
-export const linesOf = (text: string): string[] => text.match(/[^\n]*\n|[^\n]+$/g) ?? [];
+export const linesWithBreaks = (text: string): string[] => text.match(/[^\n]*\n|[^\n]+$/g) ?? [];
 
 /** Checks a line of a request part by part. A line for a jump account may only forward to named addresses. */
 function checkedKeyLine(name: string, line: string, marker: string, isForJump: boolean): string {
-  const key = keyLine(line) ?? badInput(`${name} is not a key line`);
-  const options = optionsOf(key.options);
+  const key = parseAuthorizedKey(line) ?? badInput(`${name} is not a key line`);
+  const options = splitKeyOptions(key.options);
   for (const option of options)
     if (!ALLOWED_OPTION.test(option)) badInput(`${name} has an option that is not allowed: ${oneLine(option)}`);
   if (options.join(',') !== key.options) badInput(`${name} has options that cannot be read`);
@@ -163,12 +163,12 @@ export function checkedLines(args: { marker: string; lines: readonly string[] },
 }
 
 /** Returns the Bascule marker that a key's comment begins with. A line without one is not ours. */
-export const markerOf = (key: KeyLine | undefined): string | null =>
+export const markerOfKey = (key: KeyLine | undefined): string | null =>
   /^(bascule:[A-Za-z0-9][A-Za-z0-9._:-]{0,63})(?:\s|$)/.exec(key?.comment ?? '')?.[1] ?? null;
 
 /** Replaces the lines that have this marker. All other lines stay byte for byte, and the new ones go to the end. */
-export function merged(old: string, marker: string, lines: readonly string[]): string {
-  const keptLines = linesOf(old).filter((line) => markerOf(keyLine(line)) !== marker);
+export function replaceMarkedLines(old: string, marker: string, lines: readonly string[]): string {
+  const keptLines = linesWithBreaks(old).filter((line) => markerOfKey(parseAuthorizedKey(line)) !== marker);
   let text = keptLines.join('');
   if (lines.length > 0 && text !== '' && !text.endsWith('\n')) text += '\n';
   for (const line of lines) text += `${line}\n`;
@@ -179,13 +179,13 @@ export function merged(old: string, marker: string, lines: readonly string[]): s
  * Adds the marker right behind the key in foreign lines with these keys, or removes it again. Lines with options stay
  * as they are.
  */
-export function remarked(old: string, marker: string, how: string, lines: readonly string[]): string {
+export function changeMarkers(old: string, marker: string, how: string, lines: readonly string[]): string {
   const wanted = new Set(lines.map((line) => requireKeyLine(line).base64));
-  return linesOf(old)
+  return linesWithBreaks(old)
     .map((line) => {
-      const key = keyLine(line.replace(/\n$/, ''));
+      const key = parseAuthorizedKey(line.replace(/\n$/, ''));
       if (key?.options !== '' || !wanted.has(key.base64)) return line;
-      const currentMarker = markerOf(key);
+      const currentMarker = markerOfKey(key);
       const [, head = '', rest = ''] = /^([ \t]*\S+[ \t]+\S+)(.*)$/s.exec(line) ?? [];
       if (how === 'adopt' && currentMarker === null) return `${head} ${marker}${rest}`;
       if (how === 'release' && currentMarker === marker) return head + rest.slice(1 + marker.length);
@@ -195,7 +195,7 @@ export function remarked(old: string, marker: string, how: string, lines: readon
 }
 
 /** Answers a probe about foreign lines that were to be adopted or released. */
-export function remarkedState(
+export function markersState(
   text: string,
   marker: string,
   how: string,
@@ -213,7 +213,7 @@ export function remarkedState(
 }
 
 export const markedLines = (text: string, marker: string): string[] =>
-  text.split('\n').filter((line) => markerOf(keyLine(line)) === marker);
+  text.split('\n').filter((line) => markerOfKey(parseAuthorizedKey(line)) === marker);
 
 /** Describes each key line of a file. A line that is neither a key nor a comment is reported as unreadable. */
 export function keyFacts(text: string, limit = 500): Record<string, unknown>[] {
@@ -227,14 +227,14 @@ export function keyFacts(text: string, limit = 500): Record<string, unknown>[] {
 }
 
 function lineFacts(line: string): object {
-  const key = keyLine(line);
-  if (!key) return { unreadable: visible(line, 200), ours: false };
-  const marker = markerOf(key);
+  const key = parseAuthorizedKey(line);
+  if (!key) return { unreadable: visibleBytes(line, 200), ours: false };
+  const marker = markerOfKey(key);
   return {
     type: key.type,
-    fingerprint: fingerprint(key.base64),
-    options: visible(key.options, 1000),
-    comment: visible(key.comment, 200),
+    fingerprint: keyBlobFingerprint(key.base64),
+    options: visibleBytes(key.options, 1000),
+    comment: visibleBytes(key.comment, 200),
     marker,
     ours: marker !== null,
   };

@@ -1,22 +1,22 @@
 import { createHash } from 'node:crypto';
-import { type Account, accountsOf } from './accounts.ts';
-import { badInput, fault, oneLine, visible } from './answer.ts';
-import { type AgentCall, type Verbs, verb } from './call.ts';
+import { type ContainerAccount, usersOf } from './accounts.ts';
+import { badInput, fault, oneLine, visibleBytes } from './answer.ts';
+import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
 import * as field from './fields.ts';
-import { does } from './guest.ts';
-import { nested, unnested } from './jump.ts';
-import { linesThere } from './key-expiry.ts';
+import { runOrRecord } from './guest.ts';
+import { withBorrowedOptions, withoutBorrowedOptions } from './jump.ts';
+import { localizeExpiry } from './key-expiry.ts';
 import {
+  changeMarkers,
   checkedLines,
   keyFacts,
   linesState,
   markedLines,
-  merged,
-  remarked,
-  remarkedState,
+  markersState,
+  replaceMarkedLines,
   requireKeyLine,
 } from './key-lines.ts';
-import { Inside, kindWords } from './programs-inside.ts';
+import { RunningContainer, statTypeName } from './programs-inside.ts';
 import { strictTroubles } from './strict.ts';
 
 /** ct.keys.set writes a user's keys in a container; jump.keys and jump.keys.set handle those of a jump account. */
@@ -31,8 +31,12 @@ type ContainerKeysArgs = KeysArgs & { readonly vmid: number; readonly mac?: stri
 const KEY_FILE_LIMIT = 262_144;
 
 /** Reads a key file with the rights of its user. */
-export function keyFile(inside: Inside, user: Account, file: string): { text: string } | { why: string } {
-  const real = inside.real(file);
+export function readKeyFileAsUser(
+  inside: RunningContainer,
+  user: ContainerAccount,
+  file: string,
+): { text: string } | { why: string } {
+  const real = inside.followLinks(file);
   const failure = (why: string) => ({ why: `head: ${why} (exit code 1)` });
   if (!real) return failure(`cannot open '${file}' for reading: No such file or directory`);
   if (real.stat.isDirectory()) return failure(`error reading '${file}': Is a directory`);
@@ -46,12 +50,11 @@ export function keyFile(inside: Inside, user: Account, file: string): { text: st
 
 function keysNow(args: ContainerKeysArgs, call: AgentCall) {
   const { vmid, user: name } = args;
-  const inside = new Inside(call, vmid, args.mac);
+  const inside = new RunningContainer(call, vmid, args.mac);
   const what = `the keys of ${name} in CT ${vmid} were not changed`;
   const user =
-    accountsOf(inside, `the users of CT ${vmid} are unknown`, call.agent.now()).find(
-      (account) => account.name === name,
-    ) ?? fault('not-found', what, 'there is no such account', 'ct.user.ensure makes it');
+    usersOf(inside, `the users of CT ${vmid} are unknown`, call.agent.now()).find((account) => account.name === name) ??
+    fault('not-found', what, 'there is no such account', 'ct.user.ensure makes it');
   if (!/^\/[^\n]+$/.test(user.home) || /\/\.\.?\//.test(`${user.home}/`))
     fault('refused', what, 'its home folder has a name that cannot be used', 'correct it in /etc/passwd');
   const folder = `${user.home}/.ssh`;
@@ -61,12 +64,12 @@ function keysNow(args: ContainerKeysArgs, call: AgentCall) {
     if (!stat) continue;
     const hasRightType = path === folder ? stat.isDirectory() : stat.isFile();
     if (!hasRightType)
-      fault('refused', what, `${visible(path, 300)} is a ${kindWords(stat)}`, 'check it inside the container');
+      fault('refused', what, `${visibleBytes(path, 300)} is a ${statTypeName(stat)}`, 'check it inside the container');
   }
   if (!inside.stat(file)) return { inside, user, folder, file, text: '' };
-  const read = keyFile(inside, user, file);
+  const read = readKeyFileAsUser(inside, user, file);
   if ('why' in read)
-    return fault('refused', what, `${visible(file, 300)}: ${read.why}`, 'check it inside the container');
+    return fault('refused', what, `${visibleBytes(file, 300)}: ${read.why}`, 'check it inside the container');
   return { inside, user, folder, file, text: read.text };
 }
 
@@ -79,7 +82,7 @@ function wantedLines(args: ContainerKeysArgs): string[] {
 
 /** Adopting never grants access: a key that has been removed meanwhile is not written again. */
 function mustHaveAdoptedAll(args: ContainerKeysArgs, text: string, lines: readonly string[]): void {
-  const { state, evidence } = remarkedState(text, args.marker, 'adopt', lines);
+  const { state, evidence } = markersState(text, args.marker, 'adopt', lines);
   if (state !== 'done')
     fault(
       'changed',
@@ -91,17 +94,19 @@ function mustHaveAdoptedAll(args: ContainerKeysArgs, text: string, lines: readon
 
 function ctKeysProbe(args: ContainerKeysArgs, call: AgentCall): object {
   const lines = wantedLines(args);
-  if (args.foreign) return remarkedState(keysNow(args, call).text, args.marker, args.foreign, lines);
+  if (args.foreign) return markersState(keysNow(args, call).text, args.marker, args.foreign, lines);
   const { inside, text } = keysNow(args, call);
-  return linesState(text, args.marker, linesThere(inside, 'the keys were not compared', lines));
+  return linesState(text, args.marker, localizeExpiry(inside, 'the keys were not compared', lines));
 }
 
 function ctKeysSet(args: ContainerKeysArgs, call: AgentCall): object {
   const { vmid, user: name, marker, foreign } = args;
   const wanted = wantedLines(args);
   const current = keysNow(args, call);
-  const lines = linesThere(current.inside, `the keys of ${name} in CT ${vmid} were not changed`, wanted);
-  const text = foreign ? remarked(current.text, marker, foreign, lines) : merged(current.text, marker, lines);
+  const lines = localizeExpiry(current.inside, `the keys of ${name} in CT ${vmid} were not changed`, wanted);
+  const text = foreign
+    ? changeMarkers(current.text, marker, foreign, lines)
+    : replaceMarkedLines(current.text, marker, lines);
   if (foreign === 'adopt') mustHaveAdoptedAll(args, text, lines);
   const { inside, folder, file } = current;
   // A file that is about to be replaced gets the right mode, so only one that stays is checked.
@@ -118,17 +123,17 @@ function ctKeysSet(args: ContainerKeysArgs, call: AgentCall): object {
     fault(
       'refused',
       `the keys of ${name} in CT ${vmid} were not changed`,
-      `its home folder ${visible(current.user.home, 300)} is missing`,
+      `its home folder ${visibleBytes(current.user.home, 300)} is missing`,
       `make it inside the container, owned by ${name}`,
     );
   const asUser = ['runuser', '-u', name, '--'];
   const token = createHash('sha256').update(`${marker} ${call.agent.log.length}`).digest('hex').slice(0, 16);
   const temporary = `${folder}/.authorized_keys.${token}`;
   if (!inside.stat(folder))
-    inside.does([...asUser, 'mkdir', '-p', '-m', '700', '--', folder], '', () => inside.folder(folder, 0o700));
-  inside.does([...asUser, 'dd', `of=${temporary}`, 'conv=excl,fsync', 'status=none'], text, () => {});
-  inside.does([...asUser, 'chmod', '600', '--', temporary], '', () => {});
-  inside.does([...asUser, 'mv', '-T', '-f', '--', temporary, file], '', () => inside.write(file, text, 0o600));
+    inside.run([...asUser, 'mkdir', '-p', '-m', '700', '--', folder], '', () => inside.makeFolder(folder, 0o700));
+  inside.run([...asUser, 'dd', `of=${temporary}`, 'conv=excl,fsync', 'status=none'], text, () => {});
+  inside.run([...asUser, 'chmod', '600', '--', temporary], '', () => {});
+  inside.run([...asUser, 'mv', '-T', '-f', '--', temporary, file], '', () => inside.write(file, text, 0o600));
   if (!call.would) call.agent.happened('ct.keys.set', `${vmid}/${name}`);
   return { ...answer, changed: true, replaced: markedLines(current.text, marker).length };
 }
@@ -158,12 +163,12 @@ function jumpText({ user }: Pick<KeysArgs, 'user'>, call: AgentCall): string {
 
 const jumpKeys = ({ user }: Pick<KeysArgs, 'user'>, call: AgentCall): object => ({
   user,
-  keys: keyFacts(unnested(jumpText({ user }, call)), 10_000),
+  keys: keyFacts(withoutBorrowedOptions(jumpText({ user }, call)), 10_000),
 });
 
 function jumpKeysProbe(args: KeysArgs, call: AgentCall): object {
   const lines = checkedLines(args, true);
-  return linesState(unnested(jumpText(args, call)), args.marker, lines);
+  return linesState(withoutBorrowedOptions(jumpText(args, call)), args.marker, lines);
 }
 
 const JUMP_LIMIT = 4_194_304;
@@ -172,7 +177,7 @@ function jumpKeysSet(args: KeysArgs, call: AgentCall): object {
   const { user, marker } = args;
   const lines = checkedLines(args, true);
   const old = jumpText(args, call);
-  const text = nested(merged(old, marker, lines));
+  const text = withBorrowedOptions(replaceMarkedLines(old, marker, lines));
   if (text === old) return { user, changed: false, lines: lines.length };
   if (text.length > JUMP_LIMIT && text.length > old.length)
     fault(
@@ -181,23 +186,23 @@ function jumpKeysSet(args: KeysArgs, call: AgentCall): object {
       `their file would grow beyond ${JUMP_LIMIT} bytes`,
       'end SSH access that nobody needs any more',
     );
-  does(call, 'write', [`/etc/ssh/bascule-jump/${user}`], text, () => {
+  runOrRecord(call, 'write', [`/etc/ssh/bascule-jump/${user}`], text, () => {
     call.agent.jumpKeys.set(user, text);
     call.agent.happened('jump.keys.set', user);
   });
   return { user, changed: true, lines: lines.length, replaced: markedLines(old, marker).length };
 }
 
-const wanted = { user: field.user, marker: field.marker, lines: field.lines };
+const wanted = { user: field.aUser, marker: field.aMarker, lines: field.someLines };
 
-export const keyVerbs: Verbs = {
-  'ct.keys.set': verb({
-    needs: { ...wanted, vmid: field.vmid },
-    may: { foreign: field.foreign, mac: field.mac },
+export const keyVerbs: AgentVerbs = {
+  'ct.keys.set': defineVerb({
+    needs: { ...wanted, vmid: field.aVmid },
+    may: { foreign: field.adoptOrRelease, mac: field.aMac },
     changes: true,
     run: ctKeysSet,
     probe: ctKeysProbe,
   }),
-  'jump.keys': verb({ needs: { user: field.user }, may: {}, run: jumpKeys }),
-  'jump.keys.set': verb({ needs: wanted, may: {}, changes: true, run: jumpKeysSet, probe: jumpKeysProbe }),
+  'jump.keys': defineVerb({ needs: { user: field.aUser }, may: {}, run: jumpKeys }),
+  'jump.keys.set': defineVerb({ needs: wanted, may: {}, changes: true, run: jumpKeysSet, probe: jumpKeysProbe }),
 };

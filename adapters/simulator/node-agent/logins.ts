@@ -1,4 +1,4 @@
-import { type AgentCall, type Verbs, verb } from './call.ts';
+import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
 
 /** node.logins reports what a test has set in place of the node's sshd and sudo. */
 function nodeLogins(_args: object, { agent }: AgentCall): object {
@@ -11,4 +11,4 @@ function nodeLogins(_args: object, { agent }: AgentCall): object {
   };
 }
 
-export const loginVerbs: Verbs = { 'node.logins': verb({ needs: {}, may: {}, run: nodeLogins }) };
+export const loginVerbs: AgentVerbs = { 'node.logins': defineVerb({ needs: {}, may: {}, run: nodeLogins }) };

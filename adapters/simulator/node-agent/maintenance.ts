@@ -1,7 +1,7 @@
 import { fault } from './answer.ts';
-import { type AgentCall, type Verbs, verb } from './call.ts';
+import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
 import * as field from './fields.ts';
-import { does } from './guest.ts';
+import { runOrRecord } from './guest.ts';
 
 /** node.maintenance switches HA's maintenance mode of this node. */
 
@@ -18,7 +18,7 @@ function maintenanceAsked({ agent: { node, world } }: AgentCall): boolean {
 function maintenance({ on }: MaintenanceArgs, call: AgentCall): object {
   const { node, world } = call.agent;
   if (maintenanceAsked(call) === on) return { node, on, changed: false };
-  does(call, 'ha-manager', ['crm-command', 'node-maintenance', on ? 'enable' : 'disable', node], '', () => {
+  runOrRecord(call, 'ha-manager', ['crm-command', 'node-maintenance', on ? 'enable' : 'disable', node], '', () => {
     if (!world.quorate(node))
       fault(
         'refused',
@@ -39,9 +39,9 @@ function maintenanceProbe({ on }: MaintenanceArgs, call: AgentCall): object {
   return { state: 'absent', evidence };
 }
 
-export const maintenanceVerbs: Verbs = {
-  'node.maintenance': verb({
-    needs: { on: field.flag },
+export const maintenanceVerbs: AgentVerbs = {
+  'node.maintenance': defineVerb({
+    needs: { on: field.aFlag },
     may: {},
     changes: true,
     run: maintenance,

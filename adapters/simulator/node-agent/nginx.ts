@@ -1,25 +1,25 @@
-import { namesIn } from '../disks/tree.ts';
+import { listFolderNames } from '../disks/tree.ts';
 import { fault } from './answer.ts';
-import type { Inside } from './programs-inside.ts';
+import type { RunningContainer } from './programs-inside.ts';
 
 /** This simulates which files a container's nginx reads, and which configurations it refuses. */
 
 /** nginx either reads its files, given as text by path, or names the first error. */
-export type Reads = { readonly files: ReadonlyMap<string, string> } | { readonly refuses: string };
+export type NginxConfig = { readonly files: ReadonlyMap<string, string> } | { readonly refuses: string };
 
 const MAIN_CONFIG = '/etc/nginx/nginx.conf';
 
-function includedFiles(inside: Inside, main: string): string[] {
+function includedFiles(inside: RunningContainer, main: string): string[] {
   return ['conf.d', 'sites-enabled']
     .filter((folder) => main.includes(`/etc/nginx/${folder}/*`) && inside.stat(`/etc/nginx/${folder}`))
     .flatMap((folder) =>
-      namesIn(inside.root, `etc/nginx/${folder}`)
+      listFolderNames(inside.root, `etc/nginx/${folder}`)
         .filter((name) => folder !== 'conf.d' || name.endsWith('.conf'))
         .map((name) => `/etc/nginx/${folder}/${name}`),
     );
 }
 
-export function nginxReads(inside: Inside, what: string): Reads {
+export function nginxConfig(inside: RunningContainer, what: string): NginxConfig {
   const main = inside.read(MAIN_CONFIG);
   if (main === undefined)
     return fault(
@@ -36,7 +36,7 @@ export function nginxReads(inside: Inside, what: string): Reads {
   return { files };
 }
 
-function configError(inside: Inside, path: string, text: string): string | undefined {
+function configError(inside: RunningContainer, path: string, text: string): string | undefined {
   const count = (character: string): number => text.split(character).length - 1;
   if (count('{') > count('}')) return `unexpected end of file, expecting "}" in ${path}:${text.split('\n').length}`;
   const certificates = [...text.matchAll(/^\s*ssl_certificate\s+([^\s;]+);/gm)].map(([, file = '']) => file);
@@ -47,8 +47,8 @@ function configError(inside: Inside, path: string, text: string): string | undef
 const cannotLoad = (file: string): string =>
   `cannot load certificate "${file}": BIO_new_file() failed (SSL: error:80000002:system library::No such file or directory:calling fopen(${file}, r) error:10000080:BIO routines::no such file)`;
 
-export function mustRead(inside: Inside, what: string): ReadonlyMap<string, string> {
-  const config = nginxReads(inside, what);
+export function mustReadNginxConfig(inside: RunningContainer, what: string): ReadonlyMap<string, string> {
+  const config = nginxConfig(inside, what);
   if ('files' in config) return config.files;
   return fault(
     'conflict',

@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import { datasetOf } from '../cluster/zfs.ts';
-import type { Disk } from '../disks/index.ts';
+import type { SimulatedDisk } from '../disks/index.ts';
 import type { AgentCall } from './call.ts';
 
 /**
@@ -11,7 +11,7 @@ import type { AgentCall } from './call.ts';
 export interface MountedDataset {
   readonly dataset: string;
   readonly point: string;
-  readonly disk: Disk;
+  readonly disk: SimulatedDisk;
 }
 
 export const isWithin = (path: string, folder: string): boolean => `${path}/`.startsWith(`${folder}/`);
@@ -24,7 +24,7 @@ export function mountedDatasets({ agent: { disks, node, world } }: AgentCall): M
   for (const { vmid, content } of world.volumes) {
     if (vmid && content === 'rootdir') owners.add(vmid);
   }
-  const volumes: { dataset: string; disk: Disk }[] = [];
+  const volumes: { dataset: string; disk: SimulatedDisk }[] = [];
   for (const disk of [...owners].flatMap((vmid) => disks.on(node, vmid))) {
     const storage = world.state.storages.get(disk.volume.storage);
     if (storage?.type === 'zfspool') volumes.push({ dataset: `${datasetOf(storage)}/${disk.name}`, disk });
@@ -37,7 +37,7 @@ export const datasetHolding = (path: string, call: AgentCall): MountedDataset | 
     .filter(({ point }) => isWithin(path, point))
     .sort((a, b) => b.point.length - a.point.length)[0];
 
-export interface Mount {
+export interface ContainerMount {
   readonly point: string;
   /** This is the path on the node, if that is known. */
   readonly source: string | undefined;
@@ -46,7 +46,7 @@ export interface Mount {
 }
 
 /** Parses the `lxc.mount.entry` lines among the raw lines of a config. */
-export function rawMounts(rawLines = ''): Mount[] {
+export function rawMounts(rawLines = ''): ContainerMount[] {
   const lines = rawLines.matchAll(/^lxc\.mount\.entry\s*[:=]\s*(\S+)\s+(\S+)\s+\S+\s+(\S+)/gm);
   return [...lines].flatMap((line) => {
     const [, source = '', written = '', options = ''] = line.map((field) => field.replaceAll('\\040', ' '));

@@ -1,7 +1,7 @@
 import type { World } from '../cluster/world.ts';
 
 /** This is the network as a container sees it. A test changes it by replacing one of these functions. */
-export interface Outside {
+export interface OutsideNetwork {
   /** Resolves a name. The list is empty if DNS does not know it. */
   addresses: (domain: string) => readonly string[];
   open: (address: string, port: number) => boolean;
@@ -14,7 +14,7 @@ export const PUBLIC_ADDRESS = '203.0.113.10';
 
 const OPEN_PORTS = [22, 80];
 
-export const usualOutside = (world: World): Outside => ({
+export const defaultOutsideNetwork = (world: World): OutsideNetwork => ({
   addresses: (domain) => (domain.endsWith('.example.org') ? [PUBLIC_ADDRESS] : []),
   open: (address, port) =>
     OPEN_PORTS.includes(port) &&

@@ -1,10 +1,10 @@
 import type { DiskSnapshot } from '../disks/index.ts';
-import { badInput, fault, visible } from './answer.ts';
+import { badInput, fault, visibleBytes } from './answer.ts';
 import { bindPlace, mustNotBeRaw } from './binds.ts';
 import { type AgentCall, isBefore150, type RestoreRecord } from './call.ts';
-import { type GuestConfig, guestConfig, localConfig } from './guest.ts';
-import type { Place } from './place.ts';
-import { diskSettings, neededVolume, parsedVolume, snapshotsOf } from './volumes.ts';
+import { type LocalGuestConfig, localConfig, requireLocalConfig } from './guest.ts';
+import type { PathPlace } from './place.ts';
+import { diskSettings, parsedVolume, requireVolume, snapshotsOf } from './volumes.ts';
 
 /** This finds where a path of a container lies, and the snapshots of that place. */
 
@@ -18,7 +18,7 @@ function snapshotClass(name: string): string {
 }
 
 /** Returns the fields of an answer that describe a snapshot, apart from its data set. */
-export function snapshotFacts(config: GuestConfig | undefined, snapshot: DiskSnapshot) {
+export function snapshotFacts(config: LocalGuestConfig | undefined, snapshot: DiskSnapshot) {
   return {
     name: snapshot.name,
     class: snapshotClass(snapshot.name),
@@ -28,9 +28,9 @@ export function snapshotFacts(config: GuestConfig | undefined, snapshot: DiskSna
   };
 }
 
-export type { Place };
+export type { PathPlace };
 
-export interface Where {
+export interface PathArgs {
   readonly vmid: number;
   readonly path?: string;
   readonly pathBase64?: string;
@@ -40,7 +40,7 @@ export interface Where {
 const NOTHING_DONE = 'nothing was done';
 
 /** Maps each mount point of a config to its key: `/srv/data` → `mp0`. */
-export function mountPoints({ now }: GuestConfig): Map<string, string> {
+export function mountPoints({ now }: LocalGuestConfig): Map<string, string> {
   const keyByPoint = new Map([['/', 'rootfs']]);
   const keys = Object.keys(now).filter((key) => /^mp[0-9]{1,3}$/.test(key));
   for (const key of keys.sort((a, b) => Number(a.slice(2)) - Number(b.slice(2)))) {
@@ -55,7 +55,7 @@ export function mountPoints({ now }: GuestConfig): Map<string, string> {
 }
 
 /** Finds the longest mount point of the config that contains a path. */
-function mountOf(config: GuestConfig, path: string) {
+function mountOf(config: LocalGuestConfig, path: string) {
   let [point, key] = ['', 'rootfs'];
   for (const [candidate, candidateKey] of mountPoints(config)) {
     const containsPath = `${path}/`.startsWith(`${candidate}/`);
@@ -64,14 +64,14 @@ function mountOf(config: GuestConfig, path: string) {
   return { key, settings: diskSettings(config.now[key]), point, relative: path.slice(point.length + 1) };
 }
 
-function pathOf({ path, pathBase64 }: Where): string {
+function pathOf({ path, pathBase64 }: PathArgs): string {
   if (path !== undefined && pathBase64 === undefined) return path;
   if (path === undefined && pathBase64 !== undefined) return pathBase64;
   return badInput('give either path or pathBase64');
 }
 
 /** With `volume` the path is relative to that volume's root, which is how replicas of guests on other nodes are read. */
-export function placeOf(where: Where, call: AgentCall): Place {
+export function placeOfPath(where: PathArgs, call: AgentCall): PathPlace {
   const { vmid, volume } = where;
   const path = pathOf(where);
   if (volume !== undefined) {
@@ -80,7 +80,7 @@ export function placeOf(where: Where, call: AgentCall): Place {
     return volumePlace({ vmid, config, path, point: '', relative: path.slice(1), settings: { volume } }, key, call);
   }
 
-  const config = guestConfig(call, vmid);
+  const config = requireLocalConfig(call, vmid);
   const { key, ...mount } = mountOf(config, path);
   const pathInContainer = { vmid, config, path, ...mount };
   if (isBefore150(call)) return volumePlace(pathInContainer, key, call);
@@ -90,20 +90,20 @@ export function placeOf(where: Where, call: AgentCall): Place {
   return volumePlace(pathInContainer, key, call);
 }
 
-type PathOnVolume = Pick<Place, 'vmid' | 'config' | 'path' | 'point' | 'relative'> & {
+type PathOnVolume = Pick<PathPlace, 'vmid' | 'config' | 'path' | 'point' | 'relative'> & {
   readonly settings: { readonly volume: string };
 };
 
-function volumePlace(pathOnVolume: PathOnVolume, key: string, call: AgentCall): Place {
+function volumePlace(pathOnVolume: PathOnVolume, key: string, call: AgentCall): PathPlace {
   const { vmid, path, settings } = pathOnVolume;
   const wanted = parsedVolume(settings.volume);
-  const location = `${visible(path, 300)} is on ${key} of CT ${vmid}`;
+  const location = `${visibleBytes(path, 300)} is on ${key} of CT ${vmid}`;
   if (wanted && wanted.owner !== vmid) {
     const next = 'only files on its own volumes have versions here';
     fault('refused', NOTHING_DONE, `${location}, which belongs to guest ${wanted.owner}`, next);
   }
   const isContainerVolume = wanted !== undefined && /^(?:subvol|basevol)-/.test(wanted.volume);
-  const found = isContainerVolume ? neededVolume(call, NOTHING_DONE, wanted) : undefined;
+  const found = isContainerVolume ? requireVolume(call, NOTHING_DONE, wanted) : undefined;
   if (!found)
     fault(
       'unavailable',
@@ -127,13 +127,13 @@ function ownVolumeName(volume: string, vmid: number, call: AgentCall): string {
 }
 
 /** Only a replica's place has no config, and verbs that write cannot name a replica. */
-export function configOfPlace({ config, vmid }: Place): GuestConfig {
+export function configOfPlace({ config, vmid }: PathPlace): LocalGuestConfig {
   if (!config) throw new Error(`CT ${vmid} has no config on this node`);
   return config;
 }
 
 /** Before 1.5.0 a record had only the name, and meant the first data set of that name. */
-export function isPlaceOfRecord(place: Place, { dataset, volume }: RestoreRecord): boolean {
+export function isPlaceOfRecord(place: PathPlace, { dataset, volume }: RestoreRecord): boolean {
   if (volume !== place.disk.name) return false;
   if (dataset === undefined) return place.isFirstOfItsName;
   return dataset === place.dataset;
@@ -142,7 +142,7 @@ export function isPlaceOfRecord(place: Place, { dataset, volume }: RestoreRecord
 /** `live` means the current files, so a snapshot that is itself called `live` is written `@live`. */
 export const versionName = ({ name }: DiskSnapshot): string => (name === 'live' ? '@live' : name);
 
-export function neededSnapshot(place: Place, from: string, guid?: string): DiskSnapshot {
+export function requireSnapshot(place: PathPlace, from: string, guid?: string): DiskSnapshot {
   const snapshot =
     place.snapshots.find((candidate) => versionName(candidate) === from) ??
     fault('not-found', NOTHING_DONE, `${place.dataset} has no snapshot ${from}`, 'file.versions lists them');
@@ -157,9 +157,10 @@ export function neededSnapshot(place: Place, from: string, guid?: string): DiskS
 }
 
 /** Returns the folder on this machine that holds the current files or a snapshot. */
-export function versionRoot(place: Place, from: string): string {
+export function versionRoot(place: PathPlace, from: string): string {
   if (from === 'live') return place.disk.live();
-  return place.disk.version(neededSnapshot(place, from));
+  return place.disk.version(requireSnapshot(place, from));
 }
 
-export const shownPath = (place: Place, relative: string): string => visible(`${place.point}/${relative}`, 4200);
+export const visiblePathInContainer = (place: PathPlace, relative: string): string =>
+  visibleBytes(`${place.point}/${relative}`, 4200);

@@ -1,20 +1,20 @@
-import type { Disk, DiskSnapshot } from '../disks/index.ts';
-import type { GuestConfig } from './guest.ts';
+import type { DiskSnapshot, SimulatedDisk } from '../disks/index.ts';
+import type { LocalGuestConfig } from './guest.ts';
 
 /** These are the files of a volume, or of the source of a bind mount. */
-export type Files = Pick<Disk, 'name' | 'volume' | 'live' | 'change' | 'version' | 'scratch'>;
+export type PlaceFiles = Pick<SimulatedDisk, 'name' | 'volume' | 'live' | 'change' | 'version' | 'scratch'>;
 
 /** A place says on which data set of this node a path of a container lies, and where on it. Paths are bytes. */
-export interface Place {
+export interface PathPlace {
   readonly vmid: number;
-  readonly config: GuestConfig | undefined;
+  readonly config: LocalGuestConfig | undefined;
   readonly path: string;
   /** This is the mount point inside the container, and '' for `/`. */
   readonly point: string;
   readonly relative: string;
   readonly dataset: string;
   readonly storage: string | undefined;
-  readonly disk: Files;
+  readonly disk: PlaceFiles;
   /** These are the settings of the mount point's line in the config. */
   readonly settings: Readonly<Record<string, string>>;
   /** A path in a bind mount has the mount's key (`mp0`), and its source on the node. */

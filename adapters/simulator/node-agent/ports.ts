@@ -1,5 +1,5 @@
 import { badInput, fault } from './answer.ts';
-import { type AgentCall, type Verbs, verb } from './call.ts';
+import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
 import * as field from './fields.ts';
 import { mustRun } from './guest.ts';
 
@@ -10,10 +10,10 @@ interface PortsArgs {
   readonly wanted?: readonly number[];
 }
 
-const somePorts: field.Check<readonly number[]> = (name, value) => {
+const somePorts: field.FieldCheck<readonly number[]> = (name, value) => {
   if (!Array.isArray(value)) return badInput(`${name} is not a list`);
   if (value.length === 0 || value.length > 200) return badInput(`${name} names no port, or more than 200`);
-  return value.map((item, index) => field.port(`${name}[${index}]`, item));
+  return value.map((item, index) => field.aPort(`${name}[${index}]`, item));
 };
 
 function comparePorts({ vmid, wanted = [] }: PortsArgs, call: AgentCall) {
@@ -41,6 +41,11 @@ function ctPortsProbe(args: PortsArgs, call: AgentCall): object {
   return { state: 'absent', evidence: `no program listens on port ${missing.join(', ')}` };
 }
 
-export const portVerbs: Verbs = {
-  'ct.ports': verb({ needs: { vmid: field.vmid }, may: { wanted: somePorts }, run: ctPorts, probe: ctPortsProbe }),
+export const portVerbs: AgentVerbs = {
+  'ct.ports': defineVerb({
+    needs: { vmid: field.aVmid },
+    may: { wanted: somePorts },
+    run: ctPorts,
+    probe: ctPortsProbe,
+  }),
 };

@@ -1,13 +1,13 @@
 import { chmodSync, mkdirSync, readFileSync, rmSync, type Stats, writeFileSync } from 'node:fs';
-import { hostPath, lstatOf, resolve } from '../disks/tree.ts';
-import { fault, visible } from './answer.ts';
+import { hostPath, lstatOf, resolveInVolume } from '../disks/tree.ts';
+import { fault, visibleBytes } from './answer.ts';
 import type { AgentCall } from './call.ts';
-import { does, mustRun } from './guest.ts';
+import { mustRun, runOrRecord } from './guest.ts';
 
 /** Programs in a running container see its files this way: links are followed, but never out of the container. */
 
 /** Names the type of a file as stat(1) does. */
-export function kindWords(stat: Stats): string {
+export function statTypeName(stat: Stats): string {
   if (stat.isFile() && stat.size === 0) return 'regular empty file';
   if (stat.isFile()) return 'regular file';
   if (stat.isDirectory()) return 'directory';
@@ -18,7 +18,7 @@ export function kindWords(stat: Stats): string {
   return 'character special file';
 }
 
-export class Inside {
+export class RunningContainer {
   readonly vmid: number;
   readonly #call: AgentCall;
   #root: string | undefined;
@@ -46,7 +46,7 @@ export class Inside {
    * exist.
    */
   #find(path: string, followsLastLink: boolean): string | undefined {
-    return resolve(this.root, path, followsLastLink);
+    return resolveInVolume(this.root, path, followsLastLink);
   }
 
   /** A final symbolic link is not followed. */
@@ -57,7 +57,7 @@ export class Inside {
   }
 
   /** Follows all links of a path. */
-  real(path: string): { readonly stat: Stats; readonly relative: string } | undefined {
+  followLinks(path: string): { readonly stat: Stats; readonly relative: string } | undefined {
     const relative = this.#find(path, true);
     if (relative === undefined) return undefined;
     const stat = lstatOf(this.root, relative);
@@ -66,7 +66,7 @@ export class Inside {
 
   /** Returns the bytes of a file, or undefined when there is none. */
   read(path: string): string | undefined {
-    const found = this.real(path);
+    const found = this.followLinks(path);
     if (!found?.stat.isFile()) return undefined;
     return readFileSync(hostPath(this.root, found.relative), 'latin1');
   }
@@ -81,7 +81,7 @@ export class Inside {
     chmodSync(fileOnHost, mode);
   }
 
-  folder(path: string, mode: number): void {
+  makeFolder(path: string, mode: number): void {
     mkdirSync(hostPath(this.root, path), { recursive: true, mode });
   }
 
@@ -91,12 +91,12 @@ export class Inside {
   }
 
   /** Runs a command in the container that changes something, which `work` simulates. */
-  does(argv: readonly string[], stdin: string, work: () => void): void {
-    does(this.#call, `CT ${this.vmid}:`, argv, stdin, work);
+  run(argv: readonly string[], stdin: string, work: () => void): void {
+    runOrRecord(this.#call, `CT ${this.vmid}:`, argv, stdin, work);
   }
 
   /** Ends the call as if a program in the container had failed. */
-  said(what: string, program: string, message: string, code: number): never {
+  failAsProgram(what: string, program: string, message: string, code: number): never {
     return fault(
       'refused',
       what,
@@ -106,7 +106,10 @@ export class Inside {
   }
 
   /** Reads a file, or ends the call with the error of cat. */
-  must(path: string, what: string): string {
-    return this.read(path) ?? this.said(what, 'cat', `cat: ${visible(path, 300)}: No such file or directory`, 1);
+  mustRead(path: string, what: string): string {
+    return (
+      this.read(path) ??
+      this.failAsProgram(what, 'cat', `cat: ${visibleBytes(path, 300)}: No such file or directory`, 1)
+    );
   }
 }

@@ -1,10 +1,10 @@
-import { sideOf } from '../cluster/quorum.ts';
+import { nodesVisibleFrom } from '../cluster/quorum.ts';
 import type { World } from '../cluster/world.ts';
-import { type AgentCall, type Verbs, verb } from './call.ts';
+import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
 
 /** Lists which peers each of the two corosync links reaches, as corosync-cfgtool -s does. */
 function corosyncLinks(world: World, node: string): object[] {
-  const side = sideOf(world.nodes.values(), node);
+  const side = nodesVisibleFrom(world.nodes.values(), node);
   const others = [...world.nodes.values()].filter(({ name }) => name !== node);
   const isPluggedIn = (name: string, link: number) => !world.cutLinks.has(`${name}/${link}`);
   return [0, 1].map((link) => ({
@@ -37,7 +37,7 @@ function quorumFacts(_args: object, { agent }: AgentCall): object {
 }
 
 function quorumMembers(world: World, node: string, presentVotes: number): object[] {
-  const side = sideOf(world.nodes.values(), node);
+  const side = nodesVisibleFrom(world.nodes.values(), node);
   const nodes = side.map((member) => ({
     nodeid: member.nodeid,
     votes: member.votes,
@@ -57,4 +57,4 @@ function quorumMembers(world: World, node: string, presentVotes: number): object
   return [...nodesWithFlags('A,NV,NMW'), { ...device, votes: 0, votesWhenUp: deviceVotes }];
 }
 
-export const quorumVerbs: Verbs = { 'quorum.facts': verb({ needs: {}, may: {}, run: quorumFacts }) };
+export const quorumVerbs: AgentVerbs = { 'quorum.facts': defineVerb({ needs: {}, may: {}, run: quorumFacts }) };

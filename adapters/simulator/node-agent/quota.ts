@@ -1,9 +1,16 @@
 import { setDiskSize } from '../api/resize.ts';
 import { badInput, fault, oneLine } from './answer.ts';
-import { type AgentCall, isBefore150, type Verbs, verb } from './call.ts';
+import { type AgentCall, type AgentVerbs, defineVerb, isBefore150 } from './call.ts';
 import * as field from './fields.ts';
-import { does, type GuestConfig, guestConfig, mustBe, mustNotBeLocked, pct } from './guest.ts';
-import { type Dataset, datasets, diskSettings, neededVolume, parsedVolume } from './volumes.ts';
+import {
+  type LocalGuestConfig,
+  mustHaveMac,
+  mustNotBeLocked,
+  requireLocalConfig,
+  runOrRecord,
+  runPct,
+} from './guest.ts';
+import { diskSettings, type GuestDataset, guestDatasets, parsedVolume, requireVolume } from './volumes.ts';
 
 /** ct.quota shrinks a container's disk on ZFS. */
 
@@ -16,21 +23,21 @@ interface QuotaArgs {
   readonly mac?: string;
 }
 
-const aMib: field.Check<number> = (name, value) => {
+const aMib: field.FieldCheck<number> = (name, value) => {
   if (typeof value !== 'number') return badInput(`${name} is not a number`);
   if (!/^[1-9][0-9]{0,8}$/.test(String(value))) return badInput(`${name} is not a size in MiB`);
   return value;
 };
 
-function volumeOf(args: QuotaArgs, call: AgentCall, what: string): { config: GuestConfig; found: Dataset } {
+function volumeOf(args: QuotaArgs, call: AgentCall, what: string): { config: LocalGuestConfig; found: GuestDataset } {
   const { vmid, disk, mac } = args;
-  const config = guestConfig(call, vmid);
-  if (mac !== undefined) mustBe(config, vmid, mac);
+  const config = requireLocalConfig(call, vmid);
+  if (mac !== undefined) mustHaveMac(config, vmid, mac);
   const next = `check pct config ${vmid}`;
-  if (isBefore150(call) && datasets(call, vmid).filter(({ role }) => role === disk).length > 1)
+  if (isBefore150(call) && guestDatasets(call, vmid).filter(({ role }) => role === disk).length > 1)
     fault('not-found', what, `several ZFS volumes have the name of its ${disk}`, next);
   const wanted = parsedVolume(diskSettings(config.now[disk]).volume);
-  const found = wanted?.owner === vmid ? neededVolume(call, what, wanted) : undefined;
+  const found = wanted?.owner === vmid ? requireVolume(call, what, wanted) : undefined;
   if (!found) return fault('not-found', what, `its ${disk} is no ZFS volume of its own`, next);
   return { config, found };
 }
@@ -61,22 +68,22 @@ function ctQuota(args: QuotaArgs, call: AgentCall): object {
       `it uses ${used} MiB, so it needs at least ${leastMib} MiB`,
       `ask for ${leastMib} MiB or more, or delete files in it first`,
     );
-  does(call, 'zfs', ['set', `refquota=${mib * MIB}`, oneLine(found.dataset)], '', () => undefined);
-  pct(call, what, vmid, ['rescan', '--vmid', String(vmid)], () => {
+  runOrRecord(call, 'zfs', ['set', `refquota=${mib * MIB}`, oneLine(found.dataset)], '', () => undefined);
+  runPct(call, what, vmid, ['rescan', '--vmid', String(vmid)], () => {
     setDiskSize(call.agent, config.guest, disk, mib * MIB);
     call.agent.happened('ct.quota', vmid);
   });
   return { vmid, disk, mib, changed: true };
 }
 
-export const quotaVerbs: Verbs = {
-  'ct.quota': verb({
+export const quotaVerbs: AgentVerbs = {
+  'ct.quota': defineVerb({
     needs: {
-      vmid: field.vmid,
-      disk: field.text(/^(rootfs|mp[0-9]{1,3})$/, 'a disk of a container (rootfs, mp0)'),
+      vmid: field.aVmid,
+      disk: field.aText(/^(rootfs|mp[0-9]{1,3})$/, 'a disk of a container (rootfs, mp0)'),
       mib: aMib,
     },
-    may: { mac: field.mac },
+    may: { mac: field.aMac },
     changes: true,
     run: ctQuota,
     probe: ctQuotaProbe,

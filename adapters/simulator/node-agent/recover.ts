@@ -1,9 +1,9 @@
-import type { Guest } from '../cluster/state.ts';
-import { bytesOf, compareBytes, fault, oneLine } from './answer.ts';
-import { type AgentCall, type Verbs, verb } from './call.ts';
+import type { SimulatedGuest } from '../cluster/state.ts';
+import { compareBytes, fault, oneLine, utf8Bytes } from './answer.ts';
+import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
 import * as field from './fields.ts';
-import { does } from './guest.ts';
-import { datasets } from './volumes.ts';
+import { runOrRecord } from './guest.ts';
+import { guestDatasets } from './volumes.ts';
 
 /** guest.lost, guest.adopt and guest.return serve to start the guest of a failed node from its replica on this one. */
 
@@ -20,7 +20,7 @@ function configPath(node: string, type: string, vmid: number): string {
 }
 
 /** Returns the guest if its config belongs to that node. */
-function guestOnNode({ agent }: AgentCall, node: string, { vmid, type }: GuestArgs): Guest | undefined {
+function guestOnNode({ agent }: AgentCall, node: string, { vmid, type }: GuestArgs): SimulatedGuest | undefined {
   const guest = agent.world.viewFrom(agent.node).guests.get(vmid);
   if (guest?.node !== node || guest.kind !== type) return undefined;
   return guest;
@@ -37,7 +37,7 @@ function settingsIn(call: AgentCall, node: string, args: GuestArgs): Record<stri
     );
   const config: Record<string, unknown> = { ...guest.config };
   if (guest.lock !== undefined) config['lock'] = guest.lock;
-  return Object.fromEntries(Object.entries(config).map(([key, value]) => [key, bytesOf(String(value))]));
+  return Object.fromEntries(Object.entries(config).map(([key, value]) => [key, utf8Bytes(String(value))]));
 }
 
 function isMember({ agent }: AgentCall, node: string): boolean {
@@ -109,7 +109,7 @@ function mustBeQuorate({ agent }: AgentCall, what: string): void {
 function moveConfig(call: AgentCall, args: GuestArgs, from: string, to: string): void {
   const { agent } = call;
   const { vmid, type } = args;
-  does(call, 'mv', [configPath(from, type, vmid), configPath(to, type, vmid)], '', () => {
+  runOrRecord(call, 'mv', [configPath(from, type, vmid), configPath(to, type, vmid)], '', () => {
     const guest = agent.world.guest(vmid);
     if (!guest) throw new Error(`there is no guest ${vmid}`);
     agent.world.reassign(guest, to);
@@ -135,7 +135,7 @@ function mustBeUntouched(call: AgentCall, what: string, { vmid }: GuestArgs): vo
   const next = 'leave it here, and its replication disabled, until somebody has checked both copies';
   const refuse = (why: string) => fault('conflict', what, why, next);
   if (agent.world.guest(vmid)?.running) refuse('it runs here');
-  const volumes = datasets(call, vmid);
+  const volumes = guestDatasets(call, vmid);
   if (volumes.length === 0) refuse('whether anything was written is unknown: it has no ZFS volume on this node');
   for (const { dataset, disk } of volumes) {
     if (!disk.snapshots.some(({ name }) => name.startsWith('__replicate_')))
@@ -168,19 +168,19 @@ function placeProbe(call: AgentCall, args: GuestArgs, wanted: string, before: st
   return { state: 'unknown', evidence: `${vmid} belongs neither to ${wanted} nor to ${before}` };
 }
 
-const aNode = field.text(/^([A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?)$/, 'the name of a node');
-const guestFields = { vmid: field.vmid, type: field.text(/^(lxc|qemu)$/, 'lxc or qemu') };
+const aNode = field.aText(/^([A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?)$/, 'the name of a node');
+const guestFields = { vmid: field.aVmid, type: field.aText(/^(lxc|qemu)$/, 'lxc or qemu') };
 
-export const recoverVerbs: Verbs = {
-  'guest.lost': verb({ needs: { ...guestFields, from: aNode }, may: {}, run: guestLost }),
-  'guest.adopt': verb({
+export const recoverVerbs: AgentVerbs = {
+  'guest.lost': defineVerb({ needs: { ...guestFields, from: aNode }, may: {}, run: guestLost }),
+  'guest.adopt': defineVerb({
     needs: { ...guestFields, from: aNode },
     may: {},
     changes: true,
     run: guestAdopt,
     probe: (args, call) => placeProbe(call, args, call.agent.node, args.from),
   }),
-  'guest.return': verb({
+  'guest.return': defineVerb({
     needs: { ...guestFields, to: aNode },
     may: {},
     changes: true,

@@ -1,28 +1,28 @@
 import { createHash } from 'node:crypto';
 import { chmodSync, mkdirSync, renameSync, rmdirSync, type Stats } from 'node:fs';
 import { DAY } from '../../../src/core/time-units.ts';
-import { copyTree, hostPath, joined, look, lstatOf, namesIn } from '../disks/tree.ts';
-import { badInput, fault, visible } from './answer.ts';
-import { type AgentCall, isBefore130, isBefore150, type Verbs, verb } from './call.ts';
+import { copyTree, hostPath, joinRelative, listFolderNames, lookUpPath, lstatOf } from '../disks/tree.ts';
+import { badInput, fault, visibleBytes } from './answer.ts';
+import { type AgentCall, type AgentVerbs, defineVerb, isBefore130, isBefore150 } from './call.ts';
 import * as field from './fields.ts';
-import { mustFind, nextOf, realPathOf, type Seen, weigh } from './file-versions.ts';
-import { does, isRunning, mustNotBeLocked } from './guest.ts';
+import { measureTree, mustOpenEntry, type OpenedEntry, realPathAdvice, shownRealPath } from './file-versions.ts';
+import { isRunning, mustNotBeLocked, runOrRecord } from './guest.ts';
 import {
   configOfPlace,
   isPlaceOfRecord,
   mountPoints,
-  neededSnapshot,
-  type Place,
-  placeOf,
-  shownPath,
+  type PathArgs,
+  type PathPlace,
+  placeOfPath,
+  requireSnapshot,
   versionRoot,
-  type Where,
+  visiblePathInContainer,
 } from './paths.ts';
 import { mustAnchorNoMount, mustBeWritable } from './sharers.ts';
 
 /** file.restore copies and moves real files on this machine. */
 
-export interface Restore extends Where {
+export interface FileRestoreArgs extends PathArgs {
   readonly run: string;
   readonly from: string;
   readonly overwrite: boolean;
@@ -31,7 +31,7 @@ export interface Restore extends Where {
 }
 
 /** These are the paths that a restore touches, relative to the volume's root. */
-export interface Names {
+export interface RestorePaths {
   readonly parent: string;
   /** This is only the last part of `target`. */
   readonly name: string;
@@ -46,7 +46,7 @@ export interface Names {
   readonly undone: string;
 }
 
-export function namesOf(place: Place, { run, stamp }: { run: string; stamp: string }): Names {
+export function restorePathsOf(place: PathPlace, { run, stamp }: { run: string; stamp: string }): RestorePaths {
   const lastSlash = place.relative.lastIndexOf('/');
   const parent = place.relative.slice(0, Math.max(lastSlash, 0));
   const name = place.relative.slice(lastSlash + 1);
@@ -85,31 +85,35 @@ export function namesOf(place: Place, { run, stamp }: { run: string; stamp: stri
 }
 
 /** Returns the current entry of this name, if there is one. */
-export function stands(place: Place, relative: string): Stats | undefined {
-  const found = look(place.disk.live(), relative);
+export function currentEntry(place: PathPlace, relative: string): Stats | undefined {
+  const found = lookUpPath(place.disk.live(), relative);
   if ('stat' in found) return found.stat;
   if ('missing' in found) return undefined;
-  const why = `${visible(`${place.point}/${relative}`, 500)}: it goes through a symbolic link`;
-  return fault('refused', 'nothing was done', why, nextOf(realPathOf(place, found.real)));
+  const why = `${visibleBytes(`${place.point}/${relative}`, 500)}: it goes through a symbolic link`;
+  return fault('refused', 'nothing was done', why, realPathAdvice(shownRealPath(place, found.real)));
 }
 
-export const keyOf = (args: { vmid: number; run: string }): string => `${args.vmid}-${args.run}`;
-export const recordOf = (args: { vmid: number; run: string }, { agent }: AgentCall) => agent.records.get(keyOf(args));
+export const restoreRecordKey = (args: { vmid: number; run: string }): string => `${args.vmid}-${args.run}`;
+export const restoreRecordOf = (args: { vmid: number; run: string }, { agent }: AgentCall) =>
+  agent.records.get(restoreRecordKey(args));
 
 export function restoreState(
-  args: Pick<Restore, 'vmid' | 'run' | 'from' | 'overwrite'>,
-  place: Place,
-  names: Names,
+  args: Pick<FileRestoreArgs, 'vmid' | 'run' | 'from' | 'overwrite'>,
+  place: PathPlace,
+  names: RestorePaths,
   call: AgentCall,
 ): { state: string; evidence: string } {
-  const record = recordOf(args, call);
+  const record = restoreRecordOf(args, call);
   if (!record) return { state: 'absent', evidence: 'no restore of this run is recorded on this node' };
   if (record.target !== names.target || record.from !== args.from)
-    return { state: 'unknown', evidence: `this run restored something else: ${visible(toBase64(record.target), 500)}` };
+    return {
+      state: 'unknown',
+      evidence: `this run restored something else: ${visibleBytes(toBase64(record.target), 500)}`,
+    };
   if (!isPlaceOfRecord(place, record)) return { state: 'unknown', evidence: 'this run was begun on another volume' };
   const destination = args.overwrite ? names.target : names.beside;
-  if (record.state === 'done' && stands(place, destination))
-    return { state: 'done', evidence: `recorded as done; it stands as ${shownPath(place, destination)}` };
+  if (record.state === 'done' && currentEntry(place, destination))
+    return { state: 'done', evidence: `recorded as done; it stands as ${visiblePathInContainer(place, destination)}` };
   return { state: 'unknown', evidence: `recorded as ${record.state}, but it is not there any more` };
 }
 
@@ -119,22 +123,22 @@ const toBase64 = (bytes: string): string => Buffer.from(bytes, 'latin1').toStrin
  * Says where commands run and how they name the files there: in a sandbox, or inside a running container. Since 1.5.0
  * only a privileged container is entered.
  */
-export function hold(place: Place, from: string, call: AgentCall, where?: 'sandbox') {
+export function withAccess(place: PathPlace, from: string, call: AgentCall, where?: 'sandbox') {
   const { runsOn, live, snapshot } = commandPaths(place, from, call, where);
   const root = place.disk.change();
   return {
     root,
     live,
     snapshot,
-    does: (argv: readonly string[], work: () => void) => does(call, runsOn, argv, '', work),
+    does: (argv: readonly string[], work: () => void) => runOrRecord(call, runsOn, argv, '', work),
     moves: (old: string, destination: string) =>
-      does(call, runsOn, ['mv', '-T', '--no-clobber', '--', live + old, live + destination], '', () =>
+      runOrRecord(call, runsOn, ['mv', '-T', '--no-clobber', '--', live + old, live + destination], '', () =>
         renameSync(hostPath(root, old), hostPath(root, destination)),
       ),
   };
 }
 
-function commandPaths(place: Place, from: string, call: AgentCall, where?: 'sandbox') {
+function commandPaths(place: PathPlace, from: string, call: AgentCall, where?: 'sandbox') {
   const config = configOfPlace(place);
   const isPrivileged = config.now['unprivileged'] !== '1';
   const mayEnter = isBefore150(call) || (place.bind === undefined && isPrivileged);
@@ -143,25 +147,25 @@ function commandPaths(place: Place, from: string, call: AgentCall, where?: 'sand
   return { runsOn: `CT ${place.vmid}:`, live: `${place.point}/`, snapshot: `${place.point}/.zfs/snapshot/${from}/` };
 }
 
-function fileRestore(args: Restore, call: AgentCall): object {
+function fileRestore(args: FileRestoreArgs, call: AgentCall): object {
   const what = 'nothing was restored';
-  const place = placeOf(args, call);
-  const names = namesOf(place, args);
+  const place = placeOfPath(args, call);
+  const names = restorePathsOf(place, args);
   mustNotBeLocked(configOfPlace(place), what, `CT ${args.vmid}`);
   if (args.from === 'live') badInput('from is live: there is nothing to restore');
   mustBeWritable(place, what, call);
-  neededSnapshot(place, args.from, args.guid);
-  const source = mustFind(place, versionRoot(place, args.from), args.from, place.relative, what);
-  const restorePlan = roomFor(args, place, names, call, what);
+  requireSnapshot(place, args.from, args.guid);
+  const source = mustOpenEntry(place, versionRoot(place, args.from), args.from, place.relative, what);
+  const restorePlan = prepareFileRestore(args, place, names, call, what);
   if (restorePlan.done) return restorePlan.done;
   mustFit(place, spaceTaken(source), what, call);
   copyIntoPlace(args, place, names, source, restorePlan.destination, restorePlan.keep, call);
   if (call.would) return {};
-  recorded(args, place, names, restorePlan, call);
-  return toldOf(args, place, names, restorePlan, true, call);
+  finishRestore(args, place, names, restorePlan, call);
+  return restoreAnswer(args, place, names, restorePlan, true, call);
 }
 
-type RunArgs = Pick<Restore, 'vmid' | 'run' | 'from' | 'overwrite' | 'stamp'>;
+type RunArgs = Pick<FileRestoreArgs, 'vmid' | 'run' | 'from' | 'overwrite' | 'stamp'>;
 
 interface RestorePlan {
   /** The current version is kept under another name. */
@@ -174,25 +178,36 @@ interface RestorePlan {
  * Checks that the restore can be made, and says where it goes. `done` is the answer if this run has restored it
  * already.
  */
-export function roomFor(
+export function prepareFileRestore(
   args: RunArgs,
-  place: Place,
-  names: Names,
+  place: PathPlace,
+  names: RestorePaths,
   call: AgentCall,
   what: string,
 ): RestorePlan & { readonly done?: object } {
-  const old = stands(place, names.target);
+  const old = currentEntry(place, names.target);
   const parent =
-    stands(place, names.parent) ??
-    fault('not-found', what, `there is no ${shownPath(place, names.parent)}`, 'restore the folder that was deleted');
+    currentEntry(place, names.parent) ??
+    fault(
+      'not-found',
+      what,
+      `there is no ${visiblePathInContainer(place, names.parent)}`,
+      'restore the folder that was deleted',
+    );
   if (!parent.isDirectory())
-    fault('refused', what, `${shownPath(place, names.parent)} is not a folder now`, 'check it inside the container');
+    fault(
+      'refused',
+      what,
+      `${visiblePathInContainer(place, names.parent)} is not a folder now`,
+      'check it inside the container',
+    );
   const restorePlan = {
     keep: args.overwrite && old !== undefined,
     destination: args.overwrite ? names.target : names.beside,
   };
   const before = restoreState(args, place, names, call);
-  if (before.state === 'done') return { ...restorePlan, done: toldOf(args, place, names, restorePlan, false, call) };
+  if (before.state === 'done')
+    return { ...restorePlan, done: restoreAnswer(args, place, names, restorePlan, false, call) };
   if (before.state !== 'absent')
     fault(
       'in-doubt',
@@ -201,44 +216,44 @@ export function roomFor(
       'check it, then start a new restore',
     );
   for (const name of [names.temporary, names.beside, names.kept])
-    if (stands(place, name))
-      fault('conflict', what, `${shownPath(place, name)} is there already`, 'try again with another time');
+    if (currentEntry(place, name))
+      fault('conflict', what, `${visiblePathInContainer(place, name)} is there already`, 'try again with another time');
   if (restorePlan.keep)
     mustHoldNoMount(place, names.target, what, 'restore it beside the one there now, without overwrite', call);
   return restorePlan;
 }
 
 /** A folder that is moved aside takes along what is mounted below it. */
-export function mustHoldNoMount(place: Place, relative: string, what: string, next: string, call: AgentCall): void {
+export function mustHoldNoMount(place: PathPlace, relative: string, what: string, next: string, call: AgentCall): void {
   const keyByPoint = mountPoints(configOfPlace(place));
   const below = [...keyByPoint.keys()].sort().find((point) => point.startsWith(`${place.point}/${relative}/`));
   if (below === undefined) {
     mustAnchorNoMount(place, relative, what, next, call);
     return;
   }
-  const why = `${visible(below, 500)} is mounted below it (${keyByPoint.get(below)}) and would be moved away with it`;
+  const why = `${visibleBytes(below, 500)} is mounted below it (${keyByPoint.get(below)}) and would be moved away with it`;
   fault('refused', what, why, next);
 }
 
-export const toldOf = (
+export const restoreAnswer = (
   args: RunArgs,
-  place: Place,
-  names: Names,
+  place: PathPlace,
+  names: RestorePaths,
   restorePlan: RestorePlan,
   changed: boolean,
   call: AgentCall,
 ) => ({
   vmid: args.vmid,
   from: args.from,
-  restored: shownPath(place, restorePlan.destination),
-  kept: restorePlan.keep ? shownPath(place, names.kept) : null,
+  restored: visiblePathInContainer(place, restorePlan.destination),
+  kept: restorePlan.keep ? visiblePathInContainer(place, names.kept) : null,
   changed,
   undoUntil: call.agent.now() + DAY,
 });
 
 /** A copy under another name is made accessible to root alone. Returns its previous mode. */
-export function closeToOthers(place: Place, relative: string, call: AgentCall): number | undefined {
-  const stat = stands(place, relative);
+export function restrictToRoot(place: PathPlace, relative: string, call: AgentCall): number | undefined {
+  const stat = currentEntry(place, relative);
   if (!stat || isBefore130(call) || stat.isSymbolicLink() || (!stat.isDirectory() && stat.nlink > 1)) return undefined;
   chmodSync(hostPath(place.disk.change(), relative), stat.isDirectory() ? 0o700 : 0o600);
   return stat.mode & 0o7777;
@@ -248,8 +263,8 @@ export function closeToOthers(place: Place, relative: string, call: AgentCall): 
 export function treeState(root: string, folder: string): { readonly latest: number; readonly digest: string } {
   const sum = createHash('sha256');
   let latest = 0;
-  for (const name of namesIn(root, folder)) {
-    const path = joined(folder, name);
+  for (const name of listFolderNames(root, folder)) {
+    const path = joinRelative(folder, name);
     const stat = lstatOf(root, path);
     if (!stat) throw new Error(`${path} vanished while its folder was read`);
     const below = stat.isDirectory() ? treeState(root, path) : undefined;
@@ -260,19 +275,19 @@ export function treeState(root: string, folder: string): { readonly latest: numb
 }
 
 /** Restricts the version beside the target to root, and records what an undo must know. */
-export function recorded(
+export function finishRestore(
   args: RunArgs,
-  place: Place,
-  names: Names,
+  place: PathPlace,
+  names: RestorePaths,
   { destination, keep }: RestorePlan,
   call: AgentCall,
 ): void {
-  if (!args.overwrite) closeToOthers(place, destination, call);
-  const keptMode = keep ? closeToOthers(place, names.kept, call) : undefined;
-  const restored = stands(place, destination);
+  if (!args.overwrite) restrictToRoot(place, destination, call);
+  const keptMode = keep ? restrictToRoot(place, names.kept, call) : undefined;
+  const restored = currentEntry(place, destination);
   if (!restored) throw new Error(`the restored ${destination} is missing`);
   const hasDigest = restored.isDirectory() && !isBefore150(call);
-  call.agent.records.set(keyOf(args), {
+  call.agent.records.set(restoreRecordKey(args), {
     from: args.from,
     overwrite: args.overwrite,
     stamp: args.stamp,
@@ -288,20 +303,20 @@ export function recorded(
     ctime: restored.ctimeMs.toFixed(0),
     tree: hasDigest ? treeState(place.disk.live(), destination).digest : undefined,
   });
-  call.agent.happened('file.restore', keyOf(args));
+  call.agent.happened('file.restore', restoreRecordKey(args));
 }
 
 /** The copy is made in its own folder beside the target, so the target is not touched until the copy is complete. */
 function copyIntoPlace(
-  args: Restore,
-  place: Place,
-  names: Names,
-  source: Seen,
+  args: FileRestoreArgs,
+  place: PathPlace,
+  names: RestorePaths,
+  source: OpenedEntry,
   destination: string,
   keep: boolean,
   call: AgentCall,
 ): void {
-  const files = hold(place, args.from, call);
+  const files = withAccess(place, args.from, call);
   const folder = files.live + names.temporary;
   files.does(['mkdir', '-m', '700', '--', folder], () => mkdirSync(hostPath(files.root, names.temporary), 0o700));
   const preserve = '--preserve=mode,ownership,timestamps,links,xattr';
@@ -314,36 +329,36 @@ function copyIntoPlace(
   files.does(['rmdir', '--', folder], () => rmdirSync(hostPath(files.root, names.temporary)));
 }
 
-function spaceTaken({ root, relative, stat }: Seen): number {
-  if (stat.isDirectory()) return weigh(root, relative).space;
+function spaceTaken({ root, relative, stat }: OpenedEntry): number {
+  if (stat.isDirectory()) return measureTree(root, relative).space;
   return stat.blocks * 512;
 }
 
 export const FREE_SPACE = 'free some space and try again; nothing was changed';
 
 /** Returns the free bytes of the storage, as the rest of the simulator counts them. */
-export function freeOn(place: Place, { agent }: AgentCall): number {
+export function freeBytesAt(place: PathPlace, { agent }: AgentCall): number {
   const storage = agent.world.state.storages.get(place.disk.volume.storage);
   if (!storage) throw new Error(`there is no storage ${place.disk.volume.storage}`);
   return storage.total - agent.world.used(agent.node, storage);
 }
 
-export function mustFit(place: Place, neededBytes: number, what: string, call: AgentCall): void {
-  const free = freeOn(place, call);
+export function mustFit(place: PathPlace, neededBytes: number, what: string, call: AgentCall): void {
+  const free = freeBytesAt(place, call);
   if (neededBytes <= free) return;
   const why = `the volume is full: it takes ${neededBytes} bytes, ${free} are free`;
   fault('conflict', what, why, FREE_SPACE);
 }
 
-export const restoreVerbs: Verbs = {
-  'file.restore': verb({
-    needs: { vmid: field.vmid, run: field.id, from: field.version, overwrite: field.flag, stamp: field.stamp },
-    may: { path: field.path, pathBase64: field.path64, guid: field.guid },
+export const restoreVerbs: AgentVerbs = {
+  'file.restore': defineVerb({
+    needs: { vmid: field.aVmid, run: field.anId, from: field.aVersion, overwrite: field.aFlag, stamp: field.aStamp },
+    may: { path: field.aPath, pathBase64: field.aPath64, guid: field.aGuid },
     changes: true,
     run: fileRestore,
     probe: (args, call) => {
-      const place = placeOf(args, call);
-      return restoreState(args, place, namesOf(place, args), call);
+      const place = placeOfPath(args, call);
+      return restoreState(args, place, restorePathsOf(place, args), call);
     },
   }),
 };

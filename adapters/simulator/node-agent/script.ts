@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
-import { fault, oneLine, visible } from './answer.ts';
-import { type AgentCall, type ScriptEnd, type Verbs, verb } from './call.ts';
+import { fault, oneLine, visibleBytes } from './answer.ts';
+import { type AgentCall, type AgentVerbs, defineVerb, type ScriptResult } from './call.ts';
 import * as field from './fields.ts';
-import { Inside } from './programs-inside.ts';
+import { RunningContainer } from './programs-inside.ts';
 
 /** ct.script runs a post-install script at most once per id. */
 
@@ -17,7 +17,7 @@ interface ScriptArgs {
  * A script is never really run, since it would run on this machine. `echo` and `exit` do what they say. Every other
  * line counts as successful, and is printed on standard error as `set -x` does.
  */
-export function pretendScript(text: string): ScriptEnd {
+export function simulateScript(text: string): ScriptResult {
   const output = { stdout: '', stderr: '' };
   for (const line of text.split(/[\n;]/).map((statement) => statement.trim())) {
     const [, code] = /^exit\s+(\d{1,3})$/.exec(line) ?? [];
@@ -32,7 +32,7 @@ export function pretendScript(text: string): ScriptEnd {
 const scriptFolder = (args: ScriptArgs): string => `/var/lib/bascule/scripts/${args.run}`;
 
 function ctScriptProbe(args: ScriptArgs, call: AgentCall): object {
-  const inside = new Inside(call, args.vmid);
+  const inside = new RunningContainer(call, args.vmid);
   const folder = scriptFolder(args);
   if (!inside.stat(folder)) return { state: 'absent', evidence: `no ${folder} in the container` };
   const exit = inside.read(`${folder}/exit`);
@@ -48,7 +48,7 @@ function ctScriptProbe(args: ScriptArgs, call: AgentCall): object {
 }
 
 /** A node's config may restrict scripts and site templates to those with certain hashes. */
-export function mustAllow({ config }: AgentCall, kind: 'script' | 'template', sha256: string, what: string): void {
+export function mustAllowHash({ config }: AgentCall, kind: 'script' | 'template', sha256: string, what: string): void {
   if (config.scripts && !config.scripts.includes(sha256))
     fault(
       'forbidden',
@@ -63,11 +63,11 @@ function ctScript(args: ScriptArgs, call: AgentCall): object {
   const folder = scriptFolder(args);
   const what = `the script was not run in CT ${vmid}`;
   const sha256 = createHash('sha256').update(Buffer.from(script, 'latin1')).digest('hex');
-  mustAllow(call, 'script', sha256, what);
-  const inside = new Inside(call, vmid);
+  mustAllowHash(call, 'script', sha256, what);
+  const inside = new RunningContainer(call, vmid);
   const scriptsFolder = '/var/lib/bascule/scripts';
-  inside.does(['mkdir', '-p', '-m', '700', '--', scriptsFolder], '', () => inside.folder(scriptsFolder, 0o700));
-  inside.does(['mkdir', '-m', '700', '--', folder], '', () => {
+  inside.run(['mkdir', '-p', '-m', '700', '--', scriptsFolder], '', () => inside.makeFolder(scriptsFolder, 0o700));
+  inside.run(['mkdir', '-m', '700', '--', folder], '', () => {
     if (inside.stat(folder))
       fault(
         'conflict',
@@ -75,18 +75,18 @@ function ctScript(args: ScriptArgs, call: AgentCall): object {
         `it was already started under this id, or its folder cannot be made: mkdir: cannot create directory '${folder}': File exists (exit code 1)`,
         'check it, then start a new run',
       );
-    inside.folder(folder, 0o700);
+    inside.makeFolder(folder, 0o700);
   });
-  inside.does(['dd', `of=${folder}/script`, 'conv=excl,fsync', 'status=none'], script, () =>
+  inside.run(['dd', `of=${folder}/script`, 'conv=excl,fsync', 'status=none'], script, () =>
     inside.write(`${folder}/script`, script, 0o600),
   );
-  inside.does(['chmod', '700', '--', `${folder}/script`], '', () => inside.write(`${folder}/script`, script, 0o700));
-  let result: ScriptEnd = { exit: 0, stdout: '', stderr: '' };
-  inside.does([`${folder}/script`], '', () => {
+  inside.run(['chmod', '700', '--', `${folder}/script`], '', () => inside.write(`${folder}/script`, script, 0o700));
+  let result: ScriptResult = { exit: 0, stdout: '', stderr: '' };
+  inside.run([`${folder}/script`], '', () => {
     call.agent.happened('ct.script', `${vmid}/${args.run}`);
     result = call.agent.script(Buffer.from(script, 'latin1').toString('utf8'), vmid);
   });
-  inside.does(['dd', `of=${folder}/exit`, 'conv=excl,fsync', 'status=none'], `${result.exit}\n`, () =>
+  inside.run(['dd', `of=${folder}/exit`, 'conv=excl,fsync', 'status=none'], `${result.exit}\n`, () =>
     inside.write(`${folder}/exit`, `${result.exit}\n`, 0o600),
   );
   return {
@@ -103,13 +103,13 @@ function ctScript(args: ScriptArgs, call: AgentCall): object {
 function tailOf(text: string): object {
   const bytes = Buffer.from(text).toString('latin1');
   const cut = bytes.length > 16_384;
-  return { text: visible(bytes.slice(-16_384), 20_000), bytes: bytes.length, cut };
+  return { text: visibleBytes(bytes.slice(-16_384), 20_000), bytes: bytes.length, cut };
 }
 
-export const scriptVerbs: Verbs = {
-  'ct.script': verb({
-    needs: { vmid: field.vmid, run: field.id, script: field.script },
-    may: { minutes: field.minutes },
+export const scriptVerbs: AgentVerbs = {
+  'ct.script': defineVerb({
+    needs: { vmid: field.aVmid, run: field.anId, script: field.aScript },
+    may: { minutes: field.someMinutes },
     changes: true,
     run: ctScript,
     probe: ctScriptProbe,

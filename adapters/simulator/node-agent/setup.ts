@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { type AgentCall, type Verbs, verb } from './call.ts';
+import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
 import * as field from './fields.ts';
 
 /** setup.facts describes a node as `bascule setup node` leaves it, apart from what a test has changed. */
@@ -45,6 +45,6 @@ function setupFacts(args: { account: string; jump?: string }, { agent }: AgentCa
   };
 }
 
-export const setupVerbs: Verbs = {
-  'setup.facts': verb({ needs: { account: field.user }, may: { jump: field.user }, run: setupFacts }),
+export const setupVerbs: AgentVerbs = {
+  'setup.facts': defineVerb({ needs: { account: field.aUser }, may: { jump: field.aUser }, run: setupFacts }),
 };

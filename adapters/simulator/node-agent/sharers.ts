@@ -1,10 +1,10 @@
 import { datasetOf } from '../cluster/zfs.ts';
-import { compareBytes, fault, visible } from './answer.ts';
+import { compareBytes, fault, visibleBytes } from './answer.ts';
 import { type AgentCall, isBefore150 } from './call.ts';
 import { localConfig } from './guest.ts';
-import { isWithin, type Mount, mountedDatasets, plainPath, rawMounts } from './node-folders.ts';
-import { mountPoints, type Place } from './paths.ts';
-import { allows } from './ranges.ts';
+import { type ContainerMount, isWithin, mountedDatasets, plainPath, rawMounts } from './node-folders.ts';
+import { mountPoints, type PathPlace } from './paths.ts';
+import { mayTouch } from './ranges.ts';
 import { diskSettings, parsedVolume } from './volumes.ts';
 
 /** Other containers can have the same data: through a bind mount, or by binding one of this container's volumes. */
@@ -18,7 +18,7 @@ function sourceOnNode(volid: string, { agent }: AgentCall): string | undefined {
 }
 
 /** Lists the mounts of each container of this node, sorted by vmid. */
-function allMounts(call: AgentCall): { vmid: number; mounts: Mount[] }[] {
+function allMounts(call: AgentCall): { vmid: number; mounts: ContainerMount[] }[] {
   const vmids = [...call.agent.world.state.guests.keys()].sort((a, b) => a - b);
   return vmids.flatMap((vmid) => {
     const config = localConfig(call, vmid);
@@ -33,10 +33,10 @@ function allMounts(call: AgentCall): { vmid: number; mounts: Mount[] }[] {
   });
 }
 
-const pathOnNode = (place: Place, relative = place.relative): string =>
+const pathOnNode = (place: PathPlace, relative = place.relative): string =>
   plainPath(`${place.source ?? `/${place.dataset}`}/${relative}`);
 
-function sharersOf(place: Place, call: AgentCall): { vmid: number; path: string }[] {
+function sharersOf(place: PathPlace, call: AgentCall): { vmid: number; path: string }[] {
   const path = pathOnNode(place);
   return allMounts(call).flatMap(({ vmid, mounts }) =>
     mounts.flatMap(({ point, source, isRecursive }) => {
@@ -54,36 +54,42 @@ function sharersOf(place: Place, call: AgentCall): { vmid: number; path: string 
 }
 
 /** Returns the `sharers` and `bind` of an answer. A guest outside `vmids` is reported without its number. */
-export function sharedFacts(place: Place, call: AgentCall): object {
+export function sharedFacts(place: PathPlace, call: AgentCall): object {
   if (!place.config || isBefore150(call)) return {};
   const sharers = sharersOf(place, call).map(({ vmid, path }) => {
-    const shown = { path: visible(path, 12_000) };
-    if (!allows(call.config, vmid)) return shown;
+    const shown = { path: visibleBytes(path, 12_000) };
+    if (!mayTouch(call.config, vmid)) return shown;
     return { ...shown, vmid };
   });
   const facts: { sharers?: object[]; bind?: object } = {};
   if (sharers.length > 0) facts.sharers = sharers;
   if (place.bind !== undefined)
-    facts.bind = { key: place.bind, dataset: place.dataset, path: visible(pathOnNode(place) || '/', 12_000) };
+    facts.bind = { key: place.bind, dataset: place.dataset, path: visibleBytes(pathOnNode(place) || '/', 12_000) };
   return facts;
 }
 
-export function mustBeWritable(place: Place, what: string, call: AgentCall): void {
+export function mustBeWritable(place: PathPlace, what: string, call: AgentCall): void {
   if (isBefore150(call)) return;
-  const mount = `${visible(place.point || '/', 200)} of CT ${place.vmid}`;
+  const mount = `${visibleBytes(place.point || '/', 200)} of CT ${place.vmid}`;
   if (/^(?:1|on|yes|true)$/i.test(place.settings['ro'] ?? ''))
     fault('refused', what, `${mount} is mounted read-only`, 'ask for it in a container that may write there');
   if (place.bind !== undefined && place.settings['idmap'] !== undefined) {
     const next = `as root on the node, move the files by hand in ${place.dataset}`;
     fault('refused', what, `${mount} has an id map of its own (idmap), so owners would be wrong`, next);
   }
-  if (sharersOf(place, call).every(({ vmid }) => allows(call.config, vmid))) return;
+  if (sharersOf(place, call).every(({ vmid }) => mayTouch(call.config, vmid))) return;
   const next = `as root on ${call.agent.node}, find it by its mounts in /etc/pve/lxc, and add it to vmids in /etc/bascule-node.json`;
   fault('forbidden', what, 'another container has the same data, and this node does not allow that one', next);
 }
 
 /** Moving a folder aside takes along the mounts in it, and it stays the source of mounts that were bound from it. */
-export function mustAnchorNoMount(place: Place, relative: string, what: string, next: string, call: AgentCall): void {
+export function mustAnchorNoMount(
+  place: PathPlace,
+  relative: string,
+  what: string,
+  next: string,
+  call: AgentCall,
+): void {
   if (isBefore150(call)) return;
   const path = pathOnNode(place, relative);
   const containerAnchors = allMounts(call).flatMap(({ mounts }) =>
@@ -96,7 +102,7 @@ export function mustAnchorNoMount(place: Place, relative: string, what: string, 
   const anchors = [...mountedDatasets(call).map(({ point }) => point), ...containerAnchors];
   const anchor = anchors.sort().find((candidate) => isWithin(candidate, path));
   if (anchor === undefined) return;
-  const pathInContainer = visible(`${place.point}/${relative}${anchor.slice(path.length)}`, 300);
+  const pathInContainer = visibleBytes(`${place.point}/${relative}${anchor.slice(path.length)}`, 300);
   const why = `${pathInContainer} is a mount, or the source of one, on the node or in a container, and would be moved away`;
   fault('refused', what, why, next);
 }

@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto';
-import { webOf } from '../systems/web.ts';
-import { bytesOf, compareBytes, fault, oneLine, visible } from './answer.ts';
-import { type AgentCall, type Verbs, verb } from './call.ts';
+import { webStateOf } from '../systems/web.ts';
+import { compareBytes, fault, oneLine, utf8Bytes, visibleBytes } from './answer.ts';
+import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
 import { certbotTrouble } from './certbot.ts';
 import * as field from './fields.ts';
 import { mustRun } from './guest.ts';
-import { mustRead, nginxReads, serverNames } from './nginx.ts';
-import { Inside } from './programs-inside.ts';
-import { mustAllow } from './script.ts';
+import { mustReadNginxConfig, nginxConfig, serverNames } from './nginx.ts';
+import { RunningContainer } from './programs-inside.ts';
+import { mustAllowHash } from './script.ts';
 
 /** The proxy.* verbs manage web sites behind the nginx of a container. */
 
@@ -21,14 +21,14 @@ const sha256 = (bytes: string): string => createHash('sha256').update(Buffer.fro
 
 const LABEL = '[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?';
 const OCTET = '(?:25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])';
-const aDomain = field.text(
+const aDomain = field.aText(
   new RegExp(`^(?=.{4,253}$)((?:${LABEL}\\.)+(?=[a-z])${LABEL})$`),
   'a domain (wiki.example.org)',
 );
-const anIpv4 = field.text(new RegExp(`^(${OCTET}(?:\\.${OCTET}){3})$`), 'an IPv4 address');
-const aSiteText: field.Check<string> = (name, value) =>
-  bytesOf(
-    field.text(
+const anIpv4 = field.aText(new RegExp(`^(${OCTET}(?:\\.${OCTET}){3})$`), 'an IPv4 address');
+const aSiteText: field.FieldCheck<string> = (name, value) =>
+  utf8Bytes(
+    field.aText(
       /^([^\x00-\x08\x0b-\x1f\x7f]{1,16384})$/u,
       'the template of a site (at most 16384 characters, no control characters)',
     )(name, value),
@@ -94,7 +94,7 @@ const sortedByPath = (files: ReadonlyMap<string, string>) => [...files].sort(([a
 
 function proxySites({ vmid }: { readonly vmid: number }, call: AgentCall): object {
   const what = `the web sites of CT ${vmid} are unknown`;
-  const files = mustRead(new Inside(call, vmid), what);
+  const files = mustReadNginxConfig(new RunningContainer(call, vmid), what);
   const ownSites: object[] = [];
   const names: object[] = [];
   for (const [path, text] of sortedByPath(files)) {
@@ -105,10 +105,13 @@ function proxySites({ vmid }: { readonly vmid: number }, call: AgentCall): objec
       continue;
     }
     for (const name of serverNames(text)) {
-      if (/[a-z0-9]/.test(name)) names.push({ name: visible(name, 300), file: visible(path, 300) });
+      if (/[a-z0-9]/.test(name)) names.push({ name: visibleBytes(name, 300), file: visibleBytes(path, 300) });
     }
   }
-  const byHand = webOf(call.agent.world).byHand.map(({ name }) => ({ name, file: `/etc/nginx/sites-enabled/${name}` }));
+  const byHand = webStateOf(call.agent.world).byHand.map(({ name }) => ({
+    name,
+    file: `/etc/nginx/sites-enabled/${name}`,
+  }));
   return { vmid, sites: ownSites, names: [...names, ...byHand] };
 }
 
@@ -126,7 +129,7 @@ function proxyReach(
 }
 
 /** Ends the call if another site has this name or this file. */
-function mustBeFreeDomain(args: SiteArgs, inside: Inside, what: string): void {
+function mustBeFreeDomain(args: SiteArgs, inside: RunningContainer, what: string): void {
   const file = siteFile(args.domain);
   const currentText = inside.read(file);
   const facts = siteFacts(currentText);
@@ -140,27 +143,27 @@ function mustBeFreeDomain(args: SiteArgs, inside: Inside, what: string): void {
   if (facts && facts.marker !== args.marker)
     fault('conflict', what, `it is published already, for guest ${facts.guest}`, 'remove that first: proxy remove');
   const isThisDomain = (name: string) => name === args.domain || name === `.${args.domain}`;
-  const files = sortedByPath(mustRead(inside, what));
+  const files = sortedByPath(mustReadNginxConfig(inside, what));
   const other = files.find(([path, text]) => path !== file && serverNames(text).some(isThisDomain));
   if (other)
     fault(
       'conflict',
       what,
-      `another site has this name: ${visible(other[0], 300)}`,
+      `another site has this name: ${visibleBytes(other[0], 300)}`,
       'choose another domain, or remove the name there',
     );
 }
 
-function writeSite(inside: Inside, file: string, text: string): void {
+function writeSite(inside: RunningContainer, file: string, text: string): void {
   const temporary = `${file}.new`;
-  inside.does(['rm', '-f', '--', temporary], '', () => undefined);
-  inside.does(['dd', `of=${temporary}`, 'conv=excl,fsync', 'status=none'], text, () => undefined);
-  inside.does(['chmod', '0644', '--', temporary], '', () => undefined);
-  inside.does(['mv', '-T', '-f', '--', temporary, file], '', () => inside.write(file, text));
+  inside.run(['rm', '-f', '--', temporary], '', () => undefined);
+  inside.run(['dd', `of=${temporary}`, 'conv=excl,fsync', 'status=none'], text, () => undefined);
+  inside.run(['chmod', '0644', '--', temporary], '', () => undefined);
+  inside.run(['mv', '-T', '-f', '--', temporary, file], '', () => inside.write(file, text));
 }
 
-function whyNotServed(inside: Inside, file: string, what: string): string | undefined {
-  const config = nginxReads(inside, what);
+function whyNotServed(inside: RunningContainer, file: string, what: string): string | undefined {
+  const config = nginxConfig(inside, what);
   if ('refuses' in config) return `nginx refuses the site: ${oneLine(config.refuses)}`;
   if (!config.files.has(file)) return `nginx does not read ${SITES}/*.conf`;
   return undefined;
@@ -171,8 +174,8 @@ function proxySite(args: SiteArgs, call: AgentCall): object {
   const what = `${args.domain} was not published`;
   const file = siteFile(args.domain);
   const sum = sha256(args.template);
-  mustAllow(call, 'template', sum, what);
-  const inside = new Inside(call, vmid, args.mac);
+  mustAllowHash(call, 'template', sum, what);
+  const inside = new RunningContainer(call, vmid, args.mac);
   mustBeFreeDomain(args, inside, what);
   const before = inside.read(file);
   const text = siteText(args);
@@ -189,7 +192,7 @@ function proxySite(args: SiteArgs, call: AgentCall): object {
 }
 
 function proxySiteProbe(args: SiteArgs, call: AgentCall): object {
-  const inside = new Inside(call, args.vmid, args.mac);
+  const inside = new RunningContainer(call, args.vmid, args.mac);
   const currentText = inside.read(siteFile(args.domain));
   const facts = siteFacts(currentText);
   if (!facts) return { state: 'absent', evidence: 'it has no file of this request' };
@@ -204,23 +207,23 @@ function proxyCertificate(args: DomainArgs, call: AgentCall): object {
   const what = `${args.domain} got no certificate`;
   const name = certificateName(args.domain);
   const live = `${LIVE}/${name}`;
-  const inside = new Inside(call, vmid, args.mac);
+  const inside = new RunningContainer(call, vmid, args.mac);
   const hadCertificate = inside.stat(`${live}/fullchain.pem`) !== undefined;
   if (!inside.stat('/usr/bin/certbot') && !inside.stat('/usr/local/bin/certbot'))
     fault('unavailable', what, `CT ${vmid} has no certbot`, 'install certbot in it');
   if (!inside.stat('/etc/letsencrypt/accounts/regr.json'))
     fault('conflict', what, `certbot in CT ${vmid} has no account yet`, 'there, once: certbot register');
-  inside.does(['mkdir', '-p', '-m', '755', '--', WEBROOT], '', () => inside.folder(WEBROOT, 0o755));
+  inside.run(['mkdir', '-p', '-m', '755', '--', WEBROOT], '', () => inside.makeFolder(WEBROOT, 0o755));
   const webroot = ['--webroot', '--webroot-path', WEBROOT];
   const renewal = ['--keep-until-expiring', '--deploy-hook', 'nginx -s reload'];
   const request = ['certbot', 'certonly', '--non-interactive', ...webroot, '-d', args.domain, '--cert-name', name];
-  inside.does([...request, ...renewal], '', () => {
+  inside.run([...request, ...renewal], '', () => {
     const errorOutput = call.agent.outside.certbot(args.domain);
     if (errorOutput !== undefined) {
-      const { kind, why, next } = certbotTrouble(bytesOf(errorOutput));
+      const { kind, why, next } = certbotTrouble(utf8Bytes(errorOutput));
       fault(kind, what, why, next);
     }
-    inside.folder(live, 0o755);
+    inside.makeFolder(live, 0o755);
     for (const part of ['fullchain', 'privkey']) inside.write(`${live}/${part}.pem`, `${part} of ${args.domain}\n`);
     if (!hadCertificate) call.agent.happened('proxy.certificate', args.domain);
   });
@@ -228,7 +231,7 @@ function proxyCertificate(args: DomainArgs, call: AgentCall): object {
 }
 
 function proxyCertificateProbe(args: DomainArgs, call: AgentCall): object {
-  const inside = new Inside(call, args.vmid, args.mac);
+  const inside = new RunningContainer(call, args.vmid, args.mac);
   const fullchain = `${LIVE}/${certificateName(args.domain)}/fullchain.pem`;
   if (inside.stat(fullchain)) return { state: 'already', evidence: 'its certificate is there' };
   return { state: 'absent', evidence: 'it has no certificate' };
@@ -238,7 +241,7 @@ function proxyRemove(args: DomainArgs & { readonly marker?: string }, call: Agen
   const { vmid } = args;
   const what = `${args.domain} was not removed`;
   const file = siteFile(args.domain);
-  const inside = new Inside(call, vmid, args.mac);
+  const inside = new RunningContainer(call, vmid, args.mac);
   const currentText = inside.read(file);
   const facts = siteFacts(currentText);
   if (currentText !== undefined && !facts)
@@ -246,52 +249,61 @@ function proxyRemove(args: DomainArgs & { readonly marker?: string }, call: Agen
   if (facts && args.marker !== undefined && facts.marker !== args.marker)
     fault('changed', what, 'it was published again since', 'check it: proxy list');
   if (facts) {
-    mustRead(inside, what);
-    inside.does(['mv', '-T', '-f', '--', file, `${file}.old`], '', () => inside.remove(file));
-    inside.does(['rm', '-f', '--', `${file}.old`], '', () => call.agent.happened('proxy.remove', args.domain));
+    mustReadNginxConfig(inside, what);
+    inside.run(['mv', '-T', '-f', '--', file, `${file}.old`], '', () => inside.remove(file));
+    inside.run(['rm', '-f', '--', `${file}.old`], '', () => call.agent.happened('proxy.remove', args.domain));
   }
   const name = certificateName(args.domain);
   const hadCertificate = inside.stat(`${LIVE}/${name}`) !== undefined;
   if (hadCertificate)
-    inside.does(['certbot', 'delete', '--non-interactive', '--cert-name', name], '', () =>
+    inside.run(['certbot', 'delete', '--non-interactive', '--cert-name', name], '', () =>
       inside.remove(`${LIVE}/${name}`),
     );
   return { vmid, domain: args.domain, changed: facts !== undefined || hadCertificate };
 }
 
 function proxyRemoveProbe(args: DomainArgs, call: AgentCall): object {
-  const inside = new Inside(call, args.vmid, args.mac);
+  const inside = new RunningContainer(call, args.vmid, args.mac);
   if (inside.stat(siteFile(args.domain))) return { state: 'absent', evidence: 'its file is there' };
   if (inside.stat(`${LIVE}/${certificateName(args.domain)}`))
     return { state: 'absent', evidence: 'its certificate is there' };
   return { state: 'already', evidence: 'it has neither a file nor a certificate; who removed them is not recorded' };
 }
 
-const domainFields = { vmid: field.vmid, domain: aDomain };
-const changing = { may: { mac: field.mac }, changes: true };
+const domainFields = { vmid: field.aVmid, domain: aDomain };
+const changing = { may: { mac: field.aMac }, changes: true };
 
-export const siteVerbs: Verbs = {
-  'proxy.sites': verb({ needs: { vmid: field.vmid }, may: {}, run: proxySites }),
-  'proxy.reach': verb({ needs: { ...domainFields, address: anIpv4, port: field.port }, may: {}, run: proxyReach }),
-  'proxy.site': verb({
+export const siteVerbs: AgentVerbs = {
+  'proxy.sites': defineVerb({ needs: { vmid: field.aVmid }, may: {}, run: proxySites }),
+  'proxy.reach': defineVerb({
+    needs: { ...domainFields, address: anIpv4, port: field.aPort },
+    may: {},
+    run: proxyReach,
+  }),
+  'proxy.site': defineVerb({
     needs: {
       ...domainFields,
-      marker: field.marker,
-      guest: field.vmid,
-      owner: field.mac,
+      marker: field.aMarker,
+      guest: field.aVmid,
+      owner: field.aMac,
       address: anIpv4,
-      port: field.port,
+      port: field.aPort,
       template: aSiteText,
-      https: field.flag,
+      https: field.aFlag,
     },
     ...changing,
     run: proxySite,
     probe: proxySiteProbe,
   }),
-  'proxy.certificate': verb({ needs: domainFields, ...changing, run: proxyCertificate, probe: proxyCertificateProbe }),
-  'proxy.remove': verb({
+  'proxy.certificate': defineVerb({
     needs: domainFields,
-    may: { mac: field.mac, marker: field.marker },
+    ...changing,
+    run: proxyCertificate,
+    probe: proxyCertificateProbe,
+  }),
+  'proxy.remove': defineVerb({
+    needs: domainFields,
+    may: { mac: field.aMac, marker: field.aMarker },
     changes: true,
     run: proxyRemove,
     probe: proxyRemoveProbe,

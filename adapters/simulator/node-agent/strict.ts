@@ -1,16 +1,16 @@
-import type { Account } from './accounts.ts';
-import { visible } from './answer.ts';
-import { type Inside, kindWords } from './programs-inside.ts';
+import type { ContainerAccount } from './accounts.ts';
+import { visibleBytes } from './answer.ts';
+import { type RunningContainer, statTypeName } from './programs-inside.ts';
 
 /**
  * Lists why sshd would refuse this user's keys. StrictModes wants the home, .ssh and the file to belong to the user or
  * root, and to be writable by nobody else. The simulator cannot give files away, so its own count as the user's.
  */
-export function strictTroubles(inside: Inside, user: Account, files: readonly string[]): string[] {
+export function strictTroubles(inside: RunningContainer, user: ContainerAccount, files: readonly string[]): string[] {
   const allowedOwners = [0, user.uid, process.getuid?.()];
   const troubles: string[] = [];
   for (const path of [user.home, `${user.home}/.ssh`, ...files]) {
-    const name = visible(path, 300);
+    const name = visibleBytes(path, 300);
     const stat = inside.stat(path);
     if (!stat) {
       if (path === user.home) troubles.push(`its home folder ${name} is missing`);
@@ -18,7 +18,7 @@ export function strictTroubles(inside: Inside, user: Account, files: readonly st
     }
     const hasRightType = files.includes(path) ? stat.isFile() : stat.isDirectory();
     if (!hasRightType) {
-      troubles.push(`${name} is a ${kindWords(stat)}`);
+      troubles.push(`${name} is a ${statTypeName(stat)}`);
       continue;
     }
     if (!allowedOwners.includes(stat.uid)) troubles.push(`${name} belongs to uid ${stat.uid}, so sshd takes no key`);

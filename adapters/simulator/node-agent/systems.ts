@@ -4,19 +4,19 @@ import { externalCephQuestions } from '../systems/external-ceph.ts';
 import { hostsQuestions } from '../systems/hosts.ts';
 import { networkQuestions } from '../systems/network.ts';
 import { poolsQuestions } from '../systems/pools.ts';
-import type { Questions } from '../systems/question.ts';
+import type { FactsQuestions } from '../systems/question.ts';
 import { sanQuestions } from '../systems/san.ts';
 import { servicesQuestions } from '../systems/services.ts';
 import { sharesQuestions } from '../systems/shares.ts';
 import { spaceQuestions } from '../systems/space.ts';
 import { vpnQuestions } from '../systems/vpn.ts';
 import { webQuestions } from '../systems/web.ts';
-import { badInput, bytesOf, oneLine } from './answer.ts';
-import { type Verbs, verb } from './call.ts';
+import { badInput, oneLine, utf8Bytes } from './answer.ts';
+import { type AgentVerbs, defineVerb } from './call.ts';
 import { checkedArgs } from './fields.ts';
 
 /** system.facts: each simulated system answers its own questions. */
-const questions: Questions = {
+const questions: FactsQuestions = {
   ...networkQuestions,
   ...vpnQuestions,
   ...sanQuestions,
@@ -43,14 +43,14 @@ function someQuestions(field: string, value: unknown) {
     .map((name) => {
       const question = questions[name];
       if (!question || !Object.hasOwn(questions, name))
-        return badInput(`there is no question ${oneLine(bytesOf(name))}`);
+        return badInput(`there is no question ${oneLine(utf8Bytes(name))}`);
       const { needs = {}, may = {} } = question;
       return { name, question, fields: checkedArgs(name, needs, may, anObject(name, asked[name])) };
     });
 }
 
-export const systemVerbs: Verbs = {
-  'system.facts': verb({
+export const systemVerbs: AgentVerbs = {
+  'system.facts': defineVerb({
     needs: { ask: someQuestions },
     may: {},
     run({ ask }, { agent, config }) {

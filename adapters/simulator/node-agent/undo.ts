@@ -2,22 +2,22 @@ import { chmodSync } from 'node:fs';
 import { DAY } from '../../../src/core/time-units.ts';
 import { hostPath } from '../disks/tree.ts';
 import { fault } from './answer.ts';
-import { type AgentCall, isBefore150, type RestoreRecord, type Verbs, verb } from './call.ts';
+import { type AgentCall, type AgentVerbs, defineVerb, isBefore150, type RestoreRecord } from './call.ts';
 import * as field from './fields.ts';
 import { mustNotBeLocked } from './guest.ts';
-import { configOfPlace, isPlaceOfRecord, type Place, placeOf, shownPath } from './paths.ts';
+import { configOfPlace, isPlaceOfRecord, type PathPlace, placeOfPath, visiblePathInContainer } from './paths.ts';
 import {
-  closeToOthers,
+  currentEntry,
   FREE_SPACE,
-  freeOn,
-  hold,
-  keyOf,
+  freeBytesAt,
   mustHoldNoMount,
-  type Names,
-  namesOf,
-  recordOf,
-  stands,
+  type RestorePaths,
+  restorePathsOf,
+  restoreRecordKey,
+  restoreRecordOf,
+  restrictToRoot,
   treeState,
+  withAccess,
 } from './restore.ts';
 import { mustBeWritable } from './sharers.ts';
 
@@ -34,25 +34,28 @@ interface UndoArgs {
 /** Returns the record of a restore, with the place and the names that its request had. */
 function recordedRestore(args: UndoArgs, call: AgentCall) {
   const record =
-    recordOf(args, call) ??
+    restoreRecordOf(args, call) ??
     fault(
       'not-found',
       NOTHING_UNDONE,
       'no restore of this run is recorded on this node',
       'ask the node the container was on',
     );
-  const place = placeOf({ vmid: args.vmid, path: `${record.point}/${record.target}` }, call);
+  const place = placeOfPath({ vmid: args.vmid, path: `${record.point}/${record.target}` }, call);
   if (!isPlaceOfRecord(place, record))
     fault('changed', NOTHING_UNDONE, 'the path is on another volume than the restore was made on', CHECK_INSIDE);
-  return { record, place, names: namesOf(place, { run: args.run, stamp: record.stamp }) };
+  return { record, place, names: restorePathsOf(place, { run: args.run, stamp: record.stamp }) };
 }
 
-const restoredName = (record: RestoreRecord, names: Names): string => (record.overwrite ? names.target : names.beside);
+const restoredName = (record: RestoreRecord, names: RestorePaths): string =>
+  record.overwrite ? names.target : names.beside;
 
 /** Tells whether an undo was begun but moved nothing. Programs before 1.5.0 do not check that, and stay blocked. */
-function movedNothing(record: RestoreRecord, place: Place, names: Names, call: AgentCall): boolean {
+function movedNothing(record: RestoreRecord, place: PathPlace, names: RestorePaths, call: AgentCall): boolean {
   return (
-    record.state === 'undoing' && !isBefore150(call) && stands(place, restoredName(record, names))?.ino === record.ino
+    record.state === 'undoing' &&
+    !isBefore150(call) &&
+    currentEntry(place, restoredName(record, names))?.ino === record.ino
   );
 }
 
@@ -66,11 +69,11 @@ function fileUndoProbe(args: UndoArgs, call: AgentCall): object {
 }
 
 /** Programs before 1.5.0 compare only the restored file or folder itself, and nothing below it. */
-function mustBeUndoable(record: RestoreRecord, place: Place, names: Names, call: AgentCall): void {
+function mustBeUndoable(record: RestoreRecord, place: PathPlace, names: RestorePaths, call: AgentCall): void {
   const restoredPath = restoredName(record, names);
-  const shown = shownPath(place, restoredPath);
+  const shown = visiblePathInContainer(place, restoredPath);
   mustHoldNoMount(place, restoredPath, NOTHING_UNDONE, 'move the files by hand', call);
-  const current = stands(place, restoredPath);
+  const current = currentEntry(place, restoredPath);
   if (!current || current.ino !== record.ino || current.ctimeMs.toFixed(0) !== record.ctime)
     fault('changed', NOTHING_UNDONE, `${shown} was changed or moved since`, CHECK_INSIDE);
   if (current.isDirectory() && !isBefore150(call)) {
@@ -78,28 +81,28 @@ function mustBeUndoable(record: RestoreRecord, place: Place, names: Names, call:
     if (latest > Number(record.ctime) || digest !== (record.tree ?? digest))
       fault('changed', NOTHING_UNDONE, `something in ${shown} was changed since`, CHECK_INSIDE);
   }
-  if (record.kept && !stands(place, names.kept))
+  if (record.kept && !currentEntry(place, names.kept))
     fault(
       'changed',
       NOTHING_UNDONE,
-      `the previous one is gone: ${shownPath(place, names.kept)}`,
+      `the previous one is gone: ${visiblePathInContainer(place, names.kept)}`,
       'restore it from a snapshot',
     );
-  if (stands(place, names.undone))
+  if (currentEntry(place, names.undone))
     fault(
       'conflict',
       NOTHING_UNDONE,
-      `${shownPath(place, names.undone)} is there already`,
+      `${visiblePathInContainer(place, names.undone)} is there already`,
       'move it away and try again',
     );
 }
 
 /** On a full volume ZFS refuses even a rename. Programs before 1.5.0 learn that only once they have begun. */
-function mustHaveFreeSpace(args: UndoArgs, record: RestoreRecord, place: Place, call: AgentCall): void {
-  if (freeOn(place, call) > 0) return;
+function mustHaveFreeSpace(args: UndoArgs, record: RestoreRecord, place: PathPlace, call: AgentCall): void {
+  if (freeBytesAt(place, call) > 0) return;
   if (!isBefore150(call)) fault('conflict', NOTHING_UNDONE, 'the volume is full', FREE_SPACE);
   if (call.would) return;
-  call.agent.records.set(keyOf(args), { ...record, state: 'undoing' });
+  call.agent.records.set(restoreRecordKey(args), { ...record, state: 'undoing' });
   fault(
     'in-doubt',
     NOTHING_UNDONE,
@@ -120,26 +123,26 @@ function fileUndo(args: UndoArgs, call: AgentCall): object {
   mustBeWritable(place, NOTHING_UNDONE, call);
   mustBeUndoable(record, place, names, call);
   mustHaveFreeSpace(args, record, place, call);
-  const files = hold(place, 'live', call);
+  const files = withAccess(place, 'live', call);
   files.moves(restoredName(record, names), names.undone);
   if (record.kept) files.moves(names.kept, names.target);
   if (!call.would) {
     if (record.keptMode !== undefined) chmodSync(hostPath(files.root, names.target), record.keptMode);
-    closeToOthers(place, names.undone, call);
-    call.agent.records.set(keyOf(args), { ...record, state: 'undone' });
-    call.agent.happened('file.undo', keyOf(args));
+    restrictToRoot(place, names.undone, call);
+    call.agent.records.set(restoreRecordKey(args), { ...record, state: 'undone' });
+    call.agent.happened('file.undo', restoreRecordKey(args));
   }
   return {
     vmid: args.vmid,
     changed: true,
-    back: record.kept ? shownPath(place, names.target) : null,
-    aside: shownPath(place, names.undone),
+    back: record.kept ? visiblePathInContainer(place, names.target) : null,
+    aside: visiblePathInContainer(place, names.undone),
   };
 }
 
-export const undoVerbs: Verbs = {
-  'file.undo': verb({
-    needs: { vmid: field.vmid, run: field.id },
+export const undoVerbs: AgentVerbs = {
+  'file.undo': defineVerb({
+    needs: { vmid: field.aVmid, run: field.anId },
     may: {},
     changes: true,
     run: fileUndo,

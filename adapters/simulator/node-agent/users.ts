@@ -1,11 +1,11 @@
-import { type Account, accountsOf, addAccount, dropAccount } from './accounts.ts';
-import { fault, visible } from './answer.ts';
-import { type AgentCall, type Verbs, verb } from './call.ts';
+import { addAccount, type ContainerAccount, removeAccount, usersOf } from './accounts.ts';
+import { fault, visibleBytes } from './answer.ts';
+import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
 import * as field from './fields.ts';
-import { endInUtc, mustEndKeys } from './key-expiry.ts';
+import { expiryInUtc, mustSupportExpiry } from './key-expiry.ts';
 import { keyFacts } from './key-lines.ts';
-import { keyFile } from './keys.ts';
-import { Inside } from './programs-inside.ts';
+import { readKeyFileAsUser } from './keys.ts';
+import { RunningContainer } from './programs-inside.ts';
 import { strictTroubles } from './strict.ts';
 
 /** ct.users, ct.user.ensure and ct.user.remove work on the container's own passwd, shadow and group. */
@@ -13,14 +13,14 @@ import { strictTroubles } from './strict.ts';
 /** GECOS cannot hold a colon. */
 const gecosOf = (marker: string): string => marker.replaceAll(':', '=');
 const sudoFile = (user: string): string => `/etc/sudoers.d/bascule-${user}`;
-const isPerson = ({ uid }: Account): boolean => uid >= 1000 && uid < 65_534;
-const isOurs = ({ gecos }: Account): boolean => gecos.startsWith('bascule=');
+const isPerson = ({ uid }: ContainerAccount): boolean => uid >= 1000 && uid < 65_534;
+const isOurs = ({ gecos }: ContainerAccount): boolean => gecos.startsWith('bascule=');
 const ADMIN_GROUPS = ['sudo', 'wheel', 'admin', 'root'];
 
 function ctUsers({ vmid }: { vmid: number }, call: AgentCall): object {
-  const inside = new Inside(call, vmid);
+  const inside = new RunningContainer(call, vmid);
   const what = `the users of CT ${vmid} are unknown`;
-  const users = accountsOf(inside, what, call.agent.now());
+  const users = usersOf(inside, what, call.agent.now());
   if (users.length > 2000) fault('refused', what, 'its passwd names more than 2000', 'check it inside the container');
   let reads = 0;
   const reported: object[] = [];
@@ -36,43 +36,43 @@ function ctUsers({ vmid }: { vmid: number }, call: AgentCall): object {
   return { vmid, users: reported };
 }
 
-function userFacts(inside: Inside, user: Account, files: readonly string[]): object {
+function userFacts(inside: RunningContainer, user: ContainerAccount, files: readonly string[]): object {
   const keys: object[] = [];
   const troubles = strictTroubles(inside, user, files);
   for (const file of files) {
-    const read = keyFile(inside, user, file);
+    const read = readKeyFileAsUser(inside, user, file);
     if ('text' in read)
-      keys.push(...keyFactsInUtc(inside, read.text).map((fact) => ({ ...fact, file: visible(file, 300) })));
-    else troubles.push(visible(`${file}: ${read.why}`, 500));
+      keys.push(...keyFactsInUtc(inside, read.text).map((fact) => ({ ...fact, file: visibleBytes(file, 300) })));
+    else troubles.push(visibleBytes(`${file}: ${read.why}`, 500));
   }
   const hasSudoLine = user.uid >= 1000 && inside.stat(sudoFile(user.name)) !== undefined;
   return {
     name: user.name,
     uid: user.uid,
-    shell: visible(user.shell, 200),
-    home: visible(user.home, 300),
+    shell: visibleBytes(user.shell, 200),
+    home: visibleBytes(user.home, 300),
     locked: user.locked,
     expired: user.expired,
     sudo: user.uid === 0 || hasSudoLine || user.groups.some((group) => ADMIN_GROUPS.includes(group)),
-    groups: user.groups.map((group) => visible(group, 100)),
+    groups: user.groups.map((group) => visibleBytes(group, 100)),
     ours: isOurs(user),
-    note: visible(user.gecos, 200),
+    note: visibleBytes(user.gecos, 200),
     keys,
     troubles,
   };
 }
 
-function keyFactsInUtc(inside: Inside, text: string): Record<string, unknown>[] {
+function keyFactsInUtc(inside: RunningContainer, text: string): Record<string, unknown>[] {
   return keyFacts(text).map((fact) => {
     if (!fact['ours']) return fact;
-    return { ...fact, options: endInUtc(inside, String(fact['options'])) };
+    return { ...fact, options: expiryInUtc(inside, String(fact['options'])) };
   });
 }
 
-const namedUser = (inside: Inside, name: string, call: AgentCall): Account | undefined =>
-  accountsOf(inside, `the users of CT ${inside.vmid} are unknown`, call.agent.now()).find((user) => user.name === name);
+const namedUser = (inside: RunningContainer, name: string, call: AgentCall): ContainerAccount | undefined =>
+  usersOf(inside, `the users of CT ${inside.vmid} are unknown`, call.agent.now()).find((user) => user.name === name);
 
-function personOrFault(vmid: number, user: Account): void {
+function personOrFault(vmid: number, user: ContainerAccount): void {
   if (!isPerson(user))
     fault(
       'forbidden',
@@ -92,7 +92,7 @@ interface EnsureArgs {
 }
 
 function ctUserEnsureProbe(args: EnsureArgs, call: AgentCall): object {
-  const inside = new Inside(call, args.vmid, args.mac);
+  const inside = new RunningContainer(call, args.vmid, args.mac);
   const user = namedUser(inside, args.user, call);
   const hasSudo = inside.stat(sudoFile(args.user)) !== undefined;
   if (!user) return { state: 'absent', evidence: `no account ${args.user}` };
@@ -110,7 +110,7 @@ function ctUserEnsure(args: EnsureArgs, call: AgentCall): object {
   const what = `${name} was not set up in CT ${vmid}`;
   if (sudo && !call.config.sudo)
     fault('forbidden', what, 'this node does not allow sudo for people', 'set sudo to true in /etc/bascule-node.json');
-  const inside = new Inside(call, vmid, args.mac);
+  const inside = new RunningContainer(call, vmid, args.mac);
   const user = namedUser(inside, name, call);
   if (user) {
     personOrFault(vmid, user);
@@ -125,11 +125,11 @@ function ctUserEnsure(args: EnsureArgs, call: AgentCall): object {
   if (sudo && !inside.stat('/etc/sudoers.d'))
     fault('conflict', what, `CT ${vmid} has no sudo`, 'install sudo in it, or grant without sudo');
   if (!user) {
-    mustEndKeys(inside, what);
+    mustSupportExpiry(inside, what);
     const shell = inside.stat('/bin/bash') ? '/bin/bash' : '/bin/sh';
     const gecos = gecosOf(marker);
     const argv = ['useradd', '--create-home', '--password', '*', '--comment', gecos, '--shell', shell, '--', name];
-    inside.does(argv, '', () => addAccount(inside, { name, gecos, shell }, what, call.agent.now()));
+    inside.run(argv, '', () => addAccount(inside, { name, gecos, shell }, what, call.agent.now()));
   }
   const changedSudo = setSudo(inside, name, sudo);
   const changed = !user || changedSudo;
@@ -138,20 +138,20 @@ function ctUserEnsure(args: EnsureArgs, call: AgentCall): object {
 }
 
 /** Writes or removes our own file in sudoers.d. Returns whether that changed anything. */
-function setSudo(inside: Inside, name: string, wanted: boolean): boolean {
+function setSudo(inside: RunningContainer, name: string, wanted: boolean): boolean {
   const file = sudoFile(name);
   const exists = inside.stat(file) !== undefined;
   if (wanted === exists) return false;
   if (!wanted) {
-    inside.does(['rm', '-f', '--', file], '', () => inside.remove(file));
+    inside.run(['rm', '-f', '--', file], '', () => inside.remove(file));
     return true;
   }
   const temporary = `${file}.new`;
   const line = `${name} ALL=(ALL:ALL) NOPASSWD: ALL\n`;
-  inside.does(['rm', '-f', '--', temporary], '', () => inside.remove(temporary));
-  inside.does(['dd', `of=${temporary}`, 'conv=excl,fsync', 'status=none'], line, () => {});
-  inside.does(['chmod', '0440', '--', temporary], '', () => {});
-  inside.does(['mv', '-T', '-f', '--', temporary, file], '', () => inside.write(file, line, 0o440));
+  inside.run(['rm', '-f', '--', temporary], '', () => inside.remove(temporary));
+  inside.run(['dd', `of=${temporary}`, 'conv=excl,fsync', 'status=none'], line, () => {});
+  inside.run(['chmod', '0440', '--', temporary], '', () => {});
+  inside.run(['mv', '-T', '-f', '--', temporary, file], '', () => inside.write(file, line, 0o440));
   return true;
 }
 
@@ -164,7 +164,7 @@ interface RemoveArgs {
 }
 
 function ctUserRemoveProbe(args: RemoveArgs, call: AgentCall): object {
-  const inside = new Inside(call, args.vmid, args.mac);
+  const inside = new RunningContainer(call, args.vmid, args.mac);
   const user = namedUser(inside, args.user, call);
   if (user) return { state: 'absent', evidence: `account ${args.user}, uid ${user.uid}, is there` };
   if (inside.stat(sudoFile(args.user)))
@@ -175,7 +175,7 @@ function ctUserRemoveProbe(args: RemoveArgs, call: AgentCall): object {
 function ctUserRemove(args: RemoveArgs, call: AgentCall): object {
   const { vmid, user: name, home } = args;
   const what = `${name} was not removed from CT ${vmid}`;
-  const inside = new Inside(call, vmid, args.mac);
+  const inside = new RunningContainer(call, vmid, args.mac);
   const user = namedUser(inside, name, call);
   if (user) {
     personOrFault(vmid, user);
@@ -189,31 +189,31 @@ function ctUserRemove(args: RemoveArgs, call: AgentCall): object {
   }
   const removedSudo = setSudo(inside, name, false);
   if (user) {
-    inside.does(['usermod', '--expiredate', '1', '--', name], '', () => {});
+    inside.run(['usermod', '--expiredate', '1', '--', name], '', () => {});
     const argv = ['userdel'];
     if (home === 'remove') argv.push('--remove');
     argv.push('--', name);
-    inside.does(argv, '', () => dropAccount(inside, user, home === 'remove'));
+    inside.run(argv, '', () => removeAccount(inside, user, home === 'remove'));
   }
   const changed = user !== undefined || removedSudo;
   if (changed && !call.would) call.agent.happened('ct.user.remove', `${vmid}/${name}`);
   return { vmid, user: name, removed: user !== undefined, home, changed };
 }
 
-const userFields = { vmid: field.vmid, user: field.user };
+const userFields = { vmid: field.aVmid, user: field.aUser };
 
-export const userVerbs: Verbs = {
-  'ct.users': verb({ needs: { vmid: field.vmid }, may: {}, run: ctUsers }),
-  'ct.user.ensure': verb({
-    needs: { ...userFields, marker: field.marker, sudo: field.flag },
-    may: { adopt: field.flag, mac: field.mac },
+export const userVerbs: AgentVerbs = {
+  'ct.users': defineVerb({ needs: { vmid: field.aVmid }, may: {}, run: ctUsers }),
+  'ct.user.ensure': defineVerb({
+    needs: { ...userFields, marker: field.aMarker, sudo: field.aFlag },
+    may: { adopt: field.aFlag, mac: field.aMac },
     changes: true,
     run: ctUserEnsure,
     probe: ctUserEnsureProbe,
   }),
-  'ct.user.remove': verb({
-    needs: { ...userFields, home: field.home },
-    may: { adopt: field.flag, mac: field.mac },
+  'ct.user.remove': defineVerb({
+    needs: { ...userFields, home: field.keepOrRemove },
+    may: { adopt: field.aFlag, mac: field.aMac },
     changes: true,
     run: ctUserRemove,
     probe: ctUserRemoveProbe,

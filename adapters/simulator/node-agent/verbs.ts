@@ -1,6 +1,6 @@
 import { archiveVerbs } from './archive.ts';
 import { backupJobVerbs } from './backup-jobs.ts';
-import { type AgentCall, isBefore150, type Verbs, verb } from './call.ts';
+import { type AgentCall, type AgentVerbs, defineVerb, isBefore150 } from './call.ts';
 import { cephVerbs } from './ceph.ts';
 import { configVerbs } from './config.ts';
 import { detachVerbs } from './detach.ts';
@@ -12,7 +12,7 @@ import { maintenanceVerbs } from './maintenance.ts';
 import { portVerbs } from './ports.ts';
 import { quorumVerbs } from './quorum.ts';
 import { quotaVerbs } from './quota.ts';
-import { rangeOf } from './ranges.ts';
+import { parseVmidRange } from './ranges.ts';
 import { recoverVerbs } from './recover.ts';
 import { restoreVerbs } from './restore.ts';
 import { scriptVerbs } from './script.ts';
@@ -31,7 +31,7 @@ function hello(_args: object, call: AgentCall): object {
     sha256: agent.sha256,
     known: agent.known,
     verbs: [...config.verbs].sort(),
-    vmids: config.vmids.map(rangeOf).map(([from, to]) => (from === to ? `${from}` : `${from}-${to}`)),
+    vmids: config.vmids.map(parseVmidRange).map(([from, to]) => (from === to ? `${from}` : `${from}-${to}`)),
     sudo: config.sudo,
     jump: [...config.jump].sort(),
     scripts: config.scripts?.toSorted() ?? null,
@@ -40,8 +40,8 @@ function hello(_args: object, call: AgentCall): object {
   return { ...answer, binds: (config.binds ?? []).toSorted() };
 }
 
-export const verbs: Verbs = {
-  hello: verb({ needs: {}, may: {}, run: hello }),
+export const AGENT_VERBS: AgentVerbs = {
+  hello: defineVerb({ needs: {}, may: {}, run: hello }),
   ...userVerbs,
   ...keyVerbs,
   ...configVerbs,

@@ -1,6 +1,6 @@
-import type { Storage } from '../cluster/state.ts';
+import type { SimulatedStorage } from '../cluster/state.ts';
 import { datasetOf } from '../cluster/zfs.ts';
-import type { Disk, DiskSnapshot } from '../disks/index.ts';
+import type { DiskSnapshot, SimulatedDisk } from '../disks/index.ts';
 import { compareBytes, fault } from './answer.ts';
 import { type AgentCall, isBefore150 } from './call.ts';
 import { localConfig } from './guest.ts';
@@ -10,12 +10,12 @@ import { localConfig } from './guest.ts';
  * part of their names.
  */
 
-export interface Dataset {
+export interface GuestDataset {
   /** This is the full name, such as `rpool/data/subvol-103-disk-0`. */
   readonly dataset: string;
   /** A copy outside of every storage has none. */
   readonly storage: string | undefined;
-  readonly disk: Disk;
+  readonly disk: SimulatedDisk;
   readonly type: 'filesystem' | 'volume';
   /** This is the key in the guest's config, such as `rootfs` or `mp0`, and null for a guest of another node. */
   readonly role: string | null;
@@ -55,7 +55,7 @@ function namedDisks({ agent }: AgentCall, vmid: number) {
   });
 }
 
-const isZfsHere = ({ agent }: AgentCall, storage: Storage | undefined): storage is Storage =>
+const isZfsHere = ({ agent }: AgentCall, storage: SimulatedStorage | undefined): storage is SimulatedStorage =>
   storage?.type === 'zfspool' && (storage.nodes?.includes(agent.node) ?? true);
 
 const isSuspended = ({ agent }: AgentCall, id: string): boolean =>
@@ -65,7 +65,7 @@ const isListed = (call: AgentCall, id: string): boolean =>
   !isSuspended(call, id) && !call.agent.world.node(call.agent.node).exported?.has(id);
 
 /** Lists the data sets with the guest's volume names as `zfs list` would. It leaves out a pool that it cannot read. */
-function zfsList(call: AgentCall, vmid: number): Dataset[] {
+function zfsList(call: AgentCall, vmid: number): GuestDataset[] {
   const { disks, node, world } = call.agent;
   const own = disks.on(node, vmid).flatMap((disk) => {
     const storage = world.state.storages.get(disk.volume.storage);
@@ -88,10 +88,10 @@ function zfsList(call: AgentCall, vmid: number): Dataset[] {
     }));
 }
 
-const volumesIn = (call: AgentCall, vmid: number): Dataset[] =>
+const volumesIn = (call: AgentCall, vmid: number): GuestDataset[] =>
   zfsList(call, vmid).filter(({ storage }) => storage !== undefined);
 
-function mustBeListed(call: AgentCall, what: string, storage: Storage): void {
+function mustBeListed(call: AgentCall, what: string, storage: SimulatedStorage): void {
   if (isListed(call, storage.id)) return;
   const pool = datasetOf(storage).replace(/\/.*/s, '');
   const refuse = (state: string, next: string) =>
@@ -100,11 +100,11 @@ function mustBeListed(call: AgentCall, what: string, storage: Storage): void {
   refuse('not imported, or cannot be read', `on the node: zpool status ${pool}, then zpool import`);
 }
 
-function mustAllBeListed(call: AgentCall, what: string, storages: Iterable<Storage>): void {
+function mustAllBeListed(call: AgentCall, what: string, storages: Iterable<SimulatedStorage>): void {
   for (const storage of storages) if (isZfsHere(call, storage)) mustBeListed(call, what, storage);
 }
 
-const requireStorage = ({ agent }: AgentCall, what: string, id: string): Storage =>
+const requireStorage = ({ agent }: AgentCall, what: string, id: string): SimulatedStorage =>
   agent.world.state.storages.get(id) ??
   fault(
     'unavailable',
@@ -114,7 +114,7 @@ const requireStorage = ({ agent }: AgentCall, what: string, id: string): Storage
   );
 
 /** Lists all volumes of a guest on this node, replicas included. The call ends if some of them cannot be known. */
-export function datasets(call: AgentCall, vmid: number): Dataset[] {
+export function guestDatasets(call: AgentCall, vmid: number): GuestDataset[] {
   if (isBefore150(call)) return zfsList(call, vmid);
   const what = `the volumes of guest ${vmid} are unknown`;
   const volumes = volumesIn(call, vmid);
@@ -147,7 +147,7 @@ function onlyStorage(call: AgentCall, what: string, vmid: number, volume: string
 }
 
 /** Finds one volume of a container. Returns undefined when its storage is not ZFS. */
-export function neededVolume(call: AgentCall, what: string, wanted: NamedVolume): Dataset | undefined {
+export function requireVolume(call: AgentCall, what: string, wanted: NamedVolume): GuestDataset | undefined {
   const { volume, owner } = wanted;
   const namesakes = zfsList(call, owner).filter(({ disk, type }) => disk.name === volume && type === 'filesystem');
   if (isBefore150(call)) return namesakes[0] ?? failAsNotHere(what, volume);
@@ -160,5 +160,5 @@ export function neededVolume(call: AgentCall, what: string, wanted: NamedVolume)
 }
 
 /** Lists the snapshots oldest first. Before 1.5.0 the program left out those with a blank in their names. */
-export const snapshotsOf = (call: AgentCall, disk: Disk): readonly DiskSnapshot[] =>
+export const snapshotsOf = (call: AgentCall, disk: SimulatedDisk): readonly DiskSnapshot[] =>
   disk.snapshots.filter(({ name }) => !isBefore150(call) || !name.includes(' '));

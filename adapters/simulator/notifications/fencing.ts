@@ -1,12 +1,12 @@
 import type { World } from '../cluster/world.ts';
-import { localTime } from '../cluster/zone.ts';
-import type { Notice } from './index.ts';
+import { nodeLogTime } from '../cluster/zone.ts';
+import type { PveNotification } from './index.ts';
 
 /**
  * HA sends this when it begins to fence a node, and again when it has the node's lock. Both have the severity
  * `error`, although the second reports a success (PVE 9.2).
  */
-export function fencingNotice(world: World, node: string, done: boolean): Notice {
+export function fencingNotification(world: World, node: string, done: boolean): PveNotification {
   const { master, nodeStatus, services } = world.state.ha.manager;
   const affected: string[] = [];
   const others: string[] = [];
@@ -26,7 +26,7 @@ export function fencingNotice(world: World, node: string, done: boolean): Notice
     '',
     summary,
     `Status:    ${status}`,
-    `Timestamp: ${localTime(world)}`,
+    `Timestamp: ${nodeLogTime(world)}`,
     '',
     'Cluster Node Status:',
     '--------------------',

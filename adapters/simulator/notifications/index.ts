@@ -2,7 +2,7 @@ import { request } from 'node:http';
 import { toMs } from '../../../src/core/time-units.ts';
 
 /** One notification as PVE 9.2 sends it to its targets. */
-export interface Notice {
+export interface PveNotification {
   readonly type: 'fencing' | 'replication' | 'vzdump' | 'test';
   readonly severity: 'info' | 'notice' | 'warning' | 'error';
   /** In Proxmox it ends in a blank, which comes from the template's last line feed. */
@@ -12,12 +12,16 @@ export interface Notice {
 }
 
 /** The body that `bascule setup pve` gives the target. */
-export function noticeBody(cluster: string, { type, severity, title, message, fields }: Notice, at: number): string {
+export function notificationBody(
+  cluster: string,
+  { type, severity, title, message, fields }: PveNotification,
+  at: number,
+): string {
   return JSON.stringify({ v: 1, cluster, severity, timestamp: at, title, message, fields: { ...fields, type } });
 }
 
 /** Sends once, as Proxmox does: no second try, and a refusal is only logged. Resolves with the status, 0 for none. */
-export function sendNotice(url: string, secret: string, body: string): Promise<number> {
+export function postNotification(url: string, secret: string, body: string): Promise<number> {
   return new Promise((resolve) => {
     const post = request(
       url,

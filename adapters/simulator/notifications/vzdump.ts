@@ -1,9 +1,9 @@
 import { HOUR, MINUTE } from '../../../src/core/time-units.ts';
-import type { Notice } from './index.ts';
+import type { PveNotification } from './index.ts';
 
 /** The notification at the end of a backup, as the template of PVE 9.2 writes it. */
 
-export interface BackupRow {
+export interface GuestBackupResult {
   readonly vmid: number;
   /** It is known once the guest's configuration was read. */
   name?: string;
@@ -15,9 +15,9 @@ export interface BackupRow {
   readonly log: string[];
 }
 
-export interface BackupEnd {
+export interface VzdumpResult {
   readonly node: string;
-  readonly rows: readonly BackupRow[];
+  readonly rows: readonly GuestBackupResult[];
   readonly command: string;
   readonly seconds: number;
   /** Only a scheduled run has one. */
@@ -26,7 +26,7 @@ export interface BackupEnd {
   readonly error?: string | undefined;
 }
 
-export function vzdumpNotice({ node, rows, command, seconds, jobId, error = '' }: BackupEnd): Notice {
+export function vzdumpNotification({ node, rows, command, seconds, jobId, error = '' }: VzdumpResult): PveNotification {
   const succeeded = error === '' && rows.every(({ status }) => status === 'ok');
   const totalBytes = rows.reduce((total, { bytes }) => total + bytes, 0);
   const cells = rows.map((row) => [

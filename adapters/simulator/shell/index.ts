@@ -4,7 +4,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Simulator } from '../simulator.ts';
-import { type Printed, programs } from './programs.ts';
+import { type ProgramOutput, simulatedPrograms } from './programs.ts';
 
 /**
  * Root's shell on the simulated nodes: a real bash reads the lines, and its Proxmox programs are those of the simulated
@@ -55,7 +55,7 @@ const bashPreamble = (node: string, port: number): string =>
     '  exec 3>&-',
     '  return "$code"',
     '}',
-    ...Object.keys(programs).map(bashFunction),
+    ...Object.keys(simulatedPrograms).map(bashFunction),
   ].join('\n');
 
 /** `ls` and `mv` are simulated only for paths below /etc/pve. */
@@ -84,8 +84,13 @@ async function serveProgramCall(socket: Socket, simulator: Simulator): Promise<v
   socket.end([code, ...markLines('o', out), ...markLines('e', err), ''].join('\n'));
 }
 
-async function runProgram(simulator: Simulator, node: string, name: string, args: readonly string[]): Promise<Printed> {
-  const program = Object.hasOwn(programs, name) ? programs[name] : undefined;
+async function runProgram(
+  simulator: Simulator,
+  node: string,
+  name: string,
+  args: readonly string[],
+): Promise<ProgramOutput> {
+  const program = Object.hasOwn(simulatedPrograms, name) ? simulatedPrograms[name] : undefined;
   if (!program || !simulator.nodes.includes(node)) return { err: `${name}: command not found`, code: 127 };
   if (!simulator.world.node(node).powered) return { err: `${node} is off`, code: 255 };
   try {

@@ -1,12 +1,12 @@
 import { request } from 'node:https';
 import { toMs } from '../../../src/core/time-units.ts';
-import { configPath } from '../api/call.ts';
-import { sideOf } from '../cluster/quorum.ts';
+import { guestConfigPath } from '../api/call.ts';
+import { nodesVisibleFrom } from '../cluster/quorum.ts';
 import type { Simulator } from '../simulator.ts';
 
 /** What root's programs on a simulated node print, and their exit code. Most ask the API of their node, as the real ones do. */
 
-export interface Printed {
+export interface ProgramOutput {
   readonly out?: string;
   readonly err?: string;
   readonly code?: number;
@@ -17,9 +17,9 @@ interface ProgramContext {
   readonly node: string;
 }
 
-type Program = (args: readonly string[], context: ProgramContext) => Promise<Printed> | Printed;
+type Program = (args: readonly string[], context: ProgramContext) => Promise<ProgramOutput> | ProgramOutput;
 
-const failed = (err: string, code = 255): Printed => ({ err, code });
+const failed = (err: string, code = 255): ProgramOutput => ({ err, code });
 
 /** Calls the API of that node as root. */
 function callApi(
@@ -58,7 +58,7 @@ async function callApiAndWait(
   method: string,
   path: string,
   params?: Readonly<Record<string, string>>,
-): Promise<Printed> {
+): Promise<ProgramOutput> {
   const { data, error } = await callApi(context, method, path, params);
   if (error !== undefined) return failed(error);
   if (typeof data !== 'string' || !data.startsWith('UPID:')) return {};
@@ -129,7 +129,7 @@ const mv: Program = ([from = '', to = ''], { simulator: { world }, node }) => {
 const ls: Program = ([pattern = ''], { simulator: { world } }) => {
   const wanted = new RegExp(`^${RegExp.escape(pattern).replaceAll('\\*', '[^/]*')}$`);
   const files = [...world.state.guests.values()]
-    .map(({ vmid, node, kind }) => `/etc/pve/${configPath(node, kind, vmid)}`)
+    .map(({ vmid, node, kind }) => `/etc/pve/${guestConfigPath(node, kind, vmid)}`)
     .filter((file) => wanted.test(file));
   if (files.length === 0) return failed(`ls: cannot access '${pattern}': No such file or directory`, 2);
   return { out: files.sort().join('\n') };
@@ -155,7 +155,7 @@ const pvecm: Program = ([verb, votes], { simulator: { world }, node }) => {
     lines.push(`Expected votes:   ${expected}`, `Total votes:      ${present}`, `Quorum:           ${needed}`, '');
   }
   lines.push('Membership information', '----------------------', '    Nodeid      Votes Name');
-  for (const member of sideOf(world.nodes.values(), node)) {
+  for (const member of nodesVisibleFrom(world.nodes.values(), node)) {
     let name = verb === 'nodes' ? member.name : member.ip;
     if (member.name === node) name += ' (local)';
     lines.push(`${String(member.nodeid).padStart(10)} ${String(member.votes).padStart(10)} ${name}`);
@@ -204,7 +204,7 @@ const zfs: Program = (_args, { simulator: { disks, world }, node }) => {
   return { out: lines.join('\n') };
 };
 
-export const programs: Readonly<Record<string, Program>> = {
+export const simulatedPrograms: Readonly<Record<string, Program>> = {
   ls,
   mv,
   'lxc-stop': lxcStop,

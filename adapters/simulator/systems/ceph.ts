@@ -1,35 +1,35 @@
-import { perObject } from '../../../src/core/per-object.ts';
+import { cachePerObject } from '../../../src/core/per-object.ts';
 import type { World } from '../cluster/world.ts';
 
 /** A Ceph on the first three nodes: each has a monitor, a manager and two disks, and holds one copy of all data. */
 
-export type CephDisk = 'ok' | 'full' | 'down';
+export type CephDiskState = 'ok' | 'full' | 'down';
 
 interface Ceph {
   /** The list is empty if the cluster has no Ceph. */
   hosts: readonly string[];
   /** The state of its last disk. */
-  disk: CephDisk;
+  disk: CephDiskState;
   readonly flags: Set<string>;
 }
 
-export const cephOf = perObject<World, Ceph>(() => ({ hosts: [], disk: 'ok', flags: new Set() }));
+export const cephOf = cachePerObject<World, Ceph>(() => ({ hosts: [], disk: 'ok', flags: new Set() }));
 
 export function addCeph(world: World): void {
   cephOf(world).hosts = [...world.nodes.keys()].slice(0, 3);
 }
 
-export function setCephDisk(world: World, disk: CephDisk): void {
+export function setCephDisk(world: World, disk: CephDiskState): void {
   cephOf(world).disk = disk;
 }
 
-export const cephDisk = (world: World): CephDisk => cephOf(world).disk;
+export const lastCephDiskState = (world: World): CephDiskState => cephOf(world).disk;
 
 export const monitorsSeen = (world: World, from: string): string[] =>
   cephOf(world).hosts.filter((host) => world.node(host).powered && world.reaches(from, host));
 
 /** Returns the error that Proxmox gives on that node instead of Ceph's answer, if there is one. */
-export function cephComplaint(world: World, from: string): string | undefined {
+export function cephErrorOn(world: World, from: string): string | undefined {
   const { hosts } = cephOf(world);
   if (hosts.length === 0) return 'binary not installed: /usr/bin/ceph-mon\n';
   const hasQuorum = monitorsSeen(world, from).length * 2 > hosts.length;

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
-import { perObject } from '../../../src/core/per-object.ts';
+import { cachePerObject } from '../../../src/core/per-object.ts';
 import { HOUR } from '../../../src/core/time-units.ts';
-import { seconds as epochSeconds } from '../cluster/clock.ts';
-import type { Guest } from '../cluster/state.ts';
+import { nowInSeconds as epochSeconds } from '../cluster/clock.ts';
+import type { SimulatedGuest } from '../cluster/state.ts';
 import type { World } from '../cluster/world.ts';
-import { allows, rangeOf } from '../node-agent/ranges.ts';
-import type { Questions } from './question.ts';
+import { mayTouch, parseVmidRange } from '../node-agent/ranges.ts';
+import type { FactsQuestions } from './question.ts';
 
 /** Sanoid takes a snapshot of some guests every hour, and syncoid sends it to another node. Times: epoch seconds. */
 
@@ -19,7 +19,7 @@ interface Syncoid {
   stalledAt?: number;
 }
 
-const jobsOf = perObject((_: World): { syncoid?: Syncoid } => ({}));
+const jobsOf = cachePerObject((_: World): { syncoid?: Syncoid } => ({}));
 const nowOf = (world: World): number => epochSeconds(world.clock);
 
 /** By default this adds the demo's syncoid job. */
@@ -39,7 +39,7 @@ export const isSyncoidStalled = (world: World): boolean => jobsOf(world).syncoid
 const guidOf = (text: string): string => String(createHash('sha256').update(text).digest().readBigUInt64BE());
 
 /** Lists the guest's local disks. The pool of a ZFS storage has the storage's name, and so has its mount point. */
-function disksOf({ config }: Guest, { state }: World) {
+function disksOf({ config }: SimulatedGuest, { state }: World) {
   return Object.entries(config).flatMap(([key, value]) => {
     const [source = '', ...options] = String(value).split(',');
     if (!/^(rootfs|(mp|scsi|virtio|sata|ide|efidisk|tpmstate)\d+)$/.test(key)) return [];
@@ -70,7 +70,7 @@ function datasetFacts(name: string, node: string, sourceDataset: string, until: 
   return { name, id: guidOf(`${node} ${name}`), series };
 }
 
-export const copiesQuestions: Questions = {
+export const copiesQuestions: FactsQuestions = {
   copies: {
     since: '1.4.0',
     answer({ world, node }, _fields, config) {
@@ -78,8 +78,8 @@ export const copiesQuestions: Questions = {
       const now = nowOf(world);
       const copied = (syncoid?.vmids ?? [])
         .flatMap((vmid) => world.guest(vmid) ?? [])
-        .filter(({ vmid }) => allows(config, vmid));
-      const datasetsOf = (guest: Guest) => disksOf(guest, world).flatMap(({ dataset }) => dataset ?? []);
+        .filter(({ vmid }) => mayTouch(config, vmid));
+      const datasetsOf = (guest: SimulatedGuest) => disksOf(guest, world).flatMap(({ dataset }) => dataset ?? []);
       const originals = copied
         .filter((guest) => guest.node === node)
         .flatMap(datasetsOf)
@@ -91,7 +91,7 @@ export const copiesQuestions: Questions = {
         .flatMap(datasetsOf)
         .map((name) => datasetFacts(name.replace(/^[^/]+/, '$&/copies'), node, name, syncoid?.stalledAt ?? now));
       const guests = [...world.state.guests.values()]
-        .filter((guest) => guest.node === node && allows(config, guest.vmid))
+        .filter((guest) => guest.node === node && mayTouch(config, guest.vmid))
         .map((guest) => ({ vmid: guest.vmid, disks: disksOf(guest, world) }));
       const suspended = [...(world.node(node).pools ?? [])]
         .filter(([, health]) => health === 'SUSPENDED')
@@ -99,7 +99,7 @@ export const copiesQuestions: Questions = {
       const datasets = [...originals, ...received].filter(
         ({ name }) => !suspended.some((pool) => `${name}/`.startsWith(`${pool}/`)),
       );
-      return { state: 'ok', facts: { vmids: config.vmids.map(rangeOf), suspended, guests, datasets } };
+      return { state: 'ok', facts: { vmids: config.vmids.map(parseVmidRange), suspended, guests, datasets } };
     },
   },
 };

@@ -1,7 +1,7 @@
-import { perObject } from '../../../src/core/per-object.ts';
+import { cachePerObject } from '../../../src/core/per-object.ts';
 import type { World } from '../cluster/world.ts';
 import { disksOfNode } from './pools.ts';
-import type { Questions } from './question.ts';
+import type { FactsQuestions } from './question.ts';
 
 /** What the drives of each node say of themselves, and whether its pools get their writes out. */
 
@@ -16,7 +16,7 @@ export interface DriveState {
   serial?: string;
 }
 
-const states = perObject((_: World) => new Map<string, DriveState>());
+const states = cachePerObject((_: World) => new Map<string, DriveState>());
 
 /** Callers change the returned state in place. `dev` is `sda` or `sdb`. */
 export function driveOf(world: World, node: string, dev: string): DriveState {
@@ -41,7 +41,7 @@ export const drivesOf = (world: World, node: string) =>
   });
 
 /** Reading SMART data wakes the drive, as it does in Proxmox. */
-export function smartOf(state: DriveState) {
+export function readSmartData(state: DriveState) {
   state.isAsleep = false;
   const row = (id: number, name: string, value: number, raw: number) => ({
     id: String(id).padStart(3),
@@ -62,9 +62,9 @@ export function smartOf(state: DriveState) {
 }
 
 /** By node, since when its pools write nothing out, in epoch seconds. */
-export const stalls = perObject((_: World) => new Map<string, number>());
+export const poolStalls = cachePerObject((_: World) => new Map<string, number>());
 
-export const drivesQuestions: Questions = {
+export const drivesQuestions: FactsQuestions = {
   asleep: {
     since: '1.4.0',
     answer: ({ world, node }) => ({
@@ -79,7 +79,7 @@ export const drivesQuestions: Questions = {
   txgs: {
     since: '1.4.0',
     answer({ world, node }) {
-      const stalledAt = stalls(world).get(node);
+      const stalledAt = poolStalls(world).get(node);
       const pools = world
         .storagesOf(node)
         .filter(({ type }) => type === 'zfspool')

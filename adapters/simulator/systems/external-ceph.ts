@@ -1,21 +1,21 @@
-import { perObject } from '../../../src/core/per-object.ts';
+import { cachePerObject } from '../../../src/core/per-object.ts';
 import type { World } from '../cluster/world.ts';
-import type { Questions } from './question.ts';
+import type { FactsQuestions } from './question.ts';
 
 /** A Ceph on three rented machines with two disks each, which the storage `rented` uses. */
 
 /** `denied` means that the storage's key may not read Ceph's status. */
-export type ExternalCeph = 'ok' | 'disk down' | 'silent' | 'denied';
+export type ExternalCephState = 'ok' | 'disk down' | 'silent' | 'denied';
 
 const STORAGE = 'rented';
 const MACHINES = ['ceph1', 'ceph2', 'ceph3'];
 
-const stateOf = perObject((_: World): { is: ExternalCeph } => ({ is: 'ok' }));
+const stateOf = cachePerObject((_: World): { is: ExternalCephState } => ({ is: 'ok' }));
 
-export const externalCeph = (world: World): ExternalCeph => stateOf(world).is;
+export const externalCephState = (world: World): ExternalCephState => stateOf(world).is;
 
 /** A cluster that lacks the storage gets it. */
-export function setExternalCeph(world: World, is: ExternalCeph): void {
+export function setExternalCeph(world: World, is: ExternalCephState): void {
   const { storages } = world.state;
   stateOf(world).is = is;
   if (storages.has(STORAGE)) return;
@@ -58,12 +58,12 @@ function status(isDiskDown: boolean): object {
   };
 }
 
-export const externalCephQuestions: Questions = {
+export const externalCephQuestions: FactsQuestions = {
   ceph: {
     since: '1.4.0',
     answer({ world }) {
       if (!world.state.storages.has(STORAGE)) return { state: 'absent', why: 'no storage is on an external Ceph' };
-      const health = externalCeph(world);
+      const health = externalCephState(world);
       const client = { storages: [STORAGE], user: 'pve' };
       if (health === 'silent' || health === 'denied') return { state: 'ok', facts: [{ ...client, state: health }] };
       return { state: 'ok', facts: [{ ...client, state: 'ok', status: status(health !== 'ok') }] };

@@ -1,30 +1,30 @@
-import { perObject } from '../../../src/core/per-object.ts';
+import { cachePerObject } from '../../../src/core/per-object.ts';
 import type { World } from '../cluster/world.ts';
-import type { Questions } from './question.ts';
+import type { FactsQuestions } from './question.ts';
 
-export interface Host {
+export interface SimulatedHost {
   /** The systemd units that have failed, such as `pvestatd.service`. */
   failed: string[];
   /** How far its clock is off, in seconds. */
   offset: number;
 }
 
-const hosts = perObject((_: World) => new Map<string, Host>());
+const hosts = cachePerObject((_: World) => new Map<string, SimulatedHost>());
 
 /** A host is healthy until a test or the demo changes the returned object. */
-export function hostOf(world: World, node: string): Host {
+export function hostStateOf(world: World, node: string): SimulatedHost {
   const byNode = hosts(world);
   const host = byNode.get(node) ?? { failed: [], offset: 0.000_2 };
   byNode.set(node, host);
   return host;
 }
 
-export const hostsQuestions: Questions = {
-  units: { answer: ({ world, node }) => ({ state: 'ok', facts: { failed: hostOf(world, node).failed } }) },
+export const hostsQuestions: FactsQuestions = {
+  units: { answer: ({ world, node }) => ({ state: 'ok', facts: { failed: hostStateOf(world, node).failed } }) },
   clock: {
     answer: ({ world, node }) => ({
       state: 'ok',
-      facts: { state: 'synchronised', offset: hostOf(world, node).offset },
+      facts: { state: 'synchronised', offset: hostStateOf(world, node).offset },
     }),
   },
   kernelpin: { answer: () => ({ state: 'ok', facts: { pinned: null } }) },

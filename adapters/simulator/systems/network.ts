@@ -1,11 +1,11 @@
 import { isIP } from 'node:net';
-import { perObject } from '../../../src/core/per-object.ts';
+import { cachePerObject } from '../../../src/core/per-object.ts';
 import type { World } from '../cluster/world.ts';
 import { badInput } from '../node-agent/answer.ts';
-import type { Question, Questions } from './question.ts';
+import type { FactsQuestion, FactsQuestions } from './question.ts';
 
 /** On each node one LACP bond of two legs, with a storage address for 9000-byte frames on it. */
-const stateOf = perObject((_: World) => ({ added: false, pulled: new Set<string>() }));
+const stateOf = cachePerObject((_: World) => ({ added: false, pulled: new Set<string>() }));
 
 export function addBonds(world: World): void {
   stateOf(world).added = true;
@@ -29,7 +29,9 @@ function checkPingTargets(name: string, value: unknown): readonly { readonly add
 }
 
 const networkAnswer =
-  (facts: (world: World, node: string, fields: Readonly<Record<string, unknown>>) => unknown): Question['answer'] =>
+  (
+    facts: (world: World, node: string, fields: Readonly<Record<string, unknown>>) => unknown,
+  ): FactsQuestion['answer'] =>
   ({ world, node }, fields) => {
     if (!stateOf(world).added) return { state: 'absent', why: 'this cluster has no simulated network' };
     return { state: 'ok', facts: facts(world, node, fields) };
@@ -41,7 +43,7 @@ function corosyncLink(world: World, node: string, link: number) {
   return { link, cut, microseconds: cut < reached.length ? 400 + 500 * link : null };
 }
 
-export const networkQuestions: Questions = {
+export const networkQuestions: FactsQuestions = {
   bonds: {
     answer: networkAnswer((world, node) => {
       const legs = [

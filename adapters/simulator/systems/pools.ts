@@ -1,6 +1,6 @@
-import { perObject } from '../../../src/core/per-object.ts';
+import { cachePerObject } from '../../../src/core/per-object.ts';
 import type { World } from '../cluster/world.ts';
-import type { Questions } from './question.ts';
+import type { FactsQuestions } from './question.ts';
 
 /** The two disks of each node, and what ZFS last did with them. */
 
@@ -13,16 +13,16 @@ export const disksOfNode = (node: string) =>
   }));
 
 /** By node, what `zpool status` says after `scan:` in place of the monthly scrub. */
-export const scans = perObject((_: World) => new Map<string, string>());
+export const poolScans = cachePerObject((_: World) => new Map<string, string>());
 
-export function scanOf(world: World, node: string): string {
+export function poolScanLine(world: World, node: string): string {
   const first = new Date(new Date(world.clock.now()).setUTCDate(1));
   const [weekday, , month, year] = first.toUTCString().split(/,? /);
   const monthly = `scrub repaired 0B in 00:41:07 with 0 errors on ${weekday} ${month}  1 00:00:00 ${year}`;
-  return scans(world).get(node) ?? monthly;
+  return poolScans(world).get(node) ?? monthly;
 }
 
-export const poolsQuestions: Questions = {
+export const poolsQuestions: FactsQuestions = {
   disks: {
     answer: ({ node }) => ({
       state: 'ok',

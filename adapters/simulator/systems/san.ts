@@ -1,12 +1,12 @@
-import { perObject } from '../../../src/core/per-object.ts';
+import { cachePerObject } from '../../../src/core/per-object.ts';
 import type { World } from '../cluster/world.ts';
-import type { Question, Questions } from './question.ts';
+import type { FactsQuestion, FactsQuestions } from './question.ts';
 
 /** One iSCSI volume that every node reaches over two switches, with a volume group on it. */
 
 const PORTALS = ['10.20.1.10', '10.20.2.10'];
 
-const stateOf = perObject((_: World) => ({ isThere: false, cut: new Set<string>() }));
+const stateOf = cachePerObject((_: World) => ({ isThere: false, cut: new Set<string>() }));
 
 export function addSan(world: World): void {
   stateOf(world).isThere = true;
@@ -19,7 +19,7 @@ export function setSanPath(world: World, node: string, path: 0 | 1, up: boolean)
 }
 
 /** `facts` returns undefined where the real question would hang. */
-const sanQuestion = (facts: (up: boolean[]) => object | undefined): Question => ({
+const sanQuestion = (facts: (up: boolean[]) => object | undefined): FactsQuestion => ({
   answer({ world, node }) {
     const { isThere, cut } = stateOf(world);
     if (!isThere) return { state: 'absent', why: 'there is no SAN' };
@@ -38,7 +38,7 @@ const VOLUME_GROUP = {
   autoactivated: 0,
 };
 
-export const sanQuestions: Questions = {
+export const sanQuestions: FactsQuestions = {
   multipath: sanQuestion((up) => {
     const paths = up.map((isUp, path) => ({
       dev: `sd${'cd'[path]}`,

@@ -1,12 +1,12 @@
-import { perObject } from '../../../src/core/per-object.ts';
-import { MOST_CONTAINERS, MOST_UNITS, UNIT_NAME } from '../../../src/core/services.ts';
-import type { Guest } from '../cluster/state.ts';
+import { cachePerObject } from '../../../src/core/per-object.ts';
+import { MAX_CONTAINERS_PER_NODE, MAX_UNITS_PER_CONTAINER, SYSTEMD_UNIT_NAME } from '../../../src/core/services.ts';
+import type { SimulatedGuest } from '../cluster/state.ts';
 import type { World } from '../cluster/world.ts';
 import { badInput } from '../node-agent/answer.ts';
 import type { AgentConfig, AgentState } from '../node-agent/call.ts';
 import * as field from '../node-agent/fields.ts';
-import { allows } from '../node-agent/ranges.ts';
-import type { Questions } from './question.ts';
+import { mayTouch } from '../node-agent/ranges.ts';
+import type { FactsQuestions } from './question.ts';
 
 /** Services in containers, and what the kernel killed there for lack of memory. */
 
@@ -18,7 +18,7 @@ const UNIT_STATES = {
   missing: { load: 'not-found', active: 'inactive', sub: 'dead', result: 'success' },
 };
 
-export interface Inside {
+export interface ContainerServices {
   hasSystemd: boolean;
   /** The state of each unit by name. A unit that is not listed is running. */
   readonly units: Map<string, keyof typeof UNIT_STATES>;
@@ -26,13 +26,15 @@ export interface Inside {
   readonly kills: { readonly startedAt?: number; readonly memory: number }[];
 }
 
-export const insideOf = perObject((_: Guest): Inside => ({ hasSystemd: true, units: new Map(), kills: [] }));
+export const containerServicesOf = cachePerObject(
+  (_: SimulatedGuest): ContainerServices => ({ hasSystemd: true, units: new Map(), kills: [] }),
+);
 
-export const memoryOf = ({ config }: Guest): number => Number(config.memory ?? 512);
+export const memoryLimitMib = ({ config }: SimulatedGuest): number => Number(config.memory ?? 512);
 
 /** The container reaches its own limit, and loses a process. */
-export function runOutOfMemory(guest: Guest): void {
-  insideOf(guest).kills.push({ startedAt: guest.startedAt, memory: memoryOf(guest) });
+export function runOutOfMemory(guest: SimulatedGuest): void {
+  containerServicesOf(guest).kills.push({ startedAt: guest.startedAt, memory: memoryLimitMib(guest) });
 }
 
 interface UnitsRequest {
@@ -40,27 +42,27 @@ interface UnitsRequest {
   readonly units: readonly string[];
 }
 
-const unit = field.text(UNIT_NAME, 'the name of a unit');
+const unit = field.aText(SYSTEMD_UNIT_NAME, 'the name of a unit');
 
 function someUnits(name: string, value: unknown): string[] {
-  const isList = Array.isArray(value) && value.length > 0 && value.length <= MOST_UNITS;
-  if (!isList) return badInput(`${name} is not a list of 1 to ${MOST_UNITS}`);
+  const isList = Array.isArray(value) && value.length > 0 && value.length <= MAX_UNITS_PER_CONTAINER;
+  if (!isList) return badInput(`${name} is not a list of 1 to ${MAX_UNITS_PER_CONTAINER}`);
   return value.map((entry) => unit(name, entry));
 }
 
 function containers(name: string, value: unknown) {
   const isObject = (entry: unknown) => typeof entry === 'object' && entry !== null && !Array.isArray(entry);
-  if (!Array.isArray(value) || value.length > MOST_CONTAINERS || !value.every(isObject))
-    return badInput(`${name} is not a list of at most ${MOST_CONTAINERS} objects`);
-  return value.map((entry) => field.checkedArgs(name, { vmid: field.vmid, units: someUnits }, {}, entry));
+  if (!Array.isArray(value) || value.length > MAX_CONTAINERS_PER_NODE || !value.every(isObject))
+    return badInput(`${name} is not a list of at most ${MAX_CONTAINERS_PER_NODE} objects`);
+  return value.map((entry) => field.checkedArgs(name, { vmid: field.aVmid, units: someUnits }, {}, entry));
 }
 
 function unitsOf({ vmid, units }: UnitsRequest, { world, node }: AgentState, config: AgentConfig) {
   const guest = world.guest(vmid);
-  if (!allows(config, vmid)) return { state: 'refused', why: 'it is not among the vmids of /etc/bascule-node.json' };
+  if (!mayTouch(config, vmid)) return { state: 'refused', why: 'it is not among the vmids of /etc/bascule-node.json' };
   if (guest?.kind !== 'lxc' || guest.node !== node) return { state: 'absent', why: 'it is not on this node' };
   if (!guest.running) return { state: 'absent', why: 'it does not run' };
-  const inside = insideOf(guest);
+  const inside = containerServicesOf(guest);
   if (!inside.hasSystemd) return { state: 'failed', why: 'it has no systemd' };
   const facts = units.map((name) => {
     const state = inside.units.get(name) ?? 'running';
@@ -71,18 +73,18 @@ function unitsOf({ vmid, units }: UnitsRequest, { world, node }: AgentState, con
   return { state: 'ok', facts };
 }
 
-function oomCounters(guest: Guest) {
-  const kills = insideOf(guest).kills.filter(({ startedAt }) => startedAt === guest.startedAt).length;
-  const limit = memoryOf(guest) * 1024 ** 2;
+function oomCounters(guest: SimulatedGuest) {
+  const kills = containerServicesOf(guest).kills.filter(({ startedAt }) => startedAt === guest.startedAt).length;
+  const limit = memoryLimitMib(guest) * 1024 ** 2;
   return { vmid: guest.vmid, cgroup: String(guest.startedAt), kills, atLimit: kills, atOwnLimit: kills, limit };
 }
 
-const runningOn = ({ state }: World, node: string): Guest[] =>
+const runningOn = ({ state }: World, node: string): SimulatedGuest[] =>
   [...state.guests.values()].filter((guest) => guest.node === node && guest.kind === 'lxc' && guest.running);
 
 const NO_KILLS = { kills: 0, atLimit: 0 };
 
-export const servicesQuestions: Questions = {
+export const servicesQuestions: FactsQuestions = {
   ctunits: {
     since: '1.4.0',
     needs: { containers },
@@ -99,7 +101,7 @@ export const servicesQuestions: Questions = {
   oomkills: {
     since: '1.4.0',
     answer({ world, node }, _, config) {
-      const allowed = runningOn(world, node).filter(({ vmid }) => allows(config, vmid));
+      const allowed = runningOn(world, node).filter(({ vmid }) => mayTouch(config, vmid));
       return { state: 'ok', facts: { boot: node, own: NO_KILLS, vms: NO_KILLS, containers: allowed.map(oomCounters) } };
     },
   },

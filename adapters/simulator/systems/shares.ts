@@ -1,12 +1,12 @@
-import { perObject } from '../../../src/core/per-object.ts';
-import type { Storage } from '../cluster/state.ts';
+import { cachePerObject } from '../../../src/core/per-object.ts';
+import type { SimulatedStorage } from '../cluster/state.ts';
 import type { World } from '../cluster/world.ts';
-import type { Questions } from './question.ts';
+import type { FactsQuestions } from './question.ts';
 
 /** One NFS storage as the nodes have mounted it. */
 
-const stateOf = perObject((_: World): { id?: string; hangs: boolean } => ({ hangs: false }));
-const shareOf = (world: World): Storage | undefined => world.state.storages.get(stateOf(world).id ?? '');
+const stateOf = cachePerObject((_: World): { id?: string; hangs: boolean } => ({ hangs: false }));
+const shareOf = (world: World): SimulatedStorage | undefined => world.state.storages.get(stateOf(world).id ?? '');
 
 /** Uses the cluster's first NFS storage as the share, or adds one if there is none. */
 export function addShare(world: World): void {
@@ -36,7 +36,7 @@ export function setShareHanging(world: World, hangs: boolean): void {
 
 export const isShareHanging = (world: World): boolean => stateOf(world).hangs && shareOf(world)?.offline === true;
 
-export const sharesQuestions: Questions = {
+export const sharesQuestions: FactsQuestions = {
   shares: {
     answer({ world, node }) {
       const share = shareOf(world);

@@ -1,12 +1,18 @@
-import { diskSize, fillOf, INSTALLED, storageOf, usedOn } from '../api/guest-rows.ts';
-import type { Guest } from '../cluster/state.ts';
+import {
+  configuredDiskBytes,
+  FRESH_INSTALL_BYTES,
+  guestDiskUsage,
+  storageIdOfDisk,
+  usedDiskBytes,
+} from '../api/guest-rows.ts';
+import type { SimulatedGuest } from '../cluster/state.ts';
 import type { World } from '../cluster/world.ts';
 import { badInput } from '../node-agent/answer.ts';
-import { type Check, flag, vmid } from '../node-agent/fields.ts';
+import { aFlag, aVmid, type FieldCheck } from '../node-agent/fields.ts';
 import { rawMounts } from '../node-agent/node-folders.ts';
-import { allows } from '../node-agent/ranges.ts';
+import { mayTouch } from '../node-agent/ranges.ts';
 import { diskSettings } from '../node-agent/volumes.ts';
-import type { Questions } from './question.ts';
+import type { FactsQuestions } from './question.ts';
 
 /** How full the disks of guests are inside. Whatever fills them here is a log. */
 
@@ -14,14 +20,16 @@ import type { Questions } from './question.ts';
  * `disk` is a config key such as `rootfs`, `mp0` or `scsi0`. Without `bytes` the disk is as full as after
  * installation.
  */
-export function fillDisk(guest: Guest, disk: string, bytes?: number): void {
+export function fillDisk(guest: SimulatedGuest, disk: string, bytes?: number): void {
   const { [disk]: _, ...others } = guest.filled ?? {};
   guest.filled = bytes === undefined ? others : { ...others, [disk]: bytes };
 }
 
 /** What the agent of a VM answers: its disks, and a snap that is always full. */
-export function fileSystemsOf(guest: Guest): unknown[] {
-  const disks = Object.keys(guest.config).filter((key) => /^(scsi|virtio)\d+$/.test(key) && diskSize(guest, key) > 0);
+export function fileSystemsOf(guest: SimulatedGuest): unknown[] {
+  const disks = Object.keys(guest.config).filter(
+    (key) => /^(scsi|virtio)\d+$/.test(key) && configuredDiskBytes(guest, key) > 0,
+  );
   const snap = { name: 'loop0', mountpoint: '/snap/core22/1380', type: 'squashfs', disk: [] };
   return [
     ...disks.sort().map((key, n) => ({
@@ -29,33 +37,33 @@ export function fileSystemsOf(guest: Guest): unknown[] {
       mountpoint: n === 0 ? '/' : `/srv/${key}`,
       type: 'ext4',
       disk: [{ serial: `0QEMU_QEMU_HARDDISK_drive-${key}` }],
-      'used-bytes': usedOn(guest, key),
-      'total-bytes': diskSize(guest, key),
+      'used-bytes': usedDiskBytes(guest, key),
+      'total-bytes': configuredDiskBytes(guest, key),
     })),
     { ...snap, 'used-bytes': 77_856_768, 'total-bytes': 77_856_768 },
   ];
 }
 
-function disksOf(world: World, guest: Guest) {
+function disksOf(world: World, guest: SimulatedGuest) {
   return Object.keys(guest.config)
     .filter((key) => /^(rootfs|mp\d+)$/.test(key) && !/,ro=1/.test(String(guest.config[key])))
     .flatMap((volume) => {
-      const storage = storageOf(guest, volume);
+      const storage = storageIdOfDisk(guest, volume);
       const path = /,mp=([^,]+)/.exec(String(guest.config[volume]))?.[1] ?? '/';
-      const { used, total } = fillOf(world, guest, volume);
+      const { used, total } = guestDiskUsage(world, guest, volume);
       if (!storage) return [];
       return [{ volume, storage, path, used, free: total - used, reserved: 0 }];
     });
 }
 
-function hasBindMount({ config }: Guest): boolean {
+function hasBindMount({ config }: SimulatedGuest): boolean {
   const points = Object.entries(config).filter(([key]) => /^mp\d+$/.test(key));
   const sources = points.map(([, value]) => diskSettings(String(value)).volume);
   const raw = rawMounts(String(config.lxc ?? '')).map(({ source = '' }) => source);
   return [...sources, ...raw].some((source) => /^\/(?!(?:dev|proc|sys|run|lib\/modules)(?:\/|$))/.test(source));
 }
 
-const mountFolders = (world: World, guest: Guest) =>
+const mountFolders = (world: World, guest: SimulatedGuest) =>
   disksOf(world, guest)
     .filter(({ volume }) => volume !== 'rootfs')
     .slice(0, 4)
@@ -65,26 +73,26 @@ const mountFolders = (world: World, guest: Guest) =>
       return { volume, folders: [{ name: `${path}/log`, bytes }] };
     });
 
-function guestAgentAnswer(guest: Guest | undefined) {
+function guestAgentAnswer(guest: SimulatedGuest | undefined) {
   if (guest && guest.config.agent === undefined) return { state: 'none' };
   const answers = guest?.running && !guest.lock && !guest.isAgentSilent;
   if (!answers) return { state: 'silent' };
   return { state: 'ok', result: fileSystemsOf(guest) };
 }
 
-const vmids: Check<number[]> = (name, value) => {
+const vmids: FieldCheck<number[]> = (name, value) => {
   if (!Array.isArray(value) || value.length > 8) return badInput(`${name} is not a list of at most 8 guests`);
-  return value.map((entry) => vmid(name, entry));
+  return value.map((entry) => aVmid(name, entry));
 };
 
-const guestsOn = (world: World, node: string, kind: Guest['kind']): Guest[] =>
+const guestsOn = (world: World, node: string, kind: SimulatedGuest['kind']): SimulatedGuest[] =>
   [...world.state.guests.values()].filter((guest) => guest.node === node && guest.kind === kind);
 
-export const spaceQuestions: Questions = {
+export const spaceQuestions: FactsQuestions = {
   volumes: {
     since: '1.4.0',
     answer({ world, node }, _fields, config) {
-      const running = guestsOn(world, node, 'lxc').filter((guest) => guest.running && allows(config, guest.vmid));
+      const running = guestsOn(world, node, 'lxc').filter((guest) => guest.running && mayTouch(config, guest.vmid));
       const containers = running.map((guest) => {
         const container = { vmid: guest.vmid, disks: disksOf(world, guest) };
         return hasBindMount(guest) ? { ...container, binds: true } : container;
@@ -98,7 +106,7 @@ export const spaceQuestions: Questions = {
     answer({ world, node }, fields, config) {
       const localVms = guestsOn(world, node, 'qemu');
       const vms = (fields['vmids'] as number[]).map((asked) => {
-        if (!allows(config, asked)) return { vmid: asked, state: 'refused' };
+        if (!mayTouch(config, asked)) return { vmid: asked, state: 'refused' };
         return { vmid: asked, ...guestAgentAnswer(localVms.find((guest) => guest.vmid === asked)) };
       });
       return { state: 'ok', facts: { vms } };
@@ -106,7 +114,7 @@ export const spaceQuestions: Questions = {
   },
   holders: {
     since: '1.4.0',
-    needs: { vmids, root: flag },
+    needs: { vmids, root: aFlag },
     answer({ world, node, version }, fields, config) {
       const pools = world
         .storagesOf(node, world.state)
@@ -115,7 +123,7 @@ export const spaceQuestions: Questions = {
           const volumes = world.volumesOn(node, storage.id);
           const usedBytes = (counted: typeof volumes) => counted.reduce((bytes, { used }) => bytes + used, 0);
           const guests = [...Map.groupBy(volumes, (volume) => volume.vmid ?? 0)]
-            .filter(([owner]) => allows(config, owner))
+            .filter(([owner]) => mayTouch(config, owner))
             .map(([owner, ownVolumes]) => ({ vmid: owner, bytes: usedBytes(ownVolumes) }));
           const rest =
             world.used(node, storage) - usedBytes(volumes) + (world.node(node).besides?.get(storage.id) ?? 0);
@@ -127,9 +135,11 @@ export const spaceQuestions: Questions = {
       if (fields['root'] && local)
         root.push({ name: '/var/log', bytes: Math.max(0, world.used(node, local) - local.used) });
       const containers = guestsOn(world, node, 'lxc')
-        .filter((guest) => (fields['vmids'] as number[]).includes(guest.vmid) && allows(config, guest.vmid))
+        .filter((guest) => (fields['vmids'] as number[]).includes(guest.vmid) && mayTouch(config, guest.vmid))
         .map((guest) => {
-          const folders = [{ name: '/var/log', bytes: Math.max(0, usedOn(guest, 'rootfs') - INSTALLED) }];
+          const folders = [
+            { name: '/var/log', bytes: Math.max(0, usedDiskBytes(guest, 'rootfs') - FRESH_INSTALL_BYTES) },
+          ];
           if (version < '1.5.0') return { vmid: guest.vmid, folders };
           return { vmid: guest.vmid, folders, mounts: mountFolders(world, guest) };
         });

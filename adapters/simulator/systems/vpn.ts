@@ -1,10 +1,10 @@
 import { hash } from 'node:crypto';
-import { perObject } from '../../../src/core/per-object.ts';
+import { cachePerObject } from '../../../src/core/per-object.ts';
 import type { World } from '../cluster/world.ts';
-import type { Questions } from './question.ts';
+import type { FactsQuestions } from './question.ts';
 
 /** WireGuard from every node to every other. The first half of the nodes is one site, the rest another. */
-const stateOf = perObject((_: World) => ({ added: false, cut: false }));
+const stateOf = cachePerObject((_: World) => ({ added: false, cut: false }));
 
 export function addTunnels(world: World): void {
   stateOf(world).added = true;
@@ -19,7 +19,7 @@ export const isTunnelUp = (world: World, _node: string): boolean => !stateOf(wor
 
 const keyOf = (node: string): string => hash('sha256', node, 'base64');
 
-export const vpnQuestions: Questions = {
+export const vpnQuestions: FactsQuestions = {
   openvpn: { answer: () => ({ state: 'absent', why: 'there is no config of OpenVPN' }) },
   wireguard: {
     answer({ world, node }) {

@@ -1,22 +1,22 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { perObject } from '../../../src/core/per-object.ts';
+import { cachePerObject } from '../../../src/core/per-object.ts';
 import type { NodeAnswer } from '../../../src/core/systems.ts';
 import { DAY, toMs } from '../../../src/core/time-units.ts';
-import type { Guest } from '../cluster/state.ts';
+import type { SimulatedGuest } from '../cluster/state.ts';
 import type { World } from '../cluster/world.ts';
 import { hostPath, lstatOf } from '../disks/tree.ts';
 import type { AgentConfig, AgentState } from '../node-agent/call.ts';
 import * as field from '../node-agent/fields.ts';
 import { serverNames } from '../node-agent/nginx.ts';
-import { allows } from '../node-agent/ranges.ts';
-import type { Questions } from './question.ts';
+import { mayTouch } from '../node-agent/ranges.ts';
+import type { FactsQuestions } from './question.ts';
 
 /**
  * This file simulates the proxy's sites. Nothing is connected to: each answer follows from the state of the guest
  * behind the site.
  */
 
-export interface Site {
+export interface SimulatedSite {
   readonly name: string;
   readonly address: string;
   readonly port: number;
@@ -31,15 +31,15 @@ interface SiteState {
   fileEnds?: number;
 }
 
-export const webOf = perObject((_: World) => ({
+export const webStateOf = cachePerObject((_: World) => ({
   /** The sites that exist besides those that `proxy add` has written into the container. */
-  byHand: [] as Site[],
+  byHand: [] as SimulatedSite[],
   states: new Map<string, SiteState>(),
   nginxRuns: true,
 }));
 
 export function siteState(world: World, name: string): SiteState {
-  const { states } = webOf(world);
+  const { states } = webStateOf(world);
   const state = states.get(name) ?? {};
   states.set(name, state);
   return state;
@@ -47,7 +47,7 @@ export function siteState(world: World, name: string): SiteState {
 
 /** A site that somebody made by hand, with https, for the container of that number. */
 export function addSite(world: World, name: string, vmid: number): void {
-  const { byHand } = webOf(world);
+  const { byHand } = webStateOf(world);
   if (!byHand.some((site) => site.name === name)) byHand.push({ name, address: `10.1.0.${vmid}`, port: 80, tls: true });
 }
 
@@ -60,7 +60,7 @@ export function addSites(world: World): void {
 
 const SITES_FOLDER = 'etc/nginx/conf.d';
 
-function publishedSites({ disks }: AgentState, proxy: Guest): Site[] {
+function publishedSites({ disks }: AgentState, proxy: SimulatedGuest): SimulatedSite[] {
   const root = disks.root(proxy).live();
   if (!lstatOf(root, SITES_FOLDER)?.isDirectory()) return [];
   const files = readdirSync(hostPath(root, SITES_FOLDER), { withFileTypes: true });
@@ -75,10 +75,10 @@ function publishedSites({ disks }: AgentState, proxy: Guest): Site[] {
     });
 }
 
-const guestsAt = ({ state }: World, address: string): Guest[] =>
+const guestsAt = ({ state }: World, address: string): SimulatedGuest[] =>
   [...state.guests.values()].filter(({ config }) => String(config['net0']).includes(`ip=${address}/`));
 
-function siteFacts(agent: AgentState, { name, address, port, tls }: Site): object {
+function siteFacts(agent: AgentState, { name, address, port, tls }: SimulatedSite): object {
   const { world } = agent;
   const usualEnd = (Math.floor(agent.now() / (30 * DAY)) + 3) * 30 * DAY;
   const { hangs, servedEnds = usualEnd, fileEnds = servedEnds } = siteState(world, name);
@@ -86,7 +86,7 @@ function siteFacts(agent: AgentState, { name, address, port, tls }: Site): objec
   const certificate = { starts: iso(servedEnds - 90 * DAY), ends: iso(servedEnds) };
   const upstream = { address, port, reach: reachOf(agent, address, port) };
   const site = tls ? { name, tls, fileEnds: iso(fileEnds), upstream } : { name, tls, upstream };
-  if (!webOf(world).nginxRuns) return { ...site, failure: 'refused' };
+  if (!webStateOf(world).nginxRuns) return { ...site, failure: 'refused' };
   const served = tls ? { ...site, certificate } : site;
   if (upstream.reach !== 'open') return { ...served, status: 502 };
   // The guest is only tried where the site fails.
@@ -95,7 +95,7 @@ function siteFacts(agent: AgentState, { name, address, port, tls }: Site): objec
 }
 
 function reachOf({ world, node, outside }: AgentState, address: string, port: number): string {
-  const isReachable = (guest: Guest) =>
+  const isReachable = (guest: SimulatedGuest) =>
     world.node(guest.node).powered && world.node(guest.node).side === world.node(node).side;
   if (!guestsAt(world, address).some((guest) => guest.running && isReachable(guest))) return 'unreachable';
   return outside.open(address, port) ? 'open' : 'refused';
@@ -104,7 +104,7 @@ function reachOf({ world, node, outside }: AgentState, address: string, port: nu
 function answer(agent: AgentState, fields: Readonly<Record<string, unknown>>, config: AgentConfig): NodeAnswer {
   const { world } = agent;
   const vmid = Number(fields['vmid']);
-  const isAllowed = (id: number) => allows(config, id);
+  const isAllowed = (id: number) => mayTouch(config, id);
   if (!isAllowed(vmid))
     return {
       state: 'failed',
@@ -113,8 +113,8 @@ function answer(agent: AgentState, fields: Readonly<Record<string, unknown>>, co
   const proxy = world.guest(vmid);
   if (proxy?.kind !== 'lxc' || proxy.node !== agent.node) return { state: 'absent', why: 'it is not on this node' };
   if (!proxy.running) return { state: 'failed', why: 'the proxy does not run' };
-  const sites = [...webOf(world).byHand, ...publishedSites(agent, proxy)];
-  const owners = ({ address }: Site) => [
+  const sites = [...webStateOf(world).byHand, ...publishedSites(agent, proxy)];
+  const owners = ({ address }: SimulatedSite) => [
     address,
     guestsAt(world, address)
       .map((guest) => guest.vmid)
@@ -123,7 +123,7 @@ function answer(agent: AgentState, fields: Readonly<Record<string, unknown>>, co
   const facts: Record<string, unknown> = {
     vmid,
     valid: true,
-    runs: webOf(world).nginxRuns,
+    runs: webStateOf(world).nginxRuns,
     sites: sites.map((site) => siteFacts(agent, site)),
     skipped: [],
   };
@@ -131,6 +131,6 @@ function answer(agent: AgentState, fields: Readonly<Record<string, unknown>>, co
   return { state: 'ok', facts };
 }
 
-export const webQuestions: Questions = {
-  sites: { since: '1.4.0', needs: { vmid: field.vmid }, may: { guests: field.flag }, answer },
+export const webQuestions: FactsQuestions = {
+  sites: { since: '1.4.0', needs: { vmid: field.aVmid }, may: { guests: field.aFlag }, answer },
 };

@@ -1,11 +1,11 @@
 import { DAY } from '../../../src/core/time-units.ts';
 import { addSyncoid, isSyncoidStalled, stallSyncoid } from '../systems/copies.ts';
-import type { Trouble } from './trouble.ts';
+import type { DemoTrouble } from './trouble.ts';
 
 /** The stall begins in the past, since nobody would wait the hours after which the bot reports it. */
 const STALLED_FOR = 3 * DAY;
 
-export const copies: readonly Trouble[] = [
+export const syncoidDemoTroubles: readonly DemoTrouble[] = [
   {
     id: 'syncoid',
     group: 'Backups',

@@ -1,10 +1,10 @@
-import { seconds } from '../cluster/clock.ts';
-import { driveOf, replaceDrive, stalls } from '../systems/drives.ts';
-import type { Trouble } from './trouble.ts';
+import { nowInSeconds } from '../cluster/clock.ts';
+import { driveOf, poolStalls, replaceDrive } from '../systems/drives.ts';
+import type { DemoTrouble } from './trouble.ts';
 
 const group = 'Disks and certificates';
 
-export const drives: readonly Trouble[] = [
+export const driveDemoTroubles: readonly DemoTrouble[] = [
   {
     id: 'worn-drive',
     group,
@@ -37,8 +37,8 @@ export const drives: readonly Trouble[] = [
     label: 'Drives of ovh4',
     breaks: 'Let one hang: its pool writes nothing any more',
     mends: 'Hangs. Let it answer again',
-    isWell: ({ world }) => !stalls(world).has('ovh4'),
-    begin: ({ world }) => void stalls(world).set('ovh4', seconds(world.clock)),
-    end: ({ world }) => void stalls(world).delete('ovh4'),
+    isWell: ({ world }) => !poolStalls(world).has('ovh4'),
+    begin: ({ world }) => void poolStalls(world).set('ovh4', nowInSeconds(world.clock)),
+    end: ({ world }) => void poolStalls(world).delete('ovh4'),
   },
 ];

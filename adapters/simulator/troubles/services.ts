@@ -1,17 +1,17 @@
-import type { Guest } from '../cluster/state.ts';
-import { insideOf, memoryOf, runOutOfMemory } from '../systems/services.ts';
-import { demoGuest, type Trouble } from './trouble.ts';
+import type { SimulatedGuest } from '../cluster/state.ts';
+import { containerServicesOf, memoryLimitMib, runOutOfMemory } from '../systems/services.ts';
+import { type DemoTrouble, demoGuest } from './trouble.ts';
 
 const GROUP = 'Inside containers';
 const MONGODB_VMID = 104;
 const METABASE_VMID = 110;
 
 /** A guest is short of memory while it has no more than it had when the kernel last killed a process. */
-function isShortOfMemory(guest: Guest | undefined): boolean {
-  return guest !== undefined && memoryOf(guest) <= (insideOf(guest).kills.at(-1)?.memory ?? 0);
+function isShortOfMemory(guest: SimulatedGuest | undefined): boolean {
+  return guest !== undefined && memoryLimitMib(guest) <= (containerServicesOf(guest).kills.at(-1)?.memory ?? 0);
 }
 
-export const serviceTroubles: readonly Trouble[] = [
+export const serviceDemoTroubles: readonly DemoTrouble[] = [
   {
     id: 'service',
     group: GROUP,
@@ -20,10 +20,10 @@ export const serviceTroubles: readonly Trouble[] = [
     mends: 'Failed. Start it again',
     isWell({ world }) {
       const guest = world.guest(MONGODB_VMID);
-      return !guest || !insideOf(guest).units.has('mongod');
+      return !guest || !containerServicesOf(guest).units.has('mongod');
     },
-    begin: (simulator) => void insideOf(demoGuest(simulator, MONGODB_VMID)).units.set('mongod', 'failed'),
-    end: (simulator) => void insideOf(demoGuest(simulator, MONGODB_VMID)).units.delete('mongod'),
+    begin: (simulator) => void containerServicesOf(demoGuest(simulator, MONGODB_VMID)).units.set('mongod', 'failed'),
+    end: (simulator) => void containerServicesOf(demoGuest(simulator, MONGODB_VMID)).units.delete('mongod'),
   },
   {
     id: 'out-of-memory',
@@ -35,7 +35,7 @@ export const serviceTroubles: readonly Trouble[] = [
     begin: (simulator) => runOutOfMemory(demoGuest(simulator, METABASE_VMID)),
     end(simulator) {
       const guest = demoGuest(simulator, METABASE_VMID);
-      if (isShortOfMemory(guest)) guest.config.memory = 2 * memoryOf(guest);
+      if (isShortOfMemory(guest)) guest.config.memory = 2 * memoryLimitMib(guest);
     },
   },
 ];

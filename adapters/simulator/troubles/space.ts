@@ -1,6 +1,6 @@
-import { diskSize, usedOn } from '../api/guest-rows.ts';
+import { configuredDiskBytes, usedDiskBytes } from '../api/guest-rows.ts';
 import { fillDisk } from '../systems/space.ts';
-import { demoGuest, type Trouble } from './trouble.ts';
+import { type DemoTrouble, demoGuest } from './trouble.ts';
 
 /** Disks of guests and a pool that fill up. */
 
@@ -11,17 +11,17 @@ function fullDiskTrouble(
   vmid: number,
   disk: string,
   usedShare: number,
-): Pick<Trouble, 'group' | 'isWell' | 'begin' | 'end'> {
+): Pick<DemoTrouble, 'group' | 'isWell' | 'begin' | 'end'> {
   return {
     group: GROUP,
     isWell({ world }) {
       const guest = world.guest(vmid);
-      return !guest || usedOn(guest, disk) < 0.87 * diskSize(guest, disk);
+      return !guest || usedDiskBytes(guest, disk) < 0.87 * configuredDiskBytes(guest, disk);
     },
     begin(simulator) {
       const guest = demoGuest(simulator, vmid);
       if (guest.kind === 'qemu') guest.config.agent ??= '1';
-      fillDisk(guest, disk, Math.ceil(usedShare * diskSize(guest, disk)));
+      fillDisk(guest, disk, Math.ceil(usedShare * configuredDiskBytes(guest, disk)));
     },
     end: (simulator) => fillDisk(demoGuest(simulator, vmid), disk),
   };
@@ -29,7 +29,7 @@ function fullDiskTrouble(
 
 const POOL = { node: 'ovh2', id: 'local-zfs' };
 
-export const spaceTroubles: readonly Trouble[] = [
+export const spaceDemoTroubles: readonly DemoTrouble[] = [
   {
     id: 'container-disk',
     label: 'Disk of container 102',

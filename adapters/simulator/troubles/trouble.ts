@@ -1,11 +1,11 @@
-import type { Guest } from '../cluster/state.ts';
+import type { SimulatedGuest } from '../cluster/state.ts';
 import type { Simulator } from '../simulator.ts';
 
 /**
  * Something that goes wrong on an ordinary day, with the way to undo it. It names nodes and guests of the demo's
  * world.
  */
-export interface Trouble {
+export interface DemoTrouble {
   readonly id: string;
   readonly group: string;
   /** The thing that it happens to. */
@@ -19,7 +19,7 @@ export interface Trouble {
   end(simulator: Simulator): void;
 }
 
-export function demoGuest({ world }: Simulator, vmid: number): Guest {
+export function demoGuest({ world }: Simulator, vmid: number): SimulatedGuest {
   const guest = world.guest(vmid);
   if (!guest) throw new Error(`this world has no guest ${vmid}`);
   return guest;

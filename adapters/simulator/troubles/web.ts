@@ -1,13 +1,13 @@
 import { DAY } from '../../../src/core/time-units.ts';
-import { seconds } from '../cluster/clock.ts';
-import { addSites, siteState, webOf } from '../systems/web.ts';
-import type { Trouble } from './trouble.ts';
+import { nowInSeconds } from '../cluster/clock.ts';
+import { addSites, siteState, webStateOf } from '../systems/web.ts';
+import type { DemoTrouble } from './trouble.ts';
 
 const group = 'Web sites';
 const HANGING_SITE = 'query.example.org';
 const RENEWED_SITE = 'metabase.example.org';
 
-export const webTroubles: readonly Trouble[] = [
+export const webDemoTroubles: readonly DemoTrouble[] = [
   {
     id: 'site-hangs',
     group,
@@ -34,7 +34,7 @@ export const webTroubles: readonly Trouble[] = [
       return servedEnds === fileEnds;
     },
     begin({ world }) {
-      const now = seconds(world.clock);
+      const now = nowInSeconds(world.clock);
       addSites(world);
       Object.assign(siteState(world, RENEWED_SITE), { servedEnds: now + 3 * DAY, fileEnds: now + 63 * DAY });
     },
@@ -49,13 +49,13 @@ export const webTroubles: readonly Trouble[] = [
     label: 'nginx in 101 proxy',
     breaks: 'Let it crash',
     mends: 'Crashed. Start it again',
-    isWell: ({ world }) => webOf(world).nginxRuns,
+    isWell: ({ world }) => webStateOf(world).nginxRuns,
     begin({ world }) {
       addSites(world);
-      webOf(world).nginxRuns = false;
+      webStateOf(world).nginxRuns = false;
     },
     end({ world }) {
-      webOf(world).nginxRuns = true;
+      webStateOf(world).nginxRuns = true;
     },
   },
 ];

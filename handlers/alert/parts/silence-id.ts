@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
-import { canonical, type Json } from '../../../src/core/plan.ts';
+import { canonicalJson, type Json } from '../../../src/core/plan.ts';
 
 /** The same options give the same id, so that planning again makes the same plan. */
 export function silenceId(options: Json): string {
   const alphabet = '23456789abcdefghjkmnpqrstvwxyz';
-  const bytes = createHash('sha256').update(canonical(options)).digest().subarray(0, 6);
+  const bytes = createHash('sha256').update(canonicalJson(options)).digest().subarray(0, 6);
   return `s${[...bytes].map((byte) => alphabet[byte % alphabet.length]).join('')}`;
 }

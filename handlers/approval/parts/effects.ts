@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type Effect, isApiCall, isNodeCall, type Json } from '../../../src/core/plan.ts';
-import { Masker } from '../../../src/core/text/mask-secrets.ts';
+import { SecretMasker } from '../../../src/core/text/mask-secrets.ts';
 import { visibleBlock } from '../../../src/core/text/untrusted.ts';
 
 /** The effects of a plan are shown whole, because they are what people approve. */
@@ -9,7 +9,7 @@ import { visibleBlock } from '../../../src/core/text/untrusted.ts';
 const MAX_INLINE_LENGTH = 200;
 
 /** Describes what a step sends to the API, to a node or into the bot's own records, with one argument on each line. */
-export function effectText(effect: Effect): string {
+export function describeEffect(effect: Effect): string {
   if (isApiCall(effect)) return withArguments(`${effect.method} ${effect.path}`, effect.params);
   if (isNodeCall(effect)) return withArguments(`${effect.verb} on ${effect.node} of ${effect.cluster}`, effect.args);
   const { shelf, key, value } = effect;
@@ -48,7 +48,7 @@ function inline(value: Json): string {
 /** The hash is that of the unmasked text. What looks like a secret in it is shown to nobody. */
 function longTextLines(name: string, value: string, indent: string): readonly string[] {
   const sha256 = createHash('sha256').update(value).digest('hex');
-  const lines = new Masker().mask(value).replace(/\n$/, '').split('\n');
+  const lines = new SecretMasker().mask(value).replace(/\n$/, '').split('\n');
   return [
     `${indent}${name} (${Buffer.byteLength(value)} bytes, SHA-256 ${sha256}):`,
     ...lines.flatMap((line) => wrapLine(line).map((piece) => `${indent}| ${piece}`)),
@@ -62,7 +62,7 @@ const wrapLine = (line: string): readonly string[] =>
 const MAX_PART_LENGTH = 2000;
 
 /** Splits a long text between lines. Invisible characters are made visible first, so that no part grows afterwards. */
-export function inParts(text: string): readonly string[] {
+export function splitIntoCardParts(text: string): readonly string[] {
   const parts: string[] = [];
   for (const line of visibleBlock(text).split('\n')) {
     const last = parts.at(-1);

@@ -1,33 +1,33 @@
 import type { Fact } from '../../../src/core/card.ts';
 import type { AuditEntry } from '../../../src/core/request.ts';
-import { dateTime } from '../../../src/core/text/format.ts';
+import { formatIsoDateTime } from '../../../src/core/text/format.ts';
 
 /** The body of an audit record is untyped JSON, so each field is read with care before it is shown. */
 
-export const text = (value: unknown): string => (typeof value === 'string' ? value : '');
+export const stringOrEmpty = (value: unknown): string => (typeof value === 'string' ? value : '');
 const stringsIn = (value: unknown): readonly string[] =>
   Array.isArray(value) ? value.filter((item) => typeof item === 'string') : [];
-export const within = (value: unknown, name: string): unknown =>
+export const fieldOf = (value: unknown, name: string): unknown =>
   (value as Readonly<Record<string, unknown>> | undefined)?.[name];
 
 const listDistinct = (values: readonly string[]): string => [...new Set(values)].join(', ');
 
 /** Sums up the records of one id: who asked, who approved which plan, by which policies, and how it ended. */
-export function joined(entries: readonly AuditEntry[], zone: string): readonly Fact[] {
+export function auditFacts(entries: readonly AuditEntry[], zone: string): readonly Fact[] {
   const ofKind = (kind: string) => entries.filter((entry) => entry.kind === kind);
   const [request] = ofKind('request');
   if (!request) return [];
   const plan = ofKind('plan').at(-1);
   const votes = ofKind('vote').map(
-    ({ at, body, who }) => `${who} (${text(body['vote'])}, ${dateTime(at, zone).slice(11)})`,
+    ({ at, body, who }) => `${who} (${stringOrEmpty(body['vote'])}, ${formatIsoDateTime(at, zone).slice(11)})`,
   );
-  const steps = ofKind('result').map(({ body }) => `${text(body['step'])} ${text(body['state'])}`);
+  const steps = ofKind('result').map(({ body }) => `${stringOrEmpty(body['step'])} ${stringOrEmpty(body['state'])}`);
   const outcome = ofKind('outcome').at(-1);
   const facts: readonly (readonly [string, string])[] = [
-    ['Asked by', `${request.who}, ${dateTime(request.at, zone)}`],
+    ['Asked by', `${request.who}, ${formatIsoDateTime(request.at, zone)}`],
     ['Votes', votes.join(', ')],
-    ['Plan', text(within(plan?.body['plan'], 'title'))],
-    ['Fingerprint', text(plan?.body['fingerprint']).slice(0, 16)],
+    ['Plan', stringOrEmpty(fieldOf(plan?.body['plan'], 'title'))],
+    ['Fingerprint', stringOrEmpty(plan?.body['fingerprint']).slice(0, 16)],
     ['Policies', listDistinct(entries.flatMap(({ body }) => stringsIn(body['policies'])))],
     ['Steps', steps.join(', ')],
     ['Result', describeOutcome(outcome)],
@@ -37,12 +37,16 @@ export function joined(entries: readonly AuditEntry[], zone: string): readonly F
 
 function describeOutcome(outcome: AuditEntry | undefined): string {
   if (!outcome) return 'not ended yet';
-  return [text(outcome.body['state']), text(outcome.body['note'])].filter(Boolean).join(': ');
+  return [stringOrEmpty(outcome.body['state']), stringOrEmpty(outcome.body['note'])].filter(Boolean).join(': ');
 }
 
 /** Lists every Proxmox task that the records name, so that people can find it in the task viewer. */
-export function upidsOf(entries: readonly AuditEntry[]): readonly string[] {
-  return [...new Set(entries.flatMap(({ body }) => [text(body['upid']), ...stringsIn(body['upids'])]).filter(Boolean))];
+export function auditedUpids(entries: readonly AuditEntry[]): readonly string[] {
+  return [
+    ...new Set(
+      entries.flatMap(({ body }) => [stringOrEmpty(body['upid']), ...stringsIn(body['upids'])]).filter(Boolean),
+    ),
+  ];
 }
 
 const KIND_WORDS: Readonly<Record<string, string>> = {
@@ -62,4 +66,4 @@ const KIND_WORDS: Readonly<Record<string, string>> = {
 };
 
 /** A kind that has no words here is shown as it is stored. */
-export const kindText = ({ kind }: Pick<AuditEntry, 'kind'>): string => KIND_WORDS[kind] ?? kind;
+export const describeAuditKind = ({ kind }: Pick<AuditEntry, 'kind'>): string => KIND_WORDS[kind] ?? kind;

@@ -1,8 +1,8 @@
 import type { AuditEntry, RequestState } from '../../../src/core/request.ts';
-import { stateText } from '../../parts/requests.ts';
-import { kindText, text, within } from './entries.ts';
+import { requestStateText } from '../../parts/requests.ts';
+import { describeAuditKind, fieldOf, stringOrEmpty } from './entries.ts';
 
-export interface Summary {
+export interface AuditSummary {
   /** What was asked for, as its plan calls it or as it was typed. */
   readonly what: string;
   readonly result: string;
@@ -16,13 +16,13 @@ export interface Summary {
  * Says in one row what became of a request, a read or a refusal. `found` is the record that the search found, and
  * `entries` are all records with its id.
  */
-export function summaryOf(found: AuditEntry, entries: readonly AuditEntry[]): Summary {
+export function summarizeAudit(found: AuditEntry, entries: readonly AuditEntry[]): AuditSummary {
   const lastOfKind = (kind: string) => entries.findLast((entry) => entry.kind === kind);
   const request = entries.find(({ kind }) => kind === 'request');
   const first = request ?? found;
-  const title = text(within(lastOfKind('plan')?.body['plan'], 'title'));
+  const title = stringOrEmpty(fieldOf(lastOfKind('plan')?.body['plan'], 'title'));
   return {
-    what: title || typedCommand(first) || kindText(found),
+    what: title || typedCommand(first) || describeAuditKind(found),
     result: request ? requestResult(lastOfKind('outcome')) : resultWithoutRequest(found),
     who: first.who,
     approval: describeVotes(entries),
@@ -32,24 +32,29 @@ export function summaryOf(found: AuditEntry, entries: readonly AuditEntry[]): Su
 
 function typedCommand({ body }: AuditEntry): string {
   const options = Object.entries((body['options'] ?? {}) as Readonly<Record<string, unknown>>);
-  const command = [text(body['command']), ...options.map(([name, value]) => `${name}:${String(value)}`)];
+  const command = [stringOrEmpty(body['command']), ...options.map(([name, value]) => `${name}:${String(value)}`)];
   return (
-    command.filter(Boolean).join(' ') || text(within(body['typed'], 'text')) || text(within(body['typed'], 'command'))
+    command.filter(Boolean).join(' ') ||
+    stringOrEmpty(fieldOf(body['typed'], 'text')) ||
+    stringOrEmpty(fieldOf(body['typed'], 'command'))
   );
 }
 
 function requestResult(outcome: AuditEntry | undefined): string {
   if (!outcome) return 'not ended yet';
-  const state = text(outcome.body['state']) as RequestState;
-  return [stateText(state) ?? state, text(outcome.body['note'])].filter(Boolean).join(': ');
+  const state = stringOrEmpty(outcome.body['state']) as RequestState;
+  return [requestStateText(state) ?? state, stringOrEmpty(outcome.body['note'])].filter(Boolean).join(': ');
 }
 
 /** This is the result of a command that never became a request. */
 function resultWithoutRequest(entry: AuditEntry): string {
   if (entry.kind === 'read') return 'shown';
   const { body } = entry;
-  const why = text(within(body['failure'], 'why')) || text(body['why']) || text(within(body['verdict'], 'why'));
-  return [kindText(entry), why].filter(Boolean).join(': ');
+  const why =
+    stringOrEmpty(fieldOf(body['failure'], 'why')) ||
+    stringOrEmpty(body['why']) ||
+    stringOrEmpty(fieldOf(body['verdict'], 'why'));
+  return [describeAuditKind(entry), why].filter(Boolean).join(': ');
 }
 
 const VOTE_WORDS: Readonly<Record<string, string>> = {
@@ -61,7 +66,7 @@ const VOTE_WORDS: Readonly<Record<string, string>> = {
 function describeVotes(entries: readonly AuditEntry[]): string {
   const votes = Map.groupBy(
     entries.filter(({ kind }) => kind === 'vote'),
-    ({ body }) => text(body['vote']),
+    ({ body }) => stringOrEmpty(body['vote']),
   );
   const parts: string[] = [];
   for (const [vote, says] of Object.entries(VOTE_WORDS)) {

@@ -2,15 +2,15 @@ import type { Backup, BackupJob, ClusterReader, Storage } from '../../../src/cor
 import type { ReadContext } from '../../../src/core/command.ts';
 import { allInSlices } from '../../../src/core/slices.ts';
 import { type Attempt, attempt } from '../../parts/attempt.ts';
-import { jobsIfSeen, takesBackups } from '../../parts/backups.ts';
-import { lacksRight } from './rights.ts';
+import { backupJobsIfPermitted, takesBackups } from '../../parts/backups.ts';
+import { tokenCannotSeeBackups } from './rights.ts';
 
 /** This file reads all backups and backup jobs of a cluster, as far as the bot may see them. */
 
-export const LACKING =
+export const CANNOT_READ_BACKUPS =
   'The bot may not read backups: its token lacks VM.Backup or Datastore.AllocateSpace. Next: an admin runs bascule setup pve';
 
-export interface Look {
+export interface BackupInventory {
   readonly backups: readonly Backup[];
   /** They are undefined where the bot may not see them. */
   readonly jobs: readonly BackupJob[] | undefined;
@@ -19,7 +19,7 @@ export interface Look {
   /** Storages that could not be read, with the reason. */
   readonly unread: readonly string[];
   /** Proxmox shows no backup to the bot's token, whether there is one or not. */
-  readonly blind: boolean;
+  readonly tokenCannotSee: boolean;
 }
 
 interface StorageOnNode {
@@ -27,9 +27,12 @@ interface StorageOnNode {
   readonly storage: Storage;
 }
 
-export async function lookAt({ reader }: Pick<ReadContext, 'reader'>): Promise<Look> {
+export async function readBackupInventory({ reader }: Pick<ReadContext, 'reader'>): Promise<BackupInventory> {
   const unread: string[] = [];
-  const [places, jobs] = await Promise.all([findBackupStorages(reader, unread), jobsIfSeen(() => reader.backupJobs())]);
+  const [places, jobs] = await Promise.all([
+    findBackupStorages(reader, unread),
+    backupJobsIfPermitted(() => reader.backupJobs()),
+  ]);
   const lists = await Promise.all(
     [...places].map(async ([name, { node, storage }]) => {
       let list: Attempt<readonly Backup[]> = { failed: 'it does not answer' };
@@ -40,7 +43,13 @@ export async function lookAt({ reader }: Pick<ReadContext, 'reader'>): Promise<L
     }),
   );
   const backups = lists.flat();
-  return { backups, jobs, places, unread, blind: backups.length === 0 && (await lacksRight(reader)) };
+  return {
+    backups,
+    jobs,
+    places,
+    unread,
+    tokenCannotSee: backups.length === 0 && (await tokenCannotSeeBackups(reader)),
+  };
 }
 
 /** A shared storage is asked once, through a node where it is active. */

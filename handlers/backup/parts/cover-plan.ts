@@ -2,14 +2,14 @@ import type { Fact } from '../../../src/core/card.ts';
 import type { BackupJob, Guest } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { isNodeCall, type PlannedStep, type Risk, type Target } from '../../../src/core/plan.ts';
-import { covers } from '../../../src/core/pve/backup-jobs.ts';
-import { scheduleText } from '../../../src/core/pve/calendar-event.ts';
+import { isNodeCall, type PlannedStep, type PlanRisk, type PlanTarget } from '../../../src/core/plan.ts';
+import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
+import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { keepText } from '../../../src/core/pve/retention.ts';
-import { count } from '../../../src/core/text/format.ts';
+import { describeBackupRetention } from '../../../src/core/pve/retention.ts';
+import { countOf } from '../../../src/core/text/format.ts';
 import { guestTarget } from '../../parts/cards.ts';
-import { findBackupJob, joinStep, type ThroughIntent } from './job-changes.ts';
+import { findBackupJob, joinBackupJobStep, type ThroughNodeIntent } from './job-changes.ts';
 import { joinPoolStep } from './pool.ts';
 
 export interface WantedCover {
@@ -18,9 +18,9 @@ export interface WantedCover {
 }
 
 /** What a plan must remember for the next one to choose the same job and node. */
-export type JobChoice = ThroughIntent & { readonly job?: string | null };
+export type BackupJobChoice = ThroughNodeIntent & { readonly job?: string | null };
 
-export type CoverIntent = ThroughIntent & {
+export type CoverIntent = ThroughNodeIntent & {
   readonly job: string;
   /** Each is written as `110 metabase`. */
   readonly guests: readonly string[];
@@ -30,7 +30,10 @@ export type CoverIntent = ThroughIntent & {
 };
 
 /** Plans that guests join one backup job. */
-export async function coverPlan(wanted: WantedCover, context: PlanContext<JobChoice>): Promise<PlanBody<CoverIntent>> {
+export async function planBackupCover(
+  wanted: WantedCover,
+  context: PlanContext<BackupJobChoice>,
+): Promise<PlanBody<CoverIntent>> {
   const { reader, everything } = context;
   const what = wanted.vmid ? `${wanted.vmid.join(', ')}: no backup job was changed` : 'No backup job was changed';
   const jobs = await everything.backupJobs();
@@ -41,8 +44,8 @@ export async function coverPlan(wanted: WantedCover, context: PlanContext<JobCho
   const joining = guestsToAdd(asked, job, what);
   const step = await addToJobStep(job, joining, context, what);
   const only = joining.length === 1 ? joining[0] : undefined;
-  let target: Target = { kind: 'cluster', id: reader.name, name: reader.name };
-  let who = count(joining.length, 'guest');
+  let target: PlanTarget = { kind: 'cluster', id: reader.name, name: reader.name };
+  let who = countOf(joining.length, 'guest');
   let forSome: string | undefined;
   if (only) {
     target = guestTarget(only);
@@ -57,9 +60,9 @@ export async function coverPlan(wanted: WantedCover, context: PlanContext<JobCho
     intent: {
       job: job.id,
       guests: joining.map(({ vmid, name }) => `${vmid} ${name}`),
-      schedule: scheduleText(job.schedule),
+      schedule: describeSchedule(job.schedule),
       storage: job.storage ?? 'local',
-      keep: job.keep ? keepText(job.keep) : 'as the storage says',
+      keep: job.keep ? describeBackupRetention(job.keep) : 'as the storage says',
       through: isNodeCall(step.call) ? step.call.node : null,
     },
     guards: [{ code: `backup-job:${job.id}`, says: `backup job ${job.id} is enabled` }],
@@ -76,11 +79,11 @@ export async function coverPlan(wanted: WantedCover, context: PlanContext<JobCho
 async function findWantedGuests(
   wanted: WantedCover,
   jobs: readonly BackupJob[],
-  { reader }: PlanContext<JobChoice>,
+  { reader }: PlanContext<BackupJobChoice>,
 ): Promise<readonly Guest[]> {
   if (wanted.vmid) return Promise.all(wanted.vmid.map((vmid) => reader.findGuest(vmid)));
   const guests = await reader.guests();
-  return guests.filter((guest) => !jobs.some((job) => job.enabled && covers(job, guest)));
+  return guests.filter((guest) => !jobs.some((job) => job.enabled && backupJobIncludes(job, guest)));
 }
 
 function describeChoice(job: BackupJob, jobs: readonly BackupJob[], joining: readonly Guest[]): readonly Fact[] {
@@ -92,11 +95,11 @@ function describeChoice(job: BackupJob, jobs: readonly BackupJob[], joining: rea
 }
 
 /** Any guest can join such a job, wherever it runs and whichever pool it is in. */
-export const isOpenToAll = ({ enabled, node, pool }: BackupJob): boolean => enabled && !node && !pool;
+export const canTakeAnyGuest = ({ enabled, node, pool }: BackupJob): boolean => enabled && !node && !pool;
 
 /** The default is the job of the approved plan, or else the one with most guests, which people mean by “the backup”. */
-function defaultJob(jobs: readonly BackupJob[], { previous }: PlanContext<JobChoice>, what: string): BackupJob {
-  const enabled = jobs.filter(isOpenToAll);
+function defaultJob(jobs: readonly BackupJob[], { previous }: PlanContext<BackupJobChoice>, what: string): BackupJob {
+  const enabled = jobs.filter(canTakeAnyGuest);
   const size = (job: BackupJob) => (job.all ? Number.POSITIVE_INFINITY : job.vmids.length);
   const [largest] = enabled.toSorted((a, b) => size(b) - size(a) || a.id.localeCompare(b.id, 'en'));
   const approved = enabled.find(({ id }) => id === previous?.intent.job);
@@ -123,7 +126,7 @@ function guestsToAdd(asked: readonly Guest[], job: BackupJob, what: string): rea
     fail('conflict', { what, why, next: 'choose another job: {root}backup jobs' });
   }
   const distinct = [...new Map(asked.map((guest) => [guest.vmid, guest])).values()];
-  const joining = distinct.filter((guest) => !covers(job, guest)).toSorted((a, b) => a.vmid - b.vmid);
+  const joining = distinct.filter((guest) => !backupJobIncludes(job, guest)).toSorted((a, b) => a.vmid - b.vmid);
   if (joining.length === 0)
     fail('conflict', { what, why: `Backup job ${job.id} takes them already`, next: 'nothing to do' });
   return joining;
@@ -132,15 +135,15 @@ function guestsToAdd(asked: readonly Guest[], job: BackupJob, what: string): rea
 function addToJobStep(
   job: BackupJob,
   joining: readonly Guest[],
-  context: PlanContext<JobChoice>,
+  context: PlanContext<BackupJobChoice>,
   what: string,
 ): Promise<PlannedStep> {
   if (job.pool !== undefined) return joinPoolStep(job, job.pool, joining, context, what);
   const vmids = joining.map(({ vmid }) => vmid);
-  return joinStep(job, vmids, context, what);
+  return joinBackupJobStep(job, vmids, context, what);
 }
 
-function joiningRisks(job: BackupJob, joining: readonly Guest[]): readonly Risk[] {
+function joiningRisks(job: BackupJob, joining: readonly Guest[]): readonly PlanRisk[] {
   if (job.pool !== undefined)
     return [
       { code: 'joins-pool', says: `They join pool ${job.pool}: whoever has rights on it then has them here too.` },

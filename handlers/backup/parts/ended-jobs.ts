@@ -1,25 +1,29 @@
 import type { BackupJob, Guest, Storage } from '../../../src/core/cluster.ts';
-import { covers } from '../../../src/core/pve/backup-jobs.ts';
-import { storageOf } from './stores.ts';
+import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
+import { backupJobStorage } from './stores.ts';
 
 /** The key is the node. A node that did not answer is missing. */
-export type Storages = ReadonlyMap<string, readonly Storage[]>;
+export type StoragesByNode = ReadonlyMap<string, readonly Storage[]>;
 
 /**
  * Says what a move to `node` does to the backups of a guest. `working` are the jobs that back it up there. `ended` are
  * those that back it up now, and whose storage would get no backup of it any more.
  */
-export function endedJobs(
+export function jobsEndedByMove(
   guest: Guest,
   node: string,
   jobs: readonly BackupJob[],
-  storages: Storages,
+  storages: StoragesByNode,
 ): { readonly ended: readonly BackupJob[]; readonly working: readonly BackupJob[] } {
   const hasStorage = (job: BackupJob, nodeName: string) =>
-    storages.get(nodeName)?.some(({ id, active }) => id === storageOf(job) && active) ?? true;
+    storages.get(nodeName)?.some(({ id, active }) => id === backupJobStorage(job) && active) ?? true;
   const workingOn = (nodeName: string) =>
-    jobs.filter((job) => job.enabled && covers(job, { ...guest, node: nodeName }) && hasStorage(job, nodeName));
+    jobs.filter(
+      (job) => job.enabled && backupJobIncludes(job, { ...guest, node: nodeName }) && hasStorage(job, nodeName),
+    );
   const working = workingOn(node);
-  const ended = workingOn(guest.node).filter((job) => !working.some((other) => storageOf(other) === storageOf(job)));
+  const ended = workingOn(guest.node).filter(
+    (job) => !working.some((other) => backupJobStorage(other) === backupJobStorage(job)),
+  );
   return { ended, working };
 }

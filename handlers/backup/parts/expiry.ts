@@ -1,24 +1,30 @@
 import type { Backup } from '../../../src/core/cluster.ts';
-import { runsWithin } from '../../../src/core/pve/calendar-event.ts';
-import { type Keep, keepParameter, type Periods, periodsIn, pruned } from '../../../src/core/pve/retention.ts';
+import { scheduledRunsWithin } from '../../../src/core/pve/calendar-event.ts';
+import {
+  type BackupRetention,
+  backupsToPrune,
+  type RetentionPeriods,
+  retentionParameter,
+  retentionPeriodsIn,
+} from '../../../src/core/pve/retention.ts';
 import { DAY } from '../../../src/core/time-units.ts';
 
 /** This is what matters of a job here: each run adds a backup, and then prunes by this rule. */
-export interface Pruner {
+export interface PruningJob {
   readonly schedule: string;
-  readonly keep: Keep;
+  readonly keep: BackupRetention;
 }
 
 const DAYS_AHEAD = 400;
 /** The backup is deleted some day, but not within the days that are simulated. */
-export const FAR_OFF = Number.MAX_SAFE_INTEGER;
+export const EXPIRES_LATER = Number.MAX_SAFE_INTEGER;
 const NEVER = Number.POSITIVE_INFINITY;
 
 /** This class simulates the coming runs of backup jobs, to say when each existing backup is deleted. */
-export class Expiry {
+export class BackupExpiry {
   readonly #now: number;
   readonly #zone: string;
-  readonly #periods: Periods;
+  readonly #periods: RetentionPeriods;
   readonly #runs = new Map<string, readonly number[]>();
   /** Most guests of a job have their backups on the same days, so one simulation serves thousands. */
   readonly #simulated = new Map<string, readonly number[]>();
@@ -26,20 +32,20 @@ export class Expiry {
   constructor(now: number, zone: string) {
     this.#now = now;
     this.#zone = zone;
-    this.#periods = periodsIn(zone);
+    this.#periods = retentionPeriodsIn(zone);
   }
 
   /** The result is in epoch seconds. */
   nextRun(schedule: string): number {
-    return this.#runsOf(schedule)[0] ?? FAR_OFF;
+    return this.#runsOf(schedule)[0] ?? EXPIRES_LATER;
   }
 
   /** Says when each backup is deleted, in epoch seconds. They are the unprotected ones of one guest on one storage, oldest first. */
-  of(backups: readonly Backup[], pruners: readonly Pruner[]): readonly number[] {
+  deletionTimes(backups: readonly Backup[], pruners: readonly PruningJob[]): readonly number[] {
     if (pruners.every(({ keep }) => keep === 'all')) return backups.map(() => NEVER);
     const finestPeriod = pruners.some(({ keep }) => keep !== 'all' && keep.hourly) ? 'hourly' : 'daily';
     const key = [
-      ...pruners.map(({ schedule, keep }) => `${schedule} ${keepParameter(keep)}`),
+      ...pruners.map(({ schedule, keep }) => `${schedule} ${retentionParameter(keep)}`),
       ...backups.map(({ at }) => this.#periods(at, finestPeriod)),
     ].join('|');
     const times = this.#simulated.get(key) ?? this.#simulate(backups, pruners);
@@ -48,11 +54,11 @@ export class Expiry {
   }
 
   /** Says whether these jobs would still have all the backups, had each been their own of that day. The oldest comes first. */
-  wouldKeep(backups: readonly Backup[], pruners: readonly Pruner[]): boolean {
+  wouldKeep(backups: readonly Backup[], pruners: readonly PruningJob[]): boolean {
     const since = backups[0]?.at ?? this.#now;
     const days = Math.ceil((this.#now - since) / DAY);
     if (days > DAYS_AHEAD) return false;
-    const runs = pruners.flatMap(({ schedule }) => runsWithin(schedule, since - DAY, days + 1, this.#zone));
+    const runs = pruners.flatMap(({ schedule }) => scheduledRunsWithin(schedule, since - DAY, days + 1, this.#zone));
     const pastRuns = new Set(runs.filter((at) => at <= this.#now).map((at) => ({ at, protected: false })));
     for (const { at } of backups) {
       const sameDay = [...pastRuns].filter((run) => this.#periods(run.at, 'daily') === this.#periods(at, 'daily'));
@@ -60,27 +66,27 @@ export class Expiry {
       if (nearest) pastRuns.delete(nearest);
     }
     return pruners.every(({ keep }) =>
-      pruned([...pastRuns, ...backups], keep, this.#periods).every((deleted) => pastRuns.has(deleted)),
+      backupsToPrune([...pastRuns, ...backups], keep, this.#periods).every((deleted) => pastRuns.has(deleted)),
     );
   }
 
-  #simulate(backups: readonly Backup[], pruners: readonly Pruner[]): readonly number[] {
+  #simulate(backups: readonly Backup[], pruners: readonly PruningJob[]): readonly number[] {
     const runs = pruners.flatMap(({ schedule, keep }) => this.#runsOf(schedule).map((at) => ({ at, keep })));
     const stored = new Set<Pick<Backup, 'at' | 'protected'>>(backups);
     const deletedAt = new Map<object, number>();
     for (const { at, keep } of runs.sort((a, b) => a.at - b.at)) {
       stored.add({ at, protected: false });
-      for (const deleted of pruned([...stored], keep, this.#periods)) {
+      for (const deleted of backupsToPrune([...stored], keep, this.#periods)) {
         stored.delete(deleted);
         deletedAt.set(deleted, at);
       }
       if (backups.every((backup) => deletedAt.has(backup))) break;
     }
-    return backups.map((backup) => deletedAt.get(backup) ?? FAR_OFF);
+    return backups.map((backup) => deletedAt.get(backup) ?? EXPIRES_LATER);
   }
 
   #runsOf(schedule: string): readonly number[] {
-    const runs = this.#runs.get(schedule) ?? runsWithin(schedule, this.#now, DAYS_AHEAD, this.#zone);
+    const runs = this.#runs.get(schedule) ?? scheduledRunsWithin(schedule, this.#now, DAYS_AHEAD, this.#zone);
     this.#runs.set(schedule, runs);
     return runs;
   }

@@ -1,10 +1,10 @@
 import type { BackupJob } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
-import type { Call, JobMembers, NodeCall, PlannedStep, Probe, UndoCall } from '../../../src/core/plan.ts';
+import type { ApiCall, BackupJobMembers, NodeCall, PlannedStep, Probe, UndoCall } from '../../../src/core/plan.ts';
 import { apiPath } from '../../../src/core/pve/api-path.ts';
-import { changedList } from '../../../src/core/pve/backup-jobs.ts';
-import { holds } from '../../parts/token-rights.ts';
+import { backupJobMemberParams } from '../../../src/core/pve/backup-jobs.ts';
+import { tokenHasPrivilege } from '../../parts/token-rights.ts';
 
 /**
  * These functions change a backup job. Proxmox asks for Sys.Modify on everything, so a node does it where the token has
@@ -20,22 +20,23 @@ export function findBackupJob(jobs: readonly BackupJob[], wanted: string, what: 
   return fail('not-found', { what, why: `There is no backup job ${wanted}`, next });
 }
 
-export const jobPath = ({ id }: Pick<BackupJob, 'id'>): string => apiPath('cluster', 'backup', id);
+export const backupJobPath = ({ id }: Pick<BackupJob, 'id'>): string => apiPath('cluster', 'backup', id);
 
 /** `through` is the node that changes the job. It is null where the bot's token does that. */
-export type ThroughIntent = { readonly through?: string | null };
+export type ThroughNodeIntent = { readonly through?: string | null };
 
 /** Says whether the bot's token may change this job without a node. */
-export const mayChange = async (context: Pick<PlanContext, 'everything'>, { storage = 'local' }: BackupJob) =>
-  (await holds(context, 'Sys.Modify', '/')) && (await holds(context, 'Datastore.Allocate', `/storage/${storage}`));
+export const tokenMayChangeJob = async (context: Pick<PlanContext, 'everything'>, { storage = 'local' }: BackupJob) =>
+  (await tokenHasPrivilege(context, 'Sys.Modify', '/')) &&
+  (await tokenHasPrivilege(context, 'Datastore.Allocate', `/storage/${storage}`));
 
 /**
  * Finds a node that accepts the call in a dry run; that of the approved plan is tried first. If none does, the refusal
  * says what to type by hand.
  */
-export async function nodeFor(
+export async function findNodeForCall(
   call: Pick<NodeCall, 'verb' | 'args'>,
-  { everything, nodes, previous, reader }: PlanContext<ThroughIntent>,
+  { everything, nodes, previous, reader }: PlanContext<ThroughNodeIntent>,
   what: string,
   byHand: string,
 ): Promise<NodeCall> {
@@ -69,12 +70,12 @@ export async function nodeFor(
 const READ_BACK_SECONDS = 30;
 
 /** The step adds guests to a job's list, or takes them off the exclusions of a job for all guests. */
-export async function joinStep(
+export async function joinBackupJobStep(
   job: BackupJob,
   vmids: readonly number[],
-  context: PlanContext<ThroughIntent>,
+  context: PlanContext<ThroughNodeIntent>,
   what: string,
-): Promise<PlannedStep<Call | NodeCall>> {
+): Promise<PlannedStep<ApiCall | NodeCall>> {
   const byHand = manualJoinCommand(job, vmids);
   const effect = await membersCall(job, vmids, context, what, byHand);
   const probe = (want: boolean): Probe => ({ kind: 'backup-job-takes', job: job.id, vmids, want });
@@ -101,19 +102,19 @@ export async function joinStep(
 async function membersCall(
   job: BackupJob,
   vmids: readonly number[],
-  context: PlanContext<ThroughIntent>,
+  context: PlanContext<ThroughNodeIntent>,
   what: string,
   byHand: string,
-): Promise<(change: JobMembers['change']) => Call | NodeCall> {
-  if (await mayChange(context, job))
-    return (change) => ({ method: 'PUT', path: jobPath(job), params: {}, members: { change, vmids } });
+): Promise<(change: BackupJobMembers['change']) => ApiCall | NodeCall> {
+  if (await tokenMayChangeJob(context, job))
+    return (change) => ({ method: 'PUT', path: backupJobPath(job), params: {}, members: { change, vmids } });
   const args = { job: job.id, vmids, join: true };
-  const call = await nodeFor({ verb: 'backup.cover', args }, context, what, byHand);
+  const call = await findNodeForCall({ verb: 'backup.cover', args }, context, what, byHand);
   return (change) => ({ ...call, args: { ...args, join: change === 'join' } });
 }
 
 function manualJoinCommand(job: BackupJob, vmids: readonly number[]): string {
-  const [changed] = Object.entries(changedList(job, { change: 'join', vmids }) ?? {});
+  const [changed] = Object.entries(backupJobMemberParams(job, { change: 'join', vmids }) ?? {});
   const [name, value] = changed ?? ['vmid', vmids.join(',')];
-  return `pvesh set ${jobPath(job)} --${name} ${value}`;
+  return `pvesh set ${backupJobPath(job)} --${name} ${value}`;
 }

@@ -1,14 +1,14 @@
 import type { Backup, BackupJob, ClusterReader, Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, type Failure } from '../../../src/core/failure.ts';
-import { covers, longestGap } from '../../../src/core/pve/backup-jobs.ts';
-import { type Keep, keepParameter } from '../../../src/core/pve/retention.ts';
+import { backupJobIncludes, longestGapBetweenRuns } from '../../../src/core/pve/backup-jobs.ts';
+import { type BackupRetention, retentionParameter } from '../../../src/core/pve/retention.ts';
 import { allInSlices } from '../../../src/core/slices.ts';
 import { toSeconds } from '../../../src/core/time-units.ts';
 import { answerOf, attempt } from '../../parts/attempt.ts';
-import { isGood } from '../../parts/backups.ts';
-import { Expiry, type Pruner } from './expiry.ts';
-import { Stores, storageOf } from './stores.ts';
+import { isUsableBackup } from '../../parts/backups.ts';
+import { BackupExpiry, type PruningJob } from './expiry.ts';
+import { BackupStorages, backupJobStorage } from './stores.ts';
 
 /** These are the enabled jobs that take a guest before a change, and after it. An unchanged job is the same object in both. */
 export interface JobsOfGuest {
@@ -20,7 +20,7 @@ export interface JobsOfGuest {
   readonly after: readonly BackupJob[];
 }
 
-export interface Rule extends Pruner {
+export interface PruneRule extends PruningJob {
   readonly job: string;
 }
 
@@ -29,9 +29,9 @@ export interface Pruning {
   readonly guest: Guest;
   readonly storage: string;
   /** The rules of the jobs that are new to the guest. */
-  readonly rules: readonly Rule[];
+  readonly rules: readonly PruneRule[];
   /** Other jobs that prune the same backups. */
-  readonly others: readonly Rule[];
+  readonly others: readonly PruneRule[];
   /** All its backups there, also those that stay. */
   readonly all: readonly Backup[];
   /** The next run deletes these. Here and below, the oldest comes first. */
@@ -53,14 +53,16 @@ export interface UnknownPruning {
 type Context = Pick<PlanContext, 'everything' | 'clock' | 'zone'>;
 
 /** Works out which existing backups are deleted because the jobs of these guests change. */
-export async function lostBackups(
+export async function predictLostBackups(
   guests: readonly JobsOfGuest[],
   { everything, clock, zone }: Context,
 ): Promise<{ readonly known: readonly Pruning[]; readonly unknown: readonly UnknownPruning[] }> {
-  const places = guests.flatMap((jobs) => [...new Set(newJobs(jobs).map(storageOf))].map((id) => [jobs, id] as const));
+  const places = guests.flatMap((jobs) =>
+    [...new Set(newJobs(jobs).map(backupJobStorage))].map((id) => [jobs, id] as const),
+  );
   if (places.length === 0) return { known: [], unknown: [] };
-  const stores = await Stores.open(everything);
-  const expiry = new Expiry(toSeconds(clock.now()), zone);
+  const stores = await BackupStorages.open(everything);
+  const expiry = new BackupExpiry(toSeconds(clock.now()), zone);
   const all = await allInSlices(places, async ([jobs, storage]): Promise<Pruning | UnknownPruning> => {
     try {
       return await pruningOn(storage, jobs, stores, expiry);
@@ -74,12 +76,17 @@ export async function lostBackups(
 
 const newJobs = ({ before, after }: JobsOfGuest): readonly BackupJob[] => after.filter((job) => !before.includes(job));
 
-async function pruningOn(storage: string, jobs: JobsOfGuest, stores: Stores, expiry: Expiry): Promise<Pruning> {
+async function pruningOn(
+  storage: string,
+  jobs: JobsOfGuest,
+  stores: BackupStorages,
+  expiry: BackupExpiry,
+): Promise<Pruning> {
   const { guest, from } = jobs;
-  const rulesOf = (someJobs: readonly BackupJob[]): Promise<readonly Rule[]> =>
+  const rulesOf = (someJobs: readonly BackupJob[]): Promise<readonly PruneRule[]> =>
     Promise.all(
       someJobs
-        .filter((job) => storageOf(job) === storage)
+        .filter((job) => backupJobStorage(job) === storage)
         .map(async (job) => ({ job: job.id, schedule: job.schedule, keep: await stores.ruleOf(job, guest.node) })),
     );
   const staying = jobs.after.filter((job) => jobs.before.includes(job));
@@ -109,8 +116,8 @@ async function pruningOn(storage: string, jobs: JobsOfGuest, stores: Stores, exp
   const atStake = own.filter((backup) => !backup.protected);
   const [oldest] = atStake;
   if (!oldest) return harmless;
-  const expiryBefore = expiry.of(atStake, before);
-  const expiryAfter = expiry.of(atStake, after);
+  const expiryBefore = expiry.deletionTimes(atStake, before);
+  const expiryAfter = expiry.deletionTimes(atStake, after);
   const nextRun = Math.min(...rules.map(({ schedule }) => expiry.nextRun(schedule)));
   const threshold = smallestRealLoss(rules, before);
   // Both lists of times have one entry for each backup at stake.
@@ -123,44 +130,44 @@ async function pruningOn(storage: string, jobs: JobsOfGuest, stores: Stores, exp
   return {
     ...harmless,
     all: own,
-    onlyRotates: areYoung && (await stores.isOf(oldest, guest)),
+    onlyRotates: areYoung && (await stores.belongsTo(oldest, guest)),
     first,
     later: lost.filter((backup) => !atOnce.has(backup)),
-    leavesOnlyDamaged: first.some(isGood) && left.length > 0 && !left.some(isGood),
+    leavesOnlyDamaged: first.some(isUsableBackup) && left.length > 0 && !left.some(isUsableBackup),
   };
 }
 
-export const lostOf = ({ first, later }: Pruning): readonly Backup[] => [...first, ...later];
+export const backupsLostBy = ({ first, later }: Pruning): readonly Backup[] => [...first, ...later];
 
 /** Returns the jobs of a guest that moves to this node and does not change otherwise. */
-export function jobsOn(node: string, guest: Guest, jobs: readonly BackupJob[]): JobsOfGuest {
+export function jobsAfterMove(node: string, guest: Guest, jobs: readonly BackupJob[]): JobsOfGuest {
   const moved = { ...guest, node };
-  const jobsTaking = (item: Guest) => jobs.filter((job) => job.enabled && covers(job, item));
+  const jobsTaking = (item: Guest) => jobs.filter((job) => job.enabled && backupJobIncludes(job, item));
   return { guest: moved, from: guest.node, before: jobsTaking(guest), after: jobsTaking(moved) };
 }
 
-const prunes = ({ keep }: Rule): boolean => keep !== 'all';
+const prunes = ({ keep }: PruneRule): boolean => keep !== 'all';
 
 /** Many clusters have the same job once for each node, and a guest that moves loses nothing by that. */
-const pruningSignature = (rules: readonly Rule[]): string =>
+const pruningSignature = (rules: readonly PruneRule[]): string =>
   rules
-    .map(({ keep, schedule }) => `${keepParameter(keep)} ${schedule.replace(/\b\d\d?:\d\d$/, '')}`)
+    .map(({ keep, schedule }) => `${retentionParameter(keep)} ${schedule.replace(/\b\d\d?:\d\d$/, '')}`)
     .sort()
     .join('|');
 
-const isSameJob = (rules: readonly Rule[], before: readonly Rule[]): boolean =>
+const isSameJob = (rules: readonly PruneRule[], before: readonly PruneRule[]): boolean =>
   rules.every(({ job }) => before.some((old) => old.job === job));
 
 /** The result is in seconds. Another job runs at another hour or on another day, and that alone loses nothing. */
-function smallestRealLoss(rules: readonly Rule[], before: readonly Rule[]): number {
+function smallestRealLoss(rules: readonly PruneRule[], before: readonly PruneRule[]): number {
   if (isSameJob(rules, before)) return 1;
-  return Math.min(...rules.map(({ schedule }) => longestGap(schedule)));
+  return Math.min(...rules.map(({ schedule }) => longestGapBetweenRuns(schedule)));
 }
 
 /** Returns the jobs of every guest of a job whose rule changes, templates included. A disabled job counts as if it ran again. */
-export async function withNewRule(
+export async function guestJobsWithRetention(
   job: BackupJob,
-  keep: Keep,
+  keep: BackupRetention,
   { everything }: Context,
 ): Promise<readonly JobsOfGuest[]> {
   const [jobs, guests, templates] = await Promise.all([
@@ -169,10 +176,10 @@ export async function withNewRule(
     everything.guestTemplates(),
   ]);
   const listed = [...guests, ...templates];
-  const taken = listed.filter((guest) => covers(job, guest));
+  const taken = listed.filter((guest) => backupJobIncludes(job, guest));
   const changed = { ...job, keep };
   return [...taken, ...(await findHiddenGuests(job, taken, listed, everything))].map((guest) => {
-    const others = jobs.filter((other) => other.id !== job.id && other.enabled && covers(other, guest));
+    const others = jobs.filter((other) => other.id !== job.id && other.enabled && backupJobIncludes(other, guest));
     return { guest, from: guest.node, before: [job, ...others], after: [changed, ...others] };
   });
 }
@@ -184,12 +191,12 @@ async function findHiddenGuests(
   listed: readonly Guest[],
   everything: ClusterReader,
 ): Promise<readonly Guest[]> {
-  const stores = await Stores.open(everything);
+  const stores = await BackupStorages.open(everything);
   const known = new Set(listed.map(({ vmid }) => vmid));
   const lists = await allInSlices([...new Set(taken.map(({ node }) => node))].sort(), async (node) => {
-    const groups = [...(answerOf(await attempt(() => stores.backups(storageOf(job), node))) ?? [])];
+    const groups = [...(answerOf(await attempt(() => stores.backups(backupJobStorage(job), node))) ?? [])];
     return groups
-      .filter(([vmid]) => !known.has(vmid) && covers(job, { vmid }))
+      .filter(([vmid]) => !known.has(vmid) && backupJobIncludes(job, { vmid }))
       .map(([, own]) => hiddenOwnerOf(own, node));
   });
   const owners = new Map(lists.flat().map((guest) => [guest.vmid, guest]));

@@ -1,8 +1,8 @@
 import type { Backup, BackupJob, Storage } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
-import type { Guard } from '../../../src/core/plan.ts';
-import { count, percent, size } from '../../../src/core/text/format.ts';
+import type { PlanGuard } from '../../../src/core/plan.ts';
+import { countOf, formatBytes, formatPercent } from '../../../src/core/text/format.ts';
 import { answerOf, attempt } from '../../parts/attempt.ts';
 import { takesBackups } from '../../parts/backups.ts';
 
@@ -12,7 +12,7 @@ import { takesBackups } from '../../parts/backups.ts';
 const MAX_FULLNESS = 0.95;
 
 /** Picks the storage that was named, or that of the guest's job (an enabled one first), or the only one there is. */
-export function pickStorage(
+export function pickBackupStorage(
   named: string | undefined,
   jobs: readonly BackupJob[],
   storages: readonly Storage[],
@@ -42,7 +42,7 @@ export function pickStorage(
 }
 
 /** A second backup would wait up to three hours for the lock of the node (vzdump's default, Proxmox VE 9). */
-export async function idle(node: string, { everything }: PlanContext, what: string): Promise<Guard> {
+export async function assertNoBackupRuns(node: string, { everything }: PlanContext, what: string): Promise<PlanGuard> {
   const [running] = await everything.runningBackups(node);
   if (!running) return { code: `no-backup-on:${node}`, says: `no other backup runs on ${node}` };
   const which = running.vmid === undefined ? 'job' : `of ${running.vmid}`;
@@ -54,7 +54,7 @@ export async function idle(node: string, { everything }: PlanContext, what: stri
 }
 
 /** Lists a guest's backups on that storage. A token that may not see them is no reason to refuse a new one. */
-export async function previous(
+export async function listStoredBackups(
   vmid: number,
   node: string,
   chosen: Storage,
@@ -69,7 +69,7 @@ export async function previous(
 }
 
 /** The bot prunes nothing, and then Proxmox refuses one more backup than the storage is to keep (pve-manager 9.2, source). */
-export async function mayAddOne(
+export async function assertBelowBackupLimit(
   stored: readonly Backup[],
   node: string,
   { id }: Storage,
@@ -81,22 +81,27 @@ export async function mayAddOne(
   if (limit === undefined || counted < limit) return;
   fail('conflict', {
     what,
-    why: `${id} keeps at most ${count(limit, 'backup')} of a guest, and has ${counted} of it`,
+    why: `${id} keeps at most ${countOf(limit, 'backup')} of a guest, and has ${counted} of it`,
     next: 'delete one in Proxmox, protect one (it then no longer counts), or choose another storage:',
   });
 }
 
 /** Backup Server keeps equal blocks once, so there the size of the last backup says nothing about the next. */
-export function roomFor(chosen: Storage, last: Backup | undefined, node: string, what: string): readonly Guard[] {
+export function assertRoomForBackup(
+  chosen: Storage,
+  last: Backup | undefined,
+  node: string,
+  what: string,
+): readonly PlanGuard[] {
   const { id, free, total } = chosen;
   if (free === undefined || total === undefined || total === 0) return [];
   const next = 'free space there, or choose another storage';
   if (free < total * (1 - MAX_FULLNESS)) {
-    const why = `Storage ${id} is ${percent(1 - free / total)} full, ${size(free)} are free`;
+    const why = `Storage ${id} is ${formatPercent(1 - free / total)} full, ${formatBytes(free)} are free`;
     return fail('conflict', { what, why, next });
   }
   if (last && chosen.type !== 'pbs' && free < last.size * 1.2) {
-    const why = `Its last backup has ${size(last.size)}, and ${size(free)} are free on ${id}`;
+    const why = `Its last backup has ${formatBytes(last.size)}, and ${formatBytes(free)} are free on ${id}`;
     return fail('conflict', { what, why, next });
   }
   return [{ code: `room:${node}/${id}`, says: `storage ${id} of ${node} answers and has room` }];

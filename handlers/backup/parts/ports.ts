@@ -2,13 +2,13 @@ import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import type { NodeCall, PlannedStep } from '../../../src/core/plan.ts';
 import type { GuestRef } from '../../../src/core/pve/guest-label.ts';
-import { nodeStep } from '../../../src/core/pve/node-operations.ts';
+import { nodeProgramStep } from '../../../src/core/pve/node-operations.ts';
 import { attempt } from '../../parts/attempt.ts';
-import { refusalOf } from '../../parts/restore/on-node.ts';
+import { whyNodeWouldRefuse } from '../../parts/restore/on-node.ts';
 
 /** This file compares a restored copy with its original: a port that is open there must be open in the copy too. */
 
-export interface Ports {
+export interface PortComparison {
   /** The open ports of the original. The list is empty where there is nothing to compare. */
   readonly ports: readonly number[];
   readonly steps: readonly PlannedStep[];
@@ -16,15 +16,15 @@ export interface Ports {
   readonly why?: string;
 }
 
-const NOT_COMPARED: Ports = { ports: [], steps: [] };
+const NOT_COMPARED: PortComparison = { ports: [], steps: [] };
 
 /** Only the newest backup is compared: in an older one a service may not have been there yet. */
-export async function comparePorts(
+export async function planPortComparison(
   guest: Guest,
   copy: GuestRef,
   isNewest: boolean,
   context: PlanContext<{ readonly ports?: readonly number[] }>,
-): Promise<Ports> {
+): Promise<PortComparison> {
   const approved = context.previous?.intent.ports;
   if (!isNewest) return { ...NOT_COMPARED, why: 'it is not the newest backup' };
   let ports = approved;
@@ -38,9 +38,9 @@ export async function comparePorts(
   const { node, vmid } = copy;
   const args = { vmid, wanted: [...ports] };
   const call: NodeCall = { cluster: context.reader.name, node, verb: 'ct.ports', args, seconds: 120 };
-  const why = await refusalOf(call, context);
+  const why = await whyNodeWouldRefuse(call, context);
   if (why !== undefined) return { ...NOT_COMPARED, why: explainFailure(why) };
-  const step = nodeStep(call, { name: 'ports', says: `Comparing the open ports of the copy ${vmid}` });
+  const step = nodeProgramStep(call, { name: 'ports', says: `Comparing the open ports of the copy ${vmid}` });
   return { ports, steps: [{ ...step, goesWith: 'restore' }] };
 }
 

@@ -2,7 +2,7 @@ import type { ClusterReader } from '../../../src/core/cluster.ts';
 import { attempt } from '../../parts/attempt.ts';
 
 /** Proxmox shows backups only to a token that may make them. Rights that cannot be read do not count as lacking. */
-export async function lacksRight(reader: ClusterReader): Promise<boolean> {
+export async function tokenCannotSeeBackups(reader: ClusterReader): Promise<boolean> {
   const rights = await attempt(() => reader.permissions());
   if ('failed' in rights || rights.value.size === 0) return false;
   const rightsByPath = [...rights.value.values()];

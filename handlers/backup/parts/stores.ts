@@ -1,23 +1,23 @@
 import type { Backup, BackupJob, ClusterReader, Guest } from '../../../src/core/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { Keep } from '../../../src/core/pve/retention.ts';
+import type { BackupRetention } from '../../../src/core/pve/retention.ts';
 import { answerOf, attempt } from '../../parts/attempt.ts';
-import { lacksRight } from './rights.ts';
+import { tokenCannotSeeBackups } from './rights.ts';
 
-export const storageOf = ({ storage = 'local' }: BackupJob): string => storage;
+export const backupJobStorage = ({ storage = 'local' }: BackupJob): string => storage;
 
 /** This class reads what backup jobs find on their storages. A shared storage is listed once, however many nodes write to it. */
-export class Stores {
+export class BackupStorages {
   readonly #reader: ClusterReader;
   readonly #online: ReadonlySet<string>;
   readonly #shared: ReadonlySet<string>;
   readonly #lists = new Map<string, Promise<ReadonlyMap<number, readonly Backup[]>>>();
 
-  static async open(reader: ClusterReader): Promise<Stores> {
-    const [nodes, places] = await Promise.all([reader.nodes(), attempt(() => reader.backupPlaces())]);
+  static async open(reader: ClusterReader): Promise<BackupStorages> {
+    const [nodes, places] = await Promise.all([reader.nodes(), attempt(() => reader.backupStorages())]);
     const online = nodes.filter((node) => node.online).map(({ name }) => name);
     const shared = (answerOf(places) ?? []).filter((place) => place.shared).map(({ id }) => id);
-    return new Stores(reader, new Set(online), new Set(shared));
+    return new BackupStorages(reader, new Set(online), new Set(shared));
   }
 
   private constructor(reader: ClusterReader, online: ReadonlySet<string>, shared: ReadonlySet<string>) {
@@ -31,9 +31,9 @@ export class Stores {
   }
 
   /** A job without a rule of its own prunes by that of its storage, or else by vzdump.conf of the node. */
-  async ruleOf(job: BackupJob, node: string): Promise<Keep> {
+  async ruleOf(job: BackupJob, node: string): Promise<BackupRetention> {
     if (job.neverPrunes) return 'all';
-    return job.keep ?? this.#reader.backupRule(this.#onlineNode(node), storageOf(job));
+    return job.keep ?? this.#reader.storageRetention(this.#onlineNode(node), backupJobStorage(job));
   }
 
   /** The key is the vmid. A job counts only what it sees from the guest's node, not what lies on the local storage of another. */
@@ -55,7 +55,7 @@ export class Stores {
   }
 
   /** A destroyed guest may have had the vmid before. Its backups name another network card, or else another name. */
-  async isOf({ volid }: Backup, guest: Guest): Promise<boolean> {
+  async belongsTo({ volid }: Backup, guest: Guest): Promise<boolean> {
     const reader = this.#reader;
     const living = (await reader.guests()).find(({ vmid }) => vmid === guest.vmid);
     if (!living || !this.#online.has(living.node)) return false;
@@ -73,7 +73,7 @@ export class Stores {
     if (!this.#online.has(node))
       fail('unavailable', { what, why: `${node} is offline`, next: 'wait until it is back' });
     const backups = await this.#reader.storedBackups(node, storage);
-    if (backups.length === 0 && (await lacksRight(this.#reader)))
+    if (backups.length === 0 && (await tokenCannotSeeBackups(this.#reader)))
       fail('no-privilege', {
         what,
         why: "the bot's token may not see backups",

@@ -1,32 +1,32 @@
 import { z } from 'zod';
-import type { Ceph } from '../../../src/core/ceph.ts';
+import type { CephSummary } from '../../../src/core/ceph.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { Effect, PlannedStep, Probe, Risk } from '../../../src/core/plan.ts';
-import { endStamp, type KeptRecords, readRecords } from '../../../src/core/records-kept.ts';
-import { count } from '../../../src/core/text/format.ts';
-import { nodeFor } from '../../backup/parts/job-changes.ts';
-import { holds } from '../../parts/token-rights.ts';
+import type { Effect, PlannedStep, PlanRisk, Probe } from '../../../src/core/plan.ts';
+import { endStampSchema, type KeptRecords, readRecords } from '../../../src/core/records-kept.ts';
+import { countOf } from '../../../src/core/text/format.ts';
+import { findNodeForCall } from '../../backup/parts/job-changes.ts';
+import { tokenHasPrivilege } from '../../parts/token-rights.ts';
 
 /** This file sets Ceph's flag noout and reads the record of when it ends. Ceph itself knows no end. */
 
 /** This names both the schedule and the kind of record. A record's key is the cluster. */
 export const NOOUT = 'ceph-noout';
 
-const nooutSchema = z.strictObject({ cluster: z.string(), until: endStamp, by: z.string(), reason: z.string() });
-export type Noout = z.infer<typeof nooutSchema>;
+const nooutSchema = z.strictObject({ cluster: z.string(), until: endStampSchema, by: z.string(), reason: z.string() });
+export type NooutRecord = z.infer<typeof nooutSchema>;
 
-export const nooutOf = async (kept: KeptRecords, cluster: string): Promise<Noout | undefined> =>
+export const readNooutRecord = async (kept: KeptRecords, cluster: string): Promise<NooutRecord | undefined> =>
   (await readRecords(kept, NOOUT, nooutSchema)).find((noout) => noout.cluster === cluster);
 
 export const cephLock = (cluster: string): string => `ceph/${cluster}`;
 
 export const NO_CEPH = 'The node that Bascule talks to has no Ceph';
 
-export const byHand = (on: boolean): string => `ceph osd ${on ? 'set' : 'unset'} noout`;
+export const nooutCommand = (on: boolean): string => `ceph osd ${on ? 'set' : 'unset'} noout`;
 
 /** `through` is the node that changes the flag, for the plan's intent. It is null where the token does that. */
-export async function flagStep(
+export async function nooutStep(
   on: boolean,
   context: PlanContext,
   what: string,
@@ -47,29 +47,29 @@ export async function flagStep(
       repeat: 'refused',
       settle,
       undo: [{ ...setTo(!on), needsMarker: false }],
-      byHand: [byHand(on)],
+      byHand: [nooutCommand(on)],
     },
   };
 }
 
 /** Proxmox asks for Sys.Modify on everything, so a node does it where the token has no such right. */
 async function callThroughNode(on: boolean, context: PlanContext, what: string) {
-  if (await holds(context, 'Sys.Modify', '/')) return undefined;
+  if (await tokenHasPrivilege(context, 'Sys.Modify', '/')) return undefined;
   if (!(await context.everything.nodes()).some(({ name, online }) => online && context.nodes.has(name)))
     fail('no-privilege', {
       what,
       why: "The bot's token may not change flags of Ceph, and the bot has SSH access to no node that is online",
-      next: `on a node with Ceph, as root: ${byHand(on)}`,
+      next: `on a node with Ceph, as root: ${nooutCommand(on)}`,
     });
-  return nodeFor({ verb: 'ceph.noout', args: { on } }, context, what, byHand(on));
+  return findNodeForCall({ verb: 'ceph.noout', args: { on } }, context, what, nooutCommand(on));
 }
 
 /** Returns the reason why a person must decide whether noout is unset, if there is one. */
-export function dangerOf(ceph: Ceph | undefined): Risk | undefined {
+export function riskOfUnsettingNoout(ceph: CephSummary | undefined): PlanRisk | undefined {
   if (ceph?.noout === undefined)
-    return { code: 'ceph-unknown', says: `${NO_CEPH}. If other nodes have, run there: ${byHand(false)}` };
+    return { code: 'ceph-unknown', says: `${NO_CEPH}. If other nodes have, run there: ${nooutCommand(false)}` };
   if (!ceph.noout || ceph.disksDown === 0) return undefined;
-  const down = ceph.disksDown === undefined ? 'Disks may be' : count(ceph.disksDown, 'disk');
+  const down = ceph.disksDown === undefined ? 'Disks may be' : countOf(ceph.disksDown, 'disk');
   return {
     code: 'disks-down',
     says: `${down} still down. Without noout, Ceph copies all that data to other disks: guests can be slow for hours.`,

@@ -44,13 +44,13 @@ const MOST_HOMES = 20;
  * Finds files that decide on access under a name that does not show it: a link below /etc or among somebody's keys leads
  * to them, or sshd is told to read keys there. What cannot be read adds nothing, and the well-known names still count.
  */
-export async function accessFilesElsewhere(guest: Guest, nodes: NodeReader): Promise<readonly RegExp[]> {
+export async function findIndirectAccessFiles(guest: Guest, nodes: NodeReader): Promise<readonly RegExp[]> {
   const found = await Promise.all([linkedFromEtc(guest, nodes), linkedKeys(guest, nodes), keysOfSshd(guest, nodes)]);
   return found.flat().map(pathPattern);
 }
 
 async function linkedFromEtc({ node, vmid }: Guest, nodes: NodeReader): Promise<readonly string[]> {
-  const listed = await attempt(() => nodes.below(node, vmid, { path: '/etc' }, 'live'));
+  const listed = await attempt(() => nodes.folderContents(node, vmid, { path: '/etc' }, 'live'));
   const targets: string[] = [];
   for (const { path, target } of answerOf(listed) ?? []) {
     const link = `/etc/${path}`;

@@ -2,27 +2,34 @@ import type { ChangeOf } from '../../../src/core/changes/change.ts';
 import type { CheckContext } from '../../../src/core/changes/check.ts';
 import type { GuestSetup } from '../../../src/core/cluster.ts';
 import { attempt } from '../../parts/attempt.ts';
-import { canBeMadeOn, type Making, withoutHookScript } from '../../parts/fit/made.ts';
-import { asDangers, doubt, FINE, kindOf, together, type Verdict } from '../../parts/fit/verdict.ts';
-import type { Surroundings } from '../../parts/migration/parts.ts';
-import { asEmptied, asReturned, surroundingsOf } from '../../parts/migration/read.ts';
-import { placeOn } from '../../parts/migration/targets.ts';
-import { canBeRecoveredOn } from '../../parts/recovery/lost-guest.ts';
+import { checkCanBeCreatedOn, type GuestToCreate, withoutHookScript } from '../../parts/fit/made.ts';
+import {
+  mergeVerdicts,
+  NO_OBJECTION,
+  obstacleKind,
+  obstaclesAsRisk,
+  type PlacementVerdict,
+  riskVerdict,
+} from '../../parts/fit/verdict.ts';
+import type { MigrationFacts } from '../../parts/migration/parts.ts';
+import { assumeNodeEmptied, assumeNodeReturned, readMigrationFacts } from '../../parts/migration/read.ts';
+import { judgeMigrationTarget } from '../../parts/migration/targets.ts';
+import { checkCanBeRecoveredOn } from '../../parts/recovery/lost-guest.ts';
 
 /** These functions answer "Can it run there?" for each way in which a plan puts a guest on a node. */
 
-export async function movedThere(change: ChangeOf<'move'>, context: CheckContext): Promise<Verdict> {
+export async function judgeMovedGuest(change: ChangeOf<'move'>, context: CheckContext): Promise<PlacementVerdict> {
   const listed = context.guest(change.vmid);
   // The check `node-online` refuses a guest that cannot be read.
-  if (!listed || !context.configured(change.vmid) || listed.node === change.target) return FINE;
+  if (!listed || !context.configured(change.vmid) || listed.node === change.target) return NO_OBJECTION;
   const [guest, factsNow] = await Promise.all([
     context.everything.guestDetail(listed),
-    surroundingsOf(listed, context),
+    readMigrationFacts(listed, context),
   ]);
   const facts = afterMaintenance(factsNow, context);
   const node = facts.nodes.find(({ name }) => name === change.target);
-  if (!node) return FINE;
-  const place = placeOn(node, guest, facts);
+  if (!node) return NO_OBJECTION;
+  const place = judgeMigrationTarget(node, guest, facts);
   // Emptied nodes have a check of their own.
   const against = place.against.filter(({ code }) => code !== 'maintenance');
   const isForWholeNode = context.changes.some(
@@ -36,29 +43,29 @@ export async function movedThere(change: ChangeOf<'move'>, context: CheckContext
   if (!isByHa) return { against, risks };
   // HA follows the rules that hold by then. What only makes its move fail leaves the guest running where it is.
   const remaining = against.filter(({ code }) => !code.startsWith('ha-'));
-  const failingMove = remaining.filter((obstacle) => !LEAVES_GUEST_DOWN.has(kindOf(obstacle)));
-  return together([
-    { against: remaining.filter((obstacle) => LEAVES_GUEST_DOWN.has(kindOf(obstacle))), risks },
-    ...failingMove.map(({ why }) => doubt('move-may-fail', `HA may fail to move it to ${node.name}: ${why}.`)),
+  const failingMove = remaining.filter((obstacle) => !LEAVES_GUEST_DOWN.has(obstacleKind(obstacle)));
+  return mergeVerdicts([
+    { against: remaining.filter((obstacle) => LEAVES_GUEST_DOWN.has(obstacleKind(obstacle))), risks },
+    ...failingMove.map(({ why }) => riskVerdict('move-may-fail', `HA may fail to move it to ${node.name}: ${why}.`)),
   ]);
 }
 
 /** With these obstacles Proxmox moves the guest all the same, and it is down afterwards. */
 const LEAVES_GUEST_DOWN = new Set(['bridge', 'snippet', 'cores', 'processor']);
 
-function afterMaintenance(factsNow: Surroundings, { changes }: CheckContext): Surroundings {
+function afterMaintenance(factsNow: MigrationFacts, { changes }: CheckContext): MigrationFacts {
   let facts = factsNow;
   for (const change of changes) {
     switch (change.kind) {
       case 'node-emptied':
       case 'node-off':
-        facts = asEmptied(facts, change.node);
+        facts = assumeNodeEmptied(facts, change.node);
         break;
       case 'node-returned':
-        facts = asReturned(facts, change.node);
+        facts = assumeNodeReturned(facts, change.node);
         break;
       case 'maintenance':
-        facts = change.enable ? asEmptied(facts, change.node) : asReturned(facts, change.node);
+        facts = change.enable ? assumeNodeEmptied(facts, change.node) : assumeNodeReturned(facts, change.node);
         break;
       default:
         break;
@@ -68,22 +75,29 @@ function afterMaintenance(factsNow: Surroundings, { changes }: CheckContext): Su
 }
 
 /** Nothing is refused: the only copy of the guest may lie on that node. */
-export async function recoveredThere(change: ChangeOf<'recover'>, context: CheckContext): Promise<Verdict> {
+export async function judgeRecoveredGuest(
+  change: ChangeOf<'recover'>,
+  context: CheckContext,
+): Promise<PlacementVerdict> {
   const { vmid, from, target } = change;
   const guest = context.guest(vmid);
-  if (!guest) return FINE;
+  if (!guest) return NO_OBJECTION;
   const verdict = await attempt(async () => {
     const lost = await context.nodes.lostGuest(target, { vmid, type: guest.type, from });
-    return (await canBeRecoveredOn([target], guest, lost, context.everything)).get(target) ?? FINE;
+    return (await checkCanBeRecoveredOn([target], guest, lost, context.everything)).get(target) ?? NO_OBJECTION;
   });
   if ('failed' in verdict)
-    return doubt('may-not-start', `Whether it can run on ${target} cannot be checked: ${verdict.failed}.`);
+    return riskVerdict('may-not-start', `Whether it can run on ${target} cannot be checked: ${verdict.failed}.`);
   const { against, risks } = verdict.value;
-  const nodeBound = against.filter((obstacle) => kindOf(obstacle) === 'mount' || kindOf(obstacle) === 'device');
-  return together([
-    ...nodeBound.map(({ why }) => doubt('tied-to-node', `${why}: without the same on ${target} it does not start.`)),
-    ...risks.map(({ code, says }) => doubt(code === 'devices' ? 'tied-to-node' : code, says)),
-    asDangers(
+  const nodeBound = against.filter(
+    (obstacle) => obstacleKind(obstacle) === 'mount' || obstacleKind(obstacle) === 'device',
+  );
+  return mergeVerdicts([
+    ...nodeBound.map(({ why }) =>
+      riskVerdict('tied-to-node', `${why}: without the same on ${target} it does not start.`),
+    ),
+    ...risks.map(({ code, says }) => riskVerdict(code === 'devices' ? 'tied-to-node' : code, says)),
+    obstaclesAsRisk(
       against.filter((obstacle) => !nodeBound.includes(obstacle)),
       target,
     ),
@@ -100,30 +114,33 @@ async function checkNodeProgramVersion(
   node: string,
   type: keyof typeof UNREPORTED_SETTINGS,
   { nodes }: CheckContext,
-): Promise<Verdict> {
-  const reportsSettings = await attempt(() => nodes.tellsTies(node));
-  if ('failed' in reportsSettings || reportsSettings.value) return FINE;
+): Promise<PlacementVerdict> {
+  const reportsSettings = await attempt(() => nodes.reportsNodeTies(node));
+  if ('failed' in reportsSettings || reportsSettings.value) return NO_OBJECTION;
   const says = `Its ${UNREPORTED_SETTINGS[type]} could NOT be checked, since the program on ${node} is of an earlier release. If it has any, it may not start there.`;
-  return doubt('ties-unread', says);
+  return riskVerdict('ties-unread', says);
 }
 
-export async function madeThere(change: ChangeOf<'create' | 'replace'>, context: CheckContext): Promise<Verdict> {
+export async function judgeCreatedGuest(
+  change: ChangeOf<'create' | 'replace'>,
+  context: CheckContext,
+): Promise<PlacementVerdict> {
   const { everything, changes } = context;
   const { node, type, given, vmid } = change;
   const starts = changes.some((other) => other.kind === 'start' && other.vmid === vmid);
   const archived = await archivedSetup(change, context);
   // A new container uses next to no memory, and a guest that is replaced gives its own back first.
   const isAdded = change.kind === 'create' && archived !== undefined;
-  const toCreate: Making = { type, given, archived, starts: starts && isAdded };
-  const verdict = (await canBeMadeOn([node], toCreate, everything)).get(node) ?? FINE;
+  const toCreate: GuestToCreate = { type, given, archived, starts: starts && isAdded };
+  const verdict = (await checkCanBeCreatedOn([node], toCreate, everything)).get(node) ?? NO_OBJECTION;
   const { against, risks } = verdict;
-  if (!isAdded || starts || against.length === 0 || against.some((obstacle) => kindOf(obstacle) === 'right'))
+  if (!isAdded || starts || against.length === 0 || against.some((obstacle) => obstacleKind(obstacle) === 'right'))
     return verdict;
   // Where no node could start it as it was, its data is still worth having back.
   const allNodes = (await everything.nodes()).map(({ name }) => name);
-  const elsewhere = [...(await canBeMadeOn(allNodes, toCreate, everything)).values()];
+  const elsewhere = [...(await checkCanBeCreatedOn(allNodes, toCreate, everything)).values()];
   if (elsewhere.some((other) => other.against.length === 0)) return verdict;
-  return together([{ against: [], risks }, asDangers(against, node)]);
+  return mergeVerdicts([{ against: [], risks }, obstaclesAsRisk(against, node)]);
 }
 
 async function archivedSetup(

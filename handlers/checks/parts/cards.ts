@@ -3,24 +3,24 @@ import { bareIp } from '../../parts/address.ts';
 
 /** These functions read the network cards of a guest, and the addresses on them. */
 
-export const connected = ({ networks }: Pick<GuestSetup, 'networks'>): readonly NetworkCard[] =>
+export const connectedCards = ({ networks }: Pick<GuestSetup, 'networks'>): readonly NetworkCard[] =>
   networks.filter(({ bridge, linkDown }) => bridge !== undefined && !linkDown);
 
 /** A bridge carries what has no tag as VLAN 1. */
-export const onOneNetwork = (card: NetworkCard, other: NetworkCard): boolean =>
+export const areOnSameNetwork = (card: NetworkCard, other: NetworkCard): boolean =>
   card.bridge === other.bridge && (card.tag ?? 1) === (other.tag ?? 1);
 
 /** Drops the prefix length, and spells IPv6 in its shortest way. Returns undefined for `dhcp`, `auto`, `manual` or a name. */
-export function plainAddress(text: string | undefined): string | undefined {
+export function normalizeAddress(text: string | undefined): string | undefined {
   if (!text?.includes(':')) return bareIp(text);
   const ip = text.replace(/\/.*/s, '');
   return URL.parse(`http://[${ip}]`)?.hostname.slice(1, -1);
 }
 
-export const plainAddresses = (texts: readonly (string | undefined)[]): readonly string[] =>
-  texts.flatMap((text) => plainAddress(text) ?? []);
+export const normalizeAddresses = (texts: readonly (string | undefined)[]): readonly string[] =>
+  texts.flatMap((text) => normalizeAddress(text) ?? []);
 
-export const addressesOn = ({ ip, ip6 }: NetworkCard): readonly string[] => plainAddresses([ip, ip6]);
+export const addressesOfCard = ({ ip, ip6 }: NetworkCard): readonly string[] => normalizeAddresses([ip, ip6]);
 
-export const gatewaysOn = ({ gateway, gateway6 }: NetworkCard): readonly string[] =>
-  plainAddresses([gateway, gateway6]);
+export const gatewaysOfCard = ({ gateway, gateway6 }: NetworkCard): readonly string[] =>
+  normalizeAddresses([gateway, gateway6]);

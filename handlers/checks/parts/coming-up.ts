@@ -1,20 +1,23 @@
 import type { GuestChange } from '../../../src/core/changes/change.ts';
 import type { CheckContext } from '../../../src/core/changes/check.ts';
-import { atNextStart, type Guest, type GuestSetup } from '../../../src/core/guests.ts';
+import { type Guest, type GuestSetup, setupAtNextStart } from '../../../src/core/guests.ts';
 import { haIsStarting, haServiceFor } from '../../../src/core/ha.ts';
-import { canonical } from '../../../src/core/json.ts';
-import { type Config, fromConfig } from '../../../src/core/pve/guest-config.ts';
-import { haStarts } from './starts.ts';
+import { canonicalJson } from '../../../src/core/json.ts';
+import { type GuestConfig, parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
+import { makesHaStart } from './starts.ts';
 
 type NetworkSetup = Pick<GuestSetup, 'networks' | 'description' | 'onboot'>;
 
 /** A guest that runs after a plan, or starts by itself from then on, with the settings that it then has. */
-export interface ComingUp extends NetworkSetup {
+export interface StartingGuest extends NetworkSetup {
   readonly guest: Guest;
 }
 
 /** Returns the guest if these changes, all of one guest, bring it up. Throws Failed where its settings cannot be read. */
-export async function comingUp(changes: readonly GuestChange[], context: CheckContext): Promise<ComingUp | undefined> {
+export async function readStartingGuest(
+  changes: readonly GuestChange[],
+  context: CheckContext,
+): Promise<StartingGuest | undefined> {
   const guest = changedGuest(changes, context);
   if (!guest) return undefined;
   const [{ now, next }, services] = await Promise.all([
@@ -24,12 +27,12 @@ export async function comingUp(changes: readonly GuestChange[], context: CheckCo
   const values = changes.filter((change) => change.kind === 'configure').map((change) => change.values);
   const setup = values.reduce(withValues, next);
   const isRenewed = changes.some(({ kind }) => ['create', 'replace', 'rollback', 'configure', 'ha'].includes(kind));
-  const startsByItself = setup.onboot || changes.some(haStarts) || haIsStarting(haServiceFor(guest, services));
+  const startsByItself = setup.onboot || changes.some(makesHaStart) || haIsStarting(haServiceFor(guest, services));
   const isStarted = changes.some(
     (change) => change.kind === 'start' || (change.kind === 'stop' && change.how === 'reboot'),
   );
   // A guest that is only started again brings no address that is not in use already.
-  const runsWithSameNetworks = now !== undefined && canonical(now.networks) === canonical(setup.networks);
+  const runsWithSameNetworks = now !== undefined && canonicalJson(now.networks) === canonicalJson(setup.networks);
   if ((isStarted && !runsWithSameNetworks) || (isRenewed && startsByItself)) return { ...setup, guest };
   return undefined;
 }
@@ -53,7 +56,7 @@ async function readNetworkSetups(
   for (const change of changes) {
     if (change.kind === 'create' || change.kind === 'replace') {
       const { backup, given, node } = change;
-      if (backup === undefined) return { next: withValues(fromConfig({}), given) };
+      if (backup === undefined) return { next: withValues(parseGuestSetup({}), given) };
       const archived = await everything.backupGuest(node, backup);
       return { next: withValues(archived.setup, given) };
     }
@@ -63,17 +66,19 @@ async function readNetworkSetups(
       return { now, next: { ...(await everything.snapshotSetup(guest, change.snapshot)), description } };
     }
     if (change.kind === 'recover')
-      return { next: fromConfig((await nodes.lostGuest(change.target, { vmid, type, from: change.from })).config) };
+      return {
+        next: parseGuestSetup((await nodes.lostGuest(change.target, { vmid, type, from: change.from })).config),
+      };
   }
   const detail = await everything.guestDetail(guest);
-  const next = atNextStart(detail);
+  const next = setupAtNextStart(detail);
   if (detail.status === 'stopped') return { next };
   return { now: detail, next };
 }
 
 /** What a call gives wins, card by card. The address of a VM is not part of its card's line, and stays. */
-function withValues(setup: NetworkSetup, values: Config): NetworkSetup {
-  const given = fromConfig(values);
+function withValues(setup: NetworkSetup, values: GuestConfig): NetworkSetup {
+  const given = parseGuestSetup(values);
   let kept = setup.networks.filter(({ name }) => !given.networks.some((card) => card.name === name));
   // With `unique` a restore gives each card a new MAC address.
   if (values['unique'] === '1') kept = kept.map((card) => ({ ...card, mac: undefined }));

@@ -1,34 +1,34 @@
 import type { ChangeOf } from '../../../src/core/changes/change.ts';
 import type { CheckContext } from '../../../src/core/changes/check.ts';
-import { changesOf } from '../../../src/core/changes/of-step.ts';
+import { changesOfPlan } from '../../../src/core/changes/of-step.ts';
 import type { Guest } from '../../../src/core/cluster.ts';
-import { pathIn } from '../../../src/core/effects.ts';
+import { filePathIn } from '../../../src/core/effects.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { asText } from '../../../src/core/json.ts';
-import type { FilePath, FileVersion, Sharing } from '../../../src/core/nodes.ts';
-import { perObject } from '../../../src/core/per-object.ts';
-import { type BackupSource, stamp } from '../../../src/core/plan.ts';
-import { answerOf, attempt, refusedAs } from '../../parts/attempt.ts';
-import { bytesOf, pathOf } from '../../parts/paths.ts';
+import type { FilePath, FileVersion, MountSharing } from '../../../src/core/nodes.ts';
+import { cachePerObject } from '../../../src/core/per-object.ts';
+import { type BackupSource, formatStamp } from '../../../src/core/plan.ts';
+import { answerOf, attempt, withRefusalTitle } from '../../parts/attempt.ts';
+import { pathFromBytes, pathToBytes } from '../../parts/paths.ts';
 
 /** What a restore or its undo does in one folder of a container. There is one for each path that the same data has. */
 export interface FileMove {
   readonly guest: Guest;
   readonly path: FilePath;
   /** What has that path afterwards, and did not have it before. */
-  readonly arrives?: Item;
+  readonly arrives?: MovedItem;
   /** What lies beside it afterwards, under another name. */
-  readonly aside?: Item;
+  readonly aside?: MovedItem;
 }
 
 /** A file, folder or link. */
-export interface Item extends Pick<FileVersion, 'type' | 'mode' | 'uid' | 'gid' | 'links'> {
+export interface MovedItem extends Pick<FileVersion, 'type' | 'mode' | 'uid' | 'gid' | 'links'> {
   /** The names below a folder. They are undefined where they cannot all be read. */
   below(): Promise<readonly string[] | undefined>;
 }
 
 /** The moves are read once for all checks of a plan. */
-export const fileMoves = perObject(async (context: CheckContext): Promise<readonly FileMove[]> => {
+export const readFileMoves = cachePerObject(async (context: CheckContext): Promise<readonly FileMove[]> => {
   const moves = context.changes.map((change) => {
     if (change.kind !== 'restore-file' && change.kind !== 'undo-file') return [];
     const guest = context.guest(change.vmid);
@@ -36,7 +36,7 @@ export const fileMoves = perObject(async (context: CheckContext): Promise<readon
     if (change.kind === 'restore-file') return movesOfRestore(change, guest, context);
     return movesOfUndo(change, guest, context);
   });
-  return (await refusedAs(context.what, () => Promise.all(moves))).flat();
+  return (await withRefusalTitle(context.what, () => Promise.all(moves))).flat();
 });
 
 async function movesOfRestore(
@@ -56,11 +56,13 @@ async function movesOfRestore(
 /** A copy that lay beside only gets another name. Otherwise the two change places again. */
 async function movesOfUndo({ run }: ChangeOf<'undo-file'>, guest: Guest, context: CheckContext): Promise<FileMove[]> {
   const { plan, approvedAt = 0 } = await context.records.request(run);
-  const restore = changesOf(plan).find((change) => change.kind === 'restore-file');
+  const restore = changesOfPlan(plan).find((change) => change.kind === 'restore-file');
   if (!restore) return [];
   const { path } = restore;
   if (!restore.inPlace) return withSharers({ guest, path }, await readVersions({ ...guest, path }, context), context);
-  const keptAs = pathOf(Buffer.concat([bytesOf(path), Buffer.from(`.before-restore-${stamp(approvedAt)}`)]));
+  const keptAs = pathFromBytes(
+    Buffer.concat([pathToBytes(path), Buffer.from(`.before-restore-${formatStamp(approvedAt)}`)]),
+  );
   const [current, kept] = await Promise.all([
     readVersions({ ...guest, path }, context),
     readVersions({ ...guest, path: keptAs }, context),
@@ -78,7 +80,7 @@ async function movesOfUndo({ run }: ChangeOf<'undo-file'>, guest: Guest, context
  */
 async function withSharers(
   move: FileMove,
-  { bind, sharers = [] }: Sharing,
+  { bind, sharers = [] }: MountSharing,
   context: CheckContext,
 ): Promise<FileMove[]> {
   const moves = [move];
@@ -107,9 +109,9 @@ interface FileLocation {
   readonly volume?: string;
 }
 
-interface ItemVersions extends Sharing {
+interface ItemVersions extends MountSharing {
   /** The key is the name of the snapshot, or `live` for the current version. */
-  readonly items: ReadonlyMap<string, Item>;
+  readonly items: ReadonlyMap<string, MovedItem>;
 }
 
 async function readVersions(
@@ -118,7 +120,7 @@ async function readVersions(
 ): Promise<ItemVersions> {
   const { versions, bind, sharers } = await nodes.versions(node, vmid, path, volume);
   const below = async (from: string) => {
-    const listed = await attempt(() => nodes.below(node, vmid, path, from, volume));
+    const listed = await attempt(() => nodes.folderContents(node, vmid, path, from, volume));
     return answerOf(listed)?.map((entry) => entry.path);
   };
   const items = new Map(versions.map((version) => [version.from, { ...version, below: () => below(version.from) }]));
@@ -129,15 +131,15 @@ async function itemInArchive(
   source: Exclude<ChangeOf<'restore-file'>['from'], string>,
   { vmid }: Guest,
   context: CheckContext,
-): Promise<Item | undefined> {
+): Promise<MovedItem | undefined> {
   if (source.kind === 'backup') return itemInBackup(source, context);
   const { node, args } = source;
-  const { items } = await readVersions({ node, vmid, path: pathIn(args), volume: asText(args['volume']) }, context);
+  const { items } = await readVersions({ node, vmid, path: filePathIn(args), volume: asText(args['volume']) }, context);
   return items.get(asText(args['from']));
 }
 
-async function itemInBackup(source: BackupSource, { everything }: CheckContext): Promise<Item> {
-  const { owner, below } = await everything.weighBackup(source);
+async function itemInBackup(source: BackupSource, { everything }: CheckContext): Promise<MovedItem> {
+  const { owner, below } = await everything.summarizeBackupArchive(source);
   const { uid, gid, mode } = source.file ?? owner;
   const type = source.file ? 'file' : 'directory';
   return { type, uid, gid, mode: mode.toString(8).padStart(4, '0'), below: async () => below };

@@ -1,33 +1,33 @@
 import type { GuestChange } from '../../../src/core/changes/change.ts';
 import type { CheckContext } from '../../../src/core/changes/check.ts';
 import type { Guest } from '../../../src/core/cluster.ts';
-import type { Risk } from '../../../src/core/plan.ts';
+import type { PlanRisk } from '../../../src/core/plan.ts';
 
 /** Returns the guests of these changes, each once. Those that the run makes do not exist yet, and are left out. */
-export function guestsOf(changes: readonly GuestChange[], context: CheckContext): readonly Guest[] {
+export function guestsOfChanges(changes: readonly GuestChange[], context: CheckContext): readonly Guest[] {
   const vmids = new Set(changes.map(({ vmid }) => vmid));
   return [...vmids].flatMap((vmid) => context.guest(vmid) ?? []);
 }
 
 /** Leaves out those that the plan recovers as well: what their failed node last reported of them no longer counts. */
-export function guestsAtHome(changes: readonly GuestChange[], context: CheckContext): readonly Guest[] {
+export function guestsNotRecovered(changes: readonly GuestChange[], context: CheckContext): readonly Guest[] {
   const recovered = new Set(context.changes.filter((change) => change.kind === 'recover').map(({ vmid }) => vmid));
-  return guestsOf(changes, context).filter(({ vmid }) => !recovered.has(vmid));
+  return guestsOfChanges(changes, context).filter(({ vmid }) => !recovered.has(vmid));
 }
 
 /** Returns the first part of a refusal. Where the plan is not about this guest alone, it names the guest. */
-export function refusalFor(guest: Guest, { label, plan, what }: CheckContext): string {
+export function refusalTitleFor(guest: Guest, { label, plan, what }: CheckContext): string {
   if (plan.target.vmid === guest.vmid) return what;
   return `${what}, because of ${label(guest)}`;
 }
 
 /** Ties risks to a guest. Where the plan is not about it alone they name it, and of a hidden one they show no details. */
-export function risksOfGuest(
+export function attributeRisksToGuest(
   guest: Guest,
-  risks: readonly Risk[],
+  risks: readonly PlanRisk[],
   isVisible: boolean,
   { label, plan }: CheckContext,
-): readonly Risk[] {
+): readonly PlanRisk[] {
   const { vmid } = guest;
   return risks.map(({ code, says }) => {
     if (!isVisible) return { code, vmid, says: 'A guest that you may not see may not run as before on its new node.' };

@@ -10,7 +10,7 @@ const LOADED: readonly RegExp[] = [
 const PLUGINS = /\/(?:mu-)?plugins$/;
 
 /** Returns the innermost such folder that a path lies in. Some programs also load what is in folders below it. */
-export function loadingFolder(path: string): string | undefined {
+export function autoloadedFolderOf(path: string): string | undefined {
   const parts = path.split('/');
   const folders = parts.slice(2).map((_, index) => parts.slice(0, index + 2).join('/'));
   const parent = folders.at(-1);

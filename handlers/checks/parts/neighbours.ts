@@ -1,8 +1,8 @@
 import type { CheckContext } from '../../../src/core/changes/check.ts';
 import type { Guest, GuestDetail } from '../../../src/core/cluster.ts';
-import { fewAtOnce } from '../../../src/core/slices.ts';
+import { mapWithLimit } from '../../../src/core/slices.ts';
 import { answerOf, attempt } from '../../parts/attempt.ts';
-import { plainAddresses } from './cards.ts';
+import { normalizeAddresses } from './cards.ts';
 
 /** The configurations of other guests, as far as they were read. */
 export interface Neighbours {
@@ -21,9 +21,9 @@ export async function readNeighbours(
 ): Promise<Neighbours> {
   const online = new Set((await everything.nodes()).filter((node) => node.online).map(({ name }) => name));
   const reachable = guests.filter(({ node }) => online.has(node));
-  const answers = await fewAtOnce(reachable.slice(0, most), async (guest) => ({
+  const answers = await mapWithLimit(reachable.slice(0, most), async (guest) => ({
     guest,
-    detail: answerOf(await attempt(() => everything.guestConfigured(guest))),
+    detail: answerOf(await attempt(() => everything.guestDetailFromConfig(guest))),
   }));
   const offline = guests.filter(({ node }) => !online.has(node));
   const unanswered = answers.filter(({ detail }) => !detail).map(({ guest }) => guest);
@@ -38,7 +38,7 @@ export async function readNeighbours(
  * Reads every address of a node. Where its interfaces cannot be read, `whole` is false, and there is only the address
  * by which the cluster knows it.
  */
-export async function addressesOfNode(
+export async function readNodeAddresses(
   node: string,
   { everything }: CheckContext,
 ): Promise<{ readonly addresses: readonly string[]; readonly whole: boolean }> {
@@ -47,13 +47,17 @@ export async function addressesOfNode(
     everything.membership(),
   ]);
   const inCluster = members.find(({ name }) => name === node)?.address;
-  if ('failed' in interfaces) return { addresses: plainAddresses([inCluster]), whole: false };
-  return { addresses: plainAddresses([...interfaces.value, inCluster]), whole: true };
+  if ('failed' in interfaces) return { addresses: normalizeAddresses([inCluster]), whole: false };
+  return { addresses: normalizeAddresses([...interfaces.value, inCluster]), whole: true };
 }
 
 /** Without a node, HA chooses one, so every node must have the address. */
-export async function hasAddress(node: string | undefined, address: string, context: CheckContext): Promise<boolean> {
+export async function nodeHasAddress(
+  node: string | undefined,
+  address: string,
+  context: CheckContext,
+): Promise<boolean> {
   const nodes = node === undefined ? (await context.everything.nodes()).map(({ name }) => name) : [node];
-  const ofEachNode = await fewAtOnce(nodes, (name) => addressesOfNode(name, context));
+  const ofEachNode = await mapWithLimit(nodes, (name) => readNodeAddresses(name, context));
   return ofEachNode.every(({ addresses }) => addresses.includes(address));
 }

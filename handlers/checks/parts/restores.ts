@@ -2,15 +2,15 @@ import type { ArchivedGuest } from '../../../src/core/backups.ts';
 import type { ChangeOf } from '../../../src/core/changes/change.ts';
 import type { CheckContext } from '../../../src/core/changes/check.ts';
 import type { GuestSetup } from '../../../src/core/guests.ts';
-import { restoreLine } from '../../parts/restore/as-root.ts';
-import { originalOf } from '../../parts/restore/copy-mark.ts';
+import { restoreAsRootLine } from '../../parts/restore/as-root.ts';
+import { readOriginalOfCopy } from '../../parts/restore/copy-mark.ts';
 
 type CreationChange = ChangeOf<'create' | 'replace'>;
 
 export const isRestore = ({ backup }: CreationChange): boolean => backup !== undefined;
 
 /** A change that makes a guest out of a backup, with what that backup holds. */
-export interface Restore {
+export interface PlannedRestore {
   readonly change: CreationChange;
   readonly archived: ArchivedGuest;
   /** The settings that the guest has now, where the restore replaces one. */
@@ -21,16 +21,16 @@ export interface Restore {
   readonly asRoot: string;
 }
 
-export async function restoresOf(
+export async function readPlannedRestores(
   changes: readonly CreationChange[],
   context: CheckContext,
-): Promise<readonly Restore[]> {
+): Promise<readonly PlannedRestore[]> {
   const restores = changes.map(async (change) => {
     const { backup, given, kind, node, vmid } = change;
     if (backup === undefined) return [];
-    const isCopy = kind === 'create' && originalOf(given['description']) !== undefined;
+    const isCopy = kind === 'create' && readOriginalOfCopy(given['description']) !== undefined;
     const archived = await context.everything.backupGuest(node, backup);
-    const asRoot = `${precaution(change, isCopy)}as root on ${node}: ${restoreLine(change, backup, isCopy)}`;
+    const asRoot = `${precaution(change, isCopy)}as root on ${node}: ${restoreAsRootLine(change, backup, isCopy)}`;
     const present = kind === 'replace' ? context.configured(vmid) : undefined;
     return [{ change, archived, present, isCopy, asRoot }];
   });

@@ -1,16 +1,21 @@
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { isNodeCall, type PlannedStep, type Risk } from '../../../src/core/plan.ts';
-import { GRANTS, type Grant, grantSchema, readRecords } from '../../../src/core/records-kept.ts';
-import { count } from '../../../src/core/text/format.ts';
-import { timeLimitOf } from '../../parts/time-limits.ts';
-import { keyRisks, keysFor, keyText, linkedPerson } from '../../ssh/parts/github-login.ts';
-import { type Access, grantSteps, linuxName, NEW_ID } from '../../ssh/parts/steps.ts';
-import type { AccessIntent } from './create-intent.ts';
+import { isNodeCall, type PlannedStep, type PlanRisk } from '../../../src/core/plan.ts';
+import { GRANT_RECORDS, type Grant, grantSchema, readRecords } from '../../../src/core/records-kept.ts';
+import { countOf } from '../../../src/core/text/format.ts';
+import { requireTimeLimit } from '../../parts/time-limits.ts';
+import {
+  describeGithubKey,
+  fetchLinkedKeys,
+  githubKeyRisks,
+  requireLinkedPerson,
+} from '../../ssh/parts/github-login.ts';
+import { grantSteps, linuxAccountName, NEW_GRANT_ID, type PlannedGrant } from '../../ssh/parts/steps.ts';
+import type { InitialAccessIntent } from './create-intent.ts';
 
 /** This file plans who gets SSH access to a new container: with which keys, for how long, through which jump host. */
 
-export interface PeopleWish {
+export interface InitialAccessRequest {
   readonly person?: readonly string[] | undefined;
   readonly sudo?: boolean | undefined;
   /** How long the access lasts, in seconds. */
@@ -18,7 +23,7 @@ export interface PeopleWish {
 }
 
 /** A person who gets access to the new container. */
-export interface Newcomer {
+export interface InitialUser {
   readonly id: string;
   readonly name: string;
   readonly login: string;
@@ -32,27 +37,27 @@ export interface Newcomer {
   readonly keys: readonly string[];
 }
 
-export interface Newcomers {
-  readonly people: readonly Newcomer[];
+export interface InitialAccess {
+  readonly people: readonly InitialUser[];
   readonly sudo: boolean;
   /** How long the access lasts, in seconds from the approval. */
   readonly timeLimit: number;
   readonly jump?: { readonly node: string; readonly account: string; readonly host: string; readonly port: number };
   /** The recorded grants of this cluster. One with the new container's vmid is of a destroyed guest, and is replaced. */
   readonly oldGrants: readonly Grant[];
-  readonly risks: readonly Risk[];
+  readonly risks: readonly PlanRisk[];
 }
 
 /** Returns undefined when nobody is named. Throws with the reason when somebody cannot get access. */
-export async function newcomers(
-  request: PeopleWish,
+export async function resolveInitialAccess(
+  request: InitialAccessRequest,
   context: PlanContext,
   what: string,
-): Promise<Newcomers | undefined> {
+): Promise<InitialAccess | undefined> {
   const { defaults, nodes } = context;
   if (!request.person) return undefined;
   const sudo = request.sudo ?? false;
-  const timeLimit = timeLimitOf(request.expires, defaults, what);
+  const timeLimit = requireTimeLimit(request.expires, defaults, what);
   if (sudo && !defaults.ssh.sudo)
     fail('forbidden', { what, why: 'The config allows no sudo (house.ssh.sudo)', next: 'ask without sudo:yes' });
   const { jump } = defaults.ssh;
@@ -62,8 +67,8 @@ export async function newcomers(
       why: `People log in via the jump host ${jump.node}, and the bot has no SSH access to it`,
       next: `an admin gives it access: bascule setup node prints what ${jump.node} needs`,
     });
-  const people: Newcomer[] = [];
-  const risks: Risk[] = [];
+  const people: InitialUser[] = [];
+  const risks: PlanRisk[] = [];
   for (const typed of request.person) {
     const { newcomer, risks: risksOfKeys } = await resolvePerson(typed, context, what);
     const duplicate = people.find((other) => other.id === newcomer.id || other.user === newcomer.user);
@@ -78,7 +83,7 @@ export async function newcomers(
     people.push(newcomer);
     risks.push(...risksOfKeys);
   }
-  const grants = await readRecords(context.kept, GRANTS, grantSchema);
+  const grants = await readRecords(context.kept, GRANT_RECORDS, grantSchema);
   const oldGrants = grants.filter(({ cluster }) => cluster === context.reader.name);
   return { people, sudo, timeLimit, jump, oldGrants, risks: [...risks, ...sudoRisks(people, sudo)] };
 }
@@ -87,36 +92,36 @@ async function resolvePerson(
   typed: string,
   context: PlanContext,
   what: string,
-): Promise<{ readonly newcomer: Newcomer; readonly risks: readonly Risk[] }> {
-  const person = await linkedPerson(typed, context, what);
-  const github = await keysFor(person, context.github, what);
+): Promise<{ readonly newcomer: InitialUser; readonly risks: readonly PlanRisk[] }> {
+  const person = await requireLinkedPerson(typed, context, what);
+  const github = await fetchLinkedKeys(person, context.github, what);
   const { refused } = github;
-  const newcomer: Newcomer = {
+  const newcomer: InitialUser = {
     id: person.id,
     name: person.name,
     login: github.login,
     githubId: github.id,
-    user: linuxName(person.login, person.alias),
+    user: linuxAccountName(person.login, person.alias),
     lines: github.keys.map(({ line }) => line),
     fingerprints: github.keys.map(({ fingerprint }) => fingerprint),
-    keys: github.keys.map(keyText),
+    keys: github.keys.map(describeGithubKey),
   };
-  const risks = [...keyRisks(github)];
+  const risks = [...githubKeyRisks(github)];
   if (refused.length > 0) {
     const reasons = [...new Set(refused.map(({ why }) => why))].join('; ');
-    const says = `${count(refused.length, 'key')} of ${github.login} will not work: ${reasons}.`;
+    const says = `${countOf(refused.length, 'key')} of ${github.login} will not work: ${reasons}.`;
     risks.push({ code: 'keys-left-out', says });
   }
   return { newcomer, risks };
 }
 
-function sudoRisks(people: readonly Newcomer[], sudo: boolean): readonly Risk[] {
+function sudoRisks(people: readonly InitialUser[], sudo: boolean): readonly PlanRisk[] {
   if (!sudo) return [];
   return [{ code: 'sudo', says: `${people.map(({ user }) => user).join(', ')} may do everything in it, as root.` }];
 }
 
 /** The container as it will be. The bot chooses its MAC address, so that a grant can be bound to it. */
-export interface NewGuest {
+export interface PlannedContainer {
   readonly cluster: string;
   readonly node: string;
   readonly vmid: number;
@@ -126,13 +131,13 @@ export interface NewGuest {
 }
 
 /** Accounts and keys are gone with the container when its create is undone; jump host and records need an undo of their own. */
-export function newcomerSteps(
-  { people, sudo, timeLimit, jump, oldGrants }: Newcomers,
-  guest: NewGuest,
+export function initialAccessSteps(
+  { people, sudo, timeLimit, jump, oldGrants }: InitialAccess,
+  guest: PlannedContainer,
 ): readonly PlannedStep[] {
   return people.flatMap((person) => {
-    const access: Access = {
-      id: NEW_ID,
+    const access: PlannedGrant = {
+      id: NEW_GRANT_ID,
       cluster: guest.cluster,
       node: guest.node,
       vmid: guest.vmid,
@@ -151,19 +156,19 @@ export function newcomerSteps(
     };
     const oldGrant = oldGrants.find(({ vmid, user }) => vmid === guest.vmid && user === person.user);
     const suffix = people.length > 1 ? person.user : undefined;
-    return grantSteps(access, { suffix, before: oldGrant }).map(goesWithContainer);
+    return grantSteps(access, { suffix, before: oldGrant }).map(undoneWithContainer);
   });
 }
 
 /** A step inside the container needs no undo of its own: undoing the create removes what it did. */
-export function goesWithContainer(step: PlannedStep): PlannedStep {
+export function undoneWithContainer(step: PlannedStep): PlannedStep {
   if (!isNodeCall(step.call) || !step.call.verb.startsWith('ct.')) return step;
   const { undo: _, ...rest } = step;
   return { ...rest, goesWith: 'create' };
 }
 
 /** These go into the fingerprint: who gets access, with which keys, for how long, through which jump host. */
-export function newcomersIntent({ people, sudo, timeLimit, jump }: Newcomers): AccessIntent {
+export function initialAccessIntent({ people, sudo, timeLimit, jump }: InitialAccess): InitialAccessIntent {
   return {
     people: people.map(({ id, login, githubId, user, keys }) => ({ id, login, githubId, user, keys })),
     sudo,

@@ -2,18 +2,18 @@ import type { BackupJob } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import { isNodeCall, type PlannedStep } from '../../../src/core/plan.ts';
-import { covers } from '../../../src/core/pve/backup-jobs.ts';
-import { findBackupJob, joinStep } from '../../backup/parts/job-changes.ts';
-import { jobsIfSeen } from '../../parts/backups.ts';
-import type { CreateIntent } from './create-intent.ts';
+import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
+import { findBackupJob, joinBackupJobStep } from '../../backup/parts/job-changes.ts';
+import { backupJobsIfPermitted } from '../../parts/backups.ts';
+import type { CtCreateIntent } from './create-intent.ts';
 
 /** A new container is put into a backup job at once, since nobody thinks of that until the container is lost. */
-export interface NewBackup {
-  readonly intent: Pick<CreateIntent, 'backupJobs' | 'backupJob' | 'through'>;
+export interface InitialBackupPlan {
+  readonly intent: Pick<CtCreateIntent, 'backupJobs' | 'backupJob' | 'through'>;
   readonly steps: readonly PlannedStep[];
 }
 
-const coveredBy = (backupJobs: readonly string[]): NewBackup => ({ intent: { backupJobs }, steps: [] });
+const coveredBy = (backupJobs: readonly string[]): InitialBackupPlan => ({ intent: { backupJobs }, steps: [] });
 
 interface NewContainer {
   readonly vmid: number;
@@ -25,16 +25,16 @@ interface NewContainer {
  * `wanted` is the id of a job, false for none, or undefined for the only job there is. That default is a convenience:
  * where the bot cannot change that job, the plan is not refused, and says that there is no job.
  */
-export async function backupOf(
+export async function planInitialBackupJob(
   wanted: string | false | undefined,
   guest: NewContainer,
-  context: PlanContext<CreateIntent>,
+  context: PlanContext<CtCreateIntent>,
   what: string,
-): Promise<NewBackup> {
+): Promise<InitialBackupPlan> {
   const readJobs = () => context.reader.backupJobs();
-  const jobs = typeof wanted === 'string' ? await readJobs() : await jobsIfSeen(readJobs);
+  const jobs = typeof wanted === 'string' ? await readJobs() : await backupJobsIfPermitted(readJobs);
   if (!jobs) return { intent: {}, steps: [] };
-  const coveringIds = jobs.filter((job) => job.enabled && covers(job, guest)).map(({ id }) => id);
+  const coveringIds = jobs.filter((job) => job.enabled && backupJobIncludes(job, guest)).map(({ id }) => id);
   if (typeof wanted === 'string') {
     const job = findBackupJob(jobs, wanted, what);
     if (coveringIds.includes(job.id)) return coveredBy(coveringIds);
@@ -68,10 +68,10 @@ function whyJobCannotTake(job: BackupJob, { node }: NewContainer): string | unde
 async function planJoining(
   job: BackupJob,
   { vmid }: NewContainer,
-  context: PlanContext<CreateIntent>,
+  context: PlanContext<CtCreateIntent>,
   what: string,
-): Promise<NewBackup> {
-  const { undo: _, ...step } = await joinStep(job, [vmid], context, what);
+): Promise<InitialBackupPlan> {
+  const { undo: _, ...step } = await joinBackupJobStep(job, [vmid], context, what);
   const through = isNodeCall(step.call) ? step.call.node : null;
   const last: PlannedStep = { ...step, alone: true, goesWith: 'create', own: true };
   return { intent: { backupJobs: [job.id], backupJob: job.id, through }, steps: [last] };

@@ -1,21 +1,21 @@
-import type { Card, Text } from '../../../src/core/card.ts';
+import type { Card, CardText } from '../../../src/core/card.ts';
 import type { Plan } from '../../../src/core/plan.ts';
-import { scheduleText } from '../../../src/core/pve/calendar-event.ts';
+import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
-import { count, mebibytes, span } from '../../../src/core/text/format.ts';
-import { said } from '../../../src/core/text/said.ts';
+import { countOf, formatAge, formatMiB } from '../../../src/core/text/format.ts';
+import { cardText } from '../../../src/core/text/said.ts';
 import { toMs } from '../../../src/core/time-units.ts';
 import { resultCard } from '../../parts/cards.ts';
-import { endsAt } from '../../parts/time-limits.ts';
-import type { AccessIntent, CreateIntent } from './create-intent.ts';
+import { fullDateMoment } from '../../parts/time-limits.ts';
+import type { CtCreateIntent, InitialAccessIntent } from './create-intent.ts';
 
 /** These are the cards of `ct create`: the plan that people approve, and the result. */
 
-type CreatePlan = Plan<CreateIntent>;
+type CreatePlan = Plan<CtCreateIntent>;
 
-export function newCtPreview(plan: CreatePlan): Card {
+export function ctCreatePreview(plan: CreatePlan): Card {
   const { intent, observations, risks } = plan;
-  const sizes = `${count(intent.cores, 'core')}, ${mebibytes(intent.memoryMiB)} memory, ${intent.diskGiB} GiB disk`;
+  const sizes = `${countOf(intent.cores, 'core')}, ${formatMiB(intent.memoryMiB)} memory, ${intent.diskGiB} GiB disk`;
   let summary = `${sizes}, ${withoutPrefixLength(intent.address)}`;
   if (!intent.start) summary += '. It is not started';
   const { lines, details } = describeAccess(plan);
@@ -44,7 +44,7 @@ function downloadLines({ intent }: CreatePlan): readonly string[] {
 function redundancyLine({ intent }: CreatePlan): string {
   const { backupJobs, replicateTo, schedule } = intent;
   let replication = 'NOT replicated.';
-  if (replicateTo && schedule) replication = `Replicated to ${replicateTo} ${scheduleText(schedule)}.`;
+  if (replicateTo && schedule) replication = `Replicated to ${replicateTo} ${describeSchedule(schedule)}.`;
   if (backupJobs === undefined) return `${replication} No HA.`;
   if (backupJobs.length === 0) return `${replication} No backup job, no HA.`;
   return `${replication} Backup job ${backupJobs.join(', ')}, no HA.`;
@@ -61,7 +61,7 @@ function configurationLines({ intent, target }: CreatePlan): readonly string[] {
   if (intent.pool) settings.push(`pool ${intent.pool}`);
   return [
     `${intent.address} on ${intent.bridge}, gateway ${intent.gateway}`,
-    `${intent.templateName} on ${intent.storage}, swap ${mebibytes(intent.swapMiB)}`,
+    `${intent.templateName} on ${intent.storage}, swap ${formatMiB(intent.swapMiB)}`,
     settings.join(', '),
   ];
 }
@@ -72,7 +72,7 @@ function describeAccess(plan: CreatePlan): { readonly lines: readonly string[]; 
   if (!access) return { lines: [], details: ['No root password: people log in with SSH keys'] };
   const { people, sudo, leaseSeconds, jump } = access;
   const names = people.map(({ user }) => user).join(', ');
-  let terms = span(leaseSeconds);
+  let terms = formatAge(leaseSeconds);
   if (sudo) terms += ', with sudo';
   terms += jump ? ` via jump host ${jump.node}` : ', WITHOUT a jump host';
   return {
@@ -92,14 +92,14 @@ function setupLines(plan: CreatePlan): readonly string[] {
   ];
 }
 
-export function newCtResult(plan: CreatePlan, run: RunRecord): Card {
+export function ctCreateResult(plan: CreatePlan, run: RunRecord): Card {
   const { intent } = plan;
   const { access, replicateTo, schedule } = intent;
   const details = [`${intent.address} on ${intent.bridge}, gateway ${intent.gateway}`];
   if (replicateTo && schedule) {
     const job = intent.replicationJob ?? `${intent.vmid}-0`;
     details.push(
-      `Replicated to ${replicateTo} ${scheduleText(schedule)} (job ${job}); the first run copies everything`,
+      `Replicated to ${replicateTo} ${describeSchedule(schedule)} (job ${job}); the first run copies everything`,
     );
   }
   const card = resultCard(resultTitle(intent), run, resultLines(intent, run));
@@ -107,15 +107,15 @@ export function newCtResult(plan: CreatePlan, run: RunRecord): Card {
   return { ...card, code: access.people.map(({ user }) => loginLine(user, access, intent.address)), details };
 }
 
-function resultTitle({ address, hostname, node, start, vmid }: CreateIntent): string {
+function resultTitle({ address, hostname, node, start, vmid }: CtCreateIntent): string {
   const ip = withoutPrefixLength(address);
   if (start) return `Created: CT ${vmid} ${hostname} runs on ${node}, ${ip}`;
   return `Created, not started: CT ${vmid} ${hostname} on ${node}, ${ip}`;
 }
 
-function resultLines(intent: CreateIntent, run: RunRecord): readonly Text[] {
+function resultLines(intent: CtCreateIntent, run: RunRecord): readonly CardText[] {
   const { access, backupJobs, node, replicateTo, setup, vmid, zone } = intent;
-  const lines: Text[] = [];
+  const lines: CardText[] = [];
   if (access) lines.push(accessLine(access, zone, run));
   if (setup) lines.push(`The script ${setup.name} ran in it; its output is in the thread.`);
   if (!replicateTo) lines.push(`It is not replicated: only ${node} has it.`);
@@ -124,15 +124,19 @@ function resultLines(intent: CreateIntent, run: RunRecord): readonly Text[] {
   return lines;
 }
 
-function accessLine({ people, sudo, leaseSeconds }: AccessIntent, zone: string, { approvedAt }: RunRecord): Text {
+function accessLine(
+  { people, sudo, leaseSeconds }: InitialAccessIntent,
+  zone: string,
+  { approvedAt }: RunRecord,
+): CardText {
   const names = people.map(({ user }) => user).join(', ');
-  let until: Text = `for ${span(leaseSeconds)} from the approval`;
-  if (approvedAt !== undefined) until = said`until ${endsAt(approvedAt + toMs(leaseSeconds), zone)}`;
+  let until: CardText = `for ${formatAge(leaseSeconds)} from the approval`;
+  if (approvedAt !== undefined) until = cardText`until ${fullDateMoment(approvedAt + toMs(leaseSeconds), zone)}`;
   const withSudo = sudo ? ', with sudo' : '';
-  return said`${names} can log in ${until}${withSudo}. Open sessions are not closed then.`;
+  return cardText`${names} can log in ${until}${withSudo}. Open sessions are not closed then.`;
 }
 
-function loginLine(user: string, { jump }: AccessIntent, cidr: string): string {
+function loginLine(user: string, { jump }: InitialAccessIntent, cidr: string): string {
   const login = `${user}@${withoutPrefixLength(cidr)}`;
   if (!jump) return `ssh ${login}`;
   const port = jump.port === 22 ? '' : `:${jump.port}`;

@@ -1,7 +1,7 @@
-import type { ThroughIntent } from '../../backup/parts/job-changes.ts';
+import type { ThroughNodeIntent } from '../../backup/parts/job-changes.ts';
 
 /** This is everything that people approve of a new container. It is stored with the plan, so its names stay. */
-export type CreateIntent = ThroughIntent & {
+export type CtCreateIntent = ThroughNodeIntent & {
   readonly node: string;
   readonly vmid: number;
   readonly hostname: string;
@@ -31,18 +31,18 @@ export type CreateIntent = ThroughIntent & {
   readonly replicationJob: string | null;
   readonly schedule: string | null;
   readonly mac: string | null;
-  readonly access: AccessIntent | null;
+  readonly access: InitialAccessIntent | null;
   /** The time zone in which the result shows the end of the access. */
   readonly zone: string;
   readonly docker: boolean;
-  readonly setup: SetupIntent | null;
+  readonly setup: SetupScriptIntent | null;
   /** The jobs that will back it up; missing where that is not known. */
   readonly backupJobs?: readonly string[];
   /** The one of them that the run adds it to. */
   readonly backupJob?: string;
 };
 
-export type AccessIntent = {
+export type InitialAccessIntent = {
   readonly people: readonly {
     readonly id: string;
     readonly login: string;
@@ -61,7 +61,7 @@ export type AccessIntent = {
   } | null;
 };
 
-export type SetupIntent = {
+export type SetupScriptIntent = {
   readonly name: string;
   readonly sha256: string;
   readonly bytes: number;

@@ -1,18 +1,18 @@
 import { createHash } from 'node:crypto';
-import { changesOf } from '../../../src/core/changes/of-step.ts';
+import { changesOfPlan } from '../../../src/core/changes/of-step.ts';
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
-import { fewAtOnce } from '../../../src/core/slices.ts';
-import { type Address, bareIp, deriveAddress, LARGEST_IN_OCTET } from '../../parts/address.ts';
+import { mapWithLimit } from '../../../src/core/slices.ts';
+import { bareIp, deriveAddress, type GuestAddress, LARGEST_IN_OCTET } from '../../parts/address.ts';
 import { attempt } from '../../parts/attempt.ts';
-import { notReserved } from '../../parts/checks.ts';
-import type { CreateIntent } from './create-intent.ts';
+import { assertNotReserved } from '../../parts/checks.ts';
+import type { CtCreateIntent } from './create-intent.ts';
 
 /** A new guest needs a hostname, a vmid and an address, each unique in the cluster. This file finds and checks them. */
 
 /** Throws when the name is reserved, or in use by another guest than `ownVmid`. */
-export async function freeHostname(
+export async function assertHostnameFree(
   hostname: string,
   context: PlanContext,
   what: string,
@@ -26,7 +26,7 @@ export async function freeHostname(
     if (await isVisible(owner, context)) why += ` by ${kind} ${owner.vmid} on ${owner.node}`;
     fail('conflict', { what, why, next: 'choose another hostname' });
   }
-  notReserved(
+  assertNotReserved(
     context,
     `hostname/${context.reader.name}/${hostname}`,
     `the name ${hostname}`,
@@ -48,13 +48,13 @@ export interface TakenAddresses {
 }
 
 /** Reads the fixed addresses of every guest. Proxmox does not know those that come from DHCP. */
-export async function takenAddresses({ everything }: PlanContext): Promise<TakenAddresses> {
+export async function readTakenAddresses({ everything }: PlanContext): Promise<TakenAddresses> {
   const [guests, nodes] = await Promise.all([everything.guests(), everything.nodes()]);
   const onlineNodes = new Set(nodes.filter((node) => node.online).map((node) => node.name));
   const unread = new Set(guests.filter((guest) => !onlineNodes.has(guest.node)).map((guest) => guest.node));
   const readable = guests.filter((guest) => onlineNodes.has(guest.node));
   const byIp = new Map<string, Guest>();
-  const found = await fewAtOnce(readable, async (guest) => ({
+  const found = await mapWithLimit(readable, async (guest) => ({
     guest,
     addresses: await readAddresses(guest, everything),
   }));
@@ -71,7 +71,7 @@ async function readAddresses(
   everything: PlanContext['everything'],
 ): Promise<readonly string[] | 'unreachable'> {
   try {
-    const { networks } = await everything.guestConfigured(guest);
+    const { networks } = await everything.guestDetailFromConfig(guest);
     return networks.map((card) => bareIp(card.ip)).filter((ip) => ip !== undefined);
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
@@ -81,24 +81,24 @@ async function readAddresses(
   }
 }
 
-export interface Numbered {
+export interface VmidWithAddress {
   readonly vmid: number;
-  readonly address: Address;
+  readonly address: GuestAddress;
 }
 
 /**
  * Takes the vmid that was asked for, else the one planned before, else the smallest free one whose address is free too.
  * One of `avoid` is taken only when there is no other.
  */
-export async function chooseNumber(
+export async function chooseFreeVmid(
   wanted: number | undefined,
   taken: TakenAddresses,
   context: PlanContext,
   what: string,
   avoid: ReadonlySet<number> = new Set(),
-): Promise<Numbered> {
+): Promise<VmidWithAddress> {
   if (wanted !== undefined) return requireFreeVmid(wanted, taken, context, what);
-  const before = plannedNumber(context);
+  const before = previouslyPlannedVmid(context);
   if (before !== undefined && (await context.everything.vmidFree(before)) && freeAddressFor(before, taken, context)) {
     return requireFreeVmid(before, taken, context, what);
   }
@@ -114,7 +114,7 @@ export async function chooseNumber(
       });
     }
   }
-  for (const vmid of reservedNumbers(context)) skip.add(vmid);
+  for (const vmid of reservedVmids(context)) skip.add(vmid);
   const range = last === undefined ? undefined : ([first, last] as const);
   const nextVmidExcept = (excluded: ReadonlySet<number>) => context.everything.nextVmid(excluded, range);
   if (avoid.size > 0) {
@@ -125,11 +125,11 @@ export async function chooseNumber(
 }
 
 /** Returns the vmid of the guest that the approved plan creates, when the plan is made again before its run. */
-export const plannedNumber = ({ previous }: PlanContext): number | undefined =>
-  previous && changesOf(previous).find((change) => change.kind === 'create')?.vmid;
+export const previouslyPlannedVmid = ({ previous }: PlanContext): number | undefined =>
+  previous && changesOfPlan(previous).find((change) => change.kind === 'create')?.vmid;
 
 /** Returns the vmids that other requests have reserved on this cluster. */
-export function reservedNumbers({ reader, reserved }: PlanContext): ReadonlySet<number> {
+export function reservedVmids({ reader, reserved }: PlanContext): ReadonlySet<number> {
   const vmids = new Set<number>();
   for (const reservation of reserved) {
     const [, cluster, vmid] = /^vmid\/(.+)\/(\d+)$/.exec(reservation) ?? [];
@@ -145,7 +145,7 @@ function vmidRange({ defaults }: PlanContext): readonly [number, number | undefi
   return [first, Math.max(first, Math.min(last ?? LARGEST_IN_OCTET, LARGEST_IN_OCTET))];
 }
 
-function freeAddressFor(vmid: number, taken: TakenAddresses, context: PlanContext): Address | undefined {
+function freeAddressFor(vmid: number, taken: TakenAddresses, context: PlanContext): GuestAddress | undefined {
   const address = deriveAddress(context.defaults.ct.address, vmid);
   if ('problem' in address || address.ip === context.defaults.ct.gateway || taken.byIp.has(address.ip))
     return undefined;
@@ -158,7 +158,7 @@ async function requireFreeVmid(
   taken: TakenAddresses,
   context: PlanContext,
   what: string,
-): Promise<Numbered> {
+): Promise<VmidWithAddress> {
   const { defaults, reader, everything } = context;
   const next = 'leave vmid: out to get the next free one';
   const range = defaults.ct.range;
@@ -167,7 +167,7 @@ async function requireFreeVmid(
     fail('bad-input', { what, why, next });
   }
   if (!(await everything.vmidFree(vmid))) fail('conflict', { what, why: `The number ${vmid} is taken`, next });
-  notReserved(context, `vmid/${reader.name}/${vmid}`, `the number ${vmid}`, what, next);
+  assertNotReserved(context, `vmid/${reader.name}/${vmid}`, `the number ${vmid}`, what, next);
   const address = deriveAddress(defaults.ct.address, vmid);
   if ('problem' in address) {
     return fail('bad-input', { what, why: address.problem, next: `choose a number that fits ${defaults.ct.address}` });
@@ -178,7 +178,7 @@ async function requireFreeVmid(
     fail('conflict', { what, why: `The address ${address.ip} is taken by ${by}`, next });
   }
   if (address.ip === defaults.ct.gateway) fail('conflict', { what, why: `${address.ip} is the gateway`, next });
-  notReserved(context, `address/${reader.name}/${address.ip}`, `the address ${address.ip}`, what, next);
+  assertNotReserved(context, `address/${reader.name}/${address.ip}`, `the address ${address.ip}`, what, next);
   return { vmid, address };
 }
 
@@ -186,7 +186,11 @@ async function requireFreeVmid(
  * The bot chooses the MAC address itself, since a grant is bound to it before the container exists. Each request gets
  * another one, and keeps it when it is planned again.
  */
-export function macFor(vmid: number, hostname: string, { previous, reader, clock }: PlanContext<CreateIntent>): string {
+export function chooseMacAddress(
+  vmid: number,
+  hostname: string,
+  { previous, reader, clock }: PlanContext<CtCreateIntent>,
+): string {
   const before = previous?.intent.mac;
   if (before && previous?.target.vmid === vmid) return before;
   const hash = createHash('sha256').update(`${reader.name} ${vmid} ${hostname} ${clock.now()}`).digest('hex');

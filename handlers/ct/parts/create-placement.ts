@@ -1,20 +1,20 @@
-import type { Node, OfferedTemplate, Storage, Template } from '../../../src/core/cluster.ts';
+import type { CtTemplate, Node, OfferedTemplate, Storage } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
-import type { Guard } from '../../../src/core/plan.ts';
-import { begun } from '../../../src/core/slices.ts';
-import { knownNode, online, roomOn } from '../../parts/checks.ts';
-import { emptiedNodes } from '../../parts/emptied-nodes.ts';
-import { freeMemory } from '../../parts/fit/hardware.ts';
-import { canBeMadeOn } from '../../parts/fit/made.ts';
-import { type Refusal, reasons } from '../../parts/reasons.ts';
-import { replicates, targetNode } from '../../parts/replication-targets.ts';
-import type { CreateIntent } from './create-intent.ts';
+import type { PlanGuard } from '../../../src/core/plan.ts';
+import { awaitLater } from '../../../src/core/slices.ts';
+import { requireNode, requireNodeOnline, requireRootDiskSpace } from '../../parts/checks.ts';
+import { readEmptiedNodes } from '../../parts/emptied-nodes.ts';
+import { freeMemoryOf } from '../../parts/fit/hardware.ts';
+import { checkCanBeCreatedOn } from '../../parts/fit/made.ts';
+import { type NodeRefusal, nodeRefusalLines } from '../../parts/reasons.ts';
+import { requireReplicableStorage, requireReplicationTarget } from '../../parts/replication-targets.ts';
+import type { CtCreateIntent } from './create-intent.ts';
 import { chooseTemplate } from './create-template.ts';
 
 /** This file chooses where a new container goes: node, template, storage, bridge and the node it is replicated to. */
 
-export interface Wish {
+export interface ContainerPlacementRequest {
   readonly node?: string;
   readonly template?: string;
   readonly storage?: string;
@@ -24,9 +24,9 @@ export interface Wish {
   readonly sshOptions?: readonly string[];
 }
 
-export interface Place {
+export interface ContainerPlacement {
   readonly node: Node;
-  readonly template: Template;
+  readonly template: CtTemplate;
   /** Set where the node lacks the template, and downloads it first. */
   readonly download?: OfferedTemplate;
   readonly storage: Storage;
@@ -34,22 +34,26 @@ export interface Place {
   readonly disk: number;
   readonly bridge: string;
   readonly replicaOn?: string;
-  readonly guards: readonly Guard[];
+  readonly guards: readonly PlanGuard[];
 }
 
 /** Takes the node that was asked for, else the one planned before, else the one with most free memory where all fits. */
-export async function choosePlace(request: Wish, context: PlanContext<CreateIntent>, what: string): Promise<Place> {
+export async function chooseContainerPlacement(
+  request: ContainerPlacementRequest,
+  context: PlanContext<CtCreateIntent>,
+  what: string,
+): Promise<ContainerPlacement> {
   const nodes = await context.reader.nodes();
   if (request.node !== undefined)
-    return requirePlacementOn(knownNode(nodes, request.node, what), nodes, request, true, context, what);
+    return requirePlacementOn(requireNode(nodes, request.node, what), nodes, request, true, context, what);
   const plannedNode = context.previous?.target.node;
-  const rank = (node: Node) => (node.name === plannedNode ? Number.POSITIVE_INFINITY : freeMemory(node));
-  const emptied = await emptiedNodes(context);
+  const rank = (node: Node) => (node.name === plannedNode ? Number.POSITIVE_INFINITY : freeMemoryOf(node));
+  const emptied = await readEmptiedNodes(context);
   const emptiedRefusals = nodes.filter((node) => node.online).flatMap(({ name }) => emptied.get(name) ?? []);
   const candidates = nodes
     .filter((node) => node.online && !emptied.has(node.name))
     .sort((a, b) => rank(b) - rank(a) || (a.name < b.name ? -1 : 1));
-  let refusals: Refusal[] = [];
+  let refusals: NodeRefusal[] = [];
   // A node that has the template is ready sooner than one that has to download it.
   for (const mayDownload of [false, true]) {
     refusals = [...emptiedRefusals];
@@ -63,7 +67,7 @@ export async function choosePlace(request: Wish, context: PlanContext<CreateInte
     }
   }
   let why = 'No node is online';
-  if (refusals.length > 0) why = `No node can take it:\n${reasons(refusals).join('\n')}`;
+  if (refusals.length > 0) why = `No node can take it:\n${nodeRefusalLines(refusals).join('\n')}`;
   return fail('conflict', {
     what,
     why,
@@ -74,23 +78,25 @@ export async function choosePlace(request: Wish, context: PlanContext<CreateInte
 async function requirePlacementOn(
   node: Node,
   nodes: readonly Node[],
-  request: Wish,
+  request: ContainerPlacementRequest,
   mayDownload: boolean,
-  context: PlanContext<CreateIntent>,
+  context: PlanContext<CtCreateIntent>,
   what: string,
-): Promise<Place> {
+): Promise<ContainerPlacement> {
   const { reader, defaults } = context;
-  const onlineGuard = online(node, nodes, what);
+  const onlineGuard = requireNodeOnline(node, nodes, what);
   assertSshAccess(node, request.sshOptions ?? [], context, what);
   const { bridge } = defaults.ct;
   const given = { net0: `name=eth0,bridge=${bridge}` };
-  const bridgeVerdicts = begun(canBeMadeOn([node.name], { type: 'lxc', given, starts: false }, context.everything));
+  const bridgeVerdicts = awaitLater(
+    checkCanBeCreatedOn([node.name], { type: 'lxc', given, starts: false }, context.everything),
+  );
   const storages = await reader.storages(node.name);
   const wanted = request.template ?? defaults.ct.template;
   const where = { node: node.name, storages };
   const { template, download, guard: templateGuard } = await chooseTemplate(wanted, where, mayDownload, context, what);
   const disk = request.disk ?? defaults.ct.disk;
-  const room = roomOn(storages, request.storage ?? defaults.ct.storage, node.name, disk, what);
+  const room = requireRootDiskSpace(storages, request.storage ?? defaults.ct.storage, node.name, disk, what);
   const [obstacle] = (await bridgeVerdicts).get(node.name)?.against ?? [];
   if (obstacle) {
     const { code, why, next } = obstacle;
@@ -139,19 +145,19 @@ async function chooseReplica(
   storage: Storage,
   { reader, defaults }: PlanContext,
   what: string,
-): Promise<{ readonly name: string; readonly guards: readonly Guard[] } | undefined> {
+): Promise<{ readonly name: string; readonly guards: readonly PlanGuard[] } | undefined> {
   const { node, nodes, storages } = source;
   const configured = defaults.ct.replicateTo;
   if (request === false || (request === undefined && configured.length === 0)) return undefined;
   const other = configured.find((name) => name.toLowerCase() !== node.name.toLowerCase());
   const wanted = typeof request === 'string' ? request : (other ?? refuseWithoutTarget(configured, node.name, what));
-  const target = targetNode(nodes, wanted, node.name, what, 'replicate');
+  const target = requireReplicationTarget(nodes, wanted, node.name, what, 'replicate');
   const sides = [
     { node: node.name, storages },
     { node: target.name, storages: await reader.storages(target.name) },
   ];
   const next = 'choose replicate:no, another node to replicate to, or a ZFS storage that both nodes have';
-  return { name: target.name, guards: [target.guard, replicates(storage.id, sides, what, next)] };
+  return { name: target.name, guards: [target.guard, requireReplicableStorage(storage.id, sides, what, next)] };
 }
 
 function refuseWithoutTarget(configured: readonly string[], node: string, what: string): never {

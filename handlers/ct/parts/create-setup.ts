@@ -2,27 +2,33 @@ import { Buffer } from 'node:buffer';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import { isNodeCall, type NodeCall, type PlannedStep } from '../../../src/core/plan.ts';
-import { nodeStep } from '../../../src/core/pve/node-operations.ts';
+import { nodeProgramStep } from '../../../src/core/pve/node-operations.ts';
 import { MINUTE } from '../../../src/core/time-units.ts';
-import { goesWithContainer, type Newcomers, type NewGuest, newcomerSteps, type PeopleWish } from './create-access.ts';
-import type { SetupIntent } from './create-intent.ts';
+import {
+  type InitialAccess,
+  type InitialAccessRequest,
+  initialAccessSteps,
+  type PlannedContainer,
+  undoneWithContainer,
+} from './create-access.ts';
+import type { SetupScriptIntent } from './create-intent.ts';
 
 /** These steps need SSH access to the node of a new container: the features for Docker, and a script of the config. */
 
-export interface AgentWish extends PeopleWish {
+export interface ContainerSetupRequest extends InitialAccessRequest {
   readonly docker?: boolean | undefined;
   readonly setup?: string | undefined;
 }
 
-type ContainerRef = Pick<NewGuest, 'cluster' | 'node' | 'vmid'>;
+type ContainerRef = Pick<PlannedContainer, 'cluster' | 'node' | 'vmid'>;
 
 /** Only root may set keyctl: no API token can, not even root's own (Proxmox VE 8 and 9). */
 function dockerStep({ cluster, node, vmid }: ContainerRef): PlannedStep {
   const call: NodeCall = { cluster, node, verb: 'ct.features', args: { vmid, nesting: true, keyctl: true } };
-  return goesWithContainer(nodeStep(call, { name: 'features', says: `Allowing Docker in CT ${vmid}` }));
+  return undoneWithContainer(nodeProgramStep(call, { name: 'features', says: `Allowing Docker in CT ${vmid}` }));
 }
 
-export interface Setup {
+export interface ContainerSetupScript {
   readonly name: string;
   readonly text: string;
   readonly sha256: string;
@@ -35,7 +41,7 @@ const SETUP_MINUTES = 20;
 const LONGEST_SCRIPT = 65_000;
 
 /** Finds a script of the config by its name. Its text is what it was when the bot started. */
-export function findSetup(name: string, { defaults }: PlanContext, what: string): Setup {
+export function requireSetupScript(name: string, { defaults }: PlanContext, what: string): ContainerSetupScript {
   const names = Object.keys(defaults.scripts);
   const script = Object.hasOwn(defaults.scripts, name) ? defaults.scripts[name] : undefined;
   if (!script) {
@@ -50,7 +56,7 @@ export function findSetup(name: string, { defaults }: PlanContext, what: string)
   return { name, text: script.text, sha256: script.sha256, bytes: Buffer.byteLength(script.text) };
 }
 
-function setupStep({ name, text }: Setup, { cluster, node, vmid }: ContainerRef): PlannedStep {
+function setupStep({ name, text }: ContainerSetupScript, { cluster, node, vmid }: ContainerRef): PlannedStep {
   const call: NodeCall = {
     cluster,
     node,
@@ -61,14 +67,18 @@ function setupStep({ name, text }: Setup, { cluster, node, vmid }: ContainerRef)
     asIs: ['script'],
   };
   const byHand = [`ssh root@${node} pct exec ${vmid} -- ls -l /var/lib/bascule/scripts`];
-  return goesWithContainer(nodeStep(call, { name: 'setup', says: `Running ${name} in CT ${vmid}`, byHand }));
+  return undoneWithContainer(nodeProgramStep(call, { name: 'setup', says: `Running ${name} in CT ${vmid}`, byHand }));
 }
 
 /**
  * Asks the nodes whether they would do these steps. The container does not exist yet, but a node checks that last. So
  * any other answer is a refusal that would come after the create.
  */
-export async function nodesAgree(steps: readonly PlannedStep[], { nodes }: PlanContext, what: string): Promise<void> {
+export async function dryRunSetupSteps(
+  steps: readonly PlannedStep[],
+  { nodes }: PlanContext,
+  what: string,
+): Promise<void> {
   const calls = steps.map(({ call }) => call).filter(isNodeCall);
   await Promise.all(
     calls.map(async (call) => {
@@ -85,8 +95,8 @@ export async function nodesAgree(steps: readonly PlannedStep[], { nodes }: PlanC
 }
 
 /** Returns the given options that need SSH access to the node. Throws where options contradict each other or the config. */
-export function verbsFor(
-  wanted: AgentWish,
+export function optionsNeedingSsh(
+  wanted: ContainerSetupRequest,
   start: boolean,
   { defaults }: PlanContext,
   what: string,
@@ -122,16 +132,21 @@ export function verbsFor(
   return needRunning;
 }
 
-export function insideSteps(docker: boolean, setup: Setup | undefined, access: Newcomers | undefined, guest: NewGuest) {
+export function containerSetupSteps(
+  docker: boolean,
+  setup: ContainerSetupScript | undefined,
+  access: InitialAccess | undefined,
+  guest: PlannedContainer,
+) {
   const beforeStart = docker ? [dockerStep(guest)] : [];
-  const accounts = access ? newcomerSteps(access, guest) : [];
+  const accounts = access ? initialAccessSteps(access, guest) : [];
   const script = setup ? [setupStep(setup, guest)] : [];
   // With sudo the script comes first, since a template without sudo gets it from there.
   if (access?.sudo) return { beforeStart, afterStart: [...script, ...accounts] };
   return { beforeStart, afterStart: [...accounts, ...script] };
 }
 
-export const setupIntent = ({ name, sha256, bytes }: Setup): SetupIntent => ({
+export const setupScriptIntent = ({ name, sha256, bytes }: ContainerSetupScript): SetupScriptIntent => ({
   name,
   sha256,
   bytes,
@@ -139,7 +154,7 @@ export const setupIntent = ({ name, sha256, bytes }: Setup): SetupIntent => ({
 });
 
 /** An interrupted create leaves a lock, which the program on the node can remove. */
-export function unlockHint({ node, vmid }: NewGuest, { nodes, root }: PlanContext): readonly string[] {
+export function createLockHint({ node, vmid }: PlannedContainer, { nodes, root }: PlanContext): readonly string[] {
   if (!nodes.has(node)) return [];
   return [`if it is locked (create): ${root}ct unlock ${vmid}, then ${root}ct destroy ${vmid}`];
 }

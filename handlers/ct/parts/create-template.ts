@@ -1,18 +1,18 @@
-import type { OfferedTemplate, Storage, Template } from '../../../src/core/cluster.ts';
+import type { CtTemplate, OfferedTemplate, Storage } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { Guard } from '../../../src/core/plan.ts';
-import { size } from '../../../src/core/text/format.ts';
-import { nearest } from '../../../src/core/text/nearest.ts';
+import type { PlanGuard } from '../../../src/core/plan.ts';
+import { formatBytes } from '../../../src/core/text/format.ts';
+import { findClosestMatch } from '../../../src/core/text/nearest.ts';
 import { answerOf, attempt } from '../../parts/attempt.ts';
-import { holds } from '../../parts/token-rights.ts';
-import type { CreateIntent } from './create-intent.ts';
+import { tokenHasPrivilege } from '../../parts/token-rights.ts';
+import type { CtCreateIntent } from './create-intent.ts';
 
 /** A new container is made of a template that its node has, or of one that is downloaded first. */
 export interface ChosenTemplate {
-  readonly template: Template;
+  readonly template: CtTemplate;
   readonly download?: OfferedTemplate;
-  readonly guard: Guard;
+  readonly guard: PlanGuard;
 }
 
 interface NodeStorages {
@@ -30,7 +30,7 @@ export async function chooseTemplate(
   wanted: string,
   place: NodeStorages,
   mayDownload: boolean,
-  context: PlanContext<CreateIntent>,
+  context: PlanContext<CtCreateIntent>,
   what: string,
 ): Promise<ChosenTemplate> {
   const { node } = place;
@@ -80,7 +80,8 @@ async function chooseDownloadStorage(
   }
   const permitted: Storage[] = [];
   for (const storage of templateStorages) {
-    if (await holds(context, 'Datastore.AllocateTemplate', `/storage/${storage.id}`)) permitted.push(storage);
+    if (await tokenHasPrivilege(context, 'Datastore.AllocateTemplate', `/storage/${storage.id}`))
+      permitted.push(storage);
   }
   const [best] = permitted;
   if (!best) {
@@ -90,19 +91,19 @@ async function chooseDownloadStorage(
   }
   const withRoom = permitted.find(({ free }) => free === undefined || free >= DOWNLOAD_BYTES);
   if (withRoom) return withRoom.id;
-  const why = `${missing}, and only ${size(best.free ?? 0)} are free on ${best.id} for the download`;
+  const why = `${missing}, and only ${formatBytes(best.free ?? 0)} are free on ${best.id} for the download`;
   return fail('conflict', { what, why, next: `see what fills it: {root}storage space` });
 }
 
 function refuseUnknownTemplate(
   wanted: string,
   node: string,
-  templates: readonly Template[],
+  templates: readonly CtTemplate[],
   offered: readonly OfferedTemplate[],
   what: string,
 ): never {
   const allNames = [...new Set([...templates, ...offered].map(({ name }) => name))];
-  const near = nearest(
+  const near = findClosestMatch(
     wanted,
     allNames.map((name) => name.slice(0, wanted.length)),
   );

@@ -2,25 +2,25 @@ import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import {
-  ARCHIVE_LIMIT,
   type FileFacts,
   type FilePath,
   type FileVersion,
   type FileVersions,
+  MAX_ARCHIVE_BYTES,
 } from '../../../src/core/nodes.ts';
 import type { ArchiveSource, BackupSource } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { count, dateTime, fileSize } from '../../../src/core/text/format.ts';
+import { countOf, formatFileSize, formatIsoDateTime } from '../../../src/core/text/format.ts';
 import { toMs } from '../../../src/core/time-units.ts';
-import { refusedAs } from '../../parts/attempt.ts';
-import { asked, bytesOf, shownPath, typedPath } from '../../parts/paths.ts';
-import { backupName, isHardLink } from './backups.ts';
-import type { Version } from './group-versions.ts';
-import type { Picked } from './pick-version.ts';
+import { withRefusalTitle } from '../../parts/attempt.ts';
+import { displayPath, pathForPlan, pathToBytes, typedPath } from '../../parts/paths.ts';
+import { backupVersionName, isHardLink } from './backups.ts';
+import type { SourcedVersion } from './group-versions.ts';
+import type { PickedVersion } from './pick-version.ts';
 
 /** A version that is not on the container's own node is copied there by the bot, as an archive. */
 
-export interface Travelling {
+export interface ArchiveTransfer {
   readonly source: ArchiveSource;
   readonly bytes: number;
   readonly sha256: string;
@@ -32,12 +32,12 @@ export interface Travelling {
 
 interface ArchivedVersion {
   readonly version: FileVersion;
-  readonly archive: Travelling;
+  readonly archive: ArchiveTransfer;
   readonly weight?: Pick<FileFacts, 'entries' | 'bytes' | 'complete'>;
 }
 
-export async function fromBackup(
-  { version }: Extract<Picked, { source: 'backup' }>,
+export async function planArchiveFromBackup(
+  { version }: Extract<PickedVersion, { source: 'backup' }>,
   ownVersions: FileVersions,
   guest: Guest,
   path: FilePath,
@@ -45,8 +45,8 @@ export async function fromBackup(
   context: PlanContext,
 ): Promise<ArchivedVersion> {
   const { reader } = context;
-  const shown = shownPath(path);
-  const name = backupName({ volid: version.from });
+  const shown = displayPath(path);
+  const name = backupVersionName({ volid: version.from });
   const { type, size, mtime = 0, node, storage = '', from: volid } = version;
   const refuseType = (actual: string, next: string): never =>
     fail('conflict', { what, why: `${shown} in ${name} is ${actual}, and Proxmox sends only files and folders`, next });
@@ -55,12 +55,12 @@ export async function fromBackup(
   const refuseTooLarge = (amount: string): never =>
     fail('conflict', {
       what,
-      why: `${shown} has ${amount}; Bascule copies at most ${fileSize(ARCHIVE_LIMIT)}`,
+      why: `${shown} has ${amount}; Bascule copies at most ${formatFileSize(MAX_ARCHIVE_BYTES)}`,
       next: `restore parts of it one by one, or by hand ${manualRestoreSteps(version, guest, path, context)}`,
     });
-  if ((size ?? 0) > ARCHIVE_LIMIT) refuseTooLarge(fileSize(size ?? 0));
+  if ((size ?? 0) > MAX_ARCHIVE_BYTES) refuseTooLarge(formatFileSize(size ?? 0));
   const owner = type === 'file' ? inheritedOwner(ownVersions) : undefined;
-  let source: BackupSource = { kind: 'backup', node, storage, volid, pathBase64: bytesOf(path).toString('base64') };
+  let source: BackupSource = { kind: 'backup', node, storage, volid, pathBase64: pathToBytes(path).toString('base64') };
   if (owner) {
     const mode = Number.parseInt(owner.mode, 8);
     source = { ...source, file: { size: size ?? 0, mtime, uid: owner.uid, gid: owner.gid, mode } };
@@ -72,8 +72,8 @@ export async function fromBackup(
     empty,
     whole,
     owner: folderOwner,
-  } = await refusedAs(what, () => reader.weighBackup(source));
-  if (bytes > ARCHIVE_LIMIT) refuseTooLarge(`more than ${fileSize(ARCHIVE_LIMIT)}`);
+  } = await withRefusalTitle(what, () => reader.summarizeBackupArchive(source));
+  if (bytes > MAX_ARCHIVE_BYTES) refuseTooLarge(`more than ${formatFileSize(MAX_ARCHIVE_BYTES)}`);
   if (!whole)
     fail('unavailable', {
       what,
@@ -95,7 +95,13 @@ export async function fromBackup(
     identity: '',
   };
   const keeps = owner ? describeFileRestore(owner.whose) : describeFolderRestore(empty);
-  const archive = { source, bytes, sha256, keeps, way: `${storage}, through ${node} and Bascule, ${fileSize(bytes)}` };
+  const archive = {
+    source,
+    bytes,
+    sha256,
+    keeps,
+    way: `${storage}, through ${node} and Bascule, ${formatFileSize(bytes)}`,
+  };
   if (owner) return { version: fileVersion, archive };
   // The folder itself is the first of its entries.
   return { version: fileVersion, archive, weight: { entries: entries - 1, bytes, complete: true } };
@@ -109,7 +115,7 @@ function describeFolderRestore(emptyFiles: number): string {
     'Owner, mode, times and links are restored too. ACLs, extended attributes, capabilities and sockets are LOST: Proxmox does not send them';
   if (emptyFiles === 0) return keeps;
   const are = emptyFiles === 1 ? 'is' : 'are';
-  return `${keeps}; ${count(emptyFiles, 'file')} in it ${are} empty, perhaps because of hard links to files outside of it`;
+  return `${keeps}; ${countOf(emptyFiles, 'file')} in it ${are} empty, perhaps because of hard links to files outside of it`;
 }
 
 /** A backup does not give the owner and mode of a single file, so it gets those that it has now, or had last. */
@@ -121,20 +127,20 @@ function inheritedOwner({ versions }: FileVersions) {
   return { uid, gid, mode, whose };
 }
 
-export async function fromReplica(
-  { node, from, path: pathInVolume, volume }: Extract<Picked, { source: 'replica' }>,
+export async function planArchiveFromReplica(
+  { node, from, path: pathInVolume, volume }: Extract<PickedVersion, { source: 'replica' }>,
   version: FileVersion,
   guest: Guest,
   what: string,
   { nodes }: PlanContext,
 ): Promise<ArchivedVersion> {
   const guid: { readonly guid?: string } = from === 'live' ? {} : { guid: version.guid };
-  const packArgs = { vmid: guest.vmid, volume, from, ...guid, ...asked(pathInVolume) };
-  const { bytes, sha256, sockets } = await refusedAs(what, () => nodes.packed(node, packArgs));
+  const packArgs = { vmid: guest.vmid, volume, from, ...guid, ...pathForPlan(pathInVolume) };
+  const { bytes, sha256, sockets } = await withRefusalTitle(what, () => nodes.measureArchive(node, packArgs));
   let weight: ArchivedVersion['weight'];
   if (version.type === 'directory')
-    weight = await refusedAs(what, () => nodes.stat(node, guest.vmid, pathInVolume, from, volume));
-  const socketNote = sockets > 0 ? `; ${count(sockets, 'socket')} in it cannot be copied` : '';
+    weight = await withRefusalTitle(what, () => nodes.stat(node, guest.vmid, pathInVolume, from, volume));
+  const socketNote = sockets > 0 ? `; ${countOf(sockets, 'socket')} in it cannot be copied` : '';
   return {
     version: { ...version, from: `${node}:${from}` },
     weight,
@@ -143,14 +149,14 @@ export async function fromReplica(
       bytes,
       sha256,
       keeps: `Owner, mode, times, ACLs, attributes and links are restored too${socketNote}`,
-      way: `${node}, through Bascule, ${fileSize(bytes)}`,
+      way: `${node}, through Bascule, ${formatFileSize(bytes)}`,
     },
   };
 }
 
 /** Without SSH access to the container's node, people can still fetch the file from a backup by hand. */
-export function noWay(
-  { version }: Extract<Picked, { source: 'backup' }>,
+export function refuseRestoreWithoutSsh(
+  { version }: Extract<PickedVersion, { source: 'backup' }>,
   guest: Guest,
   path: FilePath,
   what: string,
@@ -164,9 +170,14 @@ export function noWay(
 }
 
 /** Says how to fetch a file from a backup that the bot cannot copy. */
-function manualRestoreSteps({ storage, taken }: Version, guest: Guest, path: FilePath, { zone }: PlanContext): string {
+function manualRestoreSteps(
+  { storage, taken }: SourcedVersion,
+  guest: Guest,
+  path: FilePath,
+  { zone }: PlanContext,
+): string {
   return (
-    `in the GUI: storage ${storage ?? 'of the backup'}, Backups, ${guestLabel(guest)} of ${dateTime(toMs(taken), zone)}, File Restore, download ${typedPath(path)}; ` +
-    `copy it to ${guest.node} and, there, pct push ${guest.vmid} <file> ${shownPath(path)}.restored`
+    `in the GUI: storage ${storage ?? 'of the backup'}, Backups, ${guestLabel(guest)} of ${formatIsoDateTime(toMs(taken), zone)}, File Restore, download ${typedPath(path)}; ` +
+    `copy it to ${guest.node} and, there, pct push ${guest.vmid} <file> ${displayPath(path)}.restored`
   );
 }

@@ -2,9 +2,9 @@ import type { Backup, Guest } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import type { FilePath } from '../../../src/core/nodes.ts';
-import { count } from '../../../src/core/text/format.ts';
-import { bytesOf, shownPath, split } from '../../parts/paths.ts';
-import type { Version } from './group-versions.ts';
+import { countOf } from '../../../src/core/text/format.ts';
+import { displayPath, pathToBytes, splitPath } from '../../parts/paths.ts';
+import type { SourcedVersion } from './group-versions.ts';
 
 /** These functions find a file in its container's backups on PBS. The API gives its type, size, time and content. */
 
@@ -14,8 +14,8 @@ type Reader = Pick<ReadContext, 'reader'>;
 const MAX_BACKUPS_OPENED = 8;
 const OPENED_AT_ONCE = 2;
 
-export interface InBackups {
-  readonly versions: readonly Version[];
+export interface BackupFileVersions {
+  readonly versions: readonly SourcedVersion[];
   /** How many backups do not hold the file. */
   readonly absent: number;
   /** What could not be checked, and why. */
@@ -25,70 +25,71 @@ export interface InBackups {
 }
 
 /** `pbs:2026-11-12T01:00:01Z`: the time is in the volume's own name, in UTC. */
-export const backupName = ({ volid }: Pick<Backup, 'volid'>): string => `pbs:${/\/([^/]+)$/.exec(volid)?.[1] ?? volid}`;
+export const backupVersionName = ({ volid }: Pick<Backup, 'volid'>): string =>
+  `pbs:${/\/([^/]+)$/.exec(volid)?.[1] ?? volid}`;
 
 /** Any node reaches a PBS, so another one is asked when the container's own is down. */
-export async function reachedFrom(guest: Guest, { reader }: Reader): Promise<string> {
+export async function nodeForBackupQueries(guest: Guest, { reader }: Reader): Promise<string> {
   const online = (await reader.nodes()).filter((node) => node.online).map(({ name }) => name);
   return online.includes(guest.node) ? guest.node : (online[0] ?? guest.node);
 }
 
 /** The newest comes first. */
-export async function pbsBackups(guest: Guest, context: Reader): Promise<readonly Backup[]> {
+export async function listPbsBackups(guest: Guest, context: Reader): Promise<readonly Backup[]> {
   const { reader } = context;
-  const node = await reachedFrom(guest, context);
+  const node = await nodeForBackupQueries(guest, context);
   const [backups, storages] = await Promise.all([reader.backups({ vmid: guest.vmid, node }), reader.storages(node)]);
   const pbs = new Set(storages.filter((storage) => storage.type === 'pbs').map(({ id }) => id));
   return backups.filter((backup) => pbs.has(backup.storage)).toSorted((a, b) => b.at - a.at);
 }
 
 /** Only backups from before `before`, in epoch seconds, are opened. */
-export async function inBackups(
+export async function findVersionsInBackups(
   guest: Guest,
   path: FilePath,
   context: Reader,
   before = Number.POSITIVE_INFINITY,
-): Promise<InBackups> {
-  const backups = (await pbsBackups(guest, context)).filter(({ at }) => at < before);
+): Promise<BackupFileVersions> {
+  const backups = (await listPbsBackups(guest, context)).filter(({ at }) => at < before);
   if (backups.length === 0) return { versions: [], absent: 0, missing: [] };
   if ('pathBase64' in path)
     return { versions: [], absent: 0, missing: ['backups: they can be searched by UTF-8 names only'] };
   const missing: string[] = [];
-  const versions: Version[] = [];
+  const versions: SourcedVersion[] = [];
   let absent = 0;
   const opened = backups.slice(0, MAX_BACKUPS_OPENED);
   await forEachLimited(opened, OPENED_AT_ONCE, async (backup) => {
     try {
-      const version = await backupVersion(guest, backup, path, context);
+      const version = await findVersionInBackup(guest, backup, path, context);
       if (version) versions.push(version);
       else absent += 1;
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
-      missing.push(`${backupName(backup)}: ${error.failure.why}`);
+      missing.push(`${backupVersionName(backup)}: ${error.failure.why}`);
     }
   });
   const next = backups[MAX_BACKUPS_OPENED];
-  if (next) missing.push(`${count(backups.length - MAX_BACKUPS_OPENED, 'older backup')}: not opened`);
+  if (next) missing.push(`${countOf(backups.length - MAX_BACKUPS_OPENED, 'older backup')}: not opened`);
   return { versions, absent, missing: missing.sort(), unopened: next?.at };
 }
 
 /** Returns undefined when the backup does not hold the path. */
-export async function backupVersion(
+export async function findVersionInBackup(
   guest: Guest,
   backup: Backup,
   path: FilePath,
   context: Reader,
-): Promise<Version | undefined> {
+): Promise<SourcedVersion | undefined> {
   const { reader } = context;
-  const parent = split(path);
+  const parent = splitPath(path);
   if (!parent || 'pathBase64' in parent.folder) return undefined;
   const { storage, volid, at } = backup;
-  const node = await reachedFrom(guest, context);
+  const node = await nodeForBackupQueries(guest, context);
   const found = await reader.backupFiles(node, storage, volid, parent.folder.path).catch(emptyIfNotFound);
   const entry = found.find(({ name }) => Buffer.from(name).equals(parent.name));
   if (!entry) return undefined;
   return {
-    name: backupName(backup),
+    name: backupVersionName(backup),
     source: 'backup',
     node,
     from: volid,
@@ -109,27 +110,27 @@ function emptyIfNotFound(error: unknown): readonly [] {
 }
 
 /** Proxmox lists a further name of a file without a size, and sends an empty archive for it. */
-export const isHardLink = ({ type, size }: Pick<Version, 'type' | 'size'>): boolean =>
+export const isHardLink = ({ type, size }: Pick<SourcedVersion, 'type' | 'size'>): boolean =>
   type === 'file' && size === undefined;
 
 /** Reads at most `limit` bytes. */
-export async function backupBytes(
-  version: Version,
+export async function readBackupFile(
+  version: SourcedVersion,
   path: FilePath,
   { reader }: Reader,
   limit: number,
 ): Promise<Uint8Array> {
   if (isHardLink(version))
     return fail('conflict', {
-      what: `${shownPath(path)} cannot be shown`,
+      what: `${displayPath(path)} cannot be shown`,
       why: `In ${version.name} it is a hard link to another file, and Proxmox does not send its contents`,
       next: 'show that other file',
     });
-  return reader.backupFile(version.node, version.storage ?? '', version.from, bytesOf(path).toString(), limit);
+  return reader.backupFile(version.node, version.storage ?? '', version.from, pathToBytes(path).toString(), limit);
 }
 
 /** Returns undefined for binary data, which it recognises as the node program does. */
-export function textOf(bytes: Uint8Array, whole: boolean): string | undefined {
+export function decodeIfText(bytes: Uint8Array, whole: boolean): string | undefined {
   if (bytes.includes(0)) return undefined;
   try {
     // A letter cut in two by the limit is no sign of binary data.

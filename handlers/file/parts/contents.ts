@@ -1,30 +1,30 @@
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
-import type { FileFacts, FilePath, FileShown } from '../../../src/core/nodes.ts';
-import { backupBytes, textOf } from './backups.ts';
-import type { Picked } from './pick-version.ts';
+import type { FileFacts, FilePath, ShownFileContent } from '../../../src/core/nodes.ts';
+import { decodeIfText, readBackupFile } from './backups.ts';
+import type { PickedVersion } from './pick-version.ts';
 
 /** No more of a file than this is ever read. */
 const MAX_BYTES = 64 * 1024;
 
 /** What is known of one version. A backup gives only a little of it. */
-export type Seen = Partial<FileFacts> &
+export type FileContents = Partial<FileFacts> &
   Pick<FileFacts, 'type'> &
-  Partial<Pick<FileShown, 'text' | 'binary' | 'target' | 'names' | 'whole'>>;
+  Partial<Pick<ShownFileContent, 'text' | 'binary' | 'target' | 'names' | 'whole'>>;
 
 /** Without `withContents`, nothing of the text leaves the node. */
-export async function see(
+export async function readFileVersion(
   guest: Guest,
-  picked: Picked,
+  picked: PickedVersion,
   path: FilePath,
   withContents: boolean,
   { nodes, reader }: Pick<ReadContext, 'nodes' | 'reader'>,
-): Promise<Seen> {
+): Promise<FileContents> {
   if (picked.source === 'backup') {
     const { version } = picked;
-    const facts: Seen = { type: version.type, size: version.size, mtime: version.mtime };
+    const facts: FileContents = { type: version.type, size: version.size, mtime: version.mtime };
     if (!withContents || version.type !== 'file' || (version.size ?? 0) > MAX_BYTES) return facts;
-    const text = textOf(await backupBytes(version, path, { reader }, MAX_BYTES), true);
+    const text = decodeIfText(await readBackupFile(version, path, { reader }, MAX_BYTES), true);
     if (text === undefined) return { ...facts, binary: true };
     return { ...facts, text, whole: true };
   }

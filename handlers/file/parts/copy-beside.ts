@@ -4,17 +4,17 @@ import type { Plan } from '../../../src/core/plan.ts';
 /**
  * Says why a version that is left beside another keeps its owner and mode. It is undefined when only root can read it.
  */
-export async function whyCopyStaysOpen(
+export async function whyCopyStaysReadable(
   { type, links = 1 }: Pick<FileVersion, 'type' | 'links'>,
   node: string,
   nodes: NodeReader,
 ): Promise<string | undefined> {
   if (type === 'symlink') return 'it is a link';
   if (type !== 'directory' && links > 1) return 'the same file has other names too';
-  if (await nodes.closesCopies(node)) return undefined;
+  if (await nodes.restrictsCopiesToRoot(node)) return undefined;
   return `the program on ${node} is of an earlier release (bascule setup node updates it)`;
 }
 
 /** The result repeats this risk of the plan, since only then is there a copy to move away. */
-export const copyMayBeLoaded = ({ risks }: Pick<Plan, 'risks'>): readonly string[] =>
+export const loadedCopyWarnings = ({ risks }: Pick<Plan, 'risks'>): readonly string[] =>
   risks.filter(({ code }) => code === 'copy-loaded').map(({ says }) => says);

@@ -5,7 +5,7 @@ const MAX_LINE_LENGTH = 300;
 /** The diff gives up beyond so many changed lines, because its time grows with their square. */
 const MAX_EDITS = 1500;
 
-export interface Difference {
+export interface TextDiff {
   /** The unified diff, without a header. */
   readonly text: string;
   readonly added: number;
@@ -15,7 +15,7 @@ export interface Difference {
 }
 
 /** Returns undefined when the texts differ in too many lines. */
-export function difference(oldText: string, newText: string): Difference | undefined {
+export function diffTexts(oldText: string, newText: string): TextDiff | undefined {
   const patch = structuredPatch('old', 'new', oldText, newText, undefined, undefined, {
     context: 3,
     maxEditLength: MAX_EDITS,
@@ -34,7 +34,7 @@ export function difference(oldText: string, newText: string): Difference | undef
 }
 
 /** `more` counts the lines that do not fit on a card. */
-export function beginning(text: string): { readonly text: string; readonly more: number } {
+export function firstLinesForCard(text: string): { readonly text: string; readonly more: number } {
   const lines = text.replace(/\n$/, '').split('\n');
   return {
     text: lines

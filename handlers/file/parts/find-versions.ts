@@ -1,24 +1,30 @@
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
 import { Failed, type Failure, fail } from '../../../src/core/failure.ts';
-import type { FilePath, FileVersions, Sharing } from '../../../src/core/nodes.ts';
+import type { FilePath, FileVersions, MountSharing } from '../../../src/core/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { configuredDisks } from '../../../src/core/pve/zfs-volumes.ts';
+import { readConfiguredVolumes } from '../../../src/core/pve/zfs-volumes.ts';
 import { toMs } from '../../../src/core/time-units.ts';
 import { attempt } from '../../parts/attempt.ts';
-import { type OnVolume, onVolume, shownPath, typedPath } from '../../parts/paths.ts';
-import { withNode } from '../../parts/reasons.ts';
-import { madeBy } from '../../parts/snapshots.ts';
-import { type InBackups, inBackups } from './backups.ts';
-import { inOrder, onlyThere, type Replica, type Version, versionOf } from './group-versions.ts';
+import { displayPath, locateOnVolume, type PathOnVolume, typedPath } from '../../parts/paths.ts';
+import { describeNodeRefusal } from '../../parts/reasons.ts';
+import { snapshotMadeBy } from '../../parts/snapshots.ts';
+import { type BackupFileVersions, findVersionsInBackups } from './backups.ts';
+import {
+  type ReplicaVersions,
+  type SourcedVersion,
+  sortVersions,
+  toSourcedVersion,
+  versionsOnlyOnReplicas,
+} from './group-versions.ts';
 
 /** These functions find the versions of a container's file, and say which sources could not be asked. */
 
-export type Reader = Pick<ReadContext, 'reader' | 'nodes' | 'root'>;
+export type FileReadContext = Pick<ReadContext, 'reader' | 'nodes' | 'root'>;
 
-export interface Found extends Sharing {
+export interface FoundVersions extends MountSharing {
   readonly guest: Guest;
-  readonly versions: readonly Version[];
+  readonly versions: readonly SourcedVersion[];
   /** How many snapshots and backups do not hold the file. */
   readonly absent: number;
   /** Snapshots in which the path leads elsewhere, and where. */
@@ -34,7 +40,7 @@ export interface Found extends Sharing {
 }
 
 /** Finds a container. Throws for a VM, whose disks the bot does not open. */
-export async function containerOf(wanted: string, what: string, { reader }: Reader): Promise<Guest> {
+export async function requireContainer(wanted: string, what: string, { reader }: FileReadContext): Promise<Guest> {
   const guest = await reader.findGuest(wanted);
   if (guest.type === 'lxc') return guest;
   return fail('bad-input', {
@@ -48,22 +54,29 @@ export async function containerOf(wanted: string, what: string, { reader }: Read
  * Asks each node once and opens a few backups, all at the same time. `before`, in epoch seconds, leaves out later
  * backups.
  */
-export async function everyVersion(guest: Guest, path: FilePath, context: Reader, before?: number): Promise<Found> {
+export async function findAllVersions(
+  guest: Guest,
+  path: FilePath,
+  context: FileReadContext,
+  before?: number,
+): Promise<FoundVersions> {
   const [own, replicas, backups] = await Promise.all([
     readOwnNode(guest, path, context),
     readReplicas(guest, path, context),
-    attempt(() => inBackups(guest, path, context, before)),
+    attempt(() => findVersionsInBackups(guest, path, context, before)),
   ]);
   const listing = own.listing;
   if (listing?.bind) return bindMountVersions(guest, listing);
-  const backupResult: InBackups =
+  const backupResult: BackupFileVersions =
     'value' in backups ? backups.value : { versions: [], absent: 0, missing: [`backups: ${backups.failed}`] };
-  const onOwnNode = listing ? listing.versions.map((version) => versionOf(version, guest.node, false)) : own.unread;
-  const onReplicas = onlyThere(listing?.versions ?? [], replicas.found);
+  const onOwnNode = listing
+    ? listing.versions.map((version) => toSourcedVersion(version, guest.node, false))
+    : own.unread;
+  const onReplicas = versionsOnlyOnReplicas(listing?.versions ?? [], replicas.found);
   return {
     guest,
     sharers: listing?.sharers,
-    versions: inOrder([...onOwnNode, ...onReplicas, ...backupResult.versions]),
+    versions: sortVersions([...onOwnNode, ...onReplicas, ...backupResult.versions]),
     absent: (listing?.absent ?? 0) + backupResult.absent,
     troubles: listing?.troubles ?? [],
     missing: [...own.missing, ...replicas.missing, ...backupResult.missing],
@@ -75,38 +88,42 @@ export async function everyVersion(guest: Guest, path: FilePath, context: Reader
 }
 
 /** Replicas and backups are left out: under that path they have only what the mount covers. */
-function bindMountVersions(guest: Guest, { versions, absent, troubles, bind, sharers }: FileVersions): Found {
-  const own = inOrder(versions.map((version) => versionOf(version, guest.node, false)));
+function bindMountVersions(guest: Guest, { versions, absent, troubles, bind, sharers }: FileVersions): FoundVersions {
+  const own = sortVersions(versions.map((version) => toSourcedVersion(version, guest.node, false)));
   return { guest, versions: own, absent, troubles, bind, sharers, missing: [], anyChecked: true };
 }
 
 interface OwnNodeResult {
   readonly listing?: FileVersions;
   /** Without SSH access to the node, these are the snapshots that Proxmox knows. They may hold the file or not. */
-  readonly unread: readonly Version[];
+  readonly unread: readonly SourcedVersion[];
   readonly missing: readonly string[];
   readonly failure?: Failure;
 }
 
-async function readOwnNode(guest: Guest, path: FilePath, context: Reader): Promise<OwnNodeResult> {
+async function readOwnNode(guest: Guest, path: FilePath, context: FileReadContext): Promise<OwnNodeResult> {
   const { nodes, reader } = context;
   try {
     if (nodes.has(guest.node))
       return { listing: await nodes.versions(guest.node, guest.vmid, path), unread: [], missing: [] };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    return { unread: [], missing: [withNode({ node: guest.node, why: error.failure.why })], failure: error.failure };
+    return {
+      unread: [],
+      missing: [describeNodeRefusal({ node: guest.node, why: error.failure.why })],
+      failure: error.failure,
+    };
   }
   const list = await attempt(() => reader.snapshots(guest));
   if ('failed' in list) return { unread: [], missing: [noSshAccessLine(guest.node), `snapshots: ${list.failed}`] };
-  const unread = list.value.all.map((snapshot): Version => {
+  const unread = list.value.all.map((snapshot): SourcedVersion => {
     const { name, at } = snapshot;
     return {
       name,
       source: 'snapshot',
       node: guest.node,
       from: name,
-      kind: madeBy(snapshot),
+      kind: snapshotMadeBy(snapshot),
       taken: at,
       type: 'unread',
     };
@@ -117,14 +134,14 @@ async function readOwnNode(guest: Guest, path: FilePath, context: Reader): Promi
 const noSshAccessLine = (node: string): string =>
   `${node}: the bot has no SSH access to it, so it cannot look into snapshots (bascule setup node)`;
 
-async function readReplicas(guest: Guest, path: FilePath, { reader, nodes }: Reader) {
-  const none = { found: [] as Replica[], missing: [] as string[] };
+async function readReplicas(guest: Guest, path: FilePath, { reader, nodes }: FileReadContext) {
+  const none = { found: [] as ReplicaVersions[], missing: [] as string[] };
   const jobs = await attempt(() => reader.replicationJobs());
   if ('failed' in jobs) return { ...none, missing: [`replicas: ${jobs.failed}`] };
   const own = jobs.value.filter((job) => job.guest === guest.vmid && job.target !== guest.node);
   const targets = [...new Set(own.map((job) => job.target))].sort();
   if (targets.length === 0) return none;
-  const found: Replica[] = [];
+  const found: ReplicaVersions[] = [];
   const missing: string[] = [];
   await Promise.all(
     targets.map(async (node) => {
@@ -133,29 +150,34 @@ async function readReplicas(guest: Guest, path: FilePath, { reader, nodes }: Rea
       else found.push(replica.value);
     }),
   );
-  const byNode = (a: Replica, b: Replica): number => (a.node < b.node ? -1 : 1);
+  const byNode = (a: ReplicaVersions, b: ReplicaVersions): number => (a.node < b.node ? -1 : 1);
   return { found: found.sort(byNode), missing: missing.sort() };
 }
 
-async function readReplica(node: string, guest: Guest, path: FilePath, context: ClusterAccess): Promise<Replica> {
+async function readReplica(
+  node: string,
+  guest: Guest,
+  path: FilePath,
+  context: ClusterAccess,
+): Promise<ReplicaVersions> {
   const what = `The replica on ${node} was not checked`;
   if (!context.nodes.has(node))
     return fail('unavailable', { what, why: 'the bot has no SSH access to this node', next: 'bascule setup node' });
-  const place = await onReplica(node, guest, path, what, context);
+  const place = await locateOnReplica(node, guest, path, what, context);
   return { node, versions: (await context.nodes.versions(node, guest.vmid, place.path, place.name)).versions };
 }
 
-type ClusterAccess = Pick<Reader, 'reader' | 'nodes'>;
+type ClusterAccess = Pick<FileReadContext, 'reader' | 'nodes'>;
 
 /** Finds the volume and the path within it, on a replica of the container. Throws Failed when no replica holds it. */
-export async function onReplica(
+export async function locateOnReplica(
   node: string,
   guest: Guest,
   path: FilePath,
   what: string,
   { reader, nodes }: ClusterAccess,
-): Promise<Pick<OnVolume, 'name' | 'path'>> {
-  const disks = await attempt(() => configuredDisks(guest, node, { reader, nodes }));
+): Promise<Pick<PathOnVolume, 'name' | 'path'>> {
+  const disks = await attempt(() => readConfiguredVolumes(guest, node, { reader, nodes }));
   if ('failed' in disks) {
     // Its configuration cannot be read, but a container with one volume leaves no doubt.
     const [only, ...others] = (await nodes.zfsSnapshots(node, guest.vmid)).volumes;
@@ -167,11 +189,11 @@ export async function onReplica(
       next: 'wait until its node is back',
     });
   }
-  const place = onVolume(disks.value, path);
+  const place = locateOnVolume(disks.value, path);
   if (!place)
     return fail('bad-input', {
       what,
-      why: `${shownPath(path)} is not on a ZFS volume`,
+      why: `${displayPath(path)} is not on a ZFS volume`,
       next: 'see its disks: {root}ct show',
     });
   if (place.volume.replicate) return place;
@@ -183,38 +205,50 @@ export async function onReplica(
 }
 
 /** Gives what to type for the versions from before `before`, in epoch seconds. */
-export const olderOnes = ({ vmid }: Guest, path: FilePath, before: number, { root }: Pick<Reader, 'root'>): string =>
+export const olderVersionsCommand = (
+  { vmid }: Guest,
+  path: FilePath,
+  before: number,
+  { root }: Pick<FileReadContext, 'root'>,
+): string =>
   `${root}file versions vmid:${vmid} path:${typedPath(path)} before:${new Date(toMs(before)).toISOString().slice(0, 19)}Z`;
 
 /** Refuses a path that no source holds, or none within `limit`, which reads ` before 2026-12-01 00:00:00`. */
-export function nowhere(found: Found, path: FilePath, what: string, context: Reader, limit = ''): never {
+export function refuseWithoutVersions(
+  found: FoundVersions,
+  path: FilePath,
+  what: string,
+  context: FileReadContext,
+  limit = '',
+): never {
   const { guest, troubles, missing, unopened, failure } = found;
   const redirect = troubles.find((trouble) => trouble.real) ?? troubles[0];
   if (redirect)
     return fail('bad-input', {
       what,
-      why: `${shownPath(path)}: ${redirect.why}`,
+      why: `${displayPath(path)}: ${redirect.why}`,
       next: redirect.real ? `use the real path: path:${redirect.real}` : 'check it inside the container',
     });
   if (failure && failure.kind !== 'unavailable') throw new Failed({ ...failure, what });
   if (!found.anyChecked)
     return fail('unavailable', {
       what,
-      why: [`Nothing could be checked, so ${shownPath(path)} may well exist`, ...missing].join('\n'),
+      why: [`Nothing could be checked, so ${displayPath(path)} may well exist`, ...missing].join('\n'),
       next: failure ? failure.next : 'an admin gives the bot SSH access: bascule setup node prints how',
     });
   if (failure)
     return fail('unavailable', {
       what,
-      why: [`The container itself could not be checked, so ${shownPath(path)} may well exist`, ...missing].join('\n'),
+      why: [`The container itself could not be checked, so ${displayPath(path)} may well exist`, ...missing].join('\n'),
       next: failure.next,
     });
   let next = `check the spelling; ${context.root}file show vmid:${guest.vmid} path:/ shows what there is`;
-  if (unopened !== undefined) next = `search older backups: ${olderOnes(guest, path, unopened + 1, context)}`;
+  if (unopened !== undefined)
+    next = `search older backups: ${olderVersionsCommand(guest, path, unopened + 1, context)}`;
   return fail('not-found', {
     what,
     why: [
-      `${guestLabel(guest)} has no ${shownPath(path)}${limit || ', now or in what could be checked'}`,
+      `${guestLabel(guest)} has no ${displayPath(path)}${limit || ', now or in what could be checked'}`,
       ...missing,
     ].join('\n'),
     next,

@@ -1,8 +1,8 @@
 import type { FileVersion } from '../../../src/core/nodes.ts';
-import { count } from '../../../src/core/text/format.ts';
+import { countOf } from '../../../src/core/text/format.ts';
 
 /** One version of a file, wherever it is. */
-export interface Version {
+export interface SourcedVersion {
   /** What `from:` takes: `live`, a snapshot's name, `ovh3:<snapshot>`, `pbs:<time>`. */
   readonly name: string;
   readonly source: 'live' | 'snapshot' | 'replica' | 'backup';
@@ -29,14 +29,14 @@ export interface Version {
   readonly volid?: string;
 }
 
-export const meansCurrent = (from: string): boolean => ['current', 'live', 'now'].includes(from.toLowerCase());
+export const meansCurrentVersion = (from: string): boolean => ['current', 'live', 'now'].includes(from.toLowerCase());
 
 /** Converts a version as a node listed it. `replica` says that the node is not the guest's own. */
-export function versionOf(listed: FileVersion, node: string, replica: boolean): Version {
+export function toSourcedVersion(listed: FileVersion, node: string, replica: boolean): SourcedVersion {
   const { from, guid, taken, type, size, mtime, mode, uid, gid, sha256, identity } = listed;
   // A snapshot may be called `now`. With its node before it, that is not taken for the current version.
-  const needsNode = replica || (from !== 'live' && meansCurrent(from));
-  let source: Version['source'] = from === 'live' ? 'live' : 'snapshot';
+  const needsNode = replica || (from !== 'live' && meansCurrentVersion(from));
+  let source: SourcedVersion['source'] = from === 'live' ? 'live' : 'snapshot';
   if (replica) source = 'replica';
   return {
     name: needsNode ? `${node}:${from}` : from,
@@ -70,7 +70,7 @@ function describeKind({ from, class: kind, hidden }: Pick<FileVersion, 'from' | 
   return kind;
 }
 
-export interface Replica {
+export interface ReplicaVersions {
   readonly node: string;
   /** They are in the node's order: the current one first, then newest first. */
   readonly versions: readonly FileVersion[];
@@ -81,7 +81,10 @@ export interface Replica {
  * guid. The newest state that replication brought is kept for each node all the same, since a failover would start from
  * it. A replica's `live` is that state once more.
  */
-export function onlyThere(own: readonly FileVersion[], replicas: readonly Replica[]): readonly Version[] {
+export function versionsOnlyOnReplicas(
+  own: readonly FileVersion[],
+  replicas: readonly ReplicaVersions[],
+): readonly SourcedVersion[] {
   const knownGuids = new Set(own.map((version) => version.guid).filter(Boolean));
   return replicas.flatMap(({ node, versions }) => {
     const snapshots = versions.filter((version) => version.from !== 'live');
@@ -91,12 +94,12 @@ export function onlyThere(own: readonly FileVersion[], replicas: readonly Replic
     );
     for (const { guid } of distinct) if (guid) knownGuids.add(guid);
     const kept = snapshots.length === 0 ? versions : distinct;
-    return kept.map((version) => versionOf(version, node, true));
+    return kept.map((version) => toSourcedVersion(version, node, true));
   });
 }
 
 /** The current version comes first, then the newest. */
-export function inOrder(versions: readonly Version[]): readonly Version[] {
+export function sortVersions(versions: readonly SourcedVersion[]): readonly SourcedVersion[] {
   return versions.toSorted(
     (a, b) =>
       Number(b.source === 'live') - Number(a.source === 'live') || b.taken - a.taken || (a.name < b.name ? -1 : 1),
@@ -107,11 +110,11 @@ export function inOrder(versions: readonly Version[]): readonly Version[] {
  * Labels each version by its content: `current`, `older 1` for the newest content that differs, `older 2`. A label such
  * as `older 1?` rests only on size and time, and an empty one means that the version cannot be compared.
  */
-export function contentNames(versions: readonly Version[]): readonly string[] {
+export function labelContents(versions: readonly SourcedVersion[]): readonly string[] {
   const keys = contentKeys(versions);
   const groups = new ContentGroups();
   for (const sameContent of keys.values()) groups.join(sameContent);
-  const groupOf = (version: Version): string => {
+  const groupOf = (version: SourcedVersion): string => {
     const [key] = keys.get(version) ?? [];
     if (key === undefined) throw new Error(`The content of version ${version.name} has no key`);
     return groups.find(key);
@@ -135,7 +138,7 @@ export function contentNames(versions: readonly Version[]): readonly string[] {
 }
 
 /** Lists the keys by which each comparable version's content is known. A backup borrows those of a version like it. */
-function contentKeys(versions: readonly Version[]): ReadonlyMap<Version, readonly string[]> {
+function contentKeys(versions: readonly SourcedVersion[]): ReadonlyMap<SourcedVersion, readonly string[]> {
   const read = versions.filter((version) => isComparable(version) && version.source !== 'backup');
   const backups = versions.filter((version) => isComparable(version) && version.source === 'backup');
   const disputed = disputedIdentities(read);
@@ -174,11 +177,11 @@ class ContentGroups {
  * Lists each content once, with the newest version that surely has it. It avoids snapshots of replication, which are
  * deleted within minutes. A version without a label is like no other.
  */
-export function eachContent(
-  versions: readonly Version[],
+export function oneVersionPerContent(
+  versions: readonly SourcedVersion[],
   labels: readonly string[],
-): readonly (readonly [Version, string])[] {
-  const best = new Map<string, readonly [Version, string]>();
+): readonly (readonly [SourcedVersion, string])[] {
+  const best = new Map<string, readonly [SourcedVersion, string]>();
   for (const [index, [version, label]] of withLabels(versions, labels).entries()) {
     const key = label === '' ? `only ${index}` : label.replace('?', '');
     const rival = best.get(key);
@@ -189,9 +192,9 @@ export function eachContent(
 
 /** Pairs each version with its label from {@link labelContents}. */
 export function withLabels(
-  versions: readonly Version[],
+  versions: readonly SourcedVersion[],
   labels: readonly string[],
-): readonly (readonly [Version, string])[] {
+): readonly (readonly [SourcedVersion, string])[] {
   return versions.map((version, index) => {
     const label = labels[index];
     if (label === undefined) throw new Error(`Version ${version.name} has no label`);
@@ -199,20 +202,20 @@ export function withLabels(
   });
 }
 
-function preference({ source, kind }: Version, label: string): number {
+function preference({ source, kind }: SourcedVersion, label: string): number {
   if (source === 'live') return 3;
   if (kind === 'replication') return 1;
   return label.endsWith('?') ? 0 : 2;
 }
 
 /** Folders are not compared, and nothing is known of a link in a backup. */
-function isComparable({ type, source, sha256, identity, size, mtime }: Version): boolean {
+function isComparable({ type, source, sha256, identity, size, mtime }: SourcedVersion): boolean {
   if (source === 'backup') return type === 'file' && size !== undefined && mtime !== undefined;
   return (type === 'file' || type === 'symlink') && (sha256 !== undefined || identity !== undefined);
 }
 
 /** An identity that came with two hashes, as when a file is written while it is read, proves nothing. */
-function disputedIdentities(versions: readonly Version[]): ReadonlySet<string | undefined> {
+function disputedIdentities(versions: readonly SourcedVersion[]): ReadonlySet<string | undefined> {
   const hashed = Map.groupBy(
     versions.filter(({ sha256 }) => sha256),
     ({ identity }) => identity,
@@ -221,18 +224,19 @@ function disputedIdentities(versions: readonly Version[]): ReadonlySet<string | 
   return new Set(disputed.map(([identity]) => identity));
 }
 
-function hashKeys({ sha256, identity }: Version, disputed: ReadonlySet<string | undefined>): readonly string[] {
+function hashKeys({ sha256, identity }: SourcedVersion, disputed: ReadonlySet<string | undefined>): readonly string[] {
   if (!sha256) return [`identity ${identity ?? ''}`];
   if (!identity || disputed.has(identity)) return [`sha ${sha256}`];
   return [`sha ${sha256}`, `identity ${identity}`];
 }
 
 /** The time is cut to whole seconds, since backups give no more. */
-const sizeAndTimeKey = ({ size, mtime }: Version): string => `looks ${size ?? 'unknown'} ${Math.floor(mtime ?? 0)}`;
+const sizeAndTimeKey = ({ size, mtime }: SourcedVersion): string =>
+  `looks ${size ?? 'unknown'} ${Math.floor(mtime ?? 0)}`;
 
 /** Several contents can share a size and a time. A backup most likely holds the one that was saved nearest to it. */
-function nearestAlike(backup: Version, read: readonly Version[]): Version | undefined {
-  const distance = ({ source, taken }: Version): number =>
+function nearestAlike(backup: SourcedVersion, read: readonly SourcedVersion[]): SourcedVersion | undefined {
+  const distance = ({ source, taken }: SourcedVersion): number =>
     source === 'live' ? Number.MAX_SAFE_INTEGER : Math.abs(taken - backup.taken);
   return read
     .filter((other) => other.type === 'file' && sizeAndTimeKey(other) === sizeAndTimeKey(backup))
@@ -243,15 +247,15 @@ function nearestAlike(backup: Version, read: readonly Version[]): Version | unde
  * These lines add what the rows of {@link oneVersionPerContent} cannot say: where size and time are the same, but
  * nobody has read the content.
  */
-export function notCompared(
-  versions: readonly Version[],
-  rows: readonly (readonly [Version, string])[],
+export function notComparedLines(
+  versions: readonly SourcedVersion[],
+  rows: readonly (readonly [SourcedVersion, string])[],
 ): readonly string[] {
   const shown = rows.map(([version]) => version).filter(({ type }) => type === 'file');
   const folded = versions.filter(
     (backup) => backup.source === 'backup' && isComparable(backup) && !shown.includes(backup),
   );
-  const isAmbiguous = (version: Version): boolean =>
+  const isAmbiguous = (version: SourcedVersion): boolean =>
     shown.some(
       (other) =>
         other !== version && sizeAndTimeKey(other) === sizeAndTimeKey(version) && !(version.sha256 && other.sha256),
@@ -261,7 +265,7 @@ export function notCompared(
   if (ambiguous.length > 0)
     lines.push(`Same size and time, content not compared: ${ambiguous.map(([, label]) => label).join(', ')}`);
   if (folded.length > 0)
-    lines.push(`${count(folded.length, 'backup')} matched by size and time only; the content may differ.`);
+    lines.push(`${countOf(folded.length, 'backup')} matched by size and time only; the content may differ.`);
   return lines;
 }
 
@@ -269,7 +273,7 @@ export function notCompared(
  * Picks the indexes of at most `limit` versions. Those that are like both their neighbours are dropped first, from the
  * oldest on, and `alike` counts them. After that the oldest are dropped.
  */
-export function shorten(
+export function thinOutVersions(
   labels: readonly string[],
   limit: number,
 ): { readonly kept: readonly number[]; readonly alike: number } {

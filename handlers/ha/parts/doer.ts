@@ -1,9 +1,9 @@
 import type { Guest, HaSetup, Membership } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
-import { type Guard, isNodeCall, type PlannedStep } from '../../../src/core/plan.ts';
-import type { HaDoer } from '../../../src/core/pve/ha-operations.ts';
-import { holds } from '../../parts/token-rights.ts';
+import { isNodeCall, type PlanGuard, type PlannedStep } from '../../../src/core/plan.ts';
+import type { HaExecutingNode } from '../../../src/core/pve/ha-operations.ts';
+import { tokenHasPrivilege } from '../../parts/token-rights.ts';
 
 /** This file checks what every change of HA needs. */
 
@@ -11,8 +11,13 @@ import { holds } from '../../parts/token-rights.ts';
  * Chooses how HA is changed: through the API where the bot's token may do that, which is undefined here, else by the
  * program on a node. `manualCommand` is what a person types instead.
  */
-export async function haDoer(context: PlanContext, guest: Guest, what: string, manualCommand: string): Promise<HaDoer> {
-  if (await holds(context, 'Sys.Console', '/')) return undefined;
+export async function chooseHaChannel(
+  context: PlanContext,
+  guest: Guest,
+  what: string,
+  manualCommand: string,
+): Promise<HaExecutingNode> {
+  if (await tokenHasPrivilege(context, 'Sys.Console', '/')) return undefined;
   const onlineNodes = (await context.everything.nodes()).filter(({ online }) => online).map(({ name }) => name);
   const node = [guest.node, ...onlineNodes].find((name) => onlineNodes.includes(name) && context.nodes.has(name));
   if (node !== undefined) return { cluster: context.reader.name, node };
@@ -24,7 +29,7 @@ export async function haDoer(context: PlanContext, guest: Guest, what: string, m
 }
 
 /** Lets the node check the first step now: a program of an earlier release does not know it. */
-export async function rehearsed(
+export async function dryRunFirstHaStep(
   steps: readonly PlannedStep[],
   { nodes }: PlanContext,
   what: string,
@@ -46,7 +51,11 @@ export async function rehearsed(
 }
 
 /** Without quorum HA starts nothing, and a node with guests under HA resets itself. */
-export function outlivesItsNode({ members, expected, needed }: Membership, { node }: Guest, what: string): Guard {
+export function requireQuorumWithoutItsNode(
+  { members, expected, needed }: Membership,
+  { node }: Guest,
+  what: string,
+): PlanGuard {
   if (members.length <= 1) {
     const why = 'The cluster has one node: there is no other on which it could start';
     return fail('conflict', { what, why, next: 'add nodes first' });
@@ -60,7 +69,7 @@ export function outlivesItsNode({ members, expected, needed }: Membership, { nod
   });
 }
 
-export function notMigrating({ kind }: HaSetup, what: string): void {
+export function assertHaGroupsMigrated({ kind }: HaSetup, what: string): void {
   if (kind !== 'migrating') return;
   fail('conflict', {
     what,

@@ -1,19 +1,26 @@
-import type { Change } from '../../../src/core/changes/change.ts';
-import type { GuestDetail, HaHome, HaRule, HaSetup } from '../../../src/core/cluster.ts';
+import type { PlanChange } from '../../../src/core/changes/change.ts';
+import type { GuestDetail, HaPlacement, HaRule, HaSetup } from '../../../src/core/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { PlannedStep, Risk } from '../../../src/core/plan.ts';
+import type { PlannedStep, PlanRisk } from '../../../src/core/plan.ts';
 import {
-  type GroupWish,
-  type HaDoer,
+  type HaExecutingNode,
   type HaSettings,
   haStep,
-  type RuleWish,
-  setHaGroup,
-  setHaRule,
+  setHaGroupCall,
+  setHaRuleCall,
+  type WantedHaGroup,
+  type WantedHaRule,
 } from '../../../src/core/pve/ha-operations.ts';
-import { knownNode } from '../../parts/checks.ts';
-import { ANYWHERE, type Holdings, type Home, isSameHome, landings, priorityOn } from '../../parts/failover.ts';
-import { commandToCopy } from '../../parts/replication-state.ts';
+import { requireNode } from '../../parts/checks.ts';
+import {
+  ANY_NODE,
+  type FailoverFacts,
+  failoverCandidates,
+  haPriorityOf,
+  isSamePreference,
+  type NodePreference,
+} from '../../parts/failover.ts';
+import { commandToReplicateNow } from '../../parts/replication-state.ts';
 import { haSid } from '../../parts/risks.ts';
 
 /** This file plans on which nodes HA may run a guest. That is a rule in Proxmox VE 9 and a group in 8; people see no difference. */
@@ -28,14 +35,14 @@ export type HaIntent = {
   readonly failback: boolean;
 };
 
-export interface HomeWish {
+export interface NodePreferenceRequest {
   /** The nodes in ranks of equal priority, the best rank first. An empty list means any node. */
   readonly nodes?: readonly (readonly string[])[] | undefined;
   readonly strict?: boolean | undefined;
   readonly failback?: boolean | undefined;
 }
 
-function preferenceFromRanks(ranks: readonly (readonly string[])[], strict: boolean): Home {
+function preferenceFromRanks(ranks: readonly (readonly string[])[], strict: boolean): NodePreference {
   const priorities = new Map<string, number>();
   for (const [index, names] of ranks.entries()) {
     for (const name of names) if (!priorities.has(name)) priorities.set(name, ranks.length - index);
@@ -44,7 +51,7 @@ function preferenceFromRanks(ranks: readonly (readonly string[])[], strict: bool
 }
 
 /** Proxmox VE 9 lets a rule keep guests together or apart only if all their nodes are equal. */
-export const mustBeEqual = (current: HaHome | undefined): boolean =>
+export const needsEqualPriorities = (current: HaPlacement | undefined): boolean =>
   current !== undefined && current.together.length + current.apart.length > 0;
 
 /**
@@ -52,19 +59,19 @@ export const mustBeEqual = (current: HaHome | undefined): boolean =>
  * equal priority unless it is to move back, so that an admin can still keep it apart from others. `current` is where it may
  * run so far.
  */
-export function homeFor(
+export function resolveNodePreference(
   guest: GuestDetail,
-  { nodes, strict, failback }: HomeWish,
-  { facts, setup, current }: { readonly facts: Holdings; readonly setup: HaSetup; readonly current?: HaHome },
+  { nodes, strict, failback }: NodePreferenceRequest,
+  { facts, setup, current }: { readonly facts: FailoverFacts; readonly setup: HaSetup; readonly current?: HaPlacement },
   what: string,
-): Home {
-  const all = landings(guest, facts);
+): NodePreference {
+  const all = failoverCandidates(guest, facts);
   const fittingNodes = all.filter(({ lacks }) => !lacks).map(({ node }) => node);
   const canRunAnywhere = fittingNodes.length === all.length;
   if (nodes === undefined) {
     if (current && current.nodes.length > 0) return { nodes: current.nodes, strict: strict ?? current.strict };
-    if (canRunAnywhere && !strict) return ANYWHERE;
-    const areEqual = mustBeEqual(current) || (setup.kind === 'rules' && !failback);
+    if (canRunAnywhere && !strict) return ANY_NODE;
+    const areEqual = needsEqualPriorities(current) || (setup.kind === 'rules' && !failback);
     if (areEqual) return preferenceFromRanks([fittingNodes], strict ?? true);
     return preferenceFromRanks(
       fittingNodes.map((name) => [name]),
@@ -72,21 +79,26 @@ export function homeFor(
     );
   }
   if (nodes.length === 0) {
-    if (!strict) return ANYWHERE;
+    if (!strict) return ANY_NODE;
     return fail('bad-input', {
       what,
       why: 'strict:yes does not go with nodes:any',
       next: 'name the nodes, or leave strict out',
     });
   }
-  const ranks = nodes.map((rank) => rank.map((name) => knownNode(facts.nodes, name, what, 'nodes').name));
-  return preferenceFromRanks(mustBeEqual(current) ? [ranks.flat()] : ranks, strict ?? !canRunAnywhere);
+  const ranks = nodes.map((rank) => rank.map((name) => requireNode(facts.nodes, name, what, 'nodes').name));
+  return preferenceFromRanks(needsEqualPriorities(current) ? [ranks.flat()] : ranks, strict ?? !canRunAnywhere);
 }
 
 /** Refuses now what Proxmox VE 9 would refuse of a new rule after the approval (pve-ha-manager 5.2, source). */
-export function agreesWithNeighbours(home: Home, current: HaHome, homes: readonly HaHome[], what: string): void {
+export function assertFitsAffinityRules(
+  home: NodePreference,
+  current: HaPlacement,
+  homes: readonly HaPlacement[],
+  what: string,
+): void {
   const [firstNode] = home.nodes;
-  if (!firstNode || isSameHome(home, current)) return;
+  if (!firstNode || isSamePreference(home, current)) return;
   const thoseWithRule = (sids: readonly string[]) =>
     homes.filter(({ sid, rule }) => sids.includes(sid) && rule !== undefined);
   if (thoseWithRule(current.together).length > 0) {
@@ -94,7 +106,8 @@ export function agreesWithNeighbours(home: Home, current: HaHome, homes: readonl
     fail('conflict', { what, why, next: 'change their rule in Proxmox: Datacenter → HA' });
   }
   // Guests that are each kept apart from this one may still share a node, so only pairs are sure to collide.
-  const leavesOneNode = ({ nodes }: Home) => new Set([...home.nodes, ...nodes].map(({ name }) => name)).size < 2;
+  const leavesOneNode = ({ nodes }: NodePreference) =>
+    new Set([...home.nodes, ...nodes].map(({ name }) => name)).size < 2;
   if (thoseWithRule(current.apart).some(leavesOneNode)) {
     const why = `HA keeps it apart from a guest that has only ${firstNode.name} in its rule too`;
     fail('conflict', { what, why, next: 'name more nodes' });
@@ -102,12 +115,12 @@ export function agreesWithNeighbours(home: Home, current: HaHome, homes: readonl
 }
 
 /** HA may move the guest as soon as it has the new preference. This returns that move as a risk and as a change. */
-export function moveByHa(
+export function predictHaMove(
   guest: GuestDetail,
-  home: Home,
-  facts: Holdings,
+  home: NodePreference,
+  facts: FailoverFacts,
   failback: boolean,
-): { readonly risks: readonly Risk[]; readonly causes: readonly Change[] } {
+): { readonly risks: readonly PlanRisk[]; readonly causes: readonly PlanChange[] } {
   const targets = immediateTargets(guest, home, facts, failback);
   const [firstTarget] = targets;
   if (firstTarget === undefined || guest.status === 'stopped') return { risks: [], causes: [] };
@@ -119,7 +132,10 @@ export function moveByHa(
 }
 
 /** The changes follow from the last step, since HA knows everything only then. */
-export function causing(steps: readonly PlannedStep[], causes: readonly Change[]): readonly PlannedStep[] {
+export function withCausesOnLastStep(
+  steps: readonly PlannedStep[],
+  causes: readonly PlanChange[],
+): readonly PlannedStep[] {
   const last = steps.at(-1);
   if (!last || causes.length === 0) return steps;
   return steps.with(-1, { ...last, causes });
@@ -129,14 +145,14 @@ export function causing(steps: readonly PlannedStep[], causes: readonly Change[]
  * HA moves a guest by replicating it there first, as people do, and even by a disabled job. After a failover that deletes
  * what only the node that failed still has (Proxmox VE 9.2). So no node may draw it there before its job has run once.
  */
-export function sparesNewerData(
+export function assertHaKeepsNewerData(
   guest: GuestDetail,
-  home: Home,
-  { jobs, synced }: Holdings,
+  home: NodePreference,
+  { jobs, synced }: FailoverFacts,
   failback: boolean,
   what: string,
 ): void {
-  const currentPriority = priorityOn(home, guest.node);
+  const currentPriority = haPriorityOf(home, guest.node);
   const attractingNodes = home.nodes
     .filter(({ priority }) => priority > currentPriority && (failback || currentPriority < 0))
     .map(({ name }) => name);
@@ -147,12 +163,17 @@ export function sparesNewerData(
   fail('conflict', {
     what,
     why: `HA would move it to ${job.target}. ${job.id} has not run from ${guest.node} yet, so that deletes what only ${job.target} has`,
-    next: `put ${guest.node} first in nodes:, or, if nobody needs that data, replicate it first: ${commandToCopy(job)}`,
+    next: `put ${guest.node} first in nodes:, or, if nobody needs that data, replicate it first: ${commandToReplicateNow(job)}`,
   });
 }
 
 /** Returns the nodes among which HA chooses as soon as it has the new preference. With none the guest stays. */
-function immediateTargets({ node }: GuestDetail, home: Home, facts: Holdings, failback: boolean): readonly string[] {
+function immediateTargets(
+  { node }: GuestDetail,
+  home: NodePreference,
+  facts: FailoverFacts,
+  failback: boolean,
+): readonly string[] {
   const onlineNodes = home.nodes.filter(({ name }) =>
     facts.nodes.some((candidate) => candidate.name === name && candidate.online),
   );
@@ -164,7 +185,7 @@ function immediateTargets({ node }: GuestDetail, home: Home, facts: Holdings, fa
 }
 
 /** Writes the nodes as Proxmox takes them: `ovh1:2,ovh3:1`. */
-const nodesText = ({ nodes }: Pick<Home, 'nodes'>): string =>
+const nodesText = ({ nodes }: Pick<NodePreference, 'nodes'>): string =>
   nodes.map(({ name, priority }) => (priority > 0 ? `${name}:${priority}` : name)).join(',');
 
 function freeRuleName({ rules }: HaSetup, vmid: number): string {
@@ -174,21 +195,26 @@ function freeRuleName({ rules }: HaSetup, vmid: number): string {
   return name;
 }
 
-export const currentRule = ({ rules }: HaSetup, sid: string): HaRule | undefined =>
+export const currentHaRule = ({ rules }: HaSetup, sid: string): HaRule | undefined =>
   rules.find(({ disabled, guests }) => !disabled && guests.includes(sid));
 
 /**
  * Returns the steps for Proxmox VE 9. A guest has one node rule, and the list of a rule is replaced as a whole. So a rule
  * that others share is left to them, and the guest gets its own.
  */
-export function ruleSteps(guest: GuestDetail, home: Home, setup: HaSetup, channel: HaDoer): readonly PlannedStep[] {
+export function haRuleSteps(
+  guest: GuestDetail,
+  home: NodePreference,
+  setup: HaSetup,
+  channel: HaExecutingNode,
+): readonly PlannedStep[] {
   const sid = haSid(guest);
-  const current = currentRule(setup, sid);
-  if (current && isSameHome(current, home)) return [];
-  const ruleStep = (name: string, says: string, change: RuleWish, undo: RuleWish) =>
-    haStep(name, says, setHaRule(change, channel), {
+  const current = currentHaRule(setup, sid);
+  if (current && isSamePreference(current, home)) return [];
+  const ruleStep = (name: string, says: string, change: WantedHaRule, undo: WantedHaRule) =>
+    haStep(name, says, setHaRuleCall(change, channel), {
       says: `Restoring HA rule ${undo.name}`,
-      work: setHaRule(undo, channel),
+      work: setHaRuleCall(undo, channel),
     });
   const steps: PlannedStep[] = [];
   if (current) {
@@ -210,32 +236,32 @@ export function ruleSteps(guest: GuestDetail, home: Home, setup: HaSetup, channe
 }
 
 /** A rule that is left without guests is removed. */
-function updateRule(rule: HaRule, guests: readonly string[]): RuleWish {
+function updateRule(rule: HaRule, guests: readonly string[]): WantedHaRule {
   return { name: rule.name, guests, nodes: nodesText(rule), strict: rule.strict, there: true };
 }
 
-const createRule = (rule: HaRule): RuleWish => ({ ...updateRule(rule, rule.guests), there: false });
+const createRule = (rule: HaRule): WantedHaRule => ({ ...updateRule(rule, rule.guests), there: false });
 
 /**
  * Finds the group of Proxmox VE 8 that has this preference, with a step that makes or changes it where needed. Groups
  * that others use are never changed. `group: null` takes the guest out of its group.
  */
-export function groupFor(
+export function planHaGroup(
   guest: GuestDetail,
-  home: Home,
+  home: NodePreference,
   failback: boolean,
   setup: HaSetup,
-  channel: HaDoer,
+  channel: HaExecutingNode,
 ): { readonly settings: Pick<HaSettings, 'group'>; readonly steps: readonly PlannedStep[] } {
-  const current = currentRule(setup, haSid(guest));
+  const current = currentHaRule(setup, haSid(guest));
   if (home.nodes.length === 0) return { settings: current ? { group: null } : {}, steps: [] };
-  const matchingGroup = setup.rules.find((group) => isSameHome(group, home) && group.failback === failback);
+  const matchingGroup = setup.rules.find((group) => isSamePreference(group, home) && group.failback === failback);
   if (matchingGroup && matchingGroup === current) return { settings: {}, steps: [] };
   if (matchingGroup) return { settings: { group: matchingGroup.name }, steps: [] };
-  const groupStep = (says: string, change: GroupWish, undo: GroupWish) =>
-    haStep('group', says, setHaGroup(change, channel), {
+  const groupStep = (says: string, change: WantedHaGroup, undo: WantedHaGroup) =>
+    haStep('group', says, setHaGroupCall(change, channel), {
       says: `Restoring HA group ${undo.name}`,
-      work: setHaGroup(undo, channel),
+      work: setHaGroupCall(undo, channel),
     });
   const wanted = { nodes: nodesText(home), strict: home.strict, failback };
   if (current?.guests.length === 1) {

@@ -1,11 +1,11 @@
 import type { Card, Fact } from '../../../src/core/card.ts';
-import type { Answered } from '../../../src/core/command.ts';
+import type { CardWithOffers } from '../../../src/core/command.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
-import { count } from '../../../src/core/text/format.ts';
+import { countOf } from '../../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../../parts/cards.ts';
-import { paceOf } from '../../parts/migration/time.ts';
-import { offer, returnOffer } from './drained.ts';
+import { describeConcurrency } from '../../parts/migration/time.ts';
+import { nodeCommandOffer, nodeReturnOffer } from './drained.ts';
 
 export type DrainIntent = {
   readonly node: string;
@@ -28,8 +28,8 @@ export function drainPreview(plan: Plan<DrainIntent>): Card {
   const lines: string[] = [];
   if (moves.length > 0) {
     const hasHidden = moves.some(({ guest }) => guest === null);
-    const guests = hasHidden ? 'its guests' : count(moves.length, 'guest');
-    const [pace, ...reasons] = paceOf(plan, `Moves ${guests}`);
+    const guests = hasHidden ? 'its guests' : countOf(moves.length, 'guest');
+    const [pace, ...reasons] = describeConcurrency(plan, `Moves ${guests}`);
     lines.push(`${pace ?? ''} You can stop it at any time.`, ...reasons);
   } else {
     lines.push('No guest has to move.');
@@ -42,7 +42,7 @@ export function drainPreview(plan: Plan<DrainIntent>): Card {
 /** Risks with these codes mean that others depend on the node, although no guest runs there. */
 const STILL_NEEDED = new Set(['gateway', 'jump-host', 'carries-bot']);
 
-export function drainResult(plan: Plan<DrainIntent>, run: RunRecord): Answered {
+export function drainResult(plan: Plan<DrainIntent>, run: RunRecord): CardWithOffers {
   const { node } = plan.intent;
   if (run.over) {
     const lines = [`Guests may run there: before it goes off, {root}node drain ${node}`];
@@ -53,7 +53,11 @@ export function drainResult(plan: Plan<DrainIntent>, run: RunRecord): Answered {
   const returnLine = `Afterwards {root}node return ${node} brings its guests home.`;
   const factsAndOffers = {
     facts: movedGuestFacts(plan),
-    offers: [offer('Reboot', 'node reboot', node), offer('Shut down', 'node shutdown', node), returnOffer(node)],
+    offers: [
+      nodeCommandOffer('Reboot', 'node reboot', node),
+      nodeCommandOffer('Shut down', 'node shutdown', node),
+      nodeReturnOffer(node),
+    ],
   };
   if (dependencies.length === 0) {
     const lines = ['No guest runs there, and all that moved have arrived.', `Next: ${powerCommands}`, returnLine];

@@ -1,22 +1,22 @@
-import type { Offer } from '../../../src/core/card.ts';
+import type { CommandOffer } from '../../../src/core/card.ts';
 import { changesOfStep } from '../../../src/core/changes/of-step.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import type { RequestRecord, StepRecord } from '../../../src/core/request.ts';
 import { DAY, toMs } from '../../../src/core/time-units.ts';
 
 /** This is the stored reason of the silence while a node is away. `node return` finds that silence again by it. */
-export const EMPTIED = 'it was emptied before';
+export const DRAIN_SILENCE_REASON = 'it was emptied before';
 
-export const offer = (verb: string, command: string, node: string): Offer => ({
+export const nodeCommandOffer = (verb: string, command: string, node: string): CommandOffer => ({
   label: `${verb} ${node}`,
   command,
   options: { node },
 });
 
-export const returnOffer = (node: string): Offer => offer('Return', 'node return', node);
+export const nodeReturnOffer = (node: string): CommandOffer => nodeCommandOffer('Return', 'node return', node);
 
 /** What the last drain of a node did, as its runs recorded it. */
-export interface Drained {
+export interface LastDrain {
   /** The id of its newest run. */
   readonly run?: string;
   /** Guests that it moved itself. Those that HA moved, HA brings back. */
@@ -30,7 +30,7 @@ export interface Drained {
 /** A drain that failed or was stopped, and the next one within this time, emptied the node together. */
 const SAME_WORK_MS = toMs(DAY);
 
-export async function drained(node: string, { reader, records }: PlanContext): Promise<Drained> {
+export async function readLastDrain(node: string, { reader, records }: PlanContext): Promise<LastDrain> {
   const ended = await records.requests({ states: ['done', 'failed', 'in-doubt'], limit: 500 });
   const newestFirst = ended
     .filter(({ cluster, plan, startedAt }) => cluster === reader.name && plan.target.id === node && startedAt)
@@ -60,7 +60,7 @@ const isSameWork = ({ state, startedAt = 0 }: RequestRecord, later: RequestRecor
   state !== 'done' && (later.startedAt ?? 0) - startedAt < SAME_WORK_MS;
 
 /** A move that failed may have brought the guest there all the same: where it is now decides. */
-function effectsOfDrain({ plan }: RequestRecord, stepRecords: readonly StepRecord[]): Omit<Drained, 'run'> {
+function effectsOfDrain({ plan }: RequestRecord, stepRecords: readonly StepRecord[]): Omit<LastDrain, 'run'> {
   const begun = new Set(stepRecords.filter(({ state }) => state !== 'pending').map(({ name }) => name));
   const changes = plan.steps
     .filter(({ name }) => begun.has(name))

@@ -3,18 +3,18 @@ import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import type { PlannedStep } from '../../../src/core/plan.ts';
 import { migrateStep } from '../../../src/core/pve/migration-step.ts';
-import { isOnItsWay } from '../../../src/core/pve/still-there.ts';
-import { keepsConnections } from '../../parts/migration/plan.ts';
-import { asReturned, surroundingsOf } from '../../parts/migration/read.ts';
+import { isGuestMigrating } from '../../../src/core/pve/still-there.ts';
+import { canMigrateConnections } from '../../parts/migration/plan.ts';
+import { assumeNodeReturned, readMigrationFacts } from '../../parts/migration/read.ts';
 import { migrationTargets } from '../../parts/migration/targets.ts';
-import { besideOthers, meanwhile, secondsToMove } from '../../parts/migration/time.ts';
-import { serviceOf } from '../../parts/risks.ts';
-import type { Drained } from './drained.ts';
-import { HIDDEN } from './guests-on.ts';
+import { migrationConcurrency, migrationTimeout, summarizeDowntime } from '../../parts/migration/time.ts';
+import { findHaService } from '../../parts/risks.ts';
+import type { LastDrain } from './drained.ts';
+import { HIDDEN_GUESTS_LABEL } from './guests-on.ts';
 
 /** Plans the move of one guest back to its node, or says why it stays. One that somebody has moved since stays there. */
-export async function homeward(
-  { vmid, to }: Drained['moved'][number],
+export async function planMoveHome(
+  { vmid, to }: LastDrain['moved'][number],
   home: string,
   { guests, up }: { readonly guests: readonly Guest[]; readonly up: ReadonlySet<string> },
   context: PlanContext,
@@ -22,11 +22,11 @@ export async function homeward(
   const guest = guests.find((candidate) => candidate.vmid === vmid);
   const isVisible = (await context.reader.guests()).some((candidate) => candidate.vmid === vmid);
   const withFact = (value: string) => {
-    if (!isVisible) return { fact: { label: HIDDEN, value: 'come home where they can' } };
+    if (!isVisible) return { fact: { label: HIDDEN_GUESTS_LABEL, value: 'come home where they can' } };
     return { fact: { label: `${vmid} ${guest?.name ?? ''}`.trim(), value } };
   };
   if (!guest) return withFact('is gone');
-  if (isOnItsWay(guest, await context.everything.haServices()))
+  if (isGuestMigrating(guest, await context.everything.haServices()))
     return withFact('is being moved just now, and is left alone');
   if (guest.node === home) return withFact('is home already');
   if (guest.node !== to) return withFact(`stays on ${guest.node}: somebody moved it since`);
@@ -34,19 +34,19 @@ export async function homeward(
   if (guest.lock) return withFact(`stays on ${to}: Proxmox is working on it (${guest.lock})`);
   const [detail, facts, canKeepConnections] = await Promise.all([
     context.everything.guestDetail(guest),
-    surroundingsOf(guest, context),
-    guest.type === 'qemu' && keepsConnections([to, home], context),
+    readMigrationFacts(guest, context),
+    guest.type === 'qemu' && canMigrateConnections([to, home], context),
   ]);
-  const place = migrationTargets(detail, asReturned(facts, home)).find((candidate) => candidate.node === home);
+  const place = migrationTargets(detail, assumeNodeReturned(facts, home)).find((candidate) => candidate.node === home);
   if (!place) return withFact(`stays on ${to}: ${home} is not there`);
   const [obstacle] = place.against;
   if (obstacle) return withFact(`stays on ${to}: ${obstacle.why}`);
-  const managed = serviceOf(detail, facts.services) !== undefined;
-  const seconds = secondsToMove(place, managed);
+  const managed = findHaService(detail, facts.services) !== undefined;
+  const seconds = migrationTimeout(place, managed);
   const running = detail.status !== 'stopped';
   const connections = running && canKeepConnections;
   const step = migrateStep(detail, { target: home, running, managed, connections, seconds });
-  const { fact } = withFact(`comes home from ${to}, ${meanwhile(detail, place)}`);
-  const beside = besideOthers(detail, place, await context.everything.workers());
+  const { fact } = withFact(`comes home from ${to}, ${summarizeDowntime(detail, place)}`);
+  const beside = migrationConcurrency(detail, place, await context.everything.maxWorkers());
   return { fact, step: { ...step, name: `move-${vmid}`, beside } };
 }

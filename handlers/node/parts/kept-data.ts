@@ -1,14 +1,14 @@
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { readHoldings } from '../../parts/failover.ts';
+import { readFailoverFacts } from '../../parts/failover.ts';
 
 /**
  * When the maintenance of a node ends, HA takes home the guests that prefer it, and replicates there first, even by a
  * disabled job (Proxmox VE 9.2). If a guest left that node in a failover, somebody has disabled its job to keep the
  * changes that only this node has.
  */
-export async function haSparesData(
+export async function assertReturnKeepsNewerData(
   node: string,
   returningGuests: readonly Guest[],
   { everything, reader }: PlanContext,
@@ -22,7 +22,7 @@ export async function haSparesData(
     return [{ guest, job }];
   });
   if (pairs.length === 0) return;
-  const { synced } = await readHoldings(
+  const { synced } = await readFailoverFacts(
     everything,
     pairs.map(({ guest }) => guest.node),
   );

@@ -1,24 +1,24 @@
 import type { Guest } from '../../../src/core/cluster.ts';
-import type { Lapse, LapseContext } from '../../../src/core/command.ts';
-import { needsOf } from '../../../src/core/pve/node-leaves.ts';
-import { stillThere, whyStillThere } from '../../../src/core/pve/still-there.ts';
+import type { LapseContext, ResultLapse } from '../../../src/core/command.ts';
+import { reasonsNodeIsNeeded } from '../../../src/core/pve/node-leaves.ts';
+import { describeRemainingGuests, remainingGuests } from '../../../src/core/pve/still-there.ts';
 import { answerOf, attempt } from '../../parts/attempt.ts';
-import { guestNames, type Named } from '../../parts/guest-names.ts';
-import { returnOffer } from './drained.ts';
+import { type GuestNamer, visibleGuestNamer } from '../../parts/guest-names.ts';
+import { nodeReturnOffer } from './drained.ts';
 
 /** These are reason codes of a lapse. Reasons that lie with the other nodes have the codes that `node drain` checks. */
 const guestReason = ({ vmid }: Guest): string => `guest:${vmid}`;
 const WENT_OFF = 'off';
 
 /** Says why a node that was reported as empty may not go off now. The card of its drain then shows that instead. */
-export async function mustStayOn(node: string, context: LapseContext): Promise<Lapse | undefined> {
+export async function whyNodeMustStayOn(node: string, context: LapseContext): Promise<ResultLapse | undefined> {
   const { everything, reader } = context;
   const [nodes, guests, services, membership, named] = await Promise.all([
     everything.nodes(),
     everything.guests(),
     everything.haServices(),
     everything.membership(),
-    guestNames(reader),
+    visibleGuestNamer(reader),
   ]);
   const listed = guests.filter((guest) => guest.node === node);
   const isOff = membership.quorate && !nodes.some(({ name, online }) => name === node && online);
@@ -29,11 +29,13 @@ export async function mustStayOn(node: string, context: LapseContext): Promise<L
   ]);
   // For some seconds after its node has booted, the state of a guest is not known.
   const withKnownState = (answerOf(fromNode) ?? listed).filter(({ status }) => status !== 'unknown');
-  const remaining = stillThere(withKnownState, services);
-  const needs: { code: string; why: string }[] = [...needsOf(node, { nodes, membership, ceph: answerOf(ceph) })];
+  const remaining = remainingGuests(withKnownState, services);
+  const needs: { code: string; why: string }[] = [
+    ...reasonsNodeIsNeeded(node, { nodes, membership, ceph: answerOf(ceph) }),
+  ];
   if ('failed' in ceph) needs.push({ code: 'ceph', why: 'The state of Ceph cannot be read' });
   if (remaining.length + needs.length === 0) return undefined;
-  const explanations = [...whyStillThere(node, remaining, named), ...needs.map(({ why }) => why)];
+  const explanations = [...describeRemainingGuests(node, remaining, named), ...needs.map(({ why }) => why)];
   const next = remaining.length > 0 ? `empty it again: {root}node drain ${node}` : 'leave it on until that is fixed';
   return {
     reasons: [...remaining.map(({ guest }) => guestReason(guest)), ...needs.map(({ code }) => code)],
@@ -41,7 +43,7 @@ export async function mustStayOn(node: string, context: LapseContext): Promise<L
       title: `Must NOT go off: ${node}, which was emptied before`,
       tone: 'bad',
       lines: [...explanations.map((why) => `${why}.`), `Next: ${next}`],
-      offers: [returnOffer(node)],
+      offers: [nodeReturnOffer(node)],
     },
     resolved: `Resolved: what kept ${node} from going off`,
   };
@@ -51,9 +53,9 @@ export async function mustStayOn(node: string, context: LapseContext): Promise<L
 function lapseWhileOff(
   node: string,
   listed: readonly Guest[],
-  named: Named,
-  before: Lapse | undefined,
-): Lapse | undefined {
+  named: GuestNamer,
+  before: ResultLapse | undefined,
+): ResultLapse | undefined {
   const down = listed.filter((guest) => before?.reasons.includes(guestReason(guest)));
   if (down.length === 0) return before?.reasons.includes(WENT_OFF) ? undefined : before;
   return {

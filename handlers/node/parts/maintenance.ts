@@ -1,11 +1,11 @@
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { NodeCall, PlannedStep, Probe } from '../../../src/core/plan.ts';
-import { nodeStep } from '../../../src/core/pve/node-operations.ts';
+import { nodeProgramStep } from '../../../src/core/pve/node-operations.ts';
 import { attempt } from '../../parts/attempt.ts';
 
 /** Only the program on a node can switch HA's maintenance mode of that node. */
-export async function maintenanceStep(
+export async function planHaMaintenanceStep(
   node: string,
   on: boolean,
   settle: { readonly probe: Probe; readonly seconds: number },
@@ -23,11 +23,11 @@ export async function maintenanceStep(
     });
   const otherwise = `on ${node}: ha-manager status`;
   if (!on) {
-    const step = nodeStep(call, { name: 'maintenance', says: `Switching the maintenance mode of ${node} off` });
+    const step = nodeProgramStep(call, { name: 'maintenance', says: `Switching the maintenance mode of ${node} off` });
     return { ...step, settle, otherwise };
   }
   const returnCommand = `{root}node return node:${node}`;
-  const step = nodeStep(call, {
+  const step = nodeProgramStep(call, {
     name: 'maintenance',
     says: `Switching the maintenance mode of ${node} on`,
     byHand: [`To end the maintenance of ${node}: ${returnCommand}`],

@@ -1,40 +1,46 @@
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
-import { fewAtOnce } from '../../../src/core/slices.ts';
-import { backupHarm } from '../../backup/parts/harm.ts';
-import { surroundingsOf } from '../../parts/migration/read.ts';
+import { mapWithLimit } from '../../../src/core/slices.ts';
+import { scoreBackupHarm } from '../../backup/parts/harm.ts';
+import { readMigrationFacts } from '../../parts/migration/read.ts';
 import type { DrainIntent } from './drain-cards.ts';
-import type { GuestsOn } from './guests-on.ts';
-import { type Leaving, type Move, placeAll, placeStopped, type Stuck } from './placement.ts';
+import type { NodeGuests } from './guests-on.ts';
+import {
+  type DrainMove,
+  type LeavingGuest,
+  placeRunningGuests,
+  placeStoppedGuests,
+  type StuckGuest,
+} from './placement.ts';
 
 interface DrainTargets {
-  readonly moves: readonly Move[];
+  readonly moves: readonly DrainMove[];
   /** These guests run, and no node can take them. */
-  readonly stuck: readonly Stuck[];
+  readonly stuck: readonly StuckGuest[];
   /** These guests are off, and move along. */
-  readonly off: readonly Move[];
+  readonly off: readonly DrainMove[];
   /** These guests are off, and stay. */
-  readonly stay: readonly Stuck[];
+  readonly stay: readonly StuckGuest[];
 }
 
 /** Reads what is needed to say where each guest of a node goes. */
-export async function placed(
+export async function chooseDrainTargets(
   name: string,
-  { running, stopped, services }: GuestsOn,
+  { running, stopped, services }: NodeGuests,
   context: PlanContext<DrainIntent>,
 ): Promise<DrainTargets> {
   const { everything, previous } = context;
   const approvedTargets = new Map(previous?.intent.moves.map(({ vmid, to }) => [vmid, to]));
-  const read = async (listed: Guest): Promise<Leaving> => {
-    const [guest, facts] = await Promise.all([everything.guestDetail(listed), surroundingsOf(listed, context)]);
+  const read = async (listed: Guest): Promise<LeavingGuest> => {
+    const [guest, facts] = await Promise.all([everything.guestDetail(listed), readMigrationFacts(listed, context)]);
     return { guest, facts, managed: services.has(guest.vmid), approvedTarget: approvedTargets.get(guest.vmid) };
   };
   const [leaving, leavingStopped, harm] = await Promise.all([
-    fewAtOnce(running, read),
-    fewAtOnce(stopped, read),
-    backupHarm([...running, ...stopped], context),
+    mapWithLimit(running, read),
+    mapWithLimit(stopped, read),
+    scoreBackupHarm([...running, ...stopped], context),
   ]);
-  const withHarm = (leavingGuest: Leaving): Leaving => ({
+  const withHarm = (leavingGuest: LeavingGuest): LeavingGuest => ({
     ...leavingGuest,
     facts: { ...leavingGuest.facts, backupHarm: harm.get(leavingGuest.guest.vmid) },
   });
@@ -42,7 +48,7 @@ export async function placed(
   for (const { node, status, memoryTotal = 0 } of await everything.guests()) {
     if (status !== 'stopped') committedMemory.set(node, (committedMemory.get(node) ?? 0) + memoryTotal);
   }
-  const { moves, stuck } = placeAll(name, leaving.map(withHarm), committedMemory);
-  const off = placeStopped(name, leavingStopped.map(withHarm), moves);
+  const { moves, stuck } = placeRunningGuests(name, leaving.map(withHarm), committedMemory);
+  const off = placeStoppedGuests(name, leavingStopped.map(withHarm), moves);
   return { moves, stuck, off: off.moves, stay: off.stuck };
 }

@@ -1,27 +1,27 @@
 import type { GuestDetail } from '../../../src/core/cluster.ts';
-import { duration, size } from '../../../src/core/text/format.ts';
+import { formatBytes, formatDuration } from '../../../src/core/text/format.ts';
 import { MINUTE } from '../../../src/core/time-units.ts';
-import type { Place, Surroundings } from '../../parts/migration/parts.ts';
-import { asEmptied } from '../../parts/migration/read.ts';
-import { migrationTargets, sparesBackups } from '../../parts/migration/targets.ts';
-import { copySeconds, toCopy } from '../../parts/migration/time.ts';
-import { reasons } from '../../parts/reasons.ts';
+import type { MigrationFacts, MigrationTarget } from '../../parts/migration/parts.ts';
+import { assumeNodeEmptied } from '../../parts/migration/read.ts';
+import { isBetterForBackups, migrationTargets } from '../../parts/migration/targets.ts';
+import { estimateBytesToCopy, secondsToCopy } from '../../parts/migration/time.ts';
+import { nodeRefusalLines } from '../../parts/reasons.ts';
 import { haSid } from '../../parts/risks.ts';
-import { Room } from './room.ts';
+import { RemainingCapacity } from './room.ts';
 
 /** This file decides where each guest of a node goes when that is emptied. Nothing is read from the cluster here. */
 
-export interface Leaving {
+export interface LeavingGuest {
   readonly guest: GuestDetail;
-  readonly facts: Surroundings;
+  readonly facts: MigrationFacts;
   /** The guest is under HA, so HA does the move, also when the bot asks for it. */
   readonly managed: boolean;
   /** The node to which the approved plan sends it. */
   readonly approvedTarget?: string;
 }
 
-export interface Move extends Leaving {
-  readonly place: Place;
+export interface DrainMove extends LeavingGuest {
+  readonly place: MigrationTarget;
   /** Why this target was chosen, for the card. */
   readonly why: string;
   /** HA prefers the node that is emptied: it would carry the guest back at once, so it leaves with maintenance mode. */
@@ -32,48 +32,54 @@ export interface Move extends Leaving {
   readonly tight: boolean;
 }
 
-export interface Stuck extends Leaving {
+export interface StuckGuest extends LeavingGuest {
   readonly why: string;
 }
 
-export interface Placed {
-  readonly moves: readonly Move[];
-  readonly stuck: readonly Stuck[];
+export interface DrainPlacement {
+  readonly moves: readonly DrainMove[];
+  readonly stuck: readonly StuckGuest[];
 }
 
 /**
  * Places the running guests in several orders, and takes the result that leaves the fewest stuck. `committedMemory` has
  * the bytes that the running guests of each node may use.
  */
-export function placeAll(
+export function placeRunningGuests(
   node: string,
-  guests: readonly Leaving[],
+  guests: readonly LeavingGuest[],
   committedMemory: ReadonlyMap<string, number>,
-): Placed {
-  const memoryOf = ({ guest }: Leaving) => guest.memoryTotal ?? 0;
+): DrainPlacement {
+  const memoryOf = ({ guest }: LeavingGuest) => guest.memoryTotal ?? 0;
   // The largest guest goes first, while there is room for it.
   const largestFirst = guests
     .map((leaving) => assumeMaintenance(leaving, node))
     .sort((a, b) => memoryOf(b) - memoryOf(a));
   const fewestChoicesFirst = largestFirst.toSorted((a, b) => possibleNodes(a).size - possibleNodes(b).size);
-  const results: Placed[] = [];
+  const results: DrainPlacement[] = [];
   for (const order of [largestFirst, fewestChoicesFirst]) {
-    for (const spread of [false, true]) results.push(placeInOrder(node, order, new Room(committedMemory), spread));
+    for (const spread of [false, true])
+      results.push(placeInOrder(node, order, new RemainingCapacity(committedMemory), spread));
   }
-  const penalty = ({ moves, stuck }: Placed) => stuck.length * 1000 + moves.filter(({ tight }) => tight).length;
+  const penalty = ({ moves, stuck }: DrainPlacement) => stuck.length * 1000 + moves.filter(({ tight }) => tight).length;
   return results.reduce((best, result) => (penalty(result) < penalty(best) ? result : best));
 }
 
 /** With `spread` a guest goes to where most memory is left, even if a better target could still take it. */
-function placeInOrder(node: string, guests: readonly Leaving[], capacity: Room, spread: boolean): Placed {
+function placeInOrder(
+  node: string,
+  guests: readonly LeavingGuest[],
+  capacity: RemainingCapacity,
+  spread: boolean,
+): DrainPlacement {
   const candidates = guests.map((leaving) => ({ leaving, nodes: possibleNodes(leaving) }));
-  const moves: Move[] = [];
-  const stuck: Stuck[] = [];
+  const moves: DrainMove[] = [];
+  const stuck: StuckGuest[] = [];
   for (const leaving of guests) {
     const { guest, facts, approvedTarget } = leaving;
-    const targets = migrationTargets(guest, capacity.left(facts));
-    const spareMemory = (target: Place) => capacity.spare(target.node, guest, facts);
-    const fits = (target: Place) => spareMemory(target) >= 0;
+    const targets = migrationTargets(guest, capacity.factsAfterMoves(facts));
+    const spareMemory = (target: MigrationTarget) => capacity.spareMemory(target.node, guest, facts);
+    const fits = (target: MigrationTarget) => spareMemory(target) >= 0;
     const companions = candidates.filter((other) => isKeptTogether(leaving, other.leaving));
     const companionMove = moves.find((move) =>
       companions.some((other) => other.leaving.guest.vmid === move.guest.vmid),
@@ -87,7 +93,7 @@ function placeInOrder(node: string, guests: readonly Leaving[], capacity: Room, 
     const ranked = harmlessToBackups(allowed);
     if (spread) ranked.sort((a, b) => spareMemory(b) - spareMemory(a));
     const pinned = isPinned(leaving, node) || companions.some((other) => isPinned(other.leaving, node));
-    let choicesOfHa: readonly Place[] = [];
+    let choicesOfHa: readonly MigrationTarget[] = [];
     let [chosen] = ranked;
     if (pinned) choicesOfHa = targets.filter((target) => mayHaChoose(leaving, target.node, targets));
     else chosen = allowed.find((target) => target.node === approvedTarget) ?? ranked.find(fits) ?? chosen;
@@ -106,7 +112,7 @@ function placeInOrder(node: string, guests: readonly Leaving[], capacity: Room, 
 }
 
 /** Spare memory is no reason to harm backups, so only targets that harm them no more than the best one are left. */
-function harmlessToBackups(bestFirst: readonly Place[]): Place[] {
+function harmlessToBackups(bestFirst: readonly MigrationTarget[]): MigrationTarget[] {
   const [best] = bestFirst;
   if (!best) return [];
   return bestFirst.filter(({ backupHarm }) => backupHarm <= best.backupHarm);
@@ -116,14 +122,18 @@ function harmlessToBackups(bestFirst: readonly Place[]): Place[] {
 const LONGEST_COPY = 10 * MINUTE;
 
 /** Guests that are off go along where that is quick. The moves before them need room as well. */
-export function placeStopped(node: string, guests: readonly Leaving[], earlierMoves: readonly Move[]): Placed {
-  const capacity = new Room(new Map());
+export function placeStoppedGuests(
+  node: string,
+  guests: readonly LeavingGuest[],
+  earlierMoves: readonly DrainMove[],
+): DrainPlacement {
+  const capacity = new RemainingCapacity(new Map());
   for (const move of earlierMoves) capacity.take(move.place, move.guest);
-  const moves: Move[] = [];
-  const stuck: Stuck[] = [];
+  const moves: DrainMove[] = [];
+  const stuck: StuckGuest[] = [];
   for (const leaving of guests) {
     const { guest, facts, approvedTarget } = assumeMaintenance(leaving, node);
-    const targets = migrationTargets(guest, capacity.left(facts));
+    const targets = migrationTargets(guest, capacity.factsAfterMoves(facts));
     const possible = targets.filter(({ against }) => against.length === 0);
     const chosen = possible.find((target) => target.node === approvedTarget) ?? possible[0];
     if (!chosen) {
@@ -143,62 +153,63 @@ export function placeStopped(node: string, guests: readonly Leaving[], earlierMo
   return { moves, stuck };
 }
 
-function whyCopyIsTooSlow(guest: GuestDetail, target: Place): string | undefined {
-  if (target.untold.length > 0)
-    return `the size of ${target.untold.join(' and ')} is unknown, so copying may take hours`;
-  const bytes = toCopy(guest, target);
-  const seconds = copySeconds(bytes);
-  if (seconds > LONGEST_COPY) return `copying its ${size(bytes)} would take about ${duration(Math.ceil(seconds))}`;
+function whyCopyIsTooSlow(guest: GuestDetail, target: MigrationTarget): string | undefined {
+  if (target.unknownSizes.length > 0)
+    return `the size of ${target.unknownSizes.join(' and ')} is unknown, so copying may take hours`;
+  const bytes = estimateBytesToCopy(guest, target);
+  const seconds = secondsToCopy(bytes);
+  if (seconds > LONGEST_COPY)
+    return `copying its ${formatBytes(bytes)} would take about ${formatDuration(Math.ceil(seconds))}`;
   return undefined;
 }
 
 /** Returns the guest with the cluster as HA will see it once the node is in maintenance. */
-function assumeMaintenance(leaving: Leaving, node: string): Leaving {
-  return { ...leaving, facts: asEmptied(leaving.facts, node) };
+function assumeMaintenance(leaving: LeavingGuest, node: string): LeavingGuest {
+  return { ...leaving, facts: assumeNodeEmptied(leaving.facts, node) };
 }
 
 /** Returns the nodes that could take the guest if it were the only one to move. */
-function possibleNodes({ guest, facts }: Leaving): ReadonlySet<string> {
+function possibleNodes({ guest, facts }: LeavingGuest): ReadonlySet<string> {
   const possible = migrationTargets(guest, facts).filter(({ against }) => against.length === 0);
   return new Set(possible.map(({ node }) => node));
 }
 
 /** HA takes such a guest along: sent elsewhere, they would all move twice (Proxmox VE 9.2). */
-function isKeptTogether(leaving: Leaving, other: Leaving): boolean {
+function isKeptTogether(leaving: LeavingGuest, other: LeavingGuest): boolean {
   if (!leaving.managed || !other.managed) return false;
   return homeOf(leaving)?.together.includes(haSid(other.guest)) === true;
 }
 
 /** Returns the first obstacle of each target that has one. */
-function refusalsOf(targets: readonly Place[]): readonly { readonly node: string; readonly why: string }[] {
+function refusalsOf(targets: readonly MigrationTarget[]): readonly { readonly node: string; readonly why: string }[] {
   return targets.flatMap(({ node, against }) => against.slice(0, 1).map(({ why }) => ({ node, why })));
 }
 
-function whyStuck(targets: readonly Place[]): string {
+function whyStuck(targets: readonly MigrationTarget[]): string {
   const couldMoveAlone = targets.some(({ against }) => against.length === 0);
   if (couldMoveAlone) return 'HA keeps it together with other guests, and no node can take them all';
   return whyNoTarget(targets);
 }
 
-function whyNoTarget(targets: readonly Place[]): string {
-  return reasons(refusalsOf(targets)).join('; ') || 'there is no other node';
+function whyNoTarget(targets: readonly MigrationTarget[]): string {
+  return nodeRefusalLines(refusalsOf(targets)).join('; ') || 'there is no other node';
 }
 
-function whyThisTarget(place: Place, places: readonly Place[], pinned: boolean): string {
-  const { replica, copies, free } = place;
+function whyThisTarget(place: MigrationTarget, places: readonly MigrationTarget[], pinned: boolean): string {
+  const { replica, copies, freeMemory } = place;
   if (pinned) return 'HA prefers it next';
   if (replica) return `its replica is there (${replica.id})`;
-  if (sparesBackups(place, places)) return `best for its backups, ${size(free)} of memory free`;
-  if (copies > 0) return `no replica elsewhere, ${size(free)} of memory free`;
-  return `sees its disks, ${size(free)} of memory free`;
+  if (isBetterForBackups(place, places)) return `best for its backups, ${formatBytes(freeMemory)} of memory free`;
+  if (copies > 0) return `no replica elsewhere, ${formatBytes(freeMemory)} of memory free`;
+  return `sees its disks, ${formatBytes(freeMemory)} of memory free`;
 }
 
-const homeOf = ({ guest, facts }: Leaving) => facts.homes.find(({ sid }) => sid === haSid(guest));
+const homeOf = ({ guest, facts }: LeavingGuest) => facts.homes.find(({ sid }) => sid === haSid(guest));
 
-const haPriority = (leaving: Leaving, node: string): number =>
+const haPriority = (leaving: LeavingGuest, node: string): number =>
   homeOf(leaving)?.nodes.find(({ name }) => name === node)?.priority ?? -1;
 
-function isPinned(leaving: Leaving, node: string): boolean {
+function isPinned(leaving: LeavingGuest, node: string): boolean {
   const home = homeOf(leaving);
   if (!leaving.managed || !home?.failback) return false;
   return leaving.facts.nodes.every(
@@ -207,7 +218,7 @@ function isPinned(leaving: Leaving, node: string): boolean {
 }
 
 /** HA chooses among the nodes that are up, and that have the highest priority of those. */
-function mayHaChoose(leaving: Leaving, node: string, places: readonly Place[]): boolean {
+function mayHaChoose(leaving: LeavingGuest, node: string, places: readonly MigrationTarget[]): boolean {
   const up = places.filter(({ against }) => !against.some(({ code }) => /^(offline|ha-node)$/.test(code)));
   const best = Math.max(...up.map((candidate) => haPriority(leaving, candidate.node)));
   return up.some((candidate) => candidate.node === node) && haPriority(leaving, node) === best;

@@ -1,35 +1,42 @@
 import type { Fact } from '../../../src/core/card.ts';
 import type { Guest } from '../../../src/core/cluster.ts';
 import {
-  type Answered,
+  type CardWithOffers,
   type ChangeCommand,
+  type CommandOption,
   defineCommand,
-  type Option,
   type PlanBody,
   type PlanContext,
 } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { Plan, PlannedStep, Risk } from '../../../src/core/plan.ts';
+import type { Plan, PlannedStep, PlanRisk } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { startStep } from '../../../src/core/pve/guest-power-steps.ts';
-import { nodePowerStep, unnamedDown } from '../../../src/core/pve/node-power.ts';
-import { DRAINS } from '../../../src/core/records-kept.ts';
+import { countUnplannedStops, nodePowerStep } from '../../../src/core/pve/node-power.ts';
+import { DRAIN_RECORDS } from '../../../src/core/records-kept.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
-import { fewAtOnce } from '../../../src/core/slices.ts';
-import { count, duration, span } from '../../../src/core/text/format.ts';
+import { mapWithLimit } from '../../../src/core/slices.ts';
+import { countOf, formatAge, formatDuration } from '../../../src/core/text/format.ts';
 import { MINUTE, toSeconds } from '../../../src/core/time-units.ts';
 import { previewCard, resultCard } from '../../parts/cards.ts';
-import { knownNode, online } from '../../parts/checks.ts';
-import { node, optional } from '../../parts/options.ts';
-import { power } from '../../parts/privileges.ts';
-import { returnOffer } from './drained.ts';
-import { copiesStop, down, type GuestsOn, guestsOn, nodesLock, noneUnclear } from './guests-on.ts';
-import { readAheadToLeave } from './read-ahead.ts';
+import { requireNode, requireNodeOnline } from '../../parts/checks.ts';
+import { nodeOption, optional } from '../../parts/options.ts';
+import { POWER_PRIVILEGES } from '../../parts/privileges.ts';
+import { nodeReturnOffer } from './drained.ts';
+import {
+  assertNoNodeRunInDoubt,
+  guestsDownOption,
+  type NodeGuests,
+  nodeMaintenanceLock,
+  pausedReplicationFacts,
+  readNodeGuests,
+} from './guests-on.ts';
+import { prefetchForNodeChecks } from './read-ahead.ts';
 
 /** `node reboot` and `node shutdown` are one command here. They differ in whether the node and its guests come back. */
 
 type NodePowerVerb = 'reboot' | 'shutdown';
-type PowerOptions = { readonly node: Option<string>; readonly down: Option<boolean | undefined> };
+type PowerOptions = { readonly node: CommandOption<string>; readonly down: CommandOption<boolean | undefined> };
 
 type NodePowerIntent = {
   readonly node: string;
@@ -60,12 +67,12 @@ const WORDS = {
 export function nodePowerCommand(verb: NodePowerVerb): ChangeCommand<PowerOptions, NodePowerIntent> {
   const reboots = verb === 'reboot';
   // After a reboot the bot starts the guests that the node does not start by itself.
-  const startPrivileges = reboots ? power : [];
+  const startPrivileges = reboots ? POWER_PRIVILEGES : [];
   return defineCommand<PowerOptions, NodePowerIntent>({
     name: `node ${verb}`,
     summary: WORDS[verb].summary,
     examples: [`node ${verb} ovh2`, `node ${verb} ovh2 down:yes`],
-    options: { node, down: optional(down, 'Its guests may go down with it; default: no') },
+    options: { node: nodeOption, down: optional(guestsDownOption, 'Its guests may go down with it; default: no') },
     positional: ['node'],
     action: `node.${verb}`,
     aliases: [`pvesh create /nodes/{node}/status --command ${verb}`],
@@ -86,13 +93,13 @@ async function planNodePower(
   const { reader } = context;
   const nodes = await reader.nodes();
   const { order, done } = WORDS[verb];
-  const target = knownNode(nodes, wanted.node, `${wanted.node} was not ${done}`);
+  const target = requireNode(nodes, wanted.node, `${wanted.node} was not ${done}`);
   const { name, uptime } = target;
   const what = `${name} was not ${done}`;
-  const guards = [online(target, nodes, what)];
-  readAheadToLeave(name, context.everything);
-  await noneUnclear(context, what);
-  const [guests, membership] = await Promise.all([guestsOn(name, context), reader.membership()]);
+  const guards = [requireNodeOnline(target, nodes, what)];
+  prefetchForNodeChecks(name, context.everything);
+  await assertNoNodeRunInDoubt(context, what);
+  const [guests, membership] = await Promise.all([readNodeGuests(name, context), reader.membership()]);
   const isOnlyNode = membership.members.length === 1;
   const drainCommand = isOnlyNode ? undefined : `{root}node drain node:${name}`;
   assertGuestsMayGoDown(guests, wanted.down ?? false, drainCommand, what);
@@ -104,7 +111,7 @@ async function planNodePower(
   const runningOnboot = onboot.filter(({ status }) => status !== 'stopped');
   let intent: NodePowerIntent = { node: name, guests: vmids };
   if (isOnlyNode) intent = { ...intent, sole: true };
-  if (await context.kept.entry(DRAINS, `${reader.name}/${name}`)) intent = { ...intent, emptied: true };
+  if (await context.kept.entry(DRAIN_RECORDS, `${reader.name}/${name}`)) intent = { ...intent, emptied: true };
   const starts = runningOnboot.map(({ vmid }) => vmid);
   let powerStep: PlannedStep = nodePowerStep(name, verb, { goes: vmids, starts, sole: intent.sole });
   if (stoppedOnboot.length > 0)
@@ -123,24 +130,24 @@ async function planNodePower(
     steps,
     reserves: [],
     locks: [
-      nodesLock(reader.name),
+      nodeMaintenanceLock(reader.name),
       `node/${reader.name}/${name}`,
       ...[...running, ...stopped].map(({ vmid }) => `guest/${reader.name}/${vmid}`),
     ],
   };
 }
 
-function powerFacts(uptime: number | undefined, guests: GuestsOn, stoppedOnboot: readonly Guest[]): readonly Fact[] {
+function powerFacts(uptime: number | undefined, guests: NodeGuests, stoppedOnboot: readonly Guest[]): readonly Fact[] {
   const { stopped, named } = guests;
   const staysOff = stopped.filter(({ vmid }) => !stoppedOnboot.some((guest) => guest.vmid === vmid));
   const facts: Fact[] = [];
-  if (uptime !== undefined) facts.push({ label: 'Up', value: `for ${span(uptime)}` });
+  if (uptime !== undefined) facts.push({ label: 'Up', value: `for ${formatAge(uptime)}` });
   if (staysOff.length > 0) facts.push({ label: 'Already off', value: named(staysOff) });
   if (stoppedOnboot.length > 0) facts.push({ label: 'Off now, but started at boot', value: named(stoppedOnboot) });
-  return [...facts, ...copiesStop(guests)];
+  return [...facts, ...pausedReplicationFacts(guests)];
 }
 
-function downtimeRisks({ running, named }: GuestsOn, verb: NodePowerVerb): readonly Risk[] {
+function downtimeRisks({ running, named }: NodeGuests, verb: NodePowerVerb): readonly PlanRisk[] {
   if (running.length === 0) return [];
   return [{ code: 'guests-down', says: `DOWN ${WORDS[verb].until}: ${named(running)}.` }];
 }
@@ -156,7 +163,7 @@ const startAgainStep = (guest: Guest): PlannedStep => ({
 
 /** `drainCommand` moves the guests away. There is none where the cluster has no other node. */
 function assertGuestsMayGoDown(
-  { running, services, named }: GuestsOn,
+  { running, services, named }: NodeGuests,
   isDownAllowed: boolean,
   drainCommand: string | undefined,
   what: string,
@@ -174,11 +181,11 @@ function assertGuestsMayGoDown(
 
 /** Returns the guests that the node starts when it boots, also if they are off now. It leaves HA's guests to HA. */
 async function readOnbootGuests(
-  { running, stopped, services }: GuestsOn,
+  { running, stopped, services }: NodeGuests,
   { everything }: PlanContext,
 ): Promise<readonly Guest[]> {
   const guests = [...running, ...stopped].filter(({ vmid }) => !services.has(vmid));
-  const details = await fewAtOnce(guests, (guest) => everything.guestConfigured(guest));
+  const details = await mapWithLimit(guests, (guest) => everything.guestDetailFromConfig(guest));
   return details.filter(({ onboot }) => onboot);
 }
 
@@ -194,31 +201,31 @@ function previewLines(verb: NodePowerVerb, { intent }: NodePowerPlan): readonly 
   return [aboutGuests, `It ends when ${intent.node} is back.`];
 }
 
-function rebootResult(plan: NodePowerPlan, run: RunRecord): Answered {
+function rebootResult(plan: NodePowerPlan, run: RunRecord): CardWithOffers {
   const { startedAt = 0, endedAt = startedAt, result } = run.steps[0] ?? {};
   const { name } = plan.target;
   const seconds = Math.ceil(toSeconds(endedAt - startedAt));
-  const title = `Rebooted: ${name} is back after ${duration(seconds)}`;
+  const title = `Rebooted: ${name} is back after ${formatDuration(seconds)}`;
   const lines = [...lateGuestLines(plan, run)];
   if (plan.intent.guests.length > 0) lines.push('All guests that ran there run again.');
-  else if (unnamedDown(result) === 0) lines.push('No guest was down.');
+  else if (countUnplannedStops(result) === 0) lines.push('No guest was down.');
   if (!plan.intent.emptied) return resultCard(title, run, lines);
   lines.push(`Next: bring its guests home: {root}node return ${name}`);
-  return { ...resultCard(title, run, lines), offers: [returnOffer(name)] };
+  return { ...resultCard(title, run, lines), offers: [nodeReturnOffer(name)] };
 }
 
 /** Proxmox has no way to keep guests from being started while a node is told to go down. */
 function lateGuestLines({ target }: Plan, { steps }: RunRecord): readonly string[] {
-  const lateGuests = unnamedDown(steps[0]?.result);
+  const lateGuests = countUnplannedStops(steps[0]?.result);
   if (lateGuests === 0) return [];
   const which = lateGuests === 1 ? 'It was started' : 'They were started';
   return [
-    `${count(lateGuests, 'more guest')} went DOWN with it. ${which} after the last check.`,
+    `${countOf(lateGuests, 'more guest')} went DOWN with it. ${which} after the last check.`,
     `Next: see what runs: {root}node show node:${target.name}`,
   ];
 }
 
-function shutdownResult(plan: NodePowerPlan, run: RunRecord): Answered {
+function shutdownResult(plan: NodePowerPlan, run: RunRecord): CardWithOffers {
   const { emptied, guests, sole } = plan.intent;
   const { name } = plan.target;
   const lines = [

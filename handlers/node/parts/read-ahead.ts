@@ -1,5 +1,5 @@
 import type { ClusterReader } from '../../../src/core/cluster.ts';
-import { fewAtOnce } from '../../../src/core/slices.ts';
+import { mapWithLimit } from '../../../src/core/slices.ts';
 
 /**
  * The reader asks each thing once for a plan. So a question that is begun here is answered by the time it is needed,
@@ -7,20 +7,20 @@ import { fewAtOnce } from '../../../src/core/slices.ts';
  */
 
 /** Begins the questions that the checks will ask about a node that leaves. */
-export function readAheadToLeave(node: string, reader: ClusterReader): void {
+export function prefetchForNodeChecks(node: string, reader: ClusterReader): void {
   void Promise.allSettled([reader.ceph(), reader.nodeAddresses(node)]);
 }
 
 /** Begins the questions that planning the moves of its guests will ask. */
-export function readAheadToMove(node: string, reader: ClusterReader): void {
+export function prefetchForDrainMoves(node: string, reader: ClusterReader): void {
   const read = async () => {
     const [guests, nodes] = await Promise.all([reader.guests(), reader.nodes()]);
     const guestsOfNode = guests.filter((guest) => guest.node === node);
     const hasVms = guestsOfNode.some(({ status, type }) => type === 'qemu' && status !== 'stopped');
     const nodesToAsk = hasVms ? nodes.filter(({ online }) => online) : [];
     await Promise.allSettled([
-      fewAtOnce(guestsOfNode, (guest) => reader.guestDetail(guest)),
-      fewAtOnce(nodesToAsk, ({ name }) => reader.movesConnections(name)),
+      mapWithLimit(guestsOfNode, (guest) => reader.guestDetail(guest)),
+      mapWithLimit(nodesToAsk, ({ name }) => reader.canMigrateConntrack(name)),
     ]);
   };
   void Promise.allSettled([read()]);

@@ -1,8 +1,8 @@
 import type { GuestDetail, Storage } from '../../../src/core/cluster.ts';
-import type { Place, Surroundings } from '../../parts/migration/parts.ts';
+import type { MigrationFacts, MigrationTarget } from '../../parts/migration/parts.ts';
 
 /** Keeps track of the memory and disk space that is left on each node while guests are placed there one by one. */
-export class Room {
+export class RemainingCapacity {
   /** Bytes of memory that the running guests of each node may use. */
   readonly #committed: Map<string, number>;
   /** Bytes of memory that the guests placed so far use now. */
@@ -14,15 +14,18 @@ export class Room {
     this.#committed = new Map(committedMemory);
   }
 
-  take({ into, node }: Place, { memoryTotal = 0, memoryUsed = 0, status, type }: GuestDetail): void {
-    for (const [storage, bytes] of into) addBytes(this.#copied, `${node}/${storage}`, bytes);
+  take(
+    { bytesByStorage, node }: MigrationTarget,
+    { memoryTotal = 0, memoryUsed = 0, status, type }: GuestDetail,
+  ): void {
+    for (const [storage, bytes] of bytesByStorage) addBytes(this.#copied, `${node}/${storage}`, bytes);
     if (status === 'stopped') return;
     addBytes(this.#committed, node, memoryTotal);
     addBytes(this.#used, node, type === 'qemu' ? memoryTotal : memoryUsed);
   }
 
   /** Returns the facts as they were read, less what the guests placed so far will have taken. */
-  left(facts: Surroundings): Surroundings {
+  factsAfterMoves(facts: MigrationFacts): MigrationFacts {
     const nodes = facts.nodes.map((node) => ({
       ...node,
       memoryUsed: (node.memoryUsed ?? 0) + (this.#used.get(node.name) ?? 0),
@@ -43,7 +46,7 @@ export class Room {
   }
 
   /** Returns the bytes of memory left if all guests of the node, and this one, use what they may. It can be negative. */
-  spare(node: string, { memoryTotal = 0 }: GuestDetail, { nodes }: Surroundings): number {
+  spareMemory(node: string, { memoryTotal = 0 }: GuestDetail, { nodes }: MigrationFacts): number {
     const installed = nodes.find(({ name }) => name === node)?.memoryTotal ?? Number.POSITIVE_INFINITY;
     return installed - (this.#committed.get(node) ?? 0) - memoryTotal;
   }

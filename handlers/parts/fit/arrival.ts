@@ -1,7 +1,7 @@
-import type { Guest, GuestDetail, GuestSetup, GuestType, MoveObjections } from '../../../src/core/cluster.ts';
+import type { Guest, GuestDetail, GuestSetup, GuestType, MigrationObstacles } from '../../../src/core/cluster.ts';
 
 /** A guest that is put on a node: by a move, a failover, a restore or its creation. */
-export interface Arrival {
+export interface ArrivingGuest {
   readonly type: GuestType;
   /** The settings with which it starts there. */
   readonly setup: GuestSetup;
@@ -21,7 +21,7 @@ const MIB = 1024 ** 2;
 type ListedGuest = Pick<Guest, 'type' | 'cores' | 'memoryTotal' | 'memoryUsed'> & { readonly node?: string };
 
 /** `guest` is what the cluster lists of it, and fills in what `setup` does not say. */
-export function arrival(guest: ListedGuest, setup: GuestSetup, runs: boolean): Arrival {
+export function arrivingGuest(guest: ListedGuest, setup: GuestSetup, runs: boolean): ArrivingGuest {
   const { type, node: from, cores, memoryUsed = 0 } = guest;
   const memoryTotal = setup.memory === undefined ? guest.memoryTotal : setup.memory * MIB;
   const stopped = { type, setup, from, processors: setup.processors ?? cores, memoryTotal };
@@ -31,20 +31,23 @@ export function arrival(guest: ListedGuest, setup: GuestSetup, runs: boolean): A
 }
 
 /** The guest arrives as it runs or would run now, with the sizes that its node reports. */
-export function asItIs(guest: GuestDetail, runs: boolean): Arrival {
+export function arrivingUnchanged(guest: GuestDetail, runs: boolean): ArrivingGuest {
   const processors = Math.max(guest.processors ?? 0, guest.cores ?? 0) || undefined;
   const memory = guest.memoryTotal === undefined ? guest.memory : undefined;
-  return arrival(guest, { ...guest, processors, memory }, runs);
+  return arrivingGuest(guest, { ...guest, processors, memory }, runs);
 }
 
 /** The guest is started anew, so its pending settings take effect. */
-export function restarted(guest: GuestDetail, runs: boolean): Arrival {
-  if (guest.next) return arrival(guest, guest.next, runs);
-  return asItIs(guest, runs);
+export function arrivingRestarted(guest: GuestDetail, runs: boolean): ArrivingGuest {
+  if (guest.next) return arrivingGuest(guest, guest.next, runs);
+  return arrivingUnchanged(guest, runs);
 }
 
 /** Proxmox reports on the mapped devices that a VM has now, and not on those that are pending. */
-export function mappedBy({ devices = [] }: GuestDetail, objections: MoveObjections | undefined): Arrival['mappedOn'] {
+export function mappedDeviceLookup(
+  { devices = [] }: GuestDetail,
+  objections: MigrationObstacles | undefined,
+): ArrivingGuest['mappedOn'] {
   return (key, node) => {
     if (!objections || !devices.some((device) => device.key === key)) return undefined;
     return !objections.nodes.get(node)?.devices.includes(key);

@@ -1,12 +1,12 @@
 import type { Node } from '../../../src/core/cluster.ts';
-import type { Arrival } from './arrival.ts';
-import type { Equipment } from './equipment.ts';
-import { byFiles } from './files.ts';
-import { byCores, byDevices, byMemory } from './hardware.ts';
-import { byBridges } from './network.ts';
-import { byRawLines } from './raw-lines.ts';
-import { byStorages } from './storages.ts';
-import { together, type Verdict } from './verdict.ts';
+import type { ArrivingGuest } from './arrival.ts';
+import type { NodeEquipment } from './equipment.ts';
+import { checkStartFiles } from './files.ts';
+import { checkCores, checkDevices, checkMemory } from './hardware.ts';
+import { checkBridges } from './network.ts';
+import { checkRawLines } from './raw-lines.ts';
+import { checkStorages } from './storages.ts';
+import { mergeVerdicts, type PlacementVerdict } from './verdict.ts';
 
 /**
  * This is the one answer to "can it run there?", however the guest gets there. Proxmox checks hardly any of this before
@@ -16,14 +16,14 @@ import { together, type Verdict } from './verdict.ts';
  * How the disks get there is another question. It has one answer for a move (../migration), and one for a guest whose
  * node has failed (handlers/failover/ha-forecast.ts).
  */
-export function canRunOn(guest: Arrival, node: Node, equipment: Equipment): Verdict {
-  return together([
-    ...byStorages(guest, node.name, equipment),
-    ...byBridges(guest, node.name, equipment),
-    ...byFiles(guest, node.name, equipment),
-    ...byDevices(guest, node.name),
-    ...byRawLines(guest, node.name),
-    byCores(guest, node),
-    byMemory(guest, node),
+export function checkCanRunOn(guest: ArrivingGuest, node: Node, equipment: NodeEquipment): PlacementVerdict {
+  return mergeVerdicts([
+    ...checkStorages(guest, node.name, equipment),
+    ...checkBridges(guest, node.name, equipment),
+    ...checkStartFiles(guest, node.name, equipment),
+    ...checkDevices(guest, node.name),
+    ...checkRawLines(guest, node.name),
+    checkCores(guest, node),
+    checkMemory(guest, node),
   ]);
 }

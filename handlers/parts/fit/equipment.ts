@@ -1,10 +1,10 @@
 import type { ClusterReader, Node, Storage } from '../../../src/core/cluster.ts';
-import type { Rights } from '../../../src/core/pve/rights.ts';
+import type { TokenPrivileges } from '../../../src/core/pve/rights.ts';
 import { answerOf, attempt } from '../attempt.ts';
-import { perNode } from '../per-node.ts';
+import { askEachNode } from '../per-node.ts';
 
 /** What nodes have to offer a guest. A node that is off, or does not answer, is missing in the maps. */
-export interface Equipment {
+export interface NodeEquipment {
   readonly nodes: readonly Node[];
   readonly storages: ReadonlyMap<string, readonly Storage[]>;
   /** Bridges and vnets, as far as our token may see them. */
@@ -12,16 +12,16 @@ export interface Equipment {
   /** Snippets and ISO images by `node/storage`. It is empty until `addStoredFiles` has read them. */
   readonly files: ReadonlyMap<string, ReadonlySet<string>>;
   /** The rights of our token. They are empty where they cannot be read. */
-  readonly rights: Rights;
+  readonly rights: TokenPrivileges;
 }
 
 /** It asks all nodes that are up, or `only` these. */
-export async function readEquipment(reader: ClusterReader, only?: readonly string[]): Promise<Equipment> {
+export async function readNodeEquipment(reader: ClusterReader, only?: readonly string[]): Promise<NodeEquipment> {
   const nodes = await reader.nodes();
   const up = nodes.filter(({ name, online }) => online && (only?.includes(name) ?? true)).map(({ name }) => name);
   const [storages, bridges, rights] = await Promise.all([
-    perNode(up, (name) => reader.storages(name)),
-    perNode(up, (name) => reader.bridges(name)),
+    askEachNode(up, (name) => reader.storages(name)),
+    askEachNode(up, (name) => reader.bridges(name)),
     attempt(() => reader.permissions()),
   ]);
   return { nodes, storages, bridges, files: new Map(), rights: answerOf(rights) ?? new Map() };

@@ -1,10 +1,10 @@
 import type { ClusterReader, GuestSetup } from '../../../src/core/cluster.ts';
-import { hasRight } from '../../../src/core/pve/rights.ts';
-import { fewAtOnce } from '../../../src/core/slices.ts';
+import { hasPrivilegeOnPath } from '../../../src/core/pve/rights.ts';
+import { mapWithLimit } from '../../../src/core/slices.ts';
 import { attempt } from '../attempt.ts';
-import type { Arrival } from './arrival.ts';
-import type { Equipment } from './equipment.ts';
-import { doubt, FINE, obstacle, type Verdict } from './verdict.ts';
+import type { ArrivingGuest } from './arrival.ts';
+import type { NodeEquipment } from './equipment.ts';
+import { NO_OBJECTION, obstacleVerdict, type PlacementVerdict, riskVerdict } from './verdict.ts';
 
 /** A node reads snippets and ISO images when it starts a guest, and nothing takes them along to another node. */
 
@@ -24,7 +24,7 @@ function filesOf({ snippets = [], volumes }: GuestSetup): readonly StartFile[] {
 }
 
 /** Adds what the nodes have on the storages where these guests keep files. Most guests have none, and nothing is asked. */
-export async function withFiles<E extends Equipment>(
+export async function addStoredFiles<E extends NodeEquipment>(
   equipment: E,
   setups: readonly GuestSetup[],
   reader: ClusterReader,
@@ -36,7 +36,7 @@ export async function withFiles<E extends Equipment>(
       .filter(({ id, active, shared }) => storageIds.has(id) && active && !shared)
       .map(({ id }) => ({ node, id })),
   );
-  const lists = await fewAtOnce(places, async ({ node, id }) => {
+  const lists = await mapWithLimit(places, async ({ node, id }) => {
     const list = await attempt(() => reader.contents(node, id));
     if ('failed' in list) return [];
     return [[`${node}/${id}`, new Set(list.value.map(({ volid }) => volid))] as const];
@@ -44,26 +44,33 @@ export async function withFiles<E extends Equipment>(
   return { ...equipment, files: new Map(lists.flat()) };
 }
 
-export function byFiles({ setup }: Arrival, node: string, equipment: Equipment): readonly Verdict[] {
+export function checkStartFiles(
+  { setup }: ArrivingGuest,
+  node: string,
+  equipment: NodeEquipment,
+): readonly PlacementVerdict[] {
   return filesOf(setup).map((file) => checkFile(file, node, equipment));
 }
 
-function checkFile(file: StartFile, node: string, equipment: Equipment): Verdict {
+function checkFile(file: StartFile, node: string, equipment: NodeEquipment): PlacementVerdict {
   const { kind, key, volid, storage } = file;
   const storages = equipment.storages.get(node);
   const holder = storages?.find(({ id, active }) => id === storage && active);
   const listed = equipment.files.get(`${node}/${storage}`);
-  if (holder?.shared || listed?.has(volid)) return FINE;
+  if (holder?.shared || listed?.has(volid)) return NO_OBJECTION;
   const lacksStorage = storages !== undefined && holder === undefined;
   const lacksFile = listed !== undefined && wouldBeListed(file, equipment);
   if (!lacksStorage && !lacksFile)
-    return doubt(kind, `Without ${volid} on ${node} it does not start, and the bot cannot see whether it is there.`);
+    return riskVerdict(
+      kind,
+      `Without ${volid} on ${node} it does not start, and the bot cannot see whether it is there.`,
+    );
   const next = kind === 'medium' ? `set ${key} to "no media" in Proxmox` : `copy that file to ${node} first`;
-  return obstacle(`${kind}:${volid}`, `${node} lacks ${volid}, which the guest's ${key} names`, next);
+  return obstacleVerdict(`${kind}:${volid}`, `${node} lacks ${volid}, which the guest's ${key} names`, next);
 }
 
 /** Proxmox lists snippets only for those who may manage the storage (pve-storage 9, source). */
-function wouldBeListed({ kind, volid, storage }: StartFile, { files, rights }: Equipment): boolean {
-  if (kind === 'medium' || hasRight(rights, `/storage/${storage}`, 'Datastore.Allocate')) return true;
+function wouldBeListed({ kind, volid, storage }: StartFile, { files, rights }: NodeEquipment): boolean {
+  if (kind === 'medium' || hasPrivilegeOnPath(rights, `/storage/${storage}`, 'Datastore.Allocate')) return true;
   return [...files.values()].some((listed) => listed.has(volid));
 }

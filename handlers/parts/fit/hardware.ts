@@ -1,31 +1,40 @@
-import type { Device, Node } from '../../../src/core/cluster.ts';
-import { size } from '../../../src/core/text/format.ts';
-import type { Arrival } from './arrival.ts';
-import { doubt, FINE, obstacle, type Verdict } from './verdict.ts';
+import type { Node, PassthroughDevice } from '../../../src/core/cluster.ts';
+import { formatBytes } from '../../../src/core/text/format.ts';
+import type { ArrivingGuest } from './arrival.ts';
+import { NO_OBJECTION, obstacleVerdict, type PlacementVerdict, riskVerdict } from './verdict.ts';
 
 /** These checks cover devices, cores and memory (qemu-server 9.2 and pve-container 6.1, source). */
 
 /** These two are settings of the processor, and not devices of one node. */
-export const isEncryption = ({ key }: Device): boolean => key === 'amd-sev' || key === 'intel-tdx';
+export const isMemoryEncryption = ({ key }: PassthroughDevice): boolean => key === 'amd-sev' || key === 'intel-tdx';
 
-export const isOfItsNode = ({ key }: Device, from: string): Verdict =>
-  obstacle(`device:${key}`, `${key} is hardware of ${from}`, `take ${key} out of its hardware in Proxmox`);
+export const localDeviceObstacle = ({ key }: PassthroughDevice, from: string): PlacementVerdict =>
+  obstacleVerdict(`device:${key}`, `${key} is hardware of ${from}`, `take ${key} out of its hardware in Proxmox`);
 
 /** A card that is passed through is not the same card elsewhere. Of other devices nobody can tell who has them. */
-export function byDevices({ type, setup, from, mappedOn }: Arrival, node: string): readonly Verdict[] {
+export function checkDevices(
+  { type, setup, from, mappedOn }: ArrivingGuest,
+  node: string,
+): readonly PlacementVerdict[] {
   if (from === undefined) return [];
-  const devices = (setup.devices ?? []).filter((device) => !isEncryption(device));
+  const devices = (setup.devices ?? []).filter((device) => !isMemoryEncryption(device));
   return devices.map((device) => {
     const { key, mapping } = device;
-    if (mapping === undefined && type === 'qemu' && key.startsWith('hostpci')) return isOfItsNode(device, from);
+    if (mapping === undefined && type === 'qemu' && key.startsWith('hostpci')) return localDeviceObstacle(device, from);
     if (mapping === undefined)
-      return doubt('devices', `It uses ${key} of ${from}. If ${node} has no such device, it does not start there.`);
+      return riskVerdict(
+        'devices',
+        `It uses ${key} of ${from}. If ${node} has no such device, it does not start there.`,
+      );
     const isMapped = mappedOn?.(key, node);
-    if (isMapped) return FINE;
+    if (isMapped) return NO_OBJECTION;
     if (isMapped === undefined)
-      return doubt('devices', `It uses the mapped device ${mapping}. If ${node} lacks it, it does not start there.`);
+      return riskVerdict(
+        'devices',
+        `It uses the mapped device ${mapping}. If ${node} lacks it, it does not start there.`,
+      );
     const next = `map ${mapping} on ${node} in Proxmox: Datacenter → Resource Mappings`;
-    return obstacle(
+    return obstacleVerdict(
       `device:${key}`,
       `${node} lacks the mapped device ${mapping}, which the guest's ${key} needs`,
       next,
@@ -34,25 +43,32 @@ export function byDevices({ type, setup, from, mappedOn }: Arrival, node: string
 }
 
 /** A container just gets fewer cores, so only a VM can be refused. */
-export function byCores({ type, processors = 0 }: Arrival, { name, cores }: Node): Verdict {
-  if (type === 'lxc' || !cores || processors <= cores) return FINE;
+export function checkCores({ type, processors = 0 }: ArrivingGuest, { name, cores }: Node): PlacementVerdict {
+  if (type === 'lxc' || !cores || processors <= cores) return NO_OBJECTION;
   const why = `It has ${processors} cores, and ${name} has only ${cores}: Proxmox does not start it there`;
-  return obstacle('cores', why, 'give it fewer cores first');
+  return obstacleVerdict('cores', why, 'give it fewer cores first');
 }
 
-export const freeMemory = ({ memoryTotal = 0, memoryUsed = 0 }: Node): number => Math.max(0, memoryTotal - memoryUsed);
+export const freeMemoryOf = ({ memoryTotal = 0, memoryUsed = 0 }: Node): number =>
+  Math.max(0, memoryTotal - memoryUsed);
 
-export function byMemory({ type, memoryTotal = 0, memoryNow }: Arrival, node: Node): Verdict {
+export function checkMemory({ type, memoryTotal = 0, memoryNow }: ArrivingGuest, node: Node): PlacementVerdict {
   const { name, memoryTotal: nodeMemory } = node;
-  if (!nodeMemory) return FINE;
+  if (!nodeMemory) return NO_OBJECTION;
   if (type === 'qemu' && memoryTotal > nodeMemory)
-    return obstacle('memory', `It needs ${size(memoryTotal)} of memory, and ${name} has only ${size(nodeMemory)}`);
-  if (memoryNow === undefined) return FINE;
-  const free = freeMemory(node);
+    return obstacleVerdict(
+      'memory',
+      `It needs ${formatBytes(memoryTotal)} of memory, and ${name} has only ${formatBytes(nodeMemory)}`,
+    );
+  if (memoryNow === undefined) return NO_OBJECTION;
+  const free = freeMemoryOf(node);
   if (memoryNow > free) {
-    const why = `It needs ${size(memoryNow)} of memory, and ${name} has ${size(free)} free`;
-    return obstacle('memory', why, `free memory on ${name}`);
+    const why = `It needs ${formatBytes(memoryNow)} of memory, and ${name} has ${formatBytes(free)} free`;
+    return obstacleVerdict('memory', why, `free memory on ${name}`);
   }
-  if (memoryTotal <= free) return FINE;
-  return doubt('memory-tight', `${name} has ${size(free)} of memory free, and it may use up to ${size(memoryTotal)}.`);
+  if (memoryTotal <= free) return NO_OBJECTION;
+  return riskVerdict(
+    'memory-tight',
+    `${name} has ${formatBytes(free)} of memory free, and it may use up to ${formatBytes(memoryTotal)}.`,
+  );
 }

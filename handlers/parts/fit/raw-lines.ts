@@ -1,12 +1,12 @@
-import type { RawLine } from '../../../src/core/cluster.ts';
-import type { Arrival } from './arrival.ts';
-import { doubt, type Verdict } from './verdict.ts';
+import type { RawLxcLine } from '../../../src/core/cluster.ts';
+import type { ArrivingGuest } from './arrival.ts';
+import { type PlacementVerdict, riskVerdict } from './verdict.ts';
 
 /**
  * The raw `lxc.*` lines of a container may use things of its node. No call of Proxmox says whether another has them.
  */
 
-export function byRawLines({ setup, from }: Arrival, node: string): readonly Verdict[] {
+export function checkRawLines({ setup, from }: ArrivingGuest, node: string): readonly PlacementVerdict[] {
   const lines = setup.rawLines;
   if (from === undefined || lines === undefined) return [];
   const dependencies = lines.flatMap((line) => dependencyOf(line) ?? []);
@@ -25,7 +25,7 @@ export function byRawLines({ setup, from }: Arrival, node: string): readonly Ver
   if (lines.some(mapsOwnIds)) {
     warnings.push(`It has its own id map: it starts only if /etc/subuid and subgid of ${node} allow that.`);
   }
-  return warnings.map((says) => doubt('tied-to-node', says));
+  return warnings.map((says) => riskVerdict('tied-to-node', says));
 }
 
 interface NodeDependency {
@@ -38,7 +38,7 @@ interface NodeDependency {
 const ON_EVERY_NODE =
   /^\/(dev\/(net(\/tun)?|fuse|kmsg|null|zero|u?random)$|(proc|sys|lib\/modules|usr\/share\/lxc)(\/|$))/;
 
-function dependencyOf({ key, value }: RawLine): NodeDependency | undefined {
+function dependencyOf({ key, value }: RawLxcLine): NodeDependency | undefined {
   const [firstWord = '', , , options = ''] = value.split(/\s+/);
   if (/^lxc\.net\.\d+\.link$/.test(key)) return { name: `the interface ${firstWord}` };
   if (key === 'lxc.apparmor.profile' && !/^(unconfined|unchanged|generated|lxc-container-default)/.test(firstWord))
@@ -54,7 +54,7 @@ const FIRST_ID = 100_000;
 const ID_COUNT = 65_536;
 
 /** A map such as `u 2000 2000 1` gives its kind, the first id inside, the first id on the node, and how many. */
-function mapsOwnIds({ key, value }: RawLine): boolean {
+function mapsOwnIds({ key, value }: RawLxcLine): boolean {
   const [, , firstOnNode = 0, count = 0] = value.split(/\s+/).map(Number);
   return key === 'lxc.idmap' && (firstOnNode < FIRST_ID || firstOnNode + count > FIRST_ID + ID_COUNT);
 }

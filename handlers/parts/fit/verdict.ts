@@ -1,14 +1,14 @@
-import type { Risk } from '../../../src/core/plan.ts';
+import type { PlanRisk } from '../../../src/core/plan.ts';
 
 /** What speaks against a guest on a node. */
-export interface Verdict {
+export interface PlacementVerdict {
   /** The guest can go there if this is empty. */
-  readonly against: readonly Obstacle[];
+  readonly against: readonly PlacementObstacle[];
   /** What may go wrong there, and what cannot be checked. */
-  readonly risks: readonly Risk[];
+  readonly risks: readonly PlanRisk[];
 }
 
-export interface Obstacle {
+export interface PlacementObstacle {
   /** The code is the kind, and after a colon what it is about: `offline`, `storage:tank`, `bridge:vmbr1` … */
   readonly code: string;
   /** This is a sentence without its full stop. */
@@ -17,22 +17,22 @@ export interface Obstacle {
   readonly next?: string;
 }
 
-export const FINE: Verdict = { against: [], risks: [] };
+export const NO_OBJECTION: PlacementVerdict = { against: [], risks: [] };
 
-export const obstacle = (code: string, why: string, next?: string): Verdict => ({
+export const obstacleVerdict = (code: string, why: string, next?: string): PlacementVerdict => ({
   against: [{ code, why, next }],
   risks: [],
 });
 
-export const doubt = (code: string, says: string): Verdict => ({ against: [], risks: [{ code, says }] });
+export const riskVerdict = (code: string, says: string): PlacementVerdict => ({ against: [], risks: [{ code, says }] });
 
-export const kindOf = ({ code }: Obstacle): string => code.split(':', 1)[0]!;
+export const obstacleKind = ({ code }: PlacementObstacle): string => code.split(':', 1)[0]!;
 
 /** Of obstacles with one code the first stays. A plan has each risk once, so those with one code become one. */
-export function together(verdicts: readonly Verdict[]): Verdict {
+export function mergeVerdicts(verdicts: readonly PlacementVerdict[]): PlacementVerdict {
   // Lists ask this for every guest and node, and mostly nothing speaks against either.
   const found = verdicts.filter(({ against, risks }) => against.length + risks.length > 0);
-  if (found.length === 0) return FINE;
+  if (found.length === 0) return NO_OBJECTION;
   const against = found.flatMap((verdict) => verdict.against);
   const risks = found.flatMap((verdict) => verdict.risks);
   return {
@@ -45,8 +45,8 @@ export function together(verdicts: readonly Verdict[]): Verdict {
 }
 
 /** Obstacles become one risk where a guest is put on a node in spite of them. */
-export function asDangers(against: readonly Obstacle[], node: string): Verdict {
-  if (against.length === 0) return FINE;
+export function obstaclesAsRisk(against: readonly PlacementObstacle[], node: string): PlacementVerdict {
+  if (against.length === 0) return NO_OBJECTION;
   const reasons = against.map(({ why }) => `${why}.`).join(' ');
-  return doubt('may-not-start', `It may NOT start on ${node}. ${reasons}`);
+  return riskVerdict('may-not-start', `It may NOT start on ${node}. ${reasons}`);
 }

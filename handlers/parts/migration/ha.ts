@@ -1,36 +1,36 @@
-import type { GuestDetail, HaHome, Node } from '../../../src/core/cluster.ts';
-import type { Risk } from '../../../src/core/plan.ts';
-import { priorityOn, takesGuests } from '../failover.ts';
-import type { Obstacle } from '../fit/verdict.ts';
-import { haSid, serviceOf } from '../risks.ts';
-import type { Surroundings } from './parts.ts';
+import type { GuestDetail, HaPlacement, Node } from '../../../src/core/cluster.ts';
+import type { PlanRisk } from '../../../src/core/plan.ts';
+import { haPriorityOf, haStartsGuestsOn } from '../failover.ts';
+import type { PlacementObstacle } from '../fit/verdict.ts';
+import { findHaService, haSid } from '../risks.ts';
+import type { MigrationFacts } from './parts.ts';
 
 /**
  * These checks say what HA makes of a move. Proxmox ignores node rules when it is asked to move a guest: it moves it,
  * and then HA carries it back, which is two interruptions (Proxmox VE 9.2).
  */
 
-type HaFacts = Pick<Surroundings, 'nodes' | 'homes' | 'services' | 'seen' | 'objections'>;
+type HaFacts = Pick<MigrationFacts, 'nodes' | 'homes' | 'services' | 'visibleSids' | 'objections'>;
 
-const haRulesOf = (guest: GuestDetail, facts: HaFacts): HaHome | undefined =>
-  serviceOf(guest, facts.services) && facts.homes.find(({ sid }) => sid === haSid(guest));
+const haRulesOf = (guest: GuestDetail, facts: HaFacts): HaPlacement | undefined =>
+  findHaService(guest, facts.services) && facts.homes.find(({ sid }) => sid === haSid(guest));
 
 /** Says how much HA prefers a node for this guest. Without a rule all nodes are equal. */
-export function preference(guest: GuestDetail, node: string, facts: HaFacts): number {
+export function haPreferenceFor(guest: GuestDetail, node: string, facts: HaFacts): number {
   const home = haRulesOf(guest, facts);
   if (!home || home.nodes.length === 0) return 0;
-  return priorityOn(home, node);
+  return haPriorityOf(home, node);
 }
 
-export function byHa(guest: GuestDetail, node: Node, facts: HaFacts): readonly Obstacle[] {
-  const service = serviceOf(guest, facts.services);
+export function haObstacles(guest: GuestDetail, node: Node, facts: HaFacts): readonly PlacementObstacle[] {
+  const service = findHaService(guest, facts.services);
   if (!service) return [];
   const { sid } = service;
   if (service.crmState === 'error' || service.state === 'error') {
     const next = `find the cause, then on ${guest.node}: ha-manager set ${sid} --state disabled, and then --state started`;
     return [{ code: 'ha-error', why: 'HA gave up on it (state "error") and ignores every command', next }];
   }
-  if (!takesGuests(node)) {
+  if (!haStartsGuestsOn(node)) {
     const why = `HA starts nothing on ${node.name} now (state "${node.hastate ?? 'unknown'}")`;
     const isEmptied = node.hastate === 'maintenance';
     const next = isEmptied ? `end its maintenance: {root}node return node:${node.name}` : 'wait until that has ended';
@@ -49,15 +49,15 @@ function reportedObstacles(
   { node: from }: GuestDetail,
   node: string,
   { nodes, objections }: HaFacts,
-): readonly Obstacle[] {
-  const isEmptied = nodes.some((candidate) => candidate.name === from && !takesGuests(candidate));
+): readonly PlacementObstacle[] {
+  const isEmptied = nodes.some((candidate) => candidate.name === from && !haStartsGuestsOn(candidate));
   if (isEmptied || !objections?.nodes.get(node)?.ha) return [];
   return [{ code: 'ha-rule', why: `Proxmox says that an HA rule keeps it from ${node}`, next: CHANGE_RULE }];
 }
 
 const CHANGE_RULE = 'change that rule first, in Proxmox: Datacenter → HA';
 
-function nodeRuleObstacles(home: HaHome, node: string, { nodes }: HaFacts): readonly Obstacle[] {
+function nodeRuleObstacles(home: HaPlacement, node: string, { nodes }: HaFacts): readonly PlacementObstacle[] {
   const { rule, strict, failback } = home;
   if (rule === undefined) return [];
   const allowed = home.nodes.map(({ name }) => name);
@@ -65,9 +65,9 @@ function nodeRuleObstacles(home: HaHome, node: string, { nodes }: HaFacts): read
     const why = `HA rule ${rule} allows only ${allowed.join(' and ')}: HA would carry it back, two interruptions`;
     return [{ code: 'ha-rule', why, next: CHANGE_RULE }];
   }
-  const up = nodes.filter(takesGuests).map(({ name }) => name);
-  const best = up.toSorted((a, b) => priorityOn(home, b) - priorityOn(home, a))[0];
-  if (best === undefined || priorityOn(home, node) >= priorityOn(home, best)) return [];
+  const up = nodes.filter(haStartsGuestsOn).map(({ name }) => name);
+  const best = up.toSorted((a, b) => haPriorityOf(home, b) - haPriorityOf(home, a))[0];
+  if (best === undefined || haPriorityOf(home, node) >= haPriorityOf(home, best)) return [];
   // Without failback it stays wherever the rule lets it be.
   if (!failback) return [];
   const why = `HA rule ${rule} prefers ${best}: HA would carry it back there at once, two interruptions`;
@@ -75,12 +75,12 @@ function nodeRuleObstacles(home: HaHome, node: string, { nodes }: HaFacts): read
 }
 
 /** A guest that the asker may not see is not named. */
-function nameVisible(sids: readonly string[], { seen }: HaFacts): string {
-  const names = sids.map((sid) => (seen.has(sid) ? sid : 'another guest'));
+function nameVisible(sids: readonly string[], { visibleSids }: HaFacts): string {
+  const names = sids.map((sid) => (visibleSids.has(sid) ? sid : 'another guest'));
   return [...new Set(names)].join(' and ');
 }
 
-function keepApartObstacles({ apart }: HaHome, node: string, facts: HaFacts): readonly Obstacle[] {
+function keepApartObstacles({ apart }: HaPlacement, node: string, facts: HaFacts): readonly PlacementObstacle[] {
   const { services } = facts;
   const conflicting = apart.filter((sid) => services.some((service) => service.sid === sid && service.node === node));
   if (conflicting.length === 0) return [];
@@ -90,7 +90,7 @@ function keepApartObstacles({ apart }: HaHome, node: string, facts: HaFacts): re
 }
 
 /** Names what HA does of its own accord after such a move. */
-export function comesAlong(guest: GuestDetail, node: Node, facts: HaFacts): readonly Risk[] {
+export function haSideEffectRisks(guest: GuestDetail, node: Node, facts: HaFacts): readonly PlanRisk[] {
   const home = haRulesOf(guest, facts);
   if (!home) return [];
   const others = home.together.filter((sid) =>
@@ -98,10 +98,10 @@ export function comesAlong(guest: GuestDetail, node: Node, facts: HaFacts): read
   );
   const preferredButDown = home.nodes.filter(({ name, priority }) => {
     const listed = facts.nodes.find((candidate) => candidate.name === name);
-    return listed !== undefined && !takesGuests(listed) && priority > priorityOn(home, node.name);
+    return listed !== undefined && !haStartsGuestsOn(listed) && priority > haPriorityOf(home, node.name);
   });
   const returning = preferredButDown.map(({ name }) => name).join(' or ');
-  const risks: Risk[] = [];
+  const risks: PlanRisk[] = [];
   if (others.length > 0) {
     risks.push({ code: 'ha-together', says: `HA moves ${nameVisible(others, facts)} along with it.` });
   }

@@ -1,27 +1,27 @@
 import type {
-  HaHome,
+  HaPlacement,
   HaService,
-  MoveObjections,
+  MigrationObstacles,
   ReplicationJob,
   ReplicationState,
   Volume,
 } from '../../../src/core/cluster.ts';
 import type { BackupHarm } from '../../backup/parts/harm.ts';
 import type { EmptiedNode } from '../emptied-nodes.ts';
-import type { Equipment } from '../fit/equipment.ts';
-import type { Verdict } from '../fit/verdict.ts';
+import type { NodeEquipment } from '../fit/equipment.ts';
+import type { PlacementVerdict } from '../fit/verdict.ts';
 
 /** These types hold what is read of a cluster before a guest moves, and what that means for each node. */
 
-export interface Surroundings extends Equipment {
+export interface MigrationFacts extends NodeEquipment {
   readonly emptied: ReadonlyMap<string, EmptiedNode>;
   readonly jobs: readonly ReplicationJob[];
   /** The states of the jobs on the guest's node, or undefined when that node did not answer. */
   readonly states: readonly ReplicationState[] | undefined;
   readonly services: readonly HaService[];
-  readonly homes: readonly HaHome[];
+  readonly homes: readonly HaPlacement[];
   /** The HA ids of the guests that the asker may see. Other guests are not named. */
-  readonly seen: ReadonlySet<string>;
+  readonly visibleSids: ReadonlySet<string>;
   /** Models of processors by node, where they were asked for. */
   readonly processors: ReadonlyMap<string, string>;
   /** Volumes that snapshots of the guest refer to. */
@@ -29,25 +29,25 @@ export interface Surroundings extends Equipment {
   /** Bytes by volume id, as the storages list the disks that have no size in the configuration. */
   readonly listedSizes: ReadonlyMap<string, number>;
   /** What Proxmox itself has against a move, or undefined when it did not answer. */
-  readonly objections: MoveObjections | undefined;
+  readonly objections: MigrationObstacles | undefined;
   /** It is read only where a node is to be chosen. */
   readonly backupHarm?: BackupHarm;
 }
 
-export interface Place extends Verdict {
+export interface MigrationTarget extends PlacementVerdict {
   readonly node: string;
   /** The replication job whose copy is there. */
   readonly replica?: ReplicationJob;
   /** Bytes that have to be copied, beyond what the replica has, and without the disks in `unknownSizes`. */
   readonly copies: number;
   /** The bytes to copy, by storage. */
-  readonly into: ReadonlyMap<string, number>;
+  readonly bytesByStorage: ReadonlyMap<string, number>;
   /** A disk that is copied has no fixed size, so `copies` is no upper limit. */
   readonly isOpenEnded: boolean;
   /** Keys of the disks that are copied, and of which nobody can tell how much they hold. */
-  readonly untold: readonly string[];
+  readonly unknownSizes: readonly string[];
   /** How bad the node is for its backups; 0 is best. */
   readonly backupHarm: number;
   /** Bytes of memory that are free there. */
-  readonly free: number;
+  readonly freeMemory: number;
 }

@@ -4,26 +4,26 @@ import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { migrateStep } from '../../../src/core/pve/migration-step.ts';
-import { size, span } from '../../../src/core/text/format.ts';
-import { backupHarm } from '../../backup/parts/harm.ts';
+import { formatAge, formatBytes } from '../../../src/core/text/format.ts';
+import { scoreBackupHarm } from '../../backup/parts/harm.ts';
 import { attempt } from '../attempt.ts';
 import { guestTarget } from '../cards.ts';
-import { knownNode, reachable } from '../checks.ts';
-import { reasons } from '../reasons.ts';
-import { serviceOf } from '../risks.ts';
-import type { Place, Surroundings } from './parts.ts';
-import { surroundingsOf } from './read.ts';
-import { migrationTargets, sparesBackups } from './targets.ts';
-import { awayText, secondsToMove, speedBetween, toCopy } from './time.ts';
+import { requireGuestReachable, requireNode } from '../checks.ts';
+import { nodeRefusalLines } from '../reasons.ts';
+import { findHaService } from '../risks.ts';
+import type { MigrationFacts, MigrationTarget } from './parts.ts';
+import { readMigrationFacts } from './read.ts';
+import { isBetterForBackups, migrationTargets } from './targets.ts';
+import { describeDowntime, estimateBytesToCopy, lastMigrationSpeed, migrationTimeout } from './time.ts';
 
 /** This file plans the move of one guest to another node, in the way that interrupts it least. */
 
-export interface Wanted {
+export interface MigrationRequest {
   readonly vmid: string;
   readonly target?: string;
 }
 
-export type MoveIntent = {
+export type MigrationIntent = {
   readonly from: string;
   readonly to: string;
   readonly running: boolean;
@@ -38,18 +38,18 @@ export type MoveIntent = {
 /** The first of its observations says what happens to the guest meanwhile. */
 export async function planMigration(
   type: GuestType,
-  wanted: Wanted,
-  context: PlanContext<MoveIntent>,
-): Promise<PlanBody<MoveIntent>> {
+  wanted: MigrationRequest,
+  context: PlanContext<MigrationIntent>,
+): Promise<PlanBody<MigrationIntent>> {
   const { reader } = context;
   const found = await reader.findGuest(wanted.vmid, type);
   const label = guestLabel(found);
   const what = `${label} was not moved`;
-  await reachable(found, context, what);
+  await requireGuestReachable(found, context, what);
   const [guest, surroundings, harm] = await Promise.all([
     reader.guestDetail(found),
-    surroundingsOf(found, context),
-    wanted.target === undefined ? backupHarm([found], context) : undefined,
+    readMigrationFacts(found, context),
+    wanted.target === undefined ? scoreBackupHarm([found], context) : undefined,
   ]);
   const facts = { ...surroundings, backupHarm: harm?.get(found.vmid) };
   if (guest.status === 'unknown') {
@@ -58,14 +58,20 @@ export async function planMigration(
   assertNotReplicating(guest, facts, what);
   const destination = await chooseTarget(wanted.target, guest, facts, context, what);
   const target = destination.node;
-  const speed = await speedBetween(guest.node, target, context);
+  const speed = await lastMigrationSpeed(guest.node, target, context);
   const running = guest.status !== 'stopped';
-  const managed = serviceOf(guest, facts.services) !== undefined;
+  const managed = findHaService(guest, facts.services) !== undefined;
 
-  let intent: MoveIntent = { from: guest.node, to: target, running, managed, replica: destination.replica?.id ?? null };
+  let intent: MigrationIntent = {
+    from: guest.node,
+    to: target,
+    running,
+    managed,
+    replica: destination.replica?.id ?? null,
+  };
   if (destination.replica?.disabled) intent = { ...intent, paused: true };
 
-  const observations: Fact[] = [{ label: 'While it moves', value: awayText(guest, destination, speed) }];
+  const observations: Fact[] = [{ label: 'While it moves', value: describeDowntime(guest, destination, speed) }];
   if (wanted.target === undefined) {
     observations.push({ label: `Why ${target}`, value: explainChoice(destination, migrationTargets(guest, facts)) });
   }
@@ -74,8 +80,8 @@ export async function planMigration(
     ...replicationAndHaFacts(guest, destination, managed, facts.jobs),
   );
 
-  const connections = type === 'qemu' && running && (await keepsConnections([guest.node, target], context));
-  const seconds = secondsToMove(destination, managed);
+  const connections = type === 'qemu' && running && (await canMigrateConnections([guest.node, target], context));
+  const seconds = migrationTimeout(destination, managed);
   return {
     refusal: what,
     target: guestTarget(guest, { identity: guest.mac }),
@@ -94,18 +100,18 @@ export async function planMigration(
 }
 
 /** Whether a VM's open connections move along. Where that is unknown they may be cut, as before Proxmox VE 9. */
-export async function keepsConnections(nodes: readonly string[], { everything }: PlanContext): Promise<boolean> {
-  const answers = await Promise.all(nodes.map((node) => attempt(() => everything.movesConnections(node))));
+export async function canMigrateConnections(nodes: readonly string[], { everything }: PlanContext): Promise<boolean> {
+  const answers = await Promise.all(nodes.map((node) => attempt(() => everything.canMigrateConntrack(node))));
   return answers.every((answer) => 'value' in answer && answer.value);
 }
 
 /** Proxmox waits 10 s for a replication of the same guest, and then gives up (VE 9.2). */
 const REPLICATION_WAIT = 10;
 
-function assertNotReplicating({ vmid }: GuestDetail, { states }: Surroundings, what: string): void {
+function assertNotReplicating({ vmid }: GuestDetail, { states }: MigrationFacts, what: string): void {
   const busy = states?.find(({ guest, running }) => guest === vmid && running);
   if (!busy || (busy.lastSync > 0 && (busy.duration ?? 0) < REPLICATION_WAIT)) return;
-  const last = busy.duration ? `; last time it took ${span(busy.duration)}` : '';
+  const last = busy.duration ? `; last time it took ${formatAge(busy.duration)}` : '';
   fail('conflict', {
     what,
     why: `It is being replicated to ${busy.target} right now${last}`,
@@ -119,10 +125,10 @@ const NO_OTHER_NODE = 'no other node can take it now';
 async function chooseTarget(
   wanted: string | undefined,
   guest: GuestDetail,
-  facts: Surroundings,
-  { previous, reader }: PlanContext<MoveIntent>,
+  facts: MigrationFacts,
+  { previous, reader }: PlanContext<MigrationIntent>,
   what: string,
-): Promise<Place> {
+): Promise<MigrationTarget> {
   const nodes = await reader.nodes();
   const destinations = migrationTargets(guest, facts).filter(({ node }) => nodes.some(({ name }) => name === node));
   const possible = destinations.filter(({ against }) => against.length === 0);
@@ -131,7 +137,7 @@ async function chooseTarget(
     const destination = possible.find(({ node }) => node === previous?.intent.to) ?? possible[0];
     return destination ?? refuseAllTargets(destinations, what);
   }
-  const { name } = knownNode(nodes, wanted, what, 'target');
+  const { name } = requireNode(nodes, wanted, what, 'target');
   const destination = destinations.find(({ node }) => node === name);
   const remedies: string[] = [];
   if (others.length > 0) remedies.push(`choose ${others.join(' or ')}`);
@@ -147,36 +153,45 @@ async function chooseTarget(
   });
 }
 
-function refuseAllTargets(destinations: readonly Place[], what: string): never {
+function refuseAllTargets(destinations: readonly MigrationTarget[], what: string): never {
   const obstacles = destinations.flatMap(({ node, against }) =>
     against.slice(0, 1).map((first) => ({ ...first, node })),
   );
   const next = obstacles.find((obstacle) => obstacle.next)?.next ?? 'add a node that can take it';
   if (destinations.length === 0) return fail('conflict', { what, why: 'There is no other node', next });
-  return fail('conflict', { what, why: `No node can take it:\n${reasons(obstacles).join('\n')}`, next });
+  return fail('conflict', { what, why: `No node can take it:\n${nodeRefusalLines(obstacles).join('\n')}`, next });
 }
 
-function explainChoice(destination: Place, destinations: readonly Place[]): string {
-  const { replica, copies, free } = destination;
+function explainChoice(destination: MigrationTarget, destinations: readonly MigrationTarget[]): string {
+  const { replica, copies, freeMemory } = destination;
   if (replica) return `its replica is there (${replica.id})`;
-  if (sparesBackups(destination, destinations))
-    return `other nodes are worse for its backups; ${size(free)} of memory free`;
+  if (isBetterForBackups(destination, destinations))
+    return `other nodes are worse for its backups; ${formatBytes(freeMemory)} of memory free`;
   const thisOne = copies > 0 ? 'no node has a replica, and this one' : 'of those that see its disks, this one';
-  return `${thisOne} has the most memory free: ${size(free)}`;
+  return `${thisOne} has the most memory free: ${formatBytes(freeMemory)}`;
 }
 
 /** Fewer bytes than this are copied before a first replication would even begin. */
 const WORTH_REPLICATING_BYTES = 2 * 1024 ** 3;
 
 /** A container is down while its disks are copied, unless replication has done it while it ran. */
-function suggestReplication(guest: GuestDetail, destination: Place, { storages }: Surroundings): readonly Fact[] {
+function suggestReplication(
+  guest: GuestDetail,
+  destination: MigrationTarget,
+  { storages }: MigrationFacts,
+): readonly Fact[] {
   const { node, status, type, vmid, volumes } = guest;
   const here = storages.get(node) ?? [];
   const canReplicate = volumes.every(({ storage, replicate }) => {
     const found = here.find(({ id }) => id === storage);
     return found?.shared || (replicate && found?.type === 'zfspool');
   });
-  if (type === 'qemu' || status === 'stopped' || toCopy(guest, destination) < WORTH_REPLICATING_BYTES || !canReplicate)
+  if (
+    type === 'qemu' ||
+    status === 'stopped' ||
+    estimateBytesToCopy(guest, destination) < WORTH_REPLICATING_BYTES ||
+    !canReplicate
+  )
     return [];
   const add = `{root}replication add vmid:${vmid} target:${destination.node}`;
   return [{ label: 'Shorter', value: `replicate it first, and it is down for seconds: ${add}` }];
@@ -185,7 +200,7 @@ function suggestReplication(guest: GuestDetail, destination: Place, { storages }
 /** Says what becomes of replication and HA. */
 function replicationAndHaFacts(
   guest: GuestDetail,
-  { node }: Place,
+  { node }: MigrationTarget,
   managed: boolean,
   jobs: readonly ReplicationJob[],
 ): readonly Fact[] {

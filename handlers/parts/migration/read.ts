@@ -1,27 +1,27 @@
 import type { ClusterReader, Guest, GuestDetail } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
-import { atNextStart } from '../../../src/core/guests.ts';
-import { perObject } from '../../../src/core/per-object.ts';
-import { isMedium } from '../../../src/core/pve/volumes.ts';
+import { setupAtNextStart } from '../../../src/core/guests.ts';
+import { cachePerObject } from '../../../src/core/per-object.ts';
+import { isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
 import { answerOf, attempt } from '../attempt.ts';
-import { emptiedNodes } from '../emptied-nodes.ts';
-import { readEquipment } from '../fit/equipment.ts';
-import { withFiles } from '../fit/files.ts';
-import { perNode } from '../per-node.ts';
+import { readEmptiedNodes } from '../emptied-nodes.ts';
+import { readNodeEquipment } from '../fit/equipment.ts';
+import { addStoredFiles } from '../fit/files.ts';
+import { askEachNode } from '../per-node.ts';
 import { haSid } from '../risks.ts';
-import { needsProcessor } from './alive.ts';
-import type { Surroundings } from './parts.ts';
+import { needsSameProcessor } from './alive.ts';
+import type { MigrationFacts } from './parts.ts';
 
 type Context = Pick<PlanContext, 'reader' | 'everything' | 'kept' | 'underWay'>;
 
 /** Reads what {@link migrationTargets} needs, in two round trips at most: hidden guests count as well. */
-export async function surroundingsOf(guest: Guest, context: Context): Promise<Surroundings> {
+export async function readMigrationFacts(guest: Guest, context: Context): Promise<MigrationFacts> {
   const { everything: reader } = context;
   const [facts, states, inSnapshots, objections] = await Promise.all([
     readFactsForSettings(guest, context),
     attempt(() => reader.replicationState(guest.node)),
     reader.snapshotVolumes(guest),
-    attempt(() => reader.moveObjections(guest)),
+    attempt(() => reader.migrationObstacles(guest)),
   ]);
   return {
     ...facts,
@@ -36,32 +36,32 @@ async function readFactsForSettings(listed: Guest, context: Context) {
   const [guest, cluster] = await Promise.all([reader.guestDetail(listed), readClusterFacts(context)]);
   const up = cluster.nodes.filter(({ online }) => online).map(({ name }) => name);
   const [equipped, processors, listedSizes] = await Promise.all([
-    withFiles(cluster, [guest, atNextStart(guest)], reader),
-    readProcessorModels(needsProcessor(guest) ? up : [], reader),
+    addStoredFiles(cluster, [guest, setupAtNextStart(guest)], reader),
+    readProcessorModels(needsSameProcessor(guest) ? up : [], reader),
     readListedSizes(guest, reader),
   ]);
   return { ...equipped, processors, listedSizes };
 }
 
 /** These facts are read once for a plan, since a drain needs them for each of its guests. */
-const readClusterFacts = perObject(async (context: Context) => {
+const readClusterFacts = cachePerObject(async (context: Context) => {
   const { everything: reader, reader: asker } = context;
   const [equipment, emptied, jobs, services, homes, visible] = await Promise.all([
-    readEquipment(reader),
-    emptiedNodes(context),
+    readNodeEquipment(reader),
+    readEmptiedNodes(context),
     reader.replicationJobs(),
     reader.haServices(),
-    reader.haHomes(),
+    reader.haPlacements(),
     asker.guests(),
   ]);
-  return { ...equipment, emptied, jobs, services, homes, seen: new Set(visible.map(haSid)) };
+  return { ...equipment, emptied, jobs, services, homes, visibleSids: new Set(visible.map(haSid)) };
 });
 
 async function readProcessorModels(
   nodes: readonly string[],
   reader: ClusterReader,
 ): Promise<ReadonlyMap<string, string>> {
-  const models = await perNode(nodes, async (name) => (await reader.node(name)).cpuModel);
+  const models = await askEachNode(nodes, async (name) => (await reader.node(name)).cpuModel);
   const byNode = new Map<string, string>();
   for (const [node, model] of models) {
     if (model !== undefined) byNode.set(node, model);
@@ -74,7 +74,7 @@ async function readListedSizes(
   { node, volumes }: GuestDetail,
   reader: ClusterReader,
 ): Promise<ReadonlyMap<string, number>> {
-  const unsized = volumes.filter(({ bytes, volid }) => bytes === undefined && !isMedium(volid));
+  const unsized = volumes.filter(({ bytes, volid }) => bytes === undefined && !isCdOrCloudInit(volid));
   const storages = new Set(unsized.flatMap(({ storage }) => storage ?? []));
   const lists = await Promise.all([...storages].map((id) => attempt(() => reader.contents(node, id))));
   const listed = lists.flatMap((list) => answerOf(list) ?? []);
@@ -82,7 +82,7 @@ async function readListedSizes(
 }
 
 /** Returns the facts as they will be once the maintenance of that node has ended. */
-export function asReturned(facts: Surroundings, node: string): Surroundings {
+export function assumeNodeReturned(facts: MigrationFacts, node: string): MigrationFacts {
   const { nodes, emptied, objections } = facts;
   const objected = [...(objections?.nodes ?? [])].map(([name, lacks]) => [name, { ...lacks, ha: false }] as const);
   return {
@@ -94,7 +94,7 @@ export function asReturned(facts: Surroundings, node: string): Surroundings {
 }
 
 /** Returns the facts as HA will see them once that node is in maintenance. */
-export function asEmptied(facts: Surroundings, node: string): Surroundings {
+export function assumeNodeEmptied(facts: MigrationFacts, node: string): MigrationFacts {
   const nodes = facts.nodes.map((listed) => (listed.name === node ? { ...listed, hastate: 'maintenance' } : listed));
   return { ...facts, nodes };
 }

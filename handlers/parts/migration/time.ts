@@ -1,10 +1,10 @@
 import type { GuestDetail } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
-import type { Beside, Plan } from '../../../src/core/plan.ts';
-import { migrationResult } from '../../../src/core/pve/migration.ts';
-import { duration, size } from '../../../src/core/text/format.ts';
+import type { ParallelLimit, Plan } from '../../../src/core/plan.ts';
+import { asMigrationResult } from '../../../src/core/pve/migration.ts';
+import { formatBytes, formatDuration } from '../../../src/core/text/format.ts';
 import { DAY, MINUTE } from '../../../src/core/time-units.ts';
-import type { Place } from './parts.ts';
+import type { MigrationTarget } from './parts.ts';
 
 /** This file estimates how long a guest is down while it moves, and says why. */
 
@@ -17,7 +17,7 @@ const MIN_BYTES_FOR_SPEED = 256 * MIB;
 const RESTART_SECONDS = 15;
 
 /** Returns the bytes a second that our last migration between the two nodes reached. */
-export async function speedBetween(
+export async function lastMigrationSpeed(
   node: string,
   otherNode: string,
   { reader, records }: Pick<PlanContext, 'reader' | 'records'>,
@@ -32,7 +32,7 @@ export async function speedBetween(
     }
   }
   for (const { id, stepIndex } of moves.slice(0, 5)) {
-    const { copied } = migrationResult((await records.run(id)).steps[stepIndex]?.result);
+    const { copied } = asMigrationResult((await records.run(id)).steps[stepIndex]?.result);
     if (copied && copied.bytes >= MIN_BYTES_FOR_SPEED) return copied.bytes / copied.seconds;
   }
   return undefined;
@@ -42,39 +42,43 @@ const isPair = (nodes: readonly string[], node: string, otherNode: string): bool
   nodes.includes(node) && nodes.includes(otherNode);
 
 /** Of a container with one disk Proxmox knows how full it is, and only that much is copied. */
-export function toCopy({ type, volumes, disk = 0 }: GuestDetail, { copies }: Place): number {
+export function estimateBytesToCopy({ type, volumes, disk = 0 }: GuestDetail, { copies }: MigrationTarget): number {
   const disks = volumes.filter(({ storage }) => storage !== undefined);
   if (type === 'lxc' && disks.length === 1 && disk > 0) return Math.min(disk, copies);
   return copies;
 }
 
 /** Seconds that copying takes, at the speed that is known, or at a careful guess. */
-export const copySeconds = (bytes: number, speed = GIGABIT_SPEED): number => bytes / speed;
+export const secondsToCopy = (bytes: number, speed = GIGABIT_SPEED): number => bytes / speed;
 
 /**
  * How long to wait for a guest to arrive. HA begins within 10 s and gives a container time to shut down; a copy may be far
  * slower than we think. Approved with the plan, so it must not change with how full a disk is.
  */
-export function secondsToMove(
-  { copies, isOpenEnded }: Pick<Place, 'copies' | 'isOpenEnded'>,
+export function migrationTimeout(
+  { copies, isOpenEnded }: Pick<MigrationTarget, 'copies' | 'isOpenEnded'>,
   managed: boolean,
 ): number {
   if (!managed) return MINUTE;
   if (isOpenEnded) return DAY;
-  return 5 * MINUTE + Math.ceil(5 * copySeconds(copies));
+  return 5 * MINUTE + Math.ceil(5 * secondsToCopy(copies));
 }
 
 /** Longer copies share the network, and each guest would be down for as long as all of them take. */
 const SHORT_COPY_SECONDS = 10;
 
 /** A VM that runs takes its memory along. */
-export function besideOthers(guest: GuestDetail, target: Place, most: number): Beside {
+export function migrationConcurrency(guest: GuestDetail, target: MigrationTarget, most: number): ParallelLimit {
   const memory = guest.type === 'qemu' && guest.status !== 'stopped' ? (guest.memoryTotal ?? 0) : 0;
-  return { most, heavy: target.untold.length > 0 || copySeconds(toCopy(guest, target) + memory) > SHORT_COPY_SECONDS };
+  return {
+    most,
+    heavy:
+      target.unknownSizes.length > 0 || secondsToCopy(estimateBytesToCopy(guest, target) + memory) > SHORT_COPY_SECONDS,
+  };
 }
 
 /** Says how many guests move at once, and why no more. `opening` begins the sentence: `Moves 3 guests`. */
-export function paceOf({ steps }: Plan, opening: string): readonly string[] {
+export function describeConcurrency({ steps }: Plan, opening: string): readonly string[] {
   const concurrent = steps.flatMap(({ beside }) => beside ?? []);
   const most = concurrent[0]?.most ?? 1;
   const heavyCount = concurrent.filter(({ heavy }) => heavy).length;
@@ -90,19 +94,19 @@ export function paceOf({ steps }: Plan, opening: string): readonly string[] {
 }
 
 /** Lists have room for a few words only. */
-export function meanwhile(guest: GuestDetail, target: Place): string {
+export function summarizeDowntime(guest: GuestDetail, target: MigrationTarget): string {
   if (guest.status === 'stopped') return 'stays off';
   if (guest.type === 'qemu') return 'goes on running';
-  if (target.untold.length > 0) return 'down for an UNKNOWN time';
-  return `down for about ${duration(roundUp(copySeconds(toCopy(guest, target)) + RESTART_SECONDS))}`;
+  if (target.unknownSizes.length > 0) return 'down for an UNKNOWN time';
+  return `down for about ${formatDuration(roundUp(secondsToCopy(estimateBytesToCopy(guest, target)) + RESTART_SECONDS))}`;
 }
 
-export function awayText(guest: GuestDetail, target: Place, speed: number | undefined): string {
-  if (target.untold.length > 0) return describeUnknownDowntime(guest);
-  const bytes = toCopy(guest, target);
-  const takes = (extraSeconds = 0) => `about ${duration(roundUp(copySeconds(bytes, speed) + extraSeconds))}`;
+export function describeDowntime(guest: GuestDetail, target: MigrationTarget, speed: number | undefined): string {
+  if (target.unknownSizes.length > 0) return describeUnknownDowntime(guest);
+  const bytes = estimateBytesToCopy(guest, target);
+  const takes = (extraSeconds = 0) => `about ${formatDuration(roundUp(secondsToCopy(bytes, speed) + extraSeconds))}`;
   const isUpperLimit = bytes >= target.copies && !target.isOpenEnded;
-  const amount = isUpperLimit ? `up to ${size(bytes)}` : size(bytes);
+  const amount = isUpperLimit ? `up to ${formatBytes(bytes)}` : formatBytes(bytes);
   const guess = speed === undefined ? 'if the nodes are linked with 1 Gbit/s' : 'as fast as last time';
   if (guest.status === 'stopped') {
     if (bytes > 0) return `It is off, and stays off. Copying its disks (${amount}) takes ${takes()}, ${guess}.`;

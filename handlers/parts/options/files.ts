@@ -1,9 +1,9 @@
 import type { FilePath } from '../../../src/core/nodes.ts';
 import { readPath } from '../paths.ts';
-import { option, shown, timeText, yesNo } from './define.ts';
+import { checkTimeText, defineOption, quoteTyped, yesNoOption } from './define.ts';
 
 /** A file or folder inside a container. */
-export const path = option<FilePath>({
+export const pathOption = defineOption<FilePath>({
   summary: 'File or folder, with its path inside the container',
   example: 'path:/etc/nginx/nginx.conf',
   completes: 'path',
@@ -12,15 +12,15 @@ export const path = option<FilePath>({
 });
 
 /** The value stays as typed. `requirePastTime` reads it later, since that takes a zone and a clock. */
-export const moment = (name: string, summary: string) =>
-  option<string>({
+export const pastTimeOption = (name: string, summary: string) =>
+  defineOption<string>({
     summary,
     example: `${name}:2026-12-01`,
     takes: 'words',
-    read: (text) => timeText(text, 'past'),
+    read: (text) => checkTimeText(text, 'past'),
   });
 
-export const from = option<string>({
+export const fileVersionOption = defineOption<string>({
   summary: 'Which version: current, a snapshot, node:snapshot or pbs:time, as file versions lists them',
   example: 'from:autodaily261114020001',
   completes: 'version',
@@ -28,11 +28,11 @@ export const from = option<string>({
     const isVersion = /^(?:[\w.:/ -]{1,320}|(?:[\w-]+:)?@live)$/.test(text);
     const isPath = /^(?:\.\.?$|[.-]*\/)/.test(text);
     if (isVersion && !isPath) return { value: text };
-    return { problem: `${shown(text)} is not a version as {root}file versions lists them` };
+    return { problem: `${quoteTyped(text)} is not a version as {root}file versions lists them` };
   },
 });
 
-export const overwrite = yesNo(
+export const overwriteOption = yesNoOption(
   'overwrite',
   'Replace the current one and keep it under another name; default: no, restore beside it',
 );

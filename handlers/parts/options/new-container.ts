@@ -1,86 +1,98 @@
-import { LABEL, NO, option, patternReader, type Reading, readLabel, shown, sized, whole, YES } from './define.ts';
+import {
+  DNS_LABEL,
+  defineOption,
+  integerReader,
+  labelReader,
+  NO_WORDS,
+  type OptionReading,
+  patternReader,
+  quoteTyped,
+  sizeReader,
+  YES_WORDS,
+} from './define.ts';
 
 /** These options describe a new container. */
 
 /** A hostname is one DNS label in lower case. Digits alone are refused, since `vmid:` takes both numbers and names. */
-export const hostname = option({
+export const hostnameOption = defineOption({
   summary: 'Name of the new container: letters, digits, hyphens',
   example: 'hostname:robotoff',
-  read: (text): Reading<string> => {
+  read: (text): OptionReading<string> => {
     if (text.length > 63) return { problem: `the hostname has ${text.length} characters, 63 are allowed` };
     const bad = /[^a-z0-9-]/i.exec(text)?.[0];
     if (bad !== undefined)
-      return { problem: `${shown(bad)} cannot be in a hostname: letters, digits and hyphens only` };
-    if (!LABEL.test(text)) return { problem: `the hostname ${shown(text)} must begin and end with a letter or digit` };
-    if (/^\d+$/.test(text)) return { problem: `the hostname ${shown(text)} would be mistaken for a vmid` };
+      return { problem: `${quoteTyped(bad)} cannot be in a hostname: letters, digits and hyphens only` };
+    if (!DNS_LABEL.test(text))
+      return { problem: `the hostname ${quoteTyped(text)} must begin and end with a letter or digit` };
+    if (/^\d+$/.test(text)) return { problem: `the hostname ${quoteTyped(text)} would be mistaken for a vmid` };
     return { value: text.toLowerCase() };
   },
 });
 
 /** The number of a guest that does not exist yet. */
-export const newVmid = option({
+export const newVmidOption = defineOption({
   summary: 'Number of the new container; default: the next free one',
   example: 'vmid:112',
-  read: whole('a vmid', 100, 999_999_999),
+  read: integerReader('a vmid', 100, 999_999_999),
 });
 
 /** A person who types the vmid once more is stopped at a mistake before there is a plan. */
-export const confirm = option({
+export const confirmOption = defineOption({
   summary: 'The number again, to be sure; the card asks for it anyway',
   example: 'confirm:…',
-  read: whole('a vmid', 100, 999_999_999),
+  read: integerReader('a vmid', 100, 999_999_999),
 });
 
-export const template = option<string>({
+export const templateOption = defineOption<string>({
   summary: 'Template, or the beginning of its name; downloaded where the node lacks it',
   example: 'template:debian-13',
   completes: 'template',
   takes: 'words',
   read: (text) => {
     const isName = /^[A-Za-z0-9][A-Za-z0-9._+~:/-]{0,250}(?: \d[\d.]{0,9})?$/.test(text) && !text.includes('..');
-    if (!isName) return { problem: `${shown(text)} is not the name of a template` };
+    if (!isName) return { problem: `${quoteTyped(text)} is not the name of a template` };
     // People type `Debian 12` for `debian-12`.
     return { value: text.replace(' ', '-') };
   },
 });
 
 /** The value is in GiB. */
-export const disk = option({
+export const rootDiskOption = defineOption({
   summary: 'Size of the root disk in GiB',
   example: 'disk:20',
   takes: 'words',
-  read: sized('GiB', 1, 16_384),
+  read: sizeReader('GiB', 1, 16_384),
 });
 
 /** The value is in MiB. */
-export const memory = option({
+export const memoryOption = defineOption({
   summary: 'Memory in MiB, or with G for GiB',
   example: 'memory:2048',
   takes: 'words',
-  read: sized('MiB', 64, 4_194_304),
+  read: sizeReader('MiB', 64, 4_194_304),
 });
 
-export const cores = option({
+export const coresOption = defineOption({
   summary: 'Processor cores',
   example: 'cores:2',
-  read: whole('a number of cores', 1, 512),
+  read: integerReader('a number of cores', 1, 512),
 });
 
 /** The value is false for no replication, true for the configured target, or the name of a target. */
-export const replicate = option<boolean | string>({
+export const replicateOption = defineOption<boolean | string>({
   summary: 'Replicate it: name of a node, yes for the configured one, or no',
   example: 'replicate:ovh3',
   completes: 'node',
   read: (text) => {
     const word = text.toLowerCase();
-    if (YES.has(word)) return { value: true };
-    if (NO.has(word)) return { value: false };
-    return readLabel('the name of a node')(text);
+    if (YES_WORDS.has(word)) return { value: true };
+    if (NO_WORDS.has(word)) return { value: false };
+    return labelReader('the name of a node')(text);
   },
 });
 
 /** The tags are in lower case, each once, and in the order given. */
-export const tags = option<readonly string[]>({
+export const tagsOption = defineOption<readonly string[]>({
   summary: 'More tags than the default ones, separated by commas',
   example: 'tags:web,team-a',
   takes: 'words',
@@ -90,14 +102,15 @@ export const tags = option<readonly string[]>({
       .split(/[;,\s]+/)
       .filter((word) => word !== '');
     const wrong = words.find((word) => !/^[a-z0-9_][a-z0-9_+.-]{0,62}$/.test(word));
-    if (wrong !== undefined) return { problem: `${shown(wrong)} cannot be a tag: letters, digits and _ + . - only` };
+    if (wrong !== undefined)
+      return { problem: `${quoteTyped(wrong)} cannot be a tag: letters, digits and _ + . - only` };
     if (words.length === 0) return { problem: 'there is no tag in it' };
     return { value: [...new Set(words)] };
   },
 });
 
 /** The value is the name of a script in the config. */
-export const setup = option<string>({
+export const setupScriptOption = defineOption<string>({
   summary: 'Script of the config to run in it once it has started',
   example: 'setup:base',
   read: patternReader(/^[a-z0-9][a-z0-9_-]{0,39}$/i, 'the name of a script: letters, digits, - and _'),

@@ -1,11 +1,11 @@
-import type { Option } from '../../../src/core/command.ts';
+import type { CommandOption } from '../../../src/core/command.ts';
 import { DAY, MINUTE } from '../../../src/core/time-units.ts';
-import { duration, option, patternReader, shown } from './define.ts';
+import { defineOption, durationReader, patternReader, quoteTyped } from './define.ts';
 
 /** These options name people and requests, and say why and for how long. */
 
 /** A person is named by mention, name or id. `findPerson` says who that is. */
-export const person = option<string>({
+export const personOption = defineOption<string>({
   summary: 'Who: a mention, or the name in the config',
   example: 'person:…',
   completes: 'person',
@@ -16,10 +16,10 @@ export const person = option<string>({
 });
 
 /** A person; by default the one who typed the command. A command that takes something away never uses this. */
-export const meOrPerson: Option<string> = { ...person, own: true };
+export const meOrPersonOption: CommandOption<string> = { ...personOption, defaultsToAsker: true };
 
 /** Each of the people is named by mention, name or id. */
-export const people = option<readonly string[]>({
+export const peopleOption = defineOption<readonly string[]>({
   summary: 'Who gets SSH access with their GitHub keys: mentions or names, separated by commas',
   example: 'person:…',
   completes: 'person',
@@ -32,15 +32,15 @@ export const people = option<readonly string[]>({
 });
 
 /** The value is in seconds. The plan compares it with the limit of the config, and names that limit. */
-export const expires = option({
+export const expiresOption = defineOption({
   summary: 'How long it lasts',
   example: 'expires:2h',
   takes: 'words',
-  read: duration(MINUTE, 100 * 365 * DAY),
+  read: durationReader(MINUTE, 100 * 365 * DAY),
 });
 
 /** The id of a request is also the id of its run. */
-export const request = option<string>({
+export const requestIdOption = defineOption<string>({
   summary: 'Id of the request, as its card shows it',
   example: 'id:…',
   completes: 'request',
@@ -58,7 +58,7 @@ const plainWords = (text: string): string =>
     .trim();
 
 /** The audit keeps a person's own words, since a bare yes would say nothing to somebody who reads it later. */
-export const seen = option<string>({
+export const seenOption = defineOption<string>({
   summary: 'What you saw that proves that its node is off: power, remote management, provider panel',
   example: `seen:"${SEEN_EXAMPLE}"`,
   takes: 'line',
@@ -66,11 +66,11 @@ export const seen = option<string>({
     if (text.length > 200) return { problem: `seen has ${text.length} characters, 200 are allowed` };
     const words = plainWords(text);
     if (words.length >= 10 && words.includes(' ')) return { value: text };
-    return { problem: `${shown(text)} does not say what you saw, and where` };
+    return { problem: `${quoteTyped(text)} does not say what you saw, and where` };
   },
 });
 
-export const reason = option<string>({
+export const reasonOption = defineOption<string>({
   summary: 'Why, in a few words',
   example: 'reason:"disk is being replaced"',
   takes: 'line',

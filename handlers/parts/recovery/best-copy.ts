@@ -1,31 +1,31 @@
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { backupHarm } from '../../backup/parts/harm.ts';
-import { emptiedNodes } from '../emptied-nodes.ts';
-import type { Copy } from './copies.ts';
-import { canBeRecoveredOn } from './lost-guest.ts';
+import { scoreBackupHarm } from '../../backup/parts/harm.ts';
+import { readEmptiedNodes } from '../emptied-nodes.ts';
+import type { GuestReplica } from './copies.ts';
+import { checkCanBeRecoveredOn } from './lost-guest.ts';
 
 /**
  * Chooses among the `candidates`: first a node where the guest can run and may stay, then the newest copy, then the
  * node where its backups are safest. An obstacle refuses that node only if another one has the same data, or newer, and
  * can run the guest. `copies` are all that were read.
  */
-export async function bestCopy(
+export async function chooseBestReplica(
   guest: Guest,
-  candidates: readonly Copy[],
-  copies: readonly Copy[],
+  candidates: readonly GuestReplica[],
+  copies: readonly GuestReplica[],
   what: string,
   context: PlanContext,
-): Promise<Copy | undefined> {
+): Promise<GuestReplica | undefined> {
   const { everything, nodes } = context;
   const [first] = candidates;
   if (!first) return undefined;
   const up = (await everything.nodes()).filter(({ name, online }) => online && nodes.has(name)).map(({ name }) => name);
   const [verdicts, emptied, harm] = await Promise.all([
-    canBeRecoveredOn(up, guest, first.guest, everything),
-    emptiedNodes(context),
-    candidates.length > 1 ? backupHarm([guest], context) : undefined,
+    checkCanBeRecoveredOn(up, guest, first.guest, everything),
+    readEmptiedNodes(context),
+    candidates.length > 1 ? scoreBackupHarm([guest], context) : undefined,
   ]);
   const harmOn = (node: string) => harm?.get(guest.vmid)?.get(node) ?? 0;
   const obstaclesOn = (node: string) => verdicts.get(node)?.against ?? [];

@@ -1,12 +1,12 @@
 import type { Storage } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import type { LostGuest, LostGuestArgs, ZfsSnapshot } from '../../../src/core/nodes.ts';
-import { isMedium } from '../../../src/core/pve/volumes.ts';
-import { setupOf } from './lost-guest.ts';
+import { isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
+import { setupOfLostGuest } from './lost-guest.ts';
 
 /** This file reads what other nodes have of a guest whose node is off. */
 
-export interface Copy {
+export interface GuestReplica {
   readonly node: string;
   readonly guest: LostGuest;
   /**
@@ -19,7 +19,7 @@ export interface Copy {
   readonly missing: readonly string[];
 }
 
-export async function copyOn(node: string, lost: LostGuestArgs, context: PlanContext): Promise<Copy> {
+export async function readReplicaOn(node: string, lost: LostGuestArgs, context: PlanContext): Promise<GuestReplica> {
   const { nodes, everything } = context;
   const [guest, zfs, storages] = await Promise.all([
     nodes.lostGuest(node, lost),
@@ -65,8 +65,8 @@ function lastReplications(snapshots: readonly ZfsSnapshot[]): readonly ZfsSnapsh
 
 /** Media in a drive are no disks, and a folder of the node has no storage. `volume` is the name that ZFS has. */
 function disksOf(guest: LostGuest) {
-  return setupOf(guest).volumes.flatMap(({ key, storage, volid }) => {
-    if (storage === undefined || isMedium(volid) || key.startsWith('unused')) return [];
+  return setupOfLostGuest(guest).volumes.flatMap(({ key, storage, volid }) => {
+    if (storage === undefined || isCdOrCloudInit(volid) || key.startsWith('unused')) return [];
     return [{ key, storage, volume: volid.split(/[:/]/).at(-1)! }];
   });
 }

@@ -1,31 +1,37 @@
 import type { Guest, Node, ReplicationJob } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
-import { copiedDisks, standingOf } from '../../../src/core/copies.ts';
+import { copiedDisks, diskCopyStatusOf } from '../../../src/core/copies.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
-import type { GuestType, NodeCall, PlannedStep, Risk } from '../../../src/core/plan.ts';
+import type { GuestType, NodeCall, PlannedStep, PlanRisk } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { startStep } from '../../../src/core/pve/guest-power-steps.ts';
-import { nodeStep, nodeUndo } from '../../../src/core/pve/node-operations.ts';
+import { nodeProgramStep, nodeProgramUndo } from '../../../src/core/pve/node-operations.ts';
 import { switchReplicationStep } from '../../../src/core/pve/replication-steps.ts';
-import { clock, span } from '../../../src/core/text/format.ts';
+import { formatAge, formatClockTime } from '../../../src/core/text/format.ts';
 import { toSeconds } from '../../../src/core/time-units.ts';
 import { guestTarget } from '../cards.ts';
-import { knownNode, online } from '../checks.ts';
-import { bestCopy } from './best-copy.ts';
+import { requireNode, requireNodeOnline } from '../checks.ts';
+import { chooseBestReplica } from './best-copy.ts';
 import { linesToStart } from './by-hand.ts';
-import { type Copy, copyOn } from './copies.ts';
-import { setupOf } from './lost-guest.ts';
-import { hasQuorum, isSilent, notInHa, proofThatOff, type Sighting } from './proof.ts';
+import { type GuestReplica, readReplicaOn } from './copies.ts';
+import { setupOfLostGuest } from './lost-guest.ts';
+import {
+  type NodeSeenOff,
+  requireNodeUnreachable,
+  requireNotManagedByHa,
+  requireProofNodeIsOff,
+  requireQuorum,
+} from './proof.ts';
 
 /** This file plans to start the guest of a node that is off on another node, from what was replicated there. */
 
-export interface Wanted {
+export interface RecoveryRequest {
   readonly vmid: string;
   readonly seen?: string;
   readonly target?: string;
 }
 
-export type RecoverIntent = Sighting & {
+export type RecoverIntent = NodeSeenOff & {
   readonly to: string;
   /** The line of the card that says why the old node is surely off. */
   readonly proof: string;
@@ -39,7 +45,7 @@ export type RecoverIntent = Sighting & {
 
 export async function planRecovery(
   type: GuestType,
-  wanted: Wanted,
+  wanted: RecoveryRequest,
   context: PlanContext<RecoverIntent>,
 ): Promise<PlanBody<RecoverIntent>> {
   const { reader, everything, zone } = context;
@@ -49,16 +55,16 @@ export async function planRecovery(
   const what = `${label} was not started on another node`;
   const nodes = await everything.nodes();
   const guards = [
-    hasQuorum(await reader.membership(), what),
-    await isSilent(guest, what, context),
-    await notInHa(guest, what, context),
+    requireQuorum(await reader.membership(), what),
+    await requireNodeUnreachable(guest, what, context),
+    await requireNotManagedByHa(guest, what, context),
   ];
   const jobs = (await everything.replicationJobs()).filter((job) => job.guest === vmid);
   assertNoJobBeingRemoved(jobs, from, what);
   const { copy, newer } = await chooseCopy(guest, wanted.target, jobs, nodes, what, context);
   const to = copy.node;
   const lock = requireHarmlessLock(copy, guest, what);
-  const { since, ...proven } = await proofThatOff(guest, wanted.seen, what, context);
+  const { since, ...proven } = await requireProofNodeIsOff(guest, wanted.seen, what, context);
   const whileOff = { node: from, since };
   const takeOver = takeOverStep(guest, to, context);
   // The node itself checks once more: it asks the old one and the guest's own address.
@@ -68,7 +74,7 @@ export async function planRecovery(
   if (lock === null) steps.push({ ...startStep({ ...guest, node: to }), whileOff });
   return {
     refusal: what,
-    target: guestTarget(guest, { identity: setupOf(copy.guest).mac }),
+    target: guestTarget(guest, { identity: setupOfLostGuest(copy.guest).mac }),
     title: `Start ${label} on ${to} instead of ${from}`,
     intent: { from, to, ...proven, copy: copy.taken ?? null, replication: jobs.map(({ id }) => id).sort(), lock },
     guards: [...guards, { code: `copy:${to}`, says: `${to} has all its disks` }],
@@ -105,10 +111,10 @@ async function chooseCopy(
   nodes: readonly Node[],
   what: string,
   context: PlanContext,
-): Promise<{ readonly copy: Copy; readonly newer: readonly Risk[] }> {
+): Promise<{ readonly copy: GuestReplica; readonly newer: readonly PlanRisk[] }> {
   const { node: from } = guest;
-  const named = wanted === undefined ? undefined : knownNode(nodes, wanted, what, 'target');
-  if (named) online(named, nodes, what, 'target');
+  const named = wanted === undefined ? undefined : requireNode(nodes, wanted, what, 'target');
+  if (named) requireNodeOnline(named, nodes, what, 'target');
   const up = nodes.filter((node) => node.online).map(({ name }) => name);
   const replicas = jobs.map(({ target }) => target).filter((name) => up.includes(name));
   const usual = replicas.length > 0 ? replicas : up;
@@ -117,10 +123,10 @@ async function chooseCopy(
   const copies = await readCopies([...new Set([...candidates, ...replicas])], candidates, guest, context);
   const possible = copies.filter(({ node }) => candidates.includes(node));
   const complete = possible.filter(({ missing }) => missing.length === 0);
-  const best = await bestCopy(guest, complete, copies, what, context);
+  const best = await chooseBestReplica(guest, complete, copies, what, context);
   if (best) return { copy: best, newer: newerCopyRisks(best, copies, jobs, from) };
   const lacks = possible.map(({ node, missing }) => `${node} lacks ${missing.join(', ')}`);
-  const zfsCopy = standingOf(copiedDisks(guest, context.copies), toSeconds(context.clock.now()));
+  const zfsCopy = diskCopyStatusOf(copiedDisks(guest, context.copies), toSeconds(context.clock.now()));
   if (zfsCopy)
     return fail('conflict', {
       what,
@@ -142,14 +148,14 @@ async function readCopies(
   required: readonly string[],
   { node: from, vmid, type }: Guest,
   context: PlanContext,
-): Promise<readonly Copy[]> {
-  const copies: Copy[] = [];
+): Promise<readonly GuestReplica[]> {
+  const copies: GuestReplica[] = [];
   const failures: Failed[] = [];
   const reached = nodes.filter((name) => context.nodes.has(name));
   await Promise.all(
     reached.map(async (name) => {
       try {
-        copies.push(await copyOn(name, { vmid, type, from }, context));
+        copies.push(await readReplicaOn(name, { vmid, type, from }, context));
       } catch (error) {
         if (!(error instanceof Failed)) throw error;
         if (required.includes(name)) failures.push(error);
@@ -162,11 +168,11 @@ async function readCopies(
 
 /** Shared disks have one state. Of replicas, another node may have a newer one, and may be off or unread. */
 function newerCopyRisks(
-  { node, taken }: Copy,
-  copies: readonly Copy[],
+  { node, taken }: GuestReplica,
+  copies: readonly GuestReplica[],
   jobs: readonly ReplicationJob[],
   from: string,
-): readonly Risk[] {
+): readonly PlanRisk[] {
   if (taken === undefined) return [];
   const others = [...new Set(jobs.map(({ target }) => target))].filter((name) => name !== node && name !== from).sort();
   const says = others.flatMap((name) => {
@@ -197,7 +203,7 @@ function refuseWithoutSsh(
 /**
  * The task that held the lock ended with its node. A backup leaves the disks whole; other locks need a person's check.
  */
-function requireHarmlessLock({ guest }: Copy, { node: from }: Guest, what: string): string | null {
+function requireHarmlessLock({ guest }: GuestReplica, { node: from }: Guest, what: string): string | null {
   const { lock } = guest.config;
   if (lock === undefined || lock === 'backup') return lock ?? null;
   return fail('conflict', {
@@ -227,23 +233,23 @@ function takeOverStep({ vmid, type, name, node: from }: Guest, to: string, { rea
     args: { vmid, type, ...args },
   });
   const label = guestLabel({ type, vmid, name });
-  return nodeStep(call('guest.adopt', { from }), {
+  return nodeProgramStep(call('guest.adopt', { from }), {
     name: 'take',
     says: `Moving the configuration of ${label} from ${from} to ${to}`,
     // The node refuses this once anything was written there: then two states exist, and a person decides.
-    undo: [nodeUndo(call('guest.return', { to: from }), `Giving ${label} back to ${from}`)],
+    undo: [nodeProgramUndo(call('guest.return', { to: from }), `Giving ${label} back to ${from}`)],
   });
 }
 
-function describeCopyAge({ taken }: Copy, { clock: { now }, zone }: PlanContext): string {
+function describeCopyAge({ taken }: GuestReplica, { clock: { now }, zone }: PlanContext): string {
   if (taken === undefined) return 'on shared storage, nothing is missing';
-  return `replicated at ${clock(taken, zone, now())}, ${span(Math.max(0, toSeconds(now()) - taken))} ago`;
+  return `replicated at ${formatClockTime(taken, zone, now())}, ${formatAge(Math.max(0, toSeconds(now()) - taken))} ago`;
 }
 
-function lostChangesRisks({ taken, node, uneven }: Copy, from: string, zone: string): readonly Risk[] {
+function lostChangesRisks({ taken, node, uneven }: GuestReplica, from: string, zone: string): readonly PlanRisk[] {
   if (taken === undefined) return [];
-  const says = `What it wrote after ${clock(taken, zone)} is MISSING on ${node}. Only ${from} may still have it.`;
-  const risks: Risk[] = [{ code: 'older-copy', says }];
+  const says = `What it wrote after ${formatClockTime(taken, zone)} is MISSING on ${node}. Only ${from} may still have it.`;
+  const risks: PlanRisk[] = [{ code: 'older-copy', says }];
   if (uneven) {
     risks.push({
       code: 'uneven-copy',

@@ -1,14 +1,14 @@
 import type { Guest, Membership } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { Guard } from '../../../src/core/plan.ts';
+import type { PlanGuard } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { signOf } from '../../../src/core/pve/node-silence.ts';
-import { clock } from '../../../src/core/text/format.ts';
+import { findSignOfLife } from '../../../src/core/pve/node-silence.ts';
+import { formatClockTime } from '../../../src/core/text/format.ts';
 import { toSeconds } from '../../../src/core/time-units.ts';
 import { GUEST_NOUN } from '../guest-words.ts';
 import { isSeenExample } from '../options.ts';
-import { haServiceOf } from '../risks.ts';
+import { readHaService } from '../risks.ts';
 
 /**
  * These checks make sure that the node of a guest is off. Silence proves nothing: a node that is cut off runs on with
@@ -16,7 +16,7 @@ import { haServiceOf } from '../risks.ts';
  * 9.2).
  */
 
-export function hasQuorum(membership: Membership, what: string): Guard {
+export function requireQuorum(membership: Membership, what: string): PlanGuard {
   if (membership.quorate) return { code: 'quorate', says: 'the cluster has quorum' };
   const { asked, present, needed } = membership;
   return fail('no-quorum', {
@@ -32,10 +32,10 @@ export function hasQuorum(membership: Membership, what: string): Guard {
 }
 
 /** The guest's node must have left the cluster, and must not answer in any other way either. */
-export async function isSilent(guest: Guest, what: string, context: PlanContext): Promise<Guard> {
+export async function requireNodeUnreachable(guest: Guest, what: string, context: PlanContext): Promise<PlanGuard> {
   const { node } = guest;
   const { everything, nodes, root } = context;
-  const sign = await signOf(node, everything, nodes);
+  const sign = await findSignOfLife(node, everything, nodes);
   if (sign === 'member') {
     const noun = GUEST_NOUN[guest.type];
     fail('conflict', {
@@ -55,8 +55,8 @@ export async function isSilent(guest: Guest, what: string, context: PlanContext)
 }
 
 /** HA recovers its own guests, and the bot would get in its way. */
-export async function notInHa(guest: Guest, what: string, context: PlanContext): Promise<Guard> {
-  if (!(await haServiceOf(context, guest))) return { code: 'not-in-ha', says: 'HA does not manage it' };
+export async function requireNotManagedByHa(guest: Guest, what: string, context: PlanContext): Promise<PlanGuard> {
+  if (!(await readHaService(context, guest))) return { code: 'not-in-ha', says: 'HA does not manage it' };
   return fail('conflict', {
     what,
     why: `HA manages it, and starts it on another node once ${guest.node} is fenced`,
@@ -65,7 +65,7 @@ export async function notInHa(guest: Guest, what: string, context: PlanContext):
 }
 
 /** A plan keeps this of somebody's word that a node is off: which node, and when, in epoch seconds. */
-export type Sighting = { readonly from: string; readonly seenAt?: number };
+export type NodeSeenOff = { readonly from: string; readonly seenAt?: number };
 
 interface Proof {
   /** This line of the card names a completed fencing, or what somebody saw. */
@@ -77,11 +77,11 @@ interface Proof {
 }
 
 /** Says why people may rely on the node being off, and refuses when nothing proves it. */
-export async function proofThatOff(
+export async function requireProofNodeIsOff(
   guest: Guest,
   seen: string | undefined,
   what: string,
-  context: PlanContext<Sighting>,
+  context: PlanContext<NodeSeenOff>,
 ): Promise<Proof> {
   const { node, type, vmid } = guest;
   const { asker, root, zone, outage } = context;
@@ -94,7 +94,7 @@ export async function proofThatOff(
     return { proof: `${asker.name} saw: ${seen}`, seenAt, since: seenAt };
   }
   const since = knownOutage?.fencedAt;
-  if (since !== undefined) return { proof: `HA fenced it at ${clock(since, zone)}`, since };
+  if (since !== undefined) return { proof: `HA fenced it at ${formatClockTime(since, zone)}`, since };
   const why = `Nothing proves that ${node} is off. If it still runs, ${guestLabel(guest)} would run twice`;
   return fail('bad-input', { what, why, next });
 }
@@ -105,14 +105,14 @@ function requireSightingStillHolds(
   aliveAt: number | undefined,
   what: string,
   next: string,
-  { asker, clock: { now }, previous, zone }: PlanContext<Sighting>,
+  { asker, clock: { now }, previous, zone }: PlanContext<NodeSeenOff>,
 ): number {
   const from = previous?.intent.from ?? node;
   const seenAt = previous?.intent.seenAt ?? Math.floor(toSeconds(now()));
   if (from !== node)
     fail('changed', { what, why: `It is on ${node} now, and what ${asker.name} saw was of ${from}`, next });
   if (aliveAt !== undefined && aliveAt > seenAt) {
-    const why = `${node} was there again at ${clock(aliveAt, zone)}, after ${asker.name} had typed that it is off`;
+    const why = `${node} was there again at ${formatClockTime(aliveAt, zone)}, after ${asker.name} had typed that it is off`;
     fail('changed', { what, why, next });
   }
   return seenAt;

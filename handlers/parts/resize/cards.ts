@@ -1,25 +1,25 @@
 import type { Card, Fact } from '../../../src/core/card.ts';
 import type { GuestDetail } from '../../../src/core/cluster.ts';
-import type { Answered } from '../../../src/core/command.ts';
+import type { CardWithOffers } from '../../../src/core/command.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import type { Sizes } from '../../../src/core/pve/size-operations.ts';
+import type { SizeSettings } from '../../../src/core/pve/size-operations.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
-import { count, mebibytes, sentence, size } from '../../../src/core/text/format.ts';
+import { capitalize, countOf, formatBytes, formatMiB } from '../../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../cards.ts';
-import type { NewDisk, PresentSize } from './disk.ts';
+import type { CurrentDiskSize, DiskResize } from './disk.ts';
 import type { ResizeIntent } from './intent.ts';
-import { keysOf, type SizeKey, type SizeWish } from './sizes.ts';
+import { type RequestedSizes, type SizeKey, sizeKeysOf } from './sizes.ts';
 
 /** These are the cards of a resize, before and after the run. */
 
 function formatSize(key: SizeKey, value = 0): string {
-  if (key === 'cores') return count(value, 'core');
-  return value === 0 ? 'none' : mebibytes(value);
+  if (key === 'cores') return countOf(value, 'core');
+  return value === 0 ? 'none' : formatMiB(value);
 }
 
 /** Gives words such as `4 cores` and `memory 8 GiB`. */
-function describeSizes(sizes: SizeWish, keys: readonly SizeKey[]): readonly string[] {
+function describeSizes(sizes: RequestedSizes, keys: readonly SizeKey[]): readonly string[] {
   return keys.map((key) => {
     const amount = formatSize(key, sizes[key]);
     return key === 'cores' ? amount : `${key} ${amount}`;
@@ -28,43 +28,48 @@ function describeSizes(sizes: SizeWish, keys: readonly SizeKey[]): readonly stri
 
 /** A guest has these sizes where none was ever set (pve-container 6.1, qemu-server 9.2, source). */
 function describeDefault({ type }: GuestDetail, key: SizeKey): string {
-  if (key !== 'cores') return mebibytes(512);
-  return type === 'lxc' ? 'all cores of the node' : count(1, 'core');
+  if (key !== 'cores') return formatMiB(512);
+  return type === 'lxc' ? 'all cores of the node' : countOf(1, 'core');
 }
 
-export function sizeWords(sizes: SizeWish, disk: NewDisk | undefined): readonly string[] {
-  const words = [...describeSizes(sizes, keysOf(sizes))];
-  if (disk) words.push(`${disk.disk.key} ${size(disk.to)}`);
+export function describeNewSizes(sizes: RequestedSizes, disk: DiskResize | undefined): readonly string[] {
+  const words = [...describeSizes(sizes, sizeKeysOf(sizes))];
+  if (disk) words.push(`${disk.disk.key} ${formatBytes(disk.to)}`);
   return words;
 }
 
-export function facts(guest: GuestDetail, sizes: SizeWish, before: Sizes, disk: NewDisk | undefined): readonly Fact[] {
+export function resizeFacts(
+  guest: GuestDetail,
+  sizes: RequestedSizes,
+  before: SizeSettings,
+  disk: DiskResize | undefined,
+): readonly Fact[] {
   const rows: Fact[] = [{ label: 'State', value: guest.status }];
-  for (const key of keysOf(sizes)) {
+  for (const key of sizeKeysOf(sizes)) {
     const old = typeof before[key] === 'number' ? formatSize(key, before[key]) : describeDefault(guest, key);
     let value = `${old} → ${formatSize(key, sizes[key])}`;
     if (key === 'memory' && guest.status !== 'stopped' && guest.memoryUsed)
-      value += `, ${size(guest.memoryUsed)} in use`;
-    rows.push({ label: sentence(key), value });
+      value += `, ${formatBytes(guest.memoryUsed)} in use`;
+    rows.push({ label: capitalize(key), value });
   }
   if (disk) rows.push(diskFact(disk));
   return rows;
 }
 
-function diskFact({ disk, from, storage, to }: NewDisk): Fact {
+function diskFact({ disk, from, storage, to }: DiskResize): Fact {
   let label = `Disk ${disk.key}`;
   if (disk.mountpoint) label += ` (${disk.mountpoint})`;
-  return { label, value: `${sizeBefore(from)} → ${size(to)} on ${storage.id}` };
+  return { label, value: `${sizeBefore(from)} → ${formatBytes(to)} on ${storage.id}` };
 }
 
-function sizeBefore(from: PresentSize): string {
+function sizeBefore(from: CurrentDiskSize): string {
   if (from === 'unlimited') return 'no limit';
-  return from === 'unknown' ? 'size unknown' : size(from);
+  return from === 'unknown' ? 'size unknown' : formatBytes(from);
 }
 
 const isVm = ({ command }: Plan<ResizeIntent>): boolean => command.startsWith('vm ');
 
-export const preview = (plan: Plan<ResizeIntent>): Card =>
+export const resizePreview = (plan: Plan<ResizeIntent>): Card =>
   previewCard(plan, [
     ...timingLines(plan),
     ...roundedLines(plan.intent),
@@ -107,15 +112,15 @@ function pendingKeys({ intent, steps }: Plan<ResizeIntent>, run: RunRecord): rea
   if (!reported || typeof reported !== 'object' || !('waiting' in reported)) return intent.waits;
   const keys = reported['waiting'];
   if (!Array.isArray(keys)) return intent.waits;
-  return keysOf(intent).filter((key) => keys.includes(key));
+  return sizeKeysOf(intent).filter((key) => keys.includes(key));
 }
 
-export function result(plan: Plan<ResizeIntent>, run: RunRecord): Answered {
+export function resizeResult(plan: Plan<ResizeIntent>, run: RunRecord): CardWithOffers {
   const { intent, target } = plan;
   const waits = pendingKeys(plan, run);
-  const atOnce = keysOf(intent).filter((key) => !waits.includes(key));
+  const atOnce = sizeKeysOf(intent).filter((key) => !waits.includes(key));
   const applied = [...describeSizes(intent, atOnce)];
-  if (intent.bytes !== undefined) applied.push(`${intent.disk ?? 'disk'} ${size(intent.bytes)}`);
+  if (intent.bytes !== undefined) applied.push(`${intent.disk ?? 'disk'} ${formatBytes(intent.bytes)}`);
   const done = applied.join(', ');
   const label = guestLabel({ type: isVm(plan) ? 'qemu' : 'lxc', vmid: Number(target.id), name: target.name });
   if (waits.length === 0) return resultCard(`Resized: ${label} has ${done}`, run, partitionLines(plan));

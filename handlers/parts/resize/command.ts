@@ -1,34 +1,44 @@
 import type { GuestDetail } from '../../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { Settings } from '../../../src/core/guest-settings.ts';
+import type { GuestSettings } from '../../../src/core/guest-settings.ts';
 import type { GuestType, PlannedStep } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { growDiskStep, sizesStep } from '../../../src/core/pve/size-operations.ts';
 import { guestTarget } from '../cards.ts';
-import { reachable } from '../checks.ts';
+import { requireGuestReachable } from '../checks.ts';
 import { GUEST_NOUN } from '../guest-words.ts';
-import { ct, type DiskSize, diskSize, memory, newCores, optional, swap, vm, volume } from '../options.ts';
-import { diskSpace, onGuests } from '../privileges.ts';
-import { facts, preview, result, sizeWords } from './cards.ts';
-import { chooseDisk, type NewDisk, newDisk, roomToGrow } from './disk.ts';
+import {
+  ctOption,
+  type DiskSize,
+  diskSizeOption,
+  memoryOption,
+  newCoresOption,
+  optional,
+  swapOption,
+  vmOption,
+  volumeOption,
+} from '../options.ts';
+import { DISK_SPACE_PRIVILEGE, guestPrivileges } from '../privileges.ts';
+import { describeNewSizes, resizeFacts, resizePreview, resizeResult } from './cards.ts';
+import { chooseDiskToResize, type DiskResize, requireRoomToGrow, resolveDiskResize } from './disk.ts';
 import type { ResizeIntent } from './intent.ts';
-import { shrinkStep } from './shrink.ts';
-import { keysOf, newSizes, type SizeWish } from './sizes.ts';
+import { planShrinkStep } from './shrink.ts';
+import { type RequestedSizes, resolveNewSizes, sizeKeysOf } from './sizes.ts';
 
 /** This file defines `ct resize` and `vm resize`. */
 
-interface ResizeRequest extends SizeWish {
+interface ResizeRequest extends RequestedSizes {
   readonly vmid: string;
   readonly disk?: DiskSize;
   readonly volume?: string;
 }
 
 const OPTIONS = {
-  cores: optional(newCores),
-  memory: optional(memory, 'New memory in MiB, or with G for GiB'),
-  disk: optional(diskSize),
-  volume: optional(volume),
+  cores: optional(newCoresOption),
+  memory: optional(memoryOption, 'New memory in MiB, or with G for GiB'),
+  disk: optional(diskSizeOption),
+  volume: optional(volumeOption),
 };
 
 const setAliases = (tool: string, keys: readonly string[]): readonly string[] =>
@@ -36,11 +46,11 @@ const setAliases = (tool: string, keys: readonly string[]): readonly string[] =>
 
 const SHARED = {
   positional: ['vmid'],
-  privileges: [onGuests('VM.Config.CPU', 'VM.Config.Memory', 'VM.Config.Disk'), diskSpace],
+  privileges: [guestPrivileges('VM.Config.CPU', 'VM.Config.Memory', 'VM.Config.Disk'), DISK_SPACE_PRIVILEGE],
   risk: 'routine',
   version: 1,
-  preview,
-  result,
+  preview: resizePreview,
+  result: resizeResult,
 } as const;
 
 export const resizeContainer = defineCommand({
@@ -48,18 +58,18 @@ export const resizeContainer = defineCommand({
   name: 'ct resize',
   summary: 'Change cores, memory, swap or the size of a disk of a container, while it runs',
   examples: ['ct resize 103 memory:4096', 'ct resize 103 cores:4 disk:+10G'],
-  options: { vmid: ct, ...OPTIONS, swap: optional(swap) },
+  options: { vmid: ctOption, ...OPTIONS, swap: optional(swapOption) },
   aliases: ['pct resize {vmid} {volume} "{disk}"', ...setAliases('pct', ['cores', 'memory', 'swap'])],
   action: 'ct.resize',
   plan: (request, context) => planResize('lxc', request, context),
 });
 
-export const resizeMachine = defineCommand({
+export const resizeVm = defineCommand({
   ...SHARED,
   name: 'vm resize',
   summary: 'Change cores, memory or the size of a disk of a VM; some changes need a vm reboot',
   examples: ['vm resize 200 memory:8G', 'vm resize 200 disk:+20G'],
-  options: { vmid: vm, ...OPTIONS },
+  options: { vmid: vmOption, ...OPTIONS },
   aliases: [
     'qm resize {vmid} {volume} "{disk}"',
     'qm disk resize {vmid} {volume} "{disk}"',
@@ -78,12 +88,13 @@ async function planResize(
   const found = await reader.findGuest(request.vmid, type);
   const what = `${guestLabel(found)} was not resized`;
   assertSizeGiven(found.vmid, type, request, what);
-  await reachable(found, context, what);
+  await requireGuestReachable(found, context, what);
   const [guest, settings] = await Promise.all([reader.guestDetail(found), reader.settings(found)]);
-  const { sizes, before, waits, roundedFrom } = newSizes(guest, request, settings);
-  const changesSizes = keysOf(sizes).length > 0;
+  const { sizes, before, waits, roundedFrom } = resolveNewSizes(guest, request, settings);
+  const changesSizes = sizeKeysOf(sizes).length > 0;
   const requestedDisk =
-    request.disk && (await newDisk(guest, chooseDisk(guest, request.volume, what), request.disk, context, what));
+    request.disk &&
+    (await resolveDiskResize(guest, chooseDiskToResize(guest, request.volume, what), request.disk, context, what));
   const disk = requestedDisk && requestedDisk.to !== requestedDisk.from ? requestedDisk : undefined;
   if (!changesSizes && !disk) refuseUnchangedSizes(guest, request, settings, what);
   const diskPlan = disk && (await planDiskChange(guest, disk, context, what));
@@ -96,10 +107,10 @@ async function planResize(
   return {
     target: guestTarget(guest, { identity: guest.mac, protected: guest.protection }),
     refusal: what,
-    title: `Resize ${guestLabel(guest)}: ${sizeWords(sizes, disk).join(', ')}`,
+    title: `Resize ${guestLabel(guest)}: ${describeNewSizes(sizes, disk).join(', ')}`,
     intent: { ...intent, waits, ...diskPlan?.intent },
     guards: diskPlan?.guards ?? [],
-    observations: facts(guest, sizes, before, disk),
+    observations: resizeFacts(guest, sizes, before, disk),
     risks: [],
     steps,
     reserves: [],
@@ -107,7 +118,7 @@ async function planResize(
   };
 }
 
-async function planDiskChange(guest: GuestDetail, change: NewDisk, context: PlanContext, what: string) {
+async function planDiskChange(guest: GuestDetail, change: DiskResize, context: PlanContext, what: string) {
   const { disk, from, to } = change;
   const intent = { disk: disk.key, volume: disk.volid, bytes: to, smaller: false };
   const step = growDiskStep(guest, disk.key, disk.volid, to);
@@ -115,10 +126,10 @@ async function planDiskChange(guest: GuestDetail, change: NewDisk, context: Plan
     const says = `Setting the size of ${disk.key} of ${guestLabel(guest)}`;
     return { intent: { ...intent, capped: guest.type === 'lxc' }, step: { ...step, says }, guards: [] };
   }
-  if (to > from) return { intent, step, guards: await roomToGrow(guest, change, to - from, context, what) };
+  if (to > from) return { intent, step, guards: await requireRoomToGrow(guest, change, to - from, context, what) };
   return {
     intent: { ...intent, smaller: true },
-    step: await shrinkStep(guest, change, from, context, what),
+    step: await planShrinkStep(guest, change, from, context, what),
     guards: [],
   };
 }
@@ -126,10 +137,10 @@ async function planDiskChange(guest: GuestDetail, change: NewDisk, context: Plan
 function refuseUnchangedSizes(
   { type, vmid }: GuestDetail,
   request: ResizeRequest,
-  settings: Settings,
+  settings: GuestSettings,
   what: string,
 ): never {
-  if (type === 'qemu' && keysOf(request).some((key) => settings.get(key)?.next !== undefined))
+  if (type === 'qemu' && sizeKeysOf(request).some((key) => settings.get(key)?.next !== undefined))
     return fail('conflict', {
       what,
       why: 'These sizes are set already, and wait for its next start',
@@ -139,7 +150,7 @@ function refuseUnchangedSizes(
 }
 
 function assertSizeGiven(vmid: number, type: GuestType, request: ResizeRequest, what: string): void {
-  if (keysOf(request).length > 0 || request.disk) return;
+  if (sizeKeysOf(request).length > 0 || request.disk) return;
   fail('bad-input', {
     what,
     why: 'No new size was given',

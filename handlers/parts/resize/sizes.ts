@@ -1,24 +1,25 @@
 import type { GuestDetail } from '../../../src/core/cluster.ts';
-import { type Settings, settingOf } from '../../../src/core/guest-settings.ts';
-import type { Sizes } from '../../../src/core/pve/size-operations.ts';
-import { builtIn, inModules, layoutsFor, presentLayout } from './vm-layout.ts';
+import { type GuestSettings, settingAtNextStart } from '../../../src/core/guest-settings.ts';
+import type { SizeSettings } from '../../../src/core/pve/size-operations.ts';
+import { builtInMemory, currentVmLayout, layoutsToSuit, roundUpToModules } from './vm-layout.ts';
 
 /** This file works out which of a guest's cores, memory and swap change, and when that takes effect. */
 
 export const SIZE_KEYS = ['cores', 'memory', 'swap'] as const;
 export type SizeKey = (typeof SIZE_KEYS)[number];
-export type SizeWish = { readonly [K in SizeKey]?: number };
+export type RequestedSizes = { readonly [K in SizeKey]?: number };
 
 export interface NewSizes {
-  readonly sizes: SizeWish;
-  readonly before: Sizes;
+  readonly sizes: RequestedSizes;
+  readonly before: SizeSettings;
   /** Keys that a running VM takes up only when it is stopped and started. */
   readonly waits: readonly SizeKey[];
   /** The MiB that were asked for, where the VM gets more. */
   readonly roundedFrom?: number;
 }
 
-export const keysOf = (sizes: SizeWish): readonly SizeKey[] => SIZE_KEYS.filter((key) => sizes[key] !== undefined);
+export const sizeKeysOf = (sizes: RequestedSizes): readonly SizeKey[] =>
+  SIZE_KEYS.filter((key) => sizes[key] !== undefined);
 
 /**
  * A guest has these where none was ever set (pve-container 6.1, qemu-server 9.2, source). A container has all cores.
@@ -28,7 +29,7 @@ const DEFAULTS = {
   qemu: { cores: '1', memory: '512', swap: undefined },
 } as const;
 
-export function newSizes(guest: GuestDetail, requested: SizeWish, settings: Settings): NewSizes {
+export function resolveNewSizes(guest: GuestDetail, requested: RequestedSizes, settings: GuestSettings): NewSizes {
   const defaults = DEFAULTS[guest.type];
   const wanted = {
     cores: requested.cores,
@@ -36,13 +37,13 @@ export function newSizes(guest: GuestDetail, requested: SizeWish, settings: Sett
     memory: roundMemory(guest, requested.memory, settings),
   };
   const differs = (key: SizeKey, value: string | undefined) => String(wanted[key]) !== (value ?? defaults[key]);
-  const keys = keysOf(wanted).filter((key) => differs(key, settingOf(settings, key)));
+  const keys = sizeKeysOf(wanted).filter((key) => differs(key, settingAtNextStart(settings, key)));
   const oldValue = (key: SizeKey) => {
-    const value = settingOf(settings, key);
+    const value = settingAtNextStart(settings, key);
     return value === undefined ? null : Number(value);
   };
   const appliesAtOnce = (key: SizeKey) =>
-    guest.type === 'lxc' || guest.status === 'stopped' || (key === 'memory' && presentLayout(settings).hotplug);
+    guest.type === 'lxc' || guest.status === 'stopped' || (key === 'memory' && currentVmLayout(settings).hotplug);
   return {
     sizes: Object.fromEntries(keys.map((key) => [key, wanted[key]])),
     before: Object.fromEntries(keys.map((key) => [key, oldValue(key)])),
@@ -55,9 +56,13 @@ export function newSizes(guest: GuestDetail, requested: SizeWish, settings: Sett
  * Proxmox rounds the memory of a running VM with hotplug by itself. Of a stopped one it takes any number, and then the VM
  * does not start. So the rounded size is what is asked for and approved.
  */
-function roundMemory({ type, status }: GuestDetail, mib: number | undefined, settings: Settings): number | undefined {
+function roundMemory(
+  { type, status }: GuestDetail,
+  mib: number | undefined,
+  settings: GuestSettings,
+): number | undefined {
   if (mib === undefined || type === 'lxc') return mib;
-  return layoutsFor(status !== 'stopped', settings)
-    .filter((layout) => layout.hotplug && mib > builtIn(layout))
-    .reduce((size, layout) => inModules(layout, size), mib);
+  return layoutsToSuit(status !== 'stopped', settings)
+    .filter((layout) => layout.hotplug && mib > builtInMemory(layout))
+    .reduce((size, layout) => roundUpToModules(layout, size), mib);
 }

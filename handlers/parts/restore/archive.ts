@@ -7,7 +7,7 @@ import { toMs } from '../../../src/core/time-units.ts';
 /** This file reads what a backup holds, and says whether it may be restored for somebody who may see the guest. */
 
 /** A node cannot read an encrypted backup without its key. */
-export async function readArchive(
+export async function readArchivedGuest(
   guest: Guest,
   { volid }: Backup,
   node: string,
@@ -45,7 +45,7 @@ export async function readArchive(
 }
 
 /** A vmid can be reused, so a backup with that number may be somebody else's guest, with their data. */
-export function mustBeIts(
+export function assertBackupIsOfGuest(
   guest: Guest,
   detail: GuestDetail | undefined,
   archived: ArchivedGuest,

@@ -8,7 +8,7 @@ function quote(text: string): string {
 }
 
 /** The restore that this change stands for. A copy gets other MAC addresses, and nothing else of its safeguards. */
-export function restoreLine(change: ChangeOf<'create' | 'replace'>, backup: string, isCopy: boolean): string {
+export function restoreAsRootLine(change: ChangeOf<'create' | 'replace'>, backup: string, isCopy: boolean): string {
   const { given, kind, type, vmid } = change;
   const words = type === 'lxc' ? ['pct restore', vmid, quote(backup)] : ['qmrestore', quote(backup), vmid];
   if (given['storage']) words.push(`--storage ${given['storage']}`);
@@ -18,7 +18,7 @@ export function restoreLine(change: ChangeOf<'create' | 'replace'>, backup: stri
 }
 
 /** Appends the raw lines of a backup to a container's configuration. They never pass through the chat. */
-export function putBackLine(vmid: number, backup: string, { butIdMap = false } = {}): string {
+export function putBackRawLinesCommand(vmid: number, backup: string, { butIdMap = false } = {}): string {
   const filter = butIdMap ? " | grep -v '^lxc.id_*map'" : '';
   return `pvesm extractconfig ${quote(backup)} | grep '^lxc\\.'${filter} >> /etc/pve/lxc/${vmid}.conf`;
 }

@@ -3,37 +3,43 @@ import type { Fact } from '../../../src/core/card.ts';
 import type { Backup, Guest, GuestDetail } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { Plan, PlannedStep, Risk } from '../../../src/core/plan.ts';
+import type { Plan, PlannedStep, PlanRisk } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { startStep } from '../../../src/core/pve/guest-power-steps.ts';
 import { restoreStep } from '../../../src/core/pve/restore-operations.ts';
-import { begun } from '../../../src/core/slices.ts';
-import { date, dateTimeWithZone, dayNear, size, span } from '../../../src/core/text/format.ts';
+import { awaitLater } from '../../../src/core/slices.ts';
+import {
+  formatAge,
+  formatBytes,
+  formatDate,
+  formatDayNear,
+  formatIsoDateTimeWithZone,
+} from '../../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../../src/core/time-units.ts';
-import { chooseNumber, freeHostname, takenAddresses } from '../../ct/parts/create-names.ts';
+import { assertHostnameFree, chooseFreeVmid, readTakenAddresses } from '../../ct/parts/create-names.ts';
 import { answerOf, attempt } from '../attempt.ts';
-import { isGood } from '../backups.ts';
+import { isUsableBackup } from '../backups.ts';
 import { guestTarget } from '../cards.ts';
-import { knownNode, online } from '../checks.ts';
-import { lookAheadAt } from '../fit/made.ts';
+import { requireNode, requireNodeOnline } from '../checks.ts';
+import { prefetchEquipment } from '../fit/made.ts';
 import { GUEST_NOUN } from '../guest-words.ts';
-import { holds } from '../token-rights.ts';
-import { usedNumbers } from '../used-numbers.ts';
-import { mustBeIts, readArchive } from './archive.ts';
-import { briefNumber } from './brief-number.ts';
-import { copyParameters, newAddress, tiedToNode } from './copy.ts';
+import { tokenHasPrivilege } from '../token-rights.ts';
+import { readUsedVmids } from '../used-numbers.ts';
+import { assertBackupIsOfGuest, readArchivedGuest } from './archive.ts';
+import { chooseTemporaryVmid } from './brief-number.ts';
+import { copyAddressSetting, copyParameters, settingsTiedToNode } from './copy.ts';
 import { copyDescription } from './copy-mark.ts';
-import type { CopyIntent, Restored } from './intent.ts';
-import { jobsFor } from './jobs.ts';
-import { droppedLines, emptyDisks, lackingPaths, shownLines } from './left-out.ts';
-import { detachStep } from './on-node.ts';
-import { nodeWithBackup, pickBackup } from './pick-backup.ts';
-import { nodeForCopy } from './pick-node.ts';
-import { roomFor } from './room.ts';
+import type { BaseRestoreIntent, CopyIntent } from './intent.ts';
+import { backupJobsCoveringCopy } from './jobs.ts';
+import { displayRawLines, emptyDisks, nodePathsNotRestored, rawLinesNotRestored } from './left-out.ts';
+import { planDetachStep } from './on-node.ts';
+import { findNodeWithBackup, pickBackup } from './pick-backup.ts';
+import { chooseNodeForCopy } from './pick-node.ts';
+import { chooseRestoreStorage } from './room.ts';
 
 /** This file plans a restore as a copy beside the guest, which touches nothing that exists. */
 
-export interface Wanted {
+export interface RestoreRequest {
   readonly vmid: string;
   readonly from?: string | undefined;
   readonly hostname?: string | undefined;
@@ -48,29 +54,35 @@ export interface Wanted {
 }
 
 /** Settles the backup, node, storage, vmid and name of the copy, and makes sure that each is free and possible. */
-export async function chooseCopy(guest: Guest, wanted: Wanted, context: PlanContext<Restored>, what: string) {
+export async function resolveRestoredCopy(
+  guest: Guest,
+  wanted: RestoreRequest,
+  context: PlanContext<BaseRestoreIntent>,
+  what: string,
+) {
   const { reader, everything } = context;
   const nodes = await reader.nodes();
-  const original = begun(attempt(() => reader.guestDetail(guest)));
-  const pendingVmid = begun(chooseVmid(guest, wanted, context, what));
-  const preferredNode = knownNode(nodes, wanted.node ?? (await nodeWithBackup(guest, nodes, context)), what);
-  online(preferredNode, nodes, what);
-  lookAheadAt(preferredNode.name, everything);
+  const original = awaitLater(attempt(() => reader.guestDetail(guest)));
+  const pendingVmid = awaitLater(chooseVmid(guest, wanted, context, what));
+  const preferredNode = requireNode(nodes, wanted.node ?? (await findNodeWithBackup(guest, nodes, context)), what);
+  requireNodeOnline(preferredNode, nodes, what);
+  prefetchEquipment(preferredNode.name, everything);
   const backup = await pickBackup(guest, preferredNode.name, wanted.from, what, context);
-  const archived = await readArchive(guest, backup, preferredNode.name, what, context);
+  const archived = await readArchivedGuest(guest, backup, preferredNode.name, what, context);
   const source = { backup, archived, starts: wanted.start ?? false };
-  const node = wanted.node === undefined ? await nodeForCopy(preferredNode, guest, source, context) : preferredNode;
-  const onlineGuard = online(node, nodes, what);
+  const node =
+    wanted.node === undefined ? await chooseNodeForCopy(preferredNode, guest, source, context) : preferredNode;
+  const onlineGuard = requireNodeOnline(node, nodes, what);
   const detail = answerOf(await original);
-  mustBeIts(guest, detail, archived, backup, what);
+  assertBackupIsOfGuest(guest, detail, archived, backup, what);
   const usual = usualStorages(detail, archived, context);
   const place = { type: guest.type, node: node.name, storage: wanted.storage, usual };
-  const room = roomFor(place, await everything.storages(node.name), backup, archived, detail, what);
+  const room = chooseRestoreStorage(place, await everything.storages(node.name), backup, archived, detail, what);
   const numbered = await pendingVmid;
   const name = await chooseName(guest, backup, wanted.hostname, what, context);
   const copy = { node: node.name, type: guest.type, vmid: numbered.vmid, name };
-  const tied = tiedToNode(archived);
-  const detach = tied.length > 0 ? await detachStep(copy, tied, context) : undefined;
+  const tied = settingsTiedToNode(archived);
+  const detach = tied.length > 0 ? await planDetachStep(copy, tied, context) : undefined;
   if (wanted.start && detach && 'why' in detach) refuseStart(tied, detach.why, guest, wanted.gone, what);
   if (wanted.start && wanted.network && guest.type === 'qemu' && !wanted.gone)
     fail('conflict', {
@@ -78,9 +90,9 @@ export async function chooseCopy(guest: Guest, wanted: Wanted, context: PlanCont
       why: 'Inside, the copy may have the address of the original, and then both would answer there',
       next: 'leave network:yes out, change the address in its console, then connect it in Proxmox',
     });
-  const skipsPool = wanted.brief && (await holds(context, 'VM.Allocate', `/vms/${copy.vmid}`));
+  const skipsPool = wanted.brief && (await tokenHasPrivilege(context, 'VM.Allocate', `/vms/${copy.vmid}`));
   const pool = skipsPool ? undefined : guest.pool;
-  const jobs = await jobsFor({ ...copy, pool }, context);
+  const jobs = await backupJobsCoveringCopy({ ...copy, pool }, context);
   return {
     archived,
     backup,
@@ -98,16 +110,25 @@ export async function chooseCopy(guest: Guest, wanted: Wanted, context: PlanCont
   };
 }
 
-async function chooseVmid(guest: Guest, { brief, node }: Wanted, context: PlanContext<Restored>, what: string) {
-  const used = begun(usedNumbers(context, [node ?? guest.node]));
-  if (brief) return briefNumber(await used, context, what);
-  return chooseNumber(undefined, await takenAddresses(context), context, what, await used);
+async function chooseVmid(
+  guest: Guest,
+  { brief, node }: RestoreRequest,
+  context: PlanContext<BaseRestoreIntent>,
+  what: string,
+) {
+  const used = awaitLater(readUsedVmids(context, [node ?? guest.node]));
+  if (brief) return chooseTemporaryVmid(await used, context, what);
+  return chooseFreeVmid(undefined, await readTakenAddresses(context), context, what, await used);
 }
 
-export type Chosen = Awaited<ReturnType<typeof chooseCopy>>;
+export type ResolvedCopy = Awaited<ReturnType<typeof resolveRestoredCopy>>;
 
 /** These steps make the copy. Its description says what it is, for anybody who finds it later. */
-export function copySteps(guest: Guest, chosen: Chosen, { asker, zone }: PlanContext): readonly PlannedStep[] {
+export function restoreCopySteps(
+  guest: Guest,
+  chosen: ResolvedCopy,
+  { asker, zone }: PlanContext,
+): readonly PlannedStep[] {
   const { address, archived, backup, copy, detach, network, pool, room } = chosen;
   const params = copyParameters(archived, {
     type: guest.type,
@@ -116,7 +137,7 @@ export function copySteps(guest: Guest, chosen: Chosen, { asker, zone }: PlanCon
     network,
     address,
     pool,
-    description: copyDescription(guest, dateTimeWithZone(toMs(backup.at), zone), asker.id),
+    description: copyDescription(guest, formatIsoDateTimeWithZone(toMs(backup.at), zone), asker.id),
   });
   const steps: PlannedStep[] = [restoreStep(copy, backup.volid, params)];
   if (detach && 'step' in detach) steps.push(detach.step);
@@ -124,7 +145,7 @@ export function copySteps(guest: Guest, chosen: Chosen, { asker, zone }: PlanCon
 }
 
 /** Returns what must hold, and what no other request may take meanwhile. */
-export function heldFor({ address, backup, copy: { name, vmid }, guards }: Chosen, cluster: string) {
+export function copyGuardsAndLocks({ address, backup, copy: { name, vmid }, guards }: ResolvedCopy, cluster: string) {
   const reserves = [`vmid/${cluster}/${vmid}`];
   if (address) reserves.push(`address/${cluster}/${address.ip}`);
   reserves.push(`hostname/${cluster}/${name}`);
@@ -140,41 +161,41 @@ export function heldFor({ address, backup, copy: { name, vmid }, guards }: Chose
   };
 }
 
-export async function planBeside(
+export async function planRestoreAsCopy(
   guest: Guest,
-  wanted: Wanted,
-  context: PlanContext<Restored>,
+  wanted: RestoreRequest,
+  context: PlanContext<BaseRestoreIntent>,
 ): Promise<PlanBody<CopyIntent>> {
   const label = guestLabel(guest);
   const what = `${label} was not restored`;
-  const chosen = await chooseCopy(guest, wanted, context, what);
+  const chosen = await resolveRestoredCopy(guest, wanted, context, what);
   const { archived, backup, copy, detail, jobs, room, start } = chosen;
   const restored = wanted.gone ? label : `a copy of ${label}`;
-  let intent = intentOf(label, chosen);
+  let intent = restoredCopyIntent(label, chosen);
   if (jobs.length > 0) intent = { ...intent, jobs: jobs.map(({ id }) => id) };
   if (wanted.gone) intent = { ...intent, gone: true };
-  const steps = [...copySteps(guest, chosen, context)];
+  const steps = [...restoreCopySteps(guest, chosen, context)];
   if (start) steps.push(startStep(copy, { undo: true }));
   return {
     refusal: what,
     target: guestTarget(guest, { identity: detail?.mac ?? archived.mac ?? '' }),
     title: `Restore ${restored} on ${copy.node}, as ${copy.vmid} ${copy.name}`,
     intent,
-    observations: observations(chosen, context),
-    risks: [...room.risks, ...damaged(backup), ...networkRisks(chosen)],
+    observations: restoredCopyFacts(chosen, context),
+    risks: [...room.risks, ...damagedBackupRisks(backup), ...networkRisks(chosen)],
     steps,
-    ...heldFor(chosen, context.reader.name),
+    ...copyGuardsAndLocks(chosen, context.reader.name),
   };
 }
 
-export function intentOf(
+export function restoredCopyIntent(
   guest: string,
-  { address, archived, backup, copy, detach, network, room, start, tied }: Chosen,
+  { address, archived, backup, copy, detach, network, room, start, tied }: ResolvedCopy,
 ): CopyIntent {
   const { node, type, vmid, name } = copy;
   const [card] = archived.cards;
   let ip: string | undefined;
-  if (card && type === 'lxc') ip = /^ip=([^,]+)/.exec(newAddress(card, { address }, true))?.[1];
+  if (card && type === 'lxc') ip = /^ip=([^,]+)/.exec(copyAddressSetting(card, { address }, true))?.[1];
   let intent: CopyIntent = {
     guest,
     node,
@@ -186,26 +207,29 @@ export function intentOf(
     start,
     network,
     empty: emptyDisks(archived),
-    folders: lackingPaths(type, archived),
+    folders: nodePathsNotRestored(type, archived),
     tied,
     address: ip ?? null,
   };
   if (detach && 'step' in detach) intent = { ...intent, tied: [], removed: tied };
-  const rawLines = shownLines(droppedLines(archived.setup));
+  const rawLines = displayRawLines(rawLinesNotRestored(archived.setup));
   if (rawLines.length > 0) intent = { ...intent, rawLines };
   return intent;
 }
 
-export function observations({ backup, copy, jobs, room }: Chosen, { clock, zone }: PlanContext): Plan['observations'] {
+export function restoredCopyFacts(
+  { backup, copy, jobs, room }: ResolvedCopy,
+  { clock, zone }: PlanContext,
+): Plan['observations'] {
   const { id, free } = room.storage;
   const at = toMs(backup.at);
-  const age = span(toSeconds(clock.now() - at));
+  const age = formatAge(toSeconds(clock.now() - at));
   const facts: Fact[] = [
     {
       label: 'Backup',
-      value: `${dayNear(at, clock.now(), zone)}, ${age} ago, ${size(backup.size)} on ${backup.storage}`,
+      value: `${formatDayNear(at, clock.now(), zone)}, ${age} ago, ${formatBytes(backup.size)} on ${backup.storage}`,
     },
-    { label: 'Free', value: free === undefined ? 'unknown' : `${size(free)} on ${id} of ${copy.node}` },
+    { label: 'Free', value: free === undefined ? 'unknown' : `${formatBytes(free)} on ${id} of ${copy.node}` },
   ];
   if (jobs.length > 0) facts.push({ label: 'Also backed up by', value: jobs.map((job) => job.id).join(', ') });
   return facts;
@@ -221,14 +245,14 @@ async function chooseName(
   { at }: Backup,
   wanted: string | undefined,
   what: string,
-  context: PlanContext<Restored>,
+  context: PlanContext<BaseRestoreIntent>,
 ): Promise<string> {
   if (wanted !== undefined) {
-    await freeHostname(wanted, context, what);
+    await assertHostnameFree(wanted, context, what);
     return wanted;
   }
   const { everything, previous, reserved, reader, zone } = context;
-  const [, ...dayAndMonth] = date(toMs(at), zone).toLowerCase().split(' ');
+  const [, ...dayAndMonth] = formatDate(toMs(at), zone).toLowerCase().split(' ');
   const base = `${guest.name.toLowerCase().replaceAll('.', '-').slice(0, 45)}-backup-${dayAndMonth.join('')}`;
   const names = new Set((await everything.guests()).map(({ name }) => name.toLowerCase()));
   const isFree = (name: string) => !names.has(name) && !reserved.has(`hostname/${reader.name}/${name}`);
@@ -258,12 +282,12 @@ function refuseStart(
   });
 }
 
-export function damaged(backup: Backup): readonly Risk[] {
-  if (isGood(backup)) return [];
+export function damagedBackupRisks(backup: Backup): readonly PlanRisk[] {
+  if (isUsableBackup(backup)) return [];
   return [{ code: 'damaged-backup', says: 'The backup server found this backup DAMAGED: data may be missing.' }];
 }
 
-function networkRisks({ copy, network, start }: Chosen): readonly Risk[] {
+function networkRisks({ copy, network, start }: ResolvedCopy): readonly PlanRisk[] {
   if (!network) return [];
   const andStarts = start ? ' and starts' : '';
   let says = `It is connected to the network${andStarts}: what runs in it may send mail or change data elsewhere a second time.`;

@@ -1,25 +1,25 @@
 import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed } from '../../../src/core/failure.ts';
-import { chooseNumber, reservedNumbers } from '../../ct/parts/create-names.ts';
-import type { Address } from '../address.ts';
-import type { Restored } from './intent.ts';
+import { chooseFreeVmid, reservedVmids } from '../../ct/parts/create-names.ts';
+import type { GuestAddress } from '../address.ts';
+import type { BaseRestoreIntent } from './intent.ts';
 
 /**
  * Chooses the vmid of a copy that is never connected and is removed again. So no guest is asked for its address, and
  * where all vmids that give an address are taken, any other will do, unless the config names a range.
  */
-export async function briefNumber(
+export async function chooseTemporaryVmid(
   avoid: ReadonlySet<number>,
-  context: PlanContext<Restored>,
+  context: PlanContext<BaseRestoreIntent>,
   what: string,
-): Promise<{ readonly vmid: number; readonly address?: Address }> {
+): Promise<{ readonly vmid: number; readonly address?: GuestAddress }> {
   const { defaults, everything, previous } = context;
   try {
-    return await chooseNumber(undefined, { byIp: new Map(), unread: [] }, context, what, avoid);
+    return await chooseFreeVmid(undefined, { byIp: new Map(), unread: [] }, context, what, avoid);
   } catch (error) {
     if (!(error instanceof Failed) || error.failure.kind !== 'conflict' || defaults.ct.range) throw error;
   }
-  const reserved = reservedNumbers(context);
+  const reserved = reservedVmids(context);
   const planned = previous?.intent.vmid;
   if (planned !== undefined && !reserved.has(planned) && (await everything.vmidFree(planned))) return { vmid: planned };
   return { vmid: await everything.nextVmid(reserved.union(avoid)) };

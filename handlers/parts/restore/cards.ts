@@ -3,34 +3,35 @@ import type { GuestType, Plan } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { previewCard, resultCard } from '../cards.ts';
 import { GUEST_TOOL, GUEST_WORD } from '../guest-words.ts';
-import { putBackLine } from './as-root.ts';
+import { putBackRawLinesCommand } from './as-root.ts';
 import type { CopyIntent } from './intent.ts';
-import { emptyDisksLines, ID_MAP, keysOf, lackingPathsLines } from './left-out.ts';
+import { emptyDisksLines, ID_MAP_LINE, nodePathsNotRestoredLines, summarizeRawLineKeys } from './left-out.ts';
 
 /** These are the cards of a restore as a copy, before and after the run. */
 
 type CopyPlan = Plan<CopyIntent>;
 
-export function restoredType({ steps }: Pick<Plan, 'steps'>): GuestType {
+export function restoredGuestType({ steps }: Pick<Plan, 'steps'>): GuestType {
   const probes = steps.map(({ probe }) => probe);
   return probes.find((probe) => probe.kind === 'guest-restored' || probe.kind === 'guest-replaced')?.type ?? 'lxc';
 }
 
-const isVm = (plan: CopyPlan): boolean => restoredType(plan) === 'qemu';
+const isVm = (plan: CopyPlan): boolean => restoredGuestType(plan) === 'qemu';
 
 /** Shows the raw lines themselves, below the risk that names their keys. */
-export function linesBlock(lines: readonly string[] = []): Pick<Card, 'code'> {
+export function rawLinesBlock(lines: readonly string[] = []): Pick<Card, 'code'> {
   if (lines.length === 0) return {};
   return { code: [lines.join('\n')] };
 }
 
-export function besidePreview(plan: CopyPlan): Card {
+export function restoredCopyPreview(plan: CopyPlan): Card {
   const { backup, gone, guest, network, rawLines, start, storage } = plan.intent;
   let origin = `The copy is made from its backup. ${guest} itself is not touched.`;
-  if (gone) origin = `This cluster has no ${guest} now. Its backup becomes a new ${GUEST_WORD[restoredType(plan)]}.`;
+  if (gone)
+    origin = `This cluster has no ${guest} now. Its backup becomes a new ${GUEST_WORD[restoredGuestType(plan)]}.`;
   return {
-    ...previewCard(plan, [origin, startLine(start, network), ...lacks(plan), ...tiedLines(plan)]),
-    ...linesBlock(rawLines),
+    ...previewCard(plan, [origin, startLine(start, network), ...missingFromCopyLines(plan), ...tiedLines(plan)]),
+    ...rawLinesBlock(rawLines),
     details: [
       `Backup ${backup}`,
       `Disks on ${storage}; it does not start with its node, and HA and replication leave it out`,
@@ -46,11 +47,11 @@ function startLine(start: boolean, network: boolean | undefined): string {
 }
 
 /** Names what the backup does not hold, and what the run takes away. */
-export function lacks(plan: CopyPlan): readonly string[] {
+export function missingFromCopyLines(plan: CopyPlan): readonly string[] {
   const { empty, folders, removed = [] } = plan.intent;
-  const type = restoredType(plan);
+  const type = restoredGuestType(plan);
   const names = removed.map((key) => (key === 'hookscript' ? 'its hook script' : key));
-  const lines = [...emptyDisksLines(type, empty), ...lackingPathsLines(type, folders)];
+  const lines = [...emptyDisksLines(type, empty), ...nodePathsNotRestoredLines(type, folders)];
   if (names.length > 0) lines.push(`Left out, since it belongs to the node: ${names.join(', ')}`);
   return lines;
 }
@@ -59,7 +60,7 @@ export function lacks(plan: CopyPlan): readonly string[] {
 function tiedLines(plan: CopyPlan): readonly string[] {
   const { gone, node, tied, vmid } = plan.intent;
   if (tied.length === 0) return [];
-  const line = `${GUEST_TOOL[restoredType(plan)]} set ${vmid} --delete ${tied.join(',')}`;
+  const line = `${GUEST_TOOL[restoredGuestType(plan)]} set ${vmid} --delete ${tied.join(',')}`;
   const otherwise = gone ? `uses them on ${node}` : 'shares them with the original';
   return [`Before you start it, on ${node}: ${line}. Else it ${otherwise}.`];
 }
@@ -73,19 +74,19 @@ function addressLine(plan: CopyPlan): string {
   return 'It has a new MAC and no fixed address from Proxmox. One that is set inside it is still the old one';
 }
 
-export function besideResult(plan: CopyPlan, run: RunRecord): Card {
+export function restoredCopyResult(plan: CopyPlan, run: RunRecord): Card {
   const { backup, gone, guest, jobs = [], name, network, node, rawLines = [], start, vmid } = plan.intent;
-  const toPutBack = rawLines.filter((line) => !ID_MAP.test(line));
+  const toPutBack = rawLines.filter((line) => !ID_MAP_LINE.test(line));
   const hasIdMap = toPutBack.length < rawLines.length;
 
   const lines: string[] = [];
   if (gone) lines.push(`It was made from a backup of ${guest}, which this cluster no longer has.`);
   else lines.push(`It is a copy of ${guest}, which was not touched.`);
-  lines.push(...lacks(plan));
+  lines.push(...missingFromCopyLines(plan));
   let next = nextStep(plan);
   if (toPutBack.length > 0) {
     const shared = gone ? '' : ' The copy then shares what they name with the original.';
-    lines.push(`NOT restored: ${keysOf(toPutBack)}. The line below puts them back.${shared}`);
+    lines.push(`NOT restored: ${summarizeRawLineKeys(toPutBack)}. The line below puts them back.${shared}`);
     next = `if it needs them, type that line as root on ${node}. Then: ${next}`;
   }
   if (hasIdMap) {
@@ -108,7 +109,7 @@ export function besideResult(plan: CopyPlan, run: RunRecord): Card {
   const state = start ? 'runs' : 'is stopped';
   const card = { ...resultCard(`Restored: ${vmid} ${name} ${state} on ${node}`, run, lines), details };
   if (toPutBack.length === 0) return card;
-  return { ...card, code: [putBackLine(vmid, backup, { butIdMap: hasIdMap })] };
+  return { ...card, code: [putBackRawLinesCommand(vmid, backup, { butIdMap: hasIdMap })] };
 }
 
 function nextStep(plan: CopyPlan): string {

@@ -2,33 +2,36 @@ import { type ChangeCommand, defineCommand, type PlanBody, type PlanContext } fr
 import { fail } from '../../../src/core/failure.ts';
 import type { GuestType } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { findOrGone } from '../guests.ts';
+import { findGuestOrDestroyed } from '../guests.ts';
 import * as options from '../options.ts';
-import { replicateIfReplicated, restoreCopy } from '../privileges.ts';
-import { planBeside } from './beside.ts';
-import { besidePreview, besideResult } from './cards.ts';
-import { isCopy, type RestoreIntent } from './intent.ts';
-import { planReplace } from './replace.ts';
-import { replacePreview, replaceResult } from './replace-cards.ts';
+import { PRIVILEGES_IF_REPLICATED, RESTORE_COPY_PRIVILEGES } from '../privileges.ts';
+import { planRestoreAsCopy } from './beside.ts';
+import { restoredCopyPreview, restoredCopyResult } from './cards.ts';
+import { type GuestRestoreIntent, isCopyIntent } from './intent.ts';
+import { planRestoreInPlace } from './replace.ts';
+import { restoreInPlacePreview, restoreInPlaceResult } from './replace-cards.ts';
 
 /** This file defines `ct restore` and `vm restore`, which differ in little. */
 
 const RESTORE_OPTIONS = {
-  from: options.optional(options.backup),
-  hostname: options.optional(options.hostname, 'Name of the copy; default: the old one and the day of the backup'),
-  node: options.optional(options.node, 'Node to restore it on; default: where the guest is'),
-  storage: options.optional(options.storage, 'Storage for its disks; default: that of the guest'),
-  start: options.optional(options.yesNo('start', 'Start the copy; default: no')),
-  network: options.optional(options.yesNo('network', 'Connect the copy to the network; default: no')),
-  replace: options.optional(
-    options.yesNo('replace', 'In place of the guest itself, which must be stopped; default: no'),
+  from: options.optional(options.backupOption),
+  hostname: options.optional(
+    options.hostnameOption,
+    'Name of the copy; default: the old one and the day of the backup',
   ),
-  confirm: options.optional(options.confirm),
+  node: options.optional(options.nodeOption, 'Node to restore it on; default: where the guest is'),
+  storage: options.optional(options.storageOption, 'Storage for its disks; default: that of the guest'),
+  start: options.optional(options.yesNoOption('start', 'Start the copy; default: no')),
+  network: options.optional(options.yesNoOption('network', 'Connect the copy to the network; default: no')),
+  replace: options.optional(
+    options.yesNoOption('replace', 'In place of the guest itself, which must be stopped; default: no'),
+  ),
+  confirm: options.optional(options.confirmOption),
 };
 
 const BY_TYPE = {
-  lxc: { noun: 'ct', label: 'container', vmid: options.ct, example: '103' },
-  qemu: { noun: 'vm', label: 'VM', vmid: options.vm, example: '200' },
+  lxc: { noun: 'ct', label: 'container', vmid: options.ctOption, example: '103' },
+  qemu: { noun: 'vm', label: 'VM', vmid: options.vmOption, example: '200' },
 } as const;
 
 /** Proxmox warns of the raw lines that it leaves out, and lists them. */
@@ -49,11 +52,11 @@ export function restoreCommand(type: GuestType, aliases: NonNullable<ChangeComma
     positional: ['vmid', 'from'],
     aliases,
     action: `${noun}.restore`,
-    privileges: [...restoreCopy, ...replicateIfReplicated],
+    privileges: [...RESTORE_COPY_PRIVILEGES, ...PRIVILEGES_IF_REPLICATED],
     risk: 'disruptive',
     version: 1,
-    plan: async (wanted, context: PlanContext<RestoreIntent>): Promise<PlanBody<RestoreIntent>> => {
-      const { guest, gone } = await findOrGone(context, wanted.vmid, type, wanted.node);
+    plan: async (wanted, context: PlanContext<GuestRestoreIntent>): Promise<PlanBody<GuestRestoreIntent>> => {
+      const { guest, gone } = await findGuestOrDestroyed(context, wanted.vmid, type, wanted.node);
       const { confirm, replace } = wanted;
       if (confirm !== undefined && confirm !== guest.vmid)
         fail('bad-input', {
@@ -61,17 +64,17 @@ export function restoreCommand(type: GuestType, aliases: NonNullable<ChangeComma
           why: `confirm:${confirm} is not its number`,
           next: `type its number again: confirm:${guest.vmid}`,
         });
-      if (replace) return planReplace(guest, { ...wanted, gone }, context);
-      return planBeside(guest, { ...wanted, gone }, context);
+      if (replace) return planRestoreInPlace(guest, { ...wanted, gone }, context);
+      return planRestoreAsCopy(guest, { ...wanted, gone }, context);
     },
     preview: ({ intent, ...plan }) => {
-      if (isCopy(intent)) return besidePreview({ ...plan, intent });
-      return replacePreview({ ...plan, intent });
+      if (isCopyIntent(intent)) return restoredCopyPreview({ ...plan, intent });
+      return restoreInPlacePreview({ ...plan, intent });
     },
     result: ({ intent, ...plan }, run) => {
-      if (isCopy(intent)) return besideResult({ ...plan, intent }, run);
-      return replaceResult({ ...plan, intent }, run);
+      if (isCopyIntent(intent)) return restoredCopyResult({ ...plan, intent }, run);
+      return restoreInPlaceResult({ ...plan, intent }, run);
     },
-    tellsItself: ({ intent }, warning) => intent.rawLines !== undefined && SKIPPED_LINES.test(warning),
+    explainsWarning: ({ intent }, warning) => intent.rawLines !== undefined && SKIPPED_LINES.test(warning),
   });
 }

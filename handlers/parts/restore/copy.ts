@@ -1,6 +1,6 @@
 import type { ArchivedCard, ArchivedDisk, ArchivedGuest } from '../../../src/core/backups.ts';
-import type { Call, GuestType } from '../../../src/core/plan.ts';
-import { type Address, inside } from '../address.ts';
+import type { ApiCall, GuestType } from '../../../src/core/plan.ts';
+import { type GuestAddress, isInSameNetwork } from '../address.ts';
 
 /**
  * A copy must do no harm beside its original. It gets other addresses, no network, no start with its node, and none of
@@ -8,14 +8,14 @@ import { type Address, inside } from '../address.ts';
  * qemu-server 9.1.
  */
 
-export interface Copy {
+export interface CopySettings {
   readonly type: GuestType;
   readonly name: string;
   readonly storage: string;
   /** Whether its network cards are connected. */
   readonly network: boolean;
   /** The address that the config's pattern gives its vmid, if it gives one. */
-  readonly address: Address | undefined;
+  readonly address: GuestAddress | undefined;
   readonly pool: string | undefined;
   readonly description: string;
 }
@@ -23,7 +23,7 @@ export interface Copy {
 const GIB = 1024 ** 3;
 
 /** `unique=1` would give a container the old addresses back, so each network card is sent. */
-export function copyParameters(archived: ArchivedGuest, copy: Copy): Call['params'] {
+export function copyParameters(archived: ArchivedGuest, copy: CopySettings): ApiCall['params'] {
   const { type, name, storage, pool, description } = copy;
   const params: Record<string, string | number> = { storage };
   if (type === 'lxc') {
@@ -36,7 +36,7 @@ export function copyParameters(archived: ArchivedGuest, copy: Copy): Call['param
     params[card.key] = networkCardSetting(card, index, archived, copy);
   if (type === 'lxc') {
     // With disks of our own choice Proxmox leaves out folders of the node, which only root may restore.
-    for (const disk of ownDisks(archived)) params[disk.key] = diskText(disk, storage);
+    for (const disk of disksOnStorages(archived)) params[disk.key] = restoredDiskSetting(disk, storage);
   }
   params['onboot'] = 0;
   params['protection'] = 0;
@@ -45,14 +45,14 @@ export function copyParameters(archived: ArchivedGuest, copy: Copy): Call['param
 }
 
 /** The first card gets the copy's address if its old one was of that network. DHCP stays, and other cards get none. */
-export function newAddress(
+export function copyAddressSetting(
   { ip, gateway }: ArchivedCard,
-  { address }: Pick<Copy, 'address'>,
+  { address }: Pick<CopySettings, 'address'>,
   isFirst: boolean,
 ): string {
   if (ip === 'dhcp') return 'ip=dhcp';
   const old = ip?.split('/')[0];
-  if (!address || !isFirst || old === undefined || !inside(address, old)) return '';
+  if (!address || !isFirst || old === undefined || !isInSameNetwork(address, old)) return '';
   if (gateway) return `ip=${address.cidr},gw=${gateway}`;
   return `ip=${address.cidr}`;
 }
@@ -61,9 +61,9 @@ function networkCardSetting(
   card: ArchivedCard,
   index: number,
   { setup: { networks } }: ArchivedGuest,
-  copy: Copy,
+  copy: CopySettings,
 ): string {
-  const address = copy.type === 'lxc' ? newAddress(card, copy, index === 0) : '';
+  const address = copy.type === 'lxc' ? copyAddressSetting(card, copy, index === 0) : '';
   // A card that was disconnected beside others that were not is so on purpose.
   const staysDown = networks[index]?.linkDown && networks.some(({ linkDown }) => !linkDown);
   const settings = [card.rest, address].filter((setting) => setting !== '');
@@ -71,16 +71,16 @@ function networkCardSetting(
   return settings.join(',');
 }
 
-export const ownDisks = ({ disks }: ArchivedGuest): readonly ArchivedDisk[] =>
+export const disksOnStorages = ({ disks }: ArchivedGuest): readonly ArchivedDisk[] =>
   disks.filter(({ storage }) => storage !== undefined);
 
-export function diskText({ size, rest }: ArchivedDisk, storage: string): string {
+export function restoredDiskSetting({ size, rest }: ArchivedDisk, storage: string): string {
   const newDisk = `${storage}:${size / GIB}`;
   return rest === '' ? newDisk : `${newDisk},${rest}`;
 }
 
 /** Proxmox restores these settings too, and lets only root remove them. Two running guests must not share them. */
-export function tiedToNode({ argsUseNode, setup }: ArchivedGuest): readonly string[] {
+export function settingsTiedToNode({ argsUseNode, setup }: ArchivedGuest): readonly string[] {
   const keys: string[] = [];
   if (setup.snippets?.some(({ key }) => key === 'hookscript')) keys.push('hookscript');
   if (argsUseNode) keys.push('args');

@@ -1,6 +1,6 @@
 /** People rely on these values when they approve a restore. Keys that plans of earlier versions lack are optional. */
 
-export type Restored = {
+export type BaseRestoreIntent = {
   /** The guest in the backup: `CT 103 robotoff`. */
   readonly guest: string;
   /** The node, vmid and name of the guest that the run makes of it. */
@@ -17,7 +17,7 @@ export type Restored = {
   readonly empty?: readonly string[];
 };
 
-export type CopyIntent = Restored & {
+export type CopyIntent = BaseRestoreIntent & {
   readonly storage: string;
   /** Whether it is connected. */
   readonly network: boolean;
@@ -33,7 +33,7 @@ export type CopyIntent = Restored & {
   readonly gone?: boolean;
 };
 
-export type InPlaceIntent = Restored &
+export type InPlaceIntent = BaseRestoreIntent &
   OldCopiesIntent & {
     /** With `replaces` it is restored over the guest, and with `back` under the vmid of one that was destroyed. */
     readonly replaces?: boolean;
@@ -53,6 +53,6 @@ export type OldCopiesIntent = {
   readonly alone?: boolean;
 };
 
-export type RestoreIntent = CopyIntent | InPlaceIntent;
+export type GuestRestoreIntent = CopyIntent | InPlaceIntent;
 
-export const isCopy = (intent: RestoreIntent): intent is CopyIntent => 'network' in intent;
+export const isCopyIntent = (intent: GuestRestoreIntent): intent is CopyIntent => 'network' in intent;

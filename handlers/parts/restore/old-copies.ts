@@ -1,5 +1,5 @@
-import type { Offer } from '../../../src/core/card.ts';
-import { changesOf } from '../../../src/core/changes/of-step.ts';
+import type { CommandOffer } from '../../../src/core/card.ts';
+import { changesOfPlan } from '../../../src/core/changes/of-step.ts';
 import type { Guest, ReplicationJob, Storage } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import type { Plan, PlannedStep } from '../../../src/core/plan.ts';
@@ -28,7 +28,7 @@ const readReplicationJobs = async ({ vmid }: Guest, { everything }: PlanContext)
 const idAndTarget = ({ id, target }: ReplicationJob) => ({ id, target });
 
 /** Nothing else has what the guest wrote last, so its jobs wait until somebody has checked. */
-export async function keepOldCopies(
+export async function planKeepingOldCopies(
   guest: Guest,
   { node, storage }: { readonly node: string; readonly storage: Pick<Storage, 'type'> },
   context: PlanContext,
@@ -63,7 +63,7 @@ export async function keepOldCopies(
 }
 
 /** The new disks of a VM have the names of the old ones, which a container’s have not (PVE 9.2, source). */
-export async function stoppedJobs(guest: Guest, context: PlanContext): Promise<OldCopies> {
+export async function jobsBrokenByRestore(guest: Guest, context: PlanContext): Promise<OldCopies> {
   return {
     jobs: guest.type === 'qemu' ? (await readReplicationJobs(guest, context)).map(idAndTarget) : [],
     left: [],
@@ -72,7 +72,7 @@ export async function stoppedJobs(guest: Guest, context: PlanContext): Promise<O
 }
 
 /** The intent keeps this, since the result card is made from it. */
-export function copiesIntent({ jobs, left, isAlone }: OldCopies): OldCopiesIntent {
+export function oldCopiesIntent({ jobs, left, isAlone }: OldCopies): OldCopiesIntent {
   let intent: OldCopiesIntent = {};
   if (jobs.length > 0) intent = { ...intent, renew: jobs.map(({ id, target }) => ({ id, target })) };
   if (left.length > 0) intent = { ...intent, copies: left.map(({ node, storage }) => ({ node, storage })) };
@@ -81,7 +81,7 @@ export function copiesIntent({ jobs, left, isAlone }: OldCopies): OldCopiesInten
 }
 
 /** The preview and the result both show these lines. */
-export function copyLines(plan: Plan<InPlaceIntent>): readonly string[] {
+export function oldCopiesLines(plan: Plan<InPlaceIntent>): readonly string[] {
   const { alone, copies = [] } = plan.intent;
   const lines = [...jobLines(plan)];
   const [first] = copies;
@@ -101,7 +101,8 @@ function jobLines(plan: Plan<InPlaceIntent>): readonly string[] {
   if (renew.length === 0) return [];
   const nodes = renew.map(({ target }) => target).join(' and ');
   const ids = renew.map(({ id }) => id).join(', ');
-  const isKept = back || changesOf(plan).some((change) => change.kind === 'replication' && change.how === 'disable');
+  const isKept =
+    back || changesOfPlan(plan).some((change) => change.kind === 'replication' && change.how === 'disable');
   if (!isKept) return [`Replication ${ids} STOPS until it is renewed: the copy on ${nodes} is of the old disks.`];
   return [
     `Replication ${ids} stays DISABLED: ${nodes} has a copy of the old guest, perhaps with newer data than the backup.`,
@@ -109,10 +110,10 @@ function jobLines(plan: Plan<InPlaceIntent>): readonly string[] {
   ];
 }
 
-export function copyOffers({ intent, target }: Plan<InPlaceIntent>): readonly Offer[] {
+export function oldCopiesOffers({ intent, target }: Plan<InPlaceIntent>): readonly CommandOffer[] {
   const { alone, copies = [], renew = [] } = intent;
   const vmid = target.id;
-  const offers: Offer[] = [];
+  const offers: CommandOffer[] = [];
   if (alone) offers.push({ label: `Replicate ${vmid}…`, command: 'replication add', options: { vmid, target: '' } });
   for (const { id } of renew) {
     offers.push({ label: `Renew replication ${id}`, command: 'replication renew', options: { job: id } });

@@ -3,39 +3,41 @@ import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { GuestType } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { fewAtOnce } from '../../../src/core/slices.ts';
-import { dateTime } from '../../../src/core/text/format.ts';
+import { mapWithLimit } from '../../../src/core/slices.ts';
+import { formatIsoDateTime } from '../../../src/core/text/format.ts';
 import { DAY, MINUTE, toMs, toSeconds } from '../../../src/core/time-units.ts';
 import { attempt } from '../attempt.ts';
-import { isGood, newestGood, takesBackups } from '../backups.ts';
-import { emptiedNodes } from '../emptied-nodes.ts';
-import { askedMoment } from '../moment.ts';
-import { perNode } from '../per-node.ts';
-import type { Restored } from './intent.ts';
+import { isUsableBackup, newestUsableBackup, takesBackups } from '../backups.ts';
+import { readEmptiedNodes } from '../emptied-nodes.ts';
+import { requirePastTime } from '../moment.ts';
+import { askEachNode } from '../per-node.ts';
+import type { BaseRestoreIntent } from './intent.ts';
 
 /** This file finds the backup that somebody means with `from:`, among those that a node can read. */
 
 const VOLID_PATTERNS = { lxc: /vzdump-lxc-|:backup\/ct\//, qemu: /vzdump-qemu-|:backup\/vm\// } as const;
 
 /** The same number may have been a VM's before it was a container's. */
-export const isOf = (type: GuestType, { volid }: Backup): boolean => VOLID_PATTERNS[type].test(volid);
+export const isBackupOfType = (type: GuestType, { volid }: Backup): boolean => VOLID_PATTERNS[type].test(volid);
 
 /**
  * By default a copy is made on the guest's node. Where that is emptied or has no backup of it, it is made on a node
  * that has one: backups on a local storage stay behind when a guest moves.
  */
-export async function nodeWithBackup(guest: Guest, nodes: readonly Node[], context: PlanContext): Promise<string> {
+export async function findNodeWithBackup(guest: Guest, nodes: readonly Node[], context: PlanContext): Promise<string> {
   const { reader } = context;
-  const emptied = await emptiedNodes(context);
+  const emptied = await readEmptiedNodes(context);
   const up = nodes.filter(({ online }) => online).map(({ name }) => name);
   if (!up.includes(guest.node)) return guest.node;
   const hasBackupIn = async (list: () => Promise<readonly Backup[]>) => {
     const found = await attempt(list);
-    return 'value' in found && found.value.some((backup) => backup.vmid === guest.vmid && isOf(guest.type, backup));
+    return (
+      'value' in found && found.value.some((backup) => backup.vmid === guest.vmid && isBackupOfType(guest.type, backup))
+    );
   };
   if (!emptied.has(guest.node) && (await hasBackupIn(() => reader.backups(guest)))) return guest.node;
   const others = up.filter((name) => name !== guest.node && !emptied.has(name));
-  const places = [...(await perNode(others, (node) => reader.storages(node)))].flatMap(([node, storages]) =>
+  const places = [...(await askEachNode(others, (node) => reader.storages(node)))].flatMap(([node, storages]) =>
     storages
       .filter((storage) => storage.active && takesBackups(storage))
       .map(({ id, shared }) => ({ node, id, shared })),
@@ -43,7 +45,7 @@ export async function nodeWithBackup(guest: Guest, nodes: readonly Node[], conte
   // A shared storage shows the same to every node.
   const groups = Map.groupBy(places, ({ node, id, shared }) => (shared ? id : `${node}/${id}`));
   const asked = [...groups.values()].map(([first]) => first!);
-  const found = await fewAtOnce(asked, ({ node, id }) => hasBackupIn(() => reader.storedBackups(node, id)));
+  const found = await mapWithLimit(asked, ({ node, id }) => hasBackupIn(() => reader.storedBackups(node, id)));
   return asked[found.indexOf(true)]?.node ?? guest.node;
 }
 
@@ -52,10 +54,10 @@ export async function pickBackup(
   node: string,
   wanted: string | undefined,
   what: string,
-  context: PlanContext<Restored>,
+  context: PlanContext<BaseRestoreIntent>,
 ): Promise<Backup> {
   const all = await context.reader.backups({ vmid: guest.vmid, node });
-  const ofType = all.filter((backup) => isOf(guest.type, backup));
+  const ofType = all.filter((backup) => isBackupOfType(guest.type, backup));
   if (wanted?.includes(':backup/')) return requireBackupByVolid(wanted, guest, node, all, what, context);
   const [first] = ofType;
   if (!first) return refuseWithoutBackup(guest, node, what);
@@ -64,7 +66,7 @@ export async function pickBackup(
   if (approved) return approved;
   if (wanted === undefined || wanted === 'latest') {
     return (
-      newestGood(ofType) ??
+      newestUsableBackup(ofType) ??
       fail('conflict', {
         what,
         why: 'All its backups are damaged: their verification failed',
@@ -73,13 +75,17 @@ export async function pickBackup(
     );
   }
   const range = timeRangeOf(wanted, what, context);
-  return newestGood(ofType.filter(({ at }) => at >= range.from && at <= range.to)) ?? refuseTime(ofType, what, context);
+  return (
+    newestUsableBackup(ofType.filter(({ at }) => at >= range.from && at <= range.to)) ??
+    refuseTime(ofType, what, context)
+  );
 }
 
 /** A day means its last backup; a time means the guest as it was then, so the last backup begun by that minute. */
 function timeRangeOf(wanted: string, what: string, context: PlanContext) {
-  const at = toSeconds(askedMoment('from', wanted, what, context));
-  const isDay = dateTime(toMs(at), context.zone).endsWith(' 00:00:00') && !/\d:\d\d|midnight|[ap]\.?m\b/i.test(wanted);
+  const at = toSeconds(requirePastTime('from', wanted, what, context));
+  const isDay =
+    formatIsoDateTime(toMs(at), context.zone).endsWith(' 00:00:00') && !/\d:\d\d|midnight|[ap]\.?m\b/i.test(wanted);
   if (isDay) return { from: at, to: at + DAY - 1 };
   return { from: 0, to: at + MINUTE - 1 };
 }
@@ -100,7 +106,7 @@ function requireBackupByVolid(
       next: `see which there are: ${context.root}backup list vmid:${guest.vmid}`,
     });
   }
-  if (isOf(guest.type, found)) return found;
+  if (isBackupOfType(guest.type, found)) return found;
   const [foundType, guestType] = guest.type === 'lxc' ? ['VM', 'container'] : ['container', 'VM'];
   return fail('bad-input', {
     what,
@@ -121,9 +127,9 @@ const MAX_SUGGESTIONS = 3;
 
 function refuseTime(all: readonly Backup[], what: string, { zone }: PlanContext): never {
   const times = all
-    .filter(isGood)
+    .filter(isUsableBackup)
     .slice(0, MAX_SUGGESTIONS)
-    .map(({ at }) => `"${dateTime(toMs(at), zone).slice(0, 16)}"`);
+    .map(({ at }) => `"${formatIsoDateTime(toMs(at), zone).slice(0, 16)}"`);
   return fail('not-found', {
     what,
     why: 'There is no backup of that time',

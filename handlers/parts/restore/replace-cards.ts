@@ -1,24 +1,24 @@
 import type { Card } from '../../../src/core/card.ts';
-import type { Answered } from '../../../src/core/command.ts';
+import type { CardWithOffers } from '../../../src/core/command.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import type { RunRecord } from '../../../src/core/request.ts';
 import { previewCard, resultCard } from '../cards.ts';
 import { GUEST_NOUN } from '../guest-words.ts';
-import { putBackLine } from './as-root.ts';
-import { linesBlock, restoredType } from './cards.ts';
+import { putBackRawLinesCommand } from './as-root.ts';
+import { rawLinesBlock, restoredGuestType } from './cards.ts';
 import type { InPlaceIntent } from './intent.ts';
-import { emptyDisksLines, keysOf } from './left-out.ts';
-import { copyLines, copyOffers } from './old-copies.ts';
+import { emptyDisksLines, summarizeRawLineKeys } from './left-out.ts';
+import { oldCopiesLines, oldCopiesOffers } from './old-copies.ts';
 
 /** These are the cards of a restore under the old vmid, before and after the run. */
 
-export function replacePreview(plan: Plan<InPlaceIntent>): Card {
+export function restoreInPlacePreview(plan: Plan<InPlaceIntent>): Card {
   const { backup, newerLines = [], rawLines = [] } = plan.intent;
   const settings =
     rawLines.length > 0 ? 'Its other settings and its firewall rules are' : 'Settings and firewall rules are also';
   return {
-    ...previewCard(plan, [...procedureLines(plan.intent), ...copyLines(plan)]),
-    ...linesBlock([...rawLines, ...newerLines]),
+    ...previewCard(plan, [...procedureLines(plan.intent), ...oldCopiesLines(plan)]),
+    ...rawLinesBlock([...rawLines, ...newerLines]),
     details: [`Backup ${backup}`, `${settings} those of the backup; HA and pool stay`],
   };
 }
@@ -34,16 +34,16 @@ function procedureLines({ back, guest, safety, start }: InPlaceIntent): readonly
   ];
 }
 
-export function replaceResult(plan: Plan<InPlaceIntent>, run: RunRecord): Answered {
+export function restoreInPlaceResult(plan: Plan<InPlaceIntent>, run: RunRecord): CardWithOffers {
   const { back, backup, empty, name, node, start, vmid } = plan.intent;
-  const type = restoredType(plan);
+  const type = restoredGuestType(plan);
   const safety = safetyBackupOf(plan, run);
   const { lines: rawLineWarnings, code } = howToPutBackRawLines(plan.intent, safety);
   const warnings = [...rawLineWarnings, ...emptyDisksLines(type, empty)];
 
   const lines = [back ? 'It has its old number, name and address.' : 'It has the data of that backup.', ...warnings];
   if (safety) lines.push(`Its state before is in ${safety}, which is kept until you remove its protection in Proxmox.`);
-  lines.push(...copyLines(plan));
+  lines.push(...oldCopiesLines(plan));
   if (code) {
     const verb = start ? 'reboot' : 'start';
     lines.push(`Next: type the line below as root on ${node}, then {root}ct ${verb} vmid:${vmid}`);
@@ -52,13 +52,13 @@ export function replaceResult(plan: Plan<InPlaceIntent>, run: RunRecord): Answer
   }
 
   const state = start ? 'runs' : 'is stopped';
-  let card: Answered = {
+  let card: CardWithOffers = {
     ...resultCard(`Restored: ${vmid} ${name} ${state} on ${node}`, run, lines),
     details: [`Backup ${backup}`],
   };
   if (warnings.length > 0) card = { ...card, tone: 'warning' };
   if (code) card = { ...card, code: [code] };
-  const offers = copyOffers(plan);
+  const offers = oldCopiesOffers(plan);
   if (offers.length > 0) card = { ...card, offers };
   return card;
 }
@@ -76,14 +76,14 @@ function howToPutBackRawLines(
 ) {
   const backupHasLines = rawLines.length > 0;
   const lines: string[] = [];
-  if (backupHasLines) lines.push(`NOT restored: ${keysOf(rawLines)}. The line below puts them back.`);
+  if (backupHasLines) lines.push(`NOT restored: ${summarizeRawLineKeys(rawLines)}. The line below puts them back.`);
   if (newerLines.length > 0) {
-    const lost = `LOST, since they were added after that backup: ${keysOf(newerLines)}.`;
+    const lost = `LOST, since they were added after that backup: ${summarizeRawLineKeys(newerLines)}.`;
     if (!safety) lines.push(lost);
     else if (backupHasLines) lines.push(`${lost} For them, name the new backup in that line.`);
     else lines.push(`${lost} The line below puts them back.`);
   }
   const source = backupHasLines ? backup : safety;
   if (lines.length === 0 || !source) return { lines, code: undefined };
-  return { lines, code: putBackLine(vmid, source) };
+  return { lines, code: putBackRawLinesCommand(vmid, source) };
 }

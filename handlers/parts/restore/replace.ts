@@ -2,46 +2,50 @@ import type { ArchivedGuest } from '../../../src/core/backups.ts';
 import type { Backup, Guest, GuestDetail, Storage } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { type Guard, MARKER, type PlannedStep, type Risk } from '../../../src/core/plan.ts';
+import { type PlanGuard, type PlannedStep, type PlanRisk, RUN_MARKER } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { startStep } from '../../../src/core/pve/guest-power-steps.ts';
 import { replaceStep, restoreStep } from '../../../src/core/pve/restore-operations.ts';
-import { diskContent } from '../../../src/core/pve/volumes.ts';
-import { begun } from '../../../src/core/slices.ts';
-import { count, dayNear } from '../../../src/core/text/format.ts';
+import { diskContentType } from '../../../src/core/pve/volumes.ts';
+import { awaitLater } from '../../../src/core/slices.ts';
+import { countOf, formatDayNear } from '../../../src/core/text/format.ts';
 import { toMs } from '../../../src/core/time-units.ts';
-import { freeHostname, type TakenAddresses, takenAddresses } from '../../ct/parts/create-names.ts';
+import { assertHostnameFree, readTakenAddresses, type TakenAddresses } from '../../ct/parts/create-names.ts';
 import { bareIp } from '../address.ts';
 import { guestTarget } from '../cards.ts';
-import { knownNode, notReserved, online, reachable } from '../checks.ts';
-import { lookAheadAt } from '../fit/made.ts';
+import { assertNotReserved, requireGuestReachable, requireNode, requireNodeOnline } from '../checks.ts';
+import { prefetchEquipment } from '../fit/made.ts';
 import { GUEST_NOUN, GUEST_TOOL } from '../guest-words.ts';
-import { haServiceOf, haSid } from '../risks.ts';
-import { mustBeIts, readArchive } from './archive.ts';
-import { damaged, type Wanted } from './beside.ts';
-import { diskText, ownDisks } from './copy.ts';
-import type { InPlaceIntent, Restored, RestoreIntent } from './intent.ts';
-import { droppedLines, emptyDisks, newerLines, shownLines } from './left-out.ts';
-import { copiesIntent, keepOldCopies, stoppedJobs } from './old-copies.ts';
-import { nodeWithBackup, pickBackup } from './pick-backup.ts';
-import { roomFor } from './room.ts';
-import { readAheadForSafety, safetyBackup } from './safety-backup.ts';
+import { haSid, readHaService } from '../risks.ts';
+import { assertBackupIsOfGuest, readArchivedGuest } from './archive.ts';
+import { damagedBackupRisks, type RestoreRequest } from './beside.ts';
+import { disksOnStorages, restoredDiskSetting } from './copy.ts';
+import type { BaseRestoreIntent, GuestRestoreIntent, InPlaceIntent } from './intent.ts';
+import { displayRawLines, emptyDisks, rawLinesAddedSince, rawLinesNotRestored } from './left-out.ts';
+import { jobsBrokenByRestore, oldCopiesIntent, planKeepingOldCopies } from './old-copies.ts';
+import { findNodeWithBackup, pickBackup } from './pick-backup.ts';
+import { chooseRestoreStorage } from './room.ts';
+import { planSafetyBackup, prefetchForSafetyBackup } from './safety-backup.ts';
 
 /** This file plans a restore under the old vmid: over the guest that has it, or anew where that was destroyed. */
 
-type Context = PlanContext<RestoreIntent>;
+type Context = PlanContext<GuestRestoreIntent>;
 
 interface Source {
   readonly node: string;
   readonly archived: ArchivedGuest;
   readonly backup: Backup;
   readonly storage: Storage;
-  readonly guards: readonly Guard[];
-  readonly risks: readonly Risk[];
+  readonly guards: readonly PlanGuard[];
+  readonly risks: readonly PlanRisk[];
   readonly params: Readonly<Record<string, string | number>>;
 }
 
-export function planReplace(guest: Guest, wanted: Wanted, context: Context): Promise<PlanBody<InPlaceIntent>> {
+export function planRestoreInPlace(
+  guest: Guest,
+  wanted: RestoreRequest,
+  context: Context,
+): Promise<PlanBody<InPlaceIntent>> {
   const copyOption = (['hostname', 'network'] as const).find((name) => wanted[name] !== undefined);
   const what = `${guestLabel(guest)} was not restored`;
   if (copyOption)
@@ -56,31 +60,31 @@ export function planReplace(guest: Guest, wanted: Wanted, context: Context): Pro
 
 async function planOverGuest(
   guest: Guest,
-  wanted: Wanted,
+  wanted: RestoreRequest,
   context: Context,
   what: string,
 ): Promise<PlanBody<InPlaceIntent>> {
   const { reader } = context;
   if (wanted.node !== undefined && wanted.node !== guest.node)
     fail('bad-input', { what, why: `It is on ${guest.node}`, next: 'leave node: out, and move it afterwards' });
-  await reachable(guest, context, what);
+  await requireGuestReachable(guest, context, what);
   const pendingDetail = reader.guestDetail(guest);
-  const pendingSource = begun(chooseSource(guest, guest.node, pendingDetail, wanted, context, what));
-  readAheadForSafety(guest, context);
+  const pendingSource = awaitLater(chooseSource(guest, guest.node, pendingDetail, wanted, context, what));
+  prefetchForSafetyBackup(guest, context);
   // The list of losses and the checks need these answers, so they are fetched while the backup is being found.
   void Promise.allSettled([reader.snapshots(guest), context.everything.disksOf(guest)]);
   const detail = await pendingDetail;
   const guards = await requireReplaceable(detail, context, what);
   const source = await pendingSource;
-  const safety = await safetyBackup(detail, source.backup.storage, context, what);
+  const safety = await planSafetyBackup(detail, source.backup.storage, context, what);
   const identity = detail.mac ?? '';
   const { archived, backup } = source;
-  const newer = shownLines(newerLines(detail, archived.setup));
+  const newer = displayRawLines(rawLinesAddedSince(detail, archived.setup));
   // Without disks here nothing is backed up first, and the copies may be all there is.
   const copies = safety.storage
-    ? { ...(await stoppedJobs(guest, context)), steps: [] }
-    : await keepOldCopies(guest, { node: guest.node, storage: source.storage }, context);
-  const backupTime = dayNear(toMs(backup.at), context.clock.now(), context.zone);
+    ? { ...(await jobsBrokenByRestore(guest, context)), steps: [] }
+    : await planKeepingOldCopies(guest, { node: guest.node, storage: source.storage }, context);
+  const backupTime = formatDayNear(toMs(backup.at), context.clock.now(), context.zone);
   let intent: InPlaceIntent = { ...intentOf(guest, source, wanted), replaces: true, safety: safety.storage ?? null };
   if (newer.length > 0) intent = { ...intent, newerLines: newer };
   const losses = await lossRisks(detail, backupTime, copies.jobs.length > 0, context);
@@ -94,7 +98,7 @@ async function planOverGuest(
     refusal: what,
     target: guestTarget(guest, { identity, protected: detail.protection }),
     title: `Replace ${guestLabel(guest)} on ${guest.node} with its backup of ${backupTime}`,
-    intent: { ...intent, ...copiesIntent(copies) },
+    intent: { ...intent, ...oldCopiesIntent(copies) },
     guards: [...source.guards, ...guards, ...safety.guards],
     observations: [{ label: 'Backup', value: `${backupTime}, on ${backup.storage}` }],
     risks: [...losses, ...source.risks],
@@ -107,25 +111,25 @@ async function planOverGuest(
 /** No guest has the vmid now, as after a replacement that failed, so nothing is destroyed. */
 async function planForDestroyedGuest(
   guest: Guest,
-  wanted: Wanted,
+  wanted: RestoreRequest,
   context: Context,
   what: string,
 ): Promise<PlanBody<InPlaceIntent>> {
   const { asker, clock, everything, reader, zone } = context;
   const { vmid, type } = guest;
-  const isFree = begun(everything.vmidFree(vmid));
-  const node = wanted.node ?? (await nodeWithBackup(guest, await reader.nodes(), context));
+  const isFree = awaitLater(everything.vmidFree(vmid));
+  const node = wanted.node ?? (await findNodeWithBackup(guest, await reader.nodes(), context));
   const source = await chooseSource(guest, node, undefined, wanted, context, what);
   const { archived, backup } = source;
   const name = archived.name ?? guest.name;
   if (!(await isFree))
     fail('conflict', { what, why: `The number ${vmid} is taken`, next: 'leave replace: out to restore it as a copy' });
-  notReserved(context, `vmid/${reader.name}/${vmid}`, `the number ${vmid}`, what, 'leave replace: out');
-  await freeHostname(name.toLowerCase(), context, what);
+  assertNotReserved(context, `vmid/${reader.name}/${vmid}`, `the number ${vmid}`, what, 'leave replace: out');
+  await assertHostnameFree(name.toLowerCase(), context, what);
   const copy = { node: source.node, type, vmid, name };
-  const copies = await keepOldCopies(guest, { node: copy.node, storage: source.storage }, context);
-  const backupTime = dayNear(toMs(backup.at), clock.now(), zone);
-  const description = `Restored from its backup of ${backupTime} for ${asker.id} by Bascule\n${MARKER}`;
+  const copies = await planKeepingOldCopies(guest, { node: copy.node, storage: source.storage }, context);
+  const backupTime = formatDayNear(toMs(backup.at), clock.now(), zone);
+  const description = `Restored from its backup of ${backupTime} for ${asker.id} by Bascule\n${RUN_MARKER}`;
   const service = (await everything.haServices()).find(({ sid }) => sid === haSid(guest));
   const risks = [...source.risks];
   if (service && service.requested !== 'stopped') {
@@ -137,7 +141,7 @@ async function planForDestroyedGuest(
     refusal: what,
     target: guestTarget(guest, { identity: archived.mac ?? '' }),
     title: `Restore ${guestLabel(guest)} on ${copy.node}, with its old number`,
-    intent: { ...intentOf({ ...guest, node: copy.node }, source, wanted), back: true, ...copiesIntent(copies) },
+    intent: { ...intentOf({ ...guest, node: copy.node }, source, wanted), back: true, ...oldCopiesIntent(copies) },
     guards: [...source.guards, { code: `vmid-free:${vmid}`, says: `the number ${vmid} is free` }],
     observations: [{ label: 'Backup', value: `${backupTime}, on ${backup.storage}` }],
     risks,
@@ -147,10 +151,18 @@ async function planForDestroyedGuest(
   };
 }
 
-function intentOf(guest: Guest, { archived, backup }: Source, { start = false }: Wanted): Restored {
+function intentOf(guest: Guest, { archived, backup }: Source, { start = false }: RestoreRequest): BaseRestoreIntent {
   const { node, vmid, name } = guest;
-  let intent: Restored = { guest: guestLabel(guest), node, vmid, name, backup: backup.volid, at: backup.at, start };
-  const rawLines = shownLines(droppedLines(archived.setup));
+  let intent: BaseRestoreIntent = {
+    guest: guestLabel(guest),
+    node,
+    vmid,
+    name,
+    backup: backup.volid,
+    at: backup.at,
+    start,
+  };
+  const rawLines = displayRawLines(rawLinesNotRestored(archived.setup));
   if (rawLines.length > 0) intent = { ...intent, rawLines };
   const empty = emptyDisks(archived);
   if (empty.length > 0) intent = { ...intent, empty };
@@ -162,26 +174,26 @@ async function chooseSource(
   guest: Guest,
   nodeName: string,
   pendingDetail: Promise<GuestDetail> | undefined,
-  wanted: Wanted,
+  wanted: RestoreRequest,
   context: Context,
   what: string,
 ): Promise<Source> {
   const { everything, reader } = context;
   const nodes = await reader.nodes();
-  const node = knownNode(nodes, nodeName, what);
-  const onlineGuard = online(node, nodes, what);
+  const node = requireNode(nodes, nodeName, what);
+  const onlineGuard = requireNodeOnline(node, nodes, what);
   // Only the backup of a container names addresses.
-  const taken = guest.type === 'lxc' ? begun(takenAddresses(context)) : undefined;
-  lookAheadAt(node.name, everything);
+  const taken = guest.type === 'lxc' ? awaitLater(readTakenAddresses(context)) : undefined;
+  prefetchEquipment(node.name, everything);
   const backup = await pickBackup(guest, node.name, wanted.from, what, context);
-  const archived = await readArchive(guest, backup, node.name, what, context);
+  const archived = await readArchivedGuest(guest, backup, node.name, what, context);
   const detail = await pendingDetail;
   const hasNoDisks = detail !== undefined && detail.volumes.length === 0;
-  if (!hasNoDisks) mustBeIts(guest, detail, archived, backup, what);
+  if (!hasNoDisks) assertBackupIsOfGuest(guest, detail, archived, backup, what);
   if (taken) assertAddressesFree(guest, archived, await taken, what);
   const storages = await everything.storages(node.name);
   const usual = [...archived.disks, ...(detail?.volumes ?? [])].map(({ storage }) => storage);
-  const room = roomFor(
+  const room = chooseRestoreStorage(
     { type: guest.type, node: node.name, storage: wanted.storage, usual: usual.concat(context.defaults.ct.storage) },
     storages,
     backup,
@@ -195,7 +207,7 @@ async function chooseSource(
     backup,
     storage: room.storage,
     guards: [onlineGuard, ...room.guards],
-    risks: [...room.risks, ...damaged(backup)],
+    risks: [...room.risks, ...damagedBackupRisks(backup)],
     params: paramsOf(guest, archived, room.storage.id, wanted.storage === undefined ? storages : []),
   };
 }
@@ -212,14 +224,14 @@ function paramsOf(
 ): Source['params'] {
   const isUsable = (id: string | undefined) =>
     storages.some(
-      (candidate) => candidate.id === id && candidate.active && candidate.content.includes(diskContent(type)),
+      (candidate) => candidate.id === id && candidate.active && candidate.content.includes(diskContentType(type)),
     );
-  const disks = ownDisks(archived);
+  const disks = disksOnStorages(archived);
   if (type === 'qemu') return disks.every((disk) => isUsable(disk.storage)) ? {} : { storage };
   const params: Record<string, string> = { storage };
   for (const disk of disks) {
     const own = disk.storage;
-    params[disk.key] = diskText(disk, own !== undefined && isUsable(own) ? own : storage);
+    params[disk.key] = restoredDiskSetting(disk, own !== undefined && isUsable(own) ? own : storage);
   }
   return params;
 }
@@ -240,7 +252,11 @@ function assertAddressesFree(guest: Guest, { cards }: ArchivedGuest, { byIp }: T
 }
 
 /** The guest must be stopped and unprotected, and HA must not start it meanwhile. */
-async function requireReplaceable(detail: GuestDetail, context: PlanContext, what: string): Promise<readonly Guard[]> {
+async function requireReplaceable(
+  detail: GuestDetail,
+  context: PlanContext,
+  what: string,
+): Promise<readonly PlanGuard[]> {
   const { node, type, vmid, status } = detail;
   const noun = GUEST_NOUN[type];
   const tool = GUEST_TOOL[type];
@@ -252,7 +268,7 @@ async function requireReplaceable(detail: GuestDetail, context: PlanContext, wha
       why: 'Its protection is on',
       next: `if you are sure, on ${node}: ${tool} set ${vmid} --protection 0`,
     });
-  const service = await haServiceOf(context, detail);
+  const service = await readHaService(context, detail);
   if (service && (service.requested ?? 'started') === 'started')
     fail('conflict', {
       what,
@@ -270,13 +286,13 @@ async function lossRisks(
   backupTime: string,
   replicationStops: boolean,
   { reader }: PlanContext,
-): Promise<readonly Risk[]> {
+): Promise<readonly PlanRisk[]> {
   const [snapshots, jobs] = await Promise.all([reader.snapshots(detail), reader.replicationJobs()]);
   const targets = jobs.filter((job) => job.guest === detail.vmid && !job.disabled).map(({ target }) => target);
   let deleted = 'its disks';
-  if (snapshots.all.length > 0) deleted += ` and ${count(snapshots.all.length, 'snapshot')}`;
+  if (snapshots.all.length > 0) deleted += ` and ${countOf(snapshots.all.length, 'snapshot')}`;
   const says = `Proxmox deletes ${deleted} first. What it wrote since ${backupTime} is then only in the new backup.`;
-  const risks: Risk[] = [{ code: 'replaces-guest', says }];
+  const risks: PlanRisk[] = [{ code: 'replaces-guest', says }];
   if (targets.length > 0 && !replicationStops) {
     risks.push({ code: 'replicated', says: `Its replica on ${targets.join(' and ')} is deleted and copied anew.` });
   }

@@ -1,16 +1,16 @@
 import type { ArchivedGuest } from '../../../src/core/backups.ts';
 import type { Backup, GuestDetail, Storage } from '../../../src/core/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { Guard, GuestType, Risk } from '../../../src/core/plan.ts';
-import { diskContent } from '../../../src/core/pve/volumes.ts';
-import { size } from '../../../src/core/text/format.ts';
+import type { GuestType, PlanGuard, PlanRisk } from '../../../src/core/plan.ts';
+import { diskContentType } from '../../../src/core/pve/volumes.ts';
+import { formatBytes } from '../../../src/core/text/format.ts';
 
 /** This file says where the disks of a restored guest go, and whether they fit. */
 
-export interface Room {
+export interface RestoreStorage {
   readonly storage: Storage;
-  readonly guards: readonly Guard[];
-  readonly risks: readonly Risk[];
+  readonly guards: readonly PlanGuard[];
+  readonly risks: readonly PlanRisk[];
 }
 
 interface StorageRequest {
@@ -24,14 +24,14 @@ interface StorageRequest {
 /** A storage fuller than this makes trouble for all other guests on it. */
 const MAX_FILL = 0.95;
 
-export function roomFor(
+export function chooseRestoreStorage(
   request: StorageRequest,
   storages: readonly Storage[],
   backup: Backup,
   archived: ArchivedGuest,
   original: GuestDetail | undefined,
   what: string,
-): Room {
+): RestoreStorage {
   const storage = chooseStorage(request, storages, what);
   const { free, total = 0, id } = storage;
   const { node } = request;
@@ -42,15 +42,15 @@ export function roomFor(
   if (free - needs < total * (1 - MAX_FILL)) {
     return fail('conflict', {
       what,
-      why: `It needs at least ${size(needs)}, and ${id} of ${node} has ${size(free)} free, which its other guests need too`,
+      why: `It needs at least ${formatBytes(needs)}, and ${id} of ${node} has ${formatBytes(free)} free, which its other guests need too`,
       next: 'free space there, or choose another storage: or node:',
     });
   }
   const onStorages = archived.disks.filter((disk) => disk.storage);
   const fullSize = onStorages.reduce((sum, disk) => sum + disk.size, 0);
-  const risks: Risk[] = [];
+  const risks: PlanRisk[] = [];
   if (fullSize > free) {
-    const says = `Its disks may grow to ${size(fullSize)}, and ${id} of ${node} has ${size(free)} free.`;
+    const says = `Its disks may grow to ${formatBytes(fullSize)}, and ${id} of ${node} has ${formatBytes(free)} free.`;
     risks.push({ code: 'may-not-fit', says });
   }
   return { storage, guards: [guard], risks };
@@ -61,7 +61,7 @@ function chooseStorage(
   storages: readonly Storage[],
   what: string,
 ) {
-  const kind = diskContent(type);
+  const kind = diskContentType(type);
   const fitting = storages.filter(({ active, content }) => active && content.includes(kind));
   const withId = (id: string | undefined) => fitting.find((storage) => storage.id === id);
   const byDefault = usual.map(withId).find((storage) => storage !== undefined) ?? fitting[0];

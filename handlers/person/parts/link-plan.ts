@@ -1,23 +1,23 @@
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { Risk } from '../../../src/core/plan.ts';
+import type { PlanRisk } from '../../../src/core/plan.ts';
 import { recordStep } from '../../../src/core/pve/node-operations.ts';
 import {
-  GRANTS,
+  GITHUB_LINK_RECORDS,
+  type GithubLink,
+  GRANT_RECORDS,
   type Grant,
+  githubLinkSchema,
   grantSchema,
-  LINKS,
-  type Link,
-  linkSchema,
   readRecords,
 } from '../../../src/core/records-kept.ts';
-import { option } from '../../parts/options.ts';
-import { keyRisks, keyText, somebody } from '../../ssh/parts/github-login.ts';
-import { linuxName } from '../../ssh/parts/steps.ts';
+import { defineOption } from '../../parts/options.ts';
+import { describeGithubKey, githubKeyRisks, requirePerson } from '../../ssh/parts/github-login.ts';
+import { linuxAccountName } from '../../ssh/parts/steps.ts';
 
 /** This file plans the link of a person to a GitHub login, by itself or with the first access that needs it. */
 
-export const github = option<string>({
+export const githubLoginOption = defineOption<string>({
   summary: 'Their login on GitHub',
   example: 'github:…',
   // `@nina`, `https://github.com/nina/` and `github.com/nina.keys` are how people copy it.
@@ -31,13 +31,13 @@ export const github = option<string>({
   },
 });
 
-export interface WantedLink {
+export interface LinkOptions {
   readonly person: string;
   readonly github: string;
   readonly name?: string | undefined;
 }
 
-export type LinkIntent = {
+export type GithubLinkIntent = {
   readonly login: string;
   readonly githubId: number;
   readonly user: string;
@@ -47,16 +47,16 @@ export type LinkIntent = {
 };
 
 /** Policies read this risk: a person who is linked already cannot change that by a proof alone. */
-export const RELINK = 'relink';
+export const RELINK_RISK = 'relink';
 
 /** Throws when the person cannot be linked like that, and says why. */
-export async function planLink(wanted: WantedLink, context: PlanContext): Promise<PlanBody<LinkIntent>> {
+export async function planGithubLink(wanted: LinkOptions, context: PlanContext): Promise<PlanBody<GithubLinkIntent>> {
   const { kept, reader, root, asker } = context;
-  const who = await somebody(wanted.person, context, `Nobody was linked to ${wanted.github}`);
+  const who = await requirePerson(wanted.person, context, `Nobody was linked to ${wanted.github}`);
   const what = `${who.name} was not linked to ${wanted.github}`;
   const [links, grants] = await Promise.all([
-    readRecords(kept, LINKS, linkSchema),
-    readRecords(kept, GRANTS, grantSchema),
+    readRecords(kept, GITHUB_LINK_RECORDS, githubLinkSchema),
+    readRecords(kept, GRANT_RECORDS, grantSchema),
   ]);
   const before = links.find(({ person }) => person === who.id);
   assertConfigAllowsLink(who, before, wanted, what);
@@ -68,13 +68,15 @@ export async function planLink(wanted: WantedLink, context: PlanContext): Promis
       next: 'try again when GitHub answers',
     });
   }
-  const ownLinks = (await kept.entries(LINKS)).filter(({ value }) => (value as unknown as Link).person === who.id);
+  const ownLinks = (await kept.entries(GITHUB_LINK_RECORDS)).filter(
+    ({ value }) => (value as unknown as GithubLink).person === who.id,
+  );
   const current = ownLinks.find(({ key }) => key === who.id)?.value ?? null;
   // A link has another key if it was written before the person was listed.
   const formerLinks = ownLinks.filter(({ key }) => key !== who.id);
-  const user = linuxName(seen.login, wanted.name);
+  const user = linuxAccountName(seen.login, wanted.name);
   await assertNotTaken({ login: seen.login, id: seen.id, user, person: who.id }, links, grants, context, what);
-  let link: Link = { person: who.id, login: seen.login, githubId: seen.id };
+  let link: GithubLink = { person: who.id, login: seen.login, githubId: seen.id };
   if (user !== seen.login.toLowerCase()) link = { ...link, name: user };
   if (before && before.login === link.login && before.githubId === link.githubId && before.name === link.name)
     fail('conflict', {
@@ -89,7 +91,7 @@ export async function planLink(wanted: WantedLink, context: PlanContext): Promis
       login: seen.login,
       githubId: seen.id,
       user,
-      keys: seen.keys.map(keyText),
+      keys: seen.keys.map(describeGithubKey),
       own: who.id === asker.id,
     },
     guards: [{ code: `github:${seen.id}`, says: `${seen.login} is GitHub account ${seen.id}` }],
@@ -97,12 +99,12 @@ export async function planLink(wanted: WantedLink, context: PlanContext): Promis
       label: 'Key not used',
       value: `${fingerprint ?? type}: ${why}`,
     })),
-    risks: [...relinkRisks(before, link, grants), ...keyRisks(seen)],
+    risks: [...relinkRisks(before, link, grants), ...githubKeyRisks(seen)],
     steps: [
       ...formerLinks.map(({ shelf, key, value }) =>
         recordStep({ shelf, key, value: null }, value, { name: `unlink ${key}`, says: `Removing the link of ${key}` }),
       ),
-      recordStep({ shelf: LINKS, key: who.id, value: { ...link } }, current, {
+      recordStep({ shelf: GITHUB_LINK_RECORDS, key: who.id, value: { ...link } }, current, {
         name: 'link',
         says: `Linking ${who.name} to ${seen.login}`,
       }),
@@ -116,8 +118,8 @@ export async function planLink(wanted: WantedLink, context: PlanContext): Promis
 /** The config wins over what was linked in chat, so a link beside it would do nothing. */
 function assertConfigAllowsLink(
   who: { readonly id: string; readonly name: string; readonly github?: string },
-  before: Link | undefined,
-  wanted: WantedLink,
+  before: GithubLink | undefined,
+  wanted: LinkOptions,
   what: string,
 ): void {
   if (who.github === undefined || who.github.toLowerCase() === before?.login.toLowerCase()) return;
@@ -138,7 +140,7 @@ function assertConfigAllowsLink(
 /** A login, an account and a Linux name belong to one person each. */
 async function assertNotTaken(
   wanted: { readonly login: string; readonly id: number; readonly user: string; readonly person: string },
-  links: readonly Link[],
+  links: readonly GithubLink[],
   grants: readonly Grant[],
   { people, root }: PlanContext,
   what: string,
@@ -167,14 +169,14 @@ async function assertNotTaken(
   }
 }
 
-function relinkRisks(before: Link | undefined, link: Link, grants: readonly Grant[]): readonly Risk[] {
+function relinkRisks(before: GithubLink | undefined, link: GithubLink, grants: readonly Grant[]): readonly PlanRisk[] {
   const otherAccountGrant = grants.find(({ person, githubId }) => person === link.person && githubId !== link.githubId);
   const earlier = before ?? otherAccountGrant;
   if (!earlier || (earlier.githubId === link.githubId && before?.name === link.name && !otherAccountGrant)) return [];
   const name = before?.name ? `, as ${before.name}` : '';
   return [
     {
-      code: RELINK,
+      code: RELINK_RISK,
       says: `They were ${earlier.login} before (account ${earlier.githubId})${name}. Access that was granted then stays until it is removed.`,
     },
   ];

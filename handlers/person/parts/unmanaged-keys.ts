@@ -3,19 +3,19 @@ import type { PlanContext } from '../../../src/core/command.ts';
 import { Failed } from '../../../src/core/failure.ts';
 import type { CtUser } from '../../../src/core/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { GRANTS, grantSchema, readRecords } from '../../../src/core/records-kept.ts';
-import { markerOf, type StrayKeys } from '../../ssh/parts/steps.ts';
+import { GRANT_RECORDS, grantSchema, readRecords } from '../../../src/core/records-kept.ts';
+import { grantMarker, type UnrecordedKeys } from '../../ssh/parts/steps.ts';
 
 /**
  * A person who leaves may have keys that no grant knows, so revoking their grants does not remove them. They were added
  * by hand, or came back with old disks.
  */
 
-export interface ByHand {
+export interface UnmanagedKeys {
   /** One line for each account they would still get into. */
   readonly left: readonly string[];
   /** Lines with the bot's marker that came along when a container was rolled back, restored or cloned. */
-  readonly strays: readonly StrayKeys[];
+  readonly strays: readonly UnrecordedKeys[];
   /** Containers that could not be checked. */
   readonly unseen: readonly string[];
 }
@@ -23,13 +23,13 @@ export interface ByHand {
 /** So many containers of one node are checked at a time. */
 const AT_ONCE = 3;
 
-export async function leftByHand(
+export async function findUnmanagedKeys(
   person: string,
   login: string | undefined,
   cluster: PlanContext['clusters'][number],
   { kept, github }: Pick<PlanContext, 'kept' | 'github'>,
-): Promise<ByHand> {
-  const recorded = await readRecords(kept, GRANTS, grantSchema);
+): Promise<UnmanagedKeys> {
+  const recorded = await readRecords(kept, GRANT_RECORDS, grantSchema);
   const grants = recorded.filter((grant) => grant.person === person);
   const theirFingerprints = new Set([
     ...grants.flatMap(({ fingerprints }) => fingerprints),
@@ -37,7 +37,7 @@ export async function leftByHand(
   ]);
   if (theirFingerprints.size === 0) return { left: [], strays: [], unseen: [] };
   const left: [vmid: number, line: string][] = [];
-  const strays: StrayKeys[] = [];
+  const strays: UnrecordedKeys[] = [];
   const unseen: [vmid: number, line: string][] = [];
   const theirKeysIn = (user: CtUser) => user.keys.filter(({ fingerprint }) => theirFingerprints.has(fingerprint ?? ''));
   const checkContainer = async (guest: Guest) => {
@@ -60,7 +60,7 @@ export async function leftByHand(
         if (markers.has(undefined))
           left.push([guest.vmid, `a key of theirs that was added by hand to ${user.name} in ${label}`]);
         for (const marker of markers)
-          if (marker && mac && !granted.some((grant) => markerOf(grant) === marker))
+          if (marker && mac && !granted.some((grant) => grantMarker(grant) === marker))
             strays.push({ cluster: cluster.name, guest, mac, user: user.name, marker });
       }
     } catch (error) {
@@ -71,7 +71,7 @@ export async function leftByHand(
   const guests = (await listContainers(cluster)).filter(({ node }) => cluster.nodes.has(node));
   await forEachByNode(guests, checkContainer);
   const linesByVmid = (rows: readonly [number, string][]) => rows.toSorted(([a], [b]) => a - b).map(([, line]) => line);
-  const sortKey = ({ guest, user, marker }: StrayKeys) => `${guest.vmid} ${user} ${marker}`;
+  const sortKey = ({ guest, user, marker }: UnrecordedKeys) => `${guest.vmid} ${user} ${marker}`;
   return {
     left: linesByVmid(left),
     strays: strays.toSorted((a, b) => sortKey(a).localeCompare(sortKey(b))),

@@ -1,9 +1,9 @@
 import type { Guest, GuestDetail } from '../../../src/core/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { NodeReader } from '../../../src/core/nodes.ts';
-import type { Risk } from '../../../src/core/plan.ts';
-import { refusedAs } from '../../parts/attempt.ts';
-import { addressOf, type WebProxy } from './web-proxy.ts';
+import type { PlanRisk } from '../../../src/core/plan.ts';
+import { withRefusalTitle } from '../../parts/attempt.ts';
+import { fixedIpv4Address, type WebProxy } from './web-proxy.ts';
 
 /** What must hold before a web site is published. */
 
@@ -14,14 +14,14 @@ interface WantedSite {
 }
 
 /** Checks that nginx reaches the web site, and that its domain leads to the proxy. Throws when either would fail. */
-export async function reached(
+export async function checkSiteReachable(
   { domain, port, guest }: WantedSite,
   proxy: WebProxy,
   nodes: NodeReader,
   what: string,
 ): Promise<{ readonly address: string; readonly owner: string; readonly dnsNote: string }> {
   const label = `${guest.vmid} ${guest.name}`;
-  const address = addressOf(guest);
+  const address = fixedIpv4Address(guest);
   const owner = guest.mac;
   if (address === undefined || owner === undefined)
     return fail('conflict', {
@@ -30,7 +30,7 @@ export async function reached(
       next: `give it one in Proxmox: ${label}, Network`,
     });
   const query = { vmid: proxy.guest.vmid, domain, address, port };
-  const { open, addresses } = await refusedAs(what, () => nodes.reached(proxy.guest.node, query));
+  const { open, addresses } = await withRefusalTitle(what, () => nodes.checkReach(proxy.guest.node, query));
   if (!open)
     fail('conflict', {
       what,
@@ -41,7 +41,12 @@ export async function reached(
 }
 
 /** Throws conflict when a site has that domain, whether the bot or somebody else made it. */
-export function mustBeFree(name: string, { nginx, label }: WebProxy, guests: readonly Guest[], what: string): void {
+export function assertDomainIsFree(
+  name: string,
+  { nginx, label }: WebProxy,
+  guests: readonly Guest[],
+  what: string,
+): void {
   const published = nginx.sites.find((site) => site.domain === name);
   if (published && !guests.some(({ vmid }) => vmid === published.guest))
     fail('conflict', {
@@ -88,7 +93,7 @@ function checkDns(name: string, addresses: readonly string[], { rules }: WebProx
 }
 
 /** nginx prefers a whole name to a wildcard, so a site with one loses this name. */
-export function takenOver(name: string, { nginx }: WebProxy): readonly Risk[] {
+export function wildcardTakeoverRisks(name: string, { nginx }: WebProxy): readonly PlanRisk[] {
   const parentDomain = name.slice(name.indexOf('.'));
   const wildcard = nginx.names.find(
     (serverName) => /^\*?\./.test(serverName.name) && parentDomain.endsWith(serverName.name.replace('*', '')),

@@ -1,10 +1,10 @@
-import { MARKER, type NodeCall, type PlannedStep } from '../../../src/core/plan.ts';
-import { nodeStep, nodeUndo } from '../../../src/core/pve/node-operations.ts';
+import { type NodeCall, type PlannedStep, RUN_MARKER } from '../../../src/core/plan.ts';
+import { nodeProgramStep, nodeProgramUndo } from '../../../src/core/pve/node-operations.ts';
 import { MINUTE } from '../../../src/core/time-units.ts';
 
 /** The node program does these steps inside the proxy's container. */
 
-export interface ProxyPlace {
+export interface ProxyLocation {
   readonly cluster: string;
   readonly node: string;
   readonly vmid: number;
@@ -22,7 +22,7 @@ export interface NewSite {
 }
 
 function proxyCall(
-  { cluster, node, vmid, mac }: ProxyPlace,
+  { cluster, node, vmid, mac }: ProxyLocation,
   verb: string,
   args: NodeCall['args'],
   seconds: number,
@@ -32,34 +32,34 @@ function proxyCall(
 }
 
 /** The marker makes it remove only what that run published. */
-export const removeCall = (proxy: ProxyPlace, domain: string, marker: string): NodeCall =>
+export const removeSiteCall = (proxy: ProxyLocation, domain: string, marker: string): NodeCall =>
   proxyCall(proxy, 'proxy.remove', { domain, marker }, 2 * MINUTE);
 
 /** Such a call has no dry run, since the certificate is not there yet. */
 export const needsCertificate = ({ args }: NodeCall): boolean => args['https'] === true;
 
 /** The site is published over http first, since that is how the certificate is fetched, and then over https. */
-export function publishSteps(proxy: ProxyPlace, site: NewSite): readonly PlannedStep[] {
+export function publishSiteSteps(proxy: ProxyLocation, site: NewSite): readonly PlannedStep[] {
   const { domain, guest, owner, address, port, template } = site;
   const write = (https: boolean): NodeCall => ({
     ...proxyCall(
       proxy,
       'proxy.site',
-      { domain, marker: MARKER, guest, owner, address, port, template: template.text, https },
+      { domain, marker: RUN_MARKER, guest, owner, address, port, template: template.text, https },
       2 * MINUTE,
     ),
     asIs: ['template'],
   });
-  const http = nodeStep(write(false), {
+  const http = nodeProgramStep(write(false), {
     name: 'site',
     says: `Adding ${domain} to nginx`,
-    undo: [nodeUndo(removeCall(proxy, domain, MARKER), `Removing ${domain} from nginx`)],
+    undo: [nodeProgramUndo(removeSiteCall(proxy, domain, RUN_MARKER), `Removing ${domain} from nginx`)],
   });
   if (!template.https) return [http];
-  const certificate = nodeStep(proxyCall(proxy, 'proxy.certificate', { domain }, 5 * MINUTE), {
+  const certificate = nodeProgramStep(proxyCall(proxy, 'proxy.certificate', { domain }, 5 * MINUTE), {
     name: 'certificate',
     says: `Getting a certificate for ${domain}`,
   });
-  const https = nodeStep(write(true), { name: 'https', says: `Switching ${domain} to https` });
+  const https = nodeProgramStep(write(true), { name: 'https', says: `Switching ${domain} to https` });
   return [http, { ...certificate, goesWith: 'site' }, { ...https, goesWith: 'site' }];
 }

@@ -4,7 +4,7 @@ import type { ProxyRules } from '../../../src/core/defaults.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { WebSites } from '../../../src/core/nodes.ts';
 import { bareIp } from '../../parts/address.ts';
-import { refusedAs } from '../../parts/attempt.ts';
+import { withRefusalTitle } from '../../parts/attempt.ts';
 
 /** The container that serves the web sites of the others, as the config names it. */
 export interface WebProxy {
@@ -18,7 +18,7 @@ export interface WebProxy {
 
 type Context = Pick<PlanContext | ReadContext, 'reader' | 'nodes' | 'defaults'>;
 
-export async function webProxy({ reader, nodes, defaults }: Context, what: string): Promise<WebProxy> {
+export async function readWebProxy({ reader, nodes, defaults }: Context, what: string): Promise<WebProxy> {
   const rules = defaults.proxy;
   if (!rules)
     return fail('unavailable', {
@@ -26,7 +26,7 @@ export async function webProxy({ reader, nodes, defaults }: Context, what: strin
       why: `The config of ${reader.name} names no reverse proxy`,
       next: 'ask an admin to set house.proxy in the config: its container and a template',
     });
-  const guests = await refusedAs(what, () => reader.guests());
+  const guests = await withRefusalTitle(what, () => reader.guests());
   const guest = guests.find(({ type, vmid }) => type === 'lxc' && vmid === rules.vmid);
   if (!guest)
     return fail('not-found', {
@@ -35,22 +35,22 @@ export async function webProxy({ reader, nodes, defaults }: Context, what: strin
       next: 'ask an admin, who checks house.proxy in the config',
     });
   const label = `${guest.vmid} ${guest.name}`;
-  running(guest, `The proxy ${label}`, what);
+  assertSiteGuestRuns(guest, `The proxy ${label}`, what);
   if (!nodes.has(guest.node))
     fail('unavailable', {
       what,
       why: `The bot has no SSH access to ${guest.node}, where the proxy ${label} runs`,
       next: 'give the bot access: bascule setup node prints how',
     });
-  const nginx = await refusedAs(what, () => nodes.webSites(guest.node, guest.vmid));
+  const nginx = await withRefusalTitle(what, () => nodes.webSites(guest.node, guest.vmid));
   return { rules, guest, label, nginx };
 }
 
-export function running({ status, vmid }: Guest, name: string, what: string): void {
+export function assertSiteGuestRuns({ status, vmid }: Guest, name: string, what: string): void {
   if (status !== 'running')
     fail('conflict', { what, why: `${name} is ${status}`, next: `start it first: {root}ct start vmid:${vmid}` });
 }
 
 /** nginx reaches a container at this address. It is undefined when the container has no fixed one. */
-export const addressOf = ({ networks }: Pick<GuestDetail, 'networks'>): string | undefined =>
+export const fixedIpv4Address = ({ networks }: Pick<GuestDetail, 'networks'>): string | undefined =>
   networks.map(({ ip }) => bareIp(ip)).find((ip) => ip !== undefined);

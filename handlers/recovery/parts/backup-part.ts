@@ -1,15 +1,15 @@
-import type { BackupPlace } from '../../../src/core/cluster.ts';
+import type { BackupStorage } from '../../../src/core/cluster.ts';
 import { inSlices } from '../../../src/core/slices.ts';
-import { dateAndTime } from '../../../src/core/text/format.ts';
+import { formatDateAndTime } from '../../../src/core/text/format.ts';
 import { toMs } from '../../../src/core/time-units.ts';
-import { outsideOf } from '../../parts/outside.ts';
-import { type Block, code, strong, type Text } from './document.ts';
-import type { Member, State } from './state.ts';
+import { bindMountWarning } from '../../parts/outside.ts';
+import { code, type DocumentBlock, type DocumentText, strong } from './document.ts';
+import type { RecoveryGuest, RecoveryState } from './state.ts';
 
 /** This section says where the backups are, what it takes to read them, and which is the newest of each guest. */
-export async function backupPart(state: State): Promise<readonly Block[]> {
+export async function backupsSection(state: RecoveryState): Promise<readonly DocumentBlock[]> {
   const { places, placesUnread, members } = state;
-  const blocks: Block[] = [{ heading: 'Backups', level: 2, sheet: true }];
+  const blocks: DocumentBlock[] = [{ heading: 'Backups', level: 2, sheet: true }];
   if (placesUnread) blocks.push({ text: [strong('Where they are could not be read:'), ' ', placesUnread] });
   if (places.length > 0) blocks.push({ items: places.map(placeText) });
   else blocks.push({ text: [strong('No storage for backups was found'), ' that the bot may see.'] });
@@ -23,18 +23,20 @@ export async function backupPart(state: State): Promise<readonly Block[]> {
       rows: await inSlices(members, (slice) => slice.map((member) => newestBackupRow(member, state.zone))),
     },
     ...members.flatMap(({ detail }) =>
-      outsideOf(detail, 'recovery').map((line) => ({ text: [strong(`${detail.vmid} ${detail.name}`), ` ${line}`] })),
+      bindMountWarning(detail, 'recovery').map((line) => ({
+        text: [strong(`${detail.vmid} ${detail.name}`), ` ${line}`],
+      })),
     ),
   ];
 }
 
-function newestBackupRow({ detail, backup }: Member, zone: string): readonly Text[] {
+function newestBackupRow({ detail, backup }: RecoveryGuest, zone: string): readonly DocumentText[] {
   const name = `${detail.vmid} ${detail.name}`;
   if (!backup) return [name, [strong('NONE found')]];
-  return [name, `${dateAndTime(toMs(backup.at), zone)} in ${backup.storage}`];
+  return [name, `${formatDateAndTime(toMs(backup.at), zone)} in ${backup.storage}`];
 }
 
-function placeText({ id, type, settings, shared }: BackupPlace): Text {
+function placeText({ id, type, settings, shared }: BackupStorage): DocumentText {
   const { server, export: path, share, datastore, path: folder } = settings;
   const location = datastore === undefined ? (path ?? share ?? folder) : `datastore ${datastore}`;
   const where = [server && `on ${server}`, location].filter(Boolean).join(', ');
@@ -44,7 +46,7 @@ function placeText({ id, type, settings, shared }: BackupPlace): Text {
   return [strong(id), `: ${text}.`];
 }
 
-function encryptionKeyBlocks(places: readonly BackupPlace[]): readonly Block[] {
+function encryptionKeyBlocks(places: readonly BackupStorage[]): readonly DocumentBlock[] {
   return places
     .filter(({ encrypted }) => encrypted)
     .map(({ id }) => ({
@@ -58,7 +60,7 @@ function encryptionKeyBlocks(places: readonly BackupPlace[]): readonly Block[] {
 }
 
 /** These lines add the same storages to a new Proxmox VE, for the day on which no node is left. */
-function noNodeLeftBlocks(places: readonly BackupPlace[]): readonly Block[] {
+function noNodeLeftBlocks(places: readonly BackupStorage[]): readonly DocumentBlock[] {
   const remote = places.filter(({ settings }) => settings['server'] !== undefined);
   if (remote.length === 0) return [];
   return [
@@ -70,7 +72,7 @@ function noNodeLeftBlocks(places: readonly BackupPlace[]): readonly Block[] {
   ];
 }
 
-function addStorageCommand({ id, type, settings, encrypted }: BackupPlace): string {
+function addStorageCommand({ id, type, settings, encrypted }: BackupStorage): string {
   const words = [`pvesm add ${type} ${id} --content backup`];
   for (const [key, value] of Object.entries(settings)) {
     if (key !== 'path') words.push(`--${key} ${quoteForShell(value)}`);

@@ -1,10 +1,10 @@
-import { carriesBot } from '../../parts/carries-bot.ts';
-import { type Block, code, strong } from './document.ts';
-import type { State } from './state.ts';
+import { hostsBot } from '../../parts/carries-bot.ts';
+import { code, type DocumentBlock, strong } from './document.ts';
+import type { RecoveryState } from './state.ts';
 
 /** This section says how the bot itself is brought back, since the page is read when the bot may be gone. */
-export function botPart({ bot, members }: State): readonly Block[] {
-  const guest = members.find(({ detail }) => carriesBot(bot, detail.name, detail.networks));
+export function botSection({ bot, members }: RecoveryState): readonly DocumentBlock[] {
+  const guest = members.find(({ detail }) => hostsBot(bot, detail.name, detail.networks));
   const store = bot.file ?? bot.database ?? '';
   let where = `It runs on ${bot.host}.`;
   if (guest)

@@ -1,32 +1,32 @@
 import type { Card } from '../../../src/core/card.ts';
-import { orderLine } from '../../../src/core/keep-off.ts';
-import { count } from '../../../src/core/text/format.ts';
-import { more } from '../../../src/core/text/untrusted.ts';
-import { outsideOfAll } from '../../parts/outside.ts';
+import { keepOffLine } from '../../../src/core/keep-off.ts';
+import { countOf } from '../../../src/core/text/format.ts';
+import { moreItemsNote } from '../../../src/core/text/untrusted.ts';
+import { bindMountWarningOfAll } from '../../parts/outside.ts';
 import { toHtml, toMarkdown } from './document.ts';
-import { awayOf, type Plan, pageOf, titleOf } from './page.ts';
+import { offlineNodeNames, type RecoveryPlan, recoveryPage, recoveryPlanTitle } from './page.ts';
 
 const MAX_CHANGES = 10;
 
 /** The card is a summary. The plan itself is attached as files that can be saved and printed. */
-export async function cardOf(plan: Plan, changes: readonly string[] = [], since = ''): Promise<Card> {
+export async function recoveryPlanCard(plan: RecoveryPlan, changes: readonly string[] = [], since = ''): Promise<Card> {
   const { state, nodes } = plan;
   const total = (fate: 'byHa' | 'byHand' | 'stuck') => nodes.reduce((sum, outage) => sum + outage[fate].length, 0);
-  const away = awayOf(state).join(', ');
-  const page = await pageOf(plan, changes, since);
+  const away = offlineNodeNames(state).join(', ');
+  const page = await recoveryPage(plan, changes, since);
   const name = `recovery-plan-${state.cluster.replace(/[^\w-]/g, '-')}`;
-  const lines = (state.keepOff ?? []).map(orderLine);
+  const lines = (state.keepOff ?? []).map(keepOffLine);
   if (away !== '') lines.push(`Away now: ${away}. While the bot works, start its guests with {root}ct recover.`);
   for (const change of changes.slice(0, MAX_CHANGES)) lines.push(`Changed since ${since}: ${change}`);
-  if (changes.length > MAX_CHANGES) lines.push(more(changes.length - MAX_CHANGES, 'line'));
+  if (changes.length > MAX_CHANGES) lines.push(moreItemsNote(changes.length - MAX_CHANGES, 'line'));
   const guests = state.members.map(({ detail }) => detail);
   return {
-    title: titleOf(plan),
+    title: recoveryPlanTitle(plan),
     tone: total('stuck') > 0 ? 'warning' : 'plain',
     lines: [
       ...lines,
-      `If its node fails: HA starts ${count(total('byHa'), 'guest')}, you start ${total('byHand')} by hand, ${total('stuck')} must wait for the node or a backup.`,
-      ...outsideOfAll(guests, 'recovery'),
+      `If its node fails: HA starts ${countOf(total('byHa'), 'guest')}, you start ${total('byHand')} by hand, ${total('stuck')} must wait for the node or a backup.`,
+      ...bindMountWarningOfAll(guests, 'recovery'),
       'Before you start a guest elsewhere, SEE that its own node is off: otherwise it runs twice and its data is damaged.',
       'Next: save or print the attached page. It says which lines to type when nothing else works.',
     ],
@@ -40,7 +40,7 @@ export async function cardOf(plan: Plan, changes: readonly string[] = [], since 
       ]),
     },
     files: [
-      { name: `${name}.html`, type: 'text/html', text: await toHtml(titleOf(plan), page) },
+      { name: `${name}.html`, type: 'text/html', text: await toHtml(recoveryPlanTitle(plan), page) },
       { name: `${name}.md`, type: 'text/markdown', text: await toMarkdown(page) },
     ],
   };

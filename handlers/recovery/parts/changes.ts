@@ -1,14 +1,14 @@
 import { createHash } from 'node:crypto';
 import { inSlices } from '../../../src/core/slices.ts';
 import { naturalOrder } from '../../../src/core/text/order.ts';
-import { label, type Plan } from './page.ts';
-import { builtOf } from './systems-part.ts';
+import { type RecoveryPlan, recoveryGuestLabel } from './page.ts';
+import { systemRecoveryNotes } from './systems-part.ts';
 
 /**
  * This is what a plan says of each guest, node, system and backup storage. It is stored, to find what is new in the next
  * plan. `mark` is a hash of the entry's lines.
  */
-export type Entries = Readonly<Record<string, { readonly says: string; readonly mark: string }>>;
+export type RecoveryEntries = Readonly<Record<string, { readonly says: string; readonly mark: string }>>;
 
 const hashLines = (lines: readonly string[]): string =>
   createHash('sha256').update(lines.join('\n')).digest('base64url').slice(0, 12);
@@ -16,7 +16,7 @@ const hashLines = (lines: readonly string[]): string =>
 const withoutTimes = (text: string): string => text.replace(/, made \w+ \d+ \w+ \d\d:\d\d/g, '');
 
 /** Times are left out, since they differ in every plan. */
-export async function entriesOf({ state, nodes }: Plan): Promise<Entries> {
+export async function recoveryEntries({ state, nodes }: RecoveryPlan): Promise<RecoveryEntries> {
   const fates = nodes.flatMap(({ byHa, byHand, stuck }) => [
     ...byHa.map(({ member, to }) => ({ member, says: `HA starts it on ${to.join(' or ')}`, lines: [] })),
     ...byHand.map(({ member, to, lines }) => ({ member, says: `started by hand on ${to}`, lines })),
@@ -25,7 +25,7 @@ export async function entriesOf({ state, nodes }: Plan): Promise<Entries> {
   return Object.fromEntries([
     ...(await inSlices(fates, (slice) =>
       slice.map(({ member, says, lines }) => [
-        label(member),
+        recoveryGuestLabel(member),
         { says: `on ${member.detail.node}; if that fails, ${says}`, mark: hashLines(lines) },
       ]),
     )),
@@ -34,14 +34,14 @@ export async function entriesOf({ state, nodes }: Plan): Promise<Entries> {
       `Backup storage ${id}`,
       { says: Object.values(settings).join(' '), mark: '' },
     ]),
-    ...builtOf(state.systems).map(({ title, recovery }) => [
+    ...systemRecoveryNotes(state.systems).map(({ title, recovery }) => [
       title,
       { says: 'it has a part on the page', mark: hashLines(recovery) },
     ]),
   ]);
 }
 
-export function changesBetween(before: Entries, now: Entries): readonly string[] {
+export function describeRecoveryChanges(before: RecoveryEntries, now: RecoveryEntries): readonly string[] {
   const names = [...new Set([...Object.keys(before), ...Object.keys(now)])].sort((a, b) => naturalOrder(a, b));
   return names.flatMap((name) => {
     const [old, current] = [before[name], now[name]];

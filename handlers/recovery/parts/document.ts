@@ -1,27 +1,30 @@
-import { givingWay, type Stepwise } from '../../../src/core/give-way.ts';
-import { visible } from '../../../src/core/text/untrusted.ts';
+import { runGivingWay, type Stepwise } from '../../../src/core/give-way.ts';
+import { visibleLine } from '../../../src/core/text/untrusted.ts';
 
 /** A document is plain data, which this file writes as Markdown and as a page to print. No text is ever markup. */
 
-export type Word = string | { readonly code: string } | { readonly strong: string };
-export type Text = string | readonly Word[];
+export type DocumentWord = string | { readonly code: string } | { readonly strong: string };
+export type DocumentText = string | readonly DocumentWord[];
 
-export type Block =
+export type DocumentBlock =
   /** With `sheet` the heading begins a new sheet of paper. */
   | { readonly heading: string; readonly level: 1 | 2 | 3; readonly sheet?: boolean }
-  | { readonly text: Text }
-  | { readonly steps: readonly Text[] }
-  | { readonly items: readonly Text[] }
-  | { readonly columns: readonly string[]; readonly rows: readonly (readonly Text[])[] }
+  | { readonly text: DocumentText }
+  | { readonly steps: readonly DocumentText[] }
+  | { readonly items: readonly DocumentText[] }
+  | { readonly columns: readonly string[]; readonly rows: readonly (readonly DocumentText[])[] }
   /** The lines are typed as they are. `title` says which guest they are for, and what to expect. */
-  | { readonly lines: readonly string[]; readonly title?: Text };
+  | { readonly lines: readonly string[]; readonly title?: DocumentText };
 
-export const code = (text: string): Word => ({ code: text });
-export const strong = (text: string): Word => ({ strong: text });
+export const code = (text: string): DocumentWord => ({ code: text });
+export const strong = (text: string): DocumentWord => ({ strong: text });
 
-const wordsOf = (text: Text): readonly Word[] => (typeof text === 'string' ? [text] : text);
+const wordsOf = (text: DocumentText): readonly DocumentWord[] => (typeof text === 'string' ? [text] : text);
 
-function* renderBlocks(blocks: readonly Block[], render: (block: Block) => Stepwise<string>): Stepwise<string[]> {
+function* renderBlocks(
+  blocks: readonly DocumentBlock[],
+  render: (block: DocumentBlock) => Stepwise<string>,
+): Stepwise<string[]> {
   const parts: string[] = [];
   for (const block of blocks) {
     parts.push(yield* render(block));
@@ -32,8 +35,8 @@ function* renderBlocks(blocks: readonly Block[], render: (block: Block) => Stepw
 
 /** A table may have a row for each guest, so other work gets a turn between rows. */
 function* renderRows(
-  rows: readonly (readonly Text[])[],
-  render: (cells: readonly Text[]) => string,
+  rows: readonly (readonly DocumentText[])[],
+  render: (cells: readonly DocumentText[]) => string,
 ): Stepwise<string[]> {
   const lines: string[] = [];
   for (const cells of rows) {
@@ -43,12 +46,12 @@ function* renderRows(
   return lines;
 }
 
-export async function toMarkdown(blocks: readonly Block[]): Promise<string> {
-  const parts = await givingWay(renderBlocks(blocks, markdownOf));
+export async function toMarkdown(blocks: readonly DocumentBlock[]): Promise<string> {
+  const parts = await runGivingWay(renderBlocks(blocks, markdownOf));
   return `${parts.join('\n\n')}\n`;
 }
 
-function* markdownOf(block: Block): Stepwise<string> {
+function* markdownOf(block: DocumentBlock): Stepwise<string> {
   if ('heading' in block) return `${'#'.repeat(block.level)} ${escapeMarkdown(block.heading)}`;
   if ('text' in block) return inMarkdown(block.text);
   if ('steps' in block) return block.steps.map((step, index) => `${index + 1}. ${inMarkdown(step)}`).join('\n');
@@ -61,26 +64,26 @@ function* markdownOf(block: Block): Stepwise<string> {
       ...(yield* renderRows(block.rows, (cells) => row(cells.map(inMarkdown)))),
     ].join('\n');
   }
-  const fence = `\`\`\`sh\n${block.lines.map(visible).join('\n')}\n\`\`\``;
+  const fence = `\`\`\`sh\n${block.lines.map(visibleLine).join('\n')}\n\`\`\``;
   if (block.title === undefined) return fence;
   return `${inMarkdown(block.title)}\n\n${fence}`;
 }
 
-const escapeMarkdown = (text: string): string => visible(text).replace(/[\\`*_[\]<>|]/g, '\\$&');
+const escapeMarkdown = (text: string): string => visibleLine(text).replace(/[\\`*_[\]<>|]/g, '\\$&');
 
-const inMarkdown = (text: Text): string =>
+const inMarkdown = (text: DocumentText): string =>
   wordsOf(text)
     .map((word) => {
       if (typeof word === 'string') return escapeMarkdown(word);
       if ('strong' in word) return `**${escapeMarkdown(word.strong)}**`;
       // A backtick cannot be escaped within code, and none of our lines has one.
       if (word.code.includes('`')) return escapeMarkdown(word.code);
-      return `\`${visible(word.code)}\``;
+      return `\`${visibleLine(word.code)}\``;
     })
     .join('');
 
-export async function toHtml(title: string, blocks: readonly Block[]): Promise<string> {
-  const parts = await givingWay(renderBlocks(blocks, htmlOf));
+export async function toHtml(title: string, blocks: readonly DocumentBlock[]): Promise<string> {
+  const parts = await runGivingWay(renderBlocks(blocks, htmlOf));
   return `<!doctype html>
 <html lang="en">
 <head>
@@ -97,13 +100,13 @@ ${parts.join('\n')}
 `;
 }
 
-function* htmlOf(block: Block): Stepwise<string> {
+function* htmlOf(block: DocumentBlock): Stepwise<string> {
   if ('heading' in block) {
     const sheet = block.sheet ? ' class="sheet"' : '';
     return `<h${block.level}${sheet}>${escapeHtml(block.heading)}</h${block.level}>`;
   }
   if ('text' in block) return `<p>${inHtml(block.text)}</p>`;
-  const list = (items: readonly Text[]) => items.map((item) => `<li>${inHtml(item)}</li>`).join('\n');
+  const list = (items: readonly DocumentText[]) => items.map((item) => `<li>${inHtml(item)}</li>`).join('\n');
   if ('steps' in block) return `<ol>\n${list(block.steps)}\n</ol>`;
   if ('items' in block) return `<ul>\n${list(block.items)}\n</ul>`;
   if ('rows' in block) {
@@ -124,9 +127,9 @@ const HTML_ENTITIES: Readonly<Record<string, string>> = {
   "'": '&#39;',
 };
 // The expression matches only keys of the table above.
-const escapeHtml = (text: string): string => visible(text).replace(/[&<>"']/g, (sign) => HTML_ENTITIES[sign]!);
+const escapeHtml = (text: string): string => visibleLine(text).replace(/[&<>"']/g, (sign) => HTML_ENTITIES[sign]!);
 
-const inHtml = (text: Text): string =>
+const inHtml = (text: DocumentText): string =>
   wordsOf(text)
     .map((word) => {
       if (typeof word === 'string') return escapeHtml(word);

@@ -1,18 +1,24 @@
-import { type CopiedDisk, copiedDisks, type DiskCopy, isSearched, noCopyOf } from '../../../src/core/copies.ts';
-import type { Risk } from '../../../src/core/plan.ts';
-import { dateAndTime } from '../../../src/core/text/format.ts';
+import {
+  type CopiedDisk,
+  copiedDisks,
+  type DiskCopy,
+  describeMissingCopies,
+  wereCopiesSearched,
+} from '../../../src/core/copies.ts';
+import type { PlanRisk } from '../../../src/core/plan.ts';
+import { formatDateAndTime } from '../../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../../src/core/time-units.ts';
-import type { Holdings } from '../../parts/failover.ts';
-import { restarted } from '../../parts/fit/arrival.ts';
-import { canRunOn } from '../../parts/fit/can-run.ts';
-import { linesToStart, moveInHa, notAMember } from '../../parts/recovery/by-hand.ts';
-import { shellWord } from '../../parts/shell-word.ts';
-import type { Member, State } from './state.ts';
+import type { FailoverFacts } from '../../parts/failover.ts';
+import { arrivingRestarted } from '../../parts/fit/arrival.ts';
+import { checkCanRunOn } from '../../parts/fit/can-run.ts';
+import { linesToMoveInHa, linesToStart, notAMemberLine } from '../../parts/recovery/by-hand.ts';
+import { quoteForShell } from '../../parts/shell-word.ts';
+import type { RecoveryGuest, RecoveryState } from './state.ts';
 
 /** This file says how a guest is started from ZFS copies that Proxmox has not made, from what monitoring remembers of its disks. */
 
 interface Survivors {
-  readonly holdings: Holdings;
+  readonly holdings: FailoverFacts;
   /** The nodes that are left, the emptiest first. */
   readonly targets: readonly string[];
   readonly down: readonly string[];
@@ -22,7 +28,7 @@ interface Start {
   readonly to: string;
   readonly lines: readonly string[];
   readonly copy: string;
-  readonly doubts: readonly Risk[];
+  readonly doubts: readonly PlanRisk[];
 }
 
 interface ChosenCopy {
@@ -30,13 +36,13 @@ interface ChosenCopy {
   readonly copy: DiskCopy;
 }
 
-const STOP_THE_JOB: Risk = { code: 'sent-again', says: 'FIRST switch off the job that sends this copy.' };
+const STOP_THE_JOB: PlanRisk = { code: 'sent-again', says: 'FIRST switch off the job that sends this copy.' };
 
 /** It is undefined where the guest has no such copy at all. */
-export function fromSent(
-  member: Member,
+export function startFromZfsCopy(
+  member: RecoveryGuest,
   survivors: Survivors,
-  state: State,
+  state: RecoveryState,
 ): Start | { readonly why: string } | undefined {
   const { detail, home, jobs } = member;
   const { targets, down } = survivors;
@@ -54,7 +60,9 @@ export function fromSent(
   const where = describeCopies(chosen, state);
   const withoutCopy = disks.filter(({ copies }) => copies.length === 0);
   if (withoutCopy.length > 0)
-    return { why: `there is ${noCopyOf(withoutCopy, isSearched(detail, state.sent))}; the rest has a ${where}` };
+    return {
+      why: `there is ${describeMissingCopies(withoutCopy, wereCopiesSearched(detail, state.sent))}; the rest has a ${where}`,
+    };
   const holders = chosen.map(({ copy }) => copy.host).filter((host) => targets.includes(host));
   const candidates = replica ? [replica] : [...holders, ...targets];
   const to = candidates.find((node) => canStartOn(node, member, disks, survivors));
@@ -63,28 +71,29 @@ export function fromSent(
   if (to === undefined || pool === undefined || disks.some(({ mountpoint }) => mountpoint === '/'))
     return { why: `no other node can start it as it is; it has a ${where}` };
   const { vmid, type, node: from } = detail;
-  const start = home && !state.disarmed ? moveInHa(detail, to) : linesToStart({ vmid, type, from, to, jobs }).slice(1);
+  const start =
+    home && !state.disarmed ? linesToMoveInHa(detail, to) : linesToStart({ vmid, type, from, to, jobs }).slice(1);
   const brought = new Set(chosen.flatMap((candidate) => linesToBring(candidate, to, pool, state)));
   const unknown = chosen.find(({ copy }) => copy.unknown)?.copy.unknown;
   const doubts = [STOP_THE_JOB];
   if (unknown) doubts.push({ code: 'copy-unknown', says: `Not seen now: ${unknown}.` });
   const isLate = chosen.some(({ copy }) => copy.until < toSeconds(state.at));
-  return { to, lines: [notAMember(from), ...brought, ...start], copy: isLate ? `${where}, LATE` : where, doubts };
+  return { to, lines: [notAMemberLine(from), ...brought, ...start], copy: isLate ? `${where}, LATE` : where, doubts };
 }
 
-function describeCopies(chosen: readonly ChosenCopy[], { zone }: State): string {
+function describeCopies(chosen: readonly ChosenCopy[], { zone }: RecoveryState): string {
   const places = [...new Set(chosen.map(({ copy }) => `${copy.host}:${copy.dataset}`))];
   const oldest = Math.min(...chosen.map(({ copy }) => copy.at));
   let names = places.slice(0, 3).join(', ');
   if (places.length > 3) names += ' and more';
-  return `ZFS copy in ${names}, made ${dateAndTime(toMs(oldest), zone)}`;
+  return `ZFS copy in ${names}, made ${formatDateAndTime(toMs(oldest), zone)}`;
 }
 
 const isBindMount = ({ source }: CopiedDisk): boolean => source.startsWith('/');
 const poolOf = (dataset: string): string => dataset.replace(/\/.*/, '');
 
 /** Returns the pool of the guest's own volumes, which the node that starts it has too. */
-function poolFor(guest: Member['detail'], { sent }: State): string | undefined {
+function poolFor(guest: RecoveryGuest['detail'], { sent }: RecoveryState): string | undefined {
   const disks = copiedDisks(guest, sent);
   const dataset = (disks.find((disk) => !isBindMount(disk) && disk.dataset) ?? disks.find((disk) => disk.dataset))
     ?.dataset;
@@ -93,7 +102,7 @@ function poolFor(guest: Member['detail'], { sent }: State): string | undefined {
 
 function canStartOn(
   name: string,
-  { detail, unread }: Member,
+  { detail, unread }: RecoveryGuest,
   disks: readonly CopiedDisk[],
   { holdings }: Survivors,
 ): boolean {
@@ -102,7 +111,7 @@ function canStartOn(
   const node = holdings.nodes.find((candidate) => candidate.name === name);
   if (!node || !disks.every((disk) => isBindMount(disk) || hasStorage(disk))) return false;
   if (unread) return true;
-  const { against } = canRunOn(restarted(detail, false), node, holdings);
+  const { against } = checkCanRunOn(arrivingRestarted(detail, false), node, holdings);
   return against.every(({ code }) => disks.some(({ key }) => code === `mount:${key}`));
 }
 
@@ -110,7 +119,7 @@ function canStartOn(
  * Puts the newest snapshot of a copy where the guest's config expects the disk, and leaves the copy as it is. Within one
  * pool a clone does that at once. Nothing is overwritten: the line fails where a data set of that name exists.
  */
-function linesToBring({ disk, copy }: ChosenCopy, to: string, pool: string, state: State): readonly string[] {
+function linesToBring({ disk, copy }: ChosenCopy, to: string, pool: string, state: RecoveryState): readonly string[] {
   const { dataset = '', mountpoint } = disk;
   const isHere = copy.host === to;
   if (isHere && copy.dataset === dataset) return [];
@@ -120,22 +129,24 @@ function linesToBring({ disk, copy }: ChosenCopy, to: string, pool: string, stat
   // Proxmox gives these to the disks of containers, and syncoid sends no properties unless it is asked to.
   if (/\/(sub|base)vol-[^/]+$/.test(dataset) || mountpoint) properties.push('acltype=posixacl', 'xattr=sa');
   if (mountpoint) properties.push(`mountpoint=${mountpoint}`);
-  const options = properties.flatMap((property) => ['-o', shellWord(property)]);
-  const newest = `"$(zfs list -H -t snapshot -s createtxg -o name ${shellWord(copy.dataset)} | tail -n 1)"`;
+  const options = properties.flatMap((property) => ['-o', quoteForShell(property)]);
+  const newest = `"$(zfs list -H -t snapshot -s createtxg -o name ${quoteForShell(copy.dataset)} | tail -n 1)"`;
   let line: string;
   if (isHere && poolOf(copy.dataset) === poolOf(target)) {
-    line = ['zfs clone', ...options, newest, shellWord(target)].join(' ');
+    line = ['zfs clone', ...options, newest, quoteForShell(target)].join(' ');
   } else {
     const send = `zfs send ${newest}`;
-    const receive = ['zfs receive', ...options, shellWord(target)].join(' ');
+    const receive = ['zfs receive', ...options, quoteForShell(target)].join(' ');
     line = `${isHere ? send : overSsh(send, copy.host, state)} | ${receive}`;
   }
   if (!mountpoint) return [line];
   // Several containers may mount the same data set. What the node has mounted there itself must not be covered.
-  return [`{ zfs list ${shellWord(target)} 2>/dev/null || { ! mountpoint ${shellWord(mountpoint)} && ${line}; }; }`];
+  return [
+    `{ zfs list ${quoteForShell(target)} 2>/dev/null || { ! mountpoint ${quoteForShell(mountpoint)} && ${line}; }; }`,
+  ];
 }
 
-function overSsh(command: string, host: string, { sent, membership }: State): string {
+function overSsh(command: string, host: string, { sent, membership }: RecoveryState): string {
   const address = sent?.outside[host] ?? membership.members.find(({ name }) => name === host)?.address ?? host;
-  return `ssh ${shellWord(`root@${address}`)} ${shellWord(command)}`;
+  return `ssh ${quoteForShell(`root@${address}`)} ${quoteForShell(command)}`;
 }

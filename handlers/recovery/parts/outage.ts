@@ -1,29 +1,35 @@
 import type { Node } from '../../../src/core/cluster.ts';
-import { copiedDisks, isSearched } from '../../../src/core/copies.ts';
-import type { Risk } from '../../../src/core/plan.ts';
-import { failover, type Holdings, type Landing, landings, takesGuests } from '../../parts/failover.ts';
-import { restarted } from '../../parts/fit/arrival.ts';
-import { canRunOn } from '../../parts/fit/can-run.ts';
+import { copiedDisks, wereCopiesSearched } from '../../../src/core/copies.ts';
+import type { PlanRisk } from '../../../src/core/plan.ts';
+import {
+  type FailoverCandidate,
+  type FailoverFacts,
+  failoverCandidates,
+  forecastFailover,
+  haStartsGuestsOn,
+} from '../../parts/failover.ts';
+import { arrivingRestarted } from '../../parts/fit/arrival.ts';
+import { checkCanRunOn } from '../../parts/fit/can-run.ts';
 import { linesToRestore, linesToStart } from '../../parts/recovery/by-hand.ts';
-import { fromSent } from './from-sent.ts';
-import type { Member, State } from './state.ts';
+import { startFromZfsCopy } from './from-sent.ts';
+import type { RecoveryGuest, RecoveryState } from './state.ts';
 
 /** This file works out what happens to every guest when some nodes fail at once. */
 
-export interface ByHa {
+export interface StartedByHa {
   readonly kind: 'ha';
-  readonly member: Member;
+  readonly member: RecoveryGuest;
   readonly to: readonly string[];
   /** Nodes that HA may choose although it cannot start there. */
   readonly astray: readonly string[];
   /** A node on which it can. */
   readonly better: string;
-  readonly doubts: readonly Risk[];
+  readonly doubts: readonly PlanRisk[];
 }
 
-export interface ByHand {
+export interface StartedByHand {
   readonly kind: 'hand';
-  readonly member: Member;
+  readonly member: RecoveryGuest;
   readonly to: string;
   readonly lines: readonly string[];
   /** How old its disks may be there, in words. It is undefined where they are shared. */
@@ -31,12 +37,12 @@ export interface ByHand {
   /** It is a copy that Proxmox has not made. */
   readonly isSent?: true;
   /** What may keep it from starting there. */
-  readonly doubts: readonly Risk[];
+  readonly doubts: readonly PlanRisk[];
 }
 
-export interface Stuck {
+export interface StuckAfterOutage {
   readonly kind: 'stuck';
-  readonly member: Member;
+  readonly member: RecoveryGuest;
   readonly why: string;
   /** HA moves it nevertheless, to where it cannot start. */
   readonly astray?: true;
@@ -45,14 +51,14 @@ export interface Stuck {
   readonly lines?: readonly string[];
 }
 
-type Fate = ByHa | ByHand | Stuck;
+type Fate = StartedByHa | StartedByHand | StuckAfterOutage;
 
 /** The guests stand in the order in which they are started. */
-export interface Outage {
+export interface OutageForecast {
   readonly down: readonly string[];
-  readonly byHa: readonly ByHa[];
-  readonly byHand: readonly ByHand[];
-  readonly stuck: readonly Stuck[];
+  readonly byHa: readonly StartedByHa[];
+  readonly byHand: readonly StartedByHand[];
+  readonly stuck: readonly StuckAfterOutage[];
   /** Votes that are left, and whether they are enough. */
   readonly votes: number;
   readonly quorate: boolean;
@@ -64,7 +70,7 @@ export interface Outage {
 const MAX_TRIED = 20;
 
 /** Returns a function that works out one outage. What all outages of a cluster share is prepared once. */
-export function foresee(state: State): (down: readonly string[]) => Outage {
+export function outageForecaster(state: RecoveryState): (down: readonly string[]) => OutageForecast {
   const byNode = Map.groupBy(state.members, ({ detail }) => detail.node);
   const freeBefore = freeMemoryByNode(state.holdings.nodes, byNode);
   const emptiest = emptiestFirst([...freeBefore.keys()], freeBefore);
@@ -112,51 +118,56 @@ export function foresee(state: State): (down: readonly string[]) => Outage {
 
 const nameOf = ({ name }: { readonly name: string }): string => name;
 
-function fateOf(member: Member, holdings: Holdings, freeMemory: ReadonlyMap<string, number>, disarmed: boolean): Fate {
+function fateOf(
+  member: RecoveryGuest,
+  holdings: FailoverFacts,
+  freeMemory: ReadonlyMap<string, number>,
+  disarmed: boolean,
+): Fate {
   const { detail, home, copies, jobs, unread } = member;
-  const up = holdings.nodes.filter(takesGuests).map(nameOf);
-  const all = landings(detail, holdings).filter(({ node }) => node !== detail.node && up.includes(node));
+  const up = holdings.nodes.filter(haStartsGuestsOn).map(nameOf);
+  const all = failoverCandidates(detail, holdings).filter(({ node }) => node !== detail.node && up.includes(node));
   const replicas = holdings.jobs.filter(({ disabled, removing }) => !disabled && !removing).map(({ target }) => target);
   // Of a guest that cannot be read only its replication is known.
   const fit = all.filter(({ node, lacks }) => (unread ? replicas.includes(node) : !lacks)).map(({ node }) => node);
   const best = emptiestFirst(fit, freeMemory)[0];
   const why = unread ? `its settings cannot be read: ${unread}` : whyNoNodeFits(all);
   if (home && !disarmed) {
-    const { to, astray, doubts } = failover(detail, home, holdings);
+    const { to, wouldNotStart, risks } = forecastFailover(detail, home, holdings);
     const [first] = to;
     if (first === undefined) return { kind: 'stuck', member, why: 'HA may run it on no other node that is up' };
-    if (unread) return { kind: 'ha', member, to, astray: [], better: first, doubts };
+    if (unread) return { kind: 'ha', member, to, astray: [], better: first, doubts: risks };
     if (best === undefined) return { kind: 'stuck', member, why, astray: true };
-    return { kind: 'ha', member, to, astray: astray.map(({ node }) => node), better: best, doubts };
+    return { kind: 'ha', member, to, astray: wouldNotStart.map(({ node }) => node), better: best, doubts: risks };
   }
   const { vmid, type, node: from } = detail;
   if (best === undefined) return { kind: 'stuck', member, why, ...restoreFromBackup(member, freeMemory, holdings) };
   const copy = copies.get(best);
   const lines = linesToStart({ vmid, type, from, to: best, jobs });
-  const doubts = all.find(({ node }) => node === best)?.doubts ?? [];
+  const doubts = all.find(({ node }) => node === best)?.risks ?? [];
   return { kind: 'hand', member, to: best, lines, doubts, copy };
 }
 
 /** A guest that no replica of Proxmox helps may still have a copy by syncoid or zfs send. */
 function fateWithZfsCopy(
-  stuck: Stuck,
-  holdings: Holdings,
+  stuck: StuckAfterOutage,
+  holdings: FailoverFacts,
   freeMemory: ReadonlyMap<string, number>,
   down: readonly string[],
-  state: State,
+  state: RecoveryState,
 ): Fate {
   const { member, why } = stuck;
-  const targets = emptiestFirst(holdings.nodes.filter(takesGuests).map(nameOf), freeMemory);
-  const found = fromSent(member, { holdings, targets, down }, state);
+  const targets = emptiestFirst(holdings.nodes.filter(haStartsGuestsOn).map(nameOf), freeMemory);
+  const found = startFromZfsCopy(member, { holdings, targets, down }, state);
   if (found && 'lines' in found) return { kind: 'hand', member, isSent: true, ...found };
   if (found) return { ...stuck, why: found.why };
-  if (why !== NO_COPY || isSearched(member.detail, state.sent)) return stuck;
+  if (why !== NO_COPY || wereCopiesSearched(member.detail, state.sent)) return stuck;
   return { ...stuck, why: 'no other node has a replica of its disks, and copies by zfs send are unknown' };
 }
 
 const NO_COPY = 'no other node has a copy of its disks';
 
-function whyNoNodeFits(others: readonly Landing[]): string {
+function whyNoNodeFits(others: readonly FailoverCandidate[]): string {
   if (others.length === 0) return 'no other node is up';
   if (others.every(({ lacks }) => lacks?.kind === 'disk')) return NO_COPY;
   return [...new Set(others.flatMap(({ lacks }) => lacks?.why ?? []))].slice(0, 3).join('; ');
@@ -164,18 +175,18 @@ function whyNoNodeFits(others: readonly Landing[]): string {
 
 /** It picks the emptiest node that sees the backup and has the guest's storage; if possible one where the guest can start. */
 function restoreFromBackup(
-  { detail, backup, jobs }: Member,
+  { detail, backup, jobs }: RecoveryGuest,
   freeMemory: ReadonlyMap<string, number>,
-  holdings: Holdings,
-): Pick<Stuck, 'to' | 'lines'> {
+  holdings: FailoverFacts,
+): Pick<StuckAfterOutage, 'to' | 'lines'> {
   const storage = detail.volumes.find((volume) => volume.storage !== undefined)?.storage;
   if (!backup || storage === undefined) return {};
   const hasStorage = (node: string, id: string) =>
     (holdings.storages.get(node) ?? []).some((candidate) => candidate.id === id && candidate.active);
-  const others = holdings.nodes.filter((node) => takesGuests(node) && node.name !== detail.node);
+  const others = holdings.nodes.filter((node) => haStartsGuestsOn(node) && node.name !== detail.node);
   const fit = others.filter(({ name }) => hasStorage(name, backup.storage) && hasStorage(name, storage));
-  const starting = restarted(detail, false);
-  const starts = fit.filter((node) => canRunOn(starting, node, holdings).against.length === 0);
+  const starting = arrivingRestarted(detail, false);
+  const starts = fit.filter((node) => checkCanRunOn(starting, node, holdings).against.length === 0);
   const candidates = starts.length > 0 ? starts : fit;
   const [to] = emptiestFirst(candidates.map(nameOf), freeMemory);
   if (to === undefined) return {};
@@ -189,7 +200,7 @@ const emptiestFirst = (nodes: readonly string[], freeMemory: ReadonlyMap<string,
 const sum = (numbers: readonly number[]): number => numbers.reduce((all, number) => all + number, 0);
 
 /** Proxmox starts the guests of a node by their startup order, then by vmid. */
-const inStartupOrder = (members: readonly Member[]): readonly Member[] =>
+const inStartupOrder = (members: readonly RecoveryGuest[]): readonly RecoveryGuest[] =>
   members.toSorted(
     ({ detail: a }, { detail: b }) =>
       (a.startup ?? Number.POSITIVE_INFINITY) - (b.startup ?? Number.POSITIVE_INFINITY) || a.vmid - b.vmid || 0,
@@ -198,7 +209,7 @@ const inStartupOrder = (members: readonly Member[]): readonly Member[] =>
 /** Free is what the guests of a node leave when they use all that they may, so it changes only when they do. */
 function freeMemoryByNode(
   nodes: readonly Node[],
-  byNode: ReadonlyMap<string, readonly Member[]>,
+  byNode: ReadonlyMap<string, readonly RecoveryGuest[]>,
 ): ReadonlyMap<string, number> {
   const up = nodes.filter(({ online, memoryTotal }) => online && memoryTotal !== undefined);
   return new Map(

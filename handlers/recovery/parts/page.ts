@@ -1,28 +1,28 @@
-import { orderLine } from '../../../src/core/keep-off.ts';
-import type { Risk } from '../../../src/core/plan.ts';
+import { keepOffLine } from '../../../src/core/keep-off.ts';
+import type { PlanRisk } from '../../../src/core/plan.ts';
 import { inSlices } from '../../../src/core/slices.ts';
-import { dateTimeWithZone, size } from '../../../src/core/text/format.ts';
-import { asTyped, moveInHa } from '../../parts/recovery/by-hand.ts';
-import { backupPart } from './backup-part.ts';
-import { botPart } from './bot-part.ts';
-import { type Block, code, strong, type Text, type Word } from './document.ts';
-import { foresee, type Outage, type Stuck } from './outage.ts';
-import type { Member, State } from './state.ts';
-import { systemsPart } from './systems-part.ts';
+import { formatBytes, formatIsoDateTimeWithZone } from '../../../src/core/text/format.ts';
+import { chainShellLines, linesToMoveInHa } from '../../parts/recovery/by-hand.ts';
+import { backupsSection } from './backup-part.ts';
+import { botSection } from './bot-part.ts';
+import { code, type DocumentBlock, type DocumentText, type DocumentWord, strong } from './document.ts';
+import { type OutageForecast, outageForecaster, type StuckAfterOutage } from './outage.ts';
+import type { RecoveryGuest, RecoveryState } from './state.ts';
+import { systemsSection } from './systems-part.ts';
 
 /** This file writes the recovery plan as people read it: what to do first, then one section for each node and site. */
 
-export interface Plan {
-  readonly state: State;
-  readonly nodes: readonly Outage[];
-  readonly sites: readonly { readonly name: string; readonly outage: Outage }[];
+export interface RecoveryPlan {
+  readonly state: RecoveryState;
+  readonly nodes: readonly OutageForecast[];
+  readonly sites: readonly { readonly name: string; readonly outage: OutageForecast }[];
 }
 
 /** So many outages are worked out before other commands get their turn. */
 const AT_ONCE = 10;
 
-export async function planFrom(state: State): Promise<Plan> {
-  const outageOf = foresee(state);
+export async function buildRecoveryPlan(state: RecoveryState): Promise<RecoveryPlan> {
+  const outageOf = outageForecaster(state);
   const names = state.membership.members.map(({ name }) => name).sort((a, b) => a.localeCompare(b, 'en'));
   return {
     state,
@@ -34,21 +34,25 @@ export async function planFrom(state: State): Promise<Plan> {
   };
 }
 
-export const label = ({ detail }: Member): string =>
+export const recoveryGuestLabel = ({ detail }: RecoveryGuest): string =>
   `${detail.type === 'lxc' ? 'CT' : 'VM'} ${detail.vmid} ${detail.name}`;
 
-export const titleOf = ({ state }: Plan): string => `Recovery plan: cluster ${state.cluster}`;
+export const recoveryPlanTitle = ({ state }: RecoveryPlan): string => `Recovery plan: cluster ${state.cluster}`;
 
-export async function pageOf(plan: Plan, changes: readonly string[], since: string): Promise<readonly Block[]> {
+export async function recoveryPage(
+  plan: RecoveryPlan,
+  changes: readonly string[],
+  since: string,
+): Promise<readonly DocumentBlock[]> {
   const { state, nodes, sites } = plan;
-  const ofNode = (outage: Outage) => outageSection(`If ${outage.down[0] ?? 'a node'} fails`, outage, state);
+  const ofNode = (outage: OutageForecast) => outageSection(`If ${outage.down[0] ?? 'a node'} fails`, outage, state);
   const scope = state.seenBy ? `, with the guests that ${state.seenBy} may see` : '';
-  const head: Block[] = [
-    { heading: titleOf(plan), level: 1 },
+  const head: DocumentBlock[] = [
+    { heading: recoveryPlanTitle(plan), level: 1 },
     {
-      text: `Made ${dateTimeWithZone(state.at, state.zone)} from the running cluster${scope}. Guests that were moved since are on another node now: use the newest plan.`,
+      text: `Made ${formatIsoDateTimeWithZone(state.at, state.zone)} from the running cluster${scope}. Guests that were moved since are on another node now: use the newest plan.`,
     },
-    ...(state.keepOff ?? []).map((order) => ({ text: [strong(orderLine(order))] })),
+    ...(state.keepOff ?? []).map((order) => ({ text: [strong(keepOffLine(order))] })),
     ...offlineNodesNote(state),
   ];
   if (changes.length > 0) head.push({ heading: `Changed since ${since}`, level: 2 }, { items: changes });
@@ -60,26 +64,26 @@ export async function pageOf(plan: Plan, changes: readonly string[], since: stri
       outageSection(`If all of ${name} fails: ${outage.down.join(', ')}`, outage, state),
     ),
     ...nodeIsBackSection(plan),
-    ...(await backupPart(state)),
-    ...botPart(state),
-    ...systemsPart(state),
+    ...(await backupsSection(state)),
+    ...botSection(state),
+    ...systemsSection(state),
   ];
 }
 
-export const awayOf = ({ membership }: State): readonly string[] =>
+export const offlineNodeNames = ({ membership }: RecoveryState): readonly string[] =>
   membership.members.filter(({ online }) => !online).map(({ name }) => name);
 
 /** An earlier plan knows more about the guests of a node that is offline. */
-function offlineNodesNote(state: State): readonly Block[] {
-  const away = awayOf(state).join(', ');
+function offlineNodesNote(state: RecoveryState): readonly DocumentBlock[] {
+  const away = offlineNodeNames(state).join(', ');
   if (away === '') return [];
   const says = ` is away now. The disks of its guests could not be checked: if you have an older plan, use its part “If ${away} fails”.`;
   return [{ text: [strong(away), says] }];
 }
 
-const WAIT_FOR_HA: Text = [strong('Wait 5 minutes.'), ' HA starts its guests on other nodes by itself.'];
+const WAIT_FOR_HA: DocumentText = [strong('Wait 5 minutes.'), ' HA starts its guests on other nodes by itself.'];
 
-const FIRST_STEPS: readonly Text[] = [
+const FIRST_STEPS: readonly DocumentText[] = [
   [
     strong('Log in as root to a node that answers'),
     ' (table below) and type ',
@@ -101,11 +105,11 @@ const FIRST_STEPS: readonly Text[] = [
   [strong('Find the part “If … fails”'), ' of that node, and type its lines from top to bottom.'],
 ];
 
-function firstStepsSection({ state, nodes }: Plan): readonly Block[] {
+function firstStepsSection({ state, nodes }: RecoveryPlan): readonly DocumentBlock[] {
   const { membership, off, disarmed } = state;
   const hasHa = nodes.some(({ byHa }) => byHa.length > 0);
   const address = new Map(membership.members.map(({ name, address: ip }) => [name, ip]));
-  const notes: Block[] = [];
+  const notes: DocumentBlock[] = [];
   if (disarmed) notes.push({ text: [strong('HA is switched OFF for the whole cluster.'), ' It starts nothing.'] });
   if (off > 0) notes.push({ text: `Not in this plan: ${off} that are off and do not start with their node.` });
   return [
@@ -138,11 +142,11 @@ function firstStepsSection({ state, nodes }: Plan): readonly Block[] {
   ];
 }
 
-function outageSection(heading: string, outage: Outage, state: State): readonly Block[] {
+function outageSection(heading: string, outage: OutageForecast, state: RecoveryState): readonly DocumentBlock[] {
   const { byHa, byHand, stuck, quorate, votes, full } = outage;
   const { needed } = state.membership;
   const isEmpty = byHa.length + byHand.length + stuck.length === 0;
-  const blocks: Block[] = [{ heading, level: 2, sheet: !isEmpty }];
+  const blocks: DocumentBlock[] = [{ heading, level: 2, sheet: !isEmpty }];
   if (!quorate)
     blocks.push({
       text: [
@@ -153,7 +157,7 @@ function outageSection(heading: string, outage: Outage, state: State): readonly 
   if (isEmpty) blocks.push({ text: 'No guest runs there: nothing to start.' });
   blocks.push(...haBlocks(outage), ...byHandBlocks(outage, state));
   if (full.length > 0) {
-    const lacking = full.map(({ node, bytes }) => `${node} lacks ${size(bytes)}`).join(', ');
+    const lacking = full.map(({ node, bytes }) => `${node} lacks ${formatBytes(bytes)}`).join(', ');
     blocks.push({
       text: [
         strong('Too little memory: '),
@@ -164,41 +168,47 @@ function outageSection(heading: string, outage: Outage, state: State): readonly 
   return [...blocks, ...stuckBlocks(outage)];
 }
 
-function haBlocks({ byHa }: Outage): readonly Block[] {
+function haBlocks({ byHa }: OutageForecast): readonly DocumentBlock[] {
   if (byHa.length === 0) return [];
   return [
     { heading: 'HA starts these by itself', level: 3 },
     {
-      items: byHa.map(({ member, to, doubts }): Text => {
+      items: byHa.map(({ member, to, doubts }): DocumentText => {
         // HA has at least one node for a guest that it starts.
         const copy = member.copies.get(to[0]!);
         let text = ` on ${nodesText(to)}`;
         if (copy) text += ` (${copy})`;
         text += '.';
         if (member.unread) text += ' Whether its disks are there could not be checked.';
-        return [strong(label(member)), `${text}${doubtsText(doubts)}`];
+        return [strong(recoveryGuestLabel(member)), `${text}${doubtsText(doubts)}`];
       }),
     },
     ...byHa
       .filter(({ astray }) => astray.length > 0)
       .map(
-        ({ member, astray, better }): Block => ({
-          title: [strong(label(member)), ` cannot start on ${nodesText(astray)}. Only if HA has moved it there:`],
-          lines: asTyped(moveInHa(member.detail, better)),
+        ({ member, astray, better }): DocumentBlock => ({
+          title: [
+            strong(recoveryGuestLabel(member)),
+            ` cannot start on ${nodesText(astray)}. Only if HA has moved it there:`,
+          ],
+          lines: chainShellLines(linesToMoveInHa(member.detail, better)),
         }),
       ),
   ];
 }
 
-const doubtsText = (doubts: readonly Risk[]): string => doubts.map(({ says }) => ` ${says}`).join('');
+const doubtsText = (doubts: readonly PlanRisk[]): string => doubts.map(({ says }) => ` ${says}`).join('');
 
 const nodesText = (nodes: readonly string[]): string =>
   nodes.length > 5 ? `one of ${nodes.length} nodes` : nodes.join(' or ');
 
-function stuckBlocks({ stuck }: Outage): readonly Block[] {
+function stuckBlocks({ stuck }: OutageForecast): readonly DocumentBlock[] {
   if (stuck.length === 0) return [];
   const restored = stuck.filter(({ lines }) => lines);
-  const blocks: Block[] = [{ heading: 'Must wait until the node is back', level: 3 }, { items: stuck.map(stuckText) }];
+  const blocks: DocumentBlock[] = [
+    { heading: 'Must wait until the node is back', level: 3 },
+    { items: stuck.map(stuckText) },
+  ];
   if (restored.length > 0)
     blocks.push({
       text: [
@@ -207,12 +217,15 @@ function stuckBlocks({ stuck }: Outage): readonly Block[] {
       ],
     });
   for (const { member, to, lines = [] } of restored)
-    blocks.push({ title: [strong(label(member)), `, typed on ${to ?? 'another node'}`], lines: asTyped(lines) });
+    blocks.push({
+      title: [strong(recoveryGuestLabel(member)), `, typed on ${to ?? 'another node'}`],
+      lines: chainShellLines(lines),
+    });
   return blocks;
 }
 
-function stuckText({ member, why, astray, lines }: Stuck): Text {
-  const reason = [strong(label(member)), `: ${why}.`];
+function stuckText({ member, why, astray, lines }: StuckAfterOutage): DocumentText {
+  const reason = [strong(recoveryGuestLabel(member)), `: ${why}.`];
   if (astray) return [...reason, ' HA moves it all the same, and it fails there: see “When the failed node is back”.'];
   if (lines) return reason;
   if (member.backup) return [...reason, ` It has a backup in ${member.backup.storage}.`];
@@ -220,44 +233,50 @@ function stuckText({ member, why, astray, lines }: Stuck): Text {
 }
 
 /** This is for people who want to know what they lose before they start a replica. */
-const HOW_TO_SEE_AGE: readonly Word[] = [
+const HOW_TO_SEE_AGE: readonly DocumentWord[] = [
   '. To see when the copies were made: ',
   code('zfs list -t snapshot -o creation,name | grep __replicate_'),
 ];
 
-function byHandBlocks({ byHand }: Outage, { membership }: State): readonly Block[] {
-  return [...Map.groupBy(byHand, ({ to }) => to)].flatMap(([node, own]): readonly Block[] => {
+function byHandBlocks({ byHand }: OutageForecast, { membership }: RecoveryState): readonly DocumentBlock[] {
+  return [...Map.groupBy(byHand, ({ to }) => to)].flatMap(([node, own]): readonly DocumentBlock[] => {
     const ip = membership.members.find(({ name }) => name === node)?.address ?? node;
-    const login: Word[] = ['Log in: ', code(`ssh root@${ip}`)];
+    const login: DocumentWord[] = ['Log in: ', code(`ssh root@${ip}`)];
     if (own.some(({ copy, isSent }) => copy && !isSent)) login.push(...HOW_TO_SEE_AGE);
     return [
       { heading: `Type on ${node}`, level: 3 },
       { text: login },
       ...own.map(
-        ({ member, lines, copy, doubts }): Block => ({
-          title: [strong(label(member)), ` (${copy ?? 'shared disks, nothing is lost'})${doubtsText(doubts)}`],
-          lines: asTyped(lines),
+        ({ member, lines, copy, doubts }): DocumentBlock => ({
+          title: [
+            strong(recoveryGuestLabel(member)),
+            ` (${copy ?? 'shared disks, nothing is lost'})${doubtsText(doubts)}`,
+          ],
+          lines: chainShellLines(lines),
         }),
       ),
     ];
   });
 }
 
-function nodeIsBackSection({ nodes }: Plan): readonly Block[] {
+function nodeIsBackSection({ nodes }: RecoveryPlan): readonly DocumentBlock[] {
   const job = nodes.flatMap(({ byHand }) => byHand).flatMap(({ member }) => member.jobs)[0];
   const astray = nodes.flatMap(({ stuck }) => stuck).filter((fate) => fate.astray);
   if (job === undefined && astray.length === 0) return [];
-  const blocks: Block[] = [{ heading: 'When the failed node is back', level: 2, sheet: true }];
+  const blocks: DocumentBlock[] = [{ heading: 'When the failed node is back', level: 2, sheet: true }];
   if (job !== undefined) blocks.push({ steps: moveHomeSteps(job) });
   for (const { member } of astray)
     blocks.push({
-      title: [strong(label(member)), `: HA has moved it away from its disks. When ${member.detail.node} is back:`],
-      lines: asTyped(moveInHa(member.detail, member.detail.node)),
+      title: [
+        strong(recoveryGuestLabel(member)),
+        `: HA has moved it away from its disks. When ${member.detail.node} is back:`,
+      ],
+      lines: chainShellLines(linesToMoveInHa(member.detail, member.detail.node)),
     });
   return blocks;
 }
 
-const moveHomeSteps = (job: string): readonly Text[] => [
+const moveHomeSteps = (job: string): readonly DocumentText[] => [
   'It does not start the guests that you moved. Leave them where they run.',
   'Its disks still have what was written after the last copy. Copy out what you need BEFORE the next step.',
   [

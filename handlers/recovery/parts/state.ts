@@ -1,27 +1,27 @@
-import type { BackupPlace, GuestDetail, HaHome, Membership } from '../../../src/core/cluster.ts';
+import type { BackupStorage, GuestDetail, HaPlacement, Membership } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
-import { type SeenCopies, seenCopies } from '../../../src/core/copies.ts';
-import type { KeepOff } from '../../../src/core/keep-off.ts';
-import { scheduleText } from '../../../src/core/pve/calendar-event.ts';
-import { isRealTime, type ReplicationHealth, replicationHealth } from '../../../src/core/pve/replication.ts';
-import { allInSlices, fewAtOnce } from '../../../src/core/slices.ts';
+import { findZfsCopyReport, type ZfsCopyReport } from '../../../src/core/copies.ts';
+import type { KeepOffOrder } from '../../../src/core/keep-off.ts';
+import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
+import { isRealSyncTime, type ReplicationHealth, replicationHealth } from '../../../src/core/pve/replication.ts';
+import { allInSlices, mapWithLimit } from '../../../src/core/slices.ts';
 import type { SystemReport } from '../../../src/core/systems.ts';
-import { dateAndTime } from '../../../src/core/text/format.ts';
+import { formatDateAndTime } from '../../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../../src/core/time-units.ts';
 import { answerOf, attempt } from '../../parts/attempt.ts';
-import { newestGood } from '../../parts/backups.ts';
-import { type Holdings, readHoldings } from '../../parts/failover.ts';
-import { withFiles } from '../../parts/fit/files.ts';
-import { haSid, serviceOf } from '../../parts/risks.ts';
+import { newestUsableBackup } from '../../parts/backups.ts';
+import { type FailoverFacts, readFailoverFacts } from '../../parts/failover.ts';
+import { addStoredFiles } from '../../parts/fit/files.ts';
+import { findHaService, haSid } from '../../parts/risks.ts';
 
 /** The recovery plan is made from this state, all of which is read from the running cluster. */
 
-export type Sources = Pick<ReadContext, 'reader' | 'clock' | 'zone' | 'sites' | 'bot'>;
+export type RecoverySources = Pick<ReadContext, 'reader' | 'clock' | 'zone' | 'sites' | 'bot'>;
 
-export interface Member {
+export interface RecoveryGuest {
   readonly detail: GuestDetail;
   /** Where HA may start it. It is undefined where HA does not start it. */
-  readonly home?: Pick<HaHome, 'nodes' | 'strict'>;
+  readonly home?: Pick<HaPlacement, 'nodes' | 'strict'>;
   /** How current the copy on each node is: `copied every 5 min`. A node is missing where it has no copy, or the disks are shared. */
   readonly copies: ReadonlyMap<string, string>;
   /** Replication jobs that run, by id. */
@@ -32,9 +32,9 @@ export interface Member {
   readonly backup?: { readonly storage: string; readonly at: number };
 }
 
-export interface State {
+export interface RecoveryState {
   /** Nodes that must stay off now, since they hold lost changes. */
-  readonly keepOff?: readonly KeepOff[];
+  readonly keepOff?: readonly KeepOffOrder[];
   readonly cluster: string;
   /** The person whose view of the guests this is. It is undefined for all guests that the bot sees. */
   readonly seenBy?: string;
@@ -42,45 +42,45 @@ export interface State {
   readonly at: number;
   readonly zone: string;
   readonly membership: Membership;
-  readonly holdings: Holdings;
-  readonly sites: Sources['sites'];
-  readonly bot: Sources['bot'];
+  readonly holdings: FailoverFacts;
+  readonly sites: RecoverySources['sites'];
+  readonly bot: RecoverySources['bot'];
   /** Guests that run, or start with their node. */
-  readonly members: readonly Member[];
+  readonly members: readonly RecoveryGuest[];
   /** So many guests are off and stay so. */
   readonly off: number;
   /** HA restarts nothing, whatever is under it. */
   readonly disarmed: boolean;
-  readonly places: readonly BackupPlace[];
+  readonly places: readonly BackupStorage[];
   /** Why the storages for backups could not be read. */
   readonly placesUnread?: string;
   readonly systems: readonly SystemReport[];
   /** The copies that Proxmox does not make. */
-  readonly sent?: SeenCopies;
+  readonly sent?: ZfsCopyReport;
 }
 
-export async function readState(
-  { reader, clock: { now }, zone, sites, bot }: Sources,
-  systems: State['systems'] = [],
-  sent = seenCopies(systems),
-): Promise<State> {
+export async function readRecoveryState(
+  { reader, clock: { now }, zone, sites, bot }: RecoverySources,
+  systems: RecoveryState['systems'] = [],
+  sent = findZfsCopyReport(systems),
+): Promise<RecoveryState> {
   const guests = await reader.guests();
   const [membership, services, homes, manager, holdings, places] = await Promise.all([
     reader.membership(),
     reader.haServices(),
-    reader.haHomes(),
+    reader.haPlacements(),
     reader.haManager(),
-    readHoldings(
+    readFailoverFacts(
       reader,
       guests.map(({ node }) => node),
     ),
-    attempt(() => reader.backupPlaces()),
+    attempt(() => reader.backupStorages()),
   ]);
   const [copies, backups, configured] = await Promise.all([
     copyTexts({ reader, zone }, holdings, toSeconds(now())),
     newestBackups(reader, holdings),
-    fewAtOnce(guests, async (guest) => {
-      const detail = await attempt(() => reader.guestConfigured(guest));
+    mapWithLimit(guests, async (guest) => {
+      const detail = await attempt(() => reader.guestDetailFromConfig(guest));
       if ('failed' in detail) return { detail: { ...guest, ...UNREAD_SETTINGS }, unread: detail.failed };
       return { detail: detail.value };
     }),
@@ -93,7 +93,7 @@ export async function readState(
     at: now(),
     zone,
     membership,
-    holdings: await withFiles(
+    holdings: await addStoredFiles(
       holdings,
       toRecover.map(({ detail }) => detail),
       reader,
@@ -102,9 +102,9 @@ export async function readState(
     bot,
     systems,
     sent,
-    members: toRecover.map(({ detail, unread }): Member => {
+    members: toRecover.map(({ detail, unread }): RecoveryGuest => {
       const { vmid } = detail;
-      const service = serviceOf(detail, services);
+      const service = findHaService(detail, services);
       const home = homesOf.get(haSid(detail))?.[0] ?? { nodes: [], strict: false };
       return {
         detail,
@@ -138,8 +138,8 @@ const isMember = ({ members }: Membership, node: string): boolean =>
 
 /** The keys are the vmid and then the node. The text of a copy that is not kept current says when it was made. */
 async function copyTexts(
-  { reader, zone }: Pick<Sources, 'reader' | 'zone'>,
-  { jobs, nodes }: Holdings,
+  { reader, zone }: Pick<RecoverySources, 'reader' | 'zone'>,
+  { jobs, nodes }: FailoverFacts,
   now: number,
 ): Promise<ReadonlyMap<number, ReadonlyMap<string, string>>> {
   const onlineNodes = nodes.filter(({ online }) => online);
@@ -160,16 +160,16 @@ async function copyTexts(
 
 function copyText(schedule: string, health: ReplicationHealth | undefined, lastSync: number, zone: string): string {
   // Only the guest's own node knows the state of the job, and it did not answer.
-  if (health === undefined) return `copied ${scheduleText(schedule)} if all went well`;
-  if (health === 'ok' || health === 'running') return `copied ${scheduleText(schedule)}`;
-  if (!isRealTime(lastSync)) return 'not copied yet';
-  return `LATE: last copied ${dateAndTime(toMs(lastSync), zone)}`;
+  if (health === undefined) return `copied ${describeSchedule(schedule)} if all went well`;
+  if (health === 'ok' || health === 'running') return `copied ${describeSchedule(schedule)}`;
+  if (!isRealSyncTime(lastSync)) return 'not copied yet';
+  return `LATE: last copied ${formatDateAndTime(toMs(lastSync), zone)}`;
 }
 
 /** Each storage is asked once, by a node that has it. */
 async function newestBackups(
-  reader: Sources['reader'],
-  { nodes, storages }: Holdings,
+  reader: RecoverySources['reader'],
+  { nodes, storages }: FailoverFacts,
 ): Promise<ReadonlyMap<number, { readonly storage: string; readonly at: number }>> {
   const asked = new Map<string, { readonly node: string; readonly id: string }>();
   // Only shared storages count: a backup on the node itself is lost with it.
@@ -182,7 +182,7 @@ async function newestBackups(
   const all = lists.flatMap((list) => answerOf(list) ?? []);
   const newest = new Map<number, { readonly storage: string; readonly at: number }>();
   for (const [vmid, own] of Map.groupBy(all, (backup) => backup.vmid)) {
-    const best = newestGood(own);
+    const best = newestUsableBackup(own);
     if (best) newest.set(vmid, { storage: best.storage, at: best.at });
   }
   return newest;

@@ -4,17 +4,22 @@ import { fail } from '../../../src/core/failure.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { addReplicationStep } from '../../../src/core/pve/replication-steps.ts';
 import { guestTarget } from '../../parts/cards.ts';
-import { reachable } from '../../parts/checks.ts';
-import { freeJobId, replicates, storagesToCopy, targetNode } from '../../parts/replication-targets.ts';
-import { mayReplicate } from '../../parts/token-rights.ts';
+import { requireGuestReachable } from '../../parts/checks.ts';
+import {
+  freeReplicationJobId,
+  requireReplicableStorage,
+  requireReplicationTarget,
+  storagesToReplicate,
+} from '../../parts/replication-targets.ts';
+import { checkReplicationRight } from '../../parts/token-rights.ts';
 
-export interface WantedReplication {
+export interface NewReplicationRequest {
   readonly vmid: string;
   readonly target: string;
   readonly schedule?: string;
 }
 
-export type AddIntent = {
+export type NewReplicationIntent = {
   readonly job: string;
   readonly source: string;
   readonly target: string;
@@ -32,12 +37,15 @@ function howToFixStorage(disks: readonly Volume[]): string {
 }
 
 /** Plans a new replication job for a guest. */
-export async function replicationPlan(wanted: WantedReplication, context: PlanContext): Promise<PlanBody<AddIntent>> {
+export async function planNewReplicationJob(
+  wanted: NewReplicationRequest,
+  context: PlanContext,
+): Promise<PlanBody<NewReplicationIntent>> {
   const { reader, everything, defaults } = context;
   const guest = await reader.findGuest(wanted.vmid);
   const what = `${guestLabel(guest)} is not replicated to ${wanted.target}`;
-  await reachable(guest, context, what);
-  const destination = targetNode(await reader.nodes(), wanted.target, guest.node, what, 'target');
+  await requireGuestReachable(guest, context, what);
+  const destination = requireReplicationTarget(await reader.nodes(), wanted.target, guest.node, what, 'target');
   const [detail, snapshotVolumes, sourceStorages, targetStorages, jobs] = await Promise.all([
     reader.guestDetail(guest),
     reader.snapshotVolumes(guest),
@@ -49,7 +57,7 @@ export async function replicationPlan(wanted: WantedReplication, context: PlanCo
     ...detail.volumes,
     ...snapshotVolumes.filter(({ volid }) => !detail.volumes.some((disk) => disk.volid === volid)),
   ];
-  const storages = storagesToCopy({ ...detail, volumes }, sourceStorages, what);
+  const storages = storagesToReplicate({ ...detail, volumes }, sourceStorages, what);
   const sides = [
     { node: guest.node, storages: sourceStorages },
     { node: destination.name, storages: targetStorages },
@@ -57,9 +65,9 @@ export async function replicationPlan(wanted: WantedReplication, context: PlanCo
   const ownJobs = jobs.filter((job) => job.guest === guest.vmid);
   const existingJob = ownJobs.find((job) => job.target === destination.name);
   if (existingJob) fail('conflict', { what, ...whyJobIsInTheWay(existingJob) });
-  const unknownRights = await mayReplicate(context, guest, what);
+  const unknownRights = await checkReplicationRight(context, guest, what);
   const schedule = wanted.schedule ?? defaults.ct.replicateSchedule;
-  const id = freeJobId(guest.vmid, ownJobs, context.reserved, reader.name);
+  const id = freeReplicationJobId(guest.vmid, ownJobs, context.reserved, reader.name);
   const observations = [
     { label: 'Disks on', value: storages.join(' ') },
     { label: 'Other jobs', value: ownJobs.map((job) => `${job.id} to ${job.target}`).join(', ') || 'none' },
@@ -73,7 +81,12 @@ export async function replicationPlan(wanted: WantedReplication, context: PlanCo
     guards: [
       destination.guard,
       ...storages.map((storage) =>
-        replicates(storage, sides, what, howToFixStorage(volumes.filter((volume) => volume.storage === storage))),
+        requireReplicableStorage(
+          storage,
+          sides,
+          what,
+          howToFixStorage(volumes.filter((volume) => volume.storage === storage)),
+        ),
       ),
       { code: `replication-free:${id}`, says: `no job ${id} and none to ${destination.name} exists` },
     ],

@@ -1,15 +1,15 @@
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { Risk } from '../../../src/core/plan.ts';
+import type { PlanRisk } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { haServiceOf } from '../../parts/risks.ts';
-import type { KnownJob } from './jobs.ts';
+import { readHaService } from '../../parts/risks.ts';
+import type { FoundReplicationJob } from './jobs.ts';
 
 /** This file says what must hold, and what may be lost, when the replica of a job is deleted. */
 
 /** The guest's node deletes the replica as soon as it can, also if it is unreachable now and comes back later. */
-export async function isNotAllThereIs(
-  { job, guest }: KnownJob,
+export async function assertReplicaSourceOnline(
+  { job, guest }: FoundReplicationJob,
   context: PlanContext,
   what = `Replication job ${job.id} was not removed`,
 ): Promise<void> {
@@ -22,17 +22,20 @@ export async function isNotAllThereIs(
     });
 }
 
-export async function withoutReplica({ job, guest }: KnownJob, context: PlanContext): Promise<readonly Risk[]> {
+export async function replicaDeletionRisks(
+  { job, guest }: FoundReplicationJob,
+  context: PlanContext,
+): Promise<readonly PlanRisk[]> {
   const jobs = await context.reader.replicationJobs();
   const isLast = !jobs.some((other) => other.guest === guest.vmid && other.id !== job.id && !other.removing);
-  const risks: Risk[] = [];
+  const risks: PlanRisk[] = [];
   if (isLast)
     risks.push({
       code: 'last-replica',
       says: `This is its only replica: after that, only ${guest.node} has its data.`,
     });
   // HA moves only the configuration and does not check whether the disks are there (Proxmox VE 9.1).
-  if (await haServiceOf(context, guest)) {
+  if (await readHaService(context, guest)) {
     const says = `HA would still move it to ${job.target}, and could not start it there without its disks.`;
     risks.push({ code: 'ha-managed', says });
   }

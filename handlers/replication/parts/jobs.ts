@@ -1,25 +1,29 @@
 import type { Guest, ReplicationJob, ReplicationState } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
-import type { Guard, Plan, PlannedStep, Risk, Target } from '../../../src/core/plan.ts';
+import type { Plan, PlanGuard, PlannedStep, PlanRisk, PlanTarget } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { span } from '../../../src/core/text/format.ts';
+import { formatAge } from '../../../src/core/text/format.ts';
 import { toSeconds } from '../../../src/core/time-units.ts';
 
 /** The commands that change an existing replication job share this file, since they differ mainly in their step. */
 
-export type JobIntent = { readonly job: string; readonly target: string; readonly guest: number };
+export type ReplicationJobIntent = { readonly job: string; readonly target: string; readonly guest: number };
 
-export interface KnownJob {
+export interface FoundReplicationJob {
   readonly job: ReplicationJob;
   readonly guest: Guest;
-  readonly guards: readonly Guard[];
+  readonly guards: readonly PlanGuard[];
   /** How a refusal begins. */
   readonly what: string;
 }
 
 /** Finds a job by its id, `103-0`, or by its guest where that has only one. `participle` ends a refusal: `removed`. */
-export async function findJob(wanted: string, context: PlanContext, participle: string): Promise<KnownJob> {
+export async function requireReplicationJob(
+  wanted: string,
+  context: PlanContext,
+  participle: string,
+): Promise<FoundReplicationJob> {
   const { reader, root } = context;
   const what = `Replication job ${wanted} was not ${participle}`;
   const jobs = await reader.replicationJobs();
@@ -59,7 +63,7 @@ export async function findJob(wanted: string, context: PlanContext, participle: 
 }
 
 /** Reads the state of a job from its source node. Returns undefined when that node does not answer. */
-export async function stateOf(
+export async function readStateOfJob(
   job: ReplicationJob,
   guest: Guest,
   { reader }: PlanContext,
@@ -73,15 +77,15 @@ export async function stateOf(
   }
 }
 
-export function ageOf(state: ReplicationState | undefined, context: PlanContext): string {
+export function describeLastSync(state: ReplicationState | undefined, context: PlanContext): string {
   if (!state) return 'unknown';
-  if (state.lastSync > 0) return `${span(toSeconds(context.clock.now()) - state.lastSync)} ago`;
+  if (state.lastSync > 0) return `${formatAge(toSeconds(context.clock.now()) - state.lastSync)} ago`;
   return 'never in this direction';
 }
 
 /** The job's id identifies the target. The guest's tags and pool are there for the policies. */
-function jobTarget(job: ReplicationJob, guest: Guest): Target {
-  const target: Target = {
+function jobTarget(job: ReplicationJob, guest: Guest): PlanTarget {
+  const target: PlanTarget = {
     kind: 'replication',
     id: job.id,
     name: guest.name,
@@ -94,12 +98,16 @@ function jobTarget(job: ReplicationJob, guest: Guest): Target {
   return { ...target, pool: guest.pool };
 }
 
-export function jobPlan(
+export function replicationJobPlan(
   verb: string,
-  { job, guest, guards, what }: KnownJob,
+  { job, guest, guards, what }: FoundReplicationJob,
   context: PlanContext,
-  change: { readonly step: PlannedStep; readonly risks: readonly Risk[]; readonly observations: Plan['observations'] },
-): PlanBody<JobIntent> {
+  change: {
+    readonly step: PlannedStep;
+    readonly risks: readonly PlanRisk[];
+    readonly observations: Plan['observations'];
+  },
+): PlanBody<ReplicationJobIntent> {
   const { reader } = context;
   return {
     refusal: what,

@@ -2,24 +2,24 @@ import type { Guest, GuestDetail, ReplicationJob, ReplicationState, Storage } fr
 import type { ReadContext } from '../../../src/core/command.ts';
 import {
   type CopiedDisk,
-  type CopyStanding,
   copiedDisks,
-  isSearched,
-  noCopyOf,
-  type SeenCopies,
-  standingOf,
+  type DiskCopyStatus,
+  describeMissingCopies,
+  diskCopyStatusOf,
+  wereCopiesSearched,
+  type ZfsCopyReport,
 } from '../../../src/core/copies.ts';
-import { isRealTime, replicationHealth } from '../../../src/core/pve/replication.ts';
+import { isRealSyncTime, replicationHealth } from '../../../src/core/pve/replication.ts';
 import { allInSlices } from '../../../src/core/slices.ts';
-import { count, span } from '../../../src/core/text/format.ts';
+import { countOf, formatAge } from '../../../src/core/text/format.ts';
 import { toSeconds } from '../../../src/core/time-units.ts';
 import type { Attempt } from '../../parts/attempt.ts';
 import { attempt } from '../../parts/attempt.ts';
-import { serviceOf } from '../../parts/risks.ts';
-import { obstacleToReplication, usualTarget } from './obstacle.ts';
+import { findHaService } from '../../parts/risks.ts';
+import { defaultReplicationTarget, whyCannotReplicate } from './obstacle.ts';
 
 /** A guest that another node could not start with its current data. */
-export interface NoCopy {
+export interface GuestWithoutCopy {
   readonly guest: Guest;
   readonly isHa: boolean;
   /** With `old` it has a replication job or a copy, but no current one. */
@@ -36,13 +36,13 @@ export interface NoCopy {
 
 type CopyContext = Pick<ReadContext, 'reader' | 'clock' | 'defaults'>;
 
-/** What one guest lacks. `missingCopies` fills in the rest of its entry. */
-type Lack = Pick<NoCopy, 'state' | 'says' | 'isByChoice'> & { readonly canAdd?: true };
+/** What one guest lacks. `findGuestsWithoutCopy` fills in the rest of its entry. */
+type Lack = Pick<GuestWithoutCopy, 'state' | 'says' | 'isByChoice'> & { readonly canAdd?: true };
 
 /** What is known of a guest's copies by syncoid or zfs send. */
 interface ZfsCopies {
   readonly disks: readonly CopiedDisk[];
-  readonly standing: CopyStanding | undefined;
+  readonly standing: DiskCopyStatus | undefined;
   /** Whether every machine that may hold a copy was searched. */
   readonly searched: boolean;
 }
@@ -51,11 +51,11 @@ interface ZfsCopies {
  * Lists the guests without a current copy, among those of `only` if it is given. Guests under HA come first: HA starts
  * them elsewhere, copy or not, and only from a replica of Proxmox.
  */
-export async function missingCopies(
+export async function findGuestsWithoutCopy(
   context: CopyContext,
-  seen: SeenCopies | undefined,
+  seen: ZfsCopyReport | undefined,
   only?: ReadonlySet<number>,
-): Promise<readonly NoCopy[]> {
+): Promise<readonly GuestWithoutCopy[]> {
   const { reader, clock } = context;
   const now = toSeconds(clock.now());
   const [allGuests, nodes, jobs, services] = await Promise.all([
@@ -78,7 +78,10 @@ export async function missingCopies(
       ]);
       return [node, { storages, states }] as const;
     }),
-    allInSlices(withoutJob, async (guest) => [guest.vmid, await attempt(() => reader.guestConfigured(guest))] as const),
+    allInSlices(
+      withoutJob,
+      async (guest) => [guest.vmid, await attempt(() => reader.guestDetailFromConfig(guest))] as const,
+    ),
   ]);
   const answersByNode = new Map(nodeAnswers);
   const detailByVmid = new Map(details);
@@ -97,11 +100,11 @@ export async function missingCopies(
     return lackWithoutJob({ guest, isHa, detail, storages: answers.storages }, zfs, context);
   };
 
-  const rows = await allInSlices(guests, async (guest): Promise<readonly NoCopy[]> => {
-    const isHa = serviceOf(guest, services) !== undefined;
-    const searched = isSearched(guest, seen);
+  const rows = await allInSlices(guests, async (guest): Promise<readonly GuestWithoutCopy[]> => {
+    const isHa = findHaService(guest, services) !== undefined;
+    const searched = wereCopiesSearched(guest, seen);
     const disks = copiedDisks(guest, seen);
-    const lack = await findLack(guest, isHa, { disks, standing: standingOf(disks, now, searched), searched });
+    const lack = await findLack(guest, isHa, { disks, standing: diskCopyStatusOf(disks, now, searched), searched });
     if (!lack) return [];
     const row = { guest, isHa, canAdd: false, ...lack };
     if (lack.state === 'none' && !searched) return [{ ...row, isUnsure: true }];
@@ -123,20 +126,20 @@ function lackWithJobs(
     return { health: replicationHealth({ ...job, ...state }, now), lastSync: state.lastSync };
   });
   const isCurrent = healths.some(
-    ({ health, lastSync }) => health === 'ok' || (health === 'running' && isRealTime(lastSync)),
+    ({ health, lastSync }) => health === 'ok' || (health === 'running' && isRealSyncTime(lastSync)),
   );
   if (!isCurrent) {
     const newestSync = Math.max(...healths.map(({ lastSync }) => lastSync));
-    if (!isRealTime(newestSync)) return { state: 'old', says: 'not copied yet' };
-    return { state: 'old', says: `copy is ${span(now - newestSync)} old` };
+    if (!isRealSyncTime(newestSync)) return { state: 'old', says: 'not copied yet' };
+    return { state: 'old', says: `copy is ${formatAge(now - newestSync)} old` };
   }
   const leftOut = disks.filter(({ excluded }) => excluded);
-  const standing = standingOf(leftOut, now, searched);
+  const standing = diskCopyStatusOf(leftOut, now, searched);
   if (leftOut.length === 0 || standing?.state === 'current') return undefined;
   if (standing && standing.state !== 'partly')
     return { state: standing.state, says: `what replication leaves out: ${standing.says}` };
   const withoutCopy = leftOut.filter(({ copies }) => copies.length === 0);
-  return { state: 'old', says: `replicated, but ${noCopyOf(withoutCopy, searched)}`, isByChoice: true };
+  return { state: 'old', says: `replicated, but ${describeMissingCopies(withoutCopy, searched)}`, isByChoice: true };
 }
 
 interface UnreplicatedGuest {
@@ -168,7 +171,7 @@ async function lackWithoutJob(
   // Then the job that sends its copy needs fixing, and the guest needs no second way of copying.
   if (standing && !isHa && standing.state !== 'current')
     return { state: standing.state === 'partly' ? 'none' : standing.state, says: standing.says };
-  const obstacle = await obstacleToReplication(detail.value, usualTarget(defaults, guest.node), reader);
+  const obstacle = await whyCannotReplicate(detail.value, defaultReplicationTarget(defaults, guest.node), reader);
   if (obstacle === undefined) return { state: 'none', says: lacking, canAdd: true };
   return { state: 'none', says: `${lacking}: ${obstacle}` };
 }
@@ -182,7 +185,10 @@ function lackText({ disks, standing, searched }: ZfsCopies): string {
 }
 
 /** Says why the list may name guests that do have a copy. */
-export function unsureLines(missing: readonly NoCopy[], seen: SeenCopies | undefined): readonly string[] {
+export function unknownCopiesLines(
+  missing: readonly GuestWithoutCopy[],
+  seen: ZfsCopyReport | undefined,
+): readonly string[] {
   if (!missing.some(({ isUnsure }) => isUnsure)) return [];
   if (!seen) return ['Copies by syncoid or zfs send are UNKNOWN: they are seen only by monitoring with SSH access.'];
   let where = 'for some guests';
@@ -191,7 +197,7 @@ export function unsureLines(missing: readonly NoCopy[], seen: SeenCopies | undef
   return [`Copies by syncoid or zfs send are UNKNOWN ${where}: {root}system show copies`];
 }
 
-export function missingTitle(missing: readonly NoCopy[], cluster: string): string {
+export function missingCopiesTitle(missing: readonly GuestWithoutCopy[], cluster: string): string {
   const copy = missing.some(({ isUnsure }) => isUnsure) ? 'known current copy' : 'current copy';
-  return `${count(missing.length, 'guest')} without a ${copy} on another node: cluster ${cluster}`;
+  return `${countOf(missing.length, 'guest')} without a ${copy} on another node: cluster ${cluster}`;
 }

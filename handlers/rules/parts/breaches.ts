@@ -1,12 +1,12 @@
 import type { GuestDetail } from '../../../src/core/cluster.ts';
 import type { Defaults, GuestRule } from '../../../src/core/defaults.ts';
-import { perObject } from '../../../src/core/per-object.ts';
-import { covers } from '../../../src/core/pve/backup-jobs.ts';
-import { mebibytes } from '../../../src/core/text/format.ts';
+import { cachePerObject } from '../../../src/core/per-object.ts';
+import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
+import { formatMiB } from '../../../src/core/text/format.ts';
 import { bareIp, deriveAddress } from '../../parts/address.ts';
-import { serviceOf } from '../../parts/risks.ts';
-import { type Exception, exceptionOf } from './exceptions.ts';
-import type { Known } from './known.ts';
+import { findHaService } from '../../parts/risks.ts';
+import { type RuleException, readRuleException } from './exceptions.ts';
+import type { RuleFacts } from './known.ts';
 
 /** A breach is one way in which a guest differs from a house rule. */
 export interface Breach {
@@ -23,22 +23,27 @@ export interface Breach {
   readonly set?: { readonly key: string; readonly value: number };
 }
 
-export const canFix = ({ fixable, obstacle }: Breach): boolean => fixable && obstacle === undefined;
+export const canFixBreach = ({ fixable, obstacle }: Breach): boolean => fixable && obstacle === undefined;
 
-export interface Checked {
+export interface CheckedGuest {
   readonly guest: GuestDetail;
   readonly breaches: readonly Breach[];
-  readonly excepted: readonly { readonly breach: Breach; readonly exception: Exception }[];
+  readonly excepted: readonly { readonly breach: Breach; readonly exception: RuleException }[];
 }
 
 type Rules = Pick<Defaults, 'ct' | 'rules'>;
 
 /** `today` is written as `2027-03-31`. */
-export function checkGuest(guest: GuestDetail, rules: Rules, facts: Known, today: string): Checked {
+export function checkGuestAgainstRules(
+  guest: GuestDetail,
+  rules: Rules,
+  facts: RuleFacts,
+  today: string,
+): CheckedGuest {
   const breaches: Breach[] = [];
-  const excepted: { breach: Breach; exception: Exception }[] = [];
+  const excepted: { breach: Breach; exception: RuleException }[] = [];
   for (const breach of findBreaches(guest, rules, facts)) {
-    const exception = exceptionOf(guest, breach.rule, today);
+    const exception = readRuleException(guest, breach.rule, today);
     if (!exception) breaches.push(breach);
     else if ('reason' in exception) excepted.push({ breach, exception });
     else breaches.push({ ...breach, note: exception.invalid });
@@ -49,17 +54,17 @@ export function checkGuest(guest: GuestDetail, rules: Rules, facts: Known, today
 /** The notes of a copy that was restored beside its original begin like this. No rule holds for it while it is stopped. */
 const RESTORED_COPY = /\brestored for \S+ by Bascule\b/;
 
-function findBreaches(guest: GuestDetail, { ct, rules }: Rules, facts: Known): readonly Breach[] {
+function findBreaches(guest: GuestDetail, { ct, rules }: Rules, facts: RuleFacts): readonly Breach[] {
   if (guest.status === 'stopped' && RESTORED_COPY.test(guest.description)) return [];
   const { onboot, protection } = guest;
   // HA starts its guests itself, and one that is off now may be off on purpose.
-  const starts = onboot || guest.status === 'stopped' || serviceOf(guest, facts.services) !== undefined;
+  const starts = onboot || guest.status === 'stopped' || findHaService(guest, facts.services) !== undefined;
   const found: (Breach | undefined)[] = [];
   if (ct.onboot && !starts) found.push(settingBreach('onboot', 'does not start at boot', 1));
   if (ct.protection && !protection) found.push(settingBreach('protection', 'protection is off', 1));
   if (guest.type === 'lxc') found.push(swapBreach(guest, ct.swap), addressBreach(guest, ct.address));
   if (ct.replicateTo.length > 0) found.push(replicationBreach(guest, facts));
-  if (facts.backups && !facts.backups.some((job) => job.enabled && covers(job, guest)))
+  if (facts.backups && !facts.backups.some((job) => job.enabled && backupJobIncludes(job, guest)))
     found.push({ rule: 'backup', says: 'NO backup job', fixable: true });
   return found.filter((breach) => breach !== undefined).filter(({ rule }) => rules[rule]);
 }
@@ -73,11 +78,11 @@ const settingBreach = (rule: GuestRule, says: string, value: number): Breach => 
 });
 
 /** Proxmox leaves out what is not set: a container without a swap has this much, in MiB. */
-export const USUAL_SWAP = 512;
+export const DEFAULT_SWAP_MIB = 512;
 
-function swapBreach({ swap = USUAL_SWAP }: GuestDetail, wanted: number): Breach | undefined {
+function swapBreach({ swap = DEFAULT_SWAP_MIB }: GuestDetail, wanted: number): Breach | undefined {
   if (swap === wanted) return undefined;
-  return settingBreach('swap', `swap ${mebibytes(swap)}, not ${mebibytes(wanted)}`, wanted);
+  return settingBreach('swap', `swap ${formatMiB(swap)}, not ${formatMiB(wanted)}`, wanted);
 }
 
 function addressBreach({ networks, vmid }: GuestDetail, pattern: string): Breach | undefined {
@@ -87,7 +92,7 @@ function addressBreach({ networks, vmid }: GuestDetail, pattern: string): Breach
   return { rule: 'address', says: `address ${ip}, not ${wanted.ip}`, fixable: false };
 }
 
-const byGuest = perObject((jobs: Known['jobs']) => Map.groupBy(jobs, ({ guest }) => guest));
+const byGuest = cachePerObject((jobs: RuleFacts['jobs']) => Map.groupBy(jobs, ({ guest }) => guest));
 
 /** The bot cannot fix these: the job that sends such a copy is not one of Proxmox. */
 const ZFS_COPY_PROBLEMS = {
@@ -97,7 +102,7 @@ const ZFS_COPY_PROBLEMS = {
 };
 
 /** Only ZFS disks of a node itself can be replicated. */
-function replicationBreach(guest: GuestDetail, { jobs, storages, services, sent }: Known): Breach | undefined {
+function replicationBreach(guest: GuestDetail, { jobs, storages, services, sent }: RuleFacts): Breach | undefined {
   const { vmid, node, volumes } = guest;
   const local = (storages.get(node) ?? []).filter(({ shared, type }) => !shared && type === 'zfspool');
   if (!volumes.some(({ replicate, storage }) => replicate && local.some(({ id }) => id === storage))) return undefined;
@@ -109,7 +114,7 @@ function replicationBreach(guest: GuestDetail, { jobs, storages, services, sent 
     return { rule: 'replication', says: `replication ${firstJob.id} is disabled`, fixable: false };
   }
   // A copy by zfs send does not count for an HA guest, since HA starts a guest only from a replica of Proxmox.
-  const copy = serviceOf(guest, services) ? undefined : sent?.(guest);
+  const copy = findHaService(guest, services) ? undefined : sent?.(guest);
   if (!copy) return { rule: 'replication', says: 'not replicated', fixable: true };
   if (copy.state === 'current') return undefined;
   return { rule: 'replication', says: ZFS_COPY_PROBLEMS[copy.state], fixable: false };

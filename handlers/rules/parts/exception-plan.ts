@@ -1,12 +1,12 @@
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import type { GuestRule } from '../../../src/core/defaults.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { type Call, fillHoles, type Probe } from '../../../src/core/plan.ts';
+import { type ApiCall, fillPlaceholders, type Probe } from '../../../src/core/plan.ts';
 import { apiPath } from '../../../src/core/pve/api-path.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { guestTarget } from '../../parts/cards.ts';
-import { reachable } from '../../parts/checks.ts';
-import { type Exception, exceptionTag, notesWith } from './exceptions.ts';
+import { requireGuestReachable } from '../../parts/checks.ts';
+import { exceptionTag, notesWithException, type RuleException } from './exceptions.ts';
 
 /** `reason` is null where an exception ends, and `until` also where it has no last day. */
 export type ExceptionIntent = {
@@ -17,16 +17,16 @@ export type ExceptionIntent = {
 };
 
 /** Puts the tag and the reason of an exception on a guest, or takes both away. */
-export async function exceptionPlan(
+export async function planRuleException(
   { vmid: wanted, rule }: { readonly vmid: string; readonly rule: GuestRule },
-  exception: Exception | undefined,
+  exception: RuleException | undefined,
   context: PlanContext,
 ): Promise<PlanBody<ExceptionIntent>> {
   const { reader } = context;
   const found = await reader.findGuest(wanted);
   const label = guestLabel(found);
   const what = `${label} has the same exceptions as before`;
-  await reachable(found, context, what);
+  await requireGuestReachable(found, context, what);
   const guest = await reader.guestDetail(found);
   const { description, node, tags, type, vmid } = guest;
   const tag = exceptionTag(rule);
@@ -35,7 +35,7 @@ export async function exceptionPlan(
   const before = { tags: tags.join(';'), description };
   const after = {
     tags: newTags.sort().join(';'),
-    description: notesWith(description, rule, exception),
+    description: notesWithException(description, rule, exception),
   };
   if (after.tags === before.tags && after.description === before.description)
     fail('conflict', {
@@ -44,14 +44,14 @@ export async function exceptionPlan(
       next: 'nothing to do',
     });
   // A text that looks like a placeholder of a plan would be filled in, and the bot must not change what people wrote.
-  if (fillHoles(after.description, { run: '', approvedAt: 0 }) !== after.description)
+  if (fillPlaceholders(after.description, { run: '', approvedAt: 0 }) !== after.description)
     fail('conflict', {
       what,
       why: 'Its notes hold a text in braces that the bot would change',
       next: `change them in Proxmox: the tag ${tag}, and in the notes a line that begins with ${tag}:`,
     });
   const key = after.tags === before.tags ? 'description' : 'tags';
-  const effect = (values: typeof after): { readonly call: Call; readonly probe: Probe } => ({
+  const effect = (values: typeof after): { readonly call: ApiCall; readonly probe: Probe } => ({
     call: { method: 'PUT', path: apiPath('nodes', node, type, vmid, 'config'), params: parameters(values) },
     probe: { kind: 'guest-config', node, type, vmid, key, value: values[key] },
   });
@@ -81,7 +81,7 @@ export async function exceptionPlan(
 }
 
 /** Proxmox takes no empty tags, so an empty value is deleted instead. */
-function parameters(values: { readonly tags: string; readonly description: string }): Call['params'] {
+function parameters(values: { readonly tags: string; readonly description: string }): ApiCall['params'] {
   const params: Record<string, string> = {};
   const emptyKeys: string[] = [];
   for (const [key, value] of Object.entries(values)) {

@@ -5,7 +5,7 @@ import type { GuestRule } from '../../../src/core/defaults.ts';
  * A guest may differ from a rule when it has the tag `except-swap` and a line in its notes that says why:
  * `except-swap: the database needs it`, or `except-swap until 2027-03-31: …`. Both can be written in Proxmox as well.
  */
-export interface Exception {
+export interface RuleException {
   readonly reason: string;
   /** The last day on which it holds, `2027-03-31`. */
   readonly until?: string;
@@ -18,11 +18,11 @@ const linePattern = (rule: GuestRule): RegExp =>
   new RegExp(`^[ \\t*-]*${exceptionTag(rule)}(?: until (\\d{4}-\\d{2}-\\d{2}))?:[ \\t]*(\\S.*)$`, 'im');
 
 /** Returns the exception, or why its tag does not count, or undefined where there is no tag. `today` reads `2027-03-31`. */
-export function exceptionOf(
+export function readRuleException(
   { tags, description }: Pick<GuestDetail, 'tags' | 'description'>,
   rule: GuestRule,
   today: string,
-): Exception | { readonly invalid: string } | undefined {
+): RuleException | { readonly invalid: string } | undefined {
   const tag = exceptionTag(rule);
   if (!tags.some((text) => text.toLowerCase() === tag)) return undefined;
   const [, until, reason] = linePattern(rule).exec(description) ?? [];
@@ -32,7 +32,7 @@ export function exceptionOf(
 }
 
 /** Returns the notes without the old line of that rule, and with the new one at their end. */
-export function notesWith(description: string, rule: GuestRule, exception: Exception | undefined): string {
+export function notesWithException(description: string, rule: GuestRule, exception: RuleException | undefined): string {
   const kept = description
     .split('\n')
     .filter((text) => !linePattern(rule).test(text))

@@ -2,22 +2,22 @@ import type { Guest } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { GUEST_RULES, type GuestRule } from '../../../src/core/defaults.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
-import type { Target } from '../../../src/core/plan.ts';
-import { scheduleText } from '../../../src/core/pve/calendar-event.ts';
+import type { PlanTarget } from '../../../src/core/plan.ts';
+import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { begun } from '../../../src/core/slices.ts';
-import { count, mebibytes } from '../../../src/core/text/format.ts';
-import { coverPlan, type JobChoice } from '../../backup/parts/cover-plan.ts';
+import { awaitLater } from '../../../src/core/slices.ts';
+import { countOf, formatMiB } from '../../../src/core/text/format.ts';
+import { type BackupJobChoice, planBackupCover } from '../../backup/parts/cover-plan.ts';
 import { guestTarget } from '../../parts/cards.ts';
-import { reachable, unlocked } from '../../parts/checks.ts';
-import { hasItsDisks } from '../../parts/disks.ts';
-import { noOldDisks } from '../../parts/newer-data.ts';
-import { replicationPlan } from '../../replication/parts/add-plan.ts';
-import { usualTarget } from '../../replication/parts/obstacle.ts';
-import { type Breach, type Checked, canFix, USUAL_SWAP } from './breaches.ts';
-import { breachText } from './cards.ts';
-import { type Look, lookForFixes } from './look.ts';
-import { settingsStep } from './settings-step.ts';
+import { requireGuestReachable, requireUnlocked } from '../../parts/checks.ts';
+import { assertDisksOnItsNode } from '../../parts/disks.ts';
+import { assertNoOldDisks } from '../../parts/newer-data.ts';
+import { planNewReplicationJob } from '../../replication/parts/add-plan.ts';
+import { defaultReplicationTarget } from '../../replication/parts/obstacle.ts';
+import { type Breach, type CheckedGuest, canFixBreach, DEFAULT_SWAP_MIB } from './breaches.ts';
+import { describeBreaches } from './cards.ts';
+import { checkGuestRulesWithObstacles, type GuestRulesReport } from './look.ts';
+import { fixSettingsStep } from './settings-step.ts';
 
 /** This file plans `rules fix`: all that can be fixed of one guest, or one rule for all guests. */
 
@@ -27,7 +27,7 @@ export interface WantedFix {
 }
 
 /** `changes` are the rows of its table: a guest, and what it gets. */
-export type FixIntent = JobChoice & { readonly changes: readonly (readonly string[])[] };
+export type RuleFixIntent = BackupJobChoice & { readonly changes: readonly (readonly string[])[] };
 
 /** Nobody would read a longer plan. The guests that are left are fixed by the next one. */
 const MAX_GUESTS = 20;
@@ -36,15 +36,18 @@ const MAX_GUESTS = 20;
 type Part = Pick<PlanBody, 'guards' | 'risks' | 'steps' | 'reserves' | 'locks'> & {
   /** The change in words, for each guest. */
   readonly says: readonly { readonly vmid: number; readonly text: string }[];
-  readonly intent?: JobChoice;
+  readonly intent?: BackupJobChoice;
 };
 
-export async function fixPlan(wanted: WantedFix, context: PlanContext<FixIntent>): Promise<PlanBody<FixIntent>> {
+export async function planRuleFixes(
+  wanted: WantedFix,
+  context: PlanContext<RuleFixIntent>,
+): Promise<PlanBody<RuleFixIntent>> {
   const { reader } = context;
   const what = await refusalTitle(wanted, context);
   const named = wanted.vmid === undefined ? undefined : [await reader.findGuest(wanted.vmid)];
   for (const guest of named ?? []) readAheadFor(guest, context);
-  const report = await lookForFixes(context, named);
+  const report = await checkGuestRulesWithObstacles(context, named);
   const broken = await chooseGuests(wanted, report, context, what);
   const batch = broken.slice(0, MAX_GUESTS);
   const { parts, refused } = await planParts(batch, context, what);
@@ -61,10 +64,10 @@ export async function fixPlan(wanted: WantedFix, context: PlanContext<FixIntent>
     label: `NOT changed: ${label}`,
     value: error.failure.why,
   }));
-  if (left > 0) observations.push({ label: 'Later', value: `${count(left, 'guest')} more: ask again after this` });
+  if (left > 0) observations.push({ label: 'Later', value: `${countOf(left, 'guest')} more: ask again after this` });
   const [only, ...others] = changes.map(({ guest }) => guest);
-  let target: Target = { kind: 'cluster', id: reader.name, name: reader.name };
-  let who = count(changes.length, 'guest');
+  let target: PlanTarget = { kind: 'cluster', id: reader.name, name: reader.name };
+  let who = countOf(changes.length, 'guest');
   if (only && others.length === 0) {
     target = guestTarget(only, { identity: only.mac, protected: only.protection });
     who = guestLabel(only);
@@ -89,7 +92,7 @@ export async function fixPlan(wanted: WantedFix, context: PlanContext<FixIntent>
 
 /** The parts of the plan need these answers once the breaches are known. Asking now saves a round trip. */
 function readAheadFor(guest: Guest, { reader }: PlanContext): void {
-  begun(Promise.all([reader.settings(guest), reader.guestDetail(guest), reader.snapshots(guest)]));
+  awaitLater(Promise.all([reader.settings(guest), reader.guestDetail(guest), reader.snapshots(guest)]));
 }
 
 function uniqueByCode<T extends { readonly code: string }>(items: readonly T[]): readonly T[] {
@@ -110,26 +113,27 @@ async function refusalTitle({ vmid, rule }: WantedFix, { reader }: PlanContext):
 /** Returns the guests to change, each with the breaches that are to end. It refuses if there are none. */
 async function chooseGuests(
   { vmid, rule }: WantedFix,
-  { checked, gaps }: Look,
+  { checked, gaps }: GuestRulesReport,
   context: PlanContext,
   what: string,
-): Promise<readonly Checked[]> {
+): Promise<readonly CheckedGuest[]> {
   const guest = vmid === undefined ? undefined : await context.reader.findGuest(vmid);
-  if (guest) await reachable(guest, context, what);
+  if (guest) await requireGuestReachable(guest, context, what);
   const asked = checked.filter((result) => guest === undefined || result.guest.vmid === guest.vmid);
-  const ofRule = ({ breaches }: Checked) => breaches.filter((result) => rule === undefined || result.rule === rule);
+  const ofRule = ({ breaches }: CheckedGuest) =>
+    breaches.filter((result) => rule === undefined || result.rule === rule);
   const fixable = asked
     .map((result) => ({ ...result, breaches: ofRule(result).filter((breach) => breach.fixable) }))
     .filter(({ breaches }) => breaches.length > 0)
     .toSorted((a, b) => a.guest.vmid - b.guest.vmid);
   // Guests that will be refused come last, or the same twenty would keep all others waiting.
-  const isHopeless = ({ breaches }: Checked) => Number(!breaches.some(canFix));
+  const isHopeless = ({ breaches }: CheckedGuest) => Number(!breaches.some(canFixBreach));
   if (fixable.length > 0) return fixable.toSorted((a, b) => isHopeless(a) - isHopeless(b));
   const byHand = asked.find((result) => ofRule(result).length > 0);
   if (byHand)
     fail('conflict', {
       what,
-      why: `${byHand.guest.vmid} ${byHand.guest.name}: ${breachText({ ...byHand, breaches: ofRule(byHand) })}. Only people can decide that`,
+      why: `${byHand.guest.vmid} ${byHand.guest.name}: ${describeBreaches({ ...byHand, breaches: ofRule(byHand) })}. Only people can decide that`,
       next: 'for what to do, see {root}rules check',
     });
   const excepted = asked.flatMap((result) => result.excepted).find(({ breach }) => !rule || breach.rule === rule);
@@ -150,11 +154,11 @@ interface Refused {
 
 /** A refusal for one guest must not keep the others from being fixed. */
 async function planParts(
-  broken: readonly Checked[],
-  context: PlanContext<FixIntent>,
+  broken: readonly CheckedGuest[],
+  context: PlanContext<RuleFixIntent>,
   what: string,
 ): Promise<{ readonly parts: readonly Part[]; readonly refused: readonly Refused[] }> {
-  const has = ({ breaches }: Checked, rule: GuestRule) => breaches.some((breach) => breach.rule === rule);
+  const has = ({ breaches }: CheckedGuest, rule: GuestRule) => breaches.some((breach) => breach.rule === rule);
   const pending: Promise<Part | Refused>[] = [];
   for (const result of broken) {
     const settings = result.breaches.filter(({ set }) => set);
@@ -179,17 +183,17 @@ async function partOrRefusal(label: string, part: Promise<Part>): Promise<Part |
 }
 
 async function settingsPart(
-  { guest }: Checked,
+  { guest }: CheckedGuest,
   breaches: readonly Breach[],
   context: PlanContext,
   what: string,
 ): Promise<Part> {
-  const guards = [await reachable(guest, context, what), unlocked(guest, what)];
+  const guards = [await requireGuestReachable(guest, context, what), requireUnlocked(guest, what)];
   const settings = breaches.flatMap(({ set }) => set ?? []);
   return {
     guards,
     risks: [],
-    steps: [settingsStep(guest, breaches, await context.reader.settings(guest))],
+    steps: [fixSettingsStep(guest, breaches, await context.reader.settings(guest))],
     reserves: [],
     locks: [`guest/${context.reader.name}/${guest.vmid}`],
     says: settings.map((setting) => ({ vmid: guest.vmid, text: changeText(setting, guest) })),
@@ -201,23 +205,25 @@ const CHANGE_TEXTS: Readonly<Record<string, string>> = {
   protection: 'protected against removal',
 };
 
-const changeText = ({ key, value }: NonNullable<Breach['set']>, { swap = USUAL_SWAP }: Checked['guest']): string =>
-  CHANGE_TEXTS[key] ?? `${key} ${value} MiB (now: ${mebibytes(swap)})`;
+const changeText = (
+  { key, value }: NonNullable<Breach['set']>,
+  { swap = DEFAULT_SWAP_MIB }: CheckedGuest['guest'],
+): string => CHANGE_TEXTS[key] ?? `${key} ${value} MiB (now: ${formatMiB(swap)})`;
 
-async function replicationPart({ guest }: Checked, context: PlanContext): Promise<Part> {
+async function replicationPart({ guest }: CheckedGuest, context: PlanContext): Promise<Part> {
   const what = `${guestLabel(guest)} is not replicated`;
-  const target = usualTarget(context.defaults, guest.node);
+  const target = defaultReplicationTarget(context.defaults, guest.node);
   if (target === undefined)
     return fail('conflict', {
       what,
       why: `The config names only its own node ${guest.node} to replicate to (house.ct.replicateTo)`,
       next: `choose another node: {root}replication add vmid:${guest.vmid}`,
     });
-  const { intent, ...body } = await replicationPlan({ vmid: String(guest.vmid), target }, context);
+  const { intent, ...body } = await planNewReplicationJob({ vmid: String(guest.vmid), target }, context);
   // The checks would refuse the whole plan over these.
-  await hasItsDisks(guest, context, what);
-  await noOldDisks({ vmid: guest.vmid, node: intent.target }, intent.storages, context.everything, what);
-  const text = `replicated to ${intent.target} ${scheduleText(intent.schedule)}`;
+  await assertDisksOnItsNode(guest, context, what);
+  await assertNoOldDisks({ vmid: guest.vmid, node: intent.target }, intent.storages, context.everything, what);
+  const text = `replicated to ${intent.target} ${describeSchedule(intent.schedule)}`;
   return {
     ...body,
     steps: body.steps.map((step) => ({ ...step, name: `${step.name}-${guest.vmid}` })),
@@ -225,9 +231,9 @@ async function replicationPart({ guest }: Checked, context: PlanContext): Promis
   };
 }
 
-async function backupPart(uncovered: readonly Checked[], context: PlanContext<FixIntent>): Promise<Part> {
+async function backupPart(uncovered: readonly CheckedGuest[], context: PlanContext<RuleFixIntent>): Promise<Part> {
   const vmids = uncovered.map(({ guest }) => guest.vmid);
-  const { intent, ...body } = await coverPlan({ vmid: vmids.map(String) }, context);
+  const { intent, ...body } = await planBackupCover({ vmid: vmids.map(String) }, context);
   const text = `joins backup job ${intent.job}`;
   return {
     ...body,

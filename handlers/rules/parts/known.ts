@@ -7,14 +7,14 @@ import type {
   Storage,
   VisibleCluster,
 } from '../../../src/core/cluster.ts';
-import type { CopyStanding } from '../../../src/core/copies.ts';
-import { fewAtOnce } from '../../../src/core/slices.ts';
+import type { DiskCopyStatus } from '../../../src/core/copies.ts';
+import { mapWithLimit } from '../../../src/core/slices.ts';
 import { answerOf, attempt } from '../../parts/attempt.ts';
-import { jobsIfSeen } from '../../parts/backups.ts';
-import { perNode } from '../../parts/per-node.ts';
+import { backupJobsIfPermitted } from '../../parts/backups.ts';
+import { askEachNode } from '../../parts/per-node.ts';
 
 /** The house rules are checked against these facts, which are read once for all guests. */
-export interface Known {
+export interface RuleFacts {
   readonly guests: readonly GuestDetail[];
   /** So many guests are on a node that did not answer. */
   readonly unread: number;
@@ -25,20 +25,24 @@ export interface Known {
   /** The key is the node; one that did not answer is missing. The list is empty, without asking, where no guest can lack replication. */
   readonly storages: ReadonlyMap<string, readonly Storage[]>;
   /** It returns the state of a guest's copy by syncoid or zfs send, where one was seen. */
-  readonly sent?: (guest: Guest) => CopyStanding | undefined;
+  readonly sent?: (guest: Guest) => DiskCopyStatus | undefined;
 }
 
 /** `replicates` says that the rules ask for replication. With `only`, just those guests are read. */
-export async function readKnown(reader: VisibleCluster, replicates: boolean, only?: readonly Guest[]): Promise<Known> {
+export async function readRuleFacts(
+  reader: VisibleCluster,
+  replicates: boolean,
+  only?: readonly Guest[],
+): Promise<RuleFacts> {
   const [listed, nodes, jobs] = await Promise.all([only ?? reader.guests(), reader.nodes(), reader.replicationJobs()]);
   const onlineNodes = nodes.filter(({ online }) => online).map(({ name }) => name);
   const replicated = new Set(jobs.filter(({ disabled, removing }) => !disabled && !removing).map(({ guest }) => guest));
   const nodesToAsk = new Set(listed.filter(({ vmid }) => replicates && !replicated.has(vmid)).map(({ node }) => node));
   const [services, backups, storages, answers] = await Promise.all([
     reader.haServices(),
-    jobsIfSeen(() => reader.backupJobs()),
-    perNode(onlineNodes, async (name) => (nodesToAsk.has(name) ? reader.storages(name) : [])),
-    fewAtOnce(listed, (guest) => attempt(() => reader.guestConfigured(guest))),
+    backupJobsIfPermitted(() => reader.backupJobs()),
+    askEachNode(onlineNodes, async (name) => (nodesToAsk.has(name) ? reader.storages(name) : [])),
+    mapWithLimit(listed, (guest) => attempt(() => reader.guestDetailFromConfig(guest))),
   ]);
   const guests = answers.flatMap((answer) => answerOf(answer) ?? []);
   return { guests, unread: listed.length - guests.length, services, jobs, backups, storages };

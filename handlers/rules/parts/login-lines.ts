@@ -4,7 +4,7 @@ import type { CheckedNode } from './nodes.ts';
  * People type these lines on a node so that its logins follow the rules. They are never a button, since a person without
  * a key is locked out. The files sort before the others of sshd, which takes the first value that it finds (OpenSSH 9.2).
  */
-export interface LoginLines {
+export interface LoginFix {
   readonly says: readonly string[];
   readonly code: string;
 }
@@ -12,7 +12,7 @@ export interface LoginLines {
 const ADDRESS = /^[0-9A-Fa-f.:]+$/;
 const USER = /^[A-Za-z_][\w.-]*$/;
 
-export function loginLines(checked: readonly CheckedNode[]): LoginLines | undefined {
+export function describeLoginFix(checked: readonly CheckedNode[]): LoginFix | undefined {
   const nodesBreaking = (rule: string) =>
     checked.filter(({ breaches }) => breaches.some((breach) => breach.rule === rule));
   const root = nodesBreaking('rootLogin');

@@ -1,7 +1,7 @@
 import type { VisibleCluster } from '../../../src/core/cluster.ts';
 import type { Defaults, NodeRule } from '../../../src/core/defaults.ts';
 import type { NodeLogins, NodeReader } from '../../../src/core/nodes.ts';
-import { fewAtOnce } from '../../../src/core/slices.ts';
+import { mapWithLimit } from '../../../src/core/slices.ts';
 import { attempt } from '../../parts/attempt.ts';
 
 /** This file checks who can log in to the nodes against the house rules. Only the node program knows that. */
@@ -10,7 +10,7 @@ export interface NodeBreach {
   readonly rule: NodeRule;
   readonly says: string;
   /** The same without names of people, so that a channel may see it. */
-  readonly open: string;
+  readonly publicText: string;
 }
 
 export interface CheckedNode {
@@ -19,18 +19,18 @@ export interface CheckedNode {
   readonly logins: NodeLogins;
 }
 
-export interface NodeLook {
+export interface NodeRulesReport {
   readonly checked: readonly CheckedNode[];
   /** Which nodes could not be checked, and what that takes. */
   readonly gaps: readonly string[];
   /** The bot has no SSH access to any node, which many teams want so. */
-  readonly blind?: true;
+  readonly hasNoSsh?: true;
 }
 
 /** Each node may need a new SSH connection. */
 const AT_ONCE = 16;
 
-export async function lookAtNodes({
+export async function checkNodeRules({
   reader,
   nodes,
   defaults: { rules },
@@ -38,11 +38,11 @@ export async function lookAtNodes({
   readonly reader: VisibleCluster;
   readonly nodes: NodeReader;
   readonly defaults: Pick<Defaults, 'rules'>;
-}): Promise<NodeLook> {
+}): Promise<NodeRulesReport> {
   if (!rules.rootLogin && !rules.sudo) return { checked: [], gaps: [] };
   const onlineNodes = (await reader.nodes()).filter(({ online }) => online).map(({ name }) => name);
-  if (!onlineNodes.some((node) => nodes.has(node))) return { checked: [], gaps: [], blind: true };
-  const answers = await fewAtOnce(
+  if (!onlineNodes.some((node) => nodes.has(node))) return { checked: [], gaps: [], hasNoSsh: true };
+  const answers = await mapWithLimit(
     onlineNodes,
     async (node) => ({ node, answer: nodes.has(node) ? await attempt(() => nodes.logins(node)) : NO_ACCESS }),
     AT_ONCE,
@@ -75,7 +75,7 @@ function explainFailure(failed: string): string {
 
 function breachesOf({ nodes, outside, sudo }: NodeLogins): readonly NodeBreach[] {
   const lockedOut = nodes.filter(({ login }) => login === 'no' || login === 'command').map(({ node }) => node);
-  const rootBreach = (says: string): NodeBreach => ({ rule: 'rootLogin', says, open: says });
+  const rootBreach = (says: string): NodeBreach => ({ rule: 'rootLogin', says, publicText: says });
   const breaches: NodeBreach[] = [];
   if (outside === 'key' || outside === 'password') breaches.push(rootBreach(`root login from anywhere by ${outside}`));
   if (lockedOut.length > 0) breaches.push(rootBreach(`NO root login from ${lockedOut.join(', ')}`));
@@ -83,7 +83,7 @@ function breachesOf({ nodes, outside, sudo }: NodeLogins): readonly NodeBreach[]
     breaches.push({
       rule: 'sudo',
       says: `sudo without a key: ${sudo.join(', ')}`,
-      open: 'sudo is possible without a key',
+      publicText: 'sudo is possible without a key',
     });
   return breaches;
 }

@@ -1,31 +1,31 @@
 import type { BackupJob, GuestDetail } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
-import type { SeenCopies } from '../../../src/core/copies.ts';
+import type { ZfsCopyReport } from '../../../src/core/copies.ts';
 import { allInSlices } from '../../../src/core/slices.ts';
-import { isOpenToAll } from '../../backup/parts/cover-plan.ts';
-import { mayChange } from '../../backup/parts/job-changes.ts';
-import { obstacleToReplication, usualTarget } from '../../replication/parts/obstacle.ts';
-import type { Breach, Checked } from './breaches.ts';
+import { canTakeAnyGuest } from '../../backup/parts/cover-plan.ts';
+import { tokenMayChangeJob } from '../../backup/parts/job-changes.ts';
+import { defaultReplicationTarget, whyCannotReplicate } from '../../replication/parts/obstacle.ts';
+import type { Breach, CheckedGuest } from './breaches.ts';
 
-export type Around = Pick<ReadContext, 'reader' | 'nodes' | 'defaults' | 'clock' | 'zone'> & {
-  readonly copies?: SeenCopies;
+export type RulesContext = Pick<ReadContext, 'reader' | 'nodes' | 'defaults' | 'clock' | 'zone'> & {
+  readonly copies?: ZfsCopyReport;
 };
 
 /** Notes on each breach why `rules fix` would be refused for it, so that no button leads only to a refusal. */
-export async function withObstacles(
-  checked: readonly Checked[],
+export async function withFixObstacles(
+  checked: readonly CheckedGuest[],
   jobs: readonly BackupJob[] | undefined,
-  context: Around,
-): Promise<readonly Checked[]> {
+  context: RulesContext,
+): Promise<readonly CheckedGuest[]> {
   const lacksJob = checked.some(({ breaches }) => breaches.some(({ rule }) => rule === 'backup'));
   const backupObstacle = lacksJob ? await obstacleToBackup(jobs ?? [], context) : undefined;
   const obstacleTo = async ({ rule, fixable }: Breach, guest: GuestDetail) => {
     if (!fixable) return undefined;
     if (rule === 'backup') return backupObstacle;
     if (rule !== 'replication') return undefined;
-    const target = usualTarget(context.defaults, guest.node);
+    const target = defaultReplicationTarget(context.defaults, guest.node);
     if (target === undefined) return `The config names only its own node ${guest.node} to replicate to`;
-    return obstacleToReplication(guest, target, context.reader);
+    return whyCannotReplicate(guest, target, context.reader);
   };
   return allInSlices(checked, async (result) => {
     const breaches = result.breaches.map(async (breach) => {
@@ -36,10 +36,13 @@ export async function withObstacles(
   });
 }
 
-async function obstacleToBackup(jobs: readonly BackupJob[], { nodes, reader }: Around): Promise<string | undefined> {
-  const [job] = jobs.filter(isOpenToAll);
+async function obstacleToBackup(
+  jobs: readonly BackupJob[],
+  { nodes, reader }: RulesContext,
+): Promise<string | undefined> {
+  const [job] = jobs.filter(canTakeAnyGuest);
   if (!job) return 'No enabled backup job takes guests of every node';
   const hasAccess = (await reader.nodes()).some(({ name, online }) => online && nodes.has(name));
-  if (hasAccess || (await mayChange({ everything: reader }, job))) return undefined;
+  if (hasAccess || (await tokenMayChangeJob({ everything: reader }, job))) return undefined;
   return 'The bot may not change a backup job: add the guest in Proxmox, Datacenter → Backup';
 }

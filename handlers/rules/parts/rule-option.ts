@@ -1,4 +1,4 @@
 import { GUEST_RULES } from '../../../src/core/defaults.ts';
-import { oneOf } from '../../parts/options.ts';
+import { choiceOption } from '../../parts/options.ts';
 
-export const rule = oneOf(GUEST_RULES, { summary: 'Which house rule', example: 'rule:swap' });
+export const houseRuleOption = choiceOption(GUEST_RULES, { summary: 'Which house rule', example: 'rule:swap' });

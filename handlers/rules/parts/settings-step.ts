@@ -1,17 +1,17 @@
 import type { GuestDetail } from '../../../src/core/cluster.ts';
-import { type Settings, settingOf } from '../../../src/core/guest-settings.ts';
+import { type GuestSettings, settingAtNextStart } from '../../../src/core/guest-settings.ts';
 import type { PlannedStep } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { type Sizes, sizesStep } from '../../../src/core/pve/size-operations.ts';
+import { type SizeSettings, sizesStep } from '../../../src/core/pve/size-operations.ts';
 import type { Breach } from './breaches.ts';
 
 /** The step sets what the rules say. All values are absolute and take effect at once, so a repeat changes nothing. */
-export function settingsStep(guest: GuestDetail, breaches: readonly Breach[], settings: Settings): PlannedStep {
+export function fixSettingsStep(guest: GuestDetail, breaches: readonly Breach[], settings: GuestSettings): PlannedStep {
   const values = breaches.flatMap(({ set }) => set ?? []);
-  const after: Sizes = Object.fromEntries(values.map(({ key, value }) => [key, value]));
-  const before: Sizes = Object.fromEntries(
+  const after: SizeSettings = Object.fromEntries(values.map(({ key, value }) => [key, value]));
+  const before: SizeSettings = Object.fromEntries(
     values.map(({ key }) => {
-      const old = settingOf(settings, key);
+      const old = settingAtNextStart(settings, key);
       return [key, old === undefined ? null : Number(old)];
     }),
   );

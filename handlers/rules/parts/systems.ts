@@ -1,15 +1,15 @@
 import type { SystemReport } from '../../../src/core/systems.ts';
-import { count } from '../../../src/core/text/format.ts';
+import { countOf } from '../../../src/core/text/format.ts';
 
 /** This file shows advice on the systems under the guests: what works today and will cause trouble. No plan fixes it. */
 
 const MAX_LINES = 8;
 
-export const advised = (reports: readonly SystemReport[] = []): readonly SystemReport[] =>
+export const systemsWithAdvice = (reports: readonly SystemReport[] = []): readonly SystemReport[] =>
   reports.filter(({ advice }) => advice?.length);
 
 /** Each system has its turn before any has a second: one with a line for every node must not hide the others. */
-export function adviceOf(reports: readonly SystemReport[], root: string) {
+export function describeSystemAdvice(reports: readonly SystemReport[], root: string) {
   const all = reports.flatMap(({ title, system, advice = [] }) =>
     advice.map((item, turn) => ({ ...item, title, system, turn })),
   );
@@ -26,4 +26,4 @@ export function adviceOf(reports: readonly SystemReport[], root: string) {
 
 /** A channel gets only the counts, since the advice may hold addresses. */
 export const adviceCounts = (reports: readonly SystemReport[]): readonly string[] =>
-  reports.map(({ title, advice = [] }) => `${title}: ${count(advice.length, 'thing')} to improve`);
+  reports.map(({ title, advice = [] }) => `${title}: ${countOf(advice.length, 'thing')} to improve`);

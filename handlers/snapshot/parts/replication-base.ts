@@ -1,19 +1,19 @@
 import type { ReadContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { Copy } from '../../parts/snapshots.ts';
-import type { OnNode } from './zfs.ts';
+import type { JobWithState } from '../../parts/snapshots.ts';
+import type { SnapshotsOnNode } from './zfs.ts';
 
 /**
  * While a job has no snapshot of its own on the disks, before its first run and after a rollback, Proxmox keeps all
  * others as its base (pve-guest-common 6.0, source). After a rollback only the node itself shows it.
  */
-export function notNeeded(
-  copies: readonly Copy[],
-  node: OnNode,
+export function assertNotReplicationBase(
+  copies: readonly JobWithState[],
+  node: SnapshotsOnNode,
   what: string,
   { root }: Pick<ReadContext, 'root'>,
 ): void {
-  const lacksOwnSnapshot = ({ job, state }: Copy): boolean => {
+  const lacksOwnSnapshot = ({ job, state }: JobWithState): boolean => {
     if (node.kind === 'seen') return !node.zfs.snapshots.some(({ name }) => name.startsWith(`__replicate_${job.id}_`));
     return state?.lastSync === 0 && state.failCount === 0 && !state.running;
   };

@@ -5,7 +5,13 @@ import type { ScheduleContext } from '../../../src/core/schedule.ts';
 import { eachInSlices } from '../../../src/core/slices.ts';
 import { toSeconds } from '../../../src/core/time-units.ts';
 import { answerOf, attempt } from '../../parts/attempt.ts';
-import { CLASSES, keepOf, keptUntil, scheduledAs, upkeepOf } from '../../parts/snapshot-retention.ts';
+import {
+  planSnapshotUpkeep,
+  SNAPSHOT_CLASSES,
+  scheduledClassOf,
+  snapshotKeptUntil,
+  snapshotRetentionOf,
+} from '../../parts/snapshot-retention.ts';
 
 /**
  * If somebody changes `monthly: 2mo` to `2min`, the next round would delete every old snapshot. So the schedule remembers
@@ -13,10 +19,10 @@ import { CLASSES, keepOf, keptUntil, scheduledAs, upkeepOf } from '../../parts/s
  */
 
 /** This stores how many seconds each class of a guest was kept so far. A key reads `103/monthly`. */
-export const promisedSchema = z.record(z.string(), z.number());
-export type Promised = z.infer<typeof promisedSchema>;
+export const previousRetentionSchema = z.record(z.string(), z.number());
+export type PreviousRetention = z.infer<typeof previousRetentionSchema>;
 
-export interface Shortened {
+export interface ShortenedRetention {
   readonly guest: Guest;
   readonly kind: SnapshotClass;
   /** These would be deleted at once, oldest first. It is undefined where the snapshots could not be read. */
@@ -28,23 +34,23 @@ const keyOf = ({ vmid }: Guest, kind: SnapshotClass): string => `${vmid}/${kind}
 type Context = Pick<ScheduleContext, 'reader' | 'defaults' | 'clock' | 'zone'>;
 
 /** Finds the classes of guests that would lose snapshots only because the config keeps them for less time than before. */
-export async function shortenedBy(
+export async function findShortenedRetention(
   guests: readonly Guest[],
-  promised: Promised,
+  promised: PreviousRetention,
   { reader, defaults, clock, zone }: Context,
-): Promise<readonly Shortened[]> {
+): Promise<readonly ShortenedRetention[]> {
   const now = Math.floor(toSeconds(clock.now()));
-  const found: Shortened[] = [];
+  const found: ShortenedRetention[] = [];
   for await (const guest of eachInSlices(guests)) {
-    const keep = keepOf(guest, defaults.snapshots) ?? {};
-    const kinds = CLASSES.filter((kind) => (promised[keyOf(guest, kind)] ?? 0) > (keep[kind] ?? Infinity));
+    const keep = snapshotRetentionOf(guest, defaults.snapshots) ?? {};
+    const kinds = SNAPSHOT_CLASSES.filter((kind) => (promised[keyOf(guest, kind)] ?? 0) > (keep[kind] ?? Infinity));
     if (kinds.length === 0) continue;
     const list = answerOf(await attempt(() => reader.snapshots(guest)));
-    const expired = list && upkeepOf(list.all, keep, now, zone).remove;
+    const expired = list && planSnapshotUpkeep(list.all, keep, now, zone).remove;
     for (const kind of kinds) {
       const before = { [kind]: promised[keyOf(guest, kind)] };
       const lost = expired?.filter(
-        (snapshot) => scheduledAs(snapshot) === kind && (keptUntil(snapshot, before) ?? 0) > now,
+        (snapshot) => scheduledClassOf(snapshot) === kind && (snapshotKeptUntil(snapshot, before) ?? 0) > now,
       );
       if (lost === undefined || lost.length > 0) found.push({ guest, kind, lost });
     }
@@ -53,15 +59,15 @@ export async function shortenedBy(
 }
 
 /** Returns the retention to remember: the new times, but the old ones where somebody has still to decide. */
-export function promisedNow(
+export function retentionToRemember(
   guests: readonly Guest[],
-  promised: Promised,
-  shortened: readonly Shortened[],
+  promised: PreviousRetention,
+  shortened: readonly ShortenedRetention[],
   { defaults }: Pick<Context, 'defaults'>,
-): Promised {
+): PreviousRetention {
   const undecided = new Set(shortened.map(({ guest, kind }) => keyOf(guest, kind)));
   const times = guests.flatMap((guest) =>
-    Object.entries(keepOf(guest, defaults.snapshots) ?? {}).map(
+    Object.entries(snapshotRetentionOf(guest, defaults.snapshots) ?? {}).map(
       ([kind, seconds]) => [keyOf(guest, kind as SnapshotClass), seconds] as const,
     ),
   );

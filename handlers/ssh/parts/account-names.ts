@@ -17,7 +17,7 @@ const SYSTEM_NAMES = new Set(
 const VALID_NAME = /^[a-z_][a-z0-9_-]{0,31}$/;
 
 /** Says why a text cannot be the name of a person's Linux account, or returns undefined when it can. */
-export function nameFlaw(name: string): string | undefined {
+export function whyNotAccountName(name: string): string | undefined {
   if (name.length > 32) return `${name} has ${name.length} characters, Linux takes 32`;
   if (/^[0-9-]/.test(name)) return `${name} begins with ${name.charAt(0)}, and an account begins with a letter or _`;
   if (!VALID_NAME.test(name)) return 'an account name has lower-case letters, digits, _ and -';
@@ -29,9 +29,9 @@ export function nameFlaw(name: string): string | undefined {
 /**
  * An account is named by the alias, or else by the GitHub login in lower case. Throws bad-input for an unusable name.
  */
-export function linuxName(login: string, alias?: string): string {
+export function linuxAccountName(login: string, alias?: string): string {
   const name = alias ?? login.toLowerCase();
-  const flaw = nameFlaw(name);
+  const flaw = whyNotAccountName(name);
   if (flaw === undefined) return name;
   return fail('bad-input', {
     what: `${alias ?? login} cannot be the name of a Linux account`,

@@ -2,17 +2,17 @@ import type { Guest, GuestDetail } from '../../../src/core/cluster.ts';
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { CtUser } from '../../../src/core/nodes.ts';
-import type { Guard, Risk } from '../../../src/core/plan.ts';
+import type { PlanGuard, PlanRisk } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import type { Grant } from '../../../src/core/records-kept.ts';
-import { count } from '../../../src/core/text/format.ts';
+import { countOf } from '../../../src/core/text/format.ts';
 import { bareIp } from '../../parts/address.ts';
-import { markerOf } from './key-lines.ts';
+import { grantMarker } from './key-lines.ts';
 
 /** These functions check what a grant needs of its container: an identity, a route to it, and a usable account. */
 
 /** The MAC address of net0 tells a guest from a later one with its vmid. Throws conflict when it has no network. */
-export function identityOf(detail: GuestDetail, what: string): string {
+export function requireMacAddress(detail: GuestDetail, what: string): string {
   if (detail.mac !== undefined) return detail.mac;
   return fail('conflict', {
     what,
@@ -22,7 +22,7 @@ export function identityOf(detail: GuestDetail, what: string): string {
 }
 
 /** Throws conflict unless the container runs. `alternative` is what people can do instead of starting it. */
-export function running(guest: Guest, what: string, alternative?: string): Guard {
+export function assertRunsForAccountChange(guest: Guest, what: string, alternative?: string): PlanGuard {
   if (guest.status === 'running') return { code: 'running', says: 'it runs' };
   let next = `start it first: {root}ct start ${guest.vmid}`;
   if (alternative) next += `; or ${alternative}`;
@@ -34,14 +34,21 @@ export function running(guest: Guest, what: string, alternative?: string): Guard
 }
 
 /** How people reach a container. Without a jump host, `none` says why, and they connect to `address` directly. */
-export type Way = { readonly jump: NonNullable<Grant['jump']> } | { readonly none: string; readonly address?: string };
+export type SshRoute =
+  | { readonly jump: NonNullable<Grant['jump']> }
+  | { readonly none: string; readonly address?: string };
 
 /**
  * Chooses the jump host where that is possible. sshd's permitopen names an address, so a container without a fixed one
  * gets no jump host: the card says so, and people connect directly. Throws when the configured jump host cannot be
  * reached.
  */
-export async function wayInto(detail: GuestDetail, context: PlanContext, what: string, wantsJump = true): Promise<Way> {
+export async function chooseSshRoute(
+  detail: GuestDetail,
+  context: PlanContext,
+  what: string,
+  wantsJump = true,
+): Promise<SshRoute> {
   const { defaults, nodes, reader } = context;
   const { jump } = defaults.ssh;
   const address = detail.networks.map((card) => bareIp(card.ip)).find((ip) => ip !== undefined);
@@ -66,14 +73,14 @@ export async function wayInto(detail: GuestDetail, context: PlanContext, what: s
   return { jump: { node: jump.node, account: jump.account, address } };
 }
 
-export interface Account {
+export interface CheckedAccount {
   /** It is undefined when the container has no account of that name. */
   readonly user?: CtUser;
-  readonly risks: readonly Risk[];
+  readonly risks: readonly PlanRisk[];
 }
 
 /** What a grant wants of an account, and what is recorded of it. */
-export interface Fitting {
+export interface AccountRequirements {
   readonly guest: Guest;
   /** The recorded grant that the new one replaces. */
   readonly before?: Grant;
@@ -84,7 +91,7 @@ export interface Fitting {
 }
 
 /** An account belongs to one person as long as their grant is recorded. Throws conflict for anybody else. */
-export function nobodyElsesIn(
+export function assertAccountNotTaken(
   before: Grant | undefined,
   person: string,
   guest: Guest,
@@ -103,13 +110,13 @@ export function nobodyElsesIn(
  * Finds the account of that name, with the risks of using it. Throws conflict when somebody else made it and it was not
  * imported, or when it cannot be used.
  */
-export function accountIn(
+export function checkExistingAccount(
   users: readonly CtUser[],
   name: string,
-  { guest, before, person, keys, sudo }: Fitting,
+  { guest, before, person, keys, sudo }: AccountRequirements,
   what: string,
   root: string,
-): Account {
+): CheckedAccount {
   const user = users.find((candidate) => candidate.name === name);
   if (!user) return { risks: [] };
   if (!user.ours && !before?.adopted) {
@@ -119,7 +126,7 @@ export function accountIn(
       next: `check whose it is and import it: ${root}ssh import vmid:${guest.vmid}; or give the person another account name: ${root}person add … name:…`,
     });
   }
-  nobodyElsesIn(before, person, guest, what, root);
+  assertAccountNotTaken(before, person, guest, what, root);
   if (user.expired) {
     fail('conflict', {
       what,
@@ -127,7 +134,7 @@ export function accountIn(
       next: `on ${guest.node}: pct exec ${guest.vmid} -- usermod --expiredate '' ${name}`,
     });
   }
-  const risks: Risk[] = [];
+  const risks: PlanRisk[] = [];
   if (!sudo) risks.push(...rootGroupRisks(user));
   risks.push(...foreignKeyRisks(user, keys, before));
   if (user.troubles.length > 0)
@@ -144,7 +151,7 @@ const ADMIN_GROUPS: ReadonlySet<string> = new Set(['sudo', 'wheel', 'admin', 'ro
 export const rootGroups = ({ groups }: Pick<CtUser, 'groups'>): readonly string[] =>
   groups.filter((group) => ADMIN_GROUPS.has(group));
 
-function rootGroupRisks(user: CtUser): readonly Risk[] {
+function rootGroupRisks(user: CtUser): readonly PlanRisk[] {
   const [group] = rootGroups(user);
   if (group === undefined) return [];
   return [{ code: 'sudo', says: `${user.name} may become root anyway: it is in the group ${group}.` }];
@@ -152,22 +159,22 @@ function rootGroupRisks(user: CtUser): readonly Risk[] {
 
 function keyCountSuffix({ keys }: CtUser): string {
   if (keys.length === 0) return '';
-  return ` (${count(keys.length, 'key line')})`;
+  return ` (${countOf(keys.length, 'key line')})`;
 }
 
 /** Lines that are not of this grant stay, and go on working after any time limit: sshd takes the first line of a key. */
-function foreignKeyRisks(user: CtUser, granted: readonly string[], before?: Pick<Grant, 'id'>): readonly Risk[] {
+function foreignKeyRisks(user: CtUser, granted: readonly string[], before?: Pick<Grant, 'id'>): readonly PlanRisk[] {
   // Anybody can write the bot's marker, so only the recorded one is replaced.
-  const recordedMarker = before && markerOf(before);
+  const recordedMarker = before && grantMarker(before);
   const foreign = user.keys.filter((key) => !key.ours || key.marker !== recordedMarker);
   if (foreign.length === 0) return [];
 
   const names = foreign.map(({ fingerprint, unreadable }) => fingerprint ?? `(no key: ${unreadable ?? '?'})`);
   const stay = foreign.length === 1 ? 'stays' : 'stay';
-  const risks: Risk[] = [
+  const risks: PlanRisk[] = [
     {
       code: 'foreign-lines',
-      says: `${count(foreign.length, 'other key')} of ${user.name} ${stay}, with no end: ${names.join(', ')}.`,
+      says: `${countOf(foreign.length, 'other key')} of ${user.name} ${stay}, with no end: ${names.join(', ')}.`,
     },
   ];
   const duplicates = foreign.filter(({ fingerprint }) => fingerprint !== undefined && granted.includes(fingerprint));

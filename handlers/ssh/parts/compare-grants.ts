@@ -1,9 +1,9 @@
 import type { CtKey, CtUser } from '../../../src/core/nodes.ts';
 import type { Grant } from '../../../src/core/records-kept.ts';
-import { count } from '../../../src/core/text/format.ts';
-import { holds, shortType } from './key-changes.ts';
-import { ctLines } from './key-lines.ts';
-import { accessOf, markerOf } from './steps.ts';
+import { countOf } from '../../../src/core/text/format.ts';
+import { isGrantActive, shortKeyType } from './key-changes.ts';
+import { containerKeyLines } from './key-lines.ts';
+import { grantMarker, toPlannedGrant } from './steps.ts';
 
 /**
  * How the keys in a container or on a jump host differ from what was granted.
@@ -15,10 +15,10 @@ import { accessOf, markerOf } from './steps.ts';
  * - `gone`: the granted container is gone.
  * - `unseen`: it could not be checked.
  */
-export type FindingKind = 'lost' | 'wrong' | 'unknown' | 'foreign' | 'ended' | 'gone' | 'unseen';
+export type AccessFindingKind = 'lost' | 'wrong' | 'unknown' | 'foreign' | 'ended' | 'gone' | 'unseen';
 
-export interface Finding {
-  readonly kind: FindingKind;
+export interface AccessFinding {
+  readonly kind: AccessFindingKind;
   /** A vmid, or the jump account it is about. */
   readonly place: number | string;
   /** The same finding has the same id in every round. */
@@ -27,22 +27,22 @@ export interface Finding {
   readonly grant?: Grant;
 }
 
-export function finding(
-  kind: FindingKind,
+export function accessFinding(
+  kind: AccessFindingKind,
   place: number | string,
   says: string,
   { grant, mark = says }: { readonly grant?: Grant; readonly mark?: string } = {},
-): Finding {
+): AccessFinding {
   return { kind, place, id: `${place}/${kind}/${mark}`, says, grant };
 }
 
 /** Compares the accounts of one container, as they were read just now, with the grants for it. */
-export function insideOf(
+export function compareAccountsWithGrants(
   vmid: number,
   users: readonly CtUser[],
   grants: readonly Grant[],
   now: number,
-): readonly Finding[] {
+): readonly AccessFinding[] {
   const findings = users.flatMap((user) => user.keys.flatMap((key) => checkKeyLine(vmid, user, key, grants, now)));
   for (const grant of grants) {
     const user = users.find(({ name }) => name === grant.user);
@@ -57,55 +57,56 @@ function checkKeyLine(
   key: CtKey,
   grants: readonly Grant[],
   now: number,
-): readonly Finding[] {
+): readonly AccessFinding[] {
   const keyName = key.fingerprint ?? `"${key.unreadable ?? ''}"`;
-  const type = key.type ? ` ${shortType(key.type)}` : '';
+  const type = key.type ? ` ${shortKeyType(key.type)}` : '';
   const line = `${vmid} ${user.name}: ${keyName}${type}`;
   if (!key.ours || !key.marker) {
     const comment = key.comment ? ` (${key.comment})` : '';
     return [
-      finding('foreign', vmid, `${line}${comment} was added by hand`, {
+      accessFinding('foreign', vmid, `${line}${comment} was added by hand`, {
         mark: `${line}${comment} ${key.options ?? ''}`,
       }),
     ];
   }
-  const grant = grants.find((candidate) => candidate.user === user.name && markerOf(candidate) === key.marker);
-  if (!grant) return [finding('unknown', vmid, `${line} has the mark ${key.marker}, which the bot does not know`)];
+  const grant = grants.find((candidate) => candidate.user === user.name && grantMarker(candidate) === key.marker);
+  if (!grant)
+    return [accessFinding('unknown', vmid, `${line} has the mark ${key.marker}, which the bot does not know`)];
   // Access that has ended is reported once for the whole grant, by checkGrant.
-  if (!holds(grant, now)) return [];
+  if (!isGrantActive(grant, now)) return [];
   if (!grant.fingerprints.includes(key.fingerprint ?? ''))
-    return [finding('wrong', vmid, `${line} was not granted, but has the mark ${key.marker}`, { grant })];
+    return [accessFinding('wrong', vmid, `${line} was not granted, but has the mark ${key.marker}`, { grant })];
   const granted = grantedOptions(grant);
   if ((key.options ?? '') === granted) return [];
   const lacksEnd = granted !== '' && !key.options?.includes('expiry-time=');
   const how = lacksEnd ? 'has no end' : `has ${key.options || 'no options'}`;
-  return [finding('wrong', vmid, `${line} ${how}, granted was ${granted || 'no end'}`, { grant })];
+  return [accessFinding('wrong', vmid, `${line} ${how}, granted was ${granted || 'no end'}`, { grant })];
 }
 
 /** The options every line of this grant has inside its container. */
 function grantedOptions(grant: Grant): string {
   const [key] = grant.lines;
   if (key === undefined) return '';
-  const [line = ''] = ctLines(accessOf(grant, ''));
+  const [line = ''] = containerKeyLines(toPlannedGrant(grant, ''));
   return line.slice(0, line.indexOf(key)).trim();
 }
 
-function checkGrant(grant: Grant, user: CtUser | undefined, now: number): readonly Finding[] {
+function checkGrant(grant: Grant, user: CtUser | undefined, now: number): readonly AccessFinding[] {
   const { vmid, person } = grant;
   const label = `${vmid} ${grant.user}`;
-  const ours = user?.keys.filter(({ marker }) => marker === markerOf(grant)) ?? [];
-  if (!holds(grant, now)) {
-    const left = ours.length > 0 ? `, ${count(ours.length, 'key')} still there` : '';
+  const ours = user?.keys.filter(({ marker }) => marker === grantMarker(grant)) ?? [];
+  if (!isGrantActive(grant, now)) {
+    const left = ours.length > 0 ? `, ${countOf(ours.length, 'key')} still there` : '';
     return [
-      finding('ended', vmid, `${label}: access of ${person} ended ${grant.until ?? 'earlier'}${left}`, { grant }),
+      accessFinding('ended', vmid, `${label}: access of ${person} ended ${grant.until ?? 'earlier'}${left}`, { grant }),
     ];
   }
-  if (!user) return [finding('lost', vmid, `${label}: the account of ${person} is missing`, { grant })];
-  const troubles = user.troubles.map((why) => finding('unseen', vmid, `${label}: ${why}`, { grant }));
+  if (!user) return [accessFinding('lost', vmid, `${label}: the account of ${person} is missing`, { grant })];
+  const troubles = user.troubles.map((why) => accessFinding('unseen', vmid, `${label}: ${why}`, { grant }));
   // A file that sshd would refuse was read all the same. After any other trouble, lines may have gone unread.
   if (user.troubles.some((why) => !why.endsWith('so sshd takes no key'))) return troubles;
   const lost = grant.fingerprints
     .filter((fingerprint) => !ours.some((key) => key.fingerprint === fingerprint))
-    .map((fingerprint) => finding('lost', vmid, `${label}: ${fingerprint} of ${person} is missing`, { grant }));
+    .map((fingerprint) => accessFinding('lost', vmid, `${label}: ${fingerprint} of ${person} is missing`, { grant }));
   return [...troubles, ...lost];
 }

@@ -1,24 +1,24 @@
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { Plan } from '../../../src/core/plan.ts';
-import { type LinkIntent, planLink } from '../../person/parts/link-plan.ts';
-import { type Linked, linkedPerson, somebody } from './github-login.ts';
+import { type GithubLinkIntent, planGithubLink } from '../../person/parts/link-plan.ts';
+import { type LinkedPerson, requireLinkedPerson, requirePerson } from './github-login.ts';
 import type { GrantIntent } from './grant-intent.ts';
 
 /** A person who gets access for the first time may not be linked to a GitHub login yet. The same request links them. */
 
-export interface Holder {
-  readonly who: Linked;
+export interface Grantee {
+  readonly who: LinkedPerson;
   /** The plan that links them. It is undefined when they are linked already. */
-  readonly link?: PlanBody<LinkIntent>;
+  readonly link?: PlanBody<GithubLinkIntent>;
 }
 
-export async function holderOf(
+export async function findGrantee(
   wanted: { readonly person: string; readonly vmid: string; readonly github?: string | undefined },
   context: PlanContext,
   what: string,
-): Promise<Holder> {
-  const { github: linkedLogin, id, name } = await somebody(wanted.person, context, what);
+): Promise<Grantee> {
+  const { github: linkedLogin, id, name } = await requirePerson(wanted.person, context, what);
   const { github } = wanted;
   if (linkedLogin !== undefined) {
     if (github !== undefined && github.toLowerCase() !== linkedLogin.toLowerCase())
@@ -28,7 +28,7 @@ export async function holderOf(
         next: `leave github: out; or change the link first: ${context.root}person add person:${id} github:${github}`,
         parameters: { github: `${name} is linked to ${linkedLogin}. Leave this empty to use it` },
       });
-    return { who: await linkedPerson(wanted.person, context, what) };
+    return { who: await requireLinkedPerson(wanted.person, context, what) };
   }
   if (github === undefined)
     return fail('not-found', {
@@ -37,12 +37,15 @@ export async function holderOf(
       next: `add their login, one approval is for both: ${context.root}ssh grant person:${id} vmid:${wanted.vmid} github:…`,
       parameters: { github: `Type the GitHub login of ${name}: it is not known here yet` },
     });
-  const link = await planLink({ person: wanted.person, github }, context);
+  const link = await planGithubLink({ person: wanted.person, github }, context);
   return { who: { id, name, login: link.intent.login }, link };
 }
 
 /** Joins both plans, so that approvers read both. The link comes first, and is undone when the access fails. */
-export function withLink(link: PlanBody<LinkIntent> | undefined, grant: PlanBody<GrantIntent>): PlanBody<GrantIntent> {
+export function withGithubLink(
+  link: PlanBody<GithubLinkIntent> | undefined,
+  grant: PlanBody<GrantIntent>,
+): PlanBody<GrantIntent> {
   if (!link) return grant;
   const { login } = link.intent;
   const { id } = link.target;
@@ -61,7 +64,7 @@ export function withLink(link: PlanBody<LinkIntent> | undefined, grant: PlanBody
 }
 
 /** Those who approve have to know that the request also links the person. */
-export function linkLines({ intent }: Plan<GrantIntent>): readonly string[] {
+export function githubLinkLines({ intent }: Plan<GrantIntent>): readonly string[] {
   if (!intent.links) return [];
   return [
     `${intent.name} is linked to ${intent.login} on GitHub with it: the keys of that login open everything they may use.`,

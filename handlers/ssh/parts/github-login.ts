@@ -1,24 +1,24 @@
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { Github, GithubKey, KeysSeen } from '../../../src/core/github.ts';
-import type { Risk } from '../../../src/core/plan.ts';
-import { LINKS, type Link, linkSchema, readRecords } from '../../../src/core/records-kept.ts';
+import type { FetchedGithubKeys, Github, GithubKey } from '../../../src/core/github.ts';
+import type { PlanRisk } from '../../../src/core/plan.ts';
+import { GITHUB_LINK_RECORDS, type GithubLink, githubLinkSchema, readRecords } from '../../../src/core/records-kept.ts';
 import { keyTypeWithBits } from './key-changes.ts';
 
 /** These functions find a person, their GitHub login and its keys. */
 
-export interface Linked {
+export interface LinkedPerson {
   readonly id: string;
   readonly name: string;
   readonly login: string;
   readonly alias?: string;
-  readonly link?: Link;
+  readonly link?: GithubLink;
 }
 
 type PeopleContext = Pick<PlanContext, 'findPerson' | 'kept' | 'root'>;
 
 /** Throws not-found when nobody has that name. */
-export async function somebody(
+export async function requirePerson(
   text: string,
   { findPerson, root }: Pick<PeopleContext, 'findPerson' | 'root'>,
   what: string,
@@ -33,8 +33,8 @@ export async function somebody(
 }
 
 /** Finds a person who has a GitHub login. Otherwise it throws not-found, and says how to link one. */
-export async function linkedPerson(text: string, context: PeopleContext, what: string): Promise<Linked> {
-  const { github, ...found } = await somebody(text, context, what);
+export async function requireLinkedPerson(text: string, context: PeopleContext, what: string): Promise<LinkedPerson> {
+  const { github, ...found } = await requirePerson(text, context, what);
   if (github === undefined) {
     return fail('not-found', {
       what,
@@ -42,7 +42,7 @@ export async function linkedPerson(text: string, context: PeopleContext, what: s
       next: `link them first: ${context.root}person add person:${found.id} github:…`,
     });
   }
-  const links = await readRecords(context.kept, LINKS, linkSchema);
+  const links = await readRecords(context.kept, GITHUB_LINK_RECORDS, githubLinkSchema);
   const link = links.find(({ person }) => person === found.id);
   return { ...found, login: github, link };
 }
@@ -50,11 +50,11 @@ export async function linkedPerson(text: string, context: PeopleContext, what: s
 /**
  * Fetches a person's keys from GitHub. Throws conflict when the login now belongs to another account than was linked.
  */
-export async function keysFor(
-  { login, link, name }: Pick<Linked, 'login' | 'link' | 'name'>,
+export async function fetchLinkedKeys(
+  { login, link, name }: Pick<LinkedPerson, 'login' | 'link' | 'name'>,
   github: Pick<Github, 'keys'>,
   what: string,
-): Promise<KeysSeen> {
+): Promise<FetchedGithubKeys> {
   const seen = await github.keys(login);
   if (link && link.login.toLowerCase() === login.toLowerCase() && link.githubId !== seen.id) {
     fail('conflict', {
@@ -69,8 +69,8 @@ export async function keysFor(
 const STRONG_RSA_BITS = 3072;
 
 /** Warns of keys that are weak, or that may be out of date because GitHub does not answer. */
-export function keyRisks(seen: KeysSeen): readonly Risk[] {
-  const risks: Risk[] = [];
+export function githubKeyRisks(seen: FetchedGithubKeys): readonly PlanRisk[] {
+  const risks: PlanRisk[] = [];
   if (seen.stale)
     risks.push({ code: 'stale-keys', says: `GitHub does not answer, so the keys may be old: ${seen.stale}.` });
   const weak = seen.keys.filter(({ type, bits }) => type === 'ssh-rsa' && (bits ?? 0) < STRONG_RSA_BITS);
@@ -82,4 +82,4 @@ export function keyRisks(seen: KeysSeen): readonly Risk[] {
 }
 
 /** Gives `SHA256:… ed25519`. The fingerprint is whole, so that people can compare it with `ssh-keygen -lf`. */
-export const keyText = (key: GithubKey): string => `${key.fingerprint} ${keyTypeWithBits(key)}`;
+export const describeGithubKey = (key: GithubKey): string => `${key.fingerprint} ${keyTypeWithBits(key)}`;

@@ -1,5 +1,5 @@
 /** The intent of `ssh grant`, also where it carries out or drops a queued grant. */
-export type GrantIntent = WayIntent & {
+export type GrantIntent = SshRouteIntent & {
   readonly guest: string;
   readonly node: string;
   readonly person: string;
@@ -22,7 +22,7 @@ export type GrantIntent = WayIntent & {
   readonly moot?: string;
 };
 
-export type WayIntent = {
+export type SshRouteIntent = {
   readonly address?: string;
   /** The node that is the jump host. */
   readonly jump?: string;

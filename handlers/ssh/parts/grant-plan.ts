@@ -2,32 +2,39 @@ import type { Fact } from '../../../src/core/card.ts';
 import type { Guest, GuestDetail } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { KeysSeen } from '../../../src/core/github.ts';
+import type { FetchedGithubKeys } from '../../../src/core/github.ts';
 import {
-  type Guard,
   isNodeCall,
   type NodeCall,
   type Plan,
+  type PlanGuard,
   type PlannedStep,
-  type Risk,
+  type PlanRisk,
 } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { GRANTS, type Grant, grantKey, grantSchema } from '../../../src/core/records-kept.ts';
-import { count, span } from '../../../src/core/text/format.ts';
-import { refusedAs } from '../../parts/attempt.ts';
+import { GRANT_RECORDS, type Grant, grantKey, grantSchema } from '../../../src/core/records-kept.ts';
+import { countOf, formatAge } from '../../../src/core/text/format.ts';
+import { withRefusalTitle } from '../../parts/attempt.ts';
 import { guestTarget } from '../../parts/cards.ts';
-import { reachable, unlocked } from '../../parts/checks.ts';
-import { timeLimitOf, untilText } from '../../parts/time-limits.ts';
-import type { LinkIntent } from '../../person/parts/link-plan.ts';
-import { accountIn, identityOf, nobodyElsesIn, running, type Way, wayInto } from './accounts.ts';
-import { holderOf, withLink } from './first-access.ts';
-import { keyRisks, keysFor, keyText, type Linked } from './github-login.ts';
-import type { GrantIntent, WayIntent } from './grant-intent.ts';
-import { dequeueStep, queuedOf, queueStep } from './queue.ts';
-import { canEnd, type Place } from './revoke-plan.ts';
-import { type Access, grantSteps, linuxName, NEW_ID, recordValue } from './steps.ts';
+import { requireGuestReachable, requireUnlocked } from '../../parts/checks.ts';
+import { describeTimeLimit, requireTimeLimit } from '../../parts/time-limits.ts';
+import type { GithubLinkIntent } from '../../person/parts/link-plan.ts';
+import {
+  assertAccountNotTaken,
+  assertRunsForAccountChange,
+  checkExistingAccount,
+  chooseSshRoute,
+  requireMacAddress,
+  type SshRoute,
+} from './accounts.ts';
+import { findGrantee, withGithubLink } from './first-access.ts';
+import { describeGithubKey, fetchLinkedKeys, githubKeyRisks, type LinkedPerson } from './github-login.ts';
+import type { GrantIntent, SshRouteIntent } from './grant-intent.ts';
+import { dequeueAccessStep, queueAccessStep, readQueuedAccess } from './queue.ts';
+import { type AccessReaders, canReachJumpHost } from './revoke-plan.ts';
+import { grantSteps, linuxAccountName, NEW_GRANT_ID, type PlannedGrant, toGrantRecord } from './steps.ts';
 
-export interface Wanted {
+export interface GrantOptions {
   readonly person: string;
   readonly vmid: string;
   /** Their login on GitHub, where they are not linked to one yet. */
@@ -44,12 +51,12 @@ export interface Wanted {
 interface GrantFacts {
   readonly guest: Guest;
   readonly detail: GuestDetail;
-  readonly guards: readonly Guard[];
-  readonly who: Linked;
-  readonly link?: PlanBody<LinkIntent>;
-  readonly seen: KeysSeen;
-  readonly access: Access;
-  readonly route: Way;
+  readonly guards: readonly PlanGuard[];
+  readonly who: LinkedPerson;
+  readonly link?: PlanBody<GithubLinkIntent>;
+  readonly seen: FetchedGithubKeys;
+  readonly access: PlannedGrant;
+  readonly route: SshRoute;
   /** The recorded grant for this vmid and account, which may be that of an earlier guest with the vmid. */
   readonly before?: Grant;
   /** The same grant, if it is for this very guest. */
@@ -60,43 +67,43 @@ interface GrantFacts {
 }
 
 /** Plans access for a person. For a stopped container it can queue the grant until the container runs. */
-export async function planGrant(wanted: Wanted, context: PlanContext): Promise<PlanBody<GrantIntent>> {
+export async function planGrant(wanted: GrantOptions, context: PlanContext): Promise<PlanBody<GrantIntent>> {
   const facts = await readGrantFacts(wanted, context);
   const { guest, link, what } = facts;
   const isStopped = guest.status === 'stopped';
-  if (isStopped && wanted.stopped === 'wait') return withLink(link, await planForLater(facts, context));
+  if (isStopped && wanted.stopped === 'wait') return withGithubLink(link, await planForLater(facts, context));
   const alternative = isStopped ? 'ask again with stopped:wait, and they get access once it runs' : undefined;
-  const runningGuard = running(guest, what, alternative);
-  return withLink(link, await planForNow(facts, runningGuard, context));
+  const runningGuard = assertRunsForAccountChange(guest, what, alternative);
+  return withGithubLink(link, await planForNow(facts, runningGuard, context));
 }
 
-async function readGrantFacts(wanted: Wanted, context: PlanContext): Promise<GrantFacts> {
+async function readGrantFacts(wanted: GrantOptions, context: PlanContext): Promise<GrantFacts> {
   const { reader, defaults, github, kept } = context;
   const guest = await reader.findGuest(wanted.vmid, 'lxc');
-  const { link, who } = await holderOf(wanted, context, `No SSH access to ${guestLabel(guest)} was granted`);
+  const { link, who } = await findGrantee(wanted, context, `No SSH access to ${guestLabel(guest)} was granted`);
   const what = `SSH access of ${who.name} to ${guestLabel(guest)} was not granted`;
-  const user = linuxName(who.login, who.alias);
-  const timeLimit = timeLimitOf(wanted.expires, defaults, what);
+  const user = linuxAccountName(who.login, who.alias);
+  const timeLimit = requireTimeLimit(wanted.expires, defaults, what);
   const sudo = wanted.sudo ?? false;
   if (sudo && !defaults.ssh.sudo)
     fail('forbidden', { what, why: 'The config allows no sudo (house.ssh.sudo)', next: 'ask without sudo:yes' });
-  const guards = [await reachable(guest, context, what), unlocked(guest, what)];
-  const [detail, seen] = await Promise.all([reader.guestDetail(guest), keysFor(who, github, what)]);
-  const identity = identityOf(detail, what);
-  const before = await grantOf(kept, grantKey(reader.name, guest.vmid, user));
-  let route = await wayInto(detail, context, what, wanted.jump);
+  const guards = [await requireGuestReachable(guest, context, what), requireUnlocked(guest, what)];
+  const [detail, seen] = await Promise.all([reader.guestDetail(guest), fetchLinkedKeys(who, github, what)]);
+  const identity = requireMacAddress(detail, what);
+  const before = await readGrant(kept, grantKey(reader.name, guest.vmid, user));
+  let route = await chooseSshRoute(detail, context, what, wanted.jump);
   const sameGuestGrant = before?.identity === identity ? before : undefined;
   let keepJump = false;
   if ('none' in route) {
-    const unreachable = await wayLeft(sameGuestGrant, context);
+    const unreachable = await findUnreachableJumpHost(sameGuestGrant, context);
     if (unreachable !== undefined) {
       keepJump = true;
       route = { ...route, none: `${route.none}; the earlier access via ${unreachable} keeps its end` };
     }
   }
   // It is recorded, and `approval show` lists every key of a record, so a key without a value stays out.
-  const access: Access = {
-    id: sameGuestGrant?.id ?? NEW_ID,
+  const access: PlannedGrant = {
+    id: sameGuestGrant?.id ?? NEW_GRANT_ID,
     cluster: reader.name,
     vmid: guest.vmid,
     identity,
@@ -118,9 +125,12 @@ async function readGrantFacts(wanted: Wanted, context: PlanContext): Promise<Gra
 }
 
 /** Names the jump host of an earlier grant, if it cannot be reached to end that access now. */
-export async function wayLeft(grant: Grant | undefined, place: Place): Promise<string | undefined> {
+export async function findUnreachableJumpHost(
+  grant: Grant | undefined,
+  place: AccessReaders,
+): Promise<string | undefined> {
   const node = grant?.jump?.node;
-  if (node === undefined || (await canEnd(node, place))) return undefined;
+  if (node === undefined || (await canReachJumpHost(node, place))) return undefined;
   return node;
 }
 
@@ -128,20 +138,20 @@ export async function wayLeft(grant: Grant | undefined, place: Place): Promise<s
  * Reads a recorded grant. One in a format that this version does not write counts as none, and the step that replaces
  * it says so.
  */
-export async function grantOf(kept: PlanContext['kept'], key: string): Promise<Grant | undefined> {
-  const parsed = grantSchema.safeParse((await kept.entry(GRANTS, key))?.value);
+export async function readGrant(kept: PlanContext['kept'], key: string): Promise<Grant | undefined> {
+  const parsed = grantSchema.safeParse((await kept.entry(GRANT_RECORDS, key))?.value);
   return parsed.success ? parsed.data : undefined;
 }
 
 async function planForNow(
   facts: GrantFacts,
-  runningGuard: Guard,
+  runningGuard: PlanGuard,
   context: PlanContext,
 ): Promise<PlanBody<GrantIntent>> {
   const { guest, access, before, sameGuestGrant, keepJump, what, who } = facts;
   const { nodes, kept, root } = context;
   const users = await nodes.users(guest.node, guest.vmid);
-  const { user, risks } = accountIn(
+  const { user, risks } = checkExistingAccount(
     users,
     access.user,
     { guest, person: who.id, keys: access.fingerprints, sudo: access.sudo, before: sameGuestGrant },
@@ -149,12 +159,12 @@ async function planForNow(
     root,
   );
   const steps = [...grantSteps(access, { account: user, adopt: user && !user.ours, before, keepJump })];
-  await rehearse(steps, user !== undefined, nodes, what);
-  const queued = await queuedOf(kept, access);
-  if (queued) steps.push(dequeueStep(access, queued, 'queue'));
+  await dryRunAccessSteps(steps, user !== undefined, nodes, what);
+  const queued = await readQueuedAccess(kept, access);
+  if (queued) steps.push(dequeueAccessStep(access, queued, 'queue'));
   return {
     ...commonPlanFields(facts, context),
-    title: `Give SSH access: ${who.name} to ${guestLabel(guest)} for ${span(timeLimitSeconds(access))}`,
+    title: `Give SSH access: ${who.name} to ${guestLabel(guest)} for ${formatAge(timeLimitSeconds(access))}`,
     intent: { ...grantIntent(facts, context), account: user ? 'is there' : 'new' },
     guards: [...facts.guards, runningGuard],
     risks: [...grantRisks(facts), ...risks],
@@ -166,7 +176,7 @@ async function planForNow(
  * Lets the node program refuse now, before anybody approves, what it would refuse in the run: sudo, vmids, verbs or the
  * jump account.
  */
-export async function rehearse(
+export async function dryRunAccessSteps(
   steps: readonly PlannedStep[],
   accountExists: boolean,
   nodes: PlanContext['nodes'],
@@ -176,15 +186,15 @@ export async function rehearse(
   for (const call of calls) {
     // The node program looks for the account whose keys it would write, and would not find a new one yet.
     if (call.verb === 'ct.keys.set' && !accountExists) continue;
-    await refusedAs(what, () => nodes.dryRun(call));
+    await withRefusalTitle(what, () => nodes.dryRun(call));
   }
 }
 
 /** The plan changes nothing in the container. The time limit runs from the approval all the same. */
 async function planForLater(facts: GrantFacts, context: PlanContext): Promise<PlanBody<GrantIntent>> {
   const { guest, access, sameGuestGrant, who, what } = facts;
-  const before = await queuedOf(context.kept, access);
-  for (const other of [sameGuestGrant, before?.grant]) nobodyElsesIn(other, who.id, guest, what, context.root);
+  const before = await readQueuedAccess(context.kept, access);
+  for (const other of [sameGuestGrant, before?.grant]) assertAccountNotTaken(other, who.id, guest, what, context.root);
   if (before && before.kind !== 'grant') {
     const removed = before.kind === 'keys' ? 'some keys from it' : 'access to it';
     fail('conflict', {
@@ -202,7 +212,7 @@ async function planForLater(facts: GrantFacts, context: PlanContext): Promise<Pl
       ...grantRisks(facts),
       { code: 'stopped', says: 'It is stopped: they get access once it runs. The time limit starts at the approval.' },
     ],
-    steps: [queueStep(access, { kind: 'grant', grant: recordValue(access) }, before, 'queue')],
+    steps: [queueAccessStep(access, { kind: 'grant', grant: toGrantRecord(access) }, before, 'queue')],
   };
 }
 
@@ -226,10 +236,10 @@ function commonPlanFields(
 
 function describeCurrentAccess(grant: Grant, now: number, zone: string): string {
   const sudo = grant.sudo ? ', sudo' : '';
-  return `${untilText(grant, now, zone)}${sudo}, ${count(grant.lines.length, 'key')}`;
+  return `${describeTimeLimit(grant, now, zone)}${sudo}, ${countOf(grant.lines.length, 'key')}`;
 }
 
-const timeLimitSeconds = ({ ends }: Access): number => (ends && 'seconds' in ends ? ends.seconds : 0);
+const timeLimitSeconds = ({ ends }: PlannedGrant): number => (ends && 'seconds' in ends ? ends.seconds : 0);
 
 /** The intent holds everything that people rely on. Its zone only says how the end is shown. */
 function grantIntent({ guest, who, seen, access, route }: GrantFacts, { zone, defaults }: PlanContext): GrantIntent {
@@ -241,15 +251,15 @@ function grantIntent({ guest, who, seen, access, route }: GrantFacts, { zone, de
     login: access.login,
     githubId: access.githubId,
     user: access.user,
-    keys: seen.keys.map(keyText),
+    keys: seen.keys.map(describeGithubKey),
     sudo: access.sudo,
     lease: timeLimitSeconds(access),
-    ...wayIntent(route, defaults),
+    ...sshRouteIntent(route, defaults),
     zone,
   };
 }
 
-export function wayIntent(route: Way, { ssh }: PlanContext['defaults']): WayIntent {
+export function sshRouteIntent(route: SshRoute, { ssh }: PlanContext['defaults']): SshRouteIntent {
   if ('jump' in route)
     return { jump: route.jump.node, address: route.jump.address, through: proxyJumpArgument(ssh.jump) };
   if (route.address) return { noJump: route.none, address: route.address };
@@ -263,8 +273,8 @@ function proxyJumpArgument(jump: PlanContext['defaults']['ssh']['jump']): string
   return jump.port === 22 ? login : `${login}:${jump.port}`;
 }
 
-function grantRisks({ seen, access }: GrantFacts): readonly Risk[] {
-  const risks: Risk[] = [];
+function grantRisks({ seen, access }: GrantFacts): readonly PlanRisk[] {
+  const risks: PlanRisk[] = [];
   if (access.sudo) risks.push({ code: 'sudo', says: `${access.user} may become root with sudo, without a password.` });
-  return [...risks, ...keyRisks(seen)];
+  return [...risks, ...githubKeyRisks(seen)];
 }

@@ -1,10 +1,10 @@
 import type { PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { KeysSeen } from '../../../src/core/github.ts';
-import { GRANTS, type Grant, grantSchema, readRecords } from '../../../src/core/records-kept.ts';
-import { type Change, changesOf, holds, lookAt } from './key-changes.ts';
+import type { FetchedGithubKeys } from '../../../src/core/github.ts';
+import { GRANT_RECORDS, type Grant, grantSchema, readRecords } from '../../../src/core/records-kept.ts';
+import { findKeyChanges, type GrantKeyChange, isGrantActive, lookUpGrantedKeys } from './key-changes.ts';
 
-export interface Holder {
+export interface GrantHolder {
   readonly id: string;
   readonly name: string;
   /** The login that is linked now. A person who has left may have none, and still have grants. */
@@ -14,14 +14,14 @@ export interface Holder {
 }
 
 /** Finds a person with their grants. Throws not-found when nobody has that name, or when they have no access here. */
-export async function holderOf(text: string, context: PlanContext, what: string): Promise<Holder> {
+export async function requireGrantHolder(text: string, context: PlanContext, what: string): Promise<GrantHolder> {
   const { kept, clock, findPerson, root, reader } = context;
   const person = await findPerson(text);
-  const recorded = await readRecords(kept, GRANTS, grantSchema);
+  const recorded = await readRecords(kept, GRANT_RECORDS, grantSchema);
   const id = person?.id ?? text.replace(/^@/, '');
   const grants = recorded
     .filter((grant) => grant.person === id && grant.cluster === reader.name)
-    .filter((grant) => holds(grant, clock.now()))
+    .filter((grant) => isGrantActive(grant, clock.now()))
     .toSorted((a, b) => a.vmid - b.vmid);
   if (!person && grants.length === 0) {
     fail('not-found', {
@@ -41,12 +41,12 @@ export async function holderOf(text: string, context: PlanContext, what: string)
 }
 
 /** Fetches a person's keys. Throws unless GitHub confirms them now, for the very account that was granted. */
-export async function surelySeen(
-  holder: Holder,
+export async function fetchConfirmedKeyChanges(
+  holder: GrantHolder,
   { github, root }: Pick<PlanContext, 'github' | 'root'>,
   what: string,
-): Promise<{ readonly seen: KeysSeen; readonly changes: readonly Change[] }> {
-  const lookup = await lookAt(holder.grants, holder.login, github);
+): Promise<{ readonly seen: FetchedGithubKeys; readonly changes: readonly GrantKeyChange[] }> {
+  const lookup = await lookUpGrantedKeys(holder.grants, holder.login, github);
   if (lookup.state === 'unsure')
     return fail('unavailable', {
       what,
@@ -55,5 +55,5 @@ export async function surelySeen(
     });
   if (lookup.state === 'stranger')
     return fail('conflict', { what, why: lookup.why, next: `${lookup.next}; ${root}ssh revoke person:${holder.id}` });
-  return { seen: lookup.seen, changes: changesOf(holder.grants, lookup.seen) };
+  return { seen: lookup.seen, changes: findKeyChanges(holder.grants, lookup.seen) };
 }

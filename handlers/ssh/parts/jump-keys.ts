@@ -1,21 +1,21 @@
 import type { ReadContext } from '../../../src/core/command.ts';
 import type { JumpKey } from '../../../src/core/nodes.ts';
-import { GRANTS, type Grant, grantSchema, readRecords } from '../../../src/core/records-kept.ts';
+import { GRANT_RECORDS, type Grant, grantSchema, readRecords } from '../../../src/core/records-kept.ts';
 import { attempt } from '../../parts/attempt.ts';
-import { shortType } from './key-changes.ts';
+import { shortKeyType } from './key-changes.ts';
 import { jumpMarker } from './key-lines.ts';
 
 /** A stray key is one on a jump host that the bot did not add. Each gives somebody access, and none is ever changed. */
 
-export interface Stray {
+export interface StrayJumpKey {
   readonly jump: string;
   readonly key: JumpKey;
   /** Where the key may connect to, as `10.1.0.103:22`. Undefined means everything that the jump host reaches. */
   readonly opens?: readonly string[];
 }
 
-export interface Strays {
-  readonly strays: readonly Stray[];
+export interface StrayJumpKeys {
+  readonly strays: readonly StrayJumpKey[];
   /** Accounts whose lines could not be read, with the reason. */
   readonly unseen: readonly { readonly jump: string; readonly why: string }[];
 }
@@ -23,8 +23,11 @@ export interface Strays {
 type JumpContext = Pick<ReadContext, 'kept' | 'defaults' | 'nodes'>;
 
 /** Reads the jump account of the config, and those that grants of this cluster still go through. */
-export async function strayKeys(cluster: string, { kept, defaults, nodes }: JumpContext): Promise<Strays> {
-  const grantsBefore = await readRecords(kept, GRANTS, grantSchema);
+export async function readStrayJumpKeys(
+  cluster: string,
+  { kept, defaults, nodes }: JumpContext,
+): Promise<StrayJumpKeys> {
+  const grantsBefore = await readRecords(kept, GRANT_RECORDS, grantSchema);
   const grantedJumps = grantsBefore.filter((grant) => grant.cluster === cluster).map((grant) => grant.jump);
   const jumps = [defaults.ssh.jump, ...grantedJumps].filter((jump) => jump !== undefined);
   const accounts = new Map(jumps.map((jump) => [`${jump.account} of ${jump.node}`, jump]));
@@ -35,10 +38,10 @@ export async function strayKeys(cluster: string, { kept, defaults, nodes }: Jump
     })),
   );
   // The grants are read again after the keys, so that one granted meanwhile does not count as stray.
-  const grantsAfter = await readRecords(kept, GRANTS, grantSchema);
+  const grantsAfter = await readRecords(kept, GRANT_RECORDS, grantSchema);
   const recordedMarkers = new Set([...grantsBefore, ...grantsAfter].map(jumpMarker));
 
-  const strays: Stray[] = [];
+  const strays: StrayJumpKey[] = [];
   const unseen: { jump: string; why: string }[] = [];
   for (const { jump, keys } of answers) {
     if ('failed' in keys) {
@@ -51,22 +54,22 @@ export async function strayKeys(cluster: string, { kept, defaults, nodes }: Jump
   return { strays, unseen };
 }
 
-function permittedTargets({ options }: JumpKey): Stray['opens'] {
+function permittedTargets({ options }: JumpKey): StrayJumpKey['opens'] {
   const targets = [...(options ?? '').matchAll(/(?:^|,)permitopen="([^"]*)"/g)].map(([, target = '']) => target);
   return targets.length > 0 ? targets : undefined;
 }
 
 /** Whether it gives access to a container with these addresses. */
-export const leadsTo = ({ key, opens }: Stray, addresses: readonly string[]): boolean =>
+export const jumpKeyLeadsTo = ({ key, opens }: StrayJumpKey, addresses: readonly string[]): boolean =>
   key.unreadable === undefined &&
   (opens === undefined || opens.some((open) => addresses.includes(open.replace(/:[^:]*$/, ''))));
 
 /** `SHA256:… ed25519 (olga@home) opens 10.1.0.103:22`. */
-export function strayText({ key, opens }: Stray): string {
+export function describeStrayJumpKey({ key, opens }: StrayJumpKey): string {
   if (!key.fingerprint) return `line ${key.line}: ${key.unreadable ?? 'no key'}`;
   const comment = key.comment ? ` (${key.comment})` : '';
-  return `${key.fingerprint} ${shortType(key.type ?? '')}${comment} opens ${opens?.join(', ') ?? 'every address'}`;
+  return `${key.fingerprint} ${shortKeyType(key.type ?? '')}${comment} opens ${opens?.join(', ') ?? 'every address'}`;
 }
 
 /** The id of the run that wrote the key, if it has a marker of the bot. */
-export const runOf = ({ key }: Stray): Grant['id'] | undefined => key.marker?.split(':')[1];
+export const runIdOfJumpKey = ({ key }: StrayJumpKey): Grant['id'] | undefined => key.marker?.split(':')[1];

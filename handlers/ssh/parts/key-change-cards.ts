@@ -1,12 +1,18 @@
-import type { Offer } from '../../../src/core/card.ts';
+import type { CommandOffer } from '../../../src/core/card.ts';
 import type { Grant } from '../../../src/core/records-kept.ts';
 import type { Notice } from '../../../src/core/schedule.ts';
-import { count, dateTimeWithZone, sentence } from '../../../src/core/text/format.ts';
-import { type Change, diffLines, keysOf, type Look, placesOf } from './key-changes.ts';
+import { capitalize, countOf, formatIsoDateTimeWithZone } from '../../../src/core/text/format.ts';
+import {
+  distinctChangedKeys,
+  type GithubKeyLookup,
+  type GrantKeyChange,
+  keyDiffLines,
+  listGrantedPlaces,
+} from './key-changes.ts';
 
 /** What people read when GitHub shows other keys of somebody than those that were granted. */
 
-export interface Who {
+export interface KeyChangeSubject {
   readonly id: string;
   readonly name: string;
   readonly login?: string;
@@ -28,27 +34,27 @@ function listContainers(grants: readonly Grant[]): string {
   return shown.join(', ');
 }
 
-function firstSeenLine({ at, login, zone }: Who): string {
-  const seen = `Seen ${dateTimeWithZone(at, zone)}`;
+function firstSeenLine({ at, login, zone }: KeyChangeSubject): string {
+  const seen = `Seen ${formatIsoDateTimeWithZone(at, zone)}`;
   return login ? `${seen}, ${login} on GitHub` : seen;
 }
 
 /** Accounts made by hand may have had fewer keys from the start: that is no change on GitHub. */
-const onlyImportedWithFewerKeys = (changes: readonly Change[]): boolean =>
+const onlyImportedWithFewerKeys = (changes: readonly GrantKeyChange[]): boolean =>
   changes.every(({ grant, removed }) => grant.adopted === true && removed.length === 0);
 
 /** GitHub deletes SSH keys after a year without use (docs.github.com, Deleted or missing SSH keys). */
 const PERHAPS_UNUSED = 'GitHub also deletes keys that were not used for a year: it need not be their doing.';
 
 /** `note` says what the bot does about the change by itself. */
-export function changedCard(who: Who, changes: readonly Change[], note?: string): NoticeCard {
-  const added = keysOf(changes, 'added');
-  const removed = keysOf(changes, 'removed');
+export function keysChangedCard(who: KeyChangeSubject, changes: readonly GrantKeyChange[], note?: string): NoticeCard {
+  const added = distinctChangedKeys(changes, 'added');
+  const removed = distinctChangedKeys(changes, 'removed');
   const isOnlyUnused = note === undefined && onlyImportedWithFewerKeys(changes);
 
   const counts: string[] = [];
-  if (removed.length > 0) counts.push(`${count(removed.length, 'key')} removed`);
-  if (added.length > 0) counts.push(`${count(added.length, 'key')} ${isOnlyUnused ? 'not used here' : 'added'}`);
+  if (removed.length > 0) counts.push(`${countOf(removed.length, 'key')} removed`);
+  if (added.length > 0) counts.push(`${countOf(added.length, 'key')} ${isOnlyUnused ? 'not used here' : 'added'}`);
 
   const lines: string[] = [];
   if (note !== undefined) {
@@ -68,29 +74,33 @@ export function changedCard(who: Who, changes: readonly Change[], note?: string)
     title: `${headline}: ${who.name}, ${counts.join(', ')}`,
     tone: 'warning',
     lines,
-    details: [...diffLines(changes), `Access to ${placesOf(changes.map(({ grant }) => grant))}`, firstSeenLine(who)],
+    details: [
+      ...keyDiffLines(changes),
+      `Access to ${listGrantedPlaces(changes.map(({ grant }) => grant))}`,
+      firstSeenLine(who),
+    ],
   };
 }
 
-export function strangerCard(
-  who: Who,
+export function accountTakeoverCard(
+  who: KeyChangeSubject,
   grants: readonly Grant[],
-  { why, next }: Extract<Look, { state: 'stranger' }>,
+  { why, next }: Extract<GithubKeyLookup, { state: 'stranger' }>,
 ): NoticeCard {
   return {
     title: `GitHub account may be SOMEBODY ELSE’S now: ${who.name}`,
     tone: 'bad',
     lines: [
-      `${sentence(why)}.`,
+      `${capitalize(why)}.`,
       `The old keys still open ${listContainers(grants)}. No new key was added.`,
       `Next: call ${who.name}, do not ask in chat.`,
     ],
-    details: [sentence(next), `Access to ${placesOf(grants)}`, firstSeenLine(who)],
+    details: [capitalize(next), `Access to ${listGrantedPlaces(grants)}`, firstSeenLine(who)],
   };
 }
 
-export function settledCard(who: Who, why: string): NoticeCard {
-  return { title: `Resolved: GitHub keys of ${who.name}`, tone: 'good', lines: [`${sentence(why)}.`] };
+export function keysResolvedCard(who: KeyChangeSubject, why: string): NoticeCard {
+  return { title: `Resolved: GitHub keys of ${who.name}`, tone: 'good', lines: [`${capitalize(why)}.`] };
 }
 
 const OFFERS = {
@@ -100,11 +110,11 @@ const OFFERS = {
 } as const;
 
 /** `cluster` is given when the person has access on other clusters too, since each cluster removes only its own. */
-export function offersFor(
+export function keyChangeOffers(
   person: string,
   names: readonly (keyof typeof OFFERS)[],
   cluster: string | undefined,
-): readonly Offer[] {
+): readonly CommandOffer[] {
   return names.map((name) => {
     const offer = { ...OFFERS[name], options: { person } };
     if (name === 'revoke' && cluster !== undefined) return { ...offer, label: `Remove all access on ${cluster}` };

@@ -1,23 +1,23 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { Failed } from '../../../src/core/failure.ts';
-import type { Github, GithubKey, KeysSeen } from '../../../src/core/github.ts';
-import { stampTime } from '../../../src/core/plan.ts';
+import type { FetchedGithubKeys, Github, GithubKey } from '../../../src/core/github.ts';
+import { parseStamp } from '../../../src/core/plan.ts';
 import type { Grant } from '../../../src/core/records-kept.ts';
 
 /** These functions compare a person's keys on GitHub with those that were granted. */
 
 /** `ssh keep` records the keys that GitHub had when somebody decided to leave the granted ones as they are. */
-export const keptSchema = z.strictObject({
+export const keepDecisionSchema = z.strictObject({
   person: z.string(),
   login: z.string(),
   githubId: z.number(),
   /** They are sorted. */
   fingerprints: z.array(z.string()).readonly(),
 });
-export type Kept = z.infer<typeof keptSchema>;
+export type KeepDecision = z.infer<typeof keepDecisionSchema>;
 
-export interface KeyNote {
+export interface ChangedKey {
   readonly fingerprint: string;
   /** `ed25519`, `rsa-3072`. */
   readonly type: string;
@@ -25,25 +25,25 @@ export interface KeyNote {
   readonly refused?: string;
 }
 
-export interface Change {
+export interface GrantKeyChange {
   readonly grant: Grant;
-  readonly added: readonly KeyNote[];
-  readonly removed: readonly KeyNote[];
+  readonly added: readonly ChangedKey[];
+  readonly removed: readonly ChangedKey[];
 }
 
 /** Lists the grants whose keys differ from those on GitHub. */
-export function changesOf(grants: readonly Grant[], seen: KeysSeen): readonly Change[] {
+export function findKeyChanges(grants: readonly Grant[], seen: FetchedGithubKeys): readonly GrantKeyChange[] {
   const refusals = new Map(seen.refused.map((key) => [key.fingerprint, key.why]));
   const onGithub = new Set(seen.keys.map((key) => key.fingerprint));
-  const changes: Change[] = [];
+  const changes: GrantKeyChange[] = [];
   for (const grant of grants) {
     const added = seen.keys
       .filter((key) => !grant.fingerprints.includes(key.fingerprint))
       .map((key) => ({ fingerprint: key.fingerprint, type: keyTypeWithBits(key) }));
-    const removed: KeyNote[] = [];
+    const removed: ChangedKey[] = [];
     for (const [index, fingerprint] of grant.fingerprints.entries()) {
       if (onGithub.has(fingerprint)) continue;
-      removed.push({ fingerprint, type: shortType(grant.lines[index] ?? ''), refused: refusals.get(fingerprint) });
+      removed.push({ fingerprint, type: shortKeyType(grant.lines[index] ?? ''), refused: refusals.get(fingerprint) });
     }
     if (added.length + removed.length > 0) changes.push({ grant, added, removed });
   }
@@ -52,12 +52,12 @@ export function changesOf(grants: readonly Grant[], seen: KeysSeen): readonly Ch
 
 /** Gives `ed25519` or `rsa-3072`: only the type of an RSA key does not say how strong it is. */
 export function keyTypeWithBits({ type, bits }: GithubKey): string {
-  if (type === 'ssh-rsa' && bits) return `${shortType(type)}-${bits}`;
-  return shortType(type);
+  if (type === 'ssh-rsa' && bits) return `${shortKeyType(type)}-${bits}`;
+  return shortKeyType(type);
 }
 
 /** Gives `ed25519`, `sk-ed25519`, `ecdsa-256` or `rsa`, for a whole key or for its type. */
-export function shortType(key: string): string {
+export function shortKeyType(key: string): string {
   const [type = key] = key.split(' ');
   return type
     .replace('@openssh.com', '')
@@ -66,11 +66,11 @@ export function shortType(key: string): string {
 }
 
 /** Lists each added or removed key once, with the grants that it concerns, in the order of its first appearance. */
-export function keysOf(
-  changes: readonly Change[],
+export function distinctChangedKeys(
+  changes: readonly GrantKeyChange[],
   which: 'added' | 'removed',
-): readonly (KeyNote & { readonly grants: readonly Grant[] })[] {
-  const byFingerprint = new Map<string, KeyNote & { grants: Grant[] }>();
+): readonly (ChangedKey & { readonly grants: readonly Grant[] })[] {
+  const byFingerprint = new Map<string, ChangedKey & { grants: Grant[] }>();
   for (const change of changes) {
     for (const key of change[which]) {
       const listed = byFingerprint.get(key.fingerprint);
@@ -82,20 +82,20 @@ export function keysOf(
 }
 
 /** A change is shown like this everywhere: `+ SHA256:… ed25519` and `− SHA256:… rsa`. */
-export function diffLines(changes: readonly Change[]): readonly string[] {
-  const describe = (sign: string, key: ReturnType<typeof keysOf>[number]): string => {
+export function keyDiffLines(changes: readonly GrantKeyChange[]): readonly string[] {
+  const describe = (sign: string, key: ReturnType<typeof distinctChangedKeys>[number]): string => {
     let line = `${sign} ${key.fingerprint} ${key.type}`;
     if (key.refused) line += `; still on GitHub, but too weak: ${key.refused}`;
     if (key.grants.length < changes.length) line += `; only ${key.grants.map(({ vmid }) => vmid).join(', ')}`;
     return line;
   };
-  const added = keysOf(changes, 'added').map((key) => describe('+', key));
-  const removed = keysOf(changes, 'removed').map((key) => describe('−', key));
+  const added = distinctChangedKeys(changes, 'added').map((key) => describe('+', key));
+  const removed = distinctChangedKeys(changes, 'removed').map((key) => describe('−', key));
   return [...added, ...removed];
 }
 
 /** Gives `103 (sudo), 110, jump ovh1`. */
-export function placesOf(grants: readonly Grant[]): string {
+export function listGrantedPlaces(grants: readonly Grant[]): string {
   const jumps = new Set<string>();
   for (const { jump } of grants) if (jump) jumps.add(`jump ${jump.node}`);
   const containers = grants.toSorted((a, b) => a.vmid - b.vmid).map(describeContainerAccess);
@@ -111,13 +111,13 @@ function describeContainerAccess({ vmid, user, login, sudo }: Grant): string {
 }
 
 /** Whether the access has not ended yet. */
-export const holds = ({ until }: Pick<Grant, 'until'>, now: number): boolean =>
-  until === undefined || stampTime(until) > now;
+export const isGrantActive = ({ until }: Pick<Grant, 'until'>, now: number): boolean =>
+  until === undefined || parseStamp(until) > now;
 
 const sortedFingerprints = (keys: readonly { readonly fingerprint: string }[]): readonly string[] =>
   keys.map(({ fingerprint }) => fingerprint).sort();
 
-export const keptOf = (person: string, seen: KeysSeen): Kept => ({
+export const keepDecisionFor = (person: string, seen: FetchedGithubKeys): KeepDecision => ({
   person,
   login: seen.login,
   githubId: seen.id,
@@ -125,17 +125,18 @@ export const keptOf = (person: string, seen: KeysSeen): Kept => ({
 });
 
 /** Whether somebody has seen these very keys on GitHub, and decided to leave the granted ones. */
-export const isKept = (kept: Kept | undefined, seen: KeysSeen): boolean =>
-  kept !== undefined && stateOf(kept.githubId, kept.fingerprints) === stateOf(seen.id, sortedFingerprints(seen.keys));
+export const isCoveredByKeepDecision = (kept: KeepDecision | undefined, seen: FetchedGithubKeys): boolean =>
+  kept !== undefined &&
+  hashKeySet(kept.githubId, kept.fingerprints) === hashKeySet(seen.id, sortedFingerprints(seen.keys));
 
 /** The same keys of the same GitHub account give the same hash, in any order. */
-export const stateOf = (id: number, fingerprints: readonly string[]): string =>
+export const hashKeySet = (id: number, fingerprints: readonly string[]): string =>
   createHash('sha256')
     .update([id, ...fingerprints.toSorted()].join('\n'))
     .digest('hex')
     .slice(0, 16);
 
-export const seenState = (seen: KeysSeen): string => stateOf(seen.id, sortedFingerprints(seen.keys));
+export const hashGithubKeys = (seen: FetchedGithubKeys): string => hashKeySet(seen.id, sortedFingerprints(seen.keys));
 
 /**
  * What GitHub said about a person's keys.
@@ -143,19 +144,19 @@ export const seenState = (seen: KeysSeen): string => stateOf(seen.id, sortedFing
  * - `unsure`: nothing can be concluded.
  * - `stranger`: the login may belong to somebody else now.
  */
-export type Look =
-  | { readonly state: 'seen'; readonly seen: KeysSeen }
+export type GithubKeyLookup =
+  | { readonly state: 'seen'; readonly seen: FetchedGithubKeys }
   | { readonly state: 'unsure'; readonly why: string }
   | { readonly state: 'stranger'; readonly why: string; readonly next: string };
 
 /**
  * Fetches the keys of the account that one person's grants were made for. `linkedLogin` is the one linked now, if any.
  */
-export async function lookAt(
+export async function lookUpGrantedKeys(
   grants: readonly Grant[],
   linkedLogin: string | undefined,
   github: Pick<Github, 'keys'>,
-): Promise<Look> {
+): Promise<GithubKeyLookup> {
   const login = linkedLogin ?? grants[0]?.login;
   if (login === undefined) throw new Error('There is neither a linked login nor a grant to take one from');
   try {

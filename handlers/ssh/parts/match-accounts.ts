@@ -1,24 +1,24 @@
-import type { GithubKey, KeysSeen } from '../../../src/core/github.ts';
+import type { FetchedGithubKeys, GithubKey } from '../../../src/core/github.ts';
 import type { CtKey, CtUser } from '../../../src/core/nodes.ts';
-import { shortType } from './key-changes.ts';
+import { shortKeyType } from './key-changes.ts';
 
 /** The owner of an account that was made by hand is recognised by its keys, never by its name. */
 
-export interface Known {
+export interface PersonWithKeys {
   readonly id: string;
   readonly name: string;
-  readonly seen: KeysSeen;
+  readonly seen: FetchedGithubKeys;
 }
 
 /** An account that can be imported, because its keys are those of exactly one person. */
-export interface Match {
+export interface AccountMatch {
   readonly account: CtUser;
-  readonly who: Known;
+  readonly who: PersonWithKeys;
   readonly keys: readonly GithubKey[];
 }
 
-export interface Matched {
-  readonly matches: readonly Match[];
+export interface AccountMatches {
+  readonly matches: readonly AccountMatch[];
   /** Each key line that is not imported, with the reason, for people to read. */
   readonly stays: readonly string[];
 }
@@ -27,14 +27,18 @@ export interface Matched {
 const isPersonalAccount = ({ uid }: CtUser): boolean => uid >= 1000 && uid < 65_534;
 
 /** `managed` names the accounts that already have a grant. */
-export function matched(users: readonly CtUser[], people: readonly Known[], managed: ReadonlySet<string>): Matched {
-  const matches: Match[] = [];
+export function matchAccountsToPeople(
+  users: readonly CtUser[],
+  people: readonly PersonWithKeys[],
+  managed: ReadonlySet<string>,
+): AccountMatches {
+  const matches: AccountMatch[] = [];
   const stays: string[] = [];
   for (const account of users) {
     const foreignLines = account.keys.filter(({ ours }) => !ours);
     const results = foreignLines.map((line) => ({ line, match: matchLine(line, account, people) }));
 
-    const owners = new Map<string, Known>();
+    const owners = new Map<string, PersonWithKeys>();
     const keys = new Map<string, GithubKey>();
     for (const { match } of results) {
       if ('why' in match) continue;
@@ -53,7 +57,11 @@ export function matched(users: readonly CtUser[], people: readonly Known[], mana
   return { matches, stays };
 }
 
-function whyNotImportable(account: CtUser, owners: readonly Known[], managed: ReadonlySet<string>): string | undefined {
+function whyNotImportable(
+  account: CtUser,
+  owners: readonly PersonWithKeys[],
+  managed: ReadonlySet<string>,
+): string | undefined {
   if (!isPersonalAccount(account)) return 'an account of the system';
   if (managed.has(account.name)) return 'the bot manages this account already; to change that, {root}ssh revoke first';
   if (owners.length > 1)
@@ -61,14 +69,14 @@ function whyNotImportable(account: CtUser, owners: readonly Known[], managed: Re
   return undefined;
 }
 
-type LineMatch = { readonly owner: Known; readonly key: GithubKey } | { readonly why: string };
+type LineMatch = { readonly owner: PersonWithKeys; readonly key: GithubKey } | { readonly why: string };
 
 /**
  * A line matches only as mkuser wrote it: in the usual file, without options, with a key that one person has on GitHub.
  */
-function matchLine(line: CtKey, { home }: CtUser, people: readonly Known[]): LineMatch {
+function matchLine(line: CtKey, { home }: CtUser, people: readonly PersonWithKeys[]): LineMatch {
   if (line.fingerprint === undefined) return { why: 'no key' };
-  const candidates: { owner: Known; key: GithubKey }[] = [];
+  const candidates: { owner: PersonWithKeys; key: GithubKey }[] = [];
   for (const person of people) {
     const key = person.seen.keys.find(({ fingerprint }) => fingerprint === line.fingerprint);
     if (key) candidates.push({ owner: person, key });
@@ -84,7 +92,7 @@ function matchLine(line: CtKey, { home }: CtUser, people: readonly Known[]): Lin
   return match;
 }
 
-function whyTooWeak({ fingerprint }: CtKey, people: readonly Known[]): string | undefined {
+function whyTooWeak({ fingerprint }: CtKey, people: readonly PersonWithKeys[]): string | undefined {
   for (const { name, seen } of people) {
     const refused = seen.refused.find((key) => key.fingerprint === fingerprint);
     if (refused) return `${name}'s, but too weak: ${refused.why}`;
@@ -94,6 +102,6 @@ function whyTooWeak({ fingerprint }: CtKey, people: readonly Known[]): string | 
 
 function describeLine({ fingerprint, type, comment, unreadable }: CtKey): string {
   if (fingerprint === undefined) return `"${unreadable ?? ''}"`;
-  const key = `${fingerprint} ${shortType(type ?? '')}`;
+  const key = `${fingerprint} ${shortKeyType(type ?? '')}`;
   return comment ? `${key} (${comment})` : key;
 }

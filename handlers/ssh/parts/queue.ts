@@ -1,8 +1,14 @@
 import { z } from 'zod';
 import { fail } from '../../../src/core/failure.ts';
-import type { Json, KeepRecord, PlannedStep } from '../../../src/core/plan.ts';
+import type { Json, PlannedStep, RecordWrite } from '../../../src/core/plan.ts';
 import { recordStep } from '../../../src/core/pve/node-operations.ts';
-import { type Grant, grantKey, grantSchema, type KeptRecords, QUEUE } from '../../../src/core/records-kept.ts';
+import {
+  type Grant,
+  grantKey,
+  grantSchema,
+  type KeptRecords,
+  QUEUED_GRANT_RECORDS,
+} from '../../../src/core/records-kept.ts';
 
 /**
  * The queue holds what was approved for a container that did not run. Once it runs, the schedule
@@ -11,9 +17,9 @@ import { type Grant, grantKey, grantSchema, type KeptRecords, QUEUE } from '../.
  */
 
 /** The name of the schedule that carries out the queue. */
-export const QUEUED_BY = 'queued-grants';
+export const GRANT_QUEUE_SCHEDULE = 'queued-grants';
 
-export const queuedSchema = z.strictObject({
+export const queuedAccessSchema = z.strictObject({
   kind: z.enum(['grant', 'revoke', 'keys']),
   /** The grant as it was approved. Its end counts from the approval, not from when the container runs. */
   grant: grantSchema,
@@ -22,15 +28,18 @@ export const queuedSchema = z.strictObject({
    */
   account: z.enum(['keep', 'remove', 'ours']).optional(),
 });
-export type Queued = z.infer<typeof queuedSchema>;
+export type QueuedAccess = z.infer<typeof queuedAccessSchema>;
 
 type QueueKey = Pick<Grant, 'cluster' | 'vmid' | 'user'>;
 
 /** Reads what is queued for an account. Throws internal for a format that this version does not write. */
-export async function queuedOf(kept: KeptRecords, { cluster, vmid, user }: QueueKey): Promise<Queued | undefined> {
-  const entry = await kept.entry(QUEUE, grantKey(cluster, vmid, user));
+export async function readQueuedAccess(
+  kept: KeptRecords,
+  { cluster, vmid, user }: QueueKey,
+): Promise<QueuedAccess | undefined> {
+  const entry = await kept.entry(QUEUED_GRANT_RECORDS, grantKey(cluster, vmid, user));
   if (entry === undefined || entry.value === null) return undefined;
-  const parsed = queuedSchema.safeParse(entry.value);
+  const parsed = queuedAccessSchema.safeParse(entry.value);
   if (parsed.success) return parsed.data;
   return fail('internal', {
     what: 'What waits for this container cannot be read',
@@ -39,17 +48,17 @@ export async function queuedOf(kept: KeptRecords, { cluster, vmid, user }: Queue
   });
 }
 
-const queueWrite = ({ cluster, vmid, user }: QueueKey, value: Json): KeepRecord => ({
-  shelf: QUEUE,
+const queueWrite = ({ cluster, vmid, user }: QueueKey, value: Json): RecordWrite => ({
+  shelf: QUEUED_GRANT_RECORDS,
   key: grantKey(cluster, vmid, user),
   value,
 });
 
 /** `value` may hold holes, which the run fills in. */
-export function queueStep(
+export function queueAccessStep(
   key: QueueKey,
-  value: { readonly kind: Queued['kind']; readonly grant: Json; readonly account?: Queued['account'] },
-  before: Queued | undefined,
+  value: { readonly kind: QueuedAccess['kind']; readonly grant: Json; readonly account?: QueuedAccess['account'] },
+  before: QueuedAccess | undefined,
   name: string,
 ): PlannedStep {
   return recordStep(queueWrite(key, value as unknown as Json), asJson(before), {
@@ -58,8 +67,8 @@ export function queueStep(
   });
 }
 
-export function dequeueStep(key: QueueKey, before: Queued, name: string): PlannedStep {
+export function dequeueAccessStep(key: QueueKey, before: QueuedAccess, name: string): PlannedStep {
   return recordStep(queueWrite(key, null), asJson(before), { name, says: 'Removing it from what waits' });
 }
 
-const asJson = (queued: Queued | undefined): Json => (queued ?? null) as unknown as Json;
+const asJson = (queued: QueuedAccess | undefined): Json => (queued ?? null) as unknown as Json;

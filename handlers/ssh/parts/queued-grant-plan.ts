@@ -1,29 +1,29 @@
 import type { Guest, GuestDetail } from '../../../src/core/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { type Risk, stampTime } from '../../../src/core/plan.ts';
+import { type PlanRisk, parseStamp } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { type Grant, grantKey, QUEUE, readRecords } from '../../../src/core/records-kept.ts';
+import { type Grant, grantKey, QUEUED_GRANT_RECORDS, readRecords } from '../../../src/core/records-kept.ts';
 import { MINUTE, toSeconds } from '../../../src/core/time-units.ts';
 import { guestTarget } from '../../parts/cards.ts';
-import { reachable, unlocked } from '../../parts/checks.ts';
-import { accountIn, identityOf, running } from './accounts.ts';
-import { labelOf } from './end-lines.ts';
+import { requireGuestReachable, requireUnlocked } from '../../parts/checks.ts';
+import { assertRunsForAccountChange, checkExistingAccount, requireMacAddress } from './accounts.ts';
+import { revokedGuestLabel } from './end-lines.ts';
 import type { GrantIntent } from './grant-intent.ts';
-import { grantOf, rehearse, wayIntent, wayLeft } from './grant-plan.ts';
-import { lookAt, shortType } from './key-changes.ts';
-import { dequeueStep, type Queued, queuedSchema } from './queue.ts';
-import { accessOf, grantSteps } from './steps.ts';
+import { dryRunAccessSteps, findUnreachableJumpHost, readGrant, sshRouteIntent } from './grant-plan.ts';
+import { lookUpGrantedKeys, shortKeyType } from './key-changes.ts';
+import { dequeueAccessStep, type QueuedAccess, queuedAccessSchema } from './queue.ts';
+import { grantSteps, toPlannedGrant } from './steps.ts';
 
 /** Finds what is queued for a person and a container. Throws not-found when nothing is. */
-export async function queuedFor(
-  kind: Queued['kind'],
+export async function requireQueuedAccess(
+  kind: QueuedAccess['kind'],
   wanted: { readonly person: string; readonly vmid: number },
   { kept, findPerson, reader }: PlanContext,
   what: string,
-): Promise<Queued> {
+): Promise<QueuedAccess> {
   const person = (await findPerson(wanted.person))?.id ?? wanted.person.replace(/^@/, '');
-  const queue = await readRecords(kept, QUEUE, queuedSchema);
+  const queue = await readRecords(kept, QUEUED_GRANT_RECORDS, queuedAccessSchema);
   const isWanted = (grant: Grant) =>
     grant.cluster === reader.name && grant.vmid === wanted.vmid && grant.person === person;
   const found = queue.find((entry) => entry.kind === kind && isWanted(entry.grant));
@@ -34,7 +34,7 @@ export async function queuedFor(
  * Plans what was approved while the container did not run, and no more: the same sudo, what is left of the time, and
  * those of the approved keys that are still on GitHub.
  */
-export async function planQueued(
+export async function planQueuedGrant(
   wanted: { readonly person: string; readonly vmid: string },
   context: PlanContext,
 ): Promise<PlanBody<GrantIntent>> {
@@ -43,10 +43,10 @@ export async function planQueued(
   const guest = (await reader.guests()).find((candidate) => candidate.vmid === vmid && candidate.type === 'lxc');
   const label = guest ? guestLabel(guest) : `CT ${vmid}`;
   const what = `What waited for ${label} was not done`;
-  const entry = await queuedFor('grant', { person: wanted.person, vmid }, context, what);
+  const entry = await requireQueuedAccess('grant', { person: wanted.person, vmid }, context, what);
   const { grant } = entry;
   const drop = (moot: string) => planDrop(entry, guest, moot, context);
-  if (grant.until !== undefined && stampTime(grant.until) <= clock.now())
+  if (grant.until !== undefined && parseStamp(grant.until) <= clock.now())
     return drop('the time ran out while it waited');
   if (!guest) {
     // Without the right to see a guest, Proxmox answers as if there were none.
@@ -58,15 +58,15 @@ export async function planQueued(
       next: "an admin checks the rights of the bot's token",
     });
   }
-  const nodeGuard = await reachable(guest, context, what);
+  const nodeGuard = await requireGuestReachable(guest, context, what);
   const detail = await reader.guestDetail(guest);
-  const recheck = await recheckGrant(grant, identityOf(detail, what), context);
+  const recheck = await recheckGrant(grant, requireMacAddress(detail, what), context);
   if ('moot' in recheck) return drop(recheck.moot);
-  const guards = [nodeGuard, unlocked(guest, what), running(guest, what)];
+  const guards = [nodeGuard, requireUnlocked(guest, what), assertRunsForAccountChange(guest, what)];
   return { ...(await planCarryOut(entry, recheck, { guest, detail }, context, what)), guards };
 }
 
-const commonPlanFields = ({ grant }: Queued, { reader }: PlanContext) => ({
+const commonPlanFields = ({ grant }: QueuedAccess, { reader }: PlanContext) => ({
   observations: [],
   risks: [{ code: 'queued', says: `Approved as request ${grant.id}, while the container did not run.` }],
   reserves: [`grant/${reader.name}/${grant.vmid}`],
@@ -74,7 +74,12 @@ const commonPlanFields = ({ grant }: Queued, { reader }: PlanContext) => ({
 });
 
 /** Nobody wants the grant any more, so the plan only takes it out of the queue. */
-function planDrop(entry: Queued, guest: Guest | undefined, moot: string, context: PlanContext): PlanBody<GrantIntent> {
+function planDrop(
+  entry: QueuedAccess,
+  guest: Guest | undefined,
+  moot: string,
+  context: PlanContext,
+): PlanBody<GrantIntent> {
   const { grant } = entry;
   return {
     ...commonPlanFields(entry, context),
@@ -82,12 +87,12 @@ function planDrop(entry: Queued, guest: Guest | undefined, moot: string, context
     title: `Drop approved SSH access: ${grant.person} to CT ${grant.vmid} ${grant.guest}, ${moot}`,
     intent: { ...queuedGrantIntent(grant, guest), moot },
     guards: [],
-    steps: [dequeueStep(grant, entry, 'queue')],
+    steps: [dequeueAccessStep(grant, entry, 'queue')],
   };
 }
 
 async function planCarryOut(
-  entry: Queued,
+  entry: QueuedAccess,
   { keys, risks: keyRisks }: Exclude<Recheck, { readonly moot: string }>,
   { guest, detail }: { readonly guest: Guest; readonly detail: GuestDetail },
   context: PlanContext,
@@ -95,7 +100,7 @@ async function planCarryOut(
 ): Promise<Omit<PlanBody<GrantIntent>, 'guards'>> {
   const { kept, nodes, clock, root, defaults, zone } = context;
   const { grant } = entry;
-  const before = await grantOf(kept, grantKey(grant.cluster, grant.vmid, grant.user));
+  const before = await readGrant(kept, grantKey(grant.cluster, grant.vmid, grant.user));
   const sameGuestGrant = before?.identity === grant.identity ? before : undefined;
   const requirements = {
     guest,
@@ -105,12 +110,12 @@ async function planCarryOut(
     before: sameGuestGrant,
   };
   const users = await nodes.users(guest.node, guest.vmid);
-  const { user, risks } = accountIn(users, grant.user, requirements, what, root);
-  const access = accessOf({ ...grant, ...keys, id: sameGuestGrant?.id ?? grant.id }, guest.node);
-  const keepJump = grant.jump === undefined && (await wayLeft(sameGuestGrant, context)) !== undefined;
+  const { user, risks } = checkExistingAccount(users, grant.user, requirements, what, root);
+  const access = toPlannedGrant({ ...grant, ...keys, id: sameGuestGrant?.id ?? grant.id }, guest.node);
+  const keepJump = grant.jump === undefined && (await findUnreachableJumpHost(sameGuestGrant, context)) !== undefined;
   const steps = grantSteps(access, { account: user, adopt: user && !user.ours, before, keepJump });
-  await rehearse(steps, user !== undefined, nodes, what);
-  const minutesLeft = Math.floor(toSeconds(stampTime(grant.until ?? '') - clock.now()) / MINUTE);
+  await dryRunAccessSteps(steps, user !== undefined, nodes, what);
+  const minutesLeft = Math.floor(toSeconds(parseStamp(grant.until ?? '') - clock.now()) / MINUTE);
   const observations = Number.isFinite(minutesLeft) ? [{ label: 'Time left', value: `${minutesLeft} min` }] : [];
   const route = grant.jump ? { jump: grant.jump } : { none: 'none was approved' };
   const base = commonPlanFields(entry, context);
@@ -122,24 +127,24 @@ async function planCarryOut(
     intent: {
       ...queuedGrantIntent({ ...grant, ...keys }, guest),
       account: user ? 'is there' : 'new',
-      ...wayIntent(route, defaults),
+      ...sshRouteIntent(route, defaults),
       zone,
     },
     observations,
-    steps: [...steps, dequeueStep(grant, entry, 'queue')],
+    steps: [...steps, dequeueAccessStep(grant, entry, 'queue')],
   };
 }
 
 function queuedGrantIntent(grant: Grant, guest: Guest | undefined): GrantIntent {
   const intent = {
-    guest: labelOf({ guest, grant }),
+    guest: revokedGuestLabel({ guest, grant }),
     node: guest?.node ?? '',
     person: grant.person,
     name: grant.person,
     login: grant.login,
     githubId: grant.githubId,
     user: grant.user,
-    keys: grant.fingerprints.map((fingerprint, index) => `${fingerprint} ${shortType(grant.lines[index] ?? '')}`),
+    keys: grant.fingerprints.map((fingerprint, index) => `${fingerprint} ${shortKeyType(grant.lines[index] ?? '')}`),
     sudo: grant.sudo,
   };
   if (grant.until === undefined) return intent;
@@ -149,7 +154,7 @@ function queuedGrantIntent(grant: Grant, guest: Guest | undefined): GrantIntent 
 /** Either why a queued grant is no longer wanted (`moot`), or the keys that it still gives. */
 type Recheck =
   | { readonly moot: string }
-  | { readonly keys: Pick<Grant, 'lines' | 'fingerprints'>; readonly risks: readonly Risk[] };
+  | { readonly keys: Pick<Grant, 'lines' | 'fingerprints'>; readonly risks: readonly PlanRisk[] };
 
 /**
  * Nobody wants a grant for another guest, or for a person who left or is somebody else on GitHub now. A key that its
@@ -165,7 +170,7 @@ async function recheckGrant(
   const who = await findPerson(grant.person);
   if (who?.github?.toLowerCase() !== grant.login.toLowerCase())
     return { moot: 'the person is no longer linked to that login' };
-  const lookup = await lookAt([grant], who.github, github);
+  const lookup = await lookUpGrantedKeys([grant], who.github, github);
   if (lookup.state === 'stranger') return { moot: lookup.why };
   const { lines, fingerprints } = grant;
   if (lookup.state === 'unsure')

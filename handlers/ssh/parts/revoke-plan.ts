@@ -1,48 +1,65 @@
 import type { ClusterReader, Guest } from '../../../src/core/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { CtUser, NodeReader } from '../../../src/core/nodes.ts';
-import type { Json, PlannedStep, Risk } from '../../../src/core/plan.ts';
+import type { Json, PlannedStep, PlanRisk } from '../../../src/core/plan.ts';
 import type { KeptRecords } from '../../../src/core/records-kept.ts';
-import { GRANTS, type Grant, grantSchema, QUEUE, readRecords } from '../../../src/core/records-kept.ts';
-import { count } from '../../../src/core/text/format.ts';
+import {
+  GRANT_RECORDS,
+  type Grant,
+  grantSchema,
+  QUEUED_GRANT_RECORDS,
+  readRecords,
+} from '../../../src/core/records-kept.ts';
+import { countOf } from '../../../src/core/text/format.ts';
 import { attempt } from '../../parts/attempt.ts';
 import { rootGroups } from './accounts.ts';
-import { markerOf } from './key-lines.ts';
-import { dequeueStep, type Queued, queuedSchema, queueStep } from './queue.ts';
+import { grantMarker } from './key-lines.ts';
+import { dequeueAccessStep, type QueuedAccess, queueAccessStep, queuedAccessSchema } from './queue.ts';
 import { revokeSteps } from './steps.ts';
 
 /** Grants are revoked as far as each container can be reached now. The rest is queued until it can be. */
 
 /** What one person was granted on one cluster, and what is queued for them there. */
-export interface Held {
+export interface HeldAccess {
   readonly grants: readonly Grant[];
-  readonly queued: readonly Queued[];
+  readonly queued: readonly QueuedAccess[];
 }
 
-export async function heldBy(person: string, cluster: string, kept: KeptRecords, vmid?: number): Promise<Held> {
+export async function readHeldAccess(
+  person: string,
+  cluster: string,
+  kept: KeptRecords,
+  vmid?: number,
+): Promise<HeldAccess> {
   const isTheirs = (grant: Grant) =>
     grant.person === person && grant.cluster === cluster && (vmid === undefined || grant.vmid === vmid);
   const byVmid = (a: Grant, b: Grant) => a.vmid - b.vmid;
   return {
-    grants: (await readRecords(kept, GRANTS, grantSchema)).filter(isTheirs).toSorted(byVmid),
-    queued: (await readRecords(kept, QUEUE, queuedSchema)).filter(({ grant }) => isTheirs(grant)),
+    grants: (await readRecords(kept, GRANT_RECORDS, grantSchema)).filter(isTheirs).toSorted(byVmid),
+    queued: (await readRecords(kept, QUEUED_GRANT_RECORDS, queuedAccessSchema)).filter(({ grant }) => isTheirs(grant)),
   };
 }
 
 /** Counts a person's accounts, granted or queued, on all clusters but these. */
-export async function heldElsewhere(person: string, clusters: ReadonlySet<string>, kept: KeptRecords): Promise<number> {
+export async function countAccessElsewhere(
+  person: string,
+  clusters: ReadonlySet<string>,
+  kept: KeptRecords,
+): Promise<number> {
   const isTheirs = (grant: Grant) => grant.person === person && !clusters.has(grant.cluster);
-  const grants = (await readRecords(kept, GRANTS, grantSchema)).filter(isTheirs);
-  const queued = (await readRecords(kept, QUEUE, queuedSchema)).filter(({ grant }) => isTheirs(grant));
+  const grants = (await readRecords(kept, GRANT_RECORDS, grantSchema)).filter(isTheirs);
+  const queued = (await readRecords(kept, QUEUED_GRANT_RECORDS, queuedAccessSchema)).filter(({ grant }) =>
+    isTheirs(grant),
+  );
   const accounts = allGrants({ grants, queued }).map(({ cluster, vmid, user }) => `${cluster}/${vmid}/${user}`);
   return new Set(accounts).size;
 }
 
 /** The asker may see access to containers that are shown to them, and to those that no longer exist. */
-export async function inSight(
-  held: Held,
-  { reader }: Pick<Place, 'reader'>,
-): Promise<{ readonly held: Held; readonly hidden: number }> {
+export async function filterVisibleAccess(
+  held: HeldAccess,
+  { reader }: Pick<AccessReaders, 'reader'>,
+): Promise<{ readonly held: HeldAccess; readonly hidden: number }> {
   const guests = await attempt(() => reader.guests());
   // When the guests cannot be listed, access via the jump host must end all the same.
   if ('failed' in guests) return { held, hidden: 0 };
@@ -55,19 +72,19 @@ export async function inSight(
 }
 
 /** Lists the recorded grants, and after them those in the queue. */
-export const allGrants = ({ grants, queued }: Held): readonly Grant[] => [
+export const allGrants = ({ grants, queued }: HeldAccess): readonly Grant[] => [
   ...grants,
   ...queued.map(({ grant }) => grant),
 ];
 
-const countAccounts = (held: Held): number => held.grants.length + onlyQueued(held).length;
+const countAccounts = (held: HeldAccess): number => held.grants.length + queuedWithoutGrant(held).length;
 
 /** Lists what is queued for accounts that have no recorded grant yet. */
-export const onlyQueued = ({ grants, queued }: Held): readonly Queued[] =>
+export const queuedWithoutGrant = ({ grants, queued }: HeldAccess): readonly QueuedAccess[] =>
   queued.filter(({ grant }) => !grants.some((granted) => granted.vmid === grant.vmid && granted.user === grant.user));
 
 /** How one grant is revoked. */
-export interface Ending {
+export interface Revocation {
   readonly grant: Grant;
   /**
    * - `now`: everything ends now.
@@ -87,48 +104,52 @@ export interface Ending {
   readonly rootGroup?: string;
   /** What still lets somebody in afterwards, for people to read. */
   readonly left?: string;
-  readonly risks: readonly Risk[];
+  readonly risks: readonly PlanRisk[];
   readonly steps: readonly PlannedStep[];
   readonly guest?: Guest;
 }
 
-export interface Place {
+export interface AccessReaders {
   readonly reader: ClusterReader;
   readonly nodes: NodeReader;
 }
 
-export interface EndingWish {
+export interface RevocationOptions {
   /**
    * What becomes of the account. `ours` removes it if the bot made it, whoever wrote lines into it. Without a value, it
    * is removed if the bot made it and no other line is in it.
    */
-  readonly account?: Queued['account'];
+  readonly account?: QueuedAccess['account'];
   /** It follows the name of each step, and must be unique within the plan. */
   readonly suffix: string;
-  readonly queued?: Queued | undefined;
+  readonly queued?: QueuedAccess | undefined;
   readonly what: string;
 }
 
-type OptionsWithJump = EndingWish & { readonly unreachableJump?: string };
+type OptionsWithJump = RevocationOptions & { readonly unreachableJump?: string };
 
 /** Plans the revocation of one grant. The caller has checked that the asker may see it. */
-export async function endingOf(grant: Grant, readers: Place, options: EndingWish): Promise<Ending> {
+export async function planRevocation(
+  grant: Grant,
+  readers: AccessReaders,
+  options: RevocationOptions,
+): Promise<Revocation> {
   const { jump } = grant;
-  if (!jump || (await canEnd(jump.node, readers))) return planInContainer(grant, readers, options);
+  if (!jump || (await canReachJumpHost(jump.node, readers))) return planInContainer(grant, readers, options);
   const revocation = await planInContainer(grant, readers, { ...options, unreachableJump: jump.node });
   const says = `Jump host access to ${grant.vmid} stays until ${jump.node} can be reached.`;
   return { ...revocation, unreachableJump: jump.node, risks: [...revocation.risks, { code: 'stopped', says }] };
 }
 
 /** Whether lines on that jump host can be changed now. Where that is unknown, the bot tries. */
-export async function canEnd(jump: string, { reader, nodes }: Place): Promise<boolean> {
+export async function canReachJumpHost(jump: string, { reader, nodes }: AccessReaders): Promise<boolean> {
   const members = await attempt(() => reader.nodes());
   const isOnline = 'failed' in members || (members.value.find(({ name }) => name === jump)?.online ?? true);
   return isOnline && nodes.has(jump);
 }
 
 /** A node that does not answer only defers its own part, so that the rest can still be revoked. */
-async function planInContainer(grant: Grant, readers: Place, options: OptionsWithJump): Promise<Ending> {
+async function planInContainer(grant: Grant, readers: AccessReaders, options: OptionsWithJump): Promise<Revocation> {
   const guests = await attempt(() => readers.reader.guests());
   if ('failed' in guests) return revokeLater(grant, undefined, guests.failed, options);
   const guest = guests.value.find(({ vmid }) => vmid === grant.vmid);
@@ -147,7 +168,7 @@ async function planInContainer(grant: Grant, readers: Place, options: OptionsWit
   return revokeNow(grant, guest, user, options);
 }
 
-async function whyNotNow(guest: Guest, { reader, nodes }: Place): Promise<string | undefined> {
+async function whyNotNow(guest: Guest, { reader, nodes }: AccessReaders): Promise<string | undefined> {
   const online = (await reader.nodes()).find(({ name }) => name === guest.node)?.online ?? true;
   if (!online) return `its node ${guest.node} is offline`;
   if (guest.status !== 'running') return `it is ${guest.status}`;
@@ -155,7 +176,7 @@ async function whyNotNow(guest: Guest, { reader, nodes }: Place): Promise<string
   return undefined;
 }
 
-function revokeGone(grant: Grant, options: OptionsWithJump, why: string): Ending {
+function revokeGone(grant: Grant, options: OptionsWithJump, why: string): Revocation {
   return {
     grant,
     when: 'gone',
@@ -166,7 +187,7 @@ function revokeGone(grant: Grant, options: OptionsWithJump, why: string): Ending
   };
 }
 
-function revokeLater(grant: Grant, guest: Guest | undefined, why: string, options: OptionsWithJump): Ending {
+function revokeLater(grant: Grant, guest: Guest | undefined, why: string, options: OptionsWithJump): Revocation {
   const steps = stepsWithQueue(grant, guest?.node ?? '', options, undefined, false);
   return { grant, guest, when: 'later', why, remove: false, risks: [], steps };
 }
@@ -187,22 +208,22 @@ function stepsWithQueue(
 
   const { jump: _jump, ...withoutJump } = grant;
   const remaining = keepJump ? grant : withoutJump;
-  let entry: Parameters<typeof queueStep>[1] = { kind: 'revoke', grant: remaining as unknown as Json };
+  let entry: Parameters<typeof queueAccessStep>[1] = { kind: 'revoke', grant: remaining as unknown as Json };
   if (options.account) entry = { ...entry, account: options.account };
-  const enqueue: PlannedStep = { ...queueStep(grant, entry, queued, `queue ${suffix}`), alone: true };
+  const enqueue: PlannedStep = { ...queueAccessStep(grant, entry, queued, `queue ${suffix}`), alone: true };
   if (queued?.kind !== 'revoke') return [...steps, enqueue];
   // The entry that is queued already includes the jump host access, and must stay until that has ended.
   return [...steps, { ...enqueue, needs: steps.map(({ name }) => name) }];
 }
 
-function revokeNow(grant: Grant, guest: Guest, user: CtUser | undefined, options: OptionsWithJump): Ending {
+function revokeNow(grant: Grant, guest: Guest, user: CtUser | undefined, options: OptionsWithJump): Revocation {
   if (!user) {
     const steps = stepsWithQueue(grant, guest.node, options, 'gone', false);
     return { grant, guest, when: 'now', remove: false, absent: true, risks: [], steps };
   }
-  const foreign = user.keys.filter((key) => !key.ours || key.marker !== markerOf(grant));
+  const foreign = user.keys.filter((key) => !key.ours || key.marker !== grantMarker(grant));
   const remove = shouldRemoveAccount(grant, user, foreign.length > 0, options);
-  const revocation: Ending = {
+  const revocation: Revocation = {
     grant,
     guest,
     when: 'now',
@@ -213,7 +234,7 @@ function revokeNow(grant: Grant, guest: Guest, user: CtUser | undefined, options
   };
   if (foreign.length === 0) return revocation;
 
-  const otherKeys = `${count(foreign.length, 'other key')} of ${grant.user} in CT ${grant.vmid}`;
+  const otherKeys = `${countOf(foreign.length, 'other key')} of ${grant.user} in CT ${grant.vmid}`;
   if (remove) {
     const says = `${otherKeys} ${foreign.length === 1 ? 'is' : 'are'} removed with the account.`;
     return { ...revocation, risks: [{ code: 'foreign-lines', says }] };
@@ -226,7 +247,7 @@ function shouldRemoveAccount(
   grant: Grant,
   user: CtUser,
   hasForeignKeys: boolean,
-  { account, what }: EndingWish,
+  { account, what }: RevocationOptions,
 ): boolean {
   if (account === 'keep') return false;
   if (account === 'ours') return user.ours;
@@ -242,20 +263,22 @@ function shouldRemoveAccount(
 /** A queued entry for the grant is taken out once all the steps have worked. */
 function dequeueAfter(
   grant: Grant,
-  { queued, suffix }: EndingWish,
+  { queued, suffix }: RevocationOptions,
   steps: readonly PlannedStep[],
 ): readonly PlannedStep[] {
   if (!queued) return [];
-  return [{ ...dequeueStep(grant, queued, `queue ${suffix}`), alone: true, needs: steps.map(({ name }) => name) }];
+  return [
+    { ...dequeueAccessStep(grant, queued, `queue ${suffix}`), alone: true, needs: steps.map(({ name }) => name) },
+  ];
 }
 
 /** A grant that is only queued is revoked by taking it out of the queue. */
-export function forgetSteps(held: Held, suffix = ''): readonly PlannedStep[] {
-  return onlyQueued(held).map((entry) => ({
-    ...dequeueStep(entry.grant, entry, `queue ${suffix}${entry.grant.vmid} ${entry.grant.user}`),
+export function dropQueuedGrantSteps(held: HeldAccess, suffix = ''): readonly PlannedStep[] {
+  return queuedWithoutGrant(held).map((entry) => ({
+    ...dequeueAccessStep(entry.grant, entry, `queue ${suffix}${entry.grant.vmid} ${entry.grant.user}`),
     alone: true as const,
   }));
 }
 
-export const waitingFor = ({ queued }: Held, { vmid, user }: Grant): Queued | undefined =>
+export const queuedForGrant = ({ queued }: HeldAccess, { vmid, user }: Grant): QueuedAccess | undefined =>
   queued.find(({ grant }) => grant.vmid === vmid && grant.user === user);

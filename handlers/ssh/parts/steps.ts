@@ -1,21 +1,21 @@
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { CtUser } from '../../../src/core/nodes.ts';
-import { isKeepRecord, type Json, type NodeCall, type PlannedStep, type UndoCall } from '../../../src/core/plan.ts';
-import { nodeStep, nodeUndo, recordStep } from '../../../src/core/pve/node-operations.ts';
-import { GRANTS, type Grant, grantKey } from '../../../src/core/records-kept.ts';
-import { count } from '../../../src/core/text/format.ts';
+import { isRecordWrite, type Json, type NodeCall, type PlannedStep, type UndoCall } from '../../../src/core/plan.ts';
+import { nodeProgramStep, nodeProgramUndo, recordStep } from '../../../src/core/pve/node-operations.ts';
+import { GRANT_RECORDS, type Grant, grantKey } from '../../../src/core/records-kept.ts';
+import { countOf } from '../../../src/core/text/format.ts';
 import {
-  type Access,
-  accessOf,
-  ctLines,
-  type Ends,
-  jumpLines,
+  type AccessEnd,
+  containerKeyLines,
+  grantMarker,
+  jumpKeyLines,
   jumpMarker,
-  markerOf,
-  recordValue,
+  type PlannedGrant,
+  toGrantRecord,
+  toPlannedGrant,
 } from './key-lines.ts';
 
-export { linuxName, nameFlaw } from './account-names.ts';
+export { linuxAccountName, whyNotAccountName } from './account-names.ts';
 export * from './key-lines.ts';
 
 /**
@@ -25,31 +25,31 @@ export * from './key-lines.ts';
  */
 
 /** A vmid may be given to another container later, but the MAC address of its network card is not. */
-const containerArgs = ({ vmid, identity }: Access) => ({ vmid, mac: identity });
+const containerArgs = ({ vmid, identity }: PlannedGrant) => ({ vmid, mac: identity });
 
-function ensureUserCall(access: Access, sudo: boolean, adopt = false): NodeCall {
-  let args: NodeCall['args'] = { ...containerArgs(access), user: access.user, marker: markerOf(access), sudo };
+function ensureUserCall(access: PlannedGrant, sudo: boolean, adopt = false): NodeCall {
+  let args: NodeCall['args'] = { ...containerArgs(access), user: access.user, marker: grantMarker(access), sudo };
   if (adopt) args = { ...args, adopt };
   return { cluster: access.cluster, node: access.node, verb: 'ct.user.ensure', args };
 }
 
 /** The home folder stays: what is in it may be all that is left of somebody's work. */
-function removeUserCall(access: Access, adopt = false): NodeCall {
+function removeUserCall(access: PlannedGrant, adopt = false): NodeCall {
   let args: NodeCall['args'] = { ...containerArgs(access), user: access.user, home: 'keep' };
   if (adopt) args = { ...args, adopt };
   return { cluster: access.cluster, node: access.node, verb: 'ct.user.remove', args };
 }
 
-const setKeysCall = (access: Access, lines: readonly string[]): NodeCall => ({
+const setKeysCall = (access: PlannedGrant, lines: readonly string[]): NodeCall => ({
   cluster: access.cluster,
   node: access.node,
   verb: 'ct.keys.set',
-  args: { ...containerArgs(access), user: access.user, marker: markerOf(access), lines },
+  args: { ...containerArgs(access), user: access.user, marker: grantMarker(access), lines },
 });
 
 type Jump = NonNullable<Grant['jump']>;
 
-function setJumpKeysCall(access: Access, jump: Jump, lines: readonly string[]): NodeCall {
+function setJumpKeysCall(access: PlannedGrant, jump: Jump, lines: readonly string[]): NodeCall {
   return {
     cluster: access.cluster,
     node: jump.node,
@@ -58,13 +58,13 @@ function setJumpKeysCall(access: Access, jump: Jump, lines: readonly string[]): 
   };
 }
 
-const grantWrite = (access: Access, value: Json) => ({
-  shelf: GRANTS,
+const grantWrite = (access: PlannedGrant, value: Json) => ({
+  shelf: GRANT_RECORDS,
   key: grantKey(access.cluster, access.vmid, access.user),
   value,
 });
 
-export interface Around {
+export interface AccessStepOptions {
   /** It follows each step's name where a plan has several grants: `keys 103`. */
   readonly suffix?: string;
   /** This and `goesWith` are set on every step; see {@link PlannedStep}. */
@@ -72,26 +72,30 @@ export interface Around {
   readonly goesWith?: string;
 }
 
-const stepName = (name: string, { suffix }: Around): string => (suffix === undefined ? name : `${name} ${suffix}`);
+const stepName = (name: string, { suffix }: AccessStepOptions): string =>
+  suffix === undefined ? name : `${name} ${suffix}`;
 
-function applyStepOptions(steps: readonly PlannedStep[], { alone, goesWith }: Around): readonly PlannedStep[] {
+function applyStepOptions(
+  steps: readonly PlannedStep[],
+  { alone, goesWith }: AccessStepOptions,
+): readonly PlannedStep[] {
   return steps.map((plain, index) => {
     let step = plain;
     if (alone) step = { ...step, alone };
     if (goesWith !== undefined) step = { ...step, goesWith };
     // Where a failure stops nothing, no record may be made of keys that were not written or still give access.
-    if (alone && isKeepRecord(step.call) && index > 0)
+    if (alone && isRecordWrite(step.call) && index > 0)
       step = { ...step, needs: steps.slice(0, index).map(({ name }) => name) };
     return step;
   });
 }
 
 /** This command shows the bot's lines in the key file, for people who check by hand. */
-const showKeysByHand = ({ node, vmid, user }: Access): readonly string[] => [
+const showKeysByHand = ({ node, vmid, user }: PlannedGrant): readonly string[] => [
   `ssh root@${node} pct exec ${vmid} -- grep -n bascule: /home/${user}/.ssh/authorized_keys`,
 ];
 
-export interface Granting extends Around {
+export interface GrantStepOptions extends AccessStepOptions {
   /** The account as it is in the container now. If there is none, the bot creates it, and an undo removes it. */
   readonly account?: Pick<CtUser, 'ours' | 'sudo'>;
   /** The grant that this one replaces, with the same id, if there is one. */
@@ -103,27 +107,27 @@ export interface Granting extends Around {
 }
 
 /** The steps are account, keys, jump host and record. Whichever fails, those before it are undone. */
-export function grantSteps(access: Access, options: Granting = {}): readonly PlannedStep[] {
+export function grantSteps(access: PlannedGrant, options: GrantStepOptions = {}): readonly PlannedStep[] {
   const { before, keepJump } = options;
-  const old = before && accessOf(before, access.node);
+  const old = before && toPlannedGrant(before, access.node);
   const label = `${access.user} in CT ${access.vmid}`;
   // Lines with another id are those of another guest that had this vmid.
-  const oldLines = old?.id === access.id ? ctLines(old) : [];
+  const oldLines = old?.id === access.id ? containerKeyLines(old) : [];
   const recorded = keepJump && old?.jump ? { ...access, jump: old.jump } : access;
   const steps = [
-    nodeStep(ensureUserCall(access, access.sudo, options.adopt), {
+    nodeProgramStep(ensureUserCall(access, access.sudo, options.adopt), {
       name: stepName('account', options),
       says: `Setting up ${label}${access.sudo ? ' with sudo' : ''}`,
       undo: [accountUndo(access, options, label)],
     }),
-    nodeStep(setKeysCall(access, ctLines(access)), {
+    nodeProgramStep(setKeysCall(access, containerKeyLines(access)), {
       name: stepName('keys', options),
-      says: `Writing ${count(access.lines.length, 'key')} of ${label}`,
-      undo: [nodeUndo(setKeysCall(access, oldLines), `Putting the keys of ${label} back`)],
+      says: `Writing ${countOf(access.lines.length, 'key')} of ${label}`,
+      undo: [nodeProgramUndo(setKeysCall(access, oldLines), `Putting the keys of ${label} back`)],
       byHand: showKeysByHand(access),
     }),
     ...jumpHostSteps(access, old, options),
-    recordStep(grantWrite(access, recordValue(recorded)), (before ?? null) as unknown as Json, {
+    recordStep(grantWrite(access, toGrantRecord(recorded)), (before ?? null) as unknown as Json, {
       name: stepName('book', options),
       says: 'Saving who may log in',
     }),
@@ -132,20 +136,27 @@ export function grantSteps(access: Access, options: Granting = {}): readonly Pla
 }
 
 /** Opens access via the jump host. Earlier access that the new lines do not overwrite is ended first. */
-function jumpHostSteps(access: Access, old: Access | undefined, options: Granting): readonly PlannedStep[] {
+function jumpHostSteps(
+  access: PlannedGrant,
+  old: PlannedGrant | undefined,
+  options: GrantStepOptions,
+): readonly PlannedStep[] {
   const steps: PlannedStep[] = [];
   let overwrittenLines: readonly string[] = [];
   if (old?.jump && !options.keepJump) {
     const { node } = old.jump;
     if (overwritesJumpLines(access, old)) {
-      overwrittenLines = jumpLines(old);
+      overwrittenLines = jumpKeyLines(old);
     } else {
       steps.push(
-        nodeStep(setJumpKeysCall(old, old.jump, []), {
+        nodeProgramStep(setJumpKeysCall(old, old.jump, []), {
           name: stepName('old jump', options),
           says: `Ending the old access via jump host ${node}`,
           undo: [
-            nodeUndo(setJumpKeysCall(old, old.jump, jumpLines(old)), `Restoring the old access via jump host ${node}`),
+            nodeProgramUndo(
+              setJumpKeysCall(old, old.jump, jumpKeyLines(old)),
+              `Restoring the old access via jump host ${node}`,
+            ),
           ],
         }),
       );
@@ -155,30 +166,30 @@ function jumpHostSteps(access: Access, old: Access | undefined, options: Grantin
   if (jump) {
     const putBack = setJumpKeysCall(access, jump, overwrittenLines);
     steps.push(
-      nodeStep(setJumpKeysCall(access, jump, jumpLines(access)), {
+      nodeProgramStep(setJumpKeysCall(access, jump, jumpKeyLines(access)), {
         name: stepName('jump', options),
         says: `Opening access via jump host ${jump.node}`,
-        undo: [nodeUndo(putBack, `Putting access via jump host ${jump.node} back as it was`)],
+        undo: [nodeProgramUndo(putBack, `Putting access via jump host ${jump.node} back as it was`)],
       }),
     );
   }
   return steps;
 }
 
-function overwritesJumpLines(access: Access, old: Access): boolean {
+function overwritesJumpLines(access: PlannedGrant, old: PlannedGrant): boolean {
   if (!access.jump || !old.jump) return false;
   const isSameAccount = access.jump.node === old.jump.node && access.jump.account === old.jump.account;
   return isSameAccount && jumpMarker(access) === jumpMarker(old);
 }
 
 /** An account that was there before stays, with the sudo it had. A home that somebody left is never deleted. */
-function accountUndo(access: Access, { account, before }: Granting, label: string): UndoCall {
-  if (!account) return nodeUndo(removeUserCall(access), `Removing ${label}`);
+function accountUndo(access: PlannedGrant, { account, before }: GrantStepOptions, label: string): UndoCall {
+  if (!account) return nodeProgramUndo(removeUserCall(access), `Removing ${label}`);
   const sudo = before?.sudo ?? (account.ours && account.sudo);
-  return nodeUndo(ensureUserCall(access, sudo, !account.ours), `Putting ${label} back as it was`);
+  return nodeProgramUndo(ensureUserCall(access, sudo, !account.ours), `Putting ${label} back as it was`);
 }
 
-export interface Revoking extends Around {
+export interface RevokeStepOptions extends AccessStepOptions {
   /**
    * The account as it is now, or `gone` when there is none. It is undefined when the container cannot be reached: only
    * the jump host access ends then.
@@ -193,18 +204,21 @@ export interface Revoking extends Around {
 }
 
 /** The steps are jump host, keys, account and record. Each can be undone, except the removal of an account. */
-export function revokeSteps(grant: Grant, node: string, options: Revoking): readonly PlannedStep[] {
-  const access = accessOf(grant, node);
+export function revokeSteps(grant: Grant, node: string, options: RevokeStepOptions): readonly PlannedStep[] {
+  const access = toPlannedGrant(grant, node);
   const { account, keepEntry, keepJump } = options;
   const jump = keepJump ? undefined : access.jump;
   const steps: PlannedStep[] = [];
   if (jump) {
     steps.push(
-      nodeStep(setJumpKeysCall(access, jump, []), {
+      nodeProgramStep(setJumpKeysCall(access, jump, []), {
         name: stepName('jump', options),
         says: `Ending access via jump host ${jump.node}`,
         undo: [
-          nodeUndo(setJumpKeysCall(access, jump, jumpLines(access)), `Restoring access via jump host ${jump.node}`),
+          nodeProgramUndo(
+            setJumpKeysCall(access, jump, jumpKeyLines(access)),
+            `Restoring access via jump host ${jump.node}`,
+          ),
         ],
       }),
     );
@@ -214,60 +228,70 @@ export function revokeSteps(grant: Grant, node: string, options: Revoking): read
   const record = (value: Json, says: string) =>
     recordStep(grantWrite(access, value), grant as unknown as Json, { name: stepName('book', options), says });
   if (!keepEntry) steps.push(record(null, 'Saving that it has ended'));
-  else if (jump) steps.push(record(recordValue(withoutJump(access)), 'Saving that access via the jump host has ended'));
+  else if (jump)
+    steps.push(record(toGrantRecord(withoutJump(access)), 'Saving that access via the jump host has ended'));
   return applyStepOptions(steps, options);
 }
 
-function revokeAccountSteps(access: Access, madeByHand: boolean, options: Revoking): readonly PlannedStep[] {
+function revokeAccountSteps(
+  access: PlannedGrant,
+  madeByHand: boolean,
+  options: RevokeStepOptions,
+): readonly PlannedStep[] {
   const label = `${access.user} in CT ${access.vmid}`;
   const steps: PlannedStep[] = [
-    nodeStep(setKeysCall(access, []), {
+    nodeProgramStep(setKeysCall(access, []), {
       name: stepName('keys', options),
       says: `Removing the keys of ${label}`,
-      undo: [nodeUndo(setKeysCall(access, ctLines(access)), `Putting the keys of ${label} back`)],
+      undo: [nodeProgramUndo(setKeysCall(access, containerKeyLines(access)), `Putting the keys of ${label} back`)],
       byHand: showKeysByHand(access),
     }),
   ];
   if (options.remove) {
     steps.push(
-      nodeStep(removeUserCall(access, madeByHand), {
+      nodeProgramStep(removeUserCall(access, madeByHand), {
         name: stepName('account', options),
         says: `Removing ${label}; its home folder stays`,
       }),
     );
   } else if (access.sudo) {
     steps.push(
-      nodeStep(ensureUserCall(access, false, madeByHand), {
+      nodeProgramStep(ensureUserCall(access, false, madeByHand), {
         name: stepName('sudo', options),
         says: `Removing sudo from ${label}`,
-        undo: [nodeUndo(ensureUserCall(access, true, madeByHand), `Giving ${label} sudo again`)],
+        undo: [nodeProgramUndo(ensureUserCall(access, true, madeByHand), `Giving ${label} sudo again`)],
       }),
     );
   }
   return steps;
 }
 
-const withoutJump = ({ jump: _jump, ...access }: Access): Access => access;
+const withoutJump = ({ jump: _jump, ...access }: PlannedGrant): PlannedGrant => access;
 
 /** Writes the same keys with another end. */
-export function extendSteps(grant: Grant, node: string, ends: Ends, options: Around = {}): readonly PlannedStep[] {
-  return rewriteSteps(grant, { ...accessOf(grant, node), ends }, 'end', options);
+export function extendGrantSteps(
+  grant: Grant,
+  node: string,
+  ends: AccessEnd,
+  options: AccessStepOptions = {},
+): readonly PlannedStep[] {
+  return rewriteSteps(grant, { ...toPlannedGrant(grant, node), ends }, 'end', options);
 }
 
 /** Writes other keys with the same end. A container that is not `reachable` keeps its own lines. */
-export function syncSteps(
+export function syncKeysSteps(
   grant: Grant,
   node: string,
   keys: Pick<Grant, 'lines' | 'fingerprints'>,
-  { reachable = true, ...options }: Around & { readonly reachable?: boolean } = {},
+  { reachable = true, ...options }: AccessStepOptions & { readonly reachable?: boolean } = {},
 ): readonly PlannedStep[] {
-  return rewriteSteps(grant, { ...accessOf(grant, node), ...keys }, 'keys', options, reachable);
+  return rewriteSteps(grant, { ...toPlannedGrant(grant, node), ...keys }, 'keys', options, reachable);
 }
 
 /** Writes the recorded keys into the container, which removes all other keys of this grant from it. */
-export function recordedKeysStep(grant: Grant, node: string): PlannedStep {
-  const access = accessOf(grant, node);
-  return nodeStep(setKeysCall(access, ctLines(access)), {
+export function writeRecordedKeysStep(grant: Grant, node: string): PlannedStep {
+  const access = toPlannedGrant(grant, node);
+  return nodeProgramStep(setKeysCall(access, containerKeyLines(access)), {
     name: 'keys',
     says: `Removing old keys of ${grant.user} in CT ${grant.vmid}`,
     byHand: showKeysByHand(access),
@@ -275,7 +299,7 @@ export function recordedKeysStep(grant: Grant, node: string): PlannedStep {
 }
 
 /** Lines that have the bot's marker, but are not recorded. */
-export interface StrayKeys {
+export interface UnrecordedKeys {
   readonly cluster: string;
   readonly guest: Guest;
   readonly mac: string;
@@ -283,30 +307,32 @@ export interface StrayKeys {
   readonly marker: string;
 }
 
-export function strayKeysStep({ cluster, guest, mac, user, marker }: StrayKeys): PlannedStep {
+export function removeUnrecordedKeysStep({ cluster, guest, mac, user, marker }: UnrecordedKeys): PlannedStep {
   const { node, vmid } = guest;
   const call: NodeCall = { cluster, node, verb: 'ct.keys.set', args: { vmid, mac, user, marker, lines: [] } };
   const says = `Removing unknown keys of ${user} in CT ${vmid}`;
-  return { ...nodeStep(call, { name: `stray ${cluster} ${vmid} ${user} ${marker}`, says }), alone: true };
+  return { ...nodeProgramStep(call, { name: `stray ${cluster} ${vmid} ${user} ${marker}`, says }), alone: true };
 }
 
 function rewriteSteps(
   grant: Grant,
-  access: Access,
+  access: PlannedGrant,
   changed: 'end' | 'keys',
-  options: Around,
+  options: AccessStepOptions,
   reachable = true,
 ): readonly PlannedStep[] {
-  const old = accessOf(grant, access.node);
+  const old = toPlannedGrant(grant, access.node);
   const label = `${grant.user} in CT ${grant.vmid}`;
   const extending = changed === 'end';
   const steps: PlannedStep[] = [];
   if (reachable) {
     steps.push(
-      nodeStep(setKeysCall(access, ctLines(access)), {
+      nodeProgramStep(setKeysCall(access, containerKeyLines(access)), {
         name: stepName('keys', options),
         says: extending ? `Extending the keys of ${label}` : `Writing the keys of ${label} as GitHub has them`,
-        undo: [nodeUndo(setKeysCall(old, ctLines(old)), `Putting the old ${changed} of ${label} back`)],
+        undo: [
+          nodeProgramUndo(setKeysCall(old, containerKeyLines(old)), `Putting the old ${changed} of ${label} back`),
+        ],
         byHand: showKeysByHand(access),
       }),
     );
@@ -314,17 +340,17 @@ function rewriteSteps(
   const { jump } = grant;
   if (jump) {
     const doing = extending ? 'Extending' : 'Writing the keys of';
-    const putBack = setJumpKeysCall(old, jump, jumpLines(old));
+    const putBack = setJumpKeysCall(old, jump, jumpKeyLines(old));
     steps.push(
-      nodeStep(setJumpKeysCall(access, jump, jumpLines(access)), {
+      nodeProgramStep(setJumpKeysCall(access, jump, jumpKeyLines(access)), {
         name: stepName('jump', options),
         says: `${doing} the access via jump host ${jump.node}`,
-        undo: [nodeUndo(putBack, `Putting the old ${changed} on jump host ${jump.node} back`)],
+        undo: [nodeProgramUndo(putBack, `Putting the old ${changed} on jump host ${jump.node} back`)],
       }),
     );
   }
   steps.push(
-    recordStep(grantWrite(access, recordValue(access)), grant as unknown as Json, {
+    recordStep(grantWrite(access, toGrantRecord(access)), grant as unknown as Json, {
       name: stepName('book', options),
       says: `Saving the new ${changed}`,
     }),

@@ -3,13 +3,13 @@ import type { CtKey } from '../../../src/core/nodes.ts';
 import type { PlannedStep } from '../../../src/core/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { grantKey } from '../../../src/core/records-kept.ts';
-import { grantOf } from './grant-plan.ts';
-import { holds, shortType } from './key-changes.ts';
-import { dequeueStep } from './queue.ts';
-import { queuedFor } from './queued-grant-plan.ts';
-import { markerOf, recordedKeysStep } from './steps.ts';
+import { readGrant } from './grant-plan.ts';
+import { isGrantActive, shortKeyType } from './key-changes.ts';
+import { dequeueAccessStep } from './queue.ts';
+import { requireQueuedAccess } from './queued-grant-plan.ts';
+import { grantMarker, writeRecordedKeysStep } from './steps.ts';
 
-export type SyncIntent = {
+export type KeySyncIntent = {
   readonly person: string;
   readonly login?: string;
   readonly diff: readonly string[];
@@ -25,32 +25,32 @@ export type SyncIntent = {
 /**
  * Some keys were removed while the container could not be reached. This removes them from it, and changes nothing else.
  */
-export async function planQueuedKeys(
+export async function planQueuedKeyRemoval(
   wanted: { readonly person: string; readonly vmid?: string | undefined },
   context: PlanContext,
-): Promise<PlanBody<SyncIntent>> {
+): Promise<PlanBody<KeySyncIntent>> {
   const { kept, clock, nodes, reader } = context;
   const vmid = Number(wanted.vmid);
   const what = `What waited for CT ${vmid} was not done`;
-  const entry = await queuedFor('keys', { person: wanted.person, vmid }, context, what);
+  const entry = await requireQueuedAccess('keys', { person: wanted.person, vmid }, context, what);
   const { person, guest: guestName } = entry.grant;
   const guest = (await reader.guests()).find((candidate) => candidate.vmid === vmid && candidate.type === 'lxc');
-  const grant = await grantOf(kept, grantKey(reader.name, vmid, entry.grant.user));
+  const grant = await readGrant(kept, grantKey(reader.name, vmid, entry.grant.user));
 
   let oldKeys: readonly CtKey[] = [];
   const steps: PlannedStep[] = [];
-  if (guest && grant && (await reader.guestDetail(guest)).mac === grant.identity && holds(grant, clock.now())) {
+  if (guest && grant && (await reader.guestDetail(guest)).mac === grant.identity && isGrantActive(grant, clock.now())) {
     const users = await nodes.users(guest.node, vmid);
     oldKeys = users
       .filter(({ name }) => name === grant.user)
       .flatMap(({ keys }) => keys)
-      .filter((key) => key.marker === markerOf(grant) && !grant.fingerprints.includes(key.fingerprint ?? ''));
-    if (oldKeys.length > 0) steps.push(recordedKeysStep(grant, guest.node));
+      .filter((key) => key.marker === grantMarker(grant) && !grant.fingerprints.includes(key.fingerprint ?? ''));
+    if (oldKeys.length > 0) steps.push(writeRecordedKeysStep(grant, guest.node));
   }
 
-  let intent: SyncIntent = {
+  let intent: KeySyncIntent = {
     person,
-    diff: oldKeys.map(({ fingerprint, type }) => `− ${fingerprint ?? 'a line'} ${shortType(type ?? '')}`),
+    diff: oldKeys.map(({ fingerprint, type }) => `− ${fingerprint ?? 'a line'} ${shortKeyType(type ?? '')}`),
     places: String(vmid),
     left: [],
   };
@@ -63,7 +63,7 @@ export async function planQueuedKeys(
     guards: [],
     observations: [],
     risks: [{ code: 'queued', says: 'Approved while the container did not run.' }],
-    steps: [...steps, { ...dequeueStep(entry.grant, entry, 'queue'), needs: steps.map(({ name }) => name) }],
+    steps: [...steps, { ...dequeueAccessStep(entry.grant, entry, 'queue'), needs: steps.map(({ name }) => name) }],
     reserves: [],
     locks: [`guest/${reader.name}/${vmid}`],
   };

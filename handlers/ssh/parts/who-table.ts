@@ -1,14 +1,14 @@
 import type { CtKey, CtUser } from '../../../src/core/nodes.ts';
-import { stampTime } from '../../../src/core/plan.ts';
+import { parseStamp } from '../../../src/core/plan.ts';
 import type { Grant } from '../../../src/core/records-kept.ts';
-import { moment, stampText, untilText } from '../../parts/time-limits.ts';
-import { shortType } from './key-changes.ts';
-import type { Queued } from './queue.ts';
-import { endIn, markerOf } from './steps.ts';
+import { describeTimeLimit, fullDateOfStamp, fullDateText } from '../../parts/time-limits.ts';
+import { shortKeyType } from './key-changes.ts';
+import type { QueuedAccess } from './queue.ts';
+import { expiryInKeyOptions, grantMarker } from './steps.ts';
 
 /** `ssh who` describes each account of a container like this. A line that somebody should check begins with `!`. */
 
-export interface Seen {
+export interface AccountFacts {
   readonly user: CtUser | undefined;
   /** Whether the container itself was checked. Otherwise only the bot's records are known. */
   readonly wasChecked: boolean;
@@ -17,17 +17,22 @@ export interface Seen {
   readonly person: string | undefined;
   /** The grant was for another guest of that number. */
   readonly isForEarlierGuest: boolean;
-  readonly queuedKind: Queued['kind'] | undefined;
+  readonly queuedKind: QueuedAccess['kind'] | undefined;
 }
 
-export interface Told {
+export interface AccountDescription {
   readonly text: string;
   /** How many of its lines somebody should check. */
   readonly warnings: number;
 }
 
 /** Returns undefined when nobody can log in with the account, and nobody was granted it. */
-export function accountText(name: string, facts: Seen, now: number, zone: string): Told | undefined {
+export function describeAccount(
+  name: string,
+  facts: AccountFacts,
+  now: number,
+  zone: string,
+): AccountDescription | undefined {
   const { user, grant } = facts;
   const allowsLogin = user !== undefined && (user.keys.length > 0 || hasPassword(user));
   if (!grant && !allowsLogin) return undefined;
@@ -42,9 +47,9 @@ export function accountText(name: string, facts: Seen, now: number, zone: string
 const hasPassword = ({ locked, uid }: CtUser): boolean => !locked && uid !== 0;
 
 const recordedKeyLines = ({ fingerprints, lines }: Grant): readonly string[] =>
-  fingerprints.map((fingerprint, index) => `  ${fingerprint} ${shortType(lines[index] ?? '')}`);
+  fingerprints.map((fingerprint, index) => `  ${fingerprint} ${shortKeyType(lines[index] ?? '')}`);
 
-function headline(name: string, { user, grant, person }: Seen): string {
+function headline(name: string, { user, grant, person }: AccountFacts): string {
   if (name === 'root') return name;
   const hasSudo = user ? user.sudo : grant?.sudo;
   const sudo = hasSudo ? ', SUDO' : '';
@@ -53,13 +58,13 @@ function headline(name: string, { user, grant, person }: Seen): string {
   return `${name}: made by hand${sudo}`;
 }
 
-function grantLines(grant: Grant, facts: Seen, now: number, zone: string): readonly string[] {
-  const ended = grant.until !== undefined && stampTime(grant.until) <= now;
+function grantLines(grant: Grant, facts: AccountFacts, now: number, zone: string): readonly string[] {
+  const ended = grant.until !== undefined && parseStamp(grant.until) <= now;
   let route = 'without the jump host';
   if (grant.jump) route = `via jump host ${grant.jump.node} to ${grant.jump.address}`;
   if (grant.adopted) route += '; imported';
   const lines = [
-    `${ended ? '!' : ' '} since ${stampText(grant.from, zone)}, ${untilText(grant, now, zone)}`,
+    `${ended ? '!' : ' '} since ${fullDateOfStamp(grant.from, zone)}, ${describeTimeLimit(grant, now, zone)}`,
     `  ${route}`,
   ];
   if (facts.isForEarlierGuest) lines.push('! granted for another guest that had this number before');
@@ -73,7 +78,7 @@ function grantLines(grant: Grant, facts: Seen, now: number, zone: string): reado
 
 function missingKeyLines(grant: Grant, user: CtUser | undefined): readonly string[] {
   if (!user) return [];
-  const present = new Set(user.keys.filter((key) => key.marker === markerOf(grant)).map((key) => key.fingerprint));
+  const present = new Set(user.keys.filter((key) => key.marker === grantMarker(grant)).map((key) => key.fingerprint));
   return grant.fingerprints
     .filter((fingerprint) => !present.has(fingerprint))
     .map((fingerprint) => `! ${fingerprint} was granted, but is missing`);
@@ -92,29 +97,29 @@ function userLines(user: CtUser, grant: Grant | undefined, now: number, zone: st
 function describeKey(key: CtKey, grant: Grant | undefined, now: number, zone: string): string {
   const name = keyName(key);
   const end = expiresAt(key);
-  const ends = endsText(key, now, zone);
+  const ends = describeKeyExpiry(key, now, zone);
   if (!key.ours) return `! ${name}${key.comment ? ` (${key.comment})` : ''}: added by hand, ${ends}`;
-  if (!grant || key.marker !== markerOf(grant))
+  if (!grant || key.marker !== grantMarker(grant))
     return `! ${name}: marked as ours (${key.marker ?? 'without a name'}), but not in our records; ${ends}`;
-  const grantedEnd = grant.until === undefined ? undefined : stampTime(grant.until);
+  const grantedEnd = grant.until === undefined ? undefined : parseStamp(grant.until);
   if (grantedEnd === end) return `  ${name}`;
   return `! ${name}: ${ends}, but something else was granted`;
 }
 
 function keyName(key: CtKey): string {
-  if (key.fingerprint) return `${key.fingerprint} ${shortType(key.type ?? '')}`;
+  if (key.fingerprint) return `${key.fingerprint} ${shortKeyType(key.type ?? '')}`;
   return `line ${key.line} of ${key.file}: ${key.unreadable ?? 'no key'}`;
 }
 
 /** Gives `until Sat …`, `ENDED Sat …` or `no end`, going by the line's own options. */
-export function endsText(key: Pick<CtKey, 'options'>, now: number, zone: string): string {
+export function describeKeyExpiry(key: Pick<CtKey, 'options'>, now: number, zone: string): string {
   const end = expiresAt(key);
   if (end === undefined) return 'no end';
-  return `${end > now ? 'until' : 'ENDED'} ${moment(end, zone)}`;
+  return `${end > now ? 'until' : 'ENDED'} ${fullDateText(end, zone)}`;
 }
 
 /** When sshd stops accepting the key, in epoch milliseconds. */
 function expiresAt({ options }: Pick<CtKey, 'options'>): number | undefined {
-  const end = endIn(options);
-  return end === undefined ? undefined : stampTime(end);
+  const end = expiryInKeyOptions(options);
+  return end === undefined ? undefined : parseStamp(end);
 }

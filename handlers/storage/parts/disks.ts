@@ -2,13 +2,13 @@ import type { Guest } from '../../../src/core/cluster.ts';
 import type { StoredVolume } from '../../../src/core/guest-settings.ts';
 import type { ZfsSnapshots } from '../../../src/core/nodes.ts';
 import { volumeName } from '../../../src/core/pve/volume-use.ts';
-import { isMedium } from '../../../src/core/pve/volumes.ts';
-import { listedAs } from '../../../src/core/pve/zfs-volumes.ts';
+import { isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
+import { findListedZfsVolume } from '../../../src/core/pve/zfs-volumes.ts';
 import { answerOf, attempt } from '../../parts/attempt.ts';
-import { otherEnd } from '../../parts/newer-data.ts';
-import { shellWord } from '../../parts/shell-word.ts';
-import { free, type Holder, type Look, sum } from './holder.ts';
-import { apartFromSnapshots } from './snapshots.ts';
+import { otherNodeOfJob } from '../../parts/newer-data.ts';
+import { quoteForShell } from '../../parts/shell-word.ts';
+import { pvesmFreeCommands, type StorageScan, totalVolumeSize, type UsageRow } from './holder.ts';
+import { splitDiskAndSnapshotUsage } from './snapshots.ts';
 
 /** These are the disks of one vmid on a storage, and what ZFS says of them where the node can be asked. */
 interface Disks {
@@ -16,11 +16,11 @@ interface Disks {
   readonly zfs: ZfsSnapshots | undefined;
 }
 
-export async function disksOf(
+export async function diskUsage(
   vmid: number | undefined,
   all: readonly StoredVolume[],
-  scan: Look,
-): Promise<readonly Holder[]> {
+  scan: StorageScan,
+): Promise<readonly UsageRow[]> {
   const { context, guests, node, storage } = scan;
   const guest = guests.find((candidate) => candidate.vmid === vmid);
   let zfs: ZfsSnapshots | undefined;
@@ -35,11 +35,11 @@ export async function disksOf(
 const nameOf = ({ volid }: StoredVolume): string => volumeName(volid);
 
 /** The node program says what the disks really use, snapshots included. Without it only their limit is known. */
-function spaceUsed(volumes: readonly StoredVolume[], { zfs }: Disks): Pick<Holder, 'bytes' | 'upTo'> {
+function spaceUsed(volumes: readonly StoredVolume[], { zfs }: Disks): Pick<UsageRow, 'bytes' | 'upTo'> {
   let bytes = 0;
   for (const { volid } of volumes) {
-    const used = zfs && listedAs(volid, zfs)?.used;
-    if (used === undefined) return { bytes: sum(volumes), upTo: true };
+    const used = zfs && findListedZfsVolume(volid, zfs)?.used;
+    if (used === undefined) return { bytes: totalVolumeSize(volumes), upTo: true };
     bytes += used;
   }
   return { bytes };
@@ -51,16 +51,16 @@ interface Candidates {
   /** The guest that has their vmid. The caller has already checked its configuration. */
   readonly owner?: number;
   /** It says how unused ones are deleted. Without it they are only listed. */
-  readonly go?: (unused: readonly StoredVolume[]) => NonNullable<Holder['go']>;
+  readonly go?: (unused: readonly StoredVolume[]) => NonNullable<UsageRow['go']>;
 }
 
 /** Every disk is offered through here: its name only says whose vmid it has, and the configurations say who uses it. */
 async function offerUnlessUsed(
   { volumes, what, owner, go }: Candidates,
   disks: Disks,
-  scan: Look,
-): Promise<readonly Holder[]> {
-  const { users, unknown } = await scan.use();
+  scan: StorageScan,
+): Promise<readonly UsageRow[]> {
+  const { users, unknown } = await scan.readUse();
   const userOf = (disk: StoredVolume) =>
     users.get(nameOf(disk))?.find(({ vmid }) => owner === undefined || vmid !== owner)?.label;
   return [...Map.groupBy(volumes, userOf)].map(([user, same]) => {
@@ -73,7 +73,11 @@ async function offerUnlessUsed(
 }
 
 /** A vmid without a listed guest may still belong to a template, or to a guest that the token may not see. */
-async function rowsWithoutGuest(vmid: number | undefined, disks: Disks, scan: Look): Promise<readonly Holder[]> {
+async function rowsWithoutGuest(
+  vmid: number | undefined,
+  disks: Disks,
+  scan: StorageScan,
+): Promise<readonly UsageRow[]> {
   const { context, storage } = scan;
   const volumes = disks.all;
   if (vmid === undefined) return [{ what: 'Disks without a number', ...spaceUsed(volumes, disks) }];
@@ -85,15 +89,15 @@ async function rowsWithoutGuest(vmid: number | undefined, disks: Disks, scan: Lo
   }
   const why = `there is no guest ${vmid} any more, and no configuration names them`;
   const what = `Disks of ${vmid}, which no longer exists`;
-  return offerUnlessUsed({ volumes, what, go: (unused) => ({ why, type: free(unused) }) }, disks, scan);
+  return offerUnlessUsed({ volumes, what, go: (unused) => ({ why, type: pvesmFreeCommands(unused) }) }, disks, scan);
 }
 
 /** The rows are the guest's attached disks, its snapshots, and the disks that it does not use. */
-async function rowsOfLocalGuest(guest: Guest, disks: Disks, scan: Look): Promise<readonly Holder[]> {
+async function rowsOfLocalGuest(guest: Guest, disks: Disks, scan: StorageScan): Promise<readonly UsageRow[]> {
   const label = `${guest.vmid} ${guest.name}`;
   const { detached, strays } = await findIdleDisks(guest, disks.all, scan);
   const used = disks.all.filter((disk) => !detached.has(disk) && !strays.includes(disk));
-  const rows = [...apartFromSnapshots(guest, used, spaceUsed(used, disks), disks.zfs)];
+  const rows = [...splitDiskAndSnapshotUsage(guest, used, spaceUsed(used, disks), disks.zfs)];
   // Somebody detached such a disk and kept it, so the bot does not suggest deleting it.
   for (const [disk, key] of detached)
     rows.push({ what: `Detached disk ${key} of ${label}`, ...spaceUsed([disk], disks) });
@@ -108,7 +112,11 @@ async function rowsOfLocalGuest(guest: Guest, disks: Disks, scan: Look): Promise
 }
 
 /** Finds the detached disks with their keys, and the strays, which neither the configuration nor a snapshot names. */
-async function findIdleDisks(guest: Guest, all: readonly StoredVolume[], { context: { reader }, use }: Look) {
+async function findIdleDisks(
+  guest: Guest,
+  all: readonly StoredVolume[],
+  { context: { reader }, readUse }: StorageScan,
+) {
   const detached = new Map<StoredVolume, string>();
   const detail = await attempt(() => reader.guestDetail(guest));
   // Whatever holds its lock may be making a disk that the configuration does not name yet.
@@ -121,7 +129,7 @@ async function findIdleDisks(guest: Guest, all: readonly StoredVolume[], { conte
     return keys.length === 0 && !/-(state|cloudinit)\b/.test(disk.volid);
   });
   if (unnamed.length === 0) return { detached, strays: [] };
-  const [old] = await Promise.all([attempt(() => reader.snapshotVolumes(guest)), use()]);
+  const [old] = await Promise.all([attempt(() => reader.snapshotVolumes(guest)), readUse()]);
   if ('failed' in old) return { detached, strays: [] };
   return {
     detached,
@@ -138,19 +146,20 @@ const isSameVolume = (volid: string, other: string): boolean =>
  * only where the guest runs on its own node, from disks that are seen there. If it once ran from the copy until that node
  * failed, the copy has changes that are nowhere else: ZFS tells whether anything was written to it since the last replication.
  */
-async function rowsOfCopy(guest: Guest, disks: Disks, scan: Look): Promise<readonly Holder[]> {
+async function rowsOfCopy(guest: Guest, disks: Disks, scan: StorageScan): Promise<readonly UsageRow[]> {
   const { context, jobs, node, storage } = scan;
   const label = `${guest.vmid} ${guest.name}`;
   const kept = (what: string) => [{ what, ...spaceUsed(disks.all, disks) }];
-  if (jobs.some((job) => job.guest === guest.vmid && otherEnd(job, guest) === node)) return kept(`Replica of ${label}`);
+  if (jobs.some((job) => job.guest === guest.vmid && otherNodeOfJob(job, guest) === node))
+    return kept(`Replica of ${label}`);
   const [read] = await Promise.all([
     attempt(() => Promise.all([context.reader.disksOf(guest), context.reader.guestDetail(guest)])),
-    scan.use(),
+    scan.readUse(),
   ]);
   const [ownDisks, detail] = answerOf(read) ?? [[], undefined];
   if (detail?.lock === 'migrate') return kept(`Copy of ${label}, which is being moved`);
   const hasOwnDisk = ({ volid }: { readonly volid: string }) => ownDisks.some((own) => isSameVolume(own, volid));
-  const needed = detail?.volumes.filter(({ storage: id, volid }) => id !== undefined && !isMedium(volid)) ?? [];
+  const needed = detail?.volumes.filter(({ storage: id, volid }) => id !== undefined && !isCdOrCloudInit(volid)) ?? [];
   if (ownDisks.length === 0 || (guest.status !== 'running' && !needed.every(hasOwnDisk)))
     return kept(`Copy of ${label}. KEEP it: it may be the only good one`);
   const runsFromOwnDisks = guest.status === 'running' && disks.all.every(hasOwnDisk);
@@ -161,16 +170,16 @@ async function rowsOfCopy(guest: Guest, disks: Disks, scan: Look): Promise<reado
   }
   const why = `${label} runs on ${guest.node} from its own disks, and no job renews this copy`;
   const go = (unused: readonly StoredVolume[]) => {
-    if (storage.type !== 'zfspool') return { why, type: free(unused) };
-    return { why, type: [...unused.map((disk) => changesCheckCommand(disk, disks)), ...free(unused)] };
+    if (storage.type !== 'zfspool') return { why, type: pvesmFreeCommands(unused) };
+    return { why, type: [...unused.map((disk) => changesCheckCommand(disk, disks)), ...pvesmFreeCommands(unused)] };
   };
   return offerUnlessUsed({ ...candidates, what: `Old copy of ${label}`, go }, disks, scan);
 }
 
 /** The command lists the snapshots too, since one that was taken later hides what was written before it. */
 function changesCheckCommand(disk: StoredVolume, { zfs }: Disks): string {
-  const dataset = zfs && listedAs(disk.volid, zfs)?.dataset;
+  const dataset = zfs && findListedZfsVolume(disk.volid, zfs)?.dataset;
   // The path of a volume leads to its own data set, where its name may be that of several.
-  const which = dataset ? shellWord(dataset) : `"$(pvesm path ${disk.volid} | sed s,^/dev/zvol/,,)"`;
+  const which = dataset ? quoteForShell(dataset) : `"$(pvesm path ${disk.volid} | sed s,^/dev/zvol/,,)"`;
   return `zfs list -r -t all -o name,written ${which}   # no __replicate_ line: a failed move left it. Otherwise, not 0B in the first line, or below the last __replicate_: KEEP it, it has changes of its own`;
 }

@@ -1,10 +1,10 @@
-import type { Offer } from '../../../src/core/card.ts';
+import type { CommandOffer } from '../../../src/core/card.ts';
 import type { Guest, ReplicationJob, Storage } from '../../../src/core/cluster.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
 import type { StorageUse, StoredVolume } from '../../../src/core/guest-settings.ts';
 
 /** This is one row of `storage space`: something that uses space. */
-export interface Holder {
+export interface UsageRow {
   readonly what: string;
   readonly bytes: number;
   /** `bytes` is only its limit. What it really uses is not known. */
@@ -12,25 +12,26 @@ export interface Holder {
   /** It uses that much for sure, and perhaps more. */
   readonly atLeast?: true;
   /** It could be deleted: why, and how. `offer` is a button, and `type` holds the lines to type on its node. */
-  readonly go?: { readonly why: string; readonly offer?: Offer; readonly type?: readonly string[] };
+  readonly go?: { readonly why: string; readonly offer?: CommandOffer; readonly type?: readonly string[] };
   /** It seems unused, and this is why that is not certain. */
   readonly doubt?: string;
 }
 
-export interface Place {
+export interface NodeStorage {
   readonly node: string;
   readonly storage: Storage;
 }
 
-export interface Look extends Place {
+export interface StorageScan extends NodeStorage {
   readonly guests: readonly Guest[];
   readonly jobs: readonly ReplicationJob[];
   readonly context: ReadContext;
   /** It reads many configurations, so it is asked only before a disk is offered. */
-  use(): Promise<StorageUse>;
+  readUse(): Promise<StorageUse>;
 }
 
-export const sum = (volumes: readonly StoredVolume[]): number => volumes.reduce((total, { size }) => total + size, 0);
+export const totalVolumeSize = (volumes: readonly StoredVolume[]): number =>
+  volumes.reduce((total, { size }) => total + size, 0);
 
-export const free = (volumes: readonly StoredVolume[]): readonly string[] =>
+export const pvesmFreeCommands = (volumes: readonly StoredVolume[]): readonly string[] =>
   volumes.map(({ volid }) => `pvesm free ${volid}`);

@@ -1,14 +1,17 @@
 import type { ReadContext } from '../../../src/core/command.ts';
 import type { StorageUse } from '../../../src/core/guest-settings.ts';
-import { count } from '../../../src/core/text/format.ts';
+import { countOf } from '../../../src/core/text/format.ts';
 import { toSeconds } from '../../../src/core/time-units.ts';
 import { attempt } from '../../parts/attempt.ts';
-import { backupsOf } from './backups.ts';
-import { disksOf } from './disks.ts';
-import { type Holder, type Look, type Place, sum } from './holder.ts';
+import { backupUsage } from './backups.ts';
+import { diskUsage } from './disks.ts';
+import { type NodeStorage, type StorageScan, totalVolumeSize, type UsageRow } from './holder.ts';
 
 /** Lists what uses the space of a storage, the largest first, and what of it could be deleted. */
-export async function holdersOf({ node, storage }: Place, context: ReadContext): Promise<readonly Holder[]> {
+export async function readUsageRows(
+  { node, storage }: NodeStorage,
+  context: ReadContext,
+): Promise<readonly UsageRow[]> {
   const { clock, reader } = context;
   const [volumes, guests, jobs] = await Promise.all([
     reader.contents(node, storage.id),
@@ -18,13 +21,13 @@ export async function holdersOf({ node, storage }: Place, context: ReadContext):
   const now = toSeconds(clock.now());
   const files = volumes.filter(({ content }) => content !== 'backup' && !isDisk(content));
   let use: Promise<StorageUse> | undefined;
-  const scan: Look = {
+  const scan: StorageScan = {
     node,
     storage,
     guests,
     jobs,
     context,
-    use: () => (use ??= readStorageUse({ node, storage }, context)),
+    readUse: () => (use ??= readStorageUse({ node, storage }, context)),
   };
   const disks = Map.groupBy(
     volumes.filter(({ content }) => isDisk(content)),
@@ -35,17 +38,18 @@ export async function holdersOf({ node, storage }: Place, context: ReadContext):
     ({ vmid }) => vmid,
   );
   const found = await Promise.all([
-    ...[...disks].map(([vmid, own]) => disksOf(vmid, own, scan)),
-    ...[...backups].map(([vmid, own]) => backupsOf(vmid, own, now, scan)),
+    ...[...disks].map(([vmid, own]) => diskUsage(vmid, own, scan)),
+    ...[...backups].map(([vmid, own]) => backupUsage(vmid, own, now, scan)),
   ]);
   const holders = found.flat();
-  if (files.length > 0) holders.push({ what: count(files.length, 'template or image'), bytes: sum(files) });
+  if (files.length > 0)
+    holders.push({ what: countOf(files.length, 'template or image'), bytes: totalVolumeSize(files) });
   return holders.filter(({ bytes }) => bytes > 0).toSorted((a, b) => b.bytes - a.bytes);
 }
 
 const isDisk = (content: string): boolean => content === 'rootdir' || content === 'images';
 
-async function readStorageUse({ node, storage }: Place, { reader }: ReadContext): Promise<StorageUse> {
+async function readStorageUse({ node, storage }: NodeStorage, { reader }: ReadContext): Promise<StorageUse> {
   const read = await attempt(() => reader.storageUse(node, storage));
   if ('failed' in read) return { users: new Map(), unknown: read.failed };
   return read.value;

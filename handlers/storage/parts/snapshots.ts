@@ -1,9 +1,9 @@
 import type { Guest } from '../../../src/core/cluster.ts';
 import type { StoredVolume } from '../../../src/core/guest-settings.ts';
 import type { ZfsSnapshot, ZfsSnapshots } from '../../../src/core/nodes.ts';
-import { listedAs } from '../../../src/core/pve/zfs-volumes.ts';
-import { count, size } from '../../../src/core/text/format.ts';
-import type { Holder } from './holder.ts';
+import { findListedZfsVolume } from '../../../src/core/pve/zfs-volumes.ts';
+import { countOf, formatBytes } from '../../../src/core/text/format.ts';
+import type { UsageRow } from './holder.ts';
 
 const total = (sizes: readonly number[]): number => sizes.reduce((sum, bytes) => sum + bytes, 0);
 
@@ -11,14 +11,14 @@ const total = (sizes: readonly number[]): number => sizes.reduce((sum, bytes) =>
  * Splits what a guest's disks take into their own data and that of their snapshots. A snapshot's `used` counts only
  * blocks that no other one shares, so their sum is far too low where snapshots are made by a schedule.
  */
-export function apartFromSnapshots(
+export function splitDiskAndSnapshotUsage(
   guest: Guest,
   disks: readonly StoredVolume[],
-  taken: Pick<Holder, 'bytes' | 'upTo'>,
+  taken: Pick<UsageRow, 'bytes' | 'upTo'>,
   zfs: ZfsSnapshots | undefined,
-): readonly Holder[] {
+): readonly UsageRow[] {
   const label = `${guest.vmid} ${guest.name}`;
-  const volumes = disks.flatMap(({ volid }) => (zfs && listedAs(volid, zfs)) ?? []);
+  const volumes = disks.flatMap(({ volid }) => (zfs && findListedZfsVolume(volid, zfs)) ?? []);
   const snapshots =
     zfs?.snapshots.filter((snapshot) => volumes.some(({ dataset }) => dataset === snapshot.dataset)) ?? [];
   if (snapshots.length === 0) return [{ what: `Disks of ${label}`, ...taken }];
@@ -27,7 +27,7 @@ export function apartFromSnapshots(
   let held = unshared;
   if (isKnown) held = total(volumes.map(({ usedBySnapshots = 0 }) => usedBySnapshots));
   const ownData = { ...taken, bytes: taken.upTo ? taken.bytes : Math.max(0, taken.bytes - held) };
-  const what = `${count(new Set(snapshots.map(({ name }) => name)).size, 'snapshot')} of ${label}`;
+  const what = `${countOf(new Set(snapshots.map(({ name }) => name)).size, 'snapshot')} of ${label}`;
   const isMostlyShared = held - unshared > unshared;
   const go = isMostlyShared ? offerList(guest, snapshots) : offerLargest(guest, snapshots);
   if (isKnown)
@@ -42,7 +42,7 @@ export function apartFromSnapshots(
 }
 
 /** Nothing is offered where all snapshots are needed: those of replication, of a backup and of a template. */
-function offerList({ vmid }: Guest, snapshots: readonly ZfsSnapshot[]): Holder['go'] {
+function offerList({ vmid }: Guest, snapshots: readonly ZfsSnapshot[]): UsageRow['go'] {
   if (!snapshots.some((snapshot) => snapshot.class === 'manual' || snapshot.class === 'autosnap')) return undefined;
   return {
     why: 'they share most of it, so it is free only when all that hold it are deleted',
@@ -50,7 +50,7 @@ function offerList({ vmid }: Guest, snapshots: readonly ZfsSnapshot[]): Holder['
   };
 }
 
-function offerLargest({ name, vmid }: Guest, snapshots: readonly ZfsSnapshot[]): Holder['go'] {
+function offerLargest({ name, vmid }: Guest, snapshots: readonly ZfsSnapshot[]): UsageRow['go'] {
   const own = snapshots.filter((snapshot) => snapshot.class === 'manual' && !snapshot.hidden);
   const [largest] = [...Map.groupBy(own, (snapshot) => snapshot.name)]
     .map(([snapshot, same]) => ({ snapshot, bytes: total(same.map(({ used }) => used)) }))
@@ -58,7 +58,7 @@ function offerLargest({ name, vmid }: Guest, snapshots: readonly ZfsSnapshot[]):
   if (!largest?.bytes) return undefined;
   const { snapshot, bytes } = largest;
   return {
-    why: `the largest is ${snapshot}, and deleting it frees ${size(bytes)}`,
+    why: `the largest is ${snapshot}, and deleting it frees ${formatBytes(bytes)}`,
     offer: {
       label: `Delete ${snapshot} of ${vmid} ${name}`,
       style: 'danger',

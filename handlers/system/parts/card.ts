@@ -1,11 +1,11 @@
-import type { Card, Table, Text } from '../../../src/core/card.ts';
+import type { Card, CardText, Table } from '../../../src/core/card.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
-import { weight } from '../../../src/core/severity.ts';
+import { severityRank } from '../../../src/core/severity.ts';
 import type { SystemTrouble } from '../../../src/core/systems.ts';
-import { count, span } from '../../../src/core/text/format.ts';
-import { momentNear, said } from '../../../src/core/text/said.ts';
+import { countOf, formatAge } from '../../../src/core/text/format.ts';
+import { cardText, cardTimeNear } from '../../../src/core/text/said.ts';
 import { toMs } from '../../../src/core/time-units.ts';
-import { type Standing, TONES } from './standing.ts';
+import { GRADE_TONES, type SystemStatus } from './standing.ts';
 
 /** This is the card of `system show`: the gravest trouble in full, some more by name, then the state of the rest. */
 
@@ -15,17 +15,19 @@ const MAX = { troubles: 6, guests: 8, unknown: 4, lines: 10, advice: 8, rows: 12
 type Visible = ReadonlySet<number> | undefined;
 
 /** `statuses` are the reports of one system, the worst first. */
-export function cardOf(statuses: readonly Standing[], visible: Visible, context: ReadContext): Card {
+export function systemCard(statuses: readonly SystemStatus[], visible: Visible, context: ReadContext): Card {
   const [worst] = statuses;
   if (!worst) throw new Error('The card of a system needs at least one report');
   const reports = statuses.map(({ report }) => report);
-  const troubles = reports.flatMap((report) => report.troubles).sort((a, b) => weight(b.severity) - weight(a.severity));
+  const troubles = reports
+    .flatMap((report) => report.troubles)
+    .sort((a, b) => severityRank(b.severity) - severityRank(a.severity));
   const named = troubles.slice(0, MAX.troubles);
   const [gravest, ...others] = named;
 
-  const lines: Text[] = [];
+  const lines: CardText[] = [];
   for (const { report, age, isOld } of statuses) {
-    if (isOld) lines.push(`Answers about ${report.title} are up to ${span(age)} OLD: it may be different now.`);
+    if (isOld) lines.push(`Answers about ${report.title} are up to ${formatAge(age)} OLD: it may be different now.`);
   }
   lines.push(...troubleLines(troubles, visible, context));
   const unknown = reports.flatMap((report) => report.unknown ?? []).map((why) => `UNKNOWN: ${why}`);
@@ -57,12 +59,12 @@ export function cardOf(statuses: readonly Standing[], visible: Visible, context:
   const separator = worst.says.startsWith('OK') ? ' ' : ', ';
   return {
     title: `${worst.report.title}${separator}${worst.says}: cluster ${context.reader.name}`,
-    tone: TONES[worst.grade],
+    tone: GRADE_TONES[worst.grade],
     lines,
     table: withTable?.table && shortenTable(withTable.table),
     code: commands.filter((block) => block.length > 0).map((block) => firstOf(block, MAX.commands, '# ').join('\n')),
     details,
-    footer: statuses.map(({ report, age }) => `${report.title} checked ${span(age)} ago`).join(' · '),
+    footer: statuses.map(({ report, age }) => `${report.title} checked ${formatAge(age)} ago`).join(' · '),
   };
 }
 
@@ -70,15 +72,15 @@ function troubleLines(
   troubles: readonly SystemTrouble[],
   visible: Visible,
   { clock, root, zone }: ReadContext,
-): Text[] {
+): CardText[] {
   const [gravest, ...others] = troubles.slice(0, MAX.troubles);
   if (!gravest) return [];
   const headline = ({ title, since }: SystemTrouble) =>
-    said`${title}, since ${momentNear(toMs(since), clock.now(), zone)}`;
-  const lines: Text[] = [headline(gravest), ...meaningLines(gravest, visible), `Next: ${gravest.next}`];
-  for (const trouble of others) lines.push(said`Also: ${headline(trouble)}`);
+    cardText`${title}, since ${cardTimeNear(toMs(since), clock.now(), zone)}`;
+  const lines: CardText[] = [headline(gravest), ...meaningLines(gravest, visible), `Next: ${gravest.next}`];
+  for (const trouble of others) lines.push(cardText`Also: ${headline(trouble)}`);
   const unnamed = troubles.length - MAX.troubles;
-  if (unnamed > 0) lines.push(`And ${count(unnamed, 'more problem')}: ${root}alert list`);
+  if (unnamed > 0) lines.push(`And ${countOf(unnamed, 'more problem')}: ${root}alert list`);
   return lines;
 }
 

@@ -1,5 +1,5 @@
 import { SYSTEM_NAMES, type SystemName } from '../../../src/core/systems.ts';
-import { option, shown } from '../../parts/options.ts';
+import { defineOption, quoteTyped } from '../../parts/options.ts';
 
 interface SystemDescription {
   readonly title: string;
@@ -11,7 +11,7 @@ interface SystemDescription {
 
 const NEEDS_SSH = 'The bot needs SSH access to the nodes for that: shell: in its config.';
 
-export const SYSTEMS: Readonly<Record<SystemName, SystemDescription>> = {
+export const SYSTEM_DESCRIPTIONS: Readonly<Record<SystemName, SystemDescription>> = {
   ceph: {
     title: 'Ceph',
     words: 'osd osds rbd cephfs',
@@ -75,16 +75,18 @@ export const SYSTEMS: Readonly<Record<SystemName, SystemDescription>> = {
 };
 
 const SYSTEM_BY_WORD = new Map(
-  SYSTEM_NAMES.flatMap((name) => [name, ...SYSTEMS[name].words.split(' ')].map((word) => [word, name] as const)),
+  SYSTEM_NAMES.flatMap((name) =>
+    [name, ...SYSTEM_DESCRIPTIONS[name].words.split(' ')].map((word) => [word, name] as const),
+  ),
 );
 
-export const system = option<SystemName>({
+export const systemOption = defineOption<SystemName>({
   summary: 'Which one; storage is ZFS and shares',
   example: 'system:ceph',
   choices: SYSTEM_NAMES,
   read(text) {
     const value = SYSTEM_BY_WORD.get(text.toLowerCase());
     if (value) return { value };
-    return { problem: `system is one of ${SYSTEM_NAMES.join(', ')}, not ${shown(text)}` };
+    return { problem: `system is one of ${SYSTEM_NAMES.join(', ')}, not ${quoteTyped(text)}` };
   },
 });

@@ -1,8 +1,8 @@
 import type { Card } from '../../../src/core/card.ts';
 import type { ReadContext } from '../../../src/core/command.ts';
-import { weight } from '../../../src/core/severity.ts';
+import { severityRank } from '../../../src/core/severity.ts';
 import { NODES_UNREACHABLE, SITE_LINK_CUT, SYSTEM_NAMES, type SystemReport } from '../../../src/core/systems.ts';
-import { span } from '../../../src/core/text/format.ts';
+import { formatAge } from '../../../src/core/text/format.ts';
 import { MINUTE, toSeconds } from '../../../src/core/time-units.ts';
 
 /** This file says how far a report can be trusted now: what was OK when the answers stopped is not known to be OK. */
@@ -11,9 +11,15 @@ import { MINUTE, toSeconds } from '../../../src/core/time-units.ts';
 const GRADES = ['broken', 'limps', 'unknown', 'risky', 'well'] as const;
 type Grade = (typeof GRADES)[number];
 
-export const TONES = { broken: 'bad', limps: 'warning', unknown: 'warning', risky: 'plain', well: 'good' } as const;
+export const GRADE_TONES = {
+  broken: 'bad',
+  limps: 'warning',
+  unknown: 'warning',
+  risky: 'plain',
+  well: 'good',
+} as const;
 
-export interface Standing {
+export interface SystemStatus {
   readonly report: SystemReport;
   readonly grade: Grade;
   /** The report’s state, with what is not known of it. */
@@ -24,7 +30,7 @@ export interface Standing {
 }
 
 /** The worst comes first. The result is undefined where monitoring has not checked yet, or is off. */
-export async function standings(context: ReadContext): Promise<readonly Standing[] | undefined> {
+export async function readSystemStatuses(context: ReadContext): Promise<readonly SystemStatus[] | undefined> {
   const { alerts, clock, monitoring, reader } = context;
   if (!monitoring) return undefined;
   const reports = await alerts.systems(reader.name);
@@ -41,7 +47,7 @@ export async function standings(context: ReadContext): Promise<readonly Standing
 const CAUSES = [SITE_LINK_CUT, NODES_UNREACHABLE];
 
 /** Among equals, what explains the others comes first. */
-function rankAmongEquals({ report }: Standing): number {
+function rankAmongEquals({ report }: SystemStatus): number {
   const keys = new Set(report.troubles.map(({ key }) => key));
   const cause = CAUSES.findIndex((key) => keys.has(key));
   if (cause >= 0) return cause;
@@ -49,15 +55,15 @@ function rankAmongEquals({ report }: Standing): number {
 }
 
 function gradeOf({ troubles, advice = [], unknown = [] }: SystemReport, isOld: boolean): Grade {
-  if (troubles.some((trouble) => weight(trouble.severity) >= weight('error'))) return 'broken';
+  if (troubles.some((trouble) => severityRank(trouble.severity) >= severityRank('error'))) return 'broken';
   if (troubles.length > 0) return 'limps';
   if (isOld || unknown.length > 0) return 'unknown';
   return advice.length > 0 ? 'risky' : 'well';
 }
 
 function describeOldState({ state, troubles }: SystemReport, age: number): string {
-  if (troubles.length > 0) return `${state}, ${span(age)} ago`;
-  return `UNKNOWN for ${span(age)}`;
+  if (troubles.length > 0) return `${state}, ${formatAge(age)} ago`;
+  return `UNKNOWN for ${formatAge(age)}`;
 }
 
 function describeState({ state, troubles, unknown = [] }: SystemReport): string {
@@ -66,7 +72,7 @@ function describeState({ state, troubles, unknown = [] }: SystemReport): string 
   return /\bOK\b/.test(state) ? 'partly UNKNOWN' : `${state}, partly UNKNOWN`;
 }
 
-export function notLooked({ monitoring, reader, root }: ReadContext, what: string): Card {
+export function notCheckedCard({ monitoring, reader, root }: ReadContext, what: string): Card {
   if (!monitoring)
     return {
       title: `${what} UNKNOWN, monitoring is off: cluster ${reader.name}`,

@@ -1,22 +1,22 @@
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { openAudit } from '../../../adapters/store/audit-reader.ts';
-import { readMoment } from '../../../handlers/parts/moment.ts';
-import { type AuditReader, filed, filedUnder } from '../../core/audit-chain.ts';
+import { readPastTime } from '../../../handlers/parts/moment.ts';
+import { type AuditReader, auditIndexColumns, toAuditIndexValue } from '../../core/audit-chain.ts';
 import { systemClock } from '../../core/clock.ts';
 import { fail } from '../../core/failure.ts';
 import type { AuditEntry } from '../../core/request.ts';
 import type { OptionValues } from '../option-values.ts';
-import { storeConfig } from './store.ts';
+import { readConfigWithStoreSecrets } from './store.ts';
 
 /** `bascule audit export`: the bot may run beside it. */
 export async function exportAudit(options: OptionValues): Promise<void> {
-  const config = storeConfig(options.config);
+  const config = readConfigWithStoreSecrets(options.config);
   const zone = Object.values(config.clusters)[0]?.zone ?? 'UTC';
   const readTimeOption = (name: 'since' | 'until'): number | undefined => {
     const text = options[name];
     if (text === undefined) return undefined;
-    const read = readMoment(text, zone, systemClock.now());
+    const read = readPastTime(text, zone, systemClock.now());
     if ('value' in read) return read.value;
     return fail('bad-input', {
       what: 'Nothing was exported',
@@ -30,13 +30,13 @@ export async function exportAudit(options: OptionValues): Promise<void> {
     readTimeOption('until'),
   ];
   const isWanted = (entry: AuditEntry): boolean => {
-    const filing = filedUnder(entry);
+    const filing = auditIndexColumns(entry);
     return (
       entry.at >= since &&
       entry.at < until &&
       (person === undefined || entry.who === person) &&
-      (action === undefined || filing.action === filed(action.replaceAll(' ', '.'))) &&
-      (vmid === undefined || filing.guest === filed(vmid))
+      (action === undefined || filing.action === toAuditIndexValue(action.replaceAll(' ', '.'))) &&
+      (vmid === undefined || filing.guest === toAuditIndexValue(vmid))
     );
   };
   const reader = openAudit(options.file === undefined ? config.store : { file: options.file });

@@ -1,28 +1,28 @@
-import { hasKey, openKey } from '../../../adapters/key-files/index.ts';
-import { replaceKey } from '../../../adapters/key-files/rotated.ts';
-import { openStore, type SealerOf } from '../../../adapters/store/index.ts';
+import { hasKeyFile, openKeyFile } from '../../../adapters/key-files/index.ts';
+import { rotateKeyFile } from '../../../adapters/key-files/rotated.ts';
+import { type AuditSealerFactory, openStore } from '../../../adapters/store/index.ts';
 import { auditSealer } from '../../app.ts';
 import type { Config } from '../../config/schema.ts';
-import { sealer } from '../../core/audit-chain.ts';
+import { createAuditSealer } from '../../core/audit-chain.ts';
 import { systemClock } from '../../core/clock.ts';
 import { Failed } from '../../core/failure.ts';
-import { asBot } from '../file-owner.ts';
+import { withBotFileOwnership } from '../file-owner.ts';
 import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
-import { storeConfig } from './store.ts';
+import { readConfigWithStoreSecrets } from './store.ts';
 
 /** `bascule audit rotate`: needs the bot stopped. */
-export function rotateKey({ config: file }: OptionValues): Promise<void> {
-  const config = storeConfig(file);
-  return asBot(config, 'The key was not replaced', () => rotate(config));
+export function runAuditRotate({ config: file }: OptionValues): Promise<void> {
+  const config = readConfigWithStoreSecrets(file);
+  return withBotFileOwnership(config, 'The key was not replaced', () => rotateAuditKey(config));
 }
 
 /**
  * The key is replaced and first used while holding the lead: a bot that went on with the old key would look like
  * a forger.
  */
-export async function rotate(config: Pick<Config, 'store' | 'keys'>, report = print): Promise<void> {
-  const asLeader = async (work: () => void, sealerOf?: SealerOf): Promise<void> => {
+export async function rotateAuditKey(config: Pick<Config, 'store' | 'keys'>, report = print): Promise<void> {
+  const asLeader = async (work: () => void, sealerOf?: AuditSealerFactory): Promise<void> => {
     const store = await openStore(config.store, sealerOf).catch((error: unknown) => {
       throw error instanceof Failed ? error : botIsRunning((error as Error).message);
     });
@@ -34,11 +34,11 @@ export async function rotate(config: Pick<Config, 'store' | 'keys'>, report = pr
       await store.close();
     }
   };
-  const isOldKeyMissing = !hasKey(config.keys, 'audit');
+  const isOldKeyMissing = !hasKeyFile(config.keys, 'audit');
   // Without the old key, this only checks that no bot leads, and so that none is sealing.
   if (isOldKeyMissing) await asLeader(() => undefined);
-  else await asLeader(() => void replaceKey(config.keys, 'audit'), auditSealer(config.keys));
-  const key = sealer(openKey(config.keys, 'audit'));
+  else await asLeader(() => void rotateKeyFile(config.keys, 'audit'), auditSealer(config.keys));
+  const key = createAuditSealer(openKeyFile(config.keys, 'audit'));
   await asLeader(
     () => undefined,
     () => ({ ...key, fresh: true }),

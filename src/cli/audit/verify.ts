@@ -1,25 +1,25 @@
 import { closeSync, createReadStream, existsSync, openSync, readSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { allKeys } from '../../../adapters/key-files/rotated.ts';
+import { currentAndReplacedKeys } from '../../../adapters/key-files/rotated.ts';
 import { checkAudit, openAudit } from '../../../adapters/store/audit-reader.ts';
 import type { Config } from '../../config/schema.ts';
-import { sealer } from '../../core/audit-chain.ts';
-import { type Anchor, ChainCheck, type Verdict } from '../../core/audit-check.ts';
+import { createAuditSealer } from '../../core/audit-chain.ts';
+import { type AuditAnchor, AuditChainCheck, type AuditCheckResult } from '../../core/audit-check.ts';
 import { fail } from '../../core/failure.ts';
 import type { AuditEntry } from '../../core/request.ts';
-import { count } from '../../core/text/format.ts';
-import { readAnchors, readHead } from '../../health/audit-anchors.ts';
+import { countOf } from '../../core/text/format.ts';
+import { parseAuditAnchor, readAuditAnchors } from '../../health/audit-anchors.ts';
 import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
-import { storeConfig } from './store.ts';
+import { readConfigWithStoreSecrets } from './store.ts';
 
 /** `bascule audit verify`: resolves with the exit code, 1 when anything is wrong. The bot may run beside it. */
 export async function verifyAudit(options: OptionValues): Promise<0 | 1> {
-  const config = storeConfig(options.config);
-  const keys = allKeys(config.keys, 'audit').map(sealer);
+  const config = readConfigWithStoreSecrets(options.config);
+  const keys = currentAndReplacedKeys(config.keys, 'audit').map(createAuditSealer);
   const anchors = [
     ...anchorsFromFile(options, config),
-    ...(options.head ?? []).map((head) => readHead(head, '--head')),
+    ...(options.head ?? []).map((head) => parseAuditAnchor(head, '--head')),
   ];
   const givenFile = options.file;
   const exported = givenFile !== undefined && existsSync(givenFile) && !isSqliteFile(givenFile);
@@ -27,20 +27,23 @@ export async function verifyAudit(options: OptionValues): Promise<0 | 1> {
     ? await verifyExport(givenFile, { keys, anchors })
     : await verifyStore(config, givenFile, { keys, anchors });
   const where = givenFile ?? ('file' in config.store ? config.store.file : 'the PostgreSQL store');
-  print(inWords(where, verdict, keys.length > 0, anchors).join('\n'));
+  print(describeAuditCheck(where, verdict, keys.length > 0, anchors).join('\n'));
   return verdict.wrongs === 0 ? 0 : 1;
 }
 
 /** A file that was named with `--anchor` must exist. The one in the config may not have been written yet. */
-function anchorsFromFile(options: OptionValues, config: Config): readonly Anchor[] {
-  if (options.anchor !== undefined) return readAnchors(options.anchor);
+function anchorsFromFile(options: OptionValues, config: Config): readonly AuditAnchor[] {
+  if (options.anchor !== undefined) return readAuditAnchors(options.anchor);
   const { file } = config.audit.anchor;
-  return file && existsSync(file) ? readAnchors(file) : [];
+  return file && existsSync(file) ? readAuditAnchors(file) : [];
 }
 
-type Proofs = { readonly keys: readonly ReturnType<typeof sealer>[]; readonly anchors: readonly Anchor[] };
+type Proofs = {
+  readonly keys: readonly ReturnType<typeof createAuditSealer>[];
+  readonly anchors: readonly AuditAnchor[];
+};
 
-async function verifyStore(config: Config, file: string | undefined, proofs: Proofs): Promise<Verdict> {
+async function verifyStore(config: Config, file: string | undefined, proofs: Proofs): Promise<AuditCheckResult> {
   const reader = openAudit(file === undefined ? config.store : { file });
   try {
     return await checkAudit(reader, proofs);
@@ -50,14 +53,14 @@ async function verifyStore(config: Config, file: string | undefined, proofs: Pro
 }
 
 /** An export has no end of its own: only an anchor tells whether it is whole. */
-async function verifyExport(file: string, proofs: Proofs): Promise<Verdict> {
-  const check = new ChainCheck({ ...proofs, from: 'anywhere' });
+async function verifyExport(file: string, proofs: Proofs): Promise<AuditCheckResult> {
+  const check = new AuditChainCheck({ ...proofs, from: 'anywhere' });
   let line = 0;
   for await (const text of createInterface({ input: createReadStream(file), crlfDelay: Number.POSITIVE_INFINITY })) {
     line += 1;
-    if (text.trim() !== '') check.take(readEntry(text, `${file}:${line}`));
+    if (text.trim() !== '') check.add(readEntry(text, `${file}:${line}`));
   }
-  return check.end();
+  return check.finish();
 }
 
 function readEntry(text: string, where: string): AuditEntry {
@@ -86,14 +89,14 @@ function isSqliteFile(file: string): boolean {
   }
 }
 
-export function inWords(
+export function describeAuditCheck(
   where: string,
-  verdict: Verdict,
+  verdict: AuditCheckResult,
   hasKeys: boolean,
-  anchors: readonly Anchor[],
+  anchors: readonly AuditAnchor[],
 ): readonly string[] {
   const { first, last, records, unknown, unsealed, wrong, wrongs } = verdict;
-  const scope = `${count(records, 'record')}${records > 1 ? ` (${first} to ${last})` : ''} in ${where}`;
+  const scope = `${countOf(records, 'record')}${records > 1 ? ` (${first} to ${last})` : ''} in ${where}`;
   const hasCheckedSeals = hasKeys && unsealed < records;
   const lines: string[] = [];
   if (wrongs > 0) {
@@ -120,7 +123,7 @@ function recordsHave(records: number): string {
 }
 
 /** Says what is known about the end of the chain, which only an anchor outside the store can prove. */
-function tailLines({ anchored, last }: Verdict, anchors: readonly Anchor[]): readonly string[] {
+function tailLines({ anchored, last }: AuditCheckResult, anchors: readonly AuditAnchor[]): readonly string[] {
   const unproved = 'Not proved: that no records are missing at the end.';
   if (anchored === undefined) {
     if (anchors.length > 0) return [`${unproved} No anchor matches.`];

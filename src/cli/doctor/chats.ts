@@ -3,11 +3,11 @@ import { sharedOptions } from '../../../handlers/parts/options.ts';
 import { People } from '../../access/people.ts';
 import { makeRegistry } from '../../commands/registry.ts';
 import type { Config } from '../../config/schema.ts';
-import type { Finding } from '../../core/finding.ts';
+import type { DoctorFinding } from '../../core/finding.ts';
 import { CHAT_SERVICES, type ChatService, configuredServices, groupsOfRole, PLATFORMS } from '../../core/platforms.ts';
-import { alertPlace, onPlatform, sharedPlaces } from '../../messages/places.ts';
-import { withoutAlerts } from '../without-alerts.ts';
-import { type Check, fine, wrong } from './check.ts';
+import { mentionsOnPlatform, placeOfSetting, sharedPlaces } from '../../messages/places.ts';
+import { missingAlertChannelFindings } from '../without-alerts.ts';
+import { type DoctorCheck, failedFinding, okFinding } from './check.ts';
 
 /** Every channel that the config names, of all platforms. */
 function configuredChannels(config: Config): readonly string[] {
@@ -15,11 +15,11 @@ function configuredChannels(config: Config): readonly string[] {
   const { chat } = config.audit.anchor;
   const places = clusters.flatMap(({ alerts, approvals }) => [...alerts, ...(approvals.shownIn ?? [])]);
   if (chat) places.push(chat);
-  return [...clusters.flatMap((cluster) => cluster.channels), ...places.map((place) => alertPlace(place).channel)];
+  return [...clusters.flatMap((cluster) => cluster.channels), ...places.map((place) => placeOfSetting(place).channel)];
 }
 
 /** The channels of the config whose ids have the shape of that service. */
-export function channelsOn(service: ChatService, config: Config): readonly string[] {
+export function configuredChannelsOn(service: ChatService, config: Config): readonly string[] {
   return unique(configuredChannels(config).filter((channel) => PLATFORMS[service].channelId.test(channel)));
 }
 
@@ -35,18 +35,20 @@ function groupsOn(service: ChatService, config: Config): readonly string[] {
   return unique([...ofRoles, ...mentioned]).flatMap((mention) => PLATFORMS[service].groupOfMention(mention) ?? []);
 }
 
-const SERVICE_EXAMINERS: Record<ChatService, (config: Config) => Promise<readonly Finding[]>> = {
+const SERVICE_EXAMINERS: Record<ChatService, (config: Config) => Promise<readonly DoctorFinding[]>> = {
   async slack(config) {
     if (!config.slack) return [];
     const { examineSlack } = await import('../../../adapters/slack/doctor.ts');
-    const channels = channelsOn('slack', config).filter((channel) => !PLATFORMS.slack.isDirectChannel(channel));
+    const channels = configuredChannelsOn('slack', config).filter(
+      (channel) => !PLATFORMS.slack.isDirectChannel(channel),
+    );
     return examineSlack({ ...config.slack, channels, groups: groupsOn('slack', config) });
   },
   async discord(config) {
     if (!config.discord) return [];
     const { examineDiscord } = await import('../../../adapters/discord/doctor.ts');
     const { menu } = makeRegistry(commands, Object.keys(config.clusters), sharedOptions);
-    const named = { channels: channelsOn('discord', config), roles: groupsOn('discord', config) };
+    const named = { channels: configuredChannelsOn('discord', config), roles: groupsOn('discord', config) };
     return examineDiscord({ ...config.discord, guildId: config.discord.guild, ...named }, menu);
   },
 };
@@ -54,22 +56,22 @@ const SERVICE_EXAMINERS: Record<ChatService, (config: Config) => Promise<readonl
 const isChannelId = (text: string): boolean => CHAT_SERVICES.some((service) => PLATFORMS[service].channelId.test(text));
 
 /** What `bascule doctor` asks the chat services: everything that the config names there. */
-export function chatChecks(config: Config): Check[] {
+export function chatChecks(config: Config): DoctorCheck[] {
   const services = configuredServices(config);
   const hasService = services.length > 0;
   const clusters = Object.values(config.clusters);
   const malformed = unique(configuredChannels(config).filter((channel) => !isChannelId(channel)));
-  const checks: Check[] = malformed.map((channel) => ({
+  const checks: DoctorCheck[] = malformed.map((channel) => ({
     about: `channel ${channel}`,
     look: async () => [
-      wrong(
+      failedFinding(
         `channel ${channel}`,
         'this is not the id of a channel',
         'copy the id: in Slack at the end of the channel details, in Discord with Copy Channel ID',
       ),
     ],
   }));
-  if (hasService) checks.push({ about: 'alerts', look: async () => withoutAlerts(config) });
+  if (hasService) checks.push({ about: 'alerts', look: async () => missingAlertChannelFindings(config) });
   for (const [name, { readonly }] of Object.entries(config.clusters))
     if (hasService && !readonly && !config.readonly && sharedPlaces(config, name).length > 0)
       checks.push({ about: `${name}: calls`, look: async () => [mentionFinding(config, name)] });
@@ -81,7 +83,7 @@ export function chatChecks(config: Config): Check[] {
 }
 
 /** Nobody approves their own request, so one person by themselves waits for ever. Policies of one's own may say otherwise. */
-function loneApproverFindings({ people, policy, roles }: Config): Finding[] {
+function loneApproverFindings({ people, policy, roles }: Config): DoctorFinding[] {
   const [only, ...others] = Object.entries(people);
   const hasRolesFromGroups = Object.values(roles).some((role) => groupsOfRole(role).length > 0);
   if (!only || others.length > 0 || hasRolesFromGroups || policy.preset === 'solo' || policy.directory) return [];
@@ -97,16 +99,17 @@ function loneApproverFindings({ people, policy, roles }: Config): Finding[] {
 }
 
 /** Whoever is on call must be mentioned on a platform that they read. */
-function mentionFinding(config: Config, cluster: string): Finding {
+function mentionFinding(config: Config, cluster: string): DoctorFinding {
   const about = `${cluster}: calls`;
   const platforms = [...new Set(sharedPlaces(config, cluster).map(({ platform }) => platform))];
   const purpose = 'for an approval or an emergency override';
   const people = new People(config, []);
   const named = config.clusters[cluster]?.approvals.escalateTo ?? [];
   const isAnyoneMentioned = platforms.some(
-    (platform) => onPlatform(named, platform).length + people.holders('operator', platform, []).length > 0,
+    (platform) =>
+      mentionsOnPlatform(named, platform).length + people.mentionsForRole('operator', platform, []).length > 0,
   );
-  if (isAnyoneMentioned) return fine(about, `somebody is mentioned ${purpose}`);
+  if (isAnyoneMentioned) return okFinding(about, `somebody is mentioned ${purpose}`);
   const remedy = `add operators with these accounts under people:, or set clusters.${cluster}.approvals.escalateTo`;
   return { about, state: 'warning', says: `nobody on ${platforms.join(' and ')} is mentioned ${purpose}`, remedy };
 }

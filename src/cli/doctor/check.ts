@@ -1,22 +1,22 @@
 import { Failed } from '../../core/failure.ts';
-import type { Finding } from '../../core/finding.ts';
+import type { DoctorFinding } from '../../core/finding.ts';
 import { withRoot } from '../../messages/command-prefix.ts';
 
 /** A check examines one thing and returns its findings. Whatever it throws becomes a finding too. */
-export interface Check {
+export interface DoctorCheck {
   readonly about: string;
-  look(): Promise<readonly Finding[]>;
+  look(): Promise<readonly DoctorFinding[]>;
 }
 
-export const fine = (about: string, says: string): Finding => ({ about, state: 'ok', says });
-export const wrong = (about: string, says: string, remedy: string): Finding => ({
+export const okFinding = (about: string, says: string): DoctorFinding => ({ about, state: 'ok', says });
+export const failedFinding = (about: string, says: string, remedy: string): DoctorFinding => ({
   about,
   state: 'wrong',
   says,
   remedy,
 });
 
-export const warning = (about: string, says: string, remedy: string): Finding => ({
+export const warningFinding = (about: string, says: string, remedy: string): DoctorFinding => ({
   about,
   state: 'warning',
   says,
@@ -26,7 +26,10 @@ export const warning = (about: string, says: string, remedy: string): Finding =>
 const STATE_LABELS = { ok: 'ok', warning: 'WARN', wrong: 'FAIL', unknown: '?' } as const;
 
 /** Runs the checks one after the other and prints each result as it comes. Resolves false when anything is wrong. */
-export async function examine(checks: readonly Check[], report: (line: string) => void): Promise<boolean> {
+export async function runDoctorChecks(
+  checks: readonly DoctorCheck[],
+  report: (line: string) => void,
+): Promise<boolean> {
   let isOk = true;
   for (const check of checks) {
     for (const finding of await runCheck(check)) {
@@ -37,13 +40,13 @@ export async function examine(checks: readonly Check[], report: (line: string) =
   return isOk;
 }
 
-async function runCheck(check: Check): Promise<readonly Finding[]> {
+async function runCheck(check: DoctorCheck): Promise<readonly DoctorFinding[]> {
   try {
     return await check.look();
   } catch (error) {
     const { why, next } =
       error instanceof Failed ? error.failure : describeUnexpectedError(error as NodeJS.ErrnoException);
-    return [wrong(check.about, why, withRoot(next, ''))];
+    return [failedFinding(check.about, why, withRoot(next, ''))];
   }
 }
 
@@ -54,6 +57,6 @@ const describeUnexpectedError = ({ message, code }: NodeJS.ErrnoException) => ({
 });
 
 /** `FAIL  node ovh1: program: not the expected one → install it again` */
-export function findingLine({ about, state, says, remedy }: Finding): string {
+export function findingLine({ about, state, says, remedy }: DoctorFinding): string {
   return `${STATE_LABELS[state].padEnd(5)} ${about}: ${says}${remedy ? ` → ${remedy}` : ''}`;
 }

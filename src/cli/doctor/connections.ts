@@ -3,17 +3,17 @@ import { connectClusters } from '../../app.ts';
 import type { ClusterConfig, Config } from '../../config/schema.ts';
 import { systemClock } from '../../core/clock.ts';
 import type { ClusterConnection } from '../../core/cluster.ts';
-import type { Finding } from '../../core/finding.ts';
+import type { DoctorFinding } from '../../core/finding.ts';
 import { makeLog } from '../../core/log.ts';
 import type { NodeReader } from '../../core/nodes.ts';
-import { sshOf } from '../connect-ssh.ts';
+import { openClusterSsh } from '../connect-ssh.ts';
 
 /** Each check has its own connections, which end with it. */
 
-type Examine<T> = (given: T) => Promise<Finding[]>;
+type Examine<T> = (given: T) => Promise<DoctorFinding[]>;
 
 /** Connects to the first cluster of that config. */
-export async function withCluster(config: Config, examine: Examine<ClusterConnection>): Promise<Finding[]> {
+export async function withCluster(config: Config, examine: Examine<ClusterConnection>): Promise<DoctorFinding[]> {
   const [connection] = connectClusters(config, systemClock, makeLog('silent'));
   try {
     return connection ? await examine(connection) : [];
@@ -26,8 +26,8 @@ export async function withNodes(
   cluster: string,
   shell: NonNullable<ClusterConfig['shell']>,
   examine: Examine<NodeReader>,
-): Promise<Finding[]> {
-  const { reader, close } = connectNodes(cluster, sshOf(shell, systemClock, makeLog('silent')), systemClock);
+): Promise<DoctorFinding[]> {
+  const { reader, close } = connectNodes(cluster, openClusterSsh(shell, systemClock, makeLog('silent')), systemClock);
   try {
     return await examine(reader);
   } finally {

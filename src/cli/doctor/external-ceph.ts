@@ -1,40 +1,42 @@
 import type { ClusterConfig, Config } from '../../config/schema.ts';
 import type { ClusterConnection } from '../../core/cluster.ts';
 import { Failed } from '../../core/failure.ts';
-import type { Finding } from '../../core/finding.ts';
+import type { DoctorFinding } from '../../core/finding.ts';
 import type { NodeReader } from '../../core/nodes.ts';
 import {
   CEPH_QUESTION,
-  cephAnswer,
-  externalStorages,
-  STORAGES,
-  type View,
+  externalCephAnswer,
+  externalCephStorages,
+  type NodeViewOfCeph,
+  STORAGE_CONFIG_ENDPOINT,
 } from '../../monitoring/detectors/systems/ceph/external/memory.ts';
-import { type Check, fine, warning } from './check.ts';
+import { type DoctorCheck, okFinding, warningFinding } from './check.ts';
 import { withCluster, withNodes } from './connections.ts';
 
 /**
  * Checks that monitoring can read each Ceph that a storage uses and Proxmox does not run. Without one there is no
  * line.
  */
-export function externalCephChecks(cluster: string, entry: ClusterConfig, config: Config): Check[] {
+export function externalCephChecks(cluster: string, entry: ClusterConfig, config: Config): DoctorCheck[] {
   if (!entry.watch.enabled) return [];
   const look = () =>
     withCluster({ ...config, clusters: { [cluster]: entry } }, (connection) => externalCephFindings(connection, entry));
   return [{ about: `${cluster}: external Ceph`, look }];
 }
 
-async function externalCephFindings(connection: ClusterConnection, { shell }: ClusterConfig): Promise<Finding[]> {
+async function externalCephFindings(connection: ClusterConnection, { shell }: ClusterConfig): Promise<DoctorFinding[]> {
   // A cluster that does not answer lists no storage here, and has a line of its own.
-  const storages = externalStorages((await connection.look(STORAGES)).data);
+  const storages = externalCephStorages((await connection.observe(STORAGE_CONFIG_ENDPOINT)).data);
   if (storages.length === 0) return [];
   const online = (await connection.reader().nodes()).filter((node) => node.online).map(({ name }) => name);
-  const found: Finding[] = [];
+  const found: DoctorFinding[] = [];
   for (const { id, nodes = online } of storages) {
     const about = `${connection.name}: external Ceph of ${id}`;
     const node = nodes.find((name) => online.includes(name) && shell?.nodes[name]);
     if (!shell || node === undefined)
-      found.push(warning(about, 'it is not monitored: no node that uses it is reached over SSH', 'bascule init --ssh'));
+      found.push(
+        warningFinding(about, 'it is not monitored: no node that uses it is reached over SSH', 'bascule init --ssh'),
+      );
     else
       found.push(
         ...(await withNodes(connection.name, shell, async (nodeReader) => [
@@ -45,24 +47,29 @@ async function externalCephFindings(connection: ClusterConnection, { shell }: Cl
   return found;
 }
 
-const PROBLEMS: Readonly<Record<Exclude<View['state'], 'ok'>, readonly [says: string, remedy: string]>> = {
+const PROBLEMS: Readonly<Record<Exclude<NodeViewOfCeph['state'], 'ok'>, readonly [says: string, remedy: string]>> = {
   silent: ['its monitors do not answer', 'check monhost of the storage, and the network to it'],
   denied: ['the key of the storage may not read its status', "give that Ceph user mon 'profile rbd' or 'allow r'"],
   rejected: ['it does not know the key of the storage', 'check the key in /etc/pve/priv/ceph'],
   failed: ['its status cannot be read', 'check that the program ceph runs on that node'],
 };
 
-async function cephStatusFinding(about: string, storage: string, node: string, nodes: NodeReader): Promise<Finding> {
+async function cephStatusFinding(
+  about: string,
+  storage: string,
+  node: string,
+  nodes: NodeReader,
+): Promise<DoctorFinding> {
   try {
     const answer = (await nodes.systemFacts(node, { [CEPH_QUESTION]: {} }))[CEPH_QUESTION];
-    const views = answer?.state === 'ok' ? cephAnswer.parse(answer.facts) : [];
+    const views = answer?.state === 'ok' ? externalCephAnswer.parse(answer.facts) : [];
     const view = views.find(({ storages }) => storages.includes(storage));
-    if (view?.state === 'ok') return fine(about, `${node} can read its status`);
+    if (view?.state === 'ok') return okFinding(about, `${node} can read its status`);
     const [says, remedy] = PROBLEMS[view?.state ?? 'failed'];
     const why = answer?.state === 'ok' ? view?.why : answer?.why;
-    return warning(about, `on ${node}, ${says}${why ? `: ${why}` : ''}`, remedy);
+    return warningFinding(about, `on ${node}, ${says}${why ? `: ${why}` : ''}`, remedy);
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    return warning(about, `it is not monitored: ${error.failure.why}`, `fix the lines of node ${node}`);
+    return warningFinding(about, `it is not monitored: ${error.failure.why}`, `fix the lines of node ${node}`);
   }
 }

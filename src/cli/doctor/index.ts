@@ -1,61 +1,61 @@
-import { isOnRequest, lacks } from '../../../adapters/proxmox/command-privileges.ts';
-import { grantLine } from '../../../adapters/proxmox/missing-privileges.ts';
+import { findLackingPrivileges, hasPrivilegesOnRequest } from '../../../adapters/proxmox/command-privileges.ts';
+import { grantPrivilegeLine } from '../../../adapters/proxmox/missing-privileges.ts';
 import { connectNodes } from '../../../adapters/ssh/cluster.ts';
-import { examineNode } from '../../../adapters/ssh/doctor.ts';
+import { checkNodeSetup } from '../../../adapters/ssh/doctor.ts';
 import { automations, commands } from '../../../handlers/index.ts';
 import { lintPolicies } from '../../../policies/index.ts';
-import { connectBackupServers, knownNames, policyOptions } from '../../app.ts';
-import { type ConfigRead, examineConfig } from '../../config/read.ts';
+import { connectBackupServers, namesKnownToPolicies, policyOptions } from '../../app.ts';
+import { type ConfigWithRemarks, readConfigWithRemarks } from '../../config/read.ts';
 import type { ClusterConfig, Config } from '../../config/schema.ts';
 import { systemClock } from '../../core/clock.ts';
 import type { ClusterReader } from '../../core/cluster.ts';
 import { Failed } from '../../core/failure.ts';
-import type { Finding } from '../../core/finding.ts';
+import type { DoctorFinding } from '../../core/finding.ts';
 import { makeLog } from '../../core/log.ts';
 import { DAY, toMs } from '../../core/time-units.ts';
-import { doorsOf, webhooksUrl } from '../../monitoring/webhooks.ts';
-import { checkNames } from '../../schedules/schedules.ts';
+import { webhookRoutesOf, webhooksUrl } from '../../monitoring/webhooks.ts';
+import { assertSchedulesExist } from '../../schedules/schedules.ts';
 import { examineClocks } from '../clocks.ts';
-import { sshOf } from '../connect-ssh.ts';
-import { certificateOf } from '../init/proxmox-server.ts';
+import { openClusterSsh } from '../connect-ssh.ts';
+import { fetchServerCertificate } from '../init/proxmox-server.ts';
 import { print } from '../print.ts';
-import { missing } from '../start.ts';
+import { obstaclesToStart } from '../start.ts';
 import { chatChecks } from './chats.ts';
-import { type Check, examine, fine, wrong } from './check.ts';
+import { type DoctorCheck, failedFinding, okFinding, runDoctorChecks } from './check.ts';
 import { withCluster, withNodes } from './connections.ts';
 import { externalCephChecks } from './external-ceph.ts';
-import { agentFindings } from './guest-agents.ts';
+import { guestAgentFindings } from './guest-agents.ts';
 import { kubernetesChecks } from './kubernetes.ts';
 import { siteChecks } from './sites.ts';
-import { keptChecks } from './store.ts';
+import { storeAndKeyChecks } from './store.ts';
 import { vnetFindings } from './vnets.ts';
 import { volumeFindings } from './volumes.ts';
 
 /** `bascule doctor`: everything the bot relies on, one line each. Resolves false when something is wrong. */
-export async function doctor(file: string, report: (line: string) => void = print): Promise<boolean> {
-  let read: ConfigRead;
+export async function runDoctor(file: string, report: (line: string) => void = print): Promise<boolean> {
+  let read: ConfigWithRemarks;
   try {
-    read = examineConfig(file);
+    read = readConfigWithRemarks(file);
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
     const { why, next } = error.failure;
-    return examine(
-      [{ about: 'config', look: async () => why.split('\n').map((says) => wrong('config', says, next)) }],
+    return runDoctorChecks(
+      [{ about: 'config', look: async () => why.split('\n').map((says) => failedFinding('config', says, next)) }],
       report,
     );
   }
   const { config, remarks } = read;
-  const checks: Check[] = [
+  const checks: DoctorCheck[] = [
     {
       about: 'config',
       look: async () => [
-        fine('config', `${file} is valid, and other accounts cannot read its secrets`),
-        ...remarks.map((says): Finding => ({ about: 'config', state: 'warning', says })),
+        okFinding('config', `${file} is valid, and other accounts cannot read its secrets`),
+        ...remarks.map((says): DoctorFinding => ({ about: 'config', state: 'warning', says })),
       ],
     },
     { about: 'config', look: async () => startObstacleFindings(config) },
     { about: 'policies', look: async () => policyFindings(config) },
-    ...keptChecks(config),
+    ...storeAndKeyChecks(config),
     ...Object.entries(config.clusters).flatMap(([name, entry]) => [
       ...entry.urls.map((url) => addressCheck(name, url, entry, config)),
       clusterCheck(name, entry, config),
@@ -69,23 +69,23 @@ export async function doctor(file: string, report: (line: string) => void = prin
     ...chatChecks(config),
     ...webhookChecks(config),
   ];
-  return examine(checks, report);
+  return runDoctorChecks(checks, report);
 }
 
 /** Lists the faults of a valid config that still keep the bot from starting. */
-function startObstacleFindings(config: Config): Finding[] {
-  checkNames(config, automations);
-  return missing(config).map(({ why, next }) => wrong('config', why, next));
+function startObstacleFindings(config: Config): DoctorFinding[] {
+  assertSchedulesExist(config, automations);
+  return obstaclesToStart(config).map(({ why, next }) => failedFinding('config', why, next));
 }
 
-function policyFindings(config: Config): Finding[] {
-  const remarks = lintPolicies(policyOptions(config), knownNames(config));
+function policyFindings(config: Config): DoctorFinding[] {
+  const remarks = lintPolicies(policyOptions(config), namesKnownToPolicies(config));
   const { preset, directory } = config.policy;
   const isNobodyListed = Object.keys(config.people).length === 0 && Object.keys(config.roles).length === 0;
   const findings = [
-    fine('policies', `the policies are valid, preset ${preset}${directory ? ` and ${directory}` : ''}`),
+    okFinding('policies', `the policies are valid, preset ${preset}${directory ? ` and ${directory}` : ''}`),
     ...remarks.map(
-      ({ file, line, policy, says }): Finding => ({
+      ({ file, line, policy, says }): DoctorFinding => ({
         about: `policy ${policy}`,
         state: 'warning',
         says,
@@ -104,11 +104,11 @@ function policyFindings(config: Config): Finding[] {
 }
 
 /** Each address is checked by itself: in a cluster that answers, one node may have been out of reach for months. */
-const addressCheck = (name: string, url: string, entry: ClusterConfig, config: Config): Check => ({
+const addressCheck = (name: string, url: string, entry: ClusterConfig, config: Config): DoctorCheck => ({
   about: `${name}: ${url}`,
   look: () =>
     withReader({ ...config, clusters: { [name]: { ...entry, urls: [url] } } }, async (reader) => [
-      fine(`${name}: ${url}`, `Proxmox VE ${(await reader.version()).text}, certificate as expected`),
+      okFinding(`${name}: ${url}`, `Proxmox VE ${(await reader.version()).text}, certificate as expected`),
       ...(await renewalFindings(name, url, entry)),
     ]),
 });
@@ -117,9 +117,13 @@ const addressCheck = (name: string, url: string, entry: ClusterConfig, config: C
 const RENEWAL_WARNING_MS = toMs(60 * DAY);
 
 /** A fingerprint in the config is wrong from the next renewal on, and the bot no longer asks that node. */
-async function renewalFindings(name: string, url: string, { ca, fingerprints }: ClusterConfig): Promise<Finding[]> {
+async function renewalFindings(
+  name: string,
+  url: string,
+  { ca, fingerprints }: ClusterConfig,
+): Promise<DoctorFinding[]> {
   if (!fingerprints || ca) return [];
-  const { until } = await certificateOf(url);
+  const { until } = await fetchServerCertificate(url);
   if (until - systemClock.now() > RENEWAL_WARNING_MS) return [];
   return [
     {
@@ -132,14 +136,16 @@ async function renewalFindings(name: string, url: string, { ca, fingerprints }: 
   ];
 }
 
-const clusterCheck = (name: string, entry: ClusterConfig, config: Config): Check => ({
+const clusterCheck = (name: string, entry: ClusterConfig, config: Config): DoctorCheck => ({
   about: `${name}: API`,
   look: () =>
     withReader({ ...config, clusters: { [name]: entry } }, (reader) => clusterFindings(name, entry, config, reader)),
 });
 
-const withReader = (config: Config, look: (reader: ClusterReader) => Promise<Finding[]>): Promise<Finding[]> =>
-  withCluster(config, (connection) => look(connection.reader()));
+const withReader = (
+  config: Config,
+  look: (reader: ClusterReader) => Promise<DoctorFinding[]>,
+): Promise<DoctorFinding[]> => withCluster(config, (connection) => look(connection.reader()));
 
 async function clusterFindings(name: string, entry: ClusterConfig, config: Config, reader: ClusterReader) {
   const [version, members, permissions] = await Promise.all([
@@ -155,15 +161,20 @@ async function clusterFindings(name: string, entry: ClusterConfig, config: Confi
   );
   const findings = [quorumFinding(name, members), ...commandFindings, ...vnets];
   if (permissions.size > 0)
-    findings.push(...(await agentFindings(`${name}: token`, entry, permissions, version.major, reader)));
+    findings.push(...(await guestAgentFindings(`${name}: token`, entry, permissions, version.major, reader)));
   for (const finding of await examineClocks(reader)) findings.push({ ...finding, about: `${name}: ${finding.about}` });
   return findings;
 }
 
-function quorumFinding(cluster: string, members: Awaited<ReturnType<ClusterReader['membership']>>): Finding {
+function quorumFinding(cluster: string, members: Awaited<ReturnType<ClusterReader['membership']>>): DoctorFinding {
   const about = `${cluster}: quorum`;
-  if (members.quorate) return fine(about, `${members.present} of ${members.expected} votes, ${members.needed} needed`);
-  return wrong(about, 'NO quorum: nothing can be changed', 'type quorum in the chat to see which nodes are missing');
+  if (members.quorate)
+    return okFinding(about, `${members.present} of ${members.expected} votes, ${members.needed} needed`);
+  return failedFinding(
+    about,
+    'NO quorum: nothing can be changed',
+    'type quorum in the chat to see which nodes are missing',
+  );
 }
 
 /** A privilege may be missing on purpose, so that is a warning, unless the token has none at all. */
@@ -173,36 +184,40 @@ function privilegeFindings(
   permissions: ReadonlyMap<string, ReadonlySet<string>>,
   major: number,
   readonly: boolean,
-): Finding[] {
+): DoctorFinding[] {
   const about = `${name}: token`;
-  if (permissions.size === 0) return [wrong(about, 'it has no rights', 'run what bascule setup pve prints')];
-  const wanted = commands.filter((command) => !isOnRequest(command) && (command.risk === 'read' || !readonly));
-  const missing = lacks(permissions, wanted, major, house.ct.replicateTo.length > 0);
+  if (permissions.size === 0) return [failedFinding(about, 'it has no rights', 'run what bascule setup pve prints')];
+  const wanted = commands.filter(
+    (command) => !hasPrivilegesOnRequest(command) && (command.risk === 'read' || !readonly),
+  );
+  const missing = findLackingPrivileges(permissions, wanted, major, house.ct.replicateTo.length > 0);
   if (missing.length === 0)
-    return [fine(about, `it has the rights for all ${wanted.length} ${readonly ? 'read-only commands' : 'commands'}`)];
+    return [
+      okFinding(about, `it has the rights for all ${wanted.length} ${readonly ? 'read-only commands' : 'commands'}`),
+    ];
   return missing.map(({ path, privilege, commands, without = 'will fail or show less' }) => {
     const says = `no ${privilege} on ${path}: ${commands.join(', ')} ${without}`;
     // A read-only token may lack the rights to see backups, and those must not be given on every storage.
     if (readonly)
       return { about, state: 'warning', says, remedy: 'type the lines for backups that bascule setup pve prints' };
-    return { about, state: 'warning', says, remedy: grantLine(path, [privilege], token, permissions) };
+    return { about, state: 'warning', says, remedy: grantPrivilegeLine(path, [privilege], token, permissions) };
   });
 }
 
-function nodeChecks(cluster: string, entry: ClusterConfig, config: Config): Check[] {
+function nodeChecks(cluster: string, entry: ClusterConfig, config: Config): DoctorCheck[] {
   const { shell, house } = entry;
   if (!shell) {
     const says =
       'not configured: no SSH access for people, older files, recovery of guests, or changes of HA and backup jobs. The rest works';
-    return [{ about: `${cluster}: nodes over SSH`, look: async () => [fine(`${cluster}: nodes over SSH`, says)] }];
+    return [{ about: `${cluster}: nodes over SSH`, look: async () => [okFinding(`${cluster}: nodes over SSH`, says)] }];
   }
   return Object.keys(shell.nodes).map((node) => ({
     about: `node ${node}: login`,
     async look() {
-      const ssh = sshOf(shell, systemClock, makeLog('silent'));
+      const ssh = openClusterSsh(shell, systemClock, makeLog('silent'));
       try {
         const jump = house.ssh.jump?.node === node ? house.ssh.jump.account : undefined;
-        const found = await examineNode(node, ssh, { account: shell.user, sudo: house.ssh.sudo, jump });
+        const found = await checkNodeSetup(node, ssh, { account: shell.user, sudo: house.ssh.sudo, jump });
         const nodes = connectNodes(cluster, ssh, systemClock).reader;
         const singleClusterConfig = { ...config, clusters: { [cluster]: entry } };
         return [...found, ...(await withReader(singleClusterConfig, (reader) => volumeFindings(node, reader, nodes)))];
@@ -214,7 +229,7 @@ function nodeChecks(cluster: string, entry: ClusterConfig, config: Config): Chec
 }
 
 /** A host for copies is asked only one question, so the rest of its set-up does not matter. */
-function copyHostChecks(cluster: string, { shell }: ClusterConfig): Check[] {
+function copyHostChecks(cluster: string, { shell }: ClusterConfig): DoctorCheck[] {
   if (!shell) return [];
   return Object.keys(shell.copyHosts ?? {}).map((host) => ({
     about: `copies on ${host}`,
@@ -222,26 +237,26 @@ function copyHostChecks(cluster: string, { shell }: ClusterConfig): Check[] {
       withNodes(cluster, shell, async (reader) => {
         const about = `copies on ${host}`;
         const { copies } = await reader.systemFacts(host, { copies: {} });
-        if (copies?.state === 'ok') return [fine(about, 'its snapshots can be read')];
+        if (copies?.state === 'ok') return [okFinding(about, 'its snapshots can be read')];
         const remedy = 'check ZFS there, and run what `bascule setup node --script` prints, as root';
         return [{ about, state: 'warning', says: copies?.why ?? 'it gave no answer', remedy }];
       }),
   }));
 }
 
-const pbsCheck = (name: string, server: Config['pbs'][string], config: Config): Check => ({
+const pbsCheck = (name: string, server: Config['pbs'][string], config: Config): DoctorCheck => ({
   about: `PBS ${name}`,
   async look() {
     const [connection] = connectBackupServers({ ...config, pbs: { [name]: server } }, systemClock);
     if (!connection) throw new Error(`there is no connection to PBS ${name}`);
     try {
-      const failedAnswer = (await connection.look()).find(({ status }) => status !== 200);
-      if (!failedAnswer) return [fine(`PBS ${name}`, 'its tasks and datastores can be read')];
+      const failedAnswer = (await connection.observe()).find(({ status }) => status !== 200);
+      if (!failedAnswer) return [okFinding(`PBS ${name}`, 'its tasks and datastores can be read')];
       const says = `${failedAnswer.endpoint}: ${failedAnswer.error ?? `HTTP ${failedAnswer.status}`}`;
       if (failedAnswer.status === 401 || failedAnswer.status === 403)
-        return [wrong(`PBS ${name}`, says, 'give its token the role Audit on /')];
+        return [failedFinding(`PBS ${name}`, says, 'give its token the role Audit on /')];
       const remedy = 'check its url: and, for its self-signed certificate, fingerprints: or ca:';
-      return [wrong(`PBS ${name}`, says, remedy)];
+      return [failedFinding(`PBS ${name}`, says, remedy)];
     } finally {
       await connection.close();
     }
@@ -252,11 +267,11 @@ const pbsCheck = (name: string, server: Config['pbs'][string], config: Config): 
  * Tries the address that a node's webhook goes to. A GET is answered only with the right secret, and changes
  * nothing.
  */
-function webhookChecks(config: Config): Check[] {
+function webhookChecks(config: Config): DoctorCheck[] {
   const { hooks } = config;
   if (!hooks) return [];
   const base = webhooksUrl({ ...hooks, host: { '0.0.0.0': '127.0.0.1', '::': '::1' }[hooks.host] ?? hooks.host });
-  return [...doorsOf(config)].map(([path, { secret }]) => ({
+  return [...webhookRoutesOf(config)].map(([path, { secret }]) => ({
     about: `webhook ${path}`,
     async look() {
       const about = `webhook ${path}`;
@@ -275,9 +290,11 @@ function webhookChecks(config: Config): Check[] {
           signal: AbortSignal.timeout(5000),
           redirect: 'manual',
         });
-        if (status === 405) return [fine(about, `${base} reaches the bot, and the secret is right`)];
+        if (status === 405) return [okFinding(about, `${base} reaches the bot, and the secret is right`)];
         const says = `${base} answered ${status}`;
-        return [wrong(about, says, 'check that the bot runs with this config, and that your proxy forwards /hooks/')];
+        return [
+          failedFinding(about, says, 'check that the bot runs with this config, and that your proxy forwards /hooks/'),
+        ];
       } catch {
         const says = `${base} does not answer`;
         return [{ about, state: 'unknown', says, remedy: 'start the bot, then run bascule doctor again' }];

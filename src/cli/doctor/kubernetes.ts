@@ -1,9 +1,9 @@
-import { kubernetesOf } from '../../app.ts';
+import { lazyKubernetesConnection } from '../../app.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
-import type { Finding } from '../../core/finding.ts';
-import { KUBERNETES_TOPICS, type KubernetesConnection, kubernetesFacts } from '../../core/kubernetes.ts';
-import { count } from '../../core/text/format.ts';
-import { type Check, fine, wrong } from './check.ts';
+import type { DoctorFinding } from '../../core/finding.ts';
+import { KUBERNETES_TOPICS, type KubernetesConnection, kubernetesFactSchemas } from '../../core/kubernetes.ts';
+import { countOf } from '../../core/text/format.ts';
+import { type DoctorCheck, failedFinding, okFinding } from './check.ts';
 
 const REMEDIES: Readonly<Record<number, string>> = {
   401: 'make a new token, as docs/systems.md shows',
@@ -11,23 +11,23 @@ const REMEDIES: Readonly<Record<number, string>> = {
 };
 const remedyOf = (status: number): string => REMEDIES[status] ?? 'check url: and ca: of systems.kubernetes';
 
-export function kubernetesChecks(cluster: string, { systems: { kubernetes } }: ClusterConfig): Check[] {
+export function kubernetesChecks(cluster: string, { systems: { kubernetes } }: ClusterConfig): DoctorCheck[] {
   if (!kubernetes) return [];
   const about = `${cluster}: Kubernetes`;
   const look = async () => {
-    const connection = kubernetesOf(kubernetes);
+    const connection = lazyKubernetesConnection(kubernetes);
     return kubernetesFindings(about, connection).finally(() => connection.close());
   };
   return [{ about, look }];
 }
 
 /** A token may be narrow on purpose: only one that reads no pods is wrong. */
-async function kubernetesFindings(about: string, connection: KubernetesConnection): Promise<Finding[]> {
+async function kubernetesFindings(about: string, connection: KubernetesConnection): Promise<DoctorFinding[]> {
   const pods = await connection.read('pods');
   if (pods.status !== 200)
-    return [wrong(about, `pods cannot be read: ${pods.error ?? `HTTP ${pods.status}`}`, remedyOf(pods.status))];
-  const { total, namespaces = ['all namespaces'] } = kubernetesFacts.pods.parse(pods.data);
-  const found = [fine(about, `${count(total, 'pod')} in ${namespaces.join(', ')}, certificate as expected`)];
+    return [failedFinding(about, `pods cannot be read: ${pods.error ?? `HTTP ${pods.status}`}`, remedyOf(pods.status))];
+  const { total, namespaces = ['all namespaces'] } = kubernetesFactSchemas.pods.parse(pods.data);
+  const found = [okFinding(about, `${countOf(total, 'pod')} in ${namespaces.join(', ')}, certificate as expected`)];
   for (const topic of KUBERNETES_TOPICS.filter((name) => name !== 'pods')) {
     const { status, error } = await connection.read(topic);
     if (status !== 200)

@@ -1,28 +1,28 @@
-import { askAddress } from '../../../adapters/sites/index.ts';
+import { probeAddress } from '../../../adapters/sites/index.ts';
 import type { ClusterConfig, Config } from '../../config/schema.ts';
-import type { Finding } from '../../core/finding.ts';
+import type { DoctorFinding } from '../../core/finding.ts';
 import type { NodeReader } from '../../core/nodes.ts';
-import { count } from '../../core/text/format.ts';
-import { addressAnswer, proxyAnswer, SITES_QUESTION, type Visit } from '../../core/web.ts';
-import { someOf } from '../../monitoring/detectors/guest-names.ts';
-import { hasFailed, wasAsked } from '../../monitoring/detectors/systems/web/memory.ts';
-import { type Check, fine, warning } from './check.ts';
+import { countOf } from '../../core/text/format.ts';
+import { addressAnswerSchema, proxyAnswerSchema, SITES_QUESTION, type WebVisit } from '../../core/web.ts';
+import { listFirstNames } from '../../monitoring/detectors/guest-names.ts';
+import { hasVisitFailed, wasSiteVisited } from '../../monitoring/detectors/systems/web/memory.ts';
+import { type DoctorCheck, okFinding, warningFinding } from './check.ts';
 import { withCluster, withNodes } from './connections.ts';
 
 /**
  * Checks that monitoring can ask the sites. A site that is down is only a warning, since the bot works all the
  * same.
  */
-export function siteChecks(cluster: string, entry: ClusterConfig, config: Config): Check[] {
+export function siteChecks(cluster: string, entry: ClusterConfig, config: Config): DoctorCheck[] {
   if (!entry.watch.enabled) return [];
-  const addresses = Object.entries(entry.systems.web).map(([name, site]): Check => {
+  const addresses = Object.entries(entry.systems.web).map(([name, site]): DoctorCheck => {
     const about = `${cluster}: site ${name}`;
     return { about, look: async () => [await addressFinding(about, typeof site === 'string' ? site : site.address)] };
   });
   return [...proxyChecks(cluster, entry, config), ...addresses];
 }
 
-const FAILURES: Readonly<Record<NonNullable<Visit['failure']>, string>> = {
+const FAILURES: Readonly<Record<NonNullable<WebVisit['failure']>, string>> = {
   refused: 'refuses the connection',
   silent: 'does not answer',
   closed: 'closes the connection without an answer',
@@ -31,20 +31,22 @@ const FAILURES: Readonly<Record<NonNullable<Visit['failure']>, string>> = {
   handshake: 'does not agree on TLS',
 };
 
-async function addressFinding(about: string, address: string): Promise<Finding> {
-  const visit = addressAnswer.parse(await askAddress(address));
+async function addressFinding(about: string, address: string): Promise<DoctorFinding> {
+  const visit = addressAnswerSchema.parse(await probeAddress(address));
   const answered = visit.status === undefined ? 'takes connections' : `answers ${visit.status}`;
   const says = `${visit.address} ${visit.failure ? FAILURES[visit.failure] : answered}`;
-  if (!hasFailed(visit)) return fine(about, says);
-  return warning(about, says, 'check its address in systems.web, and that this machine may reach it');
+  if (!hasVisitFailed(visit)) return okFinding(about, says);
+  return warningFinding(about, says, 'check its address in systems.web, and that this machine may reach it');
 }
 
-function proxyChecks(cluster: string, entry: ClusterConfig, config: Config): Check[] {
+function proxyChecks(cluster: string, entry: ClusterConfig, config: Config): DoctorCheck[] {
   const { shell, house } = entry;
   if (!house.proxy) return [];
   const { vmid } = house.proxy;
   const about = `${cluster}: sites of the proxy`;
-  const notMonitored = (why: string, remedy: string) => [warning(about, `they are not monitored: ${why}`, remedy)];
+  const notMonitored = (why: string, remedy: string) => [
+    warningFinding(about, `they are not monitored: ${why}`, remedy),
+  ];
   const look = () =>
     withCluster({ ...config, clusters: { [cluster]: entry } }, async (connection) => {
       const proxy = (await connection.reader().guests()).find((guest) => guest.vmid === vmid);
@@ -61,12 +63,18 @@ async function proxyFinding(about: string, { vmid, node }: { vmid: number; node:
   const answer = (await nodes.systemFacts(node, { [SITES_QUESTION]: { vmid, guests: false } }))[SITES_QUESTION];
   if (answer?.state !== 'ok') {
     const remedy = `check that ${node} allows ${vmid}, and that nginx, bash and openssl are in it`;
-    return warning(about, `they are not monitored: ${answer?.why ?? `${node} gave no answer`}`, remedy);
+    return warningFinding(about, `they are not monitored: ${answer?.why ?? `${node} gave no answer`}`, remedy);
   }
-  const { valid, runs, sites } = proxyAnswer.parse(answer.facts);
-  if (!valid) return warning(about, 'nginx refuses its configuration', `on ${node}: pct exec ${vmid} -- nginx -t`);
-  if (!runs) return warning(about, 'nginx does not run', `on ${node}: pct exec ${vmid} -- systemctl start nginx`);
-  const down = sites.filter(hasFailed).map(({ name }) => name);
-  if (down.length > 0) return warning(about, `down: ${someOf(down, 5)}`, 'type system show web in the chat');
-  return fine(about, `${sites.filter(wasAsked).length} of ${count(sites.length, 'site')} asked, none is down`);
+  const { valid, runs, sites } = proxyAnswerSchema.parse(answer.facts);
+  if (!valid)
+    return warningFinding(about, 'nginx refuses its configuration', `on ${node}: pct exec ${vmid} -- nginx -t`);
+  if (!runs)
+    return warningFinding(about, 'nginx does not run', `on ${node}: pct exec ${vmid} -- systemctl start nginx`);
+  const down = sites.filter(hasVisitFailed).map(({ name }) => name);
+  if (down.length > 0)
+    return warningFinding(about, `down: ${listFirstNames(down, 5)}`, 'type system show web in the chat');
+  return okFinding(
+    about,
+    `${sites.filter(wasSiteVisited).length} of ${countOf(sites.length, 'site')} asked, none is down`,
+  );
 }

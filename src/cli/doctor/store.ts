@@ -1,23 +1,23 @@
 import { accessSync, constants, existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { hasKey, openKey, type Purpose } from '../../../adapters/key-files/index.ts';
+import { hasKeyFile, type KeyPurpose, openKeyFile } from '../../../adapters/key-files/index.ts';
 import { openAudit } from '../../../adapters/store/audit-reader.ts';
-import { examineStore, toBeMade } from '../../../adapters/store/doctor.ts';
+import { checkFileCanBeCreated, examineStore } from '../../../adapters/store/doctor.ts';
 import { enrolmentsFile } from '../../../adapters/store/enrolments.ts';
 import { commands } from '../../../handlers/index.ts';
-import { anyGuest } from '../../access/explain.ts';
-import { question, requestResource } from '../../access/questions.ts';
-import { auditSealer, judgeFor, openFactors } from '../../app.ts';
+import { plainGuestResource } from '../../access/explain.ts';
+import { policyQuestion, requestResource } from '../../access/questions.ts';
+import { auditSealer, loadJudge, openSecondFactors } from '../../app.ts';
 import type { Config } from '../../config/schema.ts';
 import { systemClock } from '../../core/clock.ts';
 import { Failed } from '../../core/failure.ts';
-import type { Finding } from '../../core/finding.ts';
+import type { DoctorFinding } from '../../core/finding.ts';
 import { groupsOfRole } from '../../core/platforms.ts';
-import type { Need, Resource } from '../../core/policy.ts';
-import { type Check, fine, wrong } from './check.ts';
+import type { PolicyNeed, PolicyResource } from '../../core/policy.ts';
+import { type DoctorCheck, failedFinding, okFinding } from './check.ts';
 
 /** These checks cover all that the bot keeps: its store, its keys, second factors and the audit's anchor. */
-export function keptChecks(config: Config): Check[] {
+export function storeAndKeyChecks(config: Config): DoctorCheck[] {
   return [
     { about: 'store', look: () => examineStore(config.store) },
     ...(['audit', 'factor'] as const).map((purpose) =>
@@ -29,7 +29,7 @@ export function keptChecks(config: Config): Check[] {
 }
 
 /** A store that does not answer makes this check unknown, not failed, because the store has a line of its own. */
-const storeBackedCheck = (about: string, look: () => Promise<Finding[]>): Check => ({
+const storeBackedCheck = (about: string, look: () => Promise<DoctorFinding[]>): DoctorCheck => ({
   about,
   look: () =>
     look().catch((error: NodeJS.ErrnoException) => {
@@ -41,32 +41,36 @@ const storeBackedCheck = (about: string, look: () => Promise<Finding[]>): Check 
 });
 
 /** The bot makes the file, but not its folder. */
-function anchorFileFindings(file: string | undefined): Finding[] {
+function anchorFileFindings(file: string | undefined): DoctorFinding[] {
   const about = 'audit anchor';
   if (file === undefined) return [];
   try {
     accessSync(existsSync(file) ? file : dirname(file), constants.W_OK);
-    return [fine(about, `${file} can be written`)];
+    return [okFinding(about, `${file} can be written`)];
   } catch (error) {
     const says = `${file} cannot be written (${(error as NodeJS.ErrnoException).code ?? 'no reason given'})`;
-    return [wrong(about, says, 'make its folder, and let the account of the bot write there')];
+    return [failedFinding(about, says, 'make its folder, and let the account of the bot write there')];
   }
 }
 
 /** A key that is missing although something was made with it keeps the bot from starting. */
-async function keyFindings(purpose: Purpose, config: Config): Promise<Finding[]> {
+async function keyFindings(purpose: KeyPurpose, config: Config): Promise<DoctorFinding[]> {
   const { keys, store } = config;
   if (purpose === 'audit' && (await isSealed(store))) auditSealer(keys)(true);
   if (purpose === 'factor' && ('url' in store || existsSync(enrolmentsFile(store.file)))) {
-    const factors = openFactors(config);
+    const factors = openSecondFactors(config);
     await factors.ready().finally(() => factors.close());
   }
-  if (!hasKey(keys, purpose))
+  if (!hasKeyFile(keys, purpose))
     return [
-      toBeMade(`key ${purpose}`, join(keys, `${purpose}.key`), 'not there yet: the bot makes it when it needs it'),
+      checkFileCanBeCreated(
+        `key ${purpose}`,
+        join(keys, `${purpose}.key`),
+        'not there yet: the bot makes it when it needs it',
+      ),
     ];
-  openKey(keys, purpose, true);
-  return [fine(`key ${purpose}`, `in ${keys}, and other accounts cannot read it`)];
+  openKeyFile(keys, purpose, true);
+  return [okFinding(`key ${purpose}`, `in ${keys}, and other accounts cannot read it`)];
 }
 
 async function isSealed(store: Config['store']): Promise<boolean> {
@@ -83,26 +87,26 @@ async function isSealed(store: Config['store']): Promise<boolean> {
 }
 
 /** Checks that people who need a second factor have one, before the night on which they need it. */
-async function secondFactorFindings(config: Config): Promise<Finding[]> {
+async function secondFactorFindings(config: Config): Promise<DoctorFinding[]> {
   const about = 'second factors';
   const remedy = 'bascule enrol PERSON';
   const { canOverride, commandNames } = secondFactorUses(config);
-  if (commandNames.length === 0 && !canOverride) return [fine(about, 'no command needs one')];
+  if (commandNames.length === 0 && !canOverride) return [okFinding(about, 'no command needs one')];
   const hasEnrolments = 'url' in config.store || existsSync(enrolmentsFile(config.store.file));
-  const factors = hasEnrolments ? openFactors(config) : undefined;
+  const factors = hasEnrolments ? openSecondFactors(config) : undefined;
   const enrolled = await (factors?.list() ?? Promise.resolve([])).finally(() => factors?.close());
-  const found: Finding[] = [];
+  const found: DoctorFinding[] = [];
   if (canOverride) {
     const says =
       'nobody who may use the emergency override has one. Without it, the override can only start and stop guests';
     if (enrolled.some(({ person }) => canOverride(person)))
-      found.push(fine(about, 'somebody who may use the emergency override has one'));
+      found.push(okFinding(about, 'somebody who may use the emergency override has one'));
     else found.push({ about, state: 'warning', says, remedy });
   }
   if (commandNames.length > 0) {
     const { length } = enrolled;
     const says = `${commandNames.join(', ')} need one; ${length === 1 ? '1 person has' : `${length} people have`} one`;
-    found.push(length > 1 ? fine(about, says) : { about, state: 'warning', says, remedy });
+    found.push(length > 1 ? okFinding(about, says) : { about, state: 'warning', says, remedy });
   }
   return found;
 }
@@ -116,7 +120,7 @@ function secondFactorUses(config: Config): {
   canOverride?: (person: string) => boolean;
 } {
   const [cluster = ''] = Object.keys(config.clusters);
-  const judge = judgeFor(config);
+  const judge = loadJudge(config);
   const sceneOf = (roles: readonly string[]) => ({
     person: { id: 'somebody', name: '', roles, accounts: {} },
     place: { platform: 'slack', channel: '' } as const,
@@ -127,12 +131,13 @@ function secondFactorUses(config: Config): {
   const adminRoles = ['admin', 'operator', 'viewer'];
   const decisions = commands.map(({ name, action, risk }) => ({
     name,
-    needs: judge.decide(question(sceneOf(adminRoles), action, risk, anyGuest(cluster))).needs,
+    needs: judge.decide(policyQuestion(sceneOf(adminRoles), action, risk, plainGuestResource(cluster))).needs,
     request: requestResource({ cluster, id: '', requester: '', command: name, action, risk }),
   }));
-  const needing = (kind: Need['kind']) => decisions.filter(({ needs }) => needs.some((need) => need.kind === kind));
-  const mayOverride = (roles: readonly string[], request: Resource, secondFactor: boolean) =>
-    judge.allows(question(sceneOf(roles), 'break-glass', 'control', request, { secondFactor }));
+  const needing = (kind: PolicyNeed['kind']) =>
+    decisions.filter(({ needs }) => needs.some((need) => need.kind === kind));
+  const mayOverride = (roles: readonly string[], request: PolicyResource, secondFactor: boolean) =>
+    judge.allows(policyQuestion(sceneOf(roles), 'break-glass', 'control', request, { secondFactor }));
   const overridableWithFactorOnly = needing('approvals').filter(
     ({ request }) => mayOverride(adminRoles, request, true) && !mayOverride(adminRoles, request, false),
   );

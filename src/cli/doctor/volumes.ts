@@ -1,19 +1,19 @@
 import type { ClusterReader } from '../../core/cluster.ts';
 import { Failed } from '../../core/failure.ts';
-import type { Finding } from '../../core/finding.ts';
+import type { DoctorFinding } from '../../core/finding.ts';
 import type { NodeReader } from '../../core/nodes.ts';
 import { guestLabel } from '../../core/pve/guest-label.ts';
-import { ambiguityIn, oldListing, UPDATE_PROGRAM } from '../../core/pve/old-listing.ts';
-import { fewAtOnce } from '../../core/slices.ts';
+import { findVolumeAmbiguity, HOW_TO_UPDATE_NODE_PROGRAM, readOldZfsListing } from '../../core/pve/old-listing.ts';
+import { mapWithLimit } from '../../core/slices.ts';
 
 /** The containers, and replicas of containers, whose volumes the old program of a node would mix up. */
-export async function volumeFindings(node: string, reader: ClusterReader, nodes: NodeReader): Promise<Finding[]> {
+export async function volumeFindings(node: string, reader: ClusterReader, nodes: NodeReader): Promise<DoctorFinding[]> {
   const about = `node ${node}: volumes`;
   try {
     return (await nodes.knowsStorages(node)) ? [] : await ambiguousVolumeFindings(about, node, reader, nodes);
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    return [{ about, state: 'unknown', says: error.failure.why, remedy: UPDATE_PROGRAM }];
+    return [{ about, state: 'unknown', says: error.failure.why, remedy: HOW_TO_UPDATE_NODE_PROGRAM }];
   }
 }
 
@@ -22,25 +22,25 @@ async function ambiguousVolumeFindings(
   node: string,
   reader: ClusterReader,
   nodes: NodeReader,
-): Promise<Finding[]> {
+): Promise<DoctorFinding[]> {
   const [guests, jobs] = await Promise.all([reader.guests(), reader.replicationJobs()]);
   const replicas = new Set(jobs.filter(({ target }) => target === node).map(({ guest }) => guest));
   const containers = guests.filter(
     (guest) => guest.type === 'lxc' && (guest.node === node || replicas.has(guest.vmid)),
   );
-  const found = await fewAtOnce(containers, async (guest): Promise<Finding[]> => {
+  const found = await mapWithLimit(containers, async (guest): Promise<DoctorFinding[]> => {
     const label = `${guest.node === node ? '' : 'the replica of '}${guestLabel(guest)}`;
     try {
       const zfs = await nodes.zfsSnapshots(node, guest.vmid);
-      const ambiguity = ambiguityIn(await oldListing(node, zfs, { reader, nodes }));
+      const ambiguity = findVolumeAmbiguity(await readOldZfsListing(node, zfs, { reader, nodes }));
       if (ambiguity === undefined) return [];
       const says = `file commands are refused for ${label}: ${ambiguity}, and a program before 1.5.0 could read or replace a file on the wrong disk`;
-      return [{ about, state: 'warning', says, remedy: UPDATE_PROGRAM }];
+      return [{ about, state: 'warning', says, remedy: HOW_TO_UPDATE_NODE_PROGRAM }];
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
       // The node keeps the bot away from that guest anyway.
       if (error.failure.kind === 'forbidden') return [];
-      return [{ about, state: 'unknown', says: `${label}: ${error.failure.why}`, remedy: UPDATE_PROGRAM }];
+      return [{ about, state: 'unknown', says: `${label}: ${error.failure.why}`, remedy: HOW_TO_UPDATE_NODE_PROGRAM }];
     }
   });
   return found.flat();

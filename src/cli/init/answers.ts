@@ -1,13 +1,13 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 
 /** The answers so far stay in a file beside the config until all is done, so that somebody who stopped can go on. */
-export interface Answers {
+export interface SavedAnswers {
   get(name: string): string | undefined;
   keep(name: string, answer: string): void;
   forget(): void;
 }
 
-export function openAnswers(config: string): Answers {
+export function openSavedAnswers(config: string): SavedAnswers {
   const file = `${config.replace(/\.ya?ml$/i, '')}.init.json`;
   const answers = new Map(Object.entries(readAnswersFile(file)));
   return {

@@ -1,16 +1,17 @@
 import { fail } from '../../core/failure.ts';
-import type { Question, Talk } from './parts.ts';
-import { wordsOf } from './proxmox.ts';
+import type { InitQuestion, Prompter } from './parts.ts';
+import { explainInitError } from './proxmox.ts';
 
 /** Somebody or something that people know by name, and the config by id. */
-export interface Named {
+export interface NamedChatEntity {
   readonly id: string;
   readonly name: string;
   /** A shorter name that only this one has: `alice`. */
   readonly handle?: string;
 }
 
-export interface ByName<T extends Named> extends Pick<Question, 'name' | 'asks' | 'help' | 'example' | 'initial'> {
+export interface NameQuestion<T extends NamedChatEntity>
+  extends Pick<InitQuestion, 'name' | 'asks' | 'help' | 'example' | 'initial'> {
   /** `#` or `@`. */
   readonly sign: string;
   /** Finds the candidates for what was typed. It runs for each answer, since people add what is missing meanwhile. */
@@ -24,7 +25,7 @@ export interface ByName<T extends Named> extends Pick<Question, 'name' | 'asks' 
 const MAX_SHOWN = 10;
 
 /** Asks until exactly one is meant: its whole name, or a part that no other has. */
-export async function byName<T extends Named>(talk: Talk, question: ByName<T>): Promise<T> {
+export async function askByName<T extends NamedChatEntity>(talk: Prompter, question: NameQuestion<T>): Promise<T> {
   const { sign, find, absent, fits, ...asked } = question;
   let chosen: T | undefined;
   const tryName = async (typed: string): Promise<string | undefined> => {
@@ -37,7 +38,7 @@ export async function byName<T extends Named>(talk: Talk, question: ByName<T>): 
     if (problem === undefined) chosen = first;
     return problem;
   };
-  const check = (typed: string) => tryName(typed).catch(wordsOf);
+  const check = (typed: string) => tryName(typed).catch(explainInitError);
   const typed = await talk.text({ ...asked, check });
   // A default that was taken without a terminal has not been checked yet.
   const why = chosen ? '' : await check(typed);
@@ -49,7 +50,7 @@ export async function byName<T extends Named>(talk: Talk, question: ByName<T>): 
 
 const withoutSign = (typed: string): string => typed.trim().replace(/^[#@]/, '');
 
-function bestMatches<T extends Named>(typed: string, candidates: readonly T[]): readonly T[] {
+function bestMatches<T extends NamedChatEntity>(typed: string, candidates: readonly T[]): readonly T[] {
   const text = withoutSign(typed).toLowerCase();
   const exactMatches = (fieldOf: (candidate: T) => string | undefined) =>
     candidates.filter((candidate) => fieldOf(candidate)?.toLowerCase() === text);
@@ -62,7 +63,7 @@ function bestMatches<T extends Named>(typed: string, candidates: readonly T[]): 
   return candidates.filter(({ name, handle = '' }) => `${name}\n${handle}`.toLowerCase().includes(text));
 }
 
-function listNames(found: readonly Named[], sign: string): string {
+function listNames(found: readonly NamedChatEntity[], sign: string): string {
   const names = found
     .slice(0, MAX_SHOWN)
     .map(({ name, handle }) => (handle === undefined ? `${sign}${name}` : `${name} (${sign}${handle})`));

@@ -1,20 +1,20 @@
-import type { Trust } from '../../../adapters/proxmox/tls.ts';
+import type { TlsTrust } from '../../../adapters/proxmox/tls.ts';
 import { readConfig } from '../../config/read.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
-import { readAuthority } from '../../config/secret-files.ts';
+import { readCaCertificate } from '../../config/secret-files.ts';
 import { fail } from '../../core/failure.ts';
-import { isMissing, variableAt } from './missing-secrets.ts';
-import type { Draft, Step, Talk } from './parts.ts';
-import { access, clustersOf, variableFor, wordsOf } from './proxmox.ts';
-import { certificateOf } from './proxmox-server.ts';
+import { envVariableAt, isSecretMissing } from './missing-secrets.ts';
+import type { ConfigDraft, InitStep, Prompter } from './parts.ts';
+import { askForProxmoxToken, clustersInDraft, explainInitError, tokenVariableFor } from './proxmox.ts';
+import { fetchServerCertificate } from './proxmox-server.ts';
 
 /** `bascule init --changes`: the token that may change things takes the place of the one that only reads. */
-export const allowChanges = (file: string): Step => ({
+export const allowChangesStep = (file: string): InitStep => ({
   name: 'changes',
-  says: 'Allow changes',
-  done: () => false,
+  heading: 'Allow changes',
+  isDone: () => false,
   async run(talk, draft) {
-    const { name, entry } = await oneOf(talk, file);
+    const { name, entry } = await chooseConfiguredCluster(talk, file);
     await replaceToken(talk, draft, { name, entry, changes: true });
     endReadonly(draft, name);
     draft.save();
@@ -23,17 +23,17 @@ export const allowChanges = (file: string): Step => ({
 });
 
 /** This step asks for the token of each cluster whose variable the config names and nobody has set. */
-export const missingTokens = (file: string): Step => ({
+export const missingTokensStep = (file: string): InitStep => ({
   name: 'token',
-  says: 'Proxmox',
-  done: (draft) => clustersOf(draft).every(({ name }) => !isMissing(draft, ['clusters', name, 'token'])),
+  heading: 'Proxmox',
+  isDone: (draft) => clustersInDraft(draft).every(({ name }) => !isSecretMissing(draft, ['clusters', name, 'token'])),
   async run(talk, draft) {
     const { clusters, readonly } = readConfig(file, process.env, 'none');
     for (const [name, entry] of Object.entries(clusters)) {
       const path = ['clusters', name, 'token'];
-      if (!isMissing(draft, path)) continue;
+      if (!isSecretMissing(draft, path)) continue;
       talk.say(
-        `\nThe token of cluster ${name} is missing: ${variableAt(draft, path) ?? 'its variable'} is neither in the environment nor in the file beside the config. Paste the token below if you still have it, or make a new one.`,
+        `\nThe token of cluster ${name} is missing: ${envVariableAt(draft, path) ?? 'its variable'} is neither in the environment nor in the file beside the config. Paste the token below if you still have it, or make a new one.`,
       );
       await replaceToken(talk, draft, { name, entry, changes: !readonly && !entry.readonly });
       talk.say(`Connected to cluster ${name}.`);
@@ -48,21 +48,21 @@ interface TokenRequest {
 }
 
 /** Asks for a new token of a configured cluster, and saves it under the variable that the config names. */
-async function replaceToken(talk: Talk, draft: Draft, { name, entry, changes }: TokenRequest): Promise<void> {
-  const trust: Trust = {
+async function replaceToken(talk: Prompter, draft: ConfigDraft, { name, entry, changes }: TokenRequest): Promise<void> {
+  const trust: TlsTrust = {
     fingerprints: entry.fingerprints,
-    ca: entry.ca ? readAuthority(entry.ca) : undefined,
+    ca: entry.ca ? readCaCertificate(entry.ca) : undefined,
   };
-  const url = await firstThatAnswers(entry.urls);
+  const url = await firstReachableUrl(entry.urls);
   const replicates = entry.house.ct.replicateTo.length > 0;
-  const token = await access(talk, { url, trust, changes, replicates });
+  const token = await askForProxmoxToken(talk, { url, trust, changes, replicates });
   const path = ['clusters', name, 'token'];
-  draft.set(path, draft.secret(variableAt(draft, path) ?? variableFor(name, draft), token));
+  draft.set(path, draft.secret(envVariableAt(draft, path) ?? tokenVariableFor(name, draft), token));
 }
 
 /** Asks which cluster is meant, unless there is only one. */
-export async function oneOf(
-  talk: Talk,
+export async function chooseConfiguredCluster(
+  talk: Prompter,
   file: string,
 ): Promise<{ readonly name: string; readonly entry: ClusterConfig }> {
   const { clusters } = readConfig(file, process.env, 'none');
@@ -72,14 +72,14 @@ export async function oneOf(
   return talk.choose({ name: 'cluster', asks: 'Which cluster?', from });
 }
 
-export async function firstThatAnswers(urls: readonly string[]): Promise<string> {
+export async function firstReachableUrl(urls: readonly string[]): Promise<string> {
   const problems: string[] = [];
   for (const url of urls) {
     try {
-      await certificateOf(url);
+      await fetchServerCertificate(url);
       return url;
     } catch (error) {
-      problems.push(wordsOf(error));
+      problems.push(explainInitError(error));
     }
   }
   return fail('unavailable', {
@@ -90,9 +90,10 @@ export async function firstThatAnswers(urls: readonly string[]): Promise<string>
 }
 
 /** Read-only for all clusters becomes read-only for each of the others. */
-function endReadonly(draft: Draft, name: string): void {
+function endReadonly(draft: ConfigDraft, name: string): void {
   if (draft.get(['clusters', name, 'readonly']) === true) draft.set(['clusters', name, 'readonly'], false);
   if (draft.get(['readonly']) !== true) return;
-  for (const other of clustersOf(draft)) if (other.name !== name) draft.set(['clusters', other.name, 'readonly'], true);
+  for (const other of clustersInDraft(draft))
+    if (other.name !== name) draft.set(['clusters', other.name, 'readonly'], true);
   draft.set(['readonly'], false);
 }

@@ -1,23 +1,23 @@
 import { CHAT_SERVICES, type ChatService, PLATFORMS } from '../../core/platforms.ts';
-import { isMissing } from './missing-secrets.ts';
-import type { Draft, Step } from './parts.ts';
+import { isSecretMissing } from './missing-secrets.ts';
+import type { ConfigDraft, InitStep } from './parts.ts';
 import { addPerson, hasPeople } from './people.ts';
-import { clustersOf } from './proxmox.ts';
-import { SERVICE_SETUPS, serviceOf } from './services.ts';
-import { wake } from './wake.ts';
+import { clustersInDraft } from './proxmox.ts';
+import { firstSetUpService, SERVICE_SETUPS } from './services.ts';
+import { askForPager } from './wake.ts';
 
 /** This step asks where people talk to the bot, where it posts alerts, and who is its first admin. */
-export const chat: Step = {
+export const chatStep: InitStep = {
   name: 'chat',
-  says: 'Chat',
-  done: (draft) => isComplete(draft) && servicesWithoutTokens(draft).length === 0,
+  heading: 'Chat',
+  isDone: (draft) => isComplete(draft) && servicesWithoutTokens(draft).length === 0,
   async run(talk, draft) {
     if (isComplete(draft)) {
       for (const platform of servicesWithoutTokens(draft)) await SERVICE_SETUPS[platform].askForTokens(talk, draft);
       return;
     }
     const platform =
-      serviceOf(draft) ??
+      firstSetUpService(draft) ??
       (await talk.choose<ChatService>({
         name: 'chat',
         asks: 'Where do you want to talk to the bot?',
@@ -25,23 +25,23 @@ export const chat: Step = {
       }));
     const { alert, channel, person } = await SERVICE_SETUPS[platform].setUp(talk, draft, !hasPeople(draft));
     if (person) addPerson(draft, person, 'admin');
-    await wake(talk, draft);
+    await askForPager(talk, draft);
     for (const name of clustersWithoutAlerts(draft)) draft.set(['clusters', name, 'alerts'], [alert]);
     draft.save();
     talk.say(`Alerts go to ${channel}${person ? `, and ${person.name} is an admin of the bot` : ''}.`);
   },
 };
 
-const isComplete = (draft: Draft): boolean =>
-  serviceOf(draft) !== undefined && clustersWithoutAlerts(draft).length === 0 && hasPeople(draft);
+const isComplete = (draft: ConfigDraft): boolean =>
+  firstSetUpService(draft) !== undefined && clustersWithoutAlerts(draft).length === 0 && hasPeople(draft);
 
 /** Platforms that the config names, and whose tokens nobody has. */
-const servicesWithoutTokens = (draft: Draft): readonly ChatService[] =>
-  CHAT_SERVICES.filter((platform) => ['botToken', 'appToken'].some((key) => isMissing(draft, [platform, key])));
+const servicesWithoutTokens = (draft: ConfigDraft): readonly ChatService[] =>
+  CHAT_SERVICES.filter((platform) => ['botToken', 'appToken'].some((key) => isSecretMissing(draft, [platform, key])));
 
 /** Clusters without a channel for alerts. */
-const clustersWithoutAlerts = (draft: Draft): readonly string[] =>
-  clustersOf(draft)
+const clustersWithoutAlerts = (draft: ConfigDraft): readonly string[] =>
+  clustersInDraft(draft)
     .filter(({ entry }) =>
       [entry['alerts'], entry['channels']].every((list) => !Array.isArray(list) || list.length === 0),
     )

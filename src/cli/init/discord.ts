@@ -1,27 +1,36 @@
 import { inviteUrl } from '../../../adapters/discord/invitation.ts';
-import { type DiscordSelf, type NewBot, newBot, notABotToken } from '../../../adapters/discord/new-bot.ts';
-import { register } from '../../../adapters/discord/register.ts';
+import {
+  botTokenProblem,
+  createDiscordSetupClient,
+  type DiscordSelf,
+  type DiscordSetupClient,
+} from '../../../adapters/discord/new-bot.ts';
+import { registerCommands } from '../../../adapters/discord/register.ts';
 import { DISCORD_API } from '../../../adapters/discord/rest.ts';
 import type { Config } from '../../config/schema.ts';
 import { fail } from '../../core/failure.ts';
-import { registryOf } from '../setup/registry.ts';
-import { byName } from './by-name.ts';
-import { isMissing, variableAt } from './missing-secrets.ts';
-import type { Draft, Spoken, Talk } from './parts.ts';
-import { wordsOf } from './proxmox.ts';
+import { commandRegistryFor } from '../setup/registry.ts';
+import { askByName } from './by-name.ts';
+import { envVariableAt, isSecretMissing } from './missing-secrets.ts';
+import type { ChatSetupResult, ConfigDraft, Prompter } from './parts.ts';
+import { explainInitError } from './proxmox.ts';
 
 /** Sets up the bot, its server and its commands there, the channel for alerts and the first admin. */
-export async function discord(talk: Talk, draft: Draft, asksPerson: boolean): Promise<Spoken> {
-  const { token, self, apiUrl } = await discordAccess(talk, draft);
-  const bot = newBot(token, apiUrl);
+export async function setUpDiscordChat(
+  talk: Prompter,
+  draft: ConfigDraft,
+  asksPerson: boolean,
+): Promise<ChatSetupResult> {
+  const { token, self, apiUrl } = await obtainDiscordToken(talk, draft);
+  const bot = createDiscordSetupClient(token, apiUrl);
   try {
     const server = await chooseServer(talk, draft, bot, self);
     draft.set(['discord', 'botToken'], draft.get(['discord', 'botToken']) ?? draft.secret(BOT_TOKEN_VARIABLE, token));
     draft.set(['discord', 'guild'], server);
     draft.save();
     const clusters = (draft.get(['clusters']) ?? {}) as Config['clusters'];
-    const { menu } = registryOf({ clusters });
-    await register({ botToken: token, applicationId: self.application, guildId: server, apiUrl }, menu);
+    const { menu } = commandRegistryFor({ clusters });
+    await registerCommands({ botToken: token, applicationId: self.application, guildId: server, apiUrl }, menu);
     talk.say(
       'The commands are registered. At first only administrators of the server see them: Server Settings, Integrations, then the bot, lets others see them too.',
     );
@@ -34,21 +43,21 @@ export async function discord(talk: Talk, draft: Draft, asksPerson: boolean): Pr
 const BOT_TOKEN_VARIABLE = 'DISCORD_BOT_TOKEN';
 
 /** Takes the configured token if it still works, and else asks for one. */
-export async function discordAccess(
-  talk: Talk,
-  draft: Draft,
+export async function obtainDiscordToken(
+  talk: Prompter,
+  draft: ConfigDraft,
 ): Promise<{ readonly token: string; readonly self: DiscordSelf; readonly apiUrl: string }> {
   const apiUrl = draft.reveal(draft.get(['discord', 'apiUrl'])) ?? DISCORD_API;
   let self: DiscordSelf | undefined;
   const check = async (typed: string): Promise<string | undefined> => {
-    const problem = notABotToken(typed);
+    const problem = botTokenProblem(typed);
     if (problem !== undefined) return problem;
-    const bot = newBot(typed, apiUrl);
+    const bot = createDiscordSetupClient(typed, apiUrl);
     try {
       self = await bot.self();
       return undefined;
     } catch (error) {
-      return wordsOf(error);
+      return explainInitError(error);
     } finally {
       bot.close();
     }
@@ -60,20 +69,20 @@ export async function discordAccess(
     name: 'discord-bot-token',
     asks: 'Bot token',
     help: `
-${isMissing(draft, ['discord', 'botToken']) ? 'The token of the bot is missing: open https://discord.com/developers/applications and choose its application.' : 'Make the bot: open https://discord.com/developers/applications and press New Application.'} Then open its page Bot, press Reset Token, and copy the token.
+${isSecretMissing(draft, ['discord', 'botToken']) ? 'The token of the bot is missing: open https://discord.com/developers/applications and choose its application.' : 'Make the bot: open https://discord.com/developers/applications and press New Application.'} Then open its page Bot, press Reset Token, and copy the token.
 Leave the privileged intents off: the bot reads no messages.`,
     check,
   });
   if (!self) throw new Error('a token was taken without a look at it');
-  draft.secret(variableAt(draft, ['discord', 'botToken']) ?? BOT_TOKEN_VARIABLE, token);
+  draft.secret(envVariableAt(draft, ['discord', 'botToken']) ?? BOT_TOKEN_VARIABLE, token);
   return { token, self, apiUrl };
 }
 
 /** Takes the server that the config names, or else one that the bot is invited to. */
 async function chooseServer(
-  talk: Talk,
-  draft: Draft,
-  bot: NewBot,
+  talk: Prompter,
+  draft: ConfigDraft,
+  bot: DiscordSetupClient,
   { application, name }: DiscordSelf,
 ): Promise<string> {
   const invite = inviteUrl(application);
@@ -91,7 +100,7 @@ async function chooseServer(
           servers = await bot.servers();
           return servers.length > 0 ? undefined : `Not yet. Open the link above and press Authorize, then Enter here.`;
         } catch (error) {
-          return wordsOf(error);
+          return explainInitError(error);
         }
       },
     });
@@ -110,12 +119,12 @@ async function chooseServer(
 
 /** `self` is given only when somebody is to become the first admin. */
 async function askForChannelAndAdmin(
-  talk: Talk,
-  bot: NewBot,
+  talk: Prompter,
+  bot: DiscordSetupClient,
   server: string,
   self: DiscordSelf | undefined,
-): Promise<Spoken> {
-  const channel = await byName(talk, {
+): Promise<ChatSetupResult> {
+  const channel = await askByName(talk, {
     name: 'discord-channel',
     asks: 'Which channel should get the alerts?',
     help: '\nThe bot posts there when a node fails, a backup is missing or somebody asks for approval.',
@@ -127,7 +136,7 @@ async function askForChannelAndAdmin(
   });
   const channelSetup = { alert: { discord: channel.id }, channel: `#${channel.name}` };
   if (!self) return channelSetup;
-  const person = await byName(talk, {
+  const person = await askByName(talk, {
     name: 'discord-person',
     asks: 'What is your name on Discord?',
     help: '\nYou become the first admin of the bot.',

@@ -1,9 +1,9 @@
 import { chmodSync, copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { envFileOf, variablesIn } from '../../config/env-file.ts';
+import { envFileOf, parseEnvFile } from '../../config/env-file.ts';
 import { fillSecrets } from '../../config/fill-secrets.ts';
 import { fail } from '../../core/failure.ts';
-import type { Draft } from './parts.ts';
+import type { ConfigDraft } from './parts.ts';
 import { settingAt, withSetting } from './yaml-text.ts';
 
 const BYTE_ORDER_MARK = '\uFEFF';
@@ -12,7 +12,7 @@ const NEW_CONFIG = `# The config of Bascule. docs/settings.md explains every set
 `;
 
 /** The config and the secrets' file beside it. A file that was there before is copied once, before its first change. */
-export function openDraft(file: string, env: NodeJS.ProcessEnv, say: (text: string) => void): Draft {
+export function openConfigDraft(file: string, env: NodeJS.ProcessEnv, say: (text: string) => void): ConfigDraft {
   const written = existsSync(file) ? readUtf8(file) : undefined;
   const mark = written?.startsWith(BYTE_ORDER_MARK) ? BYTE_ORDER_MARK : '';
   const original = written?.slice(mark.length);
@@ -34,7 +34,7 @@ export function openDraft(file: string, env: NodeJS.ProcessEnv, say: (text: stri
     reveal(setting) {
       if (typeof setting !== 'string') return undefined;
       const variables = existsSync(secretsFile)
-        ? Object.fromEntries(variablesIn(readFileSync(secretsFile, 'utf8')))
+        ? Object.fromEntries(parseEnvFile(readFileSync(secretsFile, 'utf8')))
         : {};
       try {
         return fillSecrets(setting, file.replace(/[^/\\]*$/, '') || '.', { ...variables, ...env }, [], false);

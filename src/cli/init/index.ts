@@ -1,29 +1,29 @@
 import { basename } from 'node:path';
 import { Failed, fail } from '../../core/failure.ts';
-import { doctor } from '../doctor/index.ts';
+import { runDoctor } from '../doctor/index.ts';
 import { howToCall, howToStart } from '../how-to-call.ts';
 import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
 import { start } from '../start.ts';
-import { openAnswers } from './answers.ts';
-import { allowChanges, missingTokens } from './changes.ts';
-import { chat } from './chat.ts';
-import { openDraft } from './draft.ts';
-import { Stopped } from './lines.ts';
-import { otherSecrets } from './missing-secrets.ts';
-import type { Step } from './parts.ts';
-import { approver } from './people.ts';
-import { proxmox } from './proxmox.ts';
-import { sshToNodes } from './ssh.ts';
-import { openTalk } from './talk.ts';
-import { wrapped } from './wrapped.ts';
+import { openSavedAnswers } from './answers.ts';
+import { allowChangesStep, missingTokensStep } from './changes.ts';
+import { chatStep } from './chat.ts';
+import { openConfigDraft } from './draft.ts';
+import { StoppedByUser } from './lines.ts';
+import { otherSecretsStep } from './missing-secrets.ts';
+import type { InitStep } from './parts.ts';
+import { approverStep } from './people.ts';
+import { proxmoxStep } from './proxmox.ts';
+import { sshStep } from './ssh.ts';
+import { createPrompter } from './talk.ts';
+import { wrapForTerminal } from './wrapped.ts';
 
 /** `bascule init`: from nothing to a bot that runs, in questions. */
 
 /** A shell reports Ctrl-C with this exit code. */
 const EXIT_CODE_CTRL_C = 130;
 
-export async function init(options: OptionValues): Promise<number> {
+export async function runInit(options: OptionValues): Promise<number> {
   const isDefaultConfig = [process.env['BASCULE_CONFIG'], 'bascule.yaml'].includes(options.config);
   const configOption = isDefaultConfig ? '' : ` --config ${options.config}`;
   const initCommand = `${howToCall('init')}${configOption}`;
@@ -36,7 +36,7 @@ export async function init(options: OptionValues): Promise<number> {
   try {
     await askQuestions(options);
   } catch (error) {
-    if (error instanceof Stopped) return stop();
+    if (error instanceof StoppedByUser) return stop();
     throw error;
   } finally {
     process.off('SIGINT', stop);
@@ -46,30 +46,30 @@ export async function init(options: OptionValues): Promise<number> {
 
 async function askQuestions(options: OptionValues): Promise<void> {
   const { stdin: input, stdout: output } = process;
-  const answers = openAnswers(options.config);
+  const answers = openSavedAnswers(options.config);
   const terminal = input.isTTY && output.isTTY ? { input, output } : undefined;
-  const say = (text: string) => print(wrapped(text, output.columns));
-  const talk = openTalk({ flags: options, say, env: process.env, answers, terminal });
-  const draft = openDraft(options.config, process.env, say);
+  const say = (text: string) => print(wrapForTerminal(text, output.columns));
+  const talk = createPrompter({ flags: options, say, env: process.env, answers, terminal });
+  const draft = openConfigDraft(options.config, process.env, say);
   const { changes, config: file, ssh } = options;
   // For a cluster that is new, --changes is the answer to a question.
-  const hasCluster = proxmox.done(draft);
-  const steps: Step[] = [proxmox];
-  if (changes && hasCluster) steps.push(allowChanges(file));
+  const hasCluster = proxmoxStep.isDone(draft);
+  const steps: InitStep[] = [proxmoxStep];
+  if (changes && hasCluster) steps.push(allowChangesStep(file));
   // Chat comes after the cluster, so that its channel can be set there.
-  steps.push(missingTokens(file), chat);
+  steps.push(missingTokensStep(file), chatStep);
   const isApproverNamed = options.approver !== undefined;
-  if (terminal || isApproverNamed) steps.push(approver(isApproverNamed));
+  if (terminal || isApproverNamed) steps.push(approverStep(isApproverNamed));
   // A script gives the other secrets in the environment, and doctor names those that are missing.
-  if (terminal) steps.push(otherSecrets);
-  if (ssh) steps.push(sshToNodes(file, options['ssh-jump'] !== undefined));
-  if (steps.every((step) => step.done(draft)))
+  if (terminal) steps.push(otherSecretsStep);
+  if (ssh) steps.push(sshStep(file, options['ssh-jump'] !== undefined));
+  if (steps.every((step) => step.isDone(draft)))
     print('Everything is set up. To let the bot change things: --changes. SSH to the nodes: --ssh.');
   else if (terminal) print('Each answer is checked at once. Ctrl-C stops; the same command then goes on from there.');
   for (const step of steps) {
     // This is checked only now: a new cluster has no channel for its alerts yet, even where chat was ready before.
-    if (step.done(draft)) continue;
-    print(`\n== ${step.says} ==`);
+    if (step.isDone(draft)) continue;
+    print(`\n== ${step.heading} ==`);
     await step.run(talk, draft);
     draft.save();
   }
@@ -79,7 +79,7 @@ async function askQuestions(options: OptionValues): Promise<void> {
 /** Nothing starts that `doctor` finds broken: what is wrong would only come back as a line of a log. */
 async function checkAndStart(options: OptionValues, initCommand: string, startCommand: string): Promise<number> {
   print(`\nEverything is written to ${basename(options.config)}. Now it is checked:\n`);
-  if (!(await doctor(options.config)))
+  if (!(await runDoctor(options.config)))
     return fail('refused', {
       what: '\nThe bot was not started',
       why: 'a line above begins with FAIL',

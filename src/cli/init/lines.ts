@@ -1,21 +1,25 @@
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
-import { wrapped } from './wrapped.ts';
+import { wrapForTerminal } from './wrapped.ts';
 
 /** Somebody pressed Ctrl-C or closed the terminal. */
-export class Stopped extends Error {}
+export class StoppedByUser extends Error {}
 
 /** The rest of a paste comes at once. Nobody types this fast. */
 const PASTE_MS = 60;
 
-export interface Terminal {
+export interface TerminalStreams {
   readonly input: NodeJS.ReadStream;
   readonly output: NodeJS.WriteStream;
 }
 
 /** Reads one answer. A paste with line breaks counts as one answer too. */
-export function readAnswer({ input, output }: Terminal, question: string, isSecret = false): Promise<string> {
-  const prompt = wrapped(question, output.columns);
+export function readTerminalAnswer(
+  { input, output }: TerminalStreams,
+  question: string,
+  isSecret = false,
+): Promise<string> {
+  const prompt = wrapForTerminal(question, output.columns);
   let isMuted = false;
   const echo = new Writable({
     write(chunk, _encoding, done) {
@@ -40,7 +44,7 @@ export function readAnswer({ input, output }: Terminal, question: string, isSecr
       reader.close();
       finish();
     };
-    const stop = () => end(() => reject(new Stopped()));
+    const stop = () => end(() => reject(new StoppedByUser()));
     reader.on('SIGINT', stop).on('close', stop);
     reader.on('line', (line) => {
       lines.push(line);

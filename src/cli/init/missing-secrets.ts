@@ -1,27 +1,27 @@
 import { asText } from '../../core/json.ts';
-import type { Draft, Step } from './parts.ts';
+import type { ConfigDraft, InitStep } from './parts.ts';
 
 /** The config may name secrets that are nowhere: it came from another machine, or `bascule.env` is gone. */
 
 const VARIABLE = /^\s*\$\{\s*env\s*:\s*(\w+)\s*\}\s*$/i;
 
 /** The variable that a setting of the config is taken from. */
-export const variableAt = (draft: Draft, path: readonly string[]): string | undefined =>
+export const envVariableAt = (draft: ConfigDraft, path: readonly string[]): string | undefined =>
   VARIABLE.exec(asText(draft.get(path)))?.[1];
 
-export const isMissing = (draft: Draft, path: readonly string[]): boolean =>
-  variableAt(draft, path) !== undefined && draft.reveal(draft.get(path)) === undefined;
+export const isSecretMissing = (draft: ConfigDraft, path: readonly string[]): boolean =>
+  envVariableAt(draft, path) !== undefined && draft.reveal(draft.get(path)) === undefined;
 
 /** This step asks for the secrets that no other step can check: those of backup servers, webhooks and the like. */
-export const otherSecrets: Step = {
+export const otherSecretsStep: InitStep = {
   name: 'secrets',
-  says: 'Secrets',
-  done: (draft) => pathsOfMissingSecrets(draft).length === 0,
+  heading: 'Secrets',
+  isDone: (draft) => pathsOfMissingSecrets(draft).length === 0,
   async run(talk, draft) {
     for (const path of pathsOfMissingSecrets(draft)) {
-      const name = variableAt(draft, path);
+      const name = envVariableAt(draft, path);
       // The same variable may serve two settings.
-      if (name === undefined || !isMissing(draft, path)) continue;
+      if (name === undefined || !isSecretMissing(draft, path)) continue;
       const value = await talk.secret({
         name: name.toLowerCase().replaceAll('_', '-'),
         asks: `${name}, for ${path.join('.')}`,
@@ -32,8 +32,8 @@ export const otherSecrets: Step = {
   },
 };
 
-function pathsOfMissingSecrets(draft: Draft, path: readonly string[] = []): readonly (readonly string[])[] {
+function pathsOfMissingSecrets(draft: ConfigDraft, path: readonly string[] = []): readonly (readonly string[])[] {
   const inner = draft.get(path);
-  if (typeof inner !== 'object' || inner === null) return isMissing(draft, path) ? [path] : [];
+  if (typeof inner !== 'object' || inner === null) return isSecretMissing(draft, path) ? [path] : [];
   return Object.keys(inner).flatMap((key) => pathsOfMissingSecrets(draft, [...path, key]));
 }

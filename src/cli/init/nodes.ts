@@ -1,20 +1,20 @@
 import { X509Certificate } from 'node:crypto';
-import type { Trust } from '../../../adapters/proxmox/tls.ts';
+import type { TlsTrust } from '../../../adapters/proxmox/tls.ts';
 import type { ClusterConnection } from '../../core/cluster.ts';
 import { ClusterStatusRow } from '../../core/pve/answers/cluster.ts';
-import { rows } from '../../monitoring/detectors/read.ts';
-import { certificateOf, isLoopback } from './proxmox-server.ts';
+import { readableRows } from '../../monitoring/detectors/read.ts';
+import { fetchServerCertificate, isLoopbackUrl } from './proxmox-server.ts';
 
 /** What the first node knows of the cluster. It is asked with the token, over a certificate that was compared. */
-export interface Found {
+export interface DiscoveredCluster {
   /** As Proxmox calls the cluster, or the only node. */
   readonly name: string;
   readonly zone: string | undefined;
   readonly urls: readonly string[];
   /** How the bot knows all of them again. */
-  readonly trust: Trust;
+  readonly trust: TlsTrust;
   /** Nodes that the bot cannot ask by themselves, each with the reason in words. */
-  readonly without: readonly string[];
+  readonly skippedNodes: readonly string[];
 }
 
 /** `/nodes/N/certificates/info`: the cluster's authority, and what the node has. */
@@ -37,11 +37,15 @@ interface NodeAddresses {
 }
 
 /** `trust` is how the first node was known: with fingerprints, a person has compared one. */
-export async function findNodes(connection: ClusterConnection, url: string, trust: Trust): Promise<Found> {
-  const statusRows = rows(ClusterStatusRow, (await connection.look('/cluster/status')).data);
+export async function discoverCluster(
+  connection: ClusterConnection,
+  url: string,
+  trust: TlsTrust,
+): Promise<DiscoveredCluster> {
+  const statusRows = readableRows(ClusterStatusRow, (await connection.observe('/cluster/status')).data);
   const nodes = statusRows.filter(({ type }) => type === 'node');
   const localNode = nodes.find(({ local }) => local);
-  const time = localNode && (await connection.look(`/nodes/${localNode.name ?? 'localhost'}/time`));
+  const time = localNode && (await connection.observe(`/nodes/${localNode.name ?? 'localhost'}/time`));
   const authority = localNode?.name ? clusterAuthority(await readCertificates(connection, localNode.name)) : undefined;
   const localUrls = [url];
   if (localNode?.ip) localUrls.push(withHost(url, localNode.ip));
@@ -62,10 +66,10 @@ export async function findNodes(connection: ClusterConnection, url: string, trus
  * A fingerprint is another one after each renewal, and the bot would then see nothing: an authority is better, even where
  * it does not know every node.
  */
-function chooseTrust(reached: readonly NodeAddresses[], authority: string | undefined, first: Trust) {
+function chooseTrust(reached: readonly NodeAddresses[], authority: string | undefined, first: TlsTrust) {
   const urlsBy = (key: 'known' | 'signed') => reached.flatMap((addresses) => addresses[key] ?? []);
   const pinned = first.fingerprints ? reached.flatMap((addresses) => addresses.pinned ?? []) : [];
-  const ways: readonly { readonly urls: readonly string[]; readonly trust: Trust }[] = [
+  const ways: readonly { readonly urls: readonly string[]; readonly trust: TlsTrust }[] = [
     { urls: urlsBy('known'), trust: {} },
     { urls: urlsBy('signed'), trust: authority === undefined ? {} : { ca: authority } },
     {
@@ -85,7 +89,7 @@ function chooseTrust(reached: readonly NodeAddresses[], authority: string | unde
     ({ node, problem }) =>
       problem ?? `${node}: its certificate is of another kind than those of the others, so the bot does not ask it.`,
   );
-  return { ...way, without: [...new Set(problems)] };
+  return { ...way, skippedNodes: [...new Set(problems)] };
 }
 
 async function probeOtherNode(
@@ -94,15 +98,15 @@ async function probeOtherNode(
   first: URL,
   authority: string | undefined,
 ): Promise<NodeAddresses> {
-  const without = (problem: string): NodeAddresses => ({ node: name, problem });
-  if (!ip) return without(`${name}: the cluster names no address.`);
-  if (online === false) return without(`${name} is unreachable now.`);
+  const skipped = (problem: string): NodeAddresses => ({ node: name, problem });
+  if (!ip) return skipped(`${name}: the cluster names no address.`);
+  if (online === false) return skipped(`${name} is unreachable now.`);
   const url = withHost(first.origin, ip);
   // Through a tunnel only the one node is there: the addresses of the others are those of another network.
-  if (isLoopback(first.origin) && !isLoopback(url))
-    return without(`${first.hostname} leads to one node only, so the bot cannot ask the others when that one is down.`);
+  if (isLoopbackUrl(first.origin) && !isLoopbackUrl(url))
+    return skipped(`${first.hostname} leads to one node only, so the bot cannot ask the others when that one is down.`);
   const certificate = servedCertificate(await readCertificates(connection, name));
-  if (!certificate?.fingerprint) return without(`${name}: its certificate could not be read.`);
+  if (!certificate?.fingerprint) return skipped(`${name}: its certificate could not be read.`);
   // Public authorities sign names, and the cluster tells only the address.
   const names = (certificate.san ?? []).filter((san) => /[a-z].*\./i.test(san) && !san.includes('*'));
   return probeAddresses(
@@ -124,12 +128,12 @@ async function probeAddresses(
   let problem: string | undefined;
   for (const url of urls) {
     try {
-      const { fingerprint, isKnown } = await certificateOf(url);
+      const { fingerprint, isKnown } = await fetchServerCertificate(url);
       if (expected !== undefined && fingerprint !== expected) {
         problem ??= `${node}: ${url} shows another certificate than the node has.`;
         continue;
       }
-      const isSigned = authority !== undefined && (await certificateOf(url, authority)).isKnown;
+      const isSigned = authority !== undefined && (await fetchServerCertificate(url, authority)).isKnown;
       // The first address that shows the right certificate stays the pinned one.
       found = { pinned: { url, fingerprint }, ...found };
       if (isKnown) found = { ...found, known: url };
@@ -147,7 +151,7 @@ const withHost = (url: string, host: string): string =>
   `https://${host.includes(':') ? `[${host}]` : host}:${new URL(url).port || 443}`;
 
 async function readCertificates(connection: ClusterConnection, node: string): Promise<readonly CertificateInfo[]> {
-  const { data } = await connection.look(`/nodes/${node}/certificates/info`);
+  const { data } = await connection.observe(`/nodes/${node}/certificates/info`);
   return Array.isArray(data) ? (data as CertificateInfo[]) : [];
 }
 

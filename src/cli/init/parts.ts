@@ -2,7 +2,7 @@ import type { ChatService } from '../../core/platforms.ts';
 
 /** What the steps of `bascule init` share: a conversation, the config that grows, and the steps themselves. */
 
-export interface Question {
+export interface InitQuestion {
   /** Also its flag: `slack-channel` is `--slack-channel`. A secret's flag names a file: `--slack-app-token-file`. */
   readonly name: string;
   /** The question, in a line. */
@@ -21,7 +21,7 @@ export interface Question {
   readonly check: (answer: string, isFlag: boolean) => Promise<string | undefined>;
 }
 
-export interface Choice<T> {
+export interface InitChoice<T> {
   readonly name: string;
   readonly asks: string;
   /** As a flag, the label or the value is given. */
@@ -30,17 +30,17 @@ export interface Choice<T> {
 }
 
 /** At a terminal it asks until an answer is fine. With flags it takes those, and throws Failed for what is missing or wrong. */
-export interface Talk {
+export interface Prompter {
   say(text: string): void;
-  text(question: Question): Promise<string>;
+  text(question: InitQuestion): Promise<string>;
   /** The answer is never shown. */
-  secret(question: Question): Promise<string>;
-  choose<T>(choice: Choice<T>): Promise<T>;
+  secret(question: InitQuestion): Promise<string>;
+  choose<T>(choice: InitChoice<T>): Promise<T>;
   confirm(question: { readonly name: string; readonly asks: string; readonly initial: boolean }): Promise<boolean>;
 }
 
 /** The config as it will be, and the secrets' file beside it. What people wrote in it stays byte for byte. */
-export interface Draft {
+export interface ConfigDraft {
   /** As it stands in the file: a secret is its `${env:NAME}`. Undefined where nothing is. */
   get(path: readonly string[]): unknown;
   set(path: readonly string[], value: unknown): void;
@@ -53,17 +53,17 @@ export interface Draft {
   save(): void;
 }
 
-export interface Step {
+export interface InitStep {
   readonly name: string;
   /** The heading above its questions. */
-  readonly says: string;
+  readonly heading: string;
   /** Whether the config has it already. Such a step is left out when `init` is taken up again. */
-  done(draft: Draft): boolean;
-  run(talk: Talk, draft: Draft): Promise<void>;
+  isDone(draft: ConfigDraft): boolean;
+  run(talk: Prompter, draft: ConfigDraft): Promise<void>;
 }
 
 /** What the conversation about a platform ends with. */
-export interface Spoken {
+export interface ChatSetupResult {
   /** An entry of `alerts:`. */
   readonly alert: Readonly<Partial<Record<ChatService, string>>>;
   /** As people call it: `#ops`. */

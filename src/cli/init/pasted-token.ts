@@ -4,7 +4,7 @@ const ID = String.raw`([^\s:/!=@"'│|,{}]+@[^\s:/!=@"'│|,{}]+![A-Za-z][\w.-]*
 const SECRET = '([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})';
 
 /** `user@realm!id=secret`, or what is missing, in a sentence. The last one counts: above it may be older ones. */
-export function readToken(text: string): { readonly token: string } | { readonly problem: string } {
+export function readPastedToken(text: string): { readonly token: string } | { readonly problem: string } {
   // A narrow terminal breaks the line anywhere.
   const withoutBlanks = text.replaceAll(/\s+/g, '');
   const line = lastMatch(text, `${ID}["']?\\s*[=:]\\s*["']?${SECRET}`) ?? lastMatch(withoutBlanks, `${ID}=${SECRET}`);

@@ -1,21 +1,21 @@
 import { CHAT_SERVICES, PLATFORMS } from '../../core/platforms.ts';
-import { byName } from './by-name.ts';
-import type { Draft, Spoken, Step, Talk } from './parts.ts';
-import { clustersOf } from './proxmox.ts';
-import { SERVICE_SETUPS, serviceOf } from './services.ts';
+import { askByName } from './by-name.ts';
+import type { ChatSetupResult, ConfigDraft, InitStep, Prompter } from './parts.ts';
+import { clustersInDraft } from './proxmox.ts';
+import { firstSetUpService, SERVICE_SETUPS } from './services.ts';
 
 /** Who may ask the bot, and who approves. */
 
-type Person = NonNullable<Spoken['person']>;
+type Person = NonNullable<ChatSetupResult['person']>;
 
-const peopleOf = (draft: Draft): Readonly<Record<string, Readonly<Record<string, unknown>> | null>> =>
+const peopleOf = (draft: ConfigDraft): Readonly<Record<string, Readonly<Record<string, unknown>> | null>> =>
   (draft.get(['people']) ?? {}) as Record<string, Record<string, unknown> | null>;
 
-export const hasPeople = (draft: Draft): boolean =>
+export const hasPeople = (draft: ConfigDraft): boolean =>
   draft.get(['everyone']) !== undefined || Object.keys(peopleOf(draft)).length > 0;
 
 /** Adds an entry to `people:`, under a name that nobody has yet. */
-export function addPerson(draft: Draft, { account, id, name, handle = name }: Person, role: string): void {
+export function addPerson(draft: ConfigDraft, { account, id, name, handle = name }: Person, role: string): void {
   const slug = handle
     .toLowerCase()
     .replaceAll(/[^a-z0-9._-]+/g, '-')
@@ -29,10 +29,10 @@ export function addPerson(draft: Draft, { account, id, name, handle = name }: Pe
 }
 
 /** Nobody approves their own request: somebody else must be listed before the first change. */
-export const approver = (isNamed: boolean): Step => ({
+export const approverStep = (isNamed: boolean): InitStep => ({
   name: 'approver',
-  says: 'Approvals',
-  done: (draft) => !mayChange(draft) || !isAlone(draft),
+  heading: 'Approvals',
+  isDone: (draft) => !mayChange(draft) || !isAlone(draft),
   async run(talk, draft) {
     const question = 'Nobody approves their own request. Do you work alone on this cluster?';
     if (!isNamed && (await talk.confirm({ name: 'alone', asks: question, initial: false }))) {
@@ -46,11 +46,11 @@ export const approver = (isNamed: boolean): Step => ({
   },
 });
 
-const mayChange = (draft: Draft): boolean =>
-  draft.get(['readonly']) !== true && clustersOf(draft).some(({ entry }) => entry['readonly'] !== true);
+const mayChange = (draft: ConfigDraft): boolean =>
+  draft.get(['readonly']) !== true && clustersInDraft(draft).some(({ entry }) => entry['readonly'] !== true);
 
 /** This follows the warning of `doctor`: a platform's groups and a site's own policies may bring other approvers. */
-function isAlone(draft: Draft): boolean {
+function isAlone(draft: ConfigDraft): boolean {
   const { preset, directory } = (draft.get(['policy']) ?? {}) as { preset?: string; directory?: string };
   const roles = Object.values((draft.get(['roles']) ?? {}) as Record<string, Record<string, unknown> | null>);
   const hasRolesFromGroups = roles.some((role) =>
@@ -61,13 +61,13 @@ function isAlone(draft: Draft): boolean {
   );
 }
 
-async function askForColleague(talk: Talk, draft: Draft): Promise<Person> {
+async function askForColleague(talk: Prompter, draft: ConfigDraft): Promise<Person> {
   const listedAccounts = Object.values(peopleOf(draft)).flatMap((entry) =>
     CHAT_SERVICES.map((service) => entry?.[service]),
   );
-  const account = serviceOf(draft) ?? 'discord';
+  const account = firstSetUpService(draft) ?? 'discord';
   const { findPeople, showsNamesIn } = SERVICE_SETUPS[account];
-  const person = await byName(talk, {
+  const person = await askByName(talk, {
     name: 'approver',
     asks: 'Who else may approve changes?',
     help: '\nOne colleague is enough to begin with. More can follow under people: in the config.',

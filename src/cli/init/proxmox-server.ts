@@ -1,6 +1,6 @@
 import { type ConnectionOptions, connect } from 'node:tls';
-import { badAddress, baseUrl } from '../../../adapters/proxmox/addresses.ts';
-import { connectorFor, type Trust } from '../../../adapters/proxmox/tls.ts';
+import { failOnBadAddress, parseBaseUrl } from '../../../adapters/proxmox/addresses.ts';
+import { createTlsConnector, type TlsTrust } from '../../../adapters/proxmox/tls.ts';
 import { Failed } from '../../core/failure.ts';
 import { HttpClient } from '../../core/http.ts';
 
@@ -10,19 +10,19 @@ const PROXMOX_PORT = 8006;
 const TIMEOUT_MS = 8_000;
 
 /** As people write it, or copy it from the browser: with or without `https://`, a port, a path. Throws Failed. */
-export function readAddress(text: string): string {
+export function parseProxmoxAddress(text: string): string {
   const bare = text.trim().replace(/^https?:\/\//i, '');
   const host = bare.replace(/[/?#].*$/, '');
-  if (host === '' || /\s/.test(host)) return badAddress(text, 'it holds no name');
+  if (host === '' || /\s/.test(host)) return failOnBadAddress(text, 'it holds no name');
   // An IPv6 address without brackets.
   const written = host.split(':').length > 2 && !host.startsWith('[') ? `[${host}]` : host;
   const hasPort = /:\d+$/.test(written.replace(/^\[.*\]/, ''));
   // URL leaves out the usual port of https.
   const withPort = hasPort ? written : `${written}:${PROXMOX_PORT}`;
-  return baseUrl(`https://${withPort}`);
+  return parseBaseUrl(`https://${withPort}`);
 }
 
-export interface Certificate {
+export interface ServerCertificate {
   /** `AA:BB:…`, SHA-256. */
   readonly fingerprint: string;
   /** An authority has signed it for this address: nothing to compare. */
@@ -35,7 +35,7 @@ export interface Certificate {
  * Sends nothing but the handshake. Rejects with an Error that says in words what happened. `authority`, in PEM, counts
  * instead of those that this machine knows.
  */
-export function certificateOf(url: string, authority?: string): Promise<Certificate> {
+export function fetchServerCertificate(url: string, authority?: string): Promise<ServerCertificate> {
   const { hostname, port } = new URL(url);
   const host = hostname.replace(/^\[|\]$/g, '');
   return new Promise((resolve, reject) => {
@@ -79,8 +79,8 @@ function describeConnectError(url: string, code: string): string {
  * Says why this server cannot be used as Proxmox VE, if so. It asks for the realms, which are open to all and
  * answered at once.
  */
-export async function notProxmox(url: string, trust: Trust): Promise<string | undefined> {
-  const http = new HttpClient({ connect: connectorFor(trust, TIMEOUT_MS), silenceTimeoutMs: TIMEOUT_MS });
+export async function whyNotProxmox(url: string, trust: TlsTrust): Promise<string | undefined> {
+  const http = new HttpClient({ connect: createTlsConnector(trust, TIMEOUT_MS), silenceTimeoutMs: TIMEOUT_MS });
   try {
     const { status, text, header } = await http.get(`${url}/api2/json/access/domains`);
     if (status === 200 && /"realm"/.test(text)) return undefined;
@@ -104,4 +104,4 @@ export const sameFingerprint = (text: string, fingerprint: string): boolean =>
     .replaceAll(/[^0-9a-f]/gi, '')
     .toUpperCase() === fingerprint.replaceAll(':', '');
 
-export const isLoopback = (url: string): boolean => /^(localhost|127\.[\d.]+|\[::1\])$/.test(new URL(url).hostname);
+export const isLoopbackUrl = (url: string): boolean => /^(localhost|127\.[\d.]+|\[::1\])$/.test(new URL(url).hostname);

@@ -1,25 +1,25 @@
-import { lacks } from '../../../adapters/proxmox/command-privileges.ts';
+import { findLackingPrivileges } from '../../../adapters/proxmox/command-privileges.ts';
 import { connectProxmox } from '../../../adapters/proxmox/index.ts';
-import { setupBlock } from '../../../adapters/proxmox/setup-block.ts';
-import type { Trust } from '../../../adapters/proxmox/tls.ts';
+import { pveSetupScript } from '../../../adapters/proxmox/setup-block.ts';
+import type { TlsTrust } from '../../../adapters/proxmox/tls.ts';
 import { commands } from '../../../handlers/index.ts';
 import { systemClock } from '../../core/clock.ts';
 import type { ClusterConnection } from '../../core/cluster.ts';
 import { Failed } from '../../core/failure.ts';
-import type { Finding } from '../../core/finding.ts';
-import { count } from '../../core/text/format.ts';
+import type { DoctorFinding } from '../../core/finding.ts';
+import { countOf } from '../../core/text/format.ts';
 import { withRoot } from '../../messages/command-prefix.ts';
 import { examineClocks } from '../clocks.ts';
-import { type Found, findNodes } from './nodes.ts';
-import type { Draft, Step, Talk } from './parts.ts';
-import { readToken } from './pasted-token.ts';
-import { certificateOf, notProxmox, readAddress, sameFingerprint } from './proxmox-server.ts';
+import { type DiscoveredCluster, discoverCluster } from './nodes.ts';
+import type { ConfigDraft, InitStep, Prompter } from './parts.ts';
+import { readPastedToken } from './pasted-token.ts';
+import { fetchServerCertificate, parseProxmoxAddress, sameFingerprint, whyNotProxmox } from './proxmox-server.ts';
 
 /** This step asks for one address, its certificate and a token, and learns the rest from the cluster. */
-export const proxmox: Step = {
+export const proxmoxStep: InitStep = {
   name: 'proxmox',
-  says: 'Proxmox',
-  done: (draft) => clustersOf(draft).some(({ entry }) => entry['token'] !== undefined),
+  heading: 'Proxmox',
+  isDone: (draft) => clustersInDraft(draft).some(({ entry }) => entry['token'] !== undefined),
   async run(talk, draft) {
     const url = await askForAddress(talk);
     const trust = await confirmCertificate(talk, url);
@@ -28,10 +28,10 @@ export const proxmox: Step = {
       asks: 'May the bot also change things, with approvals in chat? You can allow it later: bascule init --changes',
       initial: false,
     });
-    let found: Found | undefined;
-    let clocks: readonly Finding[] = [];
-    const token = await access(talk, { url, trust, changes }, async (connection) => {
-      found = await findNodes(connection, url, trust);
+    let found: DiscoveredCluster | undefined;
+    let clocks: readonly DoctorFinding[] = [];
+    const token = await askForProxmoxToken(talk, { url, trust, changes }, async (connection) => {
+      found = await discoverCluster(connection, url, trust);
       // Clocks that cannot be read now are checked again by doctor, which says why.
       clocks = await examineClocks(connection.reader()).catch(() => []);
     });
@@ -40,7 +40,7 @@ export const proxmox: Step = {
     const { ca, fingerprints } = found.trust;
     const settings: Record<string, unknown> = {
       urls: found.urls,
-      token: draft.secret(variableFor(name, draft), token),
+      token: draft.secret(tokenVariableFor(name, draft), token),
     };
     if (ca) settings['ca'] = draft.file('pve-root-ca.pem', ca);
     if (fingerprints) settings['fingerprints'] = fingerprints;
@@ -48,8 +48,8 @@ export const proxmox: Step = {
     if (!changes) settings['readonly'] = true;
     draft.set(['clusters', name], settings);
     draft.save();
-    talk.say(`Connected to cluster ${name} through ${count(found.urls.length, 'node')}.`);
-    for (const problem of found.without) talk.say(problem);
+    talk.say(`Connected to cluster ${name} through ${countOf(found.urls.length, 'node')}.`);
+    for (const problem of found.skippedNodes) talk.say(problem);
     for (const { about, state, says, remedy } of clocks)
       if (state === 'wrong') talk.say(`\nWrong ${about}: ${says}. Next: ${remedy ?? 'run bascule doctor'}`);
     if (fingerprints)
@@ -59,33 +59,33 @@ export const proxmox: Step = {
   },
 };
 
-export const clustersOf = (draft: Draft): readonly { name: string; entry: Record<string, unknown> }[] =>
+export const clustersInDraft = (draft: ConfigDraft): readonly { name: string; entry: Record<string, unknown> }[] =>
   Object.entries((draft.get(['clusters']) ?? {}) as Record<string, Record<string, unknown> | null>).map(
     ([name, entry]) => ({ name, entry: entry ?? {} }),
   );
 
 /** Asks until something answers there, and gives its base URL. */
-async function askForAddress(talk: Talk): Promise<string> {
+async function askForAddress(talk: Prompter): Promise<string> {
   const typed = await talk.text({
     name: 'pve-address',
     asks: 'Address of any Proxmox node',
     example: '192.0.2.11',
     check: async (text) => {
       try {
-        const url = readAddress(text);
-        const { fingerprint } = await certificateOf(url);
-        return await notProxmox(url, { fingerprints: [fingerprint] });
+        const url = parseProxmoxAddress(text);
+        const { fingerprint } = await fetchServerCertificate(url);
+        return await whyNotProxmox(url, { fingerprints: [fingerprint] });
       } catch (error) {
-        return wordsOf(error);
+        return explainInitError(error);
       }
     },
   });
-  return readAddress(typed);
+  return parseProxmoxAddress(typed);
 }
 
 /** No secret goes there before somebody has compared the certificate. */
-async function confirmCertificate(talk: Talk, url: string): Promise<Trust> {
-  const { fingerprint, isKnown } = await certificateOf(url);
+async function confirmCertificate(talk: Prompter, url: string): Promise<TlsTrust> {
+  const { fingerprint, isKnown } = await fetchServerCertificate(url);
   if (!isKnown)
     await talk.text({
       name: 'fingerprint',
@@ -101,7 +101,7 @@ Compare it, so that nobody between here and there can read the token. Type this 
   openssl s_client -connect localhost:8006 </dev/null 2>/dev/null | openssl x509 -noout -fingerprint -sha256`,
       check: async (text, isFlag) => {
         // It may have changed while somebody went to the node.
-        const now = await certificateOf(url);
+        const now = await fetchServerCertificate(url);
         if (now.fingerprint !== fingerprint)
           return `The certificate has changed since the question: now it is ${now.fingerprint}. If nobody renewed it just now, somebody may be in between. Stop with Ctrl-C and find out.`;
         if (!isFlag && /^y(es)?$/i.test(text)) return undefined;
@@ -114,9 +114,9 @@ Compare it, so that nobody between here and there can read the token. Type this 
   return isKnown ? {} : { fingerprints: [fingerprint] };
 }
 
-export interface Wanted {
+export interface WantedToken {
   readonly url: string;
-  readonly trust: Trust;
+  readonly trust: TlsTrust;
   readonly changes: boolean;
   readonly replicates?: boolean;
 }
@@ -125,9 +125,9 @@ export interface Wanted {
  * Asks the person to make a token and paste it. `inspect` reads the cluster with it; if it throws, the question
  * is asked again.
  */
-export async function access(
-  talk: Talk,
-  wanted: Wanted,
+export async function askForProxmoxToken(
+  talk: Prompter,
+  wanted: WantedToken,
   inspect: (connection: ClusterConnection) => Promise<void> = async () => undefined,
 ): Promise<string> {
   const { url, trust, changes, replicates = false } = wanted;
@@ -138,10 +138,10 @@ export async function access(
     help: `
 Paste this into a root shell of any node. ${changes ? 'It makes a user and a token that may do what the commands need:' : 'It makes a user and a token that reads. Proxmox shows backups only to a token that could also make some, so it may do that, too:'}
 
-${setupBlock(changes ? commands : [], replicates)}
+${pveSetupScript(changes ? commands : [], replicates)}
 `,
     check: async (text) => {
-      const read = readToken(text);
+      const read = readPastedToken(text);
       if ('problem' in read) return read.problem;
       const connection = connectProxmox({
         name: 'new',
@@ -157,7 +157,7 @@ ${setupBlock(changes ? commands : [], replicates)}
         token = read.token;
         return undefined;
       } catch (error) {
-        return wordsOf(error);
+        return explainInitError(error);
       } finally {
         await connection.close();
       }
@@ -175,33 +175,36 @@ async function privilegeProblem(connection: ClusterConnection, changes: boolean,
   if (permissions.size === 0)
     return 'This token has no rights. Paste the whole block into the root shell again, then its last line.';
   const canOnlyRead =
-    changes && lacks(permissions, commands, major, replicates).some(({ privilege }) => privilege === 'VM.PowerMgmt');
+    changes &&
+    findLackingPrivileges(permissions, commands, major, replicates).some(
+      ({ privilege }) => privilege === 'VM.PowerMgmt',
+    );
   if (!canOnlyRead) return undefined;
   return 'This token can only read. Paste the line of the block above, which makes a new one.';
 }
 
 /** Says in two sentences what went wrong and what to do. */
-export function wordsOf(error: unknown): string {
+export function explainInitError(error: unknown): string {
   if (!(error instanceof Failed)) return (error as Error).message;
   const { why, next } = error.failure;
   return `${why.charAt(0).toUpperCase()}${why.slice(1)}${/[.!?]$/.test(why) ? '' : '.'} Next: ${withRoot(next, '')}`;
 }
 
 /** A name for people to type; one that is taken gets a number. */
-function freeName(name: string, draft: Draft): string {
+function freeName(name: string, draft: ConfigDraft): string {
   const clean =
     name
       .toLowerCase()
       .replaceAll(/[^a-z0-9-]+/g, '-')
       .replace(/^-+/, '')
       .slice(0, 28) || 'home';
-  const taken = new Set(clustersOf(draft).map((cluster) => cluster.name));
+  const taken = new Set(clustersInDraft(draft).map((cluster) => cluster.name));
   const names = [clean, ...Array.from(taken, (_, n) => `${clean}-${n + 2}`)];
   return names.find((candidate) => !taken.has(candidate)) ?? clean;
 }
 
 /** The first cluster has PVE_TOKEN, as in the manual. */
-export function variableFor(name: string, draft: Draft): string {
-  const isTaken = clustersOf(draft).some(({ entry }) => String(entry['token']).includes('PVE_TOKEN}'));
+export function tokenVariableFor(name: string, draft: ConfigDraft): string {
+  const isTaken = clustersInDraft(draft).some(({ entry }) => String(entry['token']).includes('PVE_TOKEN}'));
   return isTaken ? `PVE_TOKEN_${name.toUpperCase().replaceAll('-', '_')}` : 'PVE_TOKEN';
 }

@@ -1,18 +1,28 @@
 import { joinChannel, slackChannels, slackPeople } from '../../../adapters/slack/directory.ts';
 import { slackManifest } from '../../../adapters/slack/manifest.ts';
-import { appPage, appTokenProblem, newAppLink, type SlackSelf, slackSelf } from '../../../adapters/slack/new-app.ts';
+import {
+  appSettingsLink,
+  appTokenProblem,
+  identifySlackBot,
+  newAppLink,
+  type SlackSelf,
+} from '../../../adapters/slack/new-app.ts';
 import type { Config } from '../../config/schema.ts';
-import { registryOf } from '../setup/registry.ts';
-import { byName } from './by-name.ts';
-import { isMissing, variableAt } from './missing-secrets.ts';
-import type { Draft, Spoken, Talk } from './parts.ts';
+import { commandRegistryFor } from '../setup/registry.ts';
+import { askByName } from './by-name.ts';
+import { envVariableAt, isSecretMissing } from './missing-secrets.ts';
+import type { ChatSetupResult, ConfigDraft, Prompter } from './parts.ts';
 
 export const SLACK_API = 'https://slack.com/api/';
 
 /** Sets up the app, its two tokens, the channel for alerts and the first admin. */
-export async function slack(talk: Talk, draft: Draft, asksPerson: boolean): Promise<Spoken> {
-  const { token, self, apiUrl } = await slackAccess(talk, draft);
-  const channel = await byName(talk, {
+export async function setUpSlackChat(
+  talk: Prompter,
+  draft: ConfigDraft,
+  asksPerson: boolean,
+): Promise<ChatSetupResult> {
+  const { token, self, apiUrl } = await obtainSlackTokens(talk, draft);
+  const channel = await askByName(talk, {
     name: 'slack-channel',
     asks: 'Which channel should get the alerts?',
     help: `\nThe bot posts there when a node fails, a backup is missing or somebody asks for approval. A private channel must have the bot in it: type /invite @${self.bot} there first.`,
@@ -27,7 +37,7 @@ export async function slack(talk: Talk, draft: Draft, asksPerson: boolean): Prom
   });
   const channelSetup = { alert: { slack: channel.id }, channel: `#${channel.name}` };
   if (!asksPerson) return channelSetup;
-  const person = await byName(talk, {
+  const person = await askByName(talk, {
     name: 'slack-person',
     asks: 'What is your name in Slack?',
     help: '\nYou become the first admin of the bot.',
@@ -40,9 +50,9 @@ export async function slack(talk: Talk, draft: Draft, asksPerson: boolean): Prom
 }
 
 /** Makes sure that the config has tokens that work. */
-export async function slackAccess(
-  talk: Talk,
-  draft: Draft,
+export async function obtainSlackTokens(
+  talk: Prompter,
+  draft: ConfigDraft,
 ): Promise<{ readonly token: string; readonly self: SlackSelf; readonly apiUrl: string }> {
   const apiUrl = draft.reveal(draft.get(['slack', 'apiUrl'])) ?? SLACK_API;
   const { token, self } = await obtainTokens(talk, draft, apiUrl);
@@ -57,16 +67,20 @@ const BOT_TOKEN_VARIABLE = 'SLACK_BOT_TOKEN';
  * Takes the configured tokens if they still work, and else asks for new ones. The config gets both at once, or
  * none.
  */
-async function obtainTokens(talk: Talk, draft: Draft, apiUrl: string): Promise<{ token: string; self: SlackSelf }> {
+async function obtainTokens(
+  talk: Prompter,
+  draft: ConfigDraft,
+  apiUrl: string,
+): Promise<{ token: string; self: SlackSelf }> {
   const configured = (key: string, name: string) => draft.reveal(draft.get(['slack', key]) ?? `\${env:${name}}`);
   let appToken = configured('appToken', APP_TOKEN_VARIABLE);
   let token = configured('botToken', BOT_TOKEN_VARIABLE);
   if (appToken !== undefined && (await appTokenProblem(appToken, apiUrl)) !== undefined) appToken = undefined;
   if (appToken === undefined) appToken = await askForAppToken(talk, draft, apiUrl);
-  let self = token === undefined ? undefined : await slackSelf(token, { apiUrl, appToken });
+  let self = token === undefined ? undefined : await identifySlackBot(token, { apiUrl, appToken });
   if (token === undefined || self === undefined || 'problem' in self) {
     const check = async (typed: string) => {
-      self = await slackSelf(typed, { apiUrl, appToken });
+      self = await identifySlackBot(typed, { apiUrl, appToken });
       return 'problem' in self ? self.problem : undefined;
     };
     token = await talk.secret({
@@ -74,18 +88,18 @@ async function obtainTokens(talk: Talk, draft: Draft, apiUrl: string): Promise<{
       asks: 'Bot token',
       example: 'xoxb-…',
       help: `
-Install the app: ${appPage(appToken, 'install-on-team')}
+Install the app: ${appSettingsLink(appToken, 'install-on-team')}
 Press Install, then Allow, and copy the Bot User OAuth Token.
 If the page says Request to Install, an admin of the workspace must approve it first. Send the request and press Ctrl-C here. Once it is approved, type bascule init again: it goes on from here.`,
       check,
     });
     draft.set(
       ['slack', 'botToken'],
-      draft.secret(variableAt(draft, ['slack', 'botToken']) ?? BOT_TOKEN_VARIABLE, token),
+      draft.secret(envVariableAt(draft, ['slack', 'botToken']) ?? BOT_TOKEN_VARIABLE, token),
     );
     draft.set(
       ['slack', 'appToken'],
-      draft.secret(variableAt(draft, ['slack', 'appToken']) ?? APP_TOKEN_VARIABLE, appToken),
+      draft.secret(envVariableAt(draft, ['slack', 'appToken']) ?? APP_TOKEN_VARIABLE, appToken),
     );
     draft.save();
   }
@@ -101,11 +115,11 @@ function howToMakeApp(manifest: ReturnType<typeof slackManifest>): string {
 }
 
 /** The secret alone is kept until the other token is there too: a config with one of them would not be valid. */
-async function askForAppToken(talk: Talk, draft: Draft, apiUrl: string): Promise<string> {
+async function askForAppToken(talk: Prompter, draft: ConfigDraft, apiUrl: string): Promise<string> {
   const clusters = (draft.get(['clusters']) ?? {}) as Config['clusters'];
   const root = draft.reveal(draft.get(['slack', 'command'])) ?? '/pve';
-  const manifest = slackManifest(registryOf({ clusters }).menu, root, { socket: true });
-  const appExists = isMissing(draft, ['slack', 'appToken']);
+  const manifest = slackManifest(commandRegistryFor({ clusters }).menu, root, { socket: true });
+  const appExists = isSecretMissing(draft, ['slack', 'appToken']);
   const firstStep = appExists
     ? 'The tokens of the bot are missing. Open https://api.slack.com/apps and choose its app.'
     : howToMakeApp(manifest);
@@ -119,6 +133,6 @@ ${firstStep}
 Then, on the page of the ${appExists ? '' : 'new '}app, under Basic Information, App-Level Tokens: press Generate Token and Scopes, type any name, add the scope connections:write, press Generate, and copy the token.`,
     check: (typed) => appTokenProblem(typed, apiUrl),
   });
-  draft.secret(variableAt(draft, ['slack', 'appToken']) ?? APP_TOKEN_VARIABLE, token);
+  draft.secret(envVariableAt(draft, ['slack', 'appToken']) ?? APP_TOKEN_VARIABLE, token);
   return token;
 }

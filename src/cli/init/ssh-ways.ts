@@ -1,9 +1,9 @@
-import { dial } from '../../../adapters/ssh/login.ts';
+import { logInOverSsh } from '../../../adapters/ssh/login.ts';
 import { publicKeyOf } from '../../../adapters/ssh/setup-text.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
 import { systemClock } from '../../core/clock.ts';
-import type { Talk } from './parts.ts';
-import { wordsOf } from './proxmox.ts';
+import type { Prompter } from './parts.ts';
+import { explainInitError } from './proxmox.ts';
 
 /** This file asks for the jump hosts between the bot and the nodes, and between people and their containers. */
 
@@ -13,7 +13,7 @@ const NONE = 'none';
 const TIMEOUT_MS = 15_000;
 
 /** `shell.jump` of the config: the host through which the bot logs in to the nodes, tried with its key. */
-export async function jumpHost(talk: Talk, key: string): Promise<JumpHost | undefined> {
+export async function askForJumpHost(talk: Prompter, key: string): Promise<JumpHost | undefined> {
   const typed = await talk.text({
     name: 'ssh-jump',
     asks: 'Jump host, as USER@HOST',
@@ -36,15 +36,15 @@ ${host} must let the bot pass, and do nothing else there. Type this:
       const hostKey = hostKeyIn(text);
       if (hostKey === undefined) return 'There is no SHA256:… in this.';
       try {
-        const link = await dial(
+        const link = await logInOverSsh(
           { host, port, hostKeys: [hostKey] },
           { user, key },
-          { clock: systemClock, connect: TIMEOUT_MS, keepalive: TIMEOUT_MS },
+          { clock: systemClock, timeoutMs: TIMEOUT_MS, keepaliveMs: TIMEOUT_MS },
         );
         link.drop();
         return undefined;
       } catch (error) {
-        return wordsOf(error);
+        return explainInitError(error);
       }
     },
   });
@@ -62,8 +62,8 @@ function parseJumpHost(text: string): Omit<JumpHost, 'hostKeys'> | undefined {
 }
 
 /** `house.ssh.jump` of the config: the node that people pass on their way to a container. Cards then show the whole line. */
-export async function peoplesWay(
-  talk: Talk,
+export async function askForPeopleJumpNode(
+  talk: Prompter,
   addresses: ReadonlyMap<string, string>,
 ): Promise<{ readonly node: string; readonly host: string } | undefined> {
   const node = await talk.choose({

@@ -2,7 +2,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import ssh2 from 'ssh2';
 import { nodeVerbs } from '../../../adapters/ssh/agent/program.ts';
-import { examineNode } from '../../../adapters/ssh/doctor.ts';
+import { checkNodeSetup } from '../../../adapters/ssh/doctor.ts';
 import { nodeSetup } from '../../../adapters/ssh/setup.ts';
 import { publicKeyOf } from '../../../adapters/ssh/setup-text.ts';
 import { connectClusters } from '../../app.ts';
@@ -12,13 +12,13 @@ import { systemClock } from '../../core/clock.ts';
 import { Failed, fail } from '../../core/failure.ts';
 import { makeLog } from '../../core/log.ts';
 import { ClusterStatusRow } from '../../core/pve/answers/cluster.ts';
-import { rows } from '../../monitoring/detectors/read.ts';
-import { sshOf } from '../connect-ssh.ts';
-import { howToCall, withFile } from '../how-to-call.ts';
-import { oneOf } from './changes.ts';
-import type { Step, Talk } from './parts.ts';
-import { wordsOf } from './proxmox.ts';
-import { hostKeyIn, type JumpHost, jumpHost, peoplesWay } from './ssh-ways.ts';
+import { readableRows } from '../../monitoring/detectors/read.ts';
+import { openClusterSsh } from '../connect-ssh.ts';
+import { commandReadingBotFile, howToCall } from '../how-to-call.ts';
+import { chooseConfiguredCluster } from './changes.ts';
+import type { InitStep, Prompter } from './parts.ts';
+import { explainInitError } from './proxmox.ts';
+import { askForJumpHost, askForPeopleJumpNode, hostKeyIn, type JumpHost } from './ssh-ways.ts';
 
 /** `bascule init --ssh`: the account of the bot on the nodes, for what the API of Proxmox cannot do. */
 
@@ -28,18 +28,20 @@ const SCRIPT_FILE = 'bascule-node.sh';
 type Nodes = Readonly<Record<string, { readonly host: string; readonly port: number; readonly hostKeys: [string] }>>;
 
 /** `isJumpHostNamed` says that `--ssh-jump` was given. */
-export const sshToNodes = (file: string, isJumpHostNamed: boolean): Step => ({
+export const sshStep = (file: string, isJumpHostNamed: boolean): InitStep => ({
   name: 'ssh',
-  says: 'SSH access to the nodes',
-  done: () => false,
+  heading: 'SSH access to the nodes',
+  isDone: () => false,
   async run(talk, draft) {
-    const { name, entry } = await oneOf(talk, file);
+    const { name, entry } = await chooseConfiguredCluster(talk, file);
     const folder = dirname(file);
     const addresses = await readNodeAddresses(file, name);
     const key = readOrCreateKey(join(folder, KEY_FILE));
     const jump =
-      isJumpHostNamed || !reachesNodesDirectly(entry.urls, addresses) ? await jumpHost(talk, key) : entry.shell?.jump;
-    const peopleJump = entry.house.ssh.jump ? undefined : await peoplesWay(talk, addresses);
+      isJumpHostNamed || !reachesNodesDirectly(entry.urls, addresses)
+        ? await askForJumpHost(talk, key)
+        : entry.shell?.jump;
+    const peopleJump = entry.house.ssh.jump ? undefined : await askForPeopleJumpNode(talk, addresses);
     const account = entry.house.ssh.jump?.account ?? (peopleJump && JUMP_ACCOUNT);
     const script = join(folder, SCRIPT_FILE);
     writeFileSync(script, scriptFor(key, entry, account), { mode: 0o644 });
@@ -83,9 +85,11 @@ function sshJumpOption(jump: JumpHost | undefined): string {
 }
 
 /** Has the script run on each node, and takes the host keys that it prints. */
-async function askForHostKeys(talk: Talk, { addresses, entry, jump, key, script }: NodeSetup): Promise<Nodes> {
+async function askForHostKeys(talk: Prompter, { addresses, entry, jump, key, script }: NodeSetup): Promise<Nodes> {
   const jumpOption = sshJumpOption(jump);
-  const lines = [...addresses.values()].map((host) => `  ${withFile(script, `ssh ${jumpOption}root@${host} sh`)}`);
+  const lines = [...addresses.values()].map(
+    (host) => `  ${commandReadingBotFile(script, `ssh ${jumpOption}root@${host} sh`)}`,
+  );
   let nodes: Nodes = {};
   await talk.text({
     name: 'ssh-host-keys',
@@ -113,9 +117,9 @@ async function readNodeAddresses(file: string, name: string): Promise<ReadonlyMa
   const [connection] = connectClusters({ ...config, clusters: { [name]: entry } }, systemClock, makeLog('silent'));
   if (!connection) throw new Error(`there is no connection to cluster ${name}`);
   try {
-    const { data, error } = await connection.look('/cluster/status');
+    const { data, error } = await connection.observe('/cluster/status');
     const addresses = new Map<string, string>();
-    for (const row of rows(ClusterStatusRow, data)) {
+    for (const row of readableRows(ClusterStatusRow, data)) {
       if (row.type === 'node' && row.name) addresses.set(row.name, row.ip ?? row.name);
     }
     if (addresses.size > 0) return addresses;
@@ -186,20 +190,20 @@ async function describeLoginProblems(
   { entry: { house, shell }, jump, key }: Pick<NodeSetup, 'entry' | 'jump' | 'key'>,
 ): Promise<string | undefined> {
   const account = shell?.user ?? 'bascule';
-  const ssh = sshOf({ user: account, nodes, key, agent: undefined, jump }, systemClock, makeLog('silent'));
+  const ssh = openClusterSsh({ user: account, nodes, key, agent: undefined, jump }, systemClock, makeLog('silent'));
   const unreachable: string[] = [];
   try {
     const found = await Promise.all(
       Object.keys(nodes).map(async (node) => {
         try {
-          const findings = await examineNode(node, ssh, { account, sudo: house.ssh.sudo });
+          const findings = await checkNodeSetup(node, ssh, { account, sudo: house.ssh.sudo });
           return findings
             .filter(({ state }) => state === 'wrong')
             .map(({ about, says, remedy }) => `${about}: ${says}. Next: ${remedy ?? 'run bascule doctor'}`);
         } catch (error) {
           const isAway = error instanceof Failed && error.failure.kind === 'unavailable';
           if (isAway) unreachable.push(node);
-          return [`${node}: ${wordsOf(error)}`];
+          return [`${node}: ${explainInitError(error)}`];
         }
       }),
     );

@@ -1,36 +1,36 @@
 import { readFileSync } from 'node:fs';
 import { fail } from '../../core/failure.ts';
-import { fileProblem } from '../../core/text/file-problem.ts';
+import { describeFileError } from '../../core/text/file-problem.ts';
 import { howToCall } from '../how-to-call.ts';
-import type { Answers } from './answers.ts';
+import type { SavedAnswers } from './answers.ts';
 import type { InitValues } from './flags.ts';
-import { readAnswer, type Terminal } from './lines.ts';
-import type { Choice, Question, Talk } from './parts.ts';
+import { readTerminalAnswer, type TerminalStreams } from './lines.ts';
+import type { InitChoice, InitQuestion, Prompter } from './parts.ts';
 
-export interface TalkOptions {
+export interface PrompterOptions {
   readonly flags: InitValues;
   readonly say: (text: string) => void;
   /** Secrets of a script, as PVE_TOKEN for the question pve-token. */
   readonly env: NodeJS.ProcessEnv;
   /** Without a terminal there is nobody to ask. */
-  readonly terminal?: Terminal;
+  readonly terminal?: TerminalStreams;
   /** What was answered before somebody stopped, without secrets. */
-  readonly answers: Answers;
+  readonly answers: SavedAnswers;
 }
 
 /** Takes the answers from flags, and asks for the others if somebody is at a terminal. */
-export function openTalk({ flags, say, env, terminal, answers }: TalkOptions): Talk {
+export function createPrompter({ flags, say, env, terminal, answers }: PrompterOptions): Prompter {
   const flagValue = (name: string): string | boolean | undefined => (flags as Record<string, string | boolean>)[name];
 
   /** A script answers with a flag. Without a terminal, a secret may also come from the environment. */
-  function scriptedAnswer(question: Question, flag: string, isSecret: boolean): string | undefined {
+  function scriptedAnswer(question: InitQuestion, flag: string, isSecret: boolean): string | undefined {
     const value = flagValue(flag);
     if (typeof value === 'string') return isSecret ? readSecretFile(flag, value) : value.trim();
     if (isSecret && !terminal) return env[question.name.toUpperCase().replaceAll('-', '_')];
     return undefined;
   }
 
-  async function answer(question: Question, isSecret: boolean): Promise<string> {
+  async function answer(question: InitQuestion, isSecret: boolean): Promise<string> {
     const flag = isSecret ? `${question.name}-file` : question.name;
     const value = flagValue(flag);
     const fromFlag = scriptedAnswer(question, flag, isSecret);
@@ -55,13 +55,13 @@ export function openTalk({ flags, say, env, terminal, answers }: TalkOptions): T
     return typed;
   }
 
-  async function ask(question: Question, isSecret: boolean, screen: Terminal): Promise<string> {
+  async function ask(question: InitQuestion, isSecret: boolean, screen: TerminalStreams): Promise<string> {
     const { asks, help, example, initial } = question;
     if (help) say(help);
     const hint = initial === undefined ? example && `for example ${example}` : `Enter for ${initial}`;
     for (;;) {
       const typed =
-        unquoted(await readAnswer(screen, `\n${asks}${hint ? ` (${hint})` : ''}: `, isSecret)) || initial || '';
+        unquoted(await readTerminalAnswer(screen, `\n${asks}${hint ? ` (${hint})` : ''}: `, isSecret)) || initial || '';
       const inputProblem =
         typed === '' ? 'Nothing was typed. Ctrl-C stops; what you have answered is kept.' : undefined;
       const problem = inputProblem ?? (await question.check(typed, false));
@@ -70,7 +70,7 @@ export function openTalk({ flags, say, env, terminal, answers }: TalkOptions): T
     }
   }
 
-  async function choose<T>({ name, asks, from, initial }: Choice<T>): Promise<T> {
+  async function choose<T>({ name, asks, from, initial }: InitChoice<T>): Promise<T> {
     const value = flagValue(name);
     const [fromFlag, ambiguous] = typeof value === 'string' ? matchingChoices(value, from) : [];
     if (fromFlag && !ambiguous) return fromFlag.value;
@@ -88,9 +88,9 @@ export function openTalk({ flags, say, env, terminal, answers }: TalkOptions): T
   }
 
   async function pickFromList<T>(
-    { asks, from, initial }: Choice<T>,
-    screen: Terminal,
-  ): Promise<Choice<T>['from'][number]> {
+    { asks, from, initial }: InitChoice<T>,
+    screen: TerminalStreams,
+  ): Promise<InitChoice<T>['from'][number]> {
     const preselected = from.findIndex(({ value }) => value === initial) + 1;
     let shown = from;
     for (;;) {
@@ -102,7 +102,7 @@ export function openTalk({ flags, say, env, terminal, answers }: TalkOptions): T
       if (shown.length > MAX_ROWS) rows.push(`     and ${shown.length - MAX_ROWS} more: type a part of the name`);
       say(['', ...rows].join('\n'));
       const typed = (
-        await readAnswer(screen, `${asks} Number or name${preselected ? ` (Enter for ${preselected})` : ''}: `)
+        await readTerminalAnswer(screen, `${asks} Number or name${preselected ? ` (Enter for ${preselected})` : ''}: `)
       ).trim();
       const defaultChoice = from[preselected - 1];
       if (typed === '' && defaultChoice) return defaultChoice;
@@ -126,7 +126,7 @@ export function openTalk({ flags, say, env, terminal, answers }: TalkOptions): T
       const earlier = answers.get(name);
       if (earlier !== undefined) return earlier === 'yes';
       for (;;) {
-        const typed = (await readAnswer(terminal, `\n${asks} (${initial ? 'Y/n' : 'y/N'}): `)).trim();
+        const typed = (await readTerminalAnswer(terminal, `\n${asks} (${initial ? 'Y/n' : 'y/N'}): `)).trim();
         const isYes = typed === '' ? initial : /^y/i.test(typed);
         if (/^(y|yes|n|no|)$/i.test(typed)) {
           answers.keep(name, isYes ? 'yes' : 'no');
@@ -149,7 +149,7 @@ const unquoted = (text: string): string =>
 const MAX_ROWS = 15;
 
 /** A choice is meant by its number, its whole name, or a part of its name. */
-function matchingChoices<T>(typed: string, from: Choice<T>['from']): Choice<T>['from'] {
+function matchingChoices<T>(typed: string, from: InitChoice<T>['from']): InitChoice<T>['from'] {
   const needle = typed.trim().toLowerCase().replace(/^[#@]/, '');
   const byNumber = /^\d{1,4}$/.test(needle) ? from[Number(needle) - 1] : undefined;
   if (byNumber) return [byNumber];
@@ -168,7 +168,7 @@ function readSecretFile(flag: string, file: string): string {
   } catch (error) {
     return fail('bad-input', {
       what: 'The set-up is not finished',
-      why: `--${flag}: ${fileProblem(file, error)}`,
+      why: `--${flag}: ${describeFileError(file, error)}`,
       next: 'write the secret into a file that only you can read, and name that file',
     });
   }
@@ -177,7 +177,7 @@ function readSecretFile(flag: string, file: string): string {
 function refuse(
   flag: string,
   inputProblem: string | undefined,
-  { asks, example }: Pick<Question, 'asks' | 'example'>,
+  { asks, example }: Pick<InitQuestion, 'asks' | 'example'>,
 ): never {
   const why = inputProblem === undefined ? `--${flag} is missing: ${asks}` : `--${flag}: ${inputProblem}`;
   const placeholder = flag.endsWith('-file') ? 'FILE' : (example ?? 'VALUE');

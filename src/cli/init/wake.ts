@@ -1,11 +1,11 @@
 import { asText } from '../../core/json.ts';
 import { CHAT_SERVICES, PLATFORMS } from '../../core/platforms.ts';
 import { callPager, type Pager } from '../../incidents/pager-call.ts';
-import type { Draft, Talk } from './parts.ts';
-import { isSetUp } from './services.ts';
+import type { ConfigDraft, Prompter } from './parts.ts';
+import { isServiceSetUp } from './services.ts';
 
 /** Asks whether critical alerts should also reach a pager or phone, and tries the service with a test alert. */
-export async function wake(talk: Talk, draft: Draft): Promise<void> {
+export async function askForPager(talk: Prompter, draft: ConfigDraft): Promise<void> {
   if (draft.get(['pagers']) !== undefined) return;
   const isWanted = await talk.confirm({
     name: 'wake',
@@ -37,7 +37,7 @@ Paste one of these. A test alert goes there at once.
   draft.set(['pagers', 'phone'], pagerSettings(draft, target));
   const rang = await talk.confirm({ name: 'pager-rang', asks: 'The test alert was sent. Did it ring?', initial: true });
   const command = asText(draft.get(['slack', 'command']) ?? '/pve');
-  const service = CHAT_SERVICES.findLast((name) => isSetUp(draft, name)) ?? 'slack';
+  const service = CHAT_SERVICES.findLast((name) => isServiceSetUp(draft, name)) ?? 'slack';
   const root = PLATFORMS[service].commandPrefix({ slack: { command } });
   if (!rang)
     talk.say(
@@ -48,7 +48,7 @@ Paste one of these. A test alert goes there at once.
 type PagerTarget = Pick<Pager, 'url' | 'fields'>;
 
 /** A field with text, such as a topic or a routing key, is the secret. Without one, the address itself is. */
-function pagerSettings(draft: Draft, { url, fields }: PagerTarget): Record<string, unknown> {
+function pagerSettings(draft: ConfigDraft, { url, fields }: PagerTarget): Record<string, unknown> {
   const secretField = Object.keys(fields).find((name) => typeof fields[name] === 'string');
   if (secretField !== undefined) {
     const secret = draft.secret('PAGER_KEY', String(fields[secretField]));

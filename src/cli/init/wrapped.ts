@@ -2,7 +2,7 @@
  * Sentences with line breaks between words, for a terminal of that width. What people copy stays whole: a command behind
  * the last colon, and each line that is indented or no sentence. `width` 0: unknown, and nothing is changed.
  */
-export function wrapped(text: string, width = 0): string {
+export function wrapForTerminal(text: string, width = 0): string {
   if (width < MIN_WIDTH) return text;
   return text
     .split('\n')

@@ -2,13 +2,13 @@ import { DateTime } from 'luxon';
 import { parseDocument } from 'yaml';
 import { z } from 'zod';
 import { rolesInConfig } from '../../access/explain.ts';
-import { aspectsOf } from '../../access/plan-questions.ts';
-import { circumstances, question } from '../../access/questions.ts';
+import { planAspects } from '../../access/plan-questions.ts';
+import { initialCircumstances, policyQuestion } from '../../access/questions.ts';
 import type { Config } from '../../config/schema.ts';
 import type { Command } from '../../core/command.ts';
 import { fail } from '../../core/failure.ts';
 import { configuredServices, type Platform } from '../../core/platforms.ts';
-import { type Judge, needLine, type Resource, type Verdict } from '../../core/policy.ts';
+import { describePolicyNeed, type PolicyJudge, type PolicyResource, type PolicyVerdict } from '../../core/policy.ts';
 
 const guestSchema = z.strictObject({
   vmid: z.int().default(100),
@@ -58,22 +58,22 @@ const caseSchema = z.strictObject({
 });
 type Case = z.output<typeof caseSchema>;
 
-export interface Tested {
+export interface PolicyTestResult {
   readonly says: string;
   /** What came instead; undefined when it came out as expected. */
   readonly wrong?: string;
 }
 
-export interface TestingParts {
+export interface PolicyTestContext {
   readonly config: Config;
-  readonly judge: Judge;
+  readonly judge: PolicyJudge;
   /** Every role with itself and all it includes. */
   readonly roles: ReadonlyMap<string, readonly string[]>;
   readonly commands: readonly Pick<Command, 'name' | 'action' | 'risk'>[];
 }
 
 /** Runs the cases of one YAML file. Throws Failed when it is not one, or names what is not there. */
-export function testPolicies(text: string, file: string, parts: TestingParts): readonly Tested[] {
+export function testPolicies(text: string, file: string, parts: PolicyTestContext): readonly PolicyTestResult[] {
   const document = parseDocument(text, { logLevel: 'error' });
   const syntaxError = document.errors[0];
   if (syntaxError) return refuse(file, syntaxError.message.split('\n')[0] ?? 'this is not YAML');
@@ -89,7 +89,7 @@ export function testPolicies(text: string, file: string, parts: TestingParts): r
   });
 }
 
-function answer(testCase: Case, file: string, parts: TestingParts): Verdict {
+function answer(testCase: Case, file: string, parts: PolicyTestContext): PolicyVerdict {
   const { config, judge, roles, commands } = parts;
   const cluster = testCase.cluster ?? Object.keys(config.clusters)[0] ?? '';
   const entry = config.clusters[cluster];
@@ -120,8 +120,8 @@ function answer(testCase: Case, file: string, parts: TestingParts): Verdict {
   const given = Object.fromEntries(
     testCase.given.filter((name) => name !== 'readonly').map((name) => [name, name === 'reason' ? 'because' : true]),
   );
-  const asked = question(scene, action, risk, resourceOf(testCase, cluster, commands), {
-    ...circumstances(scene, risk),
+  const asked = policyQuestion(scene, action, risk, resourceOf(testCase, cluster, commands), {
+    ...initialCircumstances(scene, risk),
     riskCodes: testCase.risks,
     sizes: testCase.sizes,
     approvals,
@@ -146,7 +146,7 @@ function answer(testCase: Case, file: string, parts: TestingParts): Verdict {
   } as const;
   const target = { kind: 'guest', id: String(guest.vmid), name: guest.name, vmid: guest.vmid } as const;
   const plan = { cluster, target, guests: [guest], risks: testCase.risks.map((code) => ({ code, says: '' })) };
-  return judge.decideAll(asked, aspectsOf(plan, { action, risk }, false)).verdict;
+  return judge.decideAll(asked, planAspects(plan, { action, risk }, false)).verdict;
 }
 
 /** Released tests describe a restore in place by its danger alone. */
@@ -161,7 +161,7 @@ const SUCCESSORS: Readonly<Record<string, string>> = {
   'strict.replaces': 'strict.destructive',
 };
 
-function resourceOf(testCase: Case, cluster: string, commands: TestingParts['commands']): Resource {
+function resourceOf(testCase: Case, cluster: string, commands: PolicyTestContext['commands']): PolicyResource {
   if (testCase.request) {
     const { by: requester, asks, person, guests } = testCase.request;
     const { action = asks, risk = 'disruptive' } = commands.find(({ name }) => name === asks) ?? {};
@@ -181,9 +181,9 @@ function resourceOf(testCase: Case, cluster: string, commands: TestingParts['com
   return { type: 'Guest', cluster, ...testCase.guest };
 }
 
-function describeMismatch(testCase: Case, { answer, needs, policies, why }: Verdict): string | undefined {
+function describeMismatch(testCase: Case, { answer, needs, policies, why }: PolicyVerdict): string | undefined {
   const got = { allowed: 'yes', denied: 'no', needs: 'needs' }[answer];
-  const missing = needs.map((need) => needLine(need));
+  const missing = needs.map((need) => describePolicyNeed(need));
   let detail = '';
   if (missing.length > 0) detail = ` (${missing.join('; ')})`;
   else if (why) detail = ` (${why})`;

@@ -1,18 +1,18 @@
 import { lintPolicies } from '../../../policies/index.ts';
-import { judgeFor, knownNames, policyOptions } from '../../app.ts';
-import { examineConfig } from '../../config/read.ts';
+import { loadJudge, namesKnownToPolicies, policyOptions } from '../../app.ts';
+import { readConfigWithRemarks } from '../../config/read.ts';
 import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
 
 /** `bascule policy check`. Throws Failed for policies that are not valid. */
 export function checkPolicies({ config: file }: OptionValues): void {
-  const { config, remarks } = examineConfig(file, process.env, 'none');
-  judgeFor(config);
+  const { config, remarks } = readConfigWithRemarks(file, process.env, 'none');
+  loadJudge(config);
   const { preset, directory } = config.policy;
   print(
     [
       `The policies are valid (preset ${preset}${directory ? ` and ${directory}` : ''}).`,
-      ...lintPolicies(policyOptions(config), knownNames(config)).map(
+      ...lintPolicies(policyOptions(config), namesKnownToPolicies(config)).map(
         (remark) => `${remark.file}:${remark.line}: ${remark.policy} ${remark.says}`,
       ),
       ...remarks,

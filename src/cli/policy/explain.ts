@@ -1,8 +1,8 @@
 import { commands } from '../../../handlers/index.ts';
 import { expandRoles } from '../../../policies/index.ts';
-import { explain } from '../../access/explain.ts';
+import { policyExplanationLines } from '../../access/explain.ts';
 import { roleTable } from '../../access/people.ts';
-import { judgeFor } from '../../app.ts';
+import { loadJudge } from '../../app.ts';
 import { readConfig } from '../../config/read.ts';
 import { systemClock } from '../../core/clock.ts';
 import type { OptionValues } from '../option-values.ts';
@@ -11,6 +11,10 @@ import { print } from '../print.ts';
 /** `bascule policy explain`: the command may be typed with quotes or without. */
 export function explainPolicy(words: readonly string[], options: OptionValues): void {
   const config = readConfig(options.config, process.env, 'none');
-  const parts = { config, judge: judgeFor(config), roles: expandRoles(roleTable(config)), commands };
-  print(explain({ ...parts, command: words.join(' '), now: systemClock.now(), imagined: options }).join('\n'));
+  const parts = { config, judge: loadJudge(config), roles: expandRoles(roleTable(config)), commands };
+  print(
+    policyExplanationLines({ ...parts, command: words.join(' '), now: systemClock.now(), imagined: options }).join(
+      '\n',
+    ),
+  );
 }

@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { commands } from '../../../handlers/index.ts';
 import { expandRoles } from '../../../policies/index.ts';
 import { roleTable } from '../../access/people.ts';
-import { judgeFor } from '../../app.ts';
+import { loadJudge } from '../../app.ts';
 import { readConfig } from '../../config/read.ts';
 import type { Config } from '../../config/schema.ts';
 import { fail } from '../../core/failure.ts';
-import { fileProblem } from '../../core/text/file-problem.ts';
+import { describeFileError } from '../../core/text/file-problem.ts';
 import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
 import { testPolicies } from './cases.ts';
@@ -15,7 +15,7 @@ import { testPolicies } from './cases.ts';
 /** `bascule policy test`: resolves with the exit code, 1 when a test of theirs failed. */
 export async function runPolicyTests(files: readonly string[], options: OptionValues): Promise<0 | 1> {
   const config = readConfig(options.config, process.env, 'none');
-  const parts = { config, judge: judgeFor(config), roles: expandRoles(roleTable(config)), commands };
+  const parts = { config, judge: loadJudge(config), roles: expandRoles(roleTable(config)), commands };
   const results = (files.length > 0 ? files : findTestFiles(config)).flatMap((file) =>
     testPolicies(readTestFile(file), file, parts),
   );
@@ -35,7 +35,7 @@ function readTestFile(file: string): string {
   } catch (error) {
     return fail('bad-input', {
       what: 'No test was run',
-      why: fileProblem(file, error),
+      why: describeFileError(file, error),
       next: 'check the path: bascule policy test FILE',
     });
   }

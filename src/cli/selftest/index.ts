@@ -1,8 +1,8 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { openStore } from '../../../adapters/store/index.ts';
-import { lineOver, openLine, type TerminalLine } from '../../../adapters/store/terminal.ts';
-import { assemble, connectClusters } from '../../app.ts';
+import { openSelftestChannel, type SelftestChannel, selftestChannelOver } from '../../../adapters/store/terminal.ts';
+import { assembleBot, connectClusters } from '../../app.ts';
 import { readConfig } from '../../config/read.ts';
 import type { Config } from '../../config/schema.ts';
 import { systemClock as clock } from '../../core/clock.ts';
@@ -10,38 +10,44 @@ import { fail } from '../../core/failure.ts';
 import { makeLog } from '../../core/log.ts';
 import { visibleBlock } from '../../core/text/untrusted.ts';
 import { withRoot } from '../../messages/command-prefix.ts';
-import { places } from '../../messages/places.ts';
-import { newId } from '../../requests/draft.ts';
-import { rootOf } from '../../requests/planning.ts';
-import { type Site, type Verdict, verdictOf, type Wish, wishSchema } from '../../selftest/progress.ts';
-import { planLines } from '../../selftest/words.ts';
+import { noticePlaces } from '../../messages/places.ts';
+import { newRequestId } from '../../requests/draft.ts';
+import { commandPrefixAt } from '../../requests/planning.ts';
+import {
+  type SelftestSite,
+  type SelftestVerdict,
+  type SelftestWish,
+  selftestVerdictOf,
+  selftestWishSchema,
+} from '../../selftest/progress.ts';
+import { selftestPlanLines } from '../../selftest/words.ts';
 import { connectSsh } from '../connect-ssh.ts';
-import { type OptionValues, pveOf } from '../option-values.ts';
+import { type OptionValues, readPveOption } from '../option-values.ts';
 import { print } from '../print.ts';
-import { oneCluster } from '../setup/cluster.ts';
-import { endNow } from '../start.ts';
-import { reportOf } from './report.ts';
-import { NOT_BEGUN, noBot, watch } from './watch.ts';
+import { namedOrOnlyCluster } from '../setup/cluster.ts';
+import { exitOnBrokenStore } from '../start.ts';
+import { selftestReport } from './report.ts';
+import { failWithoutBot, followSelftest, NOT_BEGUN } from './watch.ts';
 
 /** `bascule selftest`. It asks nothing at the terminal: whoever presses Start in chat is the one who agrees. */
 
-const EXIT_CODES: Readonly<Record<Verdict, number>> = { passed: 0, failed: 1, incomplete: 1, skipped: 2 };
+const EXIT_CODES: Readonly<Record<SelftestVerdict, number>> = { passed: 0, failed: 1, incomplete: 1, skipped: 2 };
 
-export async function selftest(options: OptionValues): Promise<number> {
+export async function runSelftest(options: OptionValues): Promise<number> {
   if (options.demo) return runInDemo(options);
   const config = readConfig(options.config);
   const wish = readRequest(options, config);
   if (options['dry-run']) return dryRun(wish, config);
-  if (places(config, wish.cluster).length === 0)
+  if (noticePlaces(config, wish.cluster).length === 0)
     fail('bad-input', {
       what: NOT_BEGUN,
       why: `cluster ${wish.cluster} has no channel in which somebody could start it`,
       next: 'add alerts: or channels: to it in the config, and restart the bot',
     });
-  if ('file' in config.store && !existsSync(config.store.file)) noBot('the bot has never run with this store');
-  const line = openLine(config.store);
+  if ('file' in config.store && !existsSync(config.store.file)) failWithoutBot('the bot has never run with this store');
+  const line = openSelftestChannel(config.store);
   try {
-    await line.setting('leading').catch((error: Error) => noBot(`its store cannot be read: ${error.message}`));
+    await line.setting('leading').catch((error: Error) => failWithoutBot(`its store cannot be read: ${error.message}`));
     return await run(wish, line, config, options);
   } finally {
     await line.close();
@@ -50,7 +56,7 @@ export async function selftest(options: OptionValues): Promise<number> {
 
 async function runInDemo(options: OptionValues): Promise<number> {
   const { config, stop, store, url } = await (await import('../demo.ts')).startDemo({
-    pve: pveOf(options.pve),
+    pve: readPveOption(options.pve),
     speed: 5,
   });
   try {
@@ -59,16 +65,24 @@ async function runInDemo(options: OptionValues): Promise<number> {
     print(`The chat of the demo: ${url}
 As Alice, press Start. Then confirm each request that asks her; some want the container’s number typed.
 As Oscar, approve each request that waits for an approval.`);
-    return await run(wish, lineOver(config.store, store), config, options);
+    return await run(wish, selftestChannelOver(config.store, store), config, options);
   } finally {
     await stop();
   }
 }
 
-function readRequest(options: OptionValues, config: Config): Wish {
+function readRequest(options: OptionValues, config: Config): SelftestWish {
   const { node, storage, template, 'backup-storage': backupStorage } = options;
-  const cluster = oneCluster(config, options.cluster, NOT_BEGUN).name;
-  const wish = wishSchema.safeParse({ id: newId(), cluster, node, storage, backupStorage, template, at: 0 });
+  const cluster = namedOrOnlyCluster(config, options.cluster, NOT_BEGUN).name;
+  const wish = selftestWishSchema.safeParse({
+    id: newRequestId(),
+    cluster,
+    node,
+    storage,
+    backupStorage,
+    template,
+    at: 0,
+  });
   return (
     wish.data ??
     fail('bad-input', {
@@ -80,11 +94,11 @@ function readRequest(options: OptionValues, config: Config): Wish {
 }
 
 /** Looks with a bot of its own that is never started, so that it needs no running one and writes nothing anywhere. */
-async function dryRun(wish: Wish, given: Config): Promise<number> {
+async function dryRun(wish: SelftestWish, given: Config): Promise<number> {
   const config = { ...given, spread: false, store: { file: ':memory:' } };
   const log = makeLog('error');
   print('Waiting for the cluster');
-  const bot = assemble({
+  const bot = assembleBot({
     config,
     chats: [],
     store: await openStore(config.store),
@@ -92,30 +106,36 @@ async function dryRun(wish: Wish, given: Config): Promise<number> {
     ssh: connectSsh(config, clock, log),
     clock,
     log,
-    onBroken: (error) => endNow(log, error),
+    onBroken: (error) => exitOnBrokenStore(log, error),
   });
-  let site: Site;
+  let site: SelftestSite;
   try {
     site = await bot.selftests.survey(wish);
   } finally {
     await bot.stop();
   }
   const would = site.skips.create ? 'would try nothing.' : 'would do this:';
-  const lines = [`A selftest on cluster ${site.cluster} ${would}`, ...planLines(site), 'Nothing was changed.'];
+  const lines = [`A selftest on cluster ${site.cluster} ${would}`, ...selftestPlanLines(site), 'Nothing was changed.'];
   makePrinter(config, site.cluster)(lines.join('\n'));
   return site.skips.create ? EXIT_CODES.skipped : 0;
 }
 
 /** Some of these texts are a node's own, and must not steer the terminal. */
 function makePrinter(config: Config, cluster: string): (text: string) => void {
-  const root = rootOf(places(config, cluster)[0] ?? { platform: 'slack' }, config);
+  const root = commandPrefixAt(noticePlaces(config, cluster)[0] ?? { platform: 'slack' }, config);
   return (text) => print(visibleBlock(withRoot(text, root)));
 }
 
-async function run(wish: Wish, line: TerminalLine, config: Config, options: OptionValues): Promise<number> {
+async function run(wish: SelftestWish, line: SelftestChannel, config: Config, options: OptionValues): Promise<number> {
   const say = makePrinter(config, wish.cluster);
-  const progress = await watch(wish, { line, clock, say, interrupted: listenForInterrupt(), isDemo: options.demo });
-  const report = reportOf(progress, config);
+  const progress = await followSelftest(wish, {
+    line,
+    clock,
+    say,
+    interrupted: listenForInterrupt(),
+    isDemo: options.demo,
+  });
+  const report = selftestReport(progress, config);
   print(`\n${report}\n`);
   if (progress.onlyRemoves && progress.left.length === 0) print('For a new selftest, run this again.');
   const file = resolve(options.report ?? `bascule-selftest-${wish.id}.txt`);
@@ -125,7 +145,7 @@ async function run(wish: Wish, line: TerminalLine, config: Config, options: Opti
   } catch (error) {
     print(`The report was not saved: ${(error as Error).message}. Next: copy it from above, or use --report FILE`);
   }
-  return EXIT_CODES[verdictOf(progress)];
+  return EXIT_CODES[selftestVerdictOf(progress)];
 }
 
 /** npm forwards a Ctrl-C that has arrived already, so a second one counts only after a while. */

@@ -1,18 +1,18 @@
 import about from '../../../package.json' with { type: 'json' };
 import type { Config } from '../../config/schema.ts';
-import { duration } from '../../core/text/format.ts';
+import { formatDuration as duration } from '../../core/text/format.ts';
 import { toSeconds } from '../../core/time-units.ts';
 import {
-  CAUSES,
-  LEFTOVERS,
-  outcomeOf,
-  type Progress,
-  type Result,
-  STEP_NAMES,
-  STEPS,
-  verdictOf,
+  LEFTOVER_LABELS,
+  OBSTACLE_CAUSES,
+  SELFTEST_STEP_LABELS,
+  SELFTEST_STEP_NAMES,
+  type SelftestProgress,
+  type SelftestStepResult,
+  selftestOutcomeOf,
+  selftestVerdictOf,
 } from '../../selftest/progress.ts';
-import { tally, VERDICTS } from '../../selftest/words.ts';
+import { describePassedSteps, SELFTEST_VERDICT_LABELS } from '../../selftest/words.ts';
 
 /**
  * The report is for strangers. Nothing is masked in it, since nothing of a site gets in: it is made of Bascule's own
@@ -29,17 +29,22 @@ function storageOf(type: string | undefined): string {
   return STORAGE_TYPES.find((known) => known === type) ?? 'another kind';
 }
 
-export function reportOf(progress: Progress, { policy, store }: Pick<Config, 'policy' | 'store'>): string {
+export function selftestReport(
+  progress: SelftestProgress,
+  { policy, store }: Pick<Config, 'policy' | 'store'>,
+): string {
   const { left, removals, results, site, sponsor } = progress;
   const { facts } = site;
   const rows = [
-    ...STEP_NAMES.flatMap((step) => (results[step] ? [resultRow(STEPS[step], results[step])] : [])),
+    ...SELFTEST_STEP_NAMES.flatMap((step) =>
+      results[step] ? [resultRow(SELFTEST_STEP_LABELS[step], results[step])] : [],
+    ),
     ...removals.map((removal) =>
       resultRow(`remove${removal.removes ? ` ${removal.removes}` : ''}: ${removal.order.command}`, removal),
     ),
   ];
   return [
-    `Bascule selftest ${VERDICTS[verdictOf(progress)]}: ${tally(progress)}`,
+    `Bascule selftest ${SELFTEST_VERDICT_LABELS[selftestVerdictOf(progress)]}: ${describePassedSteps(progress)}`,
     '',
     `Version:        ${about.name} ${about.version} on Node ${versionOf(process.versions.node)}`,
     `Proxmox VE:     ${versionOf(facts.pve)}, nodes: ${facts.nodes ?? 'unknown'}`,
@@ -53,16 +58,22 @@ export function reportOf(progress: Progress, { policy, store }: Pick<Config, 'po
     alignColumns(['Step', 'Outcome', 'Approval took', 'Run took', 'Cause']),
     ...rows,
     '',
-    `Still there: ${left.map(({ kind }) => LEFTOVERS[kind]).join('; ') || 'nothing'}`,
+    `Still there: ${left.map(({ kind }) => LEFTOVER_LABELS[kind]).join('; ') || 'nothing'}`,
   ].join('\n');
 }
 
-function resultRow(step: string, result: Result): string {
+function resultRow(step: string, result: SelftestStepResult): string {
   const { ms, obstacle, waitedMs } = result;
   const formatDuration = (partMs: number) => (ms === 0 ? '-' : duration(Math.round(toSeconds(Math.max(0, partMs)))));
-  let cause = obstacle ? CAUSES[obstacle.cause][1] : '';
+  let cause = obstacle ? OBSTACLE_CAUSES[obstacle.cause][1] : '';
   if (obstacle?.code) cause += ` (${obstacle.code})`;
-  return alignColumns([step, outcomeOf(result), formatDuration(waitedMs), formatDuration(ms - waitedMs), cause]);
+  return alignColumns([
+    step,
+    selftestOutcomeOf(result),
+    formatDuration(waitedMs),
+    formatDuration(ms - waitedMs),
+    cause,
+  ]);
 }
 
 const WIDTHS = [29, 10, 14, 11];

@@ -1,14 +1,20 @@
-import type { TerminalLine } from '../../../adapters/store/terminal.ts';
+import type { SelftestChannel } from '../../../adapters/store/terminal.ts';
 import type { Clock } from '../../core/clock.ts';
 import { fail } from '../../core/failure.ts';
-import { HEARD, type Progress, readProgress, readWish, type Wish } from '../../selftest/progress.ts';
-import { leftLines, offerLines, resultLines } from '../../selftest/words.ts';
+import {
+  readSelftestProgress,
+  readSelftestWish,
+  SELFTEST_HEARD_SETTING,
+  type SelftestProgress,
+  type SelftestWish,
+} from '../../selftest/progress.ts';
+import { selftestLeftoverLines, selftestOfferLines, selftestResultLines } from '../../selftest/words.ts';
 import { howToCall, howToStart } from '../how-to-call.ts';
 
 /** The terminal's side of a selftest: it says that it is there, and shows what the bot has written down. */
 
-export interface Terminal {
-  readonly line: TerminalLine;
+export interface SelftestTerminal {
+  readonly line: SelftestChannel;
   readonly clock: Clock;
   readonly say: (text: string) => void;
   /** Ctrl-C. */
@@ -24,7 +30,7 @@ const POLL_MS = 500;
 const BOT_SILENT_MS = 25_000;
 const TERMINAL_SILENT_MS = 3000;
 
-export function noBot(why: string): never {
+export function failWithoutBot(why: string): never {
   return fail('unavailable', {
     what: NOT_BEGUN,
     why,
@@ -33,27 +39,32 @@ export function noBot(why: string): never {
 }
 
 /** Resolves the selftest once it has ended. Throws Failed when it does not begin. */
-export async function watch(wish: Omit<Wish, 'at'>, terminal: Terminal): Promise<Progress> {
+export async function followSelftest(
+  wish: Omit<SelftestWish, 'at'>,
+  terminal: SelftestTerminal,
+): Promise<SelftestProgress> {
   const { clock, interrupted, line } = terminal;
-  if ((await line.setting('leading')) !== 'yes') noBot('the bot does not run');
+  if ((await line.setting('leading')) !== 'yes') failWithoutBot('the bot does not run');
   await assertNoOtherSelftest(terminal);
-  const first = await readProgress(line);
+  const first = await readSelftestProgress(line);
   const screen = new Screen(terminal);
-  let lastHeartbeat = { text: await line.setting(HEARD), at: clock.now() };
+  let lastHeartbeat = { text: await line.setting(SELFTEST_HEARD_SETTING), at: clock.now() };
   for (;;) {
     const stop = interrupted.aborted;
-    await line.wish(JSON.stringify({ ...wish, at: clock.now(), stop } satisfies Wish));
-    const [progress, text] = [await readProgress(line), await line.setting(HEARD)];
+    await line.writeRequest(JSON.stringify({ ...wish, at: clock.now(), stop } satisfies SelftestWish));
+    const [progress, text] = [await readSelftestProgress(line), await line.setting(SELFTEST_HEARD_SETTING)];
     if (text !== lastHeartbeat.text) lastHeartbeat = { text, at: clock.now() };
     const isSilent = clock.now() - lastHeartbeat.at > BOT_SILENT_MS;
     if (progress?.id === wish.id) {
       screen.show(progress, isSilent);
-      if (progress.phase === 'ended') return line.wish('').then(() => progress);
+      if (progress.phase === 'ended') return line.writeRequest('').then(() => progress);
     } else {
       if (progress && progress.id !== first?.id) refuseSecondSelftest();
       if (interrupted.aborted) fail('conflict', { what: NOT_BEGUN, why: 'it was interrupted', next: 'run it again' });
       if (isSilent)
-        await line.wish('').then(() => noBot('the bot does not answer: it does not run, or is an older version'));
+        await line
+          .writeRequest('')
+          .then(() => failWithoutBot('the bot does not answer: it does not run, or is an older version'));
       screen.wait(describeWait(progress));
     }
     // Ctrl-C cuts the wait short, so that the bot hears of it at once.
@@ -61,18 +72,18 @@ export async function watch(wish: Omit<Wish, 'at'>, terminal: Terminal): Promise
   }
 }
 
-function describeWait(earlier: Progress | undefined): string {
+function describeWait(earlier: SelftestProgress | undefined): string {
   if (!earlier || earlier.phase === 'ended') return 'Waiting for the bot to look at the cluster';
   return `An earlier selftest lost its terminal, and removes what it made first. ${earlier.waiting}`;
 }
 
 /** A terminal that was killed has left its wish too, but writes it no more. */
-async function assertNoOtherSelftest({ clock, line, say }: Terminal): Promise<void> {
-  const other = readWish(await line.wished());
+async function assertNoOtherSelftest({ clock, line, say }: SelftestTerminal): Promise<void> {
+  const other = readSelftestWish(await line.readRequest());
   if (!other) return;
   say('Waiting to see whether another selftest runs');
   for (const began = clock.now(); clock.now() - began < TERMINAL_SILENT_MS; await clock.wait(POLL_MS)) {
-    const now = readWish(await line.wished());
+    const now = readSelftestWish(await line.readRequest());
     if (now && now.at !== other.at) refuseSecondSelftest();
   }
 }
@@ -87,22 +98,22 @@ function refuseSecondSelftest(): never {
 
 /** Prints each thing once, line by line, so that it also reads well in a log. */
 class Screen {
-  readonly #say: Terminal['say'];
+  readonly #say: SelftestTerminal['say'];
   readonly #isDemo: boolean;
   #hasPlan = false;
   #results = 0;
   #waiting = '';
 
-  constructor({ isDemo = false, say }: Terminal) {
+  constructor({ isDemo = false, say }: SelftestTerminal) {
     this.#say = say;
     this.#isDemo = isDemo;
   }
 
-  show(progress: Progress, isBotSilent: boolean): void {
+  show(progress: SelftestProgress, isBotSilent: boolean): void {
     if (!this.#hasPlan)
-      this.#say(['', `Selftest on cluster ${progress.site.cluster}`, ...offerLines(progress), ''].join('\n'));
+      this.#say(['', `Selftest on cluster ${progress.site.cluster}`, ...selftestOfferLines(progress), ''].join('\n'));
     this.#hasPlan = true;
-    const results = progress.sponsor ? resultLines(progress) : [];
+    const results = progress.sponsor ? selftestResultLines(progress) : [];
     for (const result of results.slice(this.#results)) this.#say(result);
     this.#results = results.length;
     if (progress.phase === 'ended') this.#say(['', ...this.#lastLines(progress)].join('\n'));
@@ -110,11 +121,11 @@ class Screen {
     else this.wait(progress.waiting);
   }
 
-  #lastLines(progress: Progress): readonly string[] {
-    if (!this.#isDemo || progress.left.length === 0) return leftLines(progress);
+  #lastLines(progress: SelftestProgress): readonly string[] {
+    if (!this.#isDemo || progress.left.length === 0) return selftestLeftoverLines(progress);
     const left = progress.left.map((leftover) => ({ ...leftover, lines: [] }));
     return [
-      ...leftLines({ ...progress, left }),
+      ...selftestLeftoverLines({ ...progress, left }),
       'The demo ends now, and its cluster with it: you need to remove nothing.',
     ];
   }

@@ -2,7 +2,7 @@ import type { ClusterConfig, Config } from '../../config/schema.ts';
 import { fail } from '../../core/failure.ts';
 
 /** The cluster that was named, or the only one. Throws Failed when it is not clear which. */
-export function oneCluster(
+export function namedOrOnlyCluster(
   config: Config,
   named: string | undefined,
   what = 'Nothing was printed',

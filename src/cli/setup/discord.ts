@@ -1,9 +1,9 @@
-import { inviteUrl, register, told } from '../../../adapters/discord/index.ts';
+import { describeCommandChanges, inviteUrl, registerCommands } from '../../../adapters/discord/index.ts';
 import { readConfig } from '../../config/read.ts';
 import { fail } from '../../core/failure.ts';
 import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
-import { registryOf } from './registry.ts';
+import { commandRegistryFor } from './registry.ts';
 
 /** `bascule setup discord`: registers the slash commands on the server that the config names. */
 export async function setupDiscord({ config: file }: OptionValues): Promise<void> {
@@ -15,10 +15,10 @@ export async function setupDiscord({ config: file }: OptionValues): Promise<void
       next: 'add discord: with botToken and guild, as bascule.example.yaml shows',
     });
   const { botToken, guild: guildId, apiUrl } = config.discord;
-  const registered = await register({ botToken, guildId, apiUrl }, registryOf(config).menu);
+  const registered = await registerCommands({ botToken, guildId, apiUrl }, commandRegistryFor(config).menu);
   print(
     [
-      ...told(registered),
+      ...describeCommandChanges(registered),
       `To invite the bot to your server, with the fewest permissions: ${inviteUrl(registered.application)}`,
     ].join('\n'),
   );

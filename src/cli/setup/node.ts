@@ -1,18 +1,18 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { nodeVerbs } from '../../../adapters/ssh/agent/program.ts';
 import { nodeSetup } from '../../../adapters/ssh/setup.ts';
-import { publicKeyOf, setupText, writeRole } from '../../../adapters/ssh/setup-text.ts';
+import { describeNodeSetup, publicKeyOf, writeAnsibleRole } from '../../../adapters/ssh/setup-text.ts';
 import { readConfig } from '../../config/read.ts';
 import { fail } from '../../core/failure.ts';
 import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
-import { oneCluster } from './cluster.ts';
+import { namedOrOnlyCluster } from './cluster.ts';
 
 /** `bascule setup node`: prints, or with --ansible writes, what makes SSH access to a node. Touches no node. */
 export function setupNode(options: OptionValues): void {
   // Without a file of its own the public key is the other half of the configured one.
   const requiredSecrets = options['public-key'] === undefined ? 'all' : 'none';
-  const { name, entry } = oneCluster(readConfig(options.config, process.env, requiredSecrets), options.cluster);
+  const { name, entry } = namedOrOnlyCluster(readConfig(options.config, process.env, requiredSecrets), options.cluster);
   const { shell, house } = entry;
   const setup = nodeSetup({
     publicKey: readPublicKey(name, shell?.key, options['public-key']),
@@ -25,8 +25,8 @@ export function setupNode(options: OptionValues): void {
     from: options.from?.split(','),
   });
   if (options.script) return void process.stdout.write(setup.script);
-  if (options.ansible === undefined) print(setupText(setup));
-  else for (const path of writeRole(setup, options.ansible)) print(`wrote ${path}`);
+  if (options.ansible === undefined) print(describeNodeSetup(setup));
+  else for (const path of writeAnsibleRole(setup, options.ansible)) print(`wrote ${path}`);
 }
 
 function readPublicKey(cluster: string, key: string | undefined, file: string | undefined): string {

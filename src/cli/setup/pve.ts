@@ -1,22 +1,22 @@
-import { privilegesFor } from '../../../adapters/proxmox/command-privileges.ts';
+import { privilegesForCommands } from '../../../adapters/proxmox/command-privileges.ts';
 import { pveSetupText } from '../../../adapters/proxmox/setup-text.ts';
 import { commands } from '../../../handlers/index.ts';
 import { readConfig } from '../../config/read.ts';
-import { type Command, shownName } from '../../core/command.ts';
+import { type Command, shownCommandName } from '../../core/command.ts';
 import { fail } from '../../core/failure.ts';
 import { webhooksUrl } from '../../monitoring/webhooks.ts';
-import { type OptionValues, pveOf } from '../option-values.ts';
+import { type OptionValues, readPveOption } from '../option-values.ts';
 import { print } from '../print.ts';
-import { oneCluster } from './cluster.ts';
+import { namedOrOnlyCluster } from './cluster.ts';
 
 /** `bascule setup pve`: prints the rights of the bot, and what sends the cluster's notifications to it. Touches no node. */
 export function setupPve(options: OptionValues): void {
   const config = readConfig(options.config, process.env, 'none');
-  const { name, entry } = oneCluster(config, options.cluster);
+  const { name, entry } = namedOrOnlyCluster(config, options.cluster);
   const { host = '127.0.0.1', port = 8765, publicUrl } = config.hooks ?? {};
   const url = webhooksUrl({ host, port, publicUrl });
   const reachable = publicUrl !== undefined || !/^(127\.|0\.0\.0\.0$|::1?$|localhost$)/.test(host);
-  const major = Number(pveOf(options.pve).split('.')[0]);
+  const major = Number(readPveOption(options.pve).split('.')[0]);
   const hasSecret = entry.watch.hookSecret !== undefined;
   const changes = config.readonly && !options.for ? [] : commandsNeedingPrivileges(options.for);
   const replicates = entry.house.ct.replicateTo.length > 0;
@@ -26,7 +26,7 @@ export function setupPve(options: OptionValues): void {
 /** Lists the commands that need privileges of their own: all, or those named in full or by their noun. */
 function commandsNeedingPrivileges(named: readonly string[] | undefined): readonly Command[] {
   const isNamed = (command: Command, word: string) =>
-    [command.name, shownName(command)].some((name) => name === word || name.startsWith(`${word} `));
+    [command.name, shownCommandName(command)].some((name) => name === word || name.startsWith(`${word} `));
   const unknown = named?.find((word) => !commands.some((command) => isNamed(command, word)));
   if (unknown !== undefined)
     return fail('bad-input', {
@@ -36,6 +36,7 @@ function commandsNeedingPrivileges(named: readonly string[] | undefined): readon
     });
   return commands.filter(
     (command) =>
-      privilegesFor([command], 9).length > 0 && (named === undefined || named.some((word) => isNamed(command, word))),
+      privilegesForCommands([command], 9).length > 0 &&
+      (named === undefined || named.some((word) => isNamed(command, word))),
   );
 }

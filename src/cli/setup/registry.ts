@@ -4,5 +4,5 @@ import { makeRegistry } from '../../commands/registry.ts';
 import type { Config } from '../../config/schema.ts';
 
 /** The commands with their menu, as Slack and Discord are to show them. */
-export const registryOf = ({ clusters }: Pick<Config, 'clusters'>) =>
+export const commandRegistryFor = ({ clusters }: Pick<Config, 'clusters'>) =>
   makeRegistry(commands, Object.keys(clusters), sharedOptions);

@@ -1,4 +1,4 @@
-import { SCHEDULED } from '../defaults.ts';
+import { SCHEDULED_SNAPSHOT_NAME } from '../defaults.ts';
 import type { Guest } from '../guests.ts';
 import type { ChangeOf, GuestAction, GuestChange } from './change.ts';
 
@@ -14,7 +14,7 @@ const SIZE_KEYS = ['cores', 'memory', 'swap'] as const;
  * Names the single commands that have this effect on a guest, so that their policies also hold where another command
  * does the same. The list is empty if only the plan's own command has that effect.
  */
-export function actionsOf(
+export function equivalentActionsOf(
   change: GuestChange,
   { type, status }: Pick<Guest, 'type' | 'status'>,
 ): readonly GuestAction[] {
@@ -50,7 +50,7 @@ export function actionsOf(
       return [...disruptive(`ha.${change.how}`), ...actionsOfHaState(change, noun, status)];
     case 'snapshot':
       // Scheduled snapshots are made and expired by `snapshot retention`, so they keep the risk of that command.
-      if (SCHEDULED.test(change.snapshot)) return [];
+      if (SCHEDULED_SNAPSHOT_NAME.test(change.snapshot)) return [];
       return change.how === 'create' ? routine('snapshot.create') : disruptive('snapshot.delete');
     case 'unlock':
       return disruptive('ct.unlock');

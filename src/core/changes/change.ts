@@ -6,7 +6,7 @@ import type { HaRule } from '../ha.ts';
  * One thing that a plan does. Checks and policies decide by changes, and by nothing that a command says about itself,
  * so two commands with the same effect meet the same guards. Changes follow from the steps: see `changesOfStep`.
  */
-export type Change = GuestChange | OtherChange;
+export type PlanChange = GuestChange | OtherChange;
 
 export type GuestChange = ChangeSubject &
   (LifecycleChange | PowerChange | LocationChange | DataChange | SettingsChange | InsideChange);
@@ -121,10 +121,10 @@ export type OtherChange =
   /** The step only reads. */
   | { readonly kind: 'look' };
 
-export type ChangeKind = Change['kind'];
-export type ChangeOf<K extends ChangeKind> = Extract<Change, { readonly kind: K }>;
+export type ChangeKind = PlanChange['kind'];
+export type ChangeOf<K extends ChangeKind> = Extract<PlanChange, { readonly kind: K }>;
 
-export const isGuestChange = (change: Change): change is GuestChange => 'vmid' in change;
+export const isGuestChange = (change: PlanChange): change is GuestChange => 'vmid' in change;
 
 /** A guest that a plan changes, with what was true of it when the plan was made. Policies are asked about each. */
 export interface ChangedGuest {
@@ -152,11 +152,11 @@ export interface ChangedGuest {
   readonly isNew?: true;
   /** The single commands that have the same effects on it. */
   readonly actions: readonly GuestAction[];
-  readonly sizes?: Sizes;
+  readonly sizes?: PlannedSizes;
 }
 
 /** The sizes that a guest gets when it is created, restored or resized. A size that the plan does not set is missing. */
-export interface Sizes {
+export interface PlannedSizes {
   readonly cores?: number;
   readonly memoryMiB?: number;
   readonly diskGiB?: number;

@@ -2,28 +2,28 @@ import type { ClusterReader } from '../cluster.ts';
 import { Failed } from '../failure.ts';
 import type { Guest, GuestDetail } from '../guests.ts';
 import type { Plan } from '../plan.ts';
-import { identityOf } from '../pve/guest-config.ts';
-import { fewAtOnce } from '../slices.ts';
-import { actionsOf } from './actions.ts';
+import { guestIdentityOf } from '../pve/guest-config.ts';
+import { mapWithLimit } from '../slices.ts';
+import { equivalentActionsOf } from './actions.ts';
 import type { ChangedGuest, ChangeOf, GuestAction, GuestChange } from './change.ts';
 import { highestRisk } from './risk.ts';
 
 /** A guest as the cluster lists it, and its configuration where that can be read. */
-export interface ReadGuest {
+export interface GuestWithDetail {
   readonly guest: Guest;
   readonly detail: GuestDetail | undefined;
 }
 
 /** Reads the guests and templates with these vmids. Those that do not exist are left out. */
-export async function readGuests(
+export async function readGuestsWithDetail(
   vmids: ReadonlySet<number>,
   reader: ClusterReader,
-): Promise<ReadonlyMap<number, ReadGuest>> {
+): Promise<ReadonlyMap<number, GuestWithDetail>> {
   if (vmids.size === 0) return new Map();
   const [guests, templates, nodes] = await Promise.all([reader.guests(), reader.guestTemplates(), reader.nodes()]);
   const online = new Set(nodes.filter((node) => node.online).map(({ name }) => name));
   const wanted = [...guests, ...templates].filter(({ vmid }) => vmids.has(vmid));
-  const entries = await fewAtOnce(wanted, async (guest): Promise<readonly [number, ReadGuest]> => {
+  const entries = await mapWithLimit(wanted, async (guest): Promise<readonly [number, GuestWithDetail]> => {
     if (!online.has(guest.node)) return [guest.vmid, { guest, detail: undefined }];
     return [guest.vmid, { guest, detail: await tryReadConfiguration(guest, reader) }];
   });
@@ -33,7 +33,7 @@ export async function readGuests(
 /** What cannot be read stays unknown, and policies take that for the strictest case. */
 async function tryReadConfiguration(guest: Guest, reader: ClusterReader): Promise<GuestDetail | undefined> {
   try {
-    return await reader.guestConfigured(guest);
+    return await reader.guestDetailFromConfig(guest);
   } catch (error) {
     if (error instanceof Failed) return undefined;
     throw error;
@@ -41,14 +41,14 @@ async function tryReadConfiguration(guest: Guest, reader: ClusterReader): Promis
 }
 
 /** Describes an existing guest for the policies. `actionsFromChecks` count besides those of its changes. */
-export function changedGuest(
+export function describeChangedGuest(
   cluster: string,
-  { guest, detail }: ReadGuest,
+  { guest, detail }: GuestWithDetail,
   changes: readonly GuestChange[],
   actionsFromChecks: readonly GuestAction[],
 ): ChangedGuest {
   const { vmid, type, name, node, pool } = guest;
-  const actions = [...changes.flatMap((change) => actionsOf(change, guest)), ...actionsFromChecks];
+  const actions = [...changes.flatMap((change) => equivalentActionsOf(change, guest)), ...actionsFromChecks];
   const joinedPools = changes.filter((change) => change.kind === 'join-backup-job').map((change) => change.pool);
   return {
     cluster,
@@ -60,7 +60,7 @@ export function changedGuest(
     pool,
     joins: joinedPools.find(Boolean),
     protected: detail?.protection ?? 'unknown',
-    identity: detail && identityOf(detail),
+    identity: detail && guestIdentityOf(detail),
     actions: mergeActions(actions),
   };
 }
@@ -80,14 +80,14 @@ function mergeActions(actions: readonly GuestAction[]): readonly GuestAction[] {
  * about SSH and web access to it, and about what checks have found. A restored copy holds the data of its original, so
  * it counts as having that pool and those tags.
  */
-export function newGuest(
+export function describeNewGuest(
   { cluster, target }: Plan,
   { vmid, type, node, given }: ChangeOf<'create'>,
   changes: readonly GuestChange[],
   actionsFromChecks: readonly GuestAction[],
 ): ChangedGuest {
   const accessChanges = changes.filter(({ kind }) => kind === 'access' || kind === 'web');
-  const accessActions = accessChanges.flatMap((change) => actionsOf(change, { type, status: 'stopped' }));
+  const accessActions = accessChanges.flatMap((change) => equivalentActionsOf(change, { type, status: 'stopped' }));
   return {
     cluster,
     vmid,

@@ -2,31 +2,31 @@ import type { Fact } from '../card.ts';
 import type { ChangeCommand, PlanContext } from '../command.ts';
 import type { Failure } from '../failure.ts';
 import type { Guest, GuestDetail } from '../guests.ts';
-import type { Guard, Plan, Risk } from '../plan.ts';
-import type { Change, ChangeKind, ChangeOf, GuestAction } from './change.ts';
+import type { Plan, PlanGuard, PlanRisk } from '../plan.ts';
+import type { ChangeKind, ChangeOf, GuestAction, PlanChange } from './change.ts';
 
 /**
  * A check looks for one danger in every plan that has a change of its kinds. `handlers/checks/index.ts` lists all
  * checks.
  */
-export interface Check<K extends ChangeKind = ChangeKind> {
+export interface PlanCheck<K extends ChangeKind = ChangeKind> {
   /** The name of its file. */
   readonly name: string;
   readonly kinds: readonly K[];
   /** This narrows `kinds`, where only some changes of a kind can meet the danger. */
   concerns?(change: ChangeOf<K>): boolean;
   /** It is called with at least one change, and throws Failed to refuse the plan. */
-  look(changes: readonly ChangeOf<K>[], context: CheckContext): Promise<Findings>;
+  inspect(changes: readonly ChangeOf<K>[], context: CheckContext): Promise<CheckFindings>;
   /** Where a command cannot make its plan at all, a check may know the real cause. It then throws that instead. */
   explain?(failure: Failure, command: ChangeCommand, context: PlanContext): Promise<void>;
 }
 
-export const defineCheck = <K extends ChangeKind>(check: Check<K>): Check => check as unknown as Check;
+export const defineCheck = <K extends ChangeKind>(check: PlanCheck<K>): PlanCheck => check as unknown as PlanCheck;
 
 /** What a check adds to the plan. */
-export interface Findings {
-  readonly guards?: readonly Guard[];
-  readonly risks?: readonly Risk[];
+export interface CheckFindings {
+  readonly guards?: readonly PlanGuard[];
+  readonly risks?: readonly PlanRisk[];
   readonly observations?: readonly Fact[];
   readonly notes?: readonly string[];
   /** Policies are also asked about these. The guest counts as changed from then on, even if no step names it. */
@@ -37,7 +37,7 @@ export interface CheckContext extends PlanContext {
   /** The plan as its command wrote it, before any check added to it. */
   readonly plan: Plan;
   /** All of the plan's changes in this cluster, in the order of the steps. */
-  readonly changes: readonly Change[];
+  readonly changes: readonly PlanChange[];
   /** The first part of a refusal: `CT 103 robotoff was not started`. */
   readonly what: string;
   /** Returns a changed guest as it is now, or undefined if the run creates it or it no longer exists. */

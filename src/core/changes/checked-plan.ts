@@ -1,36 +1,41 @@
 import type { ClusterReader } from '../cluster.ts';
-import type { ChangeCommand, Options, PlanContext, Values } from '../command.ts';
+import type { ChangeCommand, CommandOptions, ParsedOptions, PlanContext } from '../command.ts';
 import { Failed } from '../failure.ts';
 import type { Guest } from '../guests.ts';
-import { type Plan, type PlanBody, riskKey, wholePlan } from '../plan.ts';
-import { planned } from '../plan-title.ts';
+import { completePlan, type Plan, type PlanBody, riskKey } from '../plan.ts';
+import { titleInSentence } from '../plan-title.ts';
 import { guestLabel } from '../pve/guest-label.ts';
-import { type Change, type ChangedGuest, isGuestChange } from './change.ts';
-import { changedGuest, newGuest, type ReadGuest, readGuests } from './changed-guests.ts';
-import type { Check, CheckContext, Findings } from './check.ts';
-import { changesOf } from './of-step.ts';
-import { askedSizes } from './sizes.ts';
+import { type ChangedGuest, isGuestChange, type PlanChange } from './change.ts';
+import {
+  describeChangedGuest,
+  describeNewGuest,
+  type GuestWithDetail,
+  readGuestsWithDetail,
+} from './changed-guests.ts';
+import type { CheckContext, CheckFindings, PlanCheck } from './check.ts';
+import { changesOfPlan } from './of-step.ts';
+import { readPlannedSizes } from './sizes.ts';
 
 /**
  * This is the only way to get a plan. The command drafts it, and then every check that its changes call for runs. The
  * first refusal is thrown.
  */
-export async function checkedPlan(
+export async function makeCheckedPlan(
   command: ChangeCommand,
-  values: Values<Options>,
+  values: ParsedOptions<CommandOptions>,
   context: PlanContext,
-  checks: readonly Check[],
+  checks: readonly PlanCheck[],
 ): Promise<Plan> {
   context.everything.readAhead?.();
   const { refusal, ...draft } = await draftPlan(command, values, context, checks);
-  const plan = wholePlan(command, context.reader.name, draft);
-  const allChanges = changesOf(plan);
+  const plan = completePlan(command, context.reader.name, draft);
+  const allChanges = changesOfPlan(plan);
   const localChanges = allChanges.filter((change) => isInCluster(change, plan.cluster));
   const skipsChecks = await endsAccessWhileUnreachable(localChanges, context.everything);
   const changes = skipsChecks ? [] : localChanges;
 
-  const guests = await readGuests(existingVmids(changes), context.everything);
-  const what = refusal ?? `Not planned: ${planned(plan)}`;
+  const guests = await readGuestsWithDetail(existingVmids(changes), context.everything);
+  const what = refusal ?? `Not planned: ${titleInSentence(plan)}`;
   const checkContext = await createCheckContext(context, { plan, changes, what }, guests);
   const findings = await runChecks(checks, checkContext);
 
@@ -45,12 +50,12 @@ export async function checkedPlan(
 }
 
 /** A change that names no cluster belongs to that of its plan. */
-function isInCluster(change: Change, planCluster: string): boolean {
+function isInCluster(change: PlanChange, planCluster: string): boolean {
   if (!isGuestChange(change) || change.cluster === undefined) return true;
   return change.cluster === planCluster;
 }
 
-function withFindings(plan: Plan, findings: readonly Findings[]): Plan {
+function withFindings(plan: Plan, findings: readonly CheckFindings[]): Plan {
   const guards = findings.flatMap((found) => found.guards ?? []);
   const risks = findings.flatMap((found) => found.risks ?? []);
   const observations = findings.flatMap((found) => found.observations ?? []);
@@ -66,9 +71,9 @@ function withFindings(plan: Plan, findings: readonly Findings[]): Plan {
 
 async function draftPlan(
   command: ChangeCommand,
-  values: Values<Options>,
+  values: ParsedOptions<CommandOptions>,
   context: PlanContext,
-  checks: readonly Check[],
+  checks: readonly PlanCheck[],
 ): Promise<PlanBody> {
   try {
     return await command.plan(values, context);
@@ -81,9 +86,9 @@ async function draftPlan(
 }
 
 /** Access through the jump host must end even while the cluster does not answer and none of its guests can be read. */
-async function endsAccessWhileUnreachable(changes: readonly Change[], reader: ClusterReader): Promise<boolean> {
-  const endsAccess = (change: Change) => change.kind === 'access' && change.how === 'end';
-  const isPartOfEnding = (change: Change) =>
+async function endsAccessWhileUnreachable(changes: readonly PlanChange[], reader: ClusterReader): Promise<boolean> {
+  const endsAccess = (change: PlanChange) => change.kind === 'access' && change.how === 'end';
+  const isPartOfEnding = (change: PlanChange) =>
     endsAccess(change) || change.kind === 'jump-keys' || change.kind === 'record';
   if (!changes.some(endsAccess) || !changes.every(isPartOfEnding)) return false;
   try {
@@ -104,15 +109,15 @@ async function markHiddenGuests(guests: readonly ChangedGuest[], { everything, r
 }
 
 /** Picks the changes that a check looks at. */
-export const changesFor = (check: Check, changes: readonly Change[]): readonly Change[] =>
+export const changesForCheck = (check: PlanCheck, changes: readonly PlanChange[]): readonly PlanChange[] =>
   changes.filter((change) => check.kinds.includes(change.kind) && (check.concerns?.(change) ?? true));
 
 /** The checks run in parallel. If several refuse, the first in the list counts, and not the quickest. */
-async function runChecks(checks: readonly Check[], context: CheckContext): Promise<readonly Findings[]> {
+async function runChecks(checks: readonly PlanCheck[], context: CheckContext): Promise<readonly CheckFindings[]> {
   const running = checks.map(async (check) => {
-    const changes = changesFor(check, context.changes);
+    const changes = changesForCheck(check, context.changes);
     if (changes.length === 0) return {};
-    return check.look(changes, context);
+    return check.inspect(changes, context);
   });
   const results = await Promise.allSettled(running);
   return results.map((result) => {
@@ -124,7 +129,7 @@ async function runChecks(checks: readonly Check[], context: CheckContext): Promi
 async function createCheckContext(
   context: PlanContext,
   subject: Pick<CheckContext, 'plan' | 'changes' | 'what'>,
-  guests: ReadonlyMap<number, ReadGuest>,
+  guests: ReadonlyMap<number, GuestWithDetail>,
 ): Promise<CheckContext> {
   const visible = await visibleGuests(subject.changes, context.reader);
   const visibleVmids = vmidsOf(visible).union(createdVmids(subject.changes));
@@ -138,7 +143,7 @@ async function createCheckContext(
   };
 }
 
-async function visibleGuests(changes: readonly Change[], reader: ClusterReader): Promise<readonly Guest[]> {
+async function visibleGuests(changes: readonly PlanChange[], reader: ClusterReader): Promise<readonly Guest[]> {
   // A plan that changes only the bot's own records must work while the cluster does not answer.
   if (changes.every(({ kind }) => kind === 'record')) return [];
   const [guests, templates] = await Promise.all([reader.guests(), reader.guestTemplates()]);
@@ -149,19 +154,19 @@ function vmidsOf(items: readonly { readonly vmid: number }[]): ReadonlySet<numbe
   return new Set(items.map(({ vmid }) => vmid));
 }
 
-function createdVmids(changes: readonly Change[]): ReadonlySet<number> {
+function createdVmids(changes: readonly PlanChange[]): ReadonlySet<number> {
   return vmidsOf(changes.filter((change) => change.kind === 'create'));
 }
 
 /** Lists the changed guests, without those that the run creates. */
-function existingVmids(changes: readonly Change[]): ReadonlySet<number> {
+function existingVmids(changes: readonly PlanChange[]): ReadonlySet<number> {
   return vmidsOf(changes.filter(isGuestChange)).difference(createdVmids(changes));
 }
 
 async function changedGuestsInOwnCluster(
   plan: Plan,
-  changes: readonly Change[],
-  findings: readonly Findings[],
+  changes: readonly PlanChange[],
+  findings: readonly CheckFindings[],
   { everything }: PlanContext,
 ): Promise<readonly ChangedGuest[]> {
   const foundActions = findings.flatMap(({ actions = [] }) => actions);
@@ -172,13 +177,13 @@ async function changedGuestsInOwnCluster(
 
   const created = changes
     .filter((change) => change.kind === 'create')
-    .map((change) => newGuest(plan, change, changesOn(change.vmid), actionsOn(change.vmid)));
+    .map((change) => describeNewGuest(plan, change, changesOn(change.vmid), actionsOn(change.vmid)));
 
   const affected = new Set([...changesByVmid.keys(), ...actionsByVmid.keys()]);
   // The target counts even where no step names it, like the original of a restored copy.
   if (plan.target.vmid !== undefined) affected.add(plan.target.vmid);
   const vmids = affected.difference(createdVmids(changes));
-  const listed = await readGuests(vmids, everything);
+  const listed = await readGuestsWithDetail(vmids, everything);
 
   const existing: ChangedGuest[] = [];
   for (const vmid of [...vmids].sort((a, b) => a - b)) {
@@ -186,12 +191,12 @@ async function changedGuestsInOwnCluster(
     const [firstAction] = actions;
     // A check may know of a guest that the bot's token cannot list.
     const guest = listed.get(vmid) ?? (firstAction && { guest: firstAction.guest, detail: undefined });
-    if (guest) existing.push(changedGuest(plan.cluster, guest, changesOn(vmid), actions));
+    if (guest) existing.push(describeChangedGuest(plan.cluster, guest, changesOn(vmid), actions));
   }
 
   const withSizes = [...existing, ...created].map(async (guest) => ({
     ...guest,
-    sizes: await askedSizes(changesOn(guest.vmid), listed.get(guest.vmid)?.detail, everything),
+    sizes: await readPlannedSizes(changesOn(guest.vmid), listed.get(guest.vmid)?.detail, everything),
   }));
   return Promise.all(withSizes);
 }
@@ -199,7 +204,7 @@ async function changedGuestsInOwnCluster(
 /** A plan that ends somebody's access reaches into every cluster. */
 async function changedGuestsInOtherClusters(
   plan: Plan,
-  changes: readonly Change[],
+  changes: readonly PlanChange[],
   { clusters }: PlanContext,
 ): Promise<readonly ChangedGuest[]> {
   const otherClusters = clusters.filter(({ name }) => name !== plan.cluster);
@@ -207,8 +212,8 @@ async function changedGuestsInOtherClusters(
     const clusterChanges = changes.filter(isGuestChange).filter(({ cluster }) => cluster === name);
     if (await endsAccessWhileUnreachable(clusterChanges, reader)) return [];
     const changesByVmid = Map.groupBy(clusterChanges, ({ vmid }) => vmid);
-    const guests = await readGuests(vmidsOf(clusterChanges), reader);
-    return [...guests].map(([vmid, guest]) => changedGuest(name, guest, changesByVmid.get(vmid) ?? [], []));
+    const guests = await readGuestsWithDetail(vmidsOf(clusterChanges), reader);
+    return [...guests].map(([vmid, guest]) => describeChangedGuest(name, guest, changesByVmid.get(vmid) ?? [], []));
   });
   return (await Promise.all(guestsByCluster)).flat();
 }

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { type Effect, isKeepRecord, isNodeCall, type KeepRecord, type NodeCall } from '../effects.ts';
-import { GRANTS, QUEUE } from '../records-kept.ts';
+import { type Effect, isNodeCall, isRecordWrite, type NodeCall, type RecordWrite } from '../effects.ts';
+import { GRANT_RECORDS, QUEUED_GRANT_RECORDS } from '../records-kept.ts';
 
 /**
  * Tells whether a step gives SSH access or ends it. The same calls do both, since each writes what is to be there
@@ -17,7 +17,7 @@ function argsOf(effect: Effect | undefined): NodeCall['args'] {
 const keyLinesOf = ({ lines }: NodeCall['args']) => (Array.isArray(lines) ? lines : []);
 
 /** A key line contains its own expiry, so extending the time limit makes it a new line. */
-export function accessByKeys({ args }: NodeCall, undoCall: Effect | undefined): Direction {
+export function accessChangeByKeys({ args }: NodeCall, undoCall: Effect | undefined): Direction {
   const oldLines = keyLinesOf(argsOf(undoCall));
   const newLines = keyLinesOf(args);
   if (newLines.length === 0) return 'end';
@@ -25,7 +25,7 @@ export function accessByKeys({ args }: NodeCall, undoCall: Effect | undefined): 
   return onlyRemoves ? 'end' : 'give';
 }
 
-export function accessByAccount({ args }: NodeCall, undoCall: Effect | undefined): Direction {
+export function accessChangeByAccount({ args }: NodeCall, undoCall: Effect | undefined): Direction {
   const removesSudo = args['sudo'] !== true && argsOf(undoCall)['sudo'] === true;
   return removesSudo ? 'end' : 'give';
 }
@@ -42,10 +42,13 @@ const queuedSchema = z.object({ kind: z.string() });
 const isQueuedGrant = (record: unknown): boolean => queuedSchema.safeParse(record).data?.kind === 'grant';
 
 /** The result is undefined if the record changes nobody's access. */
-export function accessByRecord({ shelf, value }: KeepRecord, undoCall: Effect | undefined): Direction | undefined {
-  const oldValue = undoCall && isKeepRecord(undoCall) ? undoCall.value : null;
-  if (shelf === QUEUE) return accessByQueueEntry(value, oldValue);
-  if (shelf === GRANTS) return accessByGrant(value, oldValue);
+export function accessChangeByRecord(
+  { shelf, value }: RecordWrite,
+  undoCall: Effect | undefined,
+): Direction | undefined {
+  const oldValue = undoCall && isRecordWrite(undoCall) ? undoCall.value : null;
+  if (shelf === QUEUED_GRANT_RECORDS) return accessByQueueEntry(value, oldValue);
+  if (shelf === GRANT_RECORDS) return accessByGrant(value, oldValue);
   return undefined;
 }
 

@@ -1,45 +1,45 @@
-import { type Effect, type NodeCall, pathIn } from '../effects.ts';
+import { type Effect, filePathIn, type NodeCall } from '../effects.ts';
 import { fail } from '../failure.ts';
 import { asText, type Json } from '../json.ts';
-import type { Change } from './change.ts';
-import { accessByAccount, accessByKeys } from './of-access.ts';
-import { ofHaRule } from './of-ha-rule.ts';
+import type { PlanChange } from './change.ts';
+import { accessChangeByAccount, accessChangeByKeys } from './of-access.ts';
+import { haRuleChange } from './of-ha-rule.ts';
 
 /** This file lists what each verb of the node program changes. */
 
 const guestOf = ({ cluster, args }: NodeCall) => ({ cluster, vmid: Number(args['vmid']) });
 const textOf = (value: Json | undefined): string | undefined => (typeof value === 'string' ? value : undefined);
 
-const fileRestoreChanges = (call: NodeCall): readonly Change[] => [
+const fileRestoreChanges = (call: NodeCall): readonly PlanChange[] => [
   {
     ...guestOf(call),
     kind: 'restore-file',
-    path: pathIn(call.args),
+    path: filePathIn(call.args),
     inPlace: call.args['overwrite'] === true,
     from: call.archive ?? asText(call.args['from']),
   },
 ];
 
-function haResourceChanges(call: NodeCall, how: 'add' | 'set' | 'remove'): readonly Change[] {
+function haResourceChanges(call: NodeCall, how: 'add' | 'set' | 'remove'): readonly PlanChange[] {
   const { state, group, failback } = call.args;
   const change = { ...guestOf(call), kind: 'ha', how, state: textOf(state), group: textOf(group) } as const;
   if (typeof failback === 'boolean') return [{ ...change, failback }];
   return [change];
 }
 
-function haRuleChanges({ args }: NodeCall): readonly Change[] {
+function haRuleChanges({ args }: NodeCall): readonly PlanChange[] {
   const { rule, group, nodes, strict, guests } = args;
   const sids = Array.isArray(guests) ? guests.map(String) : undefined;
-  return [ofHaRule(asText(rule ?? group), textOf(nodes), strict === true, sids)];
+  return [haRuleChange(asText(rule ?? group), textOf(nodes), strict === true, sids)];
 }
 
-const proxyChanges = (call: NodeCall): readonly Change[] => [{ ...guestOf(call), kind: 'web', as: 'proxy' }];
+const proxyChanges = (call: NodeCall): readonly PlanChange[] => [{ ...guestOf(call), kind: 'web', as: 'proxy' }];
 
-const CHANGES_BY_VERB: Readonly<Record<string, (call: NodeCall, undoCall?: Effect) => readonly Change[]>> = {
+const CHANGES_BY_VERB: Readonly<Record<string, (call: NodeCall, undoCall?: Effect) => readonly PlanChange[]>> = {
   'ceph.noout': ({ args }) => [{ kind: 'ceph-noout', enable: args['on'] === true }],
   'ct.detach': (call) => [{ ...guestOf(call), kind: 'configure', values: {} }],
   'ct.features': (call) => [{ ...guestOf(call), kind: 'configure', values: { features: 'nesting=1,keyctl=1' } }],
-  'ct.keys.set': (call, undoCall) => [{ ...guestOf(call), kind: 'access', how: accessByKeys(call, undoCall) }],
+  'ct.keys.set': (call, undoCall) => [{ ...guestOf(call), kind: 'access', how: accessChangeByKeys(call, undoCall) }],
   'ct.ports': () => [{ kind: 'look' }],
   'ct.quota': (call) => [
     {
@@ -51,7 +51,9 @@ const CHANGES_BY_VERB: Readonly<Record<string, (call: NodeCall, undoCall?: Effec
   ],
   'ct.script': (call) => [{ ...guestOf(call), kind: 'run-script' }],
   'ct.unlock': (call) => [{ ...guestOf(call), kind: 'unlock' }],
-  'ct.user.ensure': (call, undoCall) => [{ ...guestOf(call), kind: 'access', how: accessByAccount(call, undoCall) }],
+  'ct.user.ensure': (call, undoCall) => [
+    { ...guestOf(call), kind: 'access', how: accessChangeByAccount(call, undoCall) },
+  ],
   'ct.user.remove': (call) => [{ ...guestOf(call), kind: 'access', how: 'end' }],
   'file.restore': fileRestoreChanges,
   'file.undo': (call) => [{ ...guestOf(call), kind: 'undo-file', run: asText(call.args['run']) }],
@@ -73,7 +75,7 @@ const CHANGES_BY_VERB: Readonly<Record<string, (call: NodeCall, undoCall?: Effec
 };
 
 /** A verb that is missing above cannot be planned: nobody could check what it does. */
-export function changesOfNodeCall(call: NodeCall, undoCall?: Effect): readonly Change[] {
+export function changesOfNodeCall(call: NodeCall, undoCall?: Effect): readonly PlanChange[] {
   const changesOfVerb = CHANGES_BY_VERB[call.verb];
   if (changesOfVerb) return changesOfVerb(call, undoCall);
   return fail('internal', {

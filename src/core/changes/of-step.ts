@@ -1,27 +1,27 @@
-import { type Call, type Effect, isApiCall, type KeepRecord } from '../effects.ts';
+import { type ApiCall, type Effect, isApiCall, type RecordWrite } from '../effects.ts';
 import { fail } from '../failure.ts';
 import type { Plan, PlannedStep } from '../plan.ts';
 import type { Probe } from '../probe.ts';
-import { DRAINS } from '../records-kept.ts';
-import type { Change } from './change.ts';
-import { accessByRecord } from './of-access.ts';
-import { ofHaRule } from './of-ha-rule.ts';
+import { DRAIN_RECORDS } from '../records-kept.ts';
+import type { PlanChange } from './change.ts';
+import { accessChangeByRecord } from './of-access.ts';
+import { haRuleChange } from './of-ha-rule.ts';
 import { changesOfNodeCall } from './of-node-call.ts';
 
 /** Lists all that a plan changes, in the order of its steps. It also works for plans that an earlier version has stored. */
-export const changesOf = ({ steps }: Pick<Plan, 'steps'>): readonly Change[] => steps.flatMap(changesOfStep);
+export const changesOfPlan = ({ steps }: Pick<Plan, 'steps'>): readonly PlanChange[] => steps.flatMap(changesOfStep);
 
 /**
  * A step's probe names the state that the step brings about, and every step has one. So no author can leave a change
  * out, and a new kind of probe does not compile until it is listed here.
  */
-export function changesOfStep(step: Pick<PlannedStep, 'call' | 'probe' | 'causes' | 'undo'>): readonly Change[] {
+export function changesOfStep(step: Pick<PlannedStep, 'call' | 'probe' | 'causes' | 'undo'>): readonly PlanChange[] {
   const call = isApiCall(step.call) ? step.call : undefined;
   return [...changesOfProbe(step.probe, call, step.undo?.[0]?.call), ...(step.causes ?? [])];
 }
 
 /** `undoCall` undoes the step, and so shows what was there before. */
-function changesOfProbe(probe: Probe, call: Call | undefined, undoCall: Effect | undefined): readonly Change[] {
+function changesOfProbe(probe: Probe, call: ApiCall | undefined, undoCall: Effect | undefined): readonly PlanChange[] {
   const params = call?.params ?? {};
   const backup = String(params['ostemplate'] ?? params['archive']);
   const given = Object.fromEntries(Object.entries(params).map(([key, value]) => [key, String(value)]));
@@ -101,9 +101,10 @@ function changesOfProbe(probe: Probe, call: Call | undefined, undoCall: Effect |
 /** The id of a replication job begins with the number of its guest: `103-0`. */
 const replicationChange = (job: string) => ({ kind: 'replication', vmid: Number.parseInt(job, 10), job }) as const;
 
-function haEntryChange({ of, id, want }: Extract<Probe, { kind: 'ha-entry' }>, call: Call | undefined): Change {
-  if (of === 'rules') return ofHaRule(id, want?.['nodes'], want?.['strict'] === '1', want?.['resources']?.split(','));
-  if (of === 'groups') return ofHaRule(id, want?.['nodes'], want?.['restricted'] === '1');
+function haEntryChange({ of, id, want }: Extract<Probe, { kind: 'ha-entry' }>, call: ApiCall | undefined): PlanChange {
+  if (of === 'rules')
+    return haRuleChange(id, want?.['nodes'], want?.['strict'] === '1', want?.['resources']?.split(','));
+  if (of === 'groups') return haRuleChange(id, want?.['nodes'], want?.['restricted'] === '1');
   const vmid = Number(id.split(':')[1]);
   if (want === null) return { kind: 'ha', how: 'remove', vmid };
   const { state, group } = want;
@@ -112,12 +113,12 @@ function haEntryChange({ of, id, want }: Extract<Probe, { kind: 'ha-entry' }>, c
   return { kind: 'ha', how, vmid, state, failback, group };
 }
 
-function recordChange(call: KeepRecord, undoCall: Effect | undefined): Change {
+function recordChange(call: RecordWrite, undoCall: Effect | undefined): PlanChange {
   const { shelf, key, value } = call;
   const [cluster = '', nodeOrVmid = ''] = key.split('/');
-  if (shelf === DRAINS && value === null) return { kind: 'node-returned', node: nodeOrVmid };
-  if (shelf === DRAINS) return { kind: 'node-emptied', node: nodeOrVmid };
-  const how = accessByRecord(call, undoCall);
+  if (shelf === DRAIN_RECORDS && value === null) return { kind: 'node-returned', node: nodeOrVmid };
+  if (shelf === DRAIN_RECORDS) return { kind: 'node-emptied', node: nodeOrVmid };
+  const how = accessChangeByRecord(call, undoCall);
   if (how) return { kind: 'access', cluster, vmid: Number(nodeOrVmid), how };
   return { kind: 'record', shelf };
 }

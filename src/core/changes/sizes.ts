@@ -2,13 +2,13 @@ import type { ArchivedGuest } from '../backups.ts';
 import type { ClusterReader } from '../cluster.ts';
 import { Failed } from '../failure.ts';
 import type { GuestDetail } from '../guests.ts';
-import { fromConfig, volumeKey } from '../pve/guest-config.ts';
-import type { ChangeOf, GuestChange, Sizes } from './change.ts';
+import { parseGuestSetup, VOLUME_KEY } from '../pve/guest-config.ts';
+import type { ChangeOf, GuestChange, PlannedSizes } from './change.ts';
 
 /** Works out the sizes that a plan asks for, so that a site can cap them. */
 
 /** This stands for a size without a limit, and for one that is not known. It is above every cap. */
-export const UNLIMITED = 1_000_000_000;
+export const UNLIMITED_SIZE = 1_000_000_000;
 
 const GIB = 1024 ** 3;
 /** Containers and VMs have the same default (pve-container 6, qemu-server 9, source). */
@@ -17,23 +17,23 @@ const DEFAULT_MEMORY_MIB = 512;
 type Settings = Readonly<Record<string, string>>;
 
 /** `changes` are those of one guest. The result is undefined if they set no size. */
-export async function askedSizes(
+export async function readPlannedSizes(
   changes: readonly GuestChange[],
   current: GuestDetail | undefined,
   reader: ClusterReader,
-): Promise<Sizes | undefined> {
+): Promise<PlannedSizes | undefined> {
   const sizesByChange = changes.map((change) => {
     if (change.kind === 'create' || change.kind === 'replace') return sizesOfCreation(change, reader);
     if (change.kind === 'configure') return sizesOfSettings(change.values, current);
-    if (change.kind === 'resize-disk') return { diskGiB: Math.ceil(change.bytes / GIB) || UNLIMITED };
+    if (change.kind === 'resize-disk') return { diskGiB: Math.ceil(change.bytes / GIB) || UNLIMITED_SIZE };
     return {};
   });
-  return largest(await Promise.all(sizesByChange));
+  return largestSizes(await Promise.all(sizesByChange));
 }
 
 /** Picks the most cores, the most memory and the largest disk, each by itself. */
-export function largest(all: readonly (Sizes | undefined)[]): Sizes | undefined {
-  const maxima: Partial<Record<keyof Sizes, number>> = {};
+export function largestSizes(all: readonly (PlannedSizes | undefined)[]): PlannedSizes | undefined {
+  const maxima: Partial<Record<keyof PlannedSizes, number>> = {};
   for (const name of ['cores', 'memoryMiB', 'diskGiB'] as const) {
     const values = all.flatMap((sizes) => sizes?.[name] ?? []);
     if (values.length > 0) maxima[name] = Math.max(...values);
@@ -41,13 +41,13 @@ export function largest(all: readonly (Sizes | undefined)[]): Sizes | undefined 
   return Object.keys(maxima).length > 0 ? maxima : undefined;
 }
 
-function sizesOfSettings(values: Settings, current: GuestDetail | undefined): Sizes {
+function sizesOfSettings(values: Settings, current: GuestDetail | undefined): PlannedSizes {
   // Proxmox counts the cores of a VM for each of its sockets.
   const sockets = (current?.next ?? current)?.sockets ?? 1;
-  const { memory, processors } = fromConfig({ sockets: String(sockets), ...values });
-  const sizes: Partial<Record<keyof Sizes, number>> = {};
-  if (values['cores'] === '') sizes.cores = UNLIMITED;
-  else if ('cores' in values) sizes.cores = processors || UNLIMITED;
+  const { memory, processors } = parseGuestSetup({ sockets: String(sockets), ...values });
+  const sizes: Partial<Record<keyof PlannedSizes, number>> = {};
+  if (values['cores'] === '') sizes.cores = UNLIMITED_SIZE;
+  else if ('cores' in values) sizes.cores = processors || UNLIMITED_SIZE;
   if ('memory' in values) sizes.memoryMiB = memory ?? DEFAULT_MEMORY_MIB;
   return sizes;
 }
@@ -55,12 +55,12 @@ function sizesOfSettings(values: Settings, current: GuestDetail | undefined): Si
 async function sizesOfCreation(
   { backup, given, node, type }: ChangeOf<'create' | 'replace'>,
   reader: ClusterReader,
-): Promise<Sizes> {
+): Promise<PlannedSizes> {
   const archived = backup === undefined ? undefined : await readArchivedGuest(node, backup, reader);
-  if (archived === 'unknown') return { cores: UNLIMITED, memoryMiB: UNLIMITED, diskGiB: UNLIMITED };
-  const { memory, processors } = fromConfig(given);
+  if (archived === 'unknown') return { cores: UNLIMITED_SIZE, memoryMiB: UNLIMITED_SIZE, diskGiB: UNLIMITED_SIZE };
+  const { memory, processors } = parseGuestSetup(given);
   // A container without a number of cores uses all that its node has.
-  const defaultCores = type === 'lxc' ? UNLIMITED : 1;
+  const defaultCores = type === 'lxc' ? UNLIMITED_SIZE : 1;
   return {
     cores: processors ?? archived?.setup.processors ?? defaultCores,
     memoryMiB: memory ?? archived?.setup.memory ?? DEFAULT_MEMORY_MIB,
@@ -75,12 +75,12 @@ function totalDiskGiB(given: Settings, archived: ArchivedGuest | undefined): num
     if (storage !== undefined) gibByDisk.set(key, size / GIB);
   }
   for (const [key, value] of Object.entries(given)) {
-    if (!volumeKey.test(key)) continue;
+    if (!VOLUME_KEY.test(key)) continue;
     const gib = /^[\w.-]+:([\d.]+)(,|$)/.exec(value)?.[1];
     if (gib !== undefined) gibByDisk.set(key, Number(gib));
   }
   const sizes = [...gibByDisk.values()];
-  if (!sizes.every((gib) => gib > 0)) return UNLIMITED;
+  if (!sizes.every((gib) => gib > 0)) return UNLIMITED_SIZE;
   return Math.ceil(sizes.reduce((sum, gib) => sum + gib, 0));
 }
 

@@ -1,12 +1,12 @@
 import type { BackupJob } from '../cluster.ts';
-import type { JobMembers } from '../plan.ts';
+import type { BackupJobMembers } from '../plan.ts';
 
-export { longestGap } from './calendar-event.ts';
+export { longestGapBetweenRuns } from './calendar-event.ts';
 
 /** Commands and monitoring share these rules about which guests a backup job includes. */
 
 /** As in Proxmox, `exclude` counts only in a job for all guests. */
-export function covers(
+export function backupJobIncludes(
   job: Pick<BackupJob, 'all' | 'exclude' | 'pool' | 'vmids' | 'node'>,
   guest: { readonly vmid: number; readonly node?: string; readonly pool?: string },
 ): boolean {
@@ -20,9 +20,9 @@ export function covers(
  * Returns the parameters that make guests join or leave a job, or undefined if nothing has to change. A job for all
  * guests gets exclusions, because a list of vmids would turn it into a job for only that list.
  */
-export function changedList(
+export function backupJobMemberParams(
   job: Pick<BackupJob, 'all' | 'exclude' | 'vmids'>,
-  { change, vmids }: JobMembers,
+  { change, vmids }: BackupJobMembers,
 ): Readonly<Record<string, string>> | undefined {
   const listed = job.all ? job.exclude : job.vmids;
   const shouldBeListed = (change === 'join') !== job.all;

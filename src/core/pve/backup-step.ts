@@ -1,4 +1,4 @@
-import { type Call, MARKER, type PlannedStep } from '../plan.ts';
+import { type ApiCall, type PlannedStep, RUN_MARKER } from '../plan.ts';
 import { apiPath } from './api-path.ts';
 import { type GuestRef, guestLabel, guestTool } from './guest-label.ts';
 
@@ -6,7 +6,7 @@ import { type GuestRef, guestLabel, guestTool } from './guest-label.ts';
  * Backs a guest up while it runs. A second call would make a second backup. Notes need a storage to be named, and with
  * `remove: 0` no older backup is pruned. A backup that is killed leaves the lock, which no token can clear.
  */
-export function backupStep(guest: GuestRef, storage: string, compress: string): PlannedStep<Call> {
+export function backupStep(guest: GuestRef, storage: string, compress: string): PlannedStep<ApiCall> {
   const { node, type, vmid } = guest;
   return {
     name: 'backup',
@@ -14,7 +14,7 @@ export function backupStep(guest: GuestRef, storage: string, compress: string): 
     call: {
       method: 'POST',
       path: apiPath('nodes', node, 'vzdump'),
-      params: { vmid, storage, mode: 'snapshot', compress, remove: 0, 'notes-template': `{{guestname}} ${MARKER}` },
+      params: { vmid, storage, mode: 'snapshot', compress, remove: 0, 'notes-template': `{{guestname}} ${RUN_MARKER}` },
     },
     probe: { kind: 'backup-made', node, type, vmid, storage },
     repeat: 'never',

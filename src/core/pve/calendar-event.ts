@@ -43,7 +43,7 @@ const MAX_LENGTH = 128;
  * because Proxmox only answers "value does not look like a valid calendar event", and because one valid form means
  * something other than its writer thinks (see {@link bareMinuteProblem}).
  */
-export function readSchedule(text: string): Parsed<string> {
+export function checkCalendarEvent(text: string): Parsed<string> {
   const value = text.trim().replace(/ +/g, ' ');
   if (value.length > MAX_LENGTH) return { problem: `the schedule is longer than ${MAX_LENGTH} characters` };
   const event = parseEvent(value);
@@ -63,7 +63,7 @@ function parseStoredSchedule(schedule = ''): CalendarEvent {
 const MAX_DETAILED_RUNS = 200;
 
 /** Lists when a schedule runs within so many days after `from`. All times are epoch seconds. */
-export function runsWithin(schedule: string, from: number, days: number, zone: string): readonly number[] {
+export function scheduledRunsWithin(schedule: string, from: number, days: number, zone: string): readonly number[] {
   const { date, weekdays, hours = range(0, 23, 1), minutes } = parseStoredSchedule(schedule);
   const times = [...hours].flatMap((hour) => [...minutes].map((minute) => ({ hour, minute })));
   times.sort((a, b) => a.hour - b.hour || a.minute - b.minute);
@@ -81,7 +81,7 @@ export function runsWithin(schedule: string, from: number, days: number, zone: s
 }
 
 /** Returns the longest time between two runs in seconds, rounded up. It is a day for whatever runs daily or more often. */
-export function longestGap(schedule: string | undefined): number {
+export function longestGapBetweenRuns(schedule: string | undefined): number {
   const { date, weekdays } = parseStoredSchedule(schedule);
   if (date && weekdays) return longestGapOfDateAndWeekday(date, weekdays);
   if (date) return date.months.size < 12 ? 366 * DAY : 31 * DAY;
@@ -114,7 +114,7 @@ function longestGapOfDateAndWeekday({ months, days }: EventDate, weekdays: Reado
 }
 
 /** Writes the common schedules as people say them, such as `every 5 min`. Any other stays as Proxmox shows it. */
-export function scheduleText(schedule: string): string {
+export function describeSchedule(schedule: string): string {
   const step = /^(?:\*:)?(?:\*|0?0)\/(\d+)$/.exec(schedule.trim())?.[1];
   if (step !== undefined) return `every ${Number(step)} min`;
   if (/^(?:minutely|\*(?::\*)?)$/.test(schedule)) return 'every minute';

@@ -1,4 +1,4 @@
-import { type Call, MARKER, type PlannedStep } from '../plan.ts';
+import { type ApiCall, type PlannedStep, RUN_MARKER } from '../plan.ts';
 import { apiPath } from './api-path.ts';
 import { type GuestRef, guestLabel } from './guest-label.ts';
 
@@ -12,7 +12,12 @@ import { type GuestRef, guestLabel } from './guest-label.ts';
  * and destroys only what carries the run's marker. A create that is killed leaves `lock: create`, which no token can
  * clear. So `byHand` says what to type on the node, and its last line lists a disk that was left.
  */
-export function createCtStep(node: string, vmid: number, name: string, params: Call['params']): PlannedStep<Call> {
+export function createCtStep(
+  node: string,
+  vmid: number,
+  name: string,
+  params: ApiCall['params'],
+): PlannedStep<ApiCall> {
   const storage = String(params['rootfs'] ?? '').split(':')[0];
   const byHand = [
     `ssh root@${node} pct unlock ${vmid}`,
@@ -41,7 +46,7 @@ export function createCtStep(node: string, vmid: number, name: string, params: C
           path: apiPath('nodes', node, 'lxc', vmid),
           params: { purge: 1 },
         },
-        probe: { kind: 'guest-gone', node, type: 'lxc', vmid, identity: MARKER },
+        probe: { kind: 'guest-gone', node, type: 'lxc', vmid, identity: RUN_MARKER },
         needsMarker: true,
       },
     ],
@@ -54,7 +59,7 @@ export function createCtStep(node: string, vmid: number, name: string, params: C
  * else. With `strays`, every other disk with its vmid on any storage goes too, so that is only for a plan that shows them
  * all.
  */
-export function destroyStep(guest: GuestRef, identity: string, strays = false): PlannedStep<Call> {
+export function destroyStep(guest: GuestRef, identity: string, strays = false): PlannedStep<ApiCall> {
   const { node, type, vmid } = guest;
   const params: Record<string, number> = { purge: 1 };
   if (strays) params['destroy-unreferenced-disks'] = 1;

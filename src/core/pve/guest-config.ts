@@ -1,12 +1,12 @@
-import type { Device, GuestSetup, NetworkCard, RawLine, Snippet, Volume } from '../guests.ts';
+import type { GuestSetup, NetworkCard, PassthroughDevice, RawLxcLine, Snippet, Volume } from '../guests.ts';
 import { naturalOrder } from '../text/order.ts';
-import { bytesOf } from './volumes.ts';
+import { parseDiskSize } from './volumes.ts';
 
 /**
  * A guest's configuration holds a text for each key, as Proxmox prints it. The raw lines of a container are one text,
  * under `lxc`.
  */
-export type Config = Readonly<Record<string, string>>;
+export type GuestConfig = Readonly<Record<string, string>>;
 
 type Properties = Readonly<Record<string, string>>;
 type Draft<T> = { -readonly [K in keyof T]: T[K] };
@@ -15,7 +15,7 @@ type Draft<T> = { -readonly [K in keyof T]: T[K] };
  * Parses a property string such as `name=eth0,bridge=vmbr0`. A part without `=`, such as a volume or the first part in
  * a VM's line, gets the empty key. Proxmox writes the parts back in another order.
  */
-export function parts(property: string): Properties {
+export function parsePropertyString(property: string): Properties {
   return Object.fromEntries(
     property.split(',').map((part) => {
       const equals = part.indexOf('=');
@@ -31,9 +31,9 @@ const isOn = (value: string | undefined) => value !== undefined && /^(1|on|yes|t
 const MAC_ADDRESS = /^([0-9a-f]{2}:){5}[0-9a-f]{2}$/i;
 
 /** CTs have `hwaddr=`, VMs name the model: `virtio=BC:24:…`. The addresses of a VM stand in a line for cloud-init. */
-function parseNetworkCard(key: string, config: Config): NetworkCard {
-  const properties = parts(config[key] ?? '');
-  const addresses = { ...parts(config[key.replace('net', 'ipconfig')] ?? ''), ...properties };
+function parseNetworkCard(key: string, config: GuestConfig): NetworkCard {
+  const properties = parsePropertyString(config[key] ?? '');
+  const addresses = { ...parsePropertyString(config[key.replace('net', 'ipconfig')] ?? ''), ...properties };
   const mac =
     properties['hwaddr'] ?? properties['macaddr'] ?? Object.values(properties).find((value) => MAC_ADDRESS.test(value));
   const tag = Number(properties['tag']);
@@ -52,10 +52,10 @@ function parseNetworkCard(key: string, config: Config): NetworkCard {
 }
 
 /** Unused disks count: they are deleted with the guest and replicated with it (PVE 9.2, source). */
-export const volumeKey = /^(rootfs|mp\d+|(ide|sata|scsi|virtio|efidisk|tpmstate|unused)\d+)$/;
+export const VOLUME_KEY = /^(rootfs|mp\d+|(ide|sata|scsi|virtio|efidisk|tpmstate|unused)\d+)$/;
 
 /** A container's mount points are backed up only when asked for, a VM's disks unless excluded (PVE 9.2, source). */
-export function isBackedUp(key: string, storage: string | undefined, properties: Properties): boolean {
+export function isVolumeBackedUp(key: string, storage: string | undefined, properties: Properties): boolean {
   if (key === 'rootfs') return true;
   if (key.startsWith('unused')) return false;
   if (key.startsWith('mp')) return storage !== undefined && isOn(properties['backup']);
@@ -78,13 +78,13 @@ function originOf(volid: string): { readonly owner?: string; readonly base?: str
 
 /** Bind mounts and CD drives without a medium have no storage. */
 function parseVolume(key: string, property: string): Volume {
-  const properties = parts(property);
+  const properties = parsePropertyString(property);
   const volid = properties['volume'] ?? properties['file'] ?? properties[''] ?? '';
   const storage = storageOf(volid);
   const replicate = properties['replicate'] === undefined || isOn(properties['replicate']);
   const volume: Draft<Volume> = { key, volid, replicate, storage, size: properties['size'] };
 
-  const bytes = bytesOf(properties['size']);
+  const bytes = parseDiskSize(properties['size']);
   if (bytes === 0) volume.unlimited = true;
   if (bytes) volume.bytes = bytes;
   if (storage !== undefined) {
@@ -94,25 +94,25 @@ function parseVolume(key: string, property: string): Volume {
   }
   const mountpoint = key === 'rootfs' ? '/' : properties['mp'];
   if (mountpoint) volume.mountpoint = mountpoint;
-  if (!isBackedUp(key, storage, properties)) volume.notBackedUp = true;
+  if (!isVolumeBackedUp(key, storage, properties)) volume.notBackedUp = true;
   if (storage === undefined && isOn(properties['shared'])) volume.everywhere = true;
   return volume;
 }
 
 /** A container has no CPU type, and its `arch` does not count as one. */
-function cpuTypeOf(config: Config): string | undefined {
-  const properties = parts(config['cpu'] ?? '');
+function cpuTypeOf(config: GuestConfig): string | undefined {
+  const properties = parsePropertyString(config['cpu'] ?? '');
   return properties['cputype'] ?? properties[''];
 }
 
 /** This matches what Proxmox calls local resources (qemu-server 9.2, source), and what is passed to a container. */
 const DEVICE_KEY = /^((hostpci|usb|serial|parallel|virtiofs|dev)\d+|hostpci|hostusb|ivshmem|amd-sev|intel-tdx)$/;
 
-function devicesOf(entries: readonly (readonly [string, string])[]): Device[] {
-  const devices: Device[] = [];
+function devicesOf(entries: readonly (readonly [string, string])[]): PassthroughDevice[] {
+  const devices: PassthroughDevice[] = [];
   for (const [key, value] of entries) {
     if (!DEVICE_KEY.test(key) || isVirtualDevice(key, value)) continue;
-    const mapping = mappingOf(key, parts(value));
+    const mapping = mappingOf(key, parsePropertyString(value));
     devices.push(mapping ? { key, mapping } : { key });
   }
   return devices;
@@ -121,7 +121,7 @@ function devicesOf(entries: readonly (readonly [string, string])[]): Device[] {
 /** A serial socket and a SPICE port are created anew wherever the VM runs. */
 function isVirtualDevice(key: string, value: string): boolean {
   if (key.startsWith('serial')) return value === 'socket';
-  const properties = parts(value);
+  const properties = parsePropertyString(value);
   return /^spice$/i.test(properties['host'] ?? properties[''] ?? '');
 }
 
@@ -131,19 +131,19 @@ function mappingOf(key: string, properties: Properties): string | undefined {
 }
 
 /** `cicustom` names up to four files: `user=local:snippets/user.yaml,network=…`. */
-function snippetsOf({ hookscript, cicustom }: Config): Snippet[] {
+function snippetsOf({ hookscript, cicustom }: GuestConfig): Snippet[] {
   const snippets: Snippet[] = [];
   const add = (key: Snippet['key'], volid: string) => {
     const storage = storageOf(volid);
     if (storage !== undefined) snippets.push({ key, volid, storage });
   };
   add('hookscript', hookscript ?? '');
-  for (const volid of Object.values(parts(cicustom ?? ''))) add('cicustom', volid);
+  for (const volid of Object.values(parsePropertyString(cicustom ?? ''))) add('cicustom', volid);
   return snippets;
 }
 
 /** Key and value are separated by `:`, or by `=` as in the files of LXC itself (pve-container 6.1, source). */
-function parseRawLines(text: string): RawLine[] {
+function parseRawLines(text: string): RawLxcLine[] {
   return text.split('\n').flatMap((line) => {
     const [, key, value = ''] = /^(lxc\.[\w.-]+)(?::|\s*=)(.*)$/s.exec(line) ?? [];
     return key === undefined ? [] : [{ key, value: value.trim() }];
@@ -155,12 +155,12 @@ function numberOf(text: string | undefined): number | undefined {
 }
 
 /** The memory of a VM is written as `4096` or `current=4096`. */
-function memoryOf(config: Config): number | undefined {
-  const properties = parts(config['memory'] ?? '');
+function memoryOf(config: GuestConfig): number | undefined {
+  const properties = parsePropertyString(config['memory'] ?? '');
   return numberOf(properties['current'] ?? properties['']);
 }
 
-function processorsOf(config: Config): number | undefined {
+function processorsOf(config: GuestConfig): number | undefined {
   const sockets = numberOf(config['sockets']);
   const cores = numberOf(config['cores']);
   if (sockets === undefined && cores === undefined) return undefined;
@@ -170,7 +170,7 @@ function processorsOf(config: Config): number | undefined {
 const byKey = ([a]: readonly [string, string], [b]: readonly [string, string]) => naturalOrder(a, b);
 
 /** The MAC address of net0 identifies a guest. It is undefined for a guest without a network card. */
-export function macOf(config: Config): string | undefined {
+export function firstMacOf(config: GuestConfig): string | undefined {
   if (config['net0'] === undefined) return undefined;
   return parseNetworkCard('net0', config).mac;
 }
@@ -181,16 +181,16 @@ function startupOrderOf(text = ''): number | undefined {
 }
 
 /** Reads what only a guest's configuration says. The description loses the line feed that Proxmox appends. */
-export function fromConfig(config: Config): GuestSetup {
+export function parseGuestSetup(config: GuestConfig): GuestSetup {
   const entries = Object.entries(config).sort(byKey);
   const setup: Draft<GuestSetup> = {
     protection: isOn(config['protection']),
     onboot: isOn(config['onboot']),
     unprivileged: isOn(config['unprivileged']),
     description: (config['description'] ?? '').trimEnd(),
-    mac: macOf(config),
+    mac: firstMacOf(config),
     networks: entries.filter(([key]) => /^net\d+$/.test(key)).map(([key]) => parseNetworkCard(key, config)),
-    volumes: entries.filter(([key]) => volumeKey.test(key)).map(([key, value]) => parseVolume(key, value)),
+    volumes: entries.filter(([key]) => VOLUME_KEY.test(key)).map(([key, value]) => parseVolume(key, value)),
     vmstate: config['vmstate'],
     memory: memoryOf(config),
     swap: numberOf(config['swap']),
@@ -202,7 +202,7 @@ export function fromConfig(config: Config): GuestSetup {
 
   const startup = startupOrderOf(config['startup']);
   if (startup !== undefined) setup.startup = startup;
-  const uuid = parts(config['smbios1'] ?? '')['uuid'];
+  const uuid = parsePropertyString(config['smbios1'] ?? '')['uuid'];
   if (uuid) setup.uuid = uuid;
   const cpuType = cpuTypeOf(config);
   if (cpuType) setup.cpuType = cpuType;
@@ -216,11 +216,11 @@ export function fromConfig(config: Config): GuestSetup {
 }
 
 /** This tells a guest from a later one with the same vmid and name. A container without a network card has no identity. */
-export const identityOf = ({ mac, networks, uuid }: GuestSetup): string | undefined =>
+export const guestIdentityOf = ({ mac, networks, uuid }: GuestSetup): string | undefined =>
   mac ?? networks.find((card) => card.mac !== undefined)?.mac ?? uuid;
 
 /** Proxmox separates tags with `;` since PVE 7.3, but also accepts `,` and blanks. */
-export function tagsOf(text: string | undefined): readonly string[] {
+export function parseTags(text: string | undefined): readonly string[] {
   const tags = (text ?? '').split(/[;,\s]+/).filter(Boolean);
   return [...new Set(tags)].sort();
 }
@@ -237,7 +237,7 @@ export function hasMarker(text: string | undefined, marker: string): boolean {
 }
 
 /** Parses a configuration file, such as the one in a backup. The current settings stand before any `[section]`. */
-export function configIn(file: string): Config {
+export function parseGuestConfigFile(file: string): GuestConfig {
   const [currentSection = ''] = file.split(/^\[/m, 1);
   const lines = currentSection.split('\n');
   const config: Record<string, string> = {};
@@ -251,11 +251,11 @@ export function configIn(file: string): Config {
 }
 
 /** Reads a container's name and the MAC address of its first network card from its configuration file. */
-export function ownerIn(file: string): { readonly name?: string; readonly mac?: string } {
-  const config = configIn(file);
+export function hostnameAndMacIn(file: string): { readonly name?: string; readonly mac?: string } {
+  const config = parseGuestConfigFile(file);
   const owner: { name?: string; mac?: string } = {};
   if (config['hostname']) owner.name = config['hostname'];
-  const mac = macOf(config);
+  const mac = firstMacOf(config);
   if (mac) owner.mac = mac;
   return owner;
 }

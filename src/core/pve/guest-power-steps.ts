@@ -1,4 +1,4 @@
-import type { Call, PlannedStep, Probe } from '../plan.ts';
+import type { ApiCall, PlannedStep, Probe } from '../plan.ts';
 import { MINUTE } from '../time-units.ts';
 import { apiPath } from './api-path.ts';
 import { type GuestRef, guestLabel } from './guest-label.ts';
@@ -8,7 +8,7 @@ import { type GuestRef, guestLabel } from './guest-label.ts';
  * Which repeats are safe was measured on PVE 8.4: see “When an answer is lost” in docs/internals/proxmox-behaviour.md.
  */
 
-function powerCall({ node, type, vmid }: GuestRef, verb: string, params: Call['params'] = {}): Call {
+function powerCall({ node, type, vmid }: GuestRef, verb: string, params: ApiCall['params'] = {}): ApiCall {
   return { method: 'POST', path: apiPath('nodes', node, type, vmid, 'status', verb), params };
 }
 
@@ -24,8 +24,8 @@ function stoppedProbe({ node, type, vmid }: GuestRef): Probe {
 export function startStep(
   guest: GuestRef,
   options: { readonly undo?: boolean; readonly seconds?: number } = {},
-): PlannedStep<Call> {
-  const step: PlannedStep<Call> = {
+): PlannedStep<ApiCall> {
+  const step: PlannedStep<ApiCall> = {
     name: 'start',
     says: `Starting ${guestLabel(guest)}`,
     call: powerCall(guest, 'start'),
@@ -39,7 +39,7 @@ export function startStep(
 }
 
 /** Forces a guest off. Repeating is not safe: somebody may have started it again in between. */
-export function stopStep(guest: GuestRef): PlannedStep<Call> {
+export function stopStep(guest: GuestRef): PlannedStep<ApiCall> {
   return {
     name: 'stop',
     says: `Forcing ${guestLabel(guest)} off`,
@@ -51,7 +51,7 @@ export function stopStep(guest: GuestRef): PlannedStep<Call> {
 }
 
 /** Asks the guest to shut down, and waits. If it takes longer than `seconds`, it is not forced off. */
-export function shutdownStep(guest: GuestRef, seconds: number): PlannedStep<Call> {
+export function shutdownStep(guest: GuestRef, seconds: number): PlannedStep<ApiCall> {
   return {
     name: 'shutdown',
     says: `Shutting ${guestLabel(guest)} down`,
@@ -63,7 +63,7 @@ export function shutdownStep(guest: GuestRef, seconds: number): PlannedStep<Call
   };
 }
 
-export function rebootStep(guest: GuestRef, seconds: number): PlannedStep<Call> {
+export function rebootStep(guest: GuestRef, seconds: number): PlannedStep<ApiCall> {
   const { node, type, vmid } = guest;
   const task = type === 'lxc' ? 'vzreboot' : 'qmreboot';
   return {

@@ -1,4 +1,4 @@
-import { type Call, MARKER, type NodeCall, type PlannedStep, type Probe, type UndoCall } from '../plan.ts';
+import { type ApiCall, type NodeCall, type PlannedStep, type Probe, RUN_MARKER, type UndoCall } from '../plan.ts';
 import { apiPath } from './api-path.ts';
 
 /**
@@ -7,7 +7,7 @@ import { apiPath } from './api-path.ts';
  */
 
 /** The node whose program makes the change. If it is undefined, the API is called. */
-export type HaDoer = Pick<NodeCall, 'cluster' | 'node'> | undefined;
+export type HaExecutingNode = Pick<NodeCall, 'cluster' | 'node'> | undefined;
 
 export interface HaSettings {
   readonly state?: string;
@@ -17,7 +17,7 @@ export interface HaSettings {
   readonly group?: string | null;
 }
 
-export interface RuleWish {
+export interface WantedHaRule {
   readonly name: string;
   /** All guests that the rule is to have. Without any, the rule is removed. */
   readonly guests: readonly string[];
@@ -28,7 +28,7 @@ export interface RuleWish {
   readonly there: boolean;
 }
 
-export interface GroupWish {
+export interface WantedHaGroup {
   readonly name: string;
   /** If this is undefined, the group is removed. */
   readonly nodes?: string;
@@ -39,7 +39,7 @@ export interface GroupWish {
 }
 
 interface ProbedCall {
-  readonly call: Call | NodeCall;
+  readonly call: ApiCall | NodeCall;
   readonly probe: Probe;
 }
 
@@ -47,16 +47,16 @@ type HaProbe = Extract<Probe, { readonly kind: 'ha-entry' }>;
 
 const bit = (value: boolean): string => (value ? '1' : '0');
 
-function viaNode({ cluster, node }: NonNullable<HaDoer>, verb: string, args: NodeCall['args']): ProbedCall {
+function viaNode({ cluster, node }: NonNullable<HaExecutingNode>, verb: string, args: NodeCall['args']): ProbedCall {
   const call: NodeCall = { cluster, node, verb, args };
   return { call, probe: { kind: 'node-verb', call } };
 }
 
 function viaApi(
-  method: Call['method'],
+  method: ApiCall['method'],
   collection: HaProbe['of'],
   id: string,
-  params: Call['params'],
+  params: ApiCall['params'],
   want: HaProbe['want'],
 ): ProbedCall {
   const segments = ['cluster', 'ha', collection];
@@ -86,13 +86,17 @@ function settingsAsArgs({ state, failback, group }: HaSettings): NodeCall['args'
   return args;
 }
 
-export function addToHa(sid: string, settings: HaSettings & { readonly state: string }, node: HaDoer): ProbedCall {
-  if (node) return viaNode(node, 'ha.add', { ...guestArgs(sid), ...settingsAsArgs(settings), marker: MARKER });
+export function addToHaCall(
+  sid: string,
+  settings: HaSettings & { readonly state: string },
+  node: HaExecutingNode,
+): ProbedCall {
+  if (node) return viaNode(node, 'ha.add', { ...guestArgs(sid), ...settingsAsArgs(settings), marker: RUN_MARKER });
   const want = settingsAsParams(settings);
-  return viaApi('POST', 'resources', sid, { sid, ...want, comment: MARKER }, want);
+  return viaApi('POST', 'resources', sid, { sid, ...want, comment: RUN_MARKER }, want);
 }
 
-export function setInHa(sid: string, settings: HaSettings, node: HaDoer): ProbedCall {
+export function setHaResourceCall(sid: string, settings: HaSettings, node: HaExecutingNode): ProbedCall {
   if (node) return viaNode(node, 'ha.set', { ...guestArgs(sid), ...settingsAsArgs(settings) });
   const want = settingsAsParams(settings);
   const { group, ...withoutGroup } = want;
@@ -100,12 +104,15 @@ export function setInHa(sid: string, settings: HaSettings, node: HaDoer): Probed
   return viaApi('PUT', 'resources', sid, want, want);
 }
 
-export function removeFromHa(sid: string, node: HaDoer): ProbedCall {
+export function removeFromHaCall(sid: string, node: HaExecutingNode): ProbedCall {
   if (node) return viaNode(node, 'ha.remove', guestArgs(sid));
   return viaApi('DELETE', 'resources', sid, {}, null);
 }
 
-export function setHaRule({ name, guests, nodes, strict, there: exists }: RuleWish, node: HaDoer): ProbedCall {
+export function setHaRuleCall(
+  { name, guests, nodes, strict, there: exists }: WantedHaRule,
+  node: HaExecutingNode,
+): ProbedCall {
   if (guests.length === 0) {
     if (node) return viaNode(node, 'ha.rule', { rule: name, guests });
     return viaApi('DELETE', 'rules', name, {}, null);
@@ -118,7 +125,10 @@ export function setHaRule({ name, guests, nodes, strict, there: exists }: RuleWi
   return viaApi('POST', 'rules', name, { rule: name, ...params }, want);
 }
 
-export function setHaGroup({ name, nodes, strict, failback, there: exists }: GroupWish, node: HaDoer): ProbedCall {
+export function setHaGroupCall(
+  { name, nodes, strict, failback, there: exists }: WantedHaGroup,
+  node: HaExecutingNode,
+): ProbedCall {
   if (nodes === undefined) {
     if (node) return viaNode(node, 'ha.group', { group: name });
     return viaApi('DELETE', 'groups', name, {}, null);

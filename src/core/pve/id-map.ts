@@ -9,21 +9,22 @@ const OVERLAP = /invalid map entry '[^']*': .+/;
 const REFUSED = /new[ug]idmap: write to [ug]id_map failed: Invalid argument/;
 const FAILED = /new[ug]idmap(?: failed to write mapping|: write to)|Failed to (?:set up|write) id mapping/;
 
-export const ID_MAP = 'Wrong id map';
+export const WRONG_ID_MAP = 'Wrong id map';
 
 /** The result is undefined for a line that is not about the id map. */
-export function idMapFault(line: string): string | undefined {
+export function explainIdMapError(line: string): string | undefined {
   const [, kind, from, end] = NOT_ALLOWED.exec(line) ?? [];
   if (kind && from) {
     const last = Number(end) - 1;
     const ids = last === Number(from) ? `${kind}id ${from}` : `${kind}ids ${from} to ${last}`;
-    return `${ID_MAP}: /etc/sub${kind}id of the node does not give root the ${ids}`;
+    return `${WRONG_ID_MAP}: /etc/sub${kind}id of the node does not give root the ${ids}`;
   }
   const [, file, owner] = NO_OWNER.exec(line) ?? [];
-  if (file && owner) return `${ID_MAP}: the container has no ${owner}, the owner of ${file.replace(/^\./, '')}`;
+  if (file && owner) return `${WRONG_ID_MAP}: the container has no ${owner}, the owner of ${file.replace(/^\./, '')}`;
   const [overlap] = OVERLAP.exec(line) ?? [];
-  if (overlap) return `${ID_MAP}: ${overlap}`;
-  if (REFUSED.test(line)) return `${ID_MAP}: the kernel refuses its lxc.idmap lines, as it does when ranges overlap`;
+  if (overlap) return `${WRONG_ID_MAP}: ${overlap}`;
+  if (REFUSED.test(line))
+    return `${WRONG_ID_MAP}: the kernel refuses its lxc.idmap lines, as it does when ranges overlap`;
   const failedAt = line.search(FAILED);
   if (failedAt < 0) return undefined;
   return `The id map of the container could not be set up: ${line.slice(failedAt)}`;

@@ -1,8 +1,8 @@
-import type { Call, PlannedStep, Probe } from '../plan.ts';
+import type { ApiCall, PlannedStep, Probe } from '../plan.ts';
 import { apiPath } from './api-path.ts';
 import { type GuestRef, guestLabel } from './guest-label.ts';
 
-export interface Migration {
+export interface MigrateStepOptions {
   readonly target: string;
   /** The guest runs now and is to run on the target. A container is shut down on the way, and a VM keeps running. */
   readonly running: boolean;
@@ -18,11 +18,11 @@ export interface Migration {
  * Moves a guest to another node. Its configuration exists on only one node, so a second call finds none on the source
  * and is refused (Proxmox VE 9.2). There is no undo: moving back would be a second interruption, which a person asks for.
  */
-export function migrateStep(guest: GuestRef, migration: Migration): PlannedStep<Call> {
+export function migrateStep(guest: GuestRef, migration: MigrateStepOptions): PlannedStep<ApiCall> {
   const { node, type, vmid } = guest;
   const { target, running, managed, seconds } = migration;
   const probe: Probe = { kind: 'guest-moved', node, type, vmid, target, running };
-  const step: PlannedStep<Call> = {
+  const step: PlannedStep<ApiCall> = {
     name: 'migrate',
     says: `Moving ${guestLabel(guest)} to ${target}`,
     call: {
@@ -38,7 +38,7 @@ export function migrateStep(guest: GuestRef, migration: Migration): PlannedStep<
   return { ...step, otherwise: 'see why in Proxmox: Datacenter → HA, and journalctl -u pve-ha-crm on its master' };
 }
 
-function migrationParams({ type }: GuestRef, { target, running, connections }: Migration): Call['params'] {
+function migrationParams({ type }: GuestRef, { target, running, connections }: MigrateStepOptions): ApiCall['params'] {
   if (!running) return { target };
   if (type === 'lxc') return { target, restart: 1 };
   const live = { target, online: 1, 'with-local-disks': 1 };

@@ -7,7 +7,7 @@ export interface MigrationResult {
   readonly copied?: { readonly bytes: number; readonly seconds: number };
 }
 
-export function migrationResult(value: unknown): MigrationResult {
+export function asMigrationResult(value: unknown): MigrationResult {
   if (value === null || typeof value !== 'object') return {};
   return value as MigrationResult;
 }

@@ -1,44 +1,50 @@
-import type { Ceph, CephPool } from '../ceph.ts';
+import type { CephPool, CephSummary } from '../ceph.ts';
 import type { Membership, Node } from '../cluster.ts';
 
 /** The state of the cluster that decides whether a node may go off. */
-export interface Rest {
+export interface ClusterRedundancy {
   readonly nodes: readonly Node[];
   readonly membership: Membership;
   /** It is undefined if the cluster has no Ceph. */
-  readonly ceph: Ceph | undefined;
+  readonly ceph: CephSummary | undefined;
 }
 
 /** One reason why the cluster cannot do without a node. */
-export interface Need {
+export interface ReasonNodeIsNeeded {
   /** `offline:ovh3`, `maintenance:ovh3`, `quorum`, `ceph`, `ceph-pool:vms`, `ceph-monitors`. */
   readonly code: string;
   readonly why: string;
 }
 
 /** Lists why the cluster cannot do without this node now. If the list is empty, the node may go off. */
-export function needsOf(node: string, { nodes, membership, ceph }: Rest): readonly Need[] {
+export function reasonsNodeIsNeeded(
+  node: string,
+  { nodes, membership, ceph }: ClusterRedundancy,
+): readonly ReasonNodeIsNeeded[] {
   const others = nodes.filter(({ name }) => name !== node);
   const offline = others.filter(({ online }) => !online);
   const inMaintenance = others.filter(({ online, hastate }) => online && hastate === 'maintenance');
-  const reasons: Need[] = [];
+  const reasons: ReasonNodeIsNeeded[] = [];
   for (const { name } of offline) reasons.push({ code: `offline:${name}`, why: `${name} is unreachable` });
   for (const { name } of inMaintenance) reasons.push({ code: `maintenance:${name}`, why: `${name} is in maintenance` });
-  if (others.length > 0) reasons.push(...quorumWithout(node, membership));
-  if (ceph) reasons.push(...cephWithout(node, ceph));
+  if (others.length > 0) reasons.push(...reasonsQuorumNeedsNode(node, membership));
+  if (ceph) reasons.push(...reasonsCephNeedsNode(node, ceph));
   return reasons;
 }
 
-export function quorumWithout(node: string, { members, needed, present }: Membership): readonly Need[] {
+export function reasonsQuorumNeedsNode(
+  node: string,
+  { members, needed, present }: Membership,
+): readonly ReasonNodeIsNeeded[] {
   const ownVotes = members.find(({ name, online }) => name === node && online)?.votes ?? 0;
   if (present - ownVotes >= needed) return [];
   const why = `Without ${node} the cluster has no quorum: ${present - ownVotes} of ${needed} needed votes`;
   return [{ code: 'quorum', why }];
 }
 
-export function cephWithout(node: string, ceph: Ceph): readonly Need[] {
+export function reasonsCephNeedsNode(node: string, ceph: CephSummary): readonly ReasonNodeIsNeeded[] {
   const { agreeing, disksOn, monitors, pools, whole } = ceph;
-  const reasons: Need[] = [];
+  const reasons: ReasonNodeIsNeeded[] = [];
   if (!whole) reasons.push({ code: 'ceph', why: 'Ceph has not all copies of all data now' });
   if (disksOn.includes(node)) {
     for (const pool of pools) {

@@ -1,4 +1,4 @@
-import type { Json, KeepRecord, NodeCall, PlannedStep, UndoCall } from '../plan.ts';
+import type { Json, NodeCall, PlannedStep, RecordWrite, UndoCall } from '../plan.ts';
 
 /** These steps are done by the node program, or in the bot's own records. Repeating any of them changes nothing. */
 
@@ -10,20 +10,20 @@ interface StepDetails {
   readonly byHand?: readonly string[];
 }
 
-export function nodeStep(call: NodeCall, { name, says, undo, byHand }: StepDetails): PlannedStep {
+export function nodeProgramStep(call: NodeCall, { name, says, undo, byHand }: StepDetails): PlannedStep {
   let step: PlannedStep = { name, says, call, probe: { kind: 'node-verb', call }, repeat: 'refused' };
   if (undo) step = { ...step, undo };
   if (byHand) step = { ...step, byHand };
   return step;
 }
 
-export function nodeUndo(call: NodeCall, says: string): UndoCall {
+export function nodeProgramUndo(call: NodeCall, says: string): UndoCall {
   return { says, call, probe: { kind: 'node-verb', call }, needsMarker: false };
 }
 
 /** `before` is the value that the undo writes, and null if the record did not exist. */
-export function recordStep(call: KeepRecord, before: Json, { name, says }: StepDetails): PlannedStep {
-  const undoCall: KeepRecord = { ...call, value: before };
+export function recordStep(call: RecordWrite, before: Json, { name, says }: StepDetails): PlannedStep {
+  const undoCall: RecordWrite = { ...call, value: before };
   return {
     name,
     says,

@@ -1,4 +1,4 @@
-import type { Call, PlannedStep, Probe } from '../plan.ts';
+import type { ApiCall, PlannedStep, Probe } from '../plan.ts';
 import { MINUTE } from '../time-units.ts';
 import { apiPath } from './api-path.ts';
 
@@ -17,7 +17,7 @@ export function nodePowerStep(
   node: string,
   command: 'reboot' | 'shutdown',
   { starts = [], goes, sole }: Partial<Pick<PowerProbe, 'starts' | 'goes' | 'sole'>>,
-): PlannedStep<Call> {
+): PlannedStep<ApiCall> {
   const { want, says, seconds } = powerDetails(node, command);
   let probe: PowerProbe = { kind: 'node-power', node, want, starts };
   if (goes) probe = { ...probe, goes };
@@ -43,13 +43,13 @@ function powerDetails(node: string, command: 'reboot' | 'shutdown') {
 }
 
 /** Counts the guests that went down with the node although no plan had named them: they started after the last check. */
-export function unnamedDown(result: unknown): number {
+export function countUnplannedStops(result: unknown): number {
   if (result === null || typeof result !== 'object' || !('also' in result)) return 0;
   return typeof result.also === 'number' ? result.also : 0;
 }
 
 /** Lists the guests that HA was expected to move back to the node, but left where they were. */
-export function stayedAway(result: unknown): readonly unknown[] {
+export function guestsNotMovedBack(result: unknown): readonly unknown[] {
   if (result === null || typeof result !== 'object' || !('stayed' in result)) return [];
   return Array.isArray(result.stayed) ? result.stayed : [];
 }

@@ -3,14 +3,14 @@ import { Failed } from '../failure.ts';
 import type { NodeReader } from '../nodes.ts';
 
 /** A node may still be running its guests if it is a `member` of the cluster, or if it is cut off but still answers. */
-export type Sign = 'member' | 'at its API' | 'over SSH';
+export type SignOfLife = 'member' | 'at its API' | 'over SSH';
 
 /** The result is undefined if the node answers in no way at all. That alone does not prove that it is off. */
-export async function signOf(
+export async function findSignOfLife(
   node: string,
   cluster: Pick<ClusterReader, 'nodes' | 'stillAnswers'>,
   nodes: Pick<NodeReader, 'has' | 'quorumFacts'>,
-): Promise<Sign | undefined> {
+): Promise<SignOfLife | undefined> {
   const members = await cluster.nodes();
   if (members.some(({ name, online }) => name === node && online)) return 'member';
   const [byApi, bySsh] = await Promise.all([cluster.stillAnswers(node), nodes.has(node) && answersLogin(node, nodes)]);

@@ -1,14 +1,14 @@
 import type { ClusterReader, Volume } from '../cluster.ts';
 import { Failed } from '../failure.ts';
 import type { NodeReader, ZfsSnapshots, ZfsVolume } from '../nodes.ts';
-import { configuredDisks, zfsVolumeOf } from './zfs-volumes.ts';
+import { parseZfsVolid, readConfiguredVolumes } from './zfs-volumes.ts';
 
 /**
  * A node program from before 1.5.0 takes the first data set whose name ends like a volume for that volume. This file
  * compares what such a program lists with what Proxmox says about the guest and its storages.
  */
 
-export const UPDATE_PROGRAM = 'run what `bascule setup node --script` prints on that node, as root';
+export const HOW_TO_UPDATE_NODE_PROGRAM = 'run what `bascule setup node --script` prints on that node, as root';
 
 interface Disk {
   readonly key: string;
@@ -25,7 +25,7 @@ interface ListedVolumes extends Pick<ZfsSnapshots, 'vmid' | 'here'> {
   readonly volumes: readonly ListedVolume[];
 }
 
-export interface OldListing<Zfs extends ListedVolumes = ListedVolumes> {
+export interface OldZfsListing<Zfs extends ListedVolumes = ListedVolumes> {
   readonly zfs: Zfs;
   /** It is empty if the guest's configuration cannot be read. */
   readonly disks: readonly Disk[];
@@ -38,16 +38,16 @@ interface Sources {
   readonly nodes: NodeReader;
 }
 
-export async function oldListing<Zfs extends ListedVolumes>(
+export async function readOldZfsListing<Zfs extends ListedVolumes>(
   node: string,
   zfs: Zfs,
   sources: Sources,
-): Promise<OldListing<Zfs>> {
+): Promise<OldZfsListing<Zfs>> {
   const { reader } = sources;
   const readConfiguredDisks = async () => {
     const guest = (await reader.guests()).find(({ vmid }) => vmid === zfs.vmid);
     if (!guest) return [];
-    return configuredDisks(guest, node, sources);
+    return readConfiguredVolumes(guest, node, sources);
   };
   // If either cannot be read, the listing alone still shows two data sets of one name.
   const [volumes, pools] = await Promise.all([
@@ -56,7 +56,7 @@ export async function oldListing<Zfs extends ListedVolumes>(
   ]);
   const disks: Disk[] = [];
   for (const { key, volid } of volumes) {
-    const zfsVolume = zfsVolumeOf(volid);
+    const zfsVolume = parseZfsVolid(volid);
     if (!zfsVolume) continue;
     const pool = pools.get(zfsVolume.storage);
     disks.push({ key, ...zfsVolume, dataset: pool && `${pool}/${zfsVolume.volume}` });
@@ -65,9 +65,13 @@ export async function oldListing<Zfs extends ListedVolumes>(
 }
 
 /** This serves a node that does not allow `zfs.snapshots`: `file.versions` also says which data set it takes for a name. */
-export async function oldListingByFiles(node: string, vmid: number, sources: Sources): Promise<OldListing | undefined> {
+export async function readOldZfsListingByFiles(
+  node: string,
+  vmid: number,
+  sources: Sources,
+): Promise<OldZfsListing | undefined> {
   const guest = (await sources.reader.guests()).find((candidate) => candidate.vmid === vmid);
-  const listing = await oldListing(node, { vmid, here: guest?.node === node, volumes: [] }, sources);
+  const listing = await readOldZfsListing(node, { vmid, here: guest?.node === node, volumes: [] }, sources);
   const names = new Set(listing.disks.filter(isAttached).map(({ volume }) => volume));
   if (names.size === 0) return undefined;
   const volumes: ListedVolume[] = [];
@@ -89,11 +93,11 @@ async function withFallback<T>(reading: Promise<T>, fallback: T): Promise<T> {
 
 const isAttached = ({ key }: Disk): boolean => !key.startsWith('unused');
 
-const storagesOf = ({ dataset, volume }: ListedVolume, { pools }: OldListing): readonly string[] =>
+const storagesOf = ({ dataset, volume }: ListedVolume, { pools }: OldZfsListing): readonly string[] =>
   [...pools].filter(([, pool]) => `${pool}/${volume}` === dataset).map(([id]) => id);
 
 /** Says how the program could mistake one volume of a container for another. It is undefined if it cannot. */
-export function ambiguityIn(listing: OldListing): string | undefined {
+export function findVolumeAmbiguity(listing: OldZfsListing): string | undefined {
   const { zfs, disks } = listing;
   const inUse = disks.length > 0 ? disks.filter(isAttached) : zfs.volumes;
   for (const name of new Set(inUse.map(({ volume }) => volume))) {
@@ -113,19 +117,19 @@ export function ambiguityIn(listing: OldListing): string | undefined {
 }
 
 /** A data set is a copy if it lies in no storage, unless a storage that the token may not see could hold it. */
-function isCopy(listed: ListedVolume, listing: OldListing): boolean {
+function isCopy(listed: ListedVolume, listing: OldZfsListing): boolean {
   const mayBeHidden = listing.disks.some(({ volume, dataset }) => volume === listed.volume && dataset === undefined);
   return listing.pools.size > 0 && !mayBeHidden && storagesOf(listed, listing).length === 0;
 }
 
 /** Lists the data sets of disks that the listing lacks: `zfs list` leaves out a pool that is suspended or not imported. */
-export function unlistedIn({ zfs, disks }: OldListing): readonly string[] {
+export function unlistedDatasets({ zfs, disks }: OldZfsListing): readonly string[] {
   const listed = new Set(zfs.volumes.map(({ dataset }) => dataset));
   return disks.filter(isAttached).flatMap(({ dataset }) => (dataset && !listed.has(dataset) ? [dataset] : []));
 }
 
 /** Answers as a newer program would, as far as that can be known: without copies, and with storages and true roles. */
-export function corrected(listing: OldListing<ZfsSnapshots>): ZfsSnapshots {
+export function correctOldZfsListing(listing: OldZfsListing<ZfsSnapshots>): ZfsSnapshots {
   const { zfs } = listing;
   const originals = zfs.volumes.filter((volume) => !isCopy(volume, listing));
   const volumes = originals.map((volume) => withStorageAndRole(volume, listing));
@@ -137,7 +141,7 @@ export function corrected(listing: OldListing<ZfsSnapshots>): ZfsSnapshots {
   return { ...zfs, volumes, snapshots, omitsBlanks: true };
 }
 
-function withStorageAndRole(listed: ZfsVolume, listing: OldListing): ZfsVolume {
+function withStorageAndRole(listed: ZfsVolume, listing: OldZfsListing): ZfsVolume {
   const disk = listing.disks.find(({ dataset }) => dataset === listed.dataset);
   if (disk) {
     const role = listing.zfs.here && isAttached(disk) ? disk.key : '';

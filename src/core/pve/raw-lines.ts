@@ -1,4 +1,4 @@
-import type { RawLine } from '../guests.ts';
+import type { RawLxcLine } from '../guests.ts';
 
 /** Makes raw `lxc.*` lines safe to show. Variables, commands and the options of a mount may hold passwords. */
 
@@ -8,23 +8,23 @@ const HIDDEN = '(hidden)';
 const HARMLESS_KEY =
   /^lxc\.(id_?map|cgroup2?\..+|prlimit\..+|sysctl\..+|cap\..+|apparmor\.(profile|allow_.+)|seccomp\.profile|mount\.(auto|fstab)|net\..+|include|autodev|arch|(tty|pty)\.max|signal\..+)$/;
 
-export function shownLine({ key, value }: RawLine): string {
-  const isBindMount = mountOf({ key, value })?.options.some(isBind);
+export function maskRawLxcLine({ key, value }: RawLxcLine): string {
+  const isBindMount = parseLxcMountEntry({ key, value })?.options.some(isBindOption);
   if (HARMLESS_KEY.test(key) || isBindMount) return `${key}: ${value}`;
   return `${key}: ${HIDDEN}`;
 }
 
-export const isBind = (option: string): boolean => option === 'bind' || option === 'rbind';
+export const isBindOption = (option: string): boolean => option === 'bind' || option === 'rbind';
 
 /** An `lxc.mount.entry` is written as a line of fstab. */
-export function mountOf({ key, value }: RawLine) {
+export function parseLxcMountEntry({ key, value }: RawLxcLine) {
   if (key !== 'lxc.mount.entry') return undefined;
   const [source = '', target = '', type = '', options = ''] = value.split(/\s+/);
   return { source, target, type, options: options.split(',') };
 }
 
 /** A restore by a token prints every line that it skips into its log (pve-container 6.1, source). */
-export function withoutRawSecret(logLine: string): string {
+export function maskRawLxcLineInLog(logLine: string): string {
   const [, key, value = ''] = /^(lxc\.[\w.-]+): (.*)$/s.exec(logLine) ?? [];
-  return key === undefined ? logLine : shownLine({ key, value });
+  return key === undefined ? logLine : maskRawLxcLine({ key, value });
 }

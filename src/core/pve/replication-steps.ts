@@ -1,5 +1,5 @@
 import type { ReplicationJob } from '../cluster.ts';
-import { type Call, MARKER, type PlannedStep, type Probe } from '../plan.ts';
+import { type ApiCall, type PlannedStep, type Probe, RUN_MARKER } from '../plan.ts';
 import { MINUTE } from '../time-units.ts';
 import { apiPath } from './api-path.ts';
 
@@ -15,8 +15,8 @@ export function addReplicationStep(
   schedule: string,
   says: string,
   rate?: number,
-): PlannedStep<Call> {
-  const params: Record<string, string | number> = { id, type: 'local', target, schedule, comment: MARKER };
+): PlannedStep<ApiCall> {
+  const params: Record<string, string | number> = { id, type: 'local', target, schedule, comment: RUN_MARKER };
   if (rate !== undefined) params['rate'] = rate;
   const [vmid = id] = id.split('-');
   return {
@@ -50,9 +50,9 @@ const waitForReplicaRemoval = (id: string) =>
 export function deleteReplicaStep(
   job: Pick<ReplicationJob, 'id' | 'target' | 'schedule' | 'comment' | 'disabled' | 'rate' | 'removing'>,
   otherwise: string,
-): PlannedStep<Call> {
+): PlannedStep<ApiCall> {
   const { id, target, schedule, comment, disabled, rate, removing } = job;
-  const step: PlannedStep<Call> = {
+  const step: PlannedStep<ApiCall> = {
     name: `replica-${id}`,
     says: `Deleting the replica on ${target} (job ${id})`,
     call: removeJobCall(id),
@@ -87,14 +87,14 @@ export function deleteReplicaStep(
   };
 }
 
-const removeJobCall = (id: string): Call => ({
+const removeJobCall = (id: string): ApiCall => ({
   method: 'DELETE',
   path: apiPath('cluster', 'replication', id),
   params: {},
 });
 
 /** Marks the job for removal; it is gone after the scheduler's next round. */
-export function removeReplicationStep(id: string): PlannedStep<Call> {
+export function removeReplicationStep(id: string): PlannedStep<ApiCall> {
   return {
     name: 'remove',
     says: `Removing replication job ${id}`,
@@ -105,7 +105,7 @@ export function removeReplicationStep(id: string): PlannedStep<Call> {
 }
 
 /** Switches a replication job on or off. The value is absolute, so a repeat changes nothing. */
-export function switchReplicationStep(id: string, disable: boolean): PlannedStep<Call> {
+export function switchReplicationStep(id: string, disable: boolean): PlannedStep<ApiCall> {
   const verb = disable ? 'Disabling' : 'Enabling';
   return {
     name: disable ? 'disable' : 'enable',
@@ -120,7 +120,7 @@ export function switchReplicationStep(id: string, disable: boolean): PlannedStep
  * Asks the source node to replicate now. The run begins at the scheduler's next minute and is not a task. If it is asked
  * for twice, it still runs once. `seconds` is how long the wait and the copy may take together.
  */
-export function runReplicationStep(id: string, source: string, target: string, seconds: number): PlannedStep<Call> {
+export function runReplicationStep(id: string, source: string, target: string, seconds: number): PlannedStep<ApiCall> {
   const probe: Probe = { kind: 'replication-ran', node: source, id };
   return {
     name: 'replicate',

@@ -29,7 +29,7 @@ export interface ReplicationRow {
  */
 const EARLIEST_REAL_TIME = 1_000_000_000;
 
-export const isRealTime = (epoch: number): boolean => epoch >= EARLIEST_REAL_TIME;
+export const isRealSyncTime = (epoch: number): boolean => epoch >= EARLIEST_REAL_TIME;
 
 /**
  * A disabled job is not tried, so its old failures no longer count. A running job may be about to end its failures.
@@ -40,7 +40,7 @@ export function replicationHealth(row: ReplicationRow, now: number): Replication
   if (row.disabled) return 'disabled';
   if (row.running) return 'running';
   if (row.failCount > 0) return 'failing';
-  if (!isRealTime(row.lastSync)) return 'never-synced';
+  if (!isRealSyncTime(row.lastSync)) return 'never-synced';
   const deadline = row.nextSync + 2 * (row.duration ?? 0) + MINUTE;
-  return isRealTime(row.nextSync) && now > deadline ? 'overdue' : 'ok';
+  return isRealSyncTime(row.nextSync) && now > deadline ? 'overdue' : 'ok';
 }

@@ -1,6 +1,6 @@
 import type { Backup } from '../backups.ts';
 import { asText } from '../json.ts';
-import { type Call, MARKER, type PlannedStep } from '../plan.ts';
+import { type ApiCall, type PlannedStep, RUN_MARKER } from '../plan.ts';
 import { MINUTE } from '../time-units.ts';
 import { apiPath } from './api-path.ts';
 import { backupStep } from './backup-step.ts';
@@ -11,7 +11,7 @@ import { type GuestRef, guestLabel, guestTool } from './guest-label.ts';
  * 9.2). `params` hold the description with our marker: the undo destroys only what carries it. A restore that was killed
  * leaves a guest without it, so `byHand` names what to type.
  */
-export function restoreStep(guest: GuestRef, volid: string, params: Call['params']): PlannedStep<Call> {
+export function restoreStep(guest: GuestRef, volid: string, params: ApiCall['params']): PlannedStep<ApiCall> {
   const { node, type, vmid } = guest;
   const tool = guestTool(type);
   return {
@@ -28,7 +28,7 @@ export function restoreStep(guest: GuestRef, volid: string, params: Call['params
       {
         says: `Destroying ${guestLabel(guest)}`,
         call: { method: 'DELETE', path: apiPath('nodes', node, type, vmid), params: { purge: 1 } },
-        probe: { kind: 'guest-gone', node, type, vmid, identity: MARKER },
+        probe: { kind: 'guest-gone', node, type, vmid, identity: RUN_MARKER },
         needsMarker: true,
       },
     ],
@@ -40,7 +40,7 @@ export function restoreStep(guest: GuestRef, volid: string, params: Call['params
   };
 }
 
-function archiveParams(type: GuestRef['type'], volid: string): Call['params'] {
+function archiveParams(type: GuestRef['type'], volid: string): ApiCall['params'] {
   if (type === 'lxc') return { restore: 1, ostemplate: volid };
   return { archive: volid };
 }
@@ -53,7 +53,7 @@ export function safetyBackupStep(
   guest: GuestRef,
   destination: { readonly storage: string; readonly compress: string },
   disks: readonly string[],
-): PlannedStep<Call> {
+): PlannedStep<ApiCall> {
   const { storage, compress } = destination;
   const step = backupStep(guest, storage, compress);
   const { node, type, vmid } = guest;
@@ -75,8 +75,8 @@ export function replaceStep(
   guest: GuestRef,
   volid: string,
   identity: string,
-  params: Call['params'],
-): PlannedStep<Call> {
+  params: ApiCall['params'],
+): PlannedStep<ApiCall> {
   const { node, type, vmid } = guest;
   const tool = guestTool(type);
   return {
@@ -97,7 +97,7 @@ export function replaceStep(
 export function deleteBackupStep(
   node: string,
   { storage, vmid, volid }: Pick<Backup, 'storage' | 'vmid' | 'volid'>,
-): PlannedStep<Call> {
+): PlannedStep<ApiCall> {
   return {
     name: 'delete',
     says: `Deleting backup ${volid}`,

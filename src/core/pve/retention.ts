@@ -2,19 +2,21 @@ import { DateTime } from 'luxon';
 
 /** A retention says how many backups of each guest are kept, as Proxmox counts them: `keep-daily=7,keep-weekly=4`. */
 
-export const KEEP_KINDS = ['last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly'] as const;
-export type KeepKind = (typeof KEEP_KINDS)[number];
+export const RETENTION_KINDS = ['last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly'] as const;
+export type RetentionKind = (typeof RETENTION_KINDS)[number];
 /** With `all` nothing is ever deleted. A rule in which no count is above 0 means the same. */
-export type Keep = 'all' | Readonly<Partial<Record<KeepKind, number>>>;
+export type BackupRetention = 'all' | Readonly<Partial<Record<RetentionKind, number>>>;
 
 /** Proxmox answers with a text, or with an object of texts. The result is undefined if no rule is set. */
-export function keepFrom(rule: string | Readonly<Record<string, unknown>> | undefined): Keep | undefined {
+export function retentionFromProxmox(
+  rule: string | Readonly<Record<string, unknown>> | undefined,
+): BackupRetention | undefined {
   if (rule === undefined) return undefined;
   const pairs = typeof rule === 'string' ? splitPairs(rule) : Object.entries(rule);
   const counts = new Map(pairs.map(([kind, count]) => [kind.trim().replace(/^keep-/, ''), Number(count)]));
   if ((counts.get('all') ?? 0) > 0) return 'all';
-  const keep: Partial<Record<KeepKind, number>> = {};
-  for (const kind of KEEP_KINDS) {
+  const keep: Partial<Record<RetentionKind, number>> = {};
+  for (const kind of RETENTION_KINDS) {
     const count = counts.get(kind);
     if (count) keep[kind] = count;
   }
@@ -32,14 +34,14 @@ function splitPairs(rule: string): [string, unknown][] {
  * Reads what somebody typed: `7 daily, 4 weekly`, `last 3`, `all`, or Proxmox's own form. The result is undefined if the
  * text is unclear, or if nothing would be kept.
  */
-export function readKeep(text: string): Keep | undefined {
+export function readTypedRetention(text: string): BackupRetention | undefined {
   const typed = text.toLowerCase().trim();
   if (/^(?:keep-)?all(?:=1)?$/.test(typed)) return 'all';
-  const keep: Partial<Record<KeepKind, number>> = {};
+  const keep: Partial<Record<RetentionKind, number>> = {};
   for (const part of typed.split(/\s*,\s*|\s+and\s+|(?<=\d\s+[a-z]+)\s+(?=\d)/)) {
     const [, before, word = '', after] =
       /^(?:the )?(?:(\d{1,4}) )?(?:keep-)?([a-z]+)(?:[= ](\d{1,4}))?$/.exec(part) ?? [];
-    const kind = KEEP_KINDS.find((candidate) => candidate === word);
+    const kind = RETENTION_KINDS.find((candidate) => candidate === word);
     if (!kind || keep[kind] !== undefined) return undefined;
     if (before !== undefined && after !== undefined) return undefined;
     const count = Number(before ?? after);
@@ -50,10 +52,10 @@ export function readKeep(text: string): Keep | undefined {
 }
 
 /** Writes a retention as the API takes it. */
-export function keepParameter(keep: Keep): string {
+export function retentionParameter(keep: BackupRetention): string {
   if (keep === 'all') return 'keep-all=1';
   const settings: string[] = [];
-  for (const kind of KEEP_KINDS) {
+  for (const kind of RETENTION_KINDS) {
     const count = keep[kind];
     if (count) settings.push(`keep-${kind}=${count}`);
   }
@@ -61,10 +63,10 @@ export function keepParameter(keep: Keep): string {
 }
 
 /** Writes a retention for people: `the last 3, 7 daily, 4 weekly`. */
-export function keepText(keep: Keep): string {
+export function describeBackupRetention(keep: BackupRetention): string {
   if (keep === 'all') return 'all';
   const phrases: string[] = [];
-  for (const kind of KEEP_KINDS) {
+  for (const kind of RETENTION_KINDS) {
     const count = keep[kind];
     if (count) phrases.push(kind === 'last' ? `the last ${count}` : `${count} ${kind}`);
   }
@@ -72,7 +74,7 @@ export function keepText(keep: Keep): string {
 }
 
 /** Two backups of the same hour, day and so on give the same text in these formats, in the time zone of the node. */
-const PERIOD_FORMATS: Readonly<Record<KeepKind, string>> = {
+const PERIOD_FORMATS: Readonly<Record<RetentionKind, string>> = {
   last: 'X',
   hourly: 'yyyy-MM-dd HH',
   daily: 'yyyy-MM-dd',
@@ -82,11 +84,11 @@ const PERIOD_FORMATS: Readonly<Record<KeepKind, string>> = {
 };
 
 /** Names the period of that kind in which a time lies. `at` is in epoch seconds. */
-export type Periods = (at: number, kind: KeepKind) => string;
+export type RetentionPeriods = (at: number, kind: RetentionKind) => string;
 
 /** The answers are cached, because the calendar of a time zone is slow and a forecast asks about each backup many times. */
-export function periodsIn(zone: string): Periods {
-  const cache: Partial<Record<KeepKind, Map<number, string>>> = {};
+export function retentionPeriodsIn(zone: string): RetentionPeriods {
+  const cache: Partial<Record<RetentionKind, Map<number, string>>> = {};
   return (at, kind) => {
     cache[kind] ??= new Map();
     const periods = cache[kind];
@@ -104,17 +106,17 @@ export function periodsIn(zone: string): Periods {
  * backup of every period that no earlier kind has covered, until it has its count. Protected backups are neither counted
  * nor deleted.
  */
-export function pruned<T extends { readonly at: number; readonly protected: boolean }>(
+export function backupsToPrune<T extends { readonly at: number; readonly protected: boolean }>(
   backups: readonly T[],
-  keep: Keep,
-  zone: string | Periods,
+  keep: BackupRetention,
+  zone: string | RetentionPeriods,
 ): readonly T[] {
   if (keep === 'all') return [];
-  const periods = typeof zone === 'string' ? periodsIn(zone) : zone;
+  const periods = typeof zone === 'string' ? retentionPeriodsIn(zone) : zone;
   const newestFirst = backups.filter((backup) => !backup.protected).toSorted((a, b) => b.at - a.at);
   const kept = new Set<T>();
   const discarded = new Set<T>();
-  for (const kind of KEEP_KINDS) {
+  for (const kind of RETENTION_KINDS) {
     const count = keep[kind];
     if (!count) continue;
     const periodOf = ({ at }: T) => periods(at, kind);

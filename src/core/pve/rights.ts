@@ -1,17 +1,17 @@
 /** The privileges of the bot's token by path. Proxmox lists only the paths on which something is granted. */
-export type Rights = ReadonlyMap<string, ReadonlySet<string>>;
+export type TokenPrivileges = ReadonlyMap<string, ReadonlySet<string>>;
 
 /** What is granted lower down takes the place of what is granted above. */
-export function hasRight(rights: Rights, path: string, privilege: string): boolean {
+export function hasPrivilegeOnPath(rights: TokenPrivileges, path: string, privilege: string): boolean {
   const granted = rights.get(path);
   if (granted) return granted.has(privilege);
   if (path === '/') return false;
   const parent = path.slice(0, path.lastIndexOf('/')) || '/';
-  return hasRight(rights, parent, privilege);
+  return hasPrivilegeOnPath(rights, parent, privilege);
 }
 
 /** Writes the end of a `pveum acl modify` line. A token has only the rights that its user has too, so both are named. */
-export function grantedTo(tokenId = 'USER@REALM!TOKEN'): string {
+export function aclGranteeOptions(tokenId = 'USER@REALM!TOKEN'): string {
   const [user = tokenId] = tokenId.split('!', 1);
   return `--users ${user} --tokens '${tokenId}'`;
 }

@@ -1,13 +1,16 @@
-import type { Call, PlannedStep, Probe } from '../plan.ts';
+import type { ApiCall, PlannedStep, Probe } from '../plan.ts';
 import { apiPath } from './api-path.ts';
 import { type GuestRef, guestLabel } from './guest-label.ts';
 
 /** These steps change the sizes of a guest. All values are absolute, so a repeat changes nothing. */
 
 /** The keys are those of the guest's configuration. Null restores the default. */
-export type Sizes = Readonly<Record<string, number | null>>;
+export type SizeSettings = Readonly<Record<string, number | null>>;
 
-function setSizes({ node, type, vmid }: GuestRef, sizes: Sizes): { readonly call: Call; readonly probe: Probe } {
+function setSizes(
+  { node, type, vmid }: GuestRef,
+  sizes: SizeSettings,
+): { readonly call: ApiCall; readonly probe: Probe } {
   const params: Record<string, string | number> = {};
   const values: Record<string, string> = {};
   const removed: string[] = [];
@@ -28,7 +31,7 @@ function setSizes({ node, type, vmid }: GuestRef, sizes: Sizes): { readonly call
 }
 
 /** Changes cores, memory and swap. The wait afterwards reads which of them a running VM gets only at its next start. */
-export function sizesStep(guest: GuestRef, sizes: Sizes, before: Sizes): PlannedStep<Call> {
+export function sizesStep(guest: GuestRef, sizes: SizeSettings, before: SizeSettings): PlannedStep<ApiCall> {
   const { call, probe } = setSizes(guest, sizes);
   const names = Object.keys(sizes).join(', ');
   return {
@@ -55,7 +58,7 @@ export function sizeParameter(bytes: number): string {
 }
 
 /** Makes a disk larger, which cannot be undone. */
-export function growDiskStep(guest: GuestRef, key: string, volid: string, bytes: number): PlannedStep<Call> {
+export function growDiskStep(guest: GuestRef, key: string, volid: string, bytes: number): PlannedStep<ApiCall> {
   const { node, type, vmid } = guest;
   return {
     name: 'disk',

@@ -1,4 +1,4 @@
-import { type Call, MARKER, type PlannedStep, type Probe } from '../plan.ts';
+import { type ApiCall, type PlannedStep, type Probe, RUN_MARKER } from '../plan.ts';
 import { apiPath } from './api-path.ts';
 import { type GuestRef, guestLabel, guestTool } from './guest-label.ts';
 
@@ -10,7 +10,7 @@ import { type GuestRef, guestLabel, guestTool } from './guest-label.ts';
 const snapshotPath = ({ node, type, vmid }: GuestRef, ...rest: readonly string[]): string =>
   apiPath('nodes', node, type, vmid, 'snapshot', ...rest);
 
-const deleteSnapshotCall = (guest: GuestRef, snapshot: string): Call => ({
+const deleteSnapshotCall = (guest: GuestRef, snapshot: string): ApiCall => ({
   method: 'DELETE',
   path: snapshotPath(guest, snapshot),
   params: {},
@@ -29,9 +29,9 @@ const snapshotGoneProbe = ({ node, type, vmid }: GuestRef, snapshot: string, ide
  * Makes a snapshot of the disks, without memory. A second one of that name fails in its task. One that is killed leaves
  * the lock and a half-made entry, which no token can clear.
  */
-export function createSnapshotStep(guest: GuestRef, snapshot: string, description: string): PlannedStep<Call> {
+export function createSnapshotStep(guest: GuestRef, snapshot: string, description: string): PlannedStep<ApiCall> {
   const { node, type, vmid } = guest;
-  const markedDescription = description === '' ? MARKER : `${description}\n${MARKER}`;
+  const markedDescription = description === '' ? RUN_MARKER : `${description}\n${RUN_MARKER}`;
   return {
     name: 'snapshot',
     says: `Making snapshot ${snapshot} of ${guestLabel(guest)}`,
@@ -46,7 +46,7 @@ export function createSnapshotStep(guest: GuestRef, snapshot: string, descriptio
       {
         says: `Deleting snapshot ${snapshot} of ${guestLabel(guest)}`,
         call: deleteSnapshotCall(guest, snapshot),
-        probe: snapshotGoneProbe(guest, snapshot, MARKER),
+        probe: snapshotGoneProbe(guest, snapshot, RUN_MARKER),
         needsMarker: true,
       },
     ],
@@ -65,7 +65,7 @@ function cleanUpCommands({ node, type, vmid }: GuestRef, snapshot: string): read
 }
 
 /** Deletes the snapshot of that name and time. A repeat would delete a namesake made since. */
-export function deleteSnapshotStep(guest: GuestRef, snapshot: string, at: number): PlannedStep<Call> {
+export function deleteSnapshotStep(guest: GuestRef, snapshot: string, at: number): PlannedStep<ApiCall> {
   return {
     name: 'delete',
     says: `Deleting snapshot ${snapshot} of ${guestLabel(guest)}`,
@@ -81,7 +81,7 @@ export function deleteSnapshotStep(guest: GuestRef, snapshot: string, at: number
  * holds its memory. The call's own `start` would begin a task that is reported to nobody, so starting is a separate step.
  * Only the task shows that the rollback was done, and a repeat would lose what was written since.
  */
-export function rollbackStep(guest: GuestRef, snapshot: string): PlannedStep<Call> {
+export function rollbackStep(guest: GuestRef, snapshot: string): PlannedStep<ApiCall> {
   const { node, type, vmid } = guest;
   const tool = guestTool(type);
   return {

@@ -2,7 +2,7 @@ import type { Guest, HaService } from '../cluster.ts';
 import { haIsMoving, haIsStarting, haServiceFor } from '../ha.ts';
 
 /** A guest that would suffer if its node went off now. */
-export interface StillThere {
+export interface RemainingGuest {
   readonly guest: Guest;
   readonly because: 'ha-moves' | 'locked' | 'runs' | 'ha-starts';
 }
@@ -11,14 +11,14 @@ export interface StillThere {
  * A stopped guest may still be busy. HA shuts a container down before it copies it, and for a moment only HA's own state
  * shows that (pve-ha-manager 5.2, source).
  */
-export function stillThere(guests: readonly Guest[], services: readonly HaService[]): readonly StillThere[] {
+export function remainingGuests(guests: readonly Guest[], services: readonly HaService[]): readonly RemainingGuest[] {
   return guests.flatMap((guest) => {
     const because = reasonOf(guest, haServiceFor(guest, services));
     return because ? [{ guest, because }] : [];
   });
 }
 
-function reasonOf({ lock, status }: Guest, service: HaService | undefined): StillThere['because'] | undefined {
+function reasonOf({ lock, status }: Guest, service: HaService | undefined): RemainingGuest['because'] | undefined {
   if (haIsMoving(service)) return 'ha-moves';
   // A hibernated VM keeps its lock for as long as it sleeps.
   if (lock !== undefined && lock !== 'suspended') return 'locked';
@@ -27,13 +27,13 @@ function reasonOf({ lock, status }: Guest, service: HaService | undefined): Stil
 }
 
 /** Proxmox does not say where a migrating guest goes. */
-export const isOnItsWay = (guest: Guest, services: readonly HaService[]): boolean =>
+export const isGuestMigrating = (guest: Guest, services: readonly HaService[]): boolean =>
   guest.lock === 'migrate' || haIsMoving(haServiceFor(guest, services));
 
 /** Writes one sentence for each reason, without a full stop. */
-export function whyStillThere(
+export function describeRemainingGuests(
   node: string,
-  remaining: readonly StillThere[],
+  remaining: readonly RemainingGuest[],
   listGuests: (guests: readonly Guest[]) => string,
 ): readonly string[] {
   const byReason = Map.groupBy(remaining, ({ because }) => because);

@@ -1,5 +1,5 @@
 import type { OfferedTemplate } from '../cluster.ts';
-import type { Call, PlannedStep } from '../plan.ts';
+import type { ApiCall, PlannedStep } from '../plan.ts';
 import { apiPath } from './api-path.ts';
 
 /**
@@ -10,7 +10,7 @@ export function downloadTemplateStep(
   node: string,
   storage: string,
   { file, from, name }: OfferedTemplate,
-): PlannedStep<Call> {
+): PlannedStep<ApiCall> {
   return {
     name: 'template',
     says: `Downloading ${name} from ${from} to ${storage} on ${node}`,

@@ -37,7 +37,7 @@ function unescapeId(id: string): string {
 }
 
 /** A task that ends with `WARNINGS: 1` has done its work too. */
-export function succeeded(exit: string): boolean {
+export function taskSucceeded(exit: string): boolean {
   return exit === 'OK' || /^WARNINGS: \d+$/.test(exit);
 }
 
@@ -45,5 +45,5 @@ export function succeeded(exit: string): boolean {
  * If a task was killed, or cut off with its node, its log has no result line or cannot be read. What it did is unknown.
  * PVE 8.4 and 9.2 have different words for a log that cannot be read.
  */
-export const wasKilled = (exit: string): boolean =>
+export const taskWasKilled = (exit: string): boolean =>
   /^(unexpected status$|unable to read tail|unable to get last line from task log)/.test(exit);

@@ -2,8 +2,8 @@ import type { ClusterReader, Storage } from '../cluster.ts';
 import { Failed } from '../failure.ts';
 import type { StorageUse } from '../guest-settings.ts';
 import type { Guest, GuestSetup } from '../guests.ts';
-import { fewAtOnce } from '../slices.ts';
-import { zfsVolumeOf } from './zfs-volumes.ts';
+import { mapWithLimit } from '../slices.ts';
+import { parseZfsVolid } from './zfs-volumes.ts';
 
 /**
  * Only their configurations show which guests use a volume. People give a disk an unused vmid so that it outlives its
@@ -26,10 +26,10 @@ interface Scope {
   readonly snapshots: boolean;
 }
 
-export async function volumeUse(guests: readonly Guest[], reader: ClusterReader, scope: Scope): Promise<VolumeUse> {
+export async function readVolumeUse(guests: readonly Guest[], reader: ClusterReader, scope: Scope): Promise<VolumeUse> {
   const nodes = await reader.nodes();
   const offline = new Set(nodes.filter(({ online }) => !online).map(({ name }) => name));
-  const results = await fewAtOnce(guests, async (guest) => {
+  const results = await mapWithLimit(guests, async (guest) => {
     if (offline.has(guest.node)) return { guest, why: `${guest.node} is offline` };
     try {
       return { guest, names: await readMentionedNames(guest, reader, scope) };
@@ -75,7 +75,7 @@ async function findVolumesOnOtherPools(
 ): Promise<readonly string[]> {
   const foreign: { volid: string; storage: string }[] = [];
   for (const reference of references) {
-    const zfsVolume = zfsVolumeOf(reference);
+    const zfsVolume = parseZfsVolid(reference);
     if (!zfsVolume || storages.includes(zfsVolume.storage)) continue;
     const owner = zfsVolume.volume.split('-')[1];
     if (owner !== String(vmid)) foreign.push({ volid: reference, storage: zfsVolume.storage });
@@ -102,7 +102,7 @@ const FEW_GUESTS = 200;
  * Implements {@link VisibleCluster.storageUse}. `reader` sees all that the bot's token does, and `isVisible` says which
  * guests the asker may see.
  */
-export async function storageUse(
+export async function readStorageUse(
   node: string,
   { id, shared }: Storage,
   reader: ClusterReader,
@@ -118,7 +118,7 @@ export async function storageUse(
   const mayUseNode = (guest: Guest) => guest.node === node || guest.status !== 'running' || replicated.has(guest.vmid);
   const all = [...guests, ...templates];
   const candidates = shared || all.length <= FEW_GUESTS ? all : all.filter(mayUseNode);
-  const { users, unread } = await volumeUse(candidates, reader, { storages: [id], snapshots: true });
+  const { users, unread } = await readVolumeUse(candidates, reader, { storages: [id], snapshots: true });
 
   const describeUser = (guest: Guest) => {
     if (!isVisible(guest)) return { label: 'a guest that you may not see' };

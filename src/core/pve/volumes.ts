@@ -3,13 +3,13 @@ import type { GuestType } from '../guests.ts';
 /** This file reads disks and drives as the configuration of a guest writes them. */
 
 /** Names the content type that a storage must allow to hold the disks of such a guest. */
-export const diskContent = (type: GuestType): 'rootdir' | 'images' => (type === 'lxc' ? 'rootdir' : 'images');
+export const diskContentType = (type: GuestType): 'rootdir' | 'images' => (type === 'lxc' ? 'rootdir' : 'images');
 
 /** A medium is a CD drive, even an empty one, or a cloud-init drive. Neither is copied to another node. */
-export const isMedium = (volid: string): boolean => /^(none|cdrom)$|:iso\/|[-:/]cloudinit/.test(volid);
+export const isCdOrCloudInit = (volid: string): boolean => /^(none|cdrom)$|:iso\/|[-:/]cloudinit/.test(volid);
 
 /** Says what a path of the node is called when a guest has it in place of a volume. */
-export function nodePathKind(type: GuestType, path: string): string {
+export function describeNodePathKind(type: GuestType, path: string): string {
   if (type === 'qemu') return 'disk of the node';
   return path.startsWith('/dev/') ? 'device of the node' : 'bind mount';
 }
@@ -17,7 +17,7 @@ export function nodePathKind(type: GuestType, path: string): string {
 const UNITS: Readonly<Record<string, number>> = { '': 1, K: 1024, M: 1024 ** 2, G: 1024 ** 3, T: 1024 ** 4 };
 
 /** Converts a size such as `8G` to bytes. The result is undefined if the text is not a size. */
-export function bytesOf(size = ''): number | undefined {
+export function parseDiskSize(size = ''): number | undefined {
   const [, number, unit = ''] = /^(\d+(?:\.\d+)?)([KMGT]?)$/.exec(size) ?? [];
   const unitBytes = UNITS[unit];
   if (number === undefined || unitBytes === undefined) return undefined;

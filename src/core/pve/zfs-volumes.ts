@@ -1,7 +1,7 @@
 import type { ClusterReader, Guest, Volume } from '../cluster.ts';
 import { Failed } from '../failure.ts';
 import type { NodeReader, ZfsSnapshots, ZfsVolume } from '../nodes.ts';
-import { fromConfig } from './guest-config.ts';
+import { parseGuestSetup } from './guest-config.ts';
 
 /**
  * Only its storage and its whole data set identify a volume. Proxmox numbers disks per storage, so two volumes of one
@@ -12,14 +12,14 @@ import { fromConfig } from './guest-config.ts';
 const ZFS_VOLID = /^([^:/]+):(?:base(?:vol)?-[^/]+\/)?((?:subvol|basevol|vm|base)-\d+-[^/]+)$/;
 
 /** The result is undefined for a file on a storage, and for a folder of the node. */
-export function zfsVolumeOf(volid: string): { readonly storage: string; readonly volume: string } | undefined {
+export function parseZfsVolid(volid: string): { readonly storage: string; readonly volume: string } | undefined {
   const [, storage, volume] = ZFS_VOLID.exec(volid) ?? [];
   return storage && volume ? { storage, volume } : undefined;
 }
 
 /** Finds the data set of a volume. If the node reports no storages, only a name that occurs once counts. */
-export function listedAs(volid: string, { volumes }: ZfsSnapshots): ZfsVolume | undefined {
-  const wanted = zfsVolumeOf(volid);
+export function findListedZfsVolume(volid: string, { volumes }: ZfsSnapshots): ZfsVolume | undefined {
+  const wanted = parseZfsVolid(volid);
   const matches = volumes.filter(
     ({ storage, volume }) => volume === wanted?.volume && (storage === undefined || storage === wanted.storage),
   );
@@ -27,7 +27,7 @@ export function listedAs(volid: string, { volumes }: ZfsSnapshots): ZfsVolume | 
 }
 
 /** Reads the disks in a guest's configuration. While its own node is off, the program on `node` can still read them. */
-export async function configuredDisks(
+export async function readConfiguredVolumes(
   guest: Guest,
   node: string,
   { reader, nodes }: { readonly reader: ClusterReader; readonly nodes: NodeReader },
@@ -39,6 +39,6 @@ export async function configuredDisks(
     const lost = await nodes.lostGuest(node, { vmid: guest.vmid, type: guest.type, from: guest.node }).catch(() => {
       throw error;
     });
-    return fromConfig(lost.config).volumes;
+    return parseGuestSetup(lost.config).volumes;
   }
 }

@@ -11,7 +11,7 @@ const PROMPT = /^(?:\[[^\]\s]+@[^\]]{1,80}\]|[\w.-]{1,64}@[\w.-]{1,64}(?::[^\s#$
 export const isThanks = (text: string): boolean => THANKS.test(text.replace(MENTION, '').replace(/\s+/g, ' ').trim());
 
 /** Returns the command without code marks, prompt, greeting, mention and the slash command before it. */
-export function withoutSurroundings(text: string, root: string): string {
+export function stripCommandSurroundings(text: string, root: string): string {
   let rest = text.trim();
   for (let before = ''; before !== rest; ) {
     before = rest;

@@ -1,5 +1,5 @@
 /** Tells the person who named a file why it could not be read: `bascule.yaml does not exist`. */
-export function fileProblem(path: string, error: unknown): string {
+export function describeFileError(path: string, error: unknown): string {
   const { code, message } = error as NodeJS.ErrnoException;
   if (code === 'ENOENT') return `${path} does not exist`;
   if (code === 'EISDIR') return `${path} is a folder, not a file`;

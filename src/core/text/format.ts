@@ -6,7 +6,7 @@ import { DAY, HOUR, MINUTE, toMs } from '../time-units.ts';
 const GIB = 1024 ** 3;
 
 /** Writes bytes as `412 GiB`, `1.5 GiB` or `300 MiB`. */
-export function size(bytes: number): string {
+export function formatBytes(bytes: number): string {
   if (bytes < GIB) return `${Math.round(bytes / 1024 ** 2)} MiB`;
   if (bytes >= 1024 * GIB) return `${oneDecimal(bytes / (1024 * GIB))} TiB`;
   if (bytes < 10 * GIB) return `${oneDecimal(bytes / GIB)} GiB`;
@@ -21,27 +21,27 @@ function oneDecimal(value: number): string {
 }
 
 /** Writes used and total bytes as `27/32 GiB`. */
-export function usedOf(used: number | undefined, total: number | undefined): string {
+export function formatUsedOfTotal(used: number | undefined, total: number | undefined): string {
   if (used === undefined || total === undefined) return 'unknown';
   if (total < GIB) return `${Math.round(used / 1024 ** 2)}/${Math.round(total / 1024 ** 2)} MiB`;
   return `${oneDecimal(used / GIB)}/${oneDecimal(total / GIB)} GiB`;
 }
 
 /** Writes MiB as a person would say it: `2 GiB`, `512 MiB`. */
-export function mebibytes(mib: number): string {
+export function formatMiB(mib: number): string {
   if (mib >= 1024 && mib % 512 === 0) return `${mib / 1024} GiB`;
   return `${mib} MiB`;
 }
 
 /** Writes an age no more exactly than it matters: `45 s`, `12 min`, `2 h 5 min` or `3 d 4 h`. */
-export function span(seconds: number): string {
+export function formatAge(seconds: number): string {
   const whole = Math.max(0, Math.floor(seconds));
   if (whole >= MINUTE && whole < HOUR) return `${Math.floor(whole / MINUTE)} min`;
   return twoUnits(whole);
 }
 
 /** Writes a length of time, to the second below an hour: `45 s`, `2 min 3 s`, `1 h 5 min` or `3 d 4 h`. */
-export function duration(seconds: number): string {
+export function formatDuration(seconds: number): string {
   return twoUnits(Math.max(0, Math.round(seconds)));
 }
 
@@ -62,52 +62,53 @@ function twoUnits(seconds: number): string {
 }
 
 /** Writes a fraction as `27 %`. */
-export function percent(fraction: number | undefined): string {
+export function formatPercent(fraction: number | undefined): string {
   if (fraction === undefined) return 'unknown';
   return `${Math.round(fraction * 100)} %`;
 }
 
 /** Writes epoch milliseconds as `14:02:11`. */
-export const timeOfDay = (at: number, zone: string): string => formatInZone(at, zone, 'HH:mm:ss');
+export const formatTimeOfDay = (at: number, zone: string): string => formatInZone(at, zone, 'HH:mm:ss');
 
 /** Writes epoch milliseconds as `14:02 CET`. */
-export const timeWithZone = (at: number, zone: string): string => formatInZone(at, zone, 'HH:mm ZZZZ');
+export const formatTimeWithZone = (at: number, zone: string): string => formatInZone(at, zone, 'HH:mm ZZZZ');
 
 /** Says what a zone is called at that time: `CET`. */
-export const zoneName = (at: number, zone: string): string => formatInZone(at, zone, 'ZZZZ');
+export const formatZoneName = (at: number, zone: string): string => formatInZone(at, zone, 'ZZZZ');
 
 /** Writes epoch milliseconds as `2026-11-12 14:02:11`. */
-export const dateTime = (at: number, zone: string): string => formatInZone(at, zone, 'yyyy-MM-dd HH:mm:ss');
+export const formatIsoDateTime = (at: number, zone: string): string => formatInZone(at, zone, 'yyyy-MM-dd HH:mm:ss');
 
 /** Writes epoch milliseconds as `2026-11-12 14:02 CET`. */
-export const dateTimeWithZone = (at: number, zone: string): string => formatInZone(at, zone, 'yyyy-MM-dd HH:mm ZZZZ');
+export const formatIsoDateTimeWithZone = (at: number, zone: string): string =>
+  formatInZone(at, zone, 'yyyy-MM-dd HH:mm ZZZZ');
 
 /** Writes epoch milliseconds as `Tue 02:14`. */
-export const dayAndTime = (at: number, zone: string): string => formatInZone(at, zone, 'ccc HH:mm');
+export const formatWeekdayAndTime = (at: number, zone: string): string => formatInZone(at, zone, 'ccc HH:mm');
 
 /** Writes epoch milliseconds as `Tue 10 Nov 02:14`. */
-export const dateAndTime = (at: number, zone: string): string => formatInZone(at, zone, 'ccc d LLL HH:mm');
+export const formatDateAndTime = (at: number, zone: string): string => formatInZone(at, zone, 'ccc d LLL HH:mm');
 
 /** Writes `Tue 02:14`, or `Tue 10 Nov 02:14` if that could be taken for another Tuesday. Both times are epoch milliseconds. */
-export function dayNear(at: number, now: number, zone: string): string {
-  if (Math.abs(at - now) < toMs(6 * DAY)) return dayAndTime(at, zone);
-  return dateAndTime(at, zone);
+export function formatDayNear(at: number, now: number, zone: string): string {
+  if (Math.abs(at - now) < toMs(6 * DAY)) return formatWeekdayAndTime(at, zone);
+  return formatDateAndTime(at, zone);
 }
 
 /** Writes epoch milliseconds as `Tue`. */
-export const weekday = (at: number, zone: string): string => formatInZone(at, zone, 'ccc');
+export const formatWeekday = (at: number, zone: string): string => formatInZone(at, zone, 'ccc');
 
 /** Writes epoch milliseconds as `Tue 10 Nov`. */
-export const date = (at: number, zone: string): string => formatInZone(at, zone, 'ccc d LLL');
+export const formatDate = (at: number, zone: string): string => formatInZone(at, zone, 'ccc d LLL');
 
 /** Writes epoch milliseconds as `Tue 10 Nov 2026`. */
-export const dateWithYear = (at: number, zone: string): string => formatInZone(at, zone, 'ccc d LLL yyyy');
+export const formatDateWithYear = (at: number, zone: string): string => formatInZone(at, zone, 'ccc d LLL yyyy');
 
 /** Writes epoch seconds as `13:41:21`, or with the date if it is not the day of `now`, which is in epoch milliseconds. */
-export function clock(epochSeconds: number, zone: string, now = toMs(epochSeconds)): string {
+export function formatClockTime(epochSeconds: number, zone: string, now = toMs(epochSeconds)): string {
   const at = toMs(epochSeconds);
-  if (isSameDay(at, now, zone)) return timeOfDay(at, zone);
-  return dateAndTime(at, zone);
+  if (isSameDay(at, now, zone)) return formatTimeOfDay(at, zone);
+  return formatDateAndTime(at, zone);
 }
 
 export const isSameDay = (firstAt: number, secondAt: number, zone: string): boolean =>
@@ -120,18 +121,18 @@ function formatInZone(at: number, zone: string, format: string): string {
 }
 
 /** Gives a text a capital first letter. */
-export const sentence = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+export const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
 /** Writes a number with its noun: `1 node`, `2 nodes`. */
-export function count(number: number, noun: string): string {
+export function countOf(number: number, noun: string): string {
   if (number === 1) return `1 ${noun}`;
   return `${number} ${noun}s`;
 }
 
 /** Writes the bytes of a file as `412 B`, `1.5 KiB`, `300 MiB`. */
-export function fileSize(bytes: number): string {
+export function formatFileSize(bytes: number): string {
   if (bytes < 1024) return `${bytes} B`;
   if (bytes < 10 * 1024) return `${oneDecimal(bytes / 1024)} KiB`;
   if (bytes < 1024 ** 2) return `${Math.round(bytes / 1024)} KiB`;
-  return size(bytes);
+  return formatBytes(bytes);
 }

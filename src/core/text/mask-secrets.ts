@@ -1,10 +1,10 @@
-import { isSecretName, isValue } from './secret-names.ts';
+import { canBeSecretValue, isSecretName } from './secret-names.ts';
 
 /**
  * Takes what looks like a secret out of a text before people see it. It errs on the safe side and is no proof that
  * nothing is left: the policies decide who may see contents at all (`file.contents`).
  */
-export class Masker {
+export class SecretMasker {
   readonly #numbers = new Map<string, number>();
 
   /** How many different secrets were masked so far. */
@@ -74,7 +74,7 @@ export class Masker {
       const [start, end] = valueRange(line, at, { beforeName, open, close, between });
       const value = line.slice(start, end);
       ASSIGNMENT.lastIndex = Math.max(end, at);
-      if (value === '' || !isValue(value) || MASKED.test(value)) continue;
+      if (value === '' || !canBeSecretValue(value) || MASKED.test(value)) continue;
       masked += `${line.slice(copiedUpTo, start)}${this.#placeholderFor(value)}`;
       copiedUpTo = end;
     }
@@ -160,7 +160,7 @@ interface Rule {
 }
 
 const hasSecretNameAndValue = (groups: Readonly<Record<string, string | undefined>>): boolean =>
-  isSecretName(groups['name'] ?? '') && isValue(groups['secret'] ?? '');
+  isSecretName(groups['name'] ?? '') && canBeSecretValue(groups['secret'] ?? '');
 
 const MULTI_LINE_RULES: readonly Rule[] = [
   // Any key that is not called public is masked. If the text ends inside the key, it is masked to the end.

@@ -1,7 +1,7 @@
 import { distance } from 'fastest-levenshtein';
 
 /** Finds the candidate that was probably meant. At most a third of its letters may differ. */
-export function nearest(typed: string, candidates: readonly string[]): string | undefined {
+export function findClosestMatch(typed: string, candidates: readonly string[]): string | undefined {
   let best: string | undefined;
   let fewestTypos = Number.POSITIVE_INFINITY;
   for (const candidate of candidates) {

@@ -1,9 +1,9 @@
 import { toMs } from '../time-units.ts';
 import { readDuration } from './read-duration.ts';
-import { type Around, readTime } from './read-time.ts';
+import { readTime, type TimeContext } from './read-time.ts';
 
 /** This is either the text before a time limit and its `end` in epoch milliseconds, or what is wrong with the limit. */
-export type Ended =
+export type TextWithTimeLimit =
   | { readonly text: string; readonly end?: number }
   | { readonly wanted: string; readonly problem: string };
 
@@ -11,7 +11,7 @@ export type Ended =
  * Splits a time limit off the end of a text: `maintenance until 18:00`, `broken disk for 2 hours`. Words that only look
  * like one, as in `until Oscar is back` or `for the upgrade`, stay part of the text.
  */
-export function endInText(text: string, context: Omit<Around, 'side'>): Ended {
+export function splitOffTimeLimit(text: string, context: Omit<TimeContext, 'side'>): TextWithTimeLimit {
   const [, before = '', word, wanted = ''] =
     /^(.*?)[\s,]*\b(until|till|for) ((?:(?!\b(?:until|till|for) ).)+)$/i.exec(text) ?? [];
   if (word === undefined) return { text };

@@ -1,11 +1,11 @@
-import { readSchedule } from '../pve/calendar-event.ts';
+import { checkCalendarEvent } from '../pve/calendar-event.ts';
 
 /**
  * Translates schedules as people write them into calendar events of Proxmox: `every 15 min` becomes `*\/15`, and
  * `Mon-Fri 2:00` becomes `mon..fri 2:00`.
  */
 
-type ScheduleResult = ReturnType<typeof readSchedule>;
+type ScheduleResult = ReturnType<typeof checkCalendarEvent>;
 
 export function readTypedSchedule(text: string): ScheduleResult {
   const typed = text
@@ -25,7 +25,7 @@ export function readTypedSchedule(text: string): ScheduleResult {
     return {
       problem: `"${typed}" may mean every ${typed} minutes or minute ${typed} of every hour: write */${typed} or *:${typed}`,
     };
-  return readSchedule(typed.replace(/\b([a-z]{3,9}) ?(?:-|\bto\b|\.\.) ?([a-z]{3,9})\b/, toWeekdayRange));
+  return checkCalendarEvent(typed.replace(/\b([a-z]{3,9}) ?(?:-|\bto\b|\.\.) ?([a-z]{3,9})\b/, toWeekdayRange));
 }
 
 /** Rewrites `10pm` or `10:30 pm` for the 24-hour clock. */
@@ -59,7 +59,7 @@ function readInterval(rest: string, typed: string): ScheduleResult {
   const named = Object.hasOwn(SCHEDULE_BY_PERIOD, period) ? SCHEDULE_BY_PERIOD[period] : undefined;
   if (named === undefined) return readTypedSchedule(rest);
   if (timeWords.length === 0) return { value: named };
-  if (named === 'daily') return readSchedule(timeWords.filter((word) => word !== 'at').join(' '));
+  if (named === 'daily') return checkCalendarEvent(timeWords.filter((word) => word !== 'at').join(' '));
   return { problem: `"${typed}" is not a schedule: write mon..fri 22:00` };
 }
 
@@ -86,9 +86,9 @@ function unevenInterval(typed: string, period: string): ScheduleResult {
 function readCronLine(typed: string): ScheduleResult {
   const [minute = '', hour = '', ...date] = typed.split(' ');
   const isEveryDay = date.every((field) => field === '*');
-  if (isEveryDay && hour === '*' && /^\*\/\d+$/.test(minute)) return readSchedule(minute);
+  if (isEveryDay && hour === '*' && /^\*\/\d+$/.test(minute)) return checkCalendarEvent(minute);
   if (isEveryDay && hour === '*' && minute === '*') return { value: 'minutely' };
   if (isEveryDay && /^\d+$/.test(hour) && /^\d+$/.test(minute))
-    return readSchedule(`${hour}:${minute.padStart(2, '0')}`);
+    return checkCalendarEvent(`${hour}:${minute.padStart(2, '0')}`);
   return { problem: `"${typed}" is a line of cron: Proxmox writes */5, 22:00 or mon..fri 22:00` };
 }

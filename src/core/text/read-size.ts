@@ -6,10 +6,10 @@ const MIB_PER_UNIT: readonly (readonly [RegExp, number])[] = [
   [/^t(?:i?b|o)?$/, 1024 ** 2],
 ];
 
-export type Size = { readonly value: number } | { readonly problem: string };
+export type ParsedSize = { readonly value: number } | { readonly problem: string };
 
 /** The value is a whole number of `unit`. A problem says only what is wrong, as the end of a sentence. */
-export function readSize(text: string, unit: 'GiB' | 'MiB'): Size {
+export function readSize(text: string, unit: 'GiB' | 'MiB'): ParsedSize {
   const [, count, name = ''] = /^(\d{1,9}(?:[.,]\d{1,6})?)\s*([a-z]*)$/i.exec(text.trim()) ?? [];
   if (count === undefined) return { problem: `is not a size in ${unit}` };
   if (name === '' && /^\d+,\d{3}$/.test(count)) return { problem: `has a comma: write ${count.replace(',', '')}` };

@@ -4,9 +4,9 @@ import { readDuration } from './read-duration.ts';
 
 /** Reads points in time as people and cards write them, in the zone of a cluster. */
 
-export type Moment = { readonly value: number } | { readonly problem: string };
+export type ParsedTime = { readonly value: number } | { readonly problem: string };
 
-export interface Around {
+export interface TimeContext {
   readonly zone: string;
   /** The current time, in epoch milliseconds. */
   readonly now: number;
@@ -32,13 +32,13 @@ interface Problem {
 const DAYS_FROM_TODAY = { yesterday: -1, today: 0, tomorrow: 1 };
 const MONTHS = ['jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec'];
 const WEEKDAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'];
-const EXAMPLES: Readonly<Record<Around['side'], string>> = {
+const EXAMPLES: Readonly<Record<TimeContext['side'], string>> = {
   past: 'write a date such as 2026-12-01 or 2026-12-01 14:00, or an age such as 36h or 7d',
   future: 'write 18:00, 2027-01-10 18:00, or 2h',
 };
 
 /** The value is in epoch milliseconds, and never NaN: a text that cannot be read, or names no real day, gives a problem. */
-export function readTime(text: string, context: Around): Moment {
+export function readTime(text: string, context: TimeContext): ParsedTime {
   const typed = text.trim().replace(/\s+/g, ' ').toLowerCase();
   const seconds = readDuration(typed.replace(/ ago$/, ''));
   if (seconds !== undefined) return { value: context.now + directionOf(context) * toMs(seconds) };
@@ -60,9 +60,9 @@ export function readTime(text: string, context: Around): Moment {
   return { value: moment.toMillis() };
 }
 
-const directionOf = ({ side }: Around): number => (side === 'past' ? -1 : 1);
+const directionOf = ({ side }: TimeContext): number => (side === 'past' ? -1 : 1);
 
-const startOfToday = ({ now, zone }: Around): DateTime => DateTime.fromMillis(now, { zone }).startOf('day');
+const startOfToday = ({ now, zone }: TimeContext): DateTime => DateTime.fromMillis(now, { zone }).startOf('day');
 
 /** A zone may follow the time, as cards print it (`14:00 CET`) or as programs do (`14:00:00Z`, `+01:00`). */
 function splitOffZone(
@@ -81,7 +81,7 @@ function splitOffZone(
 }
 
 /** The result is undefined if the text does not look like a time at all. */
-function parseDayAndTime(typed: string, context: Around): DayAndTime | Problem | undefined {
+function parseDayAndTime(typed: string, context: TimeContext): DayAndTime | Problem | undefined {
   let rest = typed
     .replace(/^(\d{4}-\d\d-\d\d)t/, '$1 ')
     .replace(/,/g, '')
@@ -109,7 +109,7 @@ function parseDayAndTime(typed: string, context: Around): DayAndTime | Problem |
 
 function parseLeadingDate(
   typed: string,
-  context: Around,
+  context: TimeContext,
 ): { readonly day: DateTime; readonly rest: string } | Problem | undefined {
   const today = startOfToday(context);
   for (const [word, days] of Object.entries(DAYS_FROM_TODAY)) {
@@ -147,7 +147,7 @@ const DATE_FORMS = [
 ];
 
 /** Finds the nearest such weekday on the side that is meant. Today counts too. */
-function nearestWeekday(weekday: number, context: Around): DateTime {
+function nearestWeekday(weekday: number, context: TimeContext): DateTime {
   const today = startOfToday(context);
   if (context.side === 'past') return today.minus({ days: (today.weekday - weekday + 7) % 7 });
   return today.plus({ days: (weekday - today.weekday + 7) % 7 });
@@ -170,7 +170,7 @@ function parseTimeOfDay(typed: string): TimeOfDay | undefined {
 }
 
 /** If the moment lies on the wrong side of now, a weekday moves by a week and a bare time by a day. A date stays. */
-function resolveMoment({ day, isWeekday, time }: DayAndTime, context: Around): DateTime {
+function resolveMoment({ day, isWeekday, time }: DayAndTime, context: TimeContext): DateTime {
   const moment = (day ?? startOfToday(context)).set(time ?? {});
   const isOnWrongSide = context.side === 'past' ? moment.toMillis() > context.now : moment.toMillis() <= context.now;
   if (!isOnWrongSide) return moment;

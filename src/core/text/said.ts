@@ -1,13 +1,16 @@
-import type { Moment, Part, Text } from '../card.ts';
+import type { CardText, CardTextPart, CardTime } from '../card.ts';
 import { DAY, HOUR, MINUTE, toSeconds } from '../time-units.ts';
-import { dayNear, isSameDay, timeWithZone, zoneName } from './format.ts';
+import { formatDayNear, formatTimeWithZone, formatZoneName, isSameDay } from './format.ts';
 
 /** The text of a card may hold times and links besides words. This file builds such texts, and flattens them. */
 
 /** This is a template tag: cardText`Open until ${moment}`. If all parts are words, the result is a plain string. */
-export function said(literals: readonly string[], ...values: readonly (Text | Part | number)[]): Text {
-  const parts = literals.flatMap((literal, index) => [literal, ...partsOf(values[index] ?? '')]);
-  const merged: Part[] = [];
+export function cardText(
+  literals: readonly string[],
+  ...values: readonly (CardText | CardTextPart | number)[]
+): CardText {
+  const parts = literals.flatMap((literal, index) => [literal, ...cardTextParts(values[index] ?? '')]);
+  const merged: CardTextPart[] = [];
   for (const part of parts) {
     const last = merged.at(-1);
     if (typeof part === 'string' && typeof last === 'string') merged[merged.length - 1] = last + part;
@@ -17,17 +20,17 @@ export function said(literals: readonly string[], ...values: readonly (Text | Pa
   return merged;
 }
 
-export function partsOf(text: Text | Part | number): readonly Part[] {
+export function cardTextParts(text: CardText | CardTextPart | number): readonly CardTextPart[] {
   if (typeof text !== 'object') return [String(text)];
-  return Array.isArray(text) ? text : [text as Part];
+  return Array.isArray(text) ? text : [text as CardTextPart];
 }
 
 /** Flattens a text for places where only words can stand. */
-export function wordsOf(text: Text): string {
-  return partsOf(text).map(partAsString).join('');
+export function cardTextAsString(text: CardText): string {
+  return cardTextParts(text).map(partAsString).join('');
 }
 
-function partAsString(part: Part): string {
+function partAsString(part: CardTextPart): string {
   if (typeof part === 'string') return part;
   if ('says' in part) return part.says;
   if (part.left === undefined) return part.text;
@@ -35,7 +38,7 @@ function partAsString(part: Part): string {
 }
 
 /** Changes the words of a text, and leaves its times as they are. */
-export function withWords(text: Text, change: (words: string) => string): Text {
+export function mapCardTextWords(text: CardText, change: (words: string) => string): CardText {
   if (typeof text === 'string') return change(text);
   return text.map((part) => {
     if (typeof part === 'string') return change(part);
@@ -45,14 +48,14 @@ export function withWords(text: Text, change: (words: string) => string): Text {
 }
 
 /** The time reads `21:02 CET` on the day of `near`, and otherwise `Tue 21:02 CET` or `Tue 10 Nov 21:02 CET`. */
-export function momentNear(at: number, near: number, zone: string): Moment {
-  if (isSameDay(at, near, zone)) return { at, text: timeWithZone(at, zone) };
-  return { at, text: `${dayNear(at, near, zone)} ${zoneName(at, zone)}` };
+export function cardTimeNear(at: number, near: number, zone: string): CardTime {
+  if (isSameDay(at, near, zone)) return { at, text: formatTimeWithZone(at, zone) };
+  return { at, text: `${formatDayNear(at, near, zone)} ${formatZoneName(at, zone)}` };
 }
 
 /** Gives the time at which something ends, and how much is left from `now` on. */
-export function endMoment(at: number, now: number, zone: string): Moment {
-  const moment = momentNear(at, now, zone);
+export function cardEndTime(at: number, now: number, zone: string): CardTime {
+  const moment = cardTimeNear(at, now, zone);
   if (at > now) return { ...moment, left: describeTimeLeft(toSeconds(at - now)) };
   return moment;
 }

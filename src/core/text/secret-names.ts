@@ -1,7 +1,7 @@
 /** Decides which names of settings hold secrets, and which values are harmless despite such a name. */
 
 /** `dbPassword`, `DB_PASSWORD` and `db-password` all give `db` and `password`. */
-export function wordsOf(name: string): readonly string[] {
+export function splitSettingName(name: string): readonly string[] {
   return name
     .replaceAll(/([a-z0-9])([A-Z])/g, '$1 $2')
     .replaceAll(/([A-Z]+)([A-Z][a-z])/g, '$1 $2')
@@ -42,7 +42,7 @@ const HARMLESS_LAST_WORDS = new Set(
 );
 
 export function isSecretName(name: string): boolean {
-  const words = wordsOf(name);
+  const words = splitSettingName(name);
   const last = words.at(-1);
   const before = words.at(-2) ?? '';
   if (last === undefined) return false;
@@ -68,7 +68,7 @@ const PAM_OR_NSS_KEYWORDS =
   /^(?:\[\w+=[^\]]*\].*|(?:required|requisite|sufficient|optional|include|substack)(?:\s.*)?|(?:(?:files|compat|systemd|ldap|sss|nis|nisplus|winbind|db|extrausers)(?:\s+|$))+)$/;
 
 /** Says whether a value, without its quotes, can be a secret at all. */
-export function isValue(value: string): boolean {
+export function canBeSecretValue(value: string): boolean {
   const bare = value.trim();
   return (
     !TRIVIAL_VALUE.test(bare) &&

@@ -1,5 +1,5 @@
 import type { Table } from '../card.ts';
-import { columnsOf, cut, visible } from './untrusted.ts';
+import { displayWidth, truncate, visibleLine } from './untrusted.ts';
 
 /**
  * Lays tables out for a phone. The first two columns hold what matters most. If a table has more than three, each row is
@@ -23,19 +23,19 @@ export interface FoldedRow {
   readonly rest: string;
 }
 
-export const isFolded = ({ columns }: Pick<Table, 'columns'>): boolean => columns.length > MAX_UNFOLDED_COLUMNS;
+export const isTableFolded = ({ columns }: Pick<Table, 'columns'>): boolean => columns.length > MAX_UNFOLDED_COLUMNS;
 
 /** A number or a date means nothing without the name of its column. */
 const NEEDS_LABEL = /^[-+]?\d|^(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun) \d|^(?:yes|no|none|unknown)$/i;
 
-const cleanCell = (cell: string): string => cut(visible(cell).trim(), MAX_CELL_LENGTH);
+const cleanCell = (cell: string): string => truncate(visibleLine(cell).trim(), MAX_CELL_LENGTH);
 
-export function foldedRow(columns: readonly string[], row: readonly string[]): FoldedRow {
+export function foldTableRow(columns: readonly string[], row: readonly string[]): FoldedRow {
   const [first = '', second = '', ...others] = row.map(cleanCell);
   const values: string[] = [];
   for (const [index, cell] of others.entries()) {
     if (cell === '') continue;
-    const label = visible(columns[index + 2] ?? '').trim();
+    const label = visibleLine(columns[index + 2] ?? '').trim();
     const isLabelled = NEEDS_LABEL.test(cell) && label !== '' && label !== 'When';
     values.push(isLabelled ? `${label} ${cell}` : cell);
   }
@@ -48,7 +48,7 @@ interface ColumnLayout {
 }
 
 /** Returns one text for the header and one for each row, of one line or more. No value is cut to make it fit. */
-export function tableTexts({ columns, rows }: Table): string[] {
+export function layOutTable({ columns, rows }: Table): string[] {
   const columnCount = Math.max(columns.length, ...rows.map((row) => row.length));
   const fillRow = (row: readonly string[]) =>
     Array.from({ length: columnCount }, (_, index) => cleanCell(row[index] ?? ''));
@@ -66,15 +66,15 @@ export function tableTexts({ columns, rows }: Table): string[] {
     return [header, ...body].map((row) => alignRow(row, layouts));
 
   const foldedRows = foldRows(columns, header, body);
-  const secondWidth = Math.max(0, ...foldedRows.map(({ second }) => columnsOf(second)));
-  const widestName = Math.max(...foldedRows.map(({ first }) => columnsOf(first)));
+  const secondWidth = Math.max(0, ...foldedRows.map(({ second }) => displayWidth(second)));
+  const widestName = Math.max(...foldedRows.map(({ first }) => displayWidth(first)));
   const nameWidth = Math.max(MIN_NAME_WIDTH, Math.min(widestName, PHONE_WIDTH - GAP.length - secondWidth));
   return foldedRows.map((row) => writeFoldedRow(row, nameWidth));
 }
 
 function layOutColumn(name: string, cells: readonly string[]): ColumnLayout {
   return {
-    width: Math.max(1, columnsOf(name), ...cells.map(columnsOf)),
+    width: Math.max(1, displayWidth(name), ...cells.map(displayWidth)),
     isNumeric: cells.every((cell) => /^[\d.,]*$/.test(cell)),
   };
 }
@@ -91,7 +91,7 @@ function foldRows(
 ): FoldedRow[] {
   if (header.length <= MAX_UNFOLDED_COLUMNS) return [header, ...body].map(foldLastCell);
   const [first = '', second = ''] = header;
-  return [{ first, second, rest: '' }, ...body.map((row) => foldedRow(columns, row))];
+  return [{ first, second, rest: '' }, ...body.map((row) => foldTableRow(columns, row))];
 }
 
 /** In a table with few columns that is still too wide, the last cell moves to the second line. */
@@ -101,14 +101,14 @@ function foldLastCell([first = '', second, third]: readonly string[]): FoldedRow
 }
 
 function pad(text: string, width: number, alignRight = false): string {
-  const blank = ' '.repeat(Math.max(0, width - columnsOf(text)));
+  const blank = ' '.repeat(Math.max(0, width - displayWidth(text)));
   return alignRight ? blank + text : text + blank;
 }
 
 function writeFoldedRow({ first, second, rest }: FoldedRow, nameWidth: number): string {
   const firstLine = `${pad(first, nameWidth)}${GAP}${second}`.trimEnd();
   const restLines = wrap(rest, INDENT);
-  if (columnsOf(firstLine) <= PHONE_WIDTH) return [firstLine, ...restLines].join('\n');
+  if (displayWidth(firstLine) <= PHONE_WIDTH) return [firstLine, ...restLines].join('\n');
   return [...wrap(first, ''), ...wrap(second, INDENT), ...restLines].join('\n');
 }
 
@@ -122,7 +122,7 @@ function wrap(text: string, indent: string): string[] {
   const add = (piece: string, separator: string) => {
     if (line === '') {
       line = indent + piece;
-    } else if (columnsOf(line + separator + piece) <= PHONE_WIDTH) {
+    } else if (displayWidth(line + separator + piece) <= PHONE_WIDTH) {
       line += separator + piece;
     } else {
       lines.push(line);
@@ -130,7 +130,7 @@ function wrap(text: string, indent: string): string[] {
     }
   };
   for (const value of text.split(VALUE_SEPARATOR).filter(Boolean)) {
-    const fitsLine = columnsOf(indent + value) <= PHONE_WIDTH;
+    const fitsLine = displayWidth(indent + value) <= PHONE_WIDTH;
     const [first = '', ...others] = fitsLine ? [value] : value.split(' ').filter(Boolean);
     add(first, VALUE_SEPARATOR);
     for (const word of others) add(word, ' ');

@@ -1,5 +1,5 @@
 /** Says why a certificate was refused, and what to do. The result is undefined for an error of another kind. */
-export function tlsProblem(code: string): { readonly why: string; readonly next: string } | undefined {
+export function explainTlsError(code: string): { readonly why: string; readonly next: string } | undefined {
   if (code === 'CERT_NOT_YET_VALID' || code === 'CERT_HAS_EXPIRED')
     return {
       why: `by the clock of this machine its certificate is not valid now (${code})`,

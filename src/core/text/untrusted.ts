@@ -11,7 +11,7 @@ const EMOJI_JOINER = /(?<=\p{Extended_Pictographic}[\u{1F3FB}-\u{1F3FF}]?\uFE0F?
 const VARIATION_SELECTOR = /(?<=[\p{Emoji}])[\uFE0E\uFE0F]/gu;
 
 /** Nearly all text is plain: nothing in it is hidden, and each character takes one column. */
-export const isPlain = (text: string): boolean => !SPECIAL.test(text);
+export const isPlainText = (text: string): boolean => !SPECIAL.test(text);
 const SPECIAL = /[^ -~·…→]/;
 
 function spellCharacter(character: string): string {
@@ -21,7 +21,7 @@ function spellCharacter(character: string): string {
 }
 
 function spellOutHidden(text: string, allowed: string): string {
-  if (isPlain(text)) return text;
+  if (isPlainText(text)) return text;
   const insideEmoji = new Set<number>();
   for (const pattern of [EMOJI_JOINER, VARIATION_SELECTOR])
     for (const match of text.matchAll(pattern)) insideEmoji.add(match.index);
@@ -32,7 +32,7 @@ function spellOutHidden(text: string, allowed: string): string {
 }
 
 /** In one line, what cannot be seen is spelled out, line breaks included, so that no text can fake another line. */
-export function visible(text: string): string {
+export function visibleLine(text: string): string {
   return spellOutHidden(text, '');
 }
 
@@ -48,7 +48,7 @@ const ELLIPSIS = '…';
  * which are never more (both.147 in test/oracles/limits.json). A single grapheme that is longer than `max`, such as a
  * letter under a thousand accents, is cut between code points.
  */
-export function cut(text: string, max: number): string {
+export function truncate(text: string, max: number): string {
   if (text.length <= max) return text;
   if (max < 1) return '';
   const room = max - ELLIPSIS.length;
@@ -77,14 +77,14 @@ function lastBoundary(text: string, max: number): number {
 }
 
 /** Writes what takes the place of rows, lines or buttons that did not fit: `… 34 more rows`. */
-export function more(count: number, noun: 'row' | 'line' | 'fact' | 'block' | 'button' | 'column'): string {
+export function moreItemsNote(count: number, noun: 'row' | 'line' | 'fact' | 'block' | 'button' | 'column'): string {
   const counted = count === 1 ? noun : `${noun}s`;
   return `${ELLIPSIS} ${count} more ${counted}`;
 }
 
 /** Counts the columns of a text in a fixed-width font. Wide East Asian characters and emoji take two, and accents none. */
-export function columnsOf(text: string): number {
-  if (isPlain(text)) return text.length;
+export function displayWidth(text: string): number {
+  if (isPlainText(text)) return text.length;
   let sum = 0;
   for (const { segment } of graphemes(text)) sum += WIDE.test(segment) ? 2 : 1;
   return sum;

@@ -10,7 +10,7 @@ function lowerCaseTags(vmid: number, { guests }: GuestsAndLimits): readonly stri
 }
 
 /** Finds the tag that switches this check off for a guest: `ignore-space`, or one that `systems.byTag` gives that meaning. */
-export function ignoringTag(check: GuestCheck, vmid: number, world: GuestsAndLimits): string | undefined {
+export function tagIgnoringCheck(check: GuestCheck, vmid: number, world: GuestsAndLimits): string | undefined {
   const { byTag = {} } = world.limits.systems;
   return lowerCaseTags(vmid, world).find((tag) => tag === `ignore-${check}` || byTag[tag]?.ignore?.includes(check));
 }

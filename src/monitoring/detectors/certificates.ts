@@ -2,9 +2,9 @@ import { z } from 'zod';
 import type { Detector, DetectorWorld, Observation, Severity } from '../../core/news.ts';
 import { maybe, num } from '../../core/pve/answers/fields.ts';
 import { DAY, toMs } from '../../core/time-units.ts';
-import { isWebhook, readNotification } from './notification-text.ts';
-import { name, pathOf, rows, text } from './read.ts';
-import { type DetectedNews, type NewsFacts, stepped } from './step.ts';
+import { isWebhookEndpoint, readNotification } from './notification-text.ts';
+import { pathWithoutQuery, readableRows, strictName, strictText } from './read.ts';
+import { type DetectedNews, type NewsFacts, stepInPlace } from './step.ts';
 
 /**
  * Detects certificates of nodes that expire soon, from `/nodes/N/certificates/info`, and renewals that failed. The
@@ -19,8 +19,8 @@ export interface CertificateMemory {
 }
 
 const CERTIFICATES_PATH = /^\/nodes\/([^/]+)\/certificates\/info$/;
-const FileRow = z.object({ filename: name });
-const CertificateRow = FileRow.extend({ notafter: num, subject: maybe(text), fingerprint: maybe(name) });
+const FileRow = z.object({ filename: strictName });
+const CertificateRow = FileRow.extend({ notafter: num, subject: maybe(strictText), fingerprint: maybe(strictName) });
 type CertificateRow = z.output<typeof CertificateRow>;
 
 /** Proxmox renews its own certificate by itself, once a day from two weeks before it expires (PVE 9.2, source). */
@@ -38,27 +38,30 @@ export function certificateSeverity(left: number, limit: number): Severity {
 }
 
 /** Unlike a number of days, a date stays true while the incident is open and every daily report names it. */
-export const endDay = (notAfter: number): string => new Date(toMs(notAfter)).toISOString().slice(0, 10);
+export const expiryDate = (notAfter: number): string => new Date(toMs(notAfter)).toISOString().slice(0, 10);
 
 export const certificatesDetector: Detector<CertificateMemory> = {
   name: 'certificates',
-  blank: { told: {} },
-  wants: (endpoint) => isWebhook(endpoint) || CERTIFICATES_PATH.test(pathOf(endpoint)),
-  see: (before, observation, world) =>
-    stepped(before, world, (memory) => {
+  initialMemory: { told: {} },
+  readsEndpoint: (endpoint) => isWebhookEndpoint(endpoint) || CERTIFICATES_PATH.test(pathWithoutQuery(endpoint)),
+  readAnswer: (before, observation, world) =>
+    stepInPlace(before, world, (memory) => {
       const { endpoint, status, data, at } = observation;
       if (status !== 200) return [];
-      const node = CERTIFICATES_PATH.exec(pathOf(endpoint))?.[1];
+      const node = CERTIFICATES_PATH.exec(pathWithoutQuery(endpoint))?.[1];
       if (node === undefined) return seeRenewalMail(memory, observation);
-      const certificates = rows(CertificateRow, data);
+      const certificates = readableRows(CertificateRow, data);
       return [
         ...certificates.flatMap((certificate) => checkExpiry(memory, node, certificate, at, world)),
         ...endUnlisted(memory, node, data, at),
         ...endFailedRenewalIfRenewed(memory, node, certificates, at),
       ];
     }),
-  pass: (before, at, world) =>
-    stepped(before, world, (memory) => [...endOnFormerNodes(memory, at, world), ...endOldFailedRenewals(memory, at)]),
+  passTime: (before, at, world) =>
+    stepInPlace(before, world, (memory) => [
+      ...endOnFormerNodes(memory, at, world),
+      ...endOldFailedRenewals(memory, at),
+    ]),
 };
 
 function endNews(key: string, node: string, at: number, message: string): DetectedNews {
@@ -84,14 +87,14 @@ function checkExpiry(
     if (!reported) return [];
     delete memory.told[key];
     // With a shorter `watch.certificate`, the same certificate no longer counts as expiring soon.
-    const result = notafter > reported.notAfter ? 'was renewed' : `is valid until ${endDay(notafter)}`;
+    const result = notafter > reported.notAfter ? 'was renewed' : `is valid until ${expiryDate(notafter)}`;
     return [{ ...endNews(key, node, at, `Certificate ${filename} of ${node} ${result}`), facts }];
   }
 
   const severity = certificateSeverity(secondsLeft, limits.certificate);
   if (reported?.notAfter === notafter && reported.severity === severity) return [];
   memory.told[key] = { notAfter: notafter, severity };
-  const title = secondsLeft <= 0 ? 'Certificate EXPIRED' : `Certificate expires on ${endDay(notafter)}`;
+  const title = secondsLeft <= 0 ? 'Certificate EXPIRED' : `Certificate expires on ${expiryDate(notafter)}`;
   return [
     {
       kind: 'certificate-expiring',
@@ -114,7 +117,7 @@ function warningPeriod(filename: string, configured: number): number {
 
 /** All nodes show the cluster's authority, and often one wildcard, or certificates that were made on the same day. */
 function sharedCause({ filename, fingerprint, notafter }: CertificateRow): string {
-  if (filename === PROXMOX_FILE || fingerprint === undefined) return `certificate/${filename}/${endDay(notafter)}`;
+  if (filename === PROXMOX_FILE || fingerprint === undefined) return `certificate/${filename}/${expiryDate(notafter)}`;
   return `certificate/${filename}/${fingerprint}`;
 }
 
@@ -126,7 +129,7 @@ function nextLines(filename: string, node: string): string[] {
 
 /** Proxmox also leaves out a file that it cannot read, so a missing certificate is not known to be OK. */
 function endUnlisted(memory: CertificateMemory, node: string, data: unknown, at: number): DetectedNews[] {
-  const listed = new Set(rows(FileRow, data).map(({ filename }) => `${node}/${filename}`));
+  const listed = new Set(readableRows(FileRow, data).map(({ filename }) => `${node}/${filename}`));
   if (listed.size === 0) return [];
   const news: DetectedNews[] = [];
   for (const key of Object.keys(memory.told)) {
@@ -188,7 +191,7 @@ function endFailedRenewalIfRenewed(
   const custom = certificates.find(({ filename }) => filename === CUSTOM_FILE);
   if (failedAt === undefined || !custom || custom.notafter - failedAt <= ACME_RENEWS_WITHIN) return [];
   delete failed[node];
-  return [endNews(`${node}/acme`, node, at, `Certificate of ${node} is renewed, until ${endDay(custom.notafter)}`)];
+  return [endNews(`${node}/acme`, node, at, `Certificate of ${node} is renewed, until ${expiryDate(custom.notafter)}`)];
 }
 
 /** That no further mail came proves nothing: the renewal may be switched off, or its mail lost. */

@@ -1,8 +1,8 @@
 import type { Stepwise } from '../../core/give-way.ts';
 import type { DetectorWorld, Observation } from '../../core/news.ts';
 import { MINUTE } from '../../core/time-units.ts';
-import { pathOf } from './read.ts';
-import { type JobRow, readJobRows } from './replication/job.ts';
+import { pathWithoutQuery } from './read.ts';
+import { type PolledReplicationJob, readPolledReplicationJobs } from './replication/job.ts';
 import { type GuestRow, guestRows, nodeRows, storageRows } from './resources.ts';
 
 /**
@@ -10,25 +10,25 @@ import { type GuestRow, guestRows, nodeRows, storageRows } from './resources.ts'
  * replication job. Both are still known when their node is gone.
  */
 
-export type Guests = DetectorWorld['guests'];
-export type Syncs = DetectorWorld['syncs'];
+export type GuestsByVmid = DetectorWorld['guests'];
+export type LastSyncsByJob = DetectorWorld['syncs'];
 
 export interface WorldMemory {
-  readonly guests: Record<number, Guests[number]>;
+  readonly guests: Record<number, GuestsByVmid[number]>;
   /** This counts the answers in a row that lacked a vmid. A node whose pvestatd restarts gives an empty list once. */
   missed: Readonly<Record<number, number>>;
   /** This is the RAM of each node. */
   memory: DetectorWorld['memory'];
   storages: DetectorWorld['storages'];
-  readonly syncs: Record<string, Syncs[string]>;
+  readonly syncs: Record<string, LastSyncsByJob[string]>;
 }
 
-export const blankWorld = (): WorldMemory => ({ guests: {}, missed: {}, memory: {}, storages: {}, syncs: {} });
+export const blankWorldMemory = (): WorldMemory => ({ guests: {}, missed: {}, memory: {}, storages: {}, syncs: {} });
 
 /** Takes in one answer, which must come from a node with quorum. */
-export function* seeWorld(world: WorldMemory, { endpoint, status, data, at }: Observation): Stepwise<void> {
+export function* updateWorldMemory(world: WorldMemory, { endpoint, status, data, at }: Observation): Stepwise<void> {
   if (status !== 200 || !Array.isArray(data) || data.length === 0) return;
-  const path = pathOf(endpoint);
+  const path = pathWithoutQuery(endpoint);
   if (/^\/nodes\/[^/]+\/replication$/.test(path)) updateSyncs(world, data, at);
   if (path !== '/cluster/resources') return;
   const guests = yield* guestRows.inSteps(data);
@@ -67,7 +67,7 @@ function updateGuests(world: WorldMemory, listed: readonly GuestRow[]): void {
   world.missed = missed;
 }
 
-const isGuestUnchanged = (previous: Guests[number], row: GuestRow): boolean =>
+const isGuestUnchanged = (previous: GuestsByVmid[number], row: GuestRow): boolean =>
   previous.status === row.status &&
   previous.node === row.node &&
   previous.type === row.type &&
@@ -77,7 +77,7 @@ const isGuestUnchanged = (previous: Guests[number], row: GuestRow): boolean =>
   previous.hastate === row.hastate &&
   previous.tags.join(';') === (row.tags ?? '');
 
-const guestFromRow = (row: GuestRow, name: string | undefined): Guests[number] => ({
+const guestFromRow = (row: GuestRow, name: string | undefined): GuestsByVmid[number] => ({
   vmid: row.vmid,
   type: row.type,
   node: row.node,
@@ -92,14 +92,14 @@ const guestFromRow = (row: GuestRow, name: string | undefined): Guests[number] =
 /** An unchanged sync is written again only this often, since hundreds of nodes report the same each minute. */
 const REWRITE_SYNC_EVERY = 5 * MINUTE;
 
-function isSyncUpToDate(stored: Syncs[string] | undefined, row: JobRow, at: number): boolean {
+function isSyncUpToDate(stored: LastSyncsByJob[string] | undefined, row: PolledReplicationJob, at: number): boolean {
   if (stored === undefined || at - stored.at >= REWRITE_SYNC_EVERY || at < stored.at) return false;
   return stored.lastSync === row.last_sync && stored.target === row.target && stored.source === row.source;
 }
 
 /** A reversed job starts again with `last_sync` 0 (PVE 9.2). That is no sync, and does not replace the known one. */
 function updateSyncs({ syncs }: WorldMemory, data: unknown, at: number): void {
-  for (const row of readJobRows(data)) {
+  for (const row of readPolledReplicationJobs(data)) {
     const { id, guest, source, target, last_sync } = row;
     if (guest === undefined || last_sync <= 0 || isSyncUpToDate(syncs[id], row, at)) continue;
     syncs[id] = { guest, target, lastSync: last_sync, at, source };

@@ -1,10 +1,10 @@
 import { z } from 'zod';
 import type { Detector, Observation } from '../../core/news.ts';
 import { flag, num } from '../../core/pve/answers/fields.ts';
-import { duration } from '../../core/text/format.ts';
-import { memberRows } from './ha/answers.ts';
-import { entries } from './read.ts';
-import { type DetectedNews, stepped } from './step.ts';
+import { formatDuration } from '../../core/text/format.ts';
+import { clusterMemberRows } from './ha/answers.ts';
+import { readableEntries } from './read.ts';
+import { type DetectedNews, stepInPlace } from './step.ts';
 
 /**
  * Detects corosync links that are cut while others still hold the cluster together. Quorum does not show that, and the
@@ -12,7 +12,7 @@ import { type DetectedNews, stepped } from './step.ts';
  */
 
 /** An observation of this endpoint holds, by node, what each reachable node answered to `quorum.facts`. */
-export const QUORUM_FACTS = 'ssh:quorum.facts';
+export const QUORUM_FACTS_ENDPOINT = 'ssh:quorum.facts';
 const CLUSTER_STATUS = '/cluster/status';
 
 /** A cut is news only after this many polls in a row, since links come back by themselves within seconds. */
@@ -37,7 +37,7 @@ interface LinkAlert {
   readonly gone?: true;
 }
 
-export interface LinksMemory {
+export interface CorosyncLinksMemory {
   /** These are the names of the nodes, by corosync's node id. */
   names: Record<string, string>;
   /** A key names the link and both nodes: `1 ovh1 ovh2`. */
@@ -51,22 +51,22 @@ const QuorateNodeLinks = z.object({
   links: z.array(z.object({ link: num, peers: z.array(z.object({ nodeid: num, connected: flag })) })),
 });
 
-export const linksDetector: Detector<LinksMemory> = {
+export const corosyncLinksDetector: Detector<CorosyncLinksMemory> = {
   name: 'links',
-  blank: { names: {}, cuts: {}, told: {} },
-  wants: (endpoint) => endpoint === QUORUM_FACTS || endpoint === CLUSTER_STATUS,
-  see(before, observation, world) {
+  initialMemory: { names: {}, cuts: {}, told: {} },
+  readsEndpoint: (endpoint) => endpoint === QUORUM_FACTS_ENDPOINT || endpoint === CLUSTER_STATUS,
+  readAnswer(before, observation, world) {
     if (observation.status !== 200) return { memory: before, news: [] };
     if (observation.endpoint === CLUSTER_STATUS) return { memory: withMembers(before, observation), news: [] };
     const pruned = withoutRemovedLinks(before, observation);
     const updated = { ...pruned, cuts: updatedCuts(pruned, observation), told: { ...pruned.told } };
-    return stepped(updated, world, (memory) => updateAlerts(memory, observation.at));
+    return stepInPlace(updated, world, (memory) => updateAlerts(memory, observation.at));
   },
 };
 
 /** A node that left the cluster takes its cuts along. */
-function withMembers(memory: LinksMemory, { data }: Observation): LinksMemory {
-  const members = memberRows(data).filter(({ nodeid }) => nodeid !== undefined);
+function withMembers(memory: CorosyncLinksMemory, { data }: Observation): CorosyncLinksMemory {
+  const members = clusterMemberRows(data).filter(({ nodeid }) => nodeid !== undefined);
   const names = Object.fromEntries(members.map((row) => [String(row.nodeid), row.name]));
   if (members.length === 0 || JSON.stringify(names) === JSON.stringify(memory.names)) return memory;
   const memberNames = new Set(Object.values(names));
@@ -74,13 +74,15 @@ function withMembers(memory: LinksMemory, { data }: Observation): LinksMemory {
 }
 
 /** A link that was taken out of the config is in no node's list. */
-function withoutRemovedLinks(memory: LinksMemory, { data }: Observation): LinksMemory {
-  const listed = new Set(entries(QuorateNodeLinks, data).flatMap(([, { links }]) => links.map(({ link }) => link)));
+function withoutRemovedLinks(memory: CorosyncLinksMemory, { data }: Observation): CorosyncLinksMemory {
+  const listed = new Set(
+    readableEntries(QuorateNodeLinks, data).flatMap(([, { links }]) => links.map(({ link }) => link)),
+  );
   if (listed.size === 0) return memory;
   return withoutCuts(memory, ({ link }) => !listed.has(link));
 }
 
-function withoutCuts(memory: LinksMemory, isRemoved: (cut: Cut) => boolean): LinksMemory {
+function withoutCuts(memory: CorosyncLinksMemory, isRemoved: (cut: Cut) => boolean): CorosyncLinksMemory {
   const cuts = { ...memory.cuts };
   const alerts = { ...memory.told };
   for (const [key, cut] of Object.entries(memory.cuts)) {
@@ -95,9 +97,9 @@ function withoutCuts(memory: LinksMemory, isRemoved: (cut: Cut) => boolean): Lin
 type Connection = Pick<Cut, 'link' | 'between'> & { readonly connected: boolean };
 
 /** A peer that is reached over no link at all is left out: it is off or cut off, which other detectors report. */
-function readConnections(data: unknown, names: LinksMemory['names']): Map<string, Connection> {
+function readConnections(data: unknown, names: CorosyncLinksMemory['names']): Map<string, Connection> {
   const connections = new Map<string, Connection>();
-  for (const [from, { links }] of entries(QuorateNodeLinks, data)) {
+  for (const [from, { links }] of readableEntries(QuorateNodeLinks, data)) {
     const connectedPeers = links.flatMap(({ peers }) => peers).filter(({ connected }) => connected);
     const reachedIds = new Set(connectedPeers.map(({ nodeid }) => nodeid));
     for (const { link, peers } of links) {
@@ -115,7 +117,7 @@ function readConnections(data: unknown, names: LinksMemory['names']): Map<string
   return connections;
 }
 
-function updatedCuts(memory: LinksMemory, { data, at }: Observation): LinksMemory['cuts'] {
+function updatedCuts(memory: CorosyncLinksMemory, { data, at }: Observation): CorosyncLinksMemory['cuts'] {
   const cuts = { ...memory.cuts };
   for (const [key, { link, between, connected }] of readConnections(data, memory.names)) {
     const previous = cuts[key];
@@ -125,7 +127,7 @@ function updatedCuts(memory: LinksMemory, { data, at }: Observation): LinksMemor
   return cuts;
 }
 
-function updateAlerts(memory: LinksMemory, at: number): DetectedNews[] {
+function updateAlerts(memory: CorosyncLinksMemory, at: number): DetectedNews[] {
   const allCuts = Object.values(memory.cuts);
   const links = new Set([...allCuts.map(({ link }) => String(link)), ...Object.keys(memory.told)]);
   const news: DetectedNews[] = [];
@@ -154,10 +156,10 @@ function linkUpNews(link: string, { startedAt, where, gone }: LinkAlert, at: num
     endedAt: at,
   } as const;
   if (gone) return { ...end, unseen: true, text: `Corosync link ${link} ${where}: the link or a node was removed` };
-  return { ...end, text: `Corosync link ${link} works again, after ${duration(at - startedAt)}` };
+  return { ...end, text: `Corosync link ${link} works again, after ${formatDuration(at - startedAt)}` };
 }
 
-function reportLinkDown(memory: LinksMemory, link: string, cuts: readonly Cut[], at: number): DetectedNews[] {
+function reportLinkDown(memory: CorosyncLinksMemory, link: string, cuts: readonly Cut[], at: number): DetectedNews[] {
   const { where, nodes } = locateCuts(cuts, Object.values(memory.names));
   const alert = memory.told[link];
   if (alert?.where === where) return [];
@@ -195,8 +197,8 @@ function locateCuts(cuts: readonly Cut[], members: readonly string[]): { where: 
 }
 
 /** Returns the seconds between two polls of the links, which are fewer while a cut is not confirmed yet. */
-export function linksEvery(memories: Readonly<Record<string, object>>, usualInterval: number): number {
-  const { cuts = {} } = (memories[linksDetector.name] ?? {}) as Partial<LinksMemory>;
+export function corosyncPollInterval(memories: Readonly<Record<string, object>>, usualInterval: number): number {
+  const { cuts = {} } = (memories[corosyncLinksDetector.name] ?? {}) as Partial<CorosyncLinksMemory>;
   const hasUnconfirmedCut = Object.values(cuts).some(({ looks }) => looks < POLLS_TO_CONFIRM);
   return hasUnconfirmedCut ? Math.min(CONFIRM_AFTER, usualInterval) : usualInterval;
 }

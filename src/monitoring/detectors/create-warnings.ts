@@ -1,12 +1,12 @@
-import type { Detector, DetectorWorld, Step } from '../../core/news.ts';
+import type { Detector, DetectorStep, DetectorWorld } from '../../core/news.ts';
 import { GuestConfigAnswer } from '../../core/pve/answers/guest-config.ts';
 import { TaskStatus } from '../../core/pve/answers/tasks.ts';
-import type { Config } from '../../core/pve/guest-config.ts';
-import { readUpid, succeeded } from '../../core/pve/upid.ts';
+import type { GuestConfig } from '../../core/pve/guest-config.ts';
+import { readUpid, taskSucceeded } from '../../core/pve/upid.ts';
 import { HOUR, MINUTE } from '../../core/time-units.ts';
-import { guestName } from './guest-names.ts';
-import { decoded, pathOf } from './read.ts';
-import { type DetectedNews, type NewsFacts, stepped } from './step.ts';
+import { vmidAndName } from './guest-names.ts';
+import { decodePathPart, pathWithoutQuery } from './read.ts';
+import { type DetectedNews, type NewsFacts, stepInPlace } from './step.ts';
 import { numberedLogLines } from './task-rows.ts';
 
 /** Reports a new container whose task was followed, with the warnings of that task. Warnings are no failure. */
@@ -20,7 +20,7 @@ interface Creation {
   warnings: string[];
 }
 
-export interface CreatedMemory {
+export interface CreatedContainersMemory {
   /** These are the tasks by UPID. Each is reported as soon as the config is read, or after a while without it. */
   making: Record<string, Creation>;
 }
@@ -31,27 +31,27 @@ const CONFIG_PATH = /^\/nodes\/([^/]+)\/lxc\/(\d+)\/config$/;
 const WAIT_FOR_CONFIG = 2 * MINUTE;
 const WAIT_FOR_EXIT = HOUR;
 
-export const createdDetector: Detector<CreatedMemory> = {
+export const createdContainersDetector: Detector<CreatedContainersMemory> = {
   name: 'created',
-  blank: { making: {} },
-  wants(endpoint) {
-    const path = pathOf(endpoint);
-    return CONFIG_PATH.test(path) || (TASK_PATH.test(path) && decoded(path).includes(':vzcreate:'));
+  initialMemory: { making: {} },
+  readsEndpoint(endpoint) {
+    const path = pathWithoutQuery(endpoint);
+    return CONFIG_PATH.test(path) || (TASK_PATH.test(path) && decodePathPart(path).includes(':vzcreate:'));
   },
-  see(before, { endpoint, status, data, at }, world): Step<CreatedMemory> {
+  readAnswer(before, { endpoint, status, data, at }, world): DetectorStep<CreatedContainersMemory> {
     if (status !== 200) return { memory: before, news: [] };
-    const path = pathOf(endpoint);
-    return stepped(before, world, (memory) => {
+    const path = pathWithoutQuery(endpoint);
+    return stepInPlace(before, world, (memory) => {
       const upid = TASK_PATH.exec(path)?.[1];
       if (upid === undefined) return seeConfig(memory, path, data, at, world);
-      followTask(memory, decoded(upid), data);
+      followTask(memory, decodePathPart(upid), data);
       return [];
     });
   },
-  pass: (before, at, world) => stepped(before, world, (memory) => stopWaiting(memory, at, world)),
+  passTime: (before, at, world) => stepInPlace(before, world, (memory) => stopWaiting(memory, at, world)),
 };
 
-function followTask(memory: CreatedMemory, upid: string, data: unknown): void {
+function followTask(memory: CreatedContainersMemory, upid: string, data: unknown): void {
   const task = readUpid(upid);
   if (task?.type !== 'vzcreate' || !/^\d+$/.test(task.id)) return;
   memory.making[upid] ??= { vmid: Number(task.id), node: task.node, start: task.start, warnings: [] };
@@ -62,7 +62,7 @@ function followTask(memory: CreatedMemory, upid: string, data: unknown): void {
   if (warnings.length > 0) creation.warnings = warnings.slice(0, 10);
 }
 
-function seeConfig(memory: CreatedMemory, path: string, data: unknown, at: number, world: DetectorWorld) {
+function seeConfig(memory: CreatedContainersMemory, path: string, data: unknown, at: number, world: DetectorWorld) {
   const [, node, vmid] = CONFIG_PATH.exec(path) ?? [];
   for (const [upid, creation] of Object.entries(memory.making)) {
     if (creation.node !== node || creation.vmid !== Number(vmid) || creation.exit === undefined) continue;
@@ -72,7 +72,7 @@ function seeConfig(memory: CreatedMemory, path: string, data: unknown, at: numbe
   return [];
 }
 
-function stopWaiting(memory: CreatedMemory, at: number, world: DetectorWorld): DetectedNews[] {
+function stopWaiting(memory: CreatedContainersMemory, at: number, world: DetectorWorld): DetectedNews[] {
   const news: DetectedNews[] = [];
   for (const [upid, creation] of Object.entries(memory.making)) {
     const timeLimit = creation.exit === undefined ? WAIT_FOR_EXIT : WAIT_FOR_CONFIG;
@@ -87,12 +87,12 @@ function createdNews(
   { vmid, node, exit, warnings, start }: Creation,
   at: number,
   world: DetectorWorld,
-  { hostname, net0 }: Config,
+  { hostname, net0 }: GuestConfig,
 ): DetectedNews[] {
-  if (exit === undefined || !succeeded(exit)) return [];
+  if (exit === undefined || !taskSucceeded(exit)) return [];
   const ip = /(?:^|,)ip=([^,]+)/.exec(net0 ?? '')?.[1];
   const name = hostname || world.guests[vmid]?.name;
-  let title = `Created: ${guestName({ vmid, name })} on ${node}`;
+  let title = `Created: ${vmidAndName({ vmid, name })} on ${node}`;
   const facts: NewsFacts = { vmid };
   if (ip) {
     title += `, ${ip}`;

@@ -1,8 +1,8 @@
 import type { Detector, DetectorWorld } from '../../core/news.ts';
-import { guestName } from './guest-names.ts';
-import { pathOf } from './read.ts';
+import { vmidAndName } from './guest-names.ts';
+import { pathWithoutQuery } from './read.ts';
 import { type GuestRow, guestRows } from './resources.ts';
-import { type DetectedNews, stepped } from './step.ts';
+import { type DetectedNews, stepInPlace } from './step.ts';
 
 /**
  * Detects VMs whose processor QEMU has stopped. Proxmox shows them with QEMU's own state instead of `running` and does
@@ -19,7 +19,7 @@ interface HaltedVm {
 
 type HaltedByVmid = Record<number, HaltedVm>;
 
-export interface HaltedMemory {
+export interface HaltedVmsMemory {
   readonly halted: Readonly<HaltedByVmid>;
 }
 
@@ -50,13 +50,13 @@ const HALTED_STATES: Readonly<Record<string, Explanation>> = {
   },
 };
 
-export const haltedDetector: Detector<HaltedMemory> = {
+export const haltedVmsDetector: Detector<HaltedVmsMemory> = {
   name: 'halted',
-  blank: { halted: {} },
-  wants: (endpoint) => pathOf(endpoint) === '/cluster/resources',
-  see(before, { status, data, at }, world) {
+  initialMemory: { halted: {} },
+  readsEndpoint: (endpoint) => pathWithoutQuery(endpoint) === '/cluster/resources',
+  readAnswer(before, { status, data, at }, world) {
     if (status !== 200) return { memory: before, news: [] };
-    return stepped({ halted: { ...before.halted } }, world, ({ halted }) => {
+    return stepInPlace({ halted: { ...before.halted } }, world, ({ halted }) => {
       const suspects = guestRows(data).filter((row) => row.status !== 'running' || halted[row.vmid]);
       const news = suspects.flatMap((row) => checkGuest(halted, row, at));
       return [...news, ...forgetRemoved(halted, at, world)];
@@ -114,7 +114,7 @@ function haltedNews(row: GuestRow, { title, meaning, next }: Explanation, at: nu
     ...commonFields(row, at, since),
     // A full storage halts all VMs of its node that write to it, whereas a VM crashes by itself.
     cause: row.status === 'io-error' ? `disks/${row.node}/full` : `guest/${row.vmid}`,
-    text: `VM HALTED: ${guestName(row)} on ${row.node}, ${title}\n${meaning}\nNext: ${next}`,
+    text: `VM HALTED: ${vmidAndName(row)} on ${row.node}, ${title}\n${meaning}\nNext: ${next}`,
     facts: { state: row.status },
   };
 }
@@ -123,8 +123,8 @@ const ALERT_ENDS = { kind: 'guest-up', severity: 'info', phase: 'ends' } as cons
 
 function noLongerHaltedNews(row: GuestRow, at: number, since: number): DetectedNews {
   const end = { ...ALERT_ENDS, ...commonFields(row, at, since), endedAt: at };
-  if (row.status === 'running') return { ...end, text: `${guestName(row)} runs again on ${row.node}` };
-  return { ...end, unseen: true, text: `halted VM ${guestName(row)}, which is ${row.status} now` };
+  if (row.status === 'running') return { ...end, text: `${vmidAndName(row)} runs again on ${row.node}` };
+  return { ...end, unseen: true, text: `halted VM ${vmidAndName(row)}, which is ${row.status} now` };
 }
 
 const removedNews = (vmid: number, at: number): DetectedNews => ({

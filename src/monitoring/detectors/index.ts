@@ -1,17 +1,17 @@
-import { inOneGo, type Stepwise } from '../../core/give-way.ts';
+import { runInOneGo, type Stepwise } from '../../core/give-way.ts';
 import type { Detector, DetectorWorld, MonitoringLimits, News, Observation } from '../../core/news.ts';
 import { DAY, HOUR, MINUTE } from '../../core/time-units.ts';
 import { archiveRows } from './backups/archives.ts';
-import { blankWorld, seeWorld, type WorldMemory } from './cluster-state.ts';
+import { blankWorldMemory, updateWorldMemory, type WorldMemory } from './cluster-state.ts';
 import { otherDetectors } from './detector-list.ts';
-import { HA, quorumSaid, readCurrent } from './ha/answers.ts';
-import { haDetector, nodesOf, troubleOf } from './ha/index.ts';
+import { HA_STATUS_ENDPOINT, isQuorateByAnswer, readHaCurrent } from './ha/answers.ts';
+import { haDetector, nodeSummaries, outageStartByNode } from './ha/index.ts';
 import type { HaMemory } from './ha/memory.ts';
 import { quorumDetector } from './quorum.ts';
-import { type GuestsMemory, guestsDetector } from './stopped-guests.ts';
-import { systemAsks, systemReports } from './systems/index.ts';
-import { isToldAsFull } from './systems/space/released.ts';
-import { isToldAsOffline } from './systems/storage.ts';
+import { type StoppedGuestsMemory, stoppedGuestsDetector } from './stopped-guests.ts';
+import { systemQueries, systemReports } from './systems/index.ts';
+import { isPostedAsFull } from './systems/space/released.ts';
+import { isPostedAsOffline } from './systems/storage.ts';
 
 /**
  * Runs all detectors. They turn their memory and one observation into news, and use neither a clock nor the network.
@@ -38,7 +38,7 @@ const allDetectors: readonly Detector[] = [
   ...otherDetectors,
 ];
 
-export const DEFAULT_LIMITS: MonitoringLimits = {
+export const DEFAULT_MONITORING_LIMITS: MonitoringLimits = {
   storageFull: 0.9,
   diskFull: 0.9,
   hysteresis: 0.03,
@@ -55,18 +55,19 @@ export const DEFAULT_LIMITS: MonitoringLimits = {
   withAgent: [],
 };
 
-export function blankMemory(cluster: string): DetectorMemory {
-  return { version: MEMORY_VERSION, cluster, quorate: {}, world: blankWorld(), parts: {} };
+export function blankDetectorMemory(cluster: string): DetectorMemory {
+  return { version: MEMORY_VERSION, cluster, quorate: {}, world: blankWorldMemory(), parts: {} };
 }
 
 /** Reads memory back from the store. What is of another version, or no memory at all, gives a blank one. */
-export function readMemory(stored: unknown, cluster: string): DetectorMemory {
+export function readDetectorMemory(stored: unknown, cluster: string): DetectorMemory {
   const memory = stored as Partial<DetectorMemory> | null | undefined;
-  if (typeof memory !== 'object' || memory === null || memory.version !== MEMORY_VERSION) return blankMemory(cluster);
-  return { ...memory, world: { ...blankWorld(), ...memory.world } } as DetectorMemory;
+  if (typeof memory !== 'object' || memory === null || memory.version !== MEMORY_VERSION)
+    return blankDetectorMemory(cluster);
+  return { ...memory, world: { ...blankWorldMemory(), ...memory.world } } as DetectorMemory;
 }
 
-export interface Watched {
+export interface DetectionResult {
   readonly memory: DetectorMemory;
   readonly news: readonly News[];
 }
@@ -80,53 +81,55 @@ const rethrow: OnDefect = (error) => {
 
 /**
  * Finds the news in one answer. An answer through a node without quorum describes a frozen past (pve-ha-manager 5.2), so
- * only detectors that ask for such answers (`frozen`) see it.
+ * only detectors that ask for such answers (`seesWithoutQuorum`) see it.
  */
-export const watch = (...args: Parameters<typeof watching>): Watched => inOneGo(watching(...args));
+export const detectNews = (...args: Parameters<typeof detectNewsInSteps>): DetectionResult =>
+  runInOneGo(detectNewsInSteps(...args));
 
-export function* watching(
+export function* detectNewsInSteps(
   memory: DetectorMemory,
   received: Observation,
-  limits = DEFAULT_LIMITS,
+  limits = DEFAULT_MONITORING_LIMITS,
   onDefect = rethrow,
-): Stepwise<Watched> {
+): Stepwise<DetectionResult> {
   // Proxmox counts whole seconds.
   const observation = Number.isInteger(received.at) ? received : { ...received, at: Math.floor(received.at) };
   const { endpoint, data, via } = observation;
   yield;
   // Detectors cannot give way, so long lists are read for them in advance.
-  if (endpoint === HA) yield* readCurrent.inSteps(data);
+  if (endpoint === HA_STATUS_ENDPOINT) yield* readHaCurrent.inSteps(data);
   else if (endpoint.endsWith('/content?content=backup')) yield* archiveRows.inSteps(data);
 
-  const quorate = quorumSaid(observation);
+  const quorate = isQuorateByAnswer(observation);
   if (quorate !== undefined) memory.quorate[via] = quorate;
   const isFrozen = memory.quorate[via] === false;
-  if (!isFrozen) yield* seeWorld(memory.world, observation);
+  if (!isFrozen) yield* updateWorldMemory(memory.world, observation);
   return yield* runDetectors(memory, limits, onDefect, detectorsFor(endpoint), (detector, ownMemory, world) => {
-    if (isFrozen && !detector.frozen) return undefined;
-    return detector.see(ownMemory, observation, world);
+    if (isFrozen && !detector.seesWithoutQuorum) return undefined;
+    return detector.readAnswer(ownMemory, observation, world);
   });
 }
 
 /** Finds the news that follow from time alone. `at` is in epoch seconds. */
-export const pass = (...args: Parameters<typeof passing>): Watched => inOneGo(passing(...args));
+export const detectTimedNews = (...args: Parameters<typeof detectTimedNewsInSteps>): DetectionResult =>
+  runInOneGo(detectTimedNewsInSteps(...args));
 
-export function passing(
+export function detectTimedNewsInSteps(
   memory: DetectorMemory,
   at: number,
-  limits = DEFAULT_LIMITS,
+  limits = DEFAULT_MONITORING_LIMITS,
   onDefect = rethrow,
-): Stepwise<Watched> {
+): Stepwise<DetectionResult> {
   return runDetectors(memory, limits, onDefect, timedDetectors, (detector, ownMemory, world) =>
-    detector.pass?.(ownMemory, Math.floor(at), world),
+    detector.passTime?.(ownMemory, Math.floor(at), world),
   );
 }
 
 /** Returns what the detectors of systems, such as Ceph or a SAN, want to have asked. */
-export const asks = (memory: DetectorMemory, at: number, limits = DEFAULT_LIMITS) =>
-  systemAsks(memory.parts, { at: Math.floor(at), world: new World(memory, limits) });
+export const systemQuestionsToAsk = (memory: DetectorMemory, at: number, limits = DEFAULT_MONITORING_LIMITS) =>
+  systemQueries(memory.parts, { at: Math.floor(at), world: new World(memory, limits) });
 
-const timedDetectors = allDetectors.filter((detector) => detector.pass);
+const timedDetectors = allDetectors.filter((detector) => detector.passTime);
 const detectorsByEndpoint = new Map<string, readonly Detector[]>();
 /** Each task has endpoints of its own, so the cache would grow without end. */
 const MAX_CACHED_ENDPOINTS = 10_000;
@@ -135,13 +138,17 @@ function detectorsFor(endpoint: string): readonly Detector[] {
   if (detectorsByEndpoint.size > MAX_CACHED_ENDPOINTS) detectorsByEndpoint.clear();
   let detectors = detectorsByEndpoint.get(endpoint);
   if (!detectors) {
-    detectors = allDetectors.filter((detector) => detector.wants(endpoint));
+    detectors = allDetectors.filter((detector) => detector.readsEndpoint(endpoint));
     detectorsByEndpoint.set(endpoint, detectors);
   }
   return detectors;
 }
 
-type RunOne = (detector: Detector, ownMemory: object, world: DetectorWorld) => ReturnType<Detector['see']> | undefined;
+type RunOne = (
+  detector: Detector,
+  ownMemory: object,
+  world: DetectorWorld,
+) => ReturnType<Detector['readAnswer']> | undefined;
 
 function* runDetectors(
   memory: DetectorMemory,
@@ -149,14 +156,14 @@ function* runDetectors(
   onDefect: OnDefect,
   detectors: readonly Detector[],
   runOne: RunOne,
-): Stepwise<Watched> {
+): Stepwise<DetectionResult> {
   const { parts } = memory;
   const world = new World(memory, limits);
   const allNews: News[] = [];
   for (const detector of detectors) {
     yield;
     try {
-      const step = runOne(detector, parts[detector.name] ?? structuredClone(detector.blank), world);
+      const step = runOne(detector, parts[detector.name] ?? structuredClone(detector.initialMemory), world);
       if (!step) continue;
       parts[detector.name] = step.memory;
       for (const news of step.news) allNews.push(copyNews(news));
@@ -200,15 +207,15 @@ class World implements DetectorWorld {
   }
 
   get nodes() {
-    return nodesOf(this.#ha);
+    return nodeSummaries(this.#ha);
   }
 
   get trouble() {
-    return troubleOf(this.#ha);
+    return outageStartByNode(this.#ha);
   }
 
   get power() {
-    return (this.#parts[guestsDetector.name] ?? guestsDetector.blank) as GuestsMemory;
+    return (this.#parts[stoppedGuestsDetector.name] ?? stoppedGuestsDetector.initialMemory) as StoppedGuestsMemory;
   }
 
   get systems() {
@@ -216,10 +223,10 @@ class World implements DetectorWorld {
   }
 
   storageAlert(id: string) {
-    return { isFull: isToldAsFull(this.#parts, id), isOffline: isToldAsOffline(this.#parts, id) };
+    return { isFull: isPostedAsFull(this.#parts, id), isOffline: isPostedAsOffline(this.#parts, id) };
   }
 
   get #ha() {
-    return (this.#parts[haDetector.name] ?? haDetector.blank) as HaMemory;
+    return (this.#parts[haDetector.name] ?? haDetector.initialMemory) as HaMemory;
   }
 }

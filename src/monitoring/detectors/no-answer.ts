@@ -1,11 +1,11 @@
 import { hash } from 'node:crypto';
 import type { Detector, DetectorWorld, Observation } from '../../core/news.ts';
-import { duration } from '../../core/text/format.ts';
+import { formatDuration } from '../../core/text/format.ts';
 import { MINUTE } from '../../core/time-units.ts';
-import { QUORUM_FACTS } from './corosync-links.ts';
-import { HA, quorumSaid, readCurrent } from './ha/answers.ts';
-import { isWebhook } from './notification-text.ts';
-import { type DetectedNews, stepped } from './step.ts';
+import { QUORUM_FACTS_ENDPOINT } from './corosync-links.ts';
+import { HA_STATUS_ENDPOINT, isQuorateByAnswer, readHaCurrent } from './ha/answers.ts';
+import { isWebhookEndpoint } from './notification-text.ts';
+import { type DetectedNews, stepInPlace } from './step.ts';
 
 /**
  * Detects that the bot has had no usable answer from the cluster, or about its HA, for a while. That says nothing of how
@@ -41,23 +41,24 @@ const DIGESTS_KEPT = 8;
 
 export const noAnswerDetector: Detector<NoAnswerMemory> = {
   name: 'blind',
-  blank: {},
+  initialMemory: {},
   // A node without quorum still answers. Other detectors report that it has none.
-  frozen: true,
-  wants: (endpoint) => endpoint.startsWith('/') && !isWebhook(endpoint) && endpoint !== QUORUM_FACTS,
-  see(before, observation, world) {
+  seesWithoutQuorum: true,
+  readsEndpoint: (endpoint) =>
+    endpoint.startsWith('/') && !isWebhookEndpoint(endpoint) && endpoint !== QUORUM_FACTS_ENDPOINT,
+  readAnswer(before, observation, world) {
     if (observation.via.startsWith('pbs:')) return { memory: before, news: [] };
-    return stepped(before, world, (memory) => {
+    return stepInPlace(before, world, (memory) => {
       const failure = describeFailure(observation);
       const news = seeAnyAnswer(memory, observation, failure, world.cluster);
-      if (observation.endpoint !== HA) return news;
+      if (observation.endpoint !== HA_STATUS_ENDPOINT) return news;
       memory.ha ??= { stamps: [] };
       return [...news, ...seeHaAnswer(memory.ha, observation, failure, world.cluster)];
     });
   },
-  pass(before, at, world) {
+  passTime(before, at, world) {
     const silentSince = startOfSilence(before, at);
-    return stepped({ ...before, seenAt: silentSince, passedAt: at }, world, (memory) => {
+    return stepInPlace({ ...before, seenAt: silentSince, passedAt: at }, world, (memory) => {
       const news: DetectedNews[] = [];
       if (memory.since === undefined && at - silentSince >= world.limits.blind) {
         memory.since = silentSince;
@@ -106,7 +107,7 @@ function seeHaAnswer(
   const { at, via } = observation;
   const whyUnknown = failure ?? detectStandstill(ha, observation);
   // Without quorum no part of HA can write, and the alert about quorum says so.
-  if (quorumSaid(observation) === false) {
+  if (isQuorateByAnswer(observation) === false) {
     delete ha.unseen;
     return [];
   }
@@ -142,8 +143,8 @@ function checkHaProgress(
 }
 
 /** Says whether HA shows nothing new through the node that was asked. Another node may know more. */
-export function haStandsStill(memories: Readonly<Record<string, object>>): boolean {
-  const { ha } = (memories[noAnswerDetector.name] ?? noAnswerDetector.blank) as NoAnswerMemory;
+export function isHaStatusStale(memories: Readonly<Record<string, object>>): boolean {
+  const { ha } = (memories[noAnswerDetector.name] ?? noAnswerDetector.initialMemory) as NoAnswerMemory;
   return ha?.unseen !== undefined && ha.unseen.to - ha.unseen.from >= HA_STALE_AFTER;
 }
 
@@ -171,7 +172,7 @@ function isEmpty(data: NonNullable<unknown>): boolean {
  * an answer that stands still shows the past. With nothing to do, the master sleeps by design (pve-ha-manager 5.2).
  */
 function detectStandstill(ha: HaProgress, { via, data }: Observation): string | undefined {
-  const { quorate, master, lrms, services } = readCurrent(data);
+  const { quorate, master, lrms, services } = readHaCurrent(data);
   if (quorate === undefined) return `${via}: its answer does not say whether there is quorum`;
   const lastWrites = [master, ...lrms].map((writer) => `${writer?.node ?? ''} ${writer?.timestamp ?? ''}`);
   const digest = hash('sha1', lastWrites.join());
@@ -186,7 +187,7 @@ const ALERT_OPENS = { kind: 'cluster-blind', severity: 'error', phase: 'opens' }
 
 function noAnswerNews(cluster: string, startedAt: number, at: number, reason: string | undefined): DetectedNews {
   const lines = [
-    `NO ANSWER from cluster ${cluster} for ${duration(at - startedAt)}`,
+    `NO ANSWER from cluster ${cluster} for ${formatDuration(at - startedAt)}`,
     'Its guests may run as before, but no alert about them is posted.',
   ];
   if (reason) lines.push(reason);
@@ -196,7 +197,7 @@ function noAnswerNews(cluster: string, startedAt: number, at: number, reason: st
 
 function haUnknownNews(cluster: string, startedAt: number, at: number, reason: string): DetectedNews {
   const lines = [
-    `HA state UNKNOWN on cluster ${cluster} for ${duration(at - startedAt)}`,
+    `HA state UNKNOWN on cluster ${cluster} for ${formatDuration(at - startedAt)}`,
     'A failover would not be posted here.',
     reason,
     'Next: check the services pve-cluster, pve-ha-crm and pve-ha-lrm.',
@@ -214,6 +215,6 @@ function endNews(incident: 'blind' | 'blind/ha', startedAt: number, at: number, 
     startedAt,
     endedAt: at,
     at,
-    text: `${title}\n${missed} in those ${duration(Math.max(0, at - startedAt))} may never be posted.`,
+    text: `${title}\n${missed} in those ${formatDuration(Math.max(0, at - startedAt))} may never be posted.`,
   };
 }

@@ -1,11 +1,11 @@
 import { z } from 'zod';
 import { maybe, num } from '../../core/pve/answers/fields.ts';
 import { DAY, HOUR, MINUTE, toSeconds } from '../../core/time-units.ts';
-import { type GuestBackup, readVzdumpLog, size, type VzdumpLog } from './backups/vzdump-log.ts';
+import { type GuestBackup, parseVzdumpSize, readVzdumpLog, type VzdumpLog } from './backups/vzdump-log.ts';
 
 /** Reads the notifications of PVE and PBS as a webhook brings them. They are written for people, so their words are parsed. */
 
-export interface Notification {
+export interface ProxmoxNotification {
   readonly title: string;
   readonly message: string;
   readonly severity: string;
@@ -44,7 +44,7 @@ const TYPE_BY_TITLE: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** It is undefined for a body that neither our template nor one like it has made. */
-export function readNotification(data: unknown): Notification | undefined {
+export function readNotification(data: unknown): ProxmoxNotification | undefined {
   const body = WebhookBody.safeParse(typeof data === 'string' ? parseJson(data) : data).data;
   if (!body) return undefined;
   const { message = '', severity = 'unknown', timestamp } = body;
@@ -84,7 +84,7 @@ function parseJson(text: string): unknown {
   }
 }
 
-export function isWebhook(endpoint: string): boolean {
+export function isWebhookEndpoint(endpoint: string): boolean {
   return endpoint.startsWith('/hooks/');
 }
 
@@ -93,7 +93,7 @@ const GUEST_ROW =
   /^(\d+)\s+(\S.*?)\s+(ok|err|error|todo)(?:\s+((?:\d+(?:\.\d+)?\s?(?:d|h|min|m|s|ms)\s?)+|-))?(?:\s+([\d.]+)\s([KMGT]?)i?B)?(?:\s+(\S.*?))?\s*$/;
 
 /** Reads the table of guests and the log in a backup notification as one log, and says how the run ended. */
-export function readBackupNotification(notification: Notification): VzdumpLog & { exit: string } {
+export function readBackupNotification(notification: ProxmoxNotification): VzdumpLog & { exit: string } {
   const lines = notification.message.split(/\r?\n/);
   const detailsIndex = lines.findIndex((line) => /^Details\s*$/.test(line));
   const logsIndex = lines.findIndex((line) => /^Logs\s*$/.test(line));
@@ -114,7 +114,7 @@ export function readBackupNotification(notification: Notification): VzdumpLog & 
 
 /** Returns the exit status that the task of this backup would have. */
 function exitStatus(
-  notification: Notification,
+  notification: ProxmoxNotification,
   table: readonly GuestBackup[],
   log: VzdumpLog,
   lineAboveTable: string | undefined,
@@ -126,7 +126,7 @@ function exitStatus(
   return lineAboveTable?.trim() ?? causeInTitle ?? interruption ?? 'job errors';
 }
 
-function reportsSuccess({ severity, title }: Notification, table: readonly GuestBackup[]): boolean {
+function reportsSuccess({ severity, title }: ProxmoxNotification, table: readonly GuestBackup[]): boolean {
   if (severity !== 'unknown') return severity === 'info';
   // Templates that people write themselves often leave the severity out.
   if (/: backup (successful|failed)/i.test(title)) return /: backup successful/i.test(title);
@@ -141,7 +141,7 @@ function readGuestRow(line: string): GuestBackup | undefined {
   const seconds = time && time !== '-' && result !== 'todo' ? parseRunningTime(time) : undefined;
   const guest: GuestBackup = { vmid: Number(vmid), name, result, seconds, bytes: null, archive: null };
   if (result !== 'ok') return guest;
-  if (amount) guest.bytes = size(amount, unit);
+  if (amount) guest.bytes = parseVzdumpSize(amount, unit);
   if (file && file !== 'null') guest.archive = file;
   return guest;
 }
@@ -178,14 +178,14 @@ function parseRunningTime(text: string): number {
 }
 
 /** Returns the value behind a label, in a line such as `Remote Store:       mirror` or `Failure count: 3`. */
-export function labelled({ message }: Pick<Notification, 'message'>, label: string): string | undefined {
+export function valueAfterLabel({ message }: Pick<ProxmoxNotification, 'message'>, label: string): string | undefined {
   const prefix = `${label.toLowerCase()}:`;
   const labelledLine = message.split(/\r?\n/).find((line) => line.toLowerCase().startsWith(prefix));
   return labelledLine?.slice(label.length + 1).trim() || undefined;
 }
 
 /** Returns the cells of each row under the first such heading, as in the table of package updates. */
-export function tableRows({ message }: Pick<Notification, 'message'>, heading: RegExp): string[][] {
+export function notificationTableRows({ message }: Pick<ProxmoxNotification, 'message'>, heading: RegExp): string[][] {
   const lines = message.split(/\r?\n/);
   const headingIndex = lines.findIndex((line) => heading.test(line));
   if (headingIndex < 0) return [];

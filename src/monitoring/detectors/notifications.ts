@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
-import type { Detector, DetectorWorld, GuestName, News, Observation, Severity, Step } from '../../core/news.ts';
+import type { Detector, DetectorStep, DetectorWorld, GuestName, News, Observation, Severity } from '../../core/news.ts';
 import { DAY, MINUTE } from '../../core/time-units.ts';
-import { guestNames } from './guest-names.ts';
-import { isWebhook, labelled, type Notification, readNotification } from './notification-text.ts';
-import { type DetectedNews, type NewsFacts, stepped } from './step.ts';
-import { type DiskMail, driveCause, readDiskMail } from './systems/disk-mail.ts';
+import { listVmidsAndNames } from './guest-names.ts';
+import { isWebhookEndpoint, type ProxmoxNotification, readNotification, valueAfterLabel } from './notification-text.ts';
+import { type DetectedNews, type NewsFacts, stepInPlace } from './step.ts';
+import { driveCause, readSmartdMail, type SmartdMail } from './systems/disk-mail.ts';
 import { readZedMail } from './systems/zed-mail.ts';
 
 /**
@@ -18,7 +18,7 @@ export interface NotificationsMemory {
   /** These are the nodes whose fencing is known only from a mail, each with its time. */
   fenced: Record<string, number>;
   /** These are the disks that smartd complained of, by incident, each with the time of its last mail. */
-  disks?: Record<string, Pick<DiskMail, 'node' | 'disk'> & { readonly at: number }>;
+  disks?: Record<string, Pick<SmartdMail, 'node' | 'disk'> & { readonly at: number }>;
 }
 
 const DIGESTS_KEPT = 100;
@@ -31,27 +31,27 @@ const FORGET_DISK_AFTER = 2 * DAY;
 
 export const notificationsDetector: Detector<NotificationsMemory> = {
   name: 'notifications',
-  blank: { heard: [], fenced: {} },
-  wants: isWebhook,
-  see(before, observation, world): Step<NotificationsMemory> {
+  initialMemory: { heard: [], fenced: {} },
+  readsEndpoint: isWebhookEndpoint,
+  readAnswer(before, observation, world): DetectorStep<NotificationsMemory> {
     let notification = readNotification(observation.data);
     if (notification && isForOtherDetector(notification)) return { memory: before, news: [] };
     // What is left of these types names no node or no job, so nothing can be made of it.
     if (notification?.type === 'vzdump' || notification?.type === 'replication') notification = undefined;
     const digest = shortDigest(notification ?? observation.data);
     if (before.heard.includes(digest)) return { memory: before, news: [] };
-    return stepped(before, world, (memory) => {
+    return stepInPlace(before, world, (memory) => {
       memory.heard = [...memory.heard.slice(1 - DIGESTS_KEPT), digest];
       if (!notification) return [unreadableNews(observation)];
       return [reportNotification(memory, notification, notification.timestamp ?? observation.at, world)];
     });
   },
-  pass: (before, at, world) =>
-    stepped(before, world, (memory) => [...endUnseenFencing(memory, at, world), ...endQuietDisks(memory, at)]),
+  passTime: (before, at, world) =>
+    stepInPlace(before, world, (memory) => [...endUnseenFencing(memory, at, world), ...endQuietDisks(memory, at)]),
 };
 
 /** Says whether another detector reports this type, and finds in the notification what it needs for that. */
-function isForOtherDetector(notification: Notification): boolean {
+function isForOtherDetector(notification: ProxmoxNotification): boolean {
   const { type, hostname, jobId, title } = notification;
   if (readZedMail(notification)) return true;
   if (type === 'vzdump') return hostname !== undefined;
@@ -124,7 +124,7 @@ function unreadableNews({ data, at, endpoint }: Observation): DetectedNews {
 
 function reportNotification(
   memory: NotificationsMemory,
-  notification: Notification,
+  notification: ProxmoxNotification,
   sentAt: number,
   world: DetectorWorld,
 ): DetectedNews {
@@ -134,12 +134,12 @@ function reportNotification(
     return reportFencing(memory, notification, sentAt, world);
   }
   if (notification.type === 'test') return testNews(notification, sentAt);
-  const diskMail = readDiskMail(notification);
+  const diskMail = readSmartdMail(notification);
   if (diskMail) return reportDisk(memory, diskMail, sentAt);
   return otherMailNews(notification, sentAt);
 }
 
-function testNews({ title, message, hostname }: Notification, at: number): DetectedNews {
+function testNews({ title, message, hostname }: ProxmoxNotification, at: number): DetectedNews {
   const [firstLine] = message.trim().split('\n');
   return {
     kind: 'test',
@@ -152,7 +152,7 @@ function testNews({ title, message, hostname }: Notification, at: number): Detec
   };
 }
 
-function otherMailNews(notification: Notification, at: number): DetectedNews {
+function otherMailNews(notification: ProxmoxNotification, at: number): DetectedNews {
   const { type, title, message, hostname } = notification;
   const severity = mailSeverity(notification);
   return {
@@ -168,7 +168,7 @@ function otherMailNews(notification: Notification, at: number): DetectedNews {
   };
 }
 
-function reportDisk(memory: NotificationsMemory, mail: DiskMail, at: number): DetectedNews {
+function reportDisk(memory: NotificationsMemory, mail: SmartdMail, at: number): DetectedNews {
   const { node, disk, model, serial = disk } = mail;
   const incident = `disk/${node}${disk.replace('/dev', '').replace(' ', '/')}`;
   const isOpen = memory.disks?.[incident] !== undefined;
@@ -192,7 +192,7 @@ function reportDisk(memory: NotificationsMemory, mail: DiskMail, at: number): De
   };
 }
 
-function explainDiskMail({ model, isHot, isGone, isFailing }: DiskMail) {
+function explainDiskMail({ model, isHot, isGone, isFailing }: SmartdMail) {
   if (isHot) return { title: 'too HOT', meaning: 'Heat wears it out.', next: 'check fans and air flow.' };
   const modelNote = model ? ` (${model})` : '';
   if (isGone) {
@@ -209,7 +209,7 @@ function explainDiskMail({ model, isHot, isGone, isFailing }: DiskMail) {
   };
 }
 
-function diskSeverity({ isFailing, isHot }: DiskMail): Severity {
+function diskSeverity({ isFailing, isHot }: SmartdMail): Severity {
   if (isFailing) return 'critical';
   return isHot ? 'warning' : 'error';
 }
@@ -221,20 +221,20 @@ const ALARMING_WORDS =
 const isAlarming = (text: string): boolean => ALARMING_WORDS.test(text) && !/_finish event|EmailTest/.test(text);
 
 /** Forwarded mail has no severity of its own: it is `unknown`, also from SMART and ZED (PVE 9.2). */
-function mailSeverity({ severity, title, type, message }: Notification): Severity {
+function mailSeverity({ severity, title, type, message }: ProxmoxNotification): Severity {
   if (severity === 'error' || severity === 'warning' || severity === 'notice') return severity;
   if (type !== 'system-mail') return severity === 'info' ? 'info' : 'notice';
   return isAlarming(title) || /with [1-9]\d* errors/.test(message) ? 'warning' : 'notice';
 }
 
 /** `hostname` is the node that failed, not the one that sends (PVE 9.2). */
-const failedNode = ({ hostname, title }: Notification): string =>
+const failedNode = ({ hostname, title }: ProxmoxNotification): string =>
   hostname ?? /node '([^']+)'/.exec(title)?.[1] ?? 'unknown';
 
 /** Proxmox sends a successful fencing as an error too, so only the words say whether it is done. */
 function reportFencing(
   memory: NotificationsMemory,
-  notification: Notification,
+  notification: ProxmoxNotification,
   at: number,
   world: DetectorWorld,
 ): DetectedNews {
@@ -256,10 +256,10 @@ function reportFencing(
   const affected = affectedSids(message);
   const guests = affected.map((sid) => affectedGuest(sid, world));
   const lines = [headline];
-  if (guests.length > 0) lines.push(`HA starts on other nodes: ${guestNames(guests)}`);
+  if (guests.length > 0) lines.push(`HA starts on other nodes: ${listVmidsAndNames(guests)}`);
 
   const facts: NewsFacts = { affected };
-  const status = labelled(notification, 'Status');
+  const status = valueAfterLabel(notification, 'Status');
   if (status) facts.status = status;
   return {
     kind: isDone ? 'node-fenced' : 'node-fencing-started',

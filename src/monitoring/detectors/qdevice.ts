@@ -2,9 +2,9 @@ import { z } from 'zod';
 import type { Observation } from '../../core/news.ts';
 import { QdeviceStatus } from '../../core/pve/answers/cluster.ts';
 import { num } from '../../core/pve/answers/fields.ts';
-import { duration } from '../../core/text/format.ts';
+import { formatDuration } from '../../core/text/format.ts';
 import { DAY } from '../../core/time-units.ts';
-import { entries } from './read.ts';
+import { readableEntries } from './read.ts';
 import type { DetectedNews, NewsFacts } from './step.ts';
 
 /** Detects that the vote of a cluster's QDevice no longer counts. This is a part of the quorum detector. */
@@ -34,7 +34,7 @@ const CorosyncMembers = z.object({ members: z.array(z.object({ nodeid: num })).m
 
 /** Corosync lists a QDevice as node 0 for as long as it is configured. */
 export function seeQdeviceAmongMembers(memory: QdeviceMemory, { data, at }: Observation): void {
-  const members = entries(CorosyncMembers, data).flatMap(([, answer]) => answer.members);
+  const members = readableEntries(CorosyncMembers, data).flatMap(([, answer]) => answer.members);
   const isUnlisted = members.length > 0 && !members.some(({ nodeid }) => nodeid === 0);
   if (memory.qdevice && isUnlisted) memory.noQdeviceAt = at;
   else delete memory.noQdeviceAt;
@@ -54,7 +54,7 @@ export function seeQdeviceStatus(memory: QdeviceMemory, { data, at }: Observatio
     memory.qdevice = { state: 'connected', bad: 0, since: at, host };
     if (previous?.state !== 'lost') return [];
     const subject = host ? `QDevice ${host}` : 'QDevice';
-    const text = `${subject} is connected again, after ${duration(at - previous.since)}: its vote counts`;
+    const text = `${subject} is connected again, after ${formatDuration(at - previous.since)}: its vote counts`;
     return [{ ...alertEnd(previous, at), text, facts }];
   }
 

@@ -1,12 +1,12 @@
 import type { Detector, Observation } from '../../core/news.ts';
-import { duration } from '../../core/text/format.ts';
-import { QUORUM_FACTS } from './corosync-links.ts';
-import { someOf } from './guest-names.ts';
-import { HA, quorumSaid, readClusterStatus, readCurrent } from './ha/answers.ts';
+import { formatDuration } from '../../core/text/format.ts';
+import { QUORUM_FACTS_ENDPOINT } from './corosync-links.ts';
+import { listFirstNames } from './guest-names.ts';
+import { HA_STATUS_ENDPOINT, isQuorateByAnswer, readClusterStatus, readHaCurrent } from './ha/answers.ts';
 import { type QdeviceMemory, seeQdeviceAmongMembers, seeQdeviceStatus } from './qdevice.ts';
-import { pathOf } from './read.ts';
-import { type DetectedNews, type NewsFacts, stepped } from './step.ts';
-import { seeCounted, seeVotes, type VotesMemory } from './votes.ts';
+import { pathWithoutQuery } from './read.ts';
+import { type DetectedNews, type NewsFacts, stepInPlace } from './step.ts';
+import { seeConfiguredVotes, seeExpectedVotes, type VotesMemory } from './votes.ts';
 
 /** Detects that the cluster has lost its quorum. A single node that is cut off gets an alert about that node instead. */
 
@@ -33,39 +33,40 @@ export interface QuorumMemory extends QdeviceMemory {
 
 export const quorumDetector: Detector<QuorumMemory> = {
   name: 'quorum',
-  blank: { members: [], said: [] },
-  frozen: true,
-  wants: (endpoint) =>
-    endpoint === QUORUM_FACTS || /^\/cluster\/(status|ha\/status\/.*|config\/(nodes|qdevice))$/.test(pathOf(endpoint)),
-  see(before, observation, world) {
+  initialMemory: { members: [], said: [] },
+  seesWithoutQuorum: true,
+  readsEndpoint: (endpoint) =>
+    endpoint === QUORUM_FACTS_ENDPOINT ||
+    /^\/cluster\/(status|ha\/status\/.*|config\/(nodes|qdevice))$/.test(pathWithoutQuery(endpoint)),
+  readAnswer(before, observation, world) {
     if (observation.status !== 200) return { memory: before, news: [] };
-    return stepped(before, world, (memory) => seeAnswer(memory, observation, world.cluster));
+    return stepInPlace(before, world, (memory) => seeAnswer(memory, observation, world.cluster));
   },
 };
 
 function seeAnswer(memory: QuorumMemory, observation: Observation, cluster: string): DetectedNews[] {
-  const path = pathOf(observation.endpoint);
+  const path = pathWithoutQuery(observation.endpoint);
   if (path === '/cluster/status') seeMembers(memory, observation);
   // HA knows the members as well, for a client that asks nothing else.
-  if (path === HA && memory.members.length === 0) {
-    memory.members = readCurrent(observation.data).lrms.map(({ node }) => node);
+  if (path === HA_STATUS_ENDPOINT && memory.members.length === 0) {
+    memory.members = readHaCurrent(observation.data).lrms.map(({ node }) => node);
   }
-  if (path === QUORUM_FACTS) seeQdeviceAmongMembers(memory, observation);
+  if (path === QUORUM_FACTS_ENDPOINT) seeQdeviceAmongMembers(memory, observation);
 
   const isFrozen = memory.said.includes(observation.via);
   switch (path) {
     case '/cluster/config/qdevice':
       return isFrozen ? [] : seeQdeviceStatus(memory, observation);
     case '/cluster/config/nodes':
-      return isFrozen ? [] : updateVotes(memory, observation, seeVotes);
-    case QUORUM_FACTS:
-      return isFrozen ? [] : updateVotes(memory, observation, seeCounted);
+      return isFrozen ? [] : updateVotes(memory, observation, seeConfiguredVotes);
+    case QUORUM_FACTS_ENDPOINT:
+      return isFrozen ? [] : updateVotes(memory, observation, seeExpectedVotes);
     default:
       return seeQuorum(memory, observation, cluster);
   }
 }
 
-function updateVotes(memory: QuorumMemory, observation: Observation, see: typeof seeVotes): DetectedNews[] {
+function updateVotes(memory: QuorumMemory, observation: Observation, see: typeof seeConfiguredVotes): DetectedNews[] {
   const allNews: DetectedNews[] = [];
   const votes = see(memory.votes, observation, (news) => allNews.push(news));
   if (votes) memory.votes = votes;
@@ -82,7 +83,7 @@ function seeMembers(memory: QuorumMemory, { data }: Observation): void {
 }
 
 function seeQuorum(memory: QuorumMemory, observation: Observation, cluster: string): DetectedNews[] {
-  const quorate = quorumSaid(observation);
+  const quorate = isQuorateByAnswer(observation);
   if (quorate === undefined) return [];
   if (quorate) return seeQuorateNode(memory, observation, cluster);
   return seeNodeWithoutQuorum(memory, observation, cluster);
@@ -105,7 +106,7 @@ function seeQuorateNode(memory: QuorumMemory, { at, via }: Observation, cluster:
       at,
       startedAt: lost.startedAt,
       endedAt: at,
-      text: `Cluster ${cluster} has quorum again, after ${duration(at - lost.startedAt)}`,
+      text: `Cluster ${cluster} has quorum again, after ${formatDuration(at - lost.startedAt)}`,
       facts: { asked: [via] },
     },
   ];
@@ -155,5 +156,5 @@ function nextLine(unreachable: readonly string[]): string {
   const checkNetwork = 'Next: check the network between the nodes.';
   if (unreachable.length === 0) return checkNetwork;
   const verb = unreachable.length === 1 ? 'is' : 'are';
-  return `${checkNetwork} Bring back ${someOf(unreachable, 8)}, which ${verb} unreachable.`;
+  return `${checkNetwork} Bring back ${listFirstNames(unreachable, 8)}, which ${verb} unreachable.`;
 }

@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import { readerOf } from '../../core/compiled-schema.ts';
-import { inOneGo, type Stepwise } from '../../core/give-way.ts';
-import { perObject } from '../../core/per-object.ts';
+import { schemaForRows } from '../../core/compiled-schema.ts';
+import { runInOneGo, type Stepwise } from '../../core/give-way.ts';
+import { cachePerObject } from '../../core/per-object.ts';
 
 /**
  * Monitoring reads answers tolerantly: keys may be missing, and a whole answer may be HTML. A row that cannot be read
@@ -9,22 +9,22 @@ import { perObject } from '../../core/per-object.ts';
  */
 
 /** Unlike the fields of Proxmox's rows, these two refuse a number: in an answer of the node program it is a fault. */
-export const text = z.string();
-export const name = z.string().min(1);
+export const strictText = z.string();
+export const strictName = z.string().min(1);
 
 /** Returns the rows of a list that can be read, and none when the answer is no list. */
-export function rows<S extends z.ZodType>(schema: S, data: unknown): z.output<S>[] {
+export function readableRows<S extends z.ZodType>(schema: S, data: unknown): z.output<S>[] {
   if (!Array.isArray(data) || data.length === 0) return [];
-  return collectReadable(readerOf(schema, data.length), data, []);
+  return collectReadable(schemaForRows(schema, data.length), data, []);
 }
 
 /** This many rows take a millisecond or two while their code is cold. */
 const ROWS_PER_STEP = 250;
 
 /** Works like {@link rows}, but gives way in between. It is for lists with a row for each guest. */
-export function* rowsInSteps<S extends z.ZodType>(schema: S, data: unknown): Stepwise<z.output<S>[]> {
+export function* readableRowsInSteps<S extends z.ZodType>(schema: S, data: unknown): Stepwise<z.output<S>[]> {
   if (!Array.isArray(data)) return [];
-  const reader = readerOf(schema, data.length);
+  const reader = schemaForRows(schema, data.length);
   const found: z.output<S>[] = [];
   for (let from = 0; from < data.length; from += ROWS_PER_STEP) {
     yield;
@@ -46,16 +46,16 @@ function collectReadable<S extends z.ZodType>(
 }
 
 /** Picks the rows of these types from a mixed list before it is parsed, since refusing a row costs more than reading one. */
-export function ofType(data: unknown, ...types: readonly string[]): unknown[] {
+export function rowsOfType(data: unknown, ...types: readonly string[]): unknown[] {
   if (!Array.isArray(data)) return [];
   return data.filter((row) => types.includes(row?.type));
 }
 
 /** Returns the entries of an object whose values can be read. */
-export function entries<S extends z.ZodType>(schema: S, data: unknown): [string, z.output<S>][] {
+export function readableEntries<S extends z.ZodType>(schema: S, data: unknown): [string, z.output<S>][] {
   if (typeof data !== 'object' || data === null || Array.isArray(data)) return [];
   const keys = Object.keys(data);
-  const reader = readerOf(schema, keys.length);
+  const reader = schemaForRows(schema, keys.length);
   const found: [string, z.output<S>][] = [];
   for (const key of keys) {
     const parsed = reader.safeParse((data as Record<string, unknown>)[key]);
@@ -65,8 +65,8 @@ export function entries<S extends z.ZodType>(schema: S, data: unknown): [string,
 }
 
 /** Several detectors read the same answer. This reads it only once, so none of them may change the result. */
-export function once<T>(read: (data: unknown) => T): (data: unknown) => T {
-  const readCached = perObject<object, T>(read);
+export function oncePerAnswer<T>(read: (data: unknown) => T): (data: unknown) => T {
+  const readCached = cachePerObject<object, T>(read);
   return (data) => {
     if (typeof data === 'object' && data !== null) return readCached(data);
     return read(data);
@@ -74,24 +74,24 @@ export function once<T>(read: (data: unknown) => T): (data: unknown) => T {
 }
 
 /** Works like {@link once}, for a long list. The first caller should use `inSteps`, which gives way in between. */
-export function onceInSteps<T>(read: (data: unknown) => Stepwise<T>) {
-  const cacheFor = once((): { result?: T } => ({}));
+export function oncePerAnswerInSteps<T>(read: (data: unknown) => Stepwise<T>) {
+  const cacheFor = oncePerAnswer((): { result?: T } => ({}));
   function* inSteps(data: unknown): Stepwise<T> {
     const cache = cacheFor(data);
     cache.result ??= yield* read(data);
     return cache.result;
   }
-  return Object.assign((data: unknown): T => inOneGo(inSteps(data)), { inSteps });
+  return Object.assign((data: unknown): T => runInOneGo(inSteps(data)), { inSteps });
 }
 
 /** Cuts the query off an endpoint such as `/nodes/ovh1/tasks?typefilter=vzdump`. */
-export function pathOf(endpoint: string): string {
+export function pathWithoutQuery(endpoint: string): string {
   const queryStart = endpoint.indexOf('?');
   return queryStart < 0 ? endpoint : endpoint.slice(0, queryStart);
 }
 
 /** Decodes a part of a path. One that is not validly encoded is returned as it is. */
-export function decoded(part: string): string {
+export function decodePathPart(part: string): string {
   try {
     return decodeURIComponent(part);
   } catch {

@@ -1,5 +1,5 @@
 import { GuestResource, NodeResource, StorageResource } from '../../core/pve/answers/resources.ts';
-import { ofType, once, onceInSteps, rows, rowsInSteps } from './read.ts';
+import { oncePerAnswer, oncePerAnswerInSteps, readableRows, readableRowsInSteps, rowsOfType } from './read.ts';
 
 /** Reads the rows of `/cluster/resources`. */
 
@@ -7,25 +7,27 @@ export type StorageRow = StorageResource;
 export type GuestRow = GuestResource;
 
 /** This matches the endpoint of a guest's config, and captures its type and vmid. */
-export const GUEST_CONFIG = /^\/nodes\/[^/]+\/(lxc|qemu)\/(\d+)\/config$/;
+export const GUEST_CONFIG_PATH = /^\/nodes\/[^/]+\/(lxc|qemu)\/(\d+)\/config$/;
 
-export const storageRows = onceInSteps<readonly StorageRow[]>((data) =>
-  rowsInSteps(StorageResource, ofType(data, 'storage')),
+export const storageRows = oncePerAnswerInSteps<readonly StorageRow[]>((data) =>
+  readableRowsInSteps(StorageResource, rowsOfType(data, 'storage')),
 );
-export const guestRows = onceInSteps<readonly GuestRow[]>((data) =>
-  rowsInSteps(GuestResource, ofType(data, 'lxc', 'qemu')),
+export const guestRows = oncePerAnswerInSteps<readonly GuestRow[]>((data) =>
+  readableRowsInSteps(GuestResource, rowsOfType(data, 'lxc', 'qemu')),
 );
-export const nodeRows = once((data): readonly NodeResource[] => rows(NodeResource, ofType(data, 'node')));
+export const nodeRows = oncePerAnswer((data): readonly NodeResource[] =>
+  readableRows(NodeResource, rowsOfType(data, 'node')),
+);
 
 /** Says for each node whether its own row calls it online. */
-export function onlineNodes(data: unknown): Record<string, boolean> {
+export function onlineStateByNode(data: unknown): Record<string, boolean> {
   return Object.fromEntries(nodeRows(data).map(({ node, status }) => [node, status === 'online']));
 }
 
 /** A shared storage is one storage on however many nodes, and is grouped by its id. The others are grouped by `node/id`. */
-export const storageGroups = (storages: readonly StorageRow[]): Map<string, StorageRow[]> =>
+export const groupSharedStorages = (storages: readonly StorageRow[]): Map<string, StorageRow[]> =>
   Map.groupBy(storages, (row) => (row.shared ? row.storage : `${row.node}/${row.storage}`));
 
 /** Says whether the list that was asked for would have every row of this type. */
-export const listsAll = (endpoint: string, type: 'storage' | 'node'): boolean =>
+export const listsAllResourcesOf = (endpoint: string, type: 'storage' | 'node'): boolean =>
   (/[?&]type=(\w+)/.exec(endpoint)?.[1] ?? type) === type;

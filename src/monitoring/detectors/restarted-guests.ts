@@ -1,12 +1,12 @@
 import type { Detector, DetectorWorld, GuestName, Observation } from '../../core/news.ts';
-import { succeeded } from '../../core/pve/upid.ts';
-import { duration } from '../../core/text/format.ts';
+import { taskSucceeded } from '../../core/pve/upid.ts';
+import { formatDuration } from '../../core/text/format.ts';
 import { MINUTE } from '../../core/time-units.ts';
-import { guestName, guestNames } from './guest-names.ts';
-import { quorumSaid, readTasks } from './ha/answers.ts';
-import { pathOf } from './read.ts';
+import { listVmidsAndNames, vmidAndName } from './guest-names.ts';
+import { isQuorateByAnswer, readStartedTasks } from './ha/answers.ts';
+import { pathWithoutQuery } from './read.ts';
 import { guestRows, nodeRows } from './resources.ts';
-import { type DetectedNews, type NewsFacts, stepped } from './step.ts';
+import { type DetectedNews, type NewsFacts, stepInPlace } from './step.ts';
 
 /**
  * Detects guests that were down while the cluster could not be asked, and run again where they were: the cluster lost
@@ -36,7 +36,7 @@ interface Outage {
   ordered: string[];
 }
 
-export interface RestartsMemory {
+export interface RestartedGuestsMemory {
   /** These guests were running when they were last seen. */
   ran: Record<number, PlacedGuest>;
   quorateAt?: number;
@@ -55,28 +55,29 @@ const SHUTDOWN_TAKES = 5 * MINUTE;
 
 const STATUS_PATH = /^\/cluster\/(status|ha\/status\/current)$/;
 
-export const restartsDetector: Detector<RestartsMemory> = {
+export const restartedGuestsDetector: Detector<RestartedGuestsMemory> = {
   name: 'restarts',
-  blank: { ran: {} },
-  frozen: true,
-  wants: (endpoint) => STATUS_PATH.test(pathOf(endpoint)) || /^\/cluster\/(resources|tasks)$/.test(pathOf(endpoint)),
-  see(before, observation, world) {
-    const path = pathOf(observation.endpoint);
+  initialMemory: { ran: {} },
+  seesWithoutQuorum: true,
+  readsEndpoint: (endpoint) =>
+    STATUS_PATH.test(pathWithoutQuery(endpoint)) || /^\/cluster\/(resources|tasks)$/.test(pathWithoutQuery(endpoint)),
+  readAnswer(before, observation, world) {
+    const path = pathWithoutQuery(observation.endpoint);
     if (STATUS_PATH.test(path)) return { memory: withQuorumAnswer(before, observation), news: [] };
     // Until some node has quorum again, these answers describe the time before the outage.
     const isInOutage = before.outage !== undefined && before.outage.backAt === undefined;
     if (observation.status !== 200 || isInOutage) return { memory: before, news: [] };
-    return stepped(before, world, (memory) => {
+    return stepInPlace(before, world, (memory) => {
       if (path === '/cluster/tasks') seeStartsAndShutdowns(memory, observation);
       else seeResources(memory, observation);
       return [];
     });
   },
-  pass(before, at, world) {
+  passTime(before, at, world) {
     const { outage, ...withoutOutage } = before;
-    if (!outage) return stepped(before, world, (memory) => endAlertsOfStartedGuests(memory, at, world));
+    if (!outage) return stepInPlace(before, world, (memory) => endAlertsOfStartedGuests(memory, at, world));
     if (!isReadyToReport(outage, at)) return { memory: before, news: [] };
-    return stepped<RestartsMemory>(withoutOutage, world, (memory) => reportOutage(memory, outage, at));
+    return stepInPlace<RestartedGuestsMemory>(withoutOutage, world, (memory) => reportOutage(memory, outage, at));
   },
 };
 
@@ -87,7 +88,7 @@ function isReadyToReport({ backAt, down, up }: Outage, at: number): boolean {
 }
 
 /** The alert about guests that stayed down ends when none of them is down any more. */
-function endAlertsOfStartedGuests({ stillDown = {} }: RestartsMemory, at: number, world: DetectorWorld) {
+function endAlertsOfStartedGuests({ stillDown = {} }: RestartedGuestsMemory, at: number, world: DetectorWorld) {
   const news: DetectedNews[] = [];
   for (const [incident, guests] of Object.entries(stillDown)) {
     const removed = guests.filter(({ vmid }) => !(vmid in world.guests));
@@ -95,15 +96,16 @@ function endAlertsOfStartedGuests({ stillDown = {} }: RestartsMemory, at: number
     if (removed.length + running.length < guests.length) continue;
     delete stillDown[incident];
     const end = { kind: 'guest-up', severity: 'info', phase: 'ends', incident, guests, at } as const;
-    if (removed.length === 0) news.push({ ...end, text: `Running again after the outage: ${guestNames(running)}` });
-    else news.push({ ...end, unseen: true, text: `${guestNames(removed)}, removed after the outage` });
+    if (removed.length === 0)
+      news.push({ ...end, text: `Running again after the outage: ${listVmidsAndNames(running)}` });
+    else news.push({ ...end, unseen: true, text: `${listVmidsAndNames(removed)}, removed after the outage` });
   }
   return news;
 }
 
-function withQuorumAnswer(before: RestartsMemory, observation: Observation): RestartsMemory {
+function withQuorumAnswer(before: RestartedGuestsMemory, observation: Observation): RestartedGuestsMemory {
   const { at, status } = observation;
-  const quorate = quorumSaid(observation);
+  const quorate = isQuorateByAnswer(observation);
   const { outage, ...withoutOutage } = before;
   const ongoing = outage?.backAt === undefined ? outage : undefined;
   if (quorate === true) {
@@ -119,7 +121,7 @@ function withQuorumAnswer(before: RestartsMemory, observation: Observation): Res
   return { ...before, outage: updated };
 }
 
-function seeResources(memory: RestartsMemory, { data, at }: Observation): void {
+function seeResources(memory: RestartedGuestsMemory, { data, at }: Observation): void {
   const { outage } = memory;
   const hasStartedSince = ({ since }: Outage, uptime: number) => uptime !== 0 && at - uptime > since;
   for (const { node, uptime = 0 } of nodeRows(data)) {
@@ -139,22 +141,22 @@ function seeResources(memory: RestartsMemory, { data, at }: Observation): void {
 }
 
 /** The tasks give more exact times of starts, and show which nodes were shut down in order rather than reset. */
-function seeStartsAndShutdowns({ outage, ran }: RestartsMemory, { data }: Observation): void {
+function seeStartsAndShutdowns({ outage, ran }: RestartedGuestsMemory, { data }: Observation): void {
   if (!outage) return;
-  for (const { type, node, id, starttime, status } of readTasks(data)) {
+  for (const { type, node, id, starttime, status } of readStartedTasks(data)) {
     const isShutdown = type === 'stopall' && starttime > outage.since - SHUTDOWN_TAKES;
     if (isShutdown && !outage.ordered.includes(node)) outage.ordered.push(node);
     const guest = ran[Number(id)];
     if (!/^(vz|qm)start$/.test(type) || guest?.node !== node || starttime <= outage.since) continue;
     outage.down[guest.vmid] ??= guest;
-    if (!succeeded(status ?? '')) continue;
+    if (!taskSucceeded(status ?? '')) continue;
     outage.up[guest.vmid] = Math.min(outage.up[guest.vmid] ?? starttime, starttime);
   }
 }
 
 const withoutNode = ({ node: _, ...guest }: PlacedGuest): GuestName => guest;
 
-function reportOutage(memory: RestartsMemory, outage: Outage, at: number): DetectedNews[] {
+function reportOutage(memory: RestartedGuestsMemory, outage: Outage, at: number): DetectedNews[] {
   const { noQuorum, since, silentAt, reset, ordered, up } = outage;
   // A guest that somebody restarted while only the bot saw nothing had no outage.
   const guests = Object.values(outage.down).filter(
@@ -183,15 +185,15 @@ function reportOutage(memory: RestartsMemory, outage: Outage, at: number): Detec
 
   memory.stillDown = { ...memory.stillDown, [incident]: stillDown.map(withoutNode) };
   const running = guests.filter(({ vmid }) => up[vmid] !== undefined);
-  const lines = [`Still DOWN after the outage: ${guestNames(stillDown)}`, describeOutage(outage)];
-  if (running.length > 0) lines.push(`Running again: ${guestNames(running)}`);
-  lines.push(`Next: start ${guestName(firstDown)}, or see in its log why it did not start.`);
+  const lines = [`Still DOWN after the outage: ${listVmidsAndNames(stillDown)}`, describeOutage(outage)];
+  if (running.length > 0) lines.push(`Running again: ${listVmidsAndNames(running)}`);
+  lines.push(`Next: start ${vmidAndName(firstDown)}, or see in its log why it did not start.`);
   return [{ ...common, text: lines.join('\n'), facts: { ...facts, stillDown: true } }];
 }
 
 function allRunAgainText(outage: Outage, guests: readonly GuestName[], downtime: number): string {
-  const subject = guests.length > 3 ? `${guests.length} guests` : guestNames(guests);
-  const wasDown = `DOWN for about ${duration(downtime)}\n${describeOutage(outage)}`;
+  const subject = guests.length > 3 ? `${guests.length} guests` : listVmidsAndNames(guests);
+  const wasDown = `DOWN for about ${formatDuration(downtime)}\n${describeOutage(outage)}`;
   if (guests.length === 1) return `${subject} was ${wasDown}\nIt runs again on the same node.`;
   return `${subject} were ${wasDown}\nThey run again on the same nodes.`;
 }

@@ -1,10 +1,10 @@
-import type { Detector, DetectorWorld, GuestName, Observation, Step } from '../../core/news.ts';
+import type { Detector, DetectorStep, DetectorWorld, GuestName, Observation } from '../../core/news.ts';
 import { GuestCardRow } from '../../core/pve/answers/node.ts';
-import { stopCopy } from '../../core/pve/second-copy.ts';
-import { guestNames, someOf } from './guest-names.ts';
-import { pathOf, rows } from './read.ts';
-import { wholeJobs } from './replication/configured.ts';
-import { type DetectedNews, stepped } from './step.ts';
+import { stopSecondCopyCommand } from '../../core/pve/second-copy.ts';
+import { listFirstNames, listVmidsAndNames } from './guest-names.ts';
+import { pathWithoutQuery, readableRows } from './read.ts';
+import { completeReplicationJobs } from './replication/configured.ts';
+import { type DetectedNews, stepInPlace } from './step.ts';
 
 /**
  * Detects guests that run on a node although they belong to another: they were started elsewhere while that node was cut
@@ -40,7 +40,7 @@ interface SuspectNode {
   readonly told?: OpenAlert;
 }
 
-export interface TwiceMemory {
+export interface RunningTwiceMemory {
   /** This is when the guests were last listed. */
   readonly listedAt: number;
   /** These are the replication jobs that may run. */
@@ -60,14 +60,15 @@ const CONFIRM_AFTER = 8;
 /** A text names at most this many guests or jobs. */
 const MAX_NAMED = 8;
 
-export const twiceDetector: Detector<TwiceMemory> = {
+export const runningTwiceDetector: Detector<RunningTwiceMemory> = {
   name: 'twice',
-  blank: { listedAt: 0, jobs: [], nodes: {} },
-  wants: (endpoint) => [GUESTS_PATH, JOBS_PATH].includes(pathOf(endpoint)) || NETSTAT_PATH.test(pathOf(endpoint)),
-  see(memory, observation, world): Step<TwiceMemory> {
+  initialMemory: { listedAt: 0, jobs: [], nodes: {} },
+  readsEndpoint: (endpoint) =>
+    [GUESTS_PATH, JOBS_PATH].includes(pathWithoutQuery(endpoint)) || NETSTAT_PATH.test(pathWithoutQuery(endpoint)),
+  readAnswer(memory, observation, world): DetectorStep<RunningTwiceMemory> {
     const { endpoint, status, data, at } = observation;
     if (status !== 200 || !Array.isArray(data)) return { memory, news: [] };
-    const path = pathOf(endpoint);
+    const path = pathWithoutQuery(endpoint);
     const node = NETSTAT_PATH.exec(path)?.[1];
     if (node) return seeNetstat(memory, node, observation, world);
     if (path === JOBS_PATH) return { memory: { ...memory, jobs: readEnabledJobs(data, memory.jobs) }, news: [] };
@@ -78,7 +79,7 @@ export const twiceDetector: Detector<TwiceMemory> = {
 
 /** A job that has not changed stays the same object. */
 function readEnabledJobs(data: unknown, before: readonly EnabledJob[]): readonly EnabledJob[] {
-  const enabled = wholeJobs(data).filter(({ disable }) => !disable);
+  const enabled = completeReplicationJobs(data).filter(({ disable }) => !disable);
   return enabled.map(({ id, guest, source, target }, index) => {
     const previous = before[index];
     if (previous?.id === id && previous.nodes[0] === source && previous.nodes[1] === target) return previous;
@@ -87,13 +88,13 @@ function readEnabledJobs(data: unknown, before: readonly EnabledJob[]): readonly
 }
 
 function seeNetstat(
-  memory: TwiceMemory,
+  memory: RunningTwiceMemory,
   node: string,
   { data, at }: Observation,
   world: DetectorWorld,
-): Step<TwiceMemory> {
+): DetectorStep<RunningTwiceMemory> {
   const { [node]: previous, ...otherNodes } = memory.nodes;
-  const runningVmids = new Set(rows(GuestCardRow, data).map(({ vmid }) => vmid));
+  const runningVmids = new Set(readableRows(GuestCardRow, data).map(({ vmid }) => vmid));
   const copies = findCopies(node, runningVmids, previous?.copies ?? {}, at, world);
   const confirmed = Object.entries(copies)
     .filter(
@@ -131,7 +132,7 @@ function seeNetstat(
 
   const nodes: Record<string, SuspectNode> = otherNodes;
   if (alert || Object.keys(copies).length > 0) nodes[node] = { askedAt: at, copies, told: alert };
-  return stepped<TwiceMemory>({ ...memory, nodes }, world, () => news);
+  return stepInPlace<RunningTwiceMemory>({ ...memory, nodes }, world, () => news);
 }
 
 function findCopies(
@@ -177,13 +178,13 @@ function endNews(
 ): DetectedNews {
   const end = { ...commonFields(node, at), severity: 'info', phase: 'ends' } as const;
   if (stillRunning.length > 0) {
-    const text = `two copies of ${guestNames(stillRunning)}\nOne still runs on ${node}, and Proxmox now lists it there or nowhere.`;
+    const text = `two copies of ${listVmidsAndNames(stillRunning)}\nOne still runs on ${node}, and Proxmox now lists it there or nowhere.`;
     return { ...end, unseen: true, guests: stillRunning, endedAt: at, text };
   }
   const disabledJobs = alert.jobs.filter((id) => !enabledJobs.some((job) => job.id === id));
-  const lines = [`The second copy on ${node} has stopped: ${guestNames(alert.guests)}`];
+  const lines = [`The second copy on ${node} has stopped: ${listVmidsAndNames(alert.guests)}`];
   if (disabledJobs.length > 0) {
-    lines.push(`Next: copy what only ${node} has, then enable replication ${someOf(disabledJobs, MAX_NAMED)}.`);
+    lines.push(`Next: copy what only ${node} has, then enable replication ${listFirstNames(disabledJobs, MAX_NAMED)}.`);
   }
   return { ...end, guests: alert.guests, endedAt: at, text: lines.join('\n') };
 }
@@ -195,14 +196,14 @@ function situationLines(node: string, guests: readonly ListedGuest[]): string[] 
   if (runningTwice.length > 0) {
     const owners = listOwners(runningTwice);
     return [
-      `Runs TWICE: ${guestNames(runningTwice, 3)}, on ${owners} and ${node}`,
+      `Runs TWICE: ${listVmidsAndNames(runningTwice, 3)}, on ${owners} and ${node}`,
       `Both copies have the same address, and each writes data that the other lacks. Proxmox shows only the one on ${owners}.`,
     ];
   }
   const owners = listOwners(guests);
   const [verb, pronoun] = guests.length === 1 ? ['belongs', 'it'] : ['belong', 'them'];
   return [
-    `Still RUNS on ${node}: ${guestNames(guests, 3)}, which now ${verb} to ${owners}`,
+    `Still RUNS on ${node}: ${listVmidsAndNames(guests, 3)}, which now ${verb} to ${owners}`,
     `Proxmox does not show that. Do NOT start ${pronoun} on ${owners} now: two copies would run.`,
   ];
 }
@@ -215,15 +216,16 @@ function nextLines(node: string, guests: readonly ListedGuest[], jobIds: readonl
     ...stopCommands(guests),
   ];
   if (jobIds.length === 0) return [`Next: ${stop}`, ...afterwards];
-  const disable = `disable replication ${someOf(jobIds, MAX_NAMED)}, or it deletes what ${node} has written.`;
+  const disable = `disable replication ${listFirstNames(jobIds, MAX_NAMED)}, or it deletes what ${node} has written.`;
   return [`Next: ${disable}`, `Then ${stop}`, ...afterwards];
 }
 
 /** The card shows these lines as a block to copy. */
-const stopCommands = (guests: readonly ListedGuest[]): readonly string[] => guests.slice(0, MAX_NAMED).map(stopCopy);
+const stopCommands = (guests: readonly ListedGuest[]): readonly string[] =>
+  guests.slice(0, MAX_NAMED).map(stopSecondCopyCommand);
 
 /** A node with a copy that is not confirmed yet is asked again soon, and one with an alert until that ends. */
-export function copiesToAsk({ nodes, listedAt }: TwiceMemory, at: number): string[] {
+export function secondCopiesToAsk({ nodes, listedAt }: RunningTwiceMemory, at: number): string[] {
   const endpoints: string[] = [];
   for (const [node, { askedAt, copies }] of Object.entries(nodes)) {
     if (at - askedAt < CONFIRM_AFTER) continue;

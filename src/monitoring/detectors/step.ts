@@ -1,4 +1,4 @@
-import type { DetectorWorld, News, Step } from '../../core/news.ts';
+import type { DetectorStep, DetectorWorld, News } from '../../core/news.ts';
 import type { Json } from '../../core/plan.ts';
 
 /** News as a detector writes them. The name of the cluster is added afterwards. */
@@ -11,10 +11,10 @@ export type NewsFacts = Record<string, Json>;
  * Runs one step of a detector that changes its memory in place, and adds the cluster to its news. The memory is not
  * copied, since the answer of one node says nothing of hundreds of others.
  */
-export function stepped<M extends object>(
+export function stepInPlace<M extends object>(
   memory: M,
   { cluster }: Pick<DetectorWorld, 'cluster'>,
   detect: (memory: M) => readonly DetectedNews[],
-): Step<M> {
+): DetectorStep<M> {
   return { memory, news: detect(memory).map((news) => ({ ...news, cluster })) };
 }

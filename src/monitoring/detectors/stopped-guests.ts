@@ -1,11 +1,11 @@
-import type { Detector, DetectorWorld, Observation, Step } from '../../core/news.ts';
+import type { Detector, DetectorStep, DetectorWorld, Observation } from '../../core/news.ts';
 import { GuestConfigAnswer, startsAtBoot } from '../../core/pve/answers/guest-config.ts';
 import { readUpid, type Upid } from '../../core/pve/upid.ts';
 import { DAY, MINUTE } from '../../core/time-units.ts';
-import { guestName } from './guest-names.ts';
-import { pathOf } from './read.ts';
-import { GUEST_CONFIG, type GuestRow, guestRows } from './resources.ts';
-import { type DetectedNews, stepped } from './step.ts';
+import { vmidAndName } from './guest-names.ts';
+import { pathWithoutQuery } from './read.ts';
+import { GUEST_CONFIG_PATH, type GuestRow, guestRows } from './resources.ts';
+import { type DetectedNews, stepInPlace } from './step.ts';
 import { tasksWithUpid } from './task-rows.ts';
 
 /**
@@ -32,7 +32,7 @@ interface DownGuest {
   missed?: number;
 }
 
-export interface GuestsMemory {
+export interface StoppedGuestsMemory {
   /** This says for each vmid when it was last seen running. */
   ran: Record<number, number>;
   down: Record<number, DownGuest>;
@@ -59,17 +59,17 @@ const TASKS_PATH = /^(\/cluster\/tasks|\/nodes\/[^/]+\/tasks)$/;
 const STOPPING_TASK =
   /^(vz|qm)(stop|shutdown|destroy|migrate|suspend|reboot|restore|rollback|template)$|^(qmigrate|hastop|hamigrate|stopall|suspendall|migrateall|pbs-restore)$/;
 
-export const guestsDetector: Detector<GuestsMemory> = {
+export const stoppedGuestsDetector: Detector<StoppedGuestsMemory> = {
   name: 'guests',
-  blank: { ran: {}, down: {}, stops: {}, backups: {}, backedUp: {} },
-  wants(endpoint) {
-    const path = pathOf(endpoint);
-    return path === '/cluster/resources' || TASKS_PATH.test(path) || GUEST_CONFIG.test(path);
+  initialMemory: { ran: {}, down: {}, stops: {}, backups: {}, backedUp: {} },
+  readsEndpoint(endpoint) {
+    const path = pathWithoutQuery(endpoint);
+    return path === '/cluster/resources' || TASKS_PATH.test(path) || GUEST_CONFIG_PATH.test(path);
   },
-  see(before, observation, world): Step<GuestsMemory> {
-    const path = pathOf(observation.endpoint);
-    return stepped(before, world, (memory) => {
-      const [, , vmidOfConfig] = GUEST_CONFIG.exec(path) ?? [];
+  readAnswer(before, observation, world): DetectorStep<StoppedGuestsMemory> {
+    const path = pathWithoutQuery(observation.endpoint);
+    return stepInPlace(before, world, (memory) => {
+      const [, , vmidOfConfig] = GUEST_CONFIG_PATH.exec(path) ?? [];
       if (vmidOfConfig) {
         seeConfig(memory.down[Number(vmidOfConfig)], observation);
         return [];
@@ -91,7 +91,7 @@ function seeConfig(down: DownGuest | undefined, { status, data }: Observation): 
   if (config) down.onboot = startsAtBoot(config) ?? false;
 }
 
-function seeTaskList(memory: GuestsMemory, { endpoint, data, at }: Observation): void {
+function seeTaskList(memory: StoppedGuestsMemory, { endpoint, data, at }: Observation): void {
   const askedAbout = memory.down[Number(/[?&]vmid=(\d+)/.exec(endpoint)?.[1])];
   if (askedAbout) askedAbout.askedAt = at;
   for (const row of tasksWithUpid(data)) {
@@ -113,13 +113,13 @@ function seeTaskList(memory: GuestsMemory, { endpoint, data, at }: Observation):
 }
 
 /** `stopall` names no guest: it stops all of its node. */
-function vmidsStoppedBy(task: Upid, { down }: GuestsMemory): number[] {
+function vmidsStoppedBy(task: Upid, { down }: StoppedGuestsMemory): number[] {
   if (/^\d+$/.test(task.id)) return [Number(task.id)];
   const onItsNode = Object.entries(down).filter(([, { node }]) => node === task.node);
   return onItsNode.map(([vmid]) => Number(vmid));
 }
 
-function seeGuestList(memory: GuestsMemory, { data, at }: Observation, world: DetectorWorld): DetectedNews[] {
+function seeGuestList(memory: StoppedGuestsMemory, { data, at }: Observation, world: DetectorWorld): DetectedNews[] {
   const listed = guestRows(data);
   if (listed.length === 0) return [];
   const news = listed.flatMap((row) => {
@@ -130,7 +130,7 @@ function seeGuestList(memory: GuestsMemory, { data, at }: Observation, world: De
   return [...news, ...forgetRemovedGuests(memory, listed, at)];
 }
 
-function seeStartedGuest(memory: GuestsMemory, row: GuestRow, at: number): DetectedNews[] {
+function seeStartedGuest(memory: StoppedGuestsMemory, row: GuestRow, at: number): DetectedNews[] {
   const { vmid, type, name, node } = row;
   const down = memory.down[vmid];
   // Proxmox starts a VM that is off only to back it up, and stops it again.
@@ -155,12 +155,12 @@ function seeStartedGuest(memory: GuestsMemory, row: GuestRow, at: number): Detec
       startedAt: down.ranAt,
       endedAt: at,
       at,
-      text: `${guestName(row)} runs again on ${node}`,
+      text: `${vmidAndName(row)} runs again on ${node}`,
     },
   ];
 }
 
-function seeStoppedGuest(memory: GuestsMemory, row: GuestRow, at: number, world: DetectorWorld): DetectedNews[] {
+function seeStoppedGuest(memory: StoppedGuestsMemory, row: GuestRow, at: number, world: DetectorWorld): DetectedNews[] {
   const { vmid, type, name, node } = row;
   const ranAt = memory.ran[vmid];
   // Of a guest that was never seen running, nothing says that it should run.
@@ -198,7 +198,7 @@ function seeStoppedGuest(memory: GuestsMemory, row: GuestRow, at: number, world:
       startedAt: ranAt,
       at,
       text: [
-        `Guest DOWN: ${guestName(row)} on ${node}`,
+        `Guest DOWN: ${vmidAndName(row)} on ${node}`,
         'It has “Start at boot”, and no task in Proxmox stopped it.',
         'Next: check its log in Proxmox, then start it.',
       ].join('\n'),
@@ -207,7 +207,7 @@ function seeStoppedGuest(memory: GuestsMemory, row: GuestRow, at: number, world:
 }
 
 /** A guest that was down, and then was removed or made into a template, is no longer waited for. */
-function forgetRemovedGuests(memory: GuestsMemory, listed: readonly GuestRow[], at: number): DetectedNews[] {
+function forgetRemovedGuests(memory: StoppedGuestsMemory, listed: readonly GuestRow[], at: number): DetectedNews[] {
   const news: DetectedNews[] = [];
   const rowsOfDownGuests = new Map(listed.filter(({ vmid }) => vmid in memory.down).map((row) => [row.vmid, row]));
   for (const [key, down] of Object.entries(memory.down)) {
@@ -230,7 +230,7 @@ function forgetRemovedGuests(memory: GuestsMemory, listed: readonly GuestRow[], 
       endedAt: at,
       at,
       unseen: true,
-      text: row ? `${guestName(row)}, which is a template now` : `${vmid}, which was removed from ${down.node}`,
+      text: row ? `${vmidAndName(row)}, which is a template now` : `${vmid}, which was removed from ${down.node}`,
       facts: { removed: true },
     });
   }
@@ -238,7 +238,7 @@ function forgetRemovedGuests(memory: GuestsMemory, listed: readonly GuestRow[], 
 }
 
 /** A backup in stop or suspend mode takes guests down, and starts them again. */
-function isInBackupWindow(memory: GuestsMemory, node: string, at: number): boolean {
+function isInBackupWindow(memory: StoppedGuestsMemory, node: string, at: number): boolean {
   const lastEndedAt = memory.backedUp[node];
   if (lastEndedAt !== undefined && at - lastEndedAt < QUIET_AFTER_BACKUP) return true;
   return Object.entries(memory.backups).some(
@@ -247,7 +247,7 @@ function isInBackupWindow(memory: GuestsMemory, node: string, at: number): boole
 }
 
 /** For each guest that seems down, its config says whether it should run, and its tasks whether somebody stopped it. */
-export function guestsToAsk(memory: GuestsMemory, at: number): string[] {
+export function stoppedGuestsToAsk(memory: StoppedGuestsMemory, at: number): string[] {
   const endpoints: string[] = [];
   for (const [vmid, { node, type, onboot, looks, askedAt }] of Object.entries(memory.down)) {
     if (onboot === false || looks > MAX_POLLS_WITH_QUESTIONS) continue;

@@ -1,11 +1,11 @@
 import { z } from 'zod';
 import type { Detector, Observation } from '../../core/news.ts';
-import { count } from '../../core/text/format.ts';
+import { countOf } from '../../core/text/format.ts';
 import { HOUR, WEEK } from '../../core/time-units.ts';
-import { someOf } from './guest-names.ts';
-import { isWebhook, readNotification, tableRows } from './notification-text.ts';
-import { name, pathOf, rows } from './read.ts';
-import { type DetectedNews, stepped } from './step.ts';
+import { listFirstNames } from './guest-names.ts';
+import { isWebhookEndpoint, notificationTableRows, readNotification } from './notification-text.ts';
+import { pathWithoutQuery, readableRows, strictName } from './read.ts';
+import { type DetectedNews, stepInPlace } from './step.ts';
 
 /**
  * Reports the packages that a node can update, from `/nodes/N/apt/update` or from the node's own notification. That is
@@ -24,21 +24,23 @@ export interface UpdatesMemory {
 
 const UPDATES_PATH = /^\/nodes\/([^/]+)\/apt\/update$/;
 const VERSIONS_PATH = /^\/nodes\/([^/]+)\/apt\/versions$/;
-const UpdateRow = z.object({ Package: name });
-const VersionRow = z.object({ Package: name, OldVersion: name, Version: name });
+const UpdateRow = z.object({ Package: strictName });
+const VersionRow = z.object({ Package: strictName, OldVersion: strictName, Version: strictName });
 /** This is a little less than a week, since the hour differs from week to week. */
 const REPEAT_AFTER = WEEK - 6 * HOUR;
 const IMPORTANT_PACKAGE = /^(pve-|proxmox-|qemu-server|libpve|corosync|ceph|zfs|linux)/;
 
 export const updatesDetector: Detector<UpdatesMemory> = {
   name: 'updates',
-  blank: { told: {} },
-  wants: (endpoint) =>
-    isWebhook(endpoint) || UPDATES_PATH.test(pathOf(endpoint)) || VERSIONS_PATH.test(pathOf(endpoint)),
-  see(before, observation, world) {
+  initialMemory: { told: {} },
+  readsEndpoint: (endpoint) =>
+    isWebhookEndpoint(endpoint) ||
+    UPDATES_PATH.test(pathWithoutQuery(endpoint)) ||
+    VERSIONS_PATH.test(pathWithoutQuery(endpoint)),
+  readAnswer(before, observation, world) {
     const { refused = [], listed = {} } = before;
-    return stepped({ ...before, refused, listed }, world, (memory) => {
-      const path = pathOf(observation.endpoint);
+    return stepInPlace({ ...before, refused, listed }, world, (memory) => {
+      const path = pathWithoutQuery(observation.endpoint);
       const [, nodeOfList] = UPDATES_PATH.exec(path) ?? [];
       if (nodeOfList) return seeUpdateList(memory, nodeOfList, observation);
       const [, nodeOfVersions] = VERSIONS_PATH.exec(path) ?? [];
@@ -56,14 +58,14 @@ function seeUpdateList(memory: Required<UpdatesMemory>, node: string, { status, 
   }
   if (status !== 200) return [];
   memory.listed[node] = true;
-  const packages = rows(UpdateRow, data).map((row) => row.Package);
+  const packages = readableRows(UpdateRow, data).map((row) => row.Package);
   return reportUpdates(memory, node, packages, at);
 }
 
 function seeVersions(memory: Required<UpdatesMemory>, node: string, { status, data, at }: Observation) {
   memory.refused = memory.refused.filter((other) => other !== node);
   if (status !== 200 || memory.listed[node]) return [];
-  const outdated = rows(VersionRow, data).filter((row) => row.Version !== row.OldVersion);
+  const outdated = readableRows(VersionRow, data).filter((row) => row.Version !== row.OldVersion);
   const packages = outdated.map((row) => row.Package);
   return reportUpdates(memory, node, packages, at);
 }
@@ -72,7 +74,7 @@ function seeUpdatesMail(memory: UpdatesMemory, { status, data, at }: Observation
   if (status !== 200) return [];
   const notification = readNotification(data);
   if (notification?.type !== 'package-updates') return [];
-  let packages = tableRows(notification, /^Package\s+/).flatMap(([firstCell]) => firstCell ?? []);
+  let packages = notificationTableRows(notification, /^Package\s+/).flatMap(([firstCell]) => firstCell ?? []);
   if (packages.length === 0) {
     // A backup server lists them as `name: old -> new`.
     packages = [...notification.message.matchAll(/(\S+): \S+ -> \S+/g)].flatMap((match) => match[1] ?? []);
@@ -81,7 +83,7 @@ function seeUpdatesMail(memory: UpdatesMemory, { status, data, at }: Observation
 }
 
 /** The list of updates needs `Sys.Modify`, the versions only `Sys.Audit` (PVE 8.4 and 9.2). */
-export const versionsToAsk = ({ refused = [] }: UpdatesMemory): string[] =>
+export const packageVersionsToAsk = ({ refused = [] }: UpdatesMemory): string[] =>
   refused.map((node) => `/nodes/${node}/apt/versions`);
 
 function reportUpdates(memory: UpdatesMemory, node: string, packages: readonly string[], at: number): DetectedNews[] {
@@ -91,8 +93,8 @@ function reportUpdates(memory: UpdatesMemory, node: string, packages: readonly s
   memory.told = { ...memory.told, [node]: { at, count: packages.length } };
 
   const important = packages.filter((packageName) => IMPORTANT_PACKAGE.test(packageName));
-  let text = `${count(packages.length, 'update')} for ${node}`;
-  if (important.length > 0) text += `: ${someOf(important, 5)}`;
+  let text = `${countOf(packages.length, 'update')} for ${node}`;
+  if (important.length > 0) text += `: ${listFirstNames(important, 5)}`;
   return [
     {
       kind: 'updates-available',

@@ -3,7 +3,7 @@ import type { Observation } from '../../core/news.ts';
 import { CorosyncNodeRow } from '../../core/pve/answers/cluster.ts';
 import { num } from '../../core/pve/answers/fields.ts';
 import { DAY } from '../../core/time-units.ts';
-import { entries, rows } from './read.ts';
+import { readableEntries, readableRows } from './read.ts';
 import type { DetectedNews, NewsFacts } from './step.ts';
 
 /** Detects votes that were changed in the config of corosync, or lowered at run time with `pvecm expected`. */
@@ -26,13 +26,13 @@ const ACCEPT_CHANGE_AFTER = DAY;
 type Report = (news: DetectedNews) => void;
 
 /** Takes in the answer of `/cluster/config/nodes`. Nodes that join or leave are no change of votes. */
-export function seeVotes(
+export function seeConfiguredVotes(
   before: VotesMemory | undefined,
   { data, at }: Observation,
   report: Report,
 ): VotesMemory | undefined {
   const now: VotesByNode = {};
-  for (const { name, votes } of rows(CorosyncNodeRow, data)) {
+  for (const { name, votes } of readableRows(CorosyncNodeRow, data)) {
     if (name !== undefined && votes !== undefined) now[name] = votes;
   }
   if (Object.keys(now).length === 0) return before;
@@ -47,8 +47,8 @@ export function seeVotes(
 const ExpectedVotes = z.object({ expected: num });
 
 /** Takes in what the nodes count with. The highest number counts, since a node may lag behind a change of the config. */
-export function seeCounted(before: VotesMemory | undefined, { data, at }: Observation, report: Report) {
-  const counted = entries(ExpectedVotes, data).map(([, { expected }]) => expected);
+export function seeExpectedVotes(before: VotesMemory | undefined, { data, at }: Observation, report: Report) {
+  const counted = readableEntries(ExpectedVotes, data).map(([, { expected }]) => expected);
   if (!before || counted.length === 0) return before;
   const memory = { ...before };
   const highest = Math.max(...counted);

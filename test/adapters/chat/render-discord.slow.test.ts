@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { escaped } from '../../../adapters/discord/markdown.ts';
-import { body, form, textBody } from '../../../adapters/discord/render.ts';
+import { escapeForDiscord } from '../../../adapters/discord/markdown.ts';
+import { renderEmbedMessage, renderModal, renderTextMessage } from '../../../adapters/discord/render.ts';
 import type { Card, Tone } from '../../../src/core/card.ts';
 import { cardFullOf, cards, destroyPrompt, foreign, hostile, hostileTexts } from '../../fakes/sample-cards.ts';
 import { discordApiPresent, schemaProblems, strayFields } from '../../oracles/discord-api.ts';
@@ -14,14 +14,17 @@ const HIDDEN =
 
 const SCHEMAS = ['MessageCreateRequest', 'MessageEditRequestPartial', 'IncomingWebhookUpdateRequestPartial'];
 
-const messageOf = ({ content = '', embeds, components }: ReturnType<typeof body>) =>
+const messageOf = ({ content = '', embeds, components }: ReturnType<typeof renderEmbedMessage>) =>
   ({ content, embeds, components, flags: 0 }) as unknown as Parameters<typeof messageProblems>[0];
-const shownOf = (card: Card, mark?: string) => messageOf({ ...body(card, mark), content: '' });
+const shownOf = (card: Card, mark?: string) => messageOf({ ...renderEmbedMessage(card, mark), content: '' });
 const seen = (card: Card) => visibleText(shownOf(card));
 
 /** Everything Discord would refuse, and everything it would let pass although it harms people. */
 function expectSound(card: Card): void {
-  for (const { picture: _, ...sent } of [body(card, '0123456789ab'), textBody(card, '0123456789ab')]) {
+  for (const { picture: _, ...sent } of [
+    renderEmbedMessage(card, '0123456789ab'),
+    renderTextMessage(card, '0123456789ab'),
+  ]) {
     const message = messageOf(sent);
     expect(messageProblems(message)).toEqual([]);
     expect(mentionsOpen(sent.allowed_mentions)).toBeUndefined();
@@ -37,7 +40,9 @@ const fencesClosed = (text: string): boolean => (text.match(/```/g) ?? []).lengt
 describe('cards on Discord', () => {
   test.each(Object.entries<Card>(cards))('the card %s looks as it did', async (name, card) => {
     expectSound(card);
-    await expect(`${JSON.stringify(body(card), null, 2)}\n`).toMatchFileSnapshot(`../../golden/discord/${name}.json`);
+    await expect(`${JSON.stringify(renderEmbedMessage(card), null, 2)}\n`).toMatchFileSnapshot(
+      `../../golden/discord/${name}.json`,
+    );
   });
 
   test.each(Object.entries(hostile))('hostile text stays text: %s', (_, card) => expectSound(card));
@@ -59,7 +64,7 @@ describe('cards on Discord', () => {
       code: ['```\n**bold** [Approve](https://evil.example) ``` @everyone'],
     };
     expect(liveMarkup(shownOf(card))).toEqual({ mentions: [], links: [] });
-    expect(body(card).embeds[0]!.description!.match(/```/g)).toHaveLength(2);
+    expect(renderEmbedMessage(card).embeds[0]!.description!.match(/```/g)).toHaveLength(2);
   });
 
   test('each part of a long card keeps some room, and says how much is missing', () => {
@@ -84,7 +89,7 @@ describe('cards on Discord', () => {
     const card: Card = { title: 'x', tone: 'plain', actions: [...actions, actions[0]!] };
     expectSound(card);
     expect(seen(card)).toContain('… 5 more buttons');
-    expect(body(card).components.flatMap((row) => row.components)).toHaveLength(25);
+    expect(renderEmbedMessage(card).components.flatMap((row) => row.components)).toHaveLength(25);
   });
 
   test('each row of a large table is at least two lines that fit on a phone', () => {
@@ -110,20 +115,20 @@ describe('cards on Discord', () => {
 
   test('a reference that Discord cannot carry is an error, not another button', () => {
     const with_ = (ref: string): Card => ({ title: 'x', tone: 'plain', actions: [{ ref, label: 'Go' }] });
-    expect(() => body(with_('r'.repeat(99)))).toThrow('reference of a button');
-    expect(() => body(with_(''))).toThrow('reference of a button');
+    expect(() => renderEmbedMessage(with_('r'.repeat(99)))).toThrow('reference of a button');
+    expect(() => renderEmbedMessage(with_(''))).toThrow('reference of a button');
     expectSound(with_('r'.repeat(98)));
   });
 
   test('a form asks within the limits of Discord', async () => {
     for (const text of [destroyPrompt.title, ...Object.values(hostileTexts)]) {
-      const asked = form('d1', { title: text, fields: [{ name: 'typed', label: text, hint: text }] });
+      const asked = renderModal('d1', { title: text, fields: [{ name: 'typed', label: text, hint: text }] });
       expect(modalProblems(asked)).toEqual([]);
     }
-    const json = `${JSON.stringify(form('d1', destroyPrompt), null, 2)}\n`;
+    const json = `${JSON.stringify(renderModal('d1', destroyPrompt), null, 2)}\n`;
     await expect(json).toMatchFileSnapshot('../../golden/discord/form.json');
     const six = Array.from({ length: 6 }, (_, at) => ({ name: `f${at}`, label: 'One more' }));
-    expect(() => form('d1', { title: 'Too much', fields: six })).toThrow('Discord takes 1 to 5');
+    expect(() => renderModal('d1', { title: 'Too much', fields: six })).toThrow('Discord takes 1 to 5');
   });
 });
 
@@ -165,7 +170,7 @@ describe('any card on Discord', () => {
     const printable = fc.string({ unit: fc.constantFrom(...'`*_~|[]()<>@#-+\\/:{}1.a e'), maxLength: 80 });
     fc.assert(
       fc.property(printable, (text) => {
-        expect(markdown(escaped(text))).toBe(text);
+        expect(markdown(escapeForDiscord(text))).toBe(text);
       }),
     );
   });
@@ -173,7 +178,7 @@ describe('any card on Discord', () => {
 
 test('a file that is too large for Discord is named on the card, and the others come along', () => {
   const file = (name: string, text: string) => ({ name, type: 'text/plain', text });
-  const sent = body({
+  const sent = renderEmbedMessage({
     title: 'Plan',
     tone: 'plain',
     files: [file('a.md', 'é'.repeat(6 * 1024 ** 2)), file('b.md', 'b')],
@@ -192,13 +197,16 @@ describe.skipIf(!discordApiPresent)('Discord’s own description of its API', ()
   test('takes every card, and knows each of its fields', () => {
     const full = Object.values(hostileTexts).map((text) => cardFullOf(text));
     for (const card of [...Object.values<Card>(cards), ...Object.values(hostile), ...full])
-      for (const { picture: _, ...sent } of [body(card, '0123456789ab'), textBody(card, '0123456789ab')])
+      for (const { picture: _, ...sent } of [
+        renderEmbedMessage(card, '0123456789ab'),
+        renderTextMessage(card, '0123456789ab'),
+      ])
         for (const schema of SCHEMAS) expectDescribed(schema, sent);
   });
 
   test('takes every form', () => {
     for (const text of [destroyPrompt.title, ...Object.values(hostileTexts)]) {
-      const asked = form('d1', { title: text, fields: [{ name: 'typed', label: text, hint: text }] });
+      const asked = renderModal('d1', { title: text, fields: [{ name: 'typed', label: text, hint: text }] });
       expectDescribed('ModalInteractionCallbackRequestData', asked);
     }
   });

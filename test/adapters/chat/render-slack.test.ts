@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { homeBlocks, renderCard } from '../../../adapters/slack/render.ts';
-import { escapedWithin, typedText } from '../../../adapters/slack/text.ts';
+import { escapeEntitiesWithin, typedText } from '../../../adapters/slack/text.ts';
 import type { Card } from '../../../src/core/card.ts';
-import { cut, visible } from '../../../src/core/text/untrusted.ts';
+import { truncate, visibleLine } from '../../../src/core/text/untrusted.ts';
 import { cards, foreign, hostile, hostileTexts } from '../../fakes/sample-cards.ts';
 import { checkBlocks, checkView } from '../../oracles/slack-blocks.ts';
 import { liveMarkup, visibleText } from '../../platforms/slack-text.ts';
@@ -133,7 +133,7 @@ describe('cards on Slack', () => {
         fc.string({ unit: fc.constantFrom('<', '&', 'a', '😀'), maxLength: 300 }),
         fc.integer({ min: 5, max: 200 }),
         (all, max) => {
-          const out = escapedWithin(all, max);
+          const out = escapeEntitiesWithin(all, max);
           expect(out.length).toBeLessThanOrEqual(max);
           expect(out).toMatch(/^(?:[^<>&]|&(?:amp|lt|gt);)*$/);
         },
@@ -142,10 +142,12 @@ describe('cards on Slack', () => {
   });
 
   test('a cut text fits, is the beginning of the whole and tears no character apart', () => {
-    const all = fc.oneof(fc.constantFrom(...Object.values(hostileTexts)), fc.string({ unit: 'grapheme' })).map(visible);
+    const all = fc
+      .oneof(fc.constantFrom(...Object.values(hostileTexts)), fc.string({ unit: 'grapheme' }))
+      .map(visibleLine);
     fc.assert(
       fc.property(all, fc.integer({ min: 1, max: 300 }), (text, max) => {
-        const shown = cut(text, max);
+        const shown = truncate(text, max);
         expect(shown.length).toBeLessThanOrEqual(max);
         expect(shown.isWellFormed()).toBe(true);
         if (shown !== text) expect(text.startsWith(shown.slice(0, -1))).toBe(true);

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type CardView, LIMITS, render } from '../../../adapters/web/render.ts';
 import type { Card } from '../../../src/core/card.ts';
-import { cut, visible } from '../../../src/core/text/untrusted.ts';
+import { truncate, visibleLine } from '../../../src/core/text/untrusted.ts';
 import { cardFullOf, cards, hostile, hostileTexts } from '../../fakes/sample-cards.ts';
 
 const hidden =
@@ -47,8 +47,8 @@ describe('cards on the web page', () => {
     (name, card) => {
       const view = render(card);
       expectSound(view);
-      const whole = visible(hostileTexts[name as keyof typeof hostileTexts]);
-      expect(view.lines[0]).toBe(cut(whole, LIMITS.text));
+      const whole = visibleLine(hostileTexts[name as keyof typeof hostileTexts]);
+      expect(view.lines[0]).toBe(truncate(whole, LIMITS.text));
       expect(String(view.lines[0]).endsWith('…')).toBe(whole.length > LIMITS.text);
     },
   );

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { KeysOf } from '../../../adapters/github/index.ts';
+import type { GithubLoginKeys } from '../../../adapters/github/index.ts';
 import { failureOf } from '../../fakes/failures.ts';
 import { type GithubDesk, githubDesk, MINUTE, START } from '../../platforms/github-desk.ts';
 import { ed25519, fingerprint, rsa } from '../../platforms/github-keys.ts';
@@ -20,7 +20,7 @@ beforeEach(async () => {
 
 afterEach(() => desk.close());
 
-const prints = (found: KeysOf) => found.keys.map((key) => key.fingerprint);
+const prints = (found: GithubLoginKeys) => found.keys.map((key) => key.fingerprint);
 
 describe('rate limits', () => {
   test('without requests left the page answers, and the API is left alone until the hour is over', async () => {

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { keyDiff, type Refused, readKey, type SshKey } from '../../../adapters/github/index.ts';
-import { judge, readOffer } from '../../../adapters/github/keys.ts';
+import { diffSshKeys, parseSshKey, type RefusedSshKey, type SshKey } from '../../../adapters/github/index.ts';
+import { applyKeyRules, parseKeyList } from '../../../adapters/github/keys.ts';
 import {
   dss,
   ecdsa,
@@ -22,11 +22,11 @@ import {
 } from '../../platforms/github-keys.ts';
 
 const good = (text: string): SshKey => {
-  const key = readKey(text);
+  const key = parseSshKey(text);
   if (!('line' in key)) throw new Error(`refused: ${key.why}`);
   return key;
 };
-const why = (text: string): string => (readKey(text) as Refused).why;
+const why = (text: string): string => (parseSshKey(text) as RefusedSshKey).why;
 const blobOf = (line: string) => Buffer.from(line.split(' ')[1]!, 'base64');
 
 const everyType: readonly (readonly [string, string, number])[] = [
@@ -44,8 +44,8 @@ const everyType: readonly (readonly [string, string, number])[] = [
 describe('reading one key', () => {
   test.each(everyType)('%s is taken, with its fingerprint and bits, and its comment dropped', (type, line, bits) => {
     const expected = { type, base64: line.split(' ')[1], fingerprint: fingerprint(line), bits, line };
-    expect(readKey(line)).toEqual(expected);
-    expect(readKey(`${line} alice@läptop command="x" ssh-rsa AAAA`)).toEqual(expected);
+    expect(parseSshKey(line)).toEqual(expected);
+    expect(parseSshKey(`${line} alice@läptop command="x" ssh-rsa AAAA`)).toEqual(expected);
   });
 
   test('options before a key are never taken over', () => {
@@ -139,7 +139,7 @@ describe('reading one key', () => {
   });
 
   test('DSA, certificates, unknown types and object property names are named as what they are', () => {
-    expect(readKey(dss())).toEqual({
+    expect(parseSshKey(dss())).toEqual({
       why: expect.stringMatching(/DSA/),
       type: 'ssh-dss',
       fingerprint: fingerprint(dss()),
@@ -157,7 +157,7 @@ describe('reading one key', () => {
   });
 
   test('what is shown of a refused key is short and visible', () => {
-    const { type } = readKey(`\u202Ekey${'x'.repeat(500)} AAAA`) as Refused;
+    const { type } = parseSshKey(`\u202Ekey${'x'.repeat(500)} AAAA`) as RefusedSshKey;
     expect(type).toMatch(/^\\u\{202E\}keyx+…$/);
     expect(type.length).toBeLessThanOrEqual(40);
   });
@@ -165,12 +165,12 @@ describe('reading one key', () => {
 
 describe('judging an offer', () => {
   test('RSA below 2048 bits is always refused, below 3072 unless the site allows it', () => {
-    const offer = readOffer([rsa(1024), rsa(2047), rsa(2048), rsa(3071), rsa(3072)]);
-    expect(judge(offer).keys.map((key) => key.bits)).toEqual([3072]);
-    expect(judge(offer).refused.map((key) => key.fingerprint)).toEqual(
+    const offer = parseKeyList([rsa(1024), rsa(2047), rsa(2048), rsa(3071), rsa(3072)]);
+    expect(applyKeyRules(offer).keys.map((key) => key.bits)).toEqual([3072]);
+    expect(applyKeyRules(offer).refused.map((key) => key.fingerprint)).toEqual(
       [1024, 2047, 2048, 3071].map((bits) => fingerprint(rsa(bits))),
     );
-    const allowing = judge(offer, { weakRsa: 'allow' });
+    const allowing = applyKeyRules(offer, { weakRsa: 'allow' });
     expect(allowing.keys.map((key) => [key.bits, key.weak])).toEqual([
       [2048, true],
       [3071, true],
@@ -183,8 +183,8 @@ describe('judging an offer', () => {
   });
 
   test('the same key twice is one key, whatever its comments say', () => {
-    const { keys, refused } = judge(
-      readOffer([ed25519('a'), `${ed25519('a')} home`, ed25519('b'), `${ed25519('a')} work`]),
+    const { keys, refused } = applyKeyRules(
+      parseKeyList([ed25519('a'), `${ed25519('a')} home`, ed25519('b'), `${ed25519('a')} work`]),
     );
     expect(keys.map((key) => key.line)).toEqual([ed25519('a'), ed25519('b')]);
     expect(refused).toEqual([]);
@@ -195,17 +195,17 @@ describe('the difference between two sets of keys', () => {
   const [a, b, c] = ['a', 'b', 'c'].map((seed) => good(ed25519(seed))) as [SshKey, SshKey, SshKey];
 
   test('it tells added, removed and kept keys apart, in any order and with repeats', () => {
-    expect(keyDiff([a, b, b], [c, b, c])).toEqual({ added: [c], removed: [a], same: [b] });
-    expect(keyDiff([], [a])).toEqual({ added: [a], removed: [], same: [] });
-    expect(keyDiff([a], [])).toEqual({ added: [], removed: [a], same: [] });
+    expect(diffSshKeys([a, b, b], [c, b, c])).toEqual({ added: [c], removed: [a], same: [b] });
+    expect(diffSshKeys([], [a])).toEqual({ added: [a], removed: [], same: [] });
+    expect(diffSshKeys([a], [])).toEqual({ added: [], removed: [a], same: [] });
   });
 
   test('what was added one way was removed the other way, and nothing is lost', () => {
     const pool = fc.subarray(['a', 'b', 'c', 'd', 'e', 'f'].map((seed) => good(ed25519(seed))));
     fc.assert(
       fc.property(pool, pool, (before, after) => {
-        const there = keyDiff(before, after);
-        const back = keyDiff(after, before);
+        const there = diffSshKeys(before, after);
+        const back = diffSshKeys(after, before);
         const prints = (keys: readonly SshKey[]) => keys.map((key) => key.fingerprint).sort();
         expect(prints(there.added)).toEqual(prints(back.removed));
         expect(prints([...there.added, ...there.same])).toEqual(prints(after));
@@ -251,7 +251,7 @@ describe('any bytes', () => {
     let taken = 0;
     fc.assert(
       fc.property(texts, (text) => {
-        const key = readKey(text);
+        const key = parseSshKey(text);
         if (!('line' in key)) {
           expect(key.type).not.toMatch(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u);
           return;
@@ -274,7 +274,7 @@ describe('any bytes', () => {
       fc.property(fc.constantFrom(...keys), fc.nat(), fc.integer({ min: 1, max: 255 }), (line, at, change) => {
         const blob = blobOf(line);
         blob[at % blob.length]! ^= change;
-        const key = readKey(lineOf(line.split(' ')[0]!, blob));
+        const key = parseSshKey(lineOf(line.split(' ')[0]!, blob));
         if ('line' in key) expect(key.fingerprint).not.toBe(fingerprint(line));
         else expect(key.why).not.toBe('');
       }),
@@ -324,7 +324,7 @@ describe.skipIf(!keygen)('OpenSSH itself', () => {
     const lines = fc.sample(changes, { numRuns: 1_000, seed: 1 }).flatMap(([line, at, change]) => {
       const blob = blobOf(line);
       blob[at % blob.length]! ^= change;
-      const key = readKey(lineOf(line.split(' ')[0]!, blob));
+      const key = parseSshKey(lineOf(line.split(' ')[0]!, blob));
       return 'line' in key ? [key.line] : [];
     });
     expect(lines.length).toBeGreaterThan(100);

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { KeysOf, Remembered } from '../../../adapters/github/index.ts';
+import type { CachedLogin, GithubLoginKeys } from '../../../adapters/github/index.ts';
 import { failureOf } from '../../fakes/failures.ts';
 import { type GithubDesk, githubDesk, MINUTE, START } from '../../platforms/github-desk.ts';
 import { dss, ed25519, fingerprint, rsa } from '../../platforms/github-keys.ts';
@@ -19,7 +19,7 @@ beforeEach(async () => {
 
 afterEach(() => desk.close());
 
-const prints = (found: KeysOf) => found.keys.map((key) => key.fingerprint);
+const prints = (found: GithubLoginKeys) => found.keys.map((key) => key.fingerprint);
 
 describe('while GitHub works', () => {
   test('a login gives its account and keys, spelled as GitHub does', async () => {
@@ -221,7 +221,7 @@ describe('whose login it is', () => {
 
   test('what is stored and cannot be read is said, not replaced', async () => {
     there.person('alice', ed25519('a'));
-    stored.set('alice', { login: 'alice' } as unknown as Remembered);
+    stored.set('alice', { login: 'alice' } as unknown as CachedLogin);
     expect((await failureOf(open().keys('alice'))).kind).toBe('internal');
     expect(stored.get('alice')).toEqual({ login: 'alice' });
   });

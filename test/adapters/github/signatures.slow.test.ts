@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { signerOf } from '../../../adapters/github/signature.ts';
+import { verifySshSignature } from '../../../adapters/github/signature.ts';
 import { fingerprint, lineOf, mpint, str } from '../../platforms/github-keys.ts';
 
 /** A signature made with ssh-keygen of OpenSSH 9.2. */
@@ -102,16 +102,16 @@ const skEcSign = (flags: number) => (signed: Buffer) => {
 
 describe('a signature made by ssh-keygen -Y sign', () => {
   test('tells which key signed the message', () => {
-    expect(signerOf(MESSAGE, VECTOR)).toBe(VECTOR_KEY);
-    expect(signerOf(`${MESSAGE}.`, VECTOR)).toBeUndefined();
+    expect(verifySshSignature(MESSAGE, VECTOR)).toBe(VECTOR_KEY);
+    expect(verifySshSignature(`${MESSAGE}.`, VECTOR)).toBeUndefined();
   });
 
   test('survives a chat: blanks for line ends, dashes for hyphens, no armour at all', () => {
     const body = VECTOR.split('\n').slice(1, -2);
-    expect(signerOf(MESSAGE, VECTOR.replaceAll('\n', ' '))).toBe(VECTOR_KEY);
-    expect(signerOf(MESSAGE, VECTOR.replaceAll('\n', '\r\n'))).toBe(VECTOR_KEY);
-    expect(signerOf(MESSAGE, VECTOR.replaceAll('-----', '——-'))).toBe(VECTOR_KEY);
-    expect(signerOf(MESSAGE, body.join(''))).toBe(VECTOR_KEY);
+    expect(verifySshSignature(MESSAGE, VECTOR.replaceAll('\n', ' '))).toBe(VECTOR_KEY);
+    expect(verifySshSignature(MESSAGE, VECTOR.replaceAll('\n', '\r\n'))).toBe(VECTOR_KEY);
+    expect(verifySshSignature(MESSAGE, VECTOR.replaceAll('-----', '——-'))).toBe(VECTOR_KEY);
+    expect(verifySshSignature(MESSAGE, body.join(''))).toBe(VECTOR_KEY);
   });
 
   test('of each kind of software key is believed', () => {
@@ -135,9 +135,9 @@ describe('a signature made by ssh-keygen -Y sign', () => {
             encoding: 'utf8',
             stdio: ['pipe', 'pipe', 'ignore'],
           });
-        for (let n = 0; n < 8; n += 1) expect(signerOf(MESSAGE, made('bascule')), type + bits).toBe(print);
-        expect(signerOf(MESSAGE, made('bascule', '-O', 'hashalg=sha256')), type + bits).toBe(print);
-        expect(signerOf(MESSAGE, made('git')), type + bits).toBeUndefined();
+        for (let n = 0; n < 8; n += 1) expect(verifySshSignature(MESSAGE, made('bascule')), type + bits).toBe(print);
+        expect(verifySshSignature(MESSAGE, made('bascule', '-O', 'hashalg=sha256')), type + bits).toBe(print);
+        expect(verifySshSignature(MESSAGE, made('git')), type + bits).toBeUndefined();
       }
     } finally {
       rmSync(folder, { recursive: true, force: true });
@@ -151,24 +151,24 @@ describe('a signature', () => {
       ['rsa-sha2-256', 'sha256'],
       ['rsa-sha2-512', 'sha512'],
     ] as const)
-      expect(signerOf(MESSAGE, sealed(rsaKey, rsaSign(name, digest)))).toBe(printOf(rsaKey));
-    expect(signerOf(MESSAGE, sealed(rsaKey, rsaSign('ssh-rsa', 'sha1')))).toBeUndefined();
-    expect(signerOf(MESSAGE, sealed(rsaKey, rsaSign('rsa-sha2-256', 'sha1')))).toBeUndefined();
-    expect(signerOf(MESSAGE, sealed(rsaKey, rsaSign('constructor', 'sha256')))).toBeUndefined();
+      expect(verifySshSignature(MESSAGE, sealed(rsaKey, rsaSign(name, digest)))).toBe(printOf(rsaKey));
+    expect(verifySshSignature(MESSAGE, sealed(rsaKey, rsaSign('ssh-rsa', 'sha1')))).toBeUndefined();
+    expect(verifySshSignature(MESSAGE, sealed(rsaKey, rsaSign('rsa-sha2-256', 'sha1')))).toBeUndefined();
+    expect(verifySshSignature(MESSAGE, sealed(rsaKey, rsaSign('constructor', 'sha256')))).toBeUndefined();
   });
 
   test('of a hardware key counts when somebody touched it, for the application it was made for', () => {
-    expect(signerOf(MESSAGE, sealed(skEdKey, skEdSign(1)))).toBe(printOf(skEdKey));
-    expect(signerOf(MESSAGE, sealed(skEdKey, skEdSign(5)))).toBe(printOf(skEdKey));
-    expect(signerOf(MESSAGE, sealed(skEdKey, skEdSign(0)))).toBeUndefined();
-    expect(signerOf(MESSAGE, sealed(skEdKey, skEdSign(4)))).toBeUndefined();
-    expect(signerOf(MESSAGE, sealed(skEdKey, skEdSign(1, 'ssh:other')))).toBeUndefined();
-    expect(signerOf(MESSAGE, sealed(skEcKey, skEcSign(1)))).toBe(printOf(skEcKey));
-    expect(signerOf(MESSAGE, sealed(skEcKey, skEcSign(0)))).toBeUndefined();
+    expect(verifySshSignature(MESSAGE, sealed(skEdKey, skEdSign(1)))).toBe(printOf(skEdKey));
+    expect(verifySshSignature(MESSAGE, sealed(skEdKey, skEdSign(5)))).toBe(printOf(skEdKey));
+    expect(verifySshSignature(MESSAGE, sealed(skEdKey, skEdSign(0)))).toBeUndefined();
+    expect(verifySshSignature(MESSAGE, sealed(skEdKey, skEdSign(4)))).toBeUndefined();
+    expect(verifySshSignature(MESSAGE, sealed(skEdKey, skEdSign(1, 'ssh:other')))).toBeUndefined();
+    expect(verifySshSignature(MESSAGE, sealed(skEcKey, skEcSign(1)))).toBe(printOf(skEcKey));
+    expect(verifySshSignature(MESSAGE, sealed(skEcKey, skEcSign(0)))).toBeUndefined();
   });
 
   test('of another message, namespace, version, hash or key is none', () => {
-    expect(signerOf(MESSAGE, sealed(edKey, edSign))).toBe(printOf(edKey));
+    expect(verifySshSignature(MESSAGE, sealed(edKey, edSign))).toBe(printOf(edKey));
     const wrong: Parts[] = [
       { message: 'another' },
       { namespace: 'git' },
@@ -181,10 +181,10 @@ describe('a signature', () => {
       { after: Buffer.from([0]) },
     ];
     for (const parts of wrong)
-      expect(signerOf(MESSAGE, sealed(edKey, edSign, parts)), JSON.stringify(parts)).toBeUndefined();
-    expect(signerOf(MESSAGE, sealed(rsaKey, edSign))).toBeUndefined();
-    expect(signerOf(MESSAGE, sealed(skEdKey, edSign))).toBeUndefined();
-    expect(signerOf(MESSAGE, sealed(edKey, skEdSign(1)))).toBeUndefined();
+      expect(verifySshSignature(MESSAGE, sealed(edKey, edSign, parts)), JSON.stringify(parts)).toBeUndefined();
+    expect(verifySshSignature(MESSAGE, sealed(rsaKey, edSign))).toBeUndefined();
+    expect(verifySshSignature(MESSAGE, sealed(skEdKey, edSign))).toBeUndefined();
+    expect(verifySshSignature(MESSAGE, sealed(edKey, skEdSign(1)))).toBeUndefined();
   });
 
   test('with a bit turned anywhere is none, and nothing ever throws', () => {
@@ -197,10 +197,10 @@ describe('a signature', () => {
       for (let bit = 0; bit < bytes.length * 8; bit += 3) {
         const bent = Buffer.from(bytes);
         bent[bit >> 3]! ^= 1 << (bit & 7);
-        expect(signerOf(MESSAGE, armour(bent)), `bit ${bit}`).toBeUndefined();
+        expect(verifySshSignature(MESSAGE, armour(bent)), `bit ${bit}`).toBeUndefined();
       }
       for (let length = 0; length < bytes.length; length += 1)
-        expect(signerOf(MESSAGE, armour(bytes.subarray(0, length)))).toBeUndefined();
+        expect(verifySshSignature(MESSAGE, armour(bytes.subarray(0, length)))).toBeUndefined();
     }
   });
 
@@ -215,11 +215,11 @@ describe('a signature', () => {
       '====',
       'U1NIU0lH!',
     ])
-      expect(signerOf(MESSAGE, text)).toBeUndefined();
+      expect(verifySshSignature(MESSAGE, text)).toBeUndefined();
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
         expect(
-          signerOf(MESSAGE, armour(Buffer.concat([Buffer.from('SSHSIG\0\0\0\x01', 'latin1'), bytes]))),
+          verifySshSignature(MESSAGE, armour(Buffer.concat([Buffer.from('SSHSIG\0\0\0\x01', 'latin1'), bytes]))),
         ).toBeUndefined();
       }),
       { numRuns: 300 },

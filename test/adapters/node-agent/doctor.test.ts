@@ -2,7 +2,7 @@ import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
-import { COMMAND } from '../../../adapters/ssh/agent-command.ts';
+import { FORCED_COMMAND } from '../../../adapters/ssh/agent-command.ts';
 import { type NodeWorld, openNode } from '../../bascule-node/world.ts';
 
 /** What a node tells the doctor of its own set-up. */
@@ -54,9 +54,11 @@ test('a file that others can write is not sound', async () => {
 test('the bot’s key is told by its options and fingerprint', async () => {
   mkdirSync(join(node.folder, 'botkeys'));
   const key = Buffer.concat([Buffer.from('\0\0\0\x0bssh-ed25519\0\0\0 '), Buffer.alloc(32, 7)]).toString('base64');
-  node.write('botkeys/bascule', `restrict,command="${COMMAND}" ssh-ed25519 ${key} bot\n`);
+  node.write('botkeys/bascule', `restrict,command="${FORCED_COMMAND}" ssh-ed25519 ${key} bot\n`);
   const { keys } = (await node.ask('setup.facts', { account: 'bascule' })).answer.result;
-  expect(keys).toEqual([{ options: `restrict,command="${COMMAND}"`, fingerprint: expect.stringMatching(/^SHA256:/) }]);
+  expect(keys).toEqual([
+    { options: `restrict,command="${FORCED_COMMAND}"`, fingerprint: expect.stringMatching(/^SHA256:/) },
+  ]);
 });
 
 test('sshd that cannot tell is said, not guessed', async () => {

@@ -2,14 +2,14 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import { nodeProgramSha256, nodeVerbs } from '../../../adapters/ssh/agent/program.ts';
 import { releasedAgent } from '../../../adapters/ssh/agent/released.ts';
-import { examineNode } from '../../../adapters/ssh/doctor.ts';
-import { openSsh, type Ssh } from '../../../adapters/ssh/index.ts';
+import { checkNodeSetup } from '../../../adapters/ssh/doctor.ts';
+import { type NodeProgramTransport, openSsh } from '../../../adapters/ssh/index.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 
 /** The program that the first release installed. Nodes keep it until somebody installs the new one. */
 const FIRST = '02e2b1d7a1ca8ae72f5115b595dfd3cff1d51850d68644b942ba57ec6bbde6a5';
 let simulator: Simulator;
-let ssh: Ssh;
+let ssh: NodeProgramTransport;
 
 beforeEach(async () => {
   simulator = await startSimulator({ pve: '9.2', taskMs: 10, speed: 0, ssh: { programSha256: FIRST } });
@@ -36,7 +36,7 @@ test('a node with the program of an earlier release goes on working', async () =
 });
 
 test('doctor accepts it and says that there is an update', async () => {
-  const findings = await examineNode('ovh1', ssh, { account: 'bascule', jump: 'bascule-jump', sudo: true });
+  const findings = await checkNodeSetup('ovh1', ssh, { account: 'bascule', jump: 'bascule-jump', sudo: true });
   expect(findings.filter(({ state }) => state !== 'ok')).toEqual([]);
   expect(findings.map(({ says }) => says)).toContainEqual(
     expect.stringMatching(

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { nodeProgram, nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
-import { COMMAND } from '../../../adapters/ssh/agent-command.ts';
+import { FORCED_COMMAND } from '../../../adapters/ssh/agent-command.ts';
 import { type NodeSetupOptions, nodeSetup } from '../../../adapters/ssh/setup.ts';
 import { Failed } from '../../../src/core/failure.ts';
 
@@ -24,7 +24,7 @@ test('the sudoers line permits one program without arguments', () => {
 
 test('the key is good for the one command only, and from where the bot lives', () => {
   const { account } = nodeSetup({ ...site, from: ['10.0.0.5', '10.1.0.0/24'] });
-  expect(account).toContain(`\nrestrict,command="${COMMAND}",from="10.0.0.5,10.1.0.0/24" ${key}\n`);
+  expect(account).toContain(`\nrestrict,command="${FORCED_COMMAND}",from="10.0.0.5,10.1.0.0/24" ${key}\n`);
   expect(account).not.toContain('port-forwarding');
 });
 

@@ -1,6 +1,6 @@
 import { inflateSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { openPictures, sourceOf } from '../../../adapters/pictures/index.ts';
+import { openPictures, pictureAsSvg } from '../../../adapters/pictures/index.ts';
 import type { BackupCalendar } from '../../../src/core/picture.ts';
 import { cards, hostileTexts } from '../../fakes/sample-cards.ts';
 
@@ -54,8 +54,8 @@ test('a night that was fine and one that failed have their colours in the image,
 });
 
 test.each(Object.entries(hostileTexts))('a name is text, whatever is in it: %s', (_, name) => {
-  const source = sourceOf({ ...calendar, rows: [{ name, nights: 'f' }] });
-  const plain = sourceOf({ ...calendar, rows: [{ name: 'x', nights: 'f' }] });
+  const source = pictureAsSvg({ ...calendar, rows: [{ name, nights: 'f' }] });
+  const plain = pictureAsSvg({ ...calendar, rows: [{ name: 'x', nights: 'f' }] });
   const tags = (svg: string) => svg.match(/<[^>]*>/g)?.length;
   expect(tags(source)).toBe(tags(plain));
   expect(source).not.toMatch(/&(?!(amp|lt|gt|quot);)/);

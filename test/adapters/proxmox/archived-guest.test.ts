@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { archivedIn } from '../../../adapters/proxmox/archived-guest.ts';
+import { parseArchivedConfig } from '../../../adapters/proxmox/archived-guest.ts';
 
 test('a container’s configuration in its backup: no address stays in what is sent again', () => {
   const file = `#notes: with a colon
@@ -15,7 +15,7 @@ unprivileged: 1
 [before]
 hostname: older
 `;
-  expect(archivedIn(file)).toEqual({
+  expect(parseArchivedConfig(file)).toEqual({
     name: 'wiki',
     mac: 'BC:24:11:00:01:17',
     setup: expect.objectContaining({ unprivileged: true, snippets: [expect.objectContaining({ key: 'hookscript' })] }),
@@ -46,7 +46,7 @@ scsi0: local-zfs:vm-200-disk-0,iothread=1,size=80G
 scsi1: local-zfs:vm-200-disk-1,backup=0,size=1T
 #qmdump#map:scsi0:drive-scsi0:local-zfs::
 `;
-  const { cards, disks, setup } = archivedIn(file);
+  const { cards, disks, setup } = parseArchivedConfig(file);
   expect(cards).toEqual([{ key: 'net0', rest: 'virtio,bridge=vmbr0,tag=7' }]);
   expect(setup.devices).toEqual([{ key: 'hostpci0' }]);
   expect(disks.map(({ key, held, size }) => [key, held, size / 1024 ** 3])).toEqual([

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { notBackedUp } from '../../../handlers/parts/backups.ts';
-import { fromConfig } from '../../../src/core/pve/guest-config.ts';
+import { volumesNotBackedUp } from '../../../handlers/parts/backups.ts';
+import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
 
 test.each([
   [
@@ -17,5 +17,5 @@ test.each([
   ],
   ['an unused disk', { rootfs: 'z:subvol-1-disk-0', unused0: 'z:subvol-1-disk-3' }, ['unused0 z:subvol-1-disk-3']],
 ])('no backup holds what vzdump leaves out of %s', (_what, config, expected) => {
-  expect(notBackedUp(fromConfig(config).volumes)).toEqual(expected);
+  expect(volumesNotBackedUp(parseGuestSetup(config).volumes)).toEqual(expected);
 });

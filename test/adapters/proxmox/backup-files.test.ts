@@ -4,8 +4,8 @@ import { buffer } from 'node:stream/consumers';
 import { zstdCompressSync } from 'node:zlib';
 import { packTar, unpackTar } from 'modern-tar';
 import { describe, expect, test } from 'vitest';
-import { View } from '../../../adapters/proxmox/reader.ts';
-import { scopedView } from '../../../src/access/visible-cluster.ts';
+import { ProxmoxReader } from '../../../adapters/proxmox/reader.ts';
+import { visibleClusterOf } from '../../../src/access/visible-cluster.ts';
 import { failureOf } from '../../fakes/failures.ts';
 import { connect, pinned, replay } from '../../fakes/proxmox-line.ts';
 import { type Behaviour, json, refusal } from '../../fakes/proxmox-recordings.ts';
@@ -42,7 +42,7 @@ async function viewOf(answer: (path: string, tool: string) => Behaviour) {
     const asked = filepath === '/' ? '/' : Buffer.from(filepath, 'base64').toString();
     return answer(asked, url.pathname.split('/').at(-1)!);
   });
-  return { server, view: new View(connect([server], pinned(server)), clock, new Map()) };
+  return { server, view: new ProxmoxReader(connect([server], pinned(server)), clock, new Map()) };
 }
 
 describe('a folder in a backup', () => {
@@ -124,7 +124,7 @@ describe('a file out of a backup', () => {
 
 test('backups of guests that are hidden from somebody are not there for them', async () => {
   const { server, view } = await viewOf(() => archives('root.pxar.didx'));
-  const scoped = scopedView(
+  const scoped = visibleClusterOf(
     view,
     () => false,
     () => true,
@@ -179,10 +179,10 @@ describe('an archive out of a backup', () => {
       const { server, view } = await viewOf((_, tool) =>
         tool === 'list' ? archives('root.pxar.didx') : bytes(zstdCompressSync(sent)),
       );
-      const found = await view.weighBackup({ ...source, pathBase64 });
+      const found = await view.summarizeBackupArchive({ ...source, pathBase64 });
       expect(found).toMatchObject({ bytes: sent.length, whole, ...(whole ? { entries: 3, empty: 1 } : {}) });
       expect(found.sha256).toBe(createHash('sha256').update(sent).digest('hex'));
-      expect(await view.weighBackup({ ...source, pathBase64 })).toEqual(found);
+      expect(await view.summarizeBackupArchive({ ...source, pathBase64 })).toEqual(found);
       expect(server.heard.filter(({ path }) => path.includes('/download'))).toHaveLength(whole ? 1 : 2);
     }
   });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { cephFrom } from '../../../adapters/proxmox/ceph.ts';
-import { CephPools, CephStatusAnswer } from '../../../adapters/proxmox/schema.ts';
-import { cephWithout } from '../../../src/core/pve/node-leaves.ts';
+import { CephPoolsAnswer, CephStatusAnswer } from '../../../adapters/proxmox/schema.ts';
+import { reasonsCephNeedsNode } from '../../../src/core/pve/node-leaves.ts';
 
 /** As `crushtool -d` writes it. */
 const MAP = `# buckets
@@ -46,7 +46,9 @@ const pool = (pool_name: string, size: number, min_size: number, crush_rule_name
   ...{ pool_name, size, min_size, crush_rule_name },
 });
 const without = (node: string, ...pools: object[]) =>
-  cephWithout(node, cephFrom(status(['ovh1', 'ovh2', 'ovh3']), CephPools.parse(pools), MAP)).map(({ why }) => why);
+  reasonsCephNeedsNode(node, cephFrom(status(['ovh1', 'ovh2', 'ovh3']), CephPoolsAnswer.parse(pools), MAP)).map(
+    ({ why }) => why,
+  );
 
 test('Ceph can do without the disks of a node while each pool keeps the copies that it needs', () => {
   expect(without('ovh1', pool('vms', 3, 2))).toEqual([]);

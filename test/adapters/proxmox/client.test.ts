@@ -1,6 +1,6 @@
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { describe, expect, test } from 'vitest';
-import { Client, type ProxmoxEvent } from '../../../adapters/proxmox/client.ts';
+import { ProxmoxClient, type ProxmoxEvent } from '../../../adapters/proxmox/client.ts';
 import { Failed } from '../../../src/core/failure.ts';
 import { failureOf } from '../../fakes/failures.ts';
 import { connect, nobody, open, pinned, read, replay, token, write } from '../../fakes/proxmox-line.ts';
@@ -48,14 +48,14 @@ test.for([
   ['https://ovh1:8006/api2/json', 'it must end after the port'],
   ['ovh1', 'not an URL'],
 ])('the address %s is refused', ([url, why]) => {
-  const make = () => new Client({ name: 'off', urls: [url!], token, tls: {} });
+  const make = () => new ProxmoxClient({ name: 'off', urls: [url!], token, tls: {} });
   expect(make).toThrow(Failed);
   expect(make).toThrow(why!);
   expect(make).not.toThrow('pw@');
 });
 
 test('a malformed token is refused without repeating it', () => {
-  const make = () => new Client({ name: 'off', urls: ['https://ovh1:8006'], token: 'hunter22secret', tls: {} });
+  const make = () => new ProxmoxClient({ name: 'off', urls: ['https://ovh1:8006'], token: 'hunter22secret', tls: {} });
   expect(make).toThrow(Failed);
   expect(make).not.toThrow('hunter22secret');
 });

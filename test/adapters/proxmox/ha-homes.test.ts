@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { homesFrom } from '../../../adapters/proxmox/ha-homes.ts';
-import { HaGroups, HaResources, HaRules } from '../../../adapters/proxmox/schema.ts';
+import { haHomesFrom } from '../../../adapters/proxmox/ha-homes.ts';
+import { HaGroupsAnswer, HaResourcesAnswer, HaRulesAnswer } from '../../../adapters/proxmox/schema.ts';
 
 const homes = (resources: unknown, rules: unknown = [], groups: unknown = []) =>
-  homesFrom(HaResources.parse(resources), HaRules.parse(rules), HaGroups.parse(groups));
+  haHomesFrom(HaResourcesAnswer.parse(resources), HaRulesAnswer.parse(rules), HaGroupsAnswer.parse(groups));
 
 test('a rule that is switched off counts for nothing', () => {
   const rule = { rule: 'home', type: 'node-affinity', resources: 'ct:102', nodes: 'ovh1', strict: 1, disable: 1 };

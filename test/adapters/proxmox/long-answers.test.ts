@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { parseBody } from '../../../adapters/proxmox/http.ts';
-import { Resources, readAs, readInSlices } from '../../../adapters/proxmox/schema.ts';
+import { parseApiBody } from '../../../adapters/proxmox/http.ts';
+import { parseProxmoxAnswer, parseProxmoxAnswerInSlices, ResourcesAnswer } from '../../../adapters/proxmox/schema.ts';
 import { failureOf } from '../../fakes/failures.ts';
 
 const attempt = { cluster: 'off', method: 'GET', path: '/cluster/resources', token: 'a@pve!b=secret' } as const;
@@ -11,27 +11,32 @@ const rows = Array.from({ length: 500 }, (_, n) => {
 });
 
 test('a long answer is read exactly as short ones are', () => {
-  expect(readAs(Resources, rows, attempt)).toEqual(rows.flatMap((row) => readAs(Resources, [row], attempt)));
+  expect(parseProxmoxAnswer(ResourcesAnswer, rows, attempt)).toEqual(
+    rows.flatMap((row) => parseProxmoxAnswer(ResourcesAnswer, [row], attempt)),
+  );
 });
 
 test('one bad row in a long answer is refused, and named', async () => {
-  const read = async () => readAs(Resources, [...rows, { type: 'lxc', node: 'ovh1' }], attempt);
+  const read = async () => parseProxmoxAnswer(ResourcesAnswer, [...rows, { type: 'lxc', node: 'ovh1' }], attempt);
   expect(JSON.stringify(await failureOf(read()))).toContain('data.500: a guest without vmid');
 });
 
 test('an answer that is read in slices gives the same rows, and names the same bad one', async () => {
   const many = [...rows, ...rows, ...rows];
-  expect(await readInSlices(Resources, many, attempt)).toEqual(readAs(Resources, many, attempt));
-  const bad = readInSlices(Resources, [...many, { type: 'lxc', node: 'ovh1' }], attempt);
+  expect(await parseProxmoxAnswerInSlices(ResourcesAnswer, many, attempt)).toEqual(
+    parseProxmoxAnswer(ResourcesAnswer, many, attempt),
+  );
+  const bad = parseProxmoxAnswerInSlices(ResourcesAnswer, [...many, { type: 'lxc', node: 'ovh1' }], attempt);
   expect(JSON.stringify(await failureOf(bad))).toContain('data.1500: a guest without vmid');
 });
 
 test('a row that lacks a needed field is refused, in a short answer and in a long one', () => {
-  for (const before of [[], rows]) expect(() => readAs(Resources, [...before, { node: 'ovh1' }], attempt)).toThrow();
+  for (const before of [[], rows])
+    expect(() => parseProxmoxAnswer(ResourcesAnswer, [...before, { node: 'ovh1' }], attempt)).toThrow();
 });
 
 test('a long answer that is cut off or damaged is no answer, never a shorter list', () => {
   const text = JSON.stringify({ data: rows });
   for (const broken of [text.slice(0, -2), text.replace(':"300",', ':<"300",'), `${text}x`])
-    expect(parseBody(broken)).toBeUndefined();
+    expect(parseApiBody(broken)).toBeUndefined();
 });

@@ -5,7 +5,7 @@ import { setUp } from '../../fakes/proxmox-client.ts';
 
 function heard(...lines: readonly string[]) {
   const log = new MigrationLog();
-  for (const line of lines) log.hear(line);
+  for (const line of lines) log.readLine(line);
   return log.result();
 }
 

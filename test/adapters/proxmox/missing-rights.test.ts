@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { lacks } from '../../../adapters/proxmox/command-privileges.ts';
+import { findLackingPrivileges } from '../../../adapters/proxmox/command-privileges.ts';
 import { commands } from '../../../handlers/index.ts';
 
 /** Rights of a token, without one of them. */
@@ -9,7 +9,7 @@ const without = (missing: string) => {
 };
 
 test('a missing right is told with the commands that need it, by the names that people read', () => {
-  const [lack] = lacks(without('VM.Snapshot'), commands, 9);
+  const [lack] = findLackingPrivileges(without('VM.Snapshot'), commands, 9);
   expect(lack).toEqual({
     path: '/vms',
     privilege: 'VM.Snapshot',
@@ -23,12 +23,12 @@ test.each([
   ['VM.Config.Memory', ['ct resize', 'vm resize', 'ct create']],
   ['VM.Backup', ['ct restore', 'vm restore', 'backup test', 'backup retention', 'storage space']],
 ])('without %s these are named: %s', (privilege, names) => {
-  const lacking = lacks(without(privilege), commands, 9).flatMap((lack) => lack.commands);
+  const lacking = findLackingPrivileges(without(privilege), commands, 9).flatMap((lack) => lack.commands);
   expect(lacking).toEqual(expect.arrayContaining(names));
 });
 
 test('a command that works without a right is not said to fail', () => {
-  expect(lacks(without('Datastore.AllocateTemplate'), commands, 9)).toEqual([
+  expect(findLackingPrivileges(without('Datastore.AllocateTemplate'), commands, 9)).toEqual([
     {
       path: '/storage',
       privilege: 'Datastore.AllocateTemplate',

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { Asker } from '../../../adapters/proxmox/client.ts';
-import { probe } from '../../../adapters/proxmox/probes/index.ts';
-import { View } from '../../../adapters/proxmox/reader.ts';
+import type { ReadOnlyClient } from '../../../adapters/proxmox/client.ts';
+import { probeCluster } from '../../../adapters/proxmox/probes/index.ts';
+import { ProxmoxReader } from '../../../adapters/proxmox/reader.ts';
 import { followTask } from '../../../adapters/proxmox/tasks.ts';
 import type { ClusterReader } from '../../../src/core/cluster.ts';
 import { Failed } from '../../../src/core/failure.ts';
@@ -26,7 +26,7 @@ const recorded = answersOf('8.4');
 const recorded9 = answersOf('9.2');
 
 /** Says for every path what `bodyFor` says; paths nobody recorded answer an empty list. */
-function asker(bodyFor: (path: string) => unknown): Asker {
+function asker(bodyFor: (path: string) => unknown): ReadOnlyClient {
   const url = 'https://ovh1:8006';
   return {
     name: 'off',
@@ -48,7 +48,11 @@ const guest = { node: 'pve1', type: 'lxc', vmid: 110 } as const;
 const upid = 'UPID:pve1:000007F1:0005131F:6B00E5FD:vzcreate:110:root@pam!rt:';
 
 /** Everything that reads an answer, with the path whose answer is spoilt. */
-const readers: readonly (readonly [string, string, (view: ClusterReader, client: Asker) => Promise<unknown>])[] = [
+const readers: readonly (readonly [
+  string,
+  string,
+  (view: ClusterReader, client: ReadOnlyClient) => Promise<unknown>,
+])[] = [
   ['/version', 'version', (view) => view.version()],
   ['/cluster/status', 'membership', (view) => view.membership()],
   ['/cluster/config/nodes', 'membership', (view) => view.membership()],
@@ -70,7 +74,7 @@ const readers: readonly (readonly [string, string, (view: ClusterReader, client:
   [`/nodes/pve1/tasks/${upid}/log`, 'followTask', (_, client) => follow(client)],
 ];
 
-const follow = (client: Asker) => followTask(client, tired(), { first: 1, longest: 1, tolerance: 5 }, upid);
+const follow = (client: ReadOnlyClient) => followTask(client, tired(), { first: 1, longest: 1, tolerance: 5 }, upid);
 
 /** Every look costs a millisecond, so that a task that never ends gives up soon. */
 function tired() {
@@ -166,7 +170,7 @@ describe('recorded answers', () => {
   test.for(readers)('of %s are read by %s', async ([path, , ask]) => {
     expect([...recorded.keys()]).toContain(path);
     const client = asker((asked) => recorded.get(asked) ?? empty);
-    await ask(new View(client, clock, new Map()), client);
+    await ask(new ProxmoxReader(client, clock, new Map()), client);
   });
 
   test.for(readers)('of %s, spoilt, make %s fail in no way but ours', async ([path, , ask]) => {
@@ -174,7 +178,7 @@ describe('recorded answers', () => {
       fc.asyncProperty(spoils, async (list) => {
         const body = spoilt(recorded.get(path), list);
         const client = asker((asked) => (asked === path ? body : (recorded.get(asked) ?? empty)));
-        const outcome = await ask(new View(client, clock, new Map()), client).catch((error: unknown) => error);
+        const outcome = await ask(new ProxmoxReader(client, clock, new Map()), client).catch((error: unknown) => error);
         if (outcome instanceof Error && !(outcome instanceof Failed)) throw outcome;
       }),
       { numRuns: 150 },
@@ -186,7 +190,7 @@ describe('recorded answers', () => {
       fc.asyncProperty(spoils, fc.boolean(), async (list, told) => {
         const client = asker((asked) => spoilt(recorded.get(asked) ?? empty, list));
         const trace = { run: 'r1', intentAt: 1_795_220_989_000, ...(told ? { upid } : {}) };
-        const { evidence } = await probe(client, clock, wanted, trace);
+        const { evidence } = await probeCluster(client, clock, wanted, trace);
         expect(evidence).not.toBe('');
       }),
       { numRuns: 150 },
@@ -195,7 +199,7 @@ describe('recorded answers', () => {
 });
 
 test('a stand-alone 9.2 host is read like a cluster of one', async () => {
-  const view = new View(
+  const view = new ProxmoxReader(
     asker((path) => recorded9.get(path) ?? empty),
     clock,
     new Map(),
@@ -229,7 +233,7 @@ test('numbers as text are numbers all the same', async () => {
   };
   const [plain, text] = [body, asText].map(
     (one) =>
-      new View(
+      new ProxmoxReader(
         asker(() => one),
         clock,
         new Map(),

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Asker } from '../../../adapters/proxmox/client.ts';
-import { probe } from '../../../adapters/proxmox/probes/index.ts';
+import type { ReadOnlyClient } from '../../../adapters/proxmox/client.ts';
+import { probeCluster } from '../../../adapters/proxmox/probes/index.ts';
 import type { ProbeAnswer } from '../../../src/core/cluster.ts';
 import { Failed, type FailureKind } from '../../../src/core/failure.ts';
 import type { Probe } from '../../../src/core/plan.ts';
@@ -17,7 +17,7 @@ type Told = Readonly<Record<string, unknown>>;
 const no = (kind: FailureKind) => new Failed({ kind, what: 'asked', why: kind, next: '' });
 
 /** Answers by path; an Error is thrown, anything not listed does not exist. */
-function told(answers: Told): Asker {
+function told(answers: Told): ReadOnlyClient {
   return {
     name: 'off',
     tokenId: 'bot@pve!ops',
@@ -36,7 +36,7 @@ function told(answers: Told): Asker {
 }
 
 const ask = (answers: Told, wanted: Probe, intentAt = now, upid?: string): Promise<ProbeAnswer> =>
-  probe(told(answers), clock, wanted, { run: 'r1', intentAt: intentAt * 1_000, ...(upid ? { upid } : {}) });
+  probeCluster(told(answers), clock, wanted, { run: 'r1', intentAt: intentAt * 1_000, ...(upid ? { upid } : {}) });
 
 const created: Probe = { kind: 'ct-created', node: 'ovh1', vmid: 103 };
 const rebooted: Probe = { kind: 'guest-task', node: 'ovh1', type: 'lxc', vmid: 103, task: 'vzreboot' };

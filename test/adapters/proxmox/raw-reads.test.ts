@@ -20,7 +20,7 @@ describe('looking at a cluster', () => {
   test('tells the data, when, and by its name the node that answered', async () => {
     setting = await setUp('9.2');
     const { sim, connect } = setting;
-    const seen = await connect({ nodes: ['ovh3'] }).look('/nodes/ovh1/replication?guest=103');
+    const seen = await connect({ nodes: ['ovh3'] }).observe('/nodes/ovh1/replication?guest=103');
     expect(seen).toMatchObject({
       cluster: 'off',
       via: 'ovh3',
@@ -37,13 +37,13 @@ describe('looking at a cluster', () => {
     const { sim, connect } = setting;
     const connection = connect();
     await sim.unplug('ovh1');
-    expect(await connection.look('/cluster/status')).toMatchObject({ via: 'ovh2', status: 200 });
-    expect(await connection.look('/cluster/tasks')).toMatchObject({ via: 'ovh2', status: 200 });
-    expect(await connection.look('/cluster/tasks', { not: ['ovh2'] })).toMatchObject({ via: 'ovh3', status: 200 });
-    expect(await connection.look('/cluster/tasks')).toMatchObject({ via: 'ovh3' });
-    expect(await connection.look('/nodes/ovh1/replication')).toMatchObject({ via: 'ovh3', status: 595 });
+    expect(await connection.observe('/cluster/status')).toMatchObject({ via: 'ovh2', status: 200 });
+    expect(await connection.observe('/cluster/tasks')).toMatchObject({ via: 'ovh2', status: 200 });
+    expect(await connection.observe('/cluster/tasks', { not: ['ovh2'] })).toMatchObject({ via: 'ovh3', status: 200 });
+    expect(await connection.observe('/cluster/tasks')).toMatchObject({ via: 'ovh3' });
+    expect(await connection.observe('/nodes/ovh1/replication')).toMatchObject({ via: 'ovh3', status: 595 });
     for (const node of ['ovh2', 'ovh3', 'ovh4']) await sim.silence(node);
-    const none = await connection.look('/cluster/status');
+    const none = await connection.observe('/cluster/status');
     expect(none).toMatchObject({ status: 0 });
     expect(none.error).toContain('connection refused');
     expect(none.data).toBeUndefined();
@@ -53,23 +53,23 @@ describe('looking at a cluster', () => {
     setting = await setUp('9.2');
     const { sim, connect } = setting;
     const connection = connect({ nodes: ['ovh1'] });
-    await connection.look('/cluster/status');
+    await connection.observe('/cluster/status');
     for (const body of ['<html>Sign in</html>', '{"data":[{"type":"no', '[]', 'null', '']) {
       sim.onRequest({ path: '/cluster/tasks' }, { kind: 'answer', status: 200, reason: 'OK', body });
-      const seen = await connection.look('/cluster/tasks');
+      const seen = await connection.observe('/cluster/tasks');
       expect(seen).toMatchObject({ status: 200, via: 'ovh1' });
       expect(seen.data).toBeUndefined();
       expect(seen.error).toContain('not JSON');
     }
-    expect(await connection.look('/nodes/ovh1/lxc/999/config')).toMatchObject({
+    expect(await connection.observe('/nodes/ovh1/lxc/999/config')).toMatchObject({
       status: 500,
       error: expect.stringContaining('999'),
     });
-    expect(await connection.look('/nodes/../etc')).toMatchObject({
+    expect(await connection.observe('/nodes/../etc')).toMatchObject({
       status: 0,
       error: expect.stringContaining('not clean'),
     });
-    expect(JSON.stringify(await connect({ token: 'nobody@pve!none' }).look('/cluster/backup'))).toMatch(
+    expect(JSON.stringify(await connect({ token: 'nobody@pve!none' }).observe('/cluster/backup'))).toMatch(
       /"status":40[13]/,
     );
   });
@@ -107,7 +107,7 @@ describe('looking at a backup server', () => {
       status: 200,
       body: JSON.stringify({ data: path.includes('typefilter=sync') ? [{ upid: 'x' }] : [] }),
     }));
-    const [tasks, usage] = await connect(url).look();
+    const [tasks, usage] = await connect(url).observe();
     expect(tasks).toMatchObject({ via: 'pbs:vault', status: 200, data: [{ upid: 'x' }] });
     expect(tasks!.endpoint).toMatch(/^\/nodes\/localhost\/tasks\?limit=\d+&since=\d+$/);
     expect(usage).toMatchObject({ endpoint: '/status/datastore-usage', status: 200, data: [] });
@@ -123,7 +123,7 @@ describe('looking at a backup server', () => {
       const found = all.filter(({ type }) => type.includes(asks.get('typefilter') ?? ''));
       return { status: 200, body: JSON.stringify({ data: found.slice(0, Number(asks.get('limit') ?? 50)) }) };
     });
-    const [tasks] = await connect(url).look();
+    const [tasks] = await connect(url).observe();
     expect((tasks!.data as { upid: string }[]).map(({ upid }) => upid).sort()).toEqual(['bad', 'gc']);
   });
 
@@ -131,7 +131,7 @@ describe('looking at a backup server', () => {
     const url = await server((path) =>
       path.includes('typefilter=sync') ? { status: 503, body: 'busy' } : { status: 200, body: '{"data":[]}' },
     );
-    const [tasks] = await connect(url).look();
+    const [tasks] = await connect(url).observe();
     expect(tasks).toMatchObject({ status: 503, error: 'busy' });
     expect(tasks).not.toHaveProperty('data');
   });
@@ -141,15 +141,15 @@ describe('looking at a backup server', () => {
     const url = await server((path) =>
       path.includes('tasks') ? { status: 401, body: 'no' } : { status: 200, body: '<html>' },
     );
-    const [tasks, usage] = await connect(url).look();
+    const [tasks, usage] = await connect(url).observe();
     expect(tasks).toMatchObject({ status: 401, error: 'no' });
     expect(usage).toMatchObject({ status: 200, error: expect.stringContaining('not JSON') });
     const before = asked.length;
-    const pinned = await connect(url, 'AA'.repeat(32)).look();
+    const pinned = await connect(url, 'AA'.repeat(32)).observe();
     expect(pinned[0]).toMatchObject({ status: 0, error: expect.stringContaining('another certificate') });
     expect(asked).toHaveLength(before);
     const { port, free } = await closedPort();
-    const silent = await connect(`https://127.0.0.1:${port}`).look();
+    const silent = await connect(`https://127.0.0.1:${port}`).observe();
     await free();
     expect(silent.map(({ status }) => status)).toEqual([0, 0]);
     expect(JSON.stringify([pinned, silent])).not.toContain('s3cr3t');

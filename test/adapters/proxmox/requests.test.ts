@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { type Read, reads } from '../../../adapters/proxmox/endpoints.ts';
-import { isApiCall, MARKER, type PlannedStep } from '../../../src/core/plan.ts';
+import { type ApiRead, apiReads } from '../../../adapters/proxmox/endpoints.ts';
+import { isApiCall, type PlannedStep, RUN_MARKER } from '../../../src/core/plan.ts';
 import * as apiPathModule from '../../../src/core/pve/api-path.ts';
 import * as backupStepModule from '../../../src/core/pve/backup-step.ts';
 import * as createDestroyStepsModule from '../../../src/core/pve/create-destroy-steps.ts';
@@ -26,7 +26,7 @@ const operations = {
 const upid = 'UPID:ovh1:000007F1:0005131F:6B00E5FD:vzcreate:110:bot@pve!chatops:';
 
 /** Arguments that are ordinary or as odd as Proxmox allows; every question has its entry or this does not compile. */
-const samples: { readonly [K in keyof typeof reads]: readonly Parameters<(typeof reads)[K]>[] } = {
+const samples: { readonly [K in keyof typeof apiReads]: readonly Parameters<(typeof apiReads)[K]>[] } = {
   version: [[]],
   permissions: [[]],
   clusterStatus: [[]],
@@ -137,7 +137,7 @@ const create = {
   unprivileged: true,
   onboot: true,
   protection: true,
-  description: MARKER,
+  description: RUN_MARKER,
   tags: 'bascule;web',
   pool: 'web',
   'ssh-public-keys': 'ssh-ed25519 AAAA bob',
@@ -175,7 +175,14 @@ const built: { readonly [name: string]: readonly PlannedStep[] } = {
   ],
   restoreStep: [
     steps.restoreStep(ct, 'pbs:backup/ct/103/2026-11-12T01:00:01Z', {
-      ...{ storage: 'local-zfs', hostname: 'robotoff-backup', description: MARKER, onboot: 0, protection: 0, start: 0 },
+      ...{
+        storage: 'local-zfs',
+        hostname: 'robotoff-backup',
+        description: RUN_MARKER,
+        onboot: 0,
+        protection: 0,
+        start: 0,
+      },
       ...{ rootfs: 'local-zfs:0.5,acl=1', mp0: 'local-zfs:8,mp=/srv,backup=1' },
       net0: 'name=eth0,bridge=vmbr0,type=veth,ip=10.1.0.103/24,gw=10.1.0.1,link_down=1',
     }),
@@ -183,7 +190,7 @@ const built: { readonly [name: string]: readonly PlannedStep[] } = {
       ...{
         storage: 'local-zfs',
         name: 'win-backup',
-        description: MARKER,
+        description: RUN_MARKER,
         onboot: 0,
         protection: 0,
         start: 0,
@@ -218,7 +225,7 @@ const callsOf = (step: PlannedStep) =>
   [step.call, ...(step.undo ?? []).map((undo) => undo.call)].filter((effect) => isApiCall(effect));
 
 /** `name: complaint` for everything that this version would not accept. */
-function wrongReads(version: Facts, table: Readonly<Record<string, readonly Read[]>>): string[] {
+function wrongReads(version: Facts, table: Readonly<Record<string, readonly ApiRead[]>>): string[] {
   const major = Number.parseInt(version.version, 10);
   return Object.entries(table).flatMap(([name, list]) =>
     list
@@ -228,15 +235,15 @@ function wrongReads(version: Facts, table: Readonly<Record<string, readonly Read
   );
 }
 
-const questions: Record<string, Read[]> = Object.fromEntries(
+const questions: Record<string, ApiRead[]> = Object.fromEntries(
   Object.entries(samples).map(([name, list]) => [
     name,
-    list.map((args) => (reads[name as keyof typeof reads] as (...args: readonly unknown[]) => Read)(...args)),
+    list.map((args) => (apiReads[name as keyof typeof apiReads] as (...args: readonly unknown[]) => ApiRead)(...args)),
   ]),
 );
 
 test('every question and every step is tried here', () => {
-  expect(Object.keys(samples).sort()).toEqual(Object.keys(reads).sort());
+  expect(Object.keys(samples).sort()).toEqual(Object.keys(apiReads).sort());
   const builders = Object.keys(steps).filter((name) => name.endsWith('Step'));
   expect(Object.keys(built).sort()).toEqual(builders.sort());
 });
@@ -281,7 +288,7 @@ describe.skipIf(!factsAreHere).each(['8.4', '9.2'] as const)('Proxmox VE %s', (n
 });
 
 test.skipIf(!factsAreHere)('a question for one version only must name it', () => {
-  const rules: Read = { says: 'the HA rules', path: '/cluster/ha/rules', query: {} };
+  const rules: ApiRead = { says: 'the HA rules', path: '/cluster/ha/rules', query: {} };
   expect(wrongReads(facts('8.4'), { rules: [rules] })).not.toEqual([]);
   expect(wrongReads(facts('8.4'), { rules: [{ ...rules, only: 9 }] })).toEqual([]);
   expect(wrongReads(facts('9.2'), { rules: [{ ...rules, only: 9 }] })).toEqual([]);

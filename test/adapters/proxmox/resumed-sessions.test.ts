@@ -4,7 +4,7 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
-import { Client } from '../../../adapters/proxmox/client.ts';
+import { ProxmoxClient } from '../../../adapters/proxmox/client.ts';
 import { makeCertificate } from '../../../adapters/simulator/certificate.ts';
 import { read, token } from '../../fakes/proxmox-line.ts';
 
@@ -21,7 +21,7 @@ test.for(['TLSv1.2', 'TLSv1.3'] as const)(
     });
     await once(server.listen(0, '127.0.0.1'), 'listening');
     const urls = [`https://127.0.0.1:${(server.address() as AddressInfo).port}`];
-    const client = new Client({ name: 'off', urls, token, tls: { fingerprints: [ours.fingerprint] } });
+    const client = new ProxmoxClient({ name: 'off', urls, token, tls: { fingerprints: [ours.fingerprint] } });
     onTestFinished(() => client.close().then(() => void server.close()));
     for (let count = 0; count < 3; count++) await client.get(read);
     expect(resumed).toEqual([false, true, true]);

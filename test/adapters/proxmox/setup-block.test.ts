@@ -3,9 +3,9 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { setupBlock } from '../../../adapters/proxmox/setup-block.ts';
+import { pveSetupScript } from '../../../adapters/proxmox/setup-block.ts';
 import { commands } from '../../../handlers/index.ts';
-import { readToken } from '../../../src/cli/init/pasted-token.ts';
+import { readPastedToken } from '../../../src/cli/init/pasted-token.ts';
 
 /** The block that people paste into a root shell, run by a real bash. The programs of the node write down what they are asked. */
 
@@ -52,8 +52,8 @@ function paste(block: string, { pve = '9.2.11', users = [] as string[], tokens =
 }
 
 test('it makes a token that reads, and sees the backups where no disks of guests are', () => {
-  const { stdout, calls } = paste(setupBlock([]));
-  expect(readToken(stdout)).toEqual({ token: `bascule@pve!watch=${SECRET}` });
+  const { stdout, calls } = paste(pveSetupScript([]));
+  expect(readPastedToken(stdout)).toEqual({ token: `bascule@pve!watch=${SECRET}` });
   expect(calls).toContain('pveum user add bascule@pve --comment Bascule, the chat bot');
   const given = calls.filter((call) => call.startsWith('pveum acl'));
   expect(given).toEqual(
@@ -68,12 +68,12 @@ test('it makes a token that reads, and sees the backups where no disks of guests
 });
 
 test('run again, it leaves the token that is in use alone, and a role only gains', () => {
-  const { stdout, calls } = paste(setupBlock([]), {
+  const { stdout, calls } = paste(pveSetupScript([]), {
     users: ['bascule@pve'],
     tokens: ['watch', 'watch-2'],
     roles: 'BasculeWatch',
   });
-  expect(readToken(stdout)).toEqual({ token: `bascule@pve!watch-3=${SECRET}` });
+  expect(readPastedToken(stdout)).toEqual({ token: `bascule@pve!watch-3=${SECRET}` });
   expect(calls.filter((call) => call.startsWith('pveum user add'))).toEqual([]);
   expect(calls).toContain(
     'pveum role modify BasculeWatch --append 1 --privs Datastore.Audit,Pool.Audit,SDN.Audit,Sys.Audit,VM.Audit',
@@ -82,20 +82,20 @@ test('run again, it leaves the token that is in use alone, and a role only gains
 
 test('a token for changes has only privileges that the version of the node knows', () => {
   const operate = (pve: string) =>
-    paste(setupBlock(commands), { pve }).calls.findLast((call) => call.startsWith('pveum role add BasculeOperate'));
+    paste(pveSetupScript(commands), { pve }).calls.findLast((call) => call.startsWith('pveum role add BasculeOperate'));
   expect(operate('9.2.11')).toContain('VM.Replicate');
   expect(operate('8.4.21')).toContain('VM.PowerMgmt');
   expect(operate('8.4.21')).not.toContain('VM.Replicate');
 });
 
 test('on Proxmox VE 8 no token may ask guest agents, since that right is root in every VM there', () => {
-  const { stdout, calls } = paste(setupBlock([]), { pve: '8.4.21' });
-  expect(readToken(stdout)).toHaveProperty('token');
+  const { stdout, calls } = paste(pveSetupScript([]), { pve: '8.4.21' });
+  expect(readPastedToken(stdout)).toHaveProperty('token');
   expect(calls.join('\n')).not.toMatch(/VM\.Monitor|GuestAgent/);
 });
 
 test('when Proxmox refuses a step, no line comes that could be pasted', () => {
-  const { stdout, stderr } = paste(setupBlock([]).replace('pveum user token add', 'pveum-is-not-here'));
-  expect(readToken(stdout)).toHaveProperty('problem');
+  const { stdout, stderr } = paste(pveSetupScript([]).replace('pveum user token add', 'pveum-is-not-here'));
+  expect(readPastedToken(stdout)).toHaveProperty('problem');
   expect(stderr).toContain('pveum-is-not-here: command not found');
 });

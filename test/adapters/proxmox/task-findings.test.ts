@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { TaskFindings } from '../../../adapters/proxmox/task-findings.ts';
-import { withoutRawSecret } from '../../../src/core/pve/raw-lines.ts';
+import { maskRawLxcLineInLog } from '../../../src/core/pve/raw-lines.ts';
 
 function heard(log: readonly string[]): TaskFindings {
   const findings = new TaskFindings();
-  for (const line of log) findings.hear(line);
+  for (const line of log) findings.readLine(line);
   return findings;
 }
 
@@ -66,7 +66,7 @@ test('a warning of several lines is kept whole, without the passwords in it', ()
     rule,
     'done',
   ];
-  expect(heard(log.map(withoutRawSecret)).warnings).toEqual([
+  expect(heard(log.map(maskRawLxcLineInLog)).warnings).toEqual([
     'skipping custom lxc options:',
     'lxc.idmap: u 0 1 2',
     'lxc.environment: (hidden)',

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { guestsFrom } from '../../../adapters/proxmox/guests.ts';
-import { grantLine } from '../../../adapters/proxmox/missing-privileges.ts';
-import { Resources } from '../../../adapters/proxmox/schema.ts';
+import { grantPrivilegeLine } from '../../../adapters/proxmox/missing-privileges.ts';
+import { ResourcesAnswer } from '../../../adapters/proxmox/schema.ts';
 import type { WorldSpec } from '../../../adapters/simulator/index.ts';
 import { failureOf } from '../../fakes/failures.ts';
 import { type Setting, setUp } from '../../fakes/proxmox-client.ts';
@@ -294,7 +294,7 @@ describe.each(['8.4', '9.2'] as const)('a cluster of %s', (pve) => {
   });
 
   test('tells where HA may run its guests, by rules or by groups', async () => {
-    const [nutrition, docker] = await world.connect().reader().haHomes();
+    const [nutrition, docker] = await world.connect().reader().haPlacements();
     expect(nutrition).toEqual({
       sid: 'ct:103',
       rule: 'nutrition-nodes',
@@ -324,7 +324,7 @@ describe.each(['8.4', '9.2'] as const)('a cluster of %s', (pve) => {
   });
 
   test('the right to write on one storage is never given on all of them', () => {
-    const line = grantLine('/storage/pbs', ['Datastore.AllocateSpace'], 'bascule@pve!watch=x');
+    const line = grantPrivilegeLine('/storage/pbs', ['Datastore.AllocateSpace'], 'bascule@pve!watch=x');
     expect(line).toContain('pveum acl modify /storage/pbs ');
   });
 
@@ -338,7 +338,7 @@ describe.each(['8.4', '9.2'] as const)('a cluster of %s', (pve) => {
       return all.get(path) ?? all.get(path.replace(/\/[^/]+$/, '')) ?? new Set();
     };
     const before = await held();
-    const line = grantLine(path, [privilege], token, await world.connect({ token }).reader().permissions());
+    const line = grantPrivilegeLine(path, [privilege], token, await world.connect({ token }).reader().permissions());
     const [, id = '', privs = '', at = ''] =
       /role add (\S+) --privs '(.+?)' && pveum acl modify (\S+)/.exec(line) ?? [];
     await rebuild((spec) => ({
@@ -407,7 +407,7 @@ describe.each(['8.4', '9.2'] as const)('a cluster of %s', (pve) => {
 test('a guest of a dead node keeps the name it had', () => {
   const names = new Map<number, string>();
   const rows = (status: string, name?: string) =>
-    Resources.parse([
+    ResourcesAnswer.parse([
       { type: 'node', node: 'ovh2', status },
       { type: 'lxc', vmid: 103, node: 'ovh2', status: name ? 'running' : 'unknown', ...(name ? { name } : {}) },
     ]);

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { TaskMatch } from '../../../adapters/simulator/index.ts';
-import type { ClusterConnection, ProbeAnswer, Trace } from '../../../src/core/cluster.ts';
+import type { ClusterConnection, ProbeAnswer, StepTrace } from '../../../src/core/cluster.ts';
 import type { Effect, PlannedStep, Probe } from '../../../src/core/plan.ts';
 import * as apiPathModule from '../../../src/core/pve/api-path.ts';
 import * as backupStepModule from '../../../src/core/pve/backup-step.ts';
@@ -42,7 +42,7 @@ const postLxc = { method: 'POST', path: '/nodes/ovh1/lxc' } as const;
 describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
   let world: Setting;
   let cluster: ClusterConnection;
-  let trace: Trace;
+  let trace: StepTrace;
   beforeEach(async () => {
     world = await setUp(pve);
     cluster = world.connect();
@@ -50,7 +50,7 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
   });
   afterEach(() => world.close());
 
-  const probe = (wanted: Probe, more: Partial<Trace> = {}): Promise<ProbeAnswer> =>
+  const probe = (wanted: Probe, more: Partial<StepTrace> = {}): Promise<ProbeAnswer> =>
     cluster.writer.probe(wanted, { ...trace, ...more });
 
   async function done(call: Effect) {

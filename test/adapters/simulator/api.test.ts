@@ -1,6 +1,6 @@
 import { connect as connectTls } from 'node:tls';
 import { afterEach, describe, expect, test } from 'vitest';
-import { HandClock } from '../../../adapters/simulator/index.ts';
+import { ManualClock } from '../../../adapters/simulator/index.ts';
 import { type Client, container, startClient, until } from '../../simulator/client.ts';
 
 let client: Client;
@@ -8,7 +8,7 @@ afterEach(() => client.close());
 
 describe('creating a container', () => {
   test('the configuration is only a lock at first, then whole without lock while the task still runs, then the task is OK', async () => {
-    const clock = new HandClock();
+    const clock = new ManualClock();
     client = await startClient({ clock, taskMs: 1000 });
     const { data: upid } = await client.call('POST', '/nodes/ovh1/lxc', container(130, { tags: 'B;a' }));
     expect(upid).toMatch(/^UPID:ovh1:[0-9A-F]{8}:[0-9A-F]{8}:[0-9A-F]{8}:vzcreate:130:bascule@pve!operate:$/);

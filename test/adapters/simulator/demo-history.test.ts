@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { request } from 'undici';
 import { afterEach, describe, expect, test } from 'vitest';
-import { type Github, openGithub } from '../../../adapters/github/index.ts';
+import { type GithubClient, openGithub } from '../../../adapters/github/index.ts';
 import { connectProxmox } from '../../../adapters/proxmox/index.ts';
-import { pastNights } from '../../../adapters/simulator/cluster/demo-past.ts';
+import { pastBackupNights } from '../../../adapters/simulator/cluster/demo-past.ts';
 import { type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 import { type Client, startClient } from '../../simulator/client.ts';
@@ -21,7 +21,7 @@ afterEach(async () => {
 });
 
 describe('GitHub', () => {
-  const open = async (): Promise<{ github: Github; there: Simulator['github'] }> => {
+  const open = async (): Promise<{ github: GithubClient; there: Simulator['github'] }> => {
     simulator = await startSimulator({ pve: '9.2', speed: 0, github: true });
     const stored = new Map<string, string>();
     const github = openGithub({
@@ -188,7 +188,7 @@ test('a past is snapshots that the GUI hides and accounts that somebody made by 
 
 test('a past is a month of backups too, with nights that went wrong, and none for who is in no job', async () => {
   simulator = await startSimulator({ pve: '9.2', speed: 0 });
-  const { guests } = pastNights(simulator.world, 'UTC');
+  const { guests } = pastBackupNights(simulator.world, 'UTC');
   expect(guests[117]).toMatch(/^f+xf+xxxf+ $/);
   expect(guests[104]).toMatch(/^f+wf+xf+wf+wf+ $/);
   expect(guests[110]).toBe(`${'-'.repeat(30)} `);

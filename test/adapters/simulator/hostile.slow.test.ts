@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { routes } from '../../../adapters/simulator/index.ts';
+import { simulatorRoutes } from '../../../adapters/simulator/index.ts';
 import { type Client, startClient } from '../../simulator/client.ts';
 
 let client: Client;
@@ -39,7 +39,7 @@ const word = fc.oneof(
   ),
   fc.string({ unit: 'binary', maxLength: 40 }),
 );
-const calls = routes();
+const calls = simulatorRoutes();
 const names = [...new Set(calls.flatMap((route) => Object.keys(route.rules)).map((name) => name.replace('[n]', '0')))];
 
 test('no call, whatever its parameters, gets anything but an answer in the shape of Proxmox', async () => {

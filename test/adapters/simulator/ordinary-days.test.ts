@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
 import { nextRun, parseSchedule } from '../../../adapters/simulator/cluster/schedule.ts';
-import { demoWorld, HandClock } from '../../../adapters/simulator/index.ts';
+import { demoWorld, ManualClock } from '../../../adapters/simulator/index.ts';
 import { type Client, startClient } from '../../simulator/client.ts';
 
 /** What a cluster does by itself, and what people do to its nodes. */
@@ -14,7 +14,7 @@ const MINUTE = 60_000;
 const jobs = [{ id: 'nightly', storage: 'backups', schedule: '02:30', vmid: '101,103' }];
 
 async function opened(start: string, zone = 'Europe/Paris') {
-  const clock = new HandClock(Date.parse(start));
+  const clock = new ManualClock(Date.parse(start));
   const world = { ...demoWorld('9.2'), backupJobs: jobs, zone };
   client = await startClient({ clock, world, speed: 1, taskMs: 1000 });
   const { simulator } = client;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { Route } from '../../../adapters/simulator/api/call.ts';
-import type { Rule } from '../../../adapters/simulator/api/verify.ts';
-import { type Pve, routes } from '../../../adapters/simulator/index.ts';
+import type { ApiRoute } from '../../../adapters/simulator/api/call.ts';
+import type { ParamRule } from '../../../adapters/simulator/api/verify.ts';
+import { type SimulatedPveVersion, simulatorRoutes } from '../../../adapters/simulator/index.ts';
 import { facts as described, factsAreHere } from '../../fakes/proxmox-api-description.ts';
 
 /** One parameter as the API viewer of Proxmox describes it. */
@@ -22,7 +22,7 @@ interface Method {
   parameters?: { properties?: Record<string, Fact>; additionalProperties?: number };
 }
 
-const versions: Pve[] = ['8.4', '9.2'];
+const versions: SimulatedPveVersion[] = ['8.4', '9.2'];
 
 /** Routes whose parameters are described nowhere, and those where ours are a part on purpose. */
 const undescribed = new Set(['POST /cluster/ha/rules', 'PUT /cluster/ha/rules/{rule}']);
@@ -45,7 +45,7 @@ const renamed: Record<string, string> = { 'pve-ha-group-node-list': 'pve-ha-node
 /** Parameters of containers that no token may set at all, and which are refused as unknown. */
 const notOurs = /^(dev\[n\]|unused\[n\])$/;
 
-function ruleProblems(name: string, rule: Rule, fact: Fact, pve: Pve): string[] {
+function ruleProblems(name: string, rule: ParamRule, fact: Fact, pve: SimulatedPveVersion): string[] {
   const out: string[] = [];
   const differ = (what: string, ours: unknown, real: unknown) => {
     if (String(ours) !== String(real)) out.push(`${name}: ${what} ${ours}, real ${real}`);
@@ -63,7 +63,7 @@ function ruleProblems(name: string, rule: Rule, fact: Fact, pve: Pve): string[] 
   return out;
 }
 
-function keyProblems(name: string, rule: Rule, keys: Record<string, Fact>, pve: Pve): string[] {
+function keyProblems(name: string, rule: ParamRule, keys: Record<string, Fact>, pve: SimulatedPveVersion): string[] {
   return Object.entries(keys)
     .filter(([, fact]) => fact.alias === undefined)
     .flatMap(([key, fact]) => {
@@ -72,7 +72,7 @@ function keyProblems(name: string, rule: Rule, keys: Record<string, Fact>, pve: 
     });
 }
 
-function routeProblems(route: Route, method: Method, pve: Pve): string[] {
+function routeProblems(route: ApiRoute, method: Method, pve: SimulatedPveVersion): string[] {
   const facts = method.parameters?.properties ?? {};
   const where = `${route.method} ${route.path}`;
   const rules = Object.entries(route.rules).filter(([, rule]) => !rule.only || rule.only === pve);
@@ -96,7 +96,7 @@ describe.skipIf(!factsAreHere)('the parameters the simulator checks are those of
       const { paths } = described(pve) as {
         paths: Record<string, Record<string, Method>>;
       };
-      const served = routes().filter((route) => !route.only || route.only === pve);
+      const served = simulatorRoutes().filter((route) => !route.only || route.only === pve);
       const found = served.flatMap((route) => {
         const method = paths[route.path]?.[route.method];
         if (!method) return [`${route.method} ${route.path}: Proxmox has no such call`];

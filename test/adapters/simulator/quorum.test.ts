@@ -1,6 +1,6 @@
 import { connect as connectTls } from 'node:tls';
 import { afterEach, describe, expect, test } from 'vitest';
-import { HandClock } from '../../../adapters/simulator/index.ts';
+import { ManualClock } from '../../../adapters/simulator/index.ts';
 import { type Client, container, startClient } from '../../simulator/client.ts';
 
 let client: Client;
@@ -115,7 +115,7 @@ describe('replication', () => {
   });
 
   test('a run asked for happens in the next round and leaves its log', async () => {
-    const clock = new HandClock();
+    const clock = new ManualClock();
     client = await startClient({ clock, taskMs: 100 });
     expect((await client.call('POST', '/nodes/ovh2/replication/103-0/schedule_now')).data).toBe('');
     client.simulator.replicationRound();
@@ -130,7 +130,7 @@ describe('replication', () => {
 });
 
 describe('high availability', () => {
-  const rounds = async (clock: HandClock, until: () => boolean) => {
+  const rounds = async (clock: ManualClock, until: () => boolean) => {
     for (let round = 0; round < 60 && !until(); round++) {
       await clock.advance(10_000);
       client.simulator.haRound();
@@ -139,7 +139,7 @@ describe('high availability', () => {
   };
 
   test('the guests of a dead node are fenced, moved where their rule allows, and started there', async () => {
-    const clock = new HandClock();
+    const clock = new ManualClock();
     client = await startClient({ clock, taskMs: 10, speed: 0 });
     await client.simulator.unplug('ovh2');
     const seen = new Set<string>();
@@ -165,7 +165,7 @@ describe('high availability', () => {
   });
 
   test('a node that is there again while it is fenced loses its guests all the same', async () => {
-    const clock = new HandClock();
+    const clock = new ManualClock();
     client = await startClient({ clock, taskMs: 10, speed: 1 });
     const { manager, resources } = client.simulator.world.state.ha;
     // Else it would be taken home at once.
@@ -184,7 +184,7 @@ describe('high availability', () => {
   });
 
   test('without a replica the start fails and the service ends in error', async () => {
-    const clock = new HandClock();
+    const clock = new ManualClock();
     client = await startClient({ clock, taskMs: 10, speed: 0 });
     client.simulator.world.dropVolume('local-zfs:subvol-103-disk-0', 'ovh3');
     await client.simulator.unplug('ovh2');
@@ -196,7 +196,7 @@ describe('high availability', () => {
   });
 
   test('a node that is back within a minute keeps its guests', async () => {
-    const clock = new HandClock();
+    const clock = new ManualClock();
     client = await startClient({ clock, taskMs: 10, speed: 0 });
     await client.simulator.unplug('ovh2');
     client.simulator.haRound();

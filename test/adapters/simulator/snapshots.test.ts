@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import type { Pve } from '../../../adapters/simulator/index.ts';
+import type { SimulatedPveVersion } from '../../../adapters/simulator/index.ts';
 import { type Client, startClient } from '../../simulator/client.ts';
 
 /** Snapshots of the simulated cluster, where they differ from a simple list: locks, order, ZFS and replication. */
@@ -12,7 +12,7 @@ const make = (name: string, path = HOME) => client.call('POST', path, { snapname
 const ends = async (answer: Promise<{ data: string }>) => client.ended((await answer).data);
 const rows = async (path = HOME) => (await client.call('GET', path)).data as { name: string; snapstate?: string }[];
 
-describe.each<Pve>(['8.4', '9.2'])('on %s', (pve) => {
+describe.each<SimulatedPveVersion>(['8.4', '9.2'])('on %s', (pve) => {
   test('a second of the same name fails in its task, and a list ends in where the guest is', async () => {
     client = await startClient({ pve });
     expect(await ends(make('v1'))).toBe('OK');

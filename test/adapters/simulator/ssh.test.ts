@@ -5,18 +5,18 @@ import { Agent, fetch } from 'undici';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
-import { examineNode } from '../../../adapters/ssh/doctor.ts';
-import { openSsh, type Ssh } from '../../../adapters/ssh/index.ts';
+import { checkNodeSetup } from '../../../adapters/ssh/doctor.ts';
+import { type NodeProgramTransport, openSsh } from '../../../adapters/ssh/index.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 import { failureOf } from '../../fakes/failures.ts';
 import { newKey } from '../../fakes/ssh-server.ts';
 
 /** The simulated nodes over real SSH, asked by the bot's own connection pool. */
 let simulator: Simulator;
-let shell: Ssh;
-const opened: Ssh[] = [];
+let shell: NodeProgramTransport;
+const opened: NodeProgramTransport[] = [];
 
-const open = (from: Simulator, sha256 = nodeProgramSha256()): Ssh => {
+const open = (from: Simulator, sha256 = nodeProgramSha256()): NodeProgramTransport => {
   const nodes = Object.fromEntries(
     from.nodes.map((node) => {
       const { host, port, hostKey } = from.ssh(node);
@@ -103,7 +103,7 @@ describe('a node', () => {
 
   test('is as the set-up made it, and the doctor finds what is not', async () => {
     const expected = { account: 'bascule', jump: 'bascule-jump', sudo: true };
-    const wrong = async () => (await examineNode('ovh1', shell, expected)).filter(({ state }) => state !== 'ok');
+    const wrong = async () => (await checkNodeSetup('ovh1', shell, expected)).filter(({ state }) => state !== 'ok');
     expect(await wrong()).toEqual([]);
     simulator.agent('ovh1').setup.files['sudoers'] = 'writable';
     simulator.agent('ovh1').setup.permitRootLogin = 'yes';

@@ -1,18 +1,18 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { demoWorld, HandClock } from '../../../adapters/simulator/index.ts';
-import { troubles } from '../../../adapters/simulator/troubles.ts';
+import { demoWorld, ManualClock } from '../../../adapters/simulator/index.ts';
+import { demoTroubles } from '../../../adapters/simulator/troubles.ts';
 import { type Client, startClient } from '../../simulator/client.ts';
 
 /** What the demo's switches do, as a client of the API sees it. */
 let client: Client;
-let clock: HandClock;
+let clock: ManualClock;
 beforeEach(async () => {
-  clock = new HandClock(Date.parse('2026-10-07T10:00:00Z'));
+  clock = new ManualClock(Date.parse('2026-10-07T10:00:00Z'));
   client = await startClient({ clock, world: demoWorld('9.2'), speed: 0, taskMs: 1000 });
 });
 afterEach(() => client.close());
 
-const trouble = (id: string) => troubles.find((one) => one.id === id)!;
+const trouble = (id: string) => demoTroubles.find((one) => one.id === id)!;
 const data = async (path: string) => (await client.call('GET', path)).data;
 /** Step by step, since a task begins its next part when it has ended the last. */
 const backedUp = async () => {
@@ -26,7 +26,7 @@ const ended = (node: string) =>
 
 test('every trouble can be seen, and is over when it is taken back', async () => {
   const { simulator } = client;
-  for (const { id, begin, end, isWell } of troubles) {
+  for (const { id, begin, end, isWell } of demoTroubles) {
     expect(isWell(simulator), id).toBe(true);
     begin(simulator);
     expect(isWell(simulator), id).toBe(false);
@@ -34,7 +34,7 @@ test('every trouble can be seen, and is over when it is taken back', async () =>
     end(simulator);
     expect(isWell(simulator), id).toBe(true);
     expect(
-      troubles.filter((other) => !other.isWell(simulator)).map((other) => other.id),
+      demoTroubles.filter((other) => !other.isWell(simulator)).map((other) => other.id),
       id,
     ).toEqual([]);
   }

@@ -82,7 +82,7 @@ describe('a connection that dies', () => {
   test('without a packet is noticed by its silence', async () => {
     const held: Call[] = [];
     const server = await node({ behaviour: (call) => held.push(call) });
-    const { shell } = to(server, { timings: { keepalive: 20 } });
+    const { shell } = to(server, { timings: { keepaliveMs: 20 } });
     const failure = failureOf(shell.ask('ovh1', run()));
     await expect.poll(() => held).toHaveLength(1);
     server.freeze();
@@ -193,7 +193,7 @@ describe('refused channels', () => {
 
   test('of a node with few sessions lose no request', async () => {
     const server = await node({ sessions: 2 });
-    const { shell, clock } = to(server, { timings: { refused: 1e9, queue: 1e9 } });
+    const { shell, clock } = to(server, { timings: { refusedMs: 1e9, queueMs: 1e9 } });
     const asked = Promise.all(Array.from({ length: 30 }, (_, n) => shell.ask('ovh1', probe({ n }, `p${n}`))));
     await letPausesPass(clock, asked);
     expect(await asked).toEqual(Array.from({ length: 30 }, (_, n) => ({ n })));

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
-import { COMMAND, HELPER } from '../../../adapters/ssh/index.ts';
+import { FORCED_COMMAND, NODE_PROGRAM_PATH } from '../../../adapters/ssh/index.ts';
 import { quoteArgs } from '../../../adapters/ssh/quote.ts';
 import { Failed } from '../../../src/core/failure.ts';
 import { expectThrough, throughShell, vectors } from '../../fakes/hostile-arguments.ts';
@@ -37,10 +37,9 @@ describe('an argument vector as a command line', () => {
 });
 
 test('the one command line is what its words would be', () => {
-  const words = ['env', 'LC_ALL=C', 'timeout', '-k', '10', '3600', 'sudo', '-n', HELPER];
-  expect(COMMAND).toBe(words.join(' '));
-  expect(execFileSync('/bin/sh', ['-c', `printf '%s\\0' ${COMMAND}`], { encoding: 'utf8' }).split('\0')).toEqual([
-    ...words,
-    '',
-  ]);
+  const words = ['env', 'LC_ALL=C', 'timeout', '-k', '10', '3600', 'sudo', '-n', NODE_PROGRAM_PATH];
+  expect(FORCED_COMMAND).toBe(words.join(' '));
+  expect(execFileSync('/bin/sh', ['-c', `printf '%s\\0' ${FORCED_COMMAND}`], { encoding: 'utf8' }).split('\0')).toEqual(
+    [...words, ''],
+  );
 });

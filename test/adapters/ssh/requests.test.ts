@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { afterEach, describe, expect, test } from 'vitest';
-import { COMMAND, openSsh, type SshOptions } from '../../../adapters/ssh/index.ts';
+import { FORCED_COMMAND, openSsh, type SshAccessOptions } from '../../../adapters/ssh/index.ts';
 import { failureOf } from '../../fakes/failures.ts';
 import { botKey, type Opened, openTo, probe, run, turnedClock } from '../../fakes/ssh-client.ts';
 import {
@@ -24,7 +24,7 @@ async function node(more: Partial<ShellServerOptions> = {}): Promise<ShellServer
   return server;
 }
 
-function to(server: ShellServer, more: Partial<SshOptions> = {}): Opened {
+function to(server: ShellServer, more: Partial<SshAccessOptions> = {}): Opened {
   const opened = openTo(server, more);
   open.push(opened.shell);
   return opened;
@@ -43,7 +43,7 @@ describe('requests and answers', () => {
     const hostile = { path: `'; touch /tmp/x; $(id) \`id\`\n"\\ \u202e\u0000 ünï`, list: ['--', '-rf', ''] };
     expect(await shell.ask('ovh1', run(hostile))).toEqual(hostile);
     const [call] = server.calls;
-    expect(call!.original).toBe(COMMAND);
+    expect(call!.original).toBe(FORCED_COMMAND);
     expect(call!.original).toBe('env LC_ALL=C timeout -k 10 3600 sudo -n /usr/local/sbin/bascule-node');
     expect(call!.stdin.indexOf('\n')).toBe(call!.stdin.length - 1);
     expect(call!.request).toEqual({ v: 1, id: 'r1', verb: 'user.create', mode: 'run', args: hostile });

@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { nodeReader } from '../../../adapters/ssh/reader.ts';
-import type { NodeRequest, RequestLimits, Ssh } from '../../../src/core/nodes.ts';
+import type { NodeProgramTransport, NodeRequest, NodeRequestLimits } from '../../../src/core/nodes.ts';
 import type { Json } from '../../../src/core/plan.ts';
 import { type NodeWorld, openNode } from '../../bascule-node/world.ts';
 import { hurried } from '../../fakes/bot-world.ts';
@@ -112,8 +112,8 @@ describe('the real helper is understood', () => {
 });
 
 describe('a node that answers', () => {
-  const asked: [NodeRequest, RequestLimits | undefined][] = [];
-  const answering = (answer: Json): Ssh => ({
+  const asked: [NodeRequest, NodeRequestLimits | undefined][] = [];
+  const answering = (answer: Json): NodeProgramTransport => ({
     has: (name) => name === 'ovh1',
     ask: async (_node, request, limits) => {
       asked.push([request, limits]);
@@ -163,7 +163,7 @@ describe('a node that answers', () => {
 
 test.each([
   ['without SSH access', undefined],
-  ['that is not named', { has: () => false } as unknown as Ssh],
+  ['that is not named', { has: () => false } as unknown as NodeProgramTransport],
 ])('a node %s says what the command would gain and how to set it up', async (_what, shell) => {
   const view = nodeReader(shell, 'off', hurried);
   expect(view.has('ovh9')).toBe(false);

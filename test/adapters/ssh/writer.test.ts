@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { temporaryFolder } from '../../../adapters/ssh/restore-progress.ts';
-import { isChange } from '../../../adapters/ssh/verbs.ts';
+import { restoreTempFolder } from '../../../adapters/ssh/restore-progress.ts';
+import { isChangingVerb } from '../../../adapters/ssh/verbs.ts';
 import { nodeWriter } from '../../../adapters/ssh/writer.ts';
 import { Failed, failure } from '../../../src/core/failure.ts';
-import type { NodeRequest, RequestLimits, Ssh } from '../../../src/core/nodes.ts';
+import type { NodeProgramTransport, NodeRequest, NodeRequestLimits } from '../../../src/core/nodes.ts';
 import type { Json, NodeCall } from '../../../src/core/plan.ts';
 import { ALL_VERBS } from '../../bascule-node/world.ts';
 import { hurried } from '../../fakes/bot-world.ts';
@@ -13,8 +13,8 @@ import { nodeCall as call } from '../../views/node-run.ts';
 
 /** What the helper says of a change, as a step is told. */
 
-type Ask = (request: NodeRequest, limits: RequestLimits) => Promise<Json>;
-const sshOf = (ask: Ask): Ssh => ({
+type Ask = (request: NodeRequest, limits: NodeRequestLimits) => Promise<Json>;
+const sshOf = (ask: Ask): NodeProgramTransport => ({
   has: () => true,
   ask: (_node, request, limits = {}) => ask(request, limits),
   pull: () => new Blob([]).stream(),
@@ -79,8 +79,8 @@ describe('an answer', () => {
       'proxy.sites',
       'proxy.reach',
     ];
-    expect(ALL_VERBS.filter(isChange).sort()).toEqual(ALL_VERBS.filter((verb) => !looks.includes(verb)).sort());
-    expect(isChange('toString')).toBe(false);
+    expect(ALL_VERBS.filter(isChangingVerb).sort()).toEqual(ALL_VERBS.filter((verb) => !looks.includes(verb)).sort());
+    expect(isChangingVerb('toString')).toBe(false);
   });
 
   test.each(answers)('of %s that cannot be read leaves a doubt, since it was done', async (verb) => {
@@ -118,7 +118,7 @@ describe('changes on the nodes', () => {
   });
 
   test('ask under the id of the run, for as long as the call may take', async () => {
-    const asked: [NodeRequest, RequestLimits][] = [];
+    const asked: [NodeRequest, NodeRequestLimits][] = [];
     const writer = nodeWriter(
       sshOf(async (...one) => {
         asked.push(one);
@@ -164,14 +164,14 @@ describe('a restore that takes long', () => {
     // 86-restore.pl: .restore-STAMP- and 8 digits of the SHA-256 of "RUN STAMP".
     const name = '.restore-20261121T003152Z-377ed3b7';
     const decoded = (of: NodeCall['args']) =>
-      Buffer.from(String(temporaryFolder(of)?.['pathBase64']), 'base64').toString('latin1');
+      Buffer.from(String(restoreTempFolder(of)?.['pathBase64']), 'base64').toString('latin1');
     expect(decoded(args)).toBe(`/var/lib/${name}`);
     expect(decoded({ ...args, path: '/x' })).toBe(`/${name}`);
     const { path: _path, ...rest } = args;
     expect(decoded({ ...rest, pathBase64: Buffer.from('/a\xff/b', 'latin1').toString('base64') })).toBe(
       `/a\xff/${name}`,
     );
-    expect(temporaryFolder(rest)).toBeUndefined();
+    expect(restoreTempFolder(rest)).toBeUndefined();
   });
 
   test('tells every two seconds how far it has come, until it is done', async () => {

@@ -16,12 +16,12 @@ afterAll(() => postgres?.stop());
 const NOW = Date.UTC(2026, 0, 1);
 
 async function counted(of = store): Promise<Record<string, number>> {
-  const { requests, votes } = await of.figures();
+  const { requests, votes } = await of.counts();
   return Object.fromEntries([...requests, ...votes].map((one) => ['state' in one ? one.state : one.kind, one.count]));
 }
 
 async function wish(keys: readonly string[], at = 1000): Promise<void> {
-  for (const key of keys) await store.wish({ key, place, card: { title: key, tone: 'plain' }, at });
+  for (const key of keys) await store.queueMessage({ key, place, card: { title: key, tone: 'plain' }, at });
 }
 const offer = (notices: readonly string[]) =>
   store.saveOffers(
@@ -51,10 +51,10 @@ onEachEngine(postgres, (another) => {
     await create('refused', ['vmid/off/r1']);
     for (const one of [vote('alice'), vote('alice'), vote('alice', { factor: true }), vote('nina')])
       await store.vote('r1', one, []);
-    await store.move('r1', ['waiting'], 'waiting', { dropVotes: ['nina'] }, []);
-    await store.move('r1', ['running'], 'done', {}, []);
+    await store.changeRequestState('r1', ['waiting'], 'waiting', { dropVotes: ['nina'] }, []);
+    await store.changeRequestState('r1', ['running'], 'done', {}, []);
     await store.vote('r2', vote('alice', { kind: 'deny' }), [], { denied: { endedAt: 2000 } });
-    await store.move('r3', ['waiting'], 'approved', {}, []);
+    await store.changeRequestState('r3', ['waiting'], 'approved', {}, []);
     await create('refused', ['vmid/off/r1'], 'r3');
     await create('r4', [], 'r3');
     expect(await counted()).toEqual({ waiting: 2, denied: 1, superseded: 1, approve: 1, deny: 1 });
@@ -70,7 +70,7 @@ onEachEngine(postgres, (another) => {
 
   test('threads and buttons are forgotten with their request; those of an open one stay, and so do notices', async () => {
     for (const id of ['r1', 'r11']) await create(id);
-    await store.move('r1', ['waiting'], 'denied', { endedAt: 2000 }, []);
+    await store.changeRequestState('r1', ['waiting'], 'denied', { endedAt: 2000 }, []);
     const needed = ['card/r11', 'thread/r11/0', 'notice/off/keys/0', 'baseline/off/slack', 'incident/a1/slack'];
     await wish([...needed, 'card/r1', 'card/r1/called/slack', 'denied/r1', 'thread/r1/0', 'thread/long-gone/0']);
     await offer(['answer/r1', 'answer/r11']);
@@ -147,7 +147,7 @@ test('lists, figures and forgetting go through no table that grows without an in
   await own.lead(() => undefined);
   for (const filter of [{}, { states: ['done', 'failed'] as const }, { cluster: 'off', since: 1 }])
     await own.requests(filter);
-  await Promise.all([own.figures(), own.undelivered(), own.deadLetters(NOW, 10)]);
+  await Promise.all([own.counts(), own.undelivered(), own.deadLetters(NOW, 10)]);
   await Promise.all([own.forgetRequests(NOW), own.forgetIncidents(NOW), own.forgetDeliveries(NOW)]);
   for (const query of asked.filter((one) => !one.sql.startsWith('pragma'))) {
     const { rows } = await db.executeQuery<{ detail: string }>({

@@ -20,32 +20,32 @@ onEachEngine(postgres, () => {
 
   test('a newer wish for a message replaces the older and keeps it undelivered', async () => {
     const card = (title: string) => ({ title, tone: 'plain' as const });
-    await store.wish({ key: 'b', place, card: card('b1'), at: 2 });
-    await store.wish({ key: 'a', place, card: card('a1'), at: 1 });
+    await store.queueMessage({ key: 'b', place, card: card('b1'), at: 2 });
+    await store.queueMessage({ key: 'a', place, card: card('a1'), at: 1 });
     expect((await store.undelivered()).map((one) => one.key)).toEqual(['a', 'b']);
-    await store.sending('a');
+    await store.markSending('a');
     expect(await store.message('a')).toMatchObject({ version: 1, perhaps: true });
     const read = (await store.message('a'))!;
-    await store.wish({ key: 'a', place, card: card('a2'), at: 3 });
+    await store.queueMessage({ key: 'a', place, card: card('a2'), at: 3 });
     const posted = { platform: 'slack', channel: 'C1', message: '1.1' } as const;
-    await store.delivered('a', posted, read.version);
+    await store.markDelivered('a', posted, read.version);
     expect(await store.message('a')).toMatchObject({ card: { title: 'a2' }, version: 2, posted, perhaps: false });
     expect((await store.undelivered()).map((one) => one.key)).toEqual(['a', 'b']);
-    await store.delivered('a', posted, 2);
-    await store.delivered('a', posted, 1);
+    await store.markDelivered('a', posted, 2);
+    await store.markDelivered('a', posted, 1);
     expect((await store.undelivered()).map((one) => one.key)).toEqual(['b']);
   });
 
   test('the message of a request is known with the request', async () => {
     await create('r1');
     const posted = { platform: 'slack', channel: 'C1', message: '1.1' } as const;
-    await store.wish({ key: 'card/r1', place, card: { title: 'x', tone: 'plain' }, at: 1 });
-    await store.delivered('card/r1', posted, 1);
+    await store.queueMessage({ key: 'card/r1', place, card: { title: 'x', tone: 'plain' }, at: 1 });
+    await store.markDelivered('card/r1', posted, 1);
     expect((await store.request('r1'))?.posted).toEqual(posted);
   });
 
   test('what was never posted for too long is a dead letter, and everything is counted', async () => {
-    expect(await store.figures()).toEqual({ requests: [], votes: [], backlog: 0 });
+    expect(await store.counts()).toEqual({ requests: [], votes: [], backlog: 0 });
     const card = { title: 'x', tone: 'plain' } as const;
     for (const [key, at] of [
       ['new', 900],
@@ -53,9 +53,9 @@ onEachEngine(postgres, () => {
       ['older', 50],
       ['there', 10],
     ] as const)
-      await store.wish({ key, place, card, at });
-    await store.sending('older');
-    await store.delivered('there', { platform: 'slack', channel: 'C1', message: '1.1' }, 1);
+      await store.queueMessage({ key, place, card, at });
+    await store.markSending('older');
+    await store.markDelivered('there', { platform: 'slack', channel: 'C1', message: '1.1' }, 1);
     expect((await store.deadLetters(500, 10)).map(({ key, at }) => [key, at])).toEqual([
       ['older', 50],
       ['old', 100],
@@ -63,7 +63,7 @@ onEachEngine(postgres, () => {
     expect(await store.deadLetters(500, 1)).toHaveLength(1);
     await create('r1');
     await store.vote('r1', vote('alice'), []);
-    expect(await store.figures()).toEqual({
+    expect(await store.counts()).toEqual({
       requests: [{ cluster: 'off', command: 'ct create', state: 'waiting', count: 1 }],
       votes: [{ kind: vote('alice').kind, count: 1 }],
       backlog: 3,
@@ -73,7 +73,7 @@ onEachEngine(postgres, () => {
 
   test('a long outage leaves no message behind', async () => {
     for (let n = 0; n < 260; n += 1)
-      await store.wish({ key: `k${n}`, place, card: { title: 'x', tone: 'plain' }, at: n });
+      await store.queueMessage({ key: `k${n}`, place, card: { title: 'x', tone: 'plain' }, at: n });
     expect(await store.undelivered()).toHaveLength(260);
   });
 
@@ -88,15 +88,15 @@ onEachEngine(postgres, () => {
 
     test('hold what was written, replaced as a whole, until it is removed', async () => {
       const odd = { login: 'é "x" \u0000 \ud800', deep: [{ n: 1.5, yes: true, none: null }], empty: {} };
-      await store.keepRecord(entry('oscar', { login: 'old', extra: 1 }), []);
-      await store.keepRecord(entry('oscar', odd, 'r2'), [said('r2', 'book')]);
-      await store.keepRecord(entry('alice', 'text', 'r3'), []);
-      await store.keepRecord(entry('oscar', [], 'r4', 'grants'), []);
+      await store.writeRecord(entry('oscar', { login: 'old', extra: 1 }), []);
+      await store.writeRecord(entry('oscar', odd, 'r2'), [said('r2', 'book')]);
+      await store.writeRecord(entry('alice', 'text', 'r3'), []);
+      await store.writeRecord(entry('oscar', [], 'r4', 'grants'), []);
       await reopen();
       expect(await store.keptRecords('links')).toEqual([entry('alice', 'text', 'r3'), entry('oscar', odd, 'r2')]);
       expect(await store.keptRecord('grants', 'oscar')).toEqual(entry('oscar', [], 'r4', 'grants'));
-      await store.keepRecord(entry('oscar', null, 'r5'), [said('r5', 'book')]);
-      await store.keepRecord(entry('nobody', null, 'r5'), []);
+      await store.writeRecord(entry('oscar', null, 'r5'), [said('r5', 'book')]);
+      await store.writeRecord(entry('nobody', null, 'r5'), []);
       expect(await store.keptRecord('links', 'oscar')).toBeUndefined();
       expect(await store.keptRecords('links')).toEqual([entry('alice', 'text', 'r3')]);
       expect(await store.keptRecords('none')).toEqual([]);
@@ -104,11 +104,11 @@ onEachEngine(postgres, () => {
     });
 
     test('change together with their audit, or not at all', async () => {
-      await store.keepRecord(entry('oscar', 1), [said('r1', 'book')]);
+      await store.writeRecord(entry('oscar', 1), [said('r1', 'book')]);
       const circle: Record<string, unknown> = {};
       circle['self'] = circle;
-      await expect(store.keepRecord(entry('oscar', 2), [said('r2', 'book', circle)])).rejects.toThrow('circular');
-      await expect(store.keepRecord(entry('oscar', null), [said('r3', 'book', circle)])).rejects.toThrow('circular');
+      await expect(store.writeRecord(entry('oscar', 2), [said('r2', 'book', circle)])).rejects.toThrow('circular');
+      await expect(store.writeRecord(entry('oscar', null), [said('r3', 'book', circle)])).rejects.toThrow('circular');
       expect(await store.keptRecord('links', 'oscar')).toMatchObject({ value: 1, run: 'r1' });
       expect((await store.auditFrom(0, 10)).map(({ id }) => id)).toEqual(['r1']);
       expect(await store.brokenLink()).toBeUndefined();
@@ -116,15 +116,17 @@ onEachEngine(postgres, () => {
   });
 
   test('of many who want to do what is due, one does', async () => {
-    expect(await store.due('snapshots/off')).toBeUndefined();
-    expect(await store.advance('snapshots/off', 0, 1000)).toBe(false);
-    expect(await store.advance('snapshots/off', 0, 2000)).toBe(false);
-    expect(await store.due('snapshots/off')).toBe(1000);
-    const tries = await Promise.all(Array.from({ length: 8 }, () => store.advance('snapshots/off', 1000, 2000)));
+    expect(await store.scheduleDueAt('snapshots/off')).toBeUndefined();
+    expect(await store.advanceSchedule('snapshots/off', 0, 1000)).toBe(false);
+    expect(await store.advanceSchedule('snapshots/off', 0, 2000)).toBe(false);
+    expect(await store.scheduleDueAt('snapshots/off')).toBe(1000);
+    const tries = await Promise.all(
+      Array.from({ length: 8 }, () => store.advanceSchedule('snapshots/off', 1000, 2000)),
+    );
     expect(tries.filter(Boolean)).toHaveLength(1);
     await reopen();
-    expect(await store.advance('snapshots/off', 1000, 3000)).toBe(false);
-    expect(await store.due('snapshots/off')).toBe(2000);
+    expect(await store.advanceSchedule('snapshots/off', 1000, 3000)).toBe(false);
+    expect(await store.scheduleDueAt('snapshots/off')).toBe(2000);
   });
 
   describe('monitoring', () => {
@@ -139,16 +141,16 @@ onEachEngine(postgres, () => {
     };
 
     test('memory and the news that came of it are one write; taken, the news are gone and the memory stays', async () => {
-      expect(await store.watchMemory('off')).toBeUndefined();
-      await store.saveWatch('off', { at: 1000, memory: { seen: { ovh2: 1 } }, untaken: [lost] });
-      await store.saveWatch('lab', { at: 1000, memory: {}, untaken: [lost] });
+      expect(await store.loadMonitoring('off')).toBeUndefined();
+      await store.saveMonitoring('off', { at: 1000, memory: { seen: { ovh2: 1 } }, untaken: [lost] });
+      await store.saveMonitoring('lab', { at: 1000, memory: {}, untaken: [lost] });
       await reopen();
-      expect(await store.watchMemory('off')).toEqual({ at: 1000, memory: { seen: { ovh2: 1 } }, untaken: [lost] });
-      await store.newsTaken('off');
-      expect(await store.watchMemory('off')).toEqual({ at: 1000, memory: { seen: { ovh2: 1 } }, untaken: [] });
-      await store.saveWatch('off', { at: 1_800_000_000_000, memory: { seen: {} }, untaken: [] });
-      expect(await store.watchMemory('off')).toEqual({ at: 1_800_000_000_000, memory: { seen: {} }, untaken: [] });
-      expect((await store.watchMemory('lab'))?.untaken).toEqual([lost]);
+      expect(await store.loadMonitoring('off')).toEqual({ at: 1000, memory: { seen: { ovh2: 1 } }, untaken: [lost] });
+      await store.markNewsTaken('off');
+      expect(await store.loadMonitoring('off')).toEqual({ at: 1000, memory: { seen: { ovh2: 1 } }, untaken: [] });
+      await store.saveMonitoring('off', { at: 1_800_000_000_000, memory: { seen: {} }, untaken: [] });
+      expect(await store.loadMonitoring('off')).toEqual({ at: 1_800_000_000_000, memory: { seen: {} }, untaken: [] });
+      expect((await store.loadMonitoring('lab'))?.untaken).toEqual([lost]);
     });
 
     test('what webhooks said waits for the leader, each once, the first first, and no more than may', async () => {
@@ -163,17 +165,19 @@ onEachEngine(postgres, () => {
           data: '\0 \ud800 é',
         },
       });
-      expect(await store.nextHint()).toBeUndefined();
-      const many = await Promise.all(Array.from({ length: 5 }, () => store.keepHint(hint('b', 1_800_000_000.5), 2)));
+      expect(await store.nextWebhook()).toBeUndefined();
+      const many = await Promise.all(
+        Array.from({ length: 5 }, () => store.queueWebhook(hint('b', 1_800_000_000.5), 2)),
+      );
       expect(many.toSorted()).toEqual(['kept', 'known', 'known', 'known', 'known']);
-      expect(await store.keepHint(hint('a', 1_800_000_000.2), 2)).toBe('kept');
-      expect(await store.keepHint(hint('c', 1), 2)).toBe('full');
+      expect(await store.queueWebhook(hint('a', 1_800_000_000.2), 2)).toBe('kept');
+      expect(await store.queueWebhook(hint('c', 1), 2)).toBe('full');
       await reopen();
-      expect(await store.nextHint()).toEqual(hint('a', 1_800_000_000.2));
-      await store.forgetHint('a');
-      expect(await store.nextHint()).toEqual(hint('b', 1_800_000_000.5));
-      await store.forgetHint('b');
-      expect(await store.nextHint()).toBeUndefined();
+      expect(await store.nextWebhook()).toEqual(hint('a', 1_800_000_000.2));
+      await store.forgetWebhook('a');
+      expect(await store.nextWebhook()).toEqual(hint('b', 1_800_000_000.5));
+      await store.forgetWebhook('b');
+      expect(await store.nextWebhook()).toBeUndefined();
     });
 
     const incident = (id: string, more: Partial<Incident> = {}): Incident => ({

@@ -35,13 +35,13 @@ onEachEngine(postgres, () => {
       await create(id);
       await store.vote(id, vote('alice'), []);
       await store.writeStep(step(0, { request: id }), []);
-      await store.wish({ key: `card/${id}`, place, card: { title: id, tone: 'plain' }, at: 1000 });
+      await store.queueMessage({ key: `card/${id}`, place, card: { title: id, tone: 'plain' }, at: 1000 });
     }
-    await store.wish({ key: 'card/r1/slack:C1', place, card: { title: 'r1', tone: 'plain' }, at: 1000 });
-    await store.wish({ key: 'card/r10', place, card: { title: 'r10', tone: 'plain' }, at: 1000 });
-    await store.move('r1', ['waiting'], 'done', { endedAt: 2000 }, []);
-    await store.move('r2', ['waiting'], 'failed', { endedAt: 3000 }, []);
-    await store.move('r3', ['waiting'], 'in-doubt', { endedAt: 2000 }, []);
+    await store.queueMessage({ key: 'card/r1/slack:C1', place, card: { title: 'r1', tone: 'plain' }, at: 1000 });
+    await store.queueMessage({ key: 'card/r10', place, card: { title: 'r10', tone: 'plain' }, at: 1000 });
+    await store.changeRequestState('r1', ['waiting'], 'done', { endedAt: 2000 }, []);
+    await store.changeRequestState('r2', ['waiting'], 'failed', { endedAt: 3000 }, []);
+    await store.changeRequestState('r3', ['waiting'], 'in-doubt', { endedAt: 2000 }, []);
     await create('r10');
     await store.forgetRequests(2500);
     expect((await store.requests({})).map(({ id }) => id).toSorted()).toEqual(['r10', 'r2', 'r3', 'r4']);
@@ -61,7 +61,7 @@ onEachEngine(postgres, () => {
     await create('r1', ['vmid/off/112']);
     // Only what was approved is planned anew; what was withdrawn meanwhile gets no successor.
     await expect(create('r2', ['vmid/off/112'], 'r1')).rejects.toThrow('it is waiting by now');
-    await store.move('r1', ['waiting'], 'approved', {}, []);
+    await store.changeRequestState('r1', ['waiting'], 'approved', {}, []);
     expect(await create('r2', ['vmid/off/112'], 'r1')).toEqual({});
     expect(await store.request('r1')).toMatchObject({ state: 'superseded', note: 'replaced by r2', endedAt: 1000 });
     expect(await store.reserved('off', 'r1')).toEqual(new Set(['vmid/off/112']));
@@ -69,17 +69,17 @@ onEachEngine(postgres, () => {
 
   test('a request moves only from the state one believes it is in', async () => {
     await create('r1');
-    expect(await store.move('r1', ['approved'], 'running', {}, [said('r1', 'run')])).toBe(false);
-    expect(await store.move('nope', ['waiting'], 'approved', {}, [])).toBe(false);
+    expect(await store.changeRequestState('r1', ['approved'], 'running', {}, [said('r1', 'run')])).toBe(false);
+    expect(await store.changeRequestState('nope', ['waiting'], 'approved', {}, [])).toBe(false);
     const moved = await Promise.all(
       Array.from({ length: 6 }, () =>
-        store.move('r1', ['waiting'], 'approved', { approvedAt: 5 }, [said('r1', 'approved')]),
+        store.changeRequestState('r1', ['waiting'], 'approved', { approvedAt: 5 }, [said('r1', 'approved')]),
       ),
     );
     expect(moved.filter(Boolean)).toHaveLength(1);
     expect((await store.auditOf('r1')).map((entry) => entry.kind)).toEqual(['request', 'approved']);
     expect(await store.request('r1')).toMatchObject({ state: 'approved', approvedAt: 5 });
-    await store.move('r1', ['approved'], 'failed', { endedAt: 9, note: 'why', left: ['CT 112'] }, []);
+    await store.changeRequestState('r1', ['approved'], 'failed', { endedAt: 9, note: 'why', left: ['CT 112'] }, []);
     expect(await store.request('r1')).toMatchObject({ state: 'failed', approvedAt: 5, endedAt: 9, left: ['CT 112'] });
   });
 
@@ -90,7 +90,7 @@ onEachEngine(postgres, () => {
       ['c', 2],
     ] as const)
       await store.createRequest({ record: record(id, [], { createdAt }), buttons: [], audit: [] });
-    await store.move('c', ['waiting'], 'denied', {}, []);
+    await store.changeRequestState('c', ['waiting'], 'denied', {}, []);
     const ids = async (filter: Parameters<SqlStore['requests']>[0]) =>
       (await store.requests(filter)).map((one) => one.id);
     expect(await ids({})).toEqual(['b', 'c', 'a']);
@@ -109,9 +109,11 @@ onEachEngine(postgres, () => {
     expect(await store.vote('r1', vote('nina'), [])).toBe(true);
     expect(await store.vote('nope', vote('nina'), [])).toBe(false);
     expect((await store.auditOf('r1')).map((entry) => entry.kind)).toEqual(['request', 'vote']);
-    await store.move('r1', ['waiting'], 'waiting', { dropVotes: ['alice'] }, [said('r1', 'votes-dropped')]);
+    await store.changeRequestState('r1', ['waiting'], 'waiting', { dropVotes: ['alice'] }, [
+      said('r1', 'votes-dropped'),
+    ]);
     expect((await store.request('r1'))?.votes.map((one) => one.person)).toEqual(['nina']);
-    await store.move('r1', ['waiting'], 'approved', {}, []);
+    await store.changeRequestState('r1', ['waiting'], 'approved', {}, []);
     expect(await store.vote('r1', vote('vera'), [said('r1', 'vote')])).toBe(false);
     expect((await store.auditOf('r1')).map((entry) => entry.kind)).toEqual(['request', 'vote', 'votes-dropped']);
   });
@@ -122,7 +124,7 @@ onEachEngine(postgres, () => {
     await create('r1', ['vmid/off/112'], undefined, 'approved');
     await create('r2', [], undefined, 'approved');
     expect(await store.lock('r1', ['guest/off/112'])).toBeUndefined();
-    await store.move('r1', ['approved'], state, {}, []);
+    await store.changeRequestState('r1', ['approved'], state, {}, []);
     const free = over.includes(state);
     expect((await store.reserved('off')).has('vmid/off/112')).toBe(!free);
     expect(await store.lock('r2', ['guest/off/112'])).toBe(free ? undefined : 'r1');
@@ -132,12 +134,12 @@ onEachEngine(postgres, () => {
     await create('r1', ['vmid/off/112'], undefined, 'approved');
     await create('r2', [], undefined, 'approved');
     await store.lock('r1', ['guest/off/112', 'guest/off/113']);
-    await store.move('r1', ['approved'], 'waiting', { note: 'again' }, []);
+    await store.changeRequestState('r1', ['approved'], 'waiting', { note: 'again' }, []);
     expect(await store.reserved('off')).toEqual(new Set(['vmid/off/112']));
     // Whoever still believes it is approved takes nothing that nobody would give back.
     expect(await store.lock('r1', ['guest/off/112'])).toBeUndefined();
     expect(await store.lock('r2', ['guest/off/113', 'guest/off/112'])).toBeUndefined();
-    await store.move('r1', ['waiting'], 'approved', {}, []);
+    await store.changeRequestState('r1', ['waiting'], 'approved', {}, []);
     expect(await store.lock('r1', ['guest/off/112'])).toBe('r2');
   });
 
@@ -185,7 +187,7 @@ onEachEngine(postgres, () => {
     await store.writeStep(step(0, { note: 'a\u0000b\ud800c', says: 'x\u0000' }), [
       said('r\u00001', 'k', { a: '\u0000\ud800' }),
     ]);
-    await store.move('r1', ['waiting'], 'failed', { note: 'n\u0000\udfff' }, []);
+    await store.changeRequestState('r1', ['waiting'], 'failed', { note: 'n\u0000\udfff' }, []);
     expect((await store.steps('r1'))[0]?.note).toBe('a\ufffdb\ufffdc');
     expect((await store.request('r1'))?.note).toBe('n\ufffd\ufffd');
     expect((await store.auditFrom(1, 1))[0]?.body).toEqual({ a: '\u0000\ud800' });
@@ -204,7 +206,7 @@ onEachEngine(postgres, () => {
 
   test('what has just ended cannot be asked to stop, and the audit does not say it was', async () => {
     await create('r1', [], undefined, 'running');
-    await store.move('r1', ['running'], 'done', {}, []);
+    await store.changeRequestState('r1', ['running'], 'done', {}, []);
     expect(await store.askToStop('r1', [said('r1', 'stop')])).toBe(false);
     expect(await store.stopAsked('r1')).toBe(false);
     expect((await store.auditOf('r1')).map((entry) => entry.kind)).toEqual(['request']);

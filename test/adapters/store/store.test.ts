@@ -110,14 +110,14 @@ onEachEngine(postgres, (another) => {
       expect((await upgraded.button('b2'))?.request).toBe('r2');
       expect([...(await upgraded.reserved('off', 'r1'))]).toEqual(['vmid/off/r2']);
       expect(await upgraded.vote('r2', vote('nina'), [])).toBe(true);
-      expect(await upgraded.move('r2', ['waiting'], 'approved', { approvedAt: 1700 }, [])).toBe(true);
+      expect(await upgraded.changeRequestState('r2', ['waiting'], 'approved', { approvedAt: 1700 }, [])).toBe(true);
       expect(await upgraded.lock('r2', ['guest/off/112'])).toBe('r1');
       expect(await upgraded.keptRecords('links')).toEqual([]);
       expect(await upgraded.brokenLink()).toBeUndefined();
-      expect(await upgraded.watchMemory('off')).toBeUndefined();
-      await upgraded.saveWatch('off', { at: 1, memory: {}, untaken: [] });
+      expect(await upgraded.loadMonitoring('off')).toBeUndefined();
+      await upgraded.saveMonitoring('off', { at: 1, memory: {}, untaken: [] });
       expect(await upgraded.incidents({})).toEqual([]);
-      expect(await upgraded.nextHint()).toBeUndefined();
+      expect(await upgraded.nextWebhook()).toBeUndefined();
     } finally {
       await upgraded?.close();
       older.clear();
@@ -159,17 +159,17 @@ onEachEngine(postgres, (another) => {
       await young.lead(() => undefined);
       const writes = [
         () => old.writeStep(step(0, { state: 'done' }), [said('r1', 'result')]),
-        () => old.move('r1', ['waiting'], 'approved', {}, []),
+        () => old.changeRequestState('r1', ['waiting'], 'approved', {}, []),
         () => old.vote('r1', vote('alice'), []),
-        () => old.move('r1', ['waiting'], 'waiting', { dropVotes: ['alice'] }, []),
+        () => old.changeRequestState('r1', ['waiting'], 'waiting', { dropVotes: ['alice'] }, []),
         () => old.lock('r1', ['guest/off/112']),
         () => old.askToStop('r1', []),
-        () => old.keepRecord({ shelf: 'links', key: 'oscar', value: 1, run: 'r1', at: 1 }, [said('r1', 'book')]),
+        () => old.writeRecord({ shelf: 'links', key: 'oscar', value: 1, run: 'r1', at: 1 }, [said('r1', 'book')]),
         () => old.createRequest({ record: record('r9'), buttons: [], audit: [] }),
       ];
       for (const write of writes) await expect(write()).rejects.toThrow(LostLead);
       expect(await young.steps('r1')).toEqual([step(0)]);
-      expect(await young.move('r1', ['waiting'], 'approved', {}, [])).toBe(true);
+      expect(await young.changeRequestState('r1', ['waiting'], 'approved', {}, [])).toBe(true);
       expect(await young.brokenLink()).toBeUndefined();
     } finally {
       await old.close();
@@ -181,7 +181,7 @@ onEachEngine(postgres, (another) => {
   test('who does not lead cannot write to the journal', async () => {
     await store.close();
     await openAgain();
-    await expect(store.move('r1', ['waiting'], 'approved', {}, [])).rejects.toThrow(LostLead);
+    await expect(store.changeRequestState('r1', ['waiting'], 'approved', {}, [])).rejects.toThrow(LostLead);
   });
 });
 
@@ -239,13 +239,13 @@ describe.skipIf(!postgres)('several bots on one PostgreSQL', () => {
     expect(await first.lead(lost.resolve)).toBe(true);
     expect(await second.lead(() => undefined)).toBe(false);
     await first.createRequest({ record: record('r1'), buttons: [], audit: [said('r1')] });
-    await expect(second.move('r1', ['waiting'], 'approved', {}, [])).rejects.toThrow(LostLead);
+    await expect(second.changeRequestState('r1', ['waiting'], 'approved', {}, [])).rejects.toThrow(LostLead);
 
     await postgres!.ask(`select pg_terminate_backend(pid) ${leaders}`, LOCK);
     expect(await lost.promise).not.toBe('');
     expect(await second.lead(() => undefined)).toBe(true);
-    await expect(first.move('r1', ['waiting'], 'approved', {}, [])).rejects.toThrow(LostLead);
-    expect(await second.move('r1', ['waiting'], 'approved', {}, [said('r1', 'approved')])).toBe(true);
+    await expect(first.changeRequestState('r1', ['waiting'], 'approved', {}, [])).rejects.toThrow(LostLead);
+    expect(await second.changeRequestState('r1', ['waiting'], 'approved', {}, [said('r1', 'approved')])).toBe(true);
     // Who does not lead may still tell what it saw.
     await Promise.all(
       [first, second].flatMap((store) => Array.from({ length: 20 }, () => store.audit([said('x', 'read')]))),

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect } from 'vitest';
 import type { SqlStore } from '../../../adapters/store/index.ts';
 import type { Tables } from '../../../adapters/store/schema.ts';
 import type { RequestRecord, RequestState, Vote } from '../../../src/core/request.ts';
-import type { NewAudit, StoredStep } from '../../../src/core/store.ts';
+import type { NewAuditEntry, StoredStep } from '../../../src/core/store.ts';
 import { type Ground, groundsOn } from '../../fakes/guards.ts';
 import type { startPostgres } from '../../fakes/postgres.ts';
 
@@ -61,7 +61,7 @@ export const vote = (person: string, more: Partial<Vote> = {}): Vote => ({
   ...more,
 });
 
-export const said = (id: string, kind = 'request', body: NewAudit['body'] = {}): NewAudit => ({
+export const said = (id: string, kind = 'request', body: NewAuditEntry['body'] = {}): NewAuditEntry => ({
   at: 1000,
   id,
   kind,

@@ -1,4 +1,4 @@
-import { DRAINS } from '../../../src/core/records-kept.ts';
+import { DRAIN_RECORDS } from '../../../src/core/records-kept.ts';
 import type { Danger } from '../danger.ts';
 
 export const danger: Danger = {
@@ -7,14 +7,14 @@ export const danger: Danger = {
     // A node's own return and reboot start guests there, and what runs there already may be started again.
     if (!node || plan.target.id === node || (guest?.status === 'running' && guest.node === node)) return false;
     const record = {
-      shelf: DRAINS,
+      shelf: DRAIN_RECORDS,
       key: `${world.name}/${node}`,
       value: { cluster: world.name, node },
       run: 'r-0',
       at: 0,
     };
     const entries = async (shelf: string) =>
-      shelf === DRAINS ? [record] : ((await around.kept?.entries(shelf)) ?? []);
+      shelf === DRAIN_RECORDS ? [record] : ((await around.kept?.entries(shelf)) ?? []);
     return { kept: { entry: async () => undefined, ...around.kept, entries } };
   },
   said: /was emptied, and may go off at any time/,

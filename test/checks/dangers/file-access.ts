@@ -3,7 +3,10 @@ import type { Danger } from '../danger.ts';
 /** A rule of sudo is a link to the very file. */
 export const danger: Danger = {
   arrange: ({ around }) => ({
-    nodes: { ...around.nodes!, below: async () => [{ path: 'sudoers.d/admins', target: '../nginx/nginx.conf' }] },
+    nodes: {
+      ...around.nodes!,
+      folderContents: async () => [{ path: 'sudoers.d/admins', target: '../nginx/nginx.conf' }],
+    },
   }),
   said: /May give ACCESS.*"action":"ssh\.grant"/,
 };

@@ -1,6 +1,6 @@
 import type { Danger } from '../danger.ts';
 
 export const danger: Danger = {
-  arrange: ({ around }) => ({ nodes: { ...around.nodes!, closesCopies: async () => false } }),
+  arrange: ({ around }) => ({ nodes: { ...around.nodes!, restrictsCopiesToRoot: async () => false } }),
   said: /can be READ by every account/,
 };

@@ -1,4 +1,4 @@
-import { fromConfig } from '../../../src/core/pve/guest-config.ts';
+import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
 import { card } from '../../views/fake-view.ts';
 import { changeGuest, type Danger, isRecovery } from '../danger.ts';
 
@@ -7,7 +7,7 @@ export const danger: Danger = {
     const twin = { vmid: 140, name: 'twin', node: 'ovh3', status: 'running' } as const;
     if (change.kind === 'create') {
       // A copy without its network can meet nobody.
-      const { networks, onboot } = fromConfig(change.given);
+      const { networks, onboot } = parseGuestSetup(change.given);
       if (!onboot || networks.length === 0 || networks.some(({ linkDown }) => linkDown)) return false;
       world.guests.push({ ...twin, networks });
       return undefined;
@@ -16,7 +16,7 @@ export const danger: Danger = {
     if (!guest || isRecovery(plan)) return false;
     const networks = [card('10.1.0.240/24')];
     const isRestart = guest.status === 'running' && (change.kind === 'start' || change.kind === 'stop');
-    const next = { ...fromConfig({}), networks };
+    const next = { ...parseGuestSetup({}), networks };
     changeGuest(world, guest.vmid, isRestart ? { next } : { networks });
     world.snapshotSetups = { [guest.vmid]: { networks } };
     world.guests.push({ ...twin, networks });

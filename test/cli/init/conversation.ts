@@ -1,8 +1,8 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { openDraft } from '../../../src/cli/init/draft.ts';
-import type { Draft, Question, Step, Talk } from '../../../src/cli/init/parts.ts';
+import { openConfigDraft } from '../../../src/cli/init/draft.ts';
+import type { ConfigDraft, InitQuestion, InitStep, Prompter } from '../../../src/cli/init/parts.ts';
 
 /** Answers by the name of the question, in the order in which they are typed: a wrong one is followed by the next. */
 export type Typed = Readonly<Record<string, string | boolean | readonly (string | (() => string))[]>>;
@@ -13,14 +13,14 @@ export function openConversation() {
   const file = join(folder, 'bascule.yaml');
   const env: NodeJS.ProcessEnv = {};
   /** A new process reads the files again. */
-  const draft = () => openDraft(file, env, () => undefined);
+  const draft = () => openConfigDraft(file, env, () => undefined);
   return {
     file,
     draft,
     config: () => readFileSync(file, 'utf8'),
     secrets: () => readFileSync(join(folder, 'bascule.env'), 'utf8'),
     /** What the terminal shows, without the secrets that were typed. */
-    async runs(step: Step, typed: Typed, on: Draft = draft()): Promise<string> {
+    async runs(step: InitStep, typed: Typed, on: ConfigDraft = draft()): Promise<string> {
       const shown: string[] = [];
       await step.run(talkThat(typed, shown), on);
       on.save();
@@ -30,14 +30,14 @@ export function openConversation() {
   };
 }
 
-function talkThat(typed: Typed, shown: string[]): Talk {
+function talkThat(typed: Typed, shown: string[]): Prompter {
   const next = new Map(Object.entries(typed).map(([name, answers]) => [name, [answers].flat()]));
   const take = (name: string, asks: string) => {
     const answer = next.get(name)?.shift();
     if (answer === undefined) throw new Error(`nobody answers ${name}: ${asks}\n${shown.join('\n')}`);
     return typeof answer === 'function' ? answer() : answer;
   };
-  const answer = async ({ name, asks, help, check }: Question): Promise<string> => {
+  const answer = async ({ name, asks, help, check }: InitQuestion): Promise<string> => {
     if (help) shown.push(help);
     shown.push(asks);
     for (;;) {

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { chat } from '../../../src/cli/init/chat.ts';
+import { chatStep } from '../../../src/cli/init/chat.ts';
 import { type FakeDiscord, startDiscord } from '../../platforms/discord.ts';
 import { openConversation, type Typed } from './conversation.ts';
 
@@ -30,7 +30,7 @@ const answers = (more: Typed = {}): Typed => ({
 });
 
 test('one token and two names are all it takes: server, application and commands are found or made', async () => {
-  const shown = await terminal.runs(chat, answers());
+  const shown = await terminal.runs(chatStep, answers());
   expect(shown).toContain('Alerts go to #ops, and alice is an admin of the bot.');
   const draft = terminal.draft();
   expect(draft.get(['discord'])).toEqual({
@@ -41,7 +41,7 @@ test('one token and two names are all it takes: server, application and commands
   expect(draft.get(['clusters', 'home', 'alerts'])).toEqual([{ discord: discord.channel('ops') }]);
   expect(discord.world.commands.guild.map(({ name }) => name)).toContain('quorum');
   expect(terminal.config() + shown).not.toContain(discord.token);
-  expect(chat.done(draft)).toBe(true);
+  expect(chatStep.isDone(draft)).toBe(true);
 });
 
 test('a bot on no server yet gets its invitation, with the rights it needs, and then the server is found', async () => {
@@ -50,7 +50,7 @@ test('a bot on no server yet gets its invitation, with the rights it needs, and 
     discord.world.invited = true;
     return 'yes';
   };
-  const shown = await terminal.runs(chat, answers({ 'discord-invited': ['yes', authorized] }));
+  const shown = await terminal.runs(chatStep, answers({ 'discord-invited': ['yes', authorized] }));
   expect(shown).toContain(
     `https://discord.com/oauth2/authorize?client_id=${discord.applicationId}&scope=bot+applications.commands&permissions=`,
   );
@@ -60,7 +60,7 @@ test('a bot on no server yet gets its invitation, with the rights it needs, and 
 
 test('what is copied instead of the token is told as what it is', async () => {
   const wrong = [discord.applicationId, 'a'.repeat(64), 'b'.repeat(32), `${'x'.repeat(24)}.old.${'y'.repeat(27)}`];
-  const shown = await terminal.runs(chat, answers({ 'discord-bot-token': [...wrong, discord.token] }));
+  const shown = await terminal.runs(chatStep, answers({ 'discord-bot-token': [...wrong, discord.token] }));
   for (const kind of ['the application id', 'the public key', 'the client secret'])
     expect(shown).toContain(`This is ${kind}. The bot token has three parts`);
   expect(shown).toMatch(/Unauthorized/);
@@ -69,7 +69,7 @@ test('what is copied instead of the token is told as what it is', async () => {
 test('a channel where the bot may not post is refused with what is missing', async () => {
   discord.channel('quiet');
   discord.deny('quiet', 'SendMessages');
-  const shown = await terminal.runs(chat, answers({ 'discord-channel': ['quiet', 'nowhere', 'ops'] }));
+  const shown = await terminal.runs(chatStep, answers({ 'discord-channel': ['quiet', 'nowhere', 'ops'] }));
   expect(shown).toContain('the bot lacks Send Messages in #quiet. Next: Edit Channel, Permissions');
   expect(shown).toContain('There is no #nowhere. Type the name of a text channel of the server.');
 });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { startSimulator } from '../../../adapters/simulator/index.ts';
 import { slackManifest } from '../../../adapters/slack/manifest.ts';
-import { registryOf } from '../../../src/cli/setup/registry.ts';
+import { commandRegistryFor } from '../../../src/cli/setup/registry.ts';
 import { startSlack } from '../../platforms/slack.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
@@ -14,7 +14,7 @@ test('one command with all its answers ends with a bot that has said what it see
   const folder = mkdtempSync(join(tmpdir(), 'bascule-first-'));
   const simulator = await startSimulator({ pve: '9.2', taskMs: 20 });
   const slack = await startSlack();
-  slack.install(slackManifest(registryOf({ clusters: {} }).menu, '/pve', { socket: true }) as never);
+  slack.install(slackManifest(commandRegistryFor({ clusters: {} }).menu, '/pve', { socket: true }) as never);
   slack.world.listed.set('C00PUBLIC', { name: 'servers' });
   const alice = slack.user('U00ALICE', { name: 'Alice Martin' });
   const file = (name: string, text: string) => {

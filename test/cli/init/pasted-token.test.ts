@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readToken } from '../../../src/cli/init/pasted-token.ts';
+import { readPastedToken } from '../../../src/cli/init/pasted-token.ts';
 
 const secret = '12345678-9abc-def0-1234-56789abcdef0';
 const token = `bascule@pve!watch=${secret}`;
@@ -18,11 +18,13 @@ test.each([
   ['JSON of pveum', `{"full-tokenid":"bascule@pve!watch","info":{"privsep":"1"},"value":"${secret}"}`],
   ['the last of several', `bascule@pve!watch=${secret.replace('1', '9')}\n${token}`],
 ])('a token is understood as people paste it: %s', (_, text) => {
-  expect(readToken(text)).toEqual({ token });
+  expect(readPastedToken(text)).toEqual({ token });
 });
 
 test('what is missing is said', () => {
-  expect(readToken(secret)).toEqual({ problem: expect.stringContaining('only the secret') });
-  expect(readToken('bascule@pve!watch')).toEqual({ problem: expect.stringContaining('secret of bascule@pve!watch') });
-  expect(readToken('hello')).toEqual({ problem: expect.stringContaining('no token in this') });
+  expect(readPastedToken(secret)).toEqual({ problem: expect.stringContaining('only the secret') });
+  expect(readPastedToken('bascule@pve!watch')).toEqual({
+    problem: expect.stringContaining('secret of bascule@pve!watch'),
+  });
+  expect(readPastedToken('hello')).toEqual({ problem: expect.stringContaining('no token in this') });
 });

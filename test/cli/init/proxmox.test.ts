@@ -5,12 +5,12 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest
 import { makeCertificate } from '../../../adapters/simulator/certificate.ts';
 import { type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import { connectClusters } from '../../../src/app.ts';
-import { missingTokens } from '../../../src/cli/init/changes.ts';
+import { missingTokensStep } from '../../../src/cli/init/changes.ts';
 import type { InitValues } from '../../../src/cli/init/flags.ts';
-import { otherSecrets } from '../../../src/cli/init/missing-secrets.ts';
-import { proxmox } from '../../../src/cli/init/proxmox.ts';
-import { readAddress } from '../../../src/cli/init/proxmox-server.ts';
-import { openTalk } from '../../../src/cli/init/talk.ts';
+import { otherSecretsStep } from '../../../src/cli/init/missing-secrets.ts';
+import { proxmoxStep } from '../../../src/cli/init/proxmox.ts';
+import { parseProxmoxAddress } from '../../../src/cli/init/proxmox-server.ts';
+import { createPrompter } from '../../../src/cli/init/talk.ts';
 import { readConfig } from '../../../src/config/read.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 import { makeLog } from '../../../src/core/log.ts';
@@ -33,9 +33,9 @@ afterEach(() => terminal.end());
 async function scripted(flags: InitValues, env: NodeJS.ProcessEnv = {}) {
   const answers = { get: () => undefined, keep: () => undefined, forget: () => undefined };
   const said: string[] = [];
-  const talk = openTalk({ flags, env, answers, say: (text) => said.push(text) });
+  const talk = createPrompter({ flags, env, answers, say: (text) => said.push(text) });
   const draft = terminal.draft();
-  await proxmox.run(talk, draft);
+  await proxmoxStep.run(talk, draft);
   return { draft, said: said.join('\n') };
 }
 
@@ -73,13 +73,15 @@ test('a token that nobody has any more is asked for, under the name that the con
   draft.set(['pbs', 'vault'], { cluster: 'off', url: 'https://192.0.2.9:8007', token: '${env:OUR_PBS}' });
   draft.save();
   const before = terminal.config();
-  const step = missingTokens(terminal.file);
-  expect(step.done(draft)).toBe(false);
+  const step = missingTokensStep(terminal.file);
+  expect(step.isDone(draft)).toBe(false);
   const shown = await terminal.runs(step, { 'pve-token': [simulator.token('bascule@pve!watch')] });
   expect(shown).toContain('The token of cluster off is missing: OUR_TOKEN is neither in the environment nor');
-  expect(step.done(terminal.draft())).toBe(true);
-  expect(await terminal.runs(otherSecrets, { 'our-pbs': 'bascule@pbs!watch:1' })).toBe('OUR_PBS, for pbs.vault.token');
-  expect(otherSecrets.done(terminal.draft())).toBe(true);
+  expect(step.isDone(terminal.draft())).toBe(true);
+  expect(await terminal.runs(otherSecretsStep, { 'our-pbs': 'bascule@pbs!watch:1' })).toBe(
+    'OUR_PBS, for pbs.vault.token',
+  );
+  expect(otherSecretsStep.isDone(terminal.draft())).toBe(true);
   expect(terminal.secrets()).toContain('OUR_PBS=');
   expect(terminal.config()).toBe(before);
 });
@@ -158,5 +160,5 @@ test.each([
   ['2001:db8::1', 'https://[2001:db8::1]:8006'],
   [' [2001:db8::1]:8007 ', 'https://[2001:db8::1]:8007'],
 ])('an address is understood as it is copied: %s', (typed, url) => {
-  expect(readAddress(typed)).toBe(url);
+  expect(parseProxmoxAddress(typed)).toBe(url);
 });

@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { slackManifest } from '../../../adapters/slack/manifest.ts';
 import { newAppLink } from '../../../adapters/slack/new-app.ts';
-import { chat } from '../../../src/cli/init/chat.ts';
-import { approver } from '../../../src/cli/init/people.ts';
-import { registryOf } from '../../../src/cli/setup/registry.ts';
+import { chatStep } from '../../../src/cli/init/chat.ts';
+import { approverStep } from '../../../src/cli/init/people.ts';
+import { commandRegistryFor } from '../../../src/cli/setup/registry.ts';
 import { manifestProblems, manifestSchemaPresent } from '../../oracles/manifest.ts';
 import { type FakeSlack, startSlack } from '../../platforms/slack.ts';
 import { openConversation, type Typed } from './conversation.ts';
@@ -18,7 +18,7 @@ beforeEach(async () => {
   draft.set(['slack', 'apiUrl'], slack.apiUrl);
   draft.set(['clusters', 'home'], { urls: ['https://192.0.2.11:8006'], token: 'a@b!c=d' });
   draft.save();
-  slack.install(slackManifest(registryOf({ clusters: {} }).menu, '/pve', { socket: true }) as never);
+  slack.install(slackManifest(commandRegistryFor({ clusters: {} }).menu, '/pve', { socket: true }) as never);
   slack.world.listed.set('C00PUBLIC', { name: 'servers' });
   slack.world.listed.set('C0PRIVATE', { name: 'night-shift', isPrivate: true });
   slack.user('U00ALICE', { name: 'Alice Martin' });
@@ -44,8 +44,8 @@ const manifestIn = (text: string) =>
   JSON.parse(new URL(/https:\/\/api\.slack\.com\/apps\?\S+/.exec(text)![0]).searchParams.get('manifest_json')!);
 
 test('two tokens and two names are all it takes, and no id is copied', async () => {
-  expect(chat.done(terminal.draft())).toBe(false);
-  const shown = await terminal.runs(chat, answers());
+  expect(chatStep.isDone(terminal.draft())).toBe(false);
+  const shown = await terminal.runs(chatStep, answers());
   expect(shown).toContain('Connected to Stand-in as @bascule.');
   expect(shown).toContain('Alerts go to #servers, and Alice Martin is an admin of the bot.');
   const draft = terminal.draft();
@@ -62,30 +62,30 @@ test('two tokens and two names are all it takes, and no id is copied', async () 
   expect(terminal.secrets()).toContain(`SLACK_BOT_TOKEN=${slack.botToken}`);
   // It went into the public channel by itself.
   expect(slack.world.channels).toContain('C00PUBLIC');
-  expect(chat.done(terminal.draft())).toBe(true);
+  expect(chatStep.isDone(terminal.draft())).toBe(true);
 });
 
 test('tokens that nobody has any more are asked for, and all else stays', async () => {
-  await terminal.runs(chat, answers());
+  await terminal.runs(chatStep, answers());
   const draft = terminal.draft();
   draft.set(['slack', 'botToken'], '${env:OUR_BOT}');
   draft.set(['slack', 'appToken'], '${env:OUR_APP}');
   draft.save();
   const before = terminal.config();
-  expect(chat.done(draft)).toBe(false);
+  expect(chatStep.isDone(draft)).toBe(false);
   // What is still in the environment under the usual names is not theirs.
-  const shown = await terminal.runs(chat, { 'slack-app-token': slack.appToken, 'slack-bot-token': slack.botToken });
+  const shown = await terminal.runs(chatStep, { 'slack-app-token': slack.appToken, 'slack-bot-token': slack.botToken });
   expect(shown).toContain('Open https://api.slack.com/apps and choose its app.');
   expect(terminal.config()).toBe(before);
   expect(terminal.secrets()).toContain(`OUR_BOT=${slack.botToken}\nOUR_APP=${slack.appToken}\n`);
-  expect(chat.done(terminal.draft())).toBe(true);
+  expect(chatStep.isDone(terminal.draft())).toBe(true);
 });
 
 test('who lets the bot change things names somebody who approves, or works alone', async () => {
-  await terminal.runs(chat, answers());
+  await terminal.runs(chatStep, answers());
   const config = terminal.draft();
-  const step = approver(false);
-  expect(step.done(config)).toBe(false);
+  const step = approverStep(false);
+  expect(step.isDone(config)).toBe(false);
   const shown = await terminal.runs(step, { alone: false, approver: ['alice.martin', 'alicia.jones'] });
   expect(shown).toContain('Alice Martin is listed already. Name somebody else.');
   expect(shown).toContain('Alicia Jones may now ask for changes and approve yours.');
@@ -95,32 +95,32 @@ test('who lets the bot change things names somebody who approves, or works alone
     slack: 'U0ALICIA',
     roles: ['operator'],
   });
-  expect(step.done(draft)).toBe(true);
+  expect(step.isDone(draft)).toBe(true);
   await terminal.runs(step, { alone: true }, config);
   expect(config.get(['policy'])).toEqual({ preset: 'solo' });
   config.set(['policy', 'preset'], 'team');
   config.set(['readonly'], true);
-  expect(step.done(config)).toBe(true);
+  expect(step.isDone(config)).toBe(true);
 });
 
 test('a config that has its people gets only what it lacks, and nobody becomes an admin', async () => {
   const draft = terminal.draft();
   draft.set(['people', 'bob'], { slack: 'U000BOB', roles: ['viewer'] });
   draft.save();
-  const shown = await terminal.runs(chat, answers({ 'slack-person': [] }));
+  const shown = await terminal.runs(chatStep, answers({ 'slack-person': [] }));
   expect(shown).toContain('Alerts go to #servers.');
   expect(terminal.draft().get(['people'])).toEqual({ bob: { slack: 'U000BOB', roles: ['viewer'] } });
 });
 
 test.skipIf(!manifestSchemaPresent)('the link holds the manifest, and Slack takes it', async () => {
-  const manifest = manifestIn(await terminal.runs(chat, answers()));
+  const manifest = manifestIn(await terminal.runs(chatStep, answers()));
   expect(manifestProblems(manifest)).toEqual([]);
   expect(manifest.settings.socket_mode_enabled).toBe(true);
   expect(manifest.features.slash_commands[0].command).toBe('/pve');
 });
 
 test('a manifest that is too long for a link is to be pasted instead', () => {
-  const [first] = registryOf({ clusters: {} }).menu;
+  const [first] = commandRegistryFor({ clusters: {} }).menu;
   const menu = Array.from({ length: 400 }, (_, n) => ({
     ...first!,
     name: `some-long-noun-${n} do`,
@@ -131,7 +131,7 @@ test('a manifest that is too long for a link is to be pasted instead', () => {
 
 test('each token is told what it is when it is another one', async () => {
   const shown = await terminal.runs(
-    chat,
+    chatStep,
     answers({
       'slack-app-token': [
         slack.botToken,
@@ -162,7 +162,7 @@ test('a missing scope is named with the page to add it', async () => {
     slack.world.scopes = all;
     return slack.botToken;
   };
-  const shown = await terminal.runs(chat, answers({ 'slack-bot-token': [slack.botToken, reinstalled] }));
+  const shown = await terminal.runs(chatStep, answers({ 'slack-bot-token': [slack.botToken, reinstalled] }));
   expect(shown).toContain(
     'The app lacks usergroups:read. Add this under Bot Token Scopes, press Reinstall, and copy the token again: https://api.slack.com/apps/A000000001/oauth',
   );
@@ -175,18 +175,18 @@ test('tokens of two different apps are noticed: commands would never arrive', as
     slack.world.appId = own;
     return slack.botToken;
   };
-  const shown = await terminal.runs(chat, answers({ 'slack-bot-token': [slack.botToken, right] }));
+  const shown = await terminal.runs(chatStep, answers({ 'slack-bot-token': [slack.botToken, right] }));
   expect(shown).toContain('This token belongs to another app than the first one.');
 });
 
 test('whoever waits for an admin to approve the app goes on with the second token', async () => {
-  const waits = terminal.runs(chat, answers({ 'slack-bot-token': [] }));
+  const waits = terminal.runs(chatStep, answers({ 'slack-bot-token': [] }));
   await expect(waits).rejects.toThrow(/Request to Install, an admin of the workspace must approve it first/);
   // A bot that runs with this config still finds a valid one.
   expect(terminal.draft().get(['slack'])).toEqual({ apiUrl: slack.apiUrl });
-  const shown = await terminal.runs(chat, answers({ 'slack-app-token': [] }));
+  const shown = await terminal.runs(chatStep, answers({ 'slack-app-token': [] }));
   expect(shown).not.toContain('Make the app');
-  expect(chat.done(terminal.draft())).toBe(true);
+  expect(chatStep.isDone(terminal.draft())).toBe(true);
 });
 
 test('a private channel is found once the bot is invited, and a part of a name is enough if only one has it', async () => {
@@ -195,7 +195,7 @@ test('a private channel is found once the bot is invited, and a part of a name i
     return 'night';
   };
   const shown = await terminal.runs(
-    chat,
+    chatStep,
     answers({ 'slack-channel': ['#night-shift', invited], 'slack-person': ['ali', 'Alicia'] }),
   );
   expect(shown).toContain('There is no #night-shift. If it is private, type /invite @bascule there');
@@ -211,19 +211,19 @@ test('where apps may not join a channel, somebody is told how to invite the bot'
     slack.channel('C00PUBLIC');
     return 'servers';
   };
-  const shown = await terminal.runs(chat, answers({ 'slack-channel': ['servers', invited] }));
+  const shown = await terminal.runs(chatStep, answers({ 'slack-channel': ['servers', invited] }));
   expect(shown).toContain('The bot may not join #servers by itself. Type /invite @bascule there');
 });
 
 test('of 5,000 channels the last one is found by its name', async () => {
   for (let n = 0; n < 5000; n++) slack.world.listed.set(`C1${n}`, { name: `team-${n}` });
   slack.world.enforceTiers = false;
-  await terminal.runs(chat, answers({ 'slack-channel': ['team-4999'] }));
+  await terminal.runs(chatStep, answers({ 'slack-channel': ['team-4999'] }));
   expect(terminal.draft().get(['clusters', 'home', 'alerts'])).toEqual([{ slack: 'C14999' }]);
 });
 
 test('a Slack that cannot be reached is a sentence, and the question stays', async () => {
   slack.failNext('apps.connections.open', { kind: 'reset', stored: false });
-  const shown = await terminal.runs(chat, answers({ 'slack-app-token': [slack.appToken, slack.appToken] }));
+  const shown = await terminal.runs(chatStep, answers({ 'slack-app-token': [slack.appToken, slack.appToken] }));
   expect(shown).toMatch(/The answer of Slack was lost .* Next: check the network/);
 });

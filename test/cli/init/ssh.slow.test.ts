@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { publicKeyOf } from '../../../adapters/ssh/setup-text.ts';
-import { sshToNodes } from '../../../src/cli/init/ssh.ts';
+import { sshStep } from '../../../src/cli/init/ssh.ts';
 import { readConfig } from '../../../src/config/read.ts';
 import { startSshServer } from '../../fakes/ssh-server.ts';
 import { openConversation } from './conversation.ts';
@@ -36,7 +36,7 @@ const hostKeys = () =>
 test('nodes that only another host reaches are set up through it, and people pass one of them', async () => {
   const gate = await startSshServer({ user: 'ops', authorized: publicKeyOf(simulator.sshKey), forwards: true });
   try {
-    const shown = await terminal.runs(sshToNodes(terminal.file, true), {
+    const shown = await terminal.runs(sshStep(terminal.file, true), {
       'ssh-jump': ['gate', `ops@127.0.0.1:${gate.port}`],
       'ssh-jump-key': ['yes', simulator.ssh('ovh1').hostKey, `256 ${gate.hostKey} root@gate (ED25519)`],
       'people-jump': 'ovh1',
@@ -64,7 +64,7 @@ test('nodes that do not answer lead to the option for a jump host', async () => 
   await Promise.all(simulator.nodes.map((node) => simulator.sshd(node).goDark('refuse')));
   const answers = { 'ssh-jump': 'none', 'people-jump': 'none', 'ssh-host-keys': hostKeys() };
   // The question comes again, and then nobody answers.
-  await expect(terminal.runs(sshToNodes(terminal.file, false), answers)).rejects.toThrow(
+  await expect(terminal.runs(sshStep(terminal.file, false), answers)).rejects.toThrow(
     /If only another host can reach them, .* init --ssh --ssh-jump USER@HOST/,
   );
 });

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { readPager, wake } from '../../../src/cli/init/wake.ts';
+import { askForPager, readPager } from '../../../src/cli/init/wake.ts';
 import { type Loopback, listen } from '../../platforms/loopback.ts';
 import { openConversation, type Typed } from './conversation.ts';
 
@@ -22,7 +22,8 @@ afterEach(async () => {
   await service.close();
 });
 
-const asked = (typed: Typed) => terminal.runs({ name: 'wake', says: '', done: () => false, run: wake }, typed);
+const asked = (typed: Typed) =>
+  terminal.runs({ name: 'wake', heading: '', isDone: () => false, run: askForPager }, typed);
 const address = () => `http://127.0.0.1:${service.port}/a-marked-key`;
 
 test('the service is tried with a test alert before it is written, and its address stays a secret', async () => {

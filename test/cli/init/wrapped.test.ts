@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { wrapped } from '../../../src/cli/init/wrapped.ts';
+import { wrapForTerminal } from '../../../src/cli/init/wrapped.ts';
 
 test('sentences break between words, and what people copy stays whole', () => {
   const block = 'USERS=$(pveum user list --output-format json | head -n 100)';
@@ -8,7 +8,7 @@ Stopped. To go on: npm run --silent bascule -- init --changes
 ${block}
   openssl s_client -connect localhost:8006 </dev/null 2>/dev/null
 Which channel should get the alerts? (for example #ops): `;
-  expect(wrapped(text, 40)).toBe(`Compare it, so that nobody between here
+  expect(wrapForTerminal(text, 40)).toBe(`Compare it, so that nobody between here
 and there can read it.
 Stopped. To go on:
 npm run --silent bascule -- init --changes
@@ -16,5 +16,5 @@ ${block}
   openssl s_client -connect localhost:8006 </dev/null 2>/dev/null
 Which channel should get the alerts?
 (for example #ops): `);
-  expect(wrapped(text, 0)).toBe(text);
+  expect(wrapForTerminal(text, 0)).toBe(text);
 });

@@ -2,20 +2,20 @@ import { expect, test } from 'vitest';
 import { backupJobsFrom } from '../../../adapters/proxmox/backup-jobs.ts';
 import { cephFrom } from '../../../adapters/proxmox/ceph.ts';
 import { guestsFrom } from '../../../adapters/proxmox/guests.ts';
-import { jobFrom, stateFrom } from '../../../adapters/proxmox/replication.ts';
+import { replicationJobFrom, replicationStateFrom } from '../../../adapters/proxmox/replication.ts';
 import * as schema from '../../../adapters/proxmox/schema.ts';
 import { num } from '../../../src/core/pve/answers/fields.ts';
 import { GuestConfigAnswer, startsAtBoot } from '../../../src/core/pve/answers/guest-config.ts';
-import { readJobs } from '../../../src/monitoring/detectors/backups/jobs.ts';
+import { readMonitoredBackupJobs } from '../../../src/monitoring/detectors/backups/jobs.ts';
 import { readClusterStatus } from '../../../src/monitoring/detectors/ha/answers.ts';
-import { configuredJobs } from '../../../src/monitoring/detectors/replication/configured.ts';
-import { readJobRows } from '../../../src/monitoring/detectors/replication/job.ts';
+import { configuredReplicationJobs } from '../../../src/monitoring/detectors/replication/configured.ts';
+import { readPolledReplicationJobs } from '../../../src/monitoring/detectors/replication/job.ts';
 import { guestRows } from '../../../src/monitoring/detectors/resources.ts';
-import { readStatus } from '../../../src/monitoring/detectors/systems/ceph/answers.ts';
+import { summarizeCephStatus } from '../../../src/monitoring/detectors/systems/ceph/answers.ts';
 
 /** Commands and monitoring read the same answer of Proxmox alike. */
 
-const jobsOfCommands = (data: unknown) => backupJobsFrom(schema.BackupJobs.parse(data));
+const jobsOfCommands = (data: unknown) => backupJobsFrom(schema.BackupJobsAnswer.parse(data));
 
 test.for([
   [false, false],
@@ -28,23 +28,23 @@ test.for([
 ] as const)('a backup job with enabled: %j counts as enabled: %j', ([enabled, expected]) => {
   const data = [{ id: 'nightly', enabled }];
   expect(jobsOfCommands(data)).toMatchObject([{ enabled: expected }]);
-  expect(readJobs(data)).toMatchObject([{ enabled: expected }]);
+  expect(readMonitoredBackupJobs(data)).toMatchObject([{ enabled: expected }]);
 });
 
 test('a job of another type than vzdump is no backup job', () => {
   const data = [{ id: 'ldap', type: 'realm-sync' }];
-  expect([jobsOfCommands(data), readJobs(data)]).toEqual([[], []]);
+  expect([jobsOfCommands(data), readMonitoredBackupJobs(data)]).toEqual([[], []]);
 });
 
 test('an unreadable retention stops a command, and monitoring keeps the job', () => {
   const data = [{ id: 'nightly', vmid: 104, 'prune-backups': 7 }];
   expect(() => jobsOfCommands(data)).toThrow();
-  expect(readJobs(data)).toMatchObject([{ id: 'nightly', vmids: [104] }]);
+  expect(readMonitoredBackupJobs(data)).toMatchObject([{ id: 'nightly', vmids: [104] }]);
 });
 
 test('a guest whose name and tag arrive as numbers keeps them', () => {
   const data = [{ type: 'lxc', vmid: 103, node: 'ovh1', name: 2024, tags: 7 }];
-  expect(guestsFrom(schema.Resources.parse(data), new Map())).toMatchObject([{ name: '2024', tags: ['7'] }]);
+  expect(guestsFrom(schema.ResourcesAnswer.parse(data), new Map())).toMatchObject([{ name: '2024', tags: ['7'] }]);
   expect(guestRows(data)).toMatchObject([{ name: '2024', tags: '7' }]);
 });
 
@@ -53,13 +53,13 @@ test('an unreadable guest stops a command, and costs monitoring only that row', 
     { type: 'lxc', vmid: 103, node: 'ovh1' },
     { type: 'lxc', vmid: 'x', node: 'ovh1' },
   ];
-  expect(() => schema.Resources.parse(data)).toThrow('a guest without vmid');
+  expect(() => schema.ResourcesAnswer.parse(data)).toThrow('a guest without vmid');
   expect(guestRows(data)).toMatchObject([{ vmid: 103 }]);
 });
 
 test('an unreadable storage does not stop a command that wants the guests', () => {
   const data = [{ type: 'storage' }, { type: 'lxc', vmid: 103, node: 'ovh1' }];
-  expect(guestsFrom(schema.Resources.parse(data), new Map())).toMatchObject([{ vmid: 103 }]);
+  expect(guestsFrom(schema.ResourcesAnswer.parse(data), new Map())).toMatchObject([{ vmid: 103 }]);
 });
 
 test('a number may be written with a signed exponent, as Perl does, but is never infinite', () => {
@@ -68,15 +68,19 @@ test('a number may be written with a signed exponent, as Perl does, but is never
 
 test('an empty remove_job does not mark a replication job for removal', () => {
   const data = [{ id: '103-0', target: 'ovh2', remove_job: '' }];
-  expect(schema.ReplicationJobs.parse(data).map(jobFrom)).toMatchObject([{ removing: false }]);
-  expect(configuredJobs(data).map((job) => job.remove_job)).toEqual([undefined]);
+  expect(schema.ReplicationJobsAnswer.parse(data).map(replicationJobFrom)).toMatchObject([{ removing: false }]);
+  expect(configuredReplicationJobs(data).map((job) => job.remove_job)).toEqual([undefined]);
 });
 
 test('a replication that has not run has no duration for commands, and monitoring stores its row as before', () => {
   const data = [{ id: '103-0', guest: 103, target: 'ovh2', comment: 'not stored', rate: 10 }];
-  expect(schema.ReplicationStates.parse(data).map((row) => stateFrom(row).duration)).toEqual([undefined]);
+  expect(schema.ReplicationStatesAnswer.parse(data).map((row) => replicationStateFrom(row).duration)).toEqual([
+    undefined,
+  ]);
   const never = { last_sync: 0, last_try: 0, next_sync: 0, fail_count: 0, duration: 0 };
-  expect(readJobRows(data)).toEqual([{ id: '103-0', guest: 103, target: 'ovh2', disable: false, ...never }]);
+  expect(readPolledReplicationJobs(data)).toEqual([
+    { id: '103-0', guest: 103, target: 'ovh2', disable: false, ...never },
+  ]);
 });
 
 test('an unreadable quorum is unknown to monitoring, and an unreadable node is not offline', () => {
@@ -94,8 +98,8 @@ test('unreadable placement groups never make Ceph look healthy', () => {
     pgmap: { num_pgs: 33, pgs_by_state },
   });
   expect(cephFrom(schema.CephStatusAnswer.parse(status('odd')), [], '').whole).toBe(false);
-  expect(readStatus(status('odd'))).toBeUndefined();
-  expect(readStatus(status(undefined))?.groups).toEqual([]);
+  expect(summarizeCephStatus(status('odd'))).toBeUndefined();
+  expect(summarizeCephStatus(status(undefined))?.groups).toEqual([]);
 });
 
 test('“Start at boot” is off unless it is set, and unknown when it cannot be read', () => {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { limitFrom } from '../../../adapters/proxmox/backup-jobs.ts';
+import { backupLimitFrom } from '../../../adapters/proxmox/backup-jobs.ts';
 import type { ChangeCommand } from '../../../src/core/command.ts';
-import { fingerprint, isApiCall, type Plan } from '../../../src/core/plan.ts';
+import { isApiCall, type Plan, planFingerprint } from '../../../src/core/plan.ts';
 import { commandNamed, planOf, refusalOf } from '../../views/ask.ts';
 import { backup, backupJob, fourNodes, GIB } from '../../views/fake-view.ts';
 
@@ -29,7 +29,7 @@ describe('backup run', () => {
     const previous = await run({}, world);
     world.backupJobs = [backupJob('nightly', [103], { storage: 'local' })];
     const again = await run({}, world, { previous });
-    expect([storageOf(again), fingerprint(again)]).toEqual(['backups', fingerprint(previous)]);
+    expect([storageOf(again), planFingerprint(again)]).toEqual(['backups', planFingerprint(previous)]);
   });
 
   test('says when the container stands still for it, and which mounts are not in it', async () => {
@@ -67,5 +67,5 @@ test.each([
   ['keep-all=1', undefined],
   [undefined, undefined],
 ])('a storage with the retention %s takes %s backups of a guest', (rule, limit) => {
-  expect(limitFrom({ 'prune-backups': rule })).toBe(limit);
+  expect(backupLimitFrom({ 'prune-backups': rule })).toBe(limit);
 });

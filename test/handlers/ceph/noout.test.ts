@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import type { Ceph } from '../../../src/core/ceph.ts';
+import type { CephSummary } from '../../../src/core/ceph.ts';
 import { goldenPlan, planOf, refusalOf } from '../../views/ask.ts';
 import { fourNodes } from '../../views/fake-view.ts';
 
-function withCeph(more: Partial<Ceph>) {
+function withCeph(more: Partial<CephSummary>) {
   const four = fourNodes();
   four.permissions = { '/': [...four.permissions['/']!, 'Sys.Modify'] };
   four.ceph = { whole: true, agreeing: ['ovh1'], monitors: 1, disksOn: [], pools: [], disksDown: 0, ...more };

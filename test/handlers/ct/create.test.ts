@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { ChangeCommand } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { KeysSeen } from '../../../src/core/github.ts';
-import { fillHoles, fingerprint, isApiCall, type Json, type Plan } from '../../../src/core/plan.ts';
-import { wordsOf } from '../../../src/core/text/said.ts';
+import type { FetchedGithubKeys } from '../../../src/core/github.ts';
+import { fillPlaceholders, isApiCall, type Json, type Plan, planFingerprint } from '../../../src/core/plan.ts';
+import { cardTextAsString } from '../../../src/core/text/said.ts';
 import { type Around, commandNamed, defaults, planOf, refusalOf } from '../../views/ask.ts';
 import { fakeNodes } from '../../views/fake-nodes.ts';
 import { fourNodes, GIB, NOW } from '../../views/fake-view.ts';
@@ -82,8 +82,8 @@ describe('ct create', () => {
     });
     world.guests = world.guests.filter((guest) => guest.vmid !== 103);
     const again = await create({}, world, { previous: before });
-    expect(fingerprint(again)).toBe(fingerprint(before));
-    expect(fingerprint(await create({}, world))).not.toBe(fingerprint(before));
+    expect(planFingerprint(again)).toBe(planFingerprint(before));
+    expect(planFingerprint(await create({}, world))).not.toBe(planFingerprint(before));
   });
 
   test('planning again takes another number when somebody took it meanwhile', async () => {
@@ -92,7 +92,7 @@ describe('ct create', () => {
     world.guests.push({ vmid: before.target.vmid!, name: 'thief', node: 'ovh2', networks: [] });
     const again = await create({}, world, { previous: before });
     expect(again.target.vmid).toBe(101);
-    expect(fingerprint(again)).not.toBe(fingerprint(before));
+    expect(planFingerprint(again)).not.toBe(planFingerprint(before));
   });
 
   test('free space, memory and ages are shown and not hashed', async () => {
@@ -102,7 +102,7 @@ describe('ct create', () => {
     world.storages['ovh1']![0] = { ...world.storages['ovh1']![0]!, free: 300 * GIB };
     const again = await create({}, world, { previous: before });
     expect(again.observations).not.toEqual(before.observations);
-    expect(fingerprint(again)).toBe(fingerprint(before));
+    expect(planFingerprint(again)).toBe(planFingerprint(before));
   });
 
   test('a gateway outside the network is said on the card', async () => {
@@ -144,7 +144,7 @@ describe('ct create', () => {
 
 describe('ct create with people, Docker and a script', () => {
   const rich = { person: '@alice, bob', sudo: 'yes', docker: 'yes', setup: 'base', node: 'ovh1', expires: '4h' };
-  const keysOf = (login: string): KeysSeen => ({
+  const keysOf = (login: string): FetchedGithubKeys => ({
     login,
     id: login.length,
     keys: [{ type: 'ssh-ed25519', fingerprint: `SHA256:${login}`, line: `ssh-ed25519 AAAA${login}` }],
@@ -206,7 +206,7 @@ describe('ct create with people, Docker and a script', () => {
       value: { identity: mac, vmid: 100, until: '{until:14400}', jump: { address: '10.1.0.100' } },
     });
     const later = await create(rich, { previous: plan, now: NOW + 120_000 });
-    expect(fingerprint(later)).toBe(fingerprint(plan));
+    expect(planFingerprint(later)).toBe(planFingerprint(plan));
     expect((await create(rich, { now: NOW + 1000 })).intent['mac']).not.toBe(mac);
   });
 
@@ -224,19 +224,19 @@ describe('ct create with people, Docker and a script', () => {
     expect(plan.risks).toContainEqual({ code: 'sudo', says: 'alice, bob may do everything in it, as root.' });
     const run = { id: 'r-1', state: 'done', steps: [], left: [], approvedAt: NOW } as const;
     const done = command.result(plan, run);
-    expect(done.lines?.map(wordsOf).join('\n')).toMatch(
+    expect(done.lines?.map(cardTextAsString).join('\n')).toMatch(
       /alice, bob can log in until Sun 2026-11-15 18:02 \S+, with sudo\. Open sessions are not closed then\./,
     );
     expect(done.code).toContain('ssh -J bascule-jump@jump.example.org alice@10.1.0.100');
   });
 
   test('another key, script or lease is another plan', async () => {
-    const before = fingerprint(await create(rich));
+    const before = planFingerprint(await create(rich));
     const other = (login: string) => ({ ...keysOf(login), keys: keysOf(`${login}2`).keys });
-    expect(fingerprint(await create(rich, { github: { keys: async (login) => other(login) } }))).not.toBe(before);
+    expect(planFingerprint(await create(rich, { github: { keys: async (login) => other(login) } }))).not.toBe(before);
     const scripts = { base: { text: '#!/bin/sh\necho other\n', sha256: 'ab' } };
-    expect(fingerprint(await create(rich, { defaults: { ...defaults, scripts } }))).not.toBe(before);
-    expect(fingerprint(await create({ ...rich, expires: '5h' }))).not.toBe(before);
+    expect(planFingerprint(await create(rich, { defaults: { ...defaults, scripts } }))).not.toBe(before);
+    expect(planFingerprint(await create({ ...rich, expires: '5h' }))).not.toBe(before);
   });
 
   test('old and weak keys are dangers people see', async () => {
@@ -297,7 +297,7 @@ describe('ct create with people, Docker and a script', () => {
     );
     const made = await create({ setup: 'base' }, { defaults: { ...defaults, scripts } });
     const call = made.steps.find(({ name }) => name === 'setup')?.call as unknown as Json;
-    const filled = fillHoles(call, { run: 'r1', approvedAt: 0 }) as { args: { script: string; run: string } };
+    const filled = fillPlaceholders(call, { run: 'r1', approvedAt: 0 }) as { args: { script: string; run: string } };
     expect(filled.args).toMatchObject({ script: scripts.base.text, run: 'r1' });
   });
 

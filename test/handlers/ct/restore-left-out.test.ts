@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { archivedIn } from '../../../adapters/proxmox/archived-guest.ts';
+import { parseArchivedConfig } from '../../../adapters/proxmox/archived-guest.ts';
 import type { ChangeCommand } from '../../../src/core/command.ts';
-import { configIn, fromConfig } from '../../../src/core/pve/guest-config.ts';
+import { parseGuestConfigFile, parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
 import { commandNamed, planOf, refusalOf } from '../../views/ask.ts';
 import { backup, fourNodes } from '../../views/fake-view.ts';
 
@@ -16,7 +16,7 @@ const ID_MAP = 'lxc.idmap: u 0 100000 2000\nlxc.idmap: u 2000 2000 1';
 
 /** The fake would fill in what the file does not say from the guest of today. */
 function holding(file: string) {
-  const archived = archivedIn(file);
+  const archived = parseArchivedConfig(file);
   return { ...archived, setup: { rawLines: [], devices: [], ...archived.setup } };
 }
 
@@ -25,10 +25,10 @@ function worldWith(then: string, now = '') {
   const world = fourNodes();
   world.backups = [backup(110, 11, { volid: CT }), backup(200, 11, { volid: VM })];
   world.archived = { [CT]: holding(CONTAINER + then), [VM]: holding(MACHINE + then) };
-  world.guests[1] = { ...world.guests[1]!, ...fromConfig(configIn(CONTAINER + now)) };
+  world.guests[1] = { ...world.guests[1]!, ...parseGuestSetup(parseGuestConfigFile(CONTAINER + now)) };
   world.guests[3] = {
     ...world.guests[3]!,
-    ...fromConfig(configIn(MACHINE + now.replaceAll('-110-', '-200-'))),
+    ...parseGuestSetup(parseGuestConfigFile(MACHINE + now.replaceAll('-110-', '-200-'))),
     status: 'stopped',
   };
   return world;

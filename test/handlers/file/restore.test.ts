@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { ChangeCommand } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { fingerprint, isNodeCall, type Plan } from '../../../src/core/plan.ts';
+import { isNodeCall, type Plan, planFingerprint } from '../../../src/core/plan.ts';
 import { type Around, commandNamed, planOf, refusalOf } from '../../views/ask.ts';
 import { filesOn, fileVersion } from '../../views/fake-files.ts';
 import { fakeNodes } from '../../views/fake-nodes.ts';
@@ -72,15 +72,15 @@ describe('file restore', () => {
   });
 
   test('binds votes to this very snapshot, place and file, and not to ages and clocks', async () => {
-    const print = fingerprint(await restore());
-    expect(fingerprint(await restore({}, { now: NOW + 60_000 }))).toBe(print);
+    const print = planFingerprint(await restore());
+    expect(planFingerprint(await restore({}, { now: NOW + 60_000 }))).toBe(print);
     const other = { versions: { ovh1: [now, fileVersion(daily.from, 35, 'timeout 60;\n', { guid: '1' })] } };
-    expect(fingerprint(await restore({}, { nodes: filesOn(other) }))).not.toBe(print);
-    expect(fingerprint(await restore({ overwrite: 'yes' }))).not.toBe(print);
+    expect(planFingerprint(await restore({}, { nodes: filesOn(other) }))).not.toBe(print);
+    expect(planFingerprint(await restore({ overwrite: 'yes' }))).not.toBe(print);
     // The file there now vanished meanwhile: what was approved as an overwrite is none any more.
     const vanished = { nodes: filesOn({ versions: { ovh1: [daily] } }) };
-    expect(fingerprint(await restore({ overwrite: 'yes' }, vanished))).not.toBe(
-      fingerprint(await restore({ overwrite: 'yes' })),
+    expect(planFingerprint(await restore({ overwrite: 'yes' }, vanished))).not.toBe(
+      planFingerprint(await restore({ overwrite: 'yes' })),
     );
   });
 
@@ -127,7 +127,9 @@ describe('file restore', () => {
     expect(plan.intent['keeps']).toContain('2 sockets in it cannot be copied');
     expect(plan.risks.map(({ code }) => code)).toEqual(['overwrites']);
     sums.sha256 = 'cd'.repeat(32);
-    expect(fingerprint(await restore({ from: 'ovh3:gone', overwrite: 'yes' }, { nodes }))).not.toBe(fingerprint(plan));
+    expect(planFingerprint(await restore({ from: 'ovh3:gone', overwrite: 'yes' }, { nodes }))).not.toBe(
+      planFingerprint(plan),
+    );
   });
 
   describe('of what only a node that failed still has', () => {
@@ -160,8 +162,13 @@ describe('file restore', () => {
     });
 
     test('names the way by a snapshot where the program on the node is older', async () => {
-      const packed = async () => fail('bad-input', { what: 'nothing was packed', why: 'from is live', next: 'x' });
-      const failure = await refused({ from }, { nodes: { ...filesOn({ versions: lost }), packed } }, disabled());
+      const measureArchive = async () =>
+        fail('bad-input', { what: 'nothing was packed', why: 'from is live', next: 'x' });
+      const failure = await refused(
+        { from },
+        { nodes: { ...filesOn({ versions: lost }), measureArchive } },
+        disabled(),
+      );
       expect(failure.next).toContain('zfs snapshot rpool/data/subvol-103-disk-0@keep, then restore from:ovh3:keep');
     });
   });

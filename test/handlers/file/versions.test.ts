@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { Card } from '../../../src/core/card.ts';
-import type { Answered } from '../../../src/core/command.ts';
+import type { CardWithOffers } from '../../../src/core/command.ts';
 import { type Failure, fail } from '../../../src/core/failure.ts';
-import { wordsOf } from '../../../src/core/text/said.ts';
+import { cardTextAsString } from '../../../src/core/text/said.ts';
 import { type Around, answerOf } from '../../views/ask.ts';
 import { filesOn, fileVersion } from '../../views/fake-files.ts';
 import { fakeNodes, zfsOf } from '../../views/fake-nodes.ts';
@@ -27,7 +27,7 @@ const refusal = (asked: Promise<unknown>): Promise<Failure> =>
 const sources = ({ table }: Card) => table!.rows.map(([version, , , from]) => from || version);
 /** The names of all versions, from the details. */
 const all = ({ details = [] }: Card) =>
-  details.flatMap((line) => /^(\S+) .*(?:saved|changed|not checked)/.exec(wordsOf(line))?.[1] ?? []);
+  details.flatMap((line) => /^(\S+) .*(?:saved|changed|not checked)/.exec(cardTextAsString(line))?.[1] ?? []);
 const text = (card: Card): string => [card.title, ...(card.lines ?? []), ...(card.code ?? []), card.footer].join('\n');
 const versions = (around: Around = {}, world = withBackups(), path = CONF, more: Record<string, string> = {}) =>
   answerOf('file versions', { vmid: '103', path, ...more }, world, { nodes: filesOn(files), ...around });
@@ -87,14 +87,14 @@ describe('file versions', () => {
   });
 
   test('has buttons to compare and to restore the newest older contents, for those who may', async () => {
-    const labels = async (asked: Promise<Card>) => ((await asked) as Answered).offers?.map(({ label }) => label);
+    const labels = async (asked: Promise<Card>) => ((await asked) as CardWithOffers).offers?.map(({ label }) => label);
     expect(await labels(versions())).toEqual([
       'Compare older 1',
       'Restore older 1…',
       'Compare older 2',
       'Restore older 2…',
     ]);
-    expect(((await versions()) as Answered).offers?.[3]).toMatchObject({
+    expect(((await versions()) as CardWithOffers).offers?.[3]).toMatchObject({
       command: 'file restore',
       options: { vmid: '103', path: CONF, from: 'ovh3:gone' },
     });

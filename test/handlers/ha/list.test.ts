@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import type { HaHome } from '../../../src/core/cluster.ts';
+import type { HaPlacement } from '../../../src/core/cluster.ts';
 import { answerOf } from '../../views/ask.ts';
 import { anywhere, type FakeWorld, fourNodes } from '../../views/fake-view.ts';
 
 const started = (sid: string, node: string) => ({ sid, node, crmState: 'started', state: 'started' });
-const home = (sid: string, nodes: readonly string[], strict = true): HaHome => ({
+const home = (sid: string, nodes: readonly string[], strict = true): HaPlacement => ({
   ...anywhere(sid),
   rule: `home-${sid.slice(3)}`,
   nodes: nodes.map((name, index) => ({ name, priority: nodes.length - index })),

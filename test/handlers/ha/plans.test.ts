@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { HaHome } from '../../../src/core/cluster.ts';
+import type { HaPlacement } from '../../../src/core/cluster.ts';
 import { isApiCall, type Plan } from '../../../src/core/plan.ts';
 import { goldenPlan, planOf, refusalOf } from '../../views/ask.ts';
 import { fakeNodes } from '../../views/fake-nodes.ts';
@@ -12,7 +12,7 @@ const api = (change: (world: FakeWorld) => void = () => {}): FakeWorld => {
   return world;
 };
 const started = (sid: string, node: string) => ({ sid, node, crmState: 'started', state: 'started' });
-const home = (sid: string, rule: string): HaHome => ({
+const home = (sid: string, rule: string): HaPlacement => ({
   ...anywhere(sid),
   rule,
   nodes: [
@@ -148,7 +148,7 @@ test('the plan to take a guest out of HA says that it goes on running, and what 
 });
 
 describe('the plan for a guest that a rule keeps apart from others, or together with them', () => {
-  const beside = (rule: Partial<HaHome>, other: Partial<HaHome> = {}) =>
+  const beside = (rule: Partial<HaPlacement>, other: Partial<HaPlacement> = {}) =>
     api((world) => {
       world.services = [started('ct:103', 'ovh1'), started('ct:117', 'ovh2')];
       world.homes = [

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { changesOf } from '../../../src/core/changes/of-step.ts';
+import { changesOfPlan } from '../../../src/core/changes/of-step.ts';
 import type { NetworkCard } from '../../../src/core/cluster.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import { changeGuest } from '../../checks/danger.ts';
@@ -80,7 +80,7 @@ test('the plan says when a guest is the proxy, or carries the bot, its database 
 
 describe('the moves that HA makes by itself', () => {
   const nodes = fakeNodes(['ovh1', 'ovh3'], { dryRun: async () => ({}) as never });
-  const moves = (plan: Plan) => changesOf(plan).filter((change) => change.kind === 'move' && change.vmid === 103);
+  const moves = (plan: Plan) => changesOfPlan(plan).filter((change) => change.kind === 'move' && change.vmid === 103);
   function underHa(...ranked: string[]) {
     const world = fourNodes();
     world.services = [{ sid: 'ct:103', node: 'ovh1', state: 'started', requested: 'started' }];

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { ChangeCommand } from '../../../src/core/command.ts';
-import { fingerprint, type Plan } from '../../../src/core/plan.ts';
-import { LINKS } from '../../../src/core/records-kept.ts';
+import { type Plan, planFingerprint } from '../../../src/core/plan.ts';
+import { GITHUB_LINK_RECORDS } from '../../../src/core/records-kept.ts';
 import { commandNamed, planOf } from '../../views/ask.ts';
 import { access, around, keyOf, linkEntry } from '../../views/fake-access.ts';
 import { fourNodes } from '../../views/fake-view.ts';
@@ -17,7 +17,7 @@ describe('person add', () => {
   test('links somebody, once approved, to a login, an account and a Linux name', async () => {
     const plan = await add(bob);
     expect(plan.steps.map(({ call }) => call)).toEqual([
-      { shelf: LINKS, key: 'bob', value: { person: 'bob', login: 'bob-hub', githubId: 8 } },
+      { shelf: GITHUB_LINK_RECORDS, key: 'bob', value: { person: 'bob', login: 'bob-hub', githubId: 8 } },
     ]);
     expect(plan.target).toEqual({ kind: 'person', id: 'bob', name: 'Bob', identity: '8' });
     expect(previewOf(plan).details!.join('\n')).toContain(keyOf('bob').fingerprint);
@@ -28,7 +28,7 @@ describe('person add', () => {
     const there = access();
     there.people[0] = { id: 'alice', name: 'Alice' };
     const plan = await add({ person: '@alice', github: 'alice-hub' }, there);
-    const sentence = `I am alice and the GitHub account Alice-Hub is mine: request {run}, plan ${fingerprint(plan)}`;
+    const sentence = `I am alice and the GitHub account Alice-Hub is mine: request {run}, plan ${planFingerprint(plan)}`;
     expect(previewOf(plan).code).toEqual([
       `echo -n '${sentence}' | ssh-keygen -Y sign -n bascule -f ~/.ssh/id_ed25519`,
     ]);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { isNodeCall, type NodeCall, type Plan } from '../../../src/core/plan.ts';
-import { LINKS } from '../../../src/core/records-kept.ts';
+import { GITHUB_LINK_RECORDS } from '../../../src/core/records-kept.ts';
 import { planOf } from '../../views/ask.ts';
 import {
   accessGranted,
@@ -36,7 +36,11 @@ describe('person remove', () => {
       'ovh1 jump.keys.set',
     ]);
     expect(codes(plan)).toEqual(['stopped']);
-    expect(plan.steps.at(-1)).toMatchObject({ name: 'links', alone: true, call: { shelf: LINKS, value: null } });
+    expect(plan.steps.at(-1)).toMatchObject({
+      name: 'links',
+      alone: true,
+      call: { shelf: GITHUB_LINK_RECORDS, value: null },
+    });
     expect(plan.locks).toEqual(['guest/off/103', 'guest/off/110', 'guest/off/117', 'link/alice']);
     expect(plan.intent['left']).toEqual([]);
   });

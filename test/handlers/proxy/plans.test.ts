@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Reached, WebSite, WebSites } from '../../../src/core/nodes.ts';
+import type { DomainReach, WebSite, WebSites } from '../../../src/core/nodes.ts';
 import { isNodeCall, type Plan } from '../../../src/core/plan.ts';
 import { type Around, answerOf, defaults, goldenPlan, planOf, refusalOf } from '../../views/ask.ts';
 import { fakeNodes } from '../../views/fake-nodes.ts';
@@ -25,7 +25,7 @@ const site: WebSite = {
 interface Seen {
   readonly sites?: readonly WebSite[];
   readonly names?: WebSites['names'];
-  readonly reached?: Partial<Reached>;
+  readonly reached?: Partial<DomainReach>;
   readonly rules?: object;
 }
 
@@ -33,7 +33,7 @@ const around = ({ sites = [], names = [], reached = {}, rules }: Seen = {}): Aro
   defaults: { ...defaults, proxy: { ...proxy, ...rules } },
   nodes: fakeNodes(['ovh2'], {
     webSites: async () => ({ sites, names }),
-    reached: async () => ({ addresses: ['203.0.113.10'], open: true, ...reached }),
+    checkReach: async () => ({ addresses: ['203.0.113.10'], open: true, ...reached }),
     dryRun: async () => ({ would: [] }),
   }),
 });

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { cardOf } from '../../../handlers/recovery/parts/card.ts';
-import { planFrom } from '../../../handlers/recovery/parts/page.ts';
-import type { Member, State } from '../../../handlers/recovery/parts/state.ts';
+import { recoveryPlanCard } from '../../../handlers/recovery/parts/card.ts';
+import { buildRecoveryPlan } from '../../../handlers/recovery/parts/page.ts';
+import type { RecoveryGuest, RecoveryState } from '../../../handlers/recovery/parts/state.ts';
 import { BOT } from '../../views/ask.ts';
 import { GIB, job, NOW } from '../../views/fake-view.ts';
 
 /** Every guest is replicated to the node after its own. */
-function cluster(size: number): State {
+function cluster(size: number): RecoveryState {
   const names = Array.from({ length: size }, (_, n) => `node${n}`);
   const next = (node: string) => names[(names.indexOf(node) + 1) % size]!;
   const members = names.flatMap((node, n) =>
@@ -19,7 +19,7 @@ function cluster(size: number): State {
         detail,
         jobs: [`${vmid}-0`],
         copies: new Map([[next(node), 'copied every 5 min']]),
-      } as unknown as Member;
+      } as unknown as RecoveryGuest;
     }),
   );
   const jobs = members.map(({ detail: { vmid, node } }) => job(`${vmid}-0`, node, next(node)));
@@ -40,13 +40,13 @@ function cluster(size: number): State {
       rights: new Map(),
       jobs,
       synced: new Set(jobs.map(({ id }) => id)),
-      silent: new Set(),
+      unreachable: new Set(),
     },
   };
 }
 
 test('500 nodes with 30 guests each: every guest has its lines, in files that Discord still takes', async () => {
-  const { files = [] } = await cardOf(await planFrom(cluster(500)));
+  const { files = [] } = await recoveryPlanCard(await buildRecoveryPlan(cluster(500)));
   expect(files[1]!.text.match(/^ {2}pct start \d+$/gm)).toHaveLength(15_000);
   for (const { text } of files) expect(Buffer.byteLength(text)).toBeLessThan(10 * 1024 ** 2);
 });

@@ -74,7 +74,7 @@ describe('the schedule', () => {
       clock: { now: () => at, wait: async () => undefined },
       recall: async () => memory.value,
       remember: async (value: Json) => void Object.assign(memory, { value }),
-      tell: async (notice: Notice) => void notices.push(notice),
+      postNotice: async (notice: Notice) => void notices.push(notice),
     } as unknown as ScheduleContext;
     await replicationMissingWeekly.run(context);
     return notices.map(({ card, offers = [] }) => [card.title, ...offers.map(({ label }) => label)]);

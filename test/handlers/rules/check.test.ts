@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Answered } from '../../../src/core/command.ts';
+import type { CardWithOffers } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { NodeLogins } from '../../../src/core/nodes.ts';
 import { isApiCall } from '../../../src/core/plan.ts';
@@ -47,7 +47,7 @@ test('no fix is offered that would be refused, and the card says why', async () 
     it.contents = { 'ovh3/local-zfs': [old] };
     it.backupJobs = [backupJob('nightly', [103, 110, 117])];
   });
-  const { details, lines, offers }: Answered = await answerOf('rules check', {}, world);
+  const { details, lines, offers }: CardWithOffers = await answerOf('rules check', {}, world);
   expect(offers?.map(({ label }) => label)).toEqual(['Fix replication (1)']);
   expect(lines?.join()).toContain('rules fix vmid:117');
   expect(details?.join('\n')).toMatch(/of 103\. mp0 is a bind.*\n.*of 110\. ovh3 already has.*\n.*backup of 200/);
@@ -68,7 +68,7 @@ test('every difference is named, the worst guest first, with a button for what a
     it.backupJobs = [backupJob('nightly', [103, 110, 200])];
     it.settings = { 117: { net0: { now: 'name=eth0,bridge=vmbr0,gw=10.1.0.1,ip=10.1.0.171/24,type=veth' } } };
   });
-  const answer: Answered = await answerOf('rules check', {}, world);
+  const answer: CardWithOffers = await answerOf('rules check', {}, world);
   expect(answer.title).toBe('3 of 4 guests NOT as the house rules say: cluster off');
   expect(answer.table?.rows).toEqual([
     ['117 wiki', 'does not start at boot'],
@@ -98,7 +98,7 @@ test('no line for an address that another guest has, and no buttons for who may 
     it.guests[2] = { ...it.guests[2]!, networks: [card('10.1.0.103/24')], protection: false };
     it.settings = { 103: { net0: { now: 'name=eth0,ip=10.1.0.117/24' } } };
   });
-  const answer: Answered = await answerOf('rules check', {}, world, { menu: [] });
+  const answer: CardWithOffers = await answerOf('rules check', {}, world, { menu: [] });
   expect(answer.table?.rows).toHaveLength(3);
   expect(answer.code).toBeUndefined();
   expect(answer.offers).toEqual([]);
@@ -148,7 +148,7 @@ test('what is off may be off on purpose, and a disabled replication is for peopl
     it.guests[1] = { ...it.guests[1]!, status: 'stopped', onboot: false };
     it.jobs = it.jobs.map((each) => (each.guest === 103 ? { ...each, disabled: true } : each));
   });
-  const answer: Answered = await answerOf('rules check', {}, world);
+  const answer: CardWithOffers = await answerOf('rules check', {}, world);
   expect(answer.table?.rows).toEqual([['103 robotoff', 'replication 103-0 is disabled']]);
   expect(answer.offers).toEqual([]);
 });

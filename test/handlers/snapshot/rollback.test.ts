@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { ChangeCommand } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { NodeReader, ZfsSnapshot } from '../../../src/core/nodes.ts';
-import { fingerprint } from '../../../src/core/plan.ts';
+import { planFingerprint } from '../../../src/core/plan.ts';
 import { commandNamed, planOf, refusalOf } from '../../views/ask.ts';
 import { fakeNodes, zfsOf, zfsSnapshot } from '../../views/fake-nodes.ts';
 import { fourNodes, snapshot } from '../../views/fake-view.ts';
@@ -50,7 +50,7 @@ describe('snapshot rollback with access to the node', () => {
       label: 'Newer on the node',
       value: 'unknown, ovh1 did not answer: its helper is missing',
     });
-    expect(fingerprint(plan)).toBe(fingerprint(await back(fakeNodes([]))));
+    expect(planFingerprint(plan)).toBe(planFingerprint(await back(fakeNodes([]))));
   });
 });
 

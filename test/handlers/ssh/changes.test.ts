@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { checks } from '../../../handlers/checks/index.ts';
-import { checkedPlan } from '../../../src/core/changes/checked-plan.ts';
-import { changesOf } from '../../../src/core/changes/of-step.ts';
+import { makeCheckedPlan } from '../../../src/core/changes/checked-plan.ts';
+import { changesOfPlan } from '../../../src/core/changes/of-step.ts';
 import type { ChangeCommand } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { Plan } from '../../../src/core/plan.ts';
@@ -11,7 +11,9 @@ import { fourNodes } from '../../views/fake-view.ts';
 import { normal } from '../../views/normal-cases.ts';
 
 const ask = { person: '@alice', vmid: '103' };
-const ways = (plan: Plan) => [...new Set(changesOf(plan).flatMap((one) => (one.kind === 'access' ? [one.how] : [])))];
+const ways = (plan: Plan) => [
+  ...new Set(changesOfPlan(plan).flatMap((one) => (one.kind === 'access' ? [one.how] : []))),
+];
 
 test.each([
   ['ssh grant', {}, 'running', access, 'give'],
@@ -31,8 +33,8 @@ test.each(['ssh revoke', 'person remove'])('%s ends the way in while the cluster
   const reader = { ...context.reader, guests: silent, nodes: silent };
   const cutOff = { ...context, reader, everything: reader, clusters: [{ ...context.clusters[0]!, reader }] };
   const command = commandNamed(name) as ChangeCommand;
-  const plan = await checkedPlan(command, parse(command, { person: '@alice' }), cutOff, checks);
-  expect(changesOf(plan)).toContainEqual({ kind: 'jump-keys', node: 'ovh1' });
+  const plan = await makeCheckedPlan(command, parse(command, { person: '@alice' }), cutOff, checks);
+  expect(changesOfPlan(plan)).toContainEqual({ kind: 'jump-keys', node: 'ovh1' });
 });
 
 test('old keys are not kept for a container that the asker may not see', async () => {

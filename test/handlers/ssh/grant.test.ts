@@ -1,16 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import type { ChangeCommand } from '../../../src/core/command.ts';
 import {
-  fillHoles,
-  fingerprint,
-  isKeepRecord,
+  fillPlaceholders,
   isNodeCall,
-  type KeepRecord,
+  isRecordWrite,
   type NodeCall,
   type Plan,
+  planFingerprint,
+  type RecordWrite,
 } from '../../../src/core/plan.ts';
 import { grantSchema } from '../../../src/core/records-kept.ts';
-import { wordsOf } from '../../../src/core/text/said.ts';
+import { cardTextAsString } from '../../../src/core/text/said.ts';
 import { rsa } from '../../platforms/github-keys.ts';
 import { commandNamed, planOf, refusalOf } from '../../views/ask.ts';
 import {
@@ -33,7 +33,7 @@ const ask = { person: '@alice', vmid: '103' };
 const nodeCalls = (plan: Plan) =>
   plan.steps.map(({ call }) => call).filter((call): call is NodeCall => isNodeCall(call));
 const verbs = (plan: Plan) => nodeCalls(plan).map(({ node, verb }) => `${node} ${verb}`);
-const recordCall = (plan: Plan, name: string) => plan.steps.find((step) => step.name === name)!.call as KeepRecord;
+const recordCall = (plan: Plan, name: string) => plan.steps.find((step) => step.name === name)!.call as RecordWrite;
 const lines = (plan: Plan, verb: string) =>
   nodeCalls(plan).find((call) => call.verb === verb)!.args['lines'] as string[];
 const codes = (plan: Plan) => plan.risks.map(({ code }) => code);
@@ -73,12 +73,12 @@ describe('ssh grant', () => {
     expect(plan.also).toEqual([{ action: 'person.add', risk: 'disruptive', person: 'bob' }]);
     expect(plan.title).toBe('Give SSH access: Bob to CT 103 robotoff for 8 h, and link them to bob-hub on GitHub');
     const again = await grant(access(), { github: 'alice-hub' });
-    expect(fingerprint(again)).toBe(fingerprint(await grant(access())));
+    expect(planFingerprint(again)).toBe(planFingerprint(await grant(access())));
   });
 
   test('the book then says exactly what was approved, its clock begun at the approval', async () => {
     const plan = await grant(access());
-    const value = fillHoles(recordCall(plan, 'book').value, { run: 'r9', approvedAt: NOW });
+    const value = fillPlaceholders(recordCall(plan, 'book').value, { run: 'r9', approvedAt: NOW });
     expect(grantSchema.parse(value)).toMatchObject({
       id: 'r9',
       person: 'alice',
@@ -162,11 +162,11 @@ describe('ssh grant', () => {
 
   test('other keys on GitHub are another plan; a foreign lease elsewhere is not', async () => {
     const there = access();
-    const before = fingerprint(await grant(there));
+    const before = planFingerprint(await grant(there));
     there.kept = [grantEntry(granted({ vmid: 117, guest: 'wiki' }))];
-    expect(fingerprint(await grant(there))).toBe(before);
+    expect(planFingerprint(await grant(there))).toBe(before);
     there.github['alice-hub'] = seen('Alice-Hub', 7, ['alice']);
-    expect(fingerprint(await grant(there))).not.toBe(before);
+    expect(planFingerprint(await grant(there))).not.toBe(before);
   });
 
   test('the result tells the very command, a stanza for ~/.ssh/config and the end in the cluster’s zone', async () => {
@@ -177,7 +177,7 @@ describe('ssh grant', () => {
       'ssh -J bascule-jump@jump.example.org alice-hub@10.1.0.103',
       'Host robotoff\n  HostName 10.1.0.103\n  User alice-hub\n  ProxyJump bascule-jump@jump.example.org',
     ]);
-    expect(wordsOf(card.lines![0]!)).toBe('Ends Sun 2026-11-15 22:02 CET. Open sessions are not closed then.');
+    expect(cardTextAsString(card.lines![0]!)).toBe('Ends Sun 2026-11-15 22:02 CET. Open sessions are not closed then.');
   });
 });
 
@@ -196,9 +196,9 @@ describe('a container that does not run', () => {
     const refusal = await refusalOf('ssh grant', ask, stopped(), around(access()));
     expect(refusal).toMatchObject({ kind: 'conflict', next: expect.stringContaining('stopped:wait') });
     const plan = await grant(access(), { stopped: 'wait', sudo: 'yes' }, stopped());
-    expect(plan.steps.map(({ call }) => isKeepRecord(call))).toEqual([true]);
+    expect(plan.steps.map(({ call }) => isRecordWrite(call))).toEqual([true]);
     expect(codes(plan)).toEqual(['sudo', 'stopped']);
-    const value = fillHoles(recordCall(plan, 'queue').value, { run: 'r9', approvedAt: NOW });
+    const value = fillPlaceholders(recordCall(plan, 'queue').value, { run: 'r9', approvedAt: NOW });
     expect(value).toMatchObject({ kind: 'grant', grant: { id: 'r9', sudo: true, until: '20261115T210211Z' } });
   });
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { isNodeCall, type KeepRecord, type NodeCall, type Plan } from '../../../src/core/plan.ts';
+import { isNodeCall, type NodeCall, type Plan, type RecordWrite } from '../../../src/core/plan.ts';
 import { planOf, refusalOf } from '../../views/ask.ts';
 import {
   access,
@@ -19,7 +19,7 @@ const ask = { person: '@alice', vmid: '103' };
 const nodeCalls = (plan: Plan) =>
   plan.steps.map(({ call }) => call).filter((call): call is NodeCall => isNodeCall(call));
 const verbs = (plan: Plan) => nodeCalls(plan).map(({ node, verb }) => `${node} ${verb}`);
-const recordCall = (plan: Plan, name: string) => plan.steps.find((step) => step.name === name)!.call as KeepRecord;
+const recordCall = (plan: Plan, name: string) => plan.steps.find((step) => step.name === name)!.call as RecordWrite;
 const codes = (plan: Plan) => plan.risks.map(({ code }) => code);
 const stopped = (): FakeWorld => {
   const world = fourNodes();

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { aliases } from '../../../handlers/aliases.ts';
+import { translateAlias } from '../../../handlers/aliases.ts';
 import { rulesWeekly } from '../../../handlers/schedules/rules-weekly.ts';
 import type { Card } from '../../../src/core/card.ts';
 import type { Notice, ScheduleContext } from '../../../src/core/schedule.ts';
-import { wordsOf } from '../../../src/core/text/said.ts';
+import { cardTextAsString } from '../../../src/core/text/said.ts';
 import { type Around, answerOf, commandNamed, defaults, parse } from '../../views/ask.ts';
 import { fakeNodes } from '../../views/fake-nodes.ts';
 import { report, seeing, trouble } from '../../views/fake-systems.ts';
@@ -11,7 +11,7 @@ import { fakeView, fourNodes, NOW } from '../../views/fake-view.ts';
 
 const list = (around: Around) => answerOf('system list', {}, fourNodes(), around);
 const show = (system: string, around: Around) => answerOf('system show', { system }, fourNodes(), around);
-const linesOf = ({ lines = [] }: Card) => lines.map(wordsOf);
+const linesOf = ({ lines = [] }: Card) => lines.map(cardTextAsString);
 const vpn = report({ system: 'vpn', title: 'VPN', state: '1 tunnel DOWN', troubles: [trouble({ severity: 'error' })] });
 
 describe('system list', () => {
@@ -70,7 +70,7 @@ describe('system show', () => {
       ['storage', 'kubernetes', 'san', 'network', 'vpn'].map((system) => ({ system })),
     );
     expect(() => read('constructor')).toThrow('system is one of ceph');
-    expect(aliases(['sudo', 'ceph', '-s'])).toEqual({ text: 'system show system:ceph' });
+    expect(translateAlias(['sudo', 'ceph', '-s'])).toEqual({ text: 'system show system:ceph' });
   });
 
   test('neither names nor counts guests that the asker may not see', async () => {
@@ -133,7 +133,7 @@ describe('elsewhere', () => {
       ...{ cluster: 'off', zone: 'UTC', root: '/pve ', clock: { now: () => NOW, wait: async () => {} } },
       ...{ reader: fakeView(noGuests()), nodes: fakeNodes([]), defaults, systems },
       kept: { entries: async () => [], entry: async () => undefined },
-      tell: async (notice) => void told.push(notice),
+      postNotice: async (notice) => void told.push(notice),
     };
     await rulesWeekly.run(context as ScheduleContext);
     expect(told[0]?.card.lines).toContain('VPN: 1 thing to improve');

@@ -1,10 +1,14 @@
 import { expect, test } from 'vitest';
-import { slowestPaces } from '../../../src/core/system-paces.ts';
-import { asks, DEFAULT_LIMITS } from '../../../src/monitoring/detectors/index.ts';
+import { slowestPaceBySystem } from '../../../src/core/system-paces.ts';
+import { DEFAULT_MONITORING_LIMITS, systemQuestionsToAsk } from '../../../src/monitoring/detectors/index.ts';
 import { Living } from '../../monitoring/living.ts';
 
 test('the report of the network is judged old by the pace at which corosync is asked', () => {
-  const limits = { ...DEFAULT_LIMITS, withAgent: ['a'], pace: { ...DEFAULT_LIMITS.pace, systems: 7 } };
+  const limits = {
+    ...DEFAULT_MONITORING_LIMITS,
+    withAgent: ['a'],
+    pace: { ...DEFAULT_MONITORING_LIMITS.pace, systems: 7 },
+  };
   const watch = new Living();
   watch.sees(
     '/cluster/status',
@@ -14,8 +18,8 @@ test('the report of the network is judged old by the pace at which corosync is a
     ],
     1000,
   );
-  expect(asks(watch.memory, 1000, limits)).toContainEqual({
+  expect(systemQuestionsToAsk(watch.memory, 1000, limits)).toContainEqual({
     endpoint: 'ssh:a/corosync',
-    every: slowestPaces(limits.pace).network,
+    every: slowestPaceBySystem(limits.pace).network,
   });
 });

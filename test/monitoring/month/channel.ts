@@ -1,5 +1,5 @@
 import type { Card } from '../../../src/core/card.ts';
-import type { Chat, Place, Posted } from '../../../src/core/chat.ts';
+import type { Chat, ChatPlace, PostedMessage } from '../../../src/core/chat.ts';
 import { withoutAge } from '../../../src/incidents/card.ts';
 
 /** What people see: one message of a channel, with every state it was ever in. */
@@ -29,18 +29,18 @@ export class Channels implements Chat {
   async groupsOf(): Promise<readonly string[]> {
     return [];
   }
-  lastGroupsOf(): readonly string[] {
+  lastKnownGroupsOf(): readonly string[] {
     return [];
   }
 
-  async post({ channel, thread }: Place, card: Card): Promise<Posted> {
+  async post({ channel, thread }: ChatPlace, card: Card): Promise<PostedMessage> {
     const at = this.#now();
     this.messages.push({ channel, at, states: [{ at, card }], ...(thread === undefined ? {} : { thread }) });
     const message = String(this.messages.length - 1);
     return { platform: 'slack', channel, message, ...(thread === undefined ? {} : { thread }) };
   }
 
-  async update({ message }: Posted, card: Card): Promise<void> {
+  async update({ message }: PostedMessage, card: Card): Promise<void> {
     this.messages[Number(message)]!.states.push({ at: this.#now(), card });
   }
 }

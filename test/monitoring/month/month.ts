@@ -6,12 +6,12 @@ import { DateTime } from 'luxon';
 import { connectProxmox } from '../../../adapters/proxmox/index.ts';
 import { connectPbs } from '../../../adapters/proxmox/pbs.ts';
 import type { LrmMode } from '../../../adapters/simulator/cluster/state.ts';
-import { HandClock, type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
-import type { Notice } from '../../../adapters/simulator/notifications/index.ts';
+import { ManualClock, type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
+import type { PveNotification } from '../../../adapters/simulator/notifications/index.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { connectNodes } from '../../../adapters/ssh/cluster.ts';
 import { openStore } from '../../../adapters/store/index.ts';
-import { assemble } from '../../../src/app.ts';
+import { assembleBot } from '../../../src/app.ts';
 import type { Bot } from '../../../src/bot.ts';
 import { type Config, configSchema } from '../../../src/config/schema.ts';
 import { makeLog } from '../../../src/core/log.ts';
@@ -46,7 +46,7 @@ export class Month {
   readonly backupServer: BackupServer;
   readonly channels: Channels;
   readonly logged: string[] = [];
-  readonly #hand: HandClock;
+  readonly #hand: ManualClock;
   readonly #clock: BotClock;
   readonly #config: Config;
   readonly #folder = mkdtempSync(join(existsSync(MEMORY) ? MEMORY : tmpdir(), 'bascule-test-month-'));
@@ -57,7 +57,7 @@ export class Month {
   /** What happens by itself, every minute. */
   readonly everyMinute: ((at: DateTime) => void)[] = [];
 
-  private constructor(simulator: Simulator, hand: HandClock, backupServer: BackupServer, url: string) {
+  private constructor(simulator: Simulator, hand: ManualClock, backupServer: BackupServer, url: string) {
     this.simulator = simulator;
     this.backupServer = backupServer;
     this.#hand = hand;
@@ -87,7 +87,7 @@ export class Month {
   }
 
   static async begins(at: string): Promise<Month> {
-    const hand = new HandClock(DateTime.fromISO(at, { zone: ZONE }).toMillis());
+    const hand = new ManualClock(DateTime.fromISO(at, { zone: ZONE }).toMillis());
     const simulator = await startSimulator({
       pve: '9.2',
       world: company,
@@ -107,9 +107,11 @@ export class Month {
   }
 
   /** A node sends it to the bot, once: nobody is there while the bot is off. */
-  mails(notice: Omit<Notice, 'type' | 'severity'> & { readonly type: string; readonly severity: string }): void {
+  mails(
+    notice: Omit<PveNotification, 'type' | 'severity'> & { readonly type: string; readonly severity: string },
+  ): void {
     const url = this.#bot?.webhooksUrl;
-    if (url) this.#notices.push(this.simulator.notify(`${url}/hooks/pve/off`, SECRET, notice as Notice));
+    if (url) this.#notices.push(this.simulator.notify(`${url}/hooks/pve/off`, SECRET, notice as PveNotification));
   }
 
   /** Something happens, or goes on for so many minutes: the bot looks every ten seconds, as it always does in life. */
@@ -127,7 +129,7 @@ export class Month {
     const pbs = Object.entries(config.pbs).map(([name, one]) =>
       connectPbs({ name, url: one.url, token: one.token, tls: { fingerprints: one.fingerprints ?? [] }, clock }),
     );
-    this.#bot = assemble({
+    this.#bot = assembleBot({
       config,
       chats: [this.channels],
       store: await openStore(config.store as { file: string }),

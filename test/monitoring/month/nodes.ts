@@ -1,10 +1,10 @@
 import type { Simulator } from '../../../adapters/simulator/index.ts';
-import { read } from '../../../adapters/ssh/answer.ts';
+import { readNodeResult } from '../../../adapters/ssh/answer.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { Ssh } from '../../../src/core/nodes.ts';
+import type { NodeProgramTransport } from '../../../src/core/nodes.ts';
 
 /** The programs on the nodes, without SSH between: a real connection waits real seconds, which are days here. */
-export function nodePrograms(simulator: Simulator): Ssh {
+export function nodePrograms(simulator: Simulator): NodeProgramTransport {
   const unused = () => {
     throw new Error('monitoring only asks');
   };
@@ -15,7 +15,10 @@ export function nodePrograms(simulator: Simulator): Ssh {
         fail('unavailable', { what: `${node} was not asked`, why: 'it is off', next: 'wait', sent: 'no' });
       const { code, stdout } = await simulator.agent(node).answer(Buffer.from(JSON.stringify({ v: 1, ...request })));
       const { verb, id } = request;
-      return read({ stdout: Buffer.from(stdout), stderr: '', end: 'closed', code }, { node, verb, id, changes: false });
+      return readNodeResult(
+        { stdout: Buffer.from(stdout), stderr: '', end: 'closed', code },
+        { node, verb, id, changes: false },
+      );
     },
     pull: unused,
     hello: unused,

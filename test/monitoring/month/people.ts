@@ -1,5 +1,5 @@
 import { Agent, request } from 'undici';
-import type { Guest } from '../../../adapters/simulator/cluster/state.ts';
+import type { SimulatedGuest } from '../../../adapters/simulator/cluster/state.ts';
 import type { Simulator } from '../../../adapters/simulator/index.ts';
 import type { Month } from './month.ts';
 
@@ -33,7 +33,7 @@ export class People {
     if (statusCode !== 200) throw new Error(`${method} ${path}: ${statusCode} ${statusText}`);
   }
 
-  #guest(vmid: number): Guest {
+  #guest(vmid: number): SimulatedGuest {
     const guest = this.#simulator.world.guest(vmid);
     if (!guest) throw new Error(`there is no guest ${vmid}`);
     return guest;
@@ -78,7 +78,16 @@ export class People {
       config[kind === 'lxc' ? 'hostname' : 'name'] = name;
       for (const volume of world.volumes.filter((one) => one.vmid === from && one.node === node))
         world.volumes.push({ ...volume, vmid, volid: own(volume.volid) });
-      const guest: Guest = { vmid, kind, node, config, running: false, snapshots: [], template: false, lock: 'create' };
+      const guest: SimulatedGuest = {
+        vmid,
+        kind,
+        node,
+        config,
+        running: false,
+        snapshots: [],
+        template: false,
+        lock: 'create',
+      };
       world.state.guests.set(vmid, guest);
       await run.pass(3);
       guest.lock = undefined;

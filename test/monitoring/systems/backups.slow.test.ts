@@ -1,13 +1,13 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { addCeph } from '../../../adapters/simulator/systems/ceph.ts';
-import { backup } from '../../../src/cli/backup.ts';
+import { backUpStore } from '../../../src/cli/backup.ts';
 import { finalNews, readRecording, replay } from '../../../src/cli/replay.ts';
 import type { PbsConnection } from '../../../src/core/pbs.ts';
 import type { SystemSettings } from '../../../src/core/systems.ts';
-import { DEFAULT_LIMITS } from '../../../src/monitoring/detectors/index.ts';
+import { DEFAULT_MONITORING_LIMITS } from '../../../src/monitoring/detectors/index.ts';
 import { backupsSystem } from '../../../src/monitoring/detectors/systems/backups/index.ts';
-import type { Scene } from '../../../src/monitoring/detectors/systems/system.ts';
-import { hostBackups } from '../../../src/monitoring/host-backups.ts';
+import type { SystemContext } from '../../../src/monitoring/detectors/systems/system.ts';
+import { readHostBackups } from '../../../src/monitoring/host-backups.ts';
 import { openWorld } from '../../fakes/bot-world.ts';
 
 /** Inputs are made after the API schema of PVE 9.2, and GroupListItem in the source of PBS. */
@@ -21,7 +21,7 @@ const STORAGES = [
 function watched(settings: Partial<SystemSettings> = {}) {
   const system = backupsSystem;
   const memory = structuredClone(system.initialMemory);
-  const world: Scene['world'] = {
+  const world: SystemContext['world'] = {
     cluster: 'off',
     guests: {},
     memory: {},
@@ -32,7 +32,7 @@ function watched(settings: Partial<SystemSettings> = {}) {
     storageAlert: () => ({ isFull: false, isOffline: false }),
     nodes: { pve1: { online: true }, pve2: { online: true } },
     systems: [{ system: 'ceph', title: 'Ceph', state: 'OK', seenAt: NOW, troubles: [] }],
-    limits: { ...DEFAULT_LIMITS, systems: { ...DEFAULT_LIMITS.systems, ...settings } },
+    limits: { ...DEFAULT_MONITORING_LIMITS, systems: { ...DEFAULT_MONITORING_LIMITS.systems, ...settings } },
   };
   const see = (endpoint: string, answer: object) =>
     system.record(
@@ -66,7 +66,7 @@ function onPbs(groups: unknown) {
     status: 200,
     data: answers[endpoint],
   });
-  return hostBackups([{ name: 'vault', read, look: async () => [], close: async () => undefined }]);
+  return readHostBackups([{ name: 'vault', read, observe: async () => [], close: async () => undefined }]);
 }
 
 test.each([
@@ -154,7 +154,7 @@ test('the bot names missing backups in one daily report, and sees bascule backup
   await days(4);
   await world.vera.reads('No recent backup found', 'Bascule’s store');
   expect(world.vera.sees().filter((text) => text.includes('No recent backup found'))).toHaveLength(1);
-  await backup(`${world.config.keys}.gz`, world.config, () => undefined);
+  await backUpStore(`${world.config.keys}.gz`, world.config, () => undefined);
   await days(1);
   expect(report().recovery).toContain('Backup of Bascule’s store: the file of bascule backup.');
   expect(report().unknown).toEqual([]);

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { finalNews, jsonLine, readRecording, replay } from '../../../src/cli/replay.ts';
-import { asks } from '../../../src/monitoring/detectors/index.ts';
+import { finalNews, newsAsJsonLine, readRecording, replay } from '../../../src/cli/replay.ts';
+import { systemQuestionsToAsk } from '../../../src/monitoring/detectors/index.ts';
 import { systemReports } from '../../../src/monitoring/detectors/systems/index.ts';
 import { gistOf, Living } from '../living.ts';
 
@@ -44,7 +44,9 @@ class Watch extends Living {
   }
 
   get asked(): string[] {
-    return asks(this.memory, this.at).flatMap(({ endpoint }) => (endpoint.endsWith('/ceph/status') ? endpoint : []));
+    return systemQuestionsToAsk(this.memory, this.at).flatMap(({ endpoint }) =>
+      endpoint.endsWith('/ceph/status') ? endpoint : [],
+    );
   }
 
   get report() {
@@ -245,7 +247,7 @@ test('a replay gives a row for the beginning and the end, also of Nautilus', () 
     body: { data: { ...data, osdmap: { osdmap: data.osdmap } } },
   }));
   const rows = finalNews(replay(readRecording(JSON.stringify({ timeline }), 'ceph'))).map((one) =>
-    JSON.parse(jsonLine(one)),
+    JSON.parse(newsAsJsonLine(one)),
   );
   expect(rows).toMatchObject([
     { kind: 'ceph-health', incident: 'ceph', startedAt: 60, status: 'HEALTH_WARN', osds: { total: 3, up: 2, in: 3 } },

@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
 import { addSyncoid } from '../../../adapters/simulator/systems/copies.ts';
-import { troubles } from '../../../adapters/simulator/troubles.ts';
+import { demoTroubles } from '../../../adapters/simulator/troubles.ts';
 import { OPS, openWorld, type World } from '../../fakes/bot-world.ts';
 
 /** A whole bot beside a team that copies with syncoid: 102 and 120 go to ovh3, and 102 has a bind mount. */
@@ -43,7 +43,7 @@ test('guests that syncoid copies count as copied, and a stalled copy is told unt
   expect(rules).not.toMatch(/(off-query|120 staging)\W+not replicated/);
   await answer('rules fix vmid:120 rule:replication', 'was not changed');
 
-  const syncoid = troubles.find(({ id }) => id === 'syncoid')!;
+  const syncoid = demoTroubles.find(({ id }) => id === 'syncoid')!;
   syncoid.begin(world.simulator);
   await minutes(2);
   await world.oscar.reads('Copies STALLED to ovh3: 2 guests', 'Old copies: 102 off-query, 120 staging');

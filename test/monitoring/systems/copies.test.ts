@@ -1,9 +1,15 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { finalNews, readRecording, replay } from '../../../src/cli/replay.ts';
-import { standingOf } from '../../../src/core/copies.ts';
+import { diskCopyStatusOf } from '../../../src/core/copies.ts';
 import type { MonitoringLimits } from '../../../src/core/news.ts';
-import { asks, blankMemory, DEFAULT_LIMITS, pass, watch } from '../../../src/monitoring/detectors/index.ts';
+import {
+  blankDetectorMemory,
+  DEFAULT_MONITORING_LIMITS,
+  detectNews,
+  detectTimedNews,
+  systemQuestionsToAsk,
+} from '../../../src/monitoring/detectors/index.ts';
 import { systemReports } from '../../../src/monitoring/detectors/systems/index.ts';
 import { T0, Timeline } from '../timeline.ts';
 
@@ -23,7 +29,7 @@ class Site {
   unchanged = false;
   suspended: string[] = [];
   status = 200;
-  readonly memory = blankMemory('off');
+  readonly memory = blankDetectorMemory('off');
   readonly vmids: number[];
   readonly host: string;
   readonly limits: MonitoringLimits;
@@ -31,7 +37,7 @@ class Site {
   constructor(vmids = [101], host = 'ovh3', limits: Partial<MonitoringLimits> = {}) {
     this.vmids = vmids;
     this.host = host;
-    this.limits = { ...DEFAULT_LIMITS, ...limits };
+    this.limits = { ...DEFAULT_MONITORING_LIMITS, ...limits };
     this.send();
   }
 
@@ -60,7 +66,7 @@ class Site {
   }
 
   get standing() {
-    return standingOf(this.report.copies?.guests[101]?.disks ?? [], this.at);
+    return diskCopyStatusOf(this.report.copies?.guests[101]?.disks ?? [], this.at);
   }
 
   #looks(): string[] {
@@ -108,9 +114,9 @@ class Site {
     for (const [endpoint, data] of Object.entries(answers)) {
       const status = endpoint.includes(this.host) ? this.status : 200;
       const error = status === 200 ? undefined : 'no route to host';
-      watch(this.memory, { cluster: 'off', at: this.at, via: 'ovh1', endpoint, status, data, error }, this.limits);
+      detectNews(this.memory, { cluster: 'off', at: this.at, via: 'ovh1', endpoint, status, data, error }, this.limits);
     }
-    return pass(this.memory, this.at, this.limits)
+    return detectTimedNews(this.memory, this.at, this.limits)
       .news.filter(({ kind }) => kind.startsWith('copy-'))
       .map(({ phase, unseen, text }) => `${unseen ? 'unseen' : phase}: ${text}`);
   }
@@ -211,7 +217,7 @@ test.each([
 
 test('a tag says how old a copy may get', () => {
   const site = known([101], 'ovh3', {
-    systems: { ...DEFAULT_LIMITS.systems, byTag: { slow: { copyTooOld: 10 * HOUR } } },
+    systems: { ...DEFAULT_MONITORING_LIMITS.systems, byTag: { slow: { copyTooOld: 10 * HOUR } } },
   });
   site.tags = 'slow';
   expect(site.stalls(10)).toEqual([]);
@@ -241,7 +247,7 @@ test('a copy on the guest’s own node is none', () => {
 test('a machine outside the cluster is asked, holds copies, and is missed when they are due', () => {
   const site = known([101], 'vault', { withAgent: ['ovh1'], copyHosts: { vault: '192.0.2.9' } });
   const asked = (at: number) =>
-    asks(site.memory, at, site.limits).find(({ endpoint }) => endpoint === 'ssh:vault/copies');
+    systemQuestionsToAsk(site.memory, at, site.limits).find(({ endpoint }) => endpoint === 'ssh:vault/copies');
   expect([asked(site.at)?.every, asked(site.at + 900)?.every]).toEqual([1800, 60]);
   expect(site.standing).toEqual({ state: 'current', says: 'copy on vault is 0 s old' });
   site.status = 0;

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { readRecording, replay } from '../../../src/cli/replay.ts';
 import type { News, Observation } from '../../../src/core/news.ts';
-import { fold } from '../../../src/incidents/group.ts';
+import { groupNews } from '../../../src/incidents/group.ts';
 import { Living } from '../living.ts';
 import { T0 } from '../timeline.ts';
 import { notifying } from './notifying.ts';
@@ -151,8 +151,8 @@ describe('errors', () => {
     node.answers(0, { '/hooks/pve/off': mail });
     node.answers(DAY / 2, smart({ attributes: [{ id: '197', name: 'Current_Pending_Sector', raw: '8' }] }));
     const [mailed, polled] = node.watch.news;
-    const first = fold([], [mailed!], T0 * 1000).changed;
-    expect(fold(first, [polled!], node.at * 1000).changed.map(({ id }) => id)).toEqual([first[0]!.id]);
+    const first = groupNews([], [mailed!], T0 * 1000).changed;
+    expect(groupNews(first, [polled!], node.at * 1000).changed.map(({ id }) => id)).toEqual([first[0]!.id]);
   });
 });
 

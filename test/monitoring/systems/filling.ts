@@ -1,5 +1,11 @@
 import type { MonitoringLimits, News, Observation } from '../../../src/core/news.ts';
-import { asks, blankMemory, DEFAULT_LIMITS, pass, watch } from '../../../src/monitoring/detectors/index.ts';
+import {
+  blankDetectorMemory,
+  DEFAULT_MONITORING_LIMITS,
+  detectNews,
+  detectTimedNews,
+  systemQuestionsToAsk,
+} from '../../../src/monitoring/detectors/index.ts';
 import { systemReports } from '../../../src/monitoring/detectors/systems/index.ts';
 
 export const GIB = 1024 ** 3;
@@ -24,18 +30,21 @@ const isOfSpace = ({ kind }: News) => /^(disk|storage)-/.test(kind);
 /** One node whose disks fill. Each method returns what is posted meanwhile, as `phase severity: title`. */
 export class Filling {
   at = 1_795_000_000;
-  memory = blankMemory('off');
+  memory = blankDetectorMemory('off');
   readonly news: News[] = [];
   readonly #limits: MonitoringLimits;
 
   constructor(limits: Partial<MonitoringLimits> = {}) {
-    this.#limits = { ...DEFAULT_LIMITS, ...limits };
+    this.#limits = { ...DEFAULT_MONITORING_LIMITS, ...limits };
     this.sees('/cluster/status', [{ type: 'node', name: 'pve1', nodeid: 1, online: 1, local: 1 }]);
   }
 
   sees(endpoint: string, data: unknown, more: Partial<Observation> = {}): string[] {
     const seen = { cluster: 'off', at: this.at, via: 'pve1', endpoint, status: 200, data, ...more };
-    const news = [...watch(this.memory, seen, this.#limits).news, ...pass(this.memory, this.at, this.#limits).news];
+    const news = [
+      ...detectNews(this.memory, seen, this.#limits).news,
+      ...detectTimedNews(this.memory, this.at, this.#limits).news,
+    ];
     const ours = news.filter(isOfSpace);
     this.news.push(...ours);
     return ours.map(
@@ -63,7 +72,7 @@ export class Filling {
   }
 
   get asked(): string[] {
-    return asks(this.memory, this.at, this.#limits).map(({ endpoint }) => endpoint);
+    return systemQuestionsToAsk(this.memory, this.at, this.#limits).map(({ endpoint }) => endpoint);
   }
 
   get report() {

@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
 import { demoWorld } from '../../../adapters/simulator/index.ts';
-import { hostOf } from '../../../adapters/simulator/systems/hosts.ts';
+import { hostStateOf } from '../../../adapters/simulator/systems/hosts.ts';
 import { OPS, openWorld, type World } from '../../fakes/bot-world.ts';
 
 /** A node loses its power and starts again beside the whole bot. */
@@ -58,7 +58,7 @@ test.each([true, false])(
   'a service that did not start is posted once, and over when it runs (SSH: %s)',
   async (ssh) => {
     await rebooted(ssh);
-    const host = hostOf(world.simulator.world, 'ovh2');
+    const host = hostStateOf(world.simulator.world, 'ovh2');
     host.failed = ['pvescheduler.service'];
     await goesOn(11);
     expect(said()).toEqual([expect.stringMatching(/NOT back after the outage of ovh2: 1 service.*pvescheduler/s)]);

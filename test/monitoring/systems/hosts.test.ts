@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { finalNews, jsonLine, readRecording, replay } from '../../../src/cli/replay.ts';
+import { finalNews, newsAsJsonLine, readRecording, replay } from '../../../src/cli/replay.ts';
 import type { DetectorWorld, News } from '../../../src/core/news.ts';
 import type { SystemName, SystemReport } from '../../../src/core/systems.ts';
-import { blankMemory, DEFAULT_LIMITS, watch } from '../../../src/monitoring/detectors/index.ts';
-import { detectorOf } from '../../../src/monitoring/detectors/systems/detector.ts';
+import { blankDetectorMemory, DEFAULT_MONITORING_LIMITS, detectNews } from '../../../src/monitoring/detectors/index.ts';
+import { detectorForSystem } from '../../../src/monitoring/detectors/systems/detector.ts';
 import { hostsSystem } from '../../../src/monitoring/detectors/systems/hosts/index.ts';
-import type { System } from '../../../src/monitoring/detectors/systems/system.ts';
+import type { MonitoredSystem } from '../../../src/monitoring/detectors/systems/system.ts';
 
 /** Answers are made after pve-manager's API2/Cluster.pm, Services.pm and APT.pm, and after the program on the nodes. */
 
@@ -17,8 +17,8 @@ const [UNITS, CLOCK, SERVICES, VERSIONS] = [
   '/nodes/a/services',
   '/nodes/a/apt/versions',
 ] as const;
-const system: System = hostsSystem;
-const detector = detectorOf(system);
+const system: MonitoredSystem = hostsSystem;
+const detector = detectorForSystem(system);
 const nodeRow = (uptime: number) => ({ type: 'node', node: 'a', status: 'online', uptime });
 const nasAway = { type: 'storage', node: 'a', storage: 'nas', status: 'unknown' };
 const guest = (vmid: number, more = {}) => ({ type: 'lxc', node: 'a', vmid, status: 'stopped', ...more });
@@ -38,7 +38,7 @@ class Cluster {
   others: SystemReport[] = [];
   withAgent = ['a'];
   nodes: DetectorWorld['nodes'] = { a: { online: true }, b: { online: true } };
-  memory = structuredClone(detector.blank);
+  memory = structuredClone(detector.initialMemory);
   answers: Record<string, unknown> = {
     [UNITS]: { failed: [] },
     [CLOCK]: { state: 'synchronised', offset: 0 },
@@ -49,14 +49,14 @@ class Cluster {
     const { nodes, withAgent, others, report } = this;
     const systems = report ? [...others, report] : others;
     return {
-      ...blankMemory('off').world,
+      ...blankDetectorMemory('off').world,
       cluster: 'off',
       trouble: {},
       power: { ran: {}, stops: {} },
       storageAlert: () => ({ isFull: false, isOffline: false }),
       nodes,
       systems,
-      limits: { ...DEFAULT_LIMITS, withAgent },
+      limits: { ...DEFAULT_MONITORING_LIMITS, withAgent },
     };
   }
 
@@ -70,7 +70,7 @@ class Cluster {
       this.at += 60;
       this.#sees('/cluster/resources', [nodeRow(this.at - this.bootedAt), ...this.rows]);
       for (const { endpoint } of system.queries(this.memory.own, this)) this.#sees(endpoint, this.answers[endpoint]);
-      news.push(...detector.pass!(this.memory, this.at, this.world).news);
+      news.push(...detector.passTime!(this.memory, this.at, this.world).news);
       // As if the bot had been started again.
       this.memory = JSON.parse(JSON.stringify(this.memory));
     }
@@ -111,7 +111,7 @@ class Cluster {
   #sees(endpoint: string, data: unknown): void {
     const said = typeof data === 'number' ? { status: data, error: `status ${data}` } : { status: 200, data };
     if (data !== undefined)
-      detector.see(this.memory, { cluster: 'off', at: this.at, via: 'a', endpoint, ...said }, this.world);
+      detector.readAnswer(this.memory, { cluster: 'off', at: this.at, via: 'a', endpoint, ...said }, this.world);
   }
 }
 const one = (words: string | RegExp) => [expect.stringMatching(words)];
@@ -237,7 +237,7 @@ describe('after a reboot', () => {
       }).map(([endpoint, data]) => ({ t: n * 120, via: 'a', endpoint, status: 200, body: { data } })),
     );
     const news = finalNews(replay(readRecording(JSON.stringify({ meta: { t0: T }, timeline }), 'reboot')));
-    const rows = news.filter(({ kind }) => kind.startsWith('host-')).map((row) => JSON.parse(jsonLine(row)));
+    const rows = news.filter(({ kind }) => kind.startsWith('host-')).map((row) => JSON.parse(newsAsJsonLine(row)));
     expect(rows).toMatchObject([{ kind: 'host-trouble', incident: 'nodes/a/reboot', missing: ['1 service'] }]);
   });
 });
@@ -368,9 +368,9 @@ describe('versions', () => {
   });
 
   test('they do not shorten the whole list of updates, where the token may read that', () => {
-    const memory = blankMemory('off');
+    const memory = blankDetectorMemory('off');
     const sees = (endpoint: string, data: unknown) =>
-      watch(memory, { cluster: 'off', at: T, via: 'a', status: 200, endpoint, data }).news;
+      detectNews(memory, { cluster: 'off', at: T, via: 'a', status: 200, endpoint, data }).news;
     expect(sees('/nodes/a/apt/update', [{ Package: 'curl' }])).toHaveLength(1);
     expect(sees(VERSIONS, [installed('pve-manager')])).toEqual([]);
   });

@@ -4,15 +4,21 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { connectKubernetes, type KubernetesOptions } from '../../../adapters/kubernetes/index.ts';
-import { Certificates } from '../../../adapters/simulator/certificate.ts';
-import { examine } from '../../../src/cli/doctor/check.ts';
+import { ClusterCertificates } from '../../../adapters/simulator/certificate.ts';
+import { runDoctorChecks } from '../../../src/cli/doctor/check.ts';
 import { kubernetesChecks } from '../../../src/cli/doctor/kubernetes.ts';
 import { finalNews, readRecording, replay } from '../../../src/cli/replay.ts';
 import { readConfig } from '../../../src/config/read.ts';
-import { systems } from '../../../src/config/schema-systems.ts';
+import { systemsSchema } from '../../../src/config/schema-systems.ts';
 import { kubernetesTopic } from '../../../src/core/kubernetes.ts';
 import type { News } from '../../../src/core/news.ts';
-import { asks, blankMemory, DEFAULT_LIMITS, pass, watch } from '../../../src/monitoring/detectors/index.ts';
+import {
+  blankDetectorMemory,
+  DEFAULT_MONITORING_LIMITS,
+  detectNews,
+  detectTimedNews,
+  systemQuestionsToAsk,
+} from '../../../src/monitoring/detectors/index.ts';
 import { systemReports } from '../../../src/monitoring/detectors/systems/index.ts';
 import { openWorld } from '../../fakes/bot-world.ts';
 import {
@@ -44,8 +50,11 @@ function connected(options: Partial<KubernetesOptions> = {}) {
 /** The adapter and the detectors, with a look each minute. */
 function watched(start = Math.floor(Date.now() / 1000)) {
   const connection = connected();
-  const memory = blankMemory('off');
-  const limits = { ...DEFAULT_LIMITS, systems: { ...DEFAULT_LIMITS.systems, hasKubernetes: true } };
+  const memory = blankDetectorMemory('off');
+  const limits = {
+    ...DEFAULT_MONITORING_LIMITS,
+    systems: { ...DEFAULT_MONITORING_LIMITS.systems, hasKubernetes: true },
+  };
   const news: News[] = [];
   const timeline: object[] = [];
   let at = start;
@@ -55,17 +64,19 @@ function watched(start = Math.floor(Date.now() / 1000)) {
     news,
     timeline,
     sees: (endpoint: string, data: unknown) =>
-      watch(memory, { cluster: 'off', via: 'ovh1', endpoint, at, status: 200, data }, limits),
+      detectNews(memory, { cluster: 'off', via: 'ovh1', endpoint, at, status: 200, data }, limits),
     titles: () => news.map(({ text }) => text.split('\n')[0]),
     report: () => systemReports(memory.parts).find(({ system }) => system === 'kubernetes')!,
     async minutes(many: number) {
       for (const end = at + many * 60; at < end; at += 60) {
-        for (const { endpoint } of asks(memory, at, limits).filter((ask) => kubernetesTopic(ask.endpoint))) {
+        for (const { endpoint } of systemQuestionsToAsk(memory, at, limits).filter((ask) =>
+          kubernetesTopic(ask.endpoint),
+        )) {
           const answer = await connection.read(kubernetesTopic(endpoint)!);
           timeline.push({ at, endpoint, status: answer.status, body: { data: answer.data } });
-          watch(memory, { cluster: 'off', via: endpoint, endpoint, at, ...answer }, limits);
+          detectNews(memory, { cluster: 'off', via: endpoint, endpoint, at, ...answer }, limits);
         }
-        news.push(...pass(memory, at, limits).news.filter(({ kind }) => kind.startsWith('kubernetes')));
+        news.push(...detectTimedNews(memory, at, limits).news.filter(({ kind }) => kind.startsWith('kubernetes')));
       }
     },
   };
@@ -302,14 +313,14 @@ test('an answer that hangs halfway is given up', async () => {
 });
 
 test('a server of another authority never gets the token', async () => {
-  for (const ca of [undefined, new Certificates([], []).authority])
+  for (const ca of [undefined, new ClusterCertificates([], []).authority])
     expect(await connected({ ca }).read('pods')).toEqual({ status: 0, error: expect.stringContaining('certificate') });
   expect(api.requests).toEqual([]);
 });
 
 test('the config refuses plain HTTP, a password in the address, and a missing address or token', () => {
   const { url, token } = api;
-  const takes = (change: object) => systems.safeParse({ kubernetes: { url, token, ...change } }).success;
+  const takes = (change: object) => systemsSchema.safeParse({ kubernetes: { url, token, ...change } }).success;
   const changes = [
     { url: url.replace('https', 'http') },
     { url: url.replace('//', '//a:b@') },
@@ -337,7 +348,8 @@ function configured(token = api.token) {
 
 test('doctor warns of a narrow token, and fails a wrong one', async () => {
   const lines: string[] = [];
-  const examined = (token?: string) => examine(kubernetesChecks('off', configured(token)), (line) => lines.push(line));
+  const examined = (token?: string) =>
+    runDoctorChecks(kubernetesChecks('off', configured(token)), (line) => lines.push(line));
   expect(await examined('a-token-that-was-deleted')).toBe(false);
   api.instead = oneNamespace;
   expect(await examined()).toBe(true);
@@ -369,7 +381,7 @@ test('the bot posts a crash loop once, also over a restart, resolves it, and kee
   expect(world.vera.sees().filter((text) => text.includes('pods FAIL'))).toHaveLength(1);
   await world.alice.says('system show kubernetes');
   await world.alice.reads('API certificate');
-  const kept = JSON.stringify([await world.store.watchMemory('off'), world.logged, world.alice.sees()]);
+  const kept = JSON.stringify([await world.store.loadMonitoring('off'), world.logged, world.alice.sees()]);
   for (const secret of [api.token, PASSWORD]) expect(kept).not.toContain(secret);
   api.lists.pods = [aPod('web')];
   await minutes(4);

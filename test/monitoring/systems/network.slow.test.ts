@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { foldedRow } from '../../../src/core/text/table.ts';
+import { foldTableRow } from '../../../src/core/text/table.ts';
 import { type Answers, Wired } from './wired.ts';
 
 /** Made-up answers in the form that the node's program gives in test/system/systems/network.test.ts. */
@@ -174,7 +174,7 @@ test('a broken bond does not read OK on a phone', () => {
   const cluster = new Wired(NODES);
   cluster.lives(1, bond('up', 'down'));
   const { columns, rows } = cluster.report('network')!.table!;
-  expect(foldedRow(columns, rows[0]!).rest).toBe('Legs 1 of 2 · leg DOWN');
+  expect(foldTableRow(columns, rows[0]!).rest).toBe('Legs 1 of 2 · leg DOWN');
 });
 
 test('a lost leg is local only while no other node has lost one', () => {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { progressOf } from '../../../src/monitoring/detectors/systems/pools/status.ts';
+import { describeScanProgress } from '../../../src/monitoring/detectors/systems/pools/status.ts';
 import { Night } from './storage-night.ts';
 
 /** Made from pve-storage's API2/Disks/ZFS.pm and the texts of OpenZFS's zpool status; scrubs are recorded ones. */
@@ -73,7 +73,9 @@ test.each([
   ['3.00% done, 1 days 02:00:00 to go', 'Resilver: 3 % done, about 1 d 2 h left.'],
   ['0.00% done, no estimated completion time', 'Resilver: 0 % done, time left unknown.'],
   ['in other words', 'Resilver: time left unknown.'],
-])('a resilver "%s" is read as far as it goes', (rest, words) => expect(progressOf(resilver(rest))).toBe(words));
+])('a resilver "%s" is read as far as it goes', (rest, words) =>
+  expect(describeScanProgress(resilver(rest))).toBe(words),
+);
 
 test.each([
   ['scrub', 'OK, 1 pool', []],

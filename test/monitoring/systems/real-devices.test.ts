@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { NodeAnswer } from '../../../src/core/systems.ts';
 import { systemReports } from '../../../src/monitoring/detectors/systems/index.ts';
-import { ANSWERED } from '../../../src/monitoring/detectors/systems/readings.ts';
+import { NODE_ANSWER_STATUS } from '../../../src/monitoring/detectors/systems/readings.ts';
 import { Living } from '../living.ts';
 import { T0, Timeline } from '../timeline.ts';
 
@@ -25,7 +25,7 @@ function story(device: string, states: string): string {
     for (const seconds of [60, 300]) {
       at += seconds;
       for (const [question, said] of Object.entries(recorded(device, state))) {
-        const more = { status: ANSWERED[said.state], ...('why' in said && { error: said.why }) };
+        const more = { status: NODE_ANSWER_STATUS[said.state], ...('why' in said && { error: said.why }) };
         watch.sees(`ssh:ovh2/${question}`, 'facts' in said ? said.facts : undefined, at, more);
       }
       watch.waits(at);

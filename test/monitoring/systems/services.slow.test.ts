@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { serviceTroubles } from '../../../adapters/simulator/troubles/services.ts';
+import { serviceDemoTroubles } from '../../../adapters/simulator/troubles/services.ts';
 import { openNode } from '../../bascule-node/world.ts';
 import { openWorld } from '../../fakes/bot-world.ts';
 
@@ -23,7 +23,7 @@ test('the bot posts a failed service and a killed process, and the button gives 
     }
   };
   await goesOn(4);
-  for (const { begin } of serviceTroubles) begin(simulator);
+  for (const { begin } of serviceDemoTroubles) begin(simulator);
   await goesOn(3);
   await oscar.reads('Service FAILED: mongod in 104 mongodb', 'pct exec 104 -- journalctl');
   await oscar.reads('OUT OF MEMORY: 110 metabase');
@@ -33,7 +33,7 @@ test('the bot posts a failed service and a killed process, and the button gives 
   await oscar.clicks('Raise memory of 110 to 8 GiB');
   await oscar.clicks('Run it');
   await expect.poll(() => Number(world.guest(110)!.config['memory'])).toBe(2 * before);
-  serviceTroubles[0]!.end(simulator);
+  serviceDemoTroubles[0]!.end(simulator);
   await goesOn(2);
   await oscar.reads('Resolved: mongod in 104 mongodb runs again');
   await oscar.reads('Resolved: 110 metabase has', 'no process was killed since');

@@ -1,9 +1,15 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { finalNews, readRecording, replay } from '../../../src/cli/replay.ts';
-import { systems } from '../../../src/config/schema-systems.ts';
+import { systemsSchema } from '../../../src/config/schema-systems.ts';
 import type { News } from '../../../src/core/news.ts';
-import { asks, blankMemory, DEFAULT_LIMITS, pass, watch } from '../../../src/monitoring/detectors/index.ts';
+import {
+  blankDetectorMemory,
+  DEFAULT_MONITORING_LIMITS,
+  detectNews,
+  detectTimedNews,
+  systemQuestionsToAsk,
+} from '../../../src/monitoring/detectors/index.ts';
 import { systemReports } from '../../../src/monitoring/detectors/systems/index.ts';
 
 /** Answers are made after the manuals of systemctl and of cgroup v2. */
@@ -19,8 +25,8 @@ const AT_ITS_LIMIT = { kills: 2, atLimit: 2, atOwnLimit: 2 };
 /** One node with the container 104, and a look each minute. */
 class Cluster {
   at = 1_800_000_000;
-  memory = blankMemory('off');
-  limits = { ...DEFAULT_LIMITS, withAgent: ['a'] };
+  memory = blankDetectorMemory('off');
+  limits = { ...DEFAULT_MONITORING_LIMITS, withAgent: ['a'] };
   guest = { type: 'lxc', vmid: 104, name: 'db', node: 'a', status: 'running', uptime: 9000, tags: 'Data', lock: '' };
   isListed = true;
   unit: object = {};
@@ -35,7 +41,10 @@ class Cluster {
   }
 
   names(services: object[]): this {
-    this.limits.systems = { ...DEFAULT_LIMITS.systems, services: systems.parse({ services }).services };
+    this.limits.systems = {
+      ...DEFAULT_MONITORING_LIMITS.systems,
+      services: systemsSchema.parse({ services }).services,
+    };
     return this;
   }
 
@@ -50,7 +59,7 @@ class Cluster {
       this.at += 60;
       each();
       this.#looks();
-      const { news } = pass(this.memory, this.at, this.limits);
+      const { news } = detectTimedNews(this.memory, this.at, this.limits);
       this.news.push(...news.filter(({ facts }) => facts?.['system'] === 'services'));
       this.memory = JSON.parse(JSON.stringify(this.memory));
     }
@@ -59,7 +68,7 @@ class Cluster {
 
   #looks(): void {
     const sees = (endpoint: string, data: unknown, status = 200) =>
-      watch(this.memory, { cluster: 'off', via: 'a', at: this.at, endpoint, status, data }, this.limits);
+      detectNews(this.memory, { cluster: 'off', via: 'a', at: this.at, endpoint, status, data }, this.limits);
     sees('/cluster/status', [
       { type: 'cluster', quorate: 1 },
       { type: 'node', name: 'a', online: 1 },
@@ -67,7 +76,7 @@ class Cluster {
     const vm = { type: 'qemu', vmid: 200, name: 'vm', node: 'a', status: 'running' };
     sees('/cluster/resources', this.isListed ? [vm, this.guest] : [vm]);
     const { instead, unit } = this;
-    for (const { endpoint } of asks(this.memory, this.at, this.limits)) {
+    for (const { endpoint } of systemQuestionsToAsk(this.memory, this.at, this.limits)) {
       const isThere = this.isListed && this.guest.status === 'running';
       if (endpoint === 'ssh:a/oomkills') sees(endpoint, { ...this.node, containers: isThere ? [this.counters] : [] });
       if (endpoint !== 'ssh:a/ctunits') continue;
@@ -108,7 +117,7 @@ describe('a service that the config names', () => {
   test('is found by name or tag, and nothing is asked where none is named', () => {
     const asked = (...services: object[]) => {
       const { memory, at, limits } = new Cluster(services);
-      return asks(memory, at, limits).find(({ endpoint }) => endpoint === 'ssh:a/ctunits')?.fields;
+      return systemQuestionsToAsk(memory, at, limits).find(({ endpoint }) => endpoint === 'ssh:a/ctunits')?.fields;
     };
     expect(asked()).toBeUndefined();
     expect(asked({ guests: ['db'], units: ['mongod'] }, { tags: ['data'], units: ['mongod.service', 'cron'] })).toEqual(
@@ -186,7 +195,7 @@ describe('a service that the config names', () => {
       ...['*', '-H', '/x', 'a b', 'getty@', '1'].map((unit) => ({ guests: [104], units: [unit] })),
       { units: ['a'] },
     ];
-    expect(rules.filter((rule) => systems.safeParse({ services: [rule] }).success)).toEqual([]);
+    expect(rules.filter((rule) => systemsSchema.safeParse({ services: [rule] }).success)).toEqual([]);
   });
 });
 
@@ -206,7 +215,7 @@ describe('processes killed for lack of memory', () => {
   test('before the first look are no news, and the same count after a start of container or node is', () => {
     for (const starts of [{ counters: { cgroup: '2' } }, { node: { boot: 'two' } }]) {
       const cluster = new Cluster([]);
-      cluster.memory = blankMemory('off');
+      cluster.memory = blankDetectorMemory('off');
       Object.assign(cluster.counters, AT_ITS_LIMIT);
       expect(cluster.lives(3)).toEqual([]);
       Object.assign(cluster.counters, starts.counters);

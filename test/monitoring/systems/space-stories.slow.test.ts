@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from 'vitest';
-import { troubles } from '../../../adapters/simulator/troubles.ts';
+import { demoTroubles } from '../../../adapters/simulator/troubles.ts';
 import { OPS, openWorld, type World, type WorldOptions } from '../../fakes/bot-world.ts';
 
 /** A whole bot while the switches of the demo fill disks. */
@@ -20,7 +20,7 @@ async function minutes(many: number): Promise<void> {
   }
 }
 
-const trouble = (id: string) => troubles.find((one) => one.id === id)!;
+const trouble = (id: string) => demoTroubles.find((one) => one.id === id)!;
 
 test('a log fills a container: the card names the folder, and its button gives more space', async () => {
   await opens({ ssh: true });

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { finalNews, readRecording, replay } from '../../../src/cli/replay.ts';
-import { DEFAULT_LIMITS } from '../../../src/monitoring/detectors/index.ts';
+import { DEFAULT_MONITORING_LIMITS } from '../../../src/monitoring/detectors/index.ts';
 import { container, Filling, GIB, node, storage } from './filling.ts';
 import { notifying } from './notifying.ts';
 
@@ -59,7 +59,9 @@ describe('the disk of a container', () => {
   });
 
   test('has its exceptions by tag', () => {
-    const watch = new Filling({ systems: { ...DEFAULT_LIMITS.systems, byTag: { cache: { diskFull: 98 } } } });
+    const watch = new Filling({
+      systems: { ...DEFAULT_MONITORING_LIMITS.systems, byTag: { cache: { diskFull: 98 } } },
+    });
     const cache = (used: number, tags = 'Cache') => container(101, used, 100, { tags });
     expect(watch.lists(cache(97), container(102, 100, 100, { tags: 'ignore-space' }))).toEqual([]);
     expect(watch.lists(cache(98))).toHaveLength(1);
@@ -352,7 +354,7 @@ describe('a storage', () => {
   });
 
   test('is still told where the config ignores the system storage, as it always was', () => {
-    const watch = new Filling({ systems: { ...DEFAULT_LIMITS.systems, ignore: ['storage'] } });
+    const watch = new Filling({ systems: { ...DEFAULT_MONITORING_LIMITS.systems, ignore: ['storage'] } });
     expect(watch.lists(nas('pve1', 96))).toHaveLength(1);
   });
 });

@@ -1,5 +1,5 @@
 import { finalNews, readRecording, replay } from '../../../src/cli/replay.ts';
-import { asks, DEFAULT_LIMITS } from '../../../src/monitoring/detectors/index.ts';
+import { DEFAULT_MONITORING_LIMITS, systemQuestionsToAsk } from '../../../src/monitoring/detectors/index.ts';
 import { systemReports } from '../../../src/monitoring/detectors/systems/index.ts';
 import { Living } from '../living.ts';
 import { T0, Timeline } from '../timeline.ts';
@@ -57,7 +57,7 @@ export class Night {
 
   /** By endpoint, every how many seconds. */
   asked(withAgent: string[]): Record<string, number> {
-    const all = asks(this.#watch.memory, this.at, { ...DEFAULT_LIMITS, withAgent });
+    const all = systemQuestionsToAsk(this.#watch.memory, this.at, { ...DEFAULT_MONITORING_LIMITS, withAgent });
     // Of two systems that ask the same, the faster one sets the pace.
     return Object.fromEntries(
       all.toSorted((a, b) => b.every - a.every).map(({ endpoint, every }) => [endpoint, every]),

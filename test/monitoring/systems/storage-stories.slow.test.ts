@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { driveOf, replaceDrive, stalls } from '../../../adapters/simulator/systems/drives.ts';
-import { scans } from '../../../adapters/simulator/systems/pools.ts';
+import { driveOf, poolStalls, replaceDrive } from '../../../adapters/simulator/systems/drives.ts';
+import { poolScans } from '../../../adapters/simulator/systems/pools.ts';
 import { addSan, setSanPath } from '../../../adapters/simulator/systems/san.ts';
 import { addShare, setShareHanging } from '../../../adapters/simulator/systems/shares.ts';
 import { OPS, openWorld, type World } from '../../fakes/bot-world.ts';
@@ -58,7 +58,7 @@ test('the card of a degraded pool names the disk to pull and the time left', asy
   node.faulted = new Map([['local-zfs', 'ata-ST4000-ovh2-B']]);
   await minutes(16);
   await world.oscar.reads('ZFS pool DEGRADED: local-zfs on ovh2', 'serial ZC1OVH2B, bay 2');
-  scans(world.simulator.world).set('ovh2', 'resilver in progress 1T resilvered, 25.10% done, 02:05:11 to go');
+  poolScans(world.simulator.world).set('ovh2', 'resilver in progress 1T resilvered, 25.10% done, 02:05:11 to go');
   await minutes(6);
   await world.oscar.reads('about 2 h 5 min left');
   node.pools.clear();
@@ -72,13 +72,13 @@ test('a worn SSD and a stalled pool are posted and end, and a sleeping disk is n
   driveOf(cluster, 'ovh1', 'sda').isAsleep = true;
   driveOf(cluster, 'ovh3', 'sdb').lifeLeft = 8;
   world.clock.passes(86_400_000);
-  stalls(cluster).set('ovh2', Math.floor(world.clock.now() / 1000));
+  poolStalls(cluster).set('ovh2', Math.floor(world.clock.now() / 1000));
   await minutes(8);
   await world.oscar.reads('Drive WORN on ovh3: /dev/sdb, 8 % of its life left', 'serial ZC1OVH3B');
   await world.oscar.reads('ZFS pool STALLS: local-zfs on ovh2');
   expect(driveOf(cluster, 'ovh1', 'sda').isAsleep).toBe(true);
   replaceDrive(cluster, 'ovh3', 'sdb');
-  stalls(cluster).clear();
+  poolStalls(cluster).clear();
   await minutes(16);
   await world.oscar.reads('No longer seen: drive ZC1OVH3B on ovh3, which was replaced by ZC1OVH3BN');
   await world.oscar.reads('Resolved: The disks of ovh2 answer in time again');

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { addSite, addSites } from '../../../adapters/simulator/systems/web.ts';
-import { troubles } from '../../../adapters/simulator/troubles.ts';
+import { demoTroubles } from '../../../adapters/simulator/troubles.ts';
 import { openWorld, type World } from '../../fakes/bot-world.ts';
 
 let world: World;
@@ -37,7 +37,7 @@ test('each switch of the demo brings one card, and its end when it is mended', a
     ['site-certificate', 'pct exec 101 -- nginx -s reload', 'Resolved: A renewed certificate is served'],
     ['proxy-nginx', 'Proxy DOWN: 101 proxy', 'Resolved: Proxy 101 proxy answers again'],
   ] as const) {
-    const { begin, end } = troubles.find((one) => one.id === id)!;
+    const { begin, end } = demoTroubles.find((one) => one.id === id)!;
     begin(world.simulator);
     await minutesPass(1, 2);
     await world.oscar.reads(title);

@@ -2,7 +2,13 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { finalNews, readRecording, replay } from '../../../src/cli/replay.ts';
 import type { MonitoringLimits, News } from '../../../src/core/news.ts';
-import { asks, blankMemory, DEFAULT_LIMITS, pass, watch } from '../../../src/monitoring/detectors/index.ts';
+import {
+  blankDetectorMemory,
+  DEFAULT_MONITORING_LIMITS,
+  detectNews,
+  detectTimedNews,
+  systemQuestionsToAsk,
+} from '../../../src/monitoring/detectors/index.ts';
 import { systemReports } from '../../../src/monitoring/detectors/systems/index.ts';
 
 const START = Date.parse('2026-11-02T08:00:00Z') / 1000;
@@ -20,7 +26,7 @@ class Web {
   proxy: object | number = {};
   readonly news: News[] = [];
   ignore: string[] = [];
-  #memory = blankMemory('off');
+  #memory = blankDetectorMemory('off');
 
   constructor() {
     this.minutes(2);
@@ -43,11 +49,11 @@ class Web {
     for (let minute = 0; minute < count; minute++) {
       this.at += 60;
       this.#sees('/cluster/resources', this.#resources());
-      for (const { endpoint } of asks(this.#memory, this.at, this.#limits)) {
+      for (const { endpoint } of systemQuestionsToAsk(this.#memory, this.at, this.#limits)) {
         if (endpoint === 'ssh:ovh1/sites') this.#sees(endpoint, this.#answer());
         if (endpoint.startsWith('web:')) this.#sees(endpoint, this.addresses[endpoint.slice(4)]);
       }
-      const { news } = pass(this.#memory, this.at, this.#limits);
+      const { news } = detectTimedNews(this.#memory, this.at, this.#limits);
       this.news.push(...news.filter(({ kind }) => /^(site|certificate)-/.test(kind)));
       this.#memory = JSON.parse(JSON.stringify(this.#memory));
     }
@@ -64,7 +70,11 @@ class Web {
 
   get #limits(): MonitoringLimits {
     const web = { proxy: 101, addresses: Object.keys(this.addresses) };
-    return { ...DEFAULT_LIMITS, withAgent: ['ovh1'], systems: { ...DEFAULT_LIMITS.systems, ignore: this.ignore, web } };
+    return {
+      ...DEFAULT_MONITORING_LIMITS,
+      withAgent: ['ovh1'],
+      systems: { ...DEFAULT_MONITORING_LIMITS.systems, ignore: this.ignore, web },
+    };
   }
 
   #resources() {
@@ -87,7 +97,7 @@ class Web {
 
   #sees(endpoint: string, data: unknown): void {
     const said = typeof data === 'number' ? { status: data, error: 'no answer' } : { status: 200, data };
-    watch(this.#memory, { cluster: 'off', at: this.at, via: 'ovh1', endpoint, ...said }, this.#limits);
+    detectNews(this.#memory, { cluster: 'off', at: this.at, via: 'ovh1', endpoint, ...said }, this.#limits);
   }
 }
 

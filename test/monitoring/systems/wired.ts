@@ -3,9 +3,15 @@ import { dirname, join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import { finalNews, readRecording, replay } from '../../../src/cli/replay.ts';
 import type { MonitoringLimits, News } from '../../../src/core/news.ts';
-import { asks, blankMemory, DEFAULT_LIMITS, pass, watch } from '../../../src/monitoring/detectors/index.ts';
+import {
+  blankDetectorMemory,
+  DEFAULT_MONITORING_LIMITS,
+  detectNews,
+  detectTimedNews,
+  systemQuestionsToAsk,
+} from '../../../src/monitoring/detectors/index.ts';
 import { systemReports } from '../../../src/monitoring/detectors/systems/index.ts';
-import { nodeQuestion } from '../../../src/monitoring/detectors/systems/readings.ts';
+import { parseNodeQuestion } from '../../../src/monitoring/detectors/systems/readings.ts';
 import { openNode } from '../../bascule-node/world.ts';
 
 /** Facts, a status, or undefined where the node has no such thing. */
@@ -21,7 +27,7 @@ export class Wired {
   /** By endpoint, what Proxmox answers if it is asked. */
   api: Record<string, unknown> = {};
   readonly news: News[] = [];
-  #memory = blankMemory('off');
+  #memory = blankDetectorMemory('off');
   readonly #limits: MonitoringLimits;
   readonly #timeline: object[] = [];
 
@@ -29,7 +35,12 @@ export class Wired {
     nodes: readonly string[],
     { sites = [], ...systems }: Partial<MonitoringLimits['systems'] & Pick<MonitoringLimits, 'sites'>> = {},
   ) {
-    this.#limits = { ...DEFAULT_LIMITS, withAgent: nodes, sites, systems: { ...DEFAULT_LIMITS.systems, ...systems } };
+    this.#limits = {
+      ...DEFAULT_MONITORING_LIMITS,
+      withAgent: nodes,
+      sites,
+      systems: { ...DEFAULT_MONITORING_LIMITS.systems, ...systems },
+    };
   }
 
   /** The titles that were posted meanwhile. */
@@ -38,12 +49,12 @@ export class Wired {
     for (let minute = 0; minute < minutes; minute++) {
       this.at += 60;
       this.#sees('/cluster/status', this.#status());
-      for (const { endpoint, fields } of asks(this.#memory, this.at, this.#limits)) {
-        const asked = nodeQuestion(endpoint);
+      for (const { endpoint, fields } of systemQuestionsToAsk(this.#memory, this.at, this.#limits)) {
+        const asked = parseNodeQuestion(endpoint);
         if (asked) this.#sees(endpoint, answers(asked.node, asked.question, fields) ?? 404);
         else if (this.api[endpoint]) this.#sees(endpoint, this.api[endpoint]);
       }
-      this.news.push(...pass(this.#memory, this.at, this.#limits).news.filter(isOurs));
+      this.news.push(...detectTimedNews(this.#memory, this.at, this.#limits).news.filter(isOurs));
       this.#memory = JSON.parse(JSON.stringify(this.#memory));
     }
     return this.news
@@ -81,7 +92,7 @@ export class Wired {
     const said = typeof data === 'number' ? { status: data, error: 'no answer' } : { status: 200, data };
     const seen = { cluster: 'off', at: this.at, via, endpoint, ...said };
     this.#timeline.push({ ...seen, body: said });
-    watch(this.#memory, seen, this.#limits);
+    detectNews(this.#memory, seen, this.#limits);
   }
 }
 

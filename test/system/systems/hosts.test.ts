@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import { clockSchema, clockTroubles } from '../../../src/monitoring/detectors/systems/hosts/clocks.ts';
+import { clockTroubles, nodeClockAnswer } from '../../../src/monitoring/detectors/systems/hosts/clocks.ts';
 import { type NodeWorld, openNode } from '../../bascule-node/world.ts';
 
 /** The program on the nodes asks a real chronyd, and a systemctl that prints what its manual says. */
@@ -54,7 +54,7 @@ test.skipIf(!existsSync(CHRONYD))(
     const says = () =>
       expect.poll(
         async () => {
-          const facts = clockSchema.parse((await ask('clock')).facts);
+          const facts = nodeClockAnswer.parse((await ask('clock')).facts);
           return clockTroubles('ovh1', { good: { at: 0, facts } })[0]?.means[0];
         },
         { timeout: 25_000, interval: 200 },

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { Agent, request } from 'undici';
 import { expect, onTestFinished, test } from 'vitest';
 import { connectKubernetes } from '../../../adapters/kubernetes/index.ts';
-import { Certificates } from '../../../adapters/simulator/certificate.ts';
+import { ClusterCertificates } from '../../../adapters/simulator/certificate.ts';
 import { aNode, anAttachment, aPod, aVolume, crashed, iso } from '../../fakes/kubernetes.ts';
 
 const isThere = ['etcd', 'kube-apiserver'].every((program) => spawnSync(program, ['--version']).status === 0);
@@ -47,7 +47,7 @@ function started(program: string, cwd: string, flags: Record<string, unknown>) {
 async function realServer() {
   const folder = mkdtempSync(join(tmpdir(), 'bascule-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const { authority: ca, node } = new Certificates(['localhost'], ['127.0.0.1']);
+  const { authority: ca, node } = new ClusterCertificates(['localhost'], ['127.0.0.1']);
   for (const [name, text] of Object.entries({ ...node, tokens: `${ADMIN},admin,1,system:masters` }))
     writeFileSync(join(folder, name), text);
   const [port, clients, peers] = await Promise.all([freePort(), freePort(), freePort()]);

@@ -1,9 +1,9 @@
 import { z } from 'zod';
-import type { Config } from '../guest-config.ts';
+import type { GuestConfig } from '../guest-config.ts';
 import { flag } from './fields.ts';
 
 /** `/nodes/N/TYPE/VMID/config` has open keys (net0, mp3, scsi1). Each value becomes the text that the guest's file has. */
-export const GuestConfigAnswer = z.record(z.string(), z.unknown()).transform((answer): Config => {
+export const GuestConfigAnswer = z.record(z.string(), z.unknown()).transform((answer): GuestConfig => {
   const settings: [string, string][] = [];
   for (const [key, value] of Object.entries(answer)) {
     const setting = key === 'lxc' ? joinRawLines(value) : asInFile(value);
@@ -29,6 +29,6 @@ function joinRawLines(pairs: unknown): string | undefined {
 }
 
 /** “Start at boot” is off unless it is set. The result is undefined when the setting cannot be read. */
-export function startsAtBoot(config: Config): boolean | undefined {
+export function startsAtBoot(config: GuestConfig): boolean | undefined {
   return flag.safeParse(config['onboot'] ?? '0').data;
 }

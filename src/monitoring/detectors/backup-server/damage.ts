@@ -1,22 +1,29 @@
 import { z } from 'zod';
 import { maybe, num } from '../../../core/pve/answers/fields.ts';
-import { name, rows, text } from '../read.ts';
-import type { Damage } from './memory.ts';
-import { parseKnownSnapshotName, readSnapshot, snapshotName } from './snapshots.ts';
+import { readableRows, strictName, strictText } from '../read.ts';
+import type { BackupDamage } from './memory.ts';
+import { formatPbsSnapshotName, parseKnownSnapshotName, parsePbsSnapshotName } from './snapshots.ts';
 
 /**
  * Follows each damaged backup until it has passed a verification or is gone. A later run that succeeds proves neither: it
  * skips every backup that was verified before, also one that failed (PBS 3.2).
  */
 
-export const noDamage = (): Damage => ({ backups: [], unnamed: [], searched: [], later: [], passed: [], gone: [] });
+export const blankDamage = (): BackupDamage => ({
+  backups: [],
+  unnamed: [],
+  searched: [],
+  later: [],
+  passed: [],
+  gone: [],
+});
 
-export const isOver = ({ backups, unnamed }: Damage): boolean => backups.length + unnamed.length === 0;
+export const isDamageCleared = ({ backups, unnamed }: BackupDamage): boolean => backups.length + unnamed.length === 0;
 
 const MAX_UNNAMED_RUNS = 20;
 
 /** Notes what one run found. Where it names no backup, the datastore is searched for those that failed. */
-export function found(damage: Damage, runId: string, backups: readonly string[]): void {
+export function noteFoundDamage(damage: BackupDamage, runId: string, backups: readonly string[]): void {
   damage.unnamed = damage.unnamed.filter((other) => other !== runId);
   if (backups.length === 0) {
     damage.unnamed = [...damage.unnamed, runId].slice(-MAX_UNNAMED_RUNS);
@@ -25,7 +32,7 @@ export function found(damage: Damage, runId: string, backups: readonly string[])
   addDamagedBackups(damage, backups);
 }
 
-function addDamagedBackups(damage: Damage, backups: readonly string[]): void {
+function addDamagedBackups(damage: BackupDamage, backups: readonly string[]): void {
   const known = new Set(damage.backups);
   const added = [...new Set(backups)].filter((backup) => !known.has(backup));
   if (known.size > 0) damage.later = [...damage.later, ...added];
@@ -35,7 +42,11 @@ function addDamagedBackups(damage: Damage, backups: readonly string[]): void {
 }
 
 /** Moves the damaged backups that match to the list of those that have passed, or are gone. */
-export function settle(damage: Damage, outcome: 'passed' | 'gone', matches: (backup: string) => boolean): void {
+export function clearDamagedBackups(
+  damage: BackupDamage,
+  outcome: 'passed' | 'gone',
+  matches: (backup: string) => boolean,
+): void {
   damage[outcome] = [...damage[outcome], ...damage.backups.filter(matches)];
   damage.backups = damage.backups.filter((backup) => !matches(backup));
   damage.later = damage.later.filter((backup) => !matches(backup));
@@ -45,15 +56,15 @@ export function settle(damage: Damage, outcome: 'passed' | 'gone', matches: (bac
 const LATEST_TIME = 253_402_300_799;
 
 const SnapshotRow = z.object({
-  'backup-type': name,
-  'backup-id': z.union([name, z.number().transform(String)]),
+  'backup-type': strictName,
+  'backup-id': z.union([strictName, z.number().transform(String)]),
   'backup-time': num.refine((time) => time >= 0 && time <= LATEST_TIME),
-  verification: maybe(z.object({ state: text })),
+  verification: maybe(z.object({ state: strictText })),
 });
 
 /** Takes in a list of snapshots. It covers one namespace, or only one group in it. */
-export function seeSnapshots(
-  damage: Damage,
+export function seePbsSnapshotList(
+  damage: BackupDamage,
   query: URLSearchParams,
   data: readonly unknown[],
   allNamespaces: readonly string[],
@@ -61,21 +72,21 @@ export function seeSnapshots(
   const namespace = query.get('ns') ?? '';
   const onlyType = query.get('backup-type');
   const onlyId = query.get('backup-id');
-  const listed = rows(SnapshotRow, data);
+  const listed = readableRows(SnapshotRow, data);
   const stateByBackup = new Map<string, string | undefined>();
   for (const row of listed) {
     const group = { namespace, type: row['backup-type'], id: row['backup-id'] };
-    stateByBackup.set(snapshotName(group, row['backup-time']), row.verification?.state);
+    stateByBackup.set(formatPbsSnapshotName(group, row['backup-time']), row.verification?.state);
   }
-  settle(damage, 'passed', (backup) => stateByBackup.get(backup) === 'ok');
+  clearDamagedBackups(damage, 'passed', (backup) => stateByBackup.get(backup) === 'ok');
   if (damage.unnamed.length > 0) {
-    const hasFailed = (backup: string) => stateByBackup.get(backup) === 'failed' && readSnapshot(backup);
+    const hasFailed = (backup: string) => stateByBackup.get(backup) === 'failed' && parsePbsSnapshotName(backup);
     addDamagedBackups(damage, [...stateByBackup.keys()].filter(hasFailed));
   }
 
   // A row that cannot be read may be that of a damaged backup, so none counts as gone.
   if (listed.length < data.length) return;
-  settle(damage, 'gone', (backup) => {
+  clearDamagedBackups(damage, 'gone', (backup) => {
     const group = parseKnownSnapshotName(backup);
     const wouldBeListed =
       group.namespace === namespace && (onlyType ?? group.type) === group.type && (onlyId ?? group.id) === group.id;
@@ -92,7 +103,10 @@ export function seeSnapshots(
 const MAX_GROUP_LISTS = 5;
 
 /** Returns the lists that show whether the damage is still there. Each lies below `/admin/datastore/NAME/`. */
-export function listsOf({ backups, unnamed, searched }: Damage, namespaces: readonly string[] = []): string[] {
+export function damageListsToAsk(
+  { backups, unnamed, searched }: BackupDamage,
+  namespaces: readonly string[] = [],
+): string[] {
   const groupsByNamespace = Map.groupBy(backups.map(parseKnownSnapshotName), ({ namespace }) => namespace);
   const lists: string[] = [];
   const isAnyBelowRoot = [...groupsByNamespace.keys()].some((namespace) => namespace !== '');

@@ -3,27 +3,33 @@ import type { Detector, DetectorWorld, Observation } from '../../../core/news.ts
 import { flag, maybe } from '../../../core/pve/answers/fields.ts';
 import { readUpid } from '../../../core/pve/upid.ts';
 import { MINUTE } from '../../../core/time-units.ts';
-import { isWebhook, readNotification } from '../notification-text.ts';
-import { decoded, name, pathOf, rows, text } from '../read.ts';
-import { type DetectedNews, stepped } from '../step.ts';
-import { listsOf, seeSnapshots, settle } from './damage.ts';
-import { mailedRun } from './mails.ts';
+import { isWebhookEndpoint, readNotification } from '../notification-text.ts';
+import { decodePathPart, pathWithoutQuery, readableRows, strictName, strictText } from '../read.ts';
+import { type DetectedNews, stepInPlace } from '../step.ts';
+import { clearDamagedBackups, damageListsToAsk, seePbsSnapshotList } from './damage.ts';
+import { readPbsRunFromMail } from './mails.ts';
 import {
-  KEPT,
-  type Kept,
-  kept,
+  alertsOfDatastore,
+  type FullPbsMemory,
+  type PbsAlert,
   type PbsDatastore,
   type PbsMemory,
-  placeOf,
-  type Run,
-  type Trouble,
-  troublesIn,
+  type PbsRun,
+  pbsDatastoreKey,
+  REMEMBER_PBS_RUNS_FOR,
+  upgradePbsMemory,
 } from './memory.ts';
-import { failureName } from './news.ts';
+import { describePbsFailure } from './news.ts';
 import { parseKnownSnapshotName } from './snapshots.ts';
 import { readPbsLog } from './task-log.ts';
-import { newRuns, unescaped } from './tasks.ts';
-import { adopt, changeDamage, lose, seeLog, seeRuns } from './troubles.ts';
+import { takeNewPbsRuns, unescapePbsTaskId } from './tasks.ts';
+import {
+  changeDatastoreDamage,
+  endPbsAlertsWithoutProof,
+  seePbsRunLog,
+  seePbsRuns,
+  upgradeOldPbsAlerts,
+} from './troubles.ts';
 
 /**
  * Reports what a backup server does with its datastores: verification, prune, garbage collection, sync and tape backup.
@@ -42,58 +48,68 @@ const LIST_EVERY = 10 * MINUTE;
 
 export const pbsDetector: Detector<PbsMemory> = {
   name: 'pbs',
-  blank: { told: {}, newest: {}, open: [], heard: [] },
-  wants: (endpoint) => isWebhook(endpoint) || ALL_PATHS.some((pattern) => pattern.test(pathOf(endpoint))),
-  see(before, observation, world) {
+  initialMemory: { told: {}, newest: {}, open: [], heard: [] },
+  readsEndpoint: (endpoint) =>
+    isWebhookEndpoint(endpoint) || ALL_PATHS.some((pattern) => pattern.test(pathWithoutQuery(endpoint))),
+  readAnswer(before, observation, world) {
     const { endpoint, via } = observation;
-    if (isWebhook(endpoint)) return stepped(before, world, (memory) => seeMail(kept(memory), observation, world));
+    if (isWebhookEndpoint(endpoint))
+      return stepInPlace(before, world, (memory) => seeMail(upgradePbsMemory(memory), observation, world));
     if (!via.startsWith('pbs:')) return { memory: before, news: [] };
-    return stepped(before, world, (memory) => seeAnswer(kept(memory), via.slice('pbs:'.length), observation));
+    return stepInPlace(before, world, (memory) =>
+      seeAnswer(upgradePbsMemory(memory), via.slice('pbs:'.length), observation),
+    );
   },
-  pass(before, at, world) {
+  passTime(before, at, world) {
     if (!before.troubles?.length) return { memory: before, news: [] };
-    return stepped(before, world, (memory) => lose(kept(memory), at, (alert) => whyOutOfSight(alert, at, world)));
+    return stepInPlace(before, world, (memory) =>
+      endPbsAlertsWithoutProof(upgradePbsMemory(memory), at, (alert) => whyOutOfSight(alert, at, world)),
+    );
   },
 };
 
-function whyOutOfSight(alert: Trouble, at: number, { limits }: DetectorWorld): string | undefined {
+function whyOutOfSight(alert: PbsAlert, at: number, { limits }: DetectorWorld): string | undefined {
   const { server, isUnscheduled, at: failedAt } = alert.run;
   if (limits.systems.pbsServers?.includes(server) === false) {
-    return `${failureName(alert)}\nBackup server ${server} is no longer in the config.`;
+    return `${describePbsFailure(alert)}\nBackup server ${server} is no longer in the config.`;
   }
-  if (isUnscheduled && !alert.damage && at - failedAt >= KEPT) {
-    return `${failureName(alert)}\nIt belongs to no job, and was not tried again.`;
+  if (isUnscheduled && !alert.damage && at - failedAt >= REMEMBER_PBS_RUNS_FOR) {
+    return `${describePbsFailure(alert)}\nIt belongs to no job, and was not tried again.`;
   }
   return undefined;
 }
 
-function seeMail(memory: Kept, { endpoint, status, data, at }: Observation, world: DetectorWorld): DetectedNews[] {
+function seeMail(
+  memory: FullPbsMemory,
+  { endpoint, status, data, at }: Observation,
+  world: DetectorWorld,
+): DetectedNews[] {
   if (status !== 200) return [];
   const notification = readNotification(data);
   if (!notification) return [];
-  const run = mailedRun(notification, serverOfWebhook(memory, endpoint, world), at);
+  const run = readPbsRunFromMail(notification, serverOfWebhook(memory, endpoint, world), at);
   return run ? takeInRuns(memory, [run]) : [];
 }
 
-function serverOfWebhook(memory: Kept, endpoint: string, { limits }: DetectorWorld): string {
+function serverOfWebhook(memory: FullPbsMemory, endpoint: string, { limits }: DetectorWorld): string {
   // A recording has no config, and may give its only server another name than the address of its webhook does.
   const [polled, secondPolled] = Object.keys(memory.newest);
   if (!limits.systems.pbsServers && polled && !secondPolled) return polled.slice('pbs:'.length);
-  const path = pathOf(endpoint);
+  const path = pathWithoutQuery(endpoint);
   return path.slice(path.lastIndexOf('/') + 1);
 }
 
-function takeInRuns(memory: Kept, runs: readonly Run[]): DetectedNews[] {
-  for (const { server, datastore } of runs) adopt(memory, server, datastore);
-  return seeRuns(memory, runs);
+function takeInRuns(memory: FullPbsMemory, runs: readonly PbsRun[]): DetectedNews[] {
+  for (const { server, datastore } of runs) upgradeOldPbsAlerts(memory, server, datastore);
+  return seePbsRuns(memory, runs);
 }
 
-function seeAnswer(memory: Kept, server: string, observation: Observation): DetectedNews[] {
+function seeAnswer(memory: FullPbsMemory, server: string, observation: Observation): DetectedNews[] {
   const { endpoint, status, at } = observation;
-  const path = pathOf(endpoint);
+  const path = pathWithoutQuery(endpoint);
   const list = status === 200 && Array.isArray(observation.data) ? observation.data : undefined;
   const [, upid] = LOG_PATH.exec(path) ?? [];
-  if (upid) return seeTaskLog(memory, server, decoded(upid), list, at);
+  if (upid) return seeTaskLog(memory, server, decodePathPart(upid), list, at);
 
   const [, work] = JOBS_PATH.exec(path) ?? [];
   const [, datastore, content] = CONTENT_PATH.exec(path) ?? [];
@@ -105,60 +121,66 @@ function seeAnswer(memory: Kept, server: string, observation: Observation): Dete
   if (work) return seeJobList(memory, { server, work, query }, list, at);
   if (datastore) {
     const place = { server, datastore };
-    const namespaces = memory.namespaces[placeOf(place)] ?? [''];
-    return changeDamage(memory, place, at, (damage) => seeSnapshots(damage, query, list, namespaces));
+    const namespaces = memory.namespaces[pbsDatastoreKey(place)] ?? [''];
+    return changeDatastoreDamage(memory, place, at, (damage) => seePbsSnapshotList(damage, query, list, namespaces));
   }
-  if (TASKS_PATH.test(path)) return takeInRuns(memory, newRuns(memory, server, list, at));
+  if (TASKS_PATH.test(path)) return takeInRuns(memory, takeNewPbsRuns(memory, server, list, at));
   return seeDatastores(memory, server, list, at);
 }
 
-function noteAnswered(memory: Kept, server: string, endpoint: string, at: number): void {
+function noteAnswered(memory: FullPbsMemory, server: string, endpoint: string, at: number): void {
   const recent = Object.entries(memory.answered).filter(([, answeredAt]) => at - answeredAt < LIST_EVERY);
   memory.answered = { ...Object.fromEntries(recent), [`${server} ${endpoint}`]: at };
 }
 
-function seeTaskLog(memory: Kept, server: string, upid: string, data: unknown, at: number): DetectedNews[] {
+function seeTaskLog(memory: FullPbsMemory, server: string, upid: string, data: unknown, at: number): DetectedNews[] {
   const run = memory.unread[upid];
   delete memory.unread[upid];
   const log = readPbsLog(data);
   const task = readUpid(upid);
-  if (!task || log.passed.length === 0) return run ? seeLog(memory, run, log) : [];
+  if (!task || log.passed.length === 0) return run ? seePbsRunLog(memory, run, log) : [];
 
   const [datastore = ''] = task.id.split(':');
   const place = { server, datastore };
-  const wasDamageFoundSince = troublesIn(memory, place).some((alert) => alert.damage && alert.run.at > task.start);
+  const wasDamageFoundSince = alertsOfDatastore(memory, place).some(
+    (alert) => alert.damage && alert.run.at > task.start,
+  );
   if (wasDamageFoundSince) return [];
   // The log names its backups without their namespace, which stands in the id of the task.
   const [escapedId = ''] = upid.split(':').slice(-3);
-  const [, namespacePath = ''] = /^[^:]*:((?:ns\/[^/]+\/)*)/.exec(unescaped(escapedId)) ?? [];
+  const [, namespacePath = ''] = /^[^:]*:((?:ns\/[^/]+\/)*)/.exec(unescapePbsTaskId(escapedId)) ?? [];
   const passed = new Set(log.passed.map((backup) => `${namespacePath}${backup}`));
-  return changeDamage(memory, place, at, (damage) => settle(damage, 'passed', (backup) => passed.has(backup)));
+  return changeDatastoreDamage(memory, place, at, (damage) =>
+    clearDamagedBackups(damage, 'passed', (backup) => passed.has(backup)),
+  );
 }
 
 /** A datastore in maintenance is still listed, so its alerts stay open. */
-function seeDatastores(memory: Kept, server: string, data: readonly unknown[], at: number): DetectedNews[] {
-  const datastores = rows(z.object({ store: name }), data).map(({ store }) => store);
-  for (const datastore of datastores) adopt(memory, server, datastore);
+function seeDatastores(memory: FullPbsMemory, server: string, data: readonly unknown[], at: number): DetectedNews[] {
+  const datastores = readableRows(z.object({ store: strictName }), data).map(({ store }) => store);
+  for (const datastore of datastores) upgradeOldPbsAlerts(memory, server, datastore);
   if (datastores.length < data.length) return [];
-  return lose(memory, at, (alert) => {
+  return endPbsAlertsWithoutProof(memory, at, (alert) => {
     const { run } = alert;
     if (run.server !== server || datastores.includes(run.datastore)) return undefined;
-    return `${failureName(alert)}\nBackup server ${server} no longer lists this datastore.`;
+    return `${describePbsFailure(alert)}\nBackup server ${server} no longer lists this datastore.`;
   });
 }
 
 function seeNamespaces(
-  memory: Kept,
+  memory: FullPbsMemory,
   place: PbsDatastore,
   data: readonly unknown[] | undefined,
   at: number,
 ): DetectedNews[] {
-  const listed = rows(z.object({ ns: text }), data).map(({ ns }) => ns);
+  const listed = readableRows(z.object({ ns: strictText }), data).map(({ ns }) => ns);
   const isWholeList = listed.length > 0 && listed.length === data?.length;
-  memory.namespaces[placeOf(place)] = isWholeList ? listed : [];
+  memory.namespaces[pbsDatastoreKey(place)] = isWholeList ? listed : [];
   if (!isWholeList) return [];
   const isInRemovedNamespace = (backup: string) => !listed.includes(parseKnownSnapshotName(backup).namespace);
-  return changeDamage(memory, place, at, (damage) => settle(damage, 'gone', isInRemovedNamespace));
+  return changeDatastoreDamage(memory, place, at, (damage) =>
+    clearDamagedBackups(damage, 'gone', isInRemovedNamespace),
+  );
 }
 
 interface JobList {
@@ -167,13 +189,13 @@ interface JobList {
   readonly query: URLSearchParams;
 }
 
-const JobListRow = z.object({ id: name, disable: maybe(flag) });
+const JobListRow = z.object({ id: strictName, disable: maybe(flag) });
 
 /** A job that was removed or disabled will never work again, so its alert ends. The damage that it found stays. */
-function seeJobList(memory: Kept, { server, work, query }: JobList, data: readonly unknown[], at: number) {
-  const jobs = rows(JobListRow, data);
+function seeJobList(memory: FullPbsMemory, { server, work, query }: JobList, data: readonly unknown[], at: number) {
+  const jobs = readableRows(JobListRow, data);
   if (jobs.length < data.length) return [];
-  return lose(memory, at, (alert) => {
+  return endPbsAlertsWithoutProof(memory, at, (alert) => {
     const { run } = alert;
     const names = failingJobNames(alert);
     if (run.server !== server || run.work !== work || names.length === 0) return undefined;
@@ -181,14 +203,14 @@ function seeJobList(memory: Kept, { server, work, query }: JobList, data: readon
     // Since PBS 3.3 the list leaves out the jobs that push, unless it is asked for them.
     if (mayPush(alert) && query.get('sync-direction') !== 'all') return undefined;
     if (jobs.some(({ id, disable }) => names.includes(id) && !disable)) return undefined;
-    return `${failureName(alert)}\nJob ${names.join(', ')} was removed or disabled.`;
+    return `${describePbsFailure(alert)}\nJob ${names.join(', ')} was removed or disabled.`;
   });
 }
 
-const mayPush = ({ run, way }: Trouble): boolean => run.work === 'sync' && !way?.startsWith('from ');
+const mayPush = ({ run, way }: PbsAlert): boolean => run.work === 'sync' && !way?.startsWith('from ');
 
 /** Returns the jobs whose removal would end the alert. */
-function failingJobNames({ run, damage, names }: Trouble): readonly string[] {
+function failingJobNames({ run, damage, names }: PbsAlert): readonly string[] {
   if (damage || run.isUnscheduled || !JOBS_PATH.test(`/admin/${run.work}`)) return [];
   if (run.work === 'prune') return names;
   return run.id ? [run.id] : [];
@@ -209,7 +231,7 @@ export function pbsListsToAsk(memory: PbsMemory, server: string, at: number): st
     if (run.server !== server) continue;
     if (damage) {
       const base = `/admin/datastore/${encodeURIComponent(run.datastore)}`;
-      for (const list of listsOf(damage, namespaces[placeOf(run)])) endpoints.add(`${base}/${list}`);
+      for (const list of damageListsToAsk(damage, namespaces[pbsDatastoreKey(run)])) endpoints.add(`${base}/${list}`);
     } else if (failingJobNames(alert).length > 0) {
       endpoints.add(mayPush(alert) ? '/admin/sync?sync-direction=all' : `/admin/${run.work}`);
     }

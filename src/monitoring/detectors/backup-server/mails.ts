@@ -1,26 +1,26 @@
-import { count } from '../../../core/text/format.ts';
-import { labelled, type Notification } from '../notification-text.ts';
+import { countOf } from '../../../core/text/format.ts';
+import { type ProxmoxNotification, valueAfterLabel } from '../notification-text.ts';
 import type { NewsFacts } from '../step.ts';
-import type { Run, Work } from './memory.ts';
-import { readSnapshot } from './snapshots.ts';
+import type { PbsJobType, PbsRun } from './memory.ts';
+import { parsePbsSnapshotName } from './snapshots.ts';
 
 /** Reads a run from the notification that a backup server sends about it. */
 
-const JOB_TYPES: readonly Work[] = ['verify', 'prune', 'gc', 'sync', 'tape-backup'];
+const JOB_TYPES: readonly PbsJobType[] = ['verify', 'prune', 'gc', 'sync', 'tape-backup'];
 
-export function mailedRun(notification: Notification, server: string, at: number): Run | undefined {
+export function readPbsRunFromMail(notification: ProxmoxNotification, server: string, at: number): PbsRun | undefined {
   const work = JOB_TYPES.find((type) => type === notification.type);
   if (!work) return undefined;
   const { title, severity, message } = notification;
   const good = severity === 'info' || (severity !== 'error' && !/ failed$/i.test(title));
   const badChunks = Number(
-    labelled(notification, 'Still bad chunks') ?? labelled(notification, 'Leftover bad chunks') ?? 0,
+    valueAfterLabel(notification, 'Still bad chunks') ?? valueAfterLabel(notification, 'Leftover bad chunks') ?? 0,
   );
-  const id = work === 'gc' ? '' : (notification.jobId ?? labelled(notification, 'Job ID') ?? '');
-  const run: Run = {
+  const id = work === 'gc' ? '' : (notification.jobId ?? valueAfterLabel(notification, 'Job ID') ?? '');
+  const run: PbsRun = {
     server,
     datastore:
-      notification.datastore ?? labelled(notification, 'Datastore') ?? /'([^']+)'/.exec(title)?.[1] ?? 'unknown',
+      notification.datastore ?? valueAfterLabel(notification, 'Datastore') ?? /'([^']+)'/.exec(title)?.[1] ?? 'unknown',
     work,
     id,
     good,
@@ -34,12 +34,12 @@ export function mailedRun(notification: Notification, server: string, at: number
   const failedBackups = listUnderHeading(message, /failed on these snapshots/i);
   const failedRun = { ...run, reason: failureReason(message, failedBackups) };
   if (work !== 'verify') return failedRun;
-  return { ...failedRun, damaged: failedBackups.filter((backup) => readSnapshot(backup)) };
+  return { ...failedRun, damaged: failedBackups.filter((backup) => parsePbsSnapshotName(backup)) };
 }
 
-function mailFacts(notification: Notification, badChunks: number): NewsFacts {
-  const remote = labelled(notification, 'Remote');
-  const remoteStore = labelled(notification, 'Remote Store');
+function mailFacts(notification: ProxmoxNotification, badChunks: number): NewsFacts {
+  const remote = valueAfterLabel(notification, 'Remote');
+  const remoteStore = valueAfterLabel(notification, 'Remote Store');
   const mediaPool = notification.fields['media-pool'];
   const facts: NewsFacts = {};
   if (notification.hostname) facts.hostname = notification.hostname;
@@ -51,7 +51,7 @@ function mailFacts(notification: Notification, badChunks: number): NewsFacts {
 }
 
 function failureReason(message: string, failedBackups: readonly string[]): string | undefined {
-  if (failedBackups.length > 0) return `${count(failedBackups.length, 'backup')} did not pass`;
+  if (failedBackups.length > 0) return `${countOf(failedBackups.length, 'backup')} did not pass`;
   return /^.*\bfailed: (.+)$/im.exec(message)?.[1]?.trim() || undefined;
 }
 

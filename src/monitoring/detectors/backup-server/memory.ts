@@ -3,7 +3,7 @@ import { DAY } from '../../../core/time-units.ts';
 
 /** This is what monitoring stores about backup servers. It is plain JSON, and times are epoch seconds. */
 
-export type Work = 'verify' | 'prune' | 'gc' | 'sync' | 'tape-backup';
+export type PbsJobType = 'verify' | 'prune' | 'gc' | 'sync' | 'tape-backup';
 
 export interface PbsDatastore {
   readonly server: string;
@@ -11,9 +11,9 @@ export interface PbsDatastore {
 }
 
 /** A job is one thing that works or fails by itself. */
-export interface Job extends PbsDatastore {
+export interface PbsJob extends PbsDatastore {
   /** This is the type of the job. */
-  readonly work: Work;
+  readonly work: PbsJobType;
   /** It sets the job apart from the others of its datastore, and is empty where there is only one, as for garbage collection. */
   readonly id: string;
   /** It was started by hand or by a client, so it may never run again. */
@@ -21,7 +21,7 @@ export interface Job extends PbsDatastore {
 }
 
 /** A run of a job is known from its task or from its mail. */
-export interface Run extends Job {
+export interface PbsRun extends PbsJob {
   readonly good: boolean;
   /** It ended with warnings. */
   readonly doubtful?: boolean;
@@ -42,7 +42,7 @@ export interface Run extends Job {
   readonly facts: { readonly [name: string]: Json };
 }
 
-export interface Damage {
+export interface BackupDamage {
   /** These are the damaged backups, as the server names them: `ns/office/vm/101/2026-12-01T01:00:00Z`. */
   backups: string[];
   /** These runs found damage and have not said where. Each is a UPID, or a backup that was named without its namespace. */
@@ -58,15 +58,15 @@ export interface Damage {
 }
 
 /** This is an open alert about one job. */
-export interface Trouble {
+export interface PbsAlert {
   readonly incident: string;
   /** This is the newest run that failed. */
-  run: Run;
+  run: PbsRun;
   /** The job itself does not work. The next successful run ends that, but says nothing of `damage`. */
   isFailing: boolean;
   /** Of the jobs that share the id, these are the ones that fail. */
   names: string[];
-  damage?: Damage;
+  damage?: BackupDamage;
   /** This is the gist of why it fails now, once that is no longer why it failed at first. */
   newReason?: string;
   /** This is the direction and the remote of a sync: `to offsite/mirror`. */
@@ -85,11 +85,11 @@ export interface PbsMemory {
   /** These are the latest runs, since each may come both as a task and as a mail. */
   heard: { key: string; at: number; good: boolean; server?: string; isMail?: boolean }[];
   /** These are the open alerts. */
-  troubles?: Trouble[];
+  troubles?: PbsAlert[];
   /** This says for each job when it last worked. */
   worked?: Record<string, number>;
   /** These are the runs whose log says more, by UPID, until it was read or refused. */
-  unread?: Record<string, Run>;
+  unread?: Record<string, PbsRun>;
   /** This says for each server and endpoint when it was last answered, for as long as it is not asked again. */
   answered?: Record<string, number>;
   /** These are the namespaces of each `server/datastore` with damage. An empty list means that they could not be read. */
@@ -97,25 +97,25 @@ export interface PbsMemory {
 }
 
 /** This memory also has the fields that earlier releases did not store. */
-export type Kept = Required<PbsMemory>;
+export type FullPbsMemory = Required<PbsMemory>;
 
-export function kept(memory: PbsMemory): Kept {
+export function upgradePbsMemory(memory: PbsMemory): FullPbsMemory {
   memory.troubles ??= [];
   memory.worked ??= {};
   memory.unread ??= {};
   memory.answered ??= {};
   memory.namespaces ??= {};
-  return memory as Kept;
+  return memory as FullPbsMemory;
 }
 
-export const KEPT = 8 * DAY;
+export const REMEMBER_PBS_RUNS_FOR = 8 * DAY;
 
-export const placeOf = ({ server, datastore }: PbsDatastore): string => `${server}/${datastore}`;
+export const pbsDatastoreKey = ({ server, datastore }: PbsDatastore): string => `${server}/${datastore}`;
 
-export function keyOf(job: Job): string {
-  const key = `pbs/${placeOf(job)}/${job.work}`;
+export function pbsJobKey(job: PbsJob): string {
+  const key = `pbs/${pbsDatastoreKey(job)}/${job.work}`;
   return job.id ? `${key}/${job.id}` : key;
 }
 
-export const troublesIn = ({ troubles }: Kept, place: PbsDatastore): Trouble[] =>
-  troubles.filter(({ run }) => placeOf(run) === placeOf(place));
+export const alertsOfDatastore = ({ troubles }: FullPbsMemory, place: PbsDatastore): PbsAlert[] =>
+  troubles.filter(({ run }) => pbsDatastoreKey(run) === pbsDatastoreKey(place));

@@ -1,12 +1,19 @@
 import type { NewsKind } from '../../../core/news.ts';
-import { count, sentence } from '../../../core/text/format.ts';
-import { someOf } from '../guest-names.ts';
+import { capitalize, countOf } from '../../../core/text/format.ts';
+import { listFirstNames } from '../guest-names.ts';
 import type { DetectedNews, NewsFacts } from '../step.ts';
-import { type Damage, keyOf, placeOf, type Run, type Trouble, type Work } from './memory.ts';
+import {
+  type BackupDamage,
+  type PbsAlert,
+  type PbsJobType,
+  type PbsRun,
+  pbsDatastoreKey,
+  pbsJobKey,
+} from './memory.ts';
 
 /** Writes the news about the jobs of a backup server. */
 
-const NEWS_KIND: Readonly<Record<Work, { readonly ok: NewsKind; readonly failed: NewsKind }>> = {
+const NEWS_KIND: Readonly<Record<PbsJobType, { readonly ok: NewsKind; readonly failed: NewsKind }>> = {
   verify: { ok: 'backup-verify-finished', failed: 'backup-verify-failed' },
   prune: { ok: 'datastore-prune-finished', failed: 'datastore-prune-failed' },
   gc: { ok: 'datastore-gc-finished', failed: 'datastore-gc-failed' },
@@ -14,7 +21,7 @@ const NEWS_KIND: Readonly<Record<Work, { readonly ok: NewsKind; readonly failed:
   'tape-backup': { ok: 'backup-succeeded', failed: 'backup-failed' },
 };
 
-const JOB_TITLE: Readonly<Record<Work, string>> = {
+const JOB_TITLE: Readonly<Record<PbsJobType, string>> = {
   verify: 'Verification',
   prune: 'Prune',
   gc: 'Garbage collection',
@@ -28,30 +35,30 @@ const MAX_BACKUPS_IN_FACTS = 50;
 const UNREACHABLE = /connect|timed? ?out|no route|unreachable|dns error/i;
 const NO_SPACE = /no space left|ENOSPC|quota exceeded/i;
 
-function describeDatastore({ datastore, facts: { remote, namespace } }: Run, direction?: string): string {
+function describeDatastore({ datastore, facts: { remote, namespace } }: PbsRun, direction?: string): string {
   if (typeof namespace === 'string') return `datastore ${datastore}, namespace ${namespace}`;
   if (direction) return `datastore ${datastore} ${direction}`;
   if (typeof remote === 'string') return `datastore ${datastore} with ${remote}`;
   return `datastore ${datastore}`;
 }
 
-function jobName({ id, name, work, isUnscheduled }: Run): string | null {
+function jobName({ id, name, work, isUnscheduled }: PbsRun): string | null {
   if (isUnscheduled) return null;
   // The id of a prune job is only its namespace.
   if (work === 'prune') return name || null;
   return id || null;
 }
 
-function timesAndJob(run: Run) {
+function timesAndJob(run: PbsRun) {
   const { at, startedAt } = run;
   if (startedAt === undefined) return { at, jobId: jobName(run) };
   return { at, startedAt, endedAt: at, jobId: jobName(run) };
 }
 
-const runFacts = ({ server, datastore, facts }: Run): NewsFacts => ({ server, datastore, ...facts });
+const runFacts = ({ server, datastore, facts }: PbsRun): NewsFacts => ({ server, datastore, ...facts });
 
 /** The news of a successful run are a note, or the end of the alert `endedIncident`. */
-export function goodNews(run: Run, endedIncident?: string): DetectedNews {
+export function pbsSuccessNews(run: PbsRun, endedIncident?: string): DetectedNews {
   const { work, doubtful, facts } = run;
   const result = doubtful ? 'done with warnings' : 'OK';
   const lines = [`${JOB_TITLE[work]} ${result}: ${describeDatastore(run)}`];
@@ -61,18 +68,18 @@ export function goodNews(run: Run, endedIncident?: string): DetectedNews {
     severity: doubtful ? 'warning' : 'info',
     phase: endedIncident ? 'ends' : 'note',
     // Under the key of the job, "Verification OK" would stand in the thread of backups that are still damaged.
-    incident: endedIncident ?? `${keyOf(run)}/ran`,
+    incident: endedIncident ?? `${pbsJobKey(run)}/ran`,
     ...timesAndJob(run),
     text: lines.join('\n'),
     facts: runFacts(run),
   };
 }
 
-export function badNews(alert: Trouble, phase: 'opens' | 'goes-on'): DetectedNews {
+export function pbsFailureNews(alert: PbsAlert, phase: 'opens' | 'goes-on'): DetectedNews {
   const { incident, run, way, damage } = alert;
   const reason = describeReason(alert);
   const lines = [`${JOB_TITLE[run.work]} FAILED: ${describeDatastore(run, way)}`];
-  if (reason) lines.push(sentence(reason));
+  if (reason) lines.push(capitalize(reason));
   lines.push(nextLine(alert));
 
   const facts = runFacts(run);
@@ -93,59 +100,59 @@ export function badNews(alert: Trouble, phase: 'opens' | 'goes-on'): DetectedNew
   };
 }
 
-function nextLine({ run, damage }: Trouble): string {
+function nextLine({ run, damage }: PbsAlert): string {
   if (!damage) return `Next: read the task log on backup server ${run.server}.`;
   return `Next: back up the guests of the damaged backups again. Then delete these on ${run.server}, or verify them again.`;
 }
 
 /** The first ones are left out: the alert was posted for them, also when their names come a moment later. */
-function partsAddedLater({ damage, names, newReason }: Trouble): string[] {
+function partsAddedLater({ damage, names, newReason }: PbsAlert): string[] {
   const laterJobs = names.slice(1);
   if (damage) return [...laterBackups(damage), ...runsWithoutNames(damage).slice(1), ...laterJobs];
   if (newReason) return [...laterJobs, newReason];
   return laterJobs;
 }
 
-const laterBackups = ({ later, backups }: Damage): string[] => later.filter((backup) => backups.includes(backup));
+const laterBackups = ({ later, backups }: BackupDamage): string[] => later.filter((backup) => backups.includes(backup));
 
 /** Where neither logs nor lists name any backup, each run that finds damage may have found another one. */
-function runsWithoutNames({ backups, unnamed }: Damage): string[] {
+function runsWithoutNames({ backups, unnamed }: BackupDamage): string[] {
   if (backups.length > 0) return [];
   return unnamed.filter((runId) => runId.startsWith('UPID:'));
 }
 
 /** Returns what stays the same while a job fails for one reason. Addresses, chunks and times change from run to run. */
-export function gistOf({ reason = '' }: Run): string {
+export function gistOfFailureReason({ reason = '' }: PbsRun): string {
   if (NO_SPACE.test(reason)) return 'full';
   if (UNREACHABLE.test(reason)) return 'unreachable';
   const words = reason.toLowerCase().split(/\s+/);
   return words.filter((word) => !/[\d/]/.test(word)).join(' ');
 }
 
-function describeReason({ run, damage, groups = [] }: Trouble): string | undefined {
+function describeReason({ run, damage, groups = [] }: PbsAlert): string | undefined {
   if (damage?.backups.length) {
     // What was found last is the news, and must not hide in "and 5 more".
     const backups = [...new Set([...laterBackups(damage).reverse(), ...damage.backups])];
-    return `${count(backups.length, 'backup')} damaged: ${someOf(backups, MAX_BACKUPS_ON_CARD)}`;
+    return `${countOf(backups.length, 'backup')} damaged: ${listFirstNames(backups, MAX_BACKUPS_ON_CARD)}`;
   }
   const runCount = damage ? runsWithoutNames(damage).length : 0;
   if (runCount > 1) return `damage found again, in ${runCount} runs so far: their task logs name the backups`;
   const [firstGroup] = groups;
-  if (firstGroup && groups.length > 1) return `${count(groups.length, 'group')} not synced, the first: ${firstGroup}`;
+  if (firstGroup && groups.length > 1) return `${countOf(groups.length, 'group')} not synced, the first: ${firstGroup}`;
   return firstGroup ?? run.reason;
 }
 
 /** Jobs fail together when their datastore is full, or their remote is unreachable. */
-function sharedCause(run: Run): string | undefined {
+function sharedCause(run: PbsRun): string | undefined {
   const { reason = '', server, facts } = run;
   if (typeof facts.remote === 'string') {
     return UNREACHABLE.test(reason) ? `pbs/${server}/remote/${facts.remote}` : undefined;
   }
-  if (NO_SPACE.test(reason) && run.work !== 'tape-backup') return `storage/pbs:${placeOf(run)}`;
+  if (NO_SPACE.test(reason) && run.work !== 'tape-backup') return `storage/pbs:${pbsDatastoreKey(run)}`;
   return undefined;
 }
 
-function alertEnd({ incident, run }: Trouble, at: number): Omit<DetectedNews, 'text'> {
+function alertEnd({ incident, run }: PbsAlert, at: number): Omit<DetectedNews, 'text'> {
   return {
     kind: NEWS_KIND[run.work].ok,
     severity: 'info',
@@ -158,31 +165,31 @@ function alertEnd({ incident, run }: Trouble, at: number): Omit<DetectedNews, 't
 }
 
 /** Ends an alert without proof. On the card, `text` follows "No longer seen:". */
-export const unseenNews = (alert: Trouble, at: number, text: string): DetectedNews => ({
+export const pbsNoLongerSeenNews = (alert: PbsAlert, at: number, text: string): DetectedNews => ({
   ...alertEnd(alert, at),
   unseen: true,
   text,
 });
 
-export const failureName = ({ run }: Trouble): string =>
+export const describePbsFailure = ({ run }: PbsAlert): string =>
   `failed ${JOB_TITLE[run.work].toLowerCase()} of ${describeDatastore(run)}`;
 
 /** Ends an alert when no damaged backup is left. Only those that passed are known to be good. */
-export function damageOver(alert: Trouble, at: number): DetectedNews {
+export function damageClearedNews(alert: PbsAlert, at: number): DetectedNews {
   const { passed = [], gone = [] } = alert.damage ?? {};
   // A backup that was named without its namespace was missed in the root, and then found where it is.
   const isKnownInNamespace = (backup: string) => [...passed, ...gone].some((other) => other.endsWith(`/${backup}`));
   const removed = gone.filter((backup) => !isKnownInNamespace(backup));
   const where = describeDatastore(alert.run);
-  const passedLine = `Passed a new verification: ${someOf(passed, MAX_BACKUPS_ON_CARD)}`;
+  const passedLine = `Passed a new verification: ${listFirstNames(passed, MAX_BACKUPS_ON_CARD)}`;
   if (removed.length === 0) {
     if (passed.length > 0) return { ...alertEnd(alert, at), text: `Verification OK: ${where}\n${passedLine}` };
-    return unseenNews(alert, at, `${where} lists no backup as damaged any more`);
+    return pbsNoLongerSeenNews(alert, at, `${where} lists no backup as damaged any more`);
   }
   const lines = [
-    `${count(removed.length, 'damaged backup')} of ${where}`,
-    `No longer listed: ${someOf(removed, MAX_BACKUPS_ON_CARD)}`,
+    `${countOf(removed.length, 'damaged backup')} of ${where}`,
+    `No longer listed: ${listFirstNames(removed, MAX_BACKUPS_ON_CARD)}`,
   ];
   if (passed.length > 0) lines.push(passedLine);
-  return unseenNews(alert, at, lines.join('\n'));
+  return pbsNoLongerSeenNews(alert, at, lines.join('\n'));
 }

@@ -2,7 +2,7 @@ import { toMs } from '../../../core/time-units.ts';
 
 /** Reads and writes the names of backups on a backup server: `ns/office/ns/lab/vm/101/2026-12-01T01:00:00Z` (PBS 3.2). */
 
-export interface Snapshot {
+export interface PbsBackupGroup {
   /** It is written as the API takes it, `office/lab`, and is empty for the root. */
   readonly namespace: string;
   readonly type: string;
@@ -16,29 +16,29 @@ const SNAPSHOT_IN_TASK_ID = new RegExp(`^/?${GROUP}/([0-9A-F]{8})$`, 'i');
 const parseNamespace = (path: string): string =>
   [...path.matchAll(/ns\/([^/]+)\//g)].map(([, level]) => level).join('/');
 
-export function readSnapshot(name: string): Snapshot | undefined {
+export function parsePbsSnapshotName(name: string): PbsBackupGroup | undefined {
   const [, path = '', type, id] = SNAPSHOT_NAME.exec(name) ?? [];
   if (!type || !id) return undefined;
   return { namespace: parseNamespace(path), type, id };
 }
 
 /** This is for the names that monitoring has stored as damaged, which must be readable. */
-export function parseKnownSnapshotName(name: string): Snapshot {
-  const group = readSnapshot(name);
+export function parseKnownSnapshotName(name: string): PbsBackupGroup {
+  const group = parsePbsSnapshotName(name);
   if (!group) throw new Error(`the stored name of a damaged backup cannot be read: ${name}`);
   return group;
 }
 
 /** `time` is in epoch seconds. */
-export function snapshotName({ namespace, type, id }: Snapshot, time: number): string {
+export function formatPbsSnapshotName({ namespace, type, id }: PbsBackupGroup, time: number): string {
   const levels = namespace.split('/').filter(Boolean);
   const timestamp = new Date(toMs(time)).toISOString().replace(/\.\d+Z$/, 'Z');
   return [...levels.map((level) => `ns/${level}`), type, id, timestamp].join('/');
 }
 
 /** Returns the backup that a task verified, where its id names one: `ct/105/6B2A0000`, with the time in hexadecimal. */
-export function snapshotOfTask(subject: string): string | undefined {
+export function snapshotNameInTaskId(subject: string): string | undefined {
   const [, path = '', type, id, time] = SNAPSHOT_IN_TASK_ID.exec(subject) ?? [];
   if (!type || !id || !time) return undefined;
-  return snapshotName({ namespace: parseNamespace(path), type, id }, Number.parseInt(time, 16));
+  return formatPbsSnapshotName({ namespace: parseNamespace(path), type, id }, Number.parseInt(time, 16));
 }

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { rows, text } from '../read.ts';
-import { readSnapshot } from './snapshots.ts';
+import { readableRows, strictText } from '../read.ts';
+import { parsePbsSnapshotName } from './snapshots.ts';
 
 /** Reads what only the log of a task on a backup server says: which job it was, which way it went, and what exactly failed. */
 
@@ -18,12 +18,12 @@ export interface PbsLog {
   readonly passed: readonly string[];
 }
 
-const LogRow = z.object({ t: text });
+const LogRow = z.object({ t: strictText });
 /** The server writes its time in front of each line. */
 const TIMESTAMP = /^\d{4}-\d\d-\d\dT[\d:]+(?:Z|[+-][\d:]+): /;
 
 export function readPbsLog(data: unknown): PbsLog {
-  const lines = rows(LogRow, data).map(({ t }) => t.replace(TIMESTAMP, ''));
+  const lines = readableRows(LogRow, data).map(({ t }) => t.replace(TIMESTAMP, ''));
   const captureAll = (pattern: RegExp) => lines.flatMap((line) => pattern.exec(line)?.[1] ?? []);
   return {
     name: captureAll(/^(?:prune job|pull datastore '[^']*' from) '([^']+)'/)[0],
@@ -39,5 +39,5 @@ function listedAsDamaged(lines: readonly string[]): string[] {
   const headingIndex = lines.findIndex((line) => /^Failed to verify the following/i.test(line));
   if (headingIndex < 0) return [];
   const items = lines.slice(headingIndex + 1).map((line) => line.trim());
-  return items.filter((item) => readSnapshot(item));
+  return items.filter((item) => parsePbsSnapshotName(item));
 }

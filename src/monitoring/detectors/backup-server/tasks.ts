@@ -2,14 +2,14 @@ import { z } from 'zod';
 import { maybe, num } from '../../../core/pve/answers/fields.ts';
 import { readUpid, type Upid } from '../../../core/pve/upid.ts';
 import { HOUR } from '../../../core/time-units.ts';
-import { name, rows, text } from '../read.ts';
+import { readableRows, strictName, strictText } from '../read.ts';
 import type { NewsFacts } from '../step.ts';
-import { type Job, KEPT, type Kept, type Run, type Work } from './memory.ts';
-import { snapshotOfTask } from './snapshots.ts';
+import { type FullPbsMemory, type PbsJob, type PbsJobType, type PbsRun, REMEMBER_PBS_RUNS_FOR } from './memory.ts';
+import { snapshotNameInTaskId } from './snapshots.ts';
 
 /** Reads runs from a backup server's list of tasks. */
 
-const JOB_TYPE_BY_WORKER = new Map<string, Work>([
+const JOB_TYPE_BY_WORKER = new Map<string, PbsJobType>([
   ['verify', 'verify'],
   ['verificationjob', 'verify'],
   ['verify_group', 'verify'],
@@ -30,37 +30,37 @@ const HISTORY_AT_START = 26 * HOUR;
 const FOUND_DAMAGE = /^verification failed(?! - job aborted)/i;
 
 const EndedTaskRow = z.object({
-  upid: name,
-  worker_id: maybe(text),
+  upid: strictName,
+  worker_id: maybe(strictText),
   starttime: maybe(num),
   endtime: num,
-  status: text,
+  status: strictText,
 });
 
 interface EndedTask {
   readonly row: z.output<typeof EndedTaskRow>;
   readonly upid: Upid;
-  readonly work: Work;
+  readonly work: PbsJobType;
 }
 
 /** In a UPID, the id has a dash for each slash, and `\x2d` for a dash. */
-export const unescaped = (id: string): string =>
+export const unescapePbsTaskId = (id: string): string =>
   id.replaceAll('-', '/').replace(/\\x([0-9a-f]{2})/gi, (_, code) => String.fromCharCode(Number.parseInt(code, 16)));
 
 /** Returns the runs that were not seen before, in the order in which they ended. The server lists the newest first. */
-export function newRuns(memory: Kept, server: string, data: unknown, at: number): Run[] {
+export function takeNewPbsRuns(memory: FullPbsMemory, server: string, data: unknown, at: number): PbsRun[] {
   const via = `pbs:${server}`;
   const tasks = readEndedTasks(data);
   const newestInList = Math.max(0, ...tasks.map(({ row }) => row.endtime));
   const newestKnown = memory.newest[via];
   let oldestEndToReport = Math.min(at || newestInList, newestInList) - HISTORY_AT_START;
-  if (newestKnown !== undefined) oldestEndToReport = newestKnown - KEPT / 2;
+  if (newestKnown !== undefined) oldestEndToReport = newestKnown - REMEMBER_PBS_RUNS_FOR / 2;
   if (tasks.length > 0) memory.newest[via] = Math.max(newestKnown ?? 0, newestInList);
-  const oldestToKeep = (newestKnown ?? newestInList) - KEPT;
+  const oldestToKeep = (newestKnown ?? newestInList) - REMEMBER_PBS_RUNS_FOR;
   deleteOlderThan(memory.told, oldestToKeep);
   deleteOlderThan(memory.worked, oldestToKeep);
 
-  const runs: Run[] = [];
+  const runs: PbsRun[] = [];
   for (const task of tasks.sort((a, b) => a.row.endtime - b.row.endtime || a.upid.start - b.upid.start)) {
     // The end of a task counts, since a verification may take days.
     if (task.row.upid in memory.told || task.row.endtime < oldestEndToReport) continue;
@@ -72,12 +72,12 @@ export function newRuns(memory: Kept, server: string, data: unknown, at: number)
 
 function readEndedTasks(data: unknown): EndedTask[] {
   const tasks: EndedTask[] = [];
-  for (const row of rows(EndedTaskRow, data)) {
+  for (const row of readableRows(EndedTaskRow, data)) {
     const upid = readUpid(row.upid);
     const work = upid && JOB_TYPE_BY_WORKER.get(upid.type);
     if (!upid || !work) continue;
     let id = row.worker_id ?? upid.id;
-    if (id.includes('\\x')) id = unescaped(id);
+    if (id.includes('\\x')) id = unescapePbsTaskId(id);
     tasks.push({ row, upid: { ...upid, id }, work });
   }
   return tasks;
@@ -89,13 +89,13 @@ function deleteOlderThan(times: Record<string, number>, limit: number): void {
   }
 }
 
-function runFromTask(server: string, task: EndedTask): Run {
+function runFromTask(server: string, task: EndedTask): PbsRun {
   const { row, upid, work } = task;
   const hasWarnings = /^WARNINGS: /.test(row.status);
   const good = row.status === 'OK' || (hasWarnings && work !== 'sync');
   let reason: string | undefined;
   if (!good) reason = hasWarnings ? 'some groups were not synced' : row.status;
-  const run: Run = {
+  const run: PbsRun = {
     ...jobFromTask(server, task),
     good,
     doubtful: hasWarnings,
@@ -108,7 +108,7 @@ function runFromTask(server: string, task: EndedTask): Run {
   if (work !== 'verify') return run;
 
   const [, ...afterDatastore] = upid.id.split(':');
-  const snapshot = snapshotOfTask(afterDatastore.join(':'));
+  const snapshot = snapshotNameInTaskId(afterDatastore.join(':'));
   const isAfterUpload = upid.type === 'verify';
   if (FOUND_DAMAGE.test(row.status)) {
     return { ...run, damaged: snapshot ? [snapshot] : [], lacksNamespace: isAfterUpload };
@@ -134,7 +134,7 @@ function taskFacts({ row, upid, work }: EndedTask): NewsFacts {
 }
 
 /** The id of a sync task lists the remote, its datastore, ours, the namespace and the job. All others begin with ours. */
-function jobFromTask(server: string, { upid, work }: EndedTask): Job {
+function jobFromTask(server: string, { upid, work }: EndedTask): PbsJob {
   const parts = upid.id.split(':');
   const datastoreIndex = work === 'sync' && parts.length >= 3 ? 2 : 0;
   const job = { server, datastore: parts[datastoreIndex] || 'unknown', work };

@@ -1,8 +1,16 @@
 import { MINUTE } from '../../../core/time-units.ts';
 import type { DetectedNews } from '../step.ts';
-import { found, isOver, noDamage, settle } from './damage.ts';
-import { type Damage, type Kept, keyOf, type PbsDatastore, type Run, type Trouble, troublesIn } from './memory.ts';
-import { badNews, damageOver, gistOf, goodNews, unseenNews } from './news.ts';
+import { blankDamage, clearDamagedBackups, isDamageCleared, noteFoundDamage } from './damage.ts';
+import {
+  alertsOfDatastore,
+  type BackupDamage,
+  type FullPbsMemory,
+  type PbsAlert,
+  type PbsDatastore,
+  type PbsRun,
+  pbsJobKey,
+} from './memory.ts';
+import { damageClearedNews, gistOfFailureReason, pbsFailureNews, pbsNoLongerSeenNews, pbsSuccessNews } from './news.ts';
 import type { PbsLog } from './task-log.ts';
 
 /** Decides which alert a run opens, goes on with or ends. Each job has its own alert, and only that job ends it. */
@@ -13,9 +21,9 @@ const RECENT_RUNS_KEPT = 100;
 const MAX_UNREAD_LOGS = 20;
 
 /** `runs` must be in the order in which they ended. */
-export function seeRuns(memory: Kept, runs: readonly Run[]): DetectedNews[] {
+export function seePbsRuns(memory: FullPbsMemory, runs: readonly PbsRun[]): DetectedNews[] {
   for (const run of runs) {
-    if (run.good && !run.isUnscheduled) memory.worked[keyOf(run)] = startOf(run);
+    if (run.good && !run.isUnscheduled) memory.worked[pbsJobKey(run)] = startOf(run);
   }
   return runs.flatMap((run) => {
     const isDuplicate = wasReported(memory, run);
@@ -26,24 +34,24 @@ export function seeRuns(memory: Kept, runs: readonly Run[]): DetectedNews[] {
   });
 }
 
-const startOf = (run: Run): number => run.startedAt ?? run.at;
-const isFromMail = (run: Run): boolean => run.upid === undefined;
+const startOf = (run: PbsRun): number => run.startedAt ?? run.at;
+const isFromMail = (run: PbsRun): boolean => run.upid === undefined;
 
-const mayBeTaskAndItsMail = (a: Run, b: Run): boolean =>
+const mayBeTaskAndItsMail = (a: PbsRun, b: PbsRun): boolean =>
   isFromMail(a) !== isFromMail(b) && Math.abs(a.at - b.at) <= MAIL_FOLLOWS_WITHIN;
 
-function recentRunKey({ datastore, work, id }: Run): string {
+function recentRunKey({ datastore, work, id }: PbsRun): string {
   if (work === 'prune') return `pbs/${datastore}/prune/`;
   return `pbs/${datastore}/${work}/${id}`;
 }
 
-function rememberRun(memory: Kept, run: Run): void {
+function rememberRun(memory: FullPbsMemory, run: PbsRun): void {
   const { at, good, server } = run;
   const entry = { key: recentRunKey(run), at, good, server, isMail: isFromMail(run) };
   memory.heard = [...memory.heard.slice(1 - RECENT_RUNS_KEPT), entry];
 }
 
-function wasReported(memory: Kept, run: Run): boolean {
+function wasReported(memory: FullPbsMemory, run: PbsRun): boolean {
   const key = recentRunKey(run);
   const isMail = isFromMail(run);
   const isKnown = memory.heard.some((recent) => {
@@ -55,8 +63,8 @@ function wasReported(memory: Kept, run: Run): boolean {
   return isKnown && (run.good || findAlert(memory, run) !== undefined);
 }
 
-function findAlert(memory: Kept, run: Run): Trouble | undefined {
-  const ofSameType = troublesIn(memory, run).filter((alert) => alert.run.work === run.work);
+function findAlert(memory: FullPbsMemory, run: PbsRun): PbsAlert | undefined {
+  const ofSameType = alertsOfDatastore(memory, run).filter((alert) => alert.run.work === run.work);
   const withSameId = ofSameType.find((alert) => alert.run.id === run.id);
   if (withSameId || run.work !== 'prune' || run.isUnscheduled) return withSameId;
   return ofSameType.find((alert) => {
@@ -66,28 +74,28 @@ function findAlert(memory: Kept, run: Run): Trouble | undefined {
   });
 }
 
-function seeFailedRun(memory: Kept, run: Run): DetectedNews[] {
-  const hasWorkedSince = (memory.worked[keyOf(run)] ?? 0) >= run.at;
+function seeFailedRun(memory: FullPbsMemory, run: PbsRun): DetectedNews[] {
+  const hasWorkedSince = (memory.worked[pbsJobKey(run)] ?? 0) >= run.at;
   if (hasWorkedSince && !run.damaged) return [];
   const openAlert = findAlert(memory, run);
-  const alert = openAlert ?? { incident: keyOf(run), run, isFailing: false, names: [] };
+  const alert = openAlert ?? { incident: pbsJobKey(run), run, isFailing: false, names: [] };
   if (!openAlert) memory.troubles.push(alert);
   if (run.at >= alert.run.at || (!isFromMail(run) && isFromMail(alert.run))) replaceFailedRun(alert, run);
   if (run.name && !alert.names.includes(run.name)) alert.names.push(run.name);
   if (run.damaged) {
     const runId = run.upid ?? 'mail';
-    alert.damage ??= noDamage();
-    found(alert.damage, runId, run.damaged);
-    if (run.lacksNamespace) found(alert.damage, run.damaged[0] ?? runId, []);
+    alert.damage ??= blankDamage();
+    noteFoundDamage(alert.damage, runId, run.damaged);
+    if (run.lacksNamespace) noteFoundDamage(alert.damage, run.damaged[0] ?? runId, []);
     memory.answered = {};
   }
   if (run.work !== 'gc' && run.work !== 'tape-backup') requestLog(memory, run);
-  return [badNews(alert, openAlert ? 'goes-on' : 'opens')];
+  return [pbsFailureNews(alert, openAlert ? 'goes-on' : 'opens')];
 }
 
-function replaceFailedRun(alert: Trouble, run: Run): void {
+function replaceFailedRun(alert: PbsAlert, run: PbsRun): void {
   const previous = alert.run;
-  if (hasNewReason(previous, run)) alert.newReason = gistOf(run);
+  if (hasNewReason(previous, run)) alert.newReason = gistOfFailureReason(run);
   if (isFromMail(run)) {
     // Only the task of a prune job names its namespace.
     const facts = { ...run.facts };
@@ -101,51 +109,51 @@ function replaceFailedRun(alert: Trouble, run: Run): void {
 }
 
 /** The task and the mail of one run may word its reason differently. */
-function hasNewReason(previous: Run, run: Run): boolean {
+function hasNewReason(previous: PbsRun, run: PbsRun): boolean {
   if (mayBeTaskAndItsMail(previous, run) || run.damaged || !previous.reason || !run.reason) return false;
-  return gistOf(previous) !== gistOf(run);
+  return gistOfFailureReason(previous) !== gistOfFailureReason(run);
 }
 
-function seeSuccessfulRun(memory: Kept, run: Run): DetectedNews[] {
+function seeSuccessfulRun(memory: FullPbsMemory, run: PbsRun): DetectedNews[] {
   const damageNews = run.work === 'verify' ? seeSuccessfulVerification(memory, run) : [];
   const alert = findAlert(memory, run);
   // What ran at the same time as the failure is another job.
-  if (!alert?.isFailing || startOf(run) < alert.run.at) return [goodNews(run), ...damageNews];
+  if (!alert?.isFailing || startOf(run) < alert.run.at) return [pbsSuccessNews(run), ...damageNews];
   if (alert.names.length > 0 && run.name === undefined) {
     requestLog(memory, run);
-    return [goodNews(run)];
+    return [pbsSuccessNews(run)];
   }
-  return [...damageNews, markJobWorking(memory, alert, run) ?? goodNews(run)];
+  return [...damageNews, markJobWorking(memory, alert, run) ?? pbsSuccessNews(run)];
 }
 
 /** Any verification may have changed the state of a damaged backup, so the lists are due at once. */
-function seeSuccessfulVerification(memory: Kept, run: Run): DetectedNews[] {
-  if (!troublesIn(memory, run).some(({ damage }) => damage)) return [];
+function seeSuccessfulVerification(memory: FullPbsMemory, run: PbsRun): DetectedNews[] {
+  if (!alertsOfDatastore(memory, run).some(({ damage }) => damage)) return [];
   memory.answered = {};
   if (run.isUnscheduled && !run.passed) requestLog(memory, run);
-  return changeDamage(memory, run, run.at, (damage) => {
-    settle(damage, 'passed', (backup) => backup === run.passed);
+  return changeDatastoreDamage(memory, run, run.at, (damage) => {
+    clearDamagedBackups(damage, 'passed', (backup) => backup === run.passed);
     damage.unnamed = damage.unnamed.filter((runId) => runId !== run.passed);
   });
 }
 
 /** Returns the end of the alert, or undefined while another job or damage keeps it open. */
-function markJobWorking(memory: Kept, alert: Trouble, run: Run): DetectedNews | undefined {
+function markJobWorking(memory: FullPbsMemory, alert: PbsAlert, run: PbsRun): DetectedNews | undefined {
   alert.names = alert.names.filter((name) => name !== run.name);
   if (alert.names.length > 0) return undefined;
   alert.isFailing = false;
   if (alert.damage) return undefined;
   closeAlert(memory, alert);
-  return goodNews(run, alert.incident);
+  return pbsSuccessNews(run, alert.incident);
 }
 
-function requestLog(memory: Kept, run: Run): void {
+function requestLog(memory: FullPbsMemory, run: PbsRun): void {
   if (!run.upid) return;
   memory.unread = Object.fromEntries([...Object.entries(memory.unread), [run.upid, run]].slice(-MAX_UNREAD_LOGS));
 }
 
 /** Takes in the log of a run that was waited for. */
-export function seeLog(memory: Kept, run: Run, log: PbsLog): DetectedNews[] {
+export function seePbsRunLog(memory: FullPbsMemory, run: PbsRun, log: PbsLog): DetectedNews[] {
   const { upid } = run;
   if (upid === undefined) throw new Error('a run without a UPID has no log');
   const alert = findAlert(memory, run);
@@ -158,8 +166,8 @@ export function seeLog(memory: Kept, run: Run, log: PbsLog): DetectedNews[] {
   return changeAlert(memory, alert, run.at, () => {
     if (log.name && !alert.names.includes(log.name)) alert.names.push(log.name);
     if (log.damaged.length > 0 || (log.hasDamage && !run.damaged)) {
-      alert.damage ??= noDamage();
-      found(alert.damage, upid, log.damaged);
+      alert.damage ??= blankDamage();
+      noteFoundDamage(alert.damage, upid, log.damaged);
     }
     if (upid !== alert.run.upid) return;
     if (log.name && !run.isUnscheduled) alert.run = { ...alert.run, name: log.name };
@@ -169,13 +177,13 @@ export function seeLog(memory: Kept, run: Run, log: PbsLog): DetectedNews[] {
 }
 
 /** Applies what was learnt about a datastore to all damage in it. */
-export function changeDamage(
-  memory: Kept,
+export function changeDatastoreDamage(
+  memory: FullPbsMemory,
   place: PbsDatastore,
   at: number,
-  change: (damage: Damage) => void,
+  change: (damage: BackupDamage) => void,
 ): DetectedNews[] {
-  return troublesIn(memory, place).flatMap((alert) => {
+  return alertsOfDatastore(memory, place).flatMap((alert) => {
     const { damage } = alert;
     if (!damage) return [];
     return changeAlert(memory, alert, at, () => change(damage));
@@ -183,31 +191,35 @@ export function changeDamage(
 }
 
 /** Applies a change, and returns news only if the alert now reads differently or has ended. */
-function changeAlert(memory: Kept, alert: Trouble, at: number, change: () => void): DetectedNews[] {
-  const before = JSON.stringify(badNews(alert, 'goes-on'));
+function changeAlert(memory: FullPbsMemory, alert: PbsAlert, at: number, change: () => void): DetectedNews[] {
+  const before = JSON.stringify(pbsFailureNews(alert, 'goes-on'));
   change();
-  if (alert.damage && isOver(alert.damage)) {
+  if (alert.damage && isDamageCleared(alert.damage)) {
     if (!alert.isFailing) {
       closeAlert(memory, alert);
-      return [damageOver(alert, at)];
+      return [damageClearedNews(alert, at)];
     }
     delete alert.damage;
   }
-  const news = badNews(alert, 'goes-on');
+  const news = pbsFailureNews(alert, 'goes-on');
   return JSON.stringify(news) === before ? [] : [news];
 }
 
 /** Ends, without proof, each alert for which `reasonToEnd` returns a text. */
-export function lose(memory: Kept, at: number, reasonToEnd: (alert: Trouble) => string | undefined): DetectedNews[] {
+export function endPbsAlertsWithoutProof(
+  memory: FullPbsMemory,
+  at: number,
+  reasonToEnd: (alert: PbsAlert) => string | undefined,
+): DetectedNews[] {
   return memory.troubles.flatMap((alert) => {
     const reason = reasonToEnd(alert);
     if (reason === undefined) return [];
     closeAlert(memory, alert);
-    return [unseenNews(alert, at, reason)];
+    return [pbsNoLongerSeenNews(alert, at, reason)];
   });
 }
 
-function closeAlert(memory: Kept, alert: Trouble): void {
+function closeAlert(memory: FullPbsMemory, alert: PbsAlert): void {
   memory.troubles = memory.troubles.filter((other) => other !== alert);
 }
 
@@ -215,15 +227,15 @@ function closeAlert(memory: Kept, alert: Trouble): void {
  * Earlier releases stored one alert for each datastore and type of job, and no server. It becomes the alert of the job
  * that failed last.
  */
-export function adopt(memory: Kept, server: string, datastore: string): void {
+export function upgradeOldPbsAlerts(memory: FullPbsMemory, server: string, datastore: string): void {
   for (const incident of memory.open.filter((key) => key.startsWith(`pbs/${datastore}/`))) {
-    const work = incident.split('/')[2] as Run['work'];
+    const work = incident.split('/')[2] as PbsRun['work'];
     const lastFailure = memory.heard.findLast(({ key, good }) => !good && key.startsWith(`${incident}/`));
     const id = lastFailure?.key.slice(incident.length + 1) ?? '';
-    const run: Run = { server, datastore, work, id, good: false, at: lastFailure?.at ?? 0, facts: {} };
-    const alert: Trouble = { incident, run, isFailing: work !== 'verify', names: [] };
+    const run: PbsRun = { server, datastore, work, id, good: false, at: lastFailure?.at ?? 0, facts: {} };
+    const alert: PbsAlert = { incident, run, isFailing: work !== 'verify', names: [] };
     if (id === '' && work !== 'gc' && work !== 'prune') alert.run = { ...run, isUnscheduled: true };
-    if (work === 'verify') alert.damage = { ...noDamage(), unnamed: [incident] };
+    if (work === 'verify') alert.damage = { ...blankDamage(), unnamed: [incident] };
     memory.troubles.push(alert);
     memory.open = memory.open.filter((key) => key !== incident);
   }

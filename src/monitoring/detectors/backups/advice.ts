@@ -1,9 +1,9 @@
-import type { Culprit } from '../../../core/news.ts';
-import { ID_MAP } from '../../../core/pve/id-map.ts';
+import type { BackupCulprit } from '../../../core/news.ts';
+import { WRONG_ID_MAP } from '../../../core/pve/id-map.ts';
 
 /** Finds out from the error of a backup what is to blame for it, and what helps. */
 
-export interface Scene {
+export interface BackupErrorContext {
   readonly node: string;
   readonly storage: string | undefined;
   /** This is the guest that has the error. It is absent when the run as a whole has it. */
@@ -12,8 +12,8 @@ export interface Scene {
   readonly isShared: (storage: string) => boolean;
 }
 
-export interface Fault {
-  readonly blames: Culprit;
+export interface BackupDiagnosis {
+  readonly blames: BackupCulprit;
   /** It is the same for failures that have one cause. For a storage, it is the key of that storage's alert. */
   readonly cause: string;
   /** This says what to do, without the last step of trying again. */
@@ -23,8 +23,8 @@ export interface Fault {
 }
 
 /** Only one vzdump runs at a time on a node, so all backups that wait there have one cause. */
-export const lockCause = (node: string): string => `vzdump/${node}`;
-export const WAITED_FOR_LOCK = /can't acquire lock '[^']*vzdump\.lock'/;
+export const vzdumpLockCause = (node: string): string => `vzdump/${node}`;
+export const VZDUMP_LOCK_ERROR = /can't acquire lock '[^']*vzdump\.lock'/;
 
 const NO_SPACE = /no space|out of space|quota exceeded/i;
 const UNREACHABLE =
@@ -33,7 +33,7 @@ const UNREACHABLE =
 const BESIDE_GUEST_DISKS = /snapshot|lvcreate|thin pool|fleecing/i;
 
 /** It is undefined where the error does not say what is to blame. */
-export function faultOf(error: string, context: Scene): Fault | undefined {
+export function diagnoseBackupError(error: string, context: BackupErrorContext): BackupDiagnosis | undefined {
   return (
     diagnoseScript(error, context) ??
     diagnoseNode(error, context) ??
@@ -43,16 +43,17 @@ export function faultOf(error: string, context: Scene): Fault | undefined {
 }
 
 /** This comes first, since a script may say anything about its own servers and disks. */
-function diagnoseScript(error: string, { node }: Scene): Fault | undefined {
+function diagnoseScript(error: string, { node }: BackupErrorContext): BackupDiagnosis | undefined {
   const [, script] =
     /^Hook script (\S+) failed/.exec(error) ?? /The hook script '(?:[^']*\/)?([^'/]+)'/.exec(error) ?? [];
   if (script === undefined) return undefined;
   return { blames: 'script', cause: `hook/${script}`, step: `check the script ${script} on ${node}` };
 }
 
-function diagnoseNode(error: string, { node }: Scene): Fault | undefined {
-  const fault = (cause: string, step: string): Fault => ({ blames: 'node', cause, step });
-  if (WAITED_FOR_LOCK.test(error)) return fault(lockCause(node), `another backup ran on ${node}. End it if it hangs`);
+function diagnoseNode(error: string, { node }: BackupErrorContext): BackupDiagnosis | undefined {
+  const fault = (cause: string, step: string): BackupDiagnosis => ({ blames: 'node', cause, step });
+  if (VZDUMP_LOCK_ERROR.test(error))
+    return fault(vzdumpLockCause(node), `another backup ran on ${node}. End it if it hangs`);
   // Where there are no snapshots, a container is first copied on its own node.
   const [, fullPath] = /^No space left on device: (\/\S+)/.exec(error) ?? [];
   if (fullPath) return fault(`tmpdir/${node}`, `free space on ${node}, where ${fullPath} is`);
@@ -60,7 +61,7 @@ function diagnoseNode(error: string, { node }: Scene): Fault | undefined {
   if (/^Permission denied: .*\/vzdump-lxc-[^/]*\.tmp/.test(error)) {
     return fault(`tmpdir/${node}`, `on ${node}, add the line tmpdir: /var/tmp to /etc/vzdump.conf`);
   }
-  if (error.includes(ID_MAP) || /^The id map/.test(error)) {
+  if (error.includes(WRONG_ID_MAP) || /^The id map/.test(error)) {
     return fault(`idmap/${node}`, `compare its lxc.idmap lines with /etc/subuid and /etc/subgid on ${node}`);
   }
   if (NO_SPACE.test(error) && BESIDE_GUEST_DISKS.test(error)) {
@@ -73,9 +74,9 @@ function diagnoseNode(error: string, { node }: Scene): Fault | undefined {
   return undefined;
 }
 
-function diagnoseGuest(error: string, { node, vmid }: Scene): Fault | undefined {
+function diagnoseGuest(error: string, { node, vmid }: BackupErrorContext): BackupDiagnosis | undefined {
   if (vmid === undefined) return undefined;
-  const fault: Fault = { blames: 'guest', cause: `backup/guest/${vmid}` };
+  const fault: BackupDiagnosis = { blames: 'guest', cause: `backup/guest/${vmid}` };
   const [, lockedType] = /^(CT|VM) is locked\b/.exec(error) ?? [];
   if (lockedType) {
     const tool = lockedType === 'CT' ? 'pct' : 'qm';
@@ -85,8 +86,11 @@ function diagnoseGuest(error: string, { node, vmid }: Scene): Fault | undefined 
   return undefined;
 }
 
-function diagnoseStorage(error: string, { node, storage = '', isShared }: Scene): Fault | undefined {
-  const fault = (id: string, step: string): Fault => {
+function diagnoseStorage(
+  error: string,
+  { node, storage = '', isShared }: BackupErrorContext,
+): BackupDiagnosis | undefined {
+  const fault = (id: string, step: string): BackupDiagnosis => {
     const cause = isShared(id) ? `storage/${id}` : `storage/${node}/${id}`;
     return { blames: 'storage', cause, step };
   };

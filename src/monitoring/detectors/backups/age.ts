@@ -1,19 +1,19 @@
 import type { DetectorWorld } from '../../../core/news.ts';
-import { covers, longestGap } from '../../../core/pve/backup-jobs.ts';
-import { duration } from '../../../core/text/format.ts';
+import { backupJobIncludes, longestGapBetweenRuns } from '../../../core/pve/backup-jobs.ts';
+import { formatDuration } from '../../../core/text/format.ts';
 import { HOUR } from '../../../core/time-units.ts';
-import { guestName, guestNames } from '../guest-names.ts';
+import { listVmidsAndNames, vmidAndName } from '../guest-names.ts';
 import type { DetectedNews } from '../step.ts';
-import { type ArchiveMemory, lastOn } from './archives.ts';
-import type { BackupJob } from './jobs.ts';
+import { type ArchiveMemory, newestBackupsOnStorage } from './archives.ts';
+import type { MonitoredBackupJob } from './jobs.ts';
 
 /**
  * Detects guests whose last successful backup is too old. Each storage that a job of theirs writes to is checked by
  * itself: a broken job to another site must not hide behind a local one that works.
  */
 
-export interface AgeMemory extends ArchiveMemory {
-  jobs?: BackupJob[];
+export interface BackupAgeMemory extends ArchiveMemory {
+  jobs?: MonitoredBackupJob[];
   /** This is when the first list of guests was read. */
   begun?: number;
   /** These are the guests in the open alert. */
@@ -47,11 +47,11 @@ const LIST_VALID_FOR = 6 * HOUR;
 const RUNNING_TIME = 2 * HOUR;
 const MAX_LINES = 10;
 
-const jobKey = ({ id, storage, schedule }: BackupJob): string => `${id} ${storage} ${schedule ?? ''}`;
+const jobKey = ({ id, storage, schedule }: MonitoredBackupJob): string => `${id} ${storage} ${schedule ?? ''}`;
 const backupKey = (vmid: number, storage: string): string => `${vmid} ${storage}`;
 
 /** A job that is new, or writes elsewhere now, gets time to run before its backups are missed. */
-export function knowJobs(memory: AgeMemory, jobs: readonly BackupJob[], at: number): void {
+export function rememberBackupJobTimes(memory: BackupAgeMemory, jobs: readonly MonitoredBackupJob[], at: number): void {
   const isFirstList = memory.jobs === undefined || memory.jobSince === undefined;
   const newJobsSince = isFirstList ? 0 : at;
   const keys = jobs.filter(({ enabled }) => enabled).map(jobKey);
@@ -60,7 +60,7 @@ export function knowJobs(memory: AgeMemory, jobs: readonly BackupJob[], at: numb
 }
 
 /** Returns when the last run was due that must have ended by now, and when those were due that may still run. */
-function recentDueTimes(memory: AgeMemory, key: string, at: number): number[] {
+function recentDueTimes(memory: BackupAgeMemory, key: string, at: number): number[] {
   const dueTimes = [...(memory.due?.[key] ?? [])];
   const nextRun = memory.jobs?.find((job) => jobKey(job) === key)?.nextRun;
   if (nextRun !== undefined && nextRun <= at) dueTimes.push(nextRun);
@@ -72,7 +72,12 @@ function recentDueTimes(memory: AgeMemory, key: string, at: number): number[] {
  * Says whether a backup is from the last run that was due. In spring the clocks skip an hour, and Proxmox skips the jobs
  * of that hour, so that their next run is a day later (PVE 9.2).
  */
-function isFromLastDueRun({ due = {} }: AgeMemory, jobs: readonly BackupJob[], backupAt: number, at: number): boolean {
+function isFromLastDueRun(
+  { due = {} }: BackupAgeMemory,
+  jobs: readonly MonitoredBackupJob[],
+  backupAt: number,
+  at: number,
+): boolean {
   return jobs.every((job) => {
     const dueTimes = [...(due[jobKey(job)] ?? [])];
     if (job.nextRun !== undefined) dueTimes.push(job.nextRun);
@@ -81,8 +86,8 @@ function isFromLastDueRun({ due = {} }: AgeMemory, jobs: readonly BackupJob[], b
   });
 }
 
-export function tooOld(
-  memory: AgeMemory,
+export function checkBackupAges(
+  memory: BackupAgeMemory,
   guests: readonly ListedGuest[],
   at: number,
   world: DetectorWorld,
@@ -129,24 +134,28 @@ function endNews(
   world: DetectorWorld,
 ): DetectedNews {
   const end = { kind: 'backup-recent', severity: 'info', incident: INCIDENT, phase: 'ends' } as const;
-  if (leftWithoutBackup.length === 0) return { ...end, text: `Backed up again: ${namesOf(reported, world)}` };
-  const text = `old backups of ${namesOf(leftWithoutBackup, world)}\nThere is no new backup. The guest is gone, or its job was changed.`;
+  if (leftWithoutBackup.length === 0) return { ...end, text: `Backed up again: ${listGuestsByVmid(reported, world)}` };
+  const text = `old backups of ${listGuestsByVmid(leftWithoutBackup, world)}\nThere is no new backup. The guest is gone, or its job was changed.`;
   return { ...end, unseen: true, text };
 }
 
-export function namesOf(vmids: readonly number[], world: DetectorWorld): string {
+export function listGuestsByVmid(vmids: readonly number[], world: DetectorWorld): string {
   const guests = vmids.map((vmid) => world.guests[vmid] ?? { vmid });
-  return guestNames(guests, 3);
+  return listVmidsAndNames(guests, 3);
 }
 
 /** Returns the guests that were reported and no longer count as too old, although they got no new backup there. */
-function guestsLeftWithoutBackup(memory: AgeMemory, stillOld: ReadonlySet<string>, world: DetectorWorld): number[] {
+function guestsLeftWithoutBackup(
+  memory: BackupAgeMemory,
+  stillOld: ReadonlySet<string>,
+  world: DetectorWorld,
+): number[] {
   const vmids = new Set(memory.leftOld);
   for (const key of memory.toldOn ?? []) {
     if (stillOld.has(key)) continue;
     const [vmidText, storage = ''] = key.split(' ');
     const vmid = Number(vmidText);
-    const lastAt = lastOn(memory, storage)[vmid];
+    const lastAt = newestBackupsOnStorage(memory, storage)[vmid];
     const hasNewBackup = lastAt !== undefined && lastAt > (memory.toldLast?.[key] ?? 0) && vmid in world.guests;
     if (!hasNewBackup) vmids.add(vmid);
   }
@@ -163,9 +172,9 @@ interface AgeCheck {
 }
 
 function findOldBackups(
-  memory: AgeMemory,
+  memory: BackupAgeMemory,
   storage: string,
-  storageJobs: readonly BackupJob[],
+  storageJobs: readonly MonitoredBackupJob[],
   guests: readonly ListedGuest[],
   { at, begun, minimumAge, reportedKeys, trouble }: AgeCheck,
 ): OldBackup[] {
@@ -173,13 +182,13 @@ function findOldBackups(
   const isStorageEmpty = emptyList !== undefined && memory.listed[storage] === undefined;
   const listedAt = memory.listed[storage] ?? emptyList?.at;
   const isUnknown = listedAt === undefined || at - listedAt > LIST_VALID_FOR || (!isStorageEmpty && !memory.goodOn);
-  const lastBackups = lastOn(memory, storage);
-  const schedules = storageJobs.map((job) => ({ job, gap: longestGap(job.schedule) }));
+  const lastBackups = newestBackupsOnStorage(memory, storage);
+  const schedules = storageJobs.map((job) => ({ job, gap: longestGapBetweenRuns(job.schedule) }));
 
   const isTooOld = (guest: ListedGuest): boolean => {
     const lastAt = lastBackups[guest.vmid];
     if (!isUnknown && lastAt !== undefined && at - lastAt <= minimumAge) return false;
-    const covering = schedules.filter(({ job }) => covers(job, guest));
+    const covering = schedules.filter(({ job }) => backupJobIncludes(job, guest));
     if (covering.length === 0) return false;
     // What cannot be seen now stays as it was reported.
     if (isUnknown || guest.node in trouble) return reportedKeys.has(backupKey(guest.vmid, storage));
@@ -202,11 +211,11 @@ function alertText(
   at: number,
 ): string {
   const title = backups.every(({ lastAt }) => lastAt === undefined) ? 'No backup FOUND' : 'Backup TOO OLD';
-  const lines = [`${title}: ${guestNames(guests, 2)}`];
+  const lines = [`${title}: ${listVmidsAndNames(guests, 2)}`];
   for (const { guest, storage, lastAt } of backups.slice(0, MAX_LINES)) {
     const where = hasSeveralStorages ? ` on ${storage}` : '';
-    const when = lastAt === undefined ? 'not found' : `${duration(at - lastAt)} ago`;
-    lines.push(`${guestName(guest)}: last successful backup${where} ${when}`);
+    const when = lastAt === undefined ? 'not found' : `${formatDuration(at - lastAt)} ago`;
+    lines.push(`${vmidAndName(guest)}: last successful backup${where} ${when}`);
   }
   if (backups.length > MAX_LINES) lines.push(`and ${backups.length - MAX_LINES} more`);
   const emptyStorages = new Set(backups.filter(({ isStorageEmpty }) => isStorageEmpty).map(({ storage }) => storage));

@@ -1,5 +1,5 @@
 import { StorageContentRow, vmidOfBackup } from '../../../core/pve/answers/storage.ts';
-import { onceInSteps, rowsInSteps } from '../read.ts';
+import { oncePerAnswerInSteps, readableRowsInSteps } from '../read.ts';
 
 /** Remembers the newest good archive of each guest on each backup storage. Times are epoch seconds. */
 
@@ -18,8 +18,8 @@ export interface ArchiveMemory {
 
 type Archive = StorageContentRow & { ctime: number };
 
-export const archiveRows = onceInSteps(function* (data) {
-  const content = yield* rowsInSteps(StorageContentRow, data);
+export const archiveRows = oncePerAnswerInSteps(function* (data) {
+  const content = yield* readableRowsInSteps(StorageContentRow, data);
   return content.filter((row): row is Archive => row.ctime !== undefined);
 });
 
@@ -34,7 +34,7 @@ interface Listing {
 
 const hasFailedVerification = ({ verification }: Archive): boolean => verification?.state === 'failed';
 
-export function listArchives(
+export function rememberArchives(
   memory: ArchiveMemory,
   { node, storage, data, at, vmid: onlyVmid }: Listing,
   guests: Readonly<Record<number, { readonly name?: string }>>,
@@ -86,7 +86,7 @@ function timesPerNode({ goodOn = {} }: ArchiveMemory, storage: string): Record<n
 }
 
 /** Returns the time of each guest's newest good backup on that storage, through whichever node it was seen. */
-export function lastOn(memory: ArchiveMemory, storage: string): Readonly<Record<number, number>> {
+export function newestBackupsOnStorage(memory: ArchiveMemory, storage: string): Readonly<Record<number, number>> {
   const perNode = timesPerNode(memory, storage);
   if (perNode.length === 1) return perNode[0]!;
   const newest: Record<string, number> = {};

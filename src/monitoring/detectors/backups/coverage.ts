@@ -1,20 +1,20 @@
 import { z } from 'zod';
-import type { Detector, DetectorWorld, GuestName, Observation, Step } from '../../../core/news.ts';
+import type { Detector, DetectorStep, DetectorWorld, GuestName, Observation } from '../../../core/news.ts';
 import { maybe, num } from '../../../core/pve/answers/fields.ts';
-import { covers } from '../../../core/pve/backup-jobs.ts';
-import { count } from '../../../core/text/format.ts';
+import { backupJobIncludes } from '../../../core/pve/backup-jobs.ts';
+import { countOf } from '../../../core/text/format.ts';
 import { DAY, MINUTE } from '../../../core/time-units.ts';
-import { guestName, guestNames } from '../guest-names.ts';
-import { name, pathOf, rows } from '../read.ts';
+import { listVmidsAndNames, vmidAndName } from '../guest-names.ts';
+import { pathWithoutQuery, readableRows, strictName } from '../read.ts';
 import { guestRows } from '../resources.ts';
-import { type DetectedNews, stepped } from '../step.ts';
-import { type AgeMemory, knowJobs, namesOf, tooOld } from './age.ts';
-import { forgetArchives, listArchives } from './archives.ts';
-import { type BackupJob, readJobs } from './jobs.ts';
+import { type DetectedNews, stepInPlace } from '../step.ts';
+import { type BackupAgeMemory, checkBackupAges, listGuestsByVmid, rememberBackupJobTimes } from './age.ts';
+import { forgetArchives, rememberArchives } from './archives.ts';
+import { type MonitoredBackupJob, readMonitoredBackupJobs } from './jobs.ts';
 
 /** Detects guests that have no backup job, and guests whose last successful backup is too old. */
 
-export interface CoverageMemory extends AgeMemory {
+export interface BackupCoverageMemory extends BackupAgeMemory {
   /** These guests are in no job at all, as Proxmox lists them. */
   none?: { vmid: number; name?: string }[];
   /** This is when that list was read. */
@@ -35,54 +35,54 @@ const INCIDENT = 'backup-coverage';
 const NEW_GUEST_GRACE = DAY;
 const MAX_GUESTS_IN_TITLE = 4;
 
-const NotBackedUpRow = z.object({ vmid: num, name: maybe(name) });
+const NotBackedUpRow = z.object({ vmid: num, name: maybe(strictName) });
 
-export const coverageDetector: Detector<CoverageMemory> = {
+export const backupCoverageDetector: Detector<BackupCoverageMemory> = {
   name: 'coverage',
-  blank: { templates: [], since: {}, listed: {}, good: {}, toldNone: [], toldOld: [] },
-  wants(endpoint) {
-    const path = pathOf(endpoint);
+  initialMemory: { templates: [], since: {}, listed: {}, good: {}, toldNone: [], toldOld: [] },
+  readsEndpoint(endpoint) {
+    const path = pathWithoutQuery(endpoint);
     if (CONTENT_PATH.test(path)) return /[?&]content=backup(&|$)/.test(endpoint);
     return [NOT_BACKED_UP_PATH, '/cluster/backup', '/cluster/resources'].includes(path);
   },
-  see(memory, observation, world): Step<CoverageMemory> {
+  readAnswer(memory, observation, world): DetectorStep<BackupCoverageMemory> {
     if (observation.status === 200 && Array.isArray(observation.data)) rememberAnswer(memory, observation, world);
     return { memory, news: [] };
   },
   /** No single answer says enough, so the checks run once a minute on all that is known. */
-  pass(before, at, world) {
+  passTime(before, at, world) {
     const { judgedAt } = before;
     if (judgedAt !== undefined && at >= judgedAt && at - judgedAt < MINUTE) return { memory: before, news: [] };
-    return stepped(before, world, (memory) => {
+    return stepInPlace(before, world, (memory) => {
       memory.judgedAt = at;
       const guests = Object.values(world.guests).filter(({ vmid }) => !memory.templates.includes(vmid));
-      const allNews = [...checkCoverage(memory, guests, at, world), ...tooOld(memory, guests, at, world)];
+      const allNews = [...checkCoverage(memory, guests, at, world), ...checkBackupAges(memory, guests, at, world)];
       return allNews.map((news) => ({ ...news, at }));
     });
   },
 };
 
-function rememberAnswer(memory: CoverageMemory, { endpoint, data, at }: Observation, world: DetectorWorld): void {
-  const path = pathOf(endpoint);
+function rememberAnswer(memory: BackupCoverageMemory, { endpoint, data, at }: Observation, world: DetectorWorld): void {
+  const path = pathWithoutQuery(endpoint);
   const [, node, storage] = CONTENT_PATH.exec(path) ?? [];
   if (node && storage) {
     const [, askedVmid] = /[?&]vmid=(\d+)/.exec(endpoint) ?? [];
     const vmid = askedVmid === undefined ? undefined : Number(askedVmid);
-    listArchives(memory, { node, storage: decodeURIComponent(storage), data, at, vmid }, world.guests);
+    rememberArchives(memory, { node, storage: decodeURIComponent(storage), data, at, vmid }, world.guests);
   } else if (path === '/cluster/backup') {
-    const jobs = readJobs(data);
-    knowJobs(memory, jobs, at);
+    const jobs = readMonitoredBackupJobs(data);
+    rememberBackupJobTimes(memory, jobs, at);
     memory.jobs = jobs;
   } else if (path === NOT_BACKED_UP_PATH) {
     memory.noneAt = at;
-    memory.none = rows(NotBackedUpRow, data);
+    memory.none = readableRows(NotBackedUpRow, data);
   } else {
     rememberGuests(memory, data, at, world);
   }
 }
 
 /** A vmid may be given out again: what was backed up before a guest existed belongs to another guest. */
-function rememberGuests(memory: CoverageMemory, data: unknown, at: number, world: DetectorWorld): void {
+function rememberGuests(memory: BackupCoverageMemory, data: unknown, at: number, world: DetectorWorld): void {
   const listed = guestRows(data);
   if (listed.length === 0) return;
   memory.guestsAt = at;
@@ -99,7 +99,7 @@ function rememberGuests(memory: CoverageMemory, data: unknown, at: number, world
   memory.begun ??= at;
 }
 
-export interface Uncovered extends GuestName {
+export interface GuestWithoutBackupJob extends GuestName {
   /** The guest is in no enabled job, but in this disabled one. Proxmox counts that as covered (PVE 9.2). */
   readonly disabledJob?: string;
 }
@@ -107,20 +107,20 @@ export interface Uncovered extends GuestName {
 type PlacedGuest = GuestName & { node?: string; pool?: string };
 
 /** Returns those of the guests that no enabled job backs up. */
-export function uncoveredGuests(
-  jobs: readonly BackupJob[],
+export function guestsWithoutBackupJob(
+  jobs: readonly MonitoredBackupJob[],
   inNoJob: readonly number[],
   guests: readonly PlacedGuest[],
-): Uncovered[] {
+): GuestWithoutBackupJob[] {
   const vmidsInNoJob = new Set(inNoJob);
   const hasDisabledJob = jobs.some(({ enabled }) => !enabled);
-  const uncovered: Uncovered[] = [];
+  const uncovered: GuestWithoutBackupJob[] = [];
   for (const guest of guests) {
     const { vmid, type, node, pool } = guest;
     if (vmidsInNoJob.has(vmid)) {
       uncovered.push({ vmid, type, name: guest.name });
     } else if (hasDisabledJob) {
-      const itsJobs = jobs.filter((job) => covers(job, { vmid, node, pool }));
+      const itsJobs = jobs.filter((job) => backupJobIncludes(job, { vmid, node, pool }));
       const [firstJob] = itsJobs;
       if (!firstJob || itsJobs.some(({ enabled }) => enabled)) continue;
       uncovered.push({ vmid, type, name: guest.name, disabledJob: firstJob.id });
@@ -130,7 +130,7 @@ export function uncoveredGuests(
 }
 
 function checkCoverage(
-  memory: CoverageMemory,
+  memory: BackupCoverageMemory,
   guests: readonly PlacedGuest[],
   at: number,
   world: DetectorWorld,
@@ -138,7 +138,7 @@ function checkCoverage(
   const { none, jobs, toldNone: reported } = memory;
   if (!none || !jobs || memory.begun === undefined) return [];
   const inNoJob = none.map(({ vmid }) => vmid);
-  const uncovered = uncoveredGuests(jobs, inNoJob, guests).filter(
+  const uncovered = guestsWithoutBackupJob(jobs, inNoJob, guests).filter(
     ({ vmid }) => reported.includes(vmid) || at - (memory.since[vmid] ?? at) >= NEW_GUEST_GRACE,
   );
 
@@ -146,7 +146,7 @@ function checkCoverage(
   const mayBeDestroyed = (vmid: number) => {
     const guest = world.guests[vmid];
     if (!guest || memory.templates.includes(vmid)) return false;
-    return !jobs.some((job) => job.enabled && covers(job, guest));
+    return !jobs.some((job) => job.enabled && backupJobIncludes(job, guest));
   };
   const isGuestListOlder = (memory.guestsAt ?? 0) < (memory.noneAt ?? 0);
   if (uncovered.length === 0 && isGuestListOlder && reported.some(mayBeDestroyed)) return [];
@@ -167,26 +167,26 @@ function checkCoverage(
   ];
 }
 
-function alertText(guests: readonly Uncovered[]): string {
+function alertText(guests: readonly GuestWithoutBackupJob[]): string {
   const verb = guests.length === 1 ? 'has' : 'have';
-  const title = `${count(guests.length, 'guest')} ${verb} no backup job`;
+  const title = `${countOf(guests.length, 'guest')} ${verb} no backup job`;
   const lines: string[] = [];
-  if (guests.length > MAX_GUESTS_IN_TITLE) lines.push(title, guestNames(guests, 20));
-  else lines.push(`${title}: ${guestNames(guests)}`);
+  if (guests.length > MAX_GUESTS_IN_TITLE) lines.push(title, listVmidsAndNames(guests, 20));
+  else lines.push(`${title}: ${listVmidsAndNames(guests)}`);
   const disabledLines: string[] = [];
   for (const guest of guests) {
-    if (guest.disabledJob) disabledLines.push(`${guestName(guest)}: its job ${guest.disabledJob} is disabled`);
+    if (guest.disabledJob) disabledLines.push(`${vmidAndName(guest)}: its job ${guest.disabledJob} is disabled`);
   }
   return [...lines, ...disabledLines.slice(0, 10), 'Next: {root}backup cover'].join('\n');
 }
 
 /** `reported` are the last guests that were without a job. */
-function endNews({ templates, none = [] }: CoverageMemory, reported: readonly number[], world: DetectorWorld) {
+function endNews({ templates, none = [] }: BackupCoverageMemory, reported: readonly number[], world: DetectorWorld) {
   const end = { kind: 'backup-covered', severity: 'info', phase: 'ends' } as const;
   const isLeftOut = (vmid: number) => templates.includes(vmid) || none.some((guest) => guest.vmid === vmid);
   const removed = reported.filter((vmid) => !(vmid in world.guests) || isLeftOut(vmid));
-  if (removed.length === 0) return { ...end, text: `Now in a backup job: ${namesOf(reported, world)}` };
-  const text = `${namesOf(removed, world)} without a backup job\nRemoved, or made into a template.`;
+  if (removed.length === 0) return { ...end, text: `Now in a backup job: ${listGuestsByVmid(reported, world)}` };
+  const text = `${listGuestsByVmid(removed, world)} without a backup job\nRemoved, or made into a template.`;
   return { ...end, unseen: true as const, text };
 }
 

@@ -1,11 +1,11 @@
-import { idMapFault } from '../../../core/pve/id-map.ts';
+import { explainIdMapError } from '../../../core/pve/id-map.ts';
 
 /** Says in a few words why a backup failed. The error of vzdump itself often only repeats a long command. */
 
 /** vzdump does these steps once the archive is written, so an error in one leaves a good backup (PVE 9.2). */
-export type AfterStep = 'prune' | 'protect' | 'hook';
+export type StepAfterArchive = 'prune' | 'protect' | 'hook';
 
-export function stepAfterArchive(error: string): AfterStep | undefined {
+export function failedStepAfterArchive(error: string): StepAfterArchive | undefined {
   if (/^(error pruning backups|removing archive )/.test(error)) return 'prune';
   if (/^unable to set protected flag/.test(error)) return 'protect';
   if (/^command '.* backup-end \w+ \d+' failed/.test(error)) return 'hook';
@@ -17,7 +17,7 @@ const HOOK_ERROR =
   /^(?:hookscript error for \d+ on [\w-]+: )?command '(\S*\/)?([^\s/]+) (?:\d+ )?(?:job-\w+|backup-\w+|log-end|pre-\w+|post-\w+)\b[^']*' failed(?:: (.+))?$/;
 
 /** Writes `Hook script copy.sh failed: exit code 1`, or what the script itself printed last in place of the exit code. */
-export function hookFailure(error: string, lastOutput?: string): string | undefined {
+export function describeHookFailure(error: string, lastOutput?: string): string | undefined {
   const [, , script, exit] = HOOK_ERROR.exec(error) ?? [];
   if (!script) return undefined;
   const reason = lastOutput ?? exit;
@@ -31,7 +31,7 @@ const VZDUMP_GUEST_LINE =
 const VZDUMP_JOB_LINE = /^INFO: (Backup job|notified|got global|trying to get)/;
 
 /** Returns what a line says, unless vzdump itself wrote it. */
-export function printedIn(line: string): string | undefined {
+export function hookOutputInLine(line: string): string | undefined {
   if (!line.startsWith('INFO: ') || VZDUMP_GUEST_LINE.test(line) || VZDUMP_JOB_LINE.test(line)) return undefined;
   return withoutPrefixes(line);
 }
@@ -56,13 +56,13 @@ const SOUNDS_LIKE_ERROR = /error|cannot|can't|unable|denied|timeout|failed/i;
 const FOLLOWS_FROM_EARLIER_ERROR = /exiting now|due to previous errors|is not recoverable/i;
 
 /** Finds the cause in the lines above an error that only says that a command failed. */
-export function causeAbove(linesAbove: readonly string[], error: string): string | undefined {
+export function findCauseInLinesAbove(linesAbove: readonly string[], error: string): string | undefined {
   const newestFirst = linesAbove.toReversed();
   const lastOutput = newestFirst.find((line) => !VZDUMP_GUEST_LINE.test(line));
-  const hook = hookFailure(error, lastOutput && withoutPrefixes(lastOutput));
+  const hook = describeHookFailure(error, lastOutput && withoutPrefixes(lastOutput));
   if (hook) return hook;
 
-  const [idMap] = linesAbove.flatMap((line) => idMapFault(line) ?? []);
+  const [idMap] = linesAbove.flatMap((line) => explainIdMapError(line) ?? []);
   if (idMap && /lxc-usernsexec|startup for container/.test(error)) return idMap;
 
   if (SYSTEM_ERROR.test(error)) {

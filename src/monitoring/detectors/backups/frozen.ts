@@ -1,6 +1,6 @@
 import type { DetectorWorld } from '../../../core/news.ts';
-import { sentence } from '../../../core/text/format.ts';
-import { guestName } from '../guest-names.ts';
+import { capitalize } from '../../../core/text/format.ts';
+import { vmidAndName } from '../guest-names.ts';
 import type { DetectedNews } from '../step.ts';
 import type { GuestBackup } from './vzdump-log.ts';
 
@@ -13,12 +13,12 @@ import type { GuestBackup } from './vzdump-log.ts';
  * This says for each vmid when that backup ended, or is `true` where the time is not known. A guest stays in it until a
  * later backup freezes and thaws it.
  */
-export type Frozen = Record<number, number | true>;
+export type FrozenGuests = Record<number, number | true>;
 
 const ALERT_ENDS = { kind: 'guest-up', severity: 'info', phase: 'ends' } as const;
 
-export function frozenNews(
-  frozen: Frozen,
+export function checkFrozenGuests(
+  frozen: FrozenGuests,
   backups: readonly GuestBackup[],
   { node, at }: { readonly node: string; readonly at: number | undefined },
   world: Pick<DetectorWorld, 'guests'>,
@@ -32,9 +32,9 @@ export function frozenNews(
     if (notThawed !== undefined && mayHaveFrozen) {
       frozen[vmid] = at ?? true;
       const text = [
-        `Guest may HANG since its backup: ${guestName(guest)} on ${node}`,
+        `Guest may HANG since its backup: ${vmidAndName(guest)} on ${node}`,
         'Its file systems were frozen and could not be thawed: programs that write wait.',
-        sentence(notThawed),
+        capitalize(notThawed),
         `Next: run on ${node}: qm guest cmd ${vmid} fsfreeze-thaw`,
       ].join('\n');
       const phase = frozenSince ? 'goes-on' : 'opens';
@@ -45,21 +45,27 @@ export function frozenNews(
     if (!frozenSince || isEarlierBackup || result !== 'ok' || notFrozen !== undefined) return [];
     delete frozen[vmid];
     if (thawed) {
-      return [{ ...ALERT_ENDS, text: `${guestName(guest)} was frozen and thawed again in its last backup`, ...common }];
+      return [
+        { ...ALERT_ENDS, text: `${vmidAndName(guest)} was frozen and thawed again in its last backup`, ...common },
+      ];
     }
-    const text = `whether ${guestName(guest)} hangs\nIts last backup went well, but did not freeze and thaw it.`;
+    const text = `whether ${vmidAndName(guest)} hangs\nIts last backup went well, but did not freeze and thaw it.`;
     return [{ ...ALERT_ENDS, unseen: true, text, ...common }];
   });
 }
 
 /** A guest that was stopped or removed no longer hangs, but is not known to be OK either. */
-export function noLongerFrozen(frozen: Frozen, at: number, world: Pick<DetectorWorld, 'guests'>): DetectedNews[] {
+export function endAlertsOfStoppedFrozenGuests(
+  frozen: FrozenGuests,
+  at: number,
+  world: Pick<DetectorWorld, 'guests'>,
+): DetectedNews[] {
   const news: DetectedNews[] = [];
   for (const vmid of Object.keys(frozen).map(Number)) {
     const guest = world.guests[vmid];
     if (guest && guest.status !== 'stopped') continue;
     delete frozen[vmid];
-    const text = guest ? `${guestName(guest)}, which was stopped` : `${vmid}, which was removed`;
+    const text = guest ? `${vmidAndName(guest)}, which was stopped` : `${vmid}, which was removed`;
     news.push({ ...ALERT_ENDS, unseen: true, incident: `guest/${vmid}/frozen`, guest: { vmid }, at, text });
   }
   return news;

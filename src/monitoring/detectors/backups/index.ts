@@ -1,24 +1,31 @@
 import type { Detector, DetectorWorld, Observation } from '../../../core/news.ts';
 import { readUpid } from '../../../core/pve/upid.ts';
 import { MINUTE } from '../../../core/time-units.ts';
-import { isWebhook, readBackupNotification, readNotification } from '../notification-text.ts';
-import { pathOf } from '../read.ts';
-import { type DetectedNews, type NewsFacts, stepped } from '../step.ts';
-import { type Frozen, frozenNews, noLongerFrozen } from './frozen.ts';
-import { jobOf, readJobs } from './jobs.ts';
-import { ranLong, stillRunning } from './long-running.ts';
-import { backupNews, verdictOf } from './news.ts';
-import { givenUp, placed } from './placed.ts';
-import { type BackupTask, forget, gather, linesOf, type TaskMemory, wantsTasks } from './tasks.ts';
+import { isWebhookEndpoint, readBackupNotification, readNotification } from '../notification-text.ts';
+import { pathWithoutQuery } from '../read.ts';
+import { type DetectedNews, type NewsFacts, stepInPlace } from '../step.ts';
+import { checkFrozenGuests, endAlertsOfStoppedFrozenGuests, type FrozenGuests } from './frozen.ts';
+import { findBackupJobId, readMonitoredBackupJobs } from './jobs.ts';
+import { endHangingBackupAlert, reportHangingBackups } from './long-running.ts';
+import { backupRunNews, classifyBackupRun } from './news.ts';
+import { assignBackupNewsToAlerts, givenUpBackupNews } from './placed.ts';
+import {
+  type BackupTask,
+  type BackupTasksMemory,
+  backupTaskLogLines,
+  collectBackupTasks,
+  isBackupTaskEndpoint,
+  markBackupTaskReported,
+} from './tasks.ts';
 import { readVzdumpLog, type VzdumpLog } from './vzdump-log.ts';
 import {
-  forgetGone,
-  giveUpOnGone,
-  giveUpOnJobs,
-  takeEnded,
-  type Waiting,
-  type WaitingMemory,
-  waitingOf,
+  type AwaitedBackups,
+  type AwaitedBackupsMemory,
+  forgetBackupsOfRemovedGuests,
+  giveUpOnRemovedGuests,
+  giveUpOnRemovedJobs,
+  takeEndedBackupAlerts,
+  upgradeAwaitedBackups,
 } from './waiting.ts';
 
 /**
@@ -26,11 +33,11 @@ import {
  * webhook if that is quicker.
  */
 
-export interface BackupsMemory extends TaskMemory, WaitingMemory {
+export interface BackupRunsMemory extends BackupTasksMemory, AwaitedBackupsMemory {
   /** These runs were reported lately, so that their task and their webhook are not both reported. */
   heard: ReportedRun[];
   /** The first release stored neither this nor `sweptAt`. */
-  frozen?: Frozen;
+  frozen?: FrozenGuests;
   /** This is when alerts were last checked for guests that are gone. */
   sweptAt?: number;
 }
@@ -56,64 +63,65 @@ const MAX_REPORTED_RUNS = 1000;
 /** A log whose times are further from those of its task was written while the clocks changed. */
 const MAX_LOG_DEVIATION = 50 * MINUTE;
 
-export const backupsDetector: Detector<BackupsMemory> = {
+export const backupRunsDetector: Detector<BackupRunsMemory> = {
   name: 'backups',
-  blank: { jobs: [], tasks: {}, told: {}, newest: {}, heard: [] },
-  wants: (endpoint) => isWebhook(endpoint) || pathOf(endpoint) === '/cluster/backup' || wantsTasks(endpoint),
-  see(before, observation, world) {
-    return stepped(before, world, (memory) => {
-      if (isWebhook(observation.endpoint)) return reportNotification(memory, observation, world);
-      if (pathOf(observation.endpoint) === '/cluster/backup') return seeJobList(memory, observation, world);
-      gather(memory, observation);
+  initialMemory: { jobs: [], tasks: {}, told: {}, newest: {}, heard: [] },
+  readsEndpoint: (endpoint) =>
+    isWebhookEndpoint(endpoint) || pathWithoutQuery(endpoint) === '/cluster/backup' || isBackupTaskEndpoint(endpoint),
+  readAnswer(before, observation, world) {
+    return stepInPlace(before, world, (memory) => {
+      if (isWebhookEndpoint(observation.endpoint)) return reportNotification(memory, observation, world);
+      if (pathWithoutQuery(observation.endpoint) === '/cluster/backup') return seeJobList(memory, observation, world);
+      collectBackupTasks(memory, observation);
       return reportEndedTasks(memory, observation.at, world);
     });
   },
-  pass(before, at, world) {
-    return stepped(before, world, (memory) => [
+  passTime(before, at, world) {
+    return stepInPlace(before, world, (memory) => [
       ...reportEndedTasks(memory, at, world),
       ...endAlertsOfRemovedGuests(memory, at, world),
     ]);
   },
 };
 
-function seeJobList(memory: BackupsMemory, { status, data, at }: Observation, world: DetectorWorld): DetectedNews[] {
+function seeJobList(memory: BackupRunsMemory, { status, data, at }: Observation, world: DetectorWorld): DetectedNews[] {
   if (status !== 200 || !Array.isArray(data)) return [];
   const previousJobs = memory.jobs;
-  memory.jobs = readJobs(data);
+  memory.jobs = readMonitoredBackupJobs(data);
   const isWholeList = memory.jobs.length === data.length;
-  if (isWholeList) giveUpOnJobs(waitingOf(memory), previousJobs);
-  return endGivenUpAlerts(waitingOf(memory), at, world);
+  if (isWholeList) giveUpOnRemovedJobs(upgradeAwaitedBackups(memory), previousJobs);
+  return endGivenUpAlerts(upgradeAwaitedBackups(memory), at, world);
 }
 
-function endAlertsOfRemovedGuests(memory: BackupsMemory, at: number, world: DetectorWorld): DetectedNews[] {
+function endAlertsOfRemovedGuests(memory: BackupRunsMemory, at: number, world: DetectorWorld): DetectedNews[] {
   if (Math.abs(at - (memory.sweptAt ?? 0)) < SWEEP_EVERY) return [];
   memory.sweptAt = at;
-  const waiting = waitingOf(memory);
+  const waiting = upgradeAwaitedBackups(memory);
   // Before the first list of the cluster's resources, no guest counts as removed.
   if (Object.keys(world.memory).length + Object.keys(world.guests).length === 0) return [];
-  giveUpOnGone(waiting, at, world);
-  forgetGone(waiting, world);
-  return [...endGivenUpAlerts(waiting, at, world), ...noLongerFrozen(memory.frozen ?? {}, at, world)];
+  giveUpOnRemovedGuests(waiting, at, world);
+  forgetBackupsOfRemovedGuests(waiting, world);
+  return [...endGivenUpAlerts(waiting, at, world), ...endAlertsOfStoppedFrozenGuests(memory.frozen ?? {}, at, world)];
 }
 
-const endGivenUpAlerts = (waiting: Waiting, at: number, world: DetectorWorld): DetectedNews[] =>
-  [...takeEnded(waiting)].map(([incident, vmids]) => givenUp(incident, vmids, at, world));
+const endGivenUpAlerts = (waiting: AwaitedBackups, at: number, world: DetectorWorld): DetectedNews[] =>
+  [...takeEndedBackupAlerts(waiting)].map(([incident, vmids]) => givenUpBackupNews(incident, vmids, at, world));
 
 /** A task is reported when it has ended and its log was read or waited for in vain, or when it died with its node. */
-function reportEndedTasks(memory: BackupsMemory, at: number, world: DetectorWorld): DetectedNews[] {
-  const news = stillRunning(memory, at, world);
+function reportEndedTasks(memory: BackupRunsMemory, at: number, world: DetectorWorld): DetectedNews[] {
+  const news = reportHangingBackups(memory, at, world);
   for (const task of Object.values(memory.tasks).sort((a, b) => a.start - b.start)) {
     if (task.exit === undefined && diedWithNode(task, at, world)) task.exit = 'unexpected status';
     if (task.exit === undefined) {
       if ((task.missing ?? 0) < MISSES_TO_FORGET_TASK) continue;
-      forget(memory, task);
-      news.push(...ranLong(task, at));
+      markBackupTaskReported(memory, task);
+      news.push(...endHangingBackupAlert(task, at));
       continue;
     }
     const waitsForLog = !task.whole && task.endSeen !== undefined && at - task.endSeen < WAIT_FOR_LOG;
     if (waitsForLog) continue;
-    forget(memory, task);
-    news.push(...reportTask(memory, task, task.exit, world), ...ranLong(task, at));
+    markBackupTaskReported(memory, task);
+    news.push(...reportTask(memory, task, task.exit, world), ...endHangingBackupAlert(task, at));
   }
   return news;
 }
@@ -126,12 +134,12 @@ function diedWithNode(task: BackupTask, at: number, world: DetectorWorld): boole
   );
 }
 
-function reportTask(memory: BackupsMemory, task: BackupTask, exit: string, world: DetectorWorld): DetectedNews[] {
+function reportTask(memory: BackupRunsMemory, task: BackupTask, exit: string, world: DetectorWorld): DetectedNews[] {
   const { node, start } = task;
-  const log = readVzdumpLog(linesOf(task));
-  const verdict = verdictOf(log, exit, task.whole === true);
+  const log = readVzdumpLog(backupTaskLogLines(task));
+  const verdict = classifyBackupRun(log, exit, task.whole === true);
   const neverBegan = verdict.allGuestsMissed === true;
-  const jobId = jobOf(memory.jobs, { ...task, exit, neverBegan, command: log.command });
+  const jobId = findBackupJobId(memory.jobs, { ...task, exit, neverBegan, command: log.command });
   // Where the node died, Proxmox's end of the task is when somebody first asked for it after the node's return.
   const seconds = verdict.nodeDied ? log.durationSeconds : runningTime(log.durationSeconds, task);
   const end = task.end ?? start + (seconds ?? 0);
@@ -145,8 +153,13 @@ function reportTask(memory: BackupsMemory, task: BackupTask, exit: string, world
   const vmid = Number(readUpid(task.upid)?.id) || undefined;
   memory.frozen ??= {};
   return [
-    ...placed(waitingOf(memory), backupNews(verdict, log, run, world), { log, end, vmid }, world),
-    ...frozenNews(memory.frozen, log.guests, { node, at: task.end }, world),
+    ...assignBackupNewsToAlerts(
+      upgradeAwaitedBackups(memory),
+      backupRunNews(verdict, log, run, world),
+      { log, end, vmid },
+      world,
+    ),
+    ...checkFrozenGuests(memory.frozen, log.guests, { node, at: task.end }, world),
   ];
 }
 
@@ -158,12 +171,12 @@ function runningTime(byLog: number | undefined, { start, end }: BackupTask): num
   return byLog;
 }
 
-function reportNotification(memory: BackupsMemory, { data, at }: Observation, world: DetectorWorld): DetectedNews[] {
+function reportNotification(memory: BackupRunsMemory, { data, at }: Observation, world: DetectorWorld): DetectedNews[] {
   const notification = readNotification(data);
   if (notification?.type !== 'vzdump' || !notification.hostname) return [];
   const { jobId, hostname: node, timestamp: endedAt = at } = notification;
   const { exit, ...log } = readBackupNotification(notification);
-  const verdict = verdictOf(log, exit);
+  const verdict = classifyBackupRun(log, exit);
   if (!rememberIfNew(memory, node, endedAt, verdict.kind, log)) return [];
 
   const seconds = log.durationSeconds;
@@ -171,13 +184,18 @@ function reportNotification(memory: BackupsMemory, { data, at }: Observation, wo
   const run = { node, startedAt, endedAt, seconds, jobId, facts: { source: 'notification' } };
   memory.frozen ??= {};
   return [
-    ...placed(waitingOf(memory), backupNews(verdict, log, run, world), { log, end: endedAt }, world),
-    ...frozenNews(memory.frozen, log.guests, { node, at: endedAt }, world),
+    ...assignBackupNewsToAlerts(
+      upgradeAwaitedBackups(memory),
+      backupRunNews(verdict, log, run, world),
+      { log, end: endedAt },
+      world,
+    ),
+    ...checkFrozenGuests(memory.frozen, log.guests, { node, at: endedAt }, world),
   ];
 }
 
 /** A run shows as a task and as a webhook, perhaps from several targets. This returns true only for the first of them. */
-function rememberIfNew(memory: BackupsMemory, node: string, at: number, kind: string, log: VzdumpLog): boolean {
+function rememberIfNew(memory: BackupRunsMemory, node: string, at: number, kind: string, log: VzdumpLog): boolean {
   const vmid = log.guests[0]?.vmid;
   const isClose = (run: ReportedRun) => Math.abs(run.at - at) <= SAME_RUN_WITHIN;
   const mayBeSameGuest = (run: ReportedRun) => run.vmid === undefined || vmid === undefined || run.vmid === vmid;

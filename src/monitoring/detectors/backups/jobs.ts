@@ -1,11 +1,11 @@
 import { BackupJobRow, isVzdumpJob } from '../../../core/pve/answers/backup-jobs.ts';
-import { wasKilled } from '../../../core/pve/upid.ts';
+import { taskWasKilled } from '../../../core/pve/upid.ts';
 import { DAY, HOUR, MINUTE } from '../../../core/time-units.ts';
-import { rows } from '../read.ts';
-import type { Command } from './vzdump-log.ts';
+import { readableRows } from '../read.ts';
+import type { VzdumpCommand } from './vzdump-log.ts';
 
 /** This is what monitoring stores of a row of `/cluster/backup`. */
-export interface BackupJob {
+export interface MonitoredBackupJob {
   readonly id: string;
   readonly enabled: boolean;
   readonly storage: string;
@@ -20,8 +20,8 @@ export interface BackupJob {
   readonly nextRun?: number | undefined;
 }
 
-export function readJobs(data: unknown): BackupJob[] {
-  return rows(BackupJobRow, data)
+export function readMonitoredBackupJobs(data: unknown): MonitoredBackupJob[] {
+  return readableRows(BackupJobRow, data)
     .filter(isVzdumpJob)
     .map((row) => ({
       id: row.id,
@@ -39,12 +39,12 @@ export function readJobs(data: unknown): BackupJob[] {
 }
 
 /** This is what is known of a run whose job is searched for. */
-export interface RunTraits {
+export interface BackupRunTraits {
   readonly node: string;
   readonly start: number;
   readonly user: string;
   readonly token?: string;
-  readonly command?: Command;
+  readonly command?: VzdumpCommand;
   /** The error that ended it may name the storage. */
   readonly exit?: string;
   /** It ended before its first guest. */
@@ -55,7 +55,7 @@ export interface RunTraits {
  * Finds the id of the job behind a run. No task names its job (PVE 9.2), so the command line must fit a job, and where
  * several fit, the time of day must. It is undefined rather than guessed.
  */
-export function jobOf(jobs: readonly BackupJob[], run: RunTraits): string | undefined {
+export function findBackupJobId(jobs: readonly MonitoredBackupJob[], run: BackupRunTraits): string | undefined {
   const { command, exit = '' } = run;
   if (run.user !== 'root@pam' || run.token) return undefined;
   const jobsOfNode = jobs.filter((job) => !job.node || job.node === run.node);
@@ -65,21 +65,21 @@ export function jobOf(jobs: readonly BackupJob[], run: RunTraits): string | unde
   if (exact.length === 1) return exact[0]!.id;
 
   // A power cut or a wait for the lock leaves no command and no error that names the storage, only the minute it began.
-  const leftNoClue = !command && fitting.length === 0 && (run.neverBegan || wasKilled(exit));
+  const leftNoClue = !command && fitting.length === 0 && (run.neverBegan || taskWasKilled(exit));
   const candidates = leftNoClue && !/storage '/.test(exit) ? jobsOfNode : fitting;
-  const due = candidates.filter((job) => job.enabled && timeOfDayNear(job.nextRun, run.start));
+  const due = candidates.filter((job) => job.enabled && isNearTimeOfDay(job.nextRun, run.start));
   if (due.length === 1) return due[0]!.id;
   return undefined;
 }
 
-function fitsCommand(job: BackupJob, command: Command): boolean {
+function fitsCommand(job: MonitoredBackupJob, command: VzdumpCommand): boolean {
   if (!command.scheduled || (command.storage && command.storage !== job.storage)) return false;
   if (command.mode && job.mode && command.mode !== job.mode) return false;
   if (command.all || command.pool) return command.all === job.all && command.pool === job.pool;
   return command.vmids.length > 0 && command.vmids.every((vmid) => job.vmids.includes(vmid));
 }
 
-function isNamedInError(job: BackupJob, error: string): boolean {
+function isNamedInError(job: MonitoredBackupJob, error: string): boolean {
   return job.enabled && error.includes(`'${job.storage}'`);
 }
 
@@ -90,7 +90,7 @@ function areSameVmids(a: readonly number[], b: readonly number[]): boolean {
 const TIME_OF_DAY_TOLERANCE = 10 * MINUTE;
 
 /** Says whether both are at about the same time of day, or an hour apart, since the clocks may have changed in between. */
-export function timeOfDayNear(nextRun: number | undefined, start: number): boolean {
+export function isNearTimeOfDay(nextRun: number | undefined, start: number): boolean {
   if (nextRun === undefined) return false;
   const offset = (((nextRun - start) % DAY) + DAY) % DAY;
   const distance = Math.min(offset, DAY - offset);

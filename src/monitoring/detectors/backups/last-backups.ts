@@ -1,11 +1,11 @@
 import type { GuestName } from '../../../core/news.ts';
 import type { DetectorMemory } from '../index.ts';
-import { type CoverageMemory, coverageDetector } from './coverage.ts';
+import { type BackupCoverageMemory, backupCoverageDetector } from './coverage.ts';
 
 /** Reads from monitoring's memory when guests were last backed up successfully, as the lists of the storages showed. */
 
 const coverageMemory = ({ parts }: DetectorMemory) =>
-  (parts[coverageDetector.name] ?? coverageDetector.blank) as CoverageMemory;
+  (parts[backupCoverageDetector.name] ?? backupCoverageDetector.initialMemory) as BackupCoverageMemory;
 
 /** All guests but templates should have backups. */
 export function guestsToBackUp(memory: DetectorMemory | undefined): readonly GuestName[] {
@@ -15,7 +15,7 @@ export function guestsToBackUp(memory: DetectorMemory | undefined): readonly Gue
 }
 
 /** Returns the time of a guest's last successful backup, in epoch seconds. */
-export const lastBackup = (memory: DetectorMemory | undefined, vmid: number): number | undefined =>
+export const lastBackupTime = (memory: DetectorMemory | undefined, vmid: number): number | undefined =>
   memory && coverageMemory(memory).good[vmid];
 
 /** Finds the guest whose last backup is the oldest. The result is empty before any backup was seen. */

@@ -1,11 +1,11 @@
 import type { DetectorWorld, GuestName } from '../../../core/news.ts';
-import { succeeded } from '../../../core/pve/upid.ts';
-import { duration } from '../../../core/text/format.ts';
+import { taskSucceeded } from '../../../core/pve/upid.ts';
+import { formatDuration } from '../../../core/text/format.ts';
 import { DAY, HOUR } from '../../../core/time-units.ts';
-import { guestName } from '../guest-names.ts';
+import { vmidAndName } from '../guest-names.ts';
 import type { DetectedNews, NewsFacts } from '../step.ts';
-import { lockCause } from './advice.ts';
-import { type BackupTask, linesOf, type TaskMemory } from './tasks.ts';
+import { vzdumpLockCause } from './advice.ts';
+import { type BackupTask, type BackupTasksMemory, backupTaskLogLines } from './tasks.ts';
 import { readVzdumpLog, type VzdumpLog } from './vzdump-log.ts';
 
 /**
@@ -20,7 +20,7 @@ const MAX_RUNNING_TIME = DAY;
 /** That Proxmox called it running longer ago than this proves nothing about now. */
 const STATUS_VALID_FOR = HOUR;
 
-export function stillRunning({ tasks }: TaskMemory, at: number, world: DetectorWorld): DetectedNews[] {
+export function reportHangingBackups({ tasks }: BackupTasksMemory, at: number, world: DetectorWorld): DetectedNews[] {
   const news: DetectedNews[] = [];
   for (const task of Object.values(tasks)) {
     if (task.long || task.node in world.trouble || !runsTooLong(task, at)) continue;
@@ -38,10 +38,10 @@ function runsTooLong({ exit, runsAt = 0, start, grewAt = start }: BackupTask, at
 }
 
 function hangsNews(task: BackupTask, at: number, world: DetectorWorld): DetectedNews {
-  const log = readVzdumpLog(linesOf(task));
+  const log = readVzdumpLog(backupTaskLogLines(task));
   const guest = guestInProgress(log, world);
   const storage = log.command?.storage;
-  const where = guest ? `${guestName(guest)} on ${task.node}` : task.node;
+  const where = guest ? `${vmidAndName(guest)} on ${task.node}` : task.node;
   const storageWords = storage ? `storage ${storage}` : 'its storage';
   const facts: NewsFacts = { upid: task.upid };
   if (storage) facts.storage = storage;
@@ -49,13 +49,13 @@ function hangsNews(task: BackupTask, at: number, world: DetectorWorld): Detected
     kind: 'backup-hangs',
     severity: 'error',
     phase: 'opens',
-    cause: lockCause(task.node),
+    cause: vzdumpLockCause(task.node),
     ...commonFields(task),
     guest,
     startedAt: task.start,
     at,
     text: [
-      `Backup still RUNNING after ${duration(at - task.start)}: ${where}`,
+      `Backup still RUNNING after ${formatDuration(at - task.start)}: ${where}`,
       `Until it ends, nothing else is backed up on ${task.node}.`,
       `Next: check ${storageWords}. If it does not answer, stop this backup in Proxmox.`,
     ].join('\n'),
@@ -71,14 +71,14 @@ function guestInProgress({ guests }: VzdumpLog, world: DetectorWorld): GuestName
 }
 
 /** Ends the alert of a task that was reported as still running. */
-export function ranLong(task: BackupTask, at: number): DetectedNews[] {
+export function endHangingBackupAlert(task: BackupTask, at: number): DetectedNews[] {
   if (!task.long) return [];
   const endedAt = task.end ?? at;
   const end = { kind: 'backup-recent', severity: 'info', phase: 'ends', ...commonFields(task), at: endedAt } as const;
-  if (!succeeded(task.exit ?? '')) {
+  if (!taskSucceeded(task.exit ?? '')) {
     return [{ ...end, unseen: true, text: `the backup that hung on ${task.node}\nIt did not end well.` }];
   }
-  const took = duration(Math.max(0, endedAt - task.start));
+  const took = formatDuration(Math.max(0, endedAt - task.start));
   return [{ ...end, text: `The backup on ${task.node} that ran for ${took} has ended` }];
 }
 

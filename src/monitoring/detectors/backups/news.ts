@@ -1,16 +1,16 @@
 import type { DetectorWorld, News, NewsKind, Severity } from '../../../core/news.ts';
 import type { Json } from '../../../core/plan.ts';
-import { succeeded, wasKilled } from '../../../core/pve/upid.ts';
-import { count, duration, sentence } from '../../../core/text/format.ts';
-import { guestName, guestNames } from '../guest-names.ts';
+import { taskSucceeded, taskWasKilled } from '../../../core/pve/upid.ts';
+import { capitalize, countOf, formatDuration } from '../../../core/text/format.ts';
+import { listVmidsAndNames, vmidAndName } from '../guest-names.ts';
 import type { NewsFacts } from '../step.ts';
-import { type Fault, faultOf, type Scene, WAITED_FOR_LOCK } from './advice.ts';
-import { type AfterStep, hookFailure, stepAfterArchive } from './failure-cause.ts';
+import { type BackupDiagnosis, type BackupErrorContext, diagnoseBackupError, VZDUMP_LOCK_ERROR } from './advice.ts';
+import { describeHookFailure, failedStepAfterArchive, type StepAfterArchive } from './failure-cause.ts';
 import type { GuestBackup, VzdumpLog } from './vzdump-log.ts';
 
 /** Decides how a backup run has ended, and writes its news. */
 
-export interface Verdict {
+export interface BackupRunResult {
   readonly kind: NewsKind;
   readonly severity: Severity;
   /** This says why the whole run failed, in as few words as possible. */
@@ -19,25 +19,25 @@ export interface Verdict {
   /** The run ended before its first guest. */
   readonly allGuestsMissed?: true;
   /** Every guest is backed up, but this step failed afterwards. */
-  readonly unfinished?: AfterStep;
+  readonly unfinished?: StepAfterArchive;
 }
 
 type LogSummary = Pick<VzdumpLog, 'guests' | 'warnings' | 'errors' | 'printed'>;
 
 /** Only where the log was read to its end (`isLogWhole`) does one without guests prove that all were missed. */
-export function verdictOf(log: LogSummary, exit: string, isLogWhole = true): Verdict {
+export function classifyBackupRun(log: LogSummary, exit: string, isLogWhole = true): BackupRunResult {
   const hasNoGuests = log.guests.length === 0;
   const isAnyOk = log.guests.some(({ result }) => result === 'ok');
   const isAnyBad = log.guests.some(({ result }) => result !== 'ok');
 
   // A run that gave up on the lock leaves without a last line, as if it had been killed (PVE 9.2).
-  const lockError = log.errors.find((error) => WAITED_FOR_LOCK.test(error));
+  const lockError = log.errors.find((error) => VZDUMP_LOCK_ERROR.test(error));
   if (lockError && hasNoGuests) {
     return { kind: 'backup-failed', severity: 'error', reason: lockError, allGuestsMissed: true };
   }
-  if (wasKilled(exit)) {
+  if (taskWasKilled(exit)) {
     const reason = 'the node went down, or the task was killed';
-    const killed: Verdict = { kind: 'backup-aborted', severity: 'error', reason, nodeDied: true };
+    const killed: BackupRunResult = { kind: 'backup-aborted', severity: 'error', reason, nodeDied: true };
     // A power cut leaves an empty log.
     return hasNoGuests && isLogWhole ? { ...killed, allGuestsMissed: true } : killed;
   }
@@ -51,15 +51,15 @@ export function verdictOf(log: LogSummary, exit: string, isLogWhole = true): Ver
     const reason = shortReason(firstFailureAfterArchive(log)?.error ?? errorOfRun, log);
     return { kind: 'backup-succeeded-with-warnings', severity: 'warning', unfinished, reason };
   }
-  if (succeeded(exit) && !isAnyBad) {
+  if (taskSucceeded(exit) && !isAnyBad) {
     const hasWarnings = exit !== 'OK' || log.warnings.length > 0 || log.guests.some(({ notFrozen }) => notFrozen);
     if (hasWarnings) return { kind: 'backup-succeeded-with-warnings', severity: 'warning' };
     return { kind: 'backup-succeeded', severity: 'info' };
   }
 
-  const error = exit === 'job errors' || succeeded(exit) ? log.errors.at(-1) : exit;
+  const error = exit === 'job errors' || taskSucceeded(exit) ? log.errors.at(-1) : exit;
   const kind = isAnyOk ? 'backup-partial' : 'backup-failed';
-  const failed: Verdict = { kind, severity: 'error', reason: shortReason(error, log) };
+  const failed: BackupRunResult = { kind, severity: 'error', reason: shortReason(error, log) };
   if (hasNoGuests && (isLogWhole || exit !== 'job errors')) return { ...failed, allGuestsMissed: true };
   return failed;
 }
@@ -67,9 +67,9 @@ export function verdictOf(log: LogSummary, exit: string, isLogWhole = true): Ver
 const firstFailureAfterArchive = ({ guests }: LogSummary) => guests.find(({ after }) => after)?.after;
 
 /** The step counts only if it explains the exit status. Otherwise a guest that the log does not show may have failed. */
-function unfinishedStep(log: LogSummary, exit: string): AfterStep | undefined {
+function unfinishedStep(log: LogSummary, exit: string): StepAfterArchive | undefined {
   const step = firstFailureAfterArchive(log)?.step;
-  if (step && (exit === 'job errors' || stepAfterArchive(exit))) return step;
+  if (step && (exit === 'job errors' || failedStepAfterArchive(exit))) return step;
   if (/^command '.* job-end' failed/.test(exit)) return 'hook';
   return undefined;
 }
@@ -78,10 +78,10 @@ function shortReason(error: string | undefined, { printed }: LogSummary): string
   if (!error) return undefined;
   // `could not activate storage 'backups': storage 'backups' is not online` says it twice.
   const withoutRepetition = error.replace(/^could not activate storage '([^']*)': (?=storage '\1')/, '').trim();
-  return hookFailure(error, printed) ?? withoutRepetition;
+  return describeHookFailure(error, printed) ?? withoutRepetition;
 }
 
-export interface Run {
+export interface BackupRunInfo {
   readonly node: string;
   readonly jobId?: string;
   readonly startedAt?: number;
@@ -111,7 +111,12 @@ const withResult = (guests: readonly GuestResult[], result: GuestBackup['result'
   guests.filter((guest) => guest.result === result);
 
 /** Writes all of the news but their incident and phase. */
-export function backupNews(verdict: Verdict, log: VzdumpLog, run: Run, world: GuestsAndStorages): RunNews {
+export function backupRunNews(
+  verdict: BackupRunResult,
+  log: VzdumpLog,
+  run: BackupRunInfo,
+  world: GuestsAndStorages,
+): RunNews {
   const guests = log.guests.map((guest) => guestResult(guest, verdict, world));
   const failed = withResult(guests, 'failed');
   const storage = log.command?.storage ?? OFFLINE_STORAGE.exec(verdict.reason ?? '')?.[1];
@@ -143,7 +148,12 @@ interface RunDetails {
   readonly storage: string | undefined;
 }
 
-function runFacts(verdict: Verdict, log: VzdumpLog, run: Run, { guests, remarks, storage }: RunDetails): NewsFacts {
+function runFacts(
+  verdict: BackupRunResult,
+  log: VzdumpLog,
+  run: BackupRunInfo,
+  { guests, remarks, storage }: RunDetails,
+): NewsFacts {
   const facts: NewsFacts = {
     okCount: withResult(guests, 'ok').length,
     failedCount: withResult(guests, 'failed').length,
@@ -168,7 +178,7 @@ function runFacts(verdict: Verdict, log: VzdumpLog, run: Run, { guests, remarks,
   return { ...facts, ...run.facts };
 }
 
-function guestResult(backup: GuestBackup, verdict: Verdict, world: GuestsAndStorages): GuestResult {
+function guestResult(backup: GuestBackup, verdict: BackupRunResult, world: GuestsAndStorages): GuestResult {
   const { fullError: _, notThawed: __, thawed: ___, after, notFrozen, warnings, result, error, ...shown } = backup;
   // A mail gives this name to a guest that was not even opened.
   const placeholder = `VM ${backup.vmid}`;
@@ -183,17 +193,22 @@ function guestResult(backup: GuestBackup, verdict: Verdict, world: GuestsAndStor
   return guest;
 }
 
-function detailLines(verdict: Verdict, run: Run, guests: readonly GuestResult[], remarks: readonly Remark[]): string[] {
+function detailLines(
+  verdict: BackupRunResult,
+  run: BackupRunInfo,
+  guests: readonly GuestResult[],
+  remarks: readonly Remark[],
+): string[] {
   const failed = withResult(guests, 'failed');
   const neverTried = withResult(guests, 'todo');
   const lines: string[] = [];
-  if (verdict.reason && failed.length === 0) lines.push(sentence(verdict.reason));
+  if (verdict.reason && failed.length === 0) lines.push(capitalize(verdict.reason));
   for (const guest of failed.slice(0, MAX_ERROR_LINES)) {
     const error = guest.error ?? 'no reason given';
-    lines.push(failed.length === 1 ? error : `${guestName(guest)}: ${error}`);
+    lines.push(failed.length === 1 ? error : `${vmidAndName(guest)}: ${error}`);
   }
   if (failed.length > MAX_ERROR_LINES) lines.push(`and ${failed.length - MAX_ERROR_LINES} more`);
-  if (neverTried.length > 0) lines.push(`Never tried: ${guestNames(neverTried, 12)}`);
+  if (neverTried.length > 0) lines.push(`Never tried: ${listVmidsAndNames(neverTried, 12)}`);
   if (verdict.kind === 'backup-succeeded-with-warnings') {
     lines.push(...remarks.slice(0, MAX_REMARK_LINES).map(({ words }) => words));
   }
@@ -203,7 +218,7 @@ function detailLines(verdict: Verdict, run: Run, guests: readonly GuestResult[],
 
 /** Each warning is listed once, however many guests it was logged for. */
 function collectRemarks(log: VzdumpLog, guests: readonly GuestResult[], warningsInExit = 0): Remark[] {
-  const nameFor = (vmid: number) => guestName(guests.find((guest) => guest.vmid === vmid) ?? { vmid });
+  const nameFor = (vmid: number) => vmidAndName(guests.find((guest) => guest.vmid === vmid) ?? { vmid });
   const texts: string[] = [];
   for (const { vmid, notFrozen } of log.guests) {
     if (!notFrozen) continue;
@@ -213,7 +228,7 @@ function collectRemarks(log: VzdumpLog, guests: readonly GuestResult[], warnings
   }
   texts.push(...new Set(log.warnings));
   if (log.warnings.length === 0 && warningsInExit > 0) {
-    texts.push(`${count(warningsInExit, 'warning')} in its log in Proxmox`);
+    texts.push(`${countOf(warningsInExit, 'warning')} in its log in Proxmox`);
   }
   return texts.slice(0, MAX_REMARKS).map((words) => ({
     words,
@@ -222,16 +237,20 @@ function collectRemarks(log: VzdumpLog, guests: readonly GuestResult[], warnings
 }
 
 /** Returns what is to blame for the error of the run and for those of its guests, as far as they say it. */
-function diagnoseErrors({ reason }: Verdict, failed: readonly GuestResult[], context: Scene): Fault[] {
-  const faults = failed.map(({ error, vmid }) => faultOf(error ?? '', { ...context, vmid }));
-  if (reason !== undefined) faults.unshift(faultOf(reason, context));
+function diagnoseErrors(
+  { reason }: BackupRunResult,
+  failed: readonly GuestResult[],
+  context: BackupErrorContext,
+): BackupDiagnosis[] {
+  const faults = failed.map(({ error, vmid }) => diagnoseBackupError(error ?? '', { ...context, vmid }));
+  if (reason !== undefined) faults.unshift(diagnoseBackupError(reason, context));
   return faults.filter((fault) => fault !== undefined);
 }
 
 /** A run with several causes shares a card only with runs that have them all. */
 function causeFields(
-  { nodeDied }: Verdict,
-  faults: readonly Fault[],
+  { nodeDied }: BackupRunResult,
+  faults: readonly BackupDiagnosis[],
   node: string,
 ): Pick<News, 'cause' | 'blames' | 'explainedBy'> {
   const [firstFault] = faults;
@@ -246,10 +265,10 @@ function causeFields(
 
 /** Names one thing to do by hand, where the errors suggest one. */
 function nextStep(
-  { kind, reason, allGuestsMissed, unfinished }: Verdict,
-  { node }: Run,
+  { kind, reason, allGuestsMissed, unfinished }: BackupRunResult,
+  { node }: BackupRunInfo,
   failed: readonly GuestResult[],
-  faults: readonly Fault[],
+  faults: readonly BackupDiagnosis[],
 ): string | undefined {
   if (unfinished === 'prune') {
     if (/permission/i.test(reason ?? '')) return 'give the user or token of this storage the right to prune.';
@@ -267,34 +286,39 @@ function nextStep(
   return undefined;
 }
 
-const UNFINISHED_WORDS: Readonly<Record<AfterStep, string>> = {
+const UNFINISHED_WORDS: Readonly<Record<StepAfterArchive, string>> = {
   prune: 'old ones NOT deleted',
   protect: 'but NOT protected',
   hook: 'but the hook script FAILED',
 };
 
-function titleLine(verdict: Verdict, { node, seconds }: Run, guests: readonly GuestResult[]): string {
+function titleLine(verdict: BackupRunResult, { node, seconds }: BackupRunInfo, guests: readonly GuestResult[]): string {
   const { kind, unfinished } = verdict;
   if (unfinished) {
-    const subject = guests.length === 1 ? guestNames(guests) : `${guests.length} of ${guests.length} guests`;
+    const subject = guests.length === 1 ? listVmidsAndNames(guests) : `${guests.length} of ${guests.length} guests`;
     return `Backup OK, ${UNFINISHED_WORDS[unfinished]}: ${subject} on ${node}`;
   }
   if (!kind.startsWith('backup-succeeded')) return failureTitle(verdict, node, guests);
   let title = kind === 'backup-succeeded' ? 'Backup OK' : 'Backup done with warnings';
-  if (guests.length === 1) title += `: ${guestNames(guests)}`;
+  if (guests.length === 1) title += `: ${listVmidsAndNames(guests)}`;
   else if (guests.length > 1) title += `: ${guests.length} guests`;
   title += ` on ${node}`;
-  if (seconds !== undefined) title += `, in ${duration(seconds)}`;
+  if (seconds !== undefined) title += `, in ${formatDuration(seconds)}`;
   return title;
 }
 
 /** Writes `Backup FAILED: 102 wiki (1 of 2 on ovh1)`. */
-function failureTitle({ kind, allGuestsMissed }: Verdict, node: string, guests: readonly GuestResult[]): string {
+function failureTitle(
+  { kind, allGuestsMissed }: BackupRunResult,
+  node: string,
+  guests: readonly GuestResult[],
+): string {
   const result = kind === 'backup-aborted' ? 'ABORTED' : 'FAILED';
   if (allGuestsMissed) return `Backup ${result} on ${node}: no guest was backed up`;
   if (guests.length === 0) return `Backup ${result} on ${node}`;
   const missed = [...withResult(guests, 'failed'), ...withResult(guests, 'todo')];
-  if (missed.length === 0) return `Backup job ${result} on ${node}, after backing up ${count(guests.length, 'guest')}`;
-  if (guests.length === 1) return `Backup ${result}: ${guestNames(missed)} on ${node}`;
-  return `Backup ${result}: ${guestNames(missed, 2)} (${missed.length} of ${guests.length} on ${node})`;
+  if (missed.length === 0)
+    return `Backup job ${result} on ${node}, after backing up ${countOf(guests.length, 'guest')}`;
+  if (guests.length === 1) return `Backup ${result}: ${listVmidsAndNames(missed)} on ${node}`;
+  return `Backup ${result}: ${listVmidsAndNames(missed, 2)} (${missed.length} of ${guests.length} on ${node})`;
 }

@@ -2,9 +2,9 @@ import type { Observation } from '../../../core/news.ts';
 import { TaskStatus } from '../../../core/pve/answers/tasks.ts';
 import { readUpid, type Upid } from '../../../core/pve/upid.ts';
 import { DAY, HOUR, MINUTE } from '../../../core/time-units.ts';
-import { decoded, pathOf } from '../read.ts';
+import { decodePathPart, pathWithoutQuery } from '../read.ts';
 import { numberedLogLines, tasksWithUpid } from '../task-rows.ts';
-import { noisy } from './vzdump-log.ts';
+import { isVzdumpNoise } from './vzdump-log.ts';
 
 /** Collects what is known of each backup task, from lists of tasks, its status and the pages of its log. */
 
@@ -41,7 +41,7 @@ export interface BackupTask {
   missing?: number;
 }
 
-export interface TaskMemory {
+export interface BackupTasksMemory {
   tasks: Record<string, BackupTask>;
   /** These tasks were reported. Each UPID comes with the start of its task. */
   told: Record<string, number>;
@@ -66,21 +66,21 @@ const PAUSE_IF_UNREACHABLE = 4 * MINUTE;
 
 const TASK_PATH = /^\/nodes\/[^/]+\/tasks\/([^/]+)\/(status|log)$/;
 
-export function wantsTasks(endpoint: string): boolean {
-  const path = pathOf(endpoint);
+export function isBackupTaskEndpoint(endpoint: string): boolean {
+  const path = pathWithoutQuery(endpoint);
   if (path === '/cluster/tasks' || /^\/nodes\/[^/]+\/tasks$/.test(path)) return true;
   const upid = TASK_PATH.exec(path)?.[1];
-  return upid !== undefined && readUpid(decoded(upid))?.type === 'vzdump';
+  return upid !== undefined && readUpid(decodePathPart(upid))?.type === 'vzdump';
 }
 
 /** Writes into `memory` what an answer says of backup tasks. */
-export function gather(memory: TaskMemory, observation: Observation): void {
-  const [, upid, part] = TASK_PATH.exec(pathOf(observation.endpoint)) ?? [];
-  if (upid) seeSingleTask(memory, decoded(upid), part === 'log', observation);
+export function collectBackupTasks(memory: BackupTasksMemory, observation: Observation): void {
+  const [, upid, part] = TASK_PATH.exec(pathWithoutQuery(observation.endpoint)) ?? [];
+  if (upid) seeSingleTask(memory, decodePathPart(upid), part === 'log', observation);
   else if (observation.status === 200) seeTaskList(memory, observation);
 }
 
-function seeTaskList(memory: TaskMemory, { data, at }: Observation): void {
+function seeTaskList(memory: BackupTasksMemory, { data, at }: Observation): void {
   const backups = tasksWithUpid(data).flatMap((row) => {
     const id = readUpid(row.upid);
     return id?.type === 'vzdump' ? [{ row, id }] : [];
@@ -105,7 +105,7 @@ function seeTaskList(memory: TaskMemory, { data, at }: Observation): void {
   for (const { id } of backups) memory.newest[id.node] = Math.max(memory.newest[id.node] ?? 0, id.start);
 }
 
-function seeSingleTask(memory: TaskMemory, upid: string, isLog: boolean, observation: Observation): void {
+function seeSingleTask(memory: BackupTasksMemory, upid: string, isLog: boolean, observation: Observation): void {
   const { endpoint, status, data, at } = observation;
   const id = readUpid(upid);
   if (upid in memory.told || id?.type !== 'vzdump') return;
@@ -136,7 +136,12 @@ function seeSingleTask(memory: TaskMemory, upid: string, isLog: boolean, observa
   if (Array.isArray(data) && data.length >= pageSize) task.lookedAt = at - ASK_STATUS_EVERY;
 }
 
-function findOrAddTask(memory: TaskMemory, upid: string, { node, start, user, token }: Upid, at: number): BackupTask {
+function findOrAddTask(
+  memory: BackupTasksMemory,
+  upid: string,
+  { node, start, user, token }: Upid,
+  at: number,
+): BackupTask {
   // A new task counts as last asked for long ago, so that it is due at once.
   memory.tasks[upid] ??= { upid, node, start, user, token, lines: {}, upTo: 0, lookedAt: at - HOUR };
   return memory.tasks[upid];
@@ -165,7 +170,7 @@ function addLogPage(task: BackupTask, data: unknown, pageSize: number): void {
   }
   if (first.n > task.upTo + 1) task.gap = true;
   for (const { n, t } of lines) {
-    if (!noisy(t) && (DECISIVE_LINE.test(t) || Object.keys(task.lines).length < MAX_LINES)) task.lines[n] = t;
+    if (!isVzdumpNoise(t) && (DECISIVE_LINE.test(t) || Object.keys(task.lines).length < MAX_LINES)) task.lines[n] = t;
   }
   task.upTo = Math.max(task.upTo, last.n);
   if (/^TASK (OK|WARNINGS: \d+|ERROR: )/.test(last.t)) {
@@ -178,14 +183,14 @@ function addLogPage(task: BackupTask, data: unknown, pageSize: number): void {
   }
 }
 
-export function linesOf(task: BackupTask): string[] {
+export function backupTaskLogLines(task: BackupTask): string[] {
   return Object.entries(task.lines)
     .sort(([a], [b]) => Number(a) - Number(b))
     .map(([, line]) => line);
 }
 
 /** After this, nothing of the task is asked for or reported again. */
-export function forget(memory: TaskMemory, task: BackupTask): void {
+export function markBackupTaskReported(memory: BackupTasksMemory, task: BackupTask): void {
   delete memory.tasks[task.upid];
   memory.told[task.upid] = task.start;
   const oldestToKeep = Math.max(...Object.values(memory.newest), task.start) - REMEMBER_REPORTED_FOR;
@@ -195,7 +200,7 @@ export function forget(memory: TaskMemory, task: BackupTask): void {
 }
 
 /** Returns the endpoints that show how tasks have ended, and the rest of their logs. */
-export function tasksToAsk(memory: TaskMemory, at: number): string[] {
+export function backupTasksToAsk(memory: BackupTasksMemory, at: number): string[] {
   const endpoints: string[] = [];
   for (const task of Object.values(memory.tasks)) {
     const base = `/nodes/${task.node}/tasks/${encodeURIComponent(task.upid)}`;

@@ -1,5 +1,10 @@
 import { HOUR, MINUTE, toSeconds } from '../../../core/time-units.ts';
-import { type AfterStep, causeAbove, printedIn, stepAfterArchive } from './failure-cause.ts';
+import {
+  failedStepAfterArchive,
+  findCauseInLinesAbove,
+  hookOutputInLine,
+  type StepAfterArchive,
+} from './failure-cause.ts';
 
 /**
  * Reads the log of a vzdump task, and the same lines as a notification repeats them: `103: 2026-11-14 02:00:03 INFO: …`.
@@ -24,7 +29,7 @@ export interface GuestBackup {
   /** Its guest agent was asked to thaw its file systems. */
   thawed?: true;
   /** Its archive was written, but this step failed afterwards. */
-  after?: { step: AfterStep; error: string };
+  after?: { step: StepAfterArchive; error: string };
   /** This says why its file systems were not frozen. A restore is then like after a power cut. */
   notFrozen?: string;
   /** This says why they could not be thawed. Every program in it that writes may hang from then on. */
@@ -32,7 +37,7 @@ export interface GuestBackup {
 }
 
 export interface VzdumpLog {
-  readonly command?: Command;
+  readonly command?: VzdumpCommand;
   readonly guests: readonly GuestBackup[];
   readonly pruned: number;
   readonly warnings: readonly string[];
@@ -48,7 +53,7 @@ export interface VzdumpLog {
 }
 
 /** This is the command line of vzdump, as the first line of its log has it. */
-export interface Command {
+export interface VzdumpCommand {
   readonly text: string;
   readonly vmids: readonly number[];
   readonly all: boolean;
@@ -67,7 +72,7 @@ interface StartedBackup extends GuestBackup {
 const MAX_LINES_ABOVE = 200;
 
 interface ParserState {
-  command?: Command;
+  command?: VzdumpCommand;
   guests: StartedBackup[];
   vmidsOnOtherNodes: number[];
   /** This guest is being backed up. */
@@ -88,7 +93,7 @@ interface ParserState {
 const NOISE =
   /^INFO: +(\d+% |run: |include mount|including mount|excluding |status = |ionice|issuing guest-agent 'fs-freeze'|started backup task|resuming VM|set max number|Client name|Starting backup|Upload|Downloading|adding notes|create storage snapshot|cleanup temporary|removing backup|prune older)/;
 
-export function noisy(line: string): boolean {
+export function isVzdumpNoise(line: string): boolean {
   return NOISE.test(line);
 }
 
@@ -138,7 +143,7 @@ const LINE_HANDLERS: readonly (readonly [RegExp, LineHandler])[] = [
   ],
   [
     /^INFO: archive file size: ([\d.]+) ?([KMGT]?)i?B$/,
-    (state, [, amount, unit]) => updateGuest(state, { bytes: size(amount, unit) }),
+    (state, [, amount, unit]) => updateGuest(state, { bytes: parseVzdumpSize(amount, unit) }),
   ],
   [/^INFO: \S+: had to (?:backup|upload) .*? of ([\d.]+) ([KMGT]?)i?B/, onUploaded],
   [/^INFO: pruned (\d+) backup/, onPruned],
@@ -169,7 +174,7 @@ function parseLine(state: ParserState, line: string, at: number | undefined): vo
   }
   if (!/\S/.test(line)) return;
   if (state.current) keepAsPossibleCause(state, line);
-  else if (state.errors.length === 0) state.printed = printedIn(line) ?? state.printed;
+  else if (state.errors.length === 0) state.printed = hookOutputInLine(line) ?? state.printed;
 }
 
 function keepAsPossibleCause(state: ParserState, line: string): void {
@@ -219,11 +224,11 @@ function onGuestStarted(state: ParserState, [, vmid, type]: Captures, at: number
 
 /** The backup of a VM on PBS prints no archive size, so the size of its disks stands in. */
 function onDisk({ current }: ParserState, [, amount, unit]: Captures): void {
-  if (current) current.diskBytes = (current.diskBytes ?? 0) + size(amount, unit);
+  if (current) current.diskBytes = (current.diskBytes ?? 0) + parseVzdumpSize(amount, unit);
 }
 
 function onUploaded({ current }: ParserState, [, amount, unit]: Captures): void {
-  if (current) current.bytes = (current.bytes ?? 0) + size(amount, unit);
+  if (current) current.bytes = (current.bytes ?? 0) + parseVzdumpSize(amount, unit);
 }
 
 function onWarning({ current, warnings }: ParserState, [, text]: Captures): void {
@@ -243,8 +248,8 @@ function onGuestFinished(state: ParserState, [, vmid, hours, minutes, seconds]: 
 function onGuestFailed(state: ParserState, [, vmid, text]: Captures, at: number | undefined): void {
   const guest = switchToGuest(state, Number(vmid));
   const error = text.trim() || 'no reason given';
-  const cause = causeAbove(state.linesAbove, error);
-  const step = stepAfterArchive(error);
+  const cause = findCauseInLinesAbove(state.linesAbove, error);
+  const step = failedStepAfterArchive(error);
   if (step) {
     guest.bytes ??= guest.diskBytes ?? null;
     updateGuest(state, { result: 'ok', after: { step, error: cause ?? error } });
@@ -294,7 +299,7 @@ function closeGuest(state: ParserState): void {
   delete state.current;
 }
 
-function parseCommand(text: string): Command {
+function parseCommand(text: string): VzdumpCommand {
   const words = text.match(/(?:'[^']*'|"[^"]*"|\\.|[^\s'"\\])+/g) ?? [];
   const options = new Map<string, string>();
   const vmids: number[] = [];
@@ -329,7 +334,7 @@ function parseVmids(list: string): number[] {
 }
 
 /** Turns `14.40` and `G` into bytes. Units are powers of 1024, also where Proxmox writes `GB`. */
-export function size(amount: string, unit: string): number {
+export function parseVzdumpSize(amount: string, unit: string): number {
   const power = unit ? 'KMGT'.indexOf(unit.toUpperCase()) + 1 : 0;
   return Math.floor(Number(amount) * 1024 ** power);
 }

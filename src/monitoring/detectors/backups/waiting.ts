@@ -1,15 +1,15 @@
 import type { DetectorWorld } from '../../../core/news.ts';
-import { covers } from '../../../core/pve/backup-jobs.ts';
+import { backupJobIncludes } from '../../../core/pve/backup-jobs.ts';
 import { WEEK } from '../../../core/time-units.ts';
-import { type BackupJob, timeOfDayNear } from './jobs.ts';
-import type { Command, VzdumpLog } from './vzdump-log.ts';
+import { isNearTimeOfDay, type MonitoredBackupJob } from './jobs.ts';
+import type { VzdumpCommand, VzdumpLog } from './vzdump-log.ts';
 
 /**
  * Keeps what each alert of a failed backup waits for: a later backup of those guests to that storage. Times are epoch
  * seconds.
  */
 
-export interface Wait {
+export interface AwaitedBackup {
   readonly node: string;
   /** Without a vmid, the alert waits for the next run of its job on that node. */
   readonly vmid?: number | undefined;
@@ -24,10 +24,10 @@ export interface Wait {
   readonly existed?: boolean;
 }
 
-export interface WaitingMemory {
-  jobs: BackupJob[];
+export interface AwaitedBackupsMemory {
+  jobs: MonitoredBackupJob[];
   /** This holds the waits of each open incident. */
-  waiting?: Record<string, Wait[]>;
+  waiting?: Record<string, AwaitedBackup[]>;
   /** This holds for each open incident the guests that are no longer waited for, though they were not backed up. */
   lost?: Record<string, number[]>;
   /** This is the end of the last successful run by storage and vmid. It is needed since tasks are not always seen in order. */
@@ -37,10 +37,10 @@ export interface WaitingMemory {
   storages?: Record<string, string>;
 }
 
-export type Waiting = Required<Pick<WaitingMemory, 'jobs' | 'waiting' | 'lost' | 'good'>>;
+export type AwaitedBackups = Required<Pick<AwaitedBackupsMemory, 'jobs' | 'waiting' | 'lost' | 'good'>>;
 
 /** Brings the memory of an earlier release into today's shape, in place. */
-export function waitingOf(memory: WaitingMemory): Waiting {
+export function upgradeAwaitedBackups(memory: AwaitedBackupsMemory): AwaitedBackups {
   memory.waiting ??= {};
   memory.lost ??= {};
   memory.good ??= {};
@@ -53,10 +53,10 @@ export function waitingOf(memory: WaitingMemory): Waiting {
   }
   delete memory.open;
   delete memory.storages;
-  return memory as Waiting;
+  return memory as AwaitedBackups;
 }
 
-export interface EndedRun {
+export interface EndedBackupRun {
   /** This is the incident that a failure of the run belongs to. */
   readonly key: string;
   readonly node: string;
@@ -65,7 +65,7 @@ export interface EndedRun {
   readonly end: number;
   /** This is where it wrote to. It is undefined where nothing says so. */
   readonly storage: string | undefined;
-  readonly command: Command | undefined;
+  readonly command: VzdumpCommand | undefined;
   /** These guests have a new backup. */
   readonly good: readonly number[];
   /** Nothing failed in it, and all of its log was read. */
@@ -77,7 +77,7 @@ const NO_STORAGE = '(none)';
 /** This stands for the storage that `/etc/vzdump.conf` names. */
 const DEFAULT_STORAGE = '(default)';
 
-export function storageOf({ command, guests }: VzdumpLog): string | undefined {
+export function storageInVzdumpLog({ command, guests }: VzdumpLog): string | undefined {
   if (command?.storage) return command.storage;
   if (/ --(dumpdir|stdout 1)\b/.test(command?.text ?? '')) return NO_STORAGE;
   const archive = guests.find((guest) => guest.archive)?.archive ?? '';
@@ -94,7 +94,7 @@ function countsForStorage(written: string | undefined, wanted: string | undefine
 }
 
 /** Removes the waits that this run has settled, and returns the incidents that now wait for less. */
-export function backedUp(memory: Waiting, run: EndedRun, { guests }: DetectorWorld): string[] {
+export function settleAwaitedBackups(memory: AwaitedBackups, run: EndedBackupRun, { guests }: DetectorWorld): string[] {
   const backedUpVmids = new Set(run.good);
   const times = memory.good[run.storage ?? DEFAULT_STORAGE] ?? {};
   for (const vmid of backedUpVmids) times[vmid] = Math.max(times[vmid] ?? 0, run.end);
@@ -103,11 +103,11 @@ export function backedUp(memory: Waiting, run: EndedRun, { guests }: DetectorWor
   const helped: string[] = [];
   for (const [incident, waits] of Object.entries(memory.waiting)) {
     const isOwnJob = run.jobId !== undefined && run.key === incident;
-    const isFulfilled = ({ vmid, since, storage }: Wait) => {
+    const isFulfilled = ({ vmid, since, storage }: AwaitedBackup) => {
       if (vmid === undefined || !backedUpVmids.has(vmid) || run.end < since) return false;
       return isOwnJob || countsForStorage(run.storage, storage);
     };
-    const isLeftOut = (wait: Wait) => {
+    const isLeftOut = (wait: AwaitedBackup) => {
       // A guest that has moved is backed up by the run on its new node.
       const currentNode = guests[wait.vmid ?? 0]?.node ?? wait.node;
       return currentNode === wait.node && isCleanRepetition(wait, run, incident);
@@ -122,7 +122,7 @@ export function backedUp(memory: Waiting, run: EndedRun, { guests }: DetectorWor
 }
 
 /** Says whether the run repeats the failed one, and succeeded. */
-function isCleanRepetition(wait: Wait, run: EndedRun, incident: string): boolean {
+function isCleanRepetition(wait: AwaitedBackup, run: EndedBackupRun, incident: string): boolean {
   const start = run.start ?? run.end;
   if (!run.isClean || run.node !== wait.node || start < wait.since) return false;
   if (run.key === incident && run.jobId !== undefined) return true;
@@ -131,34 +131,40 @@ function isCleanRepetition(wait: Wait, run: EndedRun, incident: string): boolean
     return false;
   // Neither its job nor its guests are known. That leaves a run of all guests, or the one at the same time of day.
   if (run.command?.all === true) return true;
-  const isSameTimeOfDay = wait.start === undefined || timeOfDayNear(wait.start, start);
+  const isSameTimeOfDay = wait.start === undefined || isNearTimeOfDay(wait.start, start);
   return isSameTimeOfDay && (run.command?.scheduled === true || run.good.length > 1);
 }
 
 /** Other incidents are named after the only guest of a run, or after its node. */
-const isIncidentOfJob = (incident: string, { node }: Wait): boolean =>
+const isIncidentOfJob = (incident: string, { node }: AwaitedBackup): boolean =>
   incident !== `backup/${node}` && !/^backup\/\d+$/.test(incident);
 
 /** Guests that were only guessed are not noted. */
-function noteGivenUp({ lost }: Waiting, incident: string, waits: readonly Wait[]): void {
+function noteGivenUp({ lost }: AwaitedBackups, incident: string, waits: readonly AwaitedBackup[]): void {
   const vmids = waits.filter(({ by }) => !by).flatMap(({ vmid }) => vmid ?? []);
   if (vmids.length > 0) lost[incident] = [...new Set([...(lost[incident] ?? []), ...vmids])];
 }
 
-type MissedBackup = Pick<Wait, 'vmid' | 'storage' | 'by'>;
+type MissedBackup = Pick<AwaitedBackup, 'vmid' | 'storage' | 'by'>;
 
 /**
  * Guesses which guests a run would have backed up. A run that waits for the lock or misses its storage logs neither its
  * guests nor its command.
  */
-export function meantBy({ jobs }: Waiting, run: EndedRun, world: DetectorWorld): MissedBackup[] {
+export function guessIntendedBackups(
+  { jobs }: AwaitedBackups,
+  run: EndedBackupRun,
+  world: DetectorWorld,
+): MissedBackup[] {
   const { command, node, jobId, storage } = run;
   const guestsOnNode = Object.values(world.guests).filter((guest) => guest.node === node);
   const running = guestsOnNode.filter(({ status }) => status === 'running');
   const guessedByNode = (guests: typeof guestsOnNode): MissedBackup[] =>
     guests.map(({ vmid }) => ({ vmid, storage, by: 'node' }));
-  const guessedByJob = (job: BackupJob): MissedBackup[] =>
-    guestsOnNode.filter((guest) => covers(job, guest)).map(({ vmid }) => ({ vmid, storage: job.storage, by: 'job' }));
+  const guessedByJob = (job: MonitoredBackupJob): MissedBackup[] =>
+    guestsOnNode
+      .filter((guest) => backupJobIncludes(job, guest))
+      .map(({ vmid }) => ({ vmid, storage: job.storage, by: 'job' }));
 
   const ownJobs = jobs.filter(({ id }) => id === jobId);
   if (ownJobs.length > 0) return ownJobs.flatMap(guessedByJob);
@@ -168,16 +174,16 @@ export function meantBy({ jobs }: Waiting, run: EndedRun, world: DetectorWorld):
   const possibleJobs = jobs.filter(
     (job) => job.enabled && (job.node ?? node) === node && job.storage === (storage ?? job.storage),
   );
-  const dueJobs = possibleJobs.filter(({ nextRun }) => run.start !== undefined && timeOfDayNear(nextRun, run.start));
+  const dueJobs = possibleJobs.filter(({ nextRun }) => run.start !== undefined && isNearTimeOfDay(nextRun, run.start));
   if (dueJobs.length > 0) return dueJobs.flatMap(guessedByJob);
-  const covered = guestsOnNode.filter((guest) => possibleJobs.some((job) => covers(job, guest)));
+  const covered = guestsOnNode.filter((guest) => possibleJobs.some((job) => backupJobIncludes(job, guest)));
   return guessedByNode(covered.length > 0 ? covered : running);
 }
 
 /** Makes the alert of a failed run wait for these backups. It returns false if each of them was made later already. */
-export function waitFor(
-  memory: Waiting,
-  run: EndedRun,
+export function addAwaitedBackups(
+  memory: AwaitedBackups,
+  run: EndedBackupRun,
   missed: readonly MissedBackup[],
   world: DetectorWorld,
 ): boolean {
@@ -189,7 +195,9 @@ export function waitFor(
   const wanted: readonly MissedBackup[] = missed.length > 0 ? missed : [{ storage: run.storage }];
   const newWaits = wanted
     .filter((backup) => !wasMadeLater(backup))
-    .map((backup): Wait => ({ ...backup, node, start, since: end, existed: (backup.vmid ?? 0) in world.guests }));
+    .map(
+      (backup): AwaitedBackup => ({ ...backup, node, start, since: end, existed: (backup.vmid ?? 0) in world.guests }),
+    );
   if (newWaits.length === 0) return false;
 
   const oldestFirst = [...(memory.waiting[incident] ?? []), ...newWaits].sort((a, b) => a.since - b.since);
@@ -202,10 +210,10 @@ export function waitFor(
 const WAIT_FOR_MANUAL_RUN = WEEK;
 
 /** Gives up on guests that were destroyed, and on old runs by hand whose guests were backed up elsewhere since. */
-export function giveUpOnGone(memory: Waiting, at: number, { guests }: DetectorWorld): void {
+export function giveUpOnRemovedGuests(memory: AwaitedBackups, at: number, { guests }: DetectorWorld): void {
   const timesPerStorage = Object.values(memory.good);
   for (const [incident, waits] of Object.entries(memory.waiting)) {
-    const isPointless = (wait: Wait) => {
+    const isPointless = (wait: AwaitedBackup) => {
       const { vmid, since, existed } = wait;
       if (vmid !== undefined && existed && !(vmid in guests)) return true;
       if (isIncidentOfJob(incident, wait) || since === 0 || at - since < WAIT_FOR_MANUAL_RUN) return false;
@@ -218,9 +226,9 @@ export function giveUpOnGone(memory: Waiting, at: number, { guests }: DetectorWo
 }
 
 /** Gives up on the jobs that the cluster no longer has. */
-export function giveUpOnJobs(memory: Waiting, previousJobs: readonly BackupJob[]): void {
+export function giveUpOnRemovedJobs(memory: AwaitedBackups, previousJobs: readonly MonitoredBackupJob[]): void {
   for (const [incident, waits] of Object.entries(memory.waiting)) {
-    const isItsJob = ({ id }: BackupJob) => incident === `backup/${id}`;
+    const isItsJob = ({ id }: MonitoredBackupJob) => incident === `backup/${id}`;
     if (!previousJobs.some(isItsJob) || memory.jobs.some(isItsJob)) continue;
     noteGivenUp(memory, incident, waits);
     memory.waiting[incident] = [];
@@ -228,7 +236,7 @@ export function giveUpOnJobs(memory: Waiting, previousJobs: readonly BackupJob[]
 }
 
 /** Removes and returns the incidents that wait for nothing any more, each with the guests that were given up on. */
-export function takeEnded({ waiting, lost }: Waiting): Map<string, readonly number[]> {
+export function takeEndedBackupAlerts({ waiting, lost }: AwaitedBackups): Map<string, readonly number[]> {
   const ended = new Map<string, readonly number[]>();
   for (const [incident, waits] of Object.entries(waiting)) {
     if (waits.length > 0) continue;
@@ -240,7 +248,7 @@ export function takeEnded({ waiting, lost }: Waiting): Map<string, readonly numb
 }
 
 /** Forgets when guests were backed up that no longer exist. */
-export function forgetGone({ good }: Waiting, { guests }: DetectorWorld): void {
+export function forgetBackupsOfRemovedGuests({ good }: AwaitedBackups, { guests }: DetectorWorld): void {
   for (const times of Object.values(good)) {
     for (const vmid of Object.keys(times).map(Number)) {
       if (!(vmid in guests)) delete times[vmid];

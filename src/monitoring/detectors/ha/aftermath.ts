@@ -1,9 +1,14 @@
 import { MINUTE } from '../../../core/time-units.ts';
-import { someOf } from '../guest-names.ts';
-import { byOurClock } from '../nodes/evidence.ts';
-import { type Kept, type Left, sayCleanup, sayCleanupOver } from './cleanup-news.ts';
-import { failsBack, sidOf } from './failback.ts';
-import type { Aftermath, EndangeredJob, HaMemory, Saying } from './memory.ts';
+import { listFirstNames } from '../guest-names.ts';
+import { toBotClock } from '../nodes/evidence.ts';
+import {
+  type EndangeredJobStatus,
+  endFailoverCleanup,
+  type LostChangesProtection,
+  reportFailoverCleanup,
+} from './cleanup-news.ts';
+import { sidOfVmid, willFailBack } from './failback.ts';
+import type { EndangeredJob, FailoverAftermath, HaContext, HaMemory } from './memory.ts';
 
 /**
  * Follows the replication jobs that would delete what only a failed node still has, from the failover until they
@@ -16,7 +21,11 @@ const MISSES_TO_COUNT_AS_REMOVED = 2;
 const MAX_NAMED = 20;
 
 /** Follows these jobs of the node from now on. */
-export function noteEndangered({ memory, at }: Saying, node: string, rescue: readonly { readonly job: string }[]) {
+export function followEndangeredJobs(
+  { memory, at }: HaContext,
+  node: string,
+  rescue: readonly { readonly job: string }[],
+) {
   for (const { job } of rescue) {
     memory.aftermath ??= {};
     memory.aftermath[node] ??= { jobs: {} };
@@ -26,19 +35,19 @@ export function noteEndangered({ memory, at }: Saying, node: string, rescue: rea
     if (followed) aftermath.unproven = `${node} has failed again`;
     const vmid = Number.parseInt(job, 10);
     aftermath.jobs[job] = { vmid, since: at };
-    if (memory.services[sidOf(memory, vmid)]?.failback) aftermath.jobs[job].failback = true;
+    if (memory.services[sidOfVmid(memory, vmid)]?.failback) aftermath.jobs[job].failback = true;
   }
 }
 
 /** This runs after each list of all jobs. A list that is empty once may come from a service that restarts. */
-export function countMissedJobs({ aftermath = {}, jobs: configured }: HaMemory): void {
+export function countMissedEndangeredJobs({ aftermath = {}, jobs: configured }: HaMemory): void {
   for (const [id, job] of Object.values(aftermath).flatMap(({ jobs }) => Object.entries(jobs))) {
     if (configured[id]) delete job.missed;
     else job.missed = (job.missed ?? 0) + 1;
   }
 }
 
-export function followAftermath(context: Saying): void {
+export function followFailoverAftermath(context: HaContext): void {
   const { aftermath: byNode = {} } = context.memory;
   for (const [node, aftermath] of Object.entries(byNode)) {
     for (const [id, job] of Object.entries(aftermath.jobs)) updateJob(context, node, aftermath, id, job);
@@ -47,16 +56,23 @@ export function followAftermath(context: Saying): void {
     const afterReturn = statuses.filter(({ isBack }) => isBack);
     reportProtection(context, node, aftermath, whileNodeIsAway);
     const leftToDo = afterReturn.filter(({ state, isStaying }) => state !== 'running' || isStaying);
-    if (leftToDo.length > 0) sayCleanup(context, node, aftermath, leftToDo, summarizeProtection(afterReturn));
-    else sayCleanupOver(context, node, aftermath);
+    if (leftToDo.length > 0)
+      reportFailoverCleanup(context, node, aftermath, leftToDo, summarizeProtection(afterReturn));
+    else endFailoverCleanup(context, node, aftermath);
     if (Object.keys(aftermath.jobs).length === 0) delete byNode[node];
   }
 }
 
-function updateJob({ memory, at }: Saying, node: string, aftermath: Aftermath, id: string, job: EndangeredJob): void {
+function updateJob(
+  { memory, at }: HaContext,
+  node: string,
+  aftermath: FailoverAftermath,
+  id: string,
+  job: EndangeredJob,
+): void {
   const configured = memory.jobs[id];
   if (configured) job.disabled = configured.disabled === true;
-  if (failsBack(memory, job.vmid, node)) job.failback = true;
+  if (willFailBack(memory, job.vmid, node)) job.failback = true;
   const hasNodeAlert = (memory.nodes[node]?.open ?? memory.nodes[node]?.unsolved) !== undefined;
   if (!hasNodeAlert) job.backAt ??= at;
   if (job.backAt === undefined) return;
@@ -74,14 +90,18 @@ function updateJob({ memory, at }: Saying, node: string, aftermath: Aftermath, i
 
 function hasRunSinceFailover(memory: HaMemory, id: string, { since }: EndangeredJob): boolean {
   const replica = memory.replicas[id];
-  return replica !== undefined && byOurClock(memory, replica.source, replica.lastSync) > since;
+  return replica !== undefined && toBotClock(memory, replica.source, replica.lastSync) > since;
 }
 
 /** HA would have taken the guest home, and somebody has switched that off. */
 const wasFailbackStopped = (memory: HaMemory, node: string, { failback, vmid }: EndangeredJob): boolean =>
-  failback === true && node in memory.nodes && failsBack(memory, vmid, node) === false;
+  failback === true && node in memory.nodes && willFailBack(memory, vmid, node) === false;
 
-function jobStatuses({ memory, world }: Saying, node: string, { jobs }: Aftermath): readonly Left[] {
+function jobStatuses(
+  { memory, world }: HaContext,
+  node: string,
+  { jobs }: FailoverAftermath,
+): readonly EndangeredJobStatus[] {
   const sortedById = Object.entries(jobs).sort(([a], [b]) => (a < b ? -1 : 1));
   return sortedById.map(([id, job]) => {
     const { vmid } = job;
@@ -97,19 +117,19 @@ function jobStatuses({ memory, world }: Saying, node: string, { jobs }: Aftermat
       state: jobState(job, hasRun),
       isOverwritten: isHome || hasRun,
       isStaying: wasFailbackStopped(memory, node, job),
-      isHomeward: !isHome && failsBack(memory, vmid, node) === true,
+      isHomeward: !isHome && willFailBack(memory, vmid, node) === true,
     };
   });
 }
 
-function jobState({ disabled, wasLeftDisabled }: EndangeredJob, hasRun: boolean): Left['state'] {
+function jobState({ disabled, wasLeftDisabled }: EndangeredJob, hasRun: boolean): EndangeredJobStatus['state'] {
   if (disabled) return 'disabled';
   return wasLeftDisabled && !hasRun ? 'waiting' : 'running';
 }
 
-function summarizeProtection(statuses: readonly Left[]): Kept {
+function summarizeProtection(statuses: readonly EndangeredJobStatus[]): LostChangesProtection {
   const disabled = statuses.filter(({ state }) => state === 'disabled');
-  const distinctVmids = (jobs: readonly Left[]) => [...new Set(jobs.map(({ guest }) => guest.vmid))];
+  const distinctVmids = (jobs: readonly EndangeredJobStatus[]) => [...new Set(jobs.map(({ guest }) => guest.vmid))];
   return {
     disabled: disabled.map(({ job }) => job),
     overwritten: disabled.filter(({ isOverwritten }) => isOverwritten).map(({ job }) => job),
@@ -122,7 +142,12 @@ function summarizeProtection(statuses: readonly Left[]): Kept {
  * Reports what was done to keep the lost changes, in one line of the node's thread that is edited. Nothing is reported
  * while all is as the news of the failover said.
  */
-function reportProtection(context: Saying, node: string, aftermath: Aftermath, statuses: readonly Left[]): void {
+function reportProtection(
+  context: HaContext,
+  node: string,
+  aftermath: FailoverAftermath,
+  statuses: readonly EndangeredJobStatus[],
+): void {
   const { memory, at } = context;
   if (statuses.length === 0) {
     delete aftermath.saidKept;
@@ -139,18 +164,18 @@ function reportProtection(context: Saying, node: string, aftermath: Aftermath, s
   };
   const parts = Object.entries(lists)
     .filter(([, items]) => items.length > 0)
-    .map(([label, items]) => `${label}: ${someOf(items.map(String), MAX_NAMED)}`);
+    .map(([label, items]) => `${label}: ${listFirstNames(items.map(String), MAX_NAMED)}`);
   const text = `For the lost changes on ${node}, ${parts.join('; ')}`;
 
   const isAsFailoverSaid = statuses.every(({ job, guest, state, isHomeward }) => {
     if (state === 'disabled') return false;
     // The news of a failover know only the failback that a guest has as a setting of its own.
-    const isOwnSetting = memory.services[sidOf(memory, guest.vmid)]?.failback === true;
+    const isOwnSetting = memory.services[sidOfVmid(memory, guest.vmid)]?.failback === true;
     return !aftermath.jobs[job]?.failback || (isHomeward && isOwnSetting);
   });
   if (text === aftermath.saidKept || (aftermath.saidKept === undefined && isAsFailoverSaid)) return;
   aftermath.saidKept = text;
-  context.say({
+  context.report({
     kind: 'replication-followup-of-failover',
     severity: 'info',
     incident: `node/${node}`,

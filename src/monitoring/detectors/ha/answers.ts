@@ -9,13 +9,22 @@ import {
   HaStatusRow,
   stateInHaStatus,
 } from '../../../core/pve/answers/ha.ts';
-import { entries, name, ofType, once, onceInSteps, pathOf, rows, rowsInSteps } from '../read.ts';
+import {
+  oncePerAnswer,
+  oncePerAnswerInSteps,
+  pathWithoutQuery,
+  readableEntries,
+  readableRows,
+  readableRowsInSteps,
+  rowsOfType,
+  strictName,
+} from '../read.ts';
 import { taskRows } from '../task-rows.ts';
 
 /** Reads the answers about the state of HA and the cluster. Each also says whether the node that was asked has quorum. */
 
 /** This endpoint is asked most often of all. */
-export const HA = '/cluster/ha/status/current';
+export const HA_STATUS_ENDPOINT = '/cluster/ha/status/current';
 
 export interface LrmRow {
   readonly node: string;
@@ -26,7 +35,7 @@ export interface LrmRow {
   readonly timestamp?: number;
 }
 
-export interface ServiceRow {
+export interface HaServiceRow {
   readonly failback?: boolean;
   /** Only Proxmox VE 8 has groups. */
   readonly group?: string;
@@ -41,7 +50,7 @@ export interface ServiceRow {
 }
 
 /** This is the answer of `/cluster/ha/status/current`. */
-export interface HaCurrent {
+export interface HaCurrentAnswer {
   readonly quorate?: boolean;
   readonly master?: {
     readonly node: string;
@@ -52,11 +61,11 @@ export interface HaCurrent {
   readonly armed?: string;
   readonly disarmMode?: string;
   readonly lrms: readonly LrmRow[];
-  readonly services: readonly ServiceRow[];
+  readonly services: readonly HaServiceRow[];
 }
 
 /** This is the answer of `/cluster/ha/status/manager_status`. */
-export interface HaManager {
+export interface HaManagerAnswer {
   readonly quorate?: boolean;
   readonly timestamp?: number;
   readonly nodes: readonly (readonly [node: string, state: string])[];
@@ -73,17 +82,17 @@ export interface HaManager {
 }
 
 /** This is the answer of `/cluster/status`. */
-export interface ClusterStatus {
+export interface MembershipAnswer {
   readonly quorate?: boolean;
   readonly nodes: readonly { readonly name: string; readonly online: boolean }[];
 }
 
-export const readCurrent = onceInSteps(parseCurrent);
-export const readManager = once(parseManagerStatus);
-export const readClusterStatus = once(parseClusterStatus);
+export const readHaCurrent = oncePerAnswerInSteps(parseCurrent);
+export const readHaManager = oncePerAnswer(parseManagerStatus);
+export const readClusterStatus = oncePerAnswer(parseClusterStatus);
 
-function* parseCurrent(data: unknown): Stepwise<HaCurrent> {
-  const allRows = yield* rowsInSteps(HaStatusRow, data);
+function* parseCurrent(data: unknown): Stepwise<HaCurrentAnswer> {
+  const allRows = yield* readableRowsInSteps(HaStatusRow, data);
   const {
     quorum = [],
     master = [],
@@ -102,7 +111,7 @@ function* parseCurrent(data: unknown): Stepwise<HaCurrent> {
   };
 }
 
-function readMaster(row: HaStatusRow | undefined): HaCurrent['master'] {
+function readMaster(row: HaStatusRow | undefined): HaCurrentAnswer['master'] {
   if (row?.node === undefined || row.status === undefined) return undefined;
   const state = stateInHaStatus(row.status) ?? '';
   return { node: row.node, timestamp: row.timestamp, idle: state === 'idle', old: state.startsWith('old timestamp') };
@@ -121,7 +130,7 @@ function readService({
   group,
   crm_state,
   request_state,
-}: HaStatusRow): ServiceRow | undefined {
+}: HaStatusRow): HaServiceRow | undefined {
   if (!/^(ct|vm):\d+$/.test(sid) || node === undefined || state === undefined) return undefined;
   return { sid, node, state, failback, group, crm: crm_state, request: request_state };
 }
@@ -133,13 +142,13 @@ function parseLrmMode(status: string): string | undefined {
   return words.endsWith(' mode') ? words.slice(0, -' mode'.length) : 'active';
 }
 
-function parseManagerStatus(data: unknown): HaManager | undefined {
+function parseManagerStatus(data: unknown): HaManagerAnswer | undefined {
   const { manager_status: manager, quorum, lrm_status } = HaManagerStatus.safeParse(data).data ?? {};
   if (!manager) return undefined;
   const failed: [string, string[]][] = [];
   const evacuated: [string, string][] = [];
   const targets: [string, string][] = [];
-  for (const [sid, service] of entries(HaServiceStatusEntry, manager.service_status)) {
+  for (const [sid, service] of readableEntries(HaServiceStatusEntry, manager.service_status)) {
     const { node, target, failed_nodes, maintenance_node } = service;
     if (failed_nodes) failed.push([sid, failed_nodes]);
     if (node && maintenance_node && node !== maintenance_node) evacuated.push([sid, maintenance_node]);
@@ -148,50 +157,54 @@ function parseManagerStatus(data: unknown): HaManager | undefined {
   return {
     quorate: quorum?.quorate,
     timestamp: manager.timestamp,
-    nodes: entries(name, manager.node_status),
-    requested: entries(HaNodeRequestEntry, manager.node_request)
+    nodes: readableEntries(strictName, manager.node_status),
+    requested: readableEntries(HaNodeRequestEntry, manager.node_request)
       .filter(([, request]) => request.maintenance === true)
       .map(([node]) => node),
     disarm: manager.disarm,
     failed,
     evacuated,
     targets,
-    lrms: entries(HaLrmStatusEntry, lrm_status).map(([node, { mode, timestamp }]) => ({ node, mode, timestamp })),
+    lrms: readableEntries(HaLrmStatusEntry, lrm_status).map(([node, { mode, timestamp }]) => ({
+      node,
+      mode,
+      timestamp,
+    })),
   };
 }
 
 /** These are the nodes in `/cluster/status`. */
-export const memberRows = once((data) =>
-  rows(ClusterStatusRow, ofType(data, 'node')).filter(
+export const clusterMemberRows = oncePerAnswer((data) =>
+  readableRows(ClusterStatusRow, rowsOfType(data, 'node')).filter(
     (row): row is ClusterStatusRow & { name: string } => row.name !== undefined,
   ),
 );
 
-function parseClusterStatus(data: unknown): ClusterStatus {
-  const nodes = memberRows(data).flatMap(({ name, online }) => (online === undefined ? [] : [{ name, online }]));
+function parseClusterStatus(data: unknown): MembershipAnswer {
+  const nodes = clusterMemberRows(data).flatMap(({ name, online }) => (online === undefined ? [] : [{ name, online }]));
   // A host that stands alone has no cluster row, and has quorum (PVE 9.2).
   const isAlone = nodes.length === 1 && (data as unknown[]).length === 1;
-  const quorate = isAlone || rows(ClusterStatusRow, ofType(data, 'cluster'))[0]?.quorate;
+  const quorate = isAlone || readableRows(ClusterStatusRow, rowsOfType(data, 'cluster'))[0]?.quorate;
   return { quorate, nodes };
 }
 
 /** Says whether the node that was asked has quorum. It is undefined where the answer does not say. */
-export function quorumSaid({ endpoint, status, data }: Observation): boolean | undefined {
+export function isQuorateByAnswer({ endpoint, status, data }: Observation): boolean | undefined {
   if (status !== 200) return undefined;
-  switch (pathOf(endpoint)) {
+  switch (pathWithoutQuery(endpoint)) {
     case '/cluster/status':
       return readClusterStatus(data).quorate;
-    case HA:
-      return readCurrent(data).quorate;
+    case HA_STATUS_ENDPOINT:
+      return readHaCurrent(data).quorate;
     case '/cluster/ha/status/manager_status':
-      return readManager(data)?.quorate;
+      return readHaManager(data)?.quorate;
     default:
       return undefined;
   }
 }
 
 /** This is a task that says where and when it began. Times are epoch seconds. */
-export interface Task {
+export interface StartedTask {
   node: string;
   type: string;
   id: string;
@@ -202,8 +215,8 @@ export interface Task {
 }
 
 /** Reads the answer of `/cluster/tasks`. */
-export const readTasks = once((data): readonly Task[] => {
-  const tasks: Task[] = [];
+export const readStartedTasks = oncePerAnswer((data): readonly StartedTask[] => {
+  const tasks: StartedTask[] = [];
   for (const { node, type, id, user, starttime, endtime, status } of taskRows(data)) {
     if (node === undefined || type === undefined || starttime === undefined) continue;
     tasks.push({ node, type, id, user, starttime, endtime, status });

@@ -1,13 +1,13 @@
 import { z } from 'zod';
-import type { Offer } from '../../../core/card.ts';
+import type { CommandOffer } from '../../../core/card.ts';
 import type { GuestName } from '../../../core/news.ts';
-import { guestNames, someOf } from '../guest-names.ts';
-import type { Aftermath, Saying } from './memory.ts';
+import { listFirstNames, listVmidsAndNames } from '../guest-names.ts';
+import type { FailoverAftermath, HaContext } from './memory.ts';
 
 /** Writes the alert about what a failover has left to do once the node is back. It stays open until that is done. */
 
 /** This is `facts.kept` of news, which says how the lost changes on a node are protected. */
-export const keptFact = z.object({
+export const lostChangesProtectionFact = z.object({
   /** These replication jobs are disabled. */
   disabled: z.array(z.string()),
   /** These of the disabled jobs no longer protect anything: they have run, or their guest is home. */
@@ -17,10 +17,10 @@ export const keptFact = z.object({
   /** HA will move these guests home. */
   homeward: z.array(z.number()),
 });
-export type Kept = z.output<typeof keptFact>;
+export type LostChangesProtection = z.output<typeof lostChangesProtectionFact>;
 
 /** This is the status of a job whose run deletes, or has deleted, what only the failed node had. */
-export interface Left {
+export interface EndangeredJobStatus {
   readonly job: string;
   readonly guest: GuestName;
   readonly since: number;
@@ -38,10 +38,18 @@ export interface Left {
 
 const MAX_NAMED_JOBS = 8;
 
-const distinctGuests = (jobs: readonly Left[]) => [...new Map(jobs.map(({ guest }) => [guest.vmid, guest])).values()];
-const listGuests = (jobs: readonly Left[]): string => guestNames(distinctGuests(jobs));
+const distinctGuests = (jobs: readonly EndangeredJobStatus[]) => [
+  ...new Map(jobs.map(({ guest }) => [guest.vmid, guest])).values(),
+];
+const listGuests = (jobs: readonly EndangeredJobStatus[]): string => listVmidsAndNames(distinctGuests(jobs));
 
-export function sayCleanup(context: Saying, node: string, aftermath: Aftermath, jobs: readonly Left[], kept: Kept) {
+export function reportFailoverCleanup(
+  context: HaContext,
+  node: string,
+  aftermath: FailoverAftermath,
+  jobs: readonly EndangeredJobStatus[],
+  kept: LostChangesProtection,
+) {
   const { memory, at } = context;
   const isMember = node in memory.nodes;
   const disabled = jobs.filter(({ state }) => state === 'disabled');
@@ -60,7 +68,7 @@ export function sayCleanup(context: Saying, node: string, aftermath: Aftermath, 
   }
   if (waiting.length > 0) {
     const ids = waiting.map(({ job }) => job);
-    lines.push(`Enabled again, and not run yet: replication ${someOf(ids, MAX_NAMED_JOBS)}.`);
+    lines.push(`Enabled again, and not run yet: replication ${listFirstNames(ids, MAX_NAMED_JOBS)}.`);
   }
   if (staying.length > 0) lines.push(`HA does not move ${listGuests(staying)} home to ${node}: failback is OFF.`);
   if (next) lines.push(`Next: ${next}`);
@@ -69,7 +77,7 @@ export function sayCleanup(context: Saying, node: string, aftermath: Aftermath, 
   if (text === aftermath.saidCleanup) return;
   const phase = aftermath.saidCleanup === undefined ? 'opens' : 'goes-on';
   aftermath.saidCleanup = text;
-  context.say({
+  context.report({
     kind: 'failover-cleanup',
     severity: 'warning',
     incident: `failover/${node}`,
@@ -84,7 +92,11 @@ export function sayCleanup(context: Saying, node: string, aftermath: Aftermath, 
   });
 }
 
-function mainProblem(disabled: readonly Left[], waiting: readonly Left[], staying: readonly Left[]): string {
+function mainProblem(
+  disabled: readonly EndangeredJobStatus[],
+  waiting: readonly EndangeredJobStatus[],
+  staying: readonly EndangeredJobStatus[],
+): string {
   if (disabled.length > 0) return `replication of ${listGuests(disabled)} is DISABLED`;
   if (staying.length > 0) return `HA failback of ${listGuests(staying)} is OFF`;
   return `replication of ${listGuests(waiting)} has not run yet`;
@@ -92,31 +104,31 @@ function mainProblem(disabled: readonly Left[], waiting: readonly Left[], stayin
 
 interface NextAction {
   readonly next?: string;
-  readonly offers: readonly Offer[];
+  readonly offers: readonly CommandOffer[];
 }
 
 /** First what only the node has is copied out, then replication runs again, and last the guest may go home. */
 function nextAction(
   node: string,
-  protecting: readonly Left[],
-  disabled: readonly Left[],
-  staying: readonly Left[],
+  protecting: readonly EndangeredJobStatus[],
+  disabled: readonly EndangeredJobStatus[],
+  staying: readonly EndangeredJobStatus[],
 ): NextAction {
   const goingHome = distinctGuests(protecting.filter(({ isHomeward }) => isHomeward));
   if (goingHome.length > 0) {
     return {
-      next: `stop the HA failback of ${guestNames(goingHome)} NOW, or that move deletes them.`,
+      next: `stop the HA failback of ${listVmidsAndNames(goingHome)} NOW, or that move deletes them.`,
       offers: goingHome.map(({ vmid }) => failbackOffer(vmid, false)),
     };
   }
 
   const [firstToEnable] = [...protecting, ...disabled];
   if (firstToEnable) {
-    const offers: Offer[] = [];
+    const offers: CommandOffer[] = [];
     for (const status of disabled) {
       const { guest, job } = status;
-      if (protecting.includes(status) && guest.type !== 'qemu') offers.push(restoreOffer(guest.vmid, node));
-      offers.push(enableOffer(job));
+      if (protecting.includes(status) && guest.type !== 'qemu') offers.push(restoreLostFileOffer(guest.vmid, node));
+      offers.push(enableReplicationOffer(job));
     }
     const enable = `{root}replication enable job:${firstToEnable.job}`;
     if (protecting.length === 0) return { next: enable, offers };
@@ -137,32 +149,32 @@ const actionAfterRemoval = (node: string): NextAction => ({
   offers: [],
 });
 
-export const enableOffer = (job: string): Offer => ({
+export const enableReplicationOffer = (job: string): CommandOffer => ({
   label: `Enable replication ${job}`,
   command: 'replication enable',
   options: { job },
 });
 
-export const restoreOffer = (vmid: number, node: string): Offer => ({
+export const restoreLostFileOffer = (vmid: number, node: string): CommandOffer => ({
   label: `Restore a file of ${vmid}…`,
   style: 'primary',
   command: 'file restore',
   options: { vmid: String(vmid), from: `${node}:live`, path: '' },
 });
 
-export function failbackOffer(vmid: number, isAllowed: boolean): Offer {
+export function failbackOffer(vmid: number, isAllowed: boolean): CommandOffer {
   const command = 'ha set';
   const options = (failback: 'yes' | 'no') => ({ vmid: String(vmid), failback });
   if (isAllowed) return { label: `Allow failback of ${vmid}`, command, options: options('yes') };
   return { label: `Stop failback of ${vmid}`, style: 'danger', command, options: options('no') };
 }
 
-export function sayCleanupOver(context: Saying, node: string, aftermath: Aftermath): void {
+export function endFailoverCleanup(context: HaContext, node: string, aftermath: FailoverAftermath): void {
   const { saidCleanup, unproven } = aftermath;
   delete aftermath.saidCleanup;
   delete aftermath.unproven;
   if (saidCleanup === undefined) return;
-  context.say({
+  context.report({
     kind: 'failover-cleanup',
     severity: 'info',
     incident: `failover/${node}`,

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { GuestName } from '../../../core/news.ts';
-import { guestName } from '../guest-names.ts';
-import type { HaMemory, ServiceMemory } from './memory.ts';
+import { vmidAndName } from '../guest-names.ts';
+import type { HaMemory, HaServiceMemory } from './memory.ts';
 
 /**
  * Detects a guest that HA has put on a node without its disks, and says where its data is. HA does not check where the
@@ -9,7 +9,7 @@ import type { HaMemory, ServiceMemory } from './memory.ts';
  */
 
 /** This is `facts.missingDisks` of news. */
-export const missingFact = z.object({
+export const missingDisksFact = z.object({
   /** This node has the guest and none of its disks. */
   on: z.string(),
   /** The guest ran last on this node, which has the disks themselves. A bot that started later may not know it. */
@@ -18,16 +18,16 @@ export const missingFact = z.object({
   /** These are the replicas on other nodes, the best first. `isUnsure` marks one of which no run was seen. */
   copies: z.array(z.object({ job: z.string(), node: z.string(), isUnsure: z.literal(true).optional() })),
 });
-export type MissingDisks = z.output<typeof missingFact>;
+export type MissingDisks = z.output<typeof missingDisksFact>;
 
 /** ZFS, LVM and Proxmox say this of a volume that is not on the node, in a start task or a replication. */
-export const NO_VOLUME =
+export const MISSING_VOLUME_ERROR =
   /dataset does not exist|volume '[^']*' does not exist|no such (logical )?volume|no zvol device link|unable to find volume/i;
 
 type JobEntry = readonly [id: string, job: HaMemory['jobs'][string]];
 
 /** It is undefined while nothing shows that the disks are missing. */
-export function missingDisks(memory: HaMemory, vmid: number, service: ServiceMemory): MissingDisks | undefined {
+export function findMissingDisks(memory: HaMemory, vmid: number, service: HaServiceMemory): MissingDisks | undefined {
   const on = service.move?.to ?? service.node;
   const jobs = Object.entries(memory.jobs).filter(([, job]) => job.guest === vmid);
   if (service.noDisksOn !== on && !wasTakenFromItsDisks(memory, jobs, service)) return undefined;
@@ -60,7 +60,7 @@ function isNodeUp({ nodes }: HaMemory, name: string): boolean {
 }
 
 /** From a dead node HA takes only the config. From a living one it takes the disks along. */
-function wasTakenFromItsDisks({ replicas }: HaMemory, jobs: readonly JobEntry[], { move }: ServiceMemory): boolean {
+function wasTakenFromItsDisks({ replicas }: HaMemory, jobs: readonly JobEntry[], { move }: HaServiceMemory): boolean {
   if (move?.kind !== 'failover' || move.to === move.from || move.endedAt !== undefined) return false;
   // Only local disks are replicated, so a job stands in for a config that could not be read in time.
   const isConfigOverdue = move.failed === true || move.disksAskedAt !== undefined;
@@ -73,8 +73,8 @@ function wasTakenFromItsDisks({ replicas }: HaMemory, jobs: readonly JobEntry[],
 }
 
 /** Writes the line that says where the data of the guest is. */
-export function whereDisksAre(guest: GuestName, { on, from, copies }: MissingDisks): string {
-  const noDisks = `${guestName(guest)} has NO disks on ${on}.`;
+export function describeWhereDisksAre(guest: GuestName, { on, from, copies }: MissingDisks): string {
+  const noDisks = `${vmidAndName(guest)} has NO disks on ${on}.`;
   if (copies.length === 0) return `${noDisks} Only ${from ?? 'its old node'} has them.`;
   const places = copies.map(({ job, node, isUnsure }) => {
     const verb = isUnsure ? 'should have' : 'has';
@@ -85,7 +85,7 @@ export function whereDisksAre(guest: GuestName, { on, from, copies }: MissingDis
 }
 
 /** Writes the steps that bring the guest to its data. With `mustStayOff`, its old node holds lost changes of other guests. */
-export function wayToDisks(guest: GuestName, missing: MissingDisks, mustStayOff = false): readonly string[] {
+export function stepsToReachDisks(guest: GuestName, missing: MissingDisks, mustStayOff = false): readonly string[] {
   const { on, from, fromIsUp, copies } = missing;
   const [bestCopy] = copies;
   const lines: string[] = [];
@@ -105,7 +105,7 @@ export function wayToDisks(guest: GuestName, missing: MissingDisks, mustStayOff 
   if (mustStayOff)
     lines.push(`${guest.vmid} must wait for ${oldNode}. Once the lost changes there are safe and it is up:`);
   else lines.push(`Next: start ${oldNode}, and delete nothing there.`);
-  // `missingDisks` gives no result that lacks both a copy and `from`.
+  // `findMissingDisks` gives no result that lacks both a copy and `from`.
   return [...lines, ...moveConfigSteps(guest, on, from!)];
 }
 

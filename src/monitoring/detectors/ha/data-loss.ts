@@ -1,10 +1,10 @@
 import type { DataLoss, DetectorWorld } from '../../../core/news.ts';
 import { GuestConfigAnswer } from '../../../core/pve/answers/guest-config.ts';
-import { duration } from '../../../core/text/format.ts';
+import { formatDuration } from '../../../core/text/format.ts';
 
 /** Works out which data of a guest did not come along in a failover. It goes disk by disk, since each may lie elsewhere. */
 
-export interface Disk {
+export interface FailoverDisk {
   /** This is its key in the config, such as `rootfs`, `mp0` or `scsi0`. */
   readonly disk: string;
   /** It is undefined for a folder of the host. */
@@ -15,10 +15,10 @@ export interface Disk {
 }
 
 /** Reads the disks from a guest's config. It is undefined when that has none, or names a storage that is not known. */
-export function disksOf(data: unknown, storages: DetectorWorld['storages']): Disk[] | undefined {
+export function readFailoverDisks(data: unknown, storages: DetectorWorld['storages']): FailoverDisk[] | undefined {
   const config = GuestConfigAnswer.safeParse(data).data;
   if (!config) return undefined;
-  const disks: Disk[] = [];
+  const disks: FailoverDisk[] = [];
   for (const [disk, value] of Object.entries(config).sort()) {
     if (!/^(rootfs|(mp|scsi|virtio|sata|ide|efidisk|tpmstate)\d+)$/.test(disk)) continue;
     const [volume = '', ...options] = value.split(',');
@@ -37,16 +37,21 @@ export function disksOf(data: unknown, storages: DetectorWorld['storages']): Dis
   return disks.length > 0 ? disks : undefined;
 }
 
-export const noReplica = (to: string): string => `no replica on ${to}`;
+export const noReplicaBasis = (to: string): string => `no replica on ${to}`;
 
 type DiskLoss = NonNullable<DataLoss['disks']>[number];
 
 /** Refines the loss that replication alone suggests. It returns `loss` itself where that holds for every disk. */
-export function lossByDisk(loss: DataLoss, disks: readonly Disk[], to: string, hasReplica: boolean): DataLoss {
+export function refineLossByDisk(
+  loss: DataLoss,
+  disks: readonly FailoverDisk[],
+  to: string,
+  hasReplica: boolean,
+): DataLoss {
   const diskLosses = disks.map(({ disk, storage, shared, leftOut }): DiskLoss => {
     if (shared) return { disk, basis: storage ? `shared storage ${storage}` : 'shared folder', seconds: [0, 0] };
     if (hasReplica && !leftOut) return { disk, basis: loss.basis, seconds: loss.seconds };
-    return { disk, basis: noReplica(to), seconds: null };
+    return { disk, basis: noReplicaBasis(to), seconds: null };
   });
   const bases = [...new Set(diskLosses.map(({ basis }) => basis))];
   const commonBasis = bases.length === 1 ? bases[0] : undefined;
@@ -62,7 +67,7 @@ export function lossByDisk(loss: DataLoss, disks: readonly Disk[], to: string, h
 }
 
 /** Writes `lost up to 3 min 46 s of changes`. Of a range, it names the worse end. */
-export function lossText(loss: DataLoss | undefined): string {
+export function describeDataLoss(loss: DataLoss | undefined): string {
   if (!loss) return 'lost changes UNKNOWN';
   if (loss.disks) return loss.disks.map(describeDiskLoss).join('; ');
   if (isOnSharedStorage(loss)) return `lost only what was not yet written to ${loss.basis}`;
@@ -79,5 +84,5 @@ const isOnSharedStorage = ({ basis }: Pick<DataLoss, 'basis'>): boolean => basis
 function describeAmount({ basis, seconds }: Pick<DataLoss, 'basis' | 'seconds'>): string {
   if (seconds === null) return `lost changes UNKNOWN (${basis})`;
   const [, atMost] = seconds;
-  return atMost === 0 ? 'no changes lost' : `lost up to ${duration(atMost)} of changes`;
+  return atMost === 0 ? 'no changes lost' : `lost up to ${formatDuration(atMost)} of changes`;
 }

@@ -1,15 +1,15 @@
 import { MINUTE } from '../../../core/time-units.ts';
-import { GUEST_CONFIG } from '../resources.ts';
-import { missingDisks } from './copies.ts';
-import { disksOf } from './data-loss.ts';
-import { sayError } from './errors.ts';
-import { sayFailover, weighDisks } from './failover.ts';
+import { GUEST_CONFIG_PATH } from '../resources.ts';
+import { findMissingDisks } from './copies.ts';
+import { readFailoverDisks } from './data-loss.ts';
+import { reportHaError } from './errors.ts';
+import { refineLossOfMove, reportFailover } from './failover.ts';
 import {
   guestTypeInSid,
+  type HaContext,
   type HaMemory,
+  type HaServiceMemory,
   isConfirmedRunning,
-  type Saying,
-  type ServiceMemory,
   servicesWithMove,
   vmidInSid,
 } from './memory.ts';
@@ -22,25 +22,25 @@ const ASK_CONFIG_EVERY = 20;
 const ASK_CONFIG_FOR = 10 * MINUTE;
 
 /** That its disks are missing may show before HA gives up or after it, and changes when a node returns. */
-export function recheckDisks(context: Saying, sid: string, service: ServiceMemory): void {
+export function recheckDisks(context: HaContext, sid: string, service: HaServiceMemory): void {
   const { move, errorLeftAt, saidDisks } = service;
   const isMoving = move !== undefined && move.endedAt === undefined;
   const isInError = service.error !== undefined;
   if (!isMoving && !isInError) return;
   // Somebody who has moved its config is about to start it.
   if (errorLeftAt !== undefined || (move?.failed && !isInError && move.to !== service.noDisksOn)) return;
-  if (JSON.stringify(missingDisks(context.memory, vmidInSid(sid), service)) === saidDisks) return;
-  if (isMoving && move.kind === 'failover') sayFailover(context, sid, move);
-  else if (isInError) sayError(context, sid, service, 'goes-on');
+  if (JSON.stringify(findMissingDisks(context.memory, vmidInSid(sid), service)) === saidDisks) return;
+  if (isMoving && move.kind === 'failover') reportFailover(context, sid, move);
+  else if (isInError) reportHaError(context, sid, service, 'goes-on');
   else if (move?.kind === 'relocated') reportHaMove(context, sid, move);
 }
 
-export function recheckAllDisks(context: Saying): void {
+export function recheckAllDisks(context: HaContext): void {
   for (const [sid, service] of Object.entries(context.memory.services)) recheckDisks(context, sid, service);
 }
 
 /** A start or a replication on that node has not found a volume of the guest. */
-export function seeMissingVolume(context: Saying, sid: string, node: string): void {
+export function seeMissingVolume(context: HaContext, sid: string, node: string): void {
   const service = context.memory.services[sid];
   if (service?.node !== node || isConfirmedRunning(service)) return;
   service.noDisksOn = node;
@@ -58,17 +58,17 @@ export function failoverConfigsToAsk(memory: Pick<HaMemory, 'services'>, at: num
   return endpoints;
 }
 
-export function seeFailoverConfig(context: Saying, path: string, data: unknown): void {
-  const [, type, vmid] = GUEST_CONFIG.exec(path) ?? [];
+export function seeFailoverConfig(context: HaContext, path: string, data: unknown): void {
+  const [, type, vmid] = GUEST_CONFIG_PATH.exec(path) ?? [];
   if (vmid === undefined) return;
   const sid = type === 'qemu' ? `vm:${vmid}` : `ct:${vmid}`;
   const service = context.memory.services[sid];
   const move = service?.move;
   if (!service || move?.kind !== 'failover' || move.disks) return;
   move.disksAskedAt = context.at;
-  const disks = disksOf(data, context.world.storages);
+  const disks = readFailoverDisks(data, context.world.storages);
   if (!disks) return;
   move.disks = disks;
-  if (weighDisks(context, sid, move)) sayFailover(context, sid, move);
+  if (refineLossOfMove(context, sid, move)) reportFailover(context, sid, move);
   else recheckDisks(context, sid, service);
 }

@@ -1,11 +1,11 @@
-import { duration } from '../../../core/text/format.ts';
+import { formatDuration } from '../../../core/text/format.ts';
 import { MINUTE } from '../../../core/time-units.ts';
-import { guestName } from '../guest-names.ts';
+import { vmidAndName } from '../guest-names.ts';
 import type { DetectedNews, NewsFacts } from '../step.ts';
-import type { ServiceRow } from './answers.ts';
-import { wayToDisks, whereDisksAre } from './copies.ts';
-import { AFTER_ERROR, disksToSay, NEEDS_MANUAL, sayFailover } from './failover.ts';
-import { guestOf, isConfirmedRunning, type Saying, type ServiceMemory } from './memory.ts';
+import type { HaServiceRow } from './answers.ts';
+import { describeWhereDisksAre, stepsToReachDisks } from './copies.ts';
+import { HA_ERROR_ADVICE, HA_ERROR_MANUAL_STEPS, reportFailover, takeMissingDisksToReport } from './failover.ts';
+import { guestOfSid, type HaContext, type HaServiceMemory, isConfirmedRunning } from './memory.ts';
 
 /** Reports the services that HA has given up (state `error`), or finds no node for (state `recovery`). */
 
@@ -14,44 +14,49 @@ const REPAIR_TAKES = 15 * MINUTE;
 /** The state `recovery` lasts one round of HA, and so fewer seconds than these, unless there is nowhere to go. */
 const RECOVERY_TAKES = 20;
 
-export function seeError(context: Saying, sid: string, service: ServiceMemory): void {
+export function seeServiceInError(context: HaContext, sid: string, service: HaServiceMemory): void {
   delete service.errorLeftAt;
   if (service.error !== undefined) return;
   service.error = context.at;
   const { move } = service;
   if (move?.kind !== 'failover' || move.endedAt !== undefined) {
-    sayError(context, sid, service, 'opens');
+    reportHaError(context, sid, service, 'opens');
     return;
   }
   move.failed = true;
   const { open, unsolved } = context.memory.nodes[move.from] ?? {};
   const outage = open ?? unsolved;
   if (outage && !outage.givenUp?.includes(sid)) outage.givenUp = [...(outage.givenUp ?? []), sid];
-  sayFailover(context, sid, move);
+  reportFailover(context, sid, move);
 }
 
-function errorSince(sid: string, { error }: ServiceMemory): number {
+function errorSince(sid: string, { error }: HaServiceMemory): number {
   if (error === undefined) throw new Error(`HA service ${sid} is not known to be in error`);
   return error;
 }
 
-export function sayError(context: Saying, sid: string, service: ServiceMemory, phase: 'opens' | 'goes-on'): void {
+export function reportHaError(
+  context: HaContext,
+  sid: string,
+  service: HaServiceMemory,
+  phase: 'opens' | 'goes-on',
+): void {
   const { world } = context;
-  const guest = guestOf(sid, world);
+  const guest = guestOfSid(sid, world);
   const since = errorSince(sid, service);
-  const lines = [`HA ERROR: ${guestName(guest)} on ${service.node}, HA gave up`];
-  const facts: NewsFacts = { needsManual: NEEDS_MANUAL };
-  const missing = disksToSay(context, sid);
+  const lines = [`HA ERROR: ${vmidAndName(guest)} on ${service.node}, HA gave up`];
+  const facts: NewsFacts = { needsManual: HA_ERROR_MANUAL_STEPS };
+  const missing = takeMissingDisksToReport(context, sid);
   if (missing) {
-    lines.push(whereDisksAre(guest, missing), ...wayToDisks(guest, missing));
+    lines.push(describeWhereDisksAre(guest, missing), ...stepsToReachDisks(guest, missing));
     facts.missingDisks = missing;
   } else {
     const isRunning = world.guests[guest.vmid]?.status === 'running';
     if (isRunning) lines.push('It was last seen running, but HA no longer protects it.');
     else lines.push('HA does not start it again by itself.');
-    lines.push(`Next: ${AFTER_ERROR}.`);
+    lines.push(`Next: ${HA_ERROR_ADVICE}.`);
   }
-  context.say({
+  context.report({
     kind: 'service-error',
     severity: 'critical',
     incident: `ha/${sid}`,
@@ -66,72 +71,78 @@ export function sayError(context: Saying, sid: string, service: ServiceMemory, p
 }
 
 /** The service has left the state `error`. Its alert is resolved only when the guest runs again. */
-export function seeAfterError(context: Saying, row: ServiceRow, service: ServiceMemory): void {
+export function seeServiceAfterError(context: HaContext, row: HaServiceRow, service: HaServiceMemory): void {
   const { at, world } = context;
   const { sid, request = 'started' } = row;
-  const name = guestName(guestOf(sid, world));
+  const name = vmidAndName(guestOfSid(sid, world));
   service.errorLeftAt ??= at;
   if (isConfirmedRunning(row) || service.move?.failed) {
-    const text = `${name} is no longer in HA error, after ${duration(at - errorSince(sid, service))}`;
-    endError(context, sid, service, text, true);
+    const text = `${name} is no longer in HA error, after ${formatDuration(at - errorSince(sid, service))}`;
+    endHaError(context, sid, service, text, true);
   } else if (request !== 'started' && at - service.errorLeftAt >= REPAIR_TAKES) {
-    endError(context, sid, service, `${name} is set to ${request} in HA, and was not started again`, false);
+    endHaError(context, sid, service, `${name} is set to ${request} in HA, and was not started again`, false);
   }
 }
 
-export function endError(context: Saying, sid: string, service: ServiceMemory, text: string, isResolved: boolean) {
+export function endHaError(
+  context: HaContext,
+  sid: string,
+  service: HaServiceMemory,
+  text: string,
+  isResolved: boolean,
+) {
   const startedAt = errorSince(sid, service);
   delete service.error;
   delete service.errorLeftAt;
   // A failed failover has no alert of its own: it is part of its node's.
   if (service.move?.failed) return;
-  context.say({
+  context.report({
     kind: 'service-error',
     severity: 'critical',
     incident: `ha/${sid}`,
     phase: 'ends',
     unseen: isResolved ? undefined : true,
-    guest: guestOf(sid, context.world),
+    guest: guestOfSid(sid, context.world),
     node: service.node,
     at: startedAt,
     startedAt,
     endedAt: context.at,
     text,
-    facts: { needsManual: NEEDS_MANUAL },
+    facts: { needsManual: HA_ERROR_MANUAL_STEPS },
   });
 }
 
 /** The service is in the state `recovery`. That is reported once, if it lasts. */
-export function seeServiceInRecovery(context: Saying, sid: string, service: ServiceMemory): void {
+export function seeServiceInRecovery(context: HaContext, sid: string, service: HaServiceMemory): void {
   const { at, world } = context;
   service.recoverySince ??= at;
   const since = service.recoverySince;
   if (at - since <= RECOVERY_TAKES || service.stalled) return;
   service.stalled = true;
   const text = [
-    `Failover WAITS: ${guestName(guestOf(sid, world))}, for ${duration(at - since)}`,
+    `Failover WAITS: ${vmidAndName(guestOfSid(sid, world))}, for ${formatDuration(at - since)}`,
     'HA finds no other node on which its rules allow it to run.',
     'Next: bring a node back, or change its rules under Datacenter → HA.',
   ].join('\n');
-  context.say({ ...stalledRecoveryFields(context, sid, service.node, since), text });
+  context.report({ ...stalledRecoveryFields(context, sid, service.node, since), text });
 }
 
 /** A recovery that was reported as stalled is reported once more, with its end. */
-export function endRecovery(context: Saying, sid: string, service: ServiceMemory): void {
+export function endHaRecovery(context: HaContext, sid: string, service: HaServiceMemory): void {
   const { at, world } = context;
   const { recoverySince: since, move } = service;
   if (since === undefined) return;
   if (service.stalled) {
     const failedNode = move?.kind === 'failover' ? move.from : service.node;
-    const text = `HA found a node for ${guestName(guestOf(sid, world))}, after ${duration(at - since)}`;
-    context.say({ ...stalledRecoveryFields(context, sid, failedNode, since), endedAt: at, text });
+    const text = `HA found a node for ${vmidAndName(guestOfSid(sid, world))}, after ${formatDuration(at - since)}`;
+    context.report({ ...stalledRecoveryFields(context, sid, failedNode, since), endedAt: at, text });
   }
   delete service.recoverySince;
   delete service.stalled;
 }
 
 function stalledRecoveryFields(
-  { world }: Saying,
+  { world }: HaContext,
   sid: string,
   node: string,
   since: number,
@@ -141,7 +152,7 @@ function stalledRecoveryFields(
     severity: 'critical',
     incident: `node/${node}`,
     phase: 'goes-on',
-    guest: guestOf(sid, world),
+    guest: guestOfSid(sid, world),
     node,
     from: node,
     at: since,

@@ -1,8 +1,8 @@
-import { duration } from '../../../core/text/format.ts';
+import { formatDuration } from '../../../core/text/format.ts';
 import { MINUTE } from '../../../core/time-units.ts';
-import { guestName } from '../guest-names.ts';
-import type { ServiceRow } from './answers.ts';
-import { guestOf, type Saying, type ServiceMemory } from './memory.ts';
+import { vmidAndName } from '../guest-names.ts';
+import type { HaServiceRow } from './answers.ts';
+import { guestOfSid, type HaContext, type HaServiceMemory } from './memory.ts';
 
 /** Detects a guest that HA wants elsewhere and cannot move. HA tries again and again, and the guest runs where it is. */
 
@@ -12,12 +12,17 @@ const FAILURES_TO_REPORT = 3;
 const GIVEN_UP_AFTER = 10 * MINUTE;
 
 /** A move that ends on the node where it began has failed. This must run before `service.leaving` is cleared. */
-export function seeTries(context: Saying, { sid }: ServiceRow, service: ServiceMemory, isLeaving: boolean): void {
+export function countFailedMoves(
+  context: HaContext,
+  { sid }: HaServiceRow,
+  service: HaServiceMemory,
+  isLeaving: boolean,
+): void {
   if (isLeaving) return;
   const { at } = context;
   const { tries, leaving } = service;
   if (!leaving) {
-    if (tries && at - tries.last > GIVEN_UP_AFTER) endTries(context, sid, service);
+    if (tries && at - tries.last > GIVEN_UP_AFTER) endFailedMoves(context, sid, service);
     return;
   }
   service.tries = { ...tries, count: (tries?.count ?? 0) + 1, since: tries?.since ?? leaving.at, last: at };
@@ -27,22 +32,22 @@ export function seeTries(context: Saying, { sid }: ServiceRow, service: ServiceM
 }
 
 function reportFailingMove(
-  context: Saying,
+  context: HaContext,
   sid: string,
-  { node, target }: ServiceMemory,
+  { node, target }: HaServiceMemory,
   { since, count }: { since: number; count: number },
 ): void {
-  const guest = guestOf(sid, context.world);
+  const guest = guestOfSid(sid, context.world);
   const knownTarget = target === node ? undefined : target;
   const companion = knownTarget === undefined ? findCompanion(context, sid, node, since) : undefined;
   const direction = knownTarget ? `to ${knownTarget}` : `away from ${node}`;
   const lines = [
-    `HA FAILS to move ${guestName(guest)} ${direction}, ${count} times`,
+    `HA FAILS to move ${vmidAndName(guest)} ${direction}, ${count} times`,
     `It stays on ${node}. HA tries again and again, and does not stop by itself.`,
   ];
   if (companion) lines.push(`It probably should go to ${companion.to}, as ${companion.name} did at the same time.`);
   lines.push(`Next: read the log of its failed migration on ${node}, and fix what that names.`);
-  context.say({
+  context.report({
     kind: 'ha-move-failing',
     severity: 'warning',
     incident: `ha/${sid}/move`,
@@ -59,27 +64,27 @@ function reportFailingMove(
 }
 
 /** Finds another guest that left the same node at the same time, and arrived. */
-function findCompanion({ memory, world }: Saying, sid: string, node: string, since: number) {
+function findCompanion({ memory, world }: HaContext, sid: string, node: string, since: number) {
   for (const [otherSid, { move }] of Object.entries(memory.services)) {
     if (otherSid !== sid && move?.from === node && Math.abs(move.startedAt - since) <= MINUTE) {
-      return { to: move.to, name: guestName(guestOf(otherSid, world)) };
+      return { to: move.to, name: vmidAndName(guestOfSid(otherSid, world)) };
     }
   }
   return undefined;
 }
 
 /** The guest has arrived on `to`, or HA no longer tries, or the guest was removed from HA. */
-export function endTries(context: Saying, sid: string, service: ServiceMemory, to?: string): void {
+export function endFailedMoves(context: HaContext, sid: string, service: HaServiceMemory, to?: string): void {
   const { at, world } = context;
   const { tries, node } = service;
   delete service.tries;
   delete service.target;
   if (!tries?.told) return;
-  const guest = guestOf(sid, world);
-  let text = `HA no longer tries to move ${guestName(guest)}: it stays on ${node}`;
-  if (to) text = `${guestName(guest)} moved to ${to}, after ${duration(at - tries.since)}`;
-  else if (service.missed) text = `${guestName(guest)} was removed from HA`;
-  context.say({
+  const guest = guestOfSid(sid, world);
+  let text = `HA no longer tries to move ${vmidAndName(guest)}: it stays on ${node}`;
+  if (to) text = `${vmidAndName(guest)} moved to ${to}, after ${formatDuration(at - tries.since)}`;
+  else if (service.missed) text = `${vmidAndName(guest)} was removed from HA`;
+  context.report({
     kind: 'ha-move-failing',
     severity: 'warning',
     incident: `ha/${sid}/move`,

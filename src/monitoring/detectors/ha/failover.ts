@@ -1,18 +1,18 @@
 import type { DataLoss, GuestName } from '../../../core/news.ts';
-import { duration, sentence } from '../../../core/text/format.ts';
-import { guestName } from '../guest-names.ts';
-import { byOurClock } from '../nodes/evidence.ts';
+import { capitalize, formatDuration } from '../../../core/text/format.ts';
+import { vmidAndName } from '../guest-names.ts';
+import { toBotClock } from '../nodes/evidence.ts';
 import type { NewsFacts } from '../step.ts';
-import { noteEndangered } from './aftermath.ts';
-import { type MissingDisks, missingDisks, whereDisksAre } from './copies.ts';
-import { lossByDisk, lossText, noReplica } from './data-loss.ts';
+import { followEndangeredJobs } from './aftermath.ts';
+import { describeWhereDisksAre, findMissingDisks, type MissingDisks } from './copies.ts';
+import { describeDataLoss, noReplicaBasis, refineLossByDisk } from './data-loss.ts';
 import {
-  guestOf,
+  guestOfSid,
+  type HaContext,
   type HaMemory,
-  type Move,
+  type HaMove,
   type NodeMemory,
   type RescueJob,
-  type Saying,
   vmidInSid,
 } from './memory.ts';
 
@@ -33,26 +33,26 @@ function diedBetween({ open, cutSince, refusedAt }: NodeMemory, aliveAt: number)
 }
 
 /** Compares when the guest last wrote with when its replica on `to` was last synced. `seconds` is null where that is unknown. */
-export function dataLossOf(memory: HaMemory, vmid: number, from: string, to: string, aliveAt: number): DataLoss {
+export function estimateDataLoss(memory: HaMemory, vmid: number, from: string, to: string, aliveAt: number): DataLoss {
   const node = memory.nodes[from] ?? {};
   let lastAlive = aliveAt;
   if (node.cutSince !== undefined && node.answeredAt !== undefined) lastAlive = Math.max(aliveAt, node.answeredAt);
   const job = findJobTo(memory, vmid, to);
   if (!job) {
     const hasOtherJobs = Object.values(memory.jobs).some(({ guest }) => guest === vmid);
-    const basis = hasOtherJobs ? noReplica(to) : 'no replication job, and its disks are not known';
+    const basis = hasOtherJobs ? noReplicaBasis(to) : 'no replication job, and its disks are not known';
     return { basis, lastAlive, seconds: null };
   }
   const basis = `replication job ${job} -> ${to}`;
   const replica = memory.replicas[job];
   if (replica?.target !== to) return { basis, lastAlive, seconds: null };
 
-  const lastSync = byOurClock(memory, from, replica.lastSync);
+  const lastSync = toBotClock(memory, from, replica.lastSync);
   const [earliestDeath, latestDeath] = diedBetween(node, aliveAt);
   const atMost = Math.max(0, latestDeath - lastSync);
   // A node that is up again before HA takes the guest replicates what that last wrote.
   const replicatedUntil = node.open?.up === undefined ? aliveAt + HA_ROUND : memory.currentAt;
-  const nextRunAt = replica.due === undefined ? undefined : byOurClock(memory, from, replica.due);
+  const nextRunAt = replica.due === undefined ? undefined : toBotClock(memory, from, replica.due);
   if (nextRunAt !== undefined && replicatedUntil !== undefined && nextRunAt <= replicatedUntil) {
     // It was not seen whether that run came to its end. It may have begun late, as the jobs of a node wait for each other.
     return { basis, lastSync, orNewer: true, lastAlive, seconds: [0, atMost] };
@@ -69,12 +69,12 @@ function findJobTo(memory: HaMemory, vmid: number, target: string): string | und
 }
 
 /** Makes the move of a guest whose node went away. */
-export function failoverMove({ memory, at }: Saying, sid: string, from: string, to: string): Move {
+export function newFailoverMove({ memory, at }: HaContext, sid: string, from: string, to: string): HaMove {
   const node = memory.nodes[from] ?? {};
   const lastSeenAt = node.alive ?? node.lastOnline ?? node.open?.startedAt ?? memory.currentAt ?? at;
   const aliveAt = node.open?.diedAt ?? lastSeenAt;
   const vmid = vmidInSid(sid);
-  const dataLoss = dataLossOf(memory, vmid, from, to, aliveAt);
+  const dataLoss = estimateDataLoss(memory, vmid, from, to, aliveAt);
   const ordered = node.open?.kind === 'node-shutdown' || node.mode === 'shutdown';
   return {
     kind: 'failover',
@@ -100,7 +100,7 @@ function findOverwritingJobs(memory: HaMemory, vmid: number, from: string, to: s
 }
 
 /** HA, or a person after a failure, has sent the guest to yet another node before it ran. That is still the same outage. */
-export function moveOn(context: Saying, sid: string, move: Move, to: string): void {
+export function redirectFailover(context: HaContext, sid: string, move: HaMove, to: string): void {
   const { memory } = context;
   const { from, startedAt, rescue = [] } = move;
   const aliveAt = move.ordered ? (move.dataLoss?.lastAlive ?? startedAt) : startedAt;
@@ -109,54 +109,54 @@ export function moveOn(context: Saying, sid: string, move: Move, to: string): vo
   move.tried.push(to);
   // HA itself takes the disks along, from the copy that it started from.
   if (!move.failed && move.dataLoss?.seconds) {
-    sayFailover(context, sid, move);
+    reportFailover(context, sid, move);
     return;
   }
   if (to !== from) {
-    move.dataLoss = dataLossOf(memory, vmid, from, to, aliveAt);
+    move.dataLoss = estimateDataLoss(memory, vmid, from, to, aliveAt);
     move.rescue = [...rescue, ...findOverwritingJobs(memory, vmid, from, to, move.dataLoss)];
-    weighDisks(context, sid, move);
-    noteEndangered(context, from, move.rescue);
+    refineLossOfMove(context, sid, move);
+    followEndangeredJobs(context, from, move.rescue);
   } else if (rescue.length > 0) {
     move.dataLoss = { basis: `replication may have overwritten ${from}`, seconds: null };
   } else {
     move.dataLoss = { basis: 'its own disks', seconds: [0, 0] };
   }
-  if (!move.failed) sayFailover(context, sid, move);
+  if (!move.failed) reportFailover(context, sid, move);
 }
 
-export const ORDERED = 'node was shut down in order';
+export const ORDERLY_SHUTDOWN_CAUSE = 'node was shut down in order';
 
 function failoverCause(node: NodeMemory, wasShutDown: boolean): string {
-  if (wasShutDown) return ORDERED;
+  if (wasShutDown) return ORDERLY_SHUTDOWN_CAUSE;
   if (node.cutSince !== undefined) return 'network partition, node reset by its watchdog';
   return 'node lost';
 }
 
 /** Refines the data loss of a move by where its disks lie, once that is known. It returns whether the loss has changed. */
-export function weighDisks({ memory }: Saying, sid: string, move: Move): boolean {
+export function refineLossOfMove({ memory }: HaContext, sid: string, move: HaMove): boolean {
   const { disks, to, dataLoss } = move;
   if (!disks || !dataLoss) return false;
   const hasReplica = findJobTo(memory, vmidInSid(sid), to) !== undefined;
-  move.dataLoss = lossByDisk(dataLoss, disks, to, hasReplica);
+  move.dataLoss = refineLossByDisk(dataLoss, disks, to, hasReplica);
   return move.dataLoss !== dataLoss;
 }
 
 type FailoverState = 'starting' | 'running' | 'failed';
 
-function failoverState({ endedAt, failed }: Move): FailoverState {
+function failoverState({ endedAt, failed }: HaMove): FailoverState {
   if (endedAt !== undefined) return 'running';
   return failed ? 'failed' : 'starting';
 }
 
 /** Reports the failover as it stands: the guest is starting, runs again, or has failed. */
-export function sayFailover(context: Saying, sid: string, move: Move): void {
-  const guest = guestOf(sid, context.world);
+export function reportFailover(context: HaContext, sid: string, move: HaMove): void {
+  const guest = guestOfSid(sid, context.world);
   const { from, to, startedAt, endedAt, dataLoss } = move;
-  const missing = disksToSay(context, sid);
+  const missing = takeMissingDisksToReport(context, sid);
   const hasFailed = failoverState(move) === 'failed';
   const [firstTarget] = move.tried;
-  context.say({
+  context.report({
     kind: hasFailed ? 'ha-failover-failed' : 'ha-failover',
     severity: move.ordered && !hasFailed ? 'warning' : 'critical',
     incident: `node/${from}`,
@@ -174,7 +174,7 @@ export function sayFailover(context: Saying, sid: string, move: Move): void {
   });
 }
 
-function failoverFacts({ memory, world }: Saying, sid: string, move: Move, missing: MissingDisks | undefined) {
+function failoverFacts({ memory, world }: HaContext, sid: string, move: HaMove, missing: MissingDisks | undefined) {
   const state = failoverState(move);
   const facts: NewsFacts = { cause: move.cause ?? 'node lost', state };
   if (move.fencedAt !== undefined) facts.fencedAt = move.fencedAt;
@@ -187,7 +187,7 @@ function failoverFacts({ memory, world }: Saying, sid: string, move: Move, missi
   if (memory.services[sid]?.failback) facts.failback = true;
   if (state === 'failed') {
     facts.instead = ['ha-failover'];
-    facts.needsManual = NEEDS_MANUAL;
+    facts.needsManual = HA_ERROR_MANUAL_STEPS;
   } else if (move.failed) {
     facts.instead = ['ha-failover-failed'];
   }
@@ -198,33 +198,33 @@ function failoverFacts({ memory, world }: Saying, sid: string, move: Move, missi
 }
 
 /** Returns where the disks of a service are if it lacks them, and remembers that as reported. */
-export function disksToSay({ memory }: Saying, sid: string): MissingDisks | undefined {
+export function takeMissingDisksToReport({ memory }: HaContext, sid: string): MissingDisks | undefined {
   const service = memory.services[sid];
   if (!service) return undefined;
-  const missing = missingDisks(memory, vmidInSid(sid), service);
+  const missing = findMissingDisks(memory, vmidInSid(sid), service);
   if (missing) service.saidDisks = JSON.stringify(missing);
   else delete service.saidDisks;
   return missing;
 }
 
-export const NEEDS_MANUAL = 'set state disabled, fix, set state started';
+export const HA_ERROR_MANUAL_STEPS = 'set state disabled, fix, set state started';
 
 /** HA leaves `error` only when the guest was disabled once. */
-export const AFTER_ERROR = 'under Datacenter → HA set it to disabled, fix the cause, then set it to started';
+export const HA_ERROR_ADVICE = 'under Datacenter → HA set it to disabled, fix the cause, then set it to started';
 
-function failoverLines(guest: GuestName, move: Move, missing: MissingDisks | undefined): string[] {
+function failoverLines(guest: GuestName, move: HaMove, missing: MissingDisks | undefined): string[] {
   const { from, to, startedAt, endedAt, dataLoss } = move;
   const diskLines: string[] = [];
-  if (missing) diskLines.push(whereDisksAre(guest, missing));
+  if (missing) diskLines.push(describeWhereDisksAre(guest, missing));
   if (missing?.fromIsUp) diskLines.push(`${from} is up again.`);
 
   if (failoverState(move) === 'failed') {
-    const next = missing ? 'give it to a node that has its disks, as the card of this alert says' : AFTER_ERROR;
-    return [`Failover FAILED: ${guestName(guest)} from ${from}, in error on ${to}`, ...diskLines, `Next: ${next}.`];
+    const next = missing ? 'give it to a node that has its disks, as the card of this alert says' : HA_ERROR_ADVICE;
+    return [`Failover FAILED: ${vmidAndName(guest)} from ${from}, in error on ${to}`, ...diskLines, `Next: ${next}.`];
   }
   const route = to === from ? `back on ${from}` : `from ${from} to ${to}`;
-  const progress = endedAt === undefined ? 'starting' : `was down ${duration(endedAt - startedAt)}`;
-  const title = `Failover: ${guestName(guest)} ${route}, ${progress}`;
-  if (dataLoss && !missing) return [title, sentence(`${lossText(dataLoss)}.`)];
+  const progress = endedAt === undefined ? 'starting' : `was down ${formatDuration(endedAt - startedAt)}`;
+  const title = `Failover: ${vmidAndName(guest)} ${route}, ${progress}`;
+  if (dataLoss && !missing) return [title, capitalize(`${describeDataLoss(dataLoss)}.`)];
   return [title, ...diskLines];
 }

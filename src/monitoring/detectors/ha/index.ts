@@ -1,17 +1,30 @@
 import type { Detector, DetectorWorld, Observation } from '../../../core/news.ts';
-import { seeAsked, seeLrm, seeManager, seeQuorate, seeStatus } from '../nodes/evidence.ts';
-import { judgeNodes } from '../nodes/index.ts';
-import { pathOf } from '../read.ts';
-import { GUEST_CONFIG } from '../resources.ts';
-import { type DetectedNews, stepped } from '../step.ts';
-import { followAftermath } from './aftermath.ts';
-import { HA, type HaCurrent, quorumSaid, readClusterStatus, readCurrent, readManager } from './answers.ts';
+import {
+  noteOthersQuorate,
+  seeLrm,
+  seeManagerNodeStates,
+  seeMemberStatus,
+  seeNodeOwnAnswer,
+} from '../nodes/evidence.ts';
+import { updateNodeOutages } from '../nodes/index.ts';
+import { pathWithoutQuery } from '../read.ts';
+import { GUEST_CONFIG_PATH } from '../resources.ts';
+import { type DetectedNews, stepInPlace } from '../step.ts';
+import { followFailoverAftermath } from './aftermath.ts';
+import {
+  HA_STATUS_ENDPOINT,
+  type HaCurrentAnswer,
+  isQuorateByAnswer,
+  readClusterStatus,
+  readHaCurrent,
+  readHaManager,
+} from './answers.ts';
 import { seeFailoverConfig } from './disk-checks.ts';
-import { GROUPS, seeGroups } from './failback.ts';
+import { HA_GROUPS_ENDPOINT, seeHaGroups } from './failback.ts';
 import { seeHaArmedState, seeHaMaster } from './master.ts';
-import { guestOf, type HaMemory, type NodeMemory, type Saying } from './memory.ts';
+import { guestOfSid, type HaContext, type HaMemory, type NodeMemory } from './memory.ts';
 import { seeConfiguredReplicas, seeReplicaStates } from './replicas.ts';
-import { seeServices } from './services.ts';
+import { seeHaServices } from './services.ts';
 import { seeClusterTasks } from './tasks.ts';
 
 /**
@@ -20,7 +33,14 @@ import { seeClusterTasks } from './tasks.ts';
  */
 
 const MANAGER_STATUS = '/cluster/ha/status/manager_status';
-const CLUSTER_PATHS = ['/cluster/status', HA, MANAGER_STATUS, '/cluster/tasks', '/cluster/replication', GROUPS];
+const CLUSTER_PATHS = [
+  '/cluster/status',
+  HA_STATUS_ENDPOINT,
+  MANAGER_STATUS,
+  '/cluster/tasks',
+  '/cluster/replication',
+  HA_GROUPS_ENDPOINT,
+];
 const NODE_REPLICATION_PATH = /^\/nodes\/([^/]+)\/replication$/;
 
 /** More seconds than these between two answers with quorum are a pause, after which a node's silence proves nothing yet. */
@@ -30,22 +50,22 @@ const OUTDATED_BY = 30;
 
 export const haDetector: Detector<HaMemory> = {
   name: 'ha',
-  blank: { nodes: {}, services: {}, replicas: {}, jobs: {}, failed: {} },
-  frozen: true,
-  wants: (endpoint) =>
-    CLUSTER_PATHS.includes(pathOf(endpoint)) ||
-    GUEST_CONFIG.test(endpoint) ||
-    NODE_REPLICATION_PATH.test(pathOf(endpoint)),
-  see(before, observation, world) {
-    return stepped(before, world, (memory) => {
+  initialMemory: { nodes: {}, services: {}, replicas: {}, jobs: {}, failed: {} },
+  seesWithoutQuorum: true,
+  readsEndpoint: (endpoint) =>
+    CLUSTER_PATHS.includes(pathWithoutQuery(endpoint)) ||
+    GUEST_CONFIG_PATH.test(endpoint) ||
+    NODE_REPLICATION_PATH.test(pathWithoutQuery(endpoint)),
+  readAnswer(before, observation, world) {
+    return stepInPlace(before, world, (memory) => {
       const { endpoint, at, via, status } = observation;
       const allNews: DetectedNews[] = [];
-      const context: Saying = { memory, world, at, clusterNow: at, say: (news) => void allNews.push(news) };
-      const quorate = quorumSaid(observation);
-      seeAsked(memory, via, status, quorate, at);
+      const context: HaContext = { memory, world, at, clusterNow: at, report: (news) => void allNews.push(news) };
+      const quorate = isQuorateByAnswer(observation);
+      seeNodeOwnAnswer(memory, via, status, quorate, at);
       const isFrozen = quorate === false || (quorate === undefined && memory.nodes[via]?.cutSince !== undefined);
-      const isAnswered = status === 200 || (status >= 400 && GUEST_CONFIG.test(endpoint));
-      if (endpoint === GROUPS) memory.groupsAskedAt = at;
+      const isAnswered = status === 200 || (status >= 400 && GUEST_CONFIG_PATH.test(endpoint));
+      if (endpoint === HA_GROUPS_ENDPOINT) memory.groupsAskedAt = at;
       if (isAnswered && !isFrozen) seeTrustedAnswer(context, observation, quorate);
       // What one node says of its guests and jobs changes nothing about which nodes are there.
       if (!endpoint.startsWith('/nodes/')) cachedTables.delete(memory);
@@ -54,35 +74,35 @@ export const haDetector: Detector<HaMemory> = {
   },
 };
 
-function seeTrustedAnswer(context: Saying, { endpoint, data }: Observation, quorate: boolean | undefined): void {
+function seeTrustedAnswer(context: HaContext, { endpoint, data }: Observation, quorate: boolean | undefined): void {
   const { memory } = context;
-  const path = pathOf(endpoint);
+  const path = pathWithoutQuery(endpoint);
   const [, replicatingNode] = NODE_REPLICATION_PATH.exec(path) ?? [];
   if (replicatingNode) seeReplicaStates(context, replicatingNode, data);
-  else if (GUEST_CONFIG.test(path)) seeFailoverConfig(context, path, data);
+  else if (GUEST_CONFIG_PATH.test(path)) seeFailoverConfig(context, path, data);
   else if (path === '/cluster/tasks') seeClusterTasks(context, data);
   else if (path === '/cluster/replication') seeConfiguredReplicas(context, data);
-  else if (path === GROUPS) seeGroups(memory, data);
+  else if (path === HA_GROUPS_ENDPOINT) seeHaGroups(memory, data);
   else if (quorate === true && !isOutdated(memory, path, data)) seeQuorateStatus(context, path, data);
-  if (memory.aftermath) followAftermath(context);
+  if (memory.aftermath) followFailoverAftermath(context);
 }
 
-function seeQuorateStatus(context: Saying, path: string, data: unknown): void {
+function seeQuorateStatus(context: HaContext, path: string, data: unknown): void {
   const { memory, at } = context;
   const { quorateAt } = memory;
   if (quorateAt === undefined || at - quorateAt > LONGEST_GAP || at < quorateAt) memory.resumedAt = at;
   memory.quorateAt = at;
-  seeQuorate(memory);
-  if (path === '/cluster/status') seeStatus(memory, readClusterStatus(data), at);
+  noteOthersQuorate(memory);
+  if (path === '/cluster/status') seeMemberStatus(memory, readClusterStatus(data), at);
   else if (path === MANAGER_STATUS) seeManagerStatus(context, data);
-  else seeCurrentStatus(context, readCurrent(data));
-  judgeNodes(withClusterTime(context));
+  else seeCurrentStatus(context, readHaCurrent(data));
+  updateNodeOutages(withClusterTime(context));
 }
 
 /** A node may have quorum and yet answer with an old state. Then no timestamp is newer than the known one, and some is older. */
 function isOutdated({ nodes }: HaMemory, path: string, data: unknown): boolean {
   if (path === '/cluster/status') return false;
-  const status = path === HA ? readCurrent(data) : readManager(data);
+  const status = path === HA_STATUS_ENDPOINT ? readHaCurrent(data) : readHaManager(data);
   const secondsBehind: number[] = [];
   for (const { node, timestamp } of status?.lrms ?? []) {
     if (timestamp !== undefined) secondsBehind.push((nodes[node]?.stamp ?? 0) - timestamp);
@@ -91,15 +111,15 @@ function isOutdated({ nodes }: HaMemory, path: string, data: unknown): boolean {
   return secondsBehind.length > 1 && isNoneNewer && secondsBehind.some((seconds) => seconds > OUTDATED_BY);
 }
 
-function seeManagerStatus({ memory, world, at }: Saying, data: unknown): void {
-  const manager = readManager(data);
+function seeManagerStatus({ memory, world, at }: HaContext, data: unknown): void {
+  const manager = readHaManager(data);
   // The file of a master that no longer writes is the past.
   if (!manager || (memory.master?.fresh === false && manager.timestamp === memory.master.stamp)) return;
-  seeManager(memory, manager, at);
+  seeManagerNodeStates(memory, manager, at);
   for (const [sid, name] of manager.evacuated) {
     const node = memory.nodes[name];
     if (node?.mode === 'maintenance' || node?.state === 'maintenance') {
-      node.evacuated = { ...node.evacuated, [sid]: guestOf(sid, world) };
+      node.evacuated = { ...node.evacuated, [sid]: guestOfSid(sid, world) };
     }
   }
   for (const [sid, target] of manager.targets) {
@@ -110,19 +130,19 @@ function seeManagerStatus({ memory, world, at }: Saying, data: unknown): void {
   if (manager.disarm?.mode && memory.disarm) memory.disarm.mode ??= manager.disarm.mode;
 }
 
-function seeCurrentStatus(context: Saying, current: HaCurrent): void {
+function seeCurrentStatus(context: HaContext, current: HaCurrentAnswer): void {
   const { memory, at } = context;
   for (const lrm of current.lrms) seeLrm(memory, lrm, at);
   const clusterContext = withClusterTime(context);
   const isMasterFresh = seeHaMaster(clusterContext, current);
   if (!isMasterFresh) return;
   seeHaArmedState(clusterContext, current);
-  seeServices(clusterContext, current.services);
+  seeHaServices(clusterContext, current.services);
   memory.currentAt = at;
 }
 
 /** The cluster's time is the latest sign of life of any node, since the bot's own clock may be ahead. */
-function withClusterTime(context: Saying): Saying {
+function withClusterTime(context: HaContext): HaContext {
   const { nodes, master } = context.memory;
   let latest = Number.NEGATIVE_INFINITY;
   for (const name in nodes) latest = Math.max(latest, nodes[name]?.alive ?? latest);
@@ -156,7 +176,7 @@ function nodeTables(memory: HaMemory): NodeTables {
   return { nodes, trouble };
 }
 
-export const nodesOf = (memory: HaMemory): DetectorWorld['nodes'] => nodeTables(memory).nodes;
+export const nodeSummaries = (memory: HaMemory): DetectorWorld['nodes'] => nodeTables(memory).nodes;
 
 /** Returns the nodes with an open incident, each with its start. */
-export const troubleOf = (memory: HaMemory): DetectorWorld['trouble'] => nodeTables(memory).trouble;
+export const outageStartByNode = (memory: HaMemory): DetectorWorld['trouble'] => nodeTables(memory).trouble;

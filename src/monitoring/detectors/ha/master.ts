@@ -1,8 +1,8 @@
-import { duration } from '../../../core/text/format.ts';
-import { byOurClock } from '../nodes/evidence.ts';
+import { formatDuration } from '../../../core/text/format.ts';
+import { toBotClock } from '../nodes/evidence.ts';
 import type { NewsFacts } from '../step.ts';
-import type { HaCurrent } from './answers.ts';
-import type { Saying } from './memory.ts';
+import type { HaCurrentAnswer } from './answers.ts';
+import type { HaContext } from './memory.ts';
 
 /** Follows the HA master: which node it is, whether it still writes, and whether HA is armed. */
 
@@ -12,12 +12,12 @@ const STALE_AFTER = 30;
 const MAX_POLL_GAP = 25;
 
 /** Returns whether the services can be believed: the file of a stale master is the past. An idle one is old by design. */
-export function seeHaMaster(context: Saying, { master }: HaCurrent): boolean {
+export function seeHaMaster(context: HaContext, { master }: HaCurrentAnswer): boolean {
   const { memory, at } = context;
   if (!master) return true;
   const { node, timestamp: stamp } = master;
   const previous = memory.master;
-  const wroteAt = stamp === undefined ? undefined : byOurClock(memory, node, stamp);
+  const wroteAt = stamp === undefined ? undefined : toBotClock(memory, node, stamp);
   let movedAt = at;
   let age = Math.max(0, at - (wroteAt ?? at));
   let wasSeenWriting = false;
@@ -37,9 +37,9 @@ export function seeHaMaster(context: Saying, { master }: HaCurrent): boolean {
   return fresh;
 }
 
-function reportNewMaster(context: Saying, from: string, to: string): void {
+function reportNewMaster(context: HaContext, from: string, to: string): void {
   const isOldMasterAway = context.memory.nodes[from]?.open !== undefined;
-  context.say({
+  context.report({
     kind: 'ha-master-changed',
     severity: 'info',
     incident: isOldMasterAway ? `node/${from}` : 'ha/master',
@@ -52,12 +52,12 @@ function reportNewMaster(context: Saying, from: string, to: string): void {
   });
 }
 
-export function seeHaArmedState(context: Saying, { armed, disarmMode }: HaCurrent): void {
+export function seeHaArmedState(context: HaContext, { armed, disarmMode }: HaCurrentAnswer): void {
   if (armed === 'disarming' || armed === 'disarmed') reportDisarmed(context, armed, disarmMode);
   else if (armed) endDisarmed(context);
 }
 
-function reportDisarmed(context: Saying, state: 'disarming' | 'disarmed', mode: string | undefined): void {
+function reportDisarmed(context: HaContext, state: 'disarming' | 'disarmed', mode: string | undefined): void {
   const { memory, at } = context;
   memory.disarm ??= { startedAt: at };
   const { disarm } = memory;
@@ -71,7 +71,7 @@ function reportDisarmed(context: Saying, state: 'disarming' | 'disarmed', mode: 
   const facts: NewsFacts = {};
   if (disarm.disarmedAt !== undefined) facts.disarmedAt = disarm.disarmedAt;
   if (disarm.mode) facts.mode = disarm.mode;
-  context.say({
+  context.report({
     kind: 'ha-disarmed',
     severity: 'notice',
     incident: 'ha/armed',
@@ -83,12 +83,12 @@ function reportDisarmed(context: Saying, state: 'disarming' | 'disarmed', mode: 
   });
 }
 
-function endDisarmed(context: Saying): void {
+function endDisarmed(context: HaContext): void {
   const { memory, at } = context;
   if (!memory.disarm) return;
   const { startedAt } = memory.disarm;
   delete memory.disarm;
-  context.say({
+  context.report({
     kind: 'ha-armed',
     severity: 'info',
     incident: 'ha/armed',
@@ -96,6 +96,6 @@ function endDisarmed(context: Saying): void {
     at,
     startedAt,
     endedAt: at,
-    text: `HA is armed again, after ${duration(at - startedAt)}`,
+    text: `HA is armed again, after ${formatDuration(at - startedAt)}`,
   });
 }

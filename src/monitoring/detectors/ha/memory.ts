@@ -1,6 +1,6 @@
 import type { DataLoss, DetectorWorld, GuestName, News } from '../../../core/news.ts';
 import type { DetectedNews } from '../step.ts';
-import type { Disk } from './data-loss.ts';
+import type { FailoverDisk } from './data-loss.ts';
 
 /**
  * This is what monitoring stores about nodes and HA services. It is plain JSON. Times are epoch seconds, by the bot's
@@ -55,20 +55,20 @@ export interface NodeMemory {
   /** This is when its last outage or maintenance ended. */
   backAt?: number;
   /** The node is back, but this outage stays open while a guest is down whose failover failed. */
-  unsolved?: NodeTrouble;
+  unsolved?: NodeOutageMemory;
   /** These guests left for its maintenance and are not back yet, by sid. */
   evacuated?: Record<string, GuestName>;
   /** These guests have returned after its maintenance, by sid. */
   movedBack?: Record<string, GuestName>;
   /** This is its current outage or maintenance. */
-  open?: NodeTrouble;
+  open?: NodeOutageMemory;
 }
 
 /** A run of this replication job overwrites the lost changes on the node `returns`, once that is back. */
 export type RescueJob = { job: string; returns: string };
 
 /** This is a time in which a node is unreachable, reboots, is shut down or is in maintenance. */
-export interface NodeTrouble {
+export interface NodeOutageMemory {
   kind: 'node-lost' | 'node-reboot' | 'node-shutdown' | 'node-maintenance';
   startedAt: number;
   /** This is when HA or the cluster gave the node up. */
@@ -109,7 +109,7 @@ export interface NodeTrouble {
 }
 
 /** This is what follows from the lost changes that a node has. It outlasts the outage of the node. */
-export interface Aftermath {
+export interface FailoverAftermath {
   jobs: Record<string, EndangeredJob>;
   /** This text was last reported in the thread of the node. */
   saidKept?: string;
@@ -134,7 +134,7 @@ export interface EndangeredJob {
   missed?: number;
 }
 
-export interface ServiceMemory {
+export interface HaServiceMemory {
   node: string;
   /** These three are as in the last row of the service: the state at the CRM, the state on display, and the requested one. */
   crm?: string;
@@ -164,14 +164,14 @@ export interface ServiceMemory {
   error?: number;
   /** Since then it is no longer in that state, but it has not run yet. */
   errorLeftAt?: number;
-  move?: Move;
+  move?: HaMove;
   /** A failover took it from this node. */
   home?: string;
   /** This counts the answers in a row that lacked it. */
   missed?: number;
 }
 
-export interface Move {
+export interface HaMove {
   /**
    * `relocated` follows a failed start. `evacuated` leaves a node for its maintenance, and `back` returns from that.
    * `undecided` happened in a gap between two polls, and the tasks must show what it was.
@@ -194,7 +194,7 @@ export interface Move {
   cause?: string;
   dataLoss?: DataLoss;
   /** In a failover, these are the disks of the guest, and when its config was last asked for them. */
-  disks?: Disk[];
+  disks?: FailoverDisk[];
   disksAskedAt?: number;
   rescue?: RescueJob[];
   live?: boolean;
@@ -208,7 +208,7 @@ export interface Move {
 
 export interface HaMemory {
   nodes: Record<string, NodeMemory>;
-  services: Record<string, ServiceMemory>;
+  services: Record<string, HaServiceMemory>;
   /**
    * This holds for each job its last successful sync, to which node that went, and when the next run begins or has begun,
    * by the source's clock. It is kept when a failover reverses the job.
@@ -217,7 +217,7 @@ export interface HaMemory {
   /** These are the replication jobs as they are configured, by id. */
   jobs: Record<string, { guest: number; target: string; disabled?: true }>;
   /** Its keys are nodes. */
-  aftermath?: Record<string, Aftermath>;
+  aftermath?: Record<string, FailoverAftermath>;
   /** These are the HA groups of Proxmox VE 8, as they were last read. */
   groups?: Record<string, { nofailback: boolean; priorities: Record<string, number> }>;
   groupsAskedAt?: number;
@@ -250,13 +250,13 @@ export interface HaMemory {
 }
 
 /** This is what the HA detector works with while it takes in one answer. */
-export interface Saying {
+export interface HaContext {
   readonly memory: HaMemory;
   readonly world: Readonly<DetectorWorld>;
   readonly at: number;
   /** This is the latest time that any node wrote, since the bot's own clock may be wrong. */
   readonly clusterNow: number;
-  say(news: DetectedNews): void;
+  report(news: DetectedNews): void;
 }
 
 /** A sid is the id of an HA service, such as `ct:103` or `vm:200`. */
@@ -265,7 +265,7 @@ export const vmidInSid = (sid: string): number => Number(sid.slice('ct:'.length)
 export const guestTypeInSid = (sid: string): 'lxc' | 'qemu' => (sid.startsWith('vm:') ? 'qemu' : 'lxc');
 
 /** Returns the guest of a service, with its name as far as that is known. */
-export function guestOf(sid: string, world: Readonly<DetectorWorld>): GuestName {
+export function guestOfSid(sid: string, world: Readonly<DetectorWorld>): GuestName {
   const vmid = vmidInSid(sid);
   return { vmid, type: guestTypeInSid(sid), name: world.guests[vmid]?.name, sid };
 }
@@ -275,12 +275,12 @@ export const isRequestedToRun = ({ request = 'started' }: { readonly request?: s
   request === 'started';
 
 /** The CRM wants the service started, and its LRM has confirmed that it is. */
-export const isConfirmedRunning = ({ crm, state }: Pick<ServiceMemory, 'crm' | 'state'>): boolean =>
+export const isConfirmedRunning = ({ crm, state }: Pick<HaServiceMemory, 'crm' | 'state'>): boolean =>
   crm === 'started' && state === 'started';
 
 /** Returns the services whose move is still remembered, in the order of their sids. */
-export function servicesWithMove({ services }: Pick<HaMemory, 'services'>): { sid: string; move: Move }[] {
-  const moving: { sid: string; move: Move }[] = [];
+export function servicesWithMove({ services }: Pick<HaMemory, 'services'>): { sid: string; move: HaMove }[] {
+  const moving: { sid: string; move: HaMove }[] = [];
   for (const sid in services) {
     const move = services[sid]?.move;
     if (move) moving.push({ sid, move });
@@ -289,7 +289,10 @@ export function servicesWithMove({ services }: Pick<HaMemory, 'services'>): { si
 }
 
 /** Returns the seconds since a node's last sign of life, by whichever clock gives fewer: neither can be trusted alone. */
-export function ageOf(node: NodeMemory | undefined, { at, clusterNow }: Pick<Saying, 'at' | 'clusterNow'>): number {
+export function secondsSinceSignOfLife(
+  node: NodeMemory | undefined,
+  { at, clusterNow }: Pick<HaContext, 'at' | 'clusterNow'>,
+): number {
   if (node?.alive === undefined) return 0;
   return Math.max(0, Math.min(at, clusterNow) - node.alive);
 }

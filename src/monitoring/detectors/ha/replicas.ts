@@ -1,18 +1,18 @@
-import { wholeJobs } from '../replication/configured.ts';
-import { type JobRow, readJobRows } from '../replication/job.ts';
-import { countMissedJobs } from './aftermath.ts';
-import { NO_VOLUME } from './copies.ts';
+import { completeReplicationJobs } from '../replication/configured.ts';
+import { type PolledReplicationJob, readPolledReplicationJobs } from '../replication/job.ts';
+import { countMissedEndangeredJobs } from './aftermath.ts';
+import { MISSING_VOLUME_ERROR } from './copies.ts';
 import { recheckAllDisks, seeMissingVolume } from './disk-checks.ts';
-import { sidOf } from './failback.ts';
-import type { Saying } from './memory.ts';
+import { sidOfVmid } from './failback.ts';
+import type { HaContext } from './memory.ts';
 
 /** Remembers the replication jobs and their last syncs, from which the data loss of a failover is worked out. */
 
 /** Takes in the answer of `/cluster/replication`. */
-export function seeConfiguredReplicas(context: Saying, data: unknown): void {
+export function seeConfiguredReplicas(context: HaContext, data: unknown): void {
   if (!Array.isArray(data)) return;
   const { memory } = context;
-  const listed = wholeJobs(data);
+  const listed = completeReplicationJobs(data);
   const areAllKnown = listed.every((job) => {
     const { guest, target, disabled = false } = memory.jobs[job.id] ?? {};
     return guest === job.guest && target === job.target && disabled === isPaused(job);
@@ -26,26 +26,27 @@ export function seeConfiguredReplicas(context: Saying, data: unknown): void {
     );
     recheckAllDisks(context);
   }
-  countMissedJobs(memory);
+  countMissedEndangeredJobs(memory);
 }
 
 /** A job that is being removed deletes its copy, also if it is disabled (pve-guest-common 6.0). */
-const isPaused = ({ disable, remove_job }: Pick<JobRow, 'disable' | 'remove_job'>): boolean =>
+const isPaused = ({ disable, remove_job }: Pick<PolledReplicationJob, 'disable' | 'remove_job'>): boolean =>
   disable && remove_job === undefined;
 
 /** An error on the target comes through ssh, so one without that word is about the source. */
-const isSourceVolumeMissing = (error = ''): boolean => NO_VOLUME.test(error) && !/\bssh\b/.test(error);
+const isSourceVolumeMissing = (error = ''): boolean => MISSING_VOLUME_ERROR.test(error) && !/\bssh\b/.test(error);
 
 /** Takes in the answer of `/nodes/N/replication`. */
-export function seeReplicaStates(context: Saying, node: string, data: unknown): void {
+export function seeReplicaStates(context: HaContext, node: string, data: unknown): void {
   const { memory } = context;
-  for (const row of readJobRows(data)) {
+  for (const row of readPolledReplicationJobs(data)) {
     const { id, guest, source, target, last_sync: lastSync } = row;
     if (guest === undefined) continue;
     memory.jobs[id] ??= { guest, target };
     if (isPaused(row)) memory.jobs[id].disabled = true;
     else if (memory.jobs[id].disabled) delete memory.jobs[id].disabled;
-    if (row.fail_count > 0 && isSourceVolumeMissing(row.error)) seeMissingVolume(context, sidOf(memory, guest), node);
+    if (row.fail_count > 0 && isSourceVolumeMissing(row.error))
+      seeMissingVolume(context, sidOfVmid(memory, guest), node);
 
     // A reversed job has `last_sync` 0. Its forward replica, which a failover starts from, stays remembered.
     if (lastSync <= 0) continue;
@@ -59,7 +60,7 @@ export function seeReplicaStates(context: Saying, node: string, data: unknown): 
 }
 
 /** Returns when the run after the last successful one begins, or has begun. */
-function startOfNextRun({ pid, disable, last_try, next_sync, last_sync }: JobRow): number | undefined {
+function startOfNextRun({ pid, disable, last_try, next_sync, last_sync }: PolledReplicationJob): number | undefined {
   const isRunning = pid !== undefined;
   if (disable && !isRunning) return undefined;
   const start = isRunning ? last_try : next_sync;

@@ -1,14 +1,21 @@
 import { MINUTE } from '../../../core/time-units.ts';
-import { guestName } from '../guest-names.ts';
-import { sayMovedBack } from '../nodes/back.ts';
-import { nodeOf } from '../nodes/evidence.ts';
-import { isFenced, openLost } from '../nodes/index.ts';
-import type { ServiceRow } from './answers.ts';
+import { vmidAndName } from '../guest-names.ts';
+import { reportBackFromMaintenance } from '../nodes/back.ts';
+import { ensureNodeMemory } from '../nodes/evidence.ts';
+import { ensureOutageForFailover, isBeingFencedOrRecovered } from '../nodes/index.ts';
+import type { HaServiceRow } from './answers.ts';
 import { recheckDisks } from './disk-checks.ts';
-import { endError, endRecovery, seeAfterError, seeError, seeServiceInRecovery } from './errors.ts';
-import { endTries, seeTries } from './failing-moves.ts';
-import { failoverMove, moveOn, sayFailover } from './failover.ts';
-import { ageOf, guestOf, isConfirmedRunning, type Move, type Saying, type ServiceMemory } from './memory.ts';
+import { endHaError, endHaRecovery, seeServiceAfterError, seeServiceInError, seeServiceInRecovery } from './errors.ts';
+import { countFailedMoves, endFailedMoves } from './failing-moves.ts';
+import { newFailoverMove, redirectFailover, reportFailover } from './failover.ts';
+import {
+  guestOfSid,
+  type HaContext,
+  type HaMove,
+  type HaServiceMemory,
+  isConfirmedRunning,
+  secondsSinceSignOfLife,
+} from './memory.ts';
 import { reportHaMove } from './move-news.ts';
 
 /** Follows each HA service: where it is, where it went, and why. All lengths of time are seconds. */
@@ -26,7 +33,7 @@ const COUNTS_AS_PLANNED_AFTER = 3 * MINUTE;
 const FORGET_MOVE_AFTER = 5 * MINUTE;
 const MISSES_TO_COUNT_AS_REMOVED = 2;
 
-export function seeServices(context: Saying, rows: readonly ServiceRow[]): void {
+export function seeHaServices(context: HaContext, rows: readonly HaServiceRow[]): void {
   const { services } = context.memory;
   const changedRows = rows.filter((row) => !isSettled(row, services[row.sid]));
   for (const row of changedRows.sort((a, b) => (a.sid < b.sid ? -1 : 1))) {
@@ -51,15 +58,15 @@ export function seeServices(context: Saying, rows: readonly ServiceRow[]): void 
 }
 
 /** The guest was removed from HA, which says nothing of how it is. */
-function forgetService(context: Saying, sid: string, service: ServiceMemory): void {
-  const text = `${guestName(guestOf(sid, context.world))} was removed from HA`;
-  if (service.error !== undefined) endError(context, sid, service, text, false);
-  endTries(context, sid, service);
+function forgetService(context: HaContext, sid: string, service: HaServiceMemory): void {
+  const text = `${vmidAndName(guestOfSid(sid, context.world))} was removed from HA`;
+  if (service.error !== undefined) endHaError(context, sid, service, text, false);
+  endFailedMoves(context, sid, service);
   delete context.memory.services[sid];
 }
 
 /** The service runs where it ran and nothing is pending, which holds for nearly all of them in every poll. */
-function isSettled(row: ServiceRow, service: ServiceMemory | undefined): boolean {
+function isSettled(row: HaServiceRow, service: HaServiceMemory | undefined): boolean {
   if (!service || !isConfirmedRunning(row) || !isConfirmedRunning(service)) return false;
   const pending =
     service.move ??
@@ -79,15 +86,15 @@ function isSettled(row: ServiceRow, service: ServiceMemory | undefined): boolean
 }
 
 /** A move begins when the service is on another node, and ends when it runs there. */
-function followPlacement(context: Saying, row: ServiceRow, service: ServiceMemory): void {
+function followPlacement(context: HaContext, row: HaServiceRow, service: HaServiceMemory): void {
   if (row.node !== service.node) {
     service.cameFrom ??= service.node;
     startMove(context, row, service);
-    endTries(context, row.sid, service, row.node);
+    endFailedMoves(context, row.sid, service, row.node);
     service.node = row.node;
     service.starting = context.at;
     delete service.leaving;
-    endRecovery(context, row.sid, service);
+    endHaRecovery(context, row.sid, service);
   }
   if (!isConfirmedRunning(row)) return;
   delete service.cameFrom;
@@ -104,57 +111,57 @@ function followPlacement(context: Saying, row: ServiceRow, service: ServiceMemor
   else if (row.node === service.home || move.kind === 'planned') delete service.home;
 }
 
-const isRequestedOff = ({ request }: ServiceRow): boolean => request === 'stopped' || request === 'disabled';
+const isRequestedOff = ({ request }: HaServiceRow): boolean => request === 'stopped' || request === 'disabled';
 
-function startMove(context: Saying, row: ServiceRow, service: ServiceMemory): void {
-  const oldNode = nodeOf(context.memory, service.node);
+function startMove(context: HaContext, row: HaServiceRow, service: HaServiceMemory): void {
+  const oldNode = ensureNodeMemory(context.memory, service.node);
   // A guest that left for a maintenance left a living node, even if that is off by now.
   const leftForMaintenance = oldNode.mode === 'maintenance' && oldNode.open?.kind !== 'node-lost';
-  const isOldNodeSilent = ageOf(oldNode, context) >= FAILOVER_NEEDS_SILENCE_OF && !leftForMaintenance;
+  const isOldNodeSilent = secondsSinceSignOfLife(oldNode, context) >= FAILOVER_NEEDS_SILENCE_OF && !leftForMaintenance;
   const previous = service.move;
-  if (isOldNodeSilent || isFenced(service)) startFailover(context, row, service);
+  if (isOldNodeSilent || isBeingFencedOrRecovered(service)) startFailover(context, row, service);
   else if (previous?.kind === 'failover' && previous.endedAt === undefined)
-    moveOn(context, row.sid, previous, row.node);
+    redirectFailover(context, row.sid, previous, row.node);
   else startMoveFromLivingNode(context, row, service);
 }
 
-function startFailover(context: Saying, row: ServiceRow, service: ServiceMemory): void {
+function startFailover(context: HaContext, row: HaServiceRow, service: HaServiceMemory): void {
   const { memory, at, world } = context;
-  const outage = openLost(context, service.node);
+  const outage = ensureOutageForFailover(context, service.node);
   if (isRequestedOff(row)) {
     // A node with only stopped services has no armed watchdog: HA calls it fenced, but nothing has reset it
     // (pve-ha-manager 5.2, source). So this does not set `fencedAt`.
-    outage.movedStopped.push(guestOf(row.sid, world));
+    outage.movedStopped.push(guestOfSid(row.sid, world));
     delete service.move;
     return;
   }
   if (outage.kind === 'node-lost') outage.fencedAt ??= memory.master?.wroteAt ?? at;
-  const move = failoverMove(context, row.sid, service.node, row.node);
+  const move = newFailoverMove(context, row.sid, service.node, row.node);
   outage.moved += 1;
   outage.confirmed = true;
   outage.rescue.push(...(move.rescue ?? []));
   service.move = move;
-  sayFailover(context, row.sid, move);
+  reportFailover(context, row.sid, move);
 }
 
-function startMoveFromLivingNode(context: Saying, row: ServiceRow, service: ServiceMemory): void {
+function startMoveFromLivingNode(context: HaContext, row: HaServiceRow, service: HaServiceMemory): void {
   const { memory, at, world } = context;
   const { sid, node: to } = row;
   const { node: from, leaving } = service;
-  const oldNode = nodeOf(memory, from);
-  const newNode = nodeOf(memory, to);
+  const oldNode = ensureNodeMemory(memory, from);
+  const newNode = ensureNodeMemory(memory, to);
   const kind = classifyMove(context, row, service);
   const startedAt = leaving?.at ?? memory.currentAt ?? at;
-  const move: Move = { kind, from, to, tried: [to], startedAt, movedAt: at, at: leaving?.at };
+  const move: HaMove = { kind, from, to, tried: [to], startedAt, movedAt: at, at: leaving?.at };
   if (sid.startsWith('vm:') && leaving?.state !== 'relocate' && kind !== 'relocated') move.live = true;
   service.move = move;
 
   if (kind === 'evacuated') {
-    oldNode.evacuated = { ...oldNode.evacuated, [sid]: guestOf(sid, world) };
+    oldNode.evacuated = { ...oldNode.evacuated, [sid]: guestOfSid(sid, world) };
   } else if (kind === 'back') {
-    newNode.movedBack = { ...newNode.movedBack, [sid]: guestOf(sid, world) };
+    newNode.movedBack = { ...newNode.movedBack, [sid]: guestOfSid(sid, world) };
     if (newNode.evacuated) delete newNode.evacuated[sid];
-    if (!newNode.open) sayMovedBack(context, to, newNode);
+    if (!newNode.open) reportBackFromMaintenance(context, to, newNode);
   } else if (kind === 'relocated') {
     reportHaMove(context, sid, move);
   } else if (isRequestedOff(row)) {
@@ -163,9 +170,13 @@ function startMoveFromLivingNode(context: Saying, row: ServiceRow, service: Serv
   }
 }
 
-function classifyMove({ memory, at }: Saying, { sid, node: to }: ServiceRow, service: ServiceMemory): Move['kind'] {
-  const oldNode = nodeOf(memory, service.node);
-  const newNode = nodeOf(memory, to);
+function classifyMove(
+  { memory, at }: HaContext,
+  { sid, node: to }: HaServiceRow,
+  service: HaServiceMemory,
+): HaMove['kind'] {
+  const oldNode = ensureNodeMemory(memory, service.node);
+  const newNode = ensureNodeMemory(memory, to);
   if (oldNode.mode === 'maintenance' || oldNode.state === 'maintenance') return 'evacuated';
   if (newNode.evacuated?.[sid]) return 'back';
 
@@ -185,7 +196,7 @@ function classifyMove({ memory, at }: Saying, { sid, node: to }: ServiceRow, ser
 }
 
 /** Takes in all that the row says besides the node. */
-function followState(context: Saying, row: ServiceRow, service: ServiceMemory): void {
+function followState(context: HaContext, row: HaServiceRow, service: HaServiceMemory): void {
   const { at } = context;
   const { sid, crm } = row;
   const isLeaving = crm === 'migrate' || crm === 'relocate';
@@ -193,16 +204,16 @@ function followState(context: Saying, row: ServiceRow, service: ServiceMemory): 
     const startFailed = crm === 'relocate' && service.starting !== undefined && service.state === 'starting';
     service.leaving ??= { at, state: crm, startFailed };
   }
-  seeTries(context, row, service, isLeaving);
+  countFailedMoves(context, row, service, isLeaving);
   if (!isLeaving) delete service.leaving;
   if (crm === 'started' && row.state === 'starting') service.starting ??= at;
   else if (!isLeaving) delete service.starting;
 
-  if (crm === 'error') seeError(context, sid, service);
-  else if (service.error !== undefined) seeAfterError(context, row, service);
+  if (crm === 'error') seeServiceInError(context, sid, service);
+  else if (service.error !== undefined) seeServiceAfterError(context, row, service);
   recheckDisks(context, sid, service);
   if (crm === 'recovery') seeServiceInRecovery(context, sid, service);
-  else endRecovery(context, sid, service);
+  else endHaRecovery(context, sid, service);
   expireMove(context, sid, service);
 
   service.state = row.state;
@@ -214,7 +225,7 @@ function followState(context: Saying, row: ServiceRow, service: ServiceMemory): 
   else delete service.group;
 }
 
-function expireMove(context: Saying, sid: string, service: ServiceMemory): void {
+function expireMove(context: HaContext, sid: string, service: HaServiceMemory): void {
   const { at } = context;
   const { move } = service;
   if (!move) return;

@@ -1,10 +1,10 @@
-import { byOurClock } from '../nodes/evidence.ts';
-import { noteFoundLate } from '../nodes/index.ts';
-import { readTasks, type Task } from './answers.ts';
-import { NO_VOLUME } from './copies.ts';
+import { toBotClock } from '../nodes/evidence.ts';
+import { noteOutageFoundLate } from '../nodes/index.ts';
+import { readStartedTasks, type StartedTask } from './answers.ts';
+import { MISSING_VOLUME_ERROR } from './copies.ts';
 import { seeMissingVolume } from './disk-checks.ts';
-import { failoverMove } from './failover.ts';
-import { type HaMemory, type Move, type Saying, servicesWithMove, vmidInSid } from './memory.ts';
+import { newFailoverMove } from './failover.ts';
+import { type HaContext, type HaMemory, type HaMove, servicesWithMove, vmidInSid } from './memory.ts';
 import { reportHaMove } from './move-news.ts';
 
 /** The tasks of the cluster give more exact times than HA, say who asked for a move, and show what happened between polls. */
@@ -12,12 +12,12 @@ import { reportHaMove } from './move-news.ts';
 /** A task belongs to a move even if it began up to these seconds before the move was seen. */
 const TASK_LEAD = 30;
 
-const isStart = ({ type }: Task): boolean => type === 'vzstart' || type === 'qmstart';
+const isStart = ({ type }: StartedTask): boolean => type === 'vzstart' || type === 'qmstart';
 
 /** Takes in the answer of `/cluster/tasks`. */
-export function seeClusterTasks(context: Saying, data: unknown): void {
+export function seeClusterTasks(context: HaContext, data: unknown): void {
   const { memory } = context;
-  const tasks = readTasks(data).map((task) => withBotClock(memory, task));
+  const tasks = readStartedTasks(data).map((task) => withBotClock(memory, task));
   for (const { type, node: name, starttime, endtime } of tasks) {
     const node = memory.nodes[name];
     if (node && type === 'stopall') node.stoppedAll = Math.max(node.stoppedAll ?? 0, endtime ?? starttime);
@@ -27,7 +27,7 @@ export function seeClusterTasks(context: Saying, data: unknown): void {
   const newestStartByGuest = new Map(starts.map((task) => [task.id, task]));
   for (const { id, type, node, status = '' } of newestStartByGuest.values()) {
     const sid = type === 'qmstart' ? `vm:${id}` : `ct:${id}`;
-    if (NO_VOLUME.test(status)) seeMissingVolume(context, sid, node);
+    if (MISSING_VOLUME_ERROR.test(status)) seeMissingVolume(context, sid, node);
   }
 
   for (const { sid, move } of servicesWithMove(memory)) {
@@ -37,17 +37,17 @@ export function seeClusterTasks(context: Saying, data: unknown): void {
   }
 }
 
-function withBotClock(memory: HaMemory, task: Task): Task {
+function withBotClock(memory: HaMemory, task: StartedTask): StartedTask {
   const { node, starttime, endtime } = task;
   return {
     ...task,
-    starttime: byOurClock(memory, node, starttime),
-    endtime: endtime === undefined ? undefined : byOurClock(memory, node, endtime),
+    starttime: toBotClock(memory, node, starttime),
+    endtime: endtime === undefined ? undefined : toBotClock(memory, node, endtime),
   };
 }
 
 /** A start on the new node without a migration before it was a failover (pve-ha-manager 5.2). */
-function decideKind(context: Saying, sid: string, move: Move, guestTasks: readonly Task[]): void {
+function decideKind(context: HaContext, sid: string, move: HaMove, guestTasks: readonly StartedTask[]): void {
   const recent = guestTasks.filter(({ starttime }) => starttime >= move.startedAt - TASK_LEAD);
   if (recent.some(({ type }) => /^(vz|q)migrate$|^hamigrate$/.test(type))) {
     move.kind = 'planned';
@@ -57,7 +57,7 @@ function decideKind(context: Saying, sid: string, move: Move, guestTasks: readon
   }
   if (!recent.some((task) => isStart(task) && task.node === move.to)) return;
 
-  const failover = failoverMove(context, sid, move.from, move.to);
+  const failover = newFailoverMove(context, sid, move.from, move.to);
   Object.assign(move, failover, {
     startedAt: move.startedAt,
     movedAt: move.movedAt,
@@ -66,17 +66,17 @@ function decideKind(context: Saying, sid: string, move: Move, guestTasks: readon
   });
   refineMove(move, guestTasks);
   reportHaMove(context, sid, move);
-  noteFoundLate(context, move);
+  noteOutageFoundLate(context, move);
 }
 
 /** Returns whether the tasks have changed anything about the move. */
-function refineMove(move: Move, guestTasks: readonly Task[]): boolean {
+function refineMove(move: HaMove, guestTasks: readonly StartedTask[]): boolean {
   const hasNewRequester = takeRequester(move, guestTasks);
   const hasNewEnd = takeEndFromStartTask(move, guestTasks);
   return hasNewRequester || hasNewEnd;
 }
 
-function takeRequester(move: Move, guestTasks: readonly Task[]): boolean {
+function takeRequester(move: HaMove, guestTasks: readonly StartedTask[]): boolean {
   if (move.kind !== 'planned' || move.by !== undefined) return false;
   const request = guestTasks.find(
     ({ type, starttime }) =>
@@ -89,7 +89,7 @@ function takeRequester(move: Move, guestTasks: readonly Task[]): boolean {
 }
 
 /** HA itself shows that a guest runs up to 10 s after its start task. */
-function takeEndFromStartTask(move: Move, guestTasks: readonly Task[]): boolean {
+function takeEndFromStartTask(move: HaMove, guestTasks: readonly StartedTask[]): boolean {
   const { endedAt } = move;
   if (endedAt === undefined || move.endedAtTask || move.live) return false;
   const startTimes = guestTasks

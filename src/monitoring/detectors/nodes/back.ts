@@ -1,16 +1,16 @@
 import type { News } from '../../../core/news.ts';
-import { duration } from '../../../core/text/format.ts';
-import { guestNames } from '../guest-names.ts';
-import { noteEndangered } from '../ha/aftermath.ts';
-import type { NodeMemory, NodeTrouble, Saying } from '../ha/memory.ts';
+import { formatDuration } from '../../../core/text/format.ts';
+import { listVmidsAndNames } from '../guest-names.ts';
+import { followEndangeredJobs } from '../ha/aftermath.ts';
+import type { HaContext, NodeMemory, NodeOutageMemory } from '../ha/memory.ts';
 import type { NewsFacts } from '../step.ts';
-import { forgetCut, isCutOff } from './evidence.ts';
-import { plain, sayTrouble } from './news.ts';
+import { forgetCutOff, isCutOff } from './evidence.ts';
+import { guestsAsJson, reportNodeOutage } from './news.ts';
 
 /** Reports that a node is back. */
 
 /** Says whether a guest of that node is still down because its failover failed. */
-export function hasFailed({ memory }: Saying, name: string): boolean {
+export function hasFailedFailover({ memory }: HaContext, name: string): boolean {
   return Object.values(memory.services).some(
     ({ move, request = '' }) =>
       move?.failed && move.from === name && move.endedAt === undefined && !/^(stopped|ignored)$/.test(request),
@@ -21,12 +21,12 @@ export function hasFailed({ memory }: Saying, name: string): boolean {
  * Reports that an unreachable or shut down node is back. With `staysOpen`, its alert does not end yet, and this is
  * reported once more when the last guest runs that HA gave up.
  */
-export function sayBack(
-  context: Saying,
+export function reportNodeBack(
+  context: HaContext,
   name: string,
   node: NodeMemory,
-  outage: NodeTrouble,
-  staysOpen = hasFailed(context, name),
+  outage: NodeOutageMemory,
+  staysOpen = hasFailedFailover(context, name),
 ): void {
   const wasBackBefore = outage === node.unsolved;
   const at = wasBackBefore ? node.backAt : context.at;
@@ -34,11 +34,11 @@ export function sayBack(
   const { startedAt } = outage;
   const wasLostWithoutFailover = outage.kind === 'node-lost' && outage.moved === 0;
   const wasBrief = wasLostWithoutFailover && !outage.confirmed;
-  if (outage.said === undefined && !wasBrief) sayTrouble(context, name, node, outage);
-  noteEndangered(context, name, outage.rescue);
+  if (outage.said === undefined && !wasBrief) reportNodeOutage(context, name, node, outage);
+  followEndangeredJobs(context, name, outage.rescue);
 
   const ranAllTheTime = wasLostWithoutFailover && !node.cutSilent && isCutOff(node, at);
-  let awayFor = duration(at - startedAt);
+  let awayFor = formatDuration(at - startedAt);
   if (outage.isFoundLate) awayFor = `at most ${awayFor}`;
   let text = `${name} is back, after ${awayFor}`;
   if (wasBrief) text = `${name} answers again, after at most ${awayFor}; nothing was moved`;
@@ -50,7 +50,7 @@ export function sayBack(
   if (context.memory.aftermath?.[name]) facts.followed = true;
   if (staysOpen || ranAllTheTime) facts.stillDown = [];
   if (staysOpen) facts.up = at;
-  context.say({
+  context.report({
     kind: wasBrief ? 'node-unreachable-brief' : 'node-back',
     severity: wasBrief ? 'warning' : 'info',
     incident: `node/${name}`,
@@ -68,20 +68,20 @@ export function sayBack(
   else delete node.unsolved;
 }
 
-export function endNodeMaintenance(context: Saying, name: string, node: NodeMemory): void {
+export function endNodeMaintenance(context: HaContext, name: string, node: NodeMemory): void {
   closeOutage(node, context.at);
   // A client that polls slowly sees the guests at home in the same poll.
   node.movedBack ??= {};
-  sayMovedBack(context, name, node);
+  reportBackFromMaintenance(context, name, node);
 }
 
-export function endNodeReboot(context: Saying, name: string, node: NodeMemory, reboot: NodeTrouble): void {
+export function endNodeReboot(context: HaContext, name: string, node: NodeMemory, reboot: NodeOutageMemory): void {
   const { at } = context;
   const { startedAt, guests, instead } = reboot;
   const facts: NewsFacts = { movedGuests: [] };
   if (context.memory.aftermath?.[name]) facts.followed = true;
   if (instead) facts.instead = instead;
-  context.say({
+  context.report({
     kind: 'node-reboot',
     severity: 'notice',
     incident: `node/${name}`,
@@ -91,18 +91,18 @@ export function endNodeReboot(context: Saying, name: string, node: NodeMemory, r
     startedAt,
     endedAt: at,
     guests,
-    text: `${name} has rebooted, in ${duration(at - startedAt)}`,
+    text: `${name} has rebooted, in ${formatDuration(at - startedAt)}`,
     facts,
   });
   closeOutage(node, at);
 }
 
 /** Reports that a node is back from maintenance, and which of its guests are home again. */
-export function sayMovedBack(context: Saying, name: string, node: NodeMemory): void {
+export function reportBackFromMaintenance(context: HaContext, name: string, node: NodeMemory): void {
   const guests = Object.values(node.movedBack ?? {});
   const lines = [`${name} is back from maintenance`];
-  if (guests.length > 0) lines.push(`Moved back: ${guestNames(guests)}`);
-  context.say({
+  if (guests.length > 0) lines.push(`Moved back: ${listVmidsAndNames(guests)}`);
+  context.report({
     kind: 'node-back-from-maintenance',
     severity: 'info',
     incident: `node/${name}`,
@@ -110,12 +110,12 @@ export function sayMovedBack(context: Saying, name: string, node: NodeMemory): v
     node: name,
     at: node.backAt ?? context.at,
     text: lines.join('\n'),
-    facts: { movedBack: plain(guests) },
+    facts: { movedBack: guestsAsJson(guests) },
   });
 }
 
 function closeOutage(node: NodeMemory, at: number): void {
   delete node.open;
-  forgetCut(node);
+  forgetCutOff(node);
   node.backAt = at;
 }

@@ -1,6 +1,6 @@
 import { MINUTE } from '../../../core/time-units.ts';
-import type { ClusterStatus, HaManager, LrmRow } from '../ha/answers.ts';
-import { ageOf, type HaMemory, type NodeMemory, type Saying } from '../ha/memory.ts';
+import type { HaManagerAnswer, LrmRow, MembershipAnswer } from '../ha/answers.ts';
+import { type HaContext, type HaMemory, type NodeMemory, secondsSinceSignOfLife } from '../ha/memory.ts';
 
 /** Collects what each source says of each node and when, and weighs whether the node is away. Lengths are seconds. */
 
@@ -16,14 +16,14 @@ const MAX_POLL_GAP = 25;
 const ANSWER_VALID_FOR = MINUTE;
 
 /** Returns the memory of a node, and makes it if there is none. */
-export function nodeOf(memory: HaMemory, name: string): NodeMemory {
+export function ensureNodeMemory(memory: HaMemory, name: string): NodeMemory {
   memory.nodes[name] ??= {};
   return memory.nodes[name];
 }
 
 /** A new timestamp of its LRM shows that the node was alive then. */
 export function seeLrm(memory: HaMemory, { node: name, mode, masked, timestamp }: LrmRow, at: number): void {
-  const node = nodeOf(memory, name);
+  const node = ensureNodeMemory(memory, name);
   if (timestamp !== undefined && isNewStamp(timestamp, node.stamp)) {
     // Only a long jump is a return: the last timestamp before its death may reach a slow client late, too.
     const isBackFromSilence = node.stamp !== undefined && Math.abs(timestamp - node.stamp) > SILENT_AFTER;
@@ -63,14 +63,14 @@ function setMode(node: NodeMemory, mode: string | undefined, at: number): void {
 }
 
 /** Converts a time of that node to the bot's clock. Each node stamps its HA state, replication and tasks by its own. */
-export function byOurClock({ nodes }: HaMemory, node: string | undefined, time: number): number {
+export function toBotClock({ nodes }: HaMemory, node: string | undefined, time: number): number {
   return time + (nodes[node ?? '']?.skew ?? 0);
 }
 
-export function seeStatus(memory: HaMemory, { nodes: members }: ClusterStatus, at: number): void {
+export function seeMemberStatus(memory: HaMemory, { nodes: members }: MembershipAnswer, at: number): void {
   if (members.length === 0) return;
   for (const { name, online } of members) {
-    const node = nodeOf(memory, name);
+    const node = ensureNodeMemory(memory, name);
     node.online = online;
     node.onlineAt = at;
     if (online) node.lastOnline = at;
@@ -82,12 +82,12 @@ export function seeStatus(memory: HaMemory, { nodes: members }: ClusterStatus, a
   }
 }
 
-export function seeManager(memory: HaMemory, manager: HaManager, at: number): void {
+export function seeManagerNodeStates(memory: HaMemory, manager: HaManagerAnswer, at: number): void {
   const { timestamp } = manager;
-  const writtenAt = timestamp === undefined ? at : byOurClock(memory, memory.master?.node, timestamp);
+  const writtenAt = timestamp === undefined ? at : toBotClock(memory, memory.master?.node, timestamp);
   const lrmByNode = new Map(manager.lrms.map((lrm) => [lrm.node, lrm]));
   for (const [name, state] of manager.nodes) {
-    const node = nodeOf(memory, name);
+    const node = ensureNodeMemory(memory, name);
     if (node.state !== state) node.stateSince = Math.min(writtenAt, at);
     node.state = state;
     node.stateAt = at;
@@ -99,7 +99,13 @@ export function seeManager(memory: HaMemory, manager: HaManager, at: number): vo
 }
 
 /** The node itself was asked. It has answered, taken no connection, or said that it has no quorum. */
-export function seeAsked(memory: HaMemory, name: string, status: number, quorate: boolean | undefined, at: number) {
+export function seeNodeOwnAnswer(
+  memory: HaMemory,
+  name: string,
+  status: number,
+  quorate: boolean | undefined,
+  at: number,
+) {
   const node = memory.nodes[name];
   if (!node) return;
   if (status > 0) {
@@ -113,17 +119,17 @@ export function seeAsked(memory: HaMemory, name: string, status: number, quorate
     node.cutSince ??= at;
     if (node.othersQuorate) node.cut = true;
   }
-  if (quorate === true && !node.open) forgetCut(node);
+  if (quorate === true && !node.open) forgetCutOff(node);
 }
 
 /** Some node has answered with quorum. A node that has had none until now is cut off, if it goes on saying so. */
-export function seeQuorate({ nodes }: HaMemory): void {
+export function noteOthersQuorate({ nodes }: HaMemory): void {
   for (const node of Object.values(nodes)) {
     if (node.cutSince !== undefined) node.othersQuorate = true;
   }
 }
 
-export function forgetCut(node: NodeMemory): void {
+export function forgetCutOff(node: NodeMemory): void {
   delete node.cutSince;
   delete node.othersQuorate;
   delete node.cut;
@@ -135,7 +141,7 @@ export function isCutOff({ cutSince, answeredAt, refusedAt }: NodeMemory, at: nu
   return cutSince !== undefined && refusedAt === undefined && at - (answeredAt ?? 0) <= ANSWER_VALID_FOR;
 }
 
-export interface Absence {
+export interface AbsenceEvidence {
   readonly isAway: boolean;
   /** More than the silence of its LRM shows that it is away. */
   readonly isProven: boolean;
@@ -147,14 +153,14 @@ export interface Absence {
   readonly seenAwayAt: number;
 }
 
-export const isGone = ({ state }: NodeMemory) => state === 'unknown' || state === 'fence';
+export const isGivenUpByHa = ({ state }: NodeMemory) => state === 'unknown' || state === 'fence';
 
 /** Weighs the evidence that a node is alive against the evidence that it is away. The newer one wins. */
-export function absence(node: NodeMemory, context: Saying): Absence {
+export function weighAbsence(node: NodeMemory, context: HaContext): AbsenceEvidence {
   const seenAliveAt = newestSignOfLife(node);
   const seenAwayAt = newestSignOfAbsence(node);
   const isReportedAway = seenAwayAt > seenAliveAt;
-  const silentFor = ageOf(node, context);
+  const silentFor = secondsSinceSignOfLife(node, context);
   const { online, onlineAt, alive = 0, cut, cutSince, refusedAt = 0 } = node;
   const isOnlineAfterLastStamp = online === true && onlineAt !== undefined && onlineAt > alive + 15;
   // After a pause, in which there was no quorum anywhere or the bot was away, old timestamps prove nothing yet.

@@ -1,12 +1,12 @@
 import type { GuestName } from '../../../core/news.ts';
-import { sidOf } from '../ha/failback.ts';
-import { dataLossOf } from '../ha/failover.ts';
-import { guestOf, isRequestedToRun, type NodeTrouble, type Saying } from '../ha/memory.ts';
+import { sidOfVmid } from '../ha/failback.ts';
+import { estimateDataLoss } from '../ha/failover.ts';
+import { guestOfSid, type HaContext, isRequestedToRun, type NodeOutageMemory } from '../ha/memory.ts';
 
 /** Follows what becomes of the guests of a node that is away. */
 
 /** Returns the running guests of a node, and then its services that should run. A guest may be among both. */
-function guestsExpectedOn({ memory, world }: Saying, nodeName: string): GuestName[] {
+function guestsExpectedOn({ memory, world }: HaContext, nodeName: string): GuestName[] {
   const guests: GuestName[] = [];
   for (const { vmid, node, status, type, name } of Object.values(world.guests)) {
     if (node !== nodeName || status !== 'running') continue;
@@ -14,13 +14,13 @@ function guestsExpectedOn({ memory, world }: Saying, nodeName: string): GuestNam
     guests.push({ vmid, type, name, sid: memory.services[sid] ? sid : undefined });
   }
   for (const [sid, service] of Object.entries(memory.services)) {
-    if (service.node === nodeName && isRequestedToRun(service)) guests.push(guestOf(sid, world));
+    if (service.node === nodeName && isRequestedToRun(service)) guests.push(guestOfSid(sid, world));
   }
   return guests;
 }
 
 /** When monitoring starts, the node may be gone before its guests or their names are read. So they are added later. */
-export function seeGuests(context: Saying, name: string, outage: NodeTrouble): void {
+export function collectGuestsOfOutage(context: HaContext, name: string, outage: NodeOutageMemory): void {
   const { memory, world } = context;
   const byVmid = new Map([...outage.guests, ...guestsExpectedOn(context, name)].map((guest) => [guest.vmid, guest]));
   outage.guests = [...byVmid.values()].sort((a, b) => a.vmid - b.vmid);
@@ -28,9 +28,9 @@ export function seeGuests(context: Saying, name: string, outage: NodeTrouble): v
 }
 
 /** Returns the guests of the node that HA does not start elsewhere. */
-export function stillDownOf({ memory, world }: Saying, name: string, { guests }: NodeTrouble): GuestName[] {
+export function guestsLeftDown({ memory, world }: HaContext, name: string, { guests }: NodeOutageMemory): GuestName[] {
   return guests.filter(({ vmid, sid }) => {
-    const service = memory.services[sid ?? ''] ?? memory.services[sidOf(memory, vmid)];
+    const service = memory.services[sid ?? ''] ?? memory.services[sidOfVmid(memory, vmid)];
     const listed = world.guests[vmid];
     return !service && listed?.hastate === undefined && listed?.node === name;
   });
@@ -40,12 +40,16 @@ export function stillDownOf({ memory, world }: Saying, name: string, { guests }:
  * Notes the guests that a person started elsewhere, since HA did not. Their replication is reversed, and would delete on
  * this node what the replica lacked (PVE 9.2).
  */
-export function seeRecovered({ memory, world, at }: Saying, name: string, outage: NodeTrouble): void {
+export function noteGuestsRecoveredByHand(
+  { memory, world, at }: HaContext,
+  name: string,
+  outage: NodeOutageMemory,
+): void {
   for (const guest of outage.stillDown) {
     const to = world.guests[guest.vmid]?.node;
     if (to === undefined || to === name) continue;
     const aliveAt = outage.diedAt ?? memory.nodes[name]?.alive ?? outage.startedAt;
-    const recovered = { ...guest, to, dataLoss: dataLossOf(memory, guest.vmid, name, to, aliveAt) };
+    const recovered = { ...guest, to, dataLoss: estimateDataLoss(memory, guest.vmid, name, to, aliveAt) };
     outage.recovered = [...(outage.recovered ?? []).filter(({ vmid }) => vmid !== guest.vmid), recovered];
     for (const [id, job] of Object.entries(memory.jobs)) {
       const isBetweenBothNodes = job.guest === guest.vmid && (job.target === to || job.target === name);
@@ -64,10 +68,10 @@ export function seeRecovered({ memory, world, at }: Saying, name: string, outage
 }
 
 /** Says whether HA is about to start a guest of the node from a replica, after which the node must stay off. */
-export function isSoonOff({ memory }: Saying, name: string, { kind, up }: NodeTrouble): boolean {
+export function willHaveToStayOff({ memory }: HaContext, name: string, { kind, up }: NodeOutageMemory): boolean {
   if (kind !== 'node-lost' || up !== undefined || memory.disarm) return false;
   return Object.values(memory.jobs).some(({ guest }) => {
-    const service = memory.services[sidOf(memory, guest)];
+    const service = memory.services[sidOfVmid(memory, guest)];
     if (service?.node !== name || service.stalled || !isRequestedToRun(service)) return false;
     return service.crm !== 'freeze' && service.crm !== 'error';
   });

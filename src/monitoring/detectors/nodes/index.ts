@@ -1,18 +1,18 @@
 import { MINUTE } from '../../../core/time-units.ts';
 import {
-  ageOf,
+  type HaContext,
+  type HaMove,
+  type HaServiceMemory,
   isRequestedToRun,
-  type Move,
   type NodeMemory,
-  type NodeTrouble,
-  type Saying,
-  type ServiceMemory,
+  type NodeOutageMemory,
+  secondsSinceSignOfLife,
 } from '../ha/memory.ts';
 import type { NewsFacts } from '../step.ts';
-import { endNodeMaintenance, endNodeReboot, hasFailed, sayBack } from './back.ts';
-import { type Absence, absence, isGone, nodeOf } from './evidence.ts';
-import { seeGuests } from './guests.ts';
-import { sayTrouble } from './news.ts';
+import { endNodeMaintenance, endNodeReboot, hasFailedFailover, reportNodeBack } from './back.ts';
+import { type AbsenceEvidence, ensureNodeMemory, isGivenUpByHa, weighAbsence } from './evidence.ts';
+import { collectGuestsOfOutage } from './guests.ts';
+import { reportNodeOutage } from './news.ts';
 
 /** Decides for each node whether it is away, what kind of outage that is, and when it has ended. Lengths are seconds. */
 
@@ -31,42 +31,43 @@ const SHUTDOWN_TAKES = 5 * MINUTE;
 const MISSES_TO_COUNT_AS_REMOVED = 2;
 
 /** Opens, updates and ends the outage of each node, and reports what is new. */
-export function judgeNodes(context: Saying): void {
+export function updateNodeOutages(context: HaContext): void {
   const { memory } = context;
   for (const name of Object.keys(memory.nodes).sort()) {
-    const node = nodeOf(memory, name);
-    if (!node.open && node.unsolved && isSolved(context, name, node)) sayBack(context, name, node, node.unsolved);
+    const node = ensureNodeMemory(memory, name);
+    if (!node.open && node.unsolved && isSolved(context, name, node))
+      reportNodeBack(context, name, node, node.unsolved);
     const outage = node.open ?? openOutageIfAny(context, name, node);
     if (outage) followOutage(context, name, node, outage);
     if ((node.missed ?? 0) >= MISSES_TO_COUNT_AS_REMOVED) forgetNode(context, name, node);
   }
 }
 
-function isSolved(context: Saying, name: string, { unsolved, backAt = 0 }: NodeMemory): boolean {
-  if (hasFailed(context, name)) return false;
+function isSolved(context: HaContext, name: string, { unsolved, backAt = 0 }: NodeMemory): boolean {
+  if (hasFailedFailover(context, name)) return false;
   if (!unsolved?.isFoundLate) return true;
   return Math.abs(context.at - backAt) >= KEEP_LATE_ALERT_FOR && !hasPendingFailover(context, name);
 }
 
 /** The node of this failover failed and returned between two polls. Its alert learns that it is up, and can end. */
-export function noteFoundLate(context: Saying, { from, startedAt, rescue = [] }: Move): void {
-  const node = nodeOf(context.memory, from);
+export function noteOutageFoundLate(context: HaContext, { from, startedAt, rescue = [] }: HaMove): void {
+  const node = ensureNodeMemory(context.memory, from);
   if (node.open) return;
   const outage = node.unsolved ?? { ...blankOutage('node-lost', startedAt), said: 'found late', isFoundLate: true };
   outage.moved += 1;
   outage.rescue.push(...rescue);
-  if (!node.unsolved) sayBack(context, from, node, outage, true);
+  if (!node.unsolved) reportNodeBack(context, from, node, outage, true);
 }
 
-function blankOutage(kind: NodeTrouble['kind'], startedAt: number): NodeTrouble {
+function blankOutage(kind: NodeOutageMemory['kind'], startedAt: number): NodeOutageMemory {
   return { kind, startedAt, guests: [], stillDown: [], movedStopped: [], rescue: [], moved: 0 };
 }
 
 const lastSeenAlive = ({ alive, lastOnline }: NodeMemory, at: number): number => alive ?? lastOnline ?? at;
 
-function openOutageIfAny(context: Saying, name: string, node: NodeMemory): NodeTrouble | undefined {
+function openOutageIfAny(context: HaContext, name: string, node: NodeMemory): NodeOutageMemory | undefined {
   const { at } = context;
-  const open = (kind: NodeTrouble['kind'], startedAt: number) => openOutage(context, name, node, kind, startedAt);
+  const open = (kind: NodeOutageMemory['kind'], startedAt: number) => openOutage(context, name, node, kind, startedAt);
   if (node.mode === 'maintenance' || isInMaintenanceByManager(node)) {
     const maintenance = open('node-maintenance', Math.min(at, node.modeAt ?? node.stateSince ?? at));
     node.evacuated ??= {};
@@ -74,7 +75,7 @@ function openOutageIfAny(context: Saying, name: string, node: NodeMemory): NodeT
     return maintenance;
   }
   if (node.mode === 'shutdown') return open('node-shutdown', node.modeAt ?? at);
-  if (!absence(node, context).isAway) return undefined;
+  if (!weighAbsence(node, context).isAway) return undefined;
   if (node.mode === 'restart') return open('node-reboot', node.modeAt ?? at);
   const shutdownAt = orderlyShutdownTime(context, name, node);
   if (shutdownAt !== undefined) return open('node-shutdown', shutdownAt);
@@ -87,25 +88,31 @@ function isInMaintenanceByManager({ state, stateAt, backAt }: NodeMemory): boole
   return backAt === undefined || (stateAt !== undefined && stateAt > backAt + 30);
 }
 
-function openOutage(context: Saying, name: string, node: NodeMemory, kind: NodeTrouble['kind'], startedAt: number) {
+function openOutage(
+  context: HaContext,
+  name: string,
+  node: NodeMemory,
+  kind: NodeOutageMemory['kind'],
+  startedAt: number,
+) {
   // Another outage is another incident, so the earlier one ends.
-  if (node.unsolved) sayBack(context, name, node, node.unsolved, false);
-  const outage: NodeTrouble = { ...blankOutage(kind, startedAt), early: true };
+  if (node.unsolved) reportNodeBack(context, name, node, node.unsolved, false);
+  const outage: NodeOutageMemory = { ...blankOutage(kind, startedAt), early: true };
   node.open = outage;
-  seeGuests(context, name, outage);
+  collectGuestsOfOutage(context, name, outage);
   return outage;
 }
 
 /** Returns the outage of a node that HA takes a service from, and opens one if none was noticed yet. */
-export function openLost(context: Saying, name: string): NodeTrouble {
-  const node = nodeOf(context.memory, name);
+export function ensureOutageForFailover(context: HaContext, name: string): NodeOutageMemory {
+  const node = ensureNodeMemory(context.memory, name);
   if (node.open?.kind === 'node-maintenance') return turnMaintenanceIntoLoss(context, name, node, node.open);
   if (node.open) return node.open;
   const kind = node.mode === 'shutdown' ? 'node-shutdown' : 'node-lost';
   return openOutage(context, name, node, kind, lastSeenAlive(node, context.at));
 }
 
-function turnMaintenanceIntoLoss(context: Saying, name: string, node: NodeMemory, maintenance: NodeTrouble) {
+function turnMaintenanceIntoLoss(context: HaContext, name: string, node: NodeMemory, maintenance: NodeOutageMemory) {
   const outage = openOutage(context, name, node, 'node-lost', lastSeenAlive(node, context.at));
   outage.said = maintenance.said;
   outage.cause = 'it was in maintenance, but not empty yet';
@@ -113,37 +120,41 @@ function turnMaintenanceIntoLoss(context: Saying, name: string, node: NodeMemory
   return outage;
 }
 
-export const isFenced = ({ crm }: ServiceMemory) => crm === 'fence' || crm === 'recovery';
+export const isBeingFencedOrRecovered = ({ crm }: HaServiceMemory) => crm === 'fence' || crm === 'recovery';
 
 /** Says whether HA still has to take a guest from that node, or to get one to run elsewhere. */
-function hasPendingFailover({ memory }: Saying, name: string): boolean {
+function hasPendingFailover({ memory }: HaContext, name: string): boolean {
   return Object.values(memory.services).some((service) => {
     const { node, move } = service;
-    if (node === name) return isFenced(service);
+    if (node === name) return isBeingFencedOrRecovered(service);
     const isUnfinished = move?.kind === 'failover' && move.from === name && !move.failed && move.endedAt === undefined;
     return isUnfinished && isRequestedToRun(service);
   });
 }
 
 /** Says whether guests that should run were still on the node when it had been silent for long. */
-function diedWithGuests({ memory, clusterNow }: Saying, node: NodeMemory, services: readonly ServiceMemory[]): boolean {
-  if (services.some(isFenced)) return true;
-  const isSilent = ageOf(node, { at: memory.currentAt ?? 0, clusterNow }) >= LOST_AFTER;
-  const shouldRun = (service: ServiceMemory) =>
+function diedWithGuests(
+  { memory, clusterNow }: HaContext,
+  node: NodeMemory,
+  services: readonly HaServiceMemory[],
+): boolean {
+  if (services.some(isBeingFencedOrRecovered)) return true;
+  const isSilent = secondsSinceSignOfLife(node, { at: memory.currentAt ?? 0, clusterNow }) >= LOST_AFTER;
+  const shouldRun = (service: HaServiceMemory) =>
     service.crm !== 'error' && service.crm !== 'freeze' && isRequestedToRun(service);
   return isSilent && services.some(shouldRun);
 }
 
-function followOutage(context: Saying, name: string, node: NodeMemory, current: NodeTrouble): void {
+function followOutage(context: HaContext, name: string, node: NodeMemory, current: NodeOutageMemory): void {
   const { at, memory } = context;
   const services = Object.values(memory.services).filter((service) => service.node === name);
   let outage = current;
   if (outage.kind === 'node-maintenance' && diedWithGuests(context, node, services)) {
     outage = turnMaintenanceIntoLoss(context, name, node, outage);
   }
-  if (outage.early) seeGuests(context, name, outage);
+  if (outage.early) collectGuestsOfOutage(context, name, outage);
 
-  const evidence = absence(node, context);
+  const evidence = weighAbsence(node, context);
   if (outage.diedAt && !evidence.isAway) outage.up ??= at;
   else delete outage.up;
   if (evidence.isAway) noteAway(node, outage, evidence);
@@ -152,15 +163,15 @@ function followOutage(context: Saying, name: string, node: NodeMemory, current: 
 
   if (hasPendingFailover(context, name) || !hasEnded(node, outage, evidence, services)) {
     escalate(context, node, outage, evidence);
-    sayTrouble(context, name, node, outage);
+    reportNodeOutage(context, name, node, outage);
     return;
   }
   if (outage.kind === 'node-reboot') endNodeReboot(context, name, node, outage);
   else if (outage.kind === 'node-maintenance') endNodeMaintenance(context, name, node);
-  else sayBack(context, name, node, outage);
+  else reportNodeBack(context, name, node, outage);
 }
 
-function noteAway(node: NodeMemory, outage: NodeTrouble, { seenAliveAt, seenAwayAt }: Absence): void {
+function noteAway(node: NodeMemory, outage: NodeOutageMemory, { seenAliveAt, seenAwayAt }: AbsenceEvidence): void {
   // The node was up again after it was fenced, so its guests may run.
   if (outage.fencedAt !== undefined && (node.alive ?? 0) > outage.fencedAt) {
     delete outage.fencedAt;
@@ -169,7 +180,7 @@ function noteAway(node: NodeMemory, outage: NodeTrouble, { seenAliveAt, seenAway
   // Its last timestamp may reach the bot after the first sign of its absence.
   if (outage.kind === 'node-lost' && !outage.diedAt && node.alive !== undefined) outage.startedAt = node.alive;
   outage.wasAway = true;
-  if (isGone(node)) outage.at = node.stateSince;
+  if (isGivenUpByHa(node)) outage.at = node.stateSince;
   else if (seenAwayAt > seenAliveAt) outage.at ??= seenAwayAt;
 }
 
@@ -177,7 +188,7 @@ function noteAway(node: NodeMemory, outage: NodeTrouble, { seenAliveAt, seenAway
  * Without HA services on it, nothing says that a node shuts down or reboots, but Proxmox stops all its guests first.
  * This returns when it did so, if that explains the node's absence.
  */
-function orderlyShutdownTime({ memory }: Saying, name: string, node: NodeMemory): number | undefined {
+function orderlyShutdownTime({ memory }: HaContext, name: string, node: NodeMemory): number | undefined {
   const { stoppedAll, alive = 0, lastOnline = 0, backAt = 0 } = node;
   if (stoppedAll === undefined || stoppedAll <= backAt) return undefined;
   if (Math.max(alive, lastOnline) - stoppedAll > SHUTDOWN_TAKES) return undefined;
@@ -187,7 +198,7 @@ function orderlyShutdownTime({ memory }: Saying, name: string, node: NodeMemory)
   return hasServices ? undefined : stoppedAll;
 }
 
-function plannedKind(context: Saying, name: string, node: NodeMemory): NodeTrouble['kind'] | undefined {
+function plannedKind(context: HaContext, name: string, node: NodeMemory): NodeOutageMemory['kind'] | undefined {
   if (node.mode === 'restart') return 'node-reboot';
   if (node.mode === 'maintenance') return 'node-maintenance';
   if (node.mode === 'shutdown' || orderlyShutdownTime(context, name, node) !== undefined) return 'node-shutdown';
@@ -195,7 +206,7 @@ function plannedKind(context: Saying, name: string, node: NodeMemory): NodeTroub
 }
 
 /** The bot may learn only late that the LRM announced the outage, or that `stopall` ran before it. */
-function reclassifyIfPlanned(context: Saying, name: string, node: NodeMemory, outage: NodeTrouble): void {
+function reclassifyIfPlanned(context: HaContext, name: string, node: NodeMemory, outage: NodeOutageMemory): void {
   const kind = plannedKind(context, name, node);
   if (!kind || outage.cause) return;
   outage.kind = kind;
@@ -203,7 +214,12 @@ function reclassifyIfPlanned(context: Saying, name: string, node: NodeMemory, ou
   outage.instead = ['node-lost'];
 }
 
-function hasEnded(node: NodeMemory, outage: NodeTrouble, evidence: Absence, services: ServiceMemory[]): boolean {
+function hasEnded(
+  node: NodeMemory,
+  outage: NodeOutageMemory,
+  evidence: AbsenceEvidence,
+  services: HaServiceMemory[],
+): boolean {
   if (evidence.isAway) return false;
   const isSeenAlive = evidence.seenAliveAt > evidence.seenAwayAt;
   switch (outage.kind) {
@@ -224,12 +240,12 @@ function hasEnded(node: NodeMemory, outage: NodeTrouble, evidence: Absence, serv
   }
 }
 
-function hasSettled(service: ServiceMemory): boolean {
+function hasSettled(service: HaServiceMemory): boolean {
   return service.state === 'started' || service.state === 'error' || !isRequestedToRun(service);
 }
 
 /** Notes what makes an outage worse, or explains it. */
-function escalate({ at }: Saying, node: NodeMemory, outage: NodeTrouble, evidence: Absence): void {
+function escalate({ at }: HaContext, node: NodeMemory, outage: NodeOutageMemory, evidence: AbsenceEvidence): void {
   switch (outage.kind) {
     case 'node-lost': {
       // A client that polls slowly has yet to read the node's last timestamp in this poll.
@@ -254,14 +270,14 @@ function escalate({ at }: Saying, node: NodeMemory, outage: NodeTrouble, evidenc
 }
 
 /** The node is no longer a member. Its open alert ends, without proof of anything. */
-function forgetNode(context: Saying, name: string, node: NodeMemory): void {
+function forgetNode(context: HaContext, name: string, node: NodeMemory): void {
   const { memory, at } = context;
   const outage = node.open ?? node.unsolved;
   delete memory.nodes[name];
   if (!outage) return;
   const facts: NewsFacts = { removed: true };
   if (memory.aftermath?.[name]) facts.followed = true;
-  context.say({
+  context.report({
     kind: 'node-back',
     severity: 'info',
     incident: `node/${name}`,

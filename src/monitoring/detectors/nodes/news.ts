@@ -1,12 +1,12 @@
 import type { GuestName, Severity } from '../../../core/news.ts';
-import { duration } from '../../../core/text/format.ts';
-import { guestName } from '../guest-names.ts';
-import { noteEndangered } from '../ha/aftermath.ts';
-import type { NodeMemory, NodeTrouble, Saying } from '../ha/memory.ts';
+import { formatDuration } from '../../../core/text/format.ts';
+import { vmidAndName } from '../guest-names.ts';
+import { followEndangeredJobs } from '../ha/aftermath.ts';
+import type { HaContext, NodeMemory, NodeOutageMemory } from '../ha/memory.ts';
 import type { DetectedNews, NewsFacts } from '../step.ts';
 import { isCutOff } from './evidence.ts';
-import { isSoonOff, seeRecovered, stillDownOf } from './guests.ts';
-import { textOf } from './words.ts';
+import { guestsLeftDown, noteGuestsRecoveredByHand, willHaveToStayOff } from './guests.ts';
+import { nodeOutageText } from './words.ts';
 
 /** Reports a node that is away, once for each stage of its outage. */
 
@@ -14,17 +14,17 @@ import { textOf } from './words.ts';
 const FENCING_STUCK_AFTER = 150;
 
 /** Reports the outage as it stands, unless that was reported already. */
-export function sayTrouble(context: Saying, name: string, node: NodeMemory, outage: NodeTrouble): void {
+export function reportNodeOutage(context: HaContext, name: string, node: NodeMemory, outage: NodeOutageMemory): void {
   const isMaintenance = outage.kind === 'node-maintenance';
-  if (!isMaintenance) seeRecovered(context, name, outage);
-  noteEndangered(context, name, outage.rescue);
-  const mustSoonStayOff = outage.rescue.length === 0 && isSoonOff(context, name, outage);
-  outage.stillDown = isMaintenance || outage.up ? [] : stillDownOf(context, name, outage);
+  if (!isMaintenance) noteGuestsRecoveredByHand(context, name, outage);
+  followEndangeredJobs(context, name, outage.rescue);
+  const mustSoonStayOff = outage.rescue.length === 0 && willHaveToStayOff(context, name, outage);
+  outage.stillDown = isMaintenance || outage.up ? [] : guestsLeftDown(context, name, outage);
   const state = outageState(node, outage, context.at);
 
   const summary = summarizeOutage(node, outage, state, mustSoonStayOff);
   if (summary !== outage.said) {
-    context.say({
+    context.report({
       kind: outage.kind,
       severity: outageSeverity(outage),
       incident: `node/${name}`,
@@ -33,7 +33,7 @@ export function sayTrouble(context: Saying, name: string, node: NodeMemory, outa
       at: outage.at ?? context.at,
       startedAt: outage.startedAt,
       guests: outage.guests,
-      text: textOf(context, name, node, outage, state, mustSoonStayOff),
+      text: nodeOutageText(context, name, node, outage, state, mustSoonStayOff),
       facts: outageFacts(context, node, outage, state, mustSoonStayOff),
     });
     outage.said = summary;
@@ -43,8 +43,8 @@ export function sayTrouble(context: Saying, name: string, node: NodeMemory, outa
 }
 
 /** The outage is reported again whenever this text changes. It is stored, so its form must stay. */
-function summarizeOutage(node: NodeMemory, outage: NodeTrouble, state: string, mustSoonStayOff: boolean): string {
-  const listAll = (guests: readonly GuestName[]) => guests.map(guestName).join(', ');
+function summarizeOutage(node: NodeMemory, outage: NodeOutageMemory, state: string, mustSoonStayOff: boolean): string {
+  const listAll = (guests: readonly GuestName[]) => guests.map(vmidAndName).join(', ');
   const parts = [
     outage.kind,
     state,
@@ -62,43 +62,43 @@ function summarizeOutage(node: NodeMemory, outage: NodeTrouble, state: string, m
 }
 
 function outageFacts(
-  { memory }: Saying,
+  { memory }: HaContext,
   node: NodeMemory,
-  outage: NodeTrouble,
+  outage: NodeOutageMemory,
   state: string,
   mustSoonStayOff: boolean,
 ): NewsFacts {
   const { kind, cause, stillDown, movedStopped, rescue, recovered, fencedAt, up, instead } = outage;
   const facts: NewsFacts = { state };
   if (cause || kind === 'node-lost') facts.cause = cause ?? defaultCause(node);
-  if (kind !== 'node-maintenance') facts.stillDown = plain(stillDown);
-  if (movedStopped.length > 0) facts.movedStopped = plain(movedStopped);
+  if (kind !== 'node-maintenance') facts.stillDown = guestsAsJson(stillDown);
+  if (movedStopped.length > 0) facts.movedStopped = guestsAsJson(movedStopped);
   if (rescue.length > 0) facts.rescue = rescue;
   if (mustSoonStayOff) facts.soonOff = true;
   if (recovered) facts.recovered = recovered.map((guest) => ({ ...guest, dataLoss: { ...guest.dataLoss } }));
   if (fencedAt !== undefined) facts.fencedAt = fencedAt;
   if (up !== undefined) facts.up = up;
   if (kind === 'node-maintenance') {
-    facts.evacuated = plain(Object.values(node.evacuated ?? {})).map((guest) => ({ guest }));
+    facts.evacuated = guestsAsJson(Object.values(node.evacuated ?? {})).map((guest) => ({ guest }));
   }
   if (memory.disarm && kind === 'node-lost') facts.disarmed = true;
   if (instead) facts.instead = instead;
   return facts;
 }
 
-function outageSeverity({ kind, confirmed, recovered = [] }: NodeTrouble): Severity {
+function outageSeverity({ kind, confirmed, recovered = [] }: NodeOutageMemory): Severity {
   if (kind === 'node-lost') return confirmed ? 'critical' : 'warning';
   return recovered.length > 0 ? 'warning' : 'notice';
 }
 
 /** TypeScript takes a copy as `Json`, but not a value whose type is an interface. */
-export const plain = (guests: readonly GuestName[]) => guests.map((guest) => ({ ...guest }));
+export const guestsAsJson = (guests: readonly GuestName[]) => guests.map((guest) => ({ ...guest }));
 
 function defaultCause(node: NodeMemory): string {
   return node.cutSince === undefined ? 'no sign of life' : 'cut off: it answers, but has no quorum';
 }
 
-function outageState(node: NodeMemory, outage: NodeTrouble, at: number): string {
+function outageState(node: NodeMemory, outage: NodeOutageMemory, at: number): string {
   if (outage.kind !== 'node-lost') return outage.wasAway ? 'away' : 'begins';
   if (outage.up) return 'up';
   if (outage.fencedAt !== undefined) return 'fenced';
@@ -108,7 +108,7 @@ function outageState(node: NodeMemory, outage: NodeTrouble, at: number): string 
 }
 
 /** Reports once that fencing is stuck, and once more when the node is fenced after all. */
-function checkStuckFencing(context: Saying, name: string, node: NodeMemory, outage: NodeTrouble): void {
+function checkStuckFencing(context: HaContext, name: string, node: NodeMemory, outage: NodeOutageMemory): void {
   const { memory, at } = context;
   const { fenceSince, fencedAt, stalledSince } = outage;
   if (stalledSince !== undefined) {
@@ -116,8 +116,8 @@ function checkStuckFencing(context: Saying, name: string, node: NodeMemory, outa
     const since = fenceSince ?? stalledSince;
     delete outage.stalledSince;
     outage.fenceSince = at;
-    const text = `Node ${name} is fenced now, after ${duration(at - since)}`;
-    context.say(stuckFencingNews(name, outage, { at, startedAt: since, endedAt: at }, text));
+    const text = `Node ${name} is fenced now, after ${formatDuration(at - since)}`;
+    context.report(stuckFencingNews(name, outage, { at, startedAt: since, endedAt: at }, text));
     return;
   }
 
@@ -127,16 +127,16 @@ function checkStuckFencing(context: Saying, name: string, node: NodeMemory, outa
   if (!isFencing) return;
   outage.stalledSince = at;
   const text = [
-    `Fencing STUCK: ${name}, for ${duration(at - fenceSince)}`,
+    `Fencing STUCK: ${name}, for ${formatDuration(at - fenceSince)}`,
     'HA starts its guests on no other node until it is fenced.',
     `Next: make sure that ${name} is off.`,
   ].join('\n');
-  context.say(stuckFencingNews(name, outage, { at, startedAt: fenceSince }, text));
+  context.report(stuckFencingNews(name, outage, { at, startedAt: fenceSince }, text));
 }
 
 function stuckFencingNews(
   name: string,
-  { guests }: NodeTrouble,
+  { guests }: NodeOutageMemory,
   times: Pick<DetectedNews, 'at' | 'startedAt' | 'endedAt'>,
   text: string,
 ): DetectedNews {

@@ -1,15 +1,21 @@
-import { copiedDisks, isSearched, SENT_COPY, seenCopies, standingOf } from '../../../core/copies.ts';
-import { duration } from '../../../core/text/format.ts';
-import { guestName, guestNames } from '../guest-names.ts';
-import type { NodeMemory, NodeTrouble, Saying } from '../ha/memory.ts';
+import {
+  copiedDisks,
+  diskCopyStatusOf,
+  findZfsCopyReport,
+  wereCopiesSearched,
+  ZFS_COPY_PREFIX,
+} from '../../../core/copies.ts';
+import { formatDuration } from '../../../core/text/format.ts';
+import { listVmidsAndNames, vmidAndName } from '../guest-names.ts';
+import type { HaContext, NodeMemory, NodeOutageMemory } from '../ha/memory.ts';
 
 /** Writes the text of the alert about a node that is away. */
 
-export function textOf(
-  context: Saying,
+export function nodeOutageText(
+  context: HaContext,
   name: string,
   node: NodeMemory,
-  outage: NodeTrouble,
+  outage: NodeOutageMemory,
   state: string,
   mustSoonStayOff: boolean,
 ): string {
@@ -22,14 +28,14 @@ export function textOf(
       break;
     case 'node-shutdown':
       lines.push(outage.wasAway ? `Node shut down in order: ${name}` : `Node shutting down: ${name}`);
-      if (stillDown.length > 0) lines.push(`Down until ${name} is back: ${guestNames(stillDown)}`);
+      if (stillDown.length > 0) lines.push(`Down until ${name} is back: ${listVmidsAndNames(stillDown)}`);
       lines.push(...recoveredLines(outage));
       break;
     case 'node-maintenance': {
       const evacuated = Object.values(node.evacuated ?? {});
       lines.push(`Node in maintenance: ${name}`);
       if (cause) lines.push(`Cause: ${cause}`);
-      if (evacuated.length > 0) lines.push(`Moved away: ${guestNames(evacuated)}`);
+      if (evacuated.length > 0) lines.push(`Moved away: ${listVmidsAndNames(evacuated)}`);
       break;
     }
     case 'node-lost':
@@ -46,22 +52,27 @@ export function textOf(
   return lines.join('\n');
 }
 
-function recoveredLines({ recovered = [] }: NodeTrouble): string[] {
+function recoveredLines({ recovered = [] }: NodeOutageMemory): string[] {
   return recovered.map((guest) => {
     const verb = guest.upAt === undefined ? 'was moved to' : 'was started on';
-    return `${guestName(guest)} ${verb} ${guest.to} by hand.`;
+    return `${vmidAndName(guest)} ${verb} ${guest.to} by hand.`;
   });
 }
 
-function unreachableTitle({ at }: Saying, name: string, { startedAt, fencedAt }: NodeTrouble, state: string): string {
-  const awayFor = duration(at - startedAt);
+function unreachableTitle(
+  { at }: HaContext,
+  name: string,
+  { startedAt, fencedAt }: NodeOutageMemory,
+  state: string,
+): string {
+  const awayFor = formatDuration(at - startedAt);
   switch (state) {
     case 'cut off':
       return `Node CUT OFF: ${name} still runs, without quorum`;
     case 'fencing':
       return `Node UNREACHABLE: ${name}, for ${awayFor}, HA is fencing it`;
     case 'fenced':
-      return `Node FENCED: ${name}, after ${duration((fencedAt ?? at) - startedAt)}`;
+      return `Node FENCED: ${name}, after ${formatDuration((fencedAt ?? at) - startedAt)}`;
     case 'up':
       if (fencedAt === undefined) return `Node ${name} is back, but HA still fences it`;
       return `Node ${name} is back, but not all its guests run yet`;
@@ -72,9 +83,9 @@ function unreachableTitle({ at }: Saying, name: string, { startedAt, fencedAt }:
 
 /** Says what becomes of the guests of an unreachable node. */
 function guestLines(
-  { memory }: Saying,
+  { memory }: HaContext,
   name: string,
-  { confirmed, guests, stillDown, fencedAt, up }: NodeTrouble,
+  { confirmed, guests, stillDown, fencedAt, up }: NodeOutageMemory,
   state: string,
 ): string[] {
   const lines: string[] = [];
@@ -90,12 +101,12 @@ function guestLines(
   if (memory.disarm) {
     lines.push('HA is disarmed: it will not start them on another node.');
   } else if (frozen.length > 0) {
-    lines.push(`HA does not move ${guestNames(frozen)} until ${name} is back.`);
+    lines.push(`HA does not move ${listVmidsAndNames(frozen)} until ${name} is back.`);
   } else if (managed.length > 0 && fencedAt === undefined) {
-    const exception = stillDown.length > 0 ? `, but not ${guestNames(stillDown)}` : '';
-    return [...lines, `HA will start ${guestNames(managed)} on another node after fencing${exception}.`];
+    const exception = stillDown.length > 0 ? `, but not ${listVmidsAndNames(stillDown)}` : '';
+    return [...lines, `HA will start ${listVmidsAndNames(managed)} on another node after fencing${exception}.`];
   }
-  if (stillDown.length > 0) lines.push(`Not managed by HA, not started elsewhere: ${guestNames(stillDown)}`);
+  if (stillDown.length > 0) lines.push(`Not managed by HA, not started elsewhere: ${listVmidsAndNames(stillDown)}`);
   return lines;
 }
 
@@ -103,14 +114,14 @@ function guestLines(
 const MAX_COPY_LINES = 5;
 
 /** For the guests that nothing starts elsewhere, this names the copies that Proxmox has not made, as they were when the node went. */
-function copyLines({ world }: Saying, node: string, { stillDown, startedAt, up }: NodeTrouble): string[] {
+function copyLines({ world }: HaContext, node: string, { stillDown, startedAt, up }: NodeOutageMemory): string[] {
   if (up !== undefined) return [];
-  const knownCopies = seenCopies(world.systems);
+  const knownCopies = findZfsCopyReport(world.systems);
   const lines: string[] = [];
   for (const guest of stillDown) {
     const place = { vmid: guest.vmid, node };
-    const copy = standingOf(copiedDisks(place, knownCopies), startedAt, isSearched(place, knownCopies));
-    if (copy) lines.push(`${SENT_COPY}${guestName(guest)}, ${copy.says}.`);
+    const copy = diskCopyStatusOf(copiedDisks(place, knownCopies), startedAt, wereCopiesSearched(place, knownCopies));
+    if (copy) lines.push(`${ZFS_COPY_PREFIX}${vmidAndName(guest)}, ${copy.says}.`);
   }
   const shown = lines.slice(0, MAX_COPY_LINES);
   const lastLine = shown.pop();
@@ -119,9 +130,9 @@ function copyLines({ world }: Saying, node: string, { stillDown, startedAt, up }
 }
 
 function nextLines(
-  { memory }: Saying,
+  { memory }: HaContext,
   name: string,
-  { rescue, up }: NodeTrouble,
+  { rescue, up }: NodeOutageMemory,
   state: string,
   mustSoonStayOff: boolean,
 ): string[] {

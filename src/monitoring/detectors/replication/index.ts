@@ -1,21 +1,29 @@
-import type { Detector, DetectorWorld, Observation, Step } from '../../../core/news.ts';
+import type { Detector, DetectorStep, DetectorWorld, Observation } from '../../../core/news.ts';
 import { HOUR } from '../../../core/time-units.ts';
-import { guestName } from '../guest-names.ts';
-import { isWebhook } from '../notification-text.ts';
-import { pathOf } from '../read.ts';
-import { type DetectedNews, stepped } from '../step.ts';
+import { vmidAndName } from '../guest-names.ts';
+import { isWebhookEndpoint } from '../notification-text.ts';
+import { pathWithoutQuery } from '../read.ts';
+import { type DetectedNews, stepInPlace } from '../step.ts';
 import { logTexts } from '../task-rows.ts';
-import { configuredJobs } from './configured.ts';
-import { type JobRow, readJobRows, stateOf } from './job.ts';
-import { type MailMemory, mailed } from './mail.ts';
-import { about, failing, guestOf, incidentOf, judged, type Known, vmidOfReplicationJob } from './news.ts';
+import { configuredReplicationJobs } from './configured.ts';
+import { diagnoseReplicationJob, type PolledReplicationJob, readPolledReplicationJobs } from './job.ts';
+import { type ReplicationMailMemory, reportReplicationMail } from './mail.ts';
+import {
+  checkReplicationJob,
+  guestOfReplicationJob,
+  type ReplicationJobMemory,
+  replicationIncident,
+  replicationNewsFields,
+  reportFailingReplication,
+  vmidOfReplicationJob,
+} from './news.ts';
 
 /**
  * Detects replication jobs that were added, reversed or removed, and those that fail or are late. What happens to the
  * jobs of an unreachable node belongs to the incident of that node.
  */
 
-export interface ReplicationMemory extends MailMemory {
+export interface ReplicationMemory extends ReplicationMailMemory {
   /** The list of all jobs was read at least once. From then on, a job that is not known is new. */
   begun: boolean;
 }
@@ -32,21 +40,21 @@ const MAX_LOG_LINE_LENGTH = 300;
 
 export const replicationDetector: Detector<ReplicationMemory> = {
   name: 'replication',
-  blank: { jobs: {}, begun: false, mailed: {}, heard: [] },
-  wants(endpoint) {
-    const path = pathOf(endpoint);
-    if (isWebhook(path) || path === '/cluster/replication') return true;
+  initialMemory: { jobs: {}, begun: false, mailed: {}, heard: [] },
+  readsEndpoint(endpoint) {
+    const path = pathWithoutQuery(endpoint);
+    if (isWebhookEndpoint(path) || path === '/cluster/replication') return true;
     return [NODE_PATH, STATUS_PATH, LOG_PATH].some((pattern) => pattern.test(path));
   },
-  see(before, observation, world): Step<ReplicationMemory> {
+  readAnswer(before, observation, world): DetectorStep<ReplicationMemory> {
     if (observation.status !== 200) return { memory: withUnreadableLog(before, observation), news: [] };
-    return stepped(before, world, (memory) => seeAnswer(memory, observation, world));
+    return stepInPlace(before, world, (memory) => seeAnswer(memory, observation, world));
   },
 };
 
 /** A log that cannot be read is not asked for again before the job's next try. */
 function withUnreadableLog(memory: ReplicationMemory, { endpoint }: Observation): ReplicationMemory {
-  const job = memory.jobs[LOG_PATH.exec(pathOf(endpoint))?.[1] ?? ''];
+  const job = memory.jobs[LOG_PATH.exec(pathWithoutQuery(endpoint))?.[1] ?? ''];
   if (!job) return memory;
   const { log: _, ...withoutLog } = job;
   return { ...memory, jobs: { ...memory.jobs, [job.row.id]: { ...withoutLog, logTry: job.row.last_try } } };
@@ -54,8 +62,8 @@ function withUnreadableLog(memory: ReplicationMemory, { endpoint }: Observation)
 
 function seeAnswer(memory: ReplicationMemory, observation: Observation, world: DetectorWorld): DetectedNews[] {
   const { endpoint, data, at } = observation;
-  const path = pathOf(endpoint);
-  if (isWebhook(path)) return mailed(memory, observation, world);
+  const path = pathWithoutQuery(endpoint);
+  if (isWebhookEndpoint(path)) return reportReplicationMail(memory, observation, world);
   const [, jobOfLog] = LOG_PATH.exec(path) ?? [];
   if (jobOfLog) return seeJobLog(memory, jobOfLog, data, at, world);
   if (path === '/cluster/replication') return seeConfiguredJobs(memory, data, at);
@@ -66,16 +74,18 @@ function seeAnswer(memory: ReplicationMemory, observation: Observation, world: D
 interface MovedJob {
   readonly from: string;
   readonly to: string;
-  readonly row: JobRow;
+  readonly row: PolledReplicationJob;
 }
 
 function seeJobStates(memory: ReplicationMemory, path: string, data: unknown, at: number, world: DetectorWorld) {
   const isSingleJob = STATUS_PATH.test(path);
   // A node lists only the jobs that run from it, and may leave out their source.
   const source = NODE_PATH.exec(path)?.[1];
-  const listed = readJobRows(isSingleJob ? [data] : data).map((row) => (row.source ? row : { ...row, source }));
+  const listed = readPolledReplicationJobs(isSingleJob ? [data] : data).map((row) =>
+    row.source ? row : { ...row, source },
+  );
   const news: DetectedNews[] = [];
-  const jobs: Known[] = [];
+  const jobs: ReplicationJobMemory[] = [];
   const movedJobs: MovedJob[] = [];
   for (const row of listed) {
     const job = memory.jobs[row.id];
@@ -93,18 +103,18 @@ function seeJobStates(memory: ReplicationMemory, path: string, data: unknown, at
   // A node's own answer has all its jobs. Summing over the jobs of all nodes would be repeated for each node.
   const candidates = isSingleJob ? Object.values(memory.jobs).map((job) => job.row) : listed;
   const roundSeconds = totalDuration(candidates, listed[0]?.source);
-  for (const job of jobs) news.push(...judged(job, at, world, roundSeconds));
+  for (const job of jobs) news.push(...checkReplicationJob(job, at, world, roundSeconds));
   return news;
 }
 
-function addJob(memory: ReplicationMemory, row: JobRow, at: number): Known {
+function addJob(memory: ReplicationMemory, row: PolledReplicationJob, at: number): ReplicationJobMemory {
   const job = { row, since: at, seenAt: at, looks: 1, missed: 0, open: memory.mailed[row.id] };
   memory.jobs[row.id] = job;
   delete memory.mailed[row.id];
   return job;
 }
 
-function updateJob(job: Known, row: JobRow, at: number): MovedJob | undefined {
+function updateJob(job: ReplicationJobMemory, row: PolledReplicationJob, at: number): MovedJob | undefined {
   const from = job.row.source;
   const to = row.source;
   const wasEnabled = job.row.disable && !row.disable;
@@ -121,7 +131,7 @@ function updateJob(job: Known, row: JobRow, at: number): MovedJob | undefined {
 }
 
 /** Returns the seconds that all jobs of a node take together, since it runs one after the other. */
-function totalDuration(jobs: readonly JobRow[], source: string | undefined): number {
+function totalDuration(jobs: readonly PolledReplicationJob[], source: string | undefined): number {
   return jobs.filter((row) => row.source === source).reduce((sum, row) => sum + row.duration, 0);
 }
 
@@ -129,20 +139,20 @@ function totalDuration(jobs: readonly JobRow[], source: string | undefined): num
  * When monitoring starts every job counts as old, except one that would have run within the hour. For a job that never
  * ran, `next_sync` counts from 1970.
  */
-function wasJustCreated({ begun }: ReplicationMemory, row: JobRow): boolean {
+function wasJustCreated({ begun }: ReplicationMemory, row: PolledReplicationJob): boolean {
   const wasNeverTried = row.last_sync === 0 && row.last_try === 0 && row.fail_count === 0;
   if (!wasNeverTried || row.disable || row.remove_job !== undefined) return false;
   return begun || row.next_sync <= HOUR;
 }
 
-function createdNews(row: JobRow, at: number, world: DetectorWorld): DetectedNews {
-  const common = about(row, at, world);
+function createdNews(row: PolledReplicationJob, at: number, world: DetectorWorld): DetectedNews {
+  const common = replicationNewsFields(row, at, world);
   return {
     kind: 'replication-job-created',
     severity: 'info',
     phase: 'note',
     ...common,
-    text: `Replication added: ${guestName(common.guest)} to ${row.target}, no copy before its first run`,
+    text: `Replication added: ${vmidAndName(common.guest)} to ${row.target}, no copy before its first run`,
   };
 }
 
@@ -169,13 +179,13 @@ function movedJobsNews(movedJobs: readonly MovedJob[], at: number, world: Detect
     return {
       kind: 'replication-direction-switched',
       severity: isFailover ? 'notice' : 'info',
-      incident: isOldNodeAway ? `node/${from}` : incidentOf(row.id),
+      incident: isOldNodeAway ? `node/${from}` : replicationIncident(row.id),
       phase: isOldNodeAway ? 'goes-on' : 'note',
       from,
       to,
       at,
       jobId: jobs.length === 1 ? row.id : null,
-      guests: group.map((moved) => guestOf(moved.row, world)),
+      guests: group.map((moved) => guestOfReplicationJob(moved.row, world)),
       text: lines.join('\n'),
       facts: { jobs, newTarget: row.target, lastSyncKept, cause: isFailover ? 'failover' : 'planned migration' },
     };
@@ -186,7 +196,7 @@ function movedJobsNews(movedJobs: readonly MovedJob[], at: number, world: Detect
 function seeConfiguredJobs(memory: ReplicationMemory, data: unknown, at: number): DetectedNews[] {
   if (!Array.isArray(data)) return [];
   memory.begun = true;
-  const listedIds = new Set(configuredJobs(data).map(({ id }) => id));
+  const listedIds = new Set(configuredReplicationJobs(data).map(({ id }) => id));
   const news: DetectedNews[] = [];
   for (const [id, job] of Object.entries(memory.jobs)) {
     if (listedIds.has(id)) {
@@ -201,9 +211,9 @@ function seeConfiguredJobs(memory: ReplicationMemory, data: unknown, at: number)
   return news;
 }
 
-function removedNews({ row, open }: Known, at: number): DetectedNews {
+function removedNews({ row, open }: ReplicationJobMemory, at: number): DetectedNews {
   const { id, source, target } = row;
-  const subject = { kind: 'replication-job-removed', severity: 'info', incident: incidentOf(id) } as const;
+  const subject = { kind: 'replication-job-removed', severity: 'info', incident: replicationIncident(id) } as const;
   const details = { jobId: id, guest: { vmid: vmidOfReplicationJob(row) }, from: source, to: target, at };
   if (!open) return { ...subject, phase: 'note', ...details, text: `Replication removed: ${id} to ${target}` };
   return { ...subject, phase: 'ends', unseen: true, ...details, text: `Replication ${id} to ${target} was removed` };
@@ -216,12 +226,12 @@ function seeJobLog(memory: ReplicationMemory, id: string, data: unknown, at: num
     .map((line) => line.slice(0, MAX_LOG_LINE_LENGTH))
     .slice(-LOG_LINES_KEPT);
   job.logTry = job.row.last_try;
-  if (stateOf(job.row, at).state !== 'failing') return [];
-  return failing(job, at, world);
+  if (diagnoseReplicationJob(job.row, at).state !== 'failing') return [];
+  return reportFailingReplication(job, at, world);
 }
 
 /** Returns the endpoints of the logs of failing jobs whose last try was not read yet. */
-export function replicationsToAsk(memory: ReplicationMemory): string[] {
+export function replicationLogsToAsk(memory: ReplicationMemory): string[] {
   const endpoints: string[] = [];
   for (const { row, logTry } of Object.values(memory.jobs)) {
     if (row.fail_count > 0 && row.source && logTry !== row.last_try) {

@@ -1,22 +1,22 @@
 import { ReplicationStateRow } from '../../../core/pve/answers/replication.ts';
-import { isRealTime, type ReplicationHealth, replicationHealth } from '../../../core/pve/replication.ts';
-import { once, rows } from '../read.ts';
+import { isRealSyncTime, type ReplicationHealth, replicationHealth } from '../../../core/pve/replication.ts';
+import { oncePerAnswer, readableRows } from '../read.ts';
 
 /** Reads the rows of `/nodes/N/replication`, and says what state a job is in and why it fails. */
 
 /** A job that has not run yet has a duration of 0. */
-export type JobRow = ReplicationStateRow & { target: string; duration: number };
+export type PolledReplicationJob = ReplicationStateRow & { target: string; duration: number };
 
-export const readJobRows = once((data): readonly JobRow[] => {
-  const jobs: JobRow[] = [];
-  for (const row of rows(ReplicationStateRow, data)) {
+export const readPolledReplicationJobs = oncePerAnswer((data): readonly PolledReplicationJob[] => {
+  const jobs: PolledReplicationJob[] = [];
+  for (const row of readableRows(ReplicationStateRow, data)) {
     const { id, target, duration = 0 } = row;
     if (/^\d+-\d+$/.test(id) && target !== undefined) jobs.push({ ...row, target, duration });
   }
   return jobs;
 });
 
-export interface JobState {
+export interface ReplicationDiagnosis {
   readonly state: ReplicationHealth;
   /** It is in epoch seconds, and absent while the job is not tried because its target is offline. */
   readonly nextTry?: number;
@@ -24,7 +24,11 @@ export interface JobState {
 }
 
 /** `log` is the log of the job's last try, where that was read. */
-export function stateOf(job: JobRow, now: number, log: readonly string[] = []): JobState {
+export function diagnoseReplicationJob(
+  job: PolledReplicationJob,
+  now: number,
+  log: readonly string[] = [],
+): ReplicationDiagnosis {
   const row = {
     removing: job.remove_job !== undefined,
     disabled: job.disable,
@@ -36,11 +40,11 @@ export function stateOf(job: JobRow, now: number, log: readonly string[] = []): 
   };
   const state = replicationHealth(row, now);
   if (job.fail_count <= 0) return { state };
-  const nextTry = isRealTime(job.next_sync) ? job.next_sync : undefined;
-  return { state, nextTry, rootCause: rootCause(log, job) };
+  const nextTry = isRealSyncTime(job.next_sync) ? job.next_sync : undefined;
+  return { state, nextTry, rootCause: replicationRootCause(log, job) };
 }
 
-type FailedRun = Pick<JobRow, 'source' | 'target' | 'error'>;
+type FailedRun = Pick<PolledReplicationJob, 'source' | 'target' | 'error'>;
 
 /** It gets the first two groups that its pattern captured. */
 type DescribeCause = (run: FailedRun, first: string, second: string) => string;
@@ -85,10 +89,10 @@ const CAUSES: readonly (readonly [RegExp, DescribeCause])[] = [
 ];
 
 /** Says whether the target may simply be unreachable. */
-export const isOutOfReach = (cause = ''): boolean => /^(no connection|command over SSH) to /.test(cause);
+export const isTargetUnreachable = (cause = ''): boolean => /^(no connection|command over SSH) to /.test(cause);
 
 /** Names one thing to do by hand. Where the cause suggests none, the log of the job may. */
-export function nextStep(cause = ''): string {
+export function replicationNextLine(cause = ''): string {
   const [, fullNode] = /^out of space on (.+)$/.exec(cause) ?? [];
   if (fullNode) return `Next: free space on ${fullNode}, then run it again.`;
   const [, unreachableNode] = /^no connection to (.+)$/.exec(cause) ?? [];
@@ -106,7 +110,7 @@ export function nextStep(cause = ''): string {
  * Says in a few words why a job fails. It is undefined when neither its log nor its error does: most errors only repeat a
  * long command, or name the snapshot of that one try.
  */
-export function rootCause(log: readonly string[], run: FailedRun): string | undefined {
+export function replicationRootCause(log: readonly string[], run: FailedRun): string | undefined {
   const { error = '', target } = run;
   const lines = [...messagesOfLastTry(log), error];
   for (const [pattern, describe] of CAUSES) {

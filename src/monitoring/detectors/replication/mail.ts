@@ -1,11 +1,18 @@
 import { DateTime } from 'luxon';
 import type { DetectorWorld, Observation } from '../../../core/news.ts';
-import { duration, sentence } from '../../../core/text/format.ts';
-import { guestName } from '../guest-names.ts';
-import { labelled, readNotification } from '../notification-text.ts';
+import { capitalize, formatDuration } from '../../../core/text/format.ts';
+import { vmidAndName } from '../guest-names.ts';
+import { readNotification, valueAfterLabel } from '../notification-text.ts';
 import type { DetectedNews, NewsFacts } from '../step.ts';
-import { isOutOfReach, nextStep, rootCause } from './job.ts';
-import { causeOf, failedText, guestOf, incidentOf, type Known, type ReplicationAlert } from './news.ts';
+import { isTargetUnreachable, replicationNextLine, replicationRootCause } from './job.ts';
+import {
+  describeFailCount,
+  guestOfReplicationJob,
+  type ReplicationAlert,
+  type ReplicationJobMemory,
+  replicationCauseField,
+  replicationIncident,
+} from './news.ts';
 
 /** Reports the mail that PVE sends about a failing replication: at failure 1, 2 and 3, then 48, 96 and so on, never at a recovery. */
 
@@ -21,8 +28,8 @@ interface FailureMail {
   readonly rootCause?: string;
 }
 
-export interface MailMemory {
-  jobs: Record<string, Known>;
+export interface ReplicationMailMemory {
+  jobs: Record<string, ReplicationJobMemory>;
   /** These are the alerts that a mail opened for jobs that polling has not seen yet. */
   mailed: Record<string, ReplicationAlert>;
   /** These mails were reported, each as `job/failures/time`. */
@@ -47,7 +54,7 @@ function readFailureMail({ data, at, zone }: Observation, { syncs }: DetectorWor
   if (!jobId || !/^\d+-\d+$/.test(jobId)) return undefined;
   const to = /with target '([^']+)'/.exec(message)?.[1];
 
-  const lastSyncText = labelled(notification, 'Last successful sync') ?? '';
+  const lastSyncText = valueAfterLabel(notification, 'Last successful sync') ?? '';
   const neverSynced = /^(1970-01-01|1969-12-31|never|-|0$)/i.test(lastSyncText);
   let lastSync: number | undefined;
   if (!neverSynced) {
@@ -58,18 +65,22 @@ function readFailureMail({ data, at, zone }: Observation, { syncs }: DetectorWor
   const error = message.split(/^Error:\s*$/m)[1]?.trim();
   return {
     jobId,
-    failCount: Number(labelled(notification, 'Failure count')) || 1,
+    failCount: Number(valueAfterLabel(notification, 'Failure count')) || 1,
     at: sentAt,
     neverSynced,
     from,
     to,
     lastSync,
-    rootCause: to ? rootCause([], { source: from, target: to, error }) : undefined,
+    rootCause: to ? replicationRootCause([], { source: from, target: to, error }) : undefined,
   };
 }
 
 /** A mail adds nothing to an open alert about the same failure, since the polled row knows better. */
-export function mailed(memory: MailMemory, observation: Observation, world: DetectorWorld): DetectedNews[] {
+export function reportReplicationMail(
+  memory: ReplicationMailMemory,
+  observation: Observation,
+  world: DetectorWorld,
+): DetectedNews[] {
   const mail = readFailureMail(observation, world);
   if (!mail) return [];
   const key = `${mail.jobId}/${mail.failCount}/${mail.at}`;
@@ -77,16 +88,16 @@ export function mailed(memory: MailMemory, observation: Observation, world: Dete
   if (memory.heard.includes(key) || job?.open?.kind === 'replication-failed') return [];
   memory.heard = [...memory.heard.slice(1 - MAILS_KEPT), key];
 
-  const guest = guestOf({ id: mail.jobId, guest: undefined }, world);
+  const guest = guestOfReplicationJob({ id: mail.jobId, guest: undefined }, world);
   const details = { jobId: mail.jobId, guest, from: mail.from, to: mail.to, at: mail.at, facts: mailFacts(mail) };
-  const subject = mail.to ? `${guestName(guest)} to ${mail.to}` : guestName(guest);
+  const subject = mail.to ? `${vmidAndName(guest)} to ${mail.to}` : vmidAndName(guest);
   const followUp = { kind: 'replication-followup-of-failover', severity: 'info' } as const;
   const waitsText = `Replication of ${subject} waits for ${mail.to ?? 'its new target'}`;
   if (mail.to !== undefined && mail.to in world.trouble) {
     return [{ ...followUp, incident: `node/${mail.to}`, phase: 'goes-on', ...details, text: waitsText }];
   }
   if (wasJustReversed(mail, job, world)) {
-    return [{ ...followUp, incident: incidentOf(mail.jobId), phase: 'note', ...details, text: waitsText }];
+    return [{ ...followUp, incident: replicationIncident(mail.jobId), phase: 'note', ...details, text: waitsText }];
   }
 
   const { replicationMisses, replicationSeconds } = world.limits;
@@ -101,9 +112,9 @@ export function mailed(memory: MailMemory, observation: Observation, world: Dete
     {
       kind: 'replication-failed',
       severity: 'error',
-      incident: incidentOf(mail.jobId),
+      incident: replicationIncident(mail.jobId),
       phase: isSerious ? 'opens' : 'note',
-      ...causeOf(mail.rootCause, mail.from),
+      ...replicationCauseField(mail.rootCause, mail.from),
       ...details,
       text: failureText(mail, subject, isSerious),
     },
@@ -111,12 +122,12 @@ export function mailed(memory: MailMemory, observation: Observation, world: Dete
 }
 
 /** A job that a failover has just reversed says 1970, and fails once at the dead node (PVE 9.2). */
-function wasJustReversed(mail: FailureMail, job: Known | undefined, { syncs }: DetectorWorld): boolean {
+function wasJustReversed(mail: FailureMail, job: ReplicationJobMemory | undefined, { syncs }: DetectorWorld): boolean {
   if (!mail.neverSynced || mail.to === undefined) return false;
   const formerSource = syncs[mail.jobId]?.source;
   if (formerSource !== undefined) return formerSource === mail.to;
   // Where nothing else is known of the job, only that single failure shows it.
-  return !job && mail.failCount === 1 && isOutOfReach(mail.rootCause);
+  return !job && mail.failCount === 1 && isTargetUnreachable(mail.rootCause);
 }
 
 function mailFacts(mail: FailureMail): NewsFacts {
@@ -130,10 +141,10 @@ function mailFacts(mail: FailureMail): NewsFacts {
 }
 
 function failureText(mail: FailureMail, subject: string, isSerious: boolean): string {
-  const lines = [`Replication ${failedText(mail.failCount)}: ${subject}`];
-  if (mail.rootCause) lines.push(sentence(mail.rootCause));
+  const lines = [`Replication ${describeFailCount(mail.failCount)}: ${subject}`];
+  if (mail.rootCause) lines.push(capitalize(mail.rootCause));
   if (mail.neverSynced) lines.push('It has never run successfully.');
-  if (mail.lastSync !== undefined) lines.push(`Last successful run: ${duration(mail.at - mail.lastSync)} ago.`);
-  lines.push(isSerious ? nextStep(mail.rootCause) : 'It tries again by itself.');
+  if (mail.lastSync !== undefined) lines.push(`Last successful run: ${formatDuration(mail.at - mail.lastSync)} ago.`);
+  lines.push(isSerious ? replicationNextLine(mail.rootCause) : 'It tries again by itself.');
   return lines.join('\n');
 }

@@ -1,10 +1,16 @@
 import type { DetectorWorld, GuestName, News } from '../../../core/news.ts';
-import { longestGap } from '../../../core/pve/backup-jobs.ts';
-import { duration, sentence } from '../../../core/text/format.ts';
+import { longestGapBetweenRuns } from '../../../core/pve/backup-jobs.ts';
+import { capitalize, formatDuration } from '../../../core/text/format.ts';
 import { HOUR, MINUTE } from '../../../core/time-units.ts';
-import { guestName } from '../guest-names.ts';
+import { vmidAndName } from '../guest-names.ts';
 import type { DetectedNews, NewsFacts } from '../step.ts';
-import { isOutOfReach, type JobRow, type JobState, nextStep, stateOf } from './job.ts';
+import {
+  diagnoseReplicationJob,
+  isTargetUnreachable,
+  type PolledReplicationJob,
+  type ReplicationDiagnosis,
+  replicationNextLine,
+} from './job.ts';
 
 /** Compares the row of a replication job with what was reported of it before, and writes the news. */
 
@@ -16,8 +22,8 @@ export interface ReplicationAlert {
   cause?: string;
 }
 
-export interface Known {
-  row: JobRow;
+export interface ReplicationJobMemory {
+  row: PolledReplicationJob;
   /** This is when it was first seen on its current source. */
   since: number;
   /** This counts the polls that showed it. */
@@ -48,40 +54,48 @@ const GRACE_AFTER_PAUSE = 2 * MINUTE;
 const TOLERATED_DELAY = 5 * MINUTE;
 const MIN_WAIT_FOR_FIRST_RUN = 2 * HOUR;
 
-export function incidentOf(id: string): string {
+export function replicationIncident(id: string): string {
   return `replication/${id}`;
 }
 
 /** The id of a job begins with the vmid: `103-0`. */
-export const vmidOfReplicationJob = ({ id, guest }: Pick<JobRow, 'id' | 'guest'>): number =>
+export const vmidOfReplicationJob = ({ id, guest }: Pick<PolledReplicationJob, 'id' | 'guest'>): number =>
   guest ?? Number(id.split('-')[0]);
 
-export function guestOf(row: Pick<JobRow, 'id' | 'guest'>, world: Pick<DetectorWorld, 'guests'>): GuestName {
+export function guestOfReplicationJob(
+  row: Pick<PolledReplicationJob, 'id' | 'guest'>,
+  world: Pick<DetectorWorld, 'guests'>,
+): GuestName {
   const vmid = vmidOfReplicationJob(row);
   const guest = world.guests[vmid];
   return { vmid, name: guest?.name, type: guest?.type };
 }
 
 /** Returns the fields that all news about a job have. */
-export function about(row: JobRow, at: number, world: DetectorWorld) {
-  const guest = guestOf(row, world);
-  return { incident: incidentOf(row.id), jobId: row.id, from: row.source, to: row.target, at, guest };
+export function replicationNewsFields(row: PolledReplicationJob, at: number, world: DetectorWorld) {
+  const guest = guestOfReplicationJob(row, world);
+  return { incident: replicationIncident(row.id), jobId: row.id, from: row.source, to: row.target, at, guest };
 }
 
 /** All times in the row of a job are by the clock of the node that runs it. */
-function bySourceClock({ source }: JobRow, at: number, { nodes }: DetectorWorld): number {
+function bySourceClock({ source }: PolledReplicationJob, at: number, { nodes }: DetectorWorld): number {
   return at - (nodes[source ?? '']?.skew ?? 0);
 }
 
-const logOfLastTry = ({ row, log, logTry }: Known) => (logTry === row.last_try ? log : []);
+const logOfLastTry = ({ row, log, logTry }: ReplicationJobMemory) => (logTry === row.last_try ? log : []);
 
 /** Reports what has changed about a job. `roundSeconds` is how long all jobs of its node take together. */
-export function judged(job: Known, at: number, world: DetectorWorld, roundSeconds: number): DetectedNews[] {
+export function checkReplicationJob(
+  job: ReplicationJobMemory,
+  at: number,
+  world: DetectorWorld,
+  roundSeconds: number,
+): DetectedNews[] {
   const { row } = job;
-  const { state } = stateOf(row, bySourceClock(row, at, world), logOfLastTry(job));
+  const { state } = diagnoseReplicationJob(row, bySourceClock(row, at, world), logOfLastTry(job));
   if (state === 'being-removed') job.removing = true;
   if (row.target in world.trouble) job.heldUntil = at + GRACE_AFTER_TARGET_RETURNS;
-  if (state === 'failing') return failing(job, at, world);
+  if (state === 'failing') return reportFailingReplication(job, at, world);
   if (state === 'running') return [];
   delete job.folded;
   delete job.noted;
@@ -93,13 +107,13 @@ export function judged(job: Known, at: number, world: DetectorWorld, roundSecond
   return [endNews(row, alert, state, at, world)];
 }
 
-export function failing(job: Known, at: number, world: DetectorWorld): DetectedNews[] {
+export function reportFailingReplication(job: ReplicationJobMemory, at: number, world: DetectorWorld): DetectedNews[] {
   const { row, open: alert } = job;
   if (row.target in world.trouble) return reportAsFollowUp(job, at, world);
   if (job.heldUntil !== undefined && at < job.heldUntil) return [];
   const now = bySourceClock(row, at, world);
   const lastSync = row.last_sync || world.syncs[row.id]?.lastSync || 0;
-  const state = stateOf({ ...row, last_sync: lastSync }, now, logOfLastTry(job));
+  const state = diagnoseReplicationJob({ ...row, last_sync: lastSync }, now, logOfLastTry(job));
   if (wasJustReversed(row, state.rootCause, world)) return reportAsFollowUp(job, at, world);
   if (alert?.kind === 'replication-failed' && !hasNewCause(job, alert, state.rootCause)) return [];
 
@@ -115,17 +129,17 @@ export function failing(job: Known, at: number, world: DetectorWorld): DetectedN
     job.noted = true;
   }
 
-  const common = about(row, at, world);
-  const lines = [`Replication ${failedText(row.fail_count)}: ${guestName(common.guest)} to ${row.target}`];
-  if (state.rootCause) lines.push(sentence(state.rootCause));
+  const common = replicationNewsFields(row, at, world);
+  const lines = [`Replication ${describeFailCount(row.fail_count)}: ${vmidAndName(common.guest)} to ${row.target}`];
+  if (state.rootCause) lines.push(capitalize(state.rootCause));
   lines.push(describeCopy(row, state.rootCause, copyAge, world));
-  lines.push(phase === 'note' ? 'It tries again by itself.' : nextStep(state.rootCause));
+  lines.push(phase === 'note' ? 'It tries again by itself.' : replicationNextLine(state.rootCause));
   return [
     {
       kind: 'replication-failed',
       severity: 'error',
       phase,
-      ...causeOf(state.rootCause, row.source),
+      ...replicationCauseField(state.rootCause, row.source),
       ...common,
       text: lines.join('\n'),
       facts: failureFacts(row, state, lastSync, copyAge),
@@ -133,13 +147,22 @@ export function failing(job: Known, at: number, world: DetectorWorld): DetectedN
   ];
 }
 
-function hasNewCause({ row, logTry }: Known, alert: ReplicationAlert, cause: string | undefined): boolean {
+function hasNewCause(
+  { row, logTry }: ReplicationJobMemory,
+  alert: ReplicationAlert,
+  cause: string | undefined,
+): boolean {
   // Until the log of this try is read, its error alone knows less than the log of the last one.
   const waitsForLog = alert.cause !== undefined && logTry !== undefined && logTry !== row.last_try;
   return !waitsForLog && cause !== undefined && cause !== alert.cause;
 }
 
-function failureFacts(row: JobRow, state: JobState, lastSync: number, copyAge: number | undefined): NewsFacts {
+function failureFacts(
+  row: PolledReplicationJob,
+  state: ReplicationDiagnosis,
+  lastSync: number,
+  copyAge: number | undefined,
+): NewsFacts {
   const facts: NewsFacts = { failCount: row.fail_count };
   if (lastSync > 0) facts.lastSync = lastSync;
   if (copyAge !== undefined) facts.exposureSeconds = copyAge;
@@ -149,7 +172,12 @@ function failureFacts(row: JobRow, state: JobState, lastSync: number, copyAge: n
   return facts;
 }
 
-function describeCopy(row: JobRow, cause: string | undefined, copyAge: number | undefined, world: DetectorWorld) {
+function describeCopy(
+  row: PolledReplicationJob,
+  cause: string | undefined,
+  copyAge: number | undefined,
+  world: DetectorWorld,
+) {
   const { id, source, target } = row;
   const lastSync = world.syncs[id];
   const formerSource = lastSync?.target === target ? lastSync.source : undefined;
@@ -162,54 +190,60 @@ function describeCopy(row: JobRow, cause: string | undefined, copyAge: number | 
 }
 
 /** Jobs that fail for the same reason share a card. A reason that names no node belongs to the node that runs them. */
-export function causeOf(reason: string | undefined, source = ''): Pick<News, 'cause'> {
+export function replicationCauseField(reason: string | undefined, source = ''): Pick<News, 'cause'> {
   if (reason === undefined) return {};
   const isIndependentOfSource = /^(out of space on|no connection to|command over SSH to|no quorum)/.test(reason);
   if (isIndependentOfSource) return { cause: `replication/${reason}` };
   return { cause: `replication/${source}/${reason}` };
 }
 
-export const failedText = (count: number): string => (count === 1 ? 'FAILED once' : `FAILED ${count} times`);
+export const describeFailCount = (count: number): string => (count === 1 ? 'FAILED once' : `FAILED ${count} times`);
 
-const describePossibleLoss = ({ source }: JobRow, seconds: number): string =>
-  `If ${source ?? 'its node'} fails now, ${duration(seconds)} of changes are lost.`;
+const describePossibleLoss = ({ source }: PolledReplicationJob, seconds: number): string =>
+  `If ${source ?? 'its node'} fails now, ${formatDuration(seconds)} of changes are lost.`;
 
 /**
  * A job that a failover has reversed tries the dead node once. From then on its own node knows that one to be offline,
  * and tries no more (PVE 9.1).
  */
-function wasJustReversed(row: JobRow, cause: string | undefined, { syncs }: DetectorWorld): boolean {
+function wasJustReversed(row: PolledReplicationJob, cause: string | undefined, { syncs }: DetectorWorld): boolean {
   const ranFromTarget = syncs[row.id]?.source === row.target;
   const isFirstTry = row.last_sync === 0 && row.fail_count === 1;
-  return isFirstTry && (ranFromTarget || row.next_sync === 0) && isOutOfReach(cause);
+  return isFirstTry && (ranFromTarget || row.next_sync === 0) && isTargetUnreachable(cause);
 }
 
 /** The job fails because its target is away. That gets no alert of its own, so that nobody is notified twice. */
-function reportAsFollowUp(job: Known, at: number, world: DetectorWorld): DetectedNews[] {
+function reportAsFollowUp(job: ReplicationJobMemory, at: number, world: DetectorWorld): DetectedNews[] {
   if (job.folded) return [];
   job.folded = true;
   const { row } = job;
-  const common = about(row, at, world);
+  const common = replicationNewsFields(row, at, world);
   const news: DetectedNews = {
     kind: 'replication-followup-of-failover',
     severity: 'info',
     phase: 'note',
     ...common,
-    text: `Replication of ${guestName(common.guest)} waits for ${row.target}`,
+    text: `Replication of ${vmidAndName(common.guest)} waits for ${row.target}`,
     facts: { failCount: row.fail_count },
   };
   if (row.target in world.trouble) return [{ ...news, phase: 'goes-on', incident: `node/${row.target}` }];
   return [news];
 }
 
-function endNews(row: JobRow, alert: ReplicationAlert, state: string, at: number, world: DetectorWorld): DetectedNews {
-  const common = about(row, at, world);
-  const subject = `Replication of ${guestName(common.guest)} to ${row.target}`;
+function endNews(
+  row: PolledReplicationJob,
+  alert: ReplicationAlert,
+  state: string,
+  at: number,
+  world: DetectorWorld,
+): DetectedNews {
+  const common = replicationNewsFields(row, at, world);
+  const subject = `Replication of ${vmidAndName(common.guest)} to ${row.target}`;
   const end = { kind: 'replication-recovered', severity: 'info', phase: 'ends' } as const;
   const details = { ...common, startedAt: alert.at, endedAt: at };
   const facts: NewsFacts = row.last_sync > 0 ? { lastSync: row.last_sync, state } : { state };
   if (state === 'ok') {
-    const age = duration(bySourceClock(row, at, world) - row.last_sync);
+    const age = formatDuration(bySourceClock(row, at, world) - row.last_sync);
     return { ...end, ...details, text: `${subject} works again, last run ${age} ago`, facts };
   }
   // A job that was disabled or is being removed has not run.
@@ -217,7 +251,12 @@ function endNews(row: JobRow, alert: ReplicationAlert, state: string, at: number
   return { ...end, unseen: true, ...details, text, facts };
 }
 
-function reportIfLate(job: Known, at: number, world: DetectorWorld, roundSeconds: number): DetectedNews[] {
+function reportIfLate(
+  job: ReplicationJobMemory,
+  at: number,
+  world: DetectorWorld,
+  roundSeconds: number,
+): DetectedNews[] {
   const { row } = job;
   const now = bySourceClock(row, at, world);
   // The jobs of a node run one after the other, and the bot's clock may be ahead for a moment.
@@ -225,16 +264,16 @@ function reportIfLate(job: Known, at: number, world: DetectorWorld, roundSeconds
   if (job.open || now < lateFrom || job.looks === 2) return [];
   if ((row.source ?? '') in world.trouble || at - (job.resumedAt ?? 0) < GRACE_AFTER_PAUSE) return [];
   job.open = { kind: 'replication-overdue', at };
-  const common = about(row, at, world);
+  const common = replicationNewsFields(row, at, world);
   return [
     {
       kind: 'replication-overdue',
-      ...causeOf('late', row.source),
+      ...replicationCauseField('late', row.source),
       severity: 'warning',
       phase: 'opens',
       ...common,
       text: [
-        `Replication LATE: ${guestName(common.guest)} to ${row.target}, by ${duration(now - row.next_sync)}`,
+        `Replication LATE: ${vmidAndName(common.guest)} to ${row.target}, by ${formatDuration(now - row.next_sync)}`,
         describePossibleLoss(row, now - row.last_sync),
       ].join('\n'),
       facts: { lastSync: row.last_sync, exposureSeconds: Math.max(0, now - row.last_sync), due: row.next_sync },
@@ -242,25 +281,25 @@ function reportIfLate(job: Known, at: number, world: DetectorWorld, roundSeconds
   ];
 }
 
-function waitForFirstRun({ schedule = '*/15' }: JobRow): number {
+function waitForFirstRun({ schedule = '*/15' }: PolledReplicationJob): number {
   const runsEveryFewMinutes = /^\*\/\d+$/.test(schedule);
   if (runsEveryFewMinutes) return MIN_WAIT_FOR_FIRST_RUN;
-  return Math.max(MIN_WAIT_FOR_FIRST_RUN, longestGap(schedule) + HOUR);
+  return Math.max(MIN_WAIT_FOR_FIRST_RUN, longestGapBetweenRuns(schedule) + HOUR);
 }
 
-function reportIfNeverRun(job: Known, at: number, world: DetectorWorld): DetectedNews[] {
+function reportIfNeverRun(job: ReplicationJobMemory, at: number, world: DetectorWorld): DetectedNews[] {
   const { row } = job;
   // A reversed job also begins again at 0, and its own failures say more than this alert would.
   if (job.open || at - job.since < waitForFirstRun(row) || row.target in world.trouble) return [];
   job.open = { kind: 'replication-never-run', at };
-  const common = about(row, at, world);
+  const common = replicationNewsFields(row, at, world);
   return [
     {
       kind: 'replication-never-run',
       severity: 'warning',
       phase: 'opens',
       ...common,
-      text: `Replication has NEVER run: ${guestName(common.guest)} to ${row.target}\n${row.target} has no copy of it.`,
+      text: `Replication has NEVER run: ${vmidAndName(common.guest)} to ${row.target}\n${row.target} has no copy of it.`,
       facts: { watchedSeconds: at - job.since },
     },
   ];

@@ -1,4 +1,4 @@
-import type { Trouble } from './system.ts';
+import type { DetectedTrouble } from './system.ts';
 
 /**
  * One key can cover several things, such as the legs of a bond. Its trouble also ends when the broken one is merely
@@ -6,14 +6,14 @@ import type { Trouble } from './system.ts';
  */
 
 /** By key, every thing that its trouble has been about since it began. */
-export type Concerned = Readonly<Record<string, readonly string[]>>;
+export type AffectedByKey = Readonly<Record<string, readonly string[]>>;
 
-export interface Concerning extends Trouble {
+export interface TroubleWithAffected extends DetectedTrouble {
   /** What must be seen healthy again for it to be resolved. By default these are its nodes. */
   readonly about?: readonly string[];
 }
 
-export function concernedAfter(before: Concerned, troubles: readonly Concerning[]): Concerned {
+export function accumulateAffected(before: AffectedByKey, troubles: readonly TroubleWithAffected[]): AffectedByKey {
   return Object.fromEntries(
     troubles.map(({ key, nodes = [], about = nodes }) => [key, [...new Set([...(before[key] ?? []), ...about])]]),
   );

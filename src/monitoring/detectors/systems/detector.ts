@@ -1,12 +1,12 @@
 import type { Json } from '../../../core/json.ts';
 import type { Detector, News } from '../../../core/news.ts';
-import { weight } from '../../../core/severity.ts';
+import { severityRank } from '../../../core/severity.ts';
 import type { SystemReport, SystemTrouble } from '../../../core/systems.ts';
 import { MINUTE } from '../../../core/time-units.ts';
-import { guestNames } from '../guest-names.ts';
-import { stepped } from '../step.ts';
-import { reportParts } from './of-guest.ts';
-import type { Judged, Scene, System, Trouble } from './system.ts';
+import { listVmidsAndNames } from '../guest-names.ts';
+import { stepInPlace } from '../step.ts';
+import { splitGuestMarks } from './of-guest.ts';
+import type { DetectedTrouble, MonitoredSystem, SystemAssessment, SystemContext } from './system.ts';
 
 /**
  * Turns what a system finds wrong into news: once the trouble has lasted long enough, when it changes, and when it is
@@ -32,7 +32,7 @@ interface OpenTrouble {
 }
 
 /** Earlier versions kept neither the next step nor the parts. */
-type PostedTrouble = Pick<Trouble, 'title' | 'severity' | 'over' | 'subject' | 'parts' | 'guest' | 'kinds'> & {
+type PostedTrouble = Pick<DetectedTrouble, 'title' | 'severity' | 'over' | 'subject' | 'parts' | 'guest' | 'kinds'> & {
   readonly next?: string;
   readonly node?: string;
 };
@@ -45,20 +45,20 @@ const LONGEST_SHORT_WAIT = 5 * MINUTE;
 /** How long a node that is back may take to start what runs on it. */
 const NODE_START_TIME = 5 * MINUTE;
 
-export const memoryName = ({ title }: System): string => `system ${title}`;
+export const systemMemoryName = ({ title }: MonitoredSystem): string => `system ${title}`;
 
-export const detectorOf = (system: System): Detector<SystemMemory> => ({
-  name: memoryName(system),
-  blank: { own: system.initialMemory, open: {} },
-  frozen: system.frozen,
-  wants: system.readsEndpoint,
-  see(memory, observation, world) {
+export const detectorForSystem = (system: MonitoredSystem): Detector<SystemMemory> => ({
+  name: systemMemoryName(system),
+  initialMemory: { own: system.initialMemory, open: {} },
+  seesWithoutQuorum: system.seesWithoutQuorum,
+  readsEndpoint: system.readsEndpoint,
+  readAnswer(memory, observation, world) {
     system.record(memory.own, observation, { at: observation.at, world });
     memory.judgedAt = undefined;
     return { memory, news: [] };
   },
-  pass: (before, at, world) =>
-    stepped(before, world, (memory) => {
+  passTime: (before, at, world) =>
+    stepInPlace(before, world, (memory) => {
       if (memory.judgedAt !== undefined && Math.abs(at - memory.judgedAt) < MINUTE) return [];
       memory.judgedAt = at;
       return assessSystem(system, memory, { at, world });
@@ -66,16 +66,16 @@ export const detectorOf = (system: System): Detector<SystemMemory> => ({
 });
 
 /** Whether `systems.ignore` in the config names this key or its first parts. */
-export function isIgnored(key: string, { world }: Scene): boolean {
+export function isIgnoredInConfig(key: string, { world }: SystemContext): boolean {
   const path = `${key}/`.toLowerCase();
   return world.limits.systems.ignore.some((ignored) => path.startsWith(`${ignored}/`.toLowerCase()));
 }
 
-function assessSystem(system: System, memory: SystemMemory, context: Scene): NewsWithoutCluster[] {
-  const assessment = isIgnored(system.system, context) ? undefined : system.assess(memory.own, context);
+function assessSystem(system: MonitoredSystem, memory: SystemMemory, context: SystemContext): NewsWithoutCluster[] {
+  const assessment = isIgnoredInConfig(system.system, context) ? undefined : system.assess(memory.own, context);
   const troubles = (assessment?.troubles ?? [])
-    .filter(({ key }) => !isIgnored(key, context))
-    .sort((a, b) => weight(b.severity) - weight(a.severity));
+    .filter(({ key }) => !isIgnoredInConfig(key, context))
+    .sort((a, b) => severityRank(b.severity) - severityRank(a.severity));
 
   const news: NewsWithoutCluster[] = [];
   const reported: SystemTrouble[] = [];
@@ -99,15 +99,15 @@ function assessSystem(system: System, memory: SystemMemory, context: Scene): New
 
 /** An end without proof of health says so, and is never shown as resolved. */
 function endNews(
-  system: System,
+  system: MonitoredSystem,
   key: string,
   posted: PostedTrouble,
   since: number,
-  assessment: Judged | undefined,
-  context: Scene,
+  assessment: SystemAssessment | undefined,
+  context: SystemContext,
 ): NewsWithoutCluster {
   const { subject, node, guest, over, kinds = system.kinds } = posted;
-  const isOff = isIgnored(system.system, context) || isIgnored(key, context);
+  const isOff = isIgnoredInConfig(system.system, context) || isIgnoredInConfig(key, context);
   const isResolved = !isOff && assessment?.isHealthy(key) === true;
   const text = assessment?.ended?.[key] ?? (isResolved ? over : subject);
   const unseen = isResolved ? undefined : true;
@@ -125,19 +125,19 @@ function endNews(
   };
 }
 
-const isUnchanged = (posted: PostedTrouble, { title, severity, next, parts = [] }: Trouble): boolean =>
+const isUnchanged = (posted: PostedTrouble, { title, severity, next, parts = [] }: DetectedTrouble): boolean =>
   posted.title === title &&
   posted.severity === severity &&
   (posted.next ?? next) === next &&
   (posted.parts ?? parts).join() === parts.join();
 
-function waitOf(after: number, { world }: Scene): number {
+function waitOf(after: number, { world }: SystemContext): number {
   if (after > LONGEST_SHORT_WAIT) return after;
   const { systemSeconds = LONGEST_SHORT_WAIT } = world.limits;
   return Math.min(after, systemSeconds);
 }
 
-function trackTrouble(memory: SystemMemory, trouble: Trouble, at: number): OpenTrouble {
+function trackTrouble(memory: SystemMemory, trouble: DetectedTrouble, at: number): OpenTrouble {
   const { key, seenAt, excusedFor } = trouble;
   let open = memory.open[key] ?? { since: Math.min(trouble.since ?? seenAt, seenAt) };
   // After the clock was set back, the trouble would wait for hours.
@@ -148,7 +148,7 @@ function trackTrouble(memory: SystemMemory, trouble: Trouble, at: number): OpenT
 }
 
 /** Whether the trouble is to be posted now: it has lasted long enough, or has changed since it was posted. */
-function isDue(trouble: Trouble, open: OpenTrouble, context: Scene): boolean {
+function isDue(trouble: DetectedTrouble, open: OpenTrouble, context: SystemContext): boolean {
   const { after, seenAt } = trouble;
   if (after === 'shown') return false;
   if (open.told) return !isUnchanged(open.told, trouble);
@@ -159,17 +159,22 @@ function isDue(trouble: Trouble, open: OpenTrouble, context: Scene): boolean {
 }
 
 /** The one node that the trouble is about, if it is about nothing else. */
-function soleNodeOf({ nodes = [], isWider }: Trouble): string | undefined {
+function soleNodeOf({ nodes = [], isWider }: DetectedTrouble): string | undefined {
   if (nodes.length === 1 && !isWider) return nodes[0];
   return undefined;
 }
 
-function postedFormOf(trouble: Trouble): PostedTrouble {
+function postedFormOf(trouble: DetectedTrouble): PostedTrouble {
   const { title, severity, over, subject, next, parts, guest, kinds } = trouble;
   return { title, severity, over, subject, next, parts, guest, kinds, node: soleNodeOf(trouble) };
 }
 
-function troubleNews(system: System, trouble: Trouble, open: OpenTrouble, at: number): NewsWithoutCluster {
+function troubleNews(
+  system: MonitoredSystem,
+  trouble: DetectedTrouble,
+  open: OpenTrouble,
+  at: number,
+): NewsWithoutCluster {
   const { key, severity, subject, nature, commands = [], kinds = system.kinds } = trouble;
   const { guest, parts, cause, explainedBy, offers, picture } = trouble;
   const node = soleNodeOf(trouble);
@@ -191,9 +196,9 @@ function troubleNews(system: System, trouble: Trouble, open: OpenTrouble, at: nu
   };
 }
 
-function troubleText({ title, means, guests, next, commands = [] }: Trouble): string {
+function troubleText({ title, means, guests, next, commands = [] }: DetectedTrouble): string {
   const lines = [title, ...means];
-  if (guests?.all.length) lines.push(`${guests.says}: ${guestNames(guests.all, 8)}`);
+  if (guests?.all.length) lines.push(`${guests.says}: ${listVmidsAndNames(guests.all, 8)}`);
   lines.push(`Next: ${next}`, ...commands);
   // A name with a line break must not become a line of ours.
   return lines.map((line) => line.replace(/[\r\n]+/g, ' ')).join('\n');
@@ -204,21 +209,21 @@ const withoutUndefined = <T extends object>(fields: T): Partial<T> =>
 
 const vmidAndName = ({ vmid, name }: NonNullable<News['guest']>) => (name ? { vmid, name } : { vmid });
 
-function reportedFormOf(trouble: Trouble, { since }: OpenTrouble): SystemTrouble {
+function reportedFormOf(trouble: DetectedTrouble, { since }: OpenTrouble): SystemTrouble {
   const { key, severity, title, means, next, commands, nodes, guest } = trouble;
   const guests = trouble.guests && { ...trouble.guests, all: trouble.guests.all.map(vmidAndName) };
   return { key, severity, title, means, next, commands, nodes, since, guest, guests };
 }
 
 function buildReport(
-  { system, title }: System,
-  assessment: Judged,
+  { system, title }: MonitoredSystem,
+  assessment: SystemAssessment,
   troubles: SystemTrouble[],
-  context: Scene,
+  context: SystemContext,
 ): SystemReport {
   const { state, seenAt, commands, copies, advice = [] } = assessment;
   return {
-    ...reportParts(assessment),
+    ...splitGuestMarks(assessment),
     commands,
     copies,
     state,
@@ -226,6 +231,6 @@ function buildReport(
     system,
     title,
     troubles,
-    advice: advice.filter(({ key }) => !isIgnored(key, context)),
+    advice: advice.filter(({ key }) => !isIgnoredInConfig(key, context)),
   };
 }

@@ -1,11 +1,11 @@
-import type { Notification } from '../notification-text.ts';
+import type { ProxmoxNotification } from '../notification-text.ts';
 
 /**
  * Reads the mail of smartd, which watches disks, as Proxmox forwards it. Its severity is always `unknown` (PVE 9.2).
  */
 
 /** Shortens a path such as `/dev/disk/by-id/ata-WDC_WD4003-part1` to the name of the whole disk. */
-export const diskName = (path: string): string =>
+export const diskNameFromPath = (path: string): string =>
   path
     .replace(/^.*\//, '')
     .replace(/-part\d+$/, '')
@@ -14,7 +14,7 @@ export const diskName = (path: string): string =>
 /** What smartd mails and what is polled of one drive share a card. */
 export const driveCause = (node: string, serialOrDevice: string): string => `drive/${node}/${serialOrDevice}`;
 
-export interface DiskMail {
+export interface SmartdMail {
   readonly node: string;
   readonly disk: string;
   /** What is wrong: `8 unreadable sectors`. */
@@ -29,7 +29,7 @@ export interface DiskMail {
   readonly isGone: boolean;
 }
 
-export function readDiskMail({ type, title, message, hostname }: Notification): DiskMail | undefined {
+export function readSmartdMail({ type, title, message, hostname }: ProxmoxNotification): SmartdMail | undefined {
   const [, problem, host = ''] = /\bSMART error \((\w+)\) detected on host: (\S+)/.exec(title) ?? [];
   const [, path, marks = '', complaint] = /^Device: (\/dev\/[^\s,]+)([^,\n]*), *(.+)$/m.exec(message) ?? [];
   if (type !== 'system-mail' || !problem || problem === 'EmailTest' || !path || !complaint) return undefined;

@@ -2,7 +2,7 @@ import { DAY, HOUR } from '../../../core/time-units.ts';
 
 /** Recognises a backup server or a NAS that runs for only some hours a night. Times are epoch seconds. */
 
-export interface Absence {
+export interface PastAbsence {
   readonly from: number;
   readonly to: number;
 }
@@ -11,7 +11,7 @@ export interface Absence {
 const TOLERANCE = HOUR;
 
 /** Whether something that is away `since` then went at the same hour as last time, and is not yet late. */
-export function isHabit({ from, to }: Absence, since: number, at: number): boolean {
+export function isUsualAbsence({ from, to }: PastAbsence, since: number, at: number): boolean {
   const shift = (((since - from) % DAY) + DAY) % DAY;
   const isSameHour = Math.min(shift, DAY - shift) <= TOLERANCE && since - from >= DAY / 2;
   const lastLength = to - from;

@@ -1,19 +1,25 @@
 import { z } from 'zod';
-import type { Detector, DetectorWorld, News, Observation, Severity, Step } from '../../../core/news.ts';
+import type { Detector, DetectorStep, DetectorWorld, News, Observation, Severity } from '../../../core/news.ts';
 import { maybe, num } from '../../../core/pve/answers/fields.ts';
-import { sentence, size } from '../../../core/text/format.ts';
+import { capitalize, formatBytes } from '../../../core/text/format.ts';
 import { MINUTE } from '../../../core/time-units.ts';
-import { name, pathOf, rows, text } from '../read.ts';
-import { listsAll, onlineNodes, type StorageRow, storageGroups, storageRows } from '../resources.ts';
-import { stepped } from '../step.ts';
-import { type Absence, isHabit } from './habit.ts';
-import { isToldAsShare } from './shares/trouble.ts';
-import { storageKey } from './space/memory.ts';
-import { storageGone } from './space/words.ts';
+import { pathWithoutQuery, readableRows, strictName, strictText } from '../read.ts';
+import {
+  groupSharedStorages,
+  listsAllResourcesOf,
+  onlineStateByNode,
+  type StorageRow,
+  storageRows,
+} from '../resources.ts';
+import { stepInPlace } from '../step.ts';
+import { isUsualAbsence, type PastAbsence } from './habit.ts';
+import { isPostedAsShare } from './shares/trouble.ts';
+import { storageSpaceKey } from './space/memory.ts';
+import { describeGoneStorage } from './space/words.ts';
 
 /** Detects storages that are away, and back again. How full they are is assessed in `space`, under the same alert. */
 
-export interface StorageMemory {
+export interface StorageAvailabilityMemory {
   /** By key, the severity that an earlier version posted. `space` takes these over, or they end here. */
   full: Record<string, Severity>;
   /** Keys with an open alert that the last list did not have. */
@@ -23,7 +29,7 @@ export interface StorageMemory {
   /** By key, the nodes that its alert has named. */
   offline: Record<string, string[]>;
   /** By key: when it was last away, and came back. */
-  absences?: Record<string, Absence>;
+  absences?: Record<string, PastAbsence>;
 }
 
 /** The answer that is being read. `online` has the nodes as that answer reports them. */
@@ -39,23 +45,28 @@ const OFFLINE_AFTER_POLLS = 3;
 
 const PBS_USAGE = '/status/datastore-usage';
 
-export const storageDetector: Detector<StorageMemory> = {
+export const storageAvailabilityDetector: Detector<StorageAvailabilityMemory> = {
   name: 'storage',
-  blank: { full: {}, away: {}, offline: {} },
-  wants: (endpoint) => ['/cluster/resources', PBS_USAGE].includes(pathOf(endpoint)),
-  see(before, observation, world): Step<StorageMemory> {
+  initialMemory: { full: {}, away: {}, offline: {} },
+  readsEndpoint: (endpoint) => ['/cluster/resources', PBS_USAGE].includes(pathWithoutQuery(endpoint)),
+  readAnswer(before, observation, world): DetectorStep<StorageAvailabilityMemory> {
     const { status, data, at, endpoint } = observation;
-    if (pathOf(endpoint) === PBS_USAGE)
-      return stepped(before, world, (memory) => readBackupServer(memory, observation, world));
+    if (pathWithoutQuery(endpoint) === PBS_USAGE)
+      return stepInPlace(before, world, (memory) => readBackupServer(memory, observation, world));
     if (status !== 200 || !Array.isArray(data)) return { memory: before, news: [] };
-    const poll = { at, world, online: onlineNodes(data) };
-    const isWhole = data.length > 0 && listsAll(endpoint, 'storage');
-    return stepped(before, world, (memory) => readResources(memory, data, isWhole, poll));
+    const poll = { at, world, online: onlineStateByNode(data) };
+    const isWhole = data.length > 0 && listsAllResourcesOf(endpoint, 'storage');
+    return stepInPlace(before, world, (memory) => readResources(memory, data, isWhole, poll));
   },
 };
 
-function readResources(memory: StorageMemory, data: unknown, isWhole: boolean, poll: Poll): NewsWithoutCluster[] {
-  const listed = storageGroups(storageRows(data));
+function readResources(
+  memory: StorageAvailabilityMemory,
+  data: unknown,
+  isWhole: boolean,
+  poll: Poll,
+): NewsWithoutCluster[] {
+  const listed = groupSharedStorages(storageRows(data));
   const news: NewsWithoutCluster[] = [];
   for (const [key, group] of listed) {
     if (key in memory.full) news.push(...endAlertOfEarlierVersion(memory, key, group, poll));
@@ -66,12 +77,16 @@ function readResources(memory: StorageMemory, data: unknown, isWhole: boolean, p
   return news;
 }
 
-function readBackupServer(memory: StorageMemory, observation: Observation, world: DetectorWorld): NewsWithoutCluster[] {
+function readBackupServer(
+  memory: StorageAvailabilityMemory,
+  observation: Observation,
+  world: DetectorWorld,
+): NewsWithoutCluster[] {
   const { status, data, at, via, error } = observation;
   const poll = { at, world, online: {} };
   if (status !== 200 || !Array.isArray(data)) return checkBackupServer(memory, via, { status, error }, poll);
 
-  const listed = storageGroups(datastoreRows(data, via));
+  const listed = groupSharedStorages(datastoreRows(data, via));
   const news = [...checkBackupServer(memory, via, undefined, poll), ...checkDatastores(memory, data, via, poll)];
   for (const [key, group] of listed) {
     if (key in memory.full) news.push(...endAlertOfEarlierVersion(memory, key, group, poll));
@@ -80,17 +95,17 @@ function readBackupServer(memory: StorageMemory, observation: Observation, world
 }
 
 /** `memories` are those of all detectors, by name. */
-export const isToldAsOffline = (memories: Readonly<Record<string, object>>, key: string): boolean =>
-  (memories[storageDetector.name] as StorageMemory | undefined)?.offline[key] !== undefined;
+export const isPostedAsOffline = (memories: Readonly<Record<string, object>>, key: string): boolean =>
+  (memories[storageAvailabilityDetector.name] as StorageAvailabilityMemory | undefined)?.offline[key] !== undefined;
 
 type NewsWithoutCluster = Omit<News, 'cluster'>;
 
-const isFull = (memory: StorageMemory, key: string, { world }: Poll): boolean =>
+const isFull = (memory: StorageAvailabilityMemory, key: string, { world }: Poll): boolean =>
   key in memory.full || world.storageAlert(key).isFull;
 
 /** The end of an absence. Where the storage is also full, its card goes on and says that again. */
 function endAbsence(
-  memory: StorageMemory,
+  memory: StorageAvailabilityMemory,
   key: string,
   end: Pick<News, 'text' | 'facts' | 'node' | 'unseen'>,
   poll: Poll,
@@ -100,7 +115,7 @@ function endAbsence(
   const common = { kind: 'storage-ok', severity: 'info', incident: `storage/${key}`, at: poll.at } as const;
   if (!isFull(memory, key, poll)) return { ...common, ...end, phase: 'ends' };
   const troubles = poll.world.systems.flatMap((report) => report.troubles);
-  const full = troubles.find((trouble) => trouble.key === storageKey(key));
+  const full = troubles.find((trouble) => trouble.key === storageSpaceKey(key));
   if (!full) return { ...common, ...openEnd, phase: 'goes-on' };
   const text = [full.title, ...full.means, `Next: ${full.next}`].join('\n');
   return { ...common, ...openEnd, kind: 'storage-full', severity: full.severity, phase: 'goes-on', text };
@@ -108,7 +123,7 @@ function endAbsence(
 
 /** Proxmox lists no storage that is disabled. One list without it is not enough: pvestatd may be restarting. */
 function endUnlisted(
-  memory: StorageMemory,
+  memory: StorageAvailabilityMemory,
   isOfThisList: (key: string) => boolean,
   listed: ReadonlyMap<string, unknown>,
   { at, world }: Poll,
@@ -130,18 +145,18 @@ function endUnlisted(
       unseen: true,
       incident: `storage/${key}`,
       at,
-      text: storageGone(key),
+      text: describeGoneStorage(key),
       facts: { storage: key.slice(key.lastIndexOf('/') + 1) },
     });
   }
   return news;
 }
 
-const datastoreUsage = z.object({ store: name, used: maybe(num), total: maybe(num) });
+const datastoreUsage = z.object({ store: strictName, used: maybe(num), total: maybe(num) });
 
 /** Turns the datastores of a PBS into rows like those of Proxmox's storages. */
 function datastoreRows(data: unknown, via: string): StorageRow[] {
-  return rows(datastoreUsage, data).map(({ store, used, total }) => ({
+  return readableRows(datastoreUsage, data).map(({ store, used, total }) => ({
     type: 'storage',
     storage: `${via}/${store}`,
     node: via,
@@ -161,7 +176,7 @@ interface ServerFailure {
 
 /** A backup server of the config is assessed as a storage is, so that one which sleeps by day is posted once. */
 function checkBackupServer(
-  memory: StorageMemory,
+  memory: StorageAvailabilityMemory,
   via: string,
   failure: ServerFailure | undefined,
   poll: Poll,
@@ -181,22 +196,27 @@ function describeServer(server: string, failure: ServerFailure | undefined): str
   const isRefused = failure.status === 401 || failure.status === 403;
   const problem = isRefused ? 'REFUSES the token of Bascule' : 'does NOT ANSWER';
   const lines = [`Backup server ${problem}: ${server}`];
-  if (failure.error) lines.push(sentence(failure.error.slice(0, 200)));
+  if (failure.error) lines.push(capitalize(failure.error.slice(0, 200)));
   lines.push('Until it answers, no alert about its jobs and datastores is posted.');
   if (isRefused) lines.push(`Next: check pbs.${server}.token in the config, and its role Audit on /.`);
   else lines.push(`Next: check power and network of ${server}.`);
   return lines.join('\n');
 }
 
-const datastoreState = z.object({ store: name, total: maybe(num), error: maybe(text) });
+const datastoreState = z.object({ store: strictName, total: maybe(num), error: maybe(strictText) });
 /** Somebody switched the datastore off for a while (PBS 3.2: `offline maintenance mode`). */
 const MAINTENANCE_MODE = /maintenance mode/i;
 
 /** A datastore that the server cannot open has no sizes, but the reason (PBS 3.2). */
-function checkDatastores(memory: StorageMemory, data: unknown, via: string, poll: Poll): NewsWithoutCluster[] {
+function checkDatastores(
+  memory: StorageAvailabilityMemory,
+  data: unknown,
+  via: string,
+  poll: Poll,
+): NewsWithoutCluster[] {
   const { at } = poll;
   const server = via.replace(/^pbs:/, '');
-  return rows(datastoreState, data).flatMap(({ store, total, error }): NewsWithoutCluster[] => {
+  return readableRows(datastoreState, data).flatMap(({ store, total, error }): NewsWithoutCluster[] => {
     const key = `${via}/${store}`;
     const wasPosted = key in memory.offline;
     const common = { incident: `storage/${key}`, at };
@@ -206,7 +226,7 @@ function checkDatastores(memory: StorageMemory, data: unknown, via: string, poll
       memory.offline[key] = [via];
       const lines = [
         `Datastore NOT AVAILABLE: ${store} on ${server}`,
-        sentence(error.slice(0, 300)),
+        capitalize(error.slice(0, 300)),
         'Backups to it fail, and nothing can be restored from it.',
         `Next: check on ${server} that its disk or share is mounted.`,
       ];
@@ -238,7 +258,7 @@ const nodeFieldOf = (row: StorageRow): Pick<News, 'node'> => (row.shared ? {} : 
 
 /** An alert that was open at the upgrade ends here, unless `space` has posted about it since. */
 function endAlertOfEarlierVersion(
-  memory: StorageMemory,
+  memory: StorageAvailabilityMemory,
   key: string,
   group: readonly StorageRow[],
   { at, world }: Poll,
@@ -259,7 +279,7 @@ function endAlertOfEarlierVersion(
       incident: `storage/${key}`,
       ...nodeFieldOf(row),
       at,
-      text: `Storage ${storageName(row)} has space again: ${size(disk)} of ${size(maxdisk)} used`,
+      text: `Storage ${storageName(row)} has space again: ${formatBytes(disk)} of ${formatBytes(maxdisk)} used`,
       facts: { storage: row.storage, shared: row.shared },
     },
   ];
@@ -271,7 +291,7 @@ function isNodeHealthy(node: string, { world, online }: Poll): boolean {
 
 /** The storages of an unreachable node say `unknown` too, so only healthy nodes can miss a storage. */
 function checkAvailability(
-  memory: StorageMemory,
+  memory: StorageAvailabilityMemory,
   key: string,
   group: readonly StorageRow[],
   poll: Poll,
@@ -281,7 +301,7 @@ function checkAvailability(
   const [row] = group;
   if (!row) throw new Error(`storage ${key} has no row`);
   const postedNodes = memory.offline[key];
-  if (!postedNodes && isToldAsShare(row.storage, world)) {
+  if (!postedNodes && isPostedAsShare(row.storage, world)) {
     delete memory.away[key];
     return [];
   }
@@ -295,7 +315,7 @@ function checkAvailability(
   if (isBack && at - awaySince >= OFFLINE_AFTER)
     memory.absences = { ...memory.absences, [key]: { from: awaySince, to: at } };
   // A storage that is switched off at the same hour again is no news, until it fails to come back as it did before.
-  if (!postedNodes && lastAbsence && offline.length > 0 && isHabit(lastAbsence, awaySince, at)) return [];
+  if (!postedNodes && lastAbsence && offline.length > 0 && isUsualAbsence(lastAbsence, awaySince, at)) return [];
 
   const nodes = offline.map(([node]) => node).sort();
   if (nodes.some((node) => !postedNodes?.includes(node))) {
@@ -326,9 +346,9 @@ function checkAvailability(
 }
 
 /** Notes which of the nodes miss the storage in this poll, and returns them. */
-function trackAbsence(memory: StorageMemory, key: string, witnesses: readonly StorageRow[], at: number) {
+function trackAbsence(memory: StorageAvailabilityMemory, key: string, witnesses: readonly StorageRow[], at: number) {
   const before = memory.away[key] ?? {};
-  const away: StorageMemory['away'][string] = {};
+  const away: StorageAvailabilityMemory['away'][string] = {};
   for (const { node, status } of witnesses) {
     if (status === 'available') continue;
     const { since, looks: polls } = before[node] ?? { since: at, looks: 0 };

@@ -1,12 +1,12 @@
 import type { DetectorWorld, News, NewsKind, Observation } from '../../../core/news.ts';
 import type { NodeQuestions, SystemName, SystemReport, SystemTrouble } from '../../../core/systems.ts';
-import type { MarkedParts } from './of-guest.ts';
+import type { MarkedReportParts } from './of-guest.ts';
 
 /**
  * One of the systems that guests stand on: what to ask, what to keep of the answers, and what they mean. It reads no
  * clock and makes no call. To add one, fill this interface in a folder of its own and list it in `index.ts`.
  */
-export interface System<M extends object = object> {
+export interface MonitoredSystem<M extends object = object> {
   readonly system: SystemName;
   /** The title of its report. Its memory is stored under this name too. */
   readonly title: string;
@@ -14,39 +14,39 @@ export interface System<M extends object = object> {
   readonly kinds: { readonly bad: NewsKind; readonly ok: NewsKind };
   readonly initialMemory: M;
   /** What it needs besides what monitoring asks anyway. This is called at every poll, also with hundreds of nodes. */
-  queries(memory: M, context: Scene): readonly Ask[];
+  queries(memory: M, context: SystemContext): readonly SystemQuery[];
   readsEndpoint(endpoint: string): boolean;
   /** It also gets the answers of a node without quorum. */
-  readonly frozen?: boolean;
+  readonly seesWithoutQuorum?: boolean;
   /** Changes `memory` in place. An answer that fails or cannot be read leaves the last good one there. */
-  record(memory: M, observation: Observation, context: Scene): void;
+  record(memory: M, observation: Observation, context: SystemContext): void;
   /**
    * Runs after a poll that brought answers, and each minute. It returns undefined where the cluster has no such system.
    */
-  assess(memory: M, context: Scene): Judged | undefined;
+  assess(memory: M, context: SystemContext): SystemAssessment | undefined;
 }
 
-export interface Scene {
+export interface SystemContext {
   /** The present, in epoch seconds. */
   readonly at: number;
   readonly world: DetectorWorld;
 }
 
 /** A query is due `every` seconds after it was last sent, and at once if the poll before did not list it. */
-export interface Ask {
+export interface SystemQuery {
   readonly endpoint: string;
   readonly every: number;
   /** The arguments of a question to the program on a node. */
   readonly fields?: NodeQuestions[string];
 }
 
-export interface Judged
-  extends Omit<SystemReport, 'system' | 'title' | 'troubles' | 'marks' | keyof MarkedParts>,
-    MarkedParts {
+export interface SystemAssessment
+  extends Omit<SystemReport, 'system' | 'title' | 'troubles' | 'marks' | keyof MarkedReportParts>,
+    MarkedReportParts {
   /**
    * A trouble ends when it is no longer listed. It is posted again when its title, severity, next step or parts change.
    */
-  readonly troubles: readonly Trouble[];
+  readonly troubles: readonly DetectedTrouble[];
   /**
    * Whether an answer shows that the very thing of this key is there and healthy. Only then is its alert resolved.
    * Otherwise it ends as no longer seen. To keep an alert open while answers fail, keep it among `troubles`.
@@ -58,11 +58,11 @@ export interface Judged
   readonly news?: readonly Omit<News, 'cluster'>[];
 }
 
-export interface Trouble
+export interface DetectedTrouble
   extends Omit<SystemTrouble, 'since'>,
     Pick<News, 'parts' | 'cause' | 'explainedBy' | 'offers' | 'picture'> {
   /** The kinds of its news, where they are not those of the system. */
-  readonly kinds?: System['kinds'];
+  readonly kinds?: MonitoredSystem['kinds'];
   /** When it began, if the system knows that. By default it is when it was first seen. */
   readonly since?: number;
   /**

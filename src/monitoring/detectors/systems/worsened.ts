@@ -1,7 +1,10 @@
-import type { Trouble } from './system.ts';
+import type { DetectedTrouble } from './system.ts';
 
 /** Keeps the alert of `key` open beside the worse one that it became, since its end would be posted as resolved. */
-export const worsened = (key: string, { subject, next, nodes, seenAt, over }: Trouble): Trouble => ({
+export const keepOpenBesideWorse = (
+  key: string,
+  { subject, next, nodes, seenAt, over }: DetectedTrouble,
+): DetectedTrouble => ({
   key,
   severity: 'notice',
   title: `${subject}: the earlier alert is still open`,

@@ -1,5 +1,5 @@
-import type { Notification } from '../notification-text.ts';
-import { diskName } from './disk-mail.ts';
+import type { ProxmoxNotification } from '../notification-text.ts';
+import { diskNameFromPath } from './disk-mail.ts';
 
 /**
  * A mail of ZED, the daemon that watches ZFS, as Proxmox forwards it. Its scripts in OpenZFS 2.1 to 2.4 write these
@@ -20,10 +20,10 @@ export interface ZedMail {
   /** The state of the disk: FAULTED, DEGRADED, REMOVED or UNAVAIL. */
   readonly state: string;
   /** The output of `zpool status`, which only the mails with `event` in their title include. */
-  readonly pools?: PoolStatus;
+  readonly pools?: MailedPoolStatus;
 }
 
-export interface PoolStatus {
+export interface MailedPoolStatus {
   readonly health: string;
   /** The text after `errors:`, such as `No known data errors`. */
   readonly errors: string;
@@ -42,7 +42,7 @@ interface Vdev {
   readonly children: Vdev[];
 }
 
-export function readZedMail({ type, title, message, hostname }: Notification): ZedMail | undefined {
+export function readZedMail({ type, title, message, hostname }: ProxmoxNotification): ZedMail | undefined {
   if (type !== 'system-mail') return undefined;
   const fault = /\bZFS device fault for pool (?<pool>\S+)(?: on (?<host>\S+))?/.exec(title)?.groups;
   const event = /\bZFS (?<eventClass>\S+) (?:error|event) for (?<pool>\S+)(?: on (?<host>\S+))?/.exec(title)?.groups;
@@ -52,8 +52,8 @@ export function readZedMail({ type, title, message, hostname }: Notification): Z
   const node = (hostname ?? field('host') ?? inTitle['host'])?.split('.')[0];
   const pool = field('pool') ?? inTitle['pool'];
   if (!node || !pool) return undefined;
-  const disk = diskName(field('vpath') ?? field('devid') ?? '');
-  const id = diskName(field('devid') ?? disk);
+  const disk = diskNameFromPath(field('vpath') ?? field('devid') ?? '');
+  const id = diskNameFromPath(field('devid') ?? disk);
   return {
     node,
     pool,
@@ -68,7 +68,7 @@ export function readZedMail({ type, title, message, hostname }: Notification): Z
 }
 
 /** Reads the output of `zpool status` in a mail. */
-function readPoolStatus(message: string): PoolStatus | undefined {
+function readPoolStatus(message: string): MailedPoolStatus | undefined {
   const health = /^ *state: *([A-Z]+)/m.exec(message)?.[1];
   if (!health || !/^ *pool: /m.test(message)) return undefined;
   const scan = /^ *scan: *(.*(?:\n\t.*)*)/m.exec(message)?.[1] ?? '';

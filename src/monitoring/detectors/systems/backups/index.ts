@@ -1,22 +1,22 @@
-import { BACKUPS_PACE } from '../../../../core/system-paces.ts';
+import { BACKUPS_PACE_SECONDS } from '../../../../core/system-paces.ts';
 import type { SystemAdvice } from '../../../../core/systems.ts';
-import { span } from '../../../../core/text/format.ts';
+import { formatAge } from '../../../../core/text/format.ts';
 import { DAY } from '../../../../core/time-units.ts';
-import { someOf } from '../../guest-names.ts';
-import { isIgnored } from '../detector.ts';
-import type { Reading } from '../readings.ts';
-import type { Ask, Judged, Scene, System } from '../system.ts';
+import { listFirstNames } from '../../guest-names.ts';
+import { isIgnoredInConfig } from '../detector.ts';
+import type { LastReading } from '../readings.ts';
+import type { MonitoredSystem, SystemAssessment, SystemContext, SystemQuery } from '../system.ts';
 import {
-  ARCHIVES,
-  type BackupsMemory,
-  HOST_BACKUPS,
-  remember,
-  STORAGES,
-  STORE_BACKUP,
-  sourceOf,
-  unreadPlaces,
+  ARCHIVE_LIST_PATH,
+  BACKUP_STORAGES_ENDPOINT,
+  backupSourceOf,
+  HOST_BACKUPS_ENDPOINT,
+  hostBackupReadErrors,
+  type OtherBackupsMemory,
+  recordBackupSigns,
+  STORE_BACKUP_ENDPOINT,
 } from './memory.ts';
-import { type Need, needsOf, TOO_OLD } from './needs.ts';
+import { BACKUP_NEED_MAX_AGE, type BackupNeed, listBackupNeeds } from './needs.ts';
 
 /**
  * Looks for backups of what Proxmox does not back up. One that is not found may be made in a way that the bot cannot
@@ -28,48 +28,48 @@ const GRACE = DAY;
 
 /** The table lists its rows in this order. `stated` means that the config says where the backup is. */
 const STATES = ['missing', 'unknown', 'stated', 'found'] as const;
-type RatedNeed = Need & { readonly state: (typeof STATES)[number]; readonly where?: string };
+type RatedNeed = BackupNeed & { readonly state: (typeof STATES)[number]; readonly where?: string };
 
-const hasCeph = ({ world }: Scene): boolean => world.systems.some(({ title }) => title === 'Ceph');
+const hasCeph = ({ world }: SystemContext): boolean => world.systems.some(({ title }) => title === 'Ceph');
 
-export const backupsSystem: System<BackupsMemory> = {
+export const backupsSystem: MonitoredSystem<OtherBackupsMemory> = {
   system: 'backups',
   title: 'Other backups',
   kinds: { bad: 'system-backup-missing', ok: 'system-backup-ok' },
   initialMemory: { guest: {}, missing: {} },
   queries,
-  readsEndpoint: (endpoint) => sourceOf(endpoint) !== undefined || ARCHIVES.test(endpoint),
-  record: remember,
+  readsEndpoint: (endpoint) => backupSourceOf(endpoint) !== undefined || ARCHIVE_LIST_PATH.test(endpoint),
+  record: recordBackupSigns,
   assess,
 };
 
-function queries(memory: BackupsMemory, context: Scene): Ask[] {
+function queries(memory: OtherBackupsMemory, context: SystemContext): SystemQuery[] {
   const { nodes, limits } = context.world;
   const { pace, systems } = limits;
   const node = Object.entries(nodes).find(([, { online }]) => online)?.[0];
   if (node === undefined) return [];
 
-  const due: Ask[] = [];
-  const add = (endpoint: string, last?: Reading<unknown>) => {
+  const due: SystemQuery[] = [];
+  const add = (endpoint: string, last?: LastReading<unknown>) => {
     const wasRead = last?.good && !last.failed;
-    due.push({ endpoint, every: wasRead ? BACKUPS_PACE : pace.health });
+    due.push({ endpoint, every: wasRead ? BACKUPS_PACE_SECONDS : pace.health });
   };
-  add(STORAGES, memory.storages);
+  add(BACKUP_STORAGES_ENDPOINT, memory.storages);
   if (hasCeph(context)) add(`/nodes/${node}/ceph/pool`, memory.pools);
-  if (systems.hasPbs) add(HOST_BACKUPS, unreadPlaces(memory).length > 0 ? undefined : memory.hosts);
-  if (systems.hasStore) add(STORE_BACKUP);
+  if (systems.hasPbs) add(HOST_BACKUPS_ENDPOINT, hostBackupReadErrors(memory).length > 0 ? undefined : memory.hosts);
+  if (systems.hasStore) add(STORE_BACKUP_ENDPOINT);
   return due;
 }
 
-function assess(memory: BackupsMemory, context: Scene): Judged | undefined {
+function assess(memory: OtherBackupsMemory, context: SystemContext): SystemAssessment | undefined {
   forgetRemoved(memory, context);
   const seenAt = (memory.storages?.good ?? memory.storages?.failed)?.at;
   if (seenAt === undefined) return undefined;
-  const needs = needsOf(memory, context)
-    .filter(({ name }) => !isIgnored(`backups/${name}`, context))
+  const needs = listBackupNeeds(memory, context)
+    .filter(({ name }) => !isIgnoredInConfig(`backups/${name}`, context))
     .map((need) => rateNeed(need, context));
   const missing = needs.filter(({ state }) => state === 'missing');
-  const unknown = [...unreadLines(memory), ...unreadPlaces(memory).map((why) => `Host backups: ${why}`)];
+  const unknown = [...unreadLines(memory), ...hostBackupReadErrors(memory).map((why) => `Host backups: ${why}`)];
   const isKnown = !memory.storages?.failed && !memory.pools?.failed && needs.every(({ state }) => state !== 'unknown');
   const sorted = STATES.flatMap((state) => needs.filter((need) => need.state === state));
   return {
@@ -89,20 +89,20 @@ function assess(memory: BackupsMemory, context: Scene): Judged | undefined {
 
 function summarizeState(missing: readonly RatedNeed[], isKnown: boolean): string {
   const names = missing.map(({ what, lacking = what }) => lacking);
-  if (names.length > 0) return `none found of ${someOf(names, 2)}`;
+  if (names.length > 0) return `none found of ${listFirstNames(names, 2)}`;
   return isKnown ? 'OK' : 'partly unknown';
 }
 
-function forgetRemoved(memory: BackupsMemory, context: Scene): void {
+function forgetRemoved(memory: OtherBackupsMemory, context: SystemContext): void {
   const { hasKubernetes, hasPbs, hasStore } = context.world.limits.systems;
-  if (hasKubernetes === false || isIgnored('kubernetes', context)) delete memory.etcd;
+  if (hasKubernetes === false || isIgnoredInConfig('kubernetes', context)) delete memory.etcd;
   if (hasPbs === false) delete memory.hosts;
   if (hasStore === false) delete memory.store;
   if (memory.pools && !hasCeph(context)) delete memory.pools;
 }
 
-function rateNeed(need: Need, { at, world }: Scene): RatedNeed {
-  const { name, last, tooOld = TOO_OLD, isUnread } = need;
+function rateNeed(need: BackupNeed, { at, world }: SystemContext): RatedNeed {
+  const { name, last, tooOld = BACKUP_NEED_MAX_AGE, isUnread } = need;
   if (last && at - last.at < tooOld) return { ...need, state: 'found', where: last.where };
   const elsewhere = world.limits.systems.backups?.elsewhere ?? {};
   const [group = name] = name.split('/');
@@ -114,12 +114,12 @@ function rateNeed(need: Need, { at, world }: Scene): RatedNeed {
 function describeAge({ state, last }: RatedNeed, at: number): string {
   if (state === 'stated') return 'elsewhere, not checked';
   if (state === 'unknown') return 'unknown';
-  if (last) return `${span(Math.max(0, at - last.at))} ago`;
+  if (last) return `${formatAge(Math.max(0, at - last.at))} ago`;
   return 'not found';
 }
 
 function adviseBackup({ name, what, lacking = what, last, risk, how }: RatedNeed, at: number): SystemAdvice {
-  const forHowLong = last ? ` for ${span(at - last.at)}` : '';
+  const forHowLong = last ? ` for ${formatAge(at - last.at)}` : '';
   const when = name.startsWith('key/') ? 'Then' : 'If you have a backup,';
   return {
     key: `backups/${name}`,
@@ -128,7 +128,7 @@ function adviseBackup({ name, what, lacking = what, last, risk, how }: RatedNeed
   };
 }
 
-function unreadLines({ storages, pools, hosts, etcd, store }: BackupsMemory): string[] {
+function unreadLines({ storages, pools, hosts, etcd, store }: OtherBackupsMemory): string[] {
   const readings = {
     Storages: storages,
     'Ceph pools': pools,
@@ -144,10 +144,14 @@ function unreadLines({ storages, pools, hosts, etcd, store }: BackupsMemory): st
 }
 
 /** The daily report names a missing backup once, and again only if there was a backup in between. */
-function noteMissingBackups(memory: BackupsMemory, needs: readonly RatedNeed[], at: number): Judged['news'] {
+function noteMissingBackups(
+  memory: OtherBackupsMemory,
+  needs: readonly RatedNeed[],
+  at: number,
+): SystemAssessment['news'] {
   const before = memory.missing;
   memory.missing = {};
-  const unreported: { need: RatedNeed; entry: BackupsMemory['missing'][string] }[] = [];
+  const unreported: { need: RatedNeed; entry: OtherBackupsMemory['missing'][string] }[] = [];
   for (const need of needs) {
     const isMissing = need.state === 'missing';
     const mayStillBeMissing = need.state === 'unknown' && before[need.name];
@@ -168,7 +172,7 @@ function noteMissingBackups(memory: BackupsMemory, needs: readonly RatedNeed[], 
       incident: 'backups',
       at,
       startedAt: at,
-      text: `No recent backup found: ${someOf(names, 6)}. Next: {root}system show backups`,
+      text: `No recent backup found: ${listFirstNames(names, 6)}. Next: {root}system show backups`,
       facts: { system: 'backups', missing: unreported.map(({ need }) => need.name) },
     },
   ];

@@ -1,11 +1,11 @@
 import { DAY } from '../../../../core/time-units.ts';
-import { someOf } from '../../guest-names.ts';
-import { SNAPSHOT_TOO_OLD } from '../kubernetes/control-plane.ts';
-import type { Scene } from '../system.ts';
-import { type BackupsMemory, type HostBackup, unreadPlaces } from './memory.ts';
+import { listFirstNames } from '../../guest-names.ts';
+import { ETCD_SNAPSHOT_MAX_AGE } from '../kubernetes/control-plane.ts';
+import type { SystemContext } from '../system.ts';
+import { type HostBackup, hostBackupReadErrors, type OtherBackupsMemory } from './memory.ts';
 
 /** One thing that Proxmox does not back up. */
-export interface Need {
+export interface BackupNeed {
   /** Its key in the setting `systems.backups.elsewhere`. */
   readonly name: string;
   /** What people call it. */
@@ -26,10 +26,10 @@ export interface Need {
 }
 
 /** A weekly job is enough. */
-export const TOO_OLD = 8 * DAY;
+export const BACKUP_NEED_MAX_AGE = 8 * DAY;
 
-export function needsOf(memory: BackupsMemory, context: Scene): Need[] {
-  const hasGaps = memory.hosts?.failed !== undefined || unreadPlaces(memory).length > 0;
+export function listBackupNeeds(memory: OtherBackupsMemory, context: SystemContext): BackupNeed[] {
+  const hasGaps = memory.hosts?.failed !== undefined || hostBackupReadErrors(memory).length > 0;
   const isUnread = memory.hosts ? hasGaps : context.world.limits.systems.hasPbs;
   const hosts = (memory.hosts?.good?.facts ?? []).filter((entry) => 'id' in entry).sort((a, b) => b.at - a.at);
   const onPbs = [...nodeNeeds(hosts, context), ...cephPoolNeeds(memory, hosts)].map((need) => ({ ...need, isUnread }));
@@ -45,7 +45,7 @@ const HOLDS_PVE = /^(?:.*[-_])?(?:(?:etc)?pve|pve-?cluster|root|rootfs)\.m?pxar/
 
 const HOST_BACKUP_COMMAND = 'proxmox-backup-client backup etc.pxar:/etc pve.pxar:/etc/pve';
 
-function nodeNeeds(hosts: readonly HostBackup[], { at, world }: Scene): Need[] {
+function nodeNeeds(hosts: readonly HostBackup[], { at, world }: SystemContext): BackupNeed[] {
   const nodes = Object.keys(world.nodes).sort();
   if (nodes.length === 0) return [];
   const byNode = Map.groupBy(hosts, ({ id }) => id.split('.')[0]);
@@ -54,7 +54,9 @@ function nodeNeeds(hosts: readonly HostBackup[], { at, world }: Scene): Need[] {
   const oldestFirst = (holds: RegExp) =>
     nodes.map((node) => ({ node, last: newest(node, holds) })).sort((a, b) => (a.last?.at ?? 0) - (b.last?.at ?? 0));
   const etc = oldestFirst(HOLDS_ETC);
-  const nodesWithoutBackup = etc.filter(({ last }) => !last || at - last.at >= TOO_OLD).map(({ node }) => node);
+  const nodesWithoutBackup = etc
+    .filter(({ last }) => !last || at - last.at >= BACKUP_NEED_MAX_AGE)
+    .map(({ node }) => node);
   return [
     {
       name: 'etc-pve',
@@ -67,7 +69,8 @@ function nodeNeeds(hosts: readonly HostBackup[], { at, world }: Scene): Need[] {
     {
       name: 'etc',
       what: '/etc of the nodes',
-      lacking: nodesWithoutBackup.length < nodes.length ? `/etc of ${someOf(nodesWithoutBackup, 3)}` : undefined,
+      lacking:
+        nodesWithoutBackup.length < nodes.length ? `/etc of ${listFirstNames(nodesWithoutBackup, 3)}` : undefined,
       risk: 'A reinstalled node needs its network and storage settings.',
       how: 'schedule a host backup on each node',
       command: HOST_BACKUP_COMMAND,
@@ -82,7 +85,7 @@ const BOOKKEEPING = /^\.|^device_health_metrics$|[._-]meta(data)?$|\.rgw\.(log|c
 const EMPTY_POOL_BYTES = 1024 * 1024;
 
 /** Pools with the disks of guests are left out: those are saved with their guests. */
-function cephPoolNeeds({ pools, storages }: BackupsMemory, hosts: readonly HostBackup[]): Need[] {
+function cephPoolNeeds({ pools, storages }: OtherBackupsMemory, hosts: readonly HostBackup[]): BackupNeed[] {
   if (!pools?.good || !storages?.good) return [];
   const guestPools = new Set(storages.good.facts.flatMap((storage) => storage.pools));
   return pools.good.facts
@@ -99,7 +102,7 @@ function cephPoolNeeds({ pools, storages }: BackupsMemory, hosts: readonly HostB
     }));
 }
 
-const encryptionKeyNeeds = ({ storages }: BackupsMemory): Need[] =>
+const encryptionKeyNeeds = ({ storages }: OtherBackupsMemory): BackupNeed[] =>
   (storages?.good?.facts ?? [])
     .filter(({ isEncrypted }) => isEncrypted)
     .map(({ id }) => ({
@@ -109,7 +112,7 @@ const encryptionKeyNeeds = ({ storages }: BackupsMemory): Need[] =>
       how: `copy /etc/pve/priv/storage/${id}.enc to a place outside the cluster`,
     }));
 
-function etcdNeeds({ etcd }: BackupsMemory): Need[] {
+function etcdNeeds({ etcd }: OtherBackupsMemory): BackupNeed[] {
   if (!etcd) return [];
   const { newest, by = 'Kubernetes' } = etcd.good?.facts ?? {};
   return [
@@ -119,13 +122,13 @@ function etcdNeeds({ etcd }: BackupsMemory): Need[] {
       risk: 'It holds all objects of Kubernetes.',
       how: 'take snapshots with a CronJob named etcd-backup',
       last: newest === undefined ? undefined : { at: newest, where: by },
-      tooOld: SNAPSHOT_TOO_OLD,
+      tooOld: ETCD_SNAPSHOT_MAX_AGE,
       isUnread: etcd.failed !== undefined,
     },
   ];
 }
 
-function storeNeeds({ store, guest }: BackupsMemory, { world }: Scene): Need[] {
+function storeNeeds({ store, guest }: OtherBackupsMemory, { world }: SystemContext): BackupNeed[] {
   if (!store) return [];
   const newest = store.good?.facts.newest;
   const found = Object.values(guest)

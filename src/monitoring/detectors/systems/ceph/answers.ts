@@ -1,13 +1,13 @@
 import { z } from 'zod';
 import { type CephCheck, CephStatusAnswer } from '../../../../core/pve/answers/ceph.ts';
 import { maybe, num } from '../../../../core/pve/answers/fields.ts';
-import { name, text } from '../../read.ts';
+import { strictName, strictText } from '../../read.ts';
 
 /** Reads Ceph's status, as Proxmox or `ceph -s` gives it, and its tree of disks. What these return is stored. */
 
-export type Status = NonNullable<ReturnType<typeof readStatus>>;
+export type CephStatusSummary = NonNullable<ReturnType<typeof summarizeCephStatus>>;
 
-export function readStatus(data: unknown) {
+export function summarizeCephStatus(data: unknown) {
   const answer = CephStatusAnswer.safeParse(data).data;
   if (!answer) return undefined;
   const { health, osdmap, pgmap, quorum_names: quorum = [], monmap, mgrmap, fsmap } = answer;
@@ -58,12 +58,15 @@ const GROUP_STATES = [
 const plainGroupState = (state: string) =>
   GROUP_STATES.find(([pattern]) => pattern.test(state))?.[1] ?? ('OK' as const);
 
-export const groupsThatAre = ({ groups }: Status, ...states: ReturnType<typeof plainGroupState>[]): number =>
-  groups.filter(({ are }) => states.includes(are)).reduce((sum, { count }) => sum + count, 0);
+export const countPlacementGroups = (
+  { groups }: CephStatusSummary,
+  ...states: ReturnType<typeof plainGroupState>[]
+): number => groups.filter(({ are }) => states.includes(are)).reduce((sum, { count }) => sum + count, 0);
 
-export const checkOf = ({ checks }: Status, wanted: string) => checks.find(({ code }) => code === wanted);
+export const findCephCheck = ({ checks }: CephStatusSummary, wanted: string) =>
+  checks.find(({ code }) => code === wanted);
 
-export interface Disk {
+export interface CephTreeDisk {
   readonly name: string;
   readonly host: string;
   readonly up: boolean;
@@ -76,12 +79,12 @@ export interface Disk {
 }
 
 const branch = z.object({
-  type: maybe(text),
-  name: maybe(text),
-  status: maybe(text),
+  type: maybe(strictText),
+  name: maybe(strictText),
+  status: maybe(strictText),
   percent_used: maybe(num),
-  version: maybe(name),
-  ceph_version_short: maybe(name),
+  version: maybe(strictName),
+  ceph_version_short: maybe(strictName),
   get children() {
     return z.array(branch).optional();
   },
@@ -90,12 +93,12 @@ type Branch = z.output<typeof branch>;
 const tree = z.object({ root: branch });
 
 /** Reads `/nodes/N/ceph/osd`. A host may hang below several roots, so each disk is kept once. */
-export function readDisks(data: unknown): Disk[] | undefined {
+export function readCephDiskTree(data: unknown): CephTreeDisk[] | undefined {
   const root = tree.safeParse(data).data?.root;
   return root && [...new Map(disksBelow(root).map((disk) => [disk.name, disk])).values()];
 }
 
-function disksBelow(item: Branch, host?: Branch): Disk[] {
+function disksBelow(item: Branch, host?: Branch): CephTreeDisk[] {
   const { type, name, status, percent_used: percent, ceph_version_short: runs, children = [] } = item;
   if (type !== 'osd') return children.flatMap((child) => disksBelow(child, type === 'host' ? item : host));
   if (!name || !host?.name) return [];

@@ -1,10 +1,10 @@
-import { checkOf, type Disk, type Status } from './answers.ts';
+import { type CephStatusSummary, type CephTreeDisk, findCephCheck } from './answers.ts';
 
 /**
  * Ceph names a disk that is down only until it marks it out, after ten minutes. From then on only the counts show it.
  */
 
-export interface DeadDisk {
+export interface DownCephDisk {
   /** Its name among the parts of the alert. That stays the same when the name of the disk is learned later. */
   readonly part: string;
   readonly name?: string | undefined;
@@ -12,22 +12,22 @@ export interface DeadDisk {
   readonly isOut: boolean;
 }
 
-export interface DeadDisks {
-  readonly all: readonly DeadDisk[];
+export interface DownCephDisks {
+  readonly all: readonly DownCephDisk[];
   /** How many more were stopped after somebody had emptied them, which is how a disk is removed on purpose. */
   readonly retired: number;
 }
 
-const countDown = ({ osds }: Status): number => osds.total - osds.up;
+const countDown = ({ osds }: CephStatusSummary): number => osds.total - osds.up;
 
 /** How many disks are down and not yet out. */
-function countWarned(status: Status): number {
-  const check = checkOf(status, 'OSD_DOWN');
+function countWarned(status: CephStatusSummary): number {
+  const check = findCephCheck(status, 'OSD_DOWN');
   if (!check) return 0;
   return Number(/^(\d+) osds? down/.exec(check.says)?.[1]) || check.disks.length || countDown(status);
 }
 
-function countRetired(before: number, last: Status | undefined, status: Status): number {
+function countRetired(before: number, last: CephStatusSummary | undefined, status: CephStatusSummary): number {
   let retired = before;
   if (last) {
     const emptied = Math.max(0, last.osds.up - last.osds.in);
@@ -38,15 +38,15 @@ function countRetired(before: number, last: Status | undefined, status: Status):
 }
 
 /** `last` is the status before this one. A `tree` is given only if it is as new as the status. */
-export function deadAfter(
-  before: DeadDisks | undefined,
-  last: Status | undefined,
-  status: Status,
-  tree: readonly Disk[] = [],
-): DeadDisks {
+export function trackDownDisks(
+  before: DownCephDisks | undefined,
+  last: CephStatusSummary | undefined,
+  status: CephStatusSummary,
+  tree: readonly CephTreeDisk[] = [],
+): DownCephDisks {
   const retired = countRetired(before?.retired ?? 0, last, status);
   if (status.muted.includes('OSD_DOWN')) return { all: [], retired };
-  const warned = (checkOf(status, 'OSD_DOWN')?.disks ?? []).map(({ disk, host }) => ({
+  const warned = (findCephCheck(status, 'OSD_DOWN')?.disks ?? []).map(({ disk, host }) => ({
     name: disk,
     host,
     isOut: false,
@@ -59,19 +59,19 @@ export function deadAfter(
   return { all: matchWithEarlier(before?.all ?? [], [...warned, ...out], count, areAllOut), retired };
 }
 
-type NamedDisk = Omit<DeadDisk, 'part'> & { readonly name: string };
+type NamedDisk = Omit<DownCephDisk, 'part'> & { readonly name: string };
 
 /** Lists the `named` disks, and fills up to `count` with those that were down before, then with nameless ones. */
 function matchWithEarlier(
-  before: readonly DeadDisk[],
+  before: readonly DownCephDisk[],
   named: readonly NamedDisk[],
   count: number,
   isOut: boolean,
-): DeadDisk[] {
+): DownCephDisk[] {
   const room = Math.max(0, count - named.length);
   const earlier = new Map(before.map((other) => [other.name, other]));
   const rest = before.filter(({ name }) => !named.some((other) => other.name === name));
-  const identified = named.map((disk): DeadDisk => {
+  const identified = named.map((disk): DownCephDisk => {
     const same = earlier.get(disk.name);
     if (same) return { ...disk, part: same.part, host: disk.host ?? same.host };
     const namelessIndex = rest.findIndex(({ name }) => name === undefined);
@@ -86,7 +86,7 @@ function matchWithEarlier(
 }
 
 /** When some are back and Ceph does not say which, no name is guessed. */
-function stillDown(disks: readonly DeadDisk[], count: number): readonly DeadDisk[] {
+function stillDown(disks: readonly DownCephDisk[], count: number): readonly DownCephDisk[] {
   if (disks.length <= count) return disks;
   const out = disks.filter(({ isOut }) => isOut);
   if (out.length === count) return out;

@@ -1,16 +1,16 @@
-import { count } from '../../../../core/text/format.ts';
+import { countOf } from '../../../../core/text/format.ts';
 import { MINUTE } from '../../../../core/time-units.ts';
-import { someOf } from '../../guest-names.ts';
-import { checkOf, type Disk, groupsThatAre, type Status } from './answers.ts';
-import type { DeadDisk } from './dead-disks.ts';
-import { machineOf, type Place } from './place.ts';
+import { listFirstNames } from '../../guest-names.ts';
+import { type CephStatusSummary, type CephTreeDisk, countPlacementGroups, findCephCheck } from './answers.ts';
+import type { DownCephDisk } from './dead-disks.ts';
+import { type CephIdentity, cephHostNoun } from './place.ts';
 
 /**
  * Puts Ceph's checks into plain words, the gravest first. Its own verdict misleads: unusable data can be a mere
  * HEALTH_WARN.
  */
 
-export interface Finding {
+export interface CephFinding {
   /** It goes into a title and `system list`, so it holds no figure that changes by the minute. */
   readonly state: string;
   readonly means: string;
@@ -34,31 +34,35 @@ export interface Finding {
   readonly wire?: true;
 }
 
-type Check = Status['checks'][number];
+type Check = CephStatusSummary['checks'][number];
 
 const DISK_USAGE_COMMAND = 'ceph osd df';
 /** How long a disk may take to restart. */
-export const DISK_WAIT = 5 * MINUTE;
+export const CEPH_DISK_RESTART_TIME = 5 * MINUTE;
 
 /** The pages of Proxmox show only the Ceph that it runs. */
-const pointToPage = ({ isExternal }: Place, page: string): string => (isExternal ? '' : ` in Proxmox, ${page}`);
+const pointToPage = ({ isExternal }: CephIdentity, page: string): string => (isExternal ? '' : ` in Proxmox, ${page}`);
 
-function nameDisksOfCheck({ disks, says }: Check, tree: readonly Disk[]): string {
+function nameDisksOfCheck({ disks, says }: Check, tree: readonly CephTreeDisk[]): string {
   const hosts = new Map(tree.map(({ name, host }) => [name, host]));
   const names = disks.map(({ disk, host = hosts.get(disk) }) => (host ? `${disk} on ${host}` : disk));
-  return names.length > 0 ? someOf(names, 4) : says;
+  return names.length > 0 ? listFirstNames(names, 4) : says;
 }
 
 /** Lists the reasons why guests cannot read or write. */
-export function standstills(status: Status, tree: readonly Disk[], place: Place): Finding[] {
-  const findings: Finding[] = [];
+export function blockedIoFindings(
+  status: CephStatusSummary,
+  tree: readonly CephTreeDisk[],
+  place: CephIdentity,
+): CephFinding[] {
+  const findings: CephFinding[] = [];
   const unusableData = unusableDataFinding(status, place);
   if (unusableData) findings.push(unusableData);
 
-  const fullCheck = checkOf(status, 'OSD_FULL') ?? checkOf(status, 'POOL_FULL');
+  const fullCheck = findCephCheck(status, 'OSD_FULL') ?? findCephCheck(status, 'POOL_FULL');
   if (fullCheck) findings.push(fullFinding(fullCheck, tree));
 
-  if (checkOf(status, 'MDS_ALL_DOWN')) {
+  if (findCephCheck(status, 'MDS_ALL_DOWN')) {
     findings.push({
       state: 'CephFS is DOWN',
       means: 'No metadata server is active: files on CephFS cannot be read or written.',
@@ -82,7 +86,7 @@ export function standstills(status: Status, tree: readonly Disk[], place: Place)
   return findings;
 }
 
-function fullFinding(check: Check, tree: readonly Disk[]): Finding {
+function fullFinding(check: Check, tree: readonly CephTreeDisk[]): CephFinding {
   const common = {
     means: `Guests hang when they write to a full pool. Full: ${nameDisksOfCheck(check, tree)}.`,
     parts: ['full'],
@@ -97,14 +101,14 @@ function fullFinding(check: Check, tree: readonly Disk[]): Finding {
   return { ...common, state: 'pool FULL, writes stop', next, command: 'ceph df detail' };
 }
 
-function unusableDataFinding(status: Status, place: Place): Finding | undefined {
-  const isStuck = groupsThatAre(status, 'NOT usable') > 0;
-  const hasCheck = checkOf(status, 'PG_AVAILABILITY') !== undefined;
+function unusableDataFinding(status: CephStatusSummary, place: CephIdentity): CephFinding | undefined {
+  const isStuck = countPlacementGroups(status, 'NOT usable') > 0;
+  const hasCheck = findCephCheck(status, 'PG_AVAILABILITY') !== undefined;
   if (!isStuck && !hasCheck) return undefined;
   return {
     state: 'some data CANNOT be used',
     means: 'Guests hang when they read or write that data.',
-    next: `bring back the disks or ${machineOf(place)}s that are down. Do not destroy a disk: it may hold the last copy.`,
+    next: `bring back the disks or ${cephHostNoun(place)}s that are down. Do not destroy a disk: it may hold the last copy.`,
     parts: ['unusable data'],
     codes: ['PG_AVAILABILITY'],
     needsNodes: true,
@@ -113,8 +117,9 @@ function unusableDataFinding(status: Status, place: Place): Finding | undefined 
   };
 }
 
-export function loss(status: Status): Finding | undefined {
-  if (!checkOf(status, 'OBJECT_UNFOUND') && groupsThatAre(status, 'with objects MISSING') === 0) return undefined;
+export function lostDataFinding(status: CephStatusSummary): CephFinding | undefined {
+  if (!findCephCheck(status, 'OBJECT_UNFOUND') && countPlacementGroups(status, 'with objects MISSING') === 0)
+    return undefined;
   return {
     state: 'some data may be LOST',
     means: 'No running disk has the newest copy of some objects. Guests that need them hang.',
@@ -126,30 +131,34 @@ export function loss(status: Status): Finding | undefined {
   };
 }
 
-function nameDownDisks(disks: readonly DeadDisk[]): string {
+function nameDownDisks(disks: readonly DownCephDisk[]): string {
   const names: string[] = [];
   for (const { name, host } of disks) {
     if (name) names.push(host ? `${name} on ${host}` : name);
   }
   const nameless = disks.length - names.length;
-  if (nameless > 0) names.push(count(nameless, names.length > 0 ? 'other disk' : 'disk'));
-  return someOf(names, 4);
+  if (nameless > 0) names.push(countOf(nameless, names.length > 0 ? 'other disk' : 'disk'));
+  return listFirstNames(names, 4);
 }
 
-export function disksDown(disks: readonly DeadDisk[], { osds, flags }: Status, place: Place): Finding {
+export function downDisksFinding(
+  disks: readonly DownCephDisk[],
+  { osds, flags }: CephStatusSummary,
+  place: CephIdentity,
+): CephFinding {
   const out = disks.filter(({ isOut }) => isOut).length;
   const which = disks.length === 1 ? 'it' : `${out} of them`;
   const means = [`Down: ${nameDownDisks(disks)}.`];
   if (out > 0) means.push(`Ceph has marked ${which} out, and no longer warns of that.`);
   if (out < disks.length && flags.includes('noout')) means.push('noout is set, so Ceph makes no new copies.');
-  let state = `${disks.length} of ${count(osds.total, 'disk')} DOWN`;
+  let state = `${disks.length} of ${countOf(osds.total, 'disk')} DOWN`;
   if (out === disks.length) state += ' and out';
   return {
     state,
     means: means.join(' '),
-    next: `start or replace the disk${pointToPage(place, 'Node → Ceph → OSD')}. Stop no other ${machineOf(place)} now.`,
+    next: `start or replace the disk${pointToPage(place, 'Node → Ceph → OSD')}. Stop no other ${cephHostNoun(place)} now.`,
     command: 'ceph osd tree down',
-    after: DISK_WAIT,
+    after: CEPH_DISK_RESTART_TIME,
     parts: disks.map(({ part }) => part),
     codes: ['OSD_DOWN'],
     nodes: place.isExternal ? [] : [...new Set(disks.flatMap(({ host }) => host ?? []))],
@@ -159,12 +168,12 @@ export function disksDown(disks: readonly DeadDisk[], { osds, flags }: Status, p
 }
 
 /** A finding of one check. Its part is its state, unless it has others. */
-type CheckFinding = Omit<Finding, 'parts' | 'codes'> & Partial<Pick<Finding, 'parts'>>;
+type CheckFinding = Omit<CephFinding, 'parts' | 'codes'> & Partial<Pick<CephFinding, 'parts'>>;
 
 interface CephFacts {
-  readonly status: Status;
-  readonly tree: readonly Disk[];
-  readonly place: Place;
+  readonly status: CephStatusSummary;
+  readonly tree: readonly CephTreeDisk[];
+  readonly place: CephIdentity;
 }
 
 function monitorsDownFinding(_: Check, { status, place }: CephFacts): CheckFinding {
@@ -172,11 +181,11 @@ function monitorsDownFinding(_: Check, { status, place }: CephFacts): CheckFindi
   const away = names.filter((name) => !quorum.includes(name));
   const spare = quorum.length - Math.floor(total / 2) - 1;
   const means: string[] = [];
-  if (away.length > 0) means.push(`Monitor down: ${someOf(away, 3)}.`);
-  if (spare > 0) means.push(`Ceph can lose ${count(spare, 'more monitor')}.`);
+  if (away.length > 0) means.push(`Monitor down: ${listFirstNames(away, 3)}.`);
+  if (spare > 0) means.push(`Ceph can lose ${countOf(spare, 'more monitor')}.`);
   else means.push('If one more monitor fails, Ceph stops.');
   return {
-    state: `${total - quorum.length} of ${count(total, 'monitor')} DOWN`,
+    state: `${total - quorum.length} of ${countOf(total, 'monitor')} DOWN`,
     means: means.join(' '),
     next: `start the monitor${pointToPage(place, 'Node → Ceph → Monitor')}.`,
     after: 5 * MINUTE,
@@ -236,7 +245,7 @@ const KNOWN_CHECKS: readonly (readonly [RegExp, (check: Check, facts: CephFacts)
     (_, { place }) => ({
       state: 'copies are missing',
       means: 'Another failure could stop guests.',
-      next: `stop no ${machineOf(place)} until all copies are back. Progress: {root}system show ceph`,
+      next: `stop no ${cephHostNoun(place)} until all copies are back. Progress: {root}system show ceph`,
       after: 15 * MINUTE,
     }),
   ],
@@ -248,7 +257,12 @@ const REPORTED_ELSEWHERE =
 const CAUSED_BY_DOWN_DISKS = /^(PG_DEGRADED|OSD_[A-Z]+_DOWN)$/;
 
 /** Lists what is wrong while guests go on. A check that Bascule does not know is shown in Ceph's words. */
-export function weaknesses(status: Status, tree: readonly Disk[], place: Place, isDown: boolean): Finding[] {
+export function cephWarningFindings(
+  status: CephStatusSummary,
+  tree: readonly CephTreeDisk[],
+  place: CephIdentity,
+  isDown: boolean,
+): CephFinding[] {
   const checks = status.checks.filter(
     ({ code }) => !REPORTED_ELSEWHERE.test(code) && !(isDown && CAUSED_BY_DOWN_DISKS.test(code)),
   );

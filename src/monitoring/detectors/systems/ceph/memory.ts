@@ -1,29 +1,29 @@
 import type { Observation } from '../../../../core/news.ts';
 import { HOUR, MINUTE } from '../../../../core/time-units.ts';
-import { pathOf } from '../../read.ts';
+import { pathWithoutQuery } from '../../read.ts';
 import { UNKNOWN_FORM } from '../readings.ts';
-import type { Ask, Scene } from '../system.ts';
-import { type Disk, readDisks, readStatus, type Status } from './answers.ts';
-import { type Course, type Good, goodAfter } from './state.ts';
+import type { SystemContext, SystemQuery } from '../system.ts';
+import { type CephStatusSummary, type CephTreeDisk, readCephDiskTree, summarizeCephStatus } from './answers.ts';
+import { type CephAlertHistory, type LastCephStatus, nextCephStatus } from './state.ts';
 
 /** Decides whom to ask about Ceph, and what a call that fails means. */
 
 export interface CephMemory {
   /** The last status that could be read, with the endpoint and node that gave it. */
-  good?: Good & { endpoint: string; node: string };
+  good?: LastCephStatus & { endpoint: string; node: string };
   /** The history of its alerts. */
-  course?: Course;
+  course?: CephAlertHistory;
   /** The calls that have failed since that status, by endpoint. */
-  failed: Record<string, Failure>;
+  failed: Record<string, CephCallFailure>;
   /** The tree of disks. `during` is the `diskTreeStamp` of the status at the time when it was read. */
-  tree?: { disks: Disk[]; during: string };
+  tree?: { disks: CephTreeDisk[]; during: string };
   /** A storage is on some Ceph, be it another cluster's. */
   hasStorage?: boolean;
   /** When Proxmox itself last answered. */
   apiAt?: number;
 }
 
-export interface Failure {
+export interface CephCallFailure {
   /** `absent`: that node has no Ceph. `silent`: Ceph did not answer. `unread`: the failure says nothing about Ceph. */
   readonly is: 'absent' | 'silent' | 'unread';
   readonly since: number;
@@ -36,31 +36,31 @@ const nodeStatusEndpoint = (node: string) => `/nodes/${node}/ceph/status`;
 /** The time between two searches for a Ceph where there was none. */
 const SEARCH_INTERVAL = HOUR;
 
-export const isStatus = (endpoint: string): boolean =>
-  /^\/(cluster|nodes\/[^/]+)\/ceph\/status$/.test(pathOf(endpoint));
+export const isCephStatusEndpoint = (endpoint: string): boolean =>
+  /^\/(cluster|nodes\/[^/]+)\/ceph\/status$/.test(pathWithoutQuery(endpoint));
 
 export const readsEndpoint = (endpoint: string): boolean =>
-  isStatus(endpoint) || /^\/(cluster\/(status|resources)|nodes\/[^/]+\/ceph\/osd)$/.test(endpoint);
+  isCephStatusEndpoint(endpoint) || /^\/(cluster\/(status|resources)|nodes\/[^/]+\/ceph\/osd)$/.test(endpoint);
 
 /** When this text changes, the tree of disks is out of date. */
-export const situation = ({ osds, checks }: Status): string =>
+export const diskTreeStamp = ({ osds, checks }: CephStatusSummary): string =>
   [osds.up, osds.total, ...checks.map(({ code }) => code)].join();
 
-export function queries(memory: CephMemory, context: Scene): Ask[] {
+export function queries(memory: CephMemory, context: SystemContext): SystemQuery[] {
   const { good, failed, tree } = memory;
   const { systems: every, health } = context.world.limits.pace;
   if (!good) return memory.apiAt === undefined ? [] : searchQueries(memory, context);
   if (failed[good.endpoint]) return fallbackEndpoints(good, context).map((endpoint) => ({ endpoint, every }));
   const due = [{ endpoint: good.endpoint, every }];
   if (context.world.nodes[good.node]) {
-    const isTreeCurrent = tree?.during === situation(good.status);
+    const isTreeCurrent = tree?.during === diskTreeStamp(good.status);
     due.push({ endpoint: `/nodes/${good.node}/ceph/osd`, every: isTreeCurrent ? health : every });
   }
   return due;
 }
 
 /** The node that Bascule talks to may be one without Ceph. */
-function searchQueries({ failed, hasStorage }: CephMemory, { world }: Scene): Ask[] {
+function searchQueries({ failed, hasStorage }: CephMemory, { world }: SystemContext): SystemQuery[] {
   const { systems, slow } = world.limits.pace;
   const failure = failed[CLUSTER_STATUS]?.is;
   const due = [{ endpoint: CLUSTER_STATUS, every: !failure || failure === 'silent' ? systems : SEARCH_INTERVAL }];
@@ -72,17 +72,17 @@ function searchQueries({ failed, hasStorage }: CephMemory, { world }: Scene): As
 }
 
 /** Lists the endpoint that answered last, and three nodes that must know: monitors are named after their nodes. */
-function fallbackEndpoints(good: NonNullable<CephMemory['good']>, { world: { nodes } }: Scene): string[] {
+function fallbackEndpoints(good: NonNullable<CephMemory['good']>, { world: { nodes } }: SystemContext): string[] {
   const knowing = [...new Set([...good.status.monitors.names, good.node])]
     .filter((node) => nodes[node])
     .sort((a, b) => Number(nodes[b]!.online) - Number(nodes[a]!.online));
   return [...new Set([good.endpoint, CLUSTER_STATUS, ...knowing.slice(0, 3).map(nodeStatusEndpoint)])];
 }
 
-export function record(memory: CephMemory, observation: Observation, context: Scene): void {
+export function record(memory: CephMemory, observation: Observation, context: SystemContext): void {
   const { endpoint, status, data, at } = observation;
-  if (isStatus(endpoint)) {
-    const cephStatus = status === 200 ? readStatus(data) : undefined;
+  if (isCephStatusEndpoint(endpoint)) {
+    const cephStatus = status === 200 ? summarizeCephStatus(data) : undefined;
     if (cephStatus) recordStatus(memory, cephStatus, observation);
     else recordFailure(memory, observation, context);
     return;
@@ -91,23 +91,23 @@ export function record(memory: CephMemory, observation: Observation, context: Sc
   if (endpoint === '/cluster/status') memory.apiAt = at;
   else if (endpoint === '/cluster/resources') memory.hasStorage = Array.isArray(data) && data.some(isOnCeph);
   else {
-    const disks = readDisks(data);
-    if (disks && memory.good) memory.tree = { disks, during: situation(memory.good.status) };
+    const disks = readCephDiskTree(data);
+    if (disks && memory.good) memory.tree = { disks, during: diskTreeStamp(memory.good.status) };
   }
 }
 
 const isOnCeph = (row: { readonly plugintype?: unknown } | null): boolean =>
   row?.plugintype === 'rbd' || row?.plugintype === 'cephfs';
 
-function recordStatus(memory: CephMemory, status: Status, { endpoint, via, at }: Observation): void {
+function recordStatus(memory: CephMemory, status: CephStatusSummary, { endpoint, via, at }: Observation): void {
   const { good, tree } = memory;
   const node = /^\/nodes\/([^/]+)/.exec(endpoint)?.[1] ?? via;
-  const disks = tree?.during === situation(status) ? tree.disks : undefined;
-  memory.good = { ...goodAfter(good, status, at, disks), endpoint, node };
+  const disks = tree?.during === diskTreeStamp(status) ? tree.disks : undefined;
+  memory.good = { ...nextCephStatus(good, status, at, disks), endpoint, node };
   memory.failed = {};
 }
 
-function recordFailure(memory: CephMemory, observation: Observation, context: Scene): void {
+function recordFailure(memory: CephMemory, observation: Observation, context: SystemContext): void {
   const { endpoint, status, error, at } = observation;
   const { good, failed, apiAt = 0 } = memory;
   // What others say counts only while the one who answered last does not.
@@ -130,7 +130,7 @@ function recordFailure(memory: CephMemory, observation: Observation, context: Sc
   memory.course = undefined;
 }
 
-function classifyFailure({ status, error = '' }: Observation): Failure['is'] {
+function classifyFailure({ status, error = '' }: Observation): CephCallFailure['is'] {
   if (status === 500 && /not (installed|initialized)/.test(error)) return 'absent';
   if (status === 0 || (status >= 500 && status !== 501)) return 'silent';
   return 'unread';

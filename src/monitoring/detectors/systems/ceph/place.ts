@@ -1,5 +1,5 @@
 /** Which Ceph a card is about. */
-export interface Place {
+export interface CephIdentity {
   /** The key of its warnings, which is also the first part of its other keys. */
   readonly key: string;
   /** Its name, fit to begin a sentence. */
@@ -8,6 +8,6 @@ export interface Place {
   readonly isExternal: boolean;
 }
 
-export const OWN: Place = { key: 'ceph', name: 'Ceph', isExternal: false };
+export const PROXMOX_CEPH: CephIdentity = { key: 'ceph', name: 'Ceph', isExternal: false };
 
-export const machineOf = ({ isExternal }: Place): string => (isExternal ? 'machine' : 'node');
+export const cephHostNoun = ({ isExternal }: CephIdentity): string => (isExternal ? 'machine' : 'node');

@@ -1,23 +1,23 @@
 import type { Detector } from '../../../../core/news.ts';
-import { memoryName, type SystemMemory } from '../detector.ts';
+import { type SystemMemory, systemMemoryName } from '../detector.ts';
 import { cephSystem } from './index.ts';
-import { type CephMemory, isStatus } from './memory.ts';
-import { factsOf } from './troubles.ts';
+import { type CephMemory, isCephStatusEndpoint } from './memory.ts';
+import { cephFacts } from './troubles.ts';
 
 /** Keeps what scripts and stores of earlier releases rely on. */
 
 /** A single recorded status is assessed with no time passing, and `ceph-ok` has the same facts as `ceph-health`. */
-export function judgingCephAtOnce(detector: Detector<SystemMemory>): Detector<SystemMemory> {
-  if (detector.name !== memoryName(cephSystem)) return detector;
+export function withImmediateCephAssessment(detector: Detector<SystemMemory>): Detector<SystemMemory> {
+  if (detector.name !== systemMemoryName(cephSystem)) return detector;
   return {
     ...detector,
-    see(before, observation, world) {
-      const step = detector.see(before, observation, world);
-      if (!isStatus(observation.endpoint)) return step;
-      if (!detector.pass) throw new Error('the detector of Ceph has no pass()');
-      const { memory, news } = detector.pass(step.memory, observation.at, world);
+    readAnswer(before, observation, world) {
+      const step = detector.readAnswer(before, observation, world);
+      if (!isCephStatusEndpoint(observation.endpoint)) return step;
+      if (!detector.passTime) throw new Error('the detector of Ceph has no passTime()');
+      const { memory, news } = detector.passTime(step.memory, observation.at, world);
       const { good } = memory.own as CephMemory;
-      const facts = good && factsOf(good.status);
+      const facts = good && cephFacts(good.status);
       return { memory, news: news.map((item) => ({ ...item, facts: { ...facts, ...item.facts } })) };
     },
   };
@@ -27,12 +27,12 @@ export function judgingCephAtOnce(detector: Detector<SystemMemory>): Detector<Sy
  * Ends the incident that was open at an upgrade, unless the system has taken it over under the same key. `told` is
  * what the earlier version posted, and `waits` means that the incident is still to be ended here.
  */
-export const olderCephIncident: Detector<{ told?: string; waits?: true }> = {
+export const earlierCephIncidentDetector: Detector<{ told?: string; waits?: true }> = {
   name: 'ceph',
-  blank: {},
-  frozen: true,
-  wants: isStatus,
-  see(memory, { at }, world) {
+  initialMemory: {},
+  seesWithoutQuorum: true,
+  readsEndpoint: isCephStatusEndpoint,
+  readAnswer(memory, { at }, world) {
     if (memory.told === undefined) return { memory, news: [] };
     const report = world.systems.find(({ title }) => title === cephSystem.title);
     if (!report || report.state === 'unknown') return { memory, news: [] };

@@ -1,53 +1,55 @@
 import type { Table } from '../../../../core/card.ts';
 import type { SystemAdvice } from '../../../../core/systems.ts';
-import { count, duration, percent, size } from '../../../../core/text/format.ts';
+import { countOf, formatBytes, formatDuration, formatPercent } from '../../../../core/text/format.ts';
 import { MINUTE } from '../../../../core/time-units.ts';
-import { someOf } from '../../guest-names.ts';
-import { checkOf, type Disk, groupsThatAre, type Status } from './answers.ts';
-import { machineOf, type Place } from './place.ts';
+import { listFirstNames } from '../../guest-names.ts';
+import { type CephStatusSummary, type CephTreeDisk, countPlacementGroups, findCephCheck } from './answers.ts';
+import { type CephIdentity, cephHostNoun } from './place.ts';
 
 /** Words what `system show ceph`, `rules check` and `recovery plan` say besides the troubles. */
 
-export const isDataKnown = (status: Status): boolean =>
-  status.manager?.active !== false && groupsThatAre(status, 'not reported', 'starting') === 0;
+export const isCephDataStateKnown = (status: CephStatusSummary): boolean =>
+  status.manager?.active !== false && countPlacementGroups(status, 'not reported', 'starting') === 0;
 
 /** This is true only while nothing blocks reads or writes. */
-export function dataNow(status: Status): string {
-  if (!isDataKnown(status)) return 'Ceph does not report now whether all data can be used.';
-  const lacksCopies = checkOf(status, 'PG_DEGRADED') || groupsThatAre(status, 'with copies missing') > 0;
+export function describeCephData(status: CephStatusSummary): string {
+  if (!isCephDataStateKnown(status)) return 'Ceph does not report now whether all data can be used.';
+  const lacksCopies = findCephCheck(status, 'PG_DEGRADED') || countPlacementGroups(status, 'with copies missing') > 0;
   if (lacksCopies) return 'All data can be used, but some has fewer copies.';
   return 'All data can be used.';
 }
 
-export function linesOf(status: Status, rate: number): string[] {
+export function cephLines(status: CephStatusSummary, rate: number): string[] {
   const { osds, monitors, manager, files, space, flags, muted, toCopy } = status;
-  const groups = [...new Set(status.groups.map(({ are }) => are))].map((are) => `${groupsThatAre(status, are)} ${are}`);
-  const isCopying = toCopy > 0 && status.rate > 0 && isDataKnown(status);
+  const groups = [...new Set(status.groups.map(({ are }) => are))].map(
+    (are) => `${countPlacementGroups(status, are)} ${are}`,
+  );
+  const isCopying = toCopy > 0 && status.rate > 0 && isCephDataStateKnown(status);
   const lines: string[] = [];
   if (isCopying) {
     const timeLeft = Math.ceil(toCopy / rate / MINUTE) * MINUTE;
-    lines.push(`All copies are back in about ${duration(timeLeft)}, at this speed.`);
+    lines.push(`All copies are back in about ${formatDuration(timeLeft)}, at this speed.`);
   }
   lines.push(`Disks (OSDs): ${osds.up} of ${osds.total} up, ${osds.in} in`);
   if (space.total) {
-    const used = space.used === undefined ? 'unknown' : size(space.used);
-    lines.push(`Space, all copies counted: ${used} of ${size(space.total)}`);
+    const used = space.used === undefined ? 'unknown' : formatBytes(space.used);
+    lines.push(`Space, all copies counted: ${used} of ${formatBytes(space.total)}`);
   }
   if (monitors.total) lines.push(`Monitors: ${monitors.quorum.length} of ${monitors.total} in quorum`);
   if (manager) {
     const active = manager.active ? 'active' : 'NONE active';
     lines.push(`Manager: ${active}, ${manager.spares ?? 'unknown'} on standby`);
   }
-  if (files?.ranks.length) lines.push(`CephFS: ${someOf(files.ranks, 3)}, ${files.spares} on standby`);
+  if (files?.ranks.length) lines.push(`CephFS: ${listFirstNames(files.ranks, 3)}, ${files.spares} on standby`);
   if (groups.length > 0) lines.push(`Placement groups: ${groups.join(', ')}`);
   if (flags.length > 0) lines.push(`Flags: ${flags.join(', ')}`);
-  if (checkOf(status, 'OSD_FLAGS')) lines.push('Single disks or hosts have flags.');
-  if (muted.length > 0) lines.push(`Muted in Ceph: ${someOf(muted, 4)}`);
+  if (findCephCheck(status, 'OSD_FLAGS')) lines.push('Single disks or hosts have flags.');
+  if (muted.length > 0) lines.push(`Muted in Ceph: ${listFirstNames(muted, 4)}`);
   return lines;
 }
 
 /** The fullest disk decides when writes stop, not the average. */
-export function tableOf(disks: readonly Disk[]): Table {
+export function cephTable(disks: readonly CephTreeDisk[]): Table {
   const hosts = [...Map.groupBy(disks, ({ host }) => host)].map(([host, all]) => {
     const up = all.filter(({ up }) => up);
     return { host, all: all.length, up: up.length, fullest: Math.max(-1, ...up.map(({ used = -1 }) => used)) };
@@ -58,12 +60,16 @@ export function tableOf(disks: readonly Disk[]): Table {
     rows: hosts.map(({ host, up, all, fullest }) => [
       host,
       `${up} of ${all}`,
-      percent(fullest < 0 ? undefined : fullest),
+      formatPercent(fullest < 0 ? undefined : fullest),
     ]),
   };
 }
 
-export function adviceOf(status: Status, disks: readonly Disk[], place: Place): SystemAdvice[] {
+export function cephAdvice(
+  status: CephStatusSummary,
+  disks: readonly CephTreeDisk[],
+  place: CephIdentity,
+): SystemAdvice[] {
   const { key, name: ceph } = place;
   const versions = new Set<string>();
   const notRestarted: string[] = [];
@@ -78,19 +84,19 @@ export function adviceOf(status: Status, disks: readonly Disk[], place: Place): 
   if (total > 0 && total < 3) {
     advice.push({
       key: `${key}/few-monitors`,
-      says: `${ceph} has ${count(total, 'monitor')}: it stops when one fails.`,
-      next: `run monitors on three ${machineOf(place)}s.`,
+      says: `${ceph} has ${countOf(total, 'monitor')}: it stops when one fails.`,
+      next: `run monitors on three ${cephHostNoun(place)}s.`,
     });
   }
   if (status.manager?.spares === 0) {
     advice.push({
       key: `${key}/one-manager`,
       says: `${ceph} has no manager on standby.`,
-      next: `create one on another ${machineOf(place)}.`,
+      next: `create one on another ${cephHostNoun(place)}.`,
     });
   }
-  if (versions.size > 1 || checkOf(status, 'DAEMON_OLD_VERSION')) {
-    const which = versions.size > 1 ? `: ${someOf([...versions].sort(), 3)}` : '';
+  if (versions.size > 1 || findCephCheck(status, 'DAEMON_OLD_VERSION')) {
+    const which = versions.size > 1 ? `: ${listFirstNames([...versions].sort(), 3)}` : '';
     advice.push({
       key: `${key}/versions`,
       says: `${ceph} runs in several versions${which}.`,
@@ -100,11 +106,11 @@ export function adviceOf(status: Status, disks: readonly Disk[], place: Place): 
   if (notRestarted.length > 0) {
     advice.push({
       key: `${key}/restart`,
-      says: `Not restarted since Ceph was updated: ${someOf(notRestarted, 4)}.`,
+      says: `Not restarted since Ceph was updated: ${listFirstNames(notRestarted, 4)}.`,
       next: 'restart them node by node, each time when Ceph is OK.',
     });
   }
-  if (checkOf(status, 'OSD_UPGRADE_FINISHED')) {
+  if (findCephCheck(status, 'OSD_UPGRADE_FINISHED')) {
     advice.push({
       key: `${key}/release`,
       says: `${ceph} lacks the last step of its upgrade.`,
@@ -117,10 +123,13 @@ export function adviceOf(status: Status, disks: readonly Disk[], place: Place): 
 /** Cuts `19.2.3-pve1` to `19.2.3`. */
 const releaseOf = (version: string) => version.split('-')[0];
 
-export function recoveryOf({ monitors: { names, total }, osds }: Status, { name }: Place): string[] {
-  let layout = `${name} has ${count(osds.total, 'disk')}`;
+export function cephRecoveryLines(
+  { monitors: { names, total }, osds }: CephStatusSummary,
+  { name }: CephIdentity,
+): string[] {
+  let layout = `${name} has ${countOf(osds.total, 'disk')}`;
   if (total > 0) {
-    layout += ` and needs ${Math.floor(total / 2) + 1} of its ${count(total, 'monitor')}`;
+    layout += ` and needs ${Math.floor(total / 2) + 1} of its ${countOf(total, 'monitor')}`;
     if (names.length === total) layout += ` (${names.toSorted().join(', ')})`;
   }
   return [

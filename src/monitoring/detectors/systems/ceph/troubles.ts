@@ -1,28 +1,43 @@
 import { MINUTE } from '../../../../core/time-units.ts';
-import { someOf } from '../../guest-names.ts';
-import type { Concerning } from '../concerned.ts';
-import type { Scene } from '../system.ts';
-import { worsened } from '../worsened.ts';
-import { checkOf, type Disk, type Status } from './answers.ts';
-import { deadAfter } from './dead-disks.ts';
-import { DISK_WAIT, disksDown, type Finding, loss, standstills, weaknesses } from './findings.ts';
-import { OWN, type Place } from './place.ts';
-import { dataNow } from './report.ts';
-import { type Course, FORGOTTEN, type Good } from './state.ts';
-import { areAway, awayAfter, counting, REBOOT, type Waiting, waitOfPart, waitsAfter } from './waits.ts';
+import { listFirstNames } from '../../guest-names.ts';
+import type { TroubleWithAffected } from '../concerned.ts';
+import type { SystemContext } from '../system.ts';
+import { keepOpenBesideWorse } from '../worsened.ts';
+import { type CephStatusSummary, type CephTreeDisk, findCephCheck } from './answers.ts';
+import { trackDownDisks } from './dead-disks.ts';
+import {
+  blockedIoFindings,
+  CEPH_DISK_RESTART_TIME,
+  type CephFinding,
+  cephWarningFindings,
+  downDisksFinding,
+  lostDataFinding,
+} from './findings.ts';
+import { type CephIdentity, PROXMOX_CEPH } from './place.ts';
+import { describeCephData } from './report.ts';
+import { CEPH_FLAGS_FORGOTTEN_AFTER, type CephAlertHistory, type LastCephStatus } from './state.ts';
+import {
+  areAllNodesAway,
+  CEPH_NODE_REBOOT_TIME,
+  partsThatCount,
+  trackAwayNodes,
+  trackPartWaits,
+  type WaitingPart,
+  waitOfPart,
+} from './waits.ts';
 
 /** Findings become alerts: one for all that only weakens Ceph, and one each for what stops or loses data. */
 
 /** A trouble with the words that `system list` shows for it. */
-export type Stated = Concerning & { readonly state: string };
+export type CephTrouble = TroubleWithAffected & { readonly state: string };
 
-export interface Seen {
-  readonly place: Place;
-  readonly good: Good;
-  readonly tree: readonly Disk[];
+export interface CephSnapshot {
+  readonly place: CephIdentity;
+  readonly good: LastCephStatus;
+  readonly tree: readonly CephTreeDisk[];
 }
 
-export interface Silence {
+export interface CephSilence {
   readonly since: number;
   readonly at: number;
   readonly why: string;
@@ -33,8 +48,8 @@ const SILENT_AFTER = 50;
 /** A warning that is this much older has nothing to do with a disk that fails. */
 const UNRELATED_AFTER = 15 * MINUTE;
 
-export function factsOf(status: Status) {
-  const usable = standstills(status, [], OWN).length === 0 && !loss(status);
+export function cephFacts(status: CephStatusSummary) {
+  const usable = blockedIoFindings(status, [], PROXMOX_CEPH).length === 0 && !lostDataFinding(status);
   return { status: status.health, checks: status.checks.map(({ code }) => code), osds: { ...status.osds }, usable };
 }
 
@@ -42,11 +57,16 @@ export function factsOf(status: Status) {
  * Lists the troubles, the gravest first, and notes in `history` what waits. `silent` come from {@link
  * cephSilenceTroubles}.
  */
-export function troublesOf(snapshot: Seen, silent: readonly Stated[], history: Course, context: Scene): Stated[] {
+export function cephTroubles(
+  snapshot: CephSnapshot,
+  silent: readonly CephTrouble[],
+  history: CephAlertHistory,
+  context: SystemContext,
+): CephTrouble[] {
   const { place, good, tree } = snapshot;
   const { key, name } = place;
-  const blocked = standstills(good.status, tree, place);
-  const lost = loss(good.status);
+  const blocked = blockedIoFindings(good.status, tree, place);
+  const lost = lostDataFinding(good.status);
   const findingsByKey = warningFindingsByKey(snapshot, history, context);
   const causes = findingsByKey.flatMap(([, findings]) => findings).filter(({ isDown }) => isDown);
 
@@ -64,30 +84,34 @@ export function troublesOf(snapshot: Seen, silent: readonly Stated[], history: C
 }
 
 /** The findings of each of the two alerts for warnings. */
-function warningFindingsByKey({ place, good, tree }: Seen, history: Course, context: Scene): [string, Finding[]][] {
+function warningFindingsByKey(
+  { place, good, tree }: CephSnapshot,
+  history: CephAlertHistory,
+  context: SystemContext,
+): [string, CephFinding[]][] {
   const { status, at } = good;
-  const downDisks = (good.dead ?? deadAfter(undefined, undefined, status)).all.map((disk) => ({
+  const downDisks = (good.dead ?? trackDownDisks(undefined, undefined, status)).all.map((disk) => ({
     ...disk,
-    after: DISK_WAIT,
+    after: CEPH_DISK_RESTART_TIME,
     nodes: disk.host && !place.isExternal ? [disk.host] : [],
   }));
   // Every finding of a check has at least one part.
-  const others = weaknesses(status, tree, place, downDisks.length > 0).map((check) => ({
+  const others = cephWarningFindings(status, tree, place, downDisks.length > 0).map((check) => ({
     ...check,
     part: check.parts[0]!,
   }));
-  const waits = waitsAfter(history.waits, [...downDisks, ...others], at, context);
+  const waits = trackPartWaits(history.waits, [...downDisks, ...others], at, context);
   history.waits = waits;
-  history.awayAt = awayAfter(history.awayAt, at, context);
-  const earliestStart = (items: readonly Waiting[]) =>
+  history.awayAt = trackAwayNodes(history.awayAt, at, context);
+  const earliestStart = (items: readonly WaitingPart[]) =>
     Math.min(...items.map(({ part }) => waitOfPart(waits, part).since));
   if (downDisks.length === 0) delete history.areDisksApart;
   else history.areDisksApart ??= earliestStart(downDisks) - earliestStart(others) >= UNRELATED_AFTER;
-  const findingsOf = (disks: typeof downDisks, checks: typeof others): Finding[] => {
-    const parts = new Set(counting<Waiting>([...disks, ...checks], waits, at).map(({ part }) => part));
+  const findingsOf = (disks: typeof downDisks, checks: typeof others): CephFinding[] => {
+    const parts = new Set(partsThatCount<WaitingPart>([...disks, ...checks], waits, at).map(({ part }) => part));
     const down = disks.filter(({ part }) => parts.has(part));
-    const findings: Finding[] = checks.filter(({ part }) => parts.has(part));
-    if (down.length > 0) findings.unshift(disksDown(down, status, place));
+    const findings: CephFinding[] = checks.filter(({ part }) => parts.has(part));
+    if (down.length > 0) findings.unshift(downDisksFinding(down, status, place));
     return findings.map((finding) => withAbsentNodes(finding, history, context));
   };
   const disksKey = `${place.key}/disks`;
@@ -104,25 +128,33 @@ function warningFindingsByKey({ place, good, tree }: Seen, history: Course, cont
 }
 
 /** Nobody can start a disk or a monitor on a node that is away, and it needs no replacing. */
-function withAbsentNodes(finding: Finding, { awayAt = {} }: Course, { world }: Scene): Finding {
+function withAbsentNodes(
+  finding: CephFinding,
+  { awayAt = {} }: CephAlertHistory,
+  { world }: SystemContext,
+): CephFinding {
   const { nodes = [], next } = finding;
   const { away, there } = Object.groupBy(nodes, (node) => (world.nodes[node]?.online === false ? 'away' : 'there'));
   if (!away && there?.every((node) => node in awayAt))
-    return { ...finding, isStarting: true, next: `wait a few minutes: Ceph is starting on ${someOf(there, 3)}.` };
+    return {
+      ...finding,
+      isStarting: true,
+      next: `wait a few minutes: Ceph is starting on ${listFirstNames(there, 3)}.`,
+    };
   if (!away) return finding;
   const verb = away.length > 1 ? 'are' : 'is';
-  const then = there ? `On ${someOf(there, 3)}, ${next}` : 'Stop no other node now.';
-  return { ...finding, next: `bring back ${someOf(away, 3)}, which ${verb} unreachable. ${then}` };
+  const then = there ? `On ${listFirstNames(there, 3)}, ${next}` : 'Stop no other node now.';
+  return { ...finding, next: `bring back ${listFirstNames(away, 3)}, which ${verb} unreachable. ${then}` };
 }
 
 /** A warning that has turned into something graver stays open beside it. */
-function keepOutgrownOpen(key: string, [worse]: readonly Stated[], { world }: Scene): Stated[] {
+function keepOutgrownOpen(key: string, [worse]: readonly CephTrouble[], { world }: SystemContext): CephTrouble[] {
   const wasOpen = worse && world.systems.some(({ troubles }) => troubles.some((trouble) => trouble.key === key));
   if (!wasOpen) return [];
-  return [{ ...worsened(key, worse), state: worse.state, about: [] }];
+  return [{ ...keepOpenBesideWorse(key, worse), state: worse.state, about: [] }];
 }
 
-function commonFields(findings: readonly Finding[], { place, good: { at, status, isFirst } }: Seen) {
+function commonFields(findings: readonly CephFinding[], { place, good: { at, status, isFirst } }: CephSnapshot) {
   const [gravest] = findings;
   if (!gravest) throw new Error('an alert about Ceph needs a finding');
   const { state, next, command = 'ceph health detail' } = gravest;
@@ -140,21 +172,23 @@ function commonFields(findings: readonly Finding[], { place, good: { at, status,
     seenAt: at,
     // Nobody knows how long something has lasted that the very first answer shows.
     after: isFirst ? 0 : Math.min(...findings.map(({ after }) => after)),
-    facts: factsOf(status),
+    facts: cephFacts(status),
   };
 }
 
-const meaningsOf = (findings: readonly Finding[]): string[] => findings.slice(0, 5).map(({ means }) => means);
-const nodesOf = (findings: readonly Finding[]): string[] => [...new Set(findings.flatMap(({ nodes = [] }) => nodes))];
+const meaningsOf = (findings: readonly CephFinding[]): string[] => findings.slice(0, 5).map(({ means }) => means);
+const nodesOf = (findings: readonly CephFinding[]): string[] => [
+  ...new Set(findings.flatMap(({ nodes = [] }) => nodes)),
+];
 
 function dataTrouble(
   key: string,
   over: string,
-  findings: readonly Finding[],
-  causes: readonly Finding[],
-  snapshot: Seen,
-): Stated {
-  const trouble: Stated = {
+  findings: readonly CephFinding[],
+  causes: readonly CephFinding[],
+  snapshot: CephSnapshot,
+): CephTrouble {
+  const trouble: CephTrouble = {
     ...commonFields(findings, snapshot),
     key,
     over,
@@ -169,19 +203,19 @@ function dataTrouble(
 
 function warningTrouble(
   key: string,
-  findings: readonly Finding[],
+  findings: readonly CephFinding[],
   isWorse: boolean,
-  snapshot: Seen,
-  context: Scene,
-): Stated {
+  snapshot: CephSnapshot,
+  context: SystemContext,
+): CephTrouble {
   const { place, good } = snapshot;
   const common = commonFields(findings, snapshot);
   const means = meaningsOf(findings);
-  if (!isWorse) means.unshift(dataNow(good.status));
-  const areNodesAway = findings.every(({ nodes }) => areAway(nodes, context));
+  if (!isWorse) means.unshift(describeCephData(good.status));
+  const areNodesAway = findings.every(({ nodes }) => areAllNodesAway(nodes, context));
   const mayBeWire = findings.every(({ wire }) => wire) && !place.isExternal;
   const isOnlyShown = isWorse || findings.every(({ isStarting }) => isStarting);
-  const trouble: Stated = {
+  const trouble: CephTrouble = {
     ...common,
     key,
     severity: good.status.health === 'HEALTH_ERR' ? 'error' : 'warning',
@@ -189,7 +223,7 @@ function warningTrouble(
     over: `${place.name} is OK again`,
     nodes: nodesOf(findings),
     isWider: findings.some(({ nodes }) => !nodes),
-    excusedFor: areNodesAway ? REBOOT : undefined,
+    excusedFor: areNodesAway ? CEPH_NODE_REBOOT_TIME : undefined,
     nature: mayBeWire ? 'wire' : undefined,
     after: isOnlyShown ? 'shown' : common.after,
   };
@@ -202,7 +236,10 @@ function warningTrouble(
   };
 }
 
-export function silence({ key, name, isExternal }: Place, { since, at, why }: Silence): Stated[] {
+export function cephSilenceTroubles(
+  { key, name, isExternal }: CephIdentity,
+  { since, at, why }: CephSilence,
+): CephTrouble[] {
   if (at - since < SILENT_AFTER) return [];
   let cause = 'Its monitors probably have no quorum.';
   if (isExternal) cause = 'Its monitors have no quorum, or the way to them is cut.';
@@ -229,10 +266,10 @@ export function silence({ key, name, isExternal }: Place, { since, at, why }: Si
 }
 
 /** While somebody may be at work a flag is no trouble at all, only a line. */
-function forgottenFlagTroubles({ place, good: { status, at, idleFlagsSince: since } }: Seen): Stated[] {
-  if (since === undefined || at - since < FORGOTTEN) return [];
-  const flags = checkOf(status, 'OSDMAP_FLAGS') ? status.flags : [];
-  const trouble: Stated = {
+function forgottenFlagTroubles({ place, good: { status, at, idleFlagsSince: since } }: CephSnapshot): CephTrouble[] {
+  if (since === undefined || at - since < CEPH_FLAGS_FORGOTTEN_AFTER) return [];
+  const flags = findCephCheck(status, 'OSDMAP_FLAGS') ? status.flags : [];
+  const trouble: CephTrouble = {
     key: `${place.key}/flags`,
     state: 'flags still set',
     subject: `Flags of ${place.name}`,
@@ -247,7 +284,7 @@ function forgottenFlagTroubles({ place, good: { status, at, idleFlagsSince: sinc
     since,
     seenAt: at,
     after: 0,
-    facts: factsOf(status),
+    facts: cephFacts(status),
   };
   if (flags.join() !== 'noout') return [trouble];
   const means = ['If a disk fails, Ceph makes no new copies of its data.'];

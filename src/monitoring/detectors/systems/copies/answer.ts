@@ -4,7 +4,7 @@ import { z } from 'zod';
 
 const name = z.string().min(1).max(400);
 
-export interface Snapshot {
+export interface SnapshotStamp {
   readonly guid: string;
   readonly at: number;
 }
@@ -16,7 +16,7 @@ export interface Snapshot {
 const series = z
   .string()
   .regex(/^(\d{1,20}@\d{1,11}( |$))*$/)
-  .transform((text): Snapshot[] =>
+  .transform((text): SnapshotStamp[] =>
     // Both groups of the pattern take part in every match.
     [...text.matchAll(/(\d+)@(\d+)/g)].map(([, guid, at]) => ({ guid: guid!, at: Number(at) })),
   );
@@ -52,8 +52,8 @@ export const copiesAnswer = z.object({
   datasets: z.array(dataset),
 });
 
-export type Answer = z.output<typeof copiesAnswer>;
-export type ToldDataset = z.output<typeof dataset>;
-export type ToldDisk = z.output<typeof disk>;
+export type CopiesAnswer = z.output<typeof copiesAnswer>;
+export type ReportedDataset = z.output<typeof dataset>;
+export type ReportedDisk = z.output<typeof disk>;
 
-export const poolOf = (dataset: string): string => dataset.replace(/\/.*/s, '');
+export const poolOfDatasetName = (dataset: string): string => dataset.replace(/\/.*/s, '');

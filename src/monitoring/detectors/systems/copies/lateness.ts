@@ -1,12 +1,12 @@
 import { DAY, MINUTE } from '../../../../core/time-units.ts';
-import { type Absence, isHabit } from '../habit.ts';
-import type { Disk, Link } from './memory.ts';
-import type { Beat } from './rhythm.ts';
-import { patience, renewalOf } from './rhythm.ts';
+import { isUsualAbsence, type PastAbsence } from '../habit.ts';
+import type { CopyLink, TrackedDisk } from './memory.ts';
+import type { SnapshotSchedule } from './rhythm.ts';
+import { allowedRenewalGap, estimateRenewal } from './rhythm.ts';
 
 /** Says whether snapshots and copies come on time, as of the last answer about them. Times and lengths are seconds. */
 
-export interface Timing {
+export interface RenewalTiming {
   /** `missed` means that its turn has passed, which is no alert by itself. */
   readonly state: 'on-time' | 'missed' | 'late';
   /** The moment of the data that it holds. */
@@ -20,17 +20,17 @@ export interface Timing {
   readonly isExpected: boolean;
 }
 
-export interface Circumstances {
+export interface RenewalCircumstances {
   /** What a tag of the guest allows instead of the rhythm. */
   readonly tooOld?: number;
   /** When the machines that it needs were last away. */
-  readonly away: readonly Absence[];
+  readonly away: readonly PastAbsence[];
   /** It is part of an alert already. */
   readonly isOpen: boolean;
 }
 
 /** What is overdue for longer, and was never seen to come regularly, was made once or given up. */
-export const GIVEN_UP = 14 * DAY;
+export const COPY_GIVEN_UP_AFTER = 14 * DAY;
 /** A job may take this long to begin and to end. */
 const SLACK = 30 * MINUTE;
 
@@ -40,13 +40,13 @@ interface Turn {
   readonly from: number;
   readonly every: number;
   readonly seenAt: number;
-  readonly pause?: Absence;
+  readonly pause?: PastAbsence;
 }
 
-function rateTurn({ at, from, every, seenAt, pause }: Turn, { away, isOpen }: Circumstances, until: number) {
+function rateTurn({ at, from, every, seenAt, pause }: Turn, { away, isOpen }: RenewalCircumstances, until: number) {
   // A machine that is back gets one turn, but no more time than it has lost.
   const excusedUntil = isOpen ? [] : away.map(({ from: left, to }) => Math.min(to + every, until + to - left) + SLACK);
-  const isUsual = !isOpen && pause !== undefined && isHabit(pause, at, seenAt);
+  const isUsual = !isOpen && pause !== undefined && isUsualAbsence(pause, at, seenAt);
   if (isUsual)
     return { state: 'on-time', at, seenAt, until: Math.max(until, at + pause.to - pause.from + SLACK) } as const;
   if (seenAt > until && excusedUntil.every((end) => seenAt > end)) return { state: 'late', at, seenAt, until } as const;
@@ -54,25 +54,25 @@ function rateTurn({ at, from, every, seenAt, pause }: Turn, { away, isOpen }: Ci
 }
 
 export function snapshotTiming(
-  { seenAt, unchangedAt = 0 }: Disk,
-  schedule: Beat,
-  circumstances: Circumstances,
-): Timing {
+  { seenAt, unchangedAt = 0 }: TrackedDisk,
+  schedule: SnapshotSchedule,
+  circumstances: RenewalCircumstances,
+): RenewalTiming {
   const { newest, every, pause } = schedule;
   const at = Math.max(newest, unchangedAt);
-  const allowed = Math.max(patience(every), circumstances.tooOld ?? 0);
-  const turn = { at, from: at + allowed - patience(every), every, seenAt, pause };
+  const allowed = Math.max(allowedRenewalGap(every), circumstances.tooOld ?? 0);
+  const turn = { at, from: at + allowed - allowedRenewalGap(every), every, seenAt, pause };
   return {
     ...rateTurn(turn, circumstances, at + allowed),
     every,
-    isExpected: circumstances.isOpen || seenAt - newest - allowed < GIVEN_UP,
+    isExpected: circumstances.isOpen || seenAt - newest - allowed < COPY_GIVEN_UP_AFTER,
   };
 }
 
-export function copyTiming(link: Link, circumstances: Circumstances): Timing {
+export function copyTiming(link: CopyLink, circumstances: RenewalCircumstances): RenewalTiming {
   const { shared, sameAt = 0, movedAt, since, seenAt, gaps, pause, hasPast } = link;
   const at = Math.max(shared.at, sameAt);
-  const { every, isKnown } = renewalOf(gaps);
+  const { every, isKnown } = estimateRenewal(gaps);
   const rhythm = { every: isKnown ? every : undefined };
   const { tooOld } = circumstances;
   if (tooOld !== undefined)
@@ -83,10 +83,10 @@ export function copyTiming(link: Link, circumstances: Circumstances): Timing {
     };
   // A snapshot of the night may be copied in the evening, so the wait begins when it arrived.
   const from = Math.max(Math.min(movedAt, shared.at + Math.max(DAY, every)), sameAt);
-  const until = from + patience(every);
+  const until = from + allowedRenewalGap(every);
   // Some sends in one afternoon are somebody who moves a guest.
   const isRegular = isKnown && movedAt - since >= DAY;
-  const mayBeRegular = (hasPast || gaps.length >= 2) && seenAt - until < GIVEN_UP;
+  const mayBeRegular = (hasPast || gaps.length >= 2) && seenAt - until < COPY_GIVEN_UP_AFTER;
   return {
     ...rateTurn({ at, from, every, seenAt, pause }, circumstances, until),
     ...rhythm,

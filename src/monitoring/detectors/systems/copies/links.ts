@@ -1,21 +1,21 @@
 import { DAY, MINUTE } from '../../../../core/time-units.ts';
-import type { Snapshot } from './answer.ts';
-import type { CopiesMemory, Disk, Held, Link } from './memory.ts';
-import { GAPS_KEPT, pauseOf, renewalOf } from './rhythm.ts';
+import type { SnapshotStamp } from './answer.ts';
+import type { CopiesMemory, CopyLink, HeldDataset, TrackedDisk } from './memory.ts';
+import { estimateRenewal, RENEWAL_GAPS_KEPT, renewalPauseOf } from './rhythm.ts';
 
 /** Works out which data set is a copy of which disk: they share a snapshot, whose guid `zfs send` carries along. */
 
 interface HeldSnapshot {
   readonly host: string;
   readonly dataset: string;
-  readonly snapshot: Snapshot;
+  readonly snapshot: SnapshotStamp;
 }
 
 /** Within this time all machines have answered the same round of questions. */
 const ROUND = 5 * MINUTE;
 
 /** Compares the answers that came since it was last called. */
-export function relink(memory: CopiesMemory, at: number): void {
+export function updateCopyLinks(memory: CopiesMemory, at: number): void {
   const byGuid = memory.isFresh ? indexByGuid(memory) : undefined;
   delete memory.isFresh;
   for (const { node, disks } of Object.values(memory.guests))
@@ -35,9 +35,14 @@ function indexByGuid({ hosts }: CopiesMemory): ReadonlyMap<string, readonly Held
   return Map.groupBy(all, ({ snapshot }) => snapshot.guid);
 }
 
-const locationOf = ({ host, dataset }: Pick<Link, 'host' | 'dataset'>): string => `${host}:${dataset}`;
+const locationOf = ({ host, dataset }: Pick<CopyLink, 'host' | 'dataset'>): string => `${host}:${dataset}`;
 
-function linksOf(disk: Disk, node: string, byGuid: ReturnType<typeof indexByGuid>, { hosts }: CopiesMemory): Link[] {
+function linksOf(
+  disk: TrackedDisk,
+  node: string,
+  byGuid: ReturnType<typeof indexByGuid>,
+  { hosts }: CopiesMemory,
+): CopyLink[] {
   const found = [...disk.guids, ...(disk.older?.split(' ') ?? [])]
     .flatMap((guid) => byGuid.get(guid) ?? [])
     .filter(({ host, dataset }) => host !== node || dataset !== disk.dataset)
@@ -49,7 +54,7 @@ function linksOf(disk: Disk, node: string, byGuid: ReturnType<typeof indexByGuid
     );
   const newest = new Map(found.map((match) => [locationOf(match), match]));
   const earlier = new Map(disk.links.map((link) => [locationOf(link), link]));
-  return [...new Map<string, Pick<Link, 'host' | 'dataset'>>([...earlier, ...newest])].flatMap(
+  return [...new Map<string, Pick<CopyLink, 'host' | 'dataset'>>([...earlier, ...newest])].flatMap(
     ([location, { host, dataset }]) => {
       const held = hosts[host]?.good?.facts.datasets[dataset];
       if (!held) return [];
@@ -62,7 +67,12 @@ function linksOf(disk: Disk, node: string, byGuid: ReturnType<typeof indexByGuid
   );
 }
 
-function beginLink(location: Pick<Link, 'host' | 'dataset'>, shared: Snapshot, disk: Disk, held: Held): Link {
+function beginLink(
+  location: Pick<CopyLink, 'host' | 'dataset'>,
+  shared: SnapshotStamp,
+  disk: TrackedDisk,
+  held: HeldDataset,
+): CopyLink {
   const seenAt = Math.min(disk.seenAt, held.seenAt);
   // A copy that turns up with old snapshots was not sent just now: its pool was away.
   const hasPast = held.looksScheduled && (!held.isNew || seenAt - shared.at > DAY);
@@ -70,7 +80,12 @@ function beginLink(location: Pick<Link, 'host' | 'dataset'>, shared: Snapshot, d
   return noteIfUnchanged(link, disk);
 }
 
-function followLink(before: Link, found: Snapshot | undefined, disk: Disk, held: Held): Link {
+function followLink(
+  before: CopyLink,
+  found: SnapshotStamp | undefined,
+  disk: TrackedDisk,
+  held: HeldDataset,
+): CopyLink {
   const link = { ...before, seenAt: Math.min(disk.seenAt, held.seenAt) };
   const { shared, gaps } = before;
   const [last] = held.snapshots.toSorted((a, b) => b.at - a.at);
@@ -84,15 +99,15 @@ function followLink(before: Link, found: Snapshot | undefined, disk: Disk, held:
       ...link,
       shared: found,
       movedAt: held.seenAt,
-      gaps: [...gaps, found.at - shared.at].slice(-GAPS_KEPT),
-      pause: pauseOf(shared.at, found.at, renewalOf(gaps).every) ?? before.pause,
+      gaps: [...gaps, found.at - shared.at].slice(-RENEWAL_GAPS_KEPT),
+      pause: renewalPauseOf(shared.at, found.at, estimateRenewal(gaps).every) ?? before.pause,
     },
     disk,
   );
 }
 
 /** The copy of a disk to which nothing is written does not grow old. */
-function noteIfUnchanged(link: Link, { newest, unchangedAt, seenAt }: Disk): Link {
+function noteIfUnchanged(link: CopyLink, { newest, unchangedAt, seenAt }: TrackedDisk): CopyLink {
   if (link.shared.guid === newest && unchangedAt === seenAt) return { ...link, sameAt: seenAt };
   return link;
 }

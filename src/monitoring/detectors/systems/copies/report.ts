@@ -1,27 +1,27 @@
-import { type CopiedDisk, type SeenCopies, standingOf } from '../../../../core/copies.ts';
-import { count } from '../../../../core/text/format.ts';
-import { guestName, someOf } from '../../guest-names.ts';
-import { ofGuest } from '../of-guest.ts';
-import type { Judged, Scene } from '../system.ts';
+import { type CopiedDisk, diskCopyStatusOf, type ZfsCopyReport } from '../../../../core/copies.ts';
+import { countOf } from '../../../../core/text/format.ts';
+import { listFirstNames, vmidAndName } from '../../guest-names.ts';
+import { markForGuest } from '../of-guest.ts';
+import type { SystemAssessment, SystemContext } from '../system.ts';
 import type { CopiesMemory } from './memory.ts';
-import { type WatchedDisk, type WatchedGuest, whySuspended } from './watched.ts';
+import { type DiskWithCopies, type GuestWithCopies, whyPoolSuspended } from './watched.ts';
 
 /** Words what `system show copies` says, and what commands get to know of each guest. */
 
 const STATE_ORDER = ['old', 'unknown', 'partly', 'current'] as const;
 const STATE_WORDS = { old: 'OLD', unknown: 'UNKNOWN', partly: 'PARTLY', current: 'OK' } as const;
 
-export function reportOf(
-  guests: readonly WatchedGuest[],
-  troubles: Judged['troubles'],
+export function copiesReport(
+  guests: readonly GuestWithCopies[],
+  troubles: SystemAssessment['troubles'],
   memory: CopiesMemory,
-  context: Scene,
-): Omit<Judged, 'troubles' | 'isHealthy'> {
+  context: SystemContext,
+): Omit<SystemAssessment, 'troubles' | 'isHealthy'> {
   const copies = copiesForCommands(guests, memory, context);
   const rows = guests
     .flatMap(({ guest }) => {
       const seen = copies.guests[guest.vmid];
-      const standing = seen && standingOf(seen.disks, context.at, copies.unread.length === 0);
+      const standing = seen && diskCopyStatusOf(seen.disks, context.at, copies.unread.length === 0);
       return standing ? [{ guest, ...standing }] : [];
     })
     .sort((a, b) => STATE_ORDER.indexOf(a.state) - STATE_ORDER.indexOf(b.state));
@@ -33,15 +33,15 @@ export function reportOf(
   const lines: string[] = [];
   const recovery: string[] = [];
   if (hosts.length > 0) {
-    lines.push(`Copies that Proxmox does not make are on ${someOf(hosts, 6)}.`);
+    lines.push(`Copies that Proxmox does not make are on ${listFirstNames(hosts, 6)}.`);
     recovery.push(
-      `ZFS copies that Proxmox does not make are on ${someOf(hosts, 8)}.`,
+      `ZFS copies that Proxmox does not make are on ${listFirstNames(hosts, 8)}.`,
       'Before you start a guest from such a copy, switch off the job that sends it. When the failed node is back, that job would send the old disks again.',
     );
   } else {
     lines.push('No copy by syncoid or zfs send was found. Those of Proxmox: {root}replication list');
   }
-  if (withSnapshots > 0) lines.push(`Regular snapshots are watched for ${count(withSnapshots, 'guest')}.`);
+  if (withSnapshots > 0) lines.push(`Regular snapshots are watched for ${countOf(withSnapshots, 'guest')}.`);
   return {
     state: summarizeState(rows, troubles, isRead),
     seenAt: Math.min(...answers),
@@ -49,7 +49,9 @@ export function reportOf(
     lines,
     table: {
       columns: ['Guest', 'State', 'Copy'],
-      rows: rows.map(({ guest, state, says }) => ofGuest(guest.vmid, [guestName(guest), STATE_WORDS[state], says])),
+      rows: rows.map(({ guest, state, says }) =>
+        markForGuest(guest.vmid, [vmidAndName(guest), STATE_WORDS[state], says]),
+      ),
     },
     recovery,
     copies,
@@ -58,23 +60,23 @@ export function reportOf(
 
 function summarizeState(
   rows: readonly { readonly state: string }[],
-  troubles: Judged['troubles'],
+  troubles: SystemAssessment['troubles'],
   isRead: boolean,
 ): string {
   if (troubles.length > 0) return troubles.some(({ parts }) => parts) ? 'STALLED' : 'UNKNOWN';
   if (rows.length === 0) return isRead ? 'none by zfs send' : 'unknown';
   const current = rows.filter(({ state }) => state === 'current').length;
-  if (current === rows.length) return `OK, ${count(current, 'guest')}`;
+  if (current === rows.length) return `OK, ${countOf(current, 'guest')}`;
   return `${current} of ${rows.length} current`;
 }
 
-const nodesWithoutSsh = ({ world: { nodes, limits } }: Scene): string[] => {
+const nodesWithoutSsh = ({ world: { nodes, limits } }: SystemContext): string[] => {
   const asked = new Set(limits.withAgent);
   if (!limits.copyHosts) return [];
   return Object.keys(nodes).filter((node) => !asked.has(node));
 };
 
-function unknownLines({ hosts }: CopiesMemory, context: Scene): string[] {
+function unknownLines({ hosts }: CopiesMemory, context: SystemContext): string[] {
   const reasons = [
     ...nodesWithoutSsh(context).map((host) => ({ host, why: 'the bot has no SSH access' })),
     ...Object.entries(hosts).flatMap(([host, { good, failed }]) => {
@@ -85,16 +87,20 @@ function unknownLines({ hosts }: CopiesMemory, context: Scene): string[] {
   ];
   return [...Map.groupBy(reasons, ({ why }) => why)].map(([why, group]) => {
     const names = group.map(({ host }) => host).sort();
-    return `Snapshots on ${someOf(names, 3)}: ${why}`;
+    return `Snapshots on ${listFirstNames(names, 3)}: ${why}`;
   });
 }
 
 const ALL_GUESTS = '100,999999999';
 
-function copiesForCommands(guests: readonly WatchedGuest[], memory: CopiesMemory, { world }: Scene): SeenCopies {
+function copiesForCommands(
+  guests: readonly GuestWithCopies[],
+  memory: CopiesMemory,
+  { world }: SystemContext,
+): ZfsCopyReport {
   const outside = world.limits.copyHosts ?? {};
   const machines = new Set([...Object.keys(world.nodes), ...Object.keys(outside), ...Object.keys(memory.hosts)]);
-  const only: Record<string, SeenCopies['only'][string]> = {};
+  const only: Record<string, ZfsCopyReport['only'][string]> = {};
   for (const [host, { good }] of Object.entries(memory.hosts)) {
     if (good && good.facts.vmids.join() !== ALL_GUESTS) only[host] = good.facts.vmids;
   }
@@ -111,7 +117,7 @@ function copiesForCommands(guests: readonly WatchedGuest[], memory: CopiesMemory
   };
 }
 
-function copiedDiskOf({ disk, copies }: WatchedDisk, node: string, memory: CopiesMemory): CopiedDisk {
+function copiedDiskOf({ disk, copies }: DiskWithCopies, node: string, memory: CopiesMemory): CopiedDisk {
   const { key, source, dataset, mountpoint, excluded, links } = disk;
   return {
     key,
@@ -120,7 +126,7 @@ function copiedDiskOf({ disk, copies }: WatchedDisk, node: string, memory: Copie
     mountpoint,
     excluded,
     isCopiedBeside: links.some(({ host }) => host === node) || undefined,
-    unknown: whySuspended(node, dataset ?? '', memory),
+    unknown: whyPoolSuspended(node, dataset ?? '', memory),
     copies: copies
       .map(({ link, at, until, unknown }) => ({ host: link.host, dataset: link.dataset, at, until, unknown }))
       .sort((a, b) => b.at - a.at),

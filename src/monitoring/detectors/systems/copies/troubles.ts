@@ -1,30 +1,31 @@
-import { count, span } from '../../../../core/text/format.ts';
+import { countOf, formatAge } from '../../../../core/text/format.ts';
 import { DAY, HOUR, MINUTE } from '../../../../core/time-units.ts';
-import { someOf } from '../../guest-names.ts';
-import type { Judged, Scene, Trouble } from '../system.ts';
-import { GIVEN_UP, type Timing } from './lateness.ts';
-import { type CopiesMemory, isOutside } from './memory.ts';
-import { copiesKey, snapshotsKey, type WatchedGuest } from './watched.ts';
+import { listFirstNames } from '../../guest-names.ts';
+import type { DetectedTrouble, SystemAssessment, SystemContext } from '../system.ts';
+import { COPY_GIVEN_UP_AFTER, type RenewalTiming } from './lateness.ts';
+import { type CopiesMemory, isHostOutsideCluster } from './memory.ts';
+import { type GuestWithCopies, stalledCopiesKey, stalledSnapshotsKey } from './watched.ts';
 
 /**
  * One job makes the snapshots of a node, and one the copies on a machine. So each is one trouble, for all its guests.
  */
 
 /** The snapshots of one disk, or one copy of it. */
-interface Renewal extends Timing {
-  readonly owner: WatchedGuest;
+interface Renewal extends RenewalTiming {
+  readonly owner: GuestWithCopies;
   readonly kind: 'copies' | 'snapshots';
   /** Where they are missed. */
   readonly host: string;
   readonly unknown?: string;
 }
 
-const keyOf = ({ kind, host }: Renewal): string => (kind === 'copies' ? copiesKey(host) : snapshotsKey(host));
+const keyOf = ({ kind, host }: Renewal): string =>
+  kind === 'copies' ? stalledCopiesKey(host) : stalledSnapshotsKey(host);
 const unreadKey = (host: string): string => `copies/unread/${host}`;
 const vmidOf = ({ owner }: Renewal): number => owner.guest.vmid;
 const guestsOf = (renewals: readonly Renewal[]) => [...new Set(renewals.map(({ owner }) => owner.guest))];
 
-function renewalsOf(owner: WatchedGuest): Renewal[] {
+function renewalsOf(owner: GuestWithCopies): Renewal[] {
   const renewals: Renewal[] = [];
   for (const { snapshots, copies } of owner.disks) {
     if (snapshots) renewals.push({ ...snapshots, owner, kind: 'snapshots', host: owner.node });
@@ -36,15 +37,15 @@ function renewalsOf(owner: WatchedGuest): Renewal[] {
 const canAlert = ({ isExpected, owner }: Renewal): boolean => isExpected && owner.ignoredBy === undefined;
 
 /** It also notes in `memory` which guests each trouble is about. */
-export function troublesOf(
-  guests: readonly WatchedGuest[],
+export function copyTroublesAndEnds(
+  guests: readonly GuestWithCopies[],
   memory: CopiesMemory,
-  context: Scene,
-): Required<Pick<Judged, 'troubles' | 'isHealthy' | 'ended'>> {
+  context: SystemContext,
+): Required<Pick<SystemAssessment, 'troubles' | 'isHealthy' | 'ended'>> {
   const groups = Map.groupBy(guests.flatMap(renewalsOf), keyOf);
   const before = memory.stalled;
   const stalled: Record<string, number[]> = {};
-  const troubles: Trouble[] = [];
+  const troubles: DetectedTrouble[] = [];
   for (const [key, renewals] of groups) {
     // Those that have only missed their turn so far would each notify again within the hour.
     const behind = renewals.filter((renewal) => canAlert(renewal) && renewal.state !== 'on-time');
@@ -61,7 +62,7 @@ export function troublesOf(
     if (why) ended[key] = `${subjectOf(key)}, which ${why}`;
   }
   const readAgain = Object.keys(memory.hosts).filter((host) =>
-    groups.get(copiesKey(host))?.every(({ unknown }) => unknown === undefined),
+    groups.get(stalledCopiesKey(host))?.every(({ unknown }) => unknown === undefined),
   );
   const isHealthy = (key: string) => {
     if (before[key]) return !ended[key];
@@ -72,7 +73,7 @@ export function troublesOf(
 
 function subjectOf(key: string): string {
   const host = key.slice(key.lastIndexOf('/') + 1);
-  if (key === copiesKey(host)) return `stalled copies to ${host}`;
+  if (key === stalledCopiesKey(host)) return `stalled copies to ${host}`;
   return `stalled snapshots on ${host}`;
 }
 
@@ -81,7 +82,7 @@ function whyUnproven(vmids: readonly number[], renewals: readonly Renewal[]): st
   const own = renewals.filter((renewal) => vmids.includes(vmidOf(renewal)));
   const notOnTime = own.find(({ state }) => state !== 'on-time');
   if (notOnTime?.owner.ignoredBy) return `the tag ${notOnTime.owner.ignoredBy} excepts`;
-  if (notOnTime) return `were not renewed for ${span(GIVEN_UP)}, and now count as made once`;
+  if (notOnTime) return `were not renewed for ${formatAge(COPY_GIVEN_UP_AFTER)}, and now count as made once`;
   if (new Set(own.map(vmidOf)).size < vmids.length) return 'were removed, or whose guests were';
   return undefined;
 }
@@ -91,21 +92,26 @@ const ROUNDING_STEPS = [DAY, 12 * HOUR, 6 * HOUR, 3 * HOUR, 2 * HOUR, HOUR];
 /** The age is rounded down coarsely, since the title should change seldom. */
 function roughAge(seconds: number): string {
   const step = ROUNDING_STEPS.find((length) => length <= seconds) ?? 10 * MINUTE;
-  return span(seconds - (seconds % step));
+  return formatAge(seconds - (seconds % step));
 }
 
 function usualIntervalLines(renewals: readonly Renewal[]): string[] {
   const [fastest] = renewals.flatMap(({ every }) => every ?? []).sort((a, b) => a - b);
   if (fastest === undefined) return [];
   const step = fastest > 0.9 * HOUR ? HOUR : 5 * MINUTE;
-  return [`They came about every ${span(Math.max(step, Math.round(fastest / step) * step))}.`];
+  return [`They came about every ${formatAge(Math.max(step, Math.round(fastest / step) * step))}.`];
 }
 
-function stalledTrouble(key: string, behind: readonly Renewal[], all: readonly Renewal[], context: Scene): Trouble {
+function stalledTrouble(
+  key: string,
+  behind: readonly Renewal[],
+  all: readonly Renewal[],
+  context: SystemContext,
+): DetectedTrouble {
   const guests = guestsOf(behind);
   const oldest = behind.reduce((renewal, other) => (other.at < renewal.at ? other : renewal));
   const { kind, host } = oldest;
-  const extent = `${count(guests.length, 'guest')}, for over ${roughAge(oldest.seenAt - oldest.at)}`;
+  const extent = `${countOf(guests.length, 'guest')}, for over ${roughAge(oldest.seenAt - oldest.at)}`;
   const common = {
     key,
     cause: key,
@@ -134,15 +140,15 @@ function stalledTrouble(key: string, behind: readonly Renewal[], all: readonly R
   const arriving = guestsOf(
     all.filter((renewal) => canAlert(renewal) && renewal.every && !guests.includes(renewal.owner.guest)),
   ).length;
-  means.push(`What was written on ${someOf(sources, 3)} since is not on ${host}.`);
-  if (arriving > 0) means.push(`Copies of ${count(arriving, 'other guest')} to ${host} are not late.`);
+  means.push(`What was written on ${listFirstNames(sources, 3)} since is not on ${host}.`);
+  if (arriving > 0) means.push(`Copies of ${countOf(arriving, 'other guest')} to ${host} are not late.`);
   return {
     ...common,
     title: `Copies STALLED to ${host}: ${extent}`,
     means,
     guests: { says: 'Old copies', all: guests },
     next: `check the job that sends them, such as syncoid, and the free space on ${host}.`,
-    nodes: isOutside(host, context) ? sources : [host, ...sources],
+    nodes: isHostOutsideCluster(host, context) ? sources : [host, ...sources],
     isWider: true,
     subject: `copies to ${host}`,
     over: `Copies to ${host} arrive again`,
@@ -150,12 +156,12 @@ function stalledTrouble(key: string, behind: readonly Renewal[], all: readonly R
 }
 
 /** A node that is away has an alert of its own. Nothing else monitors a machine outside the cluster. */
-function unreadTrouble(renewals: readonly Renewal[], memory: CopiesMemory, context: Scene): Trouble[] {
+function unreadTrouble(renewals: readonly Renewal[], memory: CopiesMemory, context: SystemContext): DetectedTrouble[] {
   const overdue = renewals.filter(
     (renewal) => canAlert(renewal) && renewal.unknown !== undefined && context.at > renewal.until,
   );
   const [first] = overdue;
-  if (first?.unknown === undefined || !isOutside(first.host, context)) return [];
+  if (first?.unknown === undefined || !isHostOutsideCluster(first.host, context)) return [];
   const { host, unknown: why } = first;
   const { failed, good } = memory.hosts[host] ?? {};
   const lastAnswer = failed ?? good;

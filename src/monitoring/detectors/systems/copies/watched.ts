@@ -1,36 +1,36 @@
 import type { GuestName } from '../../../../core/news.ts';
-import { ignoringTag, settingByTag } from '../../by-tag.ts';
-import type { Scene } from '../system.ts';
-import { poolOf } from './answer.ts';
-import { copyTiming, snapshotTiming, type Timing } from './lateness.ts';
-import type { CopiesMemory, Disk, Link } from './memory.ts';
+import { settingByTag, tagIgnoringCheck } from '../../by-tag.ts';
+import type { SystemContext } from '../system.ts';
+import { poolOfDatasetName } from './answer.ts';
+import { copyTiming, type RenewalTiming, snapshotTiming } from './lateness.ts';
+import type { CopiesMemory, CopyLink, TrackedDisk } from './memory.ts';
 
 /** Lists every disk with its snapshots and its copies on other machines, and how each stands. */
 
-export const copiesKey = (host: string): string => `copies/to/${host}`;
-export const snapshotsKey = (node: string): string => `copies/snapshots/${node}`;
+export const stalledCopiesKey = (host: string): string => `copies/to/${host}`;
+export const stalledSnapshotsKey = (node: string): string => `copies/snapshots/${node}`;
 
-export interface WatchedCopy extends Timing {
-  readonly link: Link;
+export interface AssessedCopy extends RenewalTiming {
+  readonly link: CopyLink;
   /** Why it cannot be seen now. */
   readonly unknown?: string;
 }
 
-export interface WatchedDisk {
-  readonly disk: Disk;
-  readonly snapshots?: Timing;
-  readonly copies: readonly WatchedCopy[];
+export interface DiskWithCopies {
+  readonly disk: TrackedDisk;
+  readonly snapshots?: RenewalTiming;
+  readonly copies: readonly AssessedCopy[];
 }
 
-export interface WatchedGuest {
+export interface GuestWithCopies {
   readonly guest: GuestName;
   readonly node: string;
   /** The tag by which it is never part of an alert. */
   readonly ignoredBy?: string;
-  readonly disks: readonly WatchedDisk[];
+  readonly disks: readonly DiskWithCopies[];
 }
 
-export function watchedGuests(memory: CopiesMemory, context: Scene): WatchedGuest[] {
+export function guestsWithCopies(memory: CopiesMemory, context: SystemContext): GuestWithCopies[] {
   const { world } = context;
   const open = new Set(Object.entries(memory.stalled).flatMap(([key, vmids]) => vmids.map((vmid) => `${key} ${vmid}`)));
   return Object.entries(memory.guests).map(([number, { node, disks }]) => {
@@ -41,33 +41,39 @@ export function watchedGuests(memory: CopiesMemory, context: Scene): WatchedGues
       away: hosts.flatMap((host) => memory.hosts[host]?.away ?? []),
       isOpen: open.has(`${key} ${vmid}`),
     });
-    const assessDisk = (disk: Disk): WatchedDisk => {
-      const snapshots = disk.beat && snapshotTiming(disk, disk.beat, circumstancesOf(snapshotsKey(node), [node]));
+    const assessDisk = (disk: TrackedDisk): DiskWithCopies => {
+      const snapshots =
+        disk.beat && snapshotTiming(disk, disk.beat, circumstancesOf(stalledSnapshotsKey(node), [node]));
       const hasNoneToSend = snapshots?.isExpected && snapshots.state !== 'on-time';
       const copies = disk.links
         .filter(({ host }) => host !== node)
-        .map((link): WatchedCopy => {
-          const timing = copyTiming(link, circumstancesOf(copiesKey(link.host), [node, link.host]));
+        .map((link): AssessedCopy => {
+          const timing = copyTiming(link, circumstancesOf(stalledCopiesKey(link.host), [node, link.host]));
           // Then the fault is with the snapshots, and their alert reports it.
           const isBlameless = hasNoneToSend && link.shared.guid === disk.newest;
-          const unknown = whyUnread(link.host, link.dataset, memory, context);
+          const unknown = whyCopyUnread(link.host, link.dataset, memory, context);
           return { ...timing, state: isBlameless ? 'on-time' : timing.state, link, unknown };
         });
       return { disk, snapshots, copies };
     };
     const guest = { vmid, name: world.guests[vmid]?.name };
-    return { guest, node, ignoredBy: ignoringTag('copies', vmid, world), disks: disks.map(assessDisk) };
+    return { guest, node, ignoredBy: tagIgnoringCheck('copies', vmid, world), disks: disks.map(assessDisk) };
   });
 }
 
-export function whyUnread(host: string, dataset: string, memory: CopiesMemory, context: Scene): string | undefined {
+export function whyCopyUnread(
+  host: string,
+  dataset: string,
+  memory: CopiesMemory,
+  context: SystemContext,
+): string | undefined {
   if (context.world.nodes[host]?.online === false) return `${host} is unreachable`;
   if (memory.hosts[host]?.failed) return `${host} cannot be read`;
-  return whySuspended(host, dataset, memory);
+  return whyPoolSuspended(host, dataset, memory);
 }
 
-export function whySuspended(host: string, dataset: string, { hosts }: CopiesMemory): string | undefined {
-  const pool = poolOf(dataset);
+export function whyPoolSuspended(host: string, dataset: string, { hosts }: CopiesMemory): string | undefined {
+  const pool = poolOfDatasetName(dataset);
   if (!hosts[host]?.good?.facts.suspended.includes(pool)) return undefined;
   return `pool ${pool} on ${host} is suspended or not imported`;
 }

@@ -1,12 +1,12 @@
 import { DAY } from '../../../../core/time-units.ts';
-import type { Counter, Counters, ListedDrive, Smart } from './smart.ts';
-import { nextWear, type Wear } from './wear.ts';
+import type { ListedDrive, SmartCounter, SmartCounters, SmartValues } from './smart.ts';
+import { type DriveWear, trackDriveWear } from './wear.ts';
 
 /**
  * Follows one drive over the days. It is known by its serial number, since `sdb` may be another after the next boot.
  */
 
-export interface Drive {
+export interface MonitoredDrive {
   readonly id: string;
   readonly device: string;
   readonly serial?: string;
@@ -21,21 +21,21 @@ export interface Drive {
   /** Why the last question about its values got no answer. */
   unread?: string;
   health?: string;
-  wear?: Wear;
-  counters?: Counters;
-  growth?: Growth;
+  wear?: DriveWear;
+  counters?: SmartCounters;
+  growth?: ErrorGrowth;
 }
 
-export interface Growth {
+export interface ErrorGrowth {
   /** What the counters that grew were before. */
-  readonly from: Counters;
+  readonly from: SmartCounters;
   /** In how many readings they grew. The last of those was `at`. */
   readonly times: number;
   readonly at: number;
 }
 
 /** Days without a new error after which a drive counts as steady. */
-export const STEADY_DAYS = 30;
+export const DRIVE_STEADY_DAYS = 30;
 
 /** Pairs each drive with its id. Cheap USB cases give all their drives one serial number. */
 export function withDriveIds(listed: readonly ListedDrive[]): (ListedDrive & { readonly id: string })[] {
@@ -50,24 +50,32 @@ export function withDriveIds(listed: readonly ListedDrive[]): (ListedDrive & { r
 }
 
 /** What a drive no longer says stays as it was: a missing value is no good one. */
-export function takeIn(drive: Drive, { health, wear, counters = {} }: Smart, at: number): void {
+export function recordSmartValues(
+  drive: MonitoredDrive,
+  { health, wear, counters = {} }: SmartValues,
+  at: number,
+): void {
   const hasCounters = Object.keys(counters).length > 0;
   if (health === undefined && wear === undefined && !hasCounters) return;
   drive.readAt = at;
   drive.health = health ?? drive.health;
-  if (wear) drive.wear = nextWear(drive.wear, wear, at);
+  if (wear) drive.wear = trackDriveWear(drive.wear, wear, at);
   if (!hasCounters) return;
   drive.growth = nextGrowth(drive, counters, at);
   drive.counters = { ...drive.counters, ...counters };
 }
 
-function nextGrowth({ counters: before = {}, growth }: Drive, now: Counters, at: number): Growth | undefined {
-  const from: Counters = {};
-  for (const [counter, value] of Object.entries(now) as [Counter, number][]) {
+function nextGrowth(
+  { counters: before = {}, growth }: MonitoredDrive,
+  now: SmartCounters,
+  at: number,
+): ErrorGrowth | undefined {
+  const from: SmartCounters = {};
+  for (const [counter, value] of Object.entries(now) as [SmartCounter, number][]) {
     const earlier = before[counter];
     // Pending sectors come and go, and are assessed by how many there are.
     if (counter !== 'pending' && earlier !== undefined && value > earlier) from[counter] = earlier;
   }
-  if (Object.keys(from).length === 0) return growth && at - growth.at < STEADY_DAYS * DAY ? growth : undefined;
+  if (Object.keys(from).length === 0) return growth && at - growth.at < DRIVE_STEADY_DAYS * DAY ? growth : undefined;
   return { from: { ...from, ...growth?.from }, times: (growth?.times ?? 0) + 1, at };
 }

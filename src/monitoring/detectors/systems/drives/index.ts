@@ -1,18 +1,18 @@
-import { unhurried } from '../../../../core/system-paces.ts';
-import { count, span } from '../../../../core/text/format.ts';
+import { slowPaceSeconds } from '../../../../core/system-paces.ts';
+import { countOf, formatAge } from '../../../../core/text/format.ts';
 import { MINUTE, WEEK } from '../../../../core/time-units.ts';
-import { someOf } from '../../guest-names.ts';
-import { isIgnored } from '../detector.ts';
-import { KERNEL_POOLS } from '../pools/kernel.ts';
-import { nodeEndpoint } from '../readings.ts';
-import type { Ask, Judged, Scene, System, Trouble } from '../system.ts';
-import type { Drive } from './drive.ts';
-import { ASLEEP, type DrivesMemory, type NodeDrives, readsEndpoint, record } from './memory.ts';
-import { isPassed } from './smart.ts';
-import type { Activity } from './stall-signs.ts';
-import { stallKey, stallOf } from './stalls.ts';
-import { driveKey, troubleOf } from './trouble.ts';
-import { lifeLeft } from './wear.ts';
+import { listFirstNames } from '../../guest-names.ts';
+import { isIgnoredInConfig } from '../detector.ts';
+import { KERNEL_POOLS_QUESTION } from '../pools/kernel.ts';
+import { nodeQuestionEndpoint } from '../readings.ts';
+import type { DetectedTrouble, MonitoredSystem, SystemAssessment, SystemContext, SystemQuery } from '../system.ts';
+import type { MonitoredDrive } from './drive.ts';
+import { ASLEEP_QUESTION, type DrivesMemory, type NodeDrives, readsEndpoint, record } from './memory.ts';
+import { isSmartPassed } from './smart.ts';
+import type { DiskActivity } from './stall-signs.ts';
+import { diskStallKey, diskStallTrouble } from './stalls.ts';
+import { driveTrouble, driveTroubleKey } from './trouble.ts';
+import { driveLifeLeft } from './wear.ts';
 
 /**
  * Monitors drives that wear out, count errors or hang. Proxmox wakes every drive when it lists them with their SMART
@@ -24,22 +24,27 @@ const LIST_TRUSTED_FOR = 10 * MINUTE;
 /** A drive that was asleep each time is woken after this long. */
 const WAKE_AFTER = WEEK;
 
-function queries(memory: DrivesMemory, context: Scene): Ask[] {
+function queries(memory: DrivesMemory, context: SystemContext): SystemQuery[] {
   const { nodes, limits } = context.world;
   const withAgent = new Set(limits.withAgent);
-  const all: Ask[] = [];
+  const all: SystemQuery[] = [];
   for (const [node, { online }] of Object.entries(nodes)) {
     if (!online) continue;
     const hasAgent = withAgent.has(node);
-    if (!isIgnored(`storage/drives/${node}`, context))
+    if (!isIgnoredInConfig(`storage/drives/${node}`, context))
       all.push(...driveQueries(node, memory.nodes[node], hasAgent, context));
-    if (!isIgnored(stallKey(node), context))
+    if (!isIgnoredInConfig(diskStallKey(node), context))
       all.push(...stallQueries(node, memory.activity[node] ?? {}, hasAgent, context));
   }
   return all;
 }
 
-function driveQueries(node: string, nodeDrives: NodeDrives | undefined, hasAgent: boolean, context: Scene): Ask[] {
+function driveQueries(
+  node: string,
+  nodeDrives: NodeDrives | undefined,
+  hasAgent: boolean,
+  context: SystemContext,
+): SystemQuery[] {
   const { at, world } = context;
   const { pace } = world.limits;
   const { drives = [], listedAt = Number.NEGATIVE_INFINITY, unread, asleep, isTroubled } = nodeDrives ?? {};
@@ -50,14 +55,16 @@ function driveQueries(node: string, nodeDrives: NodeDrives | undefined, hasAgent
   };
   if (at - listedAt > LIST_TRUSTED_FOR) return [list];
   const due = drives.filter(
-    (drive) => at - (drive.askedAt ?? 0) >= 0.9 * pace.slow && !isIgnored(driveKey(node, drive), context),
+    (drive) =>
+      at - (drive.askedAt ?? 0) >= 0.9 * pace.slow && !isIgnoredInConfig(driveTroubleKey(node, drive), context),
   );
-  const maySleep = (drive: Drive) => hasAgent && drive.spins && at - (drive.askedAt ?? drive.listedAt) < WAKE_AFTER;
-  const isAwake = ({ device }: Drive) =>
+  const maySleep = (drive: MonitoredDrive) =>
+    hasAgent && drive.spins && at - (drive.askedAt ?? drive.listedAt) < WAKE_AFTER;
+  const isAwake = ({ device }: MonitoredDrive) =>
     asleep && at - asleep.at <= LIST_TRUSTED_FOR && !asleep.devices.includes(device);
   const all = [list];
   if (due.some(maySleep))
-    all.push({ endpoint: nodeEndpoint(node, ASLEEP), every: Math.min(LIST_TRUSTED_FOR, pace.slow) });
+    all.push({ endpoint: nodeQuestionEndpoint(node, ASLEEP_QUESTION), every: Math.min(LIST_TRUSTED_FOR, pace.slow) });
   for (const drive of due) {
     if (maySleep(drive) && !isAwake(drive)) continue;
     all.push({ endpoint: `/nodes/${node}/disks/smart?disk=${drive.device}`, every: pace.slow });
@@ -65,26 +72,34 @@ function driveQueries(node: string, nodeDrives: NodeDrives | undefined, hasAgent
   return all;
 }
 
-function stallQueries(node: string, activity: Activity, hasAgent: boolean, { world }: Scene): Ask[] {
+function stallQueries(
+  node: string,
+  activity: DiskActivity,
+  hasAgent: boolean,
+  { world }: SystemContext,
+): SystemQuery[] {
   const { pace } = world.limits;
   const { hasPools, hasNoKernel, isPressed, pressure, unanswered = {} } = activity;
-  const soon = Math.min(unhurried(pace), pace.health);
+  const soon = Math.min(slowPaceSeconds(pace), pace.health);
   const all = [
     { endpoint: `/nodes/${node}/rrddata?timeframe=hour`, every: isPressed || pressure ? soon : pace.health },
   ];
   if (hasAgent && hasPools !== false)
-    all.push({ endpoint: nodeEndpoint(node, KERNEL_POOLS), every: hasNoKernel ? pace.health : pace.systems });
+    all.push({
+      endpoint: nodeQuestionEndpoint(node, KERNEL_POOLS_QUESTION),
+      every: hasNoKernel ? pace.health : pace.systems,
+    });
   if (Object.keys(unanswered).length > 0) all.push({ endpoint: `/nodes/${node}/status`, every: soon });
   return all;
 }
 
 interface DriveOnNode {
   readonly node: string;
-  readonly drive: Drive;
-  readonly trouble: Trouble | undefined;
+  readonly drive: MonitoredDrive;
+  readonly trouble: DetectedTrouble | undefined;
 }
 
-function assess(memory: DrivesMemory, context: Scene): Judged | undefined {
+function assess(memory: DrivesMemory, context: SystemContext): SystemAssessment | undefined {
   const { nodes } = context.world;
   const hasMembers = Object.keys(nodes).length > 0;
   const entriesOfMembers = <T>(byNode: Record<string, T>) =>
@@ -93,12 +108,12 @@ function assess(memory: DrivesMemory, context: Scene): Judged | undefined {
   const activities = entriesOfMembers(memory.activity);
   const all = lists.flatMap(([node, nodeDrives]): DriveOnNode[] => {
     const onNode = nodeDrives.drives
-      .filter((drive) => !isIgnored(driveKey(node, drive), context))
-      .map((drive) => ({ node, drive, trouble: troubleOf(node, drive, context) }));
+      .filter((drive) => !isIgnoredInConfig(driveTroubleKey(node, drive), context))
+      .map((drive) => ({ node, drive, trouble: driveTrouble(node, drive, context) }));
     nodeDrives.isTroubled = onNode.some(({ trouble }) => trouble) || undefined;
     return onNode;
   });
-  const stalls = activities.flatMap(([node, activity]) => stallOf(node, activity, context) ?? []);
+  const stalls = activities.flatMap(([node, activity]) => diskStallTrouble(node, activity, context) ?? []);
   const { gone } = memory;
   memory.gone = {};
   const hasStalled = activities.some(([, { hasRecovered }]) => hasRecovered);
@@ -113,8 +128,8 @@ function assess(memory: DrivesMemory, context: Scene): Judged | undefined {
     seenAt: heard.length > 0 ? Math.min(...heard) : Math.max(0, ...all.map(({ drive }) => drive.listedAt)),
     troubles: [...faulty.flatMap(({ trouble }) => trouble ?? []), ...stalls],
     isHealthy: (key) =>
-      all.some(({ node, drive }) => driveKey(node, drive) === key) ||
-      activities.some(([node, { hasRecovered }]) => stallKey(node) === key && hasRecovered),
+      all.some(({ node, drive }) => driveTroubleKey(node, drive) === key) ||
+      activities.some(([node, { hasRecovered }]) => diskStallKey(node) === key && hasRecovered),
     ended: gone,
     unknown,
     lines: remarkLines(lists, all),
@@ -126,10 +141,10 @@ function assess(memory: DrivesMemory, context: Scene): Judged | undefined {
 }
 
 function summarizeState(drives: number, faulty: number, stalls: number, isPartlyUnknown: boolean): string {
-  if (stalls > 0) return `STALLED on ${count(stalls, 'node')}`;
+  if (stalls > 0) return `STALLED on ${countOf(stalls, 'node')}`;
   if (faulty > 0) return `${faulty} of ${drives} NOT OK`;
   if (isPartlyUnknown) return 'partly unknown';
-  return `OK, ${count(drives, 'drive')}`;
+  return `OK, ${countOf(drives, 'drive')}`;
 }
 
 const nameWithNode = ({ node, drive }: DriveOnNode): string => `${node} ${drive.device.replace('/dev/', '')}`;
@@ -137,21 +152,21 @@ const nameWithNode = ({ node, drive }: DriveOnNode): string => `${node} ${drive.
 function unknownLines(
   lists: readonly [string, NodeDrives][],
   all: readonly DriveOnNode[],
-  { at, world }: Scene,
+  { at, world }: SystemContext,
 ): string[] {
   const longest = WAKE_AFTER + 3 * world.limits.pace.slow;
   const whyOf = ({ drive: { unread, readAt } }: DriveOnNode) => {
     if (unread !== undefined) return unread;
-    if (readAt !== undefined && at - readAt > longest) return `none for more than ${span(longest)}`;
+    if (readAt !== undefined && at - readAt > longest) return `none for more than ${formatAge(longest)}`;
     return undefined;
   };
   const lines: string[] = [];
   for (const [why, group] of Map.groupBy(lists, ([, { unread }]) => unread)) {
     const nodes = group.map(([node]) => node);
-    if (why) lines.push(`Drives of ${someOf(nodes, 3)}: ${why}`);
+    if (why) lines.push(`Drives of ${listFirstNames(nodes, 3)}: ${why}`);
   }
   for (const [why, group] of Map.groupBy(all, whyOf)) {
-    if (why) lines.push(`SMART values of ${someOf(group.map(nameWithNode), 3)}: ${why}`);
+    if (why) lines.push(`SMART values of ${listFirstNames(group.map(nameWithNode), 3)}: ${why}`);
   }
   return lines;
 }
@@ -165,26 +180,28 @@ function remarkLines(lists: readonly [string, NodeDrives][], all: readonly Drive
     ({ drive }) => drive.askedAt !== undefined && drive.readAt === undefined && !drive.unread,
   );
   const lines: string[] = [];
-  if (sleeping.length > 0) lines.push(`Asleep, and not woken: ${someOf(sleeping.map(nameWithNode), 4)}.`);
+  if (sleeping.length > 0) lines.push(`Asleep, and not woken: ${listFirstNames(sleeping.map(nameWithNode), 4)}.`);
   if (withoutSmart.length > 0)
-    lines.push(`Without SMART values, as behind a RAID controller: ${someOf(withoutSmart.map(nameWithNode), 4)}.`);
+    lines.push(
+      `Without SMART values, as behind a RAID controller: ${listFirstNames(withoutSmart.map(nameWithNode), 4)}.`,
+    );
   return lines;
 }
 
 function rowOf(onNode: DriveOnNode): string[] {
   const { drive, trouble } = onNode;
-  return [nameWithNode(onNode), healthWord(drive, trouble), drive.wear ? `${lifeLeft(drive.wear)} %` : '–'];
+  return [nameWithNode(onNode), healthWord(drive, trouble), drive.wear ? `${driveLifeLeft(drive.wear)} %` : '–'];
 }
 
-function healthWord({ health, counters = {} }: Drive, trouble: Trouble | undefined): string {
-  if (health !== undefined && !isPassed(health)) return 'FAILING';
+function healthWord({ health, counters = {} }: MonitoredDrive, trouble: DetectedTrouble | undefined): string {
+  if (health !== undefined && !isSmartPassed(health)) return 'FAILING';
   if (trouble) return trouble.parts?.some((part) => part === 'pending' || part === 'errors') ? 'ERRORS' : 'WORN';
   if (health === undefined) return 'unknown';
   if (Object.values(counters).some((errors) => errors > 0)) return 'OK, old errors';
   return 'OK';
 }
 
-export const drivesSystem: System<DrivesMemory> = {
+export const drivesSystem: MonitoredSystem<DrivesMemory> = {
   system: 'storage',
   title: 'Drives',
   kinds: { bad: 'drive-trouble', ok: 'drive-ok' },

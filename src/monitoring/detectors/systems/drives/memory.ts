@@ -1,24 +1,24 @@
 import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
-import { name, pathOf, rows } from '../../read.ts';
-import { nodeQuestion } from '../readings.ts';
-import type { Scene } from '../system.ts';
-import { type Drive, takeIn, withDriveIds } from './drive.ts';
-import { listedDrive, readSmart } from './smart.ts';
-import { type Activity, seeActivity, wantsForActivity } from './stall-signs.ts';
-import { driveKey, subjectOf, troubleOf } from './trouble.ts';
+import { pathWithoutQuery, readableRows, strictName } from '../../read.ts';
+import { parseNodeQuestion } from '../readings.ts';
+import type { SystemContext } from '../system.ts';
+import { type MonitoredDrive, recordSmartValues, withDriveIds } from './drive.ts';
+import { listedDriveRow, readSmartValues } from './smart.ts';
+import { type DiskActivity, isDiskActivityEndpoint, recordDiskActivity } from './stall-signs.ts';
+import { driveSubject, driveTrouble, driveTroubleKey } from './trouble.ts';
 
 /** Keeps what is known of each node's drives. Times are epoch seconds. */
 
 export interface DrivesMemory {
   readonly nodes: Record<string, NodeDrives>;
-  readonly activity: Record<string, Activity>;
+  readonly activity: Record<string, DiskActivity>;
   /** By key, what became of drives that had a trouble, until their alert has ended. */
   gone: Record<string, string>;
 }
 
 export interface NodeDrives {
-  drives: Drive[];
+  drives: MonitoredDrive[];
   listedAt?: number;
   /** Why the last list could not be read. */
   unread?: string;
@@ -27,18 +27,20 @@ export interface NodeDrives {
   asleep?: { readonly at: number; readonly devices: readonly string[] };
 }
 
-export const ASLEEP = 'asleep';
+export const ASLEEP_QUESTION = 'asleep';
 
 const DISKS_PATH = /^\/nodes\/([^/]+)\/disks\/(list|smart)$/;
 
 export const readsEndpoint = (endpoint: string): boolean =>
-  DISKS_PATH.test(pathOf(endpoint)) || nodeQuestion(endpoint)?.question === ASLEEP || wantsForActivity(endpoint);
+  DISKS_PATH.test(pathWithoutQuery(endpoint)) ||
+  parseNodeQuestion(endpoint)?.question === ASLEEP_QUESTION ||
+  isDiskActivityEndpoint(endpoint);
 
-export function record(memory: DrivesMemory, observation: Observation, context: Scene): void {
-  const asked = nodeQuestion(observation.endpoint);
-  const [, node = asked?.node, topic = asked?.question] = DISKS_PATH.exec(pathOf(observation.endpoint)) ?? [];
-  if (!node || (asked && topic !== ASLEEP)) {
-    seeActivity(memory.activity, observation, context);
+export function record(memory: DrivesMemory, observation: Observation, context: SystemContext): void {
+  const asked = parseNodeQuestion(observation.endpoint);
+  const [, node = asked?.node, topic = asked?.question] = DISKS_PATH.exec(pathWithoutQuery(observation.endpoint)) ?? [];
+  if (!node || (asked && topic !== ASLEEP_QUESTION)) {
+    recordDiskActivity(memory.activity, observation, context);
     return;
   }
   memory.nodes[node] ??= { drives: [] };
@@ -51,7 +53,7 @@ export function record(memory: DrivesMemory, observation: Observation, context: 
     };
 }
 
-const asleepAnswer = z.object({ asleep: z.array(name) });
+const asleepAnswer = z.object({ asleep: z.array(strictName) });
 
 const whyUnread = ({ error }: Observation): string => error?.slice(0, 200) ?? 'no answer that could be read';
 
@@ -60,12 +62,12 @@ function recordList(
   node: string,
   nodeDrives: NodeDrives,
   observation: Observation,
-  context: Scene,
+  context: SystemContext,
 ): void {
   const { endpoint, status, data, at } = observation;
   // A list of one type leaves out drives that are there.
   if (/[?&]type=/.test(endpoint)) return;
-  const all = status === 200 ? rows(listedDrive, data) : [];
+  const all = status === 200 ? readableRows(listedDriveRow, data) : [];
   const isWhole = status === 200 && Array.isArray(data) && data.length === all.length;
   nodeDrives.unread = isWhole ? undefined : whyUnread(observation);
   const listed = withDriveIds(all.filter(({ parent }) => parent === undefined));
@@ -81,18 +83,18 @@ function recordList(
       model,
       spins,
     };
-    takeIn(drive, smart, at);
+    recordSmartValues(drive, smart, at);
     return drive;
   });
   const missing = nodeDrives.drives.filter(({ id }) => !ids.includes(id));
   nodeDrives.drives = isWhole ? drives : [...drives, ...missing];
   if (!isWhole) return;
   nodeDrives.listedAt = at;
-  for (const drive of missing.filter((other) => troubleOf(node, other, context))) {
+  for (const drive of missing.filter((other) => driveTrouble(node, other, context))) {
     const successor = drives.find(({ device, listedAt }) => device === drive.device && listedAt === at);
     let fate = 'was removed or has died';
     if (successor) fate = `was replaced by ${successor.serial ?? 'another'}`;
-    memory.gone[driveKey(node, drive)] = `${subjectOf(node, drive)}, which ${fate}`;
+    memory.gone[driveTroubleKey(node, drive)] = `${driveSubject(node, drive)}, which ${fate}`;
   }
 }
 
@@ -106,8 +108,8 @@ function recordSmart(nodeDrives: NodeDrives, observation: Observation): void {
     nodeDrives.drives.push({ id: device.replace('/dev/', ''), device, listedAt: observation.at });
   const drive = nodeDrives.drives.find((other) => other.device === device);
   if (!drive) return;
-  const smart = observation.status === 200 ? readSmart(observation.data) : undefined;
+  const smart = observation.status === 200 ? readSmartValues(observation.data) : undefined;
   drive.askedAt = observation.at;
   drive.unread = smart ? undefined : whyUnread(observation);
-  if (smart) takeIn(drive, smart, observation.at);
+  if (smart) recordSmartValues(drive, smart, observation.at);
 }

@@ -1,17 +1,17 @@
 import { z } from 'zod';
 import { maybe, num } from '../../../../core/pve/answers/fields.ts';
-import { name, rows, text } from '../../read.ts';
+import { readableRows, strictName, strictText } from '../../read.ts';
 
 /** Reads what a drive says of itself, as `disks/list` and `disks/smart` of Proxmox hand it on (pve-storage 9.1). */
 
-export type Counter = 'pending' | 'reallocated' | 'uncorrectable' | 'media';
-export type Counters = Partial<Record<Counter, number>>;
+export type SmartCounter = 'pending' | 'reallocated' | 'uncorrectable' | 'media';
+export type SmartCounters = Partial<Record<SmartCounter, number>>;
 
-export interface Smart {
+export interface SmartValues {
   /** It is undefined where the drive gives no verdict. */
   readonly health?: string;
   readonly wear?: WearValue;
-  readonly counters?: Counters;
+  readonly counters?: SmartCounters;
 }
 
 export interface WearValue {
@@ -21,14 +21,14 @@ export interface WearValue {
   readonly counts?: 'left' | 'used';
 }
 
-export const isPassed = (health: string): boolean => /^(PASSED|OK)$/i.test(health);
+export const isSmartPassed = (health: string): boolean => /^(PASSED|OK)$/i.test(health);
 
 const verdict = maybe(
-  name
+  strictName
     .transform((words) => words.trim().slice(0, 100))
     .refine((words) => !/^$|^(UNKNOWN|N\/A|SMART Disabled)/i.test(words)),
 );
-const nameIfKnown = maybe(name.refine((words) => words !== 'unknown'));
+const nameIfKnown = maybe(strictName.refine((words) => words !== 'unknown'));
 
 /** Some drives begin at 200 or 253, which is no percentage. An NVMe drive goes on counting below 0. */
 function wearOf(value: number | undefined, counts?: WearValue['counts']): WearValue | undefined {
@@ -36,11 +36,11 @@ function wearOf(value: number | undefined, counts?: WearValue['counts']): WearVa
   return { value: Math.max(Math.round(value), 0), counts };
 }
 
-export const listedDrive = z
+export const listedDriveRow = z
   .object({
-    devpath: name,
-    parent: maybe(name),
-    type: maybe(name),
+    devpath: strictName,
+    parent: maybe(strictName),
+    type: maybe(strictName),
     model: nameIfKnown,
     serial: nameIfKnown,
     wwn: nameIfKnown,
@@ -49,24 +49,29 @@ export const listedDrive = z
   })
   .transform(({ health, wearout, ...drive }) => {
     const isNvme = drive.type === 'nvme' || drive.devpath.startsWith('/dev/nvme');
-    return { ...drive, smart: { health, wear: wearOf(wearout, isNvme ? 'left' : undefined) } satisfies Smart };
+    return { ...drive, smart: { health, wear: wearOf(wearout, isNvme ? 'left' : undefined) } satisfies SmartValues };
   });
-export type ListedDrive = z.output<typeof listedDrive>;
+export type ListedDrive = z.output<typeof listedDriveRow>;
 
-const attribute = z.object({ id: num, name, value: maybe(num), raw: z.union([text, num.transform(String)]) });
+const attribute = z.object({
+  id: num,
+  name: strictName,
+  value: maybe(num),
+  raw: z.union([strictText, num.transform(String)]),
+});
 type Attribute = z.output<typeof attribute>;
 
 const answer = z.object({
   health: verdict,
   wearout: maybe(num),
   attributes: z.unknown().optional(),
-  text: maybe(text),
+  text: maybe(strictText),
 });
 
-export function readSmart(data: unknown): Smart | undefined {
+export function readSmartValues(data: unknown): SmartValues | undefined {
   const parsed = answer.safeParse(data).data;
   if (!parsed) return undefined;
-  const attributes = rows(attribute, parsed.attributes);
+  const attributes = readableRows(attribute, parsed.attributes);
   return {
     health: parsed.health,
     wear: wearOf(parsed.wearout, 'left') ?? wearInAttributes(attributes),
@@ -75,7 +80,7 @@ export function readSmart(data: unknown): Smart | undefined {
 }
 
 /** Vendors give the same number to other things, so the name must fit too. */
-const COUNTERS: readonly (readonly [Counter, id: number, name: RegExp])[] = [
+const COUNTERS: readonly (readonly [SmartCounter, id: number, name: RegExp])[] = [
   ['reallocated', 5, /Realloc|Retired/],
   ['uncorrectable', 187, /Uncorrect/],
   ['pending', 197, /^(Current_)?Pending_Sector/],
@@ -85,8 +90,8 @@ const COUNTERS: readonly (readonly [Counter, id: number, name: RegExp])[] = [
 /** A raw value may go on with more: `8 (2 1)`. */
 const rawOf = ({ raw }: Attribute): number | undefined => num.safeParse(/^\d+\b/.exec(raw)?.[0]).data;
 
-function countersInAttributes(attributes: readonly Attribute[]): Counters {
-  const counters: Counters = {};
+function countersInAttributes(attributes: readonly Attribute[]): SmartCounters {
+  const counters: SmartCounters = {};
   for (const [counter, id, pattern] of COUNTERS) {
     const found = attributes.find((candidate) => candidate.id === id && pattern.test(candidate.name));
     const raw = found && rawOf(found);
@@ -96,7 +101,7 @@ function countersInAttributes(attributes: readonly Attribute[]): Counters {
 }
 
 /** NVMe and SAS drives answer in words, and smartctl groups the digits as the node's language does. */
-function countersInText(words: string): Counters {
+function countersInText(words: string): SmartCounters {
   const numberAfter = (label: string) => {
     const digits = new RegExp(`^${label}: *(\\d[\\d,.']*)`, 'm').exec(words)?.[1];
     if (digits === undefined) return undefined;
@@ -104,7 +109,7 @@ function countersInText(words: string): Counters {
   };
   const media = numberAfter('Media and Data Integrity Errors');
   const reallocated = numberAfter('Elements in grown defect list');
-  const counters: Counters = {};
+  const counters: SmartCounters = {};
   if (media !== undefined) counters.media = media;
   if (reallocated !== undefined) counters.reallocated = reallocated;
   return counters;

@@ -2,30 +2,30 @@ import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
 import { RrdRow } from '../../../../core/pve/answers/rrd.ts';
 import { MINUTE } from '../../../../core/time-units.ts';
-import { name, pathOf, rows, text } from '../../read.ts';
+import { pathWithoutQuery, readableRows, strictName, strictText } from '../../read.ts';
 import { taskRows } from '../../task-rows.ts';
-import { isOfKernel, kernelPools } from '../pools/kernel.ts';
-import { hasNoZfs, isResilvering, isScrubbing, LIST, POOL } from '../pools/status.ts';
-import { ANSWERED, askedNodeOf } from '../readings.ts';
-import type { Scene } from '../system.ts';
+import { isKernelPoolsEndpoint, kernelPoolsAnswer } from '../pools/kernel.ts';
+import { hasNoZfs, isResilvering, isScrubbing, ZFS_POOL_LIST_PATH, ZFS_POOL_PATH } from '../pools/status.ts';
+import { askedNodeOf, NODE_ANSWER_STATUS } from '../readings.ts';
+import type { SystemContext } from '../system.ts';
 
 /** Records the signs that the drives of a node hang, and the work that only looks like it. Times are epoch seconds. */
 
-export interface Activity {
+export interface DiskActivity {
   /** The last time that the node answered one of these questions. */
   heardAt?: number;
   hasPools?: boolean;
   /** By pool, the transaction group that it was writing out when it was last asked. */
-  syncing?: Record<string, Lasting & { readonly group: number }>;
+  syncing?: Record<string, ObservedPeriod & { readonly group: number }>;
   /** The node program cannot report the kernel's pools. */
   hasNoKernel?: boolean;
   /** By pool, or by `''` for their list: questions to `zpool` that ran out of time. */
-  unanswered?: Record<string, Lasting>;
+  unanswered?: Record<string, ObservedPeriod>;
   /** Other questions to the node fail too. */
   isSilent?: boolean;
   /** Pools that are suspended, which has an alert of its own. */
   suspended?: string[];
-  pressure?: Pressure;
+  pressure?: IoPressure;
   /** The last minutes were bad, but it has not lasted yet. */
   isPressed?: boolean;
   /** Pools that are being scrubbed or resilvered. */
@@ -36,12 +36,12 @@ export interface Activity {
   hasRecovered?: boolean;
 }
 
-export interface Lasting {
+export interface ObservedPeriod {
   readonly since: number;
   readonly at: number;
 }
 
-export interface Pressure extends Lasting {
+export interface IoPressure extends ObservedPeriod {
   readonly percent: number;
   /** Proxmox VE 8 has no pressure. */
   readonly isIowait: boolean;
@@ -50,18 +50,26 @@ export interface Pressure extends Lasting {
 const NODE_PATH = /^\/nodes\/([^/]+)\/(rrddata|status)$/;
 const TASKS = '/cluster/tasks';
 
-export function wantsForActivity(endpoint: string): boolean {
-  const path = pathOf(endpoint);
-  return path === TASKS || isOfKernel(endpoint) || [NODE_PATH, LIST, POOL].some((pattern) => pattern.test(path));
+export function isDiskActivityEndpoint(endpoint: string): boolean {
+  const path = pathWithoutQuery(endpoint);
+  return (
+    path === TASKS ||
+    isKernelPoolsEndpoint(endpoint) ||
+    [NODE_PATH, ZFS_POOL_LIST_PATH, ZFS_POOL_PATH].some((pattern) => pattern.test(path))
+  );
 }
 
-export function seeActivity(all: Record<string, Activity>, observation: Observation, context: Scene): void {
-  const path = pathOf(observation.endpoint);
+export function recordDiskActivity(
+  all: Record<string, DiskActivity>,
+  observation: Observation,
+  context: SystemContext,
+): void {
+  const path = pathWithoutQuery(observation.endpoint);
   if (path === TASKS) {
     recordTasks(all, observation);
     return;
   }
-  const zfsMatch = LIST.exec(path) ?? POOL.exec(path);
+  const zfsMatch = ZFS_POOL_LIST_PATH.exec(path) ?? ZFS_POOL_PATH.exec(path);
   const [, node = askedNodeOf(observation.endpoint), topic = ''] = zfsMatch ?? NODE_PATH.exec(path) ?? [];
   all[node] ??= {};
   const activity = all[node];
@@ -72,9 +80,9 @@ export function seeActivity(all: Record<string, Activity>, observation: Observat
   else recordKernelPools(activity, observation);
 }
 
-function recordKernelPools(activity: Activity, { status, data, at }: Observation): void {
-  const pools = status === ANSWERED.absent ? [] : kernelPools.safeParse(data).data?.pools;
-  activity.hasNoKernel = status === ANSWERED.absent || status === ANSWERED.refused || undefined;
+function recordKernelPools(activity: DiskActivity, { status, data, at }: Observation): void {
+  const pools = status === NODE_ANSWER_STATUS.absent ? [] : kernelPoolsAnswer.safeParse(data).data?.pools;
+  activity.hasNoKernel = status === NODE_ANSWER_STATUS.absent || status === NODE_ANSWER_STATUS.refused || undefined;
   if (!pools) return;
   const before = activity.syncing ?? {};
   const stuck = Object.entries(before)
@@ -91,15 +99,15 @@ function recordKernelPools(activity: Activity, { status, data, at }: Observation
   if (stuck.length > 0) activity.hasRecovered = stuck.every((pool) => pools.some((entry) => entry.name === pool));
 }
 
-const poolRow = z.object({ name, health: name });
-const poolDetail = z.object({ scan: text.catch('') });
+const poolRow = z.object({ name: strictName, health: strictName });
+const poolDetail = z.object({ scan: strictText.catch('') });
 
 /** The status 596 means that the node that was asked gave up waiting for the other one. */
 const hasTimedOut = ({ status, error = '' }: Observation): boolean =>
   status === 596 || (status !== 595 && /no answer in time|got timeout|timed out/i.test(error));
 
 /** `pool` is empty for the list. */
-function recordZpool(activity: Activity, pool: string, observation: Observation): void {
+function recordZpool(activity: DiskActivity, pool: string, observation: Observation): void {
   const { status, data, error, at } = observation;
   const { [pool]: before, ...others } = activity.unanswered ?? {};
   if (hasTimedOut(observation)) {
@@ -107,7 +115,7 @@ function recordZpool(activity: Activity, pool: string, observation: Observation)
     return;
   }
   if (status !== 200 && !hasNoZfs(error)) return;
-  if (before) activity.hasRecovered = status === 200 && (pool !== '' || rows(poolRow, data).length > 0);
+  if (before) activity.hasRecovered = status === 200 && (pool !== '' || readableRows(poolRow, data).length > 0);
   activity.unanswered = others;
   activity.isSilent = undefined;
   if (pool) {
@@ -118,7 +126,7 @@ function recordZpool(activity: Activity, pool: string, observation: Observation)
     else activity.scanning = scanning;
     return;
   }
-  const pools = rows(poolRow, data);
+  const pools = readableRows(poolRow, data);
   const isListed = (poolName: string) => pools.some((entry) => entry.name === poolName);
   if (!Object.keys(others).every(isListed)) activity.hasRecovered = false;
   activity.unanswered = Object.fromEntries(Object.entries(others).filter(([poolName]) => isListed(poolName)));
@@ -131,7 +139,7 @@ function recordZpool(activity: Activity, pool: string, observation: Observation)
 // biome-ignore format: this is a table
 const HEAVY_TASKS = ['vzdump', 'vzrestore', 'qmrestore', 'vzmigrate', 'qmigrate', 'vzclone', 'qmclone', 'qmmove', 'move_volume', 'imgcopy', 'wipedisk'];
 
-function recordTasks(all: Record<string, Activity>, { data, at }: Observation): void {
+function recordTasks(all: Record<string, DiskActivity>, { data, at }: Observation): void {
   for (const { node, type = '', endtime = at } of taskRows(data)) {
     if (node === undefined || !HEAVY_TASKS.includes(type)) continue;
     all[node] ??= {};
@@ -144,8 +152,13 @@ const PRESSED_FOR = 15 * MINUTE;
 /** This much calm ends it. */
 const CALM_FOR = 5 * MINUTE;
 
-function recordPressure(activity: Activity, node: string, { data, at }: Observation, { world }: Scene): void {
-  const all = rows(RrdRow, data).sort((a, b) => a.time - b.time);
+function recordPressure(
+  activity: DiskActivity,
+  node: string,
+  { data, at }: Observation,
+  { world }: SystemContext,
+): void {
+  const all = readableRows(RrdRow, data).sort((a, b) => a.time - b.time);
   const isIowait = !all.some(({ pressureiofull }) => pressureiofull !== undefined);
   const end = all.at(-1)?.time ?? 0;
   // The ages do not depend on the node's clock. Pressure is a percentage, iowait a fraction.
@@ -177,6 +190,6 @@ function recordPressure(activity: Activity, node: string, { data, at }: Observat
   activity.pressure = { since: activity.pressure?.since ?? at - PRESSED_FOR, at, percent, isIowait };
 }
 
-function isBackupRunning(node: string, guests: Scene['world']['guests']): boolean {
+function isBackupRunning(node: string, guests: SystemContext['world']['guests']): boolean {
   return Object.values(guests).some((guest) => guest.node === node && guest.lock === 'backup');
 }

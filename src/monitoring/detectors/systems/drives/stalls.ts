@@ -1,21 +1,24 @@
 import { MINUTE } from '../../../../core/time-units.ts';
-import { someOf } from '../../guest-names.ts';
-import type { Scene, Trouble } from '../system.ts';
-import type { Activity, Lasting } from './stall-signs.ts';
+import { listFirstNames } from '../../guest-names.ts';
+import type { DetectedTrouble, SystemContext } from '../system.ts';
+import type { DiskActivity, ObservedPeriod } from './stall-signs.ts';
 
 /** A node whose drives hang has one alert, however many signs there are of it. */
 
 /** A pool under heavy load needs a minute or two for a transaction group, but not five. */
 const STUCK_FOR = 5 * MINUTE;
 
-export const stallKey = (node: string): string => `storage/stalls/${node}`;
+export const diskStallKey = (node: string): string => `storage/stalls/${node}`;
 
-type StallSign = Pick<Trouble, 'severity' | 'title' | 'means' | 'after' | 'parts'> & { readonly lasting: Lasting };
+type StallSign = Pick<DetectedTrouble, 'severity' | 'title' | 'means' | 'after' | 'parts'> & {
+  readonly lasting: ObservedPeriod;
+};
 
-const lengthOf = ({ since, at }: Lasting): number => at - since;
-const longest = (all: readonly Lasting[]): Lasting | undefined => all.toSorted((a, b) => lengthOf(b) - lengthOf(a))[0];
+const lengthOf = ({ since, at }: ObservedPeriod): number => at - since;
+const longest = (all: readonly ObservedPeriod[]): ObservedPeriod | undefined =>
+  all.toSorted((a, b) => lengthOf(b) - lengthOf(a))[0];
 
-function stuckPoolSign(node: string, { syncing = {} }: Activity): StallSign | undefined {
+function stuckPoolSign(node: string, { syncing = {} }: DiskActivity): StallSign | undefined {
   const lasting = longest(Object.values(syncing));
   if (!lasting || lengthOf(lasting) === 0) return undefined;
   // A pool that was only busy at the last two polls is not named beside one that has stood for long.
@@ -24,7 +27,7 @@ function stuckPoolSign(node: string, { syncing = {} }: Activity): StallSign | un
     .map(([pool]) => pool);
   return {
     severity: 'critical',
-    title: `ZFS pool STALLS: ${someOf(pools, 3)} on ${node}`,
+    title: `ZFS pool STALLS: ${listFirstNames(pools, 3)} on ${node}`,
     means: ['It does not finish writing to its disks. Guests that write to it may stand still.'],
     parts: pools,
     after: STUCK_FOR,
@@ -32,12 +35,12 @@ function stuckPoolSign(node: string, { syncing = {} }: Activity): StallSign | un
   };
 }
 
-function unansweredSign(node: string, { unanswered: all = {}, isSilent }: Activity): StallSign | undefined {
+function unansweredSign(node: string, { unanswered: all = {}, isSilent }: DiskActivity): StallSign | undefined {
   const lasting = longest(Object.values(all));
   if (!lasting || lengthOf(lasting) === 0) return undefined;
   const pools = Object.keys(all).filter(Boolean);
   let title = `ZFS does NOT ANSWER on ${node}`;
-  if (pools.length > 0) title += `: ${someOf(pools, 3)}`;
+  if (pools.length > 0) title += `: ${listFirstNames(pools, 3)}`;
   return {
     severity: 'error',
     title,
@@ -48,7 +51,7 @@ function unansweredSign(node: string, { unanswered: all = {}, isSilent }: Activi
   };
 }
 
-function pressureSign(node: string, { pressure }: Activity, context: Scene): StallSign | undefined {
+function pressureSign(node: string, { pressure }: DiskActivity, context: SystemContext): StallSign | undefined {
   if (!pressure) return undefined;
   const share = `about ${Math.round(pressure.percent / 10) * 10} % of the time`;
   let symptom = `All its work stands still ${share} (IO pressure).`;
@@ -66,13 +69,17 @@ function pressureSign(node: string, { pressure }: Activity, context: Scene): Sta
 }
 
 /** A share or a SAN that hangs makes a node wait as well, and has its own alert. */
-function waitsForOthers(node: string, { world }: Scene): boolean {
+function waitsForOthers(node: string, { world }: SystemContext): boolean {
   return world.systems
     .filter(({ system, title }) => system === 'san' || title === 'Shares')
     .some(({ troubles }) => troubles.some(({ nodes, severity }) => nodes?.includes(node) && severity !== 'warning'));
 }
 
-export function stallOf(node: string, activity: Activity, context: Scene): Trouble | undefined {
+export function diskStallTrouble(
+  node: string,
+  activity: DiskActivity,
+  context: SystemContext,
+): DetectedTrouble | undefined {
   const signs = [
     stuckPoolSign(node, activity),
     unansweredSign(node, activity),
@@ -88,7 +95,7 @@ export function stallOf(node: string, activity: Activity, context: Scene): Troub
   const command = activity.hasPools === false ? 'iostat -x 5' : 'zpool iostat -vl 5';
   return {
     ...words,
-    key: stallKey(node),
+    key: diskStallKey(node),
     next: `find the slow drive on ${node}: read dmesg, and run ${command}.`,
     nodes: [node],
     since: lasting.since,

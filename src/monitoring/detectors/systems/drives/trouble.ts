@@ -1,12 +1,12 @@
 import type { Json } from '../../../../core/json.ts';
 import type { Severity } from '../../../../core/news.ts';
-import { count } from '../../../../core/text/format.ts';
+import { countOf } from '../../../../core/text/format.ts';
 import { MINUTE } from '../../../../core/time-units.ts';
 import { driveCause } from '../disk-mail.ts';
-import type { Scene, Trouble } from '../system.ts';
-import { type Drive, STEADY_DAYS } from './drive.ts';
-import { type Counter, isPassed } from './smart.ts';
-import { daysLeft, lifeLeft } from './wear.ts';
+import type { DetectedTrouble, SystemContext } from '../system.ts';
+import { DRIVE_STEADY_DAYS, type MonitoredDrive } from './drive.ts';
+import { isSmartPassed, type SmartCounter } from './smart.ts';
+import { driveDaysLeft, driveLifeLeft } from './wear.ts';
 
 /** Says what is wrong with a drive. It has one alert, whose title is the gravest of its faults. */
 
@@ -27,7 +27,7 @@ interface Fault {
 /** These are the words of the card that smartd's mail opens, so that one drive asks for one thing. */
 const REPLACE_STEP = 'check its backups, then replace it.';
 
-const COUNTER_NOUNS: Readonly<Record<Counter, string>> = {
+const COUNTER_NOUNS: Readonly<Record<SmartCounter, string>> = {
   pending: 'unreadable sector',
   reallocated: 'reallocated sector',
   uncorrectable: 'uncorrectable error',
@@ -35,11 +35,11 @@ const COUNTER_NOUNS: Readonly<Record<Counter, string>> = {
 };
 
 /** One mark for each power of ten that a counter has reached. */
-const marksOf = (counter: Counter, errors: number): string[] =>
+const marksOf = (counter: SmartCounter, errors: number): string[] =>
   [10, 100, 1000, 10_000, 100_000].filter((mark) => errors >= mark).map((mark) => `${counter} ${mark}`);
 
-function healthFault({ health }: Drive): Fault | undefined {
-  if (health === undefined || isPassed(health)) return undefined;
+function healthFault({ health }: MonitoredDrive): Fault | undefined {
+  if (health === undefined || isSmartPassed(health)) return undefined;
   const common = { part: 'health', next: REPLACE_STEP };
   // A SAS drive warns so of heat, or of a self-test that failed.
   if (/^WARNING/i.test(health))
@@ -48,9 +48,9 @@ function healthFault({ health }: Drive): Fault | undefined {
   return { ...common, severity: 'critical', word: 'FAILING', says };
 }
 
-function pendingSectorsFault({ counters: { pending = 0 } = {} }: Drive): Fault | undefined {
+function pendingSectorsFault({ counters: { pending = 0 } = {} }: MonitoredDrive): Fault | undefined {
   if (pending === 0) return undefined;
-  const figure = count(pending, COUNTER_NOUNS.pending);
+  const figure = countOf(pending, COUNTER_NOUNS.pending);
   const says = `It has ${figure} (pending), and may fail soon.`;
   return {
     part: 'pending',
@@ -66,11 +66,11 @@ function pendingSectorsFault({ counters: { pending = 0 } = {} }: Drive): Fault |
 /** From so many new errors on, one reading is enough to advise a new drive. */
 const MANY_NEW_ERRORS = 10;
 
-function growingErrorsFault({ device, counters = {}, growth }: Drive): Fault | undefined {
+function growingErrorsFault({ device, counters = {}, growth }: MonitoredDrive): Fault | undefined {
   if (!growth) return undefined;
-  const grown = (Object.entries(growth.from) as [Counter, number][]).map(([counter, from]) => {
+  const grown = (Object.entries(growth.from) as [SmartCounter, number][]).map(([counter, from]) => {
     const now = counters[counter] ?? from;
-    return { more: now - from, figure: count(now, COUNTER_NOUNS[counter]), from, marks: marksOf(counter, now) };
+    return { more: now - from, figure: countOf(now, COUNTER_NOUNS[counter]), from, marks: marksOf(counter, now) };
   });
   const isDying = growth.times > 1 || grown.some(({ more }) => more >= MANY_NEW_ERRORS);
   return {
@@ -93,9 +93,9 @@ const SECOND_READING = 30 * MINUTE;
 const IN_WEEKS_BELOW = 90;
 const IN_DAYS_BELOW = 14;
 
-function wearFault({ device, wear, readAt = 0 }: Drive, { world }: Scene): Fault | undefined {
+function wearFault({ device, wear, readAt = 0 }: MonitoredDrive, { world }: SystemContext): Fault | undefined {
   if (!wear) return undefined;
-  const life = lifeLeft(wear);
+  const life = driveLifeLeft(wear);
   const isLow = life <= world.limits.driveWorn;
   if (!isLow && !wear.isFast) return undefined;
   const common = { part: isLow ? 'wear' : 'pace', figure: `${life} % of its life left` };
@@ -108,7 +108,7 @@ function wearFault({ device, wear, readAt = 0 }: Drive, { world }: Scene): Fault
       next: `confirm it with smartctl -A ${device}, and order a new drive.`,
       after: life <= LOOKS_NEW ? SECOND_READING : 0,
     };
-  const days = daysLeft(wear, readAt);
+  const days = driveDaysLeft(wear, readAt);
   let says = 'A worn SSD may fail or stop taking writes.';
   if (days !== undefined && life !== 0) says += ` At this pace it is used up in ${roughTimeLeft(days)}.`;
   const isUrgent = life <= NEARLY_NONE;
@@ -128,18 +128,20 @@ function wearFault({ device, wear, readAt = 0 }: Drive, { world }: Scene): Fault
 }
 
 function roughTimeLeft(days: number): string {
-  if (days < IN_DAYS_BELOW) return `about ${count(Math.max(Math.round(days), 1), 'day')}`;
+  if (days < IN_DAYS_BELOW) return `about ${countOf(Math.max(Math.round(days), 1), 'day')}`;
   if (days < IN_WEEKS_BELOW) return `about ${Math.round(days / 7)} weeks`;
   return `about ${Math.round(days / 30)} months`;
 }
 
-export const driveKey = (node: string, { id }: Pick<Drive, 'id'>): string => `storage/drives/${node}/${id}`;
+export const driveTroubleKey = (node: string, { id }: Pick<MonitoredDrive, 'id'>): string =>
+  `storage/drives/${node}/${id}`;
 
-export const subjectOf = (node: string, { serial, device }: Drive): string => `drive ${serial ?? device} on ${node}`;
+export const driveSubject = (node: string, { serial, device }: MonitoredDrive): string =>
+  `drive ${serial ?? device} on ${node}`;
 
 const GRAVEST_FIRST: readonly Severity[] = ['critical', 'error', 'warning'];
 
-export function troubleOf(node: string, drive: Drive, context: Scene): Trouble | undefined {
+export function driveTrouble(node: string, drive: MonitoredDrive, context: SystemContext): DetectedTrouble | undefined {
   const faults = [healthFault(drive), pendingSectorsFault(drive), growingErrorsFault(drive), wearFault(drive, context)]
     .filter((fault) => fault !== undefined)
     .sort((a, b) => GRAVEST_FIRST.indexOf(a.severity) - GRAVEST_FIRST.indexOf(b.severity));
@@ -158,7 +160,7 @@ export function troubleOf(node: string, drive: Drive, context: Scene): Trouble |
   if (serial) facts['serial'] = serial;
   if (model) facts['model'] = model;
   return {
-    key: driveKey(node, drive),
+    key: driveTroubleKey(node, drive),
     severity,
     title,
     means: [says, ...otherLines, `Drive: ${label.filter(Boolean).join(', ')}.`],
@@ -168,7 +170,7 @@ export function troubleOf(node: string, drive: Drive, context: Scene): Trouble |
     cause: driveCause(node, serial ?? device),
     seenAt: readAt,
     after: gravest.after ?? 0,
-    subject: subjectOf(node, drive),
+    subject: driveSubject(node, drive),
     over: `Drive ${serial ?? device} on ${node} ${describeRecovery(gravest)}`,
     facts,
   };
@@ -177,7 +179,7 @@ export function troubleOf(node: string, drive: Drive, context: Scene): Trouble |
 function describeRecovery({ part }: Fault): string {
   if (part === 'health') return 'passes its SMART check again';
   if (part === 'pending') return 'has no unreadable sectors any more';
-  if (part === 'errors') return `has had no new errors for ${STEADY_DAYS} days`;
+  if (part === 'errors') return `has had no new errors for ${DRIVE_STEADY_DAYS} days`;
   if (part === 'pace') return 'wears slowly again';
   return 'has more life left than it seemed';
 }

@@ -1,22 +1,28 @@
 import type { News } from '../../../../core/news.ts';
 import type { SystemName, SystemTrouble } from '../../../../core/systems.ts';
-import { count } from '../../../../core/text/format.ts';
+import { countOf } from '../../../../core/text/format.ts';
 import { MINUTE } from '../../../../core/time-units.ts';
-import { someOf } from '../../guest-names.ts';
-import type { Trouble } from '../system.ts';
-import { type Away, guestKey, type Reboot, shouldRun, storageKey } from './reboots.ts';
+import { listFirstNames } from '../../guest-names.ts';
+import type { DetectedTrouble } from '../system.ts';
+import {
+  awaitedGuestKey,
+  awaitedStorageKey,
+  type NodeReboot,
+  shouldRunAfterReboot,
+  type UnavailableStorages,
+} from './reboots.ts';
 
 /** Words the one message after a reboot: all is back, or what is not. */
 
 /** A trouble of any system that concerns a node. */
-export type Standing = Pick<SystemTrouble, 'key' | 'title' | 'next' | 'since' | 'commands' | 'nodes'> & {
+export type TroubleAtNode = Pick<SystemTrouble, 'key' | 'title' | 'next' | 'since' | 'commands' | 'nodes'> & {
   readonly system: SystemName;
 };
 
 /** What is known of a node besides its guests. */
-export interface Checked {
+export interface NodeCheck {
   readonly node: string;
-  readonly troubles: readonly Standing[];
+  readonly troubles: readonly TroubleAtNode[];
   /** What should have been read and was not. */
   readonly unknown: readonly string[];
   /** Whether the node itself can be asked. */
@@ -40,22 +46,22 @@ const MAX_LINES = 8;
 /** A node stops its services while it is still listed, so what began this long before it left belongs to the reboot. */
 const GOING_DOWN = 3 * MINUTE;
 
-export const isChecked = (system: SystemName): boolean => system in START_ORDER;
+export const isCheckedAfterReboot = (system: SystemName): boolean => system in START_ORDER;
 
-const eventWord = ({ was }: Reboot): string => was ?? 'restart';
+const eventWord = ({ was }: NodeReboot): string => was ?? 'restart';
 
-type Missing = Pick<Standing, 'key' | 'title' | 'next' | 'commands'> & { readonly part: string };
+type Missing = Pick<TroubleAtNode, 'key' | 'title' | 'next' | 'commands'> & { readonly part: string };
 
-export const storagesAway = (node: string, away: Away = {}): Standing[] =>
+export const unavailableStorageTroubles = (node: string, away: UnavailableStorages = {}): TroubleAtNode[] =>
   Object.entries(away).map(([storage, since]) => ({
     system: 'storage',
-    key: storageKey(node, storage),
+    key: awaitedStorageKey(node, storage),
     title: `Storage ${storage} is NOT AVAILABLE`,
     next: `check the disks or the server of ${storage}, and the way there from ${node}.`,
     since,
   }));
 
-export function missingOf(reboot: Reboot, { node, troubles }: Checked): Missing[] {
+export function missingAfterReboot(reboot: NodeReboot, { node, troubles }: NodeCheck): Missing[] {
   // Ceph has one trouble for all its warnings, which is as old as the oldest.
   const candidates: (Omit<Missing, 'part'> & { readonly system: string })[] = troubles.filter(
     ({ since, key, nodes }) =>
@@ -80,23 +86,23 @@ export function missingOf(reboot: Reboot, { node, troubles }: Checked): Missing[
   );
 }
 
-const guestsDown = (reboot: Reboot) => reboot.waiting.filter((guest) => shouldRun(reboot, guest));
+const guestsDown = (reboot: NodeReboot) => reboot.waiting.filter((guest) => shouldRunAfterReboot(reboot, guest));
 
 /** Lists the keys of what is missing and whose end no alert of another system will report. */
-export function toBeProven(reboot: Reboot, node: string, missing: readonly Missing[]): string[] {
+export function keysToProve(reboot: NodeReboot, node: string, missing: readonly Missing[]): string[] {
   const keys = missing.map(({ key }) => key);
-  const own = keys.filter((key) => key.startsWith(`nodes/${node}/`) || key.startsWith(storageKey(node, '')));
+  const own = keys.filter((key) => key.startsWith(`nodes/${node}/`) || key.startsWith(awaitedStorageKey(node, '')));
   if (!keys.includes('guests')) return own;
-  return [...own, ...guestsDown(reboot).map(({ vmid }) => guestKey(vmid))];
+  return [...own, ...guestsDown(reboot).map(({ vmid }) => awaitedGuestKey(vmid))];
 }
 
-function describePart(part: string, howMany: number, reboot: Reboot): string {
-  if (part === 'guests') return count(guestsDown(reboot).length, 'guest');
-  if (part === 'services') return count(howMany, 'service');
+function describePart(part: string, howMany: number, reboot: NodeReboot): string {
+  if (part === 'guests') return countOf(guestsDown(reboot).length, 'guest');
+  if (part === 'services') return countOf(howMany, 'service');
   return howMany > 1 ? `${part} (${howMany})` : part;
 }
 
-export function notBack(reboot: Reboot, checked: Checked, missing: readonly Missing[]): Trouble {
+export function notBackTrouble(reboot: NodeReboot, checked: NodeCheck, missing: readonly Missing[]): DetectedTrouble {
   const { node } = checked;
   const [first] = missing;
   if (!first) throw new Error(`nothing is missing on ${node}`);
@@ -126,14 +132,14 @@ export function notBack(reboot: Reboot, checked: Checked, missing: readonly Miss
   };
 }
 
-function unknownLines(reboot: Reboot, { unknown }: Checked): string[] {
+function unknownLines(reboot: NodeReboot, { unknown }: NodeCheck): string[] {
   const items = [...unknown];
-  const undecided = reboot.waiting.filter((guest) => shouldRun(reboot, guest) === undefined).length;
-  if (undecided > 0) items.push(`whether ${count(undecided, 'stopped guest')} should run`);
+  const undecided = reboot.waiting.filter((guest) => shouldRunAfterReboot(reboot, guest) === undefined).length;
+  if (undecided > 0) items.push(`whether ${countOf(undecided, 'stopped guest')} should run`);
   return items.map((item) => `UNKNOWN: ${item}`);
 }
 
-function allBackTitle(reboot: Reboot, { node, hasAgent, inMaintenance }: Checked, hasUnknown: boolean): string {
+function allBackTitle(reboot: NodeReboot, { node, hasAgent, inMaintenance }: NodeCheck, hasUnknown: boolean): string {
   const event = eventWord(reboot);
   if (hasUnknown) return `${node} is up after its ${event}, but NOT all could be checked`;
   if (inMaintenance) return `${node} is up after its ${event}, but still in maintenance mode`;
@@ -142,20 +148,20 @@ function allBackTitle(reboot: Reboot, { node, hasAgent, inMaintenance }: Checked
 }
 
 /** This is no alert, since nothing is known to be wrong. But it says "back" only of what was seen. */
-export function allBack(reboot: Reboot, checked: Checked, at: number): Omit<News, 'cluster'> {
+export function allBackNews(reboot: NodeReboot, checked: NodeCheck, at: number): Omit<News, 'cluster'> {
   const { node, troubles, hasAgent, inMaintenance } = checked;
   const unknown = unknownLines(reboot, checked);
   const hasUnknown = unknown.length > 0;
-  const oldTroubles = troubles.filter(({ system }) => isChecked(system)).map(({ title }) => title);
-  const leftOff = reboot.waiting.filter((guest) => shouldRun(reboot, guest) === false).length;
+  const oldTroubles = troubles.filter(({ system }) => isCheckedAfterReboot(system)).map(({ title }) => title);
+  const leftOff = reboot.waiting.filter((guest) => shouldRunAfterReboot(reboot, guest) === false).length;
 
   const lines = [allBackTitle(reboot, checked, hasUnknown)];
   if (hasUnknown) lines.push(...unknown);
   else if (hasAgent) lines.push('Checked: network, storages, guests, services.');
   else lines.push('Checked: storages, guests, services of Proxmox.');
   if (!hasAgent) lines.push('Its network, clock and other services need SSH access to be checked.');
-  if (leftOff > 0) lines.push(`Stopped, and not set to start: ${count(leftOff, 'guest')}.`);
-  if (oldTroubles.length > 0) lines.push(`As before the ${eventWord(reboot)}: ${someOf(oldTroubles, 2)}`);
+  if (leftOff > 0) lines.push(`Stopped, and not set to start: ${countOf(leftOff, 'guest')}.`);
+  if (oldTroubles.length > 0) lines.push(`As before the ${eventWord(reboot)}: ${listFirstNames(oldTroubles, 2)}`);
   if (hasUnknown) lines.push('Next: check that before you reboot another node: {root}system list');
   if (inMaintenance) lines.push(`Next: end its maintenance mode: {root}node return node:${node}`);
   return {

@@ -1,38 +1,38 @@
 import { z } from 'zod';
-import { duration } from '../../../../core/text/format.ts';
+import { formatDuration } from '../../../../core/text/format.ts';
 import { MINUTE, toMs } from '../../../../core/time-units.ts';
-import type { Reading } from '../readings.ts';
-import type { Trouble } from '../system.ts';
+import type { LastReading } from '../readings.ts';
+import type { DetectedTrouble } from '../system.ts';
 
 /** Reads the clock of a node as its chrony sees it, since the API knows whole seconds only. */
 
-export const clockSchema = z.union([
+export const nodeClockAnswer = z.union([
   z.object({ state: z.literal('synchronised'), offset: z.number() }),
   z.object({ state: z.enum(['unsynchronised', 'stopped']) }),
 ]);
-export type NodeClock = z.output<typeof clockSchema>;
+export type NodeClock = z.output<typeof nodeClockAnswer>;
 
 /** This offset, in seconds, is what Ceph's monitors bear. */
 const MAX_OFFSET = 0.05;
 /** How long chrony may try before the clock is posted as wrong. */
 const SYNC_TIME = 10 * MINUTE;
 
-export const isRight = (clock: NodeClock): boolean =>
+export const isClockRight = (clock: NodeClock): boolean =>
   clock.state === 'synchronised' && Math.abs(clock.offset) <= MAX_OFFSET;
 
-export function clockWords(clock: NodeClock): string {
+export function describeClock(clock: NodeClock): string {
   if (clock.state !== 'synchronised') return clock.state === 'stopped' ? 'chrony is silent' : 'no time server';
-  if (isRight(clock)) return 'OK';
+  if (isClockRight(clock)) return 'OK';
   const offset = Math.abs(clock.offset);
   if (offset < 2) return `${Math.round(toMs(offset))} ms off`;
-  return `${duration(offset)} off`;
+  return `${formatDuration(offset)} off`;
 }
 
-export function clockTroubles(node: string, { good }: Reading<NodeClock> = {}): Trouble[] {
-  if (!good || isRight(good.facts)) return [];
+export function clockTroubles(node: string, { good }: LastReading<NodeClock> = {}): DetectedTrouble[] {
+  if (!good || isClockRight(good.facts)) return [];
   const { state } = good.facts;
   const explanations = {
-    synchronised: `It is ${clockWords(good.facts)}.`,
+    synchronised: `It is ${describeClock(good.facts)}.`,
     unsynchronised: 'Chrony has no time server that it can use.',
     stopped: 'Chrony does not answer.',
   };

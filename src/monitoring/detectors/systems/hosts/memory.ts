@@ -1,11 +1,11 @@
-import type { Readings } from '../readings.ts';
+import type { ReadingsByNode } from '../readings.ts';
 import type { NodeClock } from './clocks.ts';
 import type { RebootsMemory } from './reboots.ts';
-import type { ServicesMemory } from './services.ts';
-import type { VersionsMemory } from './versions.ts';
+import type { NodeUnitsMemory } from './services.ts';
+import type { NodeVersionsMemory } from './versions.ts';
 
-export interface HostsMemory extends RebootsMemory, ServicesMemory, VersionsMemory {
-  readonly clocks: Readings<NodeClock>;
+export interface HostsMemory extends RebootsMemory, NodeUnitsMemory, NodeVersionsMemory {
+  readonly clocks: ReadingsByNode<NodeClock>;
 }
 
 export const initialMemory: HostsMemory = {

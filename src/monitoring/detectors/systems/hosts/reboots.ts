@@ -1,9 +1,9 @@
 import type { Observation } from '../../../../core/news.ts';
 import { GuestConfigAnswer, startsAtBoot } from '../../../../core/pve/answers/guest-config.ts';
 import { HOUR, MINUTE } from '../../../../core/time-units.ts';
-import { once } from '../../read.ts';
-import { GUEST_CONFIG, type GuestRow, guestRows, nodeRows, storageRows } from '../../resources.ts';
-import type { Ask, Scene, Trouble } from '../system.ts';
+import { oncePerAnswer } from '../../read.ts';
+import { GUEST_CONFIG_PATH, type GuestRow, guestRows, nodeRows, storageRows } from '../../resources.ts';
+import type { DetectedTrouble, SystemContext, SystemQuery } from '../system.ts';
 
 /** Keeps which nodes have just booted, and what `/cluster/resources` says of them since. Times are epoch seconds. */
 
@@ -11,21 +11,21 @@ export interface RebootsMemory {
   /** By node, how it was last seen online. */
   readonly up: Record<string, LastOnline>;
   /** By node, until all is back. */
-  readonly reboots: Record<string, Reboot>;
+  readonly reboots: Record<string, NodeReboot>;
 }
 
 interface LastOnline {
   readonly at: number;
   readonly uptime: number;
-  readonly away: Away;
+  readonly away: UnavailableStorages;
   /** The kind of the node's own alert while it was away since. */
   leftAs?: string;
 }
 
 /** By storage that is not available on a node: since when. */
-export type Away = Readonly<Record<string, number>>;
+export type UnavailableStorages = Readonly<Record<string, number>>;
 
-export interface Reboot {
+export interface NodeReboot {
   /** When the node was last seen before it. */
   readonly leftAt: number;
   /** When the node was first seen after it. */
@@ -44,30 +44,34 @@ export interface Reboot {
   unproven?: string[];
   /** What it is called. Without it, nobody saw how the node went. */
   readonly was?: 'reboot' | 'outage';
-  trouble?: Trouble;
+  trouble?: DetectedTrouble;
 }
 
 /** A power cut is no reboot: only a node that announced its end had one. */
-const EVENT_BY_ALERT_KIND: Readonly<Record<string, Reboot['was']>> = {
+const EVENT_BY_ALERT_KIND: Readonly<Record<string, NodeReboot['was']>> = {
   'node-reboot': 'reboot',
   'node-shutdown': 'reboot',
   'node-lost': 'outage',
 };
 
-export const guestKey = (vmid: number): string => `guest/${vmid}`;
-export const storageKey = (node: string, storage: string): string => `storage/${node}/${storage}`;
+export const awaitedGuestKey = (vmid: number): string => `guest/${vmid}`;
+export const awaitedStorageKey = (node: string, storage: string): string => `storage/${node}/${storage}`;
 
 /** How long a node has for everything to come up. */
-export const GRACE = 5 * MINUTE;
+export const REBOOT_GRACE = 5 * MINUTE;
 /** The node is asked from this long before that time is up. */
-export const FRESH = 2 * MINUTE;
+export const REBOOT_CHECK_LEAD = 2 * MINUTE;
 /** What two nodes know of a third may differ by this much. */
 const LAG = MINUTE;
 /** A reboot that the bot slept through is no news. */
 const LONG_AGO = HOUR;
 
-export function seeResources({ up, reboots }: RebootsMemory, { data, at }: Observation, { world }: Scene): void {
-  const back = new Map<string, Reboot>();
+export function recordReboots(
+  { up, reboots }: RebootsMemory,
+  { data, at }: Observation,
+  { world }: SystemContext,
+): void {
+  const back = new Map<string, NodeReboot>();
   const storages = Map.groupBy(
     storageRows(data).filter(({ status }) => status !== 'available'),
     ({ node }) => node,
@@ -103,16 +107,16 @@ export function seeResources({ up, reboots }: RebootsMemory, { data, at }: Obser
 }
 
 /** A guest that was destroyed, or a storage that was removed, is no longer missing, and not back either. */
-const healthyKeys = once((data) => {
+const healthyKeys = oncePerAnswer((data) => {
   const guests = guestRows(data).filter(({ status }) => status === 'running');
   const storages = storageRows(data).filter(({ status }) => status === 'available');
   return new Set([
-    ...guests.map(({ vmid }) => guestKey(vmid)),
-    ...storages.map(({ node, storage }) => storageKey(node, storage)),
+    ...guests.map(({ vmid }) => awaitedGuestKey(vmid)),
+    ...storages.map(({ node, storage }) => awaitedStorageKey(node, storage)),
   ]);
 });
 
-export function seeGuestConfig(
+export function recordStartAtBoot(
   { reboots }: RebootsMemory,
   node: string,
   { endpoint, status, data }: Observation,
@@ -121,22 +125,26 @@ export function seeGuestConfig(
   if (!reboot || status !== 200) return;
   const config = GuestConfigAnswer.safeParse(data).data;
   const onboot = config && startsAtBoot(config);
-  if (onboot !== undefined) reboot.onboot[Number(GUEST_CONFIG.exec(endpoint)?.[2])] = onboot;
+  if (onboot !== undefined) reboot.onboot[Number(GUEST_CONFIG_PATH.exec(endpoint)?.[2])] = onboot;
 }
 
 /** Returns undefined where nobody knows. HA does not go by “Start at boot”. */
-export function shouldRun({ onboot }: Reboot, { vmid, hastate }: Reboot['waiting'][number]): boolean | undefined {
+export function shouldRunAfterReboot(
+  { onboot }: NodeReboot,
+  { vmid, hastate }: NodeReboot['waiting'][number],
+): boolean | undefined {
   if (!hastate || hastate === 'ignored') return onboot[vmid];
   return !/^(stopped|disabled|request_stop)$/.test(hastate);
 }
 
-export const isNearlyDue = ({ backAt }: Reboot, at: number): boolean => at >= backAt + GRACE - FRESH;
+export const isRebootCheckNear = ({ backAt }: NodeReboot, at: number): boolean =>
+  at >= backAt + REBOOT_GRACE - REBOOT_CHECK_LEAD;
 
 /** The configs are read again now and then, since somebody may decide that a guest stays off. */
-export const guestAsks = (node: string, reboot: Reboot): Ask[] =>
+export const guestConfigQueries = (node: string, reboot: NodeReboot): SystemQuery[] =>
   reboot.waiting
-    .filter((guest) => shouldRun(reboot, guest) === undefined || reboot.onboot[guest.vmid])
+    .filter((guest) => shouldRunAfterReboot(reboot, guest) === undefined || reboot.onboot[guest.vmid])
     .map(({ type, vmid }) => ({
       endpoint: `/nodes/${node}/${type}/${vmid}/config`,
-      every: reboot.missed ? GRACE : MINUTE,
+      every: reboot.missed ? REBOOT_GRACE : MINUTE,
     }));

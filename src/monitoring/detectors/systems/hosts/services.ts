@@ -2,19 +2,25 @@ import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
 import type { SystemName, SystemTrouble } from '../../../../core/systems.ts';
 import { MINUTE } from '../../../../core/time-units.ts';
-import { name } from '../../read.ts';
-import { ANSWERED, keep, nodeEndpoint, type Reading, type Readings } from '../readings.ts';
-import type { Trouble } from '../system.ts';
+import { strictName } from '../../read.ts';
+import {
+  type LastReading,
+  NODE_ANSWER_STATUS,
+  nodeQuestionEndpoint,
+  type ReadingsByNode,
+  recordNodeReading,
+} from '../readings.ts';
+import type { DetectedTrouble } from '../system.ts';
 
 /**
  * Finds units of systemd that have failed: all of them over SSH, and some twenty that Proxmox needs through the API.
  */
 
-export interface ServicesMemory {
+export interface NodeUnitsMemory {
   /** The failed units, as the node names them. */
-  readonly units: Readings<string[]>;
+  readonly units: ReadingsByNode<string[]>;
   /** The failed units, as the API names them. */
-  readonly apiUnits: Readings<string[]>;
+  readonly apiUnits: ReadingsByNode<string[]>;
   /** By node, the units that the API listed as failed, and lists as running now. */
   apiMended?: Record<string, string[]>;
 }
@@ -22,14 +28,14 @@ export interface ServicesMemory {
 /** Guests have alerts of their own, which not everybody may see; a scope is a VM or somebody's login. */
 const UNITS_OF_GUESTS_AND_LOGINS = /^(pve-container(-debug)?|lxc)@|\.scope$/;
 
-export const unitsSchema = z
-  .object({ failed: z.array(name) })
+export const failedUnitsAnswer = z
+  .object({ failed: z.array(strictName) })
   .transform(({ failed }) => failed.filter((unit) => !UNITS_OF_GUESTS_AND_LOGINS.test(unit)));
 
 /** A unit that is not installed, masked or disabled is `dead`, which is no fault (PVE 8.4). */
 const apiUnitsIn = (states: RegExp) =>
   z
-    .array(z.object({ name, state: z.string(), 'active-state': z.string().optional() }))
+    .array(z.object({ name: strictName, state: z.string(), 'active-state': z.string().optional() }))
     .min(1)
     .transform((units) =>
       units.filter((unit) => states.test(unit['active-state'] ?? unit.state)).map((unit) => `${unit.name}.service`),
@@ -37,34 +43,34 @@ const apiUnitsIn = (states: RegExp) =>
 const apiFailed = apiUnitsIn(/^failed$/);
 const apiRunning = apiUnitsIn(/^(active|running|exited)$/);
 
-export function seeApiUnits(memory: ServicesMemory, node: string, observation: Observation): void {
+export function recordApiUnits(memory: NodeUnitsMemory, node: string, observation: Observation): void {
   const earlier = [...(memory.apiUnits[node]?.good?.facts ?? []), ...(memory.apiMended?.[node] ?? [])];
-  keepOfApi(memory.apiUnits, apiFailed, node, observation);
+  recordApiReading(memory.apiUnits, apiFailed, node, observation);
   if (earlier.length === 0 || observation.status !== 200) return;
   const running = apiRunning.safeParse(observation.data).data;
   if (running) memory.apiMended = { ...memory.apiMended, [node]: running.filter((unit) => earlier.includes(unit)) };
 }
 
 /** An answer of the API about one node is kept like one of the node itself. */
-export function keepOfApi<T>(
-  readings: Readings<T>,
+export function recordApiReading<T>(
+  readings: ReadingsByNode<T>,
   schema: z.ZodType<T>,
   node: string,
   observation: Observation,
 ): void {
   let { error } = observation;
   if (observation.status !== 200) error ??= `Proxmox answered HTTP ${observation.status}`;
-  keep(readings, schema, { ...observation, error, endpoint: nodeEndpoint(node, 'api') });
+  recordNodeReading(readings, schema, { ...observation, error, endpoint: nodeQuestionEndpoint(node, 'api') });
 }
 
-export const isRefused = (reading: Reading<unknown> | undefined): boolean =>
-  reading?.failed?.status === ANSWERED.refused;
+export const isReadingRefused = (reading: LastReading<unknown> | undefined): boolean =>
+  reading?.failed?.status === NODE_ANSWER_STATUS.refused;
 
 /** While SSH is only out of order its last answer stands: the API would call healthy what it does not know. */
-export const knowsAllUnits = ({ units }: ServicesMemory, node: string): boolean =>
-  units[node]?.good !== undefined && !isRefused(units[node]);
+export const knowsAllUnits = ({ units }: NodeUnitsMemory, node: string): boolean =>
+  units[node]?.good !== undefined && !isReadingRefused(units[node]);
 
-export function unitsOf(memory: ServicesMemory, node: string): Reading<string[]> | undefined {
+export function failedUnitsOf(memory: NodeUnitsMemory, node: string): LastReading<string[]> | undefined {
   if (knowsAllUnits(memory, node)) return memory.units[node];
   return memory.apiUnits[node];
 }
@@ -75,7 +81,7 @@ const shortName = (unit: string): string => unit.replace(/\.service$/, '');
  * Whether a unit that had failed is fixed. The node names all failed units; the API knows only some, so it must list
  * this one as running.
  */
-export function isUnitWell(memory: ServicesMemory, node: string, short: string): boolean {
+export function isNodeUnitFixed(memory: NodeUnitsMemory, node: string, short: string): boolean {
   const isAmong = (units: readonly string[] = []) => units.some((unit) => shortName(unit) === short);
   const lastAnswer = memory.units[node]?.good;
   if (lastAnswer && knowsAllUnits(memory, node)) return !isAmong(lastAnswer.facts);
@@ -123,14 +129,14 @@ function explains(
 /**
  * `others` and `away` are the troubles and storages of this node, whose alerts may say it better. `began` is by key.
  */
-export function serviceTroubles(
-  memory: ServicesMemory,
+export function nodeServiceTroubles(
+  memory: NodeUnitsMemory,
   node: string,
   others: readonly OtherTrouble[],
   away: readonly string[],
   began: ReadonlyMap<string, number>,
-): Trouble[] {
-  const { at = 0, facts = [] } = unitsOf(memory, node)?.good ?? {};
+): DetectedTrouble[] {
+  const { at = 0, facts = [] } = failedUnitsOf(memory, node)?.good ?? {};
   return facts.map((unit) => {
     const [, means, system] = MEANINGS.find(([units]) => units.test(unit)) ?? [];
     const short = shortName(unit);

@@ -3,37 +3,37 @@ import { maybe } from '../../../../core/pve/answers/fields.ts';
 import type { SystemAdvice } from '../../../../core/systems.ts';
 import { naturalOrder } from '../../../../core/text/order.ts';
 import { WEEK } from '../../../../core/time-units.ts';
-import { someOf } from '../../guest-names.ts';
-import { name } from '../../read.ts';
-import { lastGood, type Readings } from '../readings.ts';
-import type { Judged, Scene } from '../system.ts';
+import { listFirstNames } from '../../guest-names.ts';
+import { strictName } from '../../read.ts';
+import { lastGoodReadings, type ReadingsByNode } from '../readings.ts';
+import type { SystemAssessment, SystemContext } from '../system.ts';
 
 /**
  * Reads what is installed and what waits from `/nodes/N/apt/versions`, which is as fresh as the node's last `apt
  * update`.
  */
 
-export interface VersionsMemory {
-  readonly versions: Readings<z.output<typeof versionsSchema>>;
-  readonly pins: Readings<z.output<typeof pinSchema>>;
+export interface NodeVersionsMemory {
+  readonly versions: ReadingsByNode<z.output<typeof aptVersionsAnswer>>;
+  readonly pins: ReadingsByNode<z.output<typeof kernelPinAnswer>>;
   /** Since when the nodes run different versions. */
   unequalSince?: number;
 }
 
-export const pinSchema = z.object({ pinned: name.nullable() });
+export const kernelPinAnswer = z.object({ pinned: strictName.nullable() });
 
 /** `proxmox-kernel-6.14` only draws in the newest of its series. */
 const KERNEL = /^(?:proxmox|pve)-kernel-(\d[\d.]*-\d.*-pve|\d[\d.]*-\d+-pve)(?:-signed)?$/;
 
 /** `OldVersion` is installed, `Version` is what apt would install. */
-export const versionsSchema = z
+export const aptVersionsAnswer = z
   .array(
     z.object({
-      Package: name,
-      Version: maybe(name),
-      OldVersion: maybe(name),
-      CurrentState: name,
-      RunningKernel: maybe(name),
+      Package: strictName,
+      Version: maybe(strictName),
+      OldVersion: maybe(strictName),
+      CurrentState: strictName,
+      RunningKernel: maybe(strictName),
     }),
   )
   .min(1)
@@ -58,11 +58,14 @@ const UPGRADE_CHECKS: Readonly<Record<number, string>> = { 7: 'pve7to8', 8: 'pve
 
 function nameNodes(entries: readonly { readonly node: string }[]): string {
   const nodes = entries.map(({ node }) => node);
-  return someOf(nodes, 3);
+  return listFirstNames(nodes, 3);
 }
 
-export function judgeVersions(memory: VersionsMemory, context: Scene): Pick<Judged, 'advice' | 'lines' | 'commands'> {
-  const all = lastGood(memory.versions, context).map(({ node, facts }) => ({
+export function assessNodeVersions(
+  memory: NodeVersionsMemory,
+  context: SystemContext,
+): Pick<SystemAssessment, 'advice' | 'lines' | 'commands'> {
+  const all = lastGoodReadings(memory.versions, context).map(({ node, facts }) => ({
     node,
     ...facts,
     pin: memory.pins[node]?.good?.facts,
@@ -70,7 +73,7 @@ export function judgeVersions(memory: VersionsMemory, context: Scene): Pick<Judg
   const releases = [...Map.groupBy(all, ({ manager }) => manager ?? '')]
     .filter(([version]) => version !== '')
     .sort(([a], [b]) => naturalOrder(a, b));
-  const versionList = someOf(
+  const versionList = listFirstNames(
     releases.map(([version, nodes]) => `${version} (${nameNodes(nodes)})`),
     3,
   );

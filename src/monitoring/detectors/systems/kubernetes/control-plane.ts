@@ -1,14 +1,14 @@
-import { span } from '../../../../core/text/format.ts';
+import { formatAge } from '../../../../core/text/format.ts';
 import { DAY, MINUTE } from '../../../../core/time-units.ts';
-import { someOf } from '../../guest-names.ts';
-import type { Scene, Trouble } from '../system.ts';
-import { type KubernetesMemory, PATIENCE } from './memory.ts';
+import { listFirstNames } from '../../guest-names.ts';
+import type { DetectedTrouble, SystemContext } from '../system.ts';
+import { KUBERNETES_HEALING_TIME, type KubernetesMemory } from './memory.ts';
 
 /** An API server that is upgraded is back by then. */
 const API_RESTART_TIME = 5 * MINUTE;
-export const SNAPSHOT_TOO_OLD = 2 * DAY;
+export const ETCD_SNAPSHOT_MAX_AGE = 2 * DAY;
 
-export const controlTroubles = (memory: KubernetesMemory, context: Scene): Trouble[] =>
+export const controlPlaneTroubles = (memory: KubernetesMemory, context: SystemContext): DetectedTrouble[] =>
   [
     unreadTrouble(memory),
     notReadyTrouble(memory),
@@ -16,11 +16,11 @@ export const controlTroubles = (memory: KubernetesMemory, context: Scene): Troub
     snapshotTrouble(memory, context),
   ].flatMap((trouble) => trouble ?? []);
 
-function unreadTrouble({ health, pods }: KubernetesMemory): Trouble | undefined {
+function unreadTrouble({ health, pods }: KubernetesMemory): DetectedTrouble | undefined {
   // A proxy may hide /readyz and pass on the rest. An API that says what it lacks has an alert of its own.
   const failed = pods?.failed;
   if (!failed || (!health?.failed && health?.good?.facts.failing.length)) return undefined;
-  const trouble: Trouble = {
+  const trouble: DetectedTrouble = {
     key: 'kubernetes/unread',
     severity: 'warning',
     title: 'Kubernetes CANNOT be read',
@@ -29,7 +29,7 @@ function unreadTrouble({ health, pods }: KubernetesMemory): Trouble | undefined 
     subject: 'reading Kubernetes',
     over: 'Kubernetes answers again',
     seenAt: failed.at,
-    after: PATIENCE,
+    after: KUBERNETES_HEALING_TIME,
   };
   const isRefused = failed.status === 401 || failed.status === 403;
   if (isRefused) {
@@ -41,14 +41,17 @@ function unreadTrouble({ health, pods }: KubernetesMemory): Trouble | undefined 
   return trouble;
 }
 
-function notReadyTrouble({ health }: KubernetesMemory): Trouble | undefined {
+function notReadyTrouble({ health }: KubernetesMemory): DetectedTrouble | undefined {
   if (!health?.good?.facts.failing.length) return undefined;
   const { failing } = health.good.facts;
-  const trouble: Trouble = {
+  const trouble: DetectedTrouble = {
     key: 'kubernetes/api',
     severity: 'error',
     title: 'Kubernetes API NOT READY',
-    means: ['Running pods go on, but failed ones may not be replaced.', `Failed checks: ${someOf(failing, 3)}.`],
+    means: [
+      'Running pods go on, but failed ones may not be replaced.',
+      `Failed checks: ${listFirstNames(failing, 3)}.`,
+    ],
     next: 'read the log of kube-apiserver.',
     subject: 'Kubernetes API',
     over: 'Kubernetes API is ready again',
@@ -71,10 +74,13 @@ function describeExpiry(left: number): string {
   return left > DAY ? 'EXPIRES soon' : 'EXPIRES within a day';
 }
 
-function certificateTrouble({ certificate: served }: KubernetesMemory, { at, world }: Scene): Trouble | undefined {
+function certificateTrouble(
+  { certificate: served }: KubernetesMemory,
+  { at, world }: SystemContext,
+): DetectedTrouble | undefined {
   if (!served || served.ends - at > world.limits.certificate) return undefined;
   const left = served.ends - at;
-  const when = left > 0 ? `In ${span(left)}` : 'Now';
+  const when = left > 0 ? `In ${formatAge(left)}` : 'Now';
   return {
     key: 'kubernetes/certificate',
     severity: left > DAY ? 'warning' : 'error',
@@ -89,15 +95,15 @@ function certificateTrouble({ certificate: served }: KubernetesMemory, { at, wor
 }
 
 /** A cluster that never had a snapshot is listed among the missing backups instead. */
-function snapshotTrouble({ snapshots }: KubernetesMemory, { world }: Scene): Trouble | undefined {
+function snapshotTrouble({ snapshots }: KubernetesMemory, { world }: SystemContext): DetectedTrouble | undefined {
   if (!snapshots?.good || world.limits.systems.backups?.elsewhere['etcd']) return undefined;
   const { at, facts } = snapshots.good;
-  if (facts.newest === undefined || at - facts.newest < SNAPSHOT_TOO_OLD) return undefined;
+  if (facts.newest === undefined || at - facts.newest < ETCD_SNAPSHOT_MAX_AGE) return undefined;
   return {
     key: 'kubernetes/snapshot',
     severity: 'warning',
     title: 'Kubernetes etcd snapshot TOO OLD',
-    means: [`If etcd is lost now, ${span(at - facts.newest)} of changes are lost.`],
+    means: [`If etcd is lost now, ${formatAge(at - facts.newest)} of changes are lost.`],
     next: `check why ${facts.by ?? 'etcd'} takes no snapshots.`,
     subject: 'etcd snapshot',
     over: 'Kubernetes has a new etcd snapshot',

@@ -1,6 +1,6 @@
-import { SNAPSHOT_TOO_OLD } from './control-plane.ts';
+import { ETCD_SNAPSHOT_MAX_AGE } from './control-plane.ts';
 import type { KubernetesMemory } from './memory.ts';
-import { isServed } from './pods.ts';
+import { isWorkloadServed } from './pods.ts';
 
 /** Says whether a trouble that is no longer found was fixed. What is gone or out of sight was not. */
 
@@ -23,19 +23,21 @@ export function isKubernetesHealthy(memory: KubernetesMemory, key: string): bool
     case 'certificate':
       return certificate !== undefined;
     case 'snapshot':
-      return snapshots?.good !== undefined && snapshots.good.at - (snapshots.good.facts.newest ?? 0) < SNAPSHOT_TOO_OLD;
+      return (
+        snapshots?.good !== undefined && snapshots.good.at - (snapshots.good.facts.newest ?? 0) < ETCD_SNAPSHOT_MAX_AGE
+      );
     case 'node':
     case 'pressure':
       return isReady();
     case 'volumes':
       return isReady() || volumes?.good?.facts.every(({ node }) => node !== name) === true;
     default:
-      return isServed(memory, name);
+      return isWorkloadServed(memory, name);
   }
 }
 
 /** Gives for each key the words after “No longer seen”. */
-export function unprovenEnds(memory: KubernetesMemory): Record<string, string> {
+export function unprovenKubernetesEnds(memory: KubernetesMemory): Record<string, string> {
   const ends: Record<string, string> = {};
   for (const key of memory.keys) {
     if (isKubernetesHealthy(memory, key)) continue;

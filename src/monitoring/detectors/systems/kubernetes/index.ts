@@ -1,43 +1,45 @@
 import { KUBERNETES_TOPICS, kubernetesEndpoint, kubernetesTopic } from '../../../../core/kubernetes.ts';
-import { count, sentence, span } from '../../../../core/text/format.ts';
-import { someOf } from '../../guest-names.ts';
-import type { Judged, System } from '../system.ts';
-import { controlTroubles } from './control-plane.ts';
-import { isKubernetesHealthy, unprovenEnds } from './ends.ts';
-import { type KubernetesMemory, notReady, remember } from './memory.ts';
-import { nodeTroubles, pressureTroubles, volumeTroubles } from './nodes.ts';
+import { capitalize, countOf, formatAge } from '../../../../core/text/format.ts';
+import { listFirstNames } from '../../guest-names.ts';
+import type { MonitoredSystem, SystemAssessment } from '../system.ts';
+import { controlPlaneTroubles } from './control-plane.ts';
+import { isKubernetesHealthy, unprovenKubernetesEnds } from './ends.ts';
+import { type KubernetesMemory, notReadyKubernetesNodes, recordKubernetesAnswer } from './memory.ts';
+import { kubernetesNodeTroubles, kubernetesPressureTroubles, stuckVolumeTroubles } from './nodes.ts';
 import { failingPods, podTroubles } from './pods.ts';
 
-export const kubernetesSystem: System<KubernetesMemory> = {
+export const kubernetesSystem: MonitoredSystem<KubernetesMemory> = {
   system: 'kubernetes',
   title: 'Kubernetes',
   kinds: { bad: 'kubernetes-trouble', ok: 'kubernetes-ok' },
   initialMemory: { failing: {}, keys: [] },
   queries(memory, { world: { limits } }) {
     if (!limits.systems.hasKubernetes) return [];
-    return KUBERNETES_TOPICS.filter((topic) => topic !== 'volumes' || notReady(memory).length > 0).map((topic) => {
-      const isSlow = topic === 'snapshots' || (topic !== 'pods' && memory[topic]?.failed?.status === 403);
-      return { endpoint: kubernetesEndpoint(topic), every: isSlow ? limits.pace.health : limits.pace.systems };
-    });
+    return KUBERNETES_TOPICS.filter((topic) => topic !== 'volumes' || notReadyKubernetesNodes(memory).length > 0).map(
+      (topic) => {
+        const isSlow = topic === 'snapshots' || (topic !== 'pods' && memory[topic]?.failed?.status === 403);
+        return { endpoint: kubernetesEndpoint(topic), every: isSlow ? limits.pace.health : limits.pace.systems };
+      },
+    );
   },
   readsEndpoint: (endpoint) => kubernetesTopic(endpoint) !== undefined,
-  record: remember,
+  record: recordKubernetesAnswer,
   assess(memory, context) {
     if (context.world.limits.systems.hasKubernetes === false)
       for (const part of [...KUBERNETES_TOPICS, 'certificate'] as const) delete memory[part];
-    if (notReady(memory).length === 0) delete memory.volumes;
+    if (notReadyKubernetesNodes(memory).length === 0) delete memory.volumes;
     const times = [memory.health, memory.nodes, memory.pods].flatMap(
       (reading) => (reading?.good ?? reading?.failed)?.at ?? [],
     );
     if (times.length === 0) return undefined;
     const troubles = [
-      ...controlTroubles(memory, context),
-      ...volumeTroubles(memory, context),
-      ...nodeTroubles(memory, context),
-      ...pressureTroubles(memory),
+      ...controlPlaneTroubles(memory, context),
+      ...stuckVolumeTroubles(memory, context),
+      ...kubernetesNodeTroubles(memory, context),
+      ...kubernetesPressureTroubles(memory),
       ...podTroubles(memory),
     ];
-    const ended = unprovenEnds(memory);
+    const ended = unprovenKubernetesEnds(memory);
     memory.keys = troubles.map(({ key }) => key);
     return {
       state: summarizeState(memory),
@@ -61,16 +63,16 @@ function summarizeState(memory: KubernetesMemory): string {
   if (!health?.failed && keys.includes('kubernetes/api')) return 'API NOT READY';
   if (!pods?.good || pods.failed) return 'UNKNOWN, cannot be read';
   const nodeCount = nodes?.good?.facts.length ?? 0;
-  const unready = notReady(memory).filter(({ cordoned }) => !cordoned).length;
-  if (unready > 0) return `${unready} of ${count(nodeCount, 'node')} NOT READY`;
+  const unready = notReadyKubernetesNodes(memory).filter(({ cordoned }) => !cordoned).length;
+  if (unready > 0) return `${unready} of ${countOf(nodeCount, 'node')} NOT READY`;
   if (keys.some((key) => key.startsWith('kubernetes/volumes/'))) return 'volumes STUCK';
   const failing = failingPods(memory).length;
-  if (failing > 0) return `${count(failing, 'pod')} FAILING`;
+  if (failing > 0) return `${countOf(failing, 'pod')} FAILING`;
   if (keys.some((key) => key.startsWith('kubernetes/pressure/'))) return 'a node under PRESSURE';
   if (keys.includes('kubernetes/certificate')) return 'certificate EXPIRES';
   if (keys.includes('kubernetes/snapshot')) return 'etcd snapshot TOO OLD';
-  const running = count(pods.good.facts.total, 'pod');
-  if (nodes?.good && !nodes.failed) return `OK, ${count(nodeCount, 'node')}, ${running}`;
+  const running = countOf(pods.good.facts.total, 'pod');
+  if (nodes?.good && !nodes.failed) return `OK, ${countOf(nodeCount, 'node')}, ${running}`;
   return `${running} OK, nodes unknown`;
 }
 
@@ -80,23 +82,23 @@ function unknownLines(memory: KubernetesMemory): string[] {
     if (failed?.status === 403) return 'the token has no right to read this';
     return failed?.why;
   });
-  return [...byReason].flatMap(([why, topics]) => (why ? [`${sentence(topics.join(', '))}: ${why}`] : []));
+  return [...byReason].flatMap(([why, topics]) => (why ? [`${capitalize(topics.join(', '))}: ${why}`] : []));
 }
 
 function kubernetesLines({ pods, certificate, snapshots }: KubernetesMemory, at: number): string[] {
   const namespaces = pods?.good?.facts.namespaces;
   const { newest, by } = snapshots?.good?.facts ?? {};
   const lines: string[] = [];
-  if (namespaces) lines.push(`Only pods in ${someOf(namespaces, 5)} are monitored.`);
-  if (certificate && certificate.ends > at) lines.push(`API certificate: ${span(certificate.ends - at)} left.`);
+  if (namespaces) lines.push(`Only pods in ${listFirstNames(namespaces, 5)} are monitored.`);
+  if (certificate && certificate.ends > at) lines.push(`API certificate: ${formatAge(certificate.ends - at)} left.`);
   if (snapshots?.good) {
-    const last = newest === undefined ? 'none found' : `${span(Math.max(0, at - newest))} ago, by ${by ?? 'etcd'}`;
+    const last = newest === undefined ? 'none found' : `${formatAge(Math.max(0, at - newest))} ago, by ${by ?? 'etcd'}`;
     lines.push(`Last etcd snapshot: ${last}.`);
   }
   return lines;
 }
 
-function kubernetesTable({ nodes, pods }: KubernetesMemory): Judged['table'] {
+function kubernetesTable({ nodes, pods }: KubernetesMemory): SystemAssessment['table'] {
   if (!nodes?.good?.facts.length) return undefined;
   const counts = new Map(pods?.good?.facts.perNode);
   const rows = nodes.good.facts

@@ -1,30 +1,30 @@
 import {
-  isServing,
+  isPodServing,
   type KubernetesFacts,
   type KubernetesPod,
   type KubernetesTopic,
-  kubernetesFacts,
+  kubernetesFactSchemas,
   kubernetesTopic,
 } from '../../../../core/kubernetes.ts';
 import type { Observation } from '../../../../core/news.ts';
 import { MINUTE } from '../../../../core/time-units.ts';
-import { nextReading, type Reading } from '../readings.ts';
+import { type LastReading, nextReading } from '../readings.ts';
 
 /** Kubernetes fixes much by itself, and its own alert rules wait as long. */
-export const PATIENCE = 15 * MINUTE;
+export const KUBERNETES_HEALING_TIME = 15 * MINUTE;
 /** How long any pod may take to start. */
-export const START = 5 * MINUTE;
+export const POD_START_TIME = 5 * MINUTE;
 
-export type KubernetesMemory = { [T in KubernetesTopic]?: Reading<KubernetesFacts[T]> } & {
+export type KubernetesMemory = { [T in KubernetesTopic]?: LastReading<KubernetesFacts[T]> } & {
   /** By pod. */
-  failing: Record<string, Failing>;
+  failing: Record<string, PodFailure>;
   /** The earliest end of a certificate that was served lately: behind one address each server has its own. */
   certificate?: { readonly ends: number; readonly at: number };
   /** The keys of the troubles of the last assessment. */
   keys: string[];
 };
 
-export interface Failing {
+export interface PodFailure {
   readonly since: number;
   /** When it last waited, was not ready, or had restarted. */
   readonly at: number;
@@ -33,11 +33,11 @@ export interface Failing {
   excusedAt?: number;
 }
 
-export function remember(memory: KubernetesMemory, observation: Observation): void {
+export function recordKubernetesAnswer(memory: KubernetesMemory, observation: Observation): void {
   const topic = kubernetesTopic(observation.endpoint);
   if (!topic) throw new Error(`${observation.endpoint} is no question to Kubernetes`);
   const before = memory.pods?.good?.facts;
-  const reading = nextReading<unknown>(memory[topic], kubernetesFacts[topic], observation);
+  const reading = nextReading<unknown>(memory[topic], kubernetesFactSchemas[topic], observation);
   Object.assign(memory, { [topic]: reading });
   if (reading.failed) return;
   if (topic === 'pods' && memory.pods?.good) followPods(memory, before, memory.pods.good.facts, observation.at);
@@ -54,12 +54,12 @@ function followPods(
   const counts = new Map(before?.notable.map(({ name, restarts }) => [name, restarts]));
   const staying = now.notable.filter(({ isLeaving }) => !isLeaving);
   const inherited = replacedPods(memory, before?.notable ?? [], staying);
-  const failing = new Map<string, Failing>();
+  const failing = new Map<string, PodFailure>();
   for (const pod of staying) {
     const { name, workload, restarts } = pod;
-    const isDown = !isServing(pod);
+    const isDown = !isPodServing(pod);
     const last = memory.failing[name];
-    const earlier = last && (isDown || at - last.at < PATIENCE) ? last : undefined;
+    const earlier = last && (isDown || at - last.at < KUBERNETES_HEALING_TIME) ? last : undefined;
     const newRestarts = before ? Math.max(0, restarts - (counts.get(name) ?? 0)) : 0;
     const predecessorSince = isDown ? inherited.get(workload) : undefined;
     const since = earlier?.since ?? predecessorSince ?? at;
@@ -79,7 +79,7 @@ function replacedPods({ failing }: KubernetesMemory, before: readonly Kubernetes
   const sinceByWorkload = new Map<string, number>();
   for (const { name, workload } of before) {
     const failure = failing[name];
-    const hadLasted = failure && failure.excusedAt === undefined && failure.at - failure.since >= START;
+    const hadLasted = failure && failure.excusedAt === undefined && failure.at - failure.since >= POD_START_TIME;
     if (hadLasted && !names.has(name)) sinceByWorkload.set(workload, failure.since);
   }
   return sinceByWorkload;
@@ -88,9 +88,9 @@ function replacedPods({ failing }: KubernetesMemory, before: readonly Kubernetes
 function followCertificate(memory: KubernetesMemory, at: number): void {
   const ends = memory.health?.good?.facts.certificateEnds;
   const earlier = memory.certificate;
-  if (ends !== undefined && (!earlier || ends <= earlier.ends || at - earlier.at >= PATIENCE))
+  if (ends !== undefined && (!earlier || ends <= earlier.ends || at - earlier.at >= KUBERNETES_HEALING_TIME))
     memory.certificate = { ends, at };
 }
 
-export const notReady = ({ nodes }: KubernetesMemory) =>
+export const notReadyKubernetesNodes = ({ nodes }: KubernetesMemory) =>
   nodes?.good?.facts.filter(({ ready }) => ready !== 'True') ?? [];

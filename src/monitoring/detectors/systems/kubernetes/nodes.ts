@@ -1,9 +1,9 @@
 import type { DetectorWorld } from '../../../../core/news.ts';
-import { count } from '../../../../core/text/format.ts';
+import { countOf } from '../../../../core/text/format.ts';
 import { MINUTE } from '../../../../core/time-units.ts';
-import { someOf } from '../../guest-names.ts';
-import type { Scene, Trouble } from '../system.ts';
-import { type KubernetesMemory, notReady, PATIENCE } from './memory.ts';
+import { listFirstNames } from '../../guest-names.ts';
+import type { DetectedTrouble, SystemContext } from '../system.ts';
+import { KUBERNETES_HEALING_TIME, type KubernetesMemory, notReadyKubernetesNodes } from './memory.ts';
 
 function guestFinder(world: DetectorWorld) {
   const guests = Map.groupBy(Object.values(world.guests), ({ name }) => name);
@@ -18,16 +18,16 @@ function awayHostsOf(
   name: string,
   guests: readonly { node: string }[],
   world: DetectorWorld,
-): Pick<Trouble, 'nodes' | 'isWider'> {
+): Pick<DetectedTrouble, 'nodes' | 'isWider'> {
   const [shortName = name] = name.split('.');
   const below = new Set([shortName, ...guests.map(({ node }) => node)]);
   const nodes = [...below].filter((node) => world.nodes[node]?.online === false);
   return nodes.length > 0 ? { nodes, isWider: true } : {};
 }
 
-export function nodeTroubles(memory: KubernetesMemory, { world }: Scene): Trouble[] {
+export function kubernetesNodeTroubles(memory: KubernetesMemory, { world }: SystemContext): DetectedTrouble[] {
   const answer = memory.nodes?.good;
-  const unready = notReady(memory).filter(({ cordoned }) => !cordoned);
+  const unready = notReadyKubernetesNodes(memory).filter(({ cordoned }) => !cordoned);
   if (!answer || unready.length === 0) return [];
   const podCounts = new Map(memory.pods?.good?.facts.perNode);
   const guestsOf = guestFinder(world);
@@ -38,7 +38,7 @@ export function nodeTroubles(memory: KubernetesMemory, { world }: Scene): Troubl
     if (ready === 'Unknown') means.push('It does not report to Kubernetes. It may still run.');
     else means.push(why ?? 'It takes no new pods.');
     const pods = podCounts.get(name);
-    if (pods !== undefined) means.push(`${count(pods, 'pod')} on it may not be reachable.`);
+    if (pods !== undefined) means.push(`${countOf(pods, 'pod')} on it may not be reachable.`);
     return {
       key: `kubernetes/node/${name}`,
       severity: 'warning',
@@ -50,7 +50,7 @@ export function nodeTroubles(memory: KubernetesMemory, { world }: Scene): Troubl
       over: `Kubernetes node ${name} is ready again`,
       since,
       seenAt: answer.at,
-      after: PATIENCE,
+      after: KUBERNETES_HEALING_TIME,
       ...awayHostsOf(name, guests, world),
       excusedFor: isHostAway ? Number.POSITIVE_INFINITY : undefined,
     };
@@ -65,10 +65,10 @@ const LACKING_BY_PRESSURE: Readonly<Record<string, string>> = {
 };
 
 /** A node is called ready also while it evicts its pods. */
-export function pressureTroubles({ nodes }: KubernetesMemory): Trouble[] {
+export function kubernetesPressureTroubles({ nodes }: KubernetesMemory): DetectedTrouble[] {
   const answer = nodes?.good;
   if (!answer) return [];
-  return answer.facts.flatMap(({ name, ready, pressures = [] }): Trouble[] => {
+  return answer.facts.flatMap(({ name, ready, pressures = [] }): DetectedTrouble[] => {
     if (pressures.length === 0) return [];
     const lacks = pressures.map((pressure) => LACKING_BY_PRESSURE[pressure] ?? pressure).join(' and ');
     return [
@@ -82,7 +82,7 @@ export function pressureTroubles({ nodes }: KubernetesMemory): Trouble[] {
         subject: `resources of Kubernetes node ${name}`,
         over: `Kubernetes node ${name} lacks nothing any more`,
         seenAt: answer.at,
-        after: ready === 'True' ? PATIENCE : 'shown',
+        after: ready === 'True' ? KUBERNETES_HEALING_TIME : 'shown',
       },
     ];
   });
@@ -92,8 +92,8 @@ export function pressureTroubles({ nodes }: KubernetesMemory): Trouble[] {
  * Lists the volumes on nodes that are not ready which a pod needs: it waits elsewhere, or cannot end on that node, as
  * one of a StatefulSet must before its successor starts.
  */
-export function stuckVolumes(memory: KubernetesMemory): { claim: string; node: string }[] {
-  const unready = new Set(notReady(memory).map(({ name }) => name));
+export function stuckKubernetesVolumes(memory: KubernetesMemory): { claim: string; node: string }[] {
+  const unready = new Set(notReadyKubernetesNodes(memory).map(({ name }) => name));
   const uses = memory.pods?.good?.facts.notable.flatMap((pod) => pod.claims.map((claim) => ({ claim, pod }))) ?? [];
   const users = Map.groupBy(uses, ({ claim }) => claim);
   return (memory.volumes?.good?.facts ?? []).filter(
@@ -105,18 +105,18 @@ export function stuckVolumes(memory: KubernetesMemory): { claim: string; node: s
 /** Kubernetes itself detaches by force after 6 minutes, where it may. */
 const STUCK_AFTER = 10 * MINUTE;
 
-export function volumeTroubles(memory: KubernetesMemory, { world }: Scene): Trouble[] {
+export function stuckVolumeTroubles(memory: KubernetesMemory, { world }: SystemContext): DetectedTrouble[] {
   const { volumes, pods, nodes } = memory;
   if (!volumes?.good || !pods?.good || !nodes?.good) return [];
   const seenAt = Math.min(volumes.good.at, pods.good.at, nodes.good.at);
-  return [...Map.groupBy(stuckVolumes(memory), ({ node }) => node)].map(([node, stuck]) => {
+  return [...Map.groupBy(stuckKubernetesVolumes(memory), ({ node }) => node)].map(([node, stuck]) => {
     const claims = stuck.map(({ claim }) => claim);
     return {
       key: `kubernetes/volumes/${node}`,
       severity: 'critical',
       title: `Kubernetes volumes STUCK on ${node}`,
       means: [
-        `${node} is not ready, and no other node can use ${someOf(claims, 3)}.`,
+        `${node} is not ready, and no other node can use ${listFirstNames(claims, 3)}.`,
         `Do not force them off while ${node} may still run: that damages their data.`,
       ],
       next: `bring ${node} back.`,

@@ -1,26 +1,32 @@
-import { isServing, type KubernetesPod } from '../../../../core/kubernetes.ts';
-import { count } from '../../../../core/text/format.ts';
-import type { Trouble } from '../system.ts';
-import { type Failing, type KubernetesMemory, notReady, PATIENCE, START } from './memory.ts';
-import { stuckVolumes } from './nodes.ts';
+import { isPodServing, type KubernetesPod } from '../../../../core/kubernetes.ts';
+import { countOf } from '../../../../core/text/format.ts';
+import type { DetectedTrouble } from '../system.ts';
+import {
+  KUBERNETES_HEALING_TIME,
+  type KubernetesMemory,
+  notReadyKubernetesNodes,
+  POD_START_TIME,
+  type PodFailure,
+} from './memory.ts';
+import { stuckKubernetesVolumes } from './nodes.ts';
 
 /** Every pod goes through these states. */
 const STARTING_STATES = /^(Pending|ContainerCreating|PodInitializing)$/;
 /** Names that are safe in a line to paste. */
 const PLAIN_POD_NAME = /^([a-z0-9][a-z0-9-]*)\/([a-z0-9][a-z0-9.-]*)$/;
 
-export const failingPods = ({ pods, failing }: KubernetesMemory): (Failing & { pod: KubernetesPod })[] =>
+export const failingPods = ({ pods, failing }: KubernetesMemory): (PodFailure & { pod: KubernetesPod })[] =>
   (pods?.good?.facts.notable ?? []).flatMap((pod) => {
     const failure = failing[pod.name];
     if (!failure) return [];
-    const hasLasted = !isServing(pod) && failure.at - failure.since >= START;
+    const hasLasted = !isPodServing(pod) && failure.at - failure.since >= POD_START_TIME;
     const cannotStart = pod.waits && !STARTING_STATES.test(pod.waits);
     if (hasLasted || failure.restarts > 1 || cannotStart) return [{ ...failure, pod }];
     return [];
   });
 
 /** A workload has one trouble, however many pods it has. */
-export function podTroubles(memory: KubernetesMemory): Trouble[] {
+export function podTroubles(memory: KubernetesMemory): DetectedTrouble[] {
   const isExplainedByNode = nodeBlameCheck(memory);
   const listed = memory.pods?.good?.facts.serving;
   const serving = listed && new Set(listed);
@@ -31,7 +37,7 @@ export function podTroubles(memory: KubernetesMemory): Trouble[] {
   }
   return [...Map.groupBy(failingPods(memory), ({ pod }) => pod.workload)].map(([workload, failures]) => {
     const unexcused = failures
-      .filter(({ at, excusedAt }) => excusedAt === undefined || at - excusedAt >= PATIENCE)
+      .filter(({ at, excusedAt }) => excusedAt === undefined || at - excusedAt >= KUBERNETES_HEALING_TIME)
       .sort((a, b) => b.at - b.since - (a.at - a.since));
     // No group of groupBy is empty.
     const worst = unexcused[0] ?? failures[0]!;
@@ -46,21 +52,21 @@ export function podTroubles(memory: KubernetesMemory): Trouble[] {
       over: `No Kubernetes pod of ${workload} fails any more`,
       since,
       seenAt: at,
-      after: unexcused.length > 0 ? PATIENCE : 'shown',
+      after: unexcused.length > 0 ? KUBERNETES_HEALING_TIME : 'shown',
     };
   });
 }
 
-type PodWords = Pick<Trouble, 'severity' | 'title' | 'means' | 'next'> & { readonly command: string };
+type PodWords = Pick<DetectedTrouble, 'severity' | 'title' | 'means' | 'next'> & { readonly command: string };
 
 /** `hasOthers` says whether another pod of its workload is ready. */
 function describePodFailure(
-  { pod, restarts }: Failing & { pod: KubernetesPod },
+  { pod, restarts }: PodFailure & { pod: KubernetesPod },
   podCount: number,
   hasOthers?: boolean,
 ): PodWords {
   const { workload, waits, why } = pod;
-  const pods = count(podCount, 'pod');
+  const pods = countOf(podCount, 'pod');
   const events = { next: 'read the events of the pod.', command: 'describe pod' };
   if (!waits && pod.isUnready && restarts <= 1) {
     const state = podCount === 1 ? 'runs, but is not ready, and gets' : 'run, but are not ready, and get';
@@ -79,16 +85,16 @@ function describePodFailure(
     return { ...common, means: [`${pods} cannot start: ${waits}.`, ...reason], ...events };
   return {
     ...common,
-    means: [`${pods} stopped again and again: ${count(pod.restarts, 'restart')}.`, ...reason],
+    means: [`${pods} stopped again and again: ${countOf(pod.restarts, 'restart')}.`, ...reason],
     next: 'read the log of its last run.',
     command: 'logs --previous',
   };
 }
 
 /** Whether the last answer shows a healthy pod of that workload. */
-export function isServed({ pods }: KubernetesMemory, workload: string): boolean {
+export function isWorkloadServed({ pods }: KubernetesMemory, workload: string): boolean {
   const { serving = [], notable = [] } = pods?.good?.facts ?? {};
-  return serving.includes(workload) || notable.some((pod) => pod.workload === workload && isServing(pod));
+  return serving.includes(workload) || notable.some((pod) => pod.workload === workload && isPodServing(pod));
 }
 
 /**
@@ -96,13 +102,13 @@ export function isServed({ pods }: KubernetesMemory, workload: string): boolean 
  * room.
  */
 function nodeBlameCheck(memory: KubernetesMemory): (pod: KubernetesPod) => boolean {
-  const unready = notReady(memory);
+  const unready = notReadyKubernetesNodes(memory);
   const names = new Set(unready.map(({ name }) => name));
-  const stuck = new Set(stuckVolumes(memory).map(({ claim }) => claim));
+  const stuck = new Set(stuckKubernetesVolumes(memory).map(({ claim }) => claim));
   const lastNodeFailure = Math.max(...unready.filter(({ cordoned }) => !cordoned).flatMap(({ since }) => since ?? []));
   return ({ node, claims, created = 0 }) => {
     if (claims.some((claim) => stuck.has(claim))) return true;
     if (node !== undefined) return names.has(node);
-    return created >= lastNodeFailure && created < lastNodeFailure + PATIENCE;
+    return created >= lastNodeFailure && created < lastNodeFailure + KUBERNETES_HEALING_TIME;
   };
 }

@@ -1,24 +1,24 @@
 import type { Table } from '../../../../core/card.ts';
-import { count } from '../../../../core/text/format.ts';
+import { countOf } from '../../../../core/text/format.ts';
 import { MINUTE } from '../../../../core/time-units.ts';
-import { someOf } from '../../guest-names.ts';
-import type { Concerned } from '../concerned.ts';
-import { lastGood } from '../readings.ts';
-import type { Scene } from '../system.ts';
-import { eachCardOnce } from './card-names.ts';
-import { type Fact, type Findings, type NetworkMemory, nodesOf } from './memory.ts';
+import { listFirstNames } from '../../guest-names.ts';
+import type { AffectedByKey } from '../concerned.ts';
+import { lastGoodReadings } from '../readings.ts';
+import type { SystemContext } from '../system.ts';
+import { withoutDuplicateLegs } from './card-names.ts';
+import { distinctNodesOf, type NetworkFact, type NetworkFindings, type NetworkMemory } from './memory.ts';
 
 /** Checks whether each bond has all its legs, and a switch that agrees. */
 
-type Bond = Fact<'bonds'> & { readonly node: string; readonly at: number; readonly isOvs: boolean };
+type Bond = NetworkFact<'bonds'> & { readonly node: string; readonly at: number; readonly isOvs: boolean };
 
-export const bondsOf = (memory: NetworkMemory, context: Scene): Bond[] =>
+export const listBonds = (memory: NetworkMemory, context: SystemContext): Bond[] =>
   [memory.bonds, memory.ovsbonds].flatMap((readings) =>
-    lastGood(readings, context).flatMap(({ facts, ...source }) =>
+    lastGoodReadings(readings, context).flatMap(({ facts, ...source }) =>
       facts.map((bond) => ({
         ...bond,
         ...source,
-        legs: eachCardOnce(bond.legs, memory.cards?.[source.node]),
+        legs: withoutDuplicateLegs(bond.legs, memory.cards?.[source.node]),
         isOvs: readings === memory.ovsbonds,
       })),
     ),
@@ -29,13 +29,13 @@ const bondKey = (node: string, name: string): string => `network/${node}/${name}
 const legsIn = ({ legs }: Bond, state: string) => legs.filter((leg) => leg.state === state).map(({ name }) => name);
 const isWhole = (bond: Bond) => bond.carries && legsIn(bond, 'up').length === bond.legs.length;
 
-export function judgeBonds(bonds: readonly Bond[], concerned: Concerned): Findings {
+export function assessBonds(bonds: readonly Bond[], concerned: AffectedByKey): NetworkFindings {
   const byLayout = Map.groupBy(bonds, ({ name, mode, lacp, legs }) => {
     const setup = lacp ? `${mode}, LACP` : mode;
     return `${name} (${setup}; ${legs.map((leg) => leg.name).join(', ')})`;
   });
   const impaired = bonds.filter((bond) => !isWhole(bond));
-  const isOneNode = nodesOf(impaired).length === 1;
+  const isOneNode = distinctNodesOf(impaired).length === 1;
   const whole = bonds.filter((bond) => isWhole(bond) && !bond.unsensed);
   const unsensed = bonds.filter((bond) => bond.unsensed);
   return {
@@ -46,14 +46,14 @@ export function judgeBonds(bonds: readonly Bond[], concerned: Concerned): Findin
     troubles: impaired.map((bond) => ({ ...bondTrouble(bond), facts: { local: isOneNode && bond.carries } })),
     lines: bonds.length > 0 ? [`Bonds with all legs: ${whole.length} of ${bonds.length}.`] : [],
     advice: bonds.flatMap(bondAdvice),
-    recovery: [...byLayout].map(([layout, group]) => `Bond ${layout} on ${someOf(nodesOf(group), 6)}.`),
+    recovery: [...byLayout].map(([layout, group]) => `Bond ${layout} on ${listFirstNames(distinctNodesOf(group), 6)}.`),
   };
 }
 
 const legsNotUp = (bond: Bond, legs: readonly string[]) => legs.filter((leg) => !legsIn(bond, 'up').includes(leg));
 
 /** A bond also has all its legs when the dead one was taken out of it. */
-function endsByRemovedLegs(bond: Bond, concerned: Concerned): [string, string][] {
+function endsByRemovedLegs(bond: Bond, concerned: AffectedByKey): [string, string][] {
   const key = bondKey(bond.node, bond.name);
   const gone = legsNotUp(bond, concerned[key] ?? []);
   if (gone.length === 0) return [];
@@ -69,7 +69,7 @@ function briefOf(bond: Bond): string {
   return 'LACP NOT agreed';
 }
 
-function bondTrouble(bond: Bond): Findings['troubles'][number] {
+function bondTrouble(bond: Bond): NetworkFindings['troubles'][number] {
   const { node, name, carries } = bond;
   const subject = `${name} on ${node}`;
   const down = legsIn(bond, 'down').join(', ');
@@ -116,7 +116,7 @@ function meaningOf(bond: Bond): string {
   }
   if (bond.unwatched && bond.mode !== 'active-backup') return `Traffic may be lost. ${blind}`;
   if (up === 0) return 'The node sends over one leg without LACP. The switch may drop that traffic.';
-  const works = `Traffic still flows over ${up} of ${count(bond.legs.length, 'leg')}.`;
+  const works = `Traffic still flows over ${up} of ${countOf(bond.legs.length, 'leg')}.`;
   const isLast = up === 1 && legsIn(bond, 'refused').length === 0;
   if (isLast) return `${works} If that one fails too, the bond is down.`;
   return works;

@@ -1,8 +1,8 @@
 import { MINUTE } from '../../../../core/time-units.ts';
-import { someOf } from '../../guest-names.ts';
-import { lastGood } from '../readings.ts';
-import type { Scene } from '../system.ts';
-import { type Findings, type NetworkMemory, newest, nodesOf } from './memory.ts';
+import { listFirstNames } from '../../guest-names.ts';
+import { lastGoodReadings } from '../readings.ts';
+import type { SystemContext } from '../system.ts';
+import { distinctNodesOf, type NetworkFindings, type NetworkMemory, newestTimeOf } from './memory.ts';
 
 /** Checks the latency of each corosync link. Its cuts are only shown: `corosync-links.ts` posts them. */
 
@@ -12,9 +12,9 @@ const SLOW_MS = 10;
 const FAST_AGAIN_MS = 8;
 const MICROSECONDS_PER_MS = 1000;
 
-export function judgeCorosync(memory: NetworkMemory, context: Scene): Findings[] {
+export function assessCorosyncLatency(memory: NetworkMemory, context: SystemContext): NetworkFindings[] {
   const { nodes } = context.world;
-  const allEnds = lastGood(memory.corosync, context)
+  const allEnds = lastGoodReadings(memory.corosync, context)
     .filter(({ node }) => nodes[node]?.online !== false)
     .flatMap(({ facts, ...source }) =>
       facts.map((end) => ({ ...end, ...source, ms: (end.microseconds ?? 0) / MICROSECONDS_PER_MS })),
@@ -30,7 +30,7 @@ export function judgeCorosync(memory: NetworkMemory, context: Scene): Findings[]
     const slow = allSlow.filter((end) => end.link === link);
     const cut = ends.filter((end) => end.cut > 0);
     const alone = cut.filter(({ microseconds }) => microseconds === null);
-    const cutNodes = nodesOf(alone.length > 0 ? alone : cut);
+    const cutNodes = distinctNodesOf(alone.length > 0 ? alone : cut);
     const slowTrouble = {
       key: `${key}/slow`,
       severity: 'warning',
@@ -41,8 +41,8 @@ export function judgeCorosync(memory: NetworkMemory, context: Scene): Findings[]
         'Nodes may lose quorum, and those with active HA guests then reset.',
       ],
       next: 'check whether backups, migrations or storage use this link.',
-      nodes: nodesOf(slow),
-      seenAt: newest(slow),
+      nodes: distinctNodesOf(slow),
+      seenAt: newestTimeOf(slow),
       after: 10 * MINUTE,
       subject,
       over: `${subject} is no longer slow`,
@@ -51,10 +51,10 @@ export function judgeCorosync(memory: NetworkMemory, context: Scene): Findings[]
       key: `${key}/cut`,
       severity: 'warning',
       brief: `${subject} DOWN`,
-      title: `${subject} DOWN at ${someOf(cutNodes, 3)}`,
+      title: `${subject} DOWN at ${listFirstNames(cutNodes, 3)}`,
       means: ['The cluster still works over another link.'],
       next: `repair link ${link} before that one fails too.`,
-      seenAt: newest(cut),
+      seenAt: newestTimeOf(cut),
       after: 'shown',
       subject,
       over: `${subject} works again`,
@@ -65,13 +65,13 @@ export function judgeCorosync(memory: NetworkMemory, context: Scene): Findings[]
       next: 'give corosync a network of its own.',
     };
     // A node reports its slowest peer, so the link looks fast as soon as that peer is gone.
-    const unseen = someOf([...away, ...cutNodes], 3);
-    const troubles: Findings['troubles'][number][] = [];
+    const unseen = listFirstNames([...away, ...cutNodes], 3);
+    const troubles: NetworkFindings['troubles'][number][] = [];
     if (cut.length > 0) troubles.push(cutTrouble);
     if (slow.length > 0) troubles.push(slowTrouble);
     return {
       proves: (ending, about) =>
-        ending === slowTrouble.key && !unseen && about.every((node) => nodesOf(ends).includes(node)),
+        ending === slowTrouble.key && !unseen && about.every((node) => distinctNodesOf(ends).includes(node)),
       ended: unseen ? { [slowTrouble.key]: `${subject} at ${unseen}; it is not slow elsewhere` } : {},
       troubles,
       lines: alone.length < ends.length ? [`${subject}: ${latency}.`] : [],

@@ -1,15 +1,22 @@
-import { count } from '../../../../core/text/format.ts';
+import { countOf } from '../../../../core/text/format.ts';
 import { MINUTE } from '../../../../core/time-units.ts';
-import { someOf } from '../../guest-names.ts';
-import { isIgnored } from '../detector.ts';
-import { lastGood } from '../readings.ts';
-import type { Scene } from '../system.ts';
-import { type Fact, type Findings, type NetworkMemory, newest, nodesOf, type Target } from './memory.ts';
+import { listFirstNames } from '../../guest-names.ts';
+import { isIgnoredInConfig } from '../detector.ts';
+import { lastGoodReadings } from '../readings.ts';
+import type { SystemContext } from '../system.ts';
+import {
+  distinctNodesOf,
+  type NetworkFact,
+  type NetworkFindings,
+  type NetworkMemory,
+  newestTimeOf,
+  type PingTarget,
+} from './memory.ts';
 
 /** Tries large frames between storage addresses: those of a network in which some node has an MTU above 1500. */
 
-type Member = Fact<'addresses'> & { readonly node: string };
-type Path = Fact<'pings'> & { readonly node: string; readonly at: number; readonly to: string };
+type Member = NetworkFact<'addresses'> & { readonly node: string };
+type Path = NetworkFact<'pings'> & { readonly node: string; readonly at: number; readonly to: string };
 
 /** One node sends at most so many pings. */
 const MAX_PINGS = 20;
@@ -17,8 +24,8 @@ const MAX_PINGS = 20;
 const keyOf = (network: string) => `network/frames/${network}`;
 
 /** Each node is listed once in a network. An address that several have is on a bridge that does not leave them. */
-function storageNetworks(memory: NetworkMemory, context: Scene): [string, Member[]][] {
-  const all = lastGood(memory.addresses, context).flatMap(({ node, facts }) =>
+function storageNetworks(memory: NetworkMemory, context: SystemContext): [string, Member[]][] {
+  const all = lastGoodReadings(memory.addresses, context).flatMap(({ node, facts }) =>
     facts
       .filter((entry, position) => facts.findIndex(({ network }) => network === entry.network) === position)
       .map((entry) => ({ ...entry, node })),
@@ -27,11 +34,11 @@ function storageNetworks(memory: NetworkMemory, context: Scene): [string, Member
     .filter((holders) => holders.length === 1)
     .flat();
   return [...Map.groupBy(unique, ({ network }) => network)].filter(
-    ([network, members]) => members.some(({ mtu }) => mtu > 1500) && !isIgnored(keyOf(network), context),
+    ([network, members]) => members.some(({ mtu }) => mtu > 1500) && !isIgnoredInConfig(keyOf(network), context),
   );
 }
 
-export function neighbours<T>(ring: readonly T[], index: number): T[] {
+export function ringNeighbours<T>(ring: readonly T[], index: number): T[] {
   const before = ring.at(index - 1);
   const after = ring[(index + 1) % ring.length];
   if (ring.length < 2 || before === undefined || after === undefined) return [];
@@ -39,13 +46,13 @@ export function neighbours<T>(ring: readonly T[], index: number): T[] {
 }
 
 /** Lists by node what it pings. A ring tries every port in both directions, with two pings a node at any size. */
-export function frameTargets(memory: NetworkMemory, context: Scene): Map<string, Target[]> {
+export function largeFrameTargets(memory: NetworkMemory, context: SystemContext): Map<string, PingTarget[]> {
   const { nodes } = context.world;
-  const targets = new Map<string, Target[]>();
+  const targets = new Map<string, PingTarget[]>();
   for (const [, members] of storageNetworks(memory, context)) {
     const ring = members.filter(({ node }) => nodes[node]?.online);
     for (const [position, { node, address: from, mtu, servers }] of ring.entries()) {
-      const to = new Set([...neighbours(ring, position).map(({ address }) => address), ...servers.slice(0, 4)]);
+      const to = new Set([...ringNeighbours(ring, position).map(({ address }) => address), ...servers.slice(0, 4)]);
       const more = [...to].map((address) => ({ address, from, mtu: Math.min(Math.max(mtu, 1000), 65_535) }));
       targets.set(node, [...(targets.get(node) ?? []), ...more].slice(0, MAX_PINGS));
     }
@@ -53,7 +60,7 @@ export function frameTargets(memory: NetworkMemory, context: Scene): Map<string,
   return targets;
 }
 
-export const judgeFrames = (memory: NetworkMemory, context: Scene): Findings[] =>
+export const assessLargeFrames = (memory: NetworkMemory, context: SystemContext): NetworkFindings[] =>
   storageNetworks(memory, context).flatMap(([network, members]) => {
     const { nodes } = context.world;
     const owners = new Map(members.map(({ address, node }) => [address, node]));
@@ -87,10 +94,10 @@ export const judgeFrames = (memory: NetworkMemory, context: Scene): Findings[] =
     };
     return {
       proves: (key, senders) =>
-        key === common.key && unproved.length === 0 && senders.every((node) => nodesOf(passing).includes(node)),
-      ended: unproved.length > 0 ? { [common.key]: `large frames to ${someOf(unproved, 3)}` } : {},
+        key === common.key && unproved.length === 0 && senders.every((node) => distinctNodesOf(passing).includes(node)),
+      ended: unproved.length > 0 ? { [common.key]: `large frames to ${listFirstNames(unproved, 3)}` } : {},
       troubles: trouble ? [{ ...common, ...trouble }] : [],
-      lines: [`MTU ${mtu} in ${network}: ${passing.length} of ${count(paths.length, 'path')} OK.`],
+      lines: [`MTU ${mtu} in ${network}: ${passing.length} of ${countOf(paths.length, 'path')} OK.`],
       unknown: neverAnswered.length > 0 ? [`Large frames ${namePaths(neverAnswered)}: no ping was ever answered`] : [],
       recovery: [`Storage network ${network} needs MTU ${mtu} on every switch port.`],
     };
@@ -98,7 +105,7 @@ export const judgeFrames = (memory: NetworkMemory, context: Scene): Findings[] =
 
 function namePaths(paths: readonly Path[]): string {
   const names = paths.map(({ node, to }) => `${node} → ${to}`);
-  return someOf(names, 4);
+  return listFirstNames(names, 4);
 }
 
 const farEnds = (paths: readonly Path[]): string[] => [...new Set(paths.map(({ to }) => to))].sort();
@@ -108,7 +115,7 @@ function nameSuspects(failing: readonly Path[], all: readonly Path[]): string {
   const reached = new Set(all.filter(({ result }) => result === 'ok').map(({ to }) => to));
   if (reached.size === 0) return '';
   const unreached = farEnds(failing).filter((to) => !reached.has(to));
-  return someOf(unreached, 3);
+  return listFirstNames(unreached, 3);
 }
 
 function describeCut(network: string, cut: readonly Path[], all: readonly Path[]) {
@@ -119,9 +126,9 @@ function describeCut(network: string, cut: readonly Path[], all: readonly Path[]
     title: `Storage network CUT: ${network}`,
     means: ['Guests with disks on this network may stand still.', `No answer: ${namePaths(cut)}.`],
     next: at ? `check the cable, switch port and VLAN of ${at}.` : 'check the switches between these nodes.',
-    nodes: nodesOf(cut),
+    nodes: distinctNodesOf(cut),
     parts: farEnds(cut),
-    seenAt: newest(cut),
+    seenAt: newestTimeOf(cut),
     after: 2 * MINUTE,
   } as const;
 }
@@ -138,10 +145,10 @@ function describeLostFrames(
   const lower = members
     .filter(({ mtu }) => mtu < highestMtu)
     .map(({ node, device, mtu }) => `${device} on ${node} has ${mtu}`);
-  const own = someOf(nodesOf(small.filter(({ result }) => result === 'own')), 3);
+  const own = listFirstNames(distinctNodesOf(small.filter(({ result }) => result === 'own')), 3);
   const at = nameSuspects(small, all);
   let next = 'check the MTU of the switches between them.';
-  if (lower.length > 0) next = `give all the same MTU: ${someOf(lower, 3)}, not ${highestMtu}.`;
+  if (lower.length > 0) next = `give all the same MTU: ${listFirstNames(lower, 3)}, not ${highestMtu}.`;
   else if (own) next = `check the MTU of the device and route on ${own}.`;
   else if (at) next = `check the MTU of ${at} and its switch port.`;
   const { address, mtu = highestMtu } = first;
@@ -153,9 +160,9 @@ function describeLostFrames(
     means: [`Frames of ${mtu} bytes do not pass. Storage looks connected, but may hang.`, `Lost: ${namePaths(small)}.`],
     next,
     commands: [`ping -c 3 -M do -s ${mtu - headerBytes} ${address}`],
-    nodes: nodesOf(small),
+    nodes: distinctNodesOf(small),
     parts: farEnds(small),
-    seenAt: newest(small),
+    seenAt: newestTimeOf(small),
     after: 5 * MINUTE,
   } as const;
 }

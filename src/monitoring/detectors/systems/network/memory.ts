@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { SystemAdvice } from '../../../../core/systems.ts';
-import type { Concerned, Concerning } from '../concerned.ts';
-import type { Readings } from '../readings.ts';
+import type { AffectedByKey, TroubleWithAffected } from '../concerned.ts';
+import type { ReadingsByNode } from '../readings.ts';
 
 const ip = z.union([z.ipv4(), z.ipv6()]);
 
@@ -28,7 +28,7 @@ const bonds = z.array(
 );
 
 /** The form of the answer to each question (adapters/ssh/agent/parts/53-network.pl). */
-export const ANSWERS = {
+export const NETWORK_ANSWERS = {
   bonds,
   ovsbonds: bonds,
   /** `servers` are those of iSCSI, NFS and CIFS in that network. */
@@ -48,13 +48,13 @@ export const ANSWERS = {
   corosync: z.array(z.object({ link: z.int(), cut: z.int(), microseconds: z.number().nullable() })),
 };
 
-export type Question = keyof typeof ANSWERS;
-export type Fact<Q extends Question> = z.infer<(typeof ANSWERS)[Q]>[number];
-export type Target =
+export type NetworkQuestion = keyof typeof NETWORK_ANSWERS;
+export type NetworkFact<Q extends NetworkQuestion> = z.infer<(typeof NETWORK_ANSWERS)[Q]>[number];
+export type PingTarget =
   | { readonly address: string }
   | { readonly address: string; readonly from: string; readonly mtu: number };
 
-export type NetworkMemory = { readonly [Q in Question]: Readings<Fact<Q>[]> } & {
+export type NetworkMemory = { readonly [Q in NetworkQuestion]: ReadingsByNode<NetworkFact<Q>[]> } & {
   /** By node: its address in the cluster. */
   readonly ips: Record<string, string>;
   /**
@@ -66,7 +66,7 @@ export type NetworkMemory = { readonly [Q in Question]: Readings<Fact<Q>[]> } & 
   /** By node, the names of each network card that has several. Only a node that misses a leg is asked for them. */
   cards?: Record<string, string[][]>;
   /** By key, what the alert has been about. */
-  concerned?: Concerned;
+  concerned?: AffectedByKey;
   /** Corosync links that were slow and are not yet fast again. */
   slow: number[];
   /** A link between sites was proved to be cut, and has not worked since. */
@@ -74,22 +74,22 @@ export type NetworkMemory = { readonly [Q in Question]: Readings<Fact<Q>[]> } & 
 };
 
 /** What one part of the network adds to the report. */
-export interface Findings {
+export interface NetworkFindings {
   /** Whether the trouble of that key was one of this part, and all that it was `about` is seen to work. */
   proves?(key: string, about: readonly string[]): boolean;
   /** By key, what went out of sight and was not seen fixed. */
   readonly ended?: Readonly<Record<string, string>>;
   /** `brief` is what `system list` shows. */
-  readonly troubles: readonly (Concerning & { readonly brief: string })[];
+  readonly troubles: readonly (TroubleWithAffected & { readonly brief: string })[];
   readonly lines: readonly string[];
   readonly unknown?: readonly string[];
   readonly advice?: readonly SystemAdvice[];
   readonly recovery?: readonly string[];
 }
 
-export const newest = (items: readonly { readonly at: number }[]): number =>
+export const newestTimeOf = (items: readonly { readonly at: number }[]): number =>
   items.reduce((latest, { at }) => Math.max(latest, at), 0);
 
-export const nodesOf = (items: readonly { readonly node: string }[]): string[] => [
+export const distinctNodesOf = (items: readonly { readonly node: string }[]): string[] => [
   ...new Set(items.map(({ node }) => node)),
 ];

@@ -1,14 +1,14 @@
-import { count } from '../../../../core/text/format.ts';
+import { countOf } from '../../../../core/text/format.ts';
 import { MINUTE } from '../../../../core/time-units.ts';
-import { someOf } from '../../guest-names.ts';
-import { lastGood } from '../readings.ts';
-import type { Scene } from '../system.ts';
-import { type Findings, type NetworkMemory, newest, nodesOf } from './memory.ts';
+import { listFirstNames } from '../../guest-names.ts';
+import { lastGoodReadings } from '../readings.ts';
+import type { SystemContext } from '../system.ts';
+import { distinctNodesOf, type NetworkFindings, type NetworkMemory, newestTimeOf } from './memory.ts';
 
 /** Checks the addresses of `systems.mustAnswer`. Each is one trouble, however many nodes miss it. */
-export function judgeMustAnswer(memory: NetworkMemory, context: Scene): Findings[] {
+export function assessMustAnswer(memory: NetworkMemory, context: SystemContext): NetworkFindings[] {
   const { nodes, limits } = context.world;
-  const answers = lastGood(memory.pings, context);
+  const answers = lastGoodReadings(memory.pings, context);
   return Object.entries(limits.systems.mustAnswer).map(([name, address]) => {
     const subject = `${name} (${address})`;
     const pings = answers.flatMap(({ facts, ...source }) =>
@@ -25,17 +25,17 @@ export function judgeMustAnswer(memory: NetworkMemory, context: Scene): Findings
       };
     const silent = asked.filter(({ result }) => result !== 'ok');
 
-    const silentNodes = someOf(nodesOf(silent), 4);
-    let trouble: Findings['troubles'][number] = {
+    const silentNodes = listFirstNames(distinctNodesOf(silent), 4);
+    let trouble: NetworkFindings['troubles'][number] = {
       key: `network/address/${name}`,
       severity: 'warning',
       brief: 'Address UNREACHABLE',
       title: `Address UNREACHABLE: ${subject}`,
       means: [`No answer to ping from ${silentNodes}. The other nodes reach it.`],
       next: `check the network of ${silentNodes}.`,
-      nodes: nodesOf(silent),
-      parts: nodesOf(silent),
-      seenAt: newest(silent),
+      nodes: distinctNodesOf(silent),
+      parts: distinctNodesOf(silent),
+      seenAt: newestTimeOf(silent),
       after: 2 * MINUTE,
       subject,
       over: `${subject} answers again`,
@@ -45,10 +45,10 @@ export function judgeMustAnswer(memory: NetworkMemory, context: Scene): Findings
       const means = ['No node gets an answer to ping.'];
       trouble = { ...trouble, severity: 'error', means, next: `check power and network of ${name}.` };
     }
-    const lines = [`${subject} answers ${asked.length - silent.length} of ${count(asked.length, 'node')}.`];
+    const lines = [`${subject} answers ${asked.length - silent.length} of ${countOf(asked.length, 'node')}.`];
     return {
       troubles: silent.length > 0 ? [trouble] : [],
-      proves: (key, about) => key === trouble.key && about.every((node) => nodesOf(asked).includes(node)),
+      proves: (key, about) => key === trouble.key && about.every((node) => distinctNodesOf(asked).includes(node)),
       lines,
       recovery,
     };

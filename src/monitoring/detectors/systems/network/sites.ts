@@ -1,21 +1,21 @@
 import { SITE_LINK_CUT } from '../../../../core/systems.ts';
-import type { Site } from '../../../../core/where.ts';
-import { someOf } from '../../guest-names.ts';
-import type { Scene } from '../system.ts';
-import { neighbours } from './frames.ts';
-import { type Findings, type NetworkMemory, newest } from './memory.ts';
+import type { ClusterSite } from '../../../../core/where.ts';
+import { listFirstNames } from '../../guest-names.ts';
+import type { SystemContext } from '../system.ts';
+import { ringNeighbours } from './frames.ts';
+import { type NetworkFindings, type NetworkMemory, newestTimeOf } from './memory.ts';
 
 /**
  * A provider's port stays up when the far site is gone, and to the cluster a cut looks like dead nodes. It is the link
  * if both sides still answer the bot, and neither the other.
  */
 
-interface Side extends Site {
+interface Side extends ClusterSite {
   /** The two of its nodes that ping and are pinged. They are online ones, unless the cluster has lost all. */
   readonly speakers: readonly string[];
 }
 
-function sidesOf({ ips }: NetworkMemory, { world: { nodes, limits } }: Scene): Side[] {
+function sidesOf({ ips }: NetworkMemory, { world: { nodes, limits } }: SystemContext): Side[] {
   const withAgent = new Set(limits.withAgent);
   return limits.sites.flatMap((site) => {
     const askable = site.nodes.filter((node) => ips[node] && nodes[node] && withAgent.has(node));
@@ -27,11 +27,13 @@ function sidesOf({ ips }: NetworkMemory, { world: { nodes, limits } }: Scene): S
 }
 
 /** Lists by node the addresses at other sites that it pings. */
-export function siteTargets(memory: NetworkMemory, context: Scene): Map<string, string[]> {
+export function siteLinkTargets(memory: NetworkMemory, context: SystemContext): Map<string, string[]> {
   const sides = sidesOf(memory, context);
   return new Map(
     sides.flatMap(({ speakers }, index) => {
-      const far = neighbours(sides, index).flatMap((side) => side.speakers.flatMap((node) => memory.ips[node] ?? []));
+      const far = ringNeighbours(sides, index).flatMap((side) =>
+        side.speakers.flatMap((node) => memory.ips[node] ?? []),
+      );
       if (far.length === 0) return [];
       return speakers.map((node) => [node, far] as const);
     }),
@@ -55,7 +57,7 @@ function pingsBetween(memory: NetworkMemory, from: Side, to: Side) {
   });
 }
 
-function assessLink(memory: NetworkMemory, near: Side, other: Side, { world: { nodes } }: Scene) {
+function assessLink(memory: NetworkMemory, near: Side, other: Side, { world: { nodes } }: SystemContext) {
   const ways = [pingsBetween(memory, near, other), pingsBetween(memory, other, near)];
   const pings = ways.flat();
   const lost = [...near.nodes, ...other.nodes].filter((node) => nodes[node]?.online === false);
@@ -66,11 +68,11 @@ function assessLink(memory: NetworkMemory, near: Side, other: Side, { world: { n
     works,
     isSilent: pings.length > 0 && !works && (lost.length > 0 || pings.some(({ hasPassed }) => hasPassed)),
     bothRun: ways.every((way) => way.some(({ isCurrent }) => isCurrent)),
-    at: newest(pings),
+    at: newestTimeOf(pings),
   };
 }
 
-export function judgeSites(memory: NetworkMemory, context: Scene): Findings {
+export function assessSiteLinks(memory: NetworkMemory, context: SystemContext): NetworkFindings {
   const sides = sidesOf(memory, context);
   const starts = sides.length > 2 ? sides : sides.slice(0, -1);
   // The remainder is an index of `sides`.
@@ -94,7 +96,7 @@ export function judgeSites(memory: NetworkMemory, context: Scene): Findings {
     next: 'check the line between the sites, or call its provider.',
     parts,
     about: parts,
-    seenAt: newest(silent),
+    seenAt: newestTimeOf(silent),
     after: cut.length > 0 ? 30 : 'shown',
     subject: `link ${names}`,
     over: `Site link ${names} works again`,
@@ -108,7 +110,7 @@ export function judgeSites(memory: NetworkMemory, context: Scene): Findings {
       .filter(({ works }) => works)
       .map(({ name, lost }) => {
         if (lost.length === 0) return `Site link ${name} works.`;
-        return `Site link ${name} works: it is not why the cluster lost ${someOf(lost, 3)}.`;
+        return `Site link ${name} works: it is not why the cluster lost ${listFirstNames(lost, 3)}.`;
       }),
     unknown: links.flatMap(({ name, at, works, isSilent, bothRun }) => {
       if (works || at === 0 || (isSilent && bothRun)) return [];

@@ -1,18 +1,18 @@
 import { z } from 'zod';
 import { maybe, num } from '../../../../core/pve/answers/fields.ts';
-import { name, rows, text } from '../../read.ts';
-import { diskName } from '../disk-mail.ts';
+import { readableRows, strictName, strictText } from '../../read.ts';
+import { diskNameFromPath } from '../disk-mail.ts';
 import { isResilvering } from './status.ts';
 
 /** Reads the disks of a pool from the tree of `zpool status`: what each is for, and how it is. */
 
-export type Role = 'data' | 'log' | 'cache' | 'spare';
+export type PoolDiskRole = 'data' | 'log' | 'cache' | 'spare';
 
 export interface PoolDisk {
   readonly path: string;
   readonly state: string;
   /** It is unknown for a disk that only a mail has named. */
-  readonly role?: Role;
+  readonly role?: PoolDiskRole;
   /** The former path of a disk that ZFS knows by its number alone. */
   readonly was?: string;
   /** The name that stays with it, where a mail gave one beside its path. */
@@ -37,9 +37,9 @@ interface ErrorCounts {
 /** Proxmox reads `1.2K` as 1.2, so a fraction means thousands at least. */
 const counter = num.transform((value) => (Number.isInteger(value) ? value : Math.round(value * 1000))).catch(0);
 const vdev = z.object({
-  name,
-  state: maybe(text),
-  msg: text.catch(''),
+  name: strictName,
+  state: maybe(strictText),
+  msg: strictText.catch(''),
   read: counter,
   write: counter,
   cksum: counter,
@@ -48,16 +48,16 @@ const vdev = z.object({
 type Vdev = z.output<typeof vdev>;
 
 /** The other headings, `special` and `dedup`, hold data that exists nowhere else. */
-const ROLE_BY_HEADING = new Map<string, Role>([
+const ROLE_BY_HEADING = new Map<string, PoolDiskRole>([
   ['logs', 'log'],
   ['cache', 'cache'],
   ['spares', 'spare'],
 ]);
 
 /** Lists the disks, not the mirrors that they are in. */
-export function disksIn(children: unknown, scan: string): PoolDisk[] {
+export function readPoolDisks(children: unknown, scan: string): PoolDisk[] {
   const isCopying = isResilvering(scan);
-  return rows(vdev, children).flatMap((top) => {
+  return readableRows(vdev, children).flatMap((top) => {
     // A pool may be called `cache`, but then it has a state.
     if (top.state) return leavesOf(top, 'data', isCopying);
     const role = ROLE_BY_HEADING.get(top.name) ?? 'data';
@@ -65,9 +65,9 @@ export function disksIn(children: unknown, scan: string): PoolDisk[] {
   });
 }
 
-function leavesOf(parent: Vdev, role: Role, isCopying: boolean): PoolDisk[] {
+function leavesOf(parent: Vdev, role: PoolDiskRole, isCopying: boolean): PoolDisk[] {
   if (parent.children.length === 0) return parent.state ? [diskOf(parent, parent.state, role)] : [];
-  const below = rows(vdev, parent.children).flatMap((child) => leavesOf(child, role, isCopying));
+  const below = readableRows(vdev, parent.children).flatMap((child) => leavesOf(child, role, isCopying));
   const relief = (['spare', 'replacing'] as const).find((word) => new RegExp(`^${word}-\\d+$`).test(parent.name));
   const [old, ...others] = below;
   if (!relief || !old) return below;
@@ -77,24 +77,24 @@ function leavesOf(parent: Vdev, role: Role, isCopying: boolean): PoolDisk[] {
   return [relieved, ...others];
 }
 
-function diskOf({ name: path, msg, read, write, cksum }: Vdev, state: string, role: Role): PoolDisk {
+function diskOf({ name: path, msg, read, write, cksum }: Vdev, state: string, role: PoolDiskRole): PoolDisk {
   const was = /^was (\/.+?)(\/old)?$/.exec(msg)?.[1];
   const disk = { path, state, role, was };
   if (read + write + cksum > 0) return { ...disk, hasErrors: true, counted: { read, write, checksum: cksum } };
   return disk;
 }
 
-export const nameOf = ({ path, was }: PoolDisk): string => diskName(was ?? path);
+export const poolDiskName = ({ path, was }: PoolDisk): string => diskNameFromPath(was ?? path);
 
-export const isOffline = ({ state }: PoolDisk): boolean => state === 'OFFLINE';
-export const hasFailed = ({ state }: PoolDisk): boolean => /^(FAULTED|DEGRADED|REMOVED|UNAVAIL)$/.test(state);
-export const isOut = (disk: PoolDisk): boolean => hasFailed(disk) || isOffline(disk);
+export const isDiskOffline = ({ state }: PoolDisk): boolean => state === 'OFFLINE';
+export const hasDiskFailed = ({ state }: PoolDisk): boolean => /^(FAULTED|DEGRADED|REMOVED|UNAVAIL)$/.test(state);
+export const isDiskOut = (disk: PoolDisk): boolean => hasDiskFailed(disk) || isDiskOffline(disk);
 
 /** The pool stays ONLINE when such a disk fails. */
-export const isBesidePool = ({ role }: PoolDisk): boolean => role === 'cache' || role === 'spare';
+export const isCacheOrSpare = ({ role }: PoolDisk): boolean => role === 'cache' || role === 'spare';
 
 /** How many disks share the data. One that is being replaced and its successor count once. */
-export const widthOf = (disks: readonly PoolDisk[]): number =>
+export const countDataDisks = (disks: readonly PoolDisk[]): number =>
   disks.filter(({ role, relief }) => role === 'data' && !relief).length;
 
 const errorSumOf = ({ counted }: PoolDisk): number => (counted ? counted.read + counted.write + counted.checksum : 0);
@@ -102,15 +102,15 @@ const errorSumOf = ({ counted }: PoolDisk): number => (counted ? counted.read + 
 /** So many more errors are no accident of one bad block. */
 const SIGNIFICANT_GROWTH = 5;
 
-export const hasGrown = (disk: PoolDisk): boolean =>
+export const haveDiskErrorsGrown = (disk: PoolDisk): boolean =>
   errorSumOf(disk) >= (disk.countedFirst ?? errorSumOf(disk)) + SIGNIFICANT_GROWTH;
 
 /** Picks the disks that are not healthy, each with the errors that it had at first. */
-export function unwellOf(disks: readonly PoolDisk[], before: readonly PoolDisk[]): PoolDisk[] {
+export function unhealthyDisks(disks: readonly PoolDisk[], before: readonly PoolDisk[]): PoolDisk[] {
   return disks
-    .filter((disk) => isOut(disk) || disk.hasErrors || disk.relief === 'spare')
+    .filter((disk) => isDiskOut(disk) || disk.hasErrors || disk.relief === 'spare')
     .map((disk) => {
-      const earlier = before.find((other) => nameOf(other) === nameOf(disk));
+      const earlier = before.find((other) => poolDiskName(other) === poolDiskName(disk));
       const countedFirst = disk.counted && Math.min(earlier?.countedFirst ?? errorSumOf(disk), errorSumOf(disk));
       return { ...disk, id: earlier?.id, countedFirst };
     });

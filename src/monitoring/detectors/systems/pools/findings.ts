@@ -1,13 +1,13 @@
 import type { NewsKind, Severity } from '../../../../core/news.ts';
-import { count, sentence } from '../../../../core/text/format.ts';
-import { someOf } from '../../guest-names.ts';
-import { hasFailed, hasGrown, isOffline, isOut, nameOf, type PoolDisk } from './disks.ts';
-import { type Labels, labelOf } from './labels.ts';
+import { capitalize, countOf } from '../../../../core/text/format.ts';
+import { listFirstNames } from '../../guest-names.ts';
+import { hasDiskFailed, haveDiskErrorsGrown, isDiskOffline, isDiskOut, type PoolDisk, poolDiskName } from './disks.ts';
+import { type DiskLabelsByNode, describeDiskLabel } from './labels.ts';
 import { isResilvering } from './status.ts';
 
 /** Says what the state of a pool means and asks for, in the same words for its alert and for `system show`. */
 
-export interface PoolState {
+export interface ZfsPoolState {
   readonly node: string;
   readonly name: string;
   readonly health: string;
@@ -16,7 +16,7 @@ export interface PoolState {
   readonly disks: readonly PoolDisk[];
 }
 
-export interface Finding {
+export interface PoolFinding {
   /** The state in a word or two, for a row of a table. */
   readonly word: string;
   readonly kind: NewsKind;
@@ -27,48 +27,49 @@ export interface Finding {
 }
 
 const LESS_PROTECTED = 'The pool works, but is less protected if another disk fails.';
-export const WAIT = 'wait for the resilver, and pull no other disk until it ends.';
+export const WAIT_FOR_RESILVER = 'wait for the resilver, and pull no other disk until it ends.';
 /** Mail, list and tree report one failure in turn. Their next steps begin alike, so that people are notified once. */
 const CHECK_HARDWARE = 'check cable and SMART values';
 const CHECK_AND_REPLACE = `${CHECK_HARDWARE}, and replace what is broken.`;
 
-const shownName = (disk: PoolDisk): string => disk.id ?? nameOf(disk);
-const namesOf = (disks: readonly PoolDisk[]): string => someOf([...new Set(disks.map(shownName))], 3) || 'one disk';
-const nameDisksInPool = ({ name, node }: PoolState, disks: readonly PoolDisk[]) =>
+const shownName = (disk: PoolDisk): string => disk.id ?? poolDiskName(disk);
+const namesOf = (disks: readonly PoolDisk[]): string =>
+  listFirstNames([...new Set(disks.map(shownName))], 3) || 'one disk';
+const nameDisksInPool = ({ name, node }: ZfsPoolState, disks: readonly PoolDisk[]) =>
   `${namesOf(disks)} in pool ${name} on ${node}`;
 
-export const isUsable = (health: string): boolean => health === 'ONLINE' || health === 'DEGRADED';
+export const isPoolUsable = (health: string): boolean => health === 'ONLINE' || health === 'DEGRADED';
 
 const holdsData = ({ role = 'data' }: PoolDisk): boolean => role === 'data';
 
 /** The pool is DEGRADED, and no disk is known that explains it. */
-export const isUnexplained = ({ health, disks }: PoolState): boolean =>
-  health === 'DEGRADED' && !disks.some((disk) => isOut(disk) && (holdsData(disk) || disk.role === 'log'));
+export const isDegradedWithoutCause = ({ health, disks }: ZfsPoolState): boolean =>
+  health === 'DEGRADED' && !disks.some((disk) => isDiskOut(disk) && (holdsData(disk) || disk.role === 'log'));
 
 type SomeDisks = readonly [PoolDisk, ...PoolDisk[]];
 const hasAny = (disks: readonly PoolDisk[]): disks is SomeDisks => disks.length > 0;
 
 /** Finds the gravest thing about the pool and its disks. Damaged data is a finding of its own. */
-export function findingOf(pool: PoolState): Finding | undefined {
+export function gravestPoolFinding(pool: ZfsPoolState): PoolFinding | undefined {
   const { health, disks } = pool;
-  if (!isUsable(health)) return unusableFinding(pool);
-  if (isUnexplained(pool)) return unexplainedFinding(pool);
-  const missing = disks.filter((disk) => holdsData(disk) && isOut(disk) && !disk.isRelieved);
-  const broken = missing.filter(hasFailed);
+  if (!isPoolUsable(health)) return unusableFinding(pool);
+  if (isDegradedWithoutCause(pool)) return unexplainedFinding(pool);
+  const missing = disks.filter((disk) => holdsData(disk) && isDiskOut(disk) && !disk.isRelieved);
+  const broken = missing.filter(hasDiskFailed);
   if (hasAny(broken)) return failedDiskFinding(pool, broken);
-  const erring = disks.filter((disk) => disk.hasErrors && !isOut(disk));
-  if (erring.some(hasGrown)) return diskErrorsFinding(pool, erring);
+  const erring = disks.filter((disk) => disk.hasErrors && !isDiskOut(disk));
+  if (erring.some(haveDiskErrorsGrown)) return diskErrorsFinding(pool, erring);
   if (hasAny(missing)) return offlineDiskFinding(pool, missing);
-  const relieved = disks.filter((disk) => holdsData(disk) && isOut(disk));
+  const relieved = disks.filter((disk) => holdsData(disk) && isDiskOut(disk));
   if (hasAny(relieved)) return takenOverFinding(pool, relieved);
-  const auxiliary = disks.filter(isOut);
+  const auxiliary = disks.filter(isDiskOut);
   if (auxiliary.length > 0) return auxiliaryDiskFinding(pool, auxiliary);
   if (erring.length > 0) return diskErrorsFinding(pool, erring);
   if (!hasAny(disks)) return undefined;
   return takenOverFinding(pool, disks);
 }
 
-function unusableFinding({ name, node, health }: PoolState): Finding {
+function unusableFinding({ name, node, health }: ZfsPoolState): PoolFinding {
   const common = {
     word: health,
     kind: 'zfs-degraded',
@@ -84,18 +85,20 @@ function unusableFinding({ name, node, health }: PoolState): Finding {
   };
 }
 
-function unexplainedFinding({ name, node, scan }: PoolState): Finding {
+function unexplainedFinding({ name, node, scan }: ZfsPoolState): PoolFinding {
   return {
     word: 'DEGRADED',
     kind: 'zfs-degraded',
     severity: 'error',
     title: `ZFS pool DEGRADED: ${name} on ${node}`,
     says: 'The pool works, but one of its disks does not.',
-    next: isResilvering(scan) ? WAIT : `${CHECK_HARDWARE} of the disk that zpool status ${name} names on ${node}.`,
+    next: isResilvering(scan)
+      ? WAIT_FOR_RESILVER
+      : `${CHECK_HARDWARE} of the disk that zpool status ${name} names on ${node}.`,
   };
 }
 
-function failedDiskFinding(pool: PoolState, disks: SomeDisks): Finding {
+function failedDiskFinding(pool: ZfsPoolState, disks: SomeDisks): PoolFinding {
   const { name, node, health, scan } = pool;
   const isRoleKnown = disks.some(({ role }) => role !== undefined);
   let title = `ZFS disk ${disks.at(-1)!.state}: ${nameDisksInPool(pool, disks)}`;
@@ -106,25 +109,25 @@ function failedDiskFinding(pool: PoolState, disks: SomeDisks): Finding {
     severity: 'error',
     title,
     says: isRoleKnown ? LESS_PROTECTED : 'Unless it is a cache, log or spare disk, the pool is less protected now.',
-    next: isResilvering(scan) ? WAIT : CHECK_AND_REPLACE,
+    next: isResilvering(scan) ? WAIT_FOR_RESILVER : CHECK_AND_REPLACE,
   };
 }
 
-const backOnlineStep = ({ name, node }: PoolState, { path }: PoolDisk) =>
+const backOnlineStep = ({ name, node }: ZfsPoolState, { path }: PoolDisk) =>
   `when the work on it is done, run zpool online ${name} ${path} on ${node}.`;
 
-function offlineDiskFinding(pool: PoolState, disks: SomeDisks): Finding {
+function offlineDiskFinding(pool: ZfsPoolState, disks: SomeDisks): PoolFinding {
   return {
     word: 'disk OFFLINE',
     kind: 'zfs-degraded',
     severity: 'warning',
     title: `ZFS disk taken OFFLINE: ${nameDisksInPool(pool, disks)}`,
     says: `Somebody took it offline. ${LESS_PROTECTED}`,
-    next: isResilvering(pool.scan) ? WAIT : backOnlineStep(pool, disks[0]),
+    next: isResilvering(pool.scan) ? WAIT_FOR_RESILVER : backOnlineStep(pool, disks[0]),
   };
 }
 
-function takenOverFinding(pool: PoolState, disks: SomeDisks): Finding {
+function takenOverFinding(pool: ZfsPoolState, disks: SomeDisks): PoolFinding {
   const { name, node, health, scan } = pool;
   const { relief, isRelieved, path } = disks[0];
   const common = { kind: 'zfs-degraded', severity: 'warning' } as const;
@@ -144,7 +147,7 @@ function takenOverFinding(pool: PoolState, disks: SomeDisks): Finding {
     word: 'spare IN USE',
     title: `ZFS spare has taken over from ${nameDisksInPool(pool, disks)}`,
     says,
-    next: isResilvering(scan) ? WAIT : replaceOrKeep,
+    next: isResilvering(scan) ? WAIT_FOR_RESILVER : replaceOrKeep,
   };
 }
 
@@ -155,31 +158,31 @@ const MEANING_BY_ROLE = [
   ['cache', 'No data is at risk: a cache holds only copies. Reads may be slower.'],
 ] as const;
 
-function auxiliaryDiskFinding(pool: PoolState, out: readonly PoolDisk[]): Finding {
+function auxiliaryDiskFinding(pool: ZfsPoolState, out: readonly PoolDisk[]): PoolFinding {
   for (const [role, says] of MEANING_BY_ROLE) {
     const disks = out.filter((disk) => disk.role === role);
     if (!hasAny(disks)) continue;
-    const { state } = disks.find(hasFailed) ?? disks[0];
+    const { state } = disks.find(hasDiskFailed) ?? disks[0];
     return {
       word: `${role} ${state}`,
       kind: 'zfs-degraded',
       severity: 'warning',
       title: `ZFS ${role} disk ${state}: ${nameDisksInPool(pool, disks)}`,
       says,
-      next: out.every(isOffline) ? backOnlineStep(pool, disks[0]) : CHECK_AND_REPLACE,
+      next: out.every(isDiskOffline) ? backOnlineStep(pool, disks[0]) : CHECK_AND_REPLACE,
     };
   }
   throw new Error(`no log, spare or cache disk of pool ${pool.name} is out`);
 }
 
-function diskErrorsFinding({ name, node }: PoolState, disks: readonly PoolDisk[]): Finding {
+function diskErrorsFinding({ name, node }: ZfsPoolState, disks: readonly PoolDisk[]): PoolFinding {
   const where = `on ${node}: ${namesOf(disks)} in ZFS pool ${name}`;
   const common = {
     word: 'with ERRORS',
     kind: 'drive-trouble',
     says: 'The pool works, but a disk or its cable may be failing.',
   } as const;
-  if (disks.some(hasGrown)) {
+  if (disks.some(haveDiskErrorsGrown)) {
     const next = 'replace the disk, unless its cable is the cause.';
     return { ...common, severity: 'error', title: `Disk errors GROW ${where}`, next };
   }
@@ -188,9 +191,12 @@ function diskErrorsFinding({ name, node }: PoolState, disks: readonly PoolDisk[]
 }
 
 /** `errors` is 0 or undefined where a mail did not count them. */
-export function damageOf({ name, node }: Pick<PoolState, 'name' | 'node'>, errors: number | undefined): Finding {
+export function damagedDataFinding(
+  { name, node }: Pick<ZfsPoolState, 'name' | 'node'>,
+  errors: number | undefined,
+): PoolFinding {
   let title = `ZFS data DAMAGED: ${name} on ${node}`;
-  if (errors) title += `, ${count(errors, 'error')}`;
+  if (errors) title += `, ${countOf(errors, 'error')}`;
   return {
     word: 'DAMAGED',
     kind: 'zfs-degraded',
@@ -202,16 +208,16 @@ export function damageOf({ name, node }: Pick<PoolState, 'name' | 'node'>, error
 }
 
 /** Names a disk among the parts of an alert. The name changes only when something else is wrong with the disk. */
-export function partOf(disk: PoolDisk): string {
-  if (hasFailed(disk)) return nameOf(disk);
-  if (isOffline(disk)) return `${nameOf(disk)} offline`;
-  return `${nameOf(disk)} errors`;
+export function alertPartOfDisk(disk: PoolDisk): string {
+  if (hasDiskFailed(disk)) return poolDiskName(disk);
+  if (isDiskOffline(disk)) return `${poolDiskName(disk)} offline`;
+  return `${poolDiskName(disk)} errors`;
 }
 
 function describeCondition(disk: PoolDisk): string {
-  if (isOut(disk)) return `is ${disk.state}`;
+  if (isDiskOut(disk)) return `is ${disk.state}`;
   const kinds = Object.entries(disk.counted ?? {}).filter(([, errors]) => errors > 0);
-  const counts = kinds.map(([kind, errors]) => count(errors, `${kind} error`)).join(', ');
+  const counts = kinds.map(([kind, errors]) => countOf(errors, `${kind} error`)).join(', ');
   const condition = disk.hasErrors ? `has ${counts || 'errors'}` : 'is ONLINE';
   if (disk.relief !== 'spare') return condition;
   if (disk.isRelieved) return `${condition}, and a spare has taken over`;
@@ -221,12 +227,12 @@ function describeCondition(disk: PoolDisk): string {
 const MAX_LINES = 6;
 
 /** Gives a line for each disk that is not healthy, unless the title says as much. */
-export function diskLines({ node, disks }: PoolState, labels: Labels, at: number): string[] {
+export function poolDiskLines({ node, disks }: ZfsPoolState, labels: DiskLabelsByNode, at: number): string[] {
   const lines = disks.flatMap((disk) => {
-    const label = labelOf(labels[node], disk, at);
+    const label = describeDiskLabel(labels[node], disk, at);
     if (disks.length === 1 && !label && !disk.counted) return [];
     const noun = disk.role && disk.role !== 'data' ? `${disk.role} disk` : 'disk';
-    const line = `${sentence(noun)} ${shownName(disk)} ${describeCondition(disk)}`;
+    const line = `${capitalize(noun)} ${shownName(disk)} ${describeCondition(disk)}`;
     return label ? `${line}: ${label}.` : `${line}.`;
   });
   const more = lines.length - MAX_LINES;

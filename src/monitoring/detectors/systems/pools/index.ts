@@ -1,30 +1,30 @@
-import { unhurried } from '../../../../core/system-paces.ts';
+import { slowPaceSeconds } from '../../../../core/system-paces.ts';
 import type { SystemAdvice } from '../../../../core/systems.ts';
-import { count } from '../../../../core/text/format.ts';
+import { countOf } from '../../../../core/text/format.ts';
 import { DAY } from '../../../../core/time-units.ts';
-import { someOf } from '../../guest-names.ts';
-import { lastGood, nodeEndpoint, unread } from '../readings.ts';
-import type { Ask, Judged, Scene, System } from '../system.ts';
-import { type Pool, type PoolsMemory, readsEndpoint, record } from './memory.ts';
-import { progressOf } from './status.ts';
-import { keyOf, type PlacedPool, troublesOf, wordOf } from './trouble.ts';
+import { listFirstNames } from '../../guest-names.ts';
+import { describeUnreadNodes, lastGoodReadings, nodeQuestionEndpoint } from '../readings.ts';
+import type { MonitoredSystem, SystemAssessment, SystemContext, SystemQuery } from '../system.ts';
+import { type MonitoredPool, type PoolsMemory, readsEndpoint, record } from './memory.ts';
+import { describeScanProgress } from './status.ts';
+import { type PoolOnNode, poolStateWord, poolTroubleKey, poolTroubles } from './trouble.ts';
 
 /** Reports on ZFS pools, from what monitoring asks Proxmox anyway. Only the bays need SSH. */
 
 /** Debian scrubs on the second Sunday of each month, so at most 35 days apart, and a scrub may take some more. */
 const SCRUB_OVERDUE_DAYS = 45;
 
-const isUnhealthy = (pool: PlacedPool) => wordOf(pool) !== 'ONLINE';
-const nameWithNode = ({ name, node }: PlacedPool) => `${name} on ${node}`;
+const isUnhealthy = (pool: PoolOnNode) => poolStateWord(pool) !== 'ONLINE';
+const nameWithNode = ({ name, node }: PoolOnNode) => `${name} on ${node}`;
 
-function queries(memory: PoolsMemory, { world: { nodes, limits } }: Scene): Ask[] {
+function queries(memory: PoolsMemory, { world: { nodes, limits } }: SystemContext): SystemQuery[] {
   const withAgent = new Set(limits.withAgent);
   return Object.entries(memory.nodes).flatMap(([node, { good }]) => {
     if (!good?.facts.length || !nodes[node]?.online) return [];
     const unhealthy = good.facts.filter((pool) => isUnhealthy({ ...pool, node, at: good.at }));
-    const every = unhealthy.length > 0 ? unhurried(limits.pace) : limits.pace.slow;
+    const every = unhealthy.length > 0 ? slowPaceSeconds(limits.pace) : limits.pace.slow;
     const endpoints: string[] = [];
-    if (withAgent.has(node)) endpoints.push(nodeEndpoint(node, 'disks'));
+    if (withAgent.has(node)) endpoints.push(nodeQuestionEndpoint(node, 'disks'));
     if (!withAgent.has(node) || memory.unlabelled[node]) endpoints.push(`/nodes/${node}/disks/list?skipsmart=1`);
     for (const { name } of unhealthy) endpoints.push(`/nodes/${node}/disks/zfs/${encodeURIComponent(name)}`);
     return endpoints.map((endpoint) => ({ endpoint, every }));
@@ -32,55 +32,55 @@ function queries(memory: PoolsMemory, { world: { nodes, limits } }: Scene): Ask[
 }
 
 function summarizeState(
-  all: readonly PlacedPool[],
-  unhealthy: readonly PlacedPool[],
+  all: readonly PoolOnNode[],
+  unhealthy: readonly PoolOnNode[],
   isPartlyUnknown: boolean,
 ): string {
-  const [word, otherWord] = new Set(unhealthy.map(wordOf));
+  const [word, otherWord] = new Set(unhealthy.map(poolStateWord));
   if (otherWord) return `${unhealthy.length} of ${all.length} NOT OK`;
   if (word) return `${unhealthy.length} of ${all.length} ${word}`;
   if (isPartlyUnknown) return 'partly unknown';
-  return `OK, ${count(all.length, 'pool')}`;
+  return `OK, ${countOf(all.length, 'pool')}`;
 }
 
-function assess(memory: PoolsMemory, context: Scene): Judged | undefined {
-  const all = lastGood(memory.nodes, context).flatMap(({ node, at, facts }) =>
+function assess(memory: PoolsMemory, context: SystemContext): SystemAssessment | undefined {
+  const all = lastGoodReadings(memory.nodes, context).flatMap(({ node, at, facts }) =>
     facts.map((pool) => ({ ...pool, node, at })),
   );
   if (all.length === 0) return undefined;
   const unhealthy = all.filter(isUnhealthy);
   const healthy = all.filter((pool) => !isUnhealthy(pool));
   const silent = all.filter(({ isUnread }) => isUnread).map(nameWithNode);
-  const unknown = unread('Pools', memory.nodes, context);
-  if (silent.length > 0) unknown.push(`Disks and scrub of ${someOf(silent, 3)}: no answer that could be read`);
+  const unknown = describeUnreadNodes('Pools', memory.nodes, context);
+  if (silent.length > 0) unknown.push(`Disks and scrub of ${listFirstNames(silent, 3)}: no answer that could be read`);
   return {
     state: summarizeState(all, unhealthy, unknown.length > 0),
     seenAt: Math.min(...all.map(({ at }) => at)),
-    troubles: unhealthy.flatMap((pool) => troublesOf(pool, memory.labels, context.at)),
-    isHealthy: (key) => healthy.some((pool) => keyOf(pool) === key),
+    troubles: unhealthy.flatMap((pool) => poolTroubles(pool, memory.labels, context.at)),
+    isHealthy: (key) => healthy.some((pool) => poolTroubleKey(pool) === key),
     unknown,
     lines: [...unhealthy, ...healthy].flatMap(scrubLines).slice(0, 6),
     table: {
       columns: ['Pool', 'State', 'Last scrub'],
       rows: [...unhealthy, ...healthy].map((pool) => [
         `${pool.node} ${pool.name}`,
-        wordOf(pool),
+        poolStateWord(pool),
         describeLastScrub(pool, context.at),
       ]),
     },
     advice: scrubAdvice(all, context.at),
     recovery: [
-      `ZFS pools: ${someOf(all.map(nameWithNode), 8)}.`,
+      `ZFS pools: ${listFirstNames(all.map(nameWithNode), 8)}.`,
       'After an outage: check zpool status -x on each node. Replace one disk at a time, found by its serial number.',
     ],
   };
 }
 
-const isNeverScrubbed = ({ status }: Pool) => status !== undefined && /^(none requested)?$/.test(status.scan);
-const isPaused = ({ status }: Pool) => status?.scan.startsWith('scrub paused') === true;
-const isClean = ({ status }: Pool) => status?.scrub?.errors === 0 && /^0B?$/.test(status.scrub.repaired);
+const isNeverScrubbed = ({ status }: MonitoredPool) => status !== undefined && /^(none requested)?$/.test(status.scan);
+const isPaused = ({ status }: MonitoredPool) => status?.scan.startsWith('scrub paused') === true;
+const isClean = ({ status }: MonitoredPool) => status?.scrub?.errors === 0 && /^0B?$/.test(status.scrub.repaired);
 
-function describeLastScrub(pool: Pool, now: number): string {
+function describeLastScrub(pool: MonitoredPool, now: number): string {
   const scrub = pool.status?.scrub;
   if (isNeverScrubbed(pool) && !scrub) return 'never';
   if (!scrub) return /^scrub (paused|canceled)/.exec(pool.status?.scan ?? '')?.[1] ?? 'unknown';
@@ -90,22 +90,22 @@ function describeLastScrub(pool: Pool, now: number): string {
   return `${age} d ago, ${result}`;
 }
 
-function scrubLines(pool: PlacedPool): string[] {
+function scrubLines(pool: PoolOnNode): string[] {
   const { scan = '', scrub } = pool.status ?? {};
-  const running = !isUnhealthy(pool) && progressOf(scan);
+  const running = !isUnhealthy(pool) && describeScanProgress(scan);
   if (running) return [`Pool ${nameWithNode(pool)}. ${running}`];
   if (isPaused(pool)) return [`The scrub of ${nameWithNode(pool)} is paused.`];
   if (!scrub || isClean(pool)) return [];
   return [
-    `The last scrub of ${nameWithNode(pool)} repaired ${scrub.repaired}, and left ${count(scrub.errors, 'error')}.`,
+    `The last scrub of ${nameWithNode(pool)} repaired ${scrub.repaired}, and left ${countOf(scrub.errors, 'error')}.`,
   ];
 }
 
-function scrubAdvice(pools: readonly PlacedPool[], now: number): SystemAdvice[] {
-  const isOverdue = ({ status }: Pool) =>
+function scrubAdvice(pools: readonly PoolOnNode[], now: number): SystemAdvice[] {
+  const isOverdue = ({ status }: MonitoredPool) =>
     now - (status?.scrub?.at ?? status?.unscrubbedSince ?? now) > SCRUB_OVERDUE_DAYS * DAY;
   return pools
-    .filter(({ health, status }) => health === 'ONLINE' && !progressOf(status?.scan ?? ''))
+    .filter(({ health, status }) => health === 'ONLINE' && !describeScanProgress(status?.scan ?? ''))
     .filter((pool) => isNeverScrubbed(pool) || isOverdue(pool))
     .map((pool) => {
       const resumes = isPaused(pool) ? ', which goes on with the paused one' : '';
@@ -117,7 +117,7 @@ function scrubAdvice(pools: readonly PlacedPool[], now: number): SystemAdvice[] 
     });
 }
 
-export const poolsSystem: System<PoolsMemory> = {
+export const poolsSystem: MonitoredSystem<PoolsMemory> = {
   system: 'storage',
   title: 'ZFS',
   kinds: { bad: 'zfs-degraded', ok: 'zfs-ok' },

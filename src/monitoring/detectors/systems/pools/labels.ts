@@ -2,10 +2,10 @@ import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
 import { maybe } from '../../../../core/pve/answers/fields.ts';
 import { MINUTE } from '../../../../core/time-units.ts';
-import { name, pathOf } from '../../read.ts';
-import { diskName } from '../disk-mail.ts';
-import { nodeQuestion } from '../readings.ts';
-import { nameOf, type PoolDisk } from './disks.ts';
+import { pathWithoutQuery, strictName } from '../../read.ts';
+import { diskNameFromPath } from '../disk-mail.ts';
+import { parseNodeQuestion } from '../readings.ts';
+import { type PoolDisk, poolDiskName } from './disks.ts';
 
 /**
  * Keeps the serial number and bay of each disk. Somebody pulls the disk that a card names, so no label is better than a
@@ -14,30 +14,30 @@ import { nameOf, type PoolDisk } from './disks.ts';
 
 const label = z.object({
   /** Names that stay with the disk. */
-  ids: z.array(name),
+  ids: z.array(strictName),
   /** Names that another disk may have tomorrow: `sdb`. */
-  places: z.array(name),
-  serial: maybe(name),
-  bay: maybe(name),
+  places: z.array(strictName),
+  serial: maybe(strictName),
+  bay: maybe(strictName),
 });
 type Label = z.output<typeof label>;
 
 /** By node. */
-export type Labels = Record<string, { readonly at: number; readonly disks: readonly Label[] }>;
+export type DiskLabelsByNode = Record<string, { readonly at: number; readonly disks: readonly Label[] }>;
 
 const agentAnswer = z.object({ disks: z.array(label) }).transform(({ disks }) => disks);
-const nameIfKnown = maybe(name.refine((value) => value !== 'unknown'));
+const nameIfKnown = maybe(strictName.refine((value) => value !== 'unknown'));
 const apiAnswer = z.array(
   z
-    .object({ devpath: name, by_id_link: nameIfKnown, wwn: nameIfKnown, serial: nameIfKnown })
+    .object({ devpath: strictName, by_id_link: nameIfKnown, wwn: nameIfKnown, serial: nameIfKnown })
     .transform((disk): Label => {
       const { devpath, by_id_link, wwn, serial } = disk;
       const ids: string[] = [];
-      if (by_id_link) ids.push(diskName(by_id_link));
+      if (by_id_link) ids.push(diskNameFromPath(by_id_link));
       if (wwn) ids.push(wwn.startsWith('0x') ? `wwn-${wwn}` : `nvme-${wwn}`);
       // For a SAS disk Proxmox gives the world wide name as its serial number.
       const isWwn = serial === wwn?.replace(/^0x/, '');
-      return { ids, places: [diskName(devpath)], serial: isWwn ? undefined : serial };
+      return { ids, places: [diskNameFromPath(devpath)], serial: isWwn ? undefined : serial };
     }),
 );
 
@@ -47,17 +47,17 @@ const MAX_GONE_DISKS = 8;
 const DEVICE_NAME_TRUSTED_FOR = 10 * MINUTE;
 
 /** The node whose disks this endpoint lists. */
-export function labelledNode(endpoint: string): string | undefined {
-  const asked = nodeQuestion(endpoint);
+export function nodeOfDiskList(endpoint: string): string | undefined {
+  const asked = parseNodeQuestion(endpoint);
   if (asked?.question === 'disks') return asked.node;
-  return /^\/nodes\/([^/]+)\/disks\/list$/.exec(pathOf(endpoint))?.[1];
+  return /^\/nodes\/([^/]+)\/disks\/list$/.exec(pathWithoutQuery(endpoint))?.[1];
 }
 
-export function seeLabels(labels: Labels, { endpoint, status, data, at }: Observation): void {
-  const node = labelledNode(endpoint);
+export function recordDiskLabels(labels: DiskLabelsByNode, { endpoint, status, data, at }: Observation): void {
+  const node = nodeOfDiskList(endpoint);
   if (!node) throw new Error(`${endpoint} lists no disks`);
   if (status !== 200) return;
-  const schema = nodeQuestion(endpoint) ? agentAnswer : apiAnswer;
+  const schema = parseNodeQuestion(endpoint) ? agentAnswer : apiAnswer;
   const listed = schema.safeParse(data).data;
   if (!listed) return;
   const ids = new Set(listed.flatMap((disk) => disk.ids));
@@ -69,10 +69,10 @@ export function seeLabels(labels: Labels, { endpoint, status, data, at }: Observ
 }
 
 /** Returns `serial ZC11A2B3, bay 4`, or undefined where neither is known. */
-export function labelOf(labels: Labels[string] | undefined, disk: PoolDisk, at: number) {
+export function describeDiskLabel(labels: DiskLabelsByNode[string] | undefined, disk: PoolDisk, at: number) {
   if (!labels) return undefined;
   const { state, was } = disk;
-  const nameInPool = nameOf(disk);
+  const nameInPool = poolDiskName(disk);
   const isInPlace = !was && !/REMOVED|UNAVAIL/.test(state) && at - labels.at <= DEVICE_NAME_TRUSTED_FOR;
   const { serial, bay } =
     labels.disks.find(({ ids, places }) => ids.includes(nameInPool) || (isInPlace && places.includes(nameInPool))) ??

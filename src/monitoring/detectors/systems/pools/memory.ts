@@ -1,14 +1,22 @@
 import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
-import { name, text } from '../../read.ts';
-import { keep, nodeEndpoint, nodeQuestion, type Readings } from '../readings.ts';
-import { disksIn, type PoolDisk, unwellOf } from './disks.ts';
-import { type Labels, labelledNode, seeLabels } from './labels.ts';
-import { errorsIn, hasNoZfs, LIST, POOL, type Scrub, scrubIn, timeIn } from './status.ts';
+import { strictName, strictText } from '../../read.ts';
+import { nodeQuestionEndpoint, parseNodeQuestion, type ReadingsByNode, recordNodeReading } from '../readings.ts';
+import { type PoolDisk, readPoolDisks, unhealthyDisks } from './disks.ts';
+import { type DiskLabelsByNode, nodeOfDiskList, recordDiskLabels } from './labels.ts';
+import {
+  hasNoZfs,
+  parseDataErrors,
+  parseScanTime,
+  parseScrub,
+  type Scrub,
+  ZFS_POOL_LIST_PATH,
+  ZFS_POOL_PATH,
+} from './status.ts';
 
 /** Keeps what is known of each node's pools. */
 
-export interface Pool {
+export interface MonitoredPool {
   readonly name: string;
   health: string;
   status?: {
@@ -27,25 +35,26 @@ export interface Pool {
 }
 
 export interface PoolsMemory {
-  readonly nodes: Readings<Pool[]>;
-  readonly labels: Labels;
+  readonly nodes: ReadingsByNode<MonitoredPool[]>;
+  readonly labels: DiskLabelsByNode;
   /** By node: its own program did not list the disks, so Proxmox is asked. */
   readonly unlabelled: Record<string, true>;
 }
 
-const poolList = z.array(z.object({ name, health: name }));
+const poolList = z.array(z.object({ name: strictName, health: strictName }));
 const poolDetail = z.object({
-  state: name,
-  scan: text.default(''),
-  errors: text.default(''),
+  state: strictName,
+  scan: strictText.default(''),
+  errors: strictText.default(''),
   children: z.array(z.unknown()),
 });
 
 export const readsEndpoint = (endpoint: string): boolean =>
-  LIST.test(endpoint) || POOL.test(endpoint) || labelledNode(endpoint) !== undefined;
+  ZFS_POOL_LIST_PATH.test(endpoint) || ZFS_POOL_PATH.test(endpoint) || nodeOfDiskList(endpoint) !== undefined;
 
 export function record(memory: PoolsMemory, observation: Observation): void {
-  const [, node, encodedName] = LIST.exec(observation.endpoint) ?? POOL.exec(observation.endpoint) ?? [];
+  const [, node, encodedName] =
+    ZFS_POOL_LIST_PATH.exec(observation.endpoint) ?? ZFS_POOL_PATH.exec(observation.endpoint) ?? [];
   if (!node) recordDisks(memory, observation);
   else if (!encodedName) recordList(memory, node, observation);
   else {
@@ -55,37 +64,37 @@ export function record(memory: PoolsMemory, observation: Observation): void {
 }
 
 function recordDisks(memory: PoolsMemory, observation: Observation): void {
-  seeLabels(memory.labels, observation);
-  const node = nodeQuestion(observation.endpoint)?.node;
+  recordDiskLabels(memory.labels, observation);
+  const node = parseNodeQuestion(observation.endpoint)?.node;
   if (node && observation.status === 200) delete memory.unlabelled[node];
   else if (node) memory.unlabelled[node] = true;
 }
 
 function recordList({ nodes }: PoolsMemory, node: string, observation: Observation): void {
-  const endpoint = nodeEndpoint(node, 'pools');
-  if (!nodeQuestion(endpoint)) return;
+  const endpoint = nodeQuestionEndpoint(node, 'pools');
+  if (!parseNodeQuestion(endpoint)) return;
   const before = nodes[node]?.good?.facts ?? [];
   const answer = hasNoZfs(observation.error) ? { ...observation, status: 200, data: [] } : observation;
-  const pools = keep<Pool[]>(nodes, poolList, { ...answer, endpoint }) ?? [];
+  const pools = recordNodeReading<MonitoredPool[]>(nodes, poolList, { ...answer, endpoint }) ?? [];
   for (const pool of pools) pool.status = before.find(({ name }) => name === pool.name)?.status;
 }
 
-function recordStatus(pool: Pool, { status, data }: Observation): void {
+function recordStatus(pool: MonitoredPool, { status, data }: Observation): void {
   const parsed = status === 200 ? poolDetail.safeParse(data).data : undefined;
   pool.isUnread = !parsed;
   if (!parsed) return;
   const scan = parsed.scan.slice(0, 300);
   const before = pool.status;
-  const newScrub = scan === before?.scan ? undefined : scrubIn(scan);
+  const newScrub = scan === before?.scan ? undefined : parseScrub(scan);
   const scrub = newScrub ?? before?.scrub;
   // What a suspended pool cannot read it counts as data errors.
-  const errors = parsed.state === 'SUSPENDED' ? undefined : errorsIn(parsed.errors);
+  const errors = parsed.state === 'SUSPENDED' ? undefined : parseDataErrors(parsed.errors);
   pool.health = parsed.state;
   pool.status = {
     scan,
     damaged: errors ?? before?.damaged ?? 0,
-    disks: unwellOf(disksIn(parsed.children, scan), before?.disks ?? []),
+    disks: unhealthyDisks(readPoolDisks(parsed.children, scan), before?.disks ?? []),
     scrub,
-    unscrubbedSince: scrub ? undefined : (before?.unscrubbedSince ?? timeIn(scan)),
+    unscrubbedSince: scrub ? undefined : (before?.unscrubbedSince ?? parseScanTime(scan)),
   };
 }

@@ -1,52 +1,60 @@
-import type { Trouble } from '../system.ts';
-import { damageOf, diskLines, type Finding, findingOf, isUsable, type PoolState, WAIT } from './findings.ts';
-import type { Labels } from './labels.ts';
-import type { Pool } from './memory.ts';
-import { isResilvering, progressOf } from './status.ts';
+import type { DetectedTrouble } from '../system.ts';
+import {
+  damagedDataFinding,
+  gravestPoolFinding,
+  isPoolUsable,
+  type PoolFinding,
+  poolDiskLines,
+  WAIT_FOR_RESILVER,
+  type ZfsPoolState,
+} from './findings.ts';
+import type { DiskLabelsByNode } from './labels.ts';
+import type { MonitoredPool } from './memory.ts';
+import { describeScanProgress, isResilvering } from './status.ts';
 
 /**
  * Says what is wrong with a pool, only to be shown. Its alerts are posted by `../zfs/`, which reads ZED's mails too.
  */
 
-export type PlacedPool = Pool & { readonly node: string; readonly at: number };
+export type PoolOnNode = MonitoredPool & { readonly node: string; readonly at: number };
 
-export const keyOf = ({ node, name }: PlacedPool): string => `storage/zfs/${node}/${name}`;
+export const poolTroubleKey = ({ node, name }: PoolOnNode): string => `storage/zfs/${node}/${name}`;
 
-function stateOf({ node, name, health, status }: PlacedPool): PoolState {
+function stateOf({ node, name, health, status }: PoolOnNode): ZfsPoolState {
   return { node, name, health, scan: status?.scan ?? '', disks: status?.disks ?? [] };
 }
 
-function resilverFinding({ name, node }: PoolState): Finding {
+function resilverFinding({ name, node }: ZfsPoolState): PoolFinding {
   return {
     word: 'resilvering',
     kind: 'zfs-degraded',
     severity: 'notice',
     title: `ZFS pool resilvering: ${name} on ${node}`,
     says: 'The pool works, and may be slower than usual.',
-    next: WAIT,
+    next: WAIT_FOR_RESILVER,
   };
 }
 
-function gravestFinding(pool: PlacedPool): Finding | undefined {
+function gravestFinding(pool: PoolOnNode): PoolFinding | undefined {
   const state = stateOf(pool);
-  if (pool.status?.damaged && isUsable(pool.health)) return damageOf(pool, pool.status.damaged);
-  return findingOf(state) ?? (isResilvering(state.scan) ? resilverFinding(state) : undefined);
+  if (pool.status?.damaged && isPoolUsable(pool.health)) return damagedDataFinding(pool, pool.status.damaged);
+  return gravestPoolFinding(state) ?? (isResilvering(state.scan) ? resilverFinding(state) : undefined);
 }
 
-export const wordOf = (pool: PlacedPool): string => gravestFinding(pool)?.word ?? 'ONLINE';
+export const poolStateWord = (pool: PoolOnNode): string => gravestFinding(pool)?.word ?? 'ONLINE';
 
-export function troublesOf(pool: PlacedPool, labels: Labels, now: number): Trouble[] {
+export function poolTroubles(pool: PoolOnNode, labels: DiskLabelsByNode, now: number): DetectedTrouble[] {
   const finding = gravestFinding(pool);
   if (!finding) return [];
   const { severity, title, says, next } = finding;
   const state = stateOf(pool);
-  const progress = progressOf(state.scan);
-  const means = [says, ...diskLines(state, labels, now)];
+  const progress = describeScanProgress(state.scan);
+  const means = [says, ...poolDiskLines(state, labels, now)];
   if (progress) means.push(progress);
   const subject = `ZFS pool ${pool.name} on ${pool.node}`;
   return [
     {
-      key: keyOf(pool),
+      key: poolTroubleKey(pool),
       severity,
       title,
       means,

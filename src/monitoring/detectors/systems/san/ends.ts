@@ -1,16 +1,23 @@
 import { DAY } from '../../../../core/time-units.ts';
-import { someOf } from '../../guest-names.ts';
-import type { Concerned } from '../concerned.ts';
-import type { Judged } from '../system.ts';
-import { FORGOTTEN, type SanMemory } from './memory.ts';
-import type { NodePaths, Reach } from './paths.ts';
-import { type Group, groupKey, isActive, poolKey, poolName, type ThinPool } from './space.ts';
+import { listFirstNames } from '../../guest-names.ts';
+import type { AffectedByKey } from '../concerned.ts';
+import type { SystemAssessment } from '../system.ts';
+import { SAN_FORGOTTEN_AFTER, type SanMemory } from './memory.ts';
+import type { NodeSanPaths, SanConnection } from './paths.ts';
+import {
+  isThinPoolActive,
+  type ThinPool,
+  thinPoolKey,
+  thinPoolName,
+  type VolumeGroup,
+  volumeGroupKey,
+} from './space.ts';
 
 /** Says whether a trouble that is gone was fixed, or only went out of sight. */
 
 interface SanLayout {
-  readonly paths: readonly NodePaths[];
-  readonly groups: readonly Group[];
+  readonly paths: readonly NodeSanPaths[];
+  readonly groups: readonly VolumeGroup[];
   readonly pools: readonly ThinPool[];
 }
 
@@ -18,18 +25,18 @@ interface SanLayout {
 type AlertEnd = { readonly isHealthy: boolean; readonly why?: string };
 
 /** `ending` has the subjects of the troubles that have just gone, by key. */
-export function endsOf(
+export function sanAlertEnds(
   ending: Readonly<Record<string, string>>,
-  concerned: Concerned,
+  concerned: AffectedByKey,
   layout: SanLayout,
   memory: SanMemory,
-): Required<Pick<Judged, 'isHealthy' | 'ended'>> {
+): Required<Pick<SystemAssessment, 'isHealthy' | 'ended'>> {
   const forgotten = memory.forgetful.splice(0).flatMap((node) => [`san/${node}/paths`, `san/${node}/volumes`]);
   const resolved = new Set<string>();
   const ended: Record<string, string> = {};
   for (const [key, subject] of Object.entries(ending)) {
     if (forgotten.includes(key)) {
-      ended[key] = `${subject}: what is gone for ${FORGOTTEN / DAY} days counts as removed`;
+      ended[key] = `${subject}: what is gone for ${SAN_FORGOTTEN_AFTER / DAY} days counts as removed`;
       continue;
     }
     const end = endOf(key, concerned[key] ?? [], layout, memory);
@@ -47,9 +54,9 @@ function endOf(
 ): AlertEnd {
   const owner = key.slice(0, key.lastIndexOf('/'));
   const matter = key.slice(owner.length + 1);
-  const pool = pools.find((candidate) => poolKey(candidate) === owner);
+  const pool = pools.find((candidate) => thinPoolKey(candidate) === owner);
   if (pool) return poolEnd(pool, matter);
-  const group = groups.find((candidate) => groupKey(candidate) === owner);
+  const group = groups.find((candidate) => volumeGroupKey(candidate) === owner);
   if (group) return { isHealthy: matter === 'space' || about.every((node) => group.nodes.includes(node)) };
   const node = owner.slice('san/'.length);
   if (matter === 'volumes') return { isHealthy: seesAll(node, about, memory) };
@@ -59,7 +66,7 @@ function endOf(
 }
 
 function poolEnd(pool: ThinPool, matter: string): AlertEnd {
-  if (!isActive(pool)) return { isHealthy: false, why: `Thin pool ${poolName(pool)}, which is not active` };
+  if (!isThinPoolActive(pool)) return { isHealthy: false, why: `Thin pool ${thinPoolName(pool)}, which is not active` };
   return { isHealthy: matter !== 'stopped' || pool.health === '-' };
 }
 
@@ -69,8 +76,8 @@ function seesAll(node: string, uuids: readonly string[], { multipath, lvm }: San
 }
 
 /** A node that boots while the SAN is dead lists no failed path: it lists nothing. */
-function pathsEnd(node: string, names: readonly string[], listed: readonly Reach[]): AlertEnd {
+function pathsEnd(node: string, names: readonly string[], listed: readonly SanConnection[]): AlertEnd {
   const gone = names.filter((name) => !listed.some((candidate) => candidate.name === name));
   if (gone.length === 0) return { isHealthy: listed.length > 0 };
-  return { isHealthy: false, why: `${someOf(gone, 3)} on ${node}: removed, or cut off from the SAN` };
+  return { isHealthy: false, why: `${listFirstNames(gone, 3)} on ${node}: removed, or cut off from the SAN` };
 }

@@ -1,9 +1,9 @@
-import { count } from '../../../../core/text/format.ts';
+import { countOf } from '../../../../core/text/format.ts';
 import { MINUTE } from '../../../../core/time-units.ts';
-import { someOf } from '../../guest-names.ts';
-import type { Concerning } from '../concerned.ts';
-import { lastGood } from '../readings.ts';
-import type { Scene } from '../system.ts';
+import { listFirstNames } from '../../guest-names.ts';
+import type { TroubleWithAffected } from '../concerned.ts';
+import { lastGoodReadings } from '../readings.ts';
+import type { SystemContext } from '../system.ts';
 import type { SanMemory } from './memory.ts';
 
 /**
@@ -12,10 +12,10 @@ import type { SanMemory } from './memory.ts';
  */
 
 /** How long a switch may take to reboot. */
-export const REBOOT = 5 * MINUTE;
+export const SWITCH_REBOOT_TIME = 5 * MINUTE;
 
 /** A volume with its paths, or an iSCSI target with its sessions. */
-export interface Reach {
+export interface SanConnection {
   readonly name: string;
   /** How many ways work, and `of` how many. */
   readonly up: number;
@@ -26,28 +26,28 @@ export interface Reach {
   readonly queues?: boolean;
 }
 
-export interface NodePaths {
+export interface NodeSanPaths {
   readonly node: string;
   readonly at: number;
-  readonly volumes: readonly Reach[];
-  readonly targets: readonly Reach[];
+  readonly volumes: readonly SanConnection[];
+  readonly targets: readonly SanConnection[];
 }
 
-export function pathsOf(memory: SanMemory, context: Scene): NodePaths[] {
-  const all = new Map<string, NodePaths>();
+export function sanPathsOf(memory: SanMemory, context: SystemContext): NodeSanPaths[] {
+  const all = new Map<string, NodeSanPaths>();
   const reach = (node: string, id: string, ways: readonly { dev: string; up: boolean }[]) => ({
     up: ways.filter(({ up }) => up).length,
     of: Math.max(ways.length, memory.had[node]?.[id]?.ways ?? 0),
     failed: ways.filter(({ up }) => !up).map(({ dev }) => dev),
   });
-  for (const { node, at, facts } of lastGood(memory.iscsi, context)) {
+  for (const { node, at, facts } of lastGoodReadings(memory.iscsi, context)) {
     const targets = [...Map.groupBy(facts.sessions, ({ target }) => target)].map(([name, sessions]) => {
       const ways = sessions.map(({ portal, state }) => ({ dev: portal, up: state === 'LOGGED_IN' }));
       return { name, ...reach(node, name, ways) };
     });
     if (targets.length > 0) all.set(node, { node, at, targets, volumes: [] });
   }
-  for (const { node, at, facts } of lastGood(memory.multipath, context)) {
+  for (const { node, at, facts } of lastGoodReadings(memory.multipath, context)) {
     const volumes = facts.maps.map(({ name, uuid, queueing, paths }) => ({
       name,
       queues: /^(on|\d+ )/.test(queueing),
@@ -60,11 +60,11 @@ export function pathsOf(memory: SanMemory, context: Scene): NodePaths[] {
 
 const ALL_TARGETS = 'the SAN';
 
-export function pathTroubles(paths: NodePaths, memory: SanMemory): Concerning[] {
+export function sanPathTroubles(paths: NodeSanPaths, memory: SanMemory): TroubleWithAffected[] {
   const { node, volumes, targets } = paths;
   const sessions = { ...paths, at: memory.iscsi[node]?.good?.at ?? paths.at };
   // Many arrays have a target for each port: below multipath, a lost target is only a lost path.
-  const allTargets = { name: ALL_TARGETS, up: sum(targets, 'up'), of: sum(targets, 'of'), failed: [] };
+  const allTargets = { name: ALL_TARGETS, up: sumSanWays(targets, 'up'), of: sumSanWays(targets, 'of'), failed: [] };
   const reached = volumes.length > 0 && targets.length > 0 ? [allTargets] : targets;
   return [
     ...[...cutOffTroubles(paths, volumes, 'path'), ...cutOffTroubles(sessions, reached, 'session')].slice(0, 1),
@@ -72,15 +72,15 @@ export function pathTroubles(paths: NodePaths, memory: SanMemory): Concerning[] 
   ];
 }
 
-export const sum = (all: readonly Reach[], field: 'up' | 'of'): number =>
+export const sumSanWays = (all: readonly SanConnection[], field: 'up' | 'of'): number =>
   all.reduce((total, reach) => total + reach[field], 0);
 
 type Way = 'path' | 'session';
 
 const INSPECTION_COMMANDS = { path: 'multipath -ll', session: 'iscsiadm -m session -P 1' };
-const listFew = (names: readonly string[]) => someOf([...new Set(names)], 3);
+const listFew = (names: readonly string[]) => listFirstNames([...new Set(names)], 3);
 
-function failureLines({ targets }: NodePaths, lost: readonly Reach[]): string[] {
+function failureLines({ targets }: NodeSanPaths, lost: readonly SanConnection[]): string[] {
   const portals = targets.flatMap(({ failed }) => failed);
   const devices = lost.flatMap(({ failed }) => failed);
   if (portals.length > 0) return [`No iSCSI session with ${listFew(portals)}.`];
@@ -89,12 +89,12 @@ function failureLines({ targets }: NodePaths, lost: readonly Reach[]): string[] 
 }
 
 /** Names the volumes or targets that must be listed again before it counts as fixed. */
-function affectedNames({ targets }: NodePaths, lost: readonly Reach[]): string[] {
+function affectedNames({ targets }: NodeSanPaths, lost: readonly SanConnection[]): string[] {
   const ailing = lost[0]?.name === ALL_TARGETS ? targets.filter(({ up, of }) => up < of) : lost;
   return ailing.map(({ name }) => name);
 }
 
-function cutOffTroubles(paths: NodePaths, all: readonly Reach[], way: Way): Concerning[] {
+function cutOffTroubles(paths: NodeSanPaths, all: readonly SanConnection[], way: Way): TroubleWithAffected[] {
   const { node, at } = paths;
   const lost = all.filter(({ up }) => up === 0);
   if (lost.length === 0) return [];
@@ -120,12 +120,12 @@ function cutOffTroubles(paths: NodePaths, all: readonly Reach[], way: Way): Conc
   ];
 }
 
-function lostPathTroubles(paths: NodePaths, all: readonly Reach[], way: Way): Concerning[] {
+function lostPathTroubles(paths: NodeSanPaths, all: readonly SanConnection[], way: Way): TroubleWithAffected[] {
   const { node, at } = paths;
   const lost = all.filter(({ up, of }) => up > 0 && up < of).sort((a, b) => a.up - b.up);
   if (!lost[0]) return [];
   const { up, of } = lost[0];
-  let meaning = `${node} still reaches ${listFew(lost.map(({ name }) => name))} by ${count(up, way)}.`;
+  let meaning = `${node} still reaches ${listFew(lost.map(({ name }) => name))} by ${countOf(up, way)}.`;
   if (up === 1) meaning += ' If that fails too, guests with disks there stop.';
   return [
     {
@@ -141,7 +141,7 @@ function lostPathTroubles(paths: NodePaths, all: readonly Reach[], way: Way): Co
       parts: Array.from({ length: of - up }, (_, index) => `lost path ${index + 1}`),
       about: affectedNames(paths, lost),
       seenAt: at,
-      after: REBOOT,
+      after: SWITCH_REBOOT_TIME,
       subject: `SAN paths of ${node}`,
       over: `No SAN path of ${node} is down any more`,
       facts: { up, of },

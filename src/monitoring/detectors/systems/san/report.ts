@@ -1,22 +1,22 @@
 import type { SystemAdvice } from '../../../../core/systems.ts';
-import { count, size } from '../../../../core/text/format.ts';
-import { someOf } from '../../guest-names.ts';
-import type { Judged, Trouble } from '../system.ts';
-import { type NodePaths, type Reach, sum } from './paths.ts';
-import { type Group, groupKey, type ThinPool, usedOf } from './space.ts';
+import { countOf, formatBytes } from '../../../../core/text/format.ts';
+import { listFirstNames } from '../../guest-names.ts';
+import type { DetectedTrouble, SystemAssessment } from '../system.ts';
+import { type NodeSanPaths, type SanConnection, sumSanWays } from './paths.ts';
+import { type ThinPool, type VolumeGroup, volumeGroupKey, volumeGroupUsedPercent } from './space.ts';
 
 /** Words what `system show san` says. */
 
 interface SanLayout {
-  readonly paths: readonly NodePaths[];
-  readonly groups: readonly Group[];
+  readonly paths: readonly NodeSanPaths[];
+  readonly groups: readonly VolumeGroup[];
   readonly pools: readonly ThinPool[];
 }
 
-const waysOf = ({ volumes, targets }: NodePaths) => (volumes.length > 0 ? volumes : targets);
-const countLost = (all: readonly Reach[]) => sum(all, 'of') - sum(all, 'up');
-function describeWays(all: readonly Reach[]) {
-  if (all.length > 0) return `${sum(all, 'up')} of ${sum(all, 'of')}`;
+const waysOf = ({ volumes, targets }: NodeSanPaths) => (volumes.length > 0 ? volumes : targets);
+const countLost = (all: readonly SanConnection[]) => sumSanWays(all, 'of') - sumSanWays(all, 'up');
+function describeWays(all: readonly SanConnection[]) {
+  if (all.length > 0) return `${sumSanWays(all, 'up')} of ${sumSanWays(all, 'of')}`;
   return '-';
 }
 const fillPercent = ({ data = 0, metadata = 0 }: ThinPool) => Math.max(data, metadata);
@@ -28,28 +28,32 @@ function keepFullest(lines: readonly string[]): string[] {
   return shown;
 }
 
-export function stateOf({ paths, pools, groups }: SanLayout, troubles: readonly Trouble[], isKnown: boolean): string {
+export function summarizeSanState(
+  { paths, pools, groups }: SanLayout,
+  troubles: readonly DetectedTrouble[],
+  isKnown: boolean,
+): string {
   const ways = paths.flatMap(waysOf);
   const worst = troubles.find(({ severity }) => severity !== 'warning');
-  if (!worst && countLost(ways) > 0) return `${countLost(ways)} of ${sum(ways, 'of')} paths DOWN`;
+  if (!worst && countLost(ways) > 0) return `${countLost(ways)} of ${sumSanWays(ways, 'of')} paths DOWN`;
   const title = (worst ?? troubles[0])?.title;
   if (title) return title.replace(/^SAN |( on |:).*/g, '');
   if (!isKnown) return 'partly unknown';
-  if (ways.length > 0) return `OK, ${count(sum(ways, 'of'), 'path')}`;
-  if (pools.length > 0) return `OK, ${count(pools.length, 'thin pool')}`;
-  return `OK, ${count(groups.length, 'volume group')}`;
+  if (ways.length > 0) return `OK, ${countOf(sumSanWays(ways, 'of'), 'path')}`;
+  if (pools.length > 0) return `OK, ${countOf(pools.length, 'thin pool')}`;
+  return `OK, ${countOf(groups.length, 'volume group')}`;
 }
 
-export function described({
+export function sanReport({
   paths,
   groups,
   pools,
-}: SanLayout): Pick<Judged, 'lines' | 'table' | 'advice' | 'recovery'> {
+}: SanLayout): Pick<SystemAssessment, 'lines' | 'table' | 'advice' | 'recovery'> {
   const groupLines = groups
-    .toSorted((a, b) => usedOf(b) - usedOf(a))
+    .toSorted((a, b) => volumeGroupUsedPercent(b) - volumeGroupUsedPercent(a))
     .map(
       (group) =>
-        `Volume group ${group.name} on ${someOf(group.nodes, 3)}: ${size(group.free)} of ${size(group.size)} free`,
+        `Volume group ${group.name} on ${listFirstNames(group.nodes, 3)}: ${formatBytes(group.free)} of ${formatBytes(group.size)} free`,
     );
   const poolLines = pools
     .toSorted((a, b) => fillPercent(b) - fillPercent(a))
@@ -67,7 +71,7 @@ export function described({
     ]);
   const names = [...new Set(paths.flatMap(waysOf).map(({ name }) => name))].sort();
   const recovery = [
-    `SAN storage of ${count(paths.length, 'node')}: ${someOf(names, 6)}.`,
+    `SAN storage of ${countOf(paths.length, 'node')}: ${listFirstNames(names, 6)}.`,
     'After an outage: start the switches and the SAN before the nodes, and check all paths before guests start.',
   ];
   const lines = [...keepFullest(groupLines), ...keepFullest(poolLines)];
@@ -76,17 +80,17 @@ export function described({
   return { lines, advice, table: { columns: ['Node', 'Volumes', 'Paths', 'Sessions'], rows }, recovery };
 }
 
-function singlePathAdvice(paths: readonly NodePaths[]): SystemAdvice[] {
+function singlePathAdvice(paths: readonly NodeSanPaths[]): SystemAdvice[] {
   const nodes = paths.filter((ofNode) => waysOf(ofNode).some(({ of }) => of === 1)).map(({ node }) => node);
   if (nodes.length === 0) return [];
-  const says = `Only one path leads to the SAN from ${someOf(nodes, 3)}: a switch reboot can stop guests.`;
+  const says = `Only one path leads to the SAN from ${listFirstNames(nodes, 3)}: a switch reboot can stop guests.`;
   return [{ key: 'san/single-path', says, next: 'add a second path over another switch, with multipath.' }];
 }
 
-function autoactivationAdvice(group: Group): SystemAdvice[] {
+function autoactivationAdvice(group: VolumeGroup): SystemAdvice[] {
   const { name, nodes, autoactivated } = group;
   if (nodes.length <= 1 || autoactivated <= 0) return [];
-  const says = `Every node activates ${count(autoactivated, 'guest disk')} of the shared group ${name} at boot: creating or moving guests can fail.`;
+  const says = `Every node activates ${countOf(autoactivated, 'guest disk')} of the shared group ${name} at boot: creating or moving guests can fail.`;
   const next = 'run lvchange --setautoactivation n for each of them.';
-  return [{ key: `${groupKey(group)}/autoactivation`, says, next }];
+  return [{ key: `${volumeGroupKey(group)}/autoactivation`, says, next }];
 }

@@ -1,9 +1,9 @@
-import { count, size } from '../../../../core/text/format.ts';
-import { someOf } from '../../guest-names.ts';
-import { lastGood } from '../readings.ts';
-import type { Scene, Trouble } from '../system.ts';
-import type { Lvm, SanMemory } from './memory.ts';
-import { REBOOT } from './paths.ts';
+import { countOf, formatBytes } from '../../../../core/text/format.ts';
+import { listFirstNames } from '../../guest-names.ts';
+import { lastGoodReadings } from '../readings.ts';
+import type { DetectedTrouble, SystemContext } from '../system.ts';
+import type { LvmFacts, SanMemory } from './memory.ts';
+import { SWITCH_REBOOT_TIME } from './paths.ts';
 
 /**
  * Checks volume groups and thin pools before they fill. What the alert about full storages covers is only shown here.
@@ -13,13 +13,13 @@ import { REBOOT } from './paths.ts';
 const FULL_FROM = { warning: 80, critical: 95 } as const;
 
 type OnNode<T> = T & { readonly node: string; readonly at: number; readonly isStorage: boolean };
-export type ThinPool = OnNode<Lvm['thin'][number]>;
-export type Group = OnNode<Lvm['groups'][number]> & { readonly nodes: string[]; readonly partial: string[] };
+export type ThinPool = OnNode<LvmFacts['thin'][number]>;
+export type VolumeGroup = OnNode<LvmFacts['groups'][number]> & { readonly nodes: string[]; readonly partial: string[] };
 
-export function spaceOf(memory: SanMemory, context: Scene): { groups: Group[]; pools: ThinPool[] } {
-  const answers = lastGood(memory.lvm, context);
+export function lvmLayoutOf(memory: SanMemory, context: SystemContext): { groups: VolumeGroup[]; pools: ThinPool[] } {
+  const answers = lastGoodReadings(memory.lvm, context);
   // The list of storages does not name their groups or pools, but has their sizes to the byte.
-  const collect = <T extends { size: number }>(thin: boolean, pick: (facts: Lvm) => T[]): OnNode<T>[] =>
+  const collect = <T extends { size: number }>(thin: boolean, pick: (facts: LvmFacts) => T[]): OnNode<T>[] =>
     answers.flatMap(({ node, at, facts }) =>
       pick(facts).map((item) => {
         const storages = memory.storages[node] ?? [];
@@ -41,23 +41,28 @@ export function spaceOf(memory: SanMemory, context: Scene): { groups: Group[]; p
         group.nodes.length > 1 ||
         group.isStorage ||
         group.partial.length > 0 ||
-        memory.standing[`${groupKey(group)}/disks`],
+        memory.standing[`${volumeGroupKey(group)}/disks`],
     ),
     pools: collect(true, (facts) => facts.thin),
   };
 }
 
-export const usedOf = ({ size: total, free }: Group): number => (total > 0 ? 100 - (100 * free) / total : 0);
+export const volumeGroupUsedPercent = ({ size: total, free }: VolumeGroup): number =>
+  total > 0 ? 100 - (100 * free) / total : 0;
 
-export const poolKey = ({ node, group, name }: ThinPool): string => `san/${node}/thin/${group}/${name}`;
-export const poolName = ({ node, group, name }: ThinPool): string => `${group}/${name} on ${node}`;
+export const thinPoolKey = ({ node, group, name }: ThinPool): string => `san/${node}/thin/${group}/${name}`;
+export const thinPoolName = ({ node, group, name }: ThinPool): string => `${group}/${name} on ${node}`;
 
 /** A pool that is not active, or has failed, has no figures. */
-export const isActive = ({ data }: ThinPool): boolean => data !== undefined;
+export const isThinPoolActive = ({ data }: ThinPool): boolean => data !== undefined;
 
 type LevelOf = (key: string, used: number) => keyof typeof FULL_FROM | undefined;
 
-export function spaceTroubles(space: ReturnType<typeof spaceOf>, memory: SanMemory, { world }: Scene): Trouble[] {
+export function lvmTroubles(
+  space: ReturnType<typeof lvmLayoutOf>,
+  memory: SanMemory,
+  { world }: SystemContext,
+): DetectedTrouble[] {
   const before = memory.levels;
   memory.levels = {};
   const levelOf: LevelOf = (key, used) => {
@@ -80,43 +85,45 @@ export function spaceTroubles(space: ReturnType<typeof spaceOf>, memory: SanMemo
 }
 
 /** The key holds the uuid, since each node has a group called pve. */
-export const groupKey = ({ name, uuid }: Group): string => `san/group/${name}-${uuid.slice(0, 6)}`;
+export const volumeGroupKey = ({ name, uuid }: VolumeGroup): string => `san/group/${name}-${uuid.slice(0, 6)}`;
 
-function incompleteGroupTroubles(group: Group): Trouble[] {
+function incompleteGroupTroubles(group: VolumeGroup): DetectedTrouble[] {
   const { name, partial, at } = group;
   if (partial.length === 0) return [];
   return [
     {
-      key: `${groupKey(group)}/disks`,
+      key: `${volumeGroupKey(group)}/disks`,
       severity: 'error',
       nature: 'data',
-      title: `Volume group INCOMPLETE: ${name} on ${someOf(partial, 3)}`,
+      title: `Volume group INCOMPLETE: ${name} on ${listFirstNames(partial, 3)}`,
       means: [
-        `A disk of it is missing on ${count(partial.length, 'node')}. What lies only on that disk cannot be used.`,
+        `A disk of it is missing on ${countOf(partial.length, 'node')}. What lies only on that disk cannot be used.`,
       ],
       next: 'find the missing disk and bring it back. Do not remove it from the group.',
       commands: ['pvs'],
       nodes: partial,
       parts: partial,
       seenAt: at,
-      after: REBOOT / 2,
+      after: SWITCH_REBOOT_TIME / 2,
       subject: `Volume group ${name}`,
       over: `Volume group ${name} misses no disk any more`,
     },
   ];
 }
 
-function fullGroupTroubles(group: Group, levelOf: LevelOf): Trouble[] {
+function fullGroupTroubles(group: VolumeGroup, levelOf: LevelOf): DetectedTrouble[] {
   const { name, nodes, free, at, isStorage } = group;
-  const key = `${groupKey(group)}/space`;
-  if (!(isStorage || nodes.length > 1) || !levelOf(key, usedOf(group))) return [];
+  const key = `${volumeGroupKey(group)}/space`;
+  if (!(isStorage || nodes.length > 1) || !levelOf(key, volumeGroupUsedPercent(group))) return [];
   const where = nodes.length === 1 ? `${name} on ${group.node}` : name;
   return [
     {
       key,
       severity: 'warning',
       title: `Volume group nearly FULL: ${where}`,
-      means: [`${size(free)} of ${size(group.size)} are free. Guests keep running; new or larger disks may not fit.`],
+      means: [
+        `${formatBytes(free)} of ${formatBytes(group.size)} are free. Guests keep running; new or larger disks may not fit.`,
+      ],
       next: 'remove unused disks, or add a volume to the group.',
       nodes,
       seenAt: at,
@@ -134,13 +141,13 @@ const STOPPED_MEANINGS: Readonly<Record<string, string>> = {
   F: 'It has failed.',
 };
 
-function stoppedPoolTroubles(thinPool: ThinPool): Trouble[] {
+function stoppedPoolTroubles(thinPool: ThinPool): DetectedTrouble[] {
   const { node, health, at } = thinPool;
   if (!Object.hasOwn(STOPPED_MEANINGS, health)) return [];
-  const pool = poolName(thinPool);
+  const pool = thinPoolName(thinPool);
   return [
     {
-      key: `${poolKey(thinPool)}/stopped`,
+      key: `${thinPoolKey(thinPool)}/stopped`,
       severity: 'critical',
       nature: 'data',
       title: `Thin pool STOPPED: ${pool}`,
@@ -156,12 +163,12 @@ function stoppedPoolTroubles(thinPool: ThinPool): Trouble[] {
   ];
 }
 
-function fullPoolTroubles(thinPool: ThinPool, part: 'data' | 'metadata', levelOf: LevelOf): Trouble[] {
+function fullPoolTroubles(thinPool: ThinPool, part: 'data' | 'metadata', levelOf: LevelOf): DetectedTrouble[] {
   const { node, at, health, isStorage, [part]: used = 0 } = thinPool;
-  const key = `${poolKey(thinPool)}/${part}`;
+  const key = `${thinPoolKey(thinPool)}/${part}`;
   const severity = levelOf(key, used);
   if (!severity) return [];
-  const pool = poolName(thinPool);
+  const pool = thinPoolName(thinPool);
   const isData = part === 'data';
   const caveat = isData ? '' : ', even if Proxmox shows free space';
   const command = isData ? 'lvextend' : 'lvextend --poolmetadatasize';

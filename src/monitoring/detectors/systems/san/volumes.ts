@@ -1,9 +1,9 @@
-import { someOf } from '../../guest-names.ts';
-import type { Concerning } from '../concerned.ts';
-import { lastGood } from '../readings.ts';
-import type { Scene } from '../system.ts';
+import { listFirstNames } from '../../guest-names.ts';
+import type { TroubleWithAffected } from '../concerned.ts';
+import { lastGoodReadings } from '../readings.ts';
+import type { SystemContext } from '../system.ts';
 import type { SanMemory } from './memory.ts';
-import { REBOOT } from './paths.ts';
+import { SWITCH_REBOOT_TIME } from './paths.ts';
 
 /**
  * Finds a node that sees fewer volumes, or volume groups, than the others. They are compared by uuid, since names
@@ -27,7 +27,7 @@ const byUuid = (views: readonly NodeView[]) =>
  * same SAN if the most widely seen of their volumes is the same; what only one node sees, such as its boot disk, is its
  * own.
  */
-function findMissing(views: readonly NodeView[], { had }: SanMemory, { world: { nodes } }: Scene) {
+function findMissing(views: readonly NodeView[], { had }: SanMemory, { world: { nodes } }: SystemContext) {
   const witnesses = (candidates: readonly NodeView[]) => candidates.filter(({ node }) => nodes[node]?.online !== false);
   const seen = byUuid(witnesses(views));
   const countSightings = (uuid: string) => seen.get(uuid)?.length ?? 0;
@@ -47,15 +47,22 @@ function findMissing(views: readonly NodeView[], { had }: SanMemory, { world: { 
   });
 }
 
-export function volumeTroubles(memory: SanMemory, context: Scene, cutOff: ReadonlySet<string>): Concerning[] {
-  const volumes = lastGood(memory.multipath, context).map(({ facts, ...view }) => ({ ...view, sees: facts.maps }));
-  const groups = lastGood(memory.lvm, context).map(({ facts, ...view }) => ({ ...view, sees: facts.groups }));
+export function missingSanVolumeTroubles(
+  memory: SanMemory,
+  context: SystemContext,
+  cutOff: ReadonlySet<string>,
+): TroubleWithAffected[] {
+  const volumes = lastGoodReadings(memory.multipath, context).map(({ facts, ...view }) => ({
+    ...view,
+    sees: facts.maps,
+  }));
+  const groups = lastGoodReadings(memory.lvm, context).map(({ facts, ...view }) => ({ ...view, sees: facts.groups }));
   // If a node misses both, the volume is the cause.
   const gaps = [...findMissing(groups, memory, context), ...findMissing(volumes, memory, context)];
   return [...new Map(gaps.map((gap) => [gap.node, gap])).values()].map(({ node, at, names, uuids }) => ({
     key: `san/${node}/volumes`,
     severity: 'warning',
-    title: `SAN volume MISSING on ${node}: ${someOf(names, 3)}`,
+    title: `SAN volume MISSING on ${node}: ${listFirstNames(names, 3)}`,
     means: [`Other nodes see it. Guests with disks on it cannot start on ${node} or move there.`],
     next: `check that the SAN gives ${node} access, then scan for new volumes there.`,
     commands: memory.iscsi[node]?.good ? ['iscsiadm -m session --rescan'] : [],
@@ -63,7 +70,7 @@ export function volumeTroubles(memory: SanMemory, context: Scene, cutOff: Readon
     parts: names,
     about: uuids,
     seenAt: at,
-    after: cutOff.has(node) ? 'shown' : REBOOT,
+    after: cutOff.has(node) ? 'shown' : SWITCH_REBOOT_TIME,
     subject: `SAN volumes of ${node}`,
     over: `${node} sees the same SAN volumes as the other nodes`,
   }));

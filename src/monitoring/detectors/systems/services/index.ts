@@ -1,52 +1,62 @@
-import { pathOf } from '../../read.ts';
-import { askNodes, nodeQuestion } from '../readings.ts';
-import type { Judged, Scene, System } from '../system.ts';
-import { killTroubles } from './kill-troubles.ts';
-import { forgetShortages, type KillsMemory, seeKills } from './kills.ts';
-import { reportOf } from './report.ts';
-import { isFault } from './unit-state.ts';
+import { pathWithoutQuery } from '../../read.ts';
+import { parseNodeQuestion, queryEachNode } from '../readings.ts';
+import type { MonitoredSystem, SystemAssessment, SystemContext } from '../system.ts';
+import { oomKillTroubles } from './kill-troubles.ts';
+import { forgetShortages, type OomKillsMemory, recordOomKills } from './kills.ts';
+import { servicesReport } from './report.ts';
+import { isUnitFault } from './unit-state.ts';
 import { unitTroubles } from './unit-troubles.ts';
-import { forgetUnseen, seeUnits, seeUptimes, type UnitsMemory, unitAsks } from './units.ts';
+import {
+  type ContainerUnitsMemory,
+  containerUnitQueries,
+  forgetUnseenUnits,
+  recordContainerUnits,
+  recordContainerUptimes,
+} from './units.ts';
 
 /**
  * Monitors what goes wrong inside containers: services that the config names, and processes killed for lack of memory.
  */
 
-type GuestServicesMemory = UnitsMemory & KillsMemory;
+type GuestServicesMemory = ContainerUnitsMemory & OomKillsMemory;
 
 const QUESTIONS = ['ctunits', 'oomkills'];
 
-export const servicesSystem: System<GuestServicesMemory> = {
+export const servicesSystem: MonitoredSystem<GuestServicesMemory> = {
   system: 'services',
   title: 'Services',
   kinds: { bad: 'guest-service-failed', ok: 'guest-service-ok' },
   initialMemory: { asked: {}, containers: {}, counted: {}, shortages: {}, mended: {} },
-  queries: (memory, context) => [...unitAsks(memory, context), ...askNodes('oomkills', memory.counted, context)],
+  queries: (memory, context) => [
+    ...containerUnitQueries(memory, context),
+    ...queryEachNode('oomkills', memory.counted, context),
+  ],
   readsEndpoint: (endpoint) =>
-    pathOf(endpoint) === '/cluster/resources' || QUESTIONS.includes(nodeQuestion(endpoint)?.question ?? ''),
+    pathWithoutQuery(endpoint) === '/cluster/resources' ||
+    QUESTIONS.includes(parseNodeQuestion(endpoint)?.question ?? ''),
   record(memory, observation, context) {
-    const question = nodeQuestion(observation.endpoint)?.question;
-    if (question === 'ctunits') seeUnits(memory, observation, context);
-    else if (question === 'oomkills') seeKills(memory, observation, context);
-    else if (observation.status === 200) seeUptimes(memory, observation);
+    const question = parseNodeQuestion(observation.endpoint)?.question;
+    if (question === 'ctunits') recordContainerUnits(memory, observation, context);
+    else if (question === 'oomkills') recordOomKills(memory, observation, context);
+    else if (observation.status === 200) recordContainerUptimes(memory, observation);
   },
   assess,
 };
 
-function assess(memory: GuestServicesMemory, context: Scene): Judged | undefined {
+function assess(memory: GuestServicesMemory, context: SystemContext): SystemAssessment | undefined {
   const { mended: resolved } = memory;
   memory.mended = {};
-  const ended = { ...forgetUnseen(memory, context), ...forgetShortages(memory, context), ...resolved };
-  const report = reportOf(memory, context);
+  const ended = { ...forgetUnseenUnits(memory, context), ...forgetShortages(memory, context), ...resolved };
+  const report = servicesReport(memory, context);
   if (!report && Object.keys(ended).length === 0) return undefined;
   const runs = (key: string) => {
     const [, vmid = '', name = ''] = key.split('/');
     const unit = memory.containers[vmid]?.units[name];
-    return unit !== undefined && !isFault(unit.state);
+    return unit !== undefined && !isUnitFault(unit.state);
   };
   return {
     ...(report ?? { state: 'none is monitored', seenAt: context.at }),
-    troubles: [...unitTroubles(memory, context), ...killTroubles(memory, context)],
+    troubles: [...unitTroubles(memory, context), ...oomKillTroubles(memory, context)],
     ended,
     isHealthy: (key) => key in resolved || runs(key),
   };

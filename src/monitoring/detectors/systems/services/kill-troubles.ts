@@ -1,8 +1,8 @@
-import { mebibytes, size } from '../../../../core/text/format.ts';
-import { guestName } from '../../guest-names.ts';
-import type { Scene, Trouble } from '../system.ts';
-import type { KillsMemory, Shortage } from './kills.ts';
-import { containerOf } from './named.ts';
+import { formatBytes, formatMiB } from '../../../../core/text/format.ts';
+import { vmidAndName } from '../../guest-names.ts';
+import type { DetectedTrouble, SystemContext } from '../system.ts';
+import type { MemoryShortage, OomKillsMemory } from './kills.ts';
+import { containerNameOf } from './named.ts';
 
 /**
  * Words the alert of a container or node in which processes were killed. It blames only the memory that did run out.
@@ -10,7 +10,7 @@ import { containerOf } from './named.ts';
 
 const MIB = 1024 ** 2;
 
-export function killTroubles({ shortages }: KillsMemory, context: Scene): Trouble[] {
+export function oomKillTroubles({ shortages }: OomKillsMemory, context: SystemContext): DetectedTrouble[] {
   return Object.entries(shortages).map(([key, shortage]) => {
     const { since, lastAt } = shortage;
 
@@ -25,14 +25,14 @@ export function killTroubles({ shortages }: KillsMemory, context: Scene): Troubl
   });
 }
 
-type ShortageWords = Omit<Trouble, 'key' | 'seenAt' | 'after'>;
+type ShortageWords = Omit<DetectedTrouble, 'key' | 'seenAt' | 'after'>;
 
-function describeShortage(shortage: Shortage, context: Scene): ShortageWords {
+function describeShortage(shortage: MemoryShortage, context: SystemContext): ShortageWords {
   if (shortage.vmid === undefined) return describeNodeShortage(shortage);
   return describeContainerShortage(shortage.vmid, shortage, context);
 }
 
-function describeKills({ kills }: Shortage): string {
+function describeKills({ kills }: MemoryShortage): string {
   if (kills === 1) return 'The kernel killed a process';
   return `The kernel killed ${kills} processes`;
 }
@@ -45,7 +45,7 @@ const nodeShortageFields = (node: string) => ({
 
 const FIND_SERVICE = 'find the service in the kernel’s log, and raise its own limit.';
 
-function describeNodeShortage(shortage: Shortage): ShortageWords {
+function describeNodeShortage(shortage: MemoryShortage): ShortageWords {
   const { node, of: exhausted, hasHitVm } = shortage;
   const common = {
     kinds: { bad: 'host-trouble', ok: 'host-ok' },
@@ -71,10 +71,10 @@ function describeNodeShortage(shortage: Shortage): ShortageWords {
   };
 }
 
-function describeContainerShortage(vmid: number, shortage: Shortage, { world }: Scene): ShortageWords {
+function describeContainerShortage(vmid: number, shortage: MemoryShortage, { world }: SystemContext): ShortageWords {
   const { node, of: exhausted, limit } = shortage;
-  const guest = containerOf(vmid, world);
-  const name = guestName(guest);
+  const guest = containerNameOf(vmid, world);
+  const name = vmidAndName(guest);
   const common = {
     kinds: { bad: 'guest-out-of-memory', ok: 'guest-service-ok' },
     severity: 'warning',
@@ -106,11 +106,11 @@ function describeContainerShortage(vmid: number, shortage: Shortage, { world }: 
   return {
     ...common,
     title: `OUT OF MEMORY: ${name}`,
-    means: [`${describeKills(shortage)} in it, since it reached its limit of ${size(limit)}.`, logHint],
+    means: [`${describeKills(shortage)} in it, since it reached its limit of ${formatBytes(limit)}.`, logHint],
     next: 'give it more memory, or find what uses so much.',
     offers: [
       {
-        label: `Raise memory of ${vmid} to ${mebibytes(doubledMib)}`,
+        label: `Raise memory of ${vmid} to ${formatMiB(doubledMib)}`,
         style: 'primary',
         command: 'ct resize',
         options: { vmid: String(vmid), memory: String(doubledMib) },

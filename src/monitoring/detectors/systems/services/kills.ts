@@ -1,12 +1,12 @@
 import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
-import { size } from '../../../../core/text/format.ts';
+import { formatBytes } from '../../../../core/text/format.ts';
 import { HOUR } from '../../../../core/time-units.ts';
-import { ignoringTag } from '../../by-tag.ts';
-import { guestName } from '../../guest-names.ts';
-import { ANSWERED, askedNodeOf, keep, type Readings } from '../readings.ts';
-import type { Scene } from '../system.ts';
-import { containerOf, isRemoved } from './named.ts';
+import { tagIgnoringCheck } from '../../by-tag.ts';
+import { vmidAndName } from '../../guest-names.ts';
+import { askedNodeOf, NODE_ANSWER_STATUS, type ReadingsByNode, recordNodeReading } from '../readings.ts';
+import type { SystemContext } from '../system.ts';
+import { containerNameOf, isGuestRemoved } from './named.ts';
 
 /**
  * Counts the processes that the kernel killed for lack of memory, by the counters of the cgroups. Times are epoch
@@ -36,11 +36,11 @@ const answerSchema = z.object({
 });
 type Answer = z.output<typeof answerSchema>;
 
-export interface KillsMemory {
+export interface OomKillsMemory {
   /** Only containers that have counted something are kept. */
-  readonly counted: Readings<Answer>;
+  readonly counted: ReadingsByNode<Answer>;
   /** By the key of the trouble. */
-  readonly shortages: Record<string, Shortage>;
+  readonly shortages: Record<string, MemoryShortage>;
   /** By key, the titles of the ends that an answer has proved since the last assessment. */
   mended: Record<string, string>;
 }
@@ -49,7 +49,7 @@ export interface KillsMemory {
  * A shortage lasts from the first kill until there was none for a day, so that a job which dies each night is posted
  * once.
  */
-export interface Shortage {
+export interface MemoryShortage {
   node: string;
   /** It is undefined where the victim was a process of the node itself, or a VM. */
   readonly vmid?: number;
@@ -66,12 +66,12 @@ export interface Shortage {
 const RESOLVED_AFTER = 25 * HOUR;
 const ZERO_COUNTERS = { kills: 0, atLimit: 0, atOwnLimit: 0 };
 
-export const shortageKey = (vmidOrNode: number | string): string => `services/memory/${vmidOrNode}`;
+export const memoryShortageKey = (vmidOrNode: number | string): string => `services/memory/${vmidOrNode}`;
 
-export function seeKills(memory: KillsMemory, observation: Observation, context: Scene): void {
+export function recordOomKills(memory: OomKillsMemory, observation: Observation, context: SystemContext): void {
   const node = askedNodeOf(observation.endpoint);
   const last = memory.counted[node]?.good?.facts;
-  const now = keep(memory.counted, answerSchema, observation);
+  const now = recordNodeReading(memory.counted, answerSchema, observation);
   if (!now) return;
   const containers = now.containers.filter(({ kills, atLimit }) => kills > 0 || atLimit > 0);
   memory.counted[node] = { good: { at: observation.at, facts: { ...now, containers } } };
@@ -90,8 +90,14 @@ export function seeKills(memory: KillsMemory, observation: Observation, context:
 
 const newKills = (before: Counters, now: Counters): number => Math.max(0, now.kills - before.kills);
 
-function recordNodeKills(memory: KillsMemory, node: string, before: Answer, now: Answer, { at }: Scene): void {
-  const key = shortageKey(node);
+function recordNodeKills(
+  memory: OomKillsMemory,
+  node: string,
+  before: Answer,
+  now: Answer,
+  { at }: SystemContext,
+): void {
+  const key = memoryShortageKey(node);
   const open = memory.shortages[key];
   const own = newKills(before.own, now.own);
   const vms = newKills(before.vms, now.vms);
@@ -111,15 +117,15 @@ function recordNodeKills(memory: KillsMemory, node: string, before: Answer, now:
 }
 
 function recordContainerKills(
-  memory: KillsMemory,
+  memory: OomKillsMemory,
   node: string,
   before: typeof ZERO_COUNTERS,
   now: ContainerCounters,
-  context: Scene,
+  context: SystemContext,
 ) {
   const { at, world } = context;
   const { vmid, limit } = now;
-  const key = shortageKey(vmid);
+  const key = memoryShortageKey(vmid);
   const open = memory.shortages[key];
   const kills = newKills(before, now);
   if (kills > 0) {
@@ -136,33 +142,33 @@ function recordContainerKills(
   }
   if (!open) return;
   open.node = node;
-  const name = guestName(containerOf(vmid, world));
+  const name = vmidAndName(containerNameOf(vmid, world));
   const hasMoreMemory = open.of === 'container' && limit !== null && limit > (open.limit ?? limit);
   if (hasMoreMemory)
-    resolveShortage(memory, key, `${name} has ${size(limit)} of memory now, and no process was killed since`);
+    resolveShortage(memory, key, `${name} has ${formatBytes(limit)} of memory now, and no process was killed since`);
   else if (at - open.lastAt >= RESOLVED_AFTER)
     resolveShortage(memory, key, `No process in ${name} was killed for a day`);
 }
 
-function whoseMemory(before: typeof ZERO_COUNTERS, now: ContainerCounters): Shortage['of'] {
+function whoseMemory(before: typeof ZERO_COUNTERS, now: ContainerCounters): MemoryShortage['of'] {
   if (now.atOwnLimit > before.atOwnLimit) return 'container';
   return now.atLimit > before.atLimit ? 'service' : 'node';
 }
 
-function resolveShortage({ shortages, mended: resolved }: KillsMemory, key: string, title: string): void {
+function resolveShortage({ shortages, mended: resolved }: OomKillsMemory, key: string, title: string): void {
   delete shortages[key];
   resolved[key] = title;
 }
 
 /** Forgets the shortages of which no end will be seen. It returns why, by the keys of their troubles. */
-export function forgetShortages(memory: KillsMemory, context: Scene): Record<string, string> {
+export function forgetShortages(memory: OomKillsMemory, context: SystemContext): Record<string, string> {
   const { world } = context;
   const ended: Record<string, string> = {};
   for (const [key, shortage] of Object.entries(memory.shortages)) {
     const why = whyUnseen(memory, shortage, context);
     if (why === undefined) continue;
     const { vmid, node } = shortage;
-    const subject = vmid === undefined ? node : guestName(containerOf(vmid, world));
+    const subject = vmid === undefined ? node : vmidAndName(containerNameOf(vmid, world));
     ended[key] = `memory of ${subject}: ${why}`;
     delete memory.shortages[key];
   }
@@ -170,18 +176,23 @@ export function forgetShortages(memory: KillsMemory, context: Scene): Record<str
   return ended;
 }
 
-const hasLeft = (node: string, { world: { nodes } }: Scene): boolean => !nodes[node] && Object.keys(nodes).length > 0;
+const hasLeft = (node: string, { world: { nodes } }: SystemContext): boolean =>
+  !nodes[node] && Object.keys(nodes).length > 0;
 
-function whyUnseen({ counted }: KillsMemory, { vmid, node, lastAt }: Shortage, context: Scene): string | undefined {
+function whyUnseen(
+  { counted }: OomKillsMemory,
+  { vmid, node, lastAt }: MemoryShortage,
+  context: SystemContext,
+): string | undefined {
   const { at, world } = context;
-  if (vmid !== undefined && isRemoved(vmid, world)) return 'the container was removed';
-  const tag = vmid === undefined ? undefined : ignoringTag('memory', vmid, world);
+  if (vmid !== undefined && isGuestRemoved(vmid, world)) return 'the container was removed';
+  const tag = vmid === undefined ? undefined : tagIgnoringCheck('memory', vmid, world);
   if (tag) return `the container has the tag ${tag}`;
   if (hasLeft(node, context)) return `${node} is no longer a member of the cluster`;
   if (at - lastAt < RESOLVED_AFTER) return undefined;
   const { good, failed } = counted[node] ?? {};
   if (good && good.at - lastAt >= RESOLVED_AFTER) return `it no longer runs on ${node}`;
-  const isAsked = good && world.limits.withAgent.includes(node) && failed?.status !== ANSWERED.refused;
+  const isAsked = good && world.limits.withAgent.includes(node) && failed?.status !== NODE_ANSWER_STATUS.refused;
   if (isAsked) return undefined;
   return `${node} no longer counts what is killed`;
 }

@@ -1,18 +1,18 @@
-import { MOST_CONTAINERS, MOST_UNITS } from '../../../../core/services.ts';
-import { count } from '../../../../core/text/format.ts';
-import { guestName, someOf } from '../../guest-names.ts';
-import { type Marked, ofGuest } from '../of-guest.ts';
-import { unread } from '../readings.ts';
-import type { Judged, Scene } from '../system.ts';
-import type { KillsMemory } from './kills.ts';
-import { containerOf, namedContainers, unmatchedNames } from './named.ts';
-import { isFault, type UnitState } from './unit-state.ts';
-import { FAULTS } from './unit-troubles.ts';
-import { isAskable, type UnitsMemory } from './units.ts';
+import { MAX_CONTAINERS_PER_NODE, MAX_UNITS_PER_CONTAINER } from '../../../../core/services.ts';
+import { countOf } from '../../../../core/text/format.ts';
+import { listFirstNames, vmidAndName } from '../../guest-names.ts';
+import { type GuestMarked, markForGuest } from '../of-guest.ts';
+import { describeUnreadNodes } from '../readings.ts';
+import type { SystemAssessment, SystemContext } from '../system.ts';
+import type { OomKillsMemory } from './kills.ts';
+import { containerNameOf, containersWithConfiguredUnits, unmatchedServiceRules } from './named.ts';
+import { isUnitFault, type UnitState } from './unit-state.ts';
+import { UNIT_FAULT_WORDS } from './unit-troubles.ts';
+import { type ContainerUnitsMemory, canAskContainer } from './units.ts';
 
 /** Words what `system show services` says. */
 
-type Memory = UnitsMemory & KillsMemory;
+type Memory = ContainerUnitsMemory & OomKillsMemory;
 
 interface Row {
   readonly vmid: number;
@@ -21,7 +21,10 @@ interface Row {
   readonly state: UnitState | 'unknown' | 'off';
 }
 
-export function reportOf(memory: Memory, context: Scene): Omit<Judged, 'troubles' | 'isHealthy'> | undefined {
+export function servicesReport(
+  memory: Memory,
+  context: SystemContext,
+): Omit<SystemAssessment, 'troubles' | 'isHealthy'> | undefined {
   const { world } = context;
   const rows = rowsOf(memory, context);
   const unknown = unknownLines(memory, context);
@@ -31,9 +34,11 @@ export function reportOf(memory: Memory, context: Scene): Omit<Judged, 'troubles
   const times = running.flatMap(({ vmid, unit }) => memory.containers[vmid]?.units[unit]?.at ?? []);
   const cells = rows
     .toSorted((a, b) => rank(a) - rank(b))
-    .map(({ vmid, unit, state }) => ofGuest(vmid, [guestName(containerOf(vmid, world)), unit, describeState(state)]));
+    .map(({ vmid, unit, state }) =>
+      markForGuest(vmid, [vmidAndName(containerNameOf(vmid, world)), unit, describeState(state)]),
+    );
   const lines: string[] = [];
-  if (counted.length > 0) lines.push(`Kills for lack of memory are counted on ${count(counted.length, 'node')}.`);
+  if (counted.length > 0) lines.push(`Kills for lack of memory are counted on ${countOf(counted.length, 'node')}.`);
   if (rows.length === 0) lines.push('No service is monitored. Name them in systems.services of the config.');
   return {
     state: summarizeState(memory, rows, unknown.length > 0),
@@ -44,13 +49,13 @@ export function reportOf(memory: Memory, context: Scene): Omit<Judged, 'troubles
   };
 }
 
-function rowsOf({ asked, containers }: Memory, { world }: Scene): Row[] {
+function rowsOf({ asked, containers }: Memory, { world }: SystemContext): Row[] {
   const recorded = Object.entries(containers).map(([vmid, { units }]) => [Number(vmid), Object.keys(units)] as const);
-  const named = namedContainers(world).map(({ guest, units }) => [guest.vmid, units] as const);
+  const named = containersWithConfiguredUnits(world).map(({ guest, units }) => [guest.vmid, units] as const);
   const stateOf = (vmid: number, unit: string): Row['state'] => {
     const guest = world.guests[vmid];
     const container = containers[vmid];
-    if (guest && !isAskable(guest)) return guest.status === 'unknown' ? 'unknown' : 'off';
+    if (guest && !canAskContainer(guest)) return guest.status === 'unknown' ? 'unknown' : 'off';
     if (!container || container.why || asked[container.node]?.failed) return 'unknown';
     return container.units[unit]?.state ?? 'unknown';
   };
@@ -59,7 +64,7 @@ function rowsOf({ asked, containers }: Memory, { world }: Scene): Row[] {
   );
 }
 
-const isFaulty = ({ state }: Row): boolean => state !== 'unknown' && state !== 'off' && isFault(state);
+const isFaulty = ({ state }: Row): boolean => state !== 'unknown' && state !== 'off' && isUnitFault(state);
 
 function rank(row: Row): number {
   if (isFaulty(row)) return 0;
@@ -68,7 +73,7 @@ function rank(row: Row): number {
 
 function describeState(state: Row['state']): string {
   if (state === 'off') return 'container stopped or moving';
-  if (state !== 'unknown' && isFault(state)) return FAULTS[state].is;
+  if (state !== 'unknown' && isUnitFault(state)) return UNIT_FAULT_WORDS[state].is;
   return state;
 }
 
@@ -79,36 +84,36 @@ function summarizeState({ shortages }: Memory, rows: readonly Row[], isPartlyUnk
   const unknown = rows.filter(({ state }) => state === 'unknown').length;
   if (unknown > 0) return `${unknown} of ${rows.length} UNKNOWN`;
   const healthy = rows.filter(({ state }) => state !== 'off').length;
-  if (healthy > 0) return isPartlyUnknown ? `${healthy} OK, others unknown` : `${count(healthy, 'service')} OK`;
+  if (healthy > 0) return isPartlyUnknown ? `${healthy} OK, others unknown` : `${countOf(healthy, 'service')} OK`;
   return isPartlyUnknown ? 'UNKNOWN' : 'no process killed';
 }
 
-function unknownLines({ asked, containers, counted }: Memory, context: Scene): Marked<string>[] {
+function unknownLines({ asked, containers, counted }: Memory, context: SystemContext): GuestMarked<string>[] {
   const { world } = context;
-  const named = namedContainers(world);
+  const named = containersWithConfiguredUnits(world);
   const byNode = Map.groupBy(named, ({ guest }) => guest.node);
   const withoutSsh = [...byNode.keys()].filter((node) => !world.limits.withAgent.includes(node) && !asked[node]);
-  const crowded = [...byNode].filter(([, all]) => all.length > MOST_CONTAINERS).map(([node]) => node);
+  const crowded = [...byNode].filter(([, all]) => all.length > MAX_CONTAINERS_PER_NODE).map(([node]) => node);
   const uncounted = Object.entries(counted)
     .filter(([, { good, failed }]) => !good && !failed)
     .map(([node]) => node);
   const lineAboutNodes = (nodes: readonly string[], says: (names: string) => string) =>
-    nodes.length > 0 ? [says(someOf(nodes, 3))] : [];
+    nodes.length > 0 ? [says(listFirstNames(nodes, 3))] : [];
   const lineAboutContainer = (vmid: number, why: string) =>
-    ofGuest(vmid, `Services of ${guestName(containerOf(vmid, world))}: ${why}`);
+    markForGuest(vmid, `Services of ${vmidAndName(containerNameOf(vmid, world))}: ${why}`);
   return [
-    ...unmatchedNames(world),
+    ...unmatchedServiceRules(world),
     ...lineAboutNodes(withoutSsh, (names) => `Services in containers of ${names}: no SSH access`),
     ...lineAboutNodes(
       crowded,
-      (names) => `Services on ${names}: only ${MOST_CONTAINERS} containers of a node are read`,
+      (names) => `Services on ${names}: only ${MAX_CONTAINERS_PER_NODE} containers of a node are read`,
     ),
-    ...unread('Services in containers', asked, context),
+    ...describeUnreadNodes('Services in containers', asked, context),
     ...Object.entries(containers).flatMap(([vmid, { why }]) => (why ? [lineAboutContainer(Number(vmid), why)] : [])),
     ...named
-      .filter(({ units }) => units.length > MOST_UNITS)
-      .map(({ guest }) => lineAboutContainer(guest.vmid, `only the first ${MOST_UNITS} are read`)),
-    ...unread('Killed processes', counted, context),
+      .filter(({ units }) => units.length > MAX_UNITS_PER_CONTAINER)
+      .map(({ guest }) => lineAboutContainer(guest.vmid, `only the first ${MAX_UNITS_PER_CONTAINER} are read`)),
+    ...describeUnreadNodes('Killed processes', counted, context),
     ...lineAboutNodes(uncounted, (names) => `Killed processes of ${names}: they are counted only with cgroup v2`),
   ];
 }

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { UNIT_NAME } from '../../../../core/services.ts';
+import { SYSTEMD_UNIT_NAME } from '../../../../core/services.ts';
 import { MINUTE } from '../../../../core/time-units.ts';
 
 /** Says what the properties of a unit mean, from one answer to the next. Times are epoch seconds. */
@@ -7,8 +7,8 @@ import { MINUTE } from '../../../../core/time-units.ts';
 const word = z.string().regex(/^[a-z0-9-]{1,24}$/);
 
 /** These are LoadState, ActiveState, SubState, Result, Type, RemainAfterExit and NRestarts of `systemctl show`. */
-export const unitFacts = z.object({
-  name: z.string().regex(UNIT_NAME),
+export const systemdUnitFacts = z.object({
+  name: z.string().regex(SYSTEMD_UNIT_NAME),
   load: word,
   active: word,
   sub: word.optional(),
@@ -17,13 +17,13 @@ export const unitFacts = z.object({
   remains: word.optional(),
   restarts: z.number().optional(),
 });
-type UnitFacts = z.output<typeof unitFacts>;
+type UnitFacts = z.output<typeof systemdUnitFacts>;
 
 /** `done`: a job that ended successfully, and is not meant to keep running. `stuck`: it is starting or stopping. */
-export type UnitState = 'running' | 'done' | Fault;
-export type Fault = 'failed' | 'looping' | 'stopped' | 'masked' | 'missing' | 'stuck';
+export type UnitState = 'running' | 'done' | UnitFault;
+export type UnitFault = 'failed' | 'looping' | 'stopped' | 'masked' | 'missing' | 'stuck';
 
-export interface Unit {
+export interface MonitoredUnit {
   readonly at: number;
   readonly state: UnitState;
   readonly result?: string;
@@ -35,20 +35,20 @@ export interface Unit {
   readonly restartedAt: readonly number[];
 }
 
-export const isFault = (state: UnitState): state is Fault => state !== 'running' && state !== 'done';
+export const isUnitFault = (state: UnitState): state is UnitFault => state !== 'running' && state !== 'done';
 
 /** So many restarts within so many seconds are a loop. It is over when there was none for as long. */
-export const LOOP = { restarts: 3, seconds: 15 * MINUTE };
+export const RESTART_LOOP = { restarts: 3, seconds: 15 * MINUTE };
 
-export function nextUnit(before: Unit | undefined, facts: UnitFacts, at: number): Unit {
+export function trackUnit(before: MonitoredUnit | undefined, facts: UnitFacts, at: number): MonitoredUnit {
   const { restarts = 0, result } = facts;
-  const isRecent = (time: number) => time <= at && at - time < LOOP.seconds;
+  const isRecent = (time: number) => time <= at && at - time < RESTART_LOOP.seconds;
   const newRestarts = before && isRecent(before.at) ? Math.max(0, restarts - before.restarts) : 0;
   const restartedAt = [
     ...(before?.restartedAt.filter(isRecent) ?? []),
-    ...Array<number>(Math.min(newRestarts, LOOP.restarts)).fill(at),
-  ].slice(-LOOP.restarts);
-  const restartsForLoop = before?.state === 'looping' ? 1 : LOOP.restarts;
+    ...Array<number>(Math.min(newRestarts, RESTART_LOOP.restarts)).fill(at),
+  ].slice(-RESTART_LOOP.restarts);
+  const restartsForLoop = before?.state === 'looping' ? 1 : RESTART_LOOP.restarts;
   const isLooping = restartedAt.length >= restartsForLoop;
   return { at, state: classifyUnit(facts, isLooping, before?.state), result, restarts, restartedAt };
 }
@@ -62,7 +62,7 @@ function classifyUnit(facts: UnitFacts, isLooping: boolean, before: UnitState | 
   if (/^(active|reloading|refreshing)$/.test(active)) return 'running';
   if (sub?.startsWith('auto-restart')) return 'failed';
   // Another try proves nothing yet.
-  if (before && isFault(before)) return before;
+  if (before && isUnitFault(before)) return before;
   return facts.type === 'oneshot' ? 'running' : 'stuck';
 }
 

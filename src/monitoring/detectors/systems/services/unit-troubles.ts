@@ -1,10 +1,10 @@
-import { span } from '../../../../core/text/format.ts';
+import { formatAge } from '../../../../core/text/format.ts';
 import { MINUTE } from '../../../../core/time-units.ts';
-import { guestName } from '../../guest-names.ts';
-import type { Scene, Trouble } from '../system.ts';
-import { containerOf } from './named.ts';
-import { type Fault, isFault, LOOP, type Unit } from './unit-state.ts';
-import { type UnitsMemory, unitKey } from './units.ts';
+import { vmidAndName } from '../../guest-names.ts';
+import type { DetectedTrouble, SystemContext } from '../system.ts';
+import { containerNameOf } from './named.ts';
+import { isUnitFault, type MonitoredUnit, RESTART_LOOP, type UnitFault } from './unit-state.ts';
+import { type ContainerUnitsMemory, containerUnitKey } from './units.ts';
 
 /** Words the alert of a service that the config names. */
 
@@ -27,11 +27,11 @@ const READ_LOG = {
 };
 const STATUS_COMMAND = 'systemctl --no-pager status';
 
-export const FAULTS: Readonly<Record<Fault, FaultWords>> = {
+export const UNIT_FAULT_WORDS: Readonly<Record<UnitFault, FaultWords>> = {
   failed: { is: 'FAILED', means: 'It does not run.', ...READ_LOG, after: RESTART_TIME },
   looping: {
     is: 'RESTARTS in a loop',
-    means: `systemd started it again at least ${LOOP.restarts} times within ${span(LOOP.seconds)}.`,
+    means: `systemd started it again at least ${RESTART_LOOP.restarts} times within ${formatAge(RESTART_LOOP.seconds)}.`,
     ...READ_LOG,
     after: 0,
   },
@@ -76,22 +76,28 @@ const RESULTS = new Map([
   ['start-limit-hit', 'systemd gave up after too many starts.'],
 ]);
 
-export function unitTroubles({ containers }: UnitsMemory, context: Scene): Trouble[] {
+export function unitTroubles({ containers }: ContainerUnitsMemory, context: SystemContext): DetectedTrouble[] {
   return Object.entries(containers).flatMap(([vmid, { node, units }]) =>
     Object.entries(units).flatMap(([name, unit]) => unitTrouble(Number(vmid), node, name, unit, context) ?? []),
   );
 }
 
-function unitTrouble(vmid: number, node: string, name: string, unit: Unit, { world }: Scene): Trouble | undefined {
-  if (!isFault(unit.state)) return undefined;
-  const { is, means, next, command, after } = FAULTS[unit.state];
-  const guest = containerOf(vmid, world);
-  const subject = `${name} in ${guestName(guest)}`;
+function unitTrouble(
+  vmid: number,
+  node: string,
+  name: string,
+  unit: MonitoredUnit,
+  { world }: SystemContext,
+): DetectedTrouble | undefined {
+  if (!isUnitFault(unit.state)) return undefined;
+  const { is, means, next, command, after } = UNIT_FAULT_WORDS[unit.state];
+  const guest = containerNameOf(vmid, world);
+  const subject = `${name} in ${vmidAndName(guest)}`;
   const isMissing = unit.state === 'missing';
   const result = RESULTS.get(unit.result ?? '');
   const argument = isMissing ? `'${name.slice(0, 3)}*'` : name;
   return {
-    key: unitKey(vmid, name),
+    key: containerUnitKey(vmid, name),
     severity: isMissing ? 'warning' : 'error',
     title: `Service ${is}: ${subject}`,
     means: [result ? `${means} ${result}` : means, `The container runs on ${node}.`],

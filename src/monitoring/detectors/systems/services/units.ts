@@ -1,29 +1,41 @@
 import { z } from 'zod';
 import type { DetectorWorld, Observation } from '../../../../core/news.ts';
-import { MOST_CONTAINERS, MOST_UNITS } from '../../../../core/services.ts';
+import { MAX_CONTAINERS_PER_NODE, MAX_UNITS_PER_CONTAINER } from '../../../../core/services.ts';
 import { MINUTE } from '../../../../core/time-units.ts';
-import { ignoringTag } from '../../by-tag.ts';
-import { guestName } from '../../guest-names.ts';
+import { tagIgnoringCheck } from '../../by-tag.ts';
+import { vmidAndName } from '../../guest-names.ts';
 import { guestRows } from '../../resources.ts';
-import { ANSWERED, askedNodeOf, nextReading, nodeEndpoint, type Readings } from '../readings.ts';
-import type { Ask, Scene } from '../system.ts';
-import { containerOf, type Guest, isRemoved, namedContainers, unitsNamedFor } from './named.ts';
-import { isFault, nextUnit, type Unit, unitFacts } from './unit-state.ts';
+import {
+  askedNodeOf,
+  NODE_ANSWER_STATUS,
+  nextReading,
+  nodeQuestionEndpoint,
+  type ReadingsByNode,
+} from '../readings.ts';
+import type { SystemContext, SystemQuery } from '../system.ts';
+import {
+  configuredUnitsOf,
+  containerNameOf,
+  containersWithConfiguredUnits,
+  isGuestRemoved,
+  type ListedGuest,
+} from './named.ts';
+import { isUnitFault, type MonitoredUnit, systemdUnitFacts, trackUnit } from './unit-state.ts';
 
 /** Asks about the services in containers, and remembers the answers. Times are epoch seconds. */
 
-export interface UnitsMemory {
+export interface ContainerUnitsMemory {
   /** Whether each node answers. What it says is kept by container, since those move. */
-  readonly asked: Readings<true>;
+  readonly asked: ReadingsByNode<true>;
   /** By vmid. */
-  readonly containers: Record<string, Container>;
+  readonly containers: Record<string, MonitoredContainer>;
 }
 
-export interface Container {
+export interface MonitoredContainer {
   /** The node that last answered for it. */
   node: string;
   /** By name. */
-  readonly units: Record<string, Unit>;
+  readonly units: Record<string, MonitoredUnit>;
   /** Why its last answer showed nothing. */
   why?: string;
   startedAt?: number;
@@ -33,7 +45,7 @@ export interface Container {
 const answerSchema = z.object({
   containers: z.array(
     z.union([
-      z.object({ vmid: z.int(), state: z.literal('ok'), facts: z.array(unitFacts) }),
+      z.object({ vmid: z.int(), state: z.literal('ok'), facts: z.array(systemdUnitFacts) }),
       z.object({ vmid: z.int(), state: z.enum(['absent', 'hangs', 'failed', 'refused']), why: z.string() }),
     ]),
   ),
@@ -42,31 +54,36 @@ const answerSchema = z.object({
 /** How long a container may take to start its services, and to come back when it is rebooted. */
 const CONTAINER_START_TIME = 3 * MINUTE;
 
-export const unitKey = (vmid: number | string, unit: string): string => `services/${vmid}/${unit}`;
+export const containerUnitKey = (vmid: number | string, unit: string): string => `services/${vmid}/${unit}`;
 
-const isMoving = ({ lock, hastate }: Guest): boolean =>
+const isMoving = ({ lock, hastate }: ListedGuest): boolean =>
   lock === 'migrate' || /^(migrate|relocate)$/.test(hastate ?? '');
 
 /** Under the lock of a backup a container may run for hours, so it is asked then too. */
-export const isAskable = (guest: Guest): boolean => guest.status === 'running' && !isMoving(guest);
+export const canAskContainer = (guest: ListedGuest): boolean => guest.status === 'running' && !isMoving(guest);
 
-export function unitAsks({ asked }: UnitsMemory, { world }: Scene): Ask[] {
+export function containerUnitQueries({ asked }: ContainerUnitsMemory, { world }: SystemContext): SystemQuery[] {
   const { pace, withAgent } = world.limits;
-  const running = namedContainers(world).filter(({ guest }) => isAskable(guest));
+  const running = containersWithConfiguredUnits(world).filter(({ guest }) => canAskContainer(guest));
   return [...Map.groupBy(running, ({ guest }) => guest.node)]
     .filter(([node]) => world.nodes[node]?.online && withAgent.includes(node))
     .map(([node, all]) => ({
-      endpoint: nodeEndpoint(node, 'ctunits'),
-      every: asked[node]?.failed?.status === ANSWERED.refused ? Math.max(pace.systems, pace.health) : pace.systems,
+      endpoint: nodeQuestionEndpoint(node, 'ctunits'),
+      every:
+        asked[node]?.failed?.status === NODE_ANSWER_STATUS.refused ? Math.max(pace.systems, pace.health) : pace.systems,
       fields: {
         containers: all
-          .slice(0, MOST_CONTAINERS)
-          .map(({ guest, units }) => ({ vmid: guest.vmid, units: units.slice(0, MOST_UNITS) })),
+          .slice(0, MAX_CONTAINERS_PER_NODE)
+          .map(({ guest, units }) => ({ vmid: guest.vmid, units: units.slice(0, MAX_UNITS_PER_CONTAINER) })),
       },
     }));
 }
 
-export function seeUnits({ asked, containers }: UnitsMemory, observation: Observation, { at, world }: Scene): void {
+export function recordContainerUnits(
+  { asked, containers }: ContainerUnitsMemory,
+  observation: Observation,
+  { at, world }: SystemContext,
+): void {
   const node = askedNodeOf(observation.endpoint);
   const { good, failed } = nextReading(undefined, answerSchema, observation);
   if (good) asked[node] = { good: { at, facts: true } };
@@ -74,7 +91,7 @@ export function seeUnits({ asked, containers }: UnitsMemory, observation: Observ
   for (const answer of good?.facts.containers ?? []) {
     const guest = world.guests[answer.vmid];
     // It was stopped, frozen or moved while the question was on its way.
-    if (answer.state === 'absent' || (guest && (guest.node !== node || !isAskable(guest)))) continue;
+    if (answer.state === 'absent' || (guest && (guest.node !== node || !canAskContainer(guest)))) continue;
     const container = containers[answer.vmid] ?? { node, units: {} };
     containers[answer.vmid] = container;
     container.node = node;
@@ -84,17 +101,21 @@ export function seeUnits({ asked, containers }: UnitsMemory, observation: Observ
   }
 }
 
-function recordUnits({ units, startedAt }: Container, all: readonly z.output<typeof unitFacts>[], at: number): void {
+function recordUnits(
+  { units, startedAt }: MonitoredContainer,
+  all: readonly z.output<typeof systemdUnitFacts>[],
+  at: number,
+): void {
   const isStarting = startedAt !== undefined && at >= startedAt && at - startedAt < CONTAINER_START_TIME;
   for (const facts of all) {
     const before = Object.hasOwn(units, facts.name) ? units[facts.name] : undefined;
-    const unit = nextUnit(before, facts, at);
-    if (!isStarting || !isFault(unit.state)) units[facts.name] = unit;
+    const unit = trackUnit(before, facts, at);
+    if (!isStarting || !isUnitFault(unit.state)) units[facts.name] = unit;
   }
 }
 
 /** A reboot between two polls shows only in the uptime. */
-export function seeUptimes({ containers }: UnitsMemory, { data, at }: Observation): void {
+export function recordContainerUptimes({ containers }: ContainerUnitsMemory, { data, at }: Observation): void {
   if (Object.keys(containers).length === 0) return;
   for (const { vmid, status, uptime } of guestRows(data)) {
     const container = containers[vmid];
@@ -107,7 +128,10 @@ export function seeUptimes({ containers }: UnitsMemory, { data, at }: Observatio
 }
 
 /** Forgets the services that are no longer to be seen. It returns why, by the keys of their troubles. */
-export function forgetUnseen({ asked, containers }: UnitsMemory, context: Scene): Record<string, string> {
+export function forgetUnseenUnits(
+  { asked, containers }: ContainerUnitsMemory,
+  context: SystemContext,
+): Record<string, string> {
   const { world } = context;
   const ended: Record<string, string> = {};
   for (const [id, container] of Object.entries(containers)) {
@@ -117,27 +141,27 @@ export function forgetUnseen({ asked, containers }: UnitsMemory, context: Scene)
     for (const unit of Object.keys(container.units)) {
       if (whyContainerUnseen === undefined && configured.includes(unit)) continue;
       const why = whyContainerUnseen ?? 'the config no longer names it';
-      ended[unitKey(vmid, unit)] = `${unit} in ${guestName(containerOf(vmid, world))}: ${why}`;
+      ended[containerUnitKey(vmid, unit)] = `${unit} in ${vmidAndName(containerNameOf(vmid, world))}: ${why}`;
       delete container.units[unit];
     }
     if (whyContainerUnseen !== undefined || configured.length === 0) delete containers[id];
   }
-  const used = new Set(namedContainers(world).map(({ guest }) => guest.node));
+  const used = new Set(containersWithConfiguredUnits(world).map(({ guest }) => guest.node));
   for (const node in asked) if (world.limits.systems.services && !used.has(node)) delete asked[node];
   return ended;
 }
 
 /** A replay without a config assesses what its recording holds. */
-function unitsToMonitor(vmid: number, { units }: Container, world: DetectorWorld): string[] {
+function unitsToMonitor(vmid: number, { units }: MonitoredContainer, world: DetectorWorld): string[] {
   const guest = world.guests[vmid];
-  if (guest && world.limits.systems.services) return unitsNamedFor(guest, world);
+  if (guest && world.limits.systems.services) return configuredUnitsOf(guest, world);
   return Object.keys(units);
 }
 
-function whyUnseen(vmid: number, { stoppedAt }: Container, { at, world }: Scene): string | undefined {
+function whyUnseen(vmid: number, { stoppedAt }: MonitoredContainer, { at, world }: SystemContext): string | undefined {
   const guest = world.guests[vmid];
-  if (!guest) return isRemoved(vmid, world) ? 'the container was removed' : undefined;
-  const tag = ignoringTag('services', vmid, world);
+  if (!guest) return isGuestRemoved(vmid, world) ? 'the container was removed' : undefined;
+  const tag = tagIgnoringCheck('services', vmid, world);
   if (tag) return `the container has the tag ${tag}`;
   const isOff = stoppedAt !== undefined && at - stoppedAt >= CONTAINER_START_TIME && !isMoving(guest);
   return isOff ? 'the container is stopped' : undefined;

@@ -1,36 +1,36 @@
 import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
 import { MINUTE } from '../../../../core/time-units.ts';
-import { type BackupJob, readJobs } from '../../backups/jobs.ts';
-import { name, pathOf, text } from '../../read.ts';
+import { type MonitoredBackupJob, readMonitoredBackupJobs } from '../../backups/jobs.ts';
+import { pathWithoutQuery, strictName, strictText } from '../../read.ts';
 import { storageRows } from '../../resources.ts';
-import type { Concerned } from '../concerned.ts';
-import type { Absence } from '../habit.ts';
-import { keep, lastGood, nodeQuestion, type Readings } from '../readings.ts';
-import type { Scene } from '../system.ts';
+import type { AffectedByKey } from '../concerned.ts';
+import type { PastAbsence } from '../habit.ts';
+import { lastGoodReadings, parseNodeQuestion, type ReadingsByNode, recordNodeReading } from '../readings.ts';
+import type { SystemContext } from '../system.ts';
 
 /** Keeps each share as its nodes see it: by their own answer where there is one, else by what Proxmox lists. */
 
 const mount = z.object({
-  path: name,
-  source: text,
+  path: strictName,
+  source: strictText,
   state: z.enum(['ok', 'hangs', 'stale', 'failed', 'unmounted']),
-  why: text.optional(),
+  why: strictText.optional(),
   soft: z.boolean(),
-  storages: z.array(name),
+  storages: z.array(strictName),
   /** Directory storages on it without `is_mountpoint`. */
-  unguarded: z.array(name),
+  unguarded: z.array(strictName),
   guests: z.array(z.number()),
 });
 const answer = z.object({ mounts: z.array(mount) });
-export type Mount = z.output<typeof mount>;
+export type ShareMount = z.output<typeof mount>;
 
 export interface SharesMemory {
-  readonly nodes: Readings<z.output<typeof answer>>;
+  readonly nodes: ReadingsByNode<z.output<typeof answer>>;
   /** The shares that Proxmox lists, each with the nodes on which it is available and those on which it is not. */
   listed: { readonly storage: string; readonly ok: string[]; readonly away: string[] }[];
   listedAt: number;
-  jobs: BackupJob[];
+  jobs: MonitoredBackupJob[];
   /**
    * By key, the shares that were in trouble at the last assessment. `hadNoDisks`: its alert began while no running
    * guest had a disk on it. `isOffline`: the detector of storages that are away reported it first.
@@ -39,39 +39,40 @@ export interface SharesMemory {
     string,
     { readonly name: string; readonly since: number; hadNoDisks?: boolean; isOffline?: boolean }
   >;
-  concerned?: Concerned;
+  concerned?: AffectedByKey;
   /** By key: when it was last away, and came back. */
-  readonly absences: Record<string, Absence>;
+  readonly absences: Record<string, PastAbsence>;
 }
 
-export interface View {
+export interface NodeViewOfShare {
   readonly node: string;
   readonly at: number;
   readonly isOk: boolean;
   /** It is undefined where only Proxmox reports on it. */
-  readonly mount?: Mount;
+  readonly mount?: ShareMount;
 }
 
-export interface Share {
+export interface MonitoredShare {
   /** The name of its storage, or its path where it is no storage. */
   readonly name: string;
   readonly source?: string;
   readonly storages: readonly string[];
-  readonly views: readonly View[];
+  readonly views: readonly NodeViewOfShare[];
 }
 
 export const readsEndpoint = (endpoint: string): boolean =>
-  ['/cluster/resources', '/cluster/backup'].includes(pathOf(endpoint)) || nodeQuestion(endpoint)?.question === 'shares';
+  ['/cluster/resources', '/cluster/backup'].includes(pathWithoutQuery(endpoint)) ||
+  parseNodeQuestion(endpoint)?.question === 'shares';
 
 export function record(memory: SharesMemory, observation: Observation): void {
   const { endpoint, data, status, at } = observation;
-  if (nodeQuestion(endpoint)) {
-    keep(memory.nodes, answer, observation);
+  if (parseNodeQuestion(endpoint)) {
+    recordNodeReading(memory.nodes, answer, observation);
     return;
   }
   if (status !== 200 || !Array.isArray(data)) return;
-  if (pathOf(endpoint) === '/cluster/backup') {
-    memory.jobs = readJobs(data).filter(({ enabled }) => enabled);
+  if (pathWithoutQuery(endpoint) === '/cluster/backup') {
+    memory.jobs = readMonitoredBackupJobs(data).filter(({ enabled }) => enabled);
     return;
   }
   if (storageRows(data).length === 0) return;
@@ -84,14 +85,14 @@ export function record(memory: SharesMemory, observation: Observation): void {
   }));
 }
 
-const shareNameOf = ({ path, storages }: Mount) => /^\/mnt\/pve\/([^/]+)$/.exec(path)?.[1] ?? storages[0] ?? path;
+const shareNameOf = ({ path, storages }: ShareMount) => /^\/mnt\/pve\/([^/]+)$/.exec(path)?.[1] ?? storages[0] ?? path;
 
-export function sharesOf(memory: SharesMemory, context: Scene): Share[] {
+export function listMonitoredShares(memory: SharesMemory, context: SystemContext): MonitoredShare[] {
   const { nodes, trouble } = context.world;
   const isUp = (node: string) => nodes[node]?.online !== false && !(node in trouble);
-  const viewsByShare = new Map<string, Map<string, View>>();
+  const viewsByShare = new Map<string, Map<string, NodeViewOfShare>>();
   const viewsOf = (share: string) => {
-    const views = viewsByShare.get(share) ?? new Map<string, View>();
+    const views = viewsByShare.get(share) ?? new Map<string, NodeViewOfShare>();
     viewsByShare.set(share, views);
     return views;
   };
@@ -100,7 +101,7 @@ export function sharesOf(memory: SharesMemory, context: Scene): Share[] {
     for (const node of ok.filter(isUp)) views.set(node, { node, at: memory.listedAt, isOk: true });
     for (const node of away.filter(isUp)) views.set(node, { node, at: memory.listedAt, isOk: false });
   }
-  for (const { node, at, facts } of lastGood(memory.nodes, context)) {
+  for (const { node, at, facts } of lastGoodReadings(memory.nodes, context)) {
     const isOld = !isUp(node) || memory.nodes[node]?.failed !== undefined;
     for (const mounted of facts.mounts) {
       const views = viewsOf(shareNameOf(mounted));

@@ -1,21 +1,21 @@
 import type { DetectorWorld } from '../../../../core/news.ts';
-import { span } from '../../../../core/text/format.ts';
+import { formatAge } from '../../../../core/text/format.ts';
 import { DAY, HOUR, MINUTE } from '../../../../core/time-units.ts';
-import type { BackupJob } from '../../backups/jobs.ts';
-import { someOf } from '../../guest-names.ts';
-import { isHabit } from '../habit.ts';
-import type { Scene, Trouble } from '../system.ts';
-import type { Share, SharesMemory, View } from './memory.ts';
+import type { MonitoredBackupJob } from '../../backups/jobs.ts';
+import { listFirstNames } from '../../guest-names.ts';
+import { isUsualAbsence } from '../habit.ts';
+import type { DetectedTrouble, SystemContext } from '../system.ts';
+import type { MonitoredShare, NodeViewOfShare, SharesMemory } from './memory.ts';
 
 /** Says of a share that does not work whether it is the server or the node, and who needs it. */
 
-export const shareKey = (name: string): string => `storage/share/${name.replace(/^\//, '')}`;
+export const shareTroubleKey = (name: string): string => `storage/share/${name.replace(/^\//, '')}`;
 
 /** Whether a share's own alert reports on this storage, sooner and better than the list of storages could. */
-export const isToldAsShare = (storage: string, { systems }: DetectorWorld): boolean =>
+export const isPostedAsShare = (storage: string, { systems }: DetectorWorld): boolean =>
   systems.some(
     ({ title, troubles }) =>
-      title === 'Shares' && troubles.some(({ key }) => `${key}/`.startsWith(`${shareKey(storage)}/`)),
+      title === 'Shares' && troubles.some(({ key }) => `${key}/`.startsWith(`${shareTroubleKey(storage)}/`)),
   );
 
 const STATE_WORDS = {
@@ -27,32 +27,41 @@ const STATE_WORDS = {
 };
 type State = keyof typeof STATE_WORDS;
 
-const worstState = (views: readonly View[]): State =>
+const worstState = (views: readonly NodeViewOfShare[]): State =>
   (Object.keys(STATE_WORDS) as State[]).find((state) => views.some(({ mount }) => mount?.state === state)) ?? 'away';
 
-export function wordOf({ views }: Share): string {
+export function shareStateWord({ views }: MonitoredShare): string {
   if (views.length === 0) return 'unknown';
   if (views.every(({ isOk }) => isOk)) return 'OK';
   return STATE_WORDS[worstState(views)];
 }
 
-type ScheduledJob = BackupJob & { readonly nextRun: number };
+type ScheduledJob = MonitoredBackupJob & { readonly nextRun: number };
 
 /** Lists the jobs that write to the share within a day, the next first. */
-export const jobsTonight = ({ storages }: Share, jobs: readonly BackupJob[], at: number): ScheduledJob[] =>
+export const backupJobsDueOnShare = (
+  { storages }: MonitoredShare,
+  jobs: readonly MonitoredBackupJob[],
+  at: number,
+): ScheduledJob[] =>
   jobs
     .filter((job): job is ScheduledJob => job.nextRun !== undefined)
     .filter(({ storage, nextRun }) => storages.includes(storage) && nextRun - at <= DAY)
     .sort((a, b) => a.nextRun - b.nextRun);
 
-export const dueIn = ({ nextRun = 0 }: BackupJob, at: number): string =>
-  nextRun > at ? `in ${span(nextRun - at)}` : 'now';
+export const describeNextRun = ({ nextRun = 0 }: MonitoredBackupJob, at: number): string =>
+  nextRun > at ? `in ${formatAge(nextRun - at)}` : 'now';
 
-function whoNeedsShare(share: Share, broken: readonly View[], jobs: readonly BackupJob[], { at, world }: Scene) {
+function whoNeedsShare(
+  share: MonitoredShare,
+  broken: readonly NodeViewOfShare[],
+  jobs: readonly MonitoredBackupJob[],
+  { at, world }: SystemContext,
+) {
   const nodes = new Set(broken.map(({ node }) => node));
   const guestsThere = Object.values(world.guests).filter(({ node }) => nodes.has(node));
   const withDisks = new Set(broken.flatMap(({ mount }) => mount?.guests ?? []));
-  const due = jobsTonight(share, jobs, at).flatMap((job) => {
+  const due = backupJobsDueOnShare(share, jobs, at).flatMap((job) => {
     const named = new Set(job.all ? job.exclude : job.vmids);
     const guests = guestsThere
       .filter(({ node }) => !job.node || job.node === node)
@@ -67,7 +76,7 @@ function whoNeedsShare(share: Share, broken: readonly View[], jobs: readonly Bac
   };
 }
 
-function diagnose({ source, views }: Share, state: State, where: string): { says: string; next: string } {
+function diagnose({ source, views }: MonitoredShare, state: State, where: string): { says: string; next: string } {
   const [, cifsServer, nfsServer] = /^\/\/([^/]+)|^(.+?):\//.exec(source ?? '') ?? [];
   const host = cifsServer ?? nfsServer;
   const server = host ? `server ${host}` : 'its server';
@@ -76,7 +85,7 @@ function diagnose({ source, views }: Share, state: State, where: string): { says
   const workingNodes = views.filter(({ isOk }) => isOk).map(({ node }) => node);
   if (workingNodes.length > 0)
     return {
-      says: `It works on ${someOf(workingNodes, 3)}, so the server runs.`,
+      says: `It works on ${listFirstNames(workingNodes, 3)}, so the server runs.`,
       next: `check the network and the access from ${where} to ${server}.`,
     };
   const next = `check ${server} and the network to it.`;
@@ -84,33 +93,37 @@ function diagnose({ source, views }: Share, state: State, where: string): { says
   return { says: 'No other node tells if the server runs.', next };
 }
 
-export function troubleOf(share: Share, { jobs, troubled, absences }: SharesMemory, context: Scene): Trouble[] {
+export function shareTroubles(
+  share: MonitoredShare,
+  { jobs, troubled, absences }: SharesMemory,
+  context: SystemContext,
+): DetectedTrouble[] {
   const { name, views } = share;
   const broken = views.filter(({ isOk }) => !isOk);
   if (broken.length === 0) return [];
   const state = worstState(broken);
   const nodes = broken.map(({ node }) => node);
   const isEverywhere = broken.length > 1 && broken.length === views.length;
-  const where = isEverywhere ? 'every node' : someOf(nodes, 3);
+  const where = isEverywhere ? 'every node' : listFirstNames(nodes, 3);
   // That Proxmox still lists it for a node proves nothing: its figures are up to five minutes old.
   const witnesses = views.filter(({ isOk, mount }) => !isOk || mount || state === 'away');
   const { says, next } = diagnose({ ...share, views: witnesses }, state, where);
   const { running, job, saved } = whoNeedsShare(share, broken, jobs, context);
   const doGuestsHang = running.length > 0;
-  const absence = absences[shareKey(name)];
-  const since = troubled[shareKey(name)]?.since;
-  const isUsualPause = !doGuestsHang && absence && since !== undefined && isHabit(absence, since, context.at);
+  const absence = absences[shareTroubleKey(name)];
+  const since = troubled[shareTroubleKey(name)]?.since;
+  const isUsualPause = !doGuestsHang && absence && since !== undefined && isUsualAbsence(absence, since, context.at);
   const why = broken.find(({ mount }) => mount?.why)?.mount?.why;
 
   const means: string[] = [];
   if (doGuestsHang) means.push('Running guests cannot read or write their disks on it.');
   means.push(why ? `${why}. ${says}` : says);
   if (isUsualPause) means.push('It was away at this hour before, and came back.');
-  if (job) means.push(`Backup job ${job.id} needs it ${dueIn(job, context.at)}.`);
+  if (job) means.push(`Backup job ${job.id} needs it ${describeNextRun(job, context.at)}.`);
 
-  let key = doGuestsHang ? `${shareKey(name)}/disks` : shareKey(name);
+  let key = doGuestsHang ? `${shareTroubleKey(name)}/disks` : shareTroubleKey(name);
   if (state === 'away') key = `storage/${name}`;
-  let severity: Trouble['severity'] = isEverywhere ? 'error' : 'warning';
+  let severity: DetectedTrouble['severity'] = isEverywhere ? 'error' : 'warning';
   if (doGuestsHang) severity = 'critical';
   return [
     {
@@ -132,7 +145,11 @@ export function troubleOf(share: Share, { jobs, troubled, absences }: SharesMemo
   ];
 }
 
-function waitBeforePosting(state: State, job: ScheduledJob | undefined, { at, world }: Scene): Trouble['after'] {
+function waitBeforePosting(
+  state: State,
+  job: ScheduledJob | undefined,
+  { at, world }: SystemContext,
+): DetectedTrouble['after'] {
   if (state === 'away') return 'shown';
   const isUrgent = job !== undefined && job.nextRun - at <= HOUR;
   const secondMiss = world.limits.pace.systems * 0.75;

@@ -1,25 +1,25 @@
 import type { DetectorWorld } from '../../../../core/news.ts';
-import { unhurried } from '../../../../core/system-paces.ts';
+import { slowPaceSeconds } from '../../../../core/system-paces.ts';
 import { HOUR } from '../../../../core/time-units.ts';
-import { ignoringTag } from '../../by-tag.ts';
-import { nodeEndpoint } from '../readings.ts';
-import type { Ask, Scene } from '../system.ts';
-import type { Gauge } from './gauge.ts';
-import { fillOf } from './history.ts';
-import type { Answer, GuestSpace, SpaceMemory } from './memory.ts';
+import { tagIgnoringCheck } from '../../by-tag.ts';
+import { nodeQuestionEndpoint } from '../readings.ts';
+import type { SystemContext, SystemQuery } from '../system.ts';
+import type { SpaceGauge } from './gauge.ts';
+import { fillFraction } from './history.ts';
+import type { GuestAgentResult, GuestSpace, SpaceMemory } from './memory.ts';
 
 /** Decides what is asked besides the lists that monitoring reads anyway. */
 
-export const DEFINITIONS = '/storage?type=zfspool';
+export const ZFS_STORAGES_ENDPOINT = '/storage?type=zfspool';
 
 type Guest = DetectorWorld['guests'][number];
 
-export function queries(memory: SpaceMemory, context: Scene): Ask[] {
+export function queries(memory: SpaceMemory, context: SystemContext): SystemQuery[] {
   const { pace } = context.world.limits;
   const hasSeveralPools = Object.values(memory.pools).some((pools) => Object.keys(pools).length > 1);
-  const due: Ask[] = [];
+  const due: SystemQuery[] = [];
   // With one pool on each node it is clear where a storage lies.
-  if (hasSeveralPools) due.push({ endpoint: DEFINITIONS, every: 4 * pace.health });
+  if (hasSeveralPools) due.push({ endpoint: ZFS_STORAGES_ENDPOINT, every: 4 * pace.health });
   return [
     ...due,
     ...fullPoolQueries(memory, context),
@@ -28,15 +28,15 @@ export function queries(memory: SpaceMemory, context: Scene): Ask[] {
   ];
 }
 
-const isAlarmed = ({ alarm }: Gauge): boolean => alarm !== undefined;
+const isAlarmed = ({ alarm }: SpaceGauge): boolean => alarm !== undefined;
 
 /** Somebody who has just made room should not wait a quarter of an hour for the end of the alert. */
-function fullPoolQueries({ pools }: SpaceMemory, { at, world }: Scene): Ask[] {
+function fullPoolQueries({ pools }: SpaceMemory, { at, world }: SystemContext): SystemQuery[] {
   const { pace } = world.limits;
   return Object.entries(pools).flatMap(([node, all]) => {
     const since = Math.max(...Object.values(all).map(({ alarm }) => alarm?.since ?? 0));
     if (since <= 0 || !world.nodes[node]?.online) return [];
-    return [{ endpoint: `/nodes/${node}/disks/zfs`, every: at - since < HOUR ? pace.systems : unhurried(pace) }];
+    return [{ endpoint: `/nodes/${node}/disks/zfs`, every: at - since < HOUR ? pace.systems : slowPaceSeconds(pace) }];
   });
 }
 
@@ -44,7 +44,7 @@ function fullPoolQueries({ pools }: SpaceMemory, { at, world }: Scene): Ask[] {
 const VMS_BY_API = 2;
 const VMS_BY_NODE = 6;
 
-function guestQueries(memory: SpaceMemory, context: Scene): Ask[] {
+function guestQueries(memory: SpaceMemory, context: SystemContext): SystemQuery[] {
   const { at, world } = context;
   const { nodes, limits } = world;
   const withAgent = new Set(limits.withAgent);
@@ -54,7 +54,7 @@ function guestQueries(memory: SpaceMemory, context: Scene): Ask[] {
   for (const guest of Object.values(world.guests)) {
     const { vmid, node, type, status, lock } = guest;
     if (status !== 'running' || !nodes[node]?.online || (type === 'lxc' && !withAgent.has(node))) continue;
-    if (ignoringTag('space', vmid, world)) continue;
+    if (tagIgnoringCheck('space', vmid, world)) continue;
     const space = memory.guests[vmid];
     if (type === 'lxc') {
       const isUrgent = Object.values(space?.disks ?? {}).some((disk) => disk.alarm && disk.path);
@@ -64,7 +64,7 @@ function guestQueries(memory: SpaceMemory, context: Scene): Ask[] {
     }
     // During a backup the file systems may be frozen, and the agent is needed to thaw them.
     if (lock) continue;
-    const isDue = (last: Answer | undefined) =>
+    const isDue = (last: GuestAgentResult | undefined) =>
       !space || !last || Math.abs(at - last.at) >= pauseAfter(last, space, world);
     if (isDue(space?.byApi)) byApi.push(guest);
     if (space?.byApi?.state === 'refused' && withAgent.has(node) && isDue(space.byNode)) byNode.push(guest);
@@ -80,21 +80,21 @@ function guestQueries(memory: SpaceMemory, context: Scene): Ask[] {
       batch.map(({ vmid }) => ({ endpoint: `/nodes/${node}/qemu/${vmid}/agent/get-fsinfo`, every })),
     ),
     ...longestWaiting(byNode, 'byNode', VMS_BY_NODE).map(({ node, some: batch }) => ({
-      endpoint: nodeEndpoint(node, 'filesystems'),
+      endpoint: nodeQuestionEndpoint(node, 'filesystems'),
       every,
       fields: { vmids: batch.map(({ vmid }) => vmid) },
     })),
     ...[...containersEvery].map(([node, seconds]) => ({
-      endpoint: nodeEndpoint(node, 'volumes'),
+      endpoint: nodeQuestionEndpoint(node, 'volumes'),
       every: memory.volumes[node]?.failed ? limits.pace.health : seconds,
     })),
   ];
 }
 
-const urgentPace = ({ limits: { pace } }: DetectorWorld): number => Math.min(unhurried(pace), pace.health);
+const urgentPace = ({ limits: { pace } }: DetectorWorld): number => Math.min(slowPaceSeconds(pace), pace.health);
 
 /** How long it is until a VM is asked again. One that has much room and does not grow can wait for longer. */
-function pauseAfter({ state, at }: Answer, { disks }: GuestSpace, world: DetectorWorld): number {
+function pauseAfter({ state, at }: GuestAgentResult, { disks }: GuestSpace, world: DetectorWorld): number {
   const { health } = world.limits.pace;
   const all = Object.values(disks);
   if (state === 'refused') return 24 * health;
@@ -102,7 +102,7 @@ function pauseAfter({ state, at }: Answer, { disks }: GuestSpace, world: Detecto
   if (state !== 'ok') return health;
   if (all.some(isAlarmed)) return urgentPace(world);
   // A gauge has at least one sample.
-  const isCalm = (disk: Gauge) => fillOf(disk) < 0.5 && at - disk.past.at(-1)![0] > 3 * HOUR;
+  const isCalm = (disk: SpaceGauge) => fillFraction(disk) < 0.5 && at - disk.past.at(-1)![0] > 3 * HOUR;
   return all.every(isCalm) ? 4 * health : health;
 }
 
@@ -111,11 +111,14 @@ const MAX_CONTAINERS_MEASURED = 4;
 const WORTH_ASKING_FOR = HOUR;
 
 /** Measuring folders reads many of them, so it is done when a card is written and not again and again. */
-function holderQueries({ guests, roots, pools, storages, holders }: SpaceMemory, { at, world }: Scene): Ask[] {
+function holderQueries(
+  { guests, roots, pools, storages, holders }: SpaceMemory,
+  { at, world }: SystemContext,
+): SystemQuery[] {
   const withAgent = new Set(world.limits.withAgent);
   if (withAgent.size === 0) return [];
   const wanted = new Map<string, { vmids: number[]; root?: true }>();
-  const want = (node: string | undefined, { alarm }: Gauge) => {
+  const want = (node: string | undefined, { alarm }: SpaceGauge) => {
     if (!alarm || !node || !withAgent.has(node) || !world.nodes[node]?.online) return undefined;
     if (at - alarm.said.at > WORTH_ASKING_FOR || (holders[node]?.at ?? 0) >= alarm.said.at) return undefined;
     if (!wanted.has(node)) wanted.set(node, { vmids: [] });
@@ -135,7 +138,7 @@ function holderQueries({ guests, roots, pools, storages, holders }: SpaceMemory,
       if (vmids && !vmids.includes(guest.vmid)) vmids.push(guest.vmid);
     }
   return [...wanted].map(([node, { vmids, root = false }]) => ({
-    endpoint: nodeEndpoint(node, 'holders'),
+    endpoint: nodeQuestionEndpoint(node, 'holders'),
     every: world.limits.pace.systems,
     fields: { vmids: vmids.slice(0, MAX_CONTAINERS_MEASURED), root },
   }));

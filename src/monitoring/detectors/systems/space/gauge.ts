@@ -1,17 +1,25 @@
 import type { Severity } from '../../../../core/news.ts';
 import { DAY, HOUR, MINUTE } from '../../../../core/time-units.ts';
-import { type Forecast, fillOf, forecastOf, type History, type Level, pastWith, type TrendName } from './history.ts';
+import {
+  addUsageSample,
+  type FillForecast,
+  type FillLevel,
+  fillFraction,
+  forecastFill,
+  type TrendName,
+  type UsageHistory,
+} from './history.ts';
 
 /** A gauge measures one thing that can fill up: how full it is, and whether that is worth an alert. */
 
-export interface Gauge extends History {
-  readonly alarm?: Alarm;
+export interface SpaceGauge extends UsageHistory {
+  readonly alarm?: SpaceAlarm;
   readonly earlier?: EarlierAlarm;
   /** When its size last fell, as that of a ZFS data set does when the pool runs out. */
   readonly shrankAt?: number;
 }
 
-export interface Alarm {
+export interface SpaceAlarm {
   readonly since: number;
   /** Which of the steps it has reached. It is {@link BELOW_LIMIT} where only its pace is wrong. */
   readonly step: number;
@@ -19,8 +27,8 @@ export interface Alarm {
   readonly stepAt: number;
   readonly severity: Severity;
   /** The numbers of the card, which are renewed only when they have changed much. */
-  readonly said: Level;
-  readonly forecast?: Forecast;
+  readonly said: FillLevel;
+  readonly forecast?: FillForecast;
 }
 
 interface EarlierAlarm {
@@ -33,31 +41,31 @@ interface EarlierAlarm {
 }
 
 /** Returns the alarm of a gauge that is known to have one. */
-export function requireAlarm({ alarm }: Gauge): Alarm {
+export function requireAlarm({ alarm }: SpaceGauge): SpaceAlarm {
   if (!alarm) throw new Error('a gauge that counts as full has no alarm');
   return alarm;
 }
 
-export const BELOW = -1;
+export const BELOW_LIMIT = -1;
 
 /** Each step says which part of the space above the limit is used: with a limit of 90 %, 0.5 is 95 %. */
 type Steps = readonly (readonly [part: number, Severity])[];
 
-export const STORAGE_STEPS: Steps = [
+export const STORAGE_FILL_STEPS: Steps = [
   [0, 'warning'],
   [0.5, 'error'],
   [0.9, 'critical'],
 ];
 
 /** Many disks stand at 95 % for years, so that is still a warning. */
-export const DISK_STEPS: Steps = [
+export const DISK_FILL_STEPS: Steps = [
   [0, 'warning'],
   [0.5, 'warning'],
   [0.8, 'error'],
   [0.95, 'critical'],
 ];
 
-export interface Rule {
+export interface FillRule {
   /** This and `hysteresis` are fractions, as in the limits of monitoring. */
   readonly limit: number;
   readonly hysteresis: number;
@@ -66,28 +74,28 @@ export interface Rule {
 }
 
 /** From here on nothing more can be written. */
-export const isFull = (level: Level): boolean => fillOf(level) >= 0.9945;
+export const isCompletelyFull = (level: FillLevel): boolean => fillFraction(level) >= 0.9945;
 
-export function measured(before: Gauge | undefined, now: Level, rule: Rule): Gauge {
-  const history = { at: now.at, used: now.used, total: now.total, past: pastWith(before, now) };
+export function updateGauge(before: SpaceGauge | undefined, now: FillLevel, rule: FillRule): SpaceGauge {
+  const history = { at: now.at, used: now.used, total: now.total, past: addUsageSample(before, now) };
   const alarm = nextAlarm(history, before?.alarm, rule);
   const ended = before?.alarm && !alarm ? endAlarm(before.alarm, now) : undefined;
   const earlier = ended ?? before?.earlier;
   const shrankAt = before && now.total < 0.995 * before.total ? now.at : before?.shrankAt;
-  const gauge: { -readonly [K in keyof Gauge]: Gauge[K] } = history;
+  const gauge: { -readonly [K in keyof SpaceGauge]: SpaceGauge[K] } = history;
   if (alarm) gauge.alarm = alarm;
   if (earlier && now.at - earlier.to < 4 * DAY) gauge.earlier = earlier;
   if (shrankAt && now.at - shrankAt < DAY) gauge.shrankAt = shrankAt;
   return gauge;
 }
 
-function endAlarm({ since, step, said: postedLevel }: Alarm, now: Level): EarlierAlarm {
-  const hasSlowed = step === BELOW && fillOf(now) > fillOf(postedLevel) - 0.01;
+function endAlarm({ since, step, said: postedLevel }: SpaceAlarm, now: FillLevel): EarlierAlarm {
+  const hasSlowed = step === BELOW_LIMIT && fillFraction(now) > fillFraction(postedLevel) - 0.01;
   return { from: since, to: now.at, step, hasSlowed };
 }
 
 /** Whether this disk was posted as just as full at this hour before, and was cleaned up afterwards. */
-export function isAsEveryDay({ alarm, earlier, at }: Gauge): boolean {
+export function isDailyPeak({ alarm, earlier, at }: SpaceGauge): boolean {
   if (!alarm || !earlier || alarm.severity === 'critical' || alarm.forecast) return false;
   const { from, to, step } = earlier;
   const days = DAY * Math.round((alarm.since - from) / DAY);
@@ -98,11 +106,11 @@ export function isAsEveryDay({ alarm, earlier, at }: Gauge): boolean {
 /** A forecast is an error when the disk is full within this time. */
 const SOON = 2 * HOUR;
 
-function nextAlarm(history: History, before: Alarm | undefined, rule: Rule): Alarm | undefined {
+function nextAlarm(history: UsageHistory, before: SpaceAlarm | undefined, rule: FillRule): SpaceAlarm | undefined {
   const { at, used, total } = history;
-  const forecast = isFull(history) ? undefined : forecastOf(history, rule.trends, before?.forecast?.trend);
+  const forecast = isCompletelyFull(history) ? undefined : forecastFill(history, rule.trends, before?.forecast?.trend);
   const { step, stepAt } = nextStep(history, before, rule);
-  if (step === BELOW && !forecast) return undefined;
+  if (step === BELOW_LIMIT && !forecast) return undefined;
   if (before?.step === step && isCardCurrent(before, history, forecast)) return { ...before, stepAt };
   const byFill = rule.steps[step]?.[1] ?? 'warning';
   const isSoon = forecast !== undefined && forecast.left <= SOON;
@@ -111,9 +119,9 @@ function nextAlarm(history: History, before: Alarm | undefined, rule: Rule): Ala
 }
 
 /** A step is left only after a day and a night below it, so that what goes up and down is posted once. */
-function nextStep(now: Level, before: Alarm | undefined, { limit, hysteresis, steps }: Rule) {
+function nextStep(now: FillLevel, before: SpaceAlarm | undefined, { limit, hysteresis, steps }: FillRule) {
   // The tiny addition rounds, since 0.9 + 0.05 is a little more than 0.95.
-  const fill = fillOf(now) + 1e-9;
+  const fill = fillFraction(now) + 1e-9;
   const step = steps.findLastIndex(([part]) => fill >= limit + part * (1 - limit));
   if (!before || step >= before.step || fill < limit - hysteresis) return { step, stepAt: now.at };
   const isCritical = before.severity === 'critical';
@@ -124,15 +132,15 @@ function nextStep(now: Level, before: Alarm | undefined, { limit, hysteresis, st
 
 /** Whether the numbers on the card are still close enough. */
 function isCardCurrent(
-  { said: postedLevel, forecast: postedForecast }: Alarm,
-  now: Level,
-  forecast: Forecast | undefined,
+  { said: postedLevel, forecast: postedForecast }: SpaceAlarm,
+  now: FillLevel,
+  forecast: FillForecast | undefined,
 ): boolean {
-  if (isFull(now) && !isFull(postedLevel)) return false;
+  if (isCompletelyFull(now) && !isCompletelyFull(postedLevel)) return false;
   if (postedForecast && forecast) {
     const isNowSoon = forecast.left <= SOON && postedForecast.left > SOON;
     return !isNowSoon && Math.abs(forecast.left - postedForecast.left) < Math.max(postedForecast.left / 3, HOUR);
   }
   if (postedForecast || forecast) return false;
-  return now.at - postedLevel.at < HOUR || Math.abs(fillOf(now) - fillOf(postedLevel)) < 0.02;
+  return now.at - postedLevel.at < HOUR || Math.abs(fillFraction(now) - fillFraction(postedLevel)) < 0.02;
 }

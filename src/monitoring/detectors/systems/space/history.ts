@@ -5,22 +5,22 @@ import { DAY, HOUR, MINUTE, WEEK } from '../../../../core/time-units.ts';
  * seconds.
  */
 
-export type Sample = readonly [at: number, used: number];
+export type UsageSample = readonly [at: number, used: number];
 
-export interface Level {
+export interface FillLevel {
   readonly at: number;
   /** This and `total` are bytes. */
   readonly used: number;
   readonly total: number;
 }
 
-export interface History extends Level {
+export interface UsageHistory extends FillLevel {
   /** The oldest comes first. Between two of them, and up to the present, the use changed evenly or hardly at all. */
-  readonly past: readonly Sample[];
+  readonly past: readonly UsageSample[];
 }
 
-export const fillOf = ({ used, total }: Level): number => used / total;
-export const freeOf = ({ used, total }: Level): number => Math.max(0, total - used);
+export const fillFraction = ({ used, total }: FillLevel): number => used / total;
+export const freeBytesOf = ({ used, total }: FillLevel): number => Math.max(0, total - used);
 
 const SAMPLE_SPACING = 15 * MINUTE;
 /** This is one day more than a week, so that what is cleaned up weekly has been seen before. */
@@ -29,10 +29,10 @@ const KEPT_FOR = 8 * DAY;
 const KEPT_WHOLE_FOR = 10 * HOUR;
 
 /** Only a change that matters for the space that is left is a sample, so a calm disk costs one. */
-export function pastWith(before: History | undefined, now: Level): readonly Sample[] {
+export function addUsageSample(before: UsageHistory | undefined, now: FillLevel): readonly UsageSample[] {
   const [lastAt, lastUsed] = before?.past.at(-1) ?? [];
   if (!before || lastAt === undefined || lastUsed === undefined || now.at < before.at) return [[now.at, now.used]];
-  const matters = Math.abs(now.used - lastUsed) >= Math.max(freeOf(now) / 50, now.total / 1000);
+  const matters = Math.abs(now.used - lastUsed) >= Math.max(freeBytesOf(now) / 50, now.total / 1000);
   if (!matters || now.at - lastAt < SAMPLE_SPACING) return before.past;
   // Without the reading before it, a jump after a calm week would look like a week of growth.
   const samples = [...before.past];
@@ -41,7 +41,7 @@ export function pastWith(before: History | undefined, now: Level): readonly Samp
   return thinOut(samples, now.at);
 }
 
-function thinOut(past: readonly Sample[], now: number): Sample[] {
+function thinOut(past: readonly UsageSample[], now: number): UsageSample[] {
   const firstKept = Math.max(0, past.findIndex(([at]) => now - at <= KEPT_FOR) - 1);
   const { old = [], recent = [] } = Object.groupBy(past.slice(firstKept), ([at]) =>
     now - at > KEPT_WHOLE_FOR ? 'old' : 'recent',
@@ -54,11 +54,11 @@ function thinOut(past: readonly Sample[], now: number): Sample[] {
   return [...extremes, ...recent];
 }
 
-export const samplesOf = ({ past, at, used }: History): readonly Sample[] =>
+export const samplesUpToNow = ({ past, at, used }: UsageHistory): readonly UsageSample[] =>
   past.at(-1)?.[0] === at ? past : [...past, [at, used]];
 
 /** It is undefined before the first sample. */
-function usedAt(samples: readonly Sample[], at: number): number | undefined {
+function usedAt(samples: readonly UsageSample[], at: number): number | undefined {
   const next = samples.findIndex(([when]) => when >= at);
   const [from, to] = [samples[next - 1], samples[next]];
   if (to?.[0] === at) return to[1];
@@ -66,7 +66,7 @@ function usedAt(samples: readonly Sample[], at: number): number | undefined {
   return from[1] + ((to[1] - from[1]) * (at - from[0])) / (to[0] - from[0]);
 }
 
-function peakOf(samples: readonly Sample[], from: number, to: number): number | undefined {
+function peakOf(samples: readonly UsageSample[], from: number, to: number): number | undefined {
   const last = usedAt(samples, to);
   const within = samples.filter(([at]) => at > from && at < to).map(([, used]) => used);
   if (last === undefined) return undefined;
@@ -94,7 +94,7 @@ const TRENDS = {
 
 export type TrendName = keyof typeof TRENDS;
 
-export interface Forecast {
+export interface FillForecast {
   readonly trend: TrendName;
   /** Bytes a second. */
   readonly rate: number;
@@ -106,8 +106,8 @@ export interface Forecast {
  * The use at the end of each period, the oldest first. Days are compared by their peaks, so that nightly dumps cancel
  * out.
  */
-function levelsOf(history: History, { period }: Trend): number[] | undefined {
-  const samples = samplesOf(history);
+function levelsOf(history: UsageHistory, { period }: Trend): number[] | undefined {
+  const samples = samplesUpToNow(history);
   const ends = Array.from({ length: PERIODS + 1 }, (_, index) => history.at - (PERIODS - index) * period);
   const levels = ends.map((end) => {
     if (period === DAY) return peakOf(samples, end - DAY, end);
@@ -117,7 +117,7 @@ function levelsOf(history: History, { period }: Trend): number[] | undefined {
   return levels;
 }
 
-function forecastBy(trend: TrendName, levels: readonly number[], { total }: History): Forecast | undefined {
+function forecastBy(trend: TrendName, levels: readonly number[], { total }: UsageHistory): FillForecast | undefined {
   const [first] = levels;
   const last = levels.at(-1);
   if (first === undefined || last === undefined) return undefined;
@@ -129,12 +129,12 @@ function forecastBy(trend: TrendName, levels: readonly number[], { total }: Hist
 /** Each period must have at least this part of the average growth. */
 const STEADY_SHARE = 0.55;
 
-function newForecast(trend: TrendName, history: History): Forecast | undefined {
+function newForecast(trend: TrendName, history: UsageHistory): FillForecast | undefined {
   const { period, horizon, fromFill = 0 }: Trend = TRENDS[trend];
   const start = history.at - PERIODS * period;
-  const samples = samplesOf(history);
+  const samples = samplesUpToNow(history);
   // What happened while nothing was measured may have been one copy.
-  if (fillOf(history) < fromFill || samples.filter(([at]) => at >= start).length < PERIODS) return undefined;
+  if (fillFraction(history) < fromFill || samples.filter(([at]) => at >= start).length < PERIODS) return undefined;
   const levels = levelsOf(history, TRENDS[trend]);
   const forecast = levels && forecastBy(trend, levels, history);
   if (!forecast || forecast.left > horizon) return undefined;
@@ -154,11 +154,11 @@ function newForecast(trend: TrendName, history: History): Forecast | undefined {
 }
 
 /** A forecast that was posted holds until the disk is twice as far from being full, however unevenly it grows. */
-export function forecastOf(
-  history: History,
+export function forecastFill(
+  history: UsageHistory,
   trends: readonly TrendName[],
   postedTrend?: TrendName,
-): Forecast | undefined {
+): FillForecast | undefined {
   if (history.past.length < 2) return undefined;
   for (const trend of trends) {
     const forecast = newForecast(trend, history);

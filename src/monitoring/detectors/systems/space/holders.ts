@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import type { DetectorWorld, Observation } from '../../../../core/news.ts';
-import { size } from '../../../../core/text/format.ts';
+import { formatBytes } from '../../../../core/text/format.ts';
 import { HOUR } from '../../../../core/time-units.ts';
-import { guestName } from '../../guest-names.ts';
+import { vmidAndName } from '../../guest-names.ts';
 
 /**
  * Says what takes the space, as the program on a node reports it. Of folders it knows only a fixed list, such as
@@ -33,19 +33,19 @@ const holdersAnswer = z.object({
 });
 
 /** It has no facts where the node could not say. */
-export type Holders = { readonly at: number } & Partial<z.output<typeof holdersAnswer>>;
+export type SpaceHolders = { readonly at: number } & Partial<z.output<typeof holdersAnswer>>;
 
-export function holdersOf({ at, status, data }: Observation): Holders {
+export function readSpaceHolders({ at, status, data }: Observation): SpaceHolders {
   if (status !== 200) return { at };
   return { at, ...holdersAnswer.safeParse(data).data };
 }
 
 /** What was measured half a day ago no longer says what takes the space. */
-export function recentHolders(
-  byNode: Record<string, Holders>,
+export function recentSpaceHolders(
+  byNode: Record<string, SpaceHolders>,
   node: string | undefined,
   at: number,
-): Holders | undefined {
+): SpaceHolders | undefined {
   const holders = node === undefined ? undefined : byNode[node];
   if (holders && at - holders.at < 12 * HOUR) return holders;
   return undefined;
@@ -57,26 +57,26 @@ const WORTH_NAMING = 0.05;
 
 function largestLine(label: string, all: z.output<typeof namedSizes>, used: number): string[] {
   const large = all.filter((item) => item.bytes >= WORTH_NAMING * used).sort((a, b) => b.bytes - a.bytes);
-  const names = large.slice(0, MAX_NAMED).map((item) => `${item.name} (${size(item.bytes)})`);
+  const names = large.slice(0, MAX_NAMED).map((item) => `${item.name} (${formatBytes(item.bytes)})`);
   if (names.length === 0) return [];
   return [`${label}: ${names.join(', ')}.`];
 }
 
 /** The guests have a line of their own, which is left out for people who may not see one of them. */
-export function poolHolders(holders: Holders | undefined, pool: string, world: DetectorWorld): string[] {
+export function poolHolderLines(holders: SpaceHolders | undefined, pool: string, world: DetectorWorld): string[] {
   const found = holders?.pools?.find(({ name }) => name === pool);
   if (!found) return [];
-  const guests = found.guests.map(({ vmid, bytes }) => ({ name: guestName(world.guests[vmid] ?? { vmid }), bytes }));
+  const guests = found.guests.map(({ vmid, bytes }) => ({ name: vmidAndName(world.guests[vmid] ?? { vmid }), bytes }));
   const used = [...guests, ...found.sets].reduce((sum, item) => sum + item.bytes, 0);
   const lines = [
     ...largestLine('Largest guests', guests, used),
     ...largestLine('Largest data sets that belong to no guest', found.sets, used),
   ];
-  if (found.snapshots > WORTH_NAMING * used) lines.push(`Snapshots hold ${size(found.snapshots)}.`);
+  if (found.snapshots > WORTH_NAMING * used) lines.push(`Snapshots hold ${formatBytes(found.snapshots)}.`);
   return lines;
 }
 
-export const rootHolders = (holders: Holders | undefined, used: number): string[] =>
+export const rootHolderLines = (holders: SpaceHolders | undefined, used: number): string[] =>
   largestLine('Large folders', holders?.root ?? [], used);
 
 /** What a card says of it, and the line with which a person finds out more. */
@@ -95,7 +95,7 @@ interface GuestDisk {
 /** Where the measured folders hold less than this part of the used space, a person has to check. */
 const EXPLAINED = 0.5;
 
-export function diskHolders(holders: Holders | undefined, disk: GuestDisk): DiskHolders {
+export function describeDiskHolders(holders: SpaceHolders | undefined, disk: GuestDisk): DiskHolders {
   const { guest, id, gauge } = disk;
   // Only the right to run programs as root in every VM would show their folders.
   if (guest.type === 'qemu')

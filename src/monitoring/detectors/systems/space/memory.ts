@@ -1,10 +1,10 @@
-import type { Readings } from '../readings.ts';
-import type { Gauge } from './gauge.ts';
-import type { Holders } from './holders.ts';
+import type { ReadingsByNode } from '../readings.ts';
+import type { SpaceGauge } from './gauge.ts';
+import type { SpaceHolders } from './holders.ts';
 
 /** Describes what is kept of everything that can fill up. */
 
-export interface StorageGauge extends Gauge {
+export interface StorageGauge extends SpaceGauge {
   readonly storage: string;
   /** A shared storage has none. */
   readonly node?: string;
@@ -17,14 +17,14 @@ export interface StorageGauge extends Gauge {
   isAway?: boolean;
 }
 
-export interface DiskGauge extends Gauge {
+export interface DiskGauge extends SpaceGauge {
   /** Where it is mounted. The root disk of a container has none. */
   readonly path?: string;
   /** Its name in the config of the guest, where that is known: `mp0`, `scsi1`. */
   readonly volume?: string;
 }
 
-export interface Answer {
+export interface GuestAgentResult {
   readonly at: number;
   /** `none`: the VM has no agent. `refused`: whoever asked may not. */
   readonly state: 'ok' | 'none' | 'silent' | 'refused';
@@ -38,8 +38,8 @@ export interface GuestSpace {
   /** It has bind mounts, which are not measured. A program from before 1.5.0 does not say. */
   hasBindMounts?: true;
   /** What came of the last question to the agent of a VM, through Proxmox and through the program on its node. */
-  byApi?: Answer;
-  byNode?: Answer;
+  byApi?: GuestAgentResult;
+  byNode?: GuestAgentResult;
   stoppedAt?: number;
 }
 
@@ -47,16 +47,16 @@ export interface SpaceMemory {
   /** By id where it is shared, otherwise by node/id. */
   readonly storages: Record<string, StorageGauge>;
   /** By node, by name. */
-  readonly pools: Record<string, Record<string, Gauge>>;
+  readonly pools: Record<string, Record<string, SpaceGauge>>;
   /** By node. */
-  readonly roots: Record<string, Gauge>;
+  readonly roots: Record<string, SpaceGauge>;
   readonly guests: Record<number, GuestSpace>;
   /** By storage, its ZFS pool. */
   poolOf: Record<string, string>;
   /** By node, how the question about the disks of its containers went. */
-  readonly volumes: Readings<true>;
+  readonly volumes: ReadingsByNode<true>;
   /** By node, what takes the space there. */
-  readonly holders: Record<string, Holders>;
+  readonly holders: Record<string, SpaceHolders>;
   /** By the key of each trouble, the keys of what was too full under it. Only those can prove its end. */
   told: Record<string, readonly string[]>;
   seenAt?: number;
@@ -73,12 +73,12 @@ export const initialMemory: SpaceMemory = {
   told: {},
 };
 
-export const storageKey = (id: string): string => `space/storage/${id}`;
-export const poolKey = (node: string, pool: string): string => `space/pool/${node}/${pool}`;
-export const rootKey = (node: string): string => `space/root/${node}`;
-export const diskKey = (vmid: number | string, diskId: string): string => `space/guest/${vmid}/${diskId}`;
+export const storageSpaceKey = (id: string): string => `space/storage/${id}`;
+export const poolSpaceKey = (node: string, pool: string): string => `space/pool/${node}/${pool}`;
+export const rootSpaceKey = (node: string): string => `space/root/${node}`;
+export const guestDiskSpaceKey = (vmid: number | string, diskId: string): string => `space/guest/${vmid}/${diskId}`;
 
-export function guestSpace(memory: SpaceMemory, vmid: number): GuestSpace {
+export function trackGuestSpace(memory: SpaceMemory, vmid: number): GuestSpace {
   memory.guests[vmid] ??= { disks: {} };
   return memory.guests[vmid];
 }

@@ -1,26 +1,28 @@
-import type { Detector, DetectorWorld, News, Step } from '../../../../core/news.ts';
-import { pathOf } from '../../read.ts';
-import { memoryName, type SystemMemory } from '../detector.ts';
-import { DATASTORES, RESOURCES, spaceSystem } from './index.ts';
-import { type SpaceMemory, storageKey } from './memory.ts';
+import type { Detector, DetectorStep, DetectorWorld, News } from '../../../../core/news.ts';
+import { pathWithoutQuery } from '../../read.ts';
+import { type SystemMemory, systemMemoryName } from '../detector.ts';
+import { CLUSTER_RESOURCES_PATH, DATASTORE_USAGE_PATH, spaceSystem } from './index.ts';
+import { type SpaceMemory, storageSpaceKey } from './memory.ts';
 
 /**
  * Scripts and stores of earlier releases rely on this: a full storage is posted with the list that shows it, as
  * `storage/<id>`.
  */
-export function tellingStoragesAsReleased(detector: Detector<SystemMemory>): Detector<SystemMemory> {
-  if (detector.name !== memoryName(spaceSystem)) return detector;
-  const pass: NonNullable<typeof detector.pass> = (before, at, world): Step<SystemMemory> => {
-    if (!detector.pass) throw new Error('the detector of space has no pass()');
-    const { memory, news } = detector.pass(before, at, world);
+export function withReleasedStorageNews(detector: Detector<SystemMemory>): Detector<SystemMemory> {
+  if (detector.name !== systemMemoryName(spaceSystem)) return detector;
+  const pass: NonNullable<typeof detector.passTime> = (before, at, world): DetectorStep<SystemMemory> => {
+    if (!detector.passTime) throw new Error('the detector of space has no passTime()');
+    const { memory, news } = detector.passTime(before, at, world);
     return { memory, news: news.flatMap((item) => inReleasedForm(item, memory.own as SpaceMemory, world)) };
   };
   return {
     ...detector,
-    pass,
-    see(before, observation, world) {
-      const step = detector.see(before, observation, world);
-      const listsStorages = [RESOURCES, DATASTORES].includes(pathOf(observation.endpoint));
+    passTime: pass,
+    readAnswer(before, observation, world) {
+      const step = detector.readAnswer(before, observation, world);
+      const listsStorages = [CLUSTER_RESOURCES_PATH, DATASTORE_USAGE_PATH].includes(
+        pathWithoutQuery(observation.endpoint),
+      );
       if (listsStorages) return pass(step.memory, observation.at, world);
       return step;
     },
@@ -28,13 +30,15 @@ export function tellingStoragesAsReleased(detector: Detector<SystemMemory>): Det
 }
 
 /** `memories` are those of all detectors, by name. */
-export function isToldAsFull(memories: Readonly<Record<string, object>>, id: string): boolean {
-  return (memories[memoryName(spaceSystem)] as SystemMemory | undefined)?.open[storageKey(id)]?.told !== undefined;
+export function isPostedAsFull(memories: Readonly<Record<string, object>>, id: string): boolean {
+  return (
+    (memories[systemMemoryName(spaceSystem)] as SystemMemory | undefined)?.open[storageSpaceKey(id)]?.told !== undefined
+  );
 }
 
 function inReleasedForm(news: News, { storages }: SpaceMemory, world: DetectorWorld): News | [] {
-  if (!news.incident.startsWith(storageKey(''))) return news;
-  const id = news.incident.slice(storageKey('').length);
+  if (!news.incident.startsWith(storageSpaceKey(''))) return news;
+  const id = news.incident.slice(storageSpaceKey('').length);
   if (news.phase === 'ends' && world.storageAlert(id).isOffline) return [];
   const { system: _, subject: __, ...facts } = news.facts ?? {};
   const gauge = storages[id];

@@ -1,15 +1,15 @@
 import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
 import { HOUR } from '../../../../core/time-units.ts';
-import { ignoringTag } from '../../by-tag.ts';
+import { tagIgnoringCheck } from '../../by-tag.ts';
 import { guestRows } from '../../resources.ts';
-import { askedNodeOf, keep, nextReading } from '../readings.ts';
-import type { Scene } from '../system.ts';
-import { measured } from './gauge.ts';
-import { fillOf } from './history.ts';
-import { guestSpace, type SpaceMemory } from './memory.ts';
-import { diskRule } from './rules.ts';
-import { levelOf } from './see-storages.ts';
+import { askedNodeOf, nextReading, recordNodeReading } from '../readings.ts';
+import type { SystemContext } from '../system.ts';
+import { updateGauge } from './gauge.ts';
+import { fillFraction } from './history.ts';
+import { type SpaceMemory, trackGuestSpace } from './memory.ts';
+import { diskFillRule } from './rules.ts';
+import { fillLevelFrom } from './see-storages.ts';
 
 /** Records the disks of containers: the root disk from Proxmox, and the others from the program on the node. */
 
@@ -17,30 +17,35 @@ import { levelOf } from './see-storages.ts';
 const MANY_GUESTS = 500;
 const WORTH_KEEPING = 0.25;
 
-export function seeRootDisks(memory: SpaceMemory, { data }: Observation, { at, world }: Scene): void {
+export function recordContainerRootDisks(
+  memory: SpaceMemory,
+  { data }: Observation,
+  { at, world }: SystemContext,
+): void {
   const guests = guestRows(data);
   for (const { vmid, type, status, disk, maxdisk = 0 } of guests) {
     if (type !== 'lxc' || status !== 'running') continue;
     const space = memory.guests[vmid];
-    const level = levelOf(at, disk, maxdisk - (space?.volumes?.['rootfs']?.reserved ?? 0));
-    if (!level || (!space?.disks['rootfs'] && guests.length > MANY_GUESTS && fillOf(level) < WORTH_KEEPING)) continue;
-    if (ignoringTag('space', vmid, world)) continue;
-    const { disks } = guestSpace(memory, vmid);
-    disks['rootfs'] = measured(disks['rootfs'], level, diskRule(world, vmid));
+    const level = fillLevelFrom(at, disk, maxdisk - (space?.volumes?.['rootfs']?.reserved ?? 0));
+    if (!level || (!space?.disks['rootfs'] && guests.length > MANY_GUESTS && fillFraction(level) < WORTH_KEEPING))
+      continue;
+    if (tagIgnoringCheck('space', vmid, world)) continue;
+    const { disks } = trackGuestSpace(memory, vmid);
+    disks['rootfs'] = updateGauge(disks['rootfs'], level, diskFillRule(world, vmid));
   }
 }
 
 /** A guest that is stopped for a shorter time is restarted, backed up or moved, and its disk is as full afterwards. */
 const FORGOTTEN_AFTER = HOUR;
 
-export function forgetGuests(memory: SpaceMemory, { at, world }: Scene): void {
+export function forgetGuestSpaces(memory: SpaceMemory, { at, world }: SystemContext): void {
   for (const [key, space] of Object.entries(memory.guests)) {
     const vmid = Number(key);
     const guest = world.guests[vmid];
     if (guest?.status === 'stopped') space.stoppedAt ??= at;
     else if (space.stoppedAt) space.stoppedAt = undefined;
     const isOff = at - (space.stoppedAt ?? at) >= FORGOTTEN_AFTER;
-    if (!guest || isOff || ignoringTag('space', vmid, world)) delete memory.guests[vmid];
+    if (!guest || isOff || tagIgnoringCheck('space', vmid, world)) delete memory.guests[vmid];
   }
 }
 
@@ -58,8 +63,12 @@ const volumes = z.object({
   containers: z.array(z.object({ vmid: z.int(), disks: z.array(volume).optional(), binds: z.boolean().optional() })),
 });
 
-export function seeVolumes(memory: SpaceMemory, observation: Observation, { at, world }: Scene): void {
-  keep(
+export function recordContainerVolumes(
+  memory: SpaceMemory,
+  observation: Observation,
+  { at, world }: SystemContext,
+): void {
+  recordNodeReading(
     memory.volumes,
     volumes.transform(() => true as const),
     observation,
@@ -68,8 +77,8 @@ export function seeVolumes(memory: SpaceMemory, observation: Observation, { at, 
   for (const { vmid, disks: listed, binds } of nextReading(undefined, volumes, observation).good?.facts.containers ??
     []) {
     const isMoved = (world.guests[vmid]?.node ?? node) !== node;
-    if (!listed || isMoved || ignoringTag('space', vmid, world)) continue;
-    const space = guestSpace(memory, vmid);
+    if (!listed || isMoved || tagIgnoringCheck('space', vmid, world)) continue;
+    const space = trackGuestSpace(memory, vmid);
     space.volumes = Object.fromEntries(listed.map(({ volume, storage, reserved }) => [volume, { storage, reserved }]));
     if (binds) space.hasBindMounts = true;
     else delete space.hasBindMounts;
@@ -77,8 +86,9 @@ export function seeVolumes(memory: SpaceMemory, observation: Observation, { at, 
       if (disk !== 'rootfs' && !space.volumes[disk]) delete space.disks[disk];
     for (const { volume, path, used, free } of listed) {
       if (volume === 'rootfs') continue;
-      const level = levelOf(at, used, used + free);
-      if (level) space.disks[volume] = { ...measured(space.disks[volume], level, diskRule(world, vmid)), path, volume };
+      const level = fillLevelFrom(at, used, used + free);
+      if (level)
+        space.disks[volume] = { ...updateGauge(space.disks[volume], level, diskFillRule(world, vmid)), path, volume };
     }
   }
 }

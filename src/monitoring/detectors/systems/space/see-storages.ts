@@ -2,27 +2,38 @@ import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
 import { maybe, num } from '../../../../core/pve/answers/fields.ts';
 import { StorageConfigRow } from '../../../../core/pve/answers/storage.ts';
-import { name, rows } from '../../read.ts';
-import { listsAll, nodeRows, onlineNodes, type StorageRow, storageGroups, storageRows } from '../../resources.ts';
-import type { Scene } from '../system.ts';
-import { measured } from './gauge.ts';
-import type { Level } from './history.ts';
+import { readableRows, strictName } from '../../read.ts';
+import {
+  groupSharedStorages,
+  listsAllResourcesOf,
+  nodeRows,
+  onlineStateByNode,
+  type StorageRow,
+  storageRows,
+} from '../../resources.ts';
+import type { SystemContext } from '../system.ts';
+import { updateGauge } from './gauge.ts';
+import type { FillLevel } from './history.ts';
 import type { SpaceMemory } from './memory.ts';
-import { diskRule, storageRule } from './rules.ts';
+import { diskFillRule, storageFillRule } from './rules.ts';
 
 /** Records storages, datastores, ZFS pools and the root disks of nodes from the answers of Proxmox. */
 
 /** Proxmox says 0 where it does not know. */
-export function levelOf(at: number, used: number | undefined, total: number | undefined): Level | undefined {
+export function fillLevelFrom(at: number, used: number | undefined, total: number | undefined): FillLevel | undefined {
   if (!used || !total || used < 0 || total < 0) return undefined;
   return { at, used: Math.min(used, total), total };
 }
 
 const isOnBackupServer = (id: string): boolean => id.startsWith('pbs:');
 
-export function seeStorages(memory: SpaceMemory, { data, endpoint }: Observation, context: Scene): void {
-  const listed = storageGroups(storageRows(data));
-  const online = onlineNodes(data);
+export function recordStorageLevels(
+  memory: SpaceMemory,
+  { data, endpoint }: Observation,
+  context: SystemContext,
+): void {
+  const listed = groupSharedStorages(storageRows(data));
+  const online = onlineStateByNode(data);
   for (const [id, group] of listed) {
     const row = group.find(({ status, maxdisk = 0 }) => status === 'available' && maxdisk > 0);
     if (row) recordStorage(memory, id, row, context);
@@ -31,17 +42,17 @@ export function seeStorages(memory: SpaceMemory, { data, endpoint }: Observation
     delete gauge.isMissed;
     gauge.isAway = group.some(({ node, status }) => status !== 'available' && online[node] !== false) || undefined;
   }
-  if (!listsAll(endpoint, 'storage')) return;
+  if (!listsAllResourcesOf(endpoint, 'storage')) return;
   const hasServers = context.world.limits.systems.hasPbs !== false;
   forgetUnlisted(memory, (id) => listed.has(id) || (isOnBackupServer(id) && hasServers));
 }
 
-function recordStorage(memory: SpaceMemory, id: string, row: StorageRow, { at, world }: Scene): void {
+function recordStorage(memory: SpaceMemory, id: string, row: StorageRow, { at, world }: SystemContext): void {
   const { storage, node, shared, plugintype = '', content, disk, maxdisk } = row;
   // A storage that says it is available may really be empty.
   if (disk === undefined || disk < 0 || !maxdisk) return;
-  const rule = storageRule(world, content.includes('backup'));
-  const gauge = measured(memory.storages[id], { at, used: disk, total: maxdisk }, rule);
+  const rule = storageFillRule(world, content.includes('backup'));
+  const gauge = updateGauge(memory.storages[id], { at, used: disk, total: maxdisk }, rule);
   memory.storages[id] = Object.assign(gauge, { storage, node: shared ? undefined : node, type: plugintype, content });
 }
 
@@ -54,10 +65,10 @@ function forgetUnlisted({ storages }: SpaceMemory, isListed: (id: string) => boo
   }
 }
 
-const datastore = z.object({ store: name, used: maybe(num), total: maybe(num), error: maybe(name) });
+const datastore = z.object({ store: strictName, used: maybe(num), total: maybe(num), error: maybe(strictName) });
 
-export function seeDatastores(memory: SpaceMemory, { data, via }: Observation, context: Scene): void {
-  const listed = new Map(rows(datastore, data).map((row) => [`${via}/${row.store}`, row]));
+export function recordDatastoreLevels(memory: SpaceMemory, { data, via }: Observation, context: SystemContext): void {
+  const listed = new Map(readableRows(datastore, data).map((row) => [`${via}/${row.store}`, row]));
   for (const [id, { used, total = 0, error }] of listed) {
     const row = { type: 'storage', storage: id, node: via, status: 'available', shared: true } as const;
     if (!error && total > 0)
@@ -67,37 +78,48 @@ export function seeDatastores(memory: SpaceMemory, { data, via }: Observation, c
   forgetUnlisted(memory, (id) => listed.has(id) || !id.startsWith(`${via}/`));
 }
 
-export function seeRoots(memory: SpaceMemory, { data, endpoint }: Observation, { at, world }: Scene): void {
+export function recordNodeRootDisks(
+  memory: SpaceMemory,
+  { data, endpoint }: Observation,
+  { at, world }: SystemContext,
+): void {
   const listed = nodeRows(data);
-  const rule = diskRule(world);
+  const rule = diskFillRule(world);
   for (const { node, status, disk, maxdisk } of listed) {
     if (status !== 'online') continue;
-    const level = levelOf(at, disk, maxdisk);
-    if (level) memory.roots[node] = measured(memory.roots[node], level, rule);
+    const level = fillLevelFrom(at, disk, maxdisk);
+    if (level) memory.roots[node] = updateGauge(memory.roots[node], level, rule);
   }
-  if (listed.length === 0 || !listsAll(endpoint, 'node')) return;
+  if (listed.length === 0 || !listsAllResourcesOf(endpoint, 'node')) return;
   const members = new Set(listed.map(({ node }) => node));
   for (const byNode of [memory.roots, memory.pools, memory.holders, memory.volumes])
     for (const node of Object.keys(byNode)) if (!members.has(node)) delete byNode[node];
 }
 
-const pool = z.object({ name: name.regex(/^[A-Za-z][\w.: -]*$/), size: maybe(num), alloc: maybe(num) });
+const pool = z.object({ name: strictName.regex(/^[A-Za-z][\w.: -]*$/), size: maybe(num), alloc: maybe(num) });
 
 /** A pool that is faulted is listed without numbers, and keeps those that it had. */
-export function seePools(memory: SpaceMemory, node: string, data: readonly unknown[], { at, world }: Scene): void {
+export function recordPoolLevels(
+  memory: SpaceMemory,
+  node: string,
+  data: readonly unknown[],
+  { at, world }: SystemContext,
+): void {
   const before = new Map(Object.entries(memory.pools[node] ?? {}));
-  const listed = rows(pool, data);
+  const listed = readableRows(pool, data);
   const gauges = new Map(listed.length < data.length ? before : []);
   for (const { name: poolName, alloc, size } of listed) {
-    const level = levelOf(at, alloc, size);
-    const gauge = level ? measured(before.get(poolName), level, storageRule(world, false)) : before.get(poolName);
+    const level = fillLevelFrom(at, alloc, size);
+    const gauge = level
+      ? updateGauge(before.get(poolName), level, storageFillRule(world, false))
+      : before.get(poolName);
     if (gauge) gauges.set(poolName, gauge);
   }
   memory.pools[node] = Object.fromEntries(gauges);
 }
 
-export function seeDefinitions(memory: SpaceMemory, data: unknown): void {
+export function recordPoolsOfStorages(memory: SpaceMemory, data: unknown): void {
   memory.poolOf = {};
-  for (const { storage, type, pool: dataset } of rows(StorageConfigRow, data))
+  for (const { storage, type, pool: dataset } of readableRows(StorageConfigRow, data))
     if (type === 'zfspool' && dataset) memory.poolOf[storage] = dataset.replace(/\/.*/s, '');
 }

@@ -1,28 +1,28 @@
 import { z } from 'zod';
 import type { Observation } from '../../../../core/news.ts';
 import { maybe, num, orElse } from '../../../../core/pve/answers/fields.ts';
-import { ignoringTag } from '../../by-tag.ts';
-import { name, rows, text } from '../../read.ts';
-import { ANSWERED, askedNodeOf } from '../readings.ts';
-import type { Scene } from '../system.ts';
-import { measured } from './gauge.ts';
-import { type Answer, guestSpace, type SpaceMemory } from './memory.ts';
-import { diskRule } from './rules.ts';
-import { levelOf } from './see-storages.ts';
+import { tagIgnoringCheck } from '../../by-tag.ts';
+import { readableRows, strictName, strictText } from '../../read.ts';
+import { askedNodeOf, NODE_ANSWER_STATUS } from '../readings.ts';
+import type { SystemContext } from '../system.ts';
+import { updateGauge } from './gauge.ts';
+import { type GuestAgentResult, type SpaceMemory, trackGuestSpace } from './memory.ts';
+import { diskFillRule } from './rules.ts';
+import { fillLevelFrom } from './see-storages.ts';
 
 /**
  * Records the file systems of VMs, as their guest agents report them. Root in the VM can make its agent say anything.
  */
 
-export const AGENT = /^\/nodes\/[^/]+\/qemu\/(\d+)\/agent\/get-fsinfo$/;
+export const GUEST_FSINFO_PATH = /^\/nodes\/[^/]+\/qemu\/(\d+)\/agent\/get-fsinfo$/;
 
 const fileSystem = z.object({
-  name: orElse(text, ''),
-  mountpoint: name,
-  type: orElse(text, ''),
+  name: orElse(strictText, ''),
+  mountpoint: strictName,
+  type: orElse(strictText, ''),
   'used-bytes': maybe(num),
   'total-bytes': maybe(num),
-  disk: maybe(z.array(z.object({ serial: maybe(text) }))),
+  disk: maybe(z.array(z.object({ serial: maybe(strictText) }))),
 });
 type FileSystem = z.output<typeof fileSystem>;
 
@@ -61,31 +61,32 @@ function devicesOf(listed: readonly FileSystem[]) {
 }
 
 /** Returns whether the answer could be read. What is listed without sizes keeps those that it had. */
-function recordFileSystems(memory: SpaceMemory, vmid: number, result: unknown, { at, world }: Scene): boolean {
-  const devices = devicesOf(rows(fileSystem, Array.isArray(result) ? result.slice(0, MAX_READ) : []));
-  if (!devices.some(({ used, total }) => levelOf(at, used, total))) return false;
-  const { disks } = guestSpace(memory, vmid);
+function recordFileSystems(memory: SpaceMemory, vmid: number, result: unknown, { at, world }: SystemContext): boolean {
+  const devices = devicesOf(readableRows(fileSystem, Array.isArray(result) ? result.slice(0, MAX_READ) : []));
+  if (!devices.some(({ used, total }) => fillLevelFrom(at, used, total))) return false;
+  const { disks } = trackGuestSpace(memory, vmid);
   for (const key of Object.keys(disks)) if (!devices.some(({ path }) => key === `fs:${path}`)) delete disks[key];
   for (const { path, volume, used, total } of devices) {
-    const level = levelOf(at, used, total);
-    if (level) disks[`fs:${path}`] = { ...measured(disks[`fs:${path}`], level, diskRule(world, vmid)), path, volume };
+    const level = fillLevelFrom(at, used, total);
+    if (level)
+      disks[`fs:${path}`] = { ...updateGauge(disks[`fs:${path}`], level, diskFillRule(world, vmid)), path, volume };
   }
   return true;
 }
 
-export function seeAgent(
+export function recordGuestAgentAnswer(
   memory: SpaceMemory,
   vmid: number,
   { status, data, error = '' }: Observation,
-  context: Scene,
+  context: SystemContext,
 ): void {
-  if (ignoringTag('space', vmid, context.world)) return;
+  if (tagIgnoringCheck('space', vmid, context.world)) return;
   const result = status === 200 ? (data as { result?: unknown } | null | undefined)?.result : undefined;
   const state = recordFileSystems(memory, vmid, result, context) ? 'ok' : failureOf(status, error);
-  guestSpace(memory, vmid).byApi = { at: context.at, state };
+  trackGuestSpace(memory, vmid).byApi = { at: context.at, state };
 }
 
-function failureOf(status: number, error: string): Answer['state'] {
+function failureOf(status: number, error: string): GuestAgentResult['state'] {
   if (status === 403) return 'refused';
   if (/no qemu guest agent configured/i.test(error)) return 'none';
   return 'silent';
@@ -97,17 +98,17 @@ const nodeAnswer = z.object({
   ),
 });
 
-export function seeAgentsOfNode(memory: SpaceMemory, observation: Observation, context: Scene): void {
+export function recordGuestAgentsOfNode(memory: SpaceMemory, observation: Observation, context: SystemContext): void {
   const { at, world } = context;
   const answer = observation.status === 200 ? nodeAnswer.safeParse(observation.data).data : undefined;
   for (const { vmid, state, result } of answer?.vms ?? []) {
-    if (ignoringTag('space', vmid, world)) continue;
+    if (tagIgnoringCheck('space', vmid, world)) continue;
     const isUnread = state === 'ok' && !recordFileSystems(memory, vmid, result, context);
-    guestSpace(memory, vmid).byNode = { at, state: isUnread ? 'silent' : state };
+    trackGuestSpace(memory, vmid).byNode = { at, state: isUnread ? 'silent' : state };
   }
   if (answer) return;
   const node = askedNodeOf(observation.endpoint);
-  const state = observation.status === ANSWERED.refused ? 'refused' : 'silent';
+  const state = observation.status === NODE_ANSWER_STATUS.refused ? 'refused' : 'silent';
   for (const [vmid, space] of Object.entries(memory.guests))
     if (space.byApi?.state === 'refused' && world.guests[Number(vmid)]?.node === node) space.byNode = { at, state };
 }

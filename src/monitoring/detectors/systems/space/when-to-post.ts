@@ -1,18 +1,18 @@
-import type { Scene, Trouble } from '../system.ts';
-import { type Gauge, isAsEveryDay, requireAlarm } from './gauge.ts';
+import type { DetectedTrouble, SystemContext } from '../system.ts';
+import { isDailyPeak, requireAlarm, type SpaceGauge } from './gauge.ts';
 import type { SpaceMemory } from './memory.ts';
 
 /** A card waits this many seconds for the node to say what takes the space. */
 const WAIT_FOR_HOLDERS = 25;
 
 /** `node` is the one that can say what takes the space of these gauges. */
-export function whenToPost(
-  full: readonly Gauge[],
+export function whenToPostFull(
+  full: readonly SpaceGauge[],
   node: string | undefined,
   { holders }: SpaceMemory,
-  { world }: Scene,
-): Trouble['after'] {
-  if (full.every(isAsEveryDay)) return 'shown';
+  { world }: SystemContext,
+): DetectedTrouble['after'] {
+  if (full.every(isDailyPeak)) return 'shown';
   if (node === undefined || !world.limits.withAgent.includes(node)) return 0;
   const since = Math.min(...full.map((gauge) => requireAlarm(gauge).since));
   if ((holders[node]?.at ?? 0) >= since) return 0;

@@ -1,21 +1,21 @@
-import { isIgnored } from '../detector.ts';
-import { lastGood } from '../readings.ts';
-import type { Scene } from '../system.ts';
-import { type Peer, PROGRAMS, type Program, type Tunnel, type VpnMemory } from './memory.ts';
+import { isIgnoredInConfig } from '../detector.ts';
+import { lastGoodReadings } from '../readings.ts';
+import type { SystemContext } from '../system.ts';
+import { VPN_PROGRAMS, type VpnMemory, type VpnPeer, type VpnProgram, type VpnTunnel } from './memory.ts';
 
 /** Works out who is at the far end of each tunnel: a node, another site, or somebody who comes and goes. */
 
-export interface NodeTunnel extends Tunnel {
+export interface NodeTunnel extends VpnTunnel {
   readonly key: string;
   readonly node: string;
-  readonly program: Program;
+  readonly program: VpnProgram;
   readonly at: number;
 }
 
 /** One peer of one tunnel, as the node of that tunnel sees it. */
-export interface End {
+export interface TunnelEnd {
   readonly tunnel: NodeTunnel;
-  readonly peer: Peer;
+  readonly peer: VpnPeer;
   readonly name: string;
   /** The node at the far end. */
   readonly to: string | undefined;
@@ -23,22 +23,27 @@ export interface End {
   readonly tries: readonly string[];
 }
 
-export const answersOf = (memory: VpnMemory, context: Scene) =>
-  (Object.keys(PROGRAMS) as Program[]).flatMap((program) =>
-    lastGood(memory[program], context).map((answer) => ({ ...answer, program })),
+export const vpnAnswers = (memory: VpnMemory, context: SystemContext) =>
+  (Object.keys(VPN_PROGRAMS) as VpnProgram[]).flatMap((program) =>
+    lastGoodReadings(memory[program], context).map((answer) => ({ ...answer, program })),
   );
 
-type Answers = ReturnType<typeof answersOf>;
+type Answers = ReturnType<typeof vpnAnswers>;
 
-export const tunnelsOf = (answers: Answers, context: Scene): NodeTunnel[] =>
+export const tunnelsOfNodes = (answers: Answers, context: SystemContext): NodeTunnel[] =>
   answers
     .flatMap(({ facts, ...source }) =>
       facts.tunnels.map((tunnel) => ({ ...tunnel, ...source, key: `vpn/${source.node}/${tunnel.name}` })),
     )
-    .filter(({ key }) => !isIgnored(key, context));
+    .filter(({ key }) => !isIgnoredInConfig(key, context));
 
 /** It also notes in each peer which node it is, since a tunnel that is down no longer says. */
-export function endsOf(tunnels: readonly NodeTunnel[], answers: Answers, memory: VpnMemory, { world }: Scene): End[] {
+export function resolveTunnelEnds(
+  tunnels: readonly NodeTunnel[],
+  answers: Answers,
+  memory: VpnMemory,
+  { world }: SystemContext,
+): TunnelEnd[] {
   const names = new Map(Object.entries(world.limits.systems.peers));
   const members = new Set([...Object.keys(world.nodes), ...answers.map(({ node }) => node)]);
   const owners = ownersOf(answers);
@@ -72,4 +77,4 @@ function ownersOf(answers: Answers): Map<string, string | undefined> {
   return owners;
 }
 
-export const isOutside = ({ to, tries }: End): boolean => !to && tries.length === 0;
+export const leadsOutsideCluster = ({ to, tries }: TunnelEnd): boolean => !to && tries.length === 0;

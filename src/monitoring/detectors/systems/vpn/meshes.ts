@@ -1,17 +1,17 @@
 import { MINUTE } from '../../../../core/time-units.ts';
-import { type End, isOutside } from './ends.ts';
+import { leadsOutsideCluster, type TunnelEnd } from './ends.ts';
 
 /** Works out which nodes belong together, and which of them still reach each other, directly or through others. */
 
 type Pair = readonly [string, string];
 
-export interface Mesh {
+export interface VpnMesh {
   readonly nodes: readonly string[];
   /** The groups of nodes that reach each other, the largest first. There is one while nobody is cut off. */
   readonly parts: readonly (readonly string[])[];
   /** The ends that show what is wrong. */
-  readonly broken: readonly End[];
-  readonly ends: readonly End[];
+  readonly broken: readonly TunnelEnd[];
+  readonly ends: readonly TunnelEnd[];
 }
 
 /** The answer of one end still counts if it is at most this much older than that of the other. */
@@ -34,25 +34,25 @@ function joinIntoGroups(pairs: readonly Pair[]): Map<string, string[]> {
   return groups;
 }
 
-export const pairName = ({ tunnel: { node }, name }: End): string =>
+export const tunnelPairName = ({ tunnel: { node }, name }: TunnelEnd): string =>
   node < name ? `${node}–${name}` : `${name}–${node}`;
 
-function withoutOutdated<T extends End>(ends: readonly T[]): T[] {
-  const seenAt = ({ peer, tunnel }: End) => peer.down?.at ?? tunnel.at;
+function withoutOutdated<T extends TunnelEnd>(ends: readonly T[]): T[] {
+  const seenAt = ({ peer, tunnel }: TunnelEnd) => peer.down?.at ?? tunnel.at;
   const newest = Math.max(...ends.filter(({ peer }) => peer.state !== 'idle').map(seenAt));
   return ends.filter((end) => newest - seenAt(end) <= MAX_ANSWER_LAG);
 }
 
 /** One side that says no is enough: a server lists a client for minutes after it is gone. */
-function isLinkWorking(ends: readonly End[]): boolean {
+function isLinkWorking(ends: readonly TunnelEnd[]): boolean {
   const sides = [...Map.groupBy(ends, ({ tunnel }) => tunnel.node).values()];
   return sides.every((side) => side.some(({ peer }) => !peer.down));
 }
 
-export function meshesOf(all: readonly End[]): Mesh[] {
-  const ends = all.filter((end) => !isOutside(end));
-  const toNodes = ends.filter((end): end is End & { to: string } => Boolean(end.to));
-  const links = [...Map.groupBy(toNodes, pairName).values()].map(withoutOutdated);
+export function findMeshes(all: readonly TunnelEnd[]): VpnMesh[] {
+  const ends = all.filter((end) => !leadsOutsideCluster(end));
+  const toNodes = ends.filter((end): end is TunnelEnd & { to: string } => Boolean(end.to));
+  const links = [...Map.groupBy(toNodes, tunnelPairName).values()].map(withoutOutdated);
   const working = links.filter(isLinkWorking).flatMap((link) => link.slice(0, 1));
   const parts = joinIntoGroups(working.map(({ tunnel, to }) => [tunnel.node, to]));
   // A client that is connected, and nobody says to whom, proves nothing.
@@ -63,9 +63,9 @@ export function meshesOf(all: readonly End[]): Mesh[] {
       return farNodes.map((far): Pair => [tunnel.node, far]);
     }),
   );
-  const counted = new Set<End>(links.flat());
+  const counted = new Set<TunnelEnd>(links.flat());
   // A client that has left one server for another is not broken.
-  const hasMoved = ({ tunnel, to }: End) =>
+  const hasMoved = ({ tunnel, to }: TunnelEnd) =>
     tunnel.role === 'server' && to !== undefined && parts.has(to) && parts.get(to) === parts.get(tunnel.node);
   // Each of these ends has just been joined into a mesh.
   return [...Map.groupBy(informative, ({ tunnel }) => meshes.get(tunnel.node)!)].map(([nodes, meshEnds]) => ({

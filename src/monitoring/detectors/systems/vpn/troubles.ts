@@ -1,14 +1,14 @@
-import { span } from '../../../../core/text/format.ts';
+import { formatAge } from '../../../../core/text/format.ts';
 import { MINUTE } from '../../../../core/time-units.ts';
-import { someOf } from '../../guest-names.ts';
-import type { Concerning } from '../concerned.ts';
-import type { Scene } from '../system.ts';
-import type { End, NodeTunnel } from './ends.ts';
-import { LARGE, PROGRAMS, type VpnMemory } from './memory.ts';
-import { type Mesh, pairName } from './meshes.ts';
+import { listFirstNames } from '../../guest-names.ts';
+import type { TroubleWithAffected } from '../concerned.ts';
+import type { SystemContext } from '../system.ts';
+import type { NodeTunnel, TunnelEnd } from './ends.ts';
+import { LARGE_MESH_SIZE, VPN_PROGRAMS, type VpnMemory } from './memory.ts';
+import { tunnelPairName, type VpnMesh } from './meshes.ts';
 
 /** `brief` is what `system list` shows for it. */
-export type VpnTrouble = Concerning & { readonly brief: string };
+export type VpnTrouble = TroubleWithAffected & { readonly brief: string };
 
 /** A server keeps a lost client for four minutes, and clients try the next server meanwhile. */
 const RECONNECT_TIME = 5 * MINUTE;
@@ -16,7 +16,7 @@ const RECONNECT_TIME = 5 * MINUTE;
 const distinct = (names: readonly string[]) => [...new Set(names)];
 const latest = (times: readonly number[]) => times.reduce((a, b) => Math.max(a, b));
 const earliest = (times: readonly number[]) => times.reduce((a, b) => Math.min(a, b));
-const nameTunnel = ({ program, name, node }: NodeTunnel) => `${PROGRAMS[program]} ${name} on ${node}`;
+const nameTunnel = ({ program, name, node }: NodeTunnel) => `${VPN_PROGRAMS[program]} ${name} on ${node}`;
 function quoteForShell(word: string) {
   if (/^[\w@.-]+$/.test(word)) return word;
   return `'${word.replaceAll("'", "'\\''")}'`;
@@ -27,21 +27,21 @@ function inspectionCommand({ program, runs, unit }: NodeTunnel) {
 }
 
 /** A tunnel is down since its first end said so; a cut began when its last tunnel went. */
-function outageTimes(broken: readonly End[]) {
-  const outagesOf = (ends: readonly End[]) => ends.flatMap(({ peer }) => peer.down ?? []);
-  const links = [...Map.groupBy(broken, pairName).values()];
+function outageTimes(broken: readonly TunnelEnd[]) {
+  const outagesOf = (ends: readonly TunnelEnd[]) => ends.flatMap(({ peer }) => peer.down ?? []);
+  const links = [...Map.groupBy(broken, tunnelPairName).values()];
   return {
     since: latest(links.map((ends) => earliest(outagesOf(ends).map(({ since }) => since)))),
     seenAt: latest(outagesOf(broken).map(({ at }) => at)),
   };
 }
 
-export const meshKey = ({ nodes }: Mesh): string => `vpn/between/${nodes[0] ?? ''}`;
+export const meshTroubleKey = ({ nodes }: VpnMesh): string => `vpn/between/${nodes[0] ?? ''}`;
 
 /** A mesh has one trouble, however many ends see it. */
-export function meshTrouble(mesh: Mesh, memory: VpnMemory, context: Scene): VpnTrouble | undefined {
+export function meshTrouble(mesh: VpnMesh, memory: VpnMemory, context: SystemContext): VpnTrouble | undefined {
   const { nodes, parts, broken, ends } = mesh;
-  const key = meshKey(mesh);
+  const key = meshTroubleKey(mesh);
   const isSplit = parts.length > 1;
   if (!isSplit && broken.length === 0) return undefined;
   if (isSplit) memory.splitAt[key] = context.at;
@@ -65,35 +65,35 @@ export function meshTrouble(mesh: Mesh, memory: VpnMemory, context: Scene): VpnT
     next: stopped ? `read the log of ${nameTunnel(stopped)}, then start it.` : words.next,
     commands: [inspectionCommand(toInspect)],
     after: isExplained ? 'shown' : RECONNECT_TIME,
-    subject: `VPN of ${someOf(nodes, 3)}`,
-    over: `VPN connects ${someOf(nodes, 3)} again`,
+    subject: `VPN of ${listFirstNames(nodes, 3)}`,
+    over: `VPN connects ${listFirstNames(nodes, 3)} again`,
     nature: 'wire',
   };
 }
 
 /** A client of OpenVPN may come back to another server, and of a large mesh only some pairs are kept. */
-function lastingPairs({ nodes, broken }: Mesh): string[] {
-  if (nodes.length > LARGE) return [];
-  return broken.filter(({ tunnel }) => tunnel.program === 'wireguard').map(pairName);
+function lastingPairs({ nodes, broken }: VpnMesh): string[] {
+  if (nodes.length > LARGE_MESH_SIZE) return [];
+  return broken.filter(({ tunnel }) => tunnel.program === 'wireguard').map(tunnelPairName);
 }
 
 /** Whether each of these nodes and pairs is at a tunnel that is proved to work. */
-export function areConnected(about: readonly string[], ends: readonly End[]): boolean {
+export function areProvedConnected(about: readonly string[], ends: readonly TunnelEnd[]): boolean {
   const up = ends.filter(({ peer }) => peer.state === 'up');
-  const connected = new Set(up.flatMap((end) => [end.tunnel.node, end.name, pairName(end)]));
+  const connected = new Set(up.flatMap((end) => [end.tunnel.node, end.name, tunnelPairName(end)]));
   return up.length > 0 && about.every((name) => connected.has(name));
 }
 
 function silenceLines({ since, seenAt }: { since?: number; seenAt: number }): string[] {
   if (since === undefined || seenAt - since < MINUTE) return [];
-  return [`No contact for ${span(seenAt - since)}.`];
+  return [`No contact for ${formatAge(seenAt - since)}.`];
 }
 
-function describeSplit({ parts, ends }: Mesh, { world }: Scene) {
+function describeSplit({ parts, ends }: VpnMesh, { world }: SystemContext) {
   const nameOf = (part: readonly string[]) =>
     world.limits.sites.find(
       ({ nodes }) => part.length > 1 && nodes.length === part.length && nodes.toSorted().join() === part.join(),
-    )?.name ?? someOf(part, 3);
+    )?.name ?? listFirstNames(part, 3);
   const [main, ...others] = parts;
   if (!main) throw new Error('a split VPN has no parts');
   const rest = others.flat();
@@ -101,14 +101,14 @@ function describeSplit({ parts, ends }: Mesh, { world }: Scene) {
   const isSettled = clients.some(({ tries }) => tries.length > 1) && clients.every(({ peer }) => peer.state === 'up');
   const isAlone = rest.length === 1;
   const offline = parts.flat().filter((node) => world.nodes[node]?.online === false);
-  const away = someOf(offline, 3);
+  const away = listFirstNames(offline, 3);
 
   const means = ['Nothing that uses the VPN gets from one side to the other.'];
   if (away) means.push(`The cluster does not reach ${away} either.`);
   else means.push('Storage, backups and Kubernetes that need it may stand still.');
   if (!isAlone) {
-    const sides = parts.map((part) => `(${someOf(part, 4)})`);
-    means.push(`Sides: ${someOf(sides, 4)}.`);
+    const sides = parts.map((part) => `(${listFirstNames(part, 4)})`);
+    means.push(`Sides: ${listFirstNames(sides, 4)}.`);
   }
   if (isSettled)
     means.push('Every client is connected. One that has moved to a spare server does not come back by itself.');
@@ -129,12 +129,12 @@ function describeSplit({ parts, ends }: Mesh, { world }: Scene) {
   } as const;
 }
 
-function describeDetour(broken: readonly End[]) {
-  const pairs = distinct(broken.map(pairName)).sort();
+function describeDetour(broken: readonly TunnelEnd[]) {
+  const pairs = distinct(broken.map(tunnelPairName)).sort();
   return {
     severity: 'warning',
     brief: pairs.length > 1 ? 'Tunnels DOWN' : 'Tunnel DOWN',
-    title: `VPN tunnel DOWN: ${someOf(pairs, 3)}`,
+    title: `VPN tunnel DOWN: ${listFirstNames(pairs, 3)}`,
     means: ['Other tunnels still join these nodes. Traffic takes them only if your routing does that.'],
     next: 'check the line and the firewall between them.',
     nodes: distinct(broken.flatMap(({ tunnel, to }) => [tunnel.node, to ?? tunnel.node])),
@@ -143,14 +143,14 @@ function describeDetour(broken: readonly End[]) {
 }
 
 /** `ends` are all those that lead to one peer outside the cluster. */
-export function peerTrouble(name: string, ends: readonly End[]): VpnTrouble | undefined {
+export function vpnPeerTrouble(name: string, ends: readonly TunnelEnd[]): VpnTrouble | undefined {
   const isReached = ends.some(({ peer }) => peer.state === 'up');
   const broken = ends.filter(({ peer, tunnel }) => peer.down && !(isReached && tunnel.role === 'server'));
   const [first] = broken;
   if (!first) return undefined;
   const nodes = distinct(broken.map(({ tunnel }) => tunnel.node));
   const times = outageTimes(broken);
-  let meaning = `${someOf(nodes, 4)} cannot reach it, or what is behind it.`;
+  let meaning = `${listFirstNames(nodes, 4)} cannot reach it, or what is behind it.`;
   if (isReached) meaning += ' Other tunnels to it work.';
   return {
     ...times,
@@ -172,14 +172,18 @@ export function peerTrouble(name: string, ends: readonly End[]): VpnTrouble | un
   };
 }
 
-export function deadTrouble(tunnel: NodeTunnel, cutOff: readonly string[], isPostedAsCause: boolean): VpnTrouble {
+export function stoppedTunnelTrouble(
+  tunnel: NodeTunnel,
+  cutOff: readonly string[],
+  isPostedAsCause: boolean,
+): VpnTrouble {
   const subject = nameTunnel(tunnel);
   let meaning = 'Nobody can connect through it.';
-  if (cutOff.length > 0) meaning = `Not reached from ${tunnel.node}: ${someOf(cutOff, 4)}.`;
+  if (cutOff.length > 0) meaning = `Not reached from ${tunnel.node}: ${listFirstNames(cutOff, 4)}.`;
   return {
     key: tunnel.key,
     severity: cutOff.length > 0 ? 'error' : 'warning',
-    brief: `${PROGRAMS[tunnel.program]} STOPPED`,
+    brief: `${VPN_PROGRAMS[tunnel.program]} STOPPED`,
     title: `VPN STOPPED: ${subject}`,
     means: [meaning],
     next: 'read its log, then start it. If it is no longer needed, remove its config.',

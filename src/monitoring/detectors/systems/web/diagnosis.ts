@@ -1,15 +1,15 @@
-import type { Offer } from '../../../../core/card.ts';
+import type { CommandOffer } from '../../../../core/card.ts';
 import type { GuestName } from '../../../../core/news.ts';
-import { guestName } from '../../guest-names.ts';
-import type { Scene, Trouble } from '../system.ts';
-import type { Site } from './memory.ts';
-import type { Standing } from './standing.ts';
+import { vmidAndName } from '../../guest-names.ts';
+import type { DetectedTrouble, SystemContext } from '../system.ts';
+import type { MonitoredSite } from './memory.ts';
+import type { SiteStatus } from './standing.ts';
 
 /** Says whether the proxy, the network or the guest fails, as far as the answers show it. */
 
-type Diagnosis = Pick<Trouble, 'means' | 'next' | 'offers' | 'nodes'>;
+type Diagnosis = Pick<DetectedTrouble, 'means' | 'next' | 'offers' | 'nodes'>;
 
-const FAILURES: Readonly<Record<NonNullable<Site['failure']>, string>> = {
+const FAILURES: Readonly<Record<NonNullable<MonitoredSite['failure']>, string>> = {
   refused: 'refuses the connection',
   silent: 'does not answer in time',
   closed: 'ends the connection without an answer in HTTP',
@@ -18,41 +18,44 @@ const FAILURES: Readonly<Record<NonNullable<Site['failure']>, string>> = {
   handshake: 'fails in the TLS handshake',
 };
 
-export function symptom({ name, address, status = 0, failure }: Site, isOneOfMany: boolean): string {
+export function describeSiteSymptom(
+  { name, address, status = 0, failure }: MonitoredSite,
+  isOneOfMany: boolean,
+): string {
   const subject = address ?? (isOneOfMany ? name : 'It');
   if (failure) return `${subject} ${FAILURES[failure]}.`;
   return `${subject} answers with error ${status}.`;
 }
 
-export const isLocal = ({ upstream }: Site): boolean => /^(127\.|::1$)/.test(upstream?.address ?? '');
+export const hasLocalUpstream = ({ upstream }: MonitoredSite): boolean => /^(127\.|::1$)/.test(upstream?.address ?? '');
 
-export const startOffer = ({ vmid, type }: GuestName): Offer => ({
+export const startGuestOffer = ({ vmid, type }: GuestName): CommandOffer => ({
   label: `Start ${vmid}`,
   style: 'primary',
   command: type === 'qemu' ? 'vm start' : 'ct start',
   options: { vmid: String(vmid) },
 });
 
-export function diagnosis(standing: Standing, { world }: Scene): Diagnosis {
+export function diagnoseSite(standing: SiteStatus, { world }: SystemContext): Diagnosis {
   const { site, guest, excuse } = standing;
   const listed = guest && world.guests[guest.vmid];
   if (guest && listed?.status === 'stopped' && !excuse)
     return {
       means: [
-        `Behind it is ${guestName(guest)} on ${listed.node}. That guest is stopped, and no task in Proxmox did that.`,
+        `Behind it is ${vmidAndName(guest)} on ${listed.node}. That guest is stopped, and no task in Proxmox did that.`,
       ],
-      next: `check the log of ${guestName(guest)} in Proxmox, then start it.`,
-      offers: [startOffer(guest)],
+      next: `check the log of ${vmidAndName(guest)} in Proxmox, then start it.`,
+      offers: [startGuestOffer(guest)],
       nodes: [listed.node],
     };
   const { means, next } = site.address === undefined ? diagnoseProxySite(standing) : diagnoseAddress(standing);
   const lines = [...means];
   if (guest && listed?.status === 'running')
-    lines.unshift(`Behind it is ${guestName(guest)}, which runs on ${listed.node}.`);
+    lines.unshift(`Behind it is ${vmidAndName(guest)}, which runs on ${listed.node}.`);
   return { means: lines, next, nodes: listed ? [listed.node] : [] };
 }
 
-function diagnoseProxySite({ site, guest }: Standing): Diagnosis {
+function diagnoseProxySite({ site, guest }: SiteStatus): Diagnosis {
   const { upstream, failure } = site;
   if (failure === 'refused')
     return {
@@ -65,8 +68,8 @@ function diagnoseProxySite({ site, guest }: Standing): Diagnosis {
     return { means, next: 'read /var/log/nginx/error.log in the proxy.' };
   }
   const { address, port, reach } = upstream;
-  const machine = isLocal(site) ? 'the proxy itself' : address;
-  const behind = guest ? guestName(guest) : machine;
+  const machine = hasLocalUpstream(site) ? 'the proxy itself' : address;
+  const behind = guest ? vmidAndName(guest) : machine;
   const next = `check the service on port ${port} of ${behind}.`;
   if (reach === 'open')
     return { means: [`nginx runs, and port ${port} of ${behind} takes connections. No good answer follows.`], next };
@@ -80,12 +83,12 @@ function diagnoseProxySite({ site, guest }: Standing): Diagnosis {
   };
 }
 
-function diagnoseAddress({ site, twin, guest }: Standing): Diagnosis {
+function diagnoseAddress({ site, twin, guest }: SiteStatus): Diagnosis {
   if (twin?.at !== undefined && !twin.failing && site.failure)
     return {
       means: ['Inside the proxy the site answers, so the way from the bot to the proxy fails.'],
       next: 'check the DNS record, the firewall and the port forwarding in front of the proxy.',
     };
-  if (guest) return { means: [], next: `check the service in ${guestName(guest)}, then the way to it.` };
+  if (guest) return { means: [], next: `check the service in ${vmidAndName(guest)}, then the way to it.` };
   return { means: [], next: `check the service at ${site.address ?? site.name}, then the way to it.` };
 }

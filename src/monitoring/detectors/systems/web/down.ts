@@ -1,64 +1,64 @@
-import { count } from '../../../../core/text/format.ts';
-import { someOf } from '../../guest-names.ts';
-import type { Scene, Trouble } from '../system.ts';
-import { diagnosis, isLocal, symptom } from './diagnosis.ts';
-import { isOfProxy, type WebMemory } from './memory.ts';
-import type { ProxyStanding, Standing } from './standing.ts';
+import { countOf } from '../../../../core/text/format.ts';
+import { listFirstNames } from '../../guest-names.ts';
+import type { DetectedTrouble, SystemContext } from '../system.ts';
+import { describeSiteSymptom, diagnoseSite, hasLocalUpstream } from './diagnosis.ts';
+import { isProxySite, type WebMemory } from './memory.ts';
+import type { ProxyStatus, SiteStatus } from './standing.ts';
 
 /** Finds the sites that are down. All those of one machine are one trouble. */
 
 /** A trouble with the ids of its sites. */
-export interface Finding {
-  readonly trouble: Trouble;
+export interface WebFinding {
+  readonly trouble: DetectedTrouble;
   readonly ids: readonly string[];
 }
 
-export const PROXY_NETWORK = 'web/upstreams';
-export const CERTIFICATES = 'web/certificate/';
+export const PROXY_NETWORK_KEY = 'web/upstreams';
+export const CERTIFICATE_KEY_PREFIX = 'web/certificate/';
 
 /** One or more sites that fail. */
-type DownSites = readonly [Standing, ...Standing[]];
+type DownSites = readonly [SiteStatus, ...SiteStatus[]];
 
-const isUnreachable = ({ site }: Standing): boolean => site.upstream?.reach === 'unreachable';
+const isUnreachable = ({ site }: SiteStatus): boolean => site.upstream?.reach === 'unreachable';
 
-export function downFindings(
-  sites: readonly Standing[],
-  proxy: ProxyStanding | undefined,
+export function downSiteFindings(
+  sites: readonly SiteStatus[],
+  proxy: ProxyStatus | undefined,
   { posted }: WebMemory,
-  context: Scene,
-): Finding[] {
+  context: SystemContext,
+): WebFinding[] {
   const postedUnder = new Map<string, string>();
   for (const [key, ids] of Object.entries(posted)) {
-    if (key.startsWith(CERTIFICATES)) continue;
+    if (key.startsWith(CERTIFICATE_KEY_PREFIX)) continue;
     for (const id of ids) postedUnder.set(id, key);
   }
   const isCutOff = isProxyCutOff(sites, context);
-  const keyOf = (standing: Standing): string | undefined => {
+  const keyOf = (standing: SiteStatus): string | undefined => {
     const { site, twin, excuse, isDue } = standing;
     if (!site.failing || excuse?.sort === 'off') return undefined;
     const postedKey = postedUnder.get(site.id);
-    if (postedKey !== undefined && (postedKey !== PROXY_NETWORK || isUnreachable(standing))) return postedKey;
+    if (postedKey !== undefined && (postedKey !== PROXY_NETWORK_KEY || isUnreachable(standing))) return postedKey;
     if (!isDue || twin?.failing) return undefined;
-    if (isCutOff && isUnreachable(standing)) return PROXY_NETWORK;
-    if (site.upstream && !isLocal(site)) return `web/behind/${site.upstream.address}`;
+    if (isCutOff && isUnreachable(standing)) return PROXY_NETWORK_KEY;
+    if (site.upstream && !hasLocalUpstream(site)) return `web/behind/${site.upstream.address}`;
     return `web/${site.id}`;
   };
-  const addresses = sites.filter(({ site }) => !isOfProxy(site));
+  const addresses = sites.filter(({ site }) => !isProxySite(site));
   const doesNoAddressAnswer = addresses.length > 2 && addresses.every(({ site }) => site.failure !== undefined);
   return [...Map.groupBy(sites, keyOf)].flatMap(([key, [first, ...others]]) => {
     if (key === undefined || !first) return [];
     const down: DownSites = [first, ...others];
-    let trouble = key === PROXY_NETWORK ? proxyCutOffTrouble(down, proxy) : machineTrouble(key, down, context);
-    if (doesNoAddressAnswer && !isOfProxy(first.site)) trouble = withBotNetworkHint(trouble);
+    let trouble = key === PROXY_NETWORK_KEY ? proxyCutOffTrouble(down, proxy) : machineTrouble(key, down, context);
+    if (doesNoAddressAnswer && !isProxySite(first.site)) trouble = withBotNetworkHint(trouble);
     return [{ trouble, ids: down.map(({ site }) => site.id) }];
   });
 }
 
 /** The proxy reaches none of the machines behind it, and at least two of them should answer. */
-function isProxyCutOff(sites: readonly Standing[], { world }: Scene): boolean {
-  const remote = sites.filter(({ site }) => site.upstream && !isLocal(site) && site.at !== undefined);
+function isProxyCutOff(sites: readonly SiteStatus[], { world }: SystemContext): boolean {
+  const remote = sites.filter(({ site }) => site.upstream && !hasLocalUpstream(site) && site.at !== undefined);
   // A login or a redirect may come from nginx itself.
-  const isReached = ({ site }: Standing) => {
+  const isReached = ({ site }: SiteStatus) => {
     if (site.failing) return /^(open|refused)$/.test(site.upstream?.reach ?? '');
     return (site.status ?? 0) < 300;
   };
@@ -75,7 +75,7 @@ function isProxyCutOff(sites: readonly Standing[], { world }: Scene): boolean {
  */
 function commonFields(key: string, down: DownSites) {
   const names = down.map(({ site }) => site.name);
-  const shortList = someOf(names, 2);
+  const shortList = listFirstNames(names, 2);
   const verb = names.length === 1 ? 'answers' : 'answer';
   return {
     key,
@@ -90,29 +90,29 @@ function commonFields(key: string, down: DownSites) {
   } as const;
 }
 
-function machineTrouble(key: string, down: DownSites, context: Scene): Trouble {
+function machineTrouble(key: string, down: DownSites, context: SystemContext): DetectedTrouble {
   const [first] = down;
   const { site, guest } = first;
   const base = commonFields(key, down);
-  const advice = diagnosis(first, context);
+  const advice = diagnoseSite(first, context);
   let noun = site.address?.includes('://') === false ? 'Port' : 'Site';
-  if (down.length > 1) noun = count(down.length, 'site');
-  const means = [symptom(site, down.length > 1), ...advice.means];
-  if (down.length > 3) means.push(`Sites: ${someOf(base.parts, 12)}`);
+  if (down.length > 1) noun = countOf(down.length, 'site');
+  const means = [describeSiteSymptom(site, down.length > 1), ...advice.means];
+  if (down.length > 3) means.push(`Sites: ${listFirstNames(base.parts, 12)}`);
   const trouble = { ...base, ...advice, title: `${noun} DOWN: ${base.subject}`, means };
   if (!guest) return trouble;
   return { ...trouble, guest, cause: `guest/${guest.vmid}`, explainedBy: [`guest/${guest.vmid}`] };
 }
 
-function proxyCutOffTrouble(down: DownSites, proxy: ProxyStanding | undefined): Trouble {
-  const base = commonFields(PROXY_NETWORK, down);
+function proxyCutOffTrouble(down: DownSites, proxy: ProxyStatus | undefined): DetectedTrouble {
+  const base = commonFields(PROXY_NETWORK_KEY, down);
   return {
     ...base,
     severity: 'critical',
-    title: `${count(down.length, 'site')} DOWN: the proxy cannot reach what is behind it`,
+    title: `${countOf(down.length, 'site')} DOWN: the proxy cannot reach what is behind it`,
     means: [
       'nginx answers, but gets no connection to the machines of these sites.',
-      `Sites: ${someOf(base.parts, 12)}`,
+      `Sites: ${listFirstNames(base.parts, 12)}`,
     ],
     next: 'check the network and the firewall of the proxy.',
     subject: 'the network of the proxy',
@@ -122,7 +122,7 @@ function proxyCutOffTrouble(down: DownSites, proxy: ProxyStanding | undefined): 
   };
 }
 
-const withBotNetworkHint = (trouble: Trouble): Trouble => ({
+const withBotNetworkHint = (trouble: DetectedTrouble): DetectedTrouble => ({
   ...trouble,
   means: [...trouble.means, 'No address of the config answers: the network of the bot itself may be at fault.'],
   cause: 'web/addresses',

@@ -1,10 +1,10 @@
 import type { GuestName } from '../../../../core/news.ts';
 import { MINUTE } from '../../../../core/time-units.ts';
-import { ignoringTag } from '../../by-tag.ts';
-import { guestName } from '../../guest-names.ts';
+import { tagIgnoringCheck } from '../../by-tag.ts';
+import { vmidAndName } from '../../guest-names.ts';
 import { bareGuestName } from '../bare-guest-name.ts';
-import type { Scene } from '../system.ts';
-import type { Failing, Site } from './memory.ts';
+import type { SystemContext } from '../system.ts';
+import type { FailureStreak, MonitoredSite } from './memory.ts';
 
 /** Says why the sites of a guest may be down without an alert, and how long a site must fail before there is one. */
 
@@ -12,7 +12,7 @@ import type { Failing, Site } from './memory.ts';
  * `off`: that is wanted, so an open alert ends. `busy`: it passes, so an open alert stays and no new one opens.
  * `node`: the same, and the card of that node reports it. `state` is the word for the table.
  */
-export type Excuse =
+export type DowntimeExcuse =
   | { readonly sort: 'off'; readonly says: string; readonly state: string }
   | { readonly sort: 'busy'; readonly state: string }
   | { readonly sort: 'node'; readonly state: string; readonly node: string };
@@ -22,7 +22,7 @@ const FAILING_FOR = 2 * MINUTE;
 /** How long a guest may take to start its services. */
 const GUEST_START_TIME = 5 * MINUTE;
 
-const cappedWait = (seconds: number, { world }: Scene): number =>
+const cappedWait = (seconds: number, { world }: SystemContext): number =>
   Math.min(seconds, world.limits.systemSeconds ?? seconds);
 
 /** A lock that was left behind by a snapshot keeps no guest from serving. */
@@ -30,12 +30,16 @@ const BUSY_LOCKS = /^(backup|migrate|rollback|create|suspending)$/;
 const HA_MOVES = /^(migrate|relocate|fence|recovery)$/;
 const HA_STOPS = /^(stopped|disabled|request_stop)$/;
 
-export function excuseOf(guest: GuestName, context: Scene): Excuse | undefined {
+export function downtimeExcuseOf(guest: GuestName, context: SystemContext): DowntimeExcuse | undefined {
   const { world, at } = context;
   const listed = world.guests[guest.vmid];
-  const off = (event: string, state: string): Excuse => ({ sort: 'off', says: `${guestName(guest)} ${event}`, state });
+  const off = (event: string, state: string): DowntimeExcuse => ({
+    sort: 'off',
+    says: `${vmidAndName(guest)} ${event}`,
+    state,
+  });
   if (!listed) return off('was removed', 'guest removed');
-  const tag = ignoringTag('web', guest.vmid, world);
+  const tag = tagIgnoringCheck('web', guest.vmid, world);
   if (tag) return off(`has the tag ${tag}`, 'ignored');
   const { node, status, lock = '', hastate = '' } = listed;
   const isStopped = status === 'stopped' && (world.power.ran[guest.vmid] === undefined || HA_STOPS.test(hastate));
@@ -51,13 +55,18 @@ export function excuseOf(guest: GuestName, context: Scene): Excuse | undefined {
 }
 
 /** One missed answer is nothing, however long ago the one before it was. */
-export function hasLasted(failing: Failing | undefined, at: number, excusedAt: number | undefined, context: Scene) {
+export function hasFailedLongEnough(
+  failing: FailureStreak | undefined,
+  at: number,
+  excusedAt: number | undefined,
+  context: SystemContext,
+) {
   if (!failing || failing.count < 2 || at - failing.since < cappedWait(FAILING_FOR, context)) return false;
-  return hasStarted(excusedAt, at, context);
+  return hadTimeToStart(excusedAt, at, context);
 }
 
 /** Whether a guest that was away until then has had its time to start its services. */
-export const hasStarted = (awayAt: number | undefined, at: number, context: Scene): boolean =>
+export const hadTimeToStart = (awayAt: number | undefined, at: number, context: SystemContext): boolean =>
   at - (awayAt ?? -Infinity) >= cappedWait(GUEST_START_TIME, context);
 
 /**
@@ -66,7 +75,7 @@ export const hasStarted = (awayAt: number | undefined, at: number, context: Scen
 const CRASHED_AFTER = MINUTE;
 
 /** Whether a guest that nothing excuses has been stopped for longer than HA takes to start it again. */
-export function hasCrashed({ vmid }: GuestName, context: Scene): boolean {
+export function hasGuestCrashed({ vmid }: GuestName, context: SystemContext): boolean {
   const { guests, power } = context.world;
   return (
     guests[vmid]?.status === 'stopped' &&
@@ -75,7 +84,10 @@ export function hasCrashed({ vmid }: GuestName, context: Scene): boolean {
 }
 
 /** A restored copy has the address of its original. Of several guests, the one that runs is behind the site. */
-export function guestBehind({ owners = [], guest }: Site, { world }: Scene): GuestName | undefined {
+export function guestBehindSite(
+  { owners = [], guest }: MonitoredSite,
+  { world }: SystemContext,
+): GuestName | undefined {
   const existing = owners.flatMap((vmid) => world.guests[vmid] ?? []);
   const [only, ...others] = existing.length > 1 ? existing.filter(({ status }) => status === 'running') : existing;
   if (others.length > 0) return undefined;

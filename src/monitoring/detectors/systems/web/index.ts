@@ -1,21 +1,21 @@
-import { addressEndpoint, addressName, SITES_QUESTION } from '../../../../core/web.ts';
-import { ignoringTag } from '../../by-tag.ts';
-import { ANSWERED, nodeEndpoint, nodeQuestion } from '../readings.ts';
-import type { Ask, Scene, System } from '../system.ts';
+import { nameInWebEndpoint, SITES_QUESTION, webEndpoint } from '../../../../core/web.ts';
+import { tagIgnoringCheck } from '../../by-tag.ts';
+import { NODE_ANSWER_STATUS, nodeQuestionEndpoint, parseNodeQuestion } from '../readings.ts';
+import type { MonitoredSystem, SystemContext, SystemQuery } from '../system.ts';
 import { certificateFindings } from './certificates.ts';
-import { downFindings } from './down.ts';
-import { endsOf } from './ends.ts';
-import { followConfig, isOfProxy, remember, type WebMemory } from './memory.ts';
-import { nodeNotes } from './node-cards.ts';
+import { downSiteFindings } from './down.ts';
+import { webAlertEnds } from './ends.ts';
+import { forgetUnconfiguredSites, isProxySite, recordWebAnswer, type WebMemory } from './memory.ts';
+import { siteNotesForNodeCards } from './node-cards.ts';
 import { proxyTroubles } from './proxy.ts';
-import { reportOf } from './report.ts';
-import { proxyStanding, standings } from './standing.ts';
+import { webReport } from './report.ts';
+import { trackProxyStatus, trackSiteStatuses } from './standing.ts';
 
 /**
  * Checks whether the sites of the reverse proxy and the addresses of the config answer, and when their certificates
  * end.
  */
-export const webSystem: System<WebMemory> = {
+export const webSystem: MonitoredSystem<WebMemory> = {
   system: 'web',
   title: 'Web sites',
   kinds: { bad: 'site-down', ok: 'site-ok' },
@@ -25,30 +25,30 @@ export const webSystem: System<WebMemory> = {
     const addresses = systems.web?.addresses ?? [];
     return [
       ...proxyQueries(memory, context),
-      ...addresses.map((name) => ({ endpoint: addressEndpoint(name), every: pace.systems })),
+      ...addresses.map((name) => ({ endpoint: webEndpoint(name), every: pace.systems })),
     ];
   },
   readsEndpoint: (endpoint) =>
-    addressName(endpoint) !== undefined || nodeQuestion(endpoint)?.question === SITES_QUESTION,
-  record: remember,
+    nameInWebEndpoint(endpoint) !== undefined || parseNodeQuestion(endpoint)?.question === SITES_QUESTION,
+  record: recordWebAnswer,
   assess(memory, context) {
-    followConfig(memory, context);
-    const proxy = proxyStanding(memory, context);
-    const sites = standings(memory, proxy, context);
+    forgetUnconfiguredSites(memory, context);
+    const proxy = trackProxyStatus(memory, context);
+    const sites = trackSiteStatuses(memory, proxy, context);
     const findings = [
       ...proxyTroubles(proxy, sites, memory, context).map((trouble) => ({ trouble, ids: [] })),
-      ...downFindings(sites, proxy, memory, context),
+      ...downSiteFindings(sites, proxy, memory, context),
       ...certificateFindings(sites, proxy, memory, context),
     ];
     const troubles = findings.map(({ trouble }) => trouble);
-    const ends = endsOf(memory.posted, sites, proxy, context);
+    const ends = webAlertEnds(memory.posted, sites, proxy, context);
     memory.posted = Object.fromEntries(findings.map(({ trouble, ids }) => [trouble.key, [...ids]]));
     if (!proxy && sites.length === 0) return undefined;
     return {
-      ...reportOf(sites, proxy, troubles, context),
+      ...webReport(sites, proxy, troubles, context),
       ...ends,
       troubles,
-      news: nodeNotes(sites, proxy, memory, context),
+      news: siteNotesForNodeCards(sites, proxy, memory, context),
     };
   },
 };
@@ -56,13 +56,14 @@ export const webSystem: System<WebMemory> = {
 /**
  * One question covers all its sites. Finding the guests reads every config of the cluster, so that is asked for seldom.
  */
-function proxyQueries({ proxy, sites }: WebMemory, { at, world }: Scene): Ask[] {
+function proxyQueries({ proxy, sites }: WebMemory, { at, world }: SystemContext): SystemQuery[] {
   const { systems, pace, withAgent } = world.limits;
   const guest = world.guests[systems.web?.proxy ?? 0];
-  if (!guest || guest.status === 'stopped' || ignoringTag('web', guest.vmid, world)) return [];
+  if (!guest || guest.status === 'stopped' || tagIgnoringCheck('web', guest.vmid, world)) return [];
   if (!withAgent.includes(guest.node) || world.nodes[guest.node]?.online === false) return [];
   const isOld = Math.abs(at - (proxy?.guestsAt ?? 0)) >= pace.health;
-  const guests = isOld || Object.values(sites).some((site) => isOfProxy(site) && site.owners === undefined);
-  const every = proxy?.unread?.status === ANSWERED.refused ? Math.max(pace.systems, pace.health) : pace.systems;
-  return [{ endpoint: nodeEndpoint(guest.node, SITES_QUESTION), every, fields: { vmid: guest.vmid, guests } }];
+  const guests = isOld || Object.values(sites).some((site) => isProxySite(site) && site.owners === undefined);
+  const every =
+    proxy?.unread?.status === NODE_ANSWER_STATUS.refused ? Math.max(pace.systems, pace.health) : pace.systems;
+  return [{ endpoint: nodeQuestionEndpoint(guest.node, SITES_QUESTION), every, fields: { vmid: guest.vmid, guests } }];
 }

@@ -1,18 +1,18 @@
 import type { GuestName, News } from '../../../../core/news.ts';
-import { guestName, someOf } from '../../guest-names.ts';
-import type { Scene } from '../system.ts';
-import { isOfProxy, type WebMemory } from './memory.ts';
-import type { ProxyStanding, Standing } from './standing.ts';
+import { listFirstNames, vmidAndName } from '../../guest-names.ts';
+import type { SystemContext } from '../system.ts';
+import { isProxySite, type WebMemory } from './memory.ts';
+import type { ProxyStatus, SiteStatus } from './standing.ts';
 
 /** Sites on a node that is away open no alert. They are notes of that node's alert, whose card names them. */
 
 type Note = Omit<News, 'cluster'>;
 
-export function nodeNotes(
-  sites: readonly Standing[],
-  proxy: ProxyStanding | undefined,
+export function siteNotesForNodeCards(
+  sites: readonly SiteStatus[],
+  proxy: ProxyStatus | undefined,
   { onNodeCards }: WebMemory,
-  { world, at }: Scene,
+  { world, at }: SystemContext,
 ): Note[] {
   const notes: Note[] = [];
   const note = (guest: GuestName, names: readonly string[], awayNode: string | undefined, heading: string) => {
@@ -25,13 +25,13 @@ export function nodeNotes(
       notes.push({
         ...about,
         kind: 'site-down',
-        text: `${heading}: ${someOf(names, 8)}`,
+        text: `${heading}: ${listFirstNames(names, 8)}`,
         facts: { sites: [...names] },
       });
       return;
     }
     delete onNodeCards[guest.vmid];
-    notes.push({ ...about, kind: 'site-ok', text: `The sites of ${guestName(guest)} answer again` });
+    notes.push({ ...about, kind: 'site-ok', text: `The sites of ${vmidAndName(guest)} answer again` });
   };
   for (const [vmid, { node }] of Object.entries(onNodeCards))
     if (!(node in world.trouble)) delete onNodeCards[Number(vmid)];
@@ -40,7 +40,7 @@ export function nodeNotes(
     if (!guest || vmid === proxy?.guest.vmid) continue;
     const down = sitesOfGuest.filter(({ site, twin }) => site.failing && !twin?.failing).map(({ site }) => site.name);
     const awayNode = excuse?.sort === 'node' ? excuse.node : undefined;
-    note(guest, down, awayNode, `Sites of ${guestName(guest)} that are down`);
+    note(guest, down, awayNode, `Sites of ${vmidAndName(guest)} that are down`);
   }
   if (!proxy) return notes;
   const { guest, excuse, memory } = proxy;
@@ -48,8 +48,8 @@ export function nodeNotes(
   // It is not asked while its node is away, so only an answer from its new node shows that it is back.
   const isServing = awayNode === undefined && !memory.dead && (memory.at ?? 0) > (memory.awayAt ?? 0);
   const names = sites
-    .filter(({ site }) => isOfProxy(site) || (site.guest?.vmid === guest.vmid && site.failing))
+    .filter(({ site }) => isProxySite(site) || (site.guest?.vmid === guest.vmid && site.failing))
     .map(({ site }) => site.name);
-  note(guest, isServing ? [] : names, awayNode, `Sites that need the proxy ${guestName(guest)}`);
+  note(guest, isServing ? [] : names, awayNode, `Sites that need the proxy ${vmidAndName(guest)}`);
   return notes;
 }

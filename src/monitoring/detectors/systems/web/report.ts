@@ -1,44 +1,44 @@
 import type { SystemAdvice } from '../../../../core/systems.ts';
-import { count } from '../../../../core/text/format.ts';
-import { endDay } from '../../certificates.ts';
-import { guestName, someOf } from '../../guest-names.ts';
-import { type Marked, ofGuest } from '../of-guest.ts';
-import type { Judged, Scene, Trouble } from '../system.ts';
-import { isEnding, isNotReloaded } from './certificates.ts';
-import { CERTIFICATES } from './down.ts';
-import { isOfProxy } from './memory.ts';
-import { inProxy, onItsNode, PROXY_DOWN } from './proxy.ts';
-import type { ProxyStanding, Standing } from './standing.ts';
+import { countOf } from '../../../../core/text/format.ts';
+import { expiryDate } from '../../certificates.ts';
+import { listFirstNames, vmidAndName } from '../../guest-names.ts';
+import { type GuestMarked, markForGuest } from '../of-guest.ts';
+import type { DetectedTrouble, SystemAssessment, SystemContext } from '../system.ts';
+import { hasUnloadedRenewal, isCertificateNearEnd } from './certificates.ts';
+import { CERTIFICATE_KEY_PREFIX } from './down.ts';
+import { isProxySite } from './memory.ts';
+import { commandInProxy, onProxyNode, PROXY_DOWN_KEY } from './proxy.ts';
+import type { ProxyStatus, SiteStatus } from './standing.ts';
 
 /** Words what `system show web` says. */
 
-type Report = Pick<Judged, 'state' | 'seenAt' | 'lines' | 'unknown' | 'table' | 'advice'>;
+type Report = Pick<SystemAssessment, 'state' | 'seenAt' | 'lines' | 'unknown' | 'table' | 'advice'>;
 
-export function reportOf(
-  sites: readonly Standing[],
-  proxy: ProxyStanding | undefined,
-  troubles: readonly Trouble[],
-  context: Scene,
+export function webReport(
+  sites: readonly SiteStatus[],
+  proxy: ProxyStatus | undefined,
+  troubles: readonly DetectedTrouble[],
+  context: SystemContext,
 ): Report {
   const unread = proxy && whyUnread(proxy, context);
-  const isUnknown = ({ site }: Standing) =>
-    site.at === undefined || (isOfProxy(site) && (unread !== undefined || proxy?.isOut === true));
-  const wordOf = (standing: Standing) => {
+  const isUnknown = ({ site }: SiteStatus) =>
+    site.at === undefined || (isProxySite(site) && (unread !== undefined || proxy?.isOut === true));
+  const wordOf = (standing: SiteStatus) => {
     if (isUnknown(standing)) return standing.excuse?.state ?? 'UNKNOWN';
     return answerWord(standing);
   };
-  const rank = ({ site }: Standing) => {
+  const rank = ({ site }: SiteStatus) => {
     if (site.failing) return 0;
     return site.certificate?.ends ?? Number.MAX_SAFE_INTEGER;
   };
   const rows = sites
     .toSorted((a, b) => rank(a) - rank(b))
     .map((standing) =>
-      ofGuest(ownerOf(standing, proxy), [
+      markForGuest(ownerOf(standing, proxy), [
         standing.site.name,
         wordOf(standing),
-        standing.guest ? guestName(standing.guest) : '',
-        standing.site.certificate ? endDay(standing.site.certificate.ends) : '',
+        standing.guest ? vmidAndName(standing.guest) : '',
+        standing.site.certificate ? expiryDate(standing.site.certificate.ends) : '',
       ]),
     );
   const unasked = sites.filter(({ site }) => site.at === undefined && !unread && !proxy?.isOut);
@@ -52,28 +52,28 @@ export function reportOf(
   return {
     state: summarizeState(sites, troubles, unknown.length > 0),
     seenAt: Math.min(context.at, ...times),
-    unknown: unknown.map((line) => ofGuest(proxy?.guest.vmid, line)),
+    unknown: unknown.map((line) => markForGuest(proxy?.guest.vmid, line)),
     lines,
     table: { columns: ['Site', 'Answer', 'Guest', 'Certificate ends'], rows },
     advice: proxy ? reloadAdvice(sites, proxy, context) : [],
   };
 }
 
-function namesOf(sites: readonly Standing[]): string {
+function namesOf(sites: readonly SiteStatus[]): string {
   const names = sites.map(({ site }) => site.name);
-  return someOf(names, 4);
+  return listFirstNames(names, 4);
 }
 
 /** A site whose guest is unknown belongs to the proxy that serves it. */
-const ownerOf = ({ site, guest }: Standing, proxy: ProxyStanding | undefined): number | undefined =>
-  guest?.vmid ?? (isOfProxy(site) ? proxy?.guest.vmid : undefined);
+const ownerOf = ({ site, guest }: SiteStatus, proxy: ProxyStatus | undefined): number | undefined =>
+  guest?.vmid ?? (isProxySite(site) ? proxy?.guest.vmid : undefined);
 
-function answerWord({ site, excuse }: Standing): string {
+function answerWord({ site, excuse }: SiteStatus): string {
   if (!site.failing) return String(site.status ?? 'open');
   return excuse?.state ?? `DOWN, ${site.failure ?? String(site.status)}`;
 }
 
-function whyUnread({ memory, node, excuse, isOut }: ProxyStanding, { world }: Scene): string | undefined {
+function whyUnread({ memory, node, excuse, isOut }: ProxyStatus, { world }: SystemContext): string | undefined {
   if (excuse?.sort === 'off') return excuse.says;
   if (excuse?.sort === 'node') return `its node ${excuse.node} is away`;
   if (isOut) return undefined;
@@ -87,25 +87,29 @@ function whyUnread({ memory, node, excuse, isOut }: ProxyStanding, { world }: Sc
   return undefined;
 }
 
-function summarizeState(sites: readonly Standing[], troubles: readonly Trouble[], hasUnknown: boolean): string {
-  if (troubles.some(({ key }) => key === PROXY_DOWN)) return 'proxy DOWN';
+function summarizeState(
+  sites: readonly SiteStatus[],
+  troubles: readonly DetectedTrouble[],
+  hasUnknown: boolean,
+): string {
+  if (troubles.some(({ key }) => key === PROXY_DOWN_KEY)) return 'proxy DOWN';
   const down = sites.filter(({ site, excuse }) => site.failing && excuse?.sort !== 'off').length;
   if (down > 0) return `${down} of ${sites.length} DOWN`;
-  const ending = troubles.filter(({ key }) => key.startsWith(CERTIFICATES));
+  const ending = troubles.filter(({ key }) => key.startsWith(CERTIFICATE_KEY_PREFIX));
   if (ending.some(({ severity }) => severity === 'critical')) return 'certificate EXPIRED';
   if (ending.length > 0) return 'certificate EXPIRES';
   if (sites.some(({ excuse }) => excuse?.state === 'proxy down')) return 'proxy does NOT ANSWER';
-  if (hasUnknown) return sites.some(({ site }) => !isOfProxy(site)) ? 'partly UNKNOWN' : 'UNKNOWN, cannot be read';
+  if (hasUnknown) return sites.some(({ site }) => !isProxySite(site)) ? 'partly UNKNOWN' : 'UNKNOWN, cannot be read';
   const up = sites.filter(({ site }) => !site.failing).length;
   if (up === sites.length) return `OK, ${up} up`;
   return `OK, ${up} up, ${sites.length - up} off`;
 }
 
-function untrustedLines(sites: readonly Standing[]): Marked<string>[] {
+function untrustedLines(sites: readonly SiteStatus[]): GuestMarked<string>[] {
   return sites.flatMap(({ site: { name, certificate, untrusted }, guest }) => {
     if (!certificate || !untrusted || untrusted === 'CERT_HAS_EXPIRED') return [];
     return [
-      ofGuest(guest?.vmid, `The bot does not trust the certificate of ${name} (${untrusted}). That is no alert.`),
+      markForGuest(guest?.vmid, `The bot does not trust the certificate of ${name} (${untrusted}). That is no alert.`),
     ];
   });
 }
@@ -116,24 +120,24 @@ const WHY_SKIPPED = {
   closes: 'since nginx is told to close the connection',
 } as const;
 
-function skippedLines({ memory, guest }: ProxyStanding): Marked<string>[] {
+function skippedLines({ memory, guest }: ProxyStatus): GuestMarked<string>[] {
   return [...Map.groupBy(memory.skipped ?? [], ({ why }) => why)].map(([why, sites]) => {
     const names = sites.map(({ name }) => name);
-    return ofGuest(guest.vmid, `Not checked, ${WHY_SKIPPED[why]}: ${someOf(names, 4)}`);
+    return markForGuest(guest.vmid, `Not checked, ${WHY_SKIPPED[why]}: ${listFirstNames(names, 4)}`);
   });
 }
 
 /** A renewal that nginx has missed is worth knowing weeks before it becomes an alert. */
-function reloadAdvice(sites: readonly Standing[], proxy: ProxyStanding, context: Scene): SystemAdvice[] {
+function reloadAdvice(sites: readonly SiteStatus[], proxy: ProxyStatus, context: SystemContext): SystemAdvice[] {
   const missed = sites.filter(
-    ({ site }) => site.certificate && isNotReloaded(site) && !isEnding(site.certificate, context),
+    ({ site }) => site.certificate && hasUnloadedRenewal(site) && !isCertificateNearEnd(site.certificate, context),
   );
   if (missed.length === 0) return [];
   return [
     {
       key: 'web/reload',
-      says: `nginx has not loaded the renewed certificate of ${count(missed.length, 'site')}: ${namesOf(missed)}`,
-      next: `run ${onItsNode(proxy)}: ${inProxy(proxy, 'nginx -s reload')}`,
+      says: `nginx has not loaded the renewed certificate of ${countOf(missed.length, 'site')}: ${namesOf(missed)}`,
+      next: `run ${onProxyNode(proxy)}: ${commandInProxy(proxy, 'nginx -s reload')}`,
       vmid: proxy.guest.vmid,
     },
   ];

@@ -1,45 +1,53 @@
-import { disksIn, hasFailed, nameOf } from '../pools/disks.ts';
-import type { PoolStatus, ZedMail } from '../zed-mail.ts';
-import { askAbout, isNumbered, type Kept, type MailedDisk, poolOf, split, type Untold } from './memory.ts';
-import { damage, posted } from './news.ts';
-import { detailed, healthIs } from './polls.ts';
+import { hasDiskFailed, poolDiskName, readPoolDisks } from '../pools/disks.ts';
+import type { MailedPoolStatus, ZedMail } from '../zed-mail.ts';
+import {
+  type FullZfsMemory,
+  isPoolGuid,
+  type MailedDisk,
+  requestPoolStatus,
+  splitPoolKey,
+  trackUnhealthyPool,
+  type ZfsNews,
+} from './memory.ts';
+import { updateDamageAlert, updatePoolAlert } from './news.ts';
+import { recordPoolDetail, recordPoolHealth } from './polls.ts';
 
 /** ZED's mails change the same state as the polls do, so that both report one thing on one card. */
 
-export function mailed(memory: Kept, mail: ZedMail, at: number): Untold[] {
+export function recordZedMail(memory: FullZfsMemory, mail: ZedMail, at: number): ZfsNews[] {
   const listed = memory.pools[mail.node];
   const onlyPool = listed?.length === 1 ? listed[0] : undefined;
-  const pool = onlyPool !== undefined && isNumbered(mail.pool) ? onlyPool : mail.pool;
+  const pool = onlyPool !== undefined && isPoolGuid(mail.pool) ? onlyPool : mail.pool;
   const key = `${mail.node}/${pool}`;
   // A mail is about one disk or one block. The state of the pool says what that means.
-  if ((listed?.includes(pool) || mail.about === 'data') && !mail.pools) askAbout(memory, key);
+  if ((listed?.includes(pool) || mail.about === 'data') && !mail.pools) requestPoolStatus(memory, key);
   if (mail.about === 'statechange') return recordDiskState(memory, key, mail, { state: mail.state }, at);
   if (mail.about === 'checksum' || mail.about === 'io')
     return recordDiskState(memory, key, mail, { state: 'ONLINE', hasErrors: true }, at);
-  if (mail.about === 'data' && !mail.isUnreachable) return damage(memory, key, 'mailed', at);
-  if (mail.about === 'io_failure' && !mail.pools) return healthIs(memory, key, 'SUSPENDED', at);
+  if (mail.about === 'data' && !mail.isUnreachable) return updateDamageAlert(memory, key, 'mailed', at);
+  if (mail.about === 'io_failure' && !mail.pools) return recordPoolHealth(memory, key, 'SUSPENDED', at);
   return recordEvent(memory, key, mail, at);
 }
 
 /** ZED writes again and again while a disk fails; each disk is posted once. */
 function recordDiskState(
-  memory: Kept,
+  memory: FullZfsMemory,
   key: string,
   mail: ZedMail,
   condition: Omit<MailedDisk, 'path'>,
   at: number,
-): Untold[] {
-  const pool = poolOf(memory, key);
+): ZfsNews[] {
+  const pool = trackUnhealthyPool(memory, key);
   const roles = memory.roles[key];
   const role = roles && (Object.hasOwn(roles, mail.disk) ? roles[mail.disk] : 'data');
   // After a poll has seen the pool fail, the next poll that finds it healthy ends the alert.
   const mailedAt = pool.health === 'ONLINE' ? at : undefined;
   const mailedDisk: MailedDisk = { path: mail.disk, id: mail.id, role, mailedAt, ...condition };
-  if (!hasFailed(mailedDisk) && !mailedDisk.hasErrors) return posted(memory, key, at);
-  const knownDisk = pool.disks.find((disk) => !mail.disk || nameOf(disk) === mail.disk);
-  if (!knownDisk || (hasFailed(mailedDisk) && !hasFailed(knownDisk))) {
-    pool.disks = [...pool.disks.filter((disk) => nameOf(disk) !== mail.disk), mailedDisk];
-    return posted(memory, key, at);
+  if (!hasDiskFailed(mailedDisk) && !mailedDisk.hasErrors) return updatePoolAlert(memory, key, at);
+  const knownDisk = pool.disks.find((disk) => !mail.disk || poolDiskName(disk) === mail.disk);
+  if (!knownDisk || (hasDiskFailed(mailedDisk) && !hasDiskFailed(knownDisk))) {
+    pool.disks = [...pool.disks.filter((disk) => poolDiskName(disk) !== mail.disk), mailedDisk];
+    return updatePoolAlert(memory, key, at);
   }
   if (knownDisk.mailedAt !== undefined) pool.disks[pool.disks.indexOf(knownDisk)] = { ...knownDisk, mailedAt: at };
   return [];
@@ -50,8 +58,8 @@ const TROUBLE_CLASSES =
   /fail|error|fault|deadman|^(delay|data)$|corrupt|unavail|no_replicas|bad_|too_small|authentication|log_replay/;
 
 /** After a scrub, a new disk or an import, the status in the mail decides whether that is good news. */
-function recordEvent(memory: Kept, key: string, mail: ZedMail, at: number): Untold[] {
-  const { node, name: pool } = split(key);
+function recordEvent(memory: FullZfsMemory, key: string, mail: ZedMail, at: number): ZfsNews[] {
+  const { node, name: pool } = splitPoolKey(key);
   const { about, disk, pools } = mail;
   const news = pools ? recordMailedStatus(memory, key, pools, at) : [];
   const isTrouble = TROUBLE_CLASSES.test(about);
@@ -76,14 +84,19 @@ function describeEvent(eventClass: string): string {
   return eventClass.replaceAll(/[_.]/g, ' ').replace(/ finish$/, '$&ed');
 }
 
-function recordMailedStatus(memory: Kept, key: string, { health, ...status }: PoolStatus, at: number): Untold[] {
+function recordMailedStatus(
+  memory: FullZfsMemory,
+  key: string,
+  { health, ...status }: MailedPoolStatus,
+  at: number,
+): ZfsNews[] {
   // The mail of a finished resilver is written a moment before ZFS lets go of the old disk.
-  const isLeaving = disksIn(status.children, status.scan).some(
+  const isLeaving = readPoolDisks(status.children, status.scan).some(
     (disk) => disk.relief === 'replacing' && disk.isRelieved,
   );
-  const { node, name } = split(key);
+  const { node, name } = splitPoolKey(key);
   if (!isLeaving || !memory.pools[node]?.includes(name))
-    return detailed(memory, key, { ...status, state: health }, at, true);
-  askAbout(memory, key);
+    return recordPoolDetail(memory, key, { ...status, state: health }, at, true);
+  requestPoolStatus(memory, key);
   return [];
 }

@@ -1,24 +1,24 @@
 import type { News } from '../../../../core/news.ts';
-import type { PoolDisk, Role } from '../pools/disks.ts';
-import type { Labels } from '../pools/labels.ts';
+import type { PoolDisk, PoolDiskRole } from '../pools/disks.ts';
+import type { DiskLabelsByNode } from '../pools/labels.ts';
 
 /** Describes what is kept for the alerts about pools. Keys are `node/pool`, and times are epoch seconds. */
 
 export interface ZfsMemory {
   /** The pools that are not healthy. */
-  unwell?: Record<string, UnwellPool>;
+  unwell?: Record<string, UnhealthyPool>;
   /** By key and disk name, the role of each disk that holds no data. A mail does not say it. */
-  roles?: Record<string, Record<string, Role>>;
+  roles?: Record<string, Record<string, PoolDiskRole>>;
   /** The number of data errors that was posted. It is 0 where only a mail reported them. */
   damaged?: Record<string, number>;
   /** By node, the pools it listed. */
   pools?: Record<string, string[]>;
   /** The pools whose full status is to be read. */
   ask?: string[];
-  labels?: Labels;
+  labels?: DiskLabelsByNode;
 }
 
-export interface UnwellPool {
+export interface UnhealthyPool {
   health: string;
   scan: string;
   disks: MailedDisk[];
@@ -27,13 +27,13 @@ export interface UnwellPool {
   /** When the list called it ONLINE. Since then its tree is awaited. */
   onlineAt?: number;
   /** What was last posted about it. */
-  told?: Told;
+  told?: PostedPoolAlert;
 }
 
 /** `mailedAt` is when a mail reported the disk, as long as no poll has confirmed it. */
 export type MailedDisk = PoolDisk & { readonly mailedAt?: number };
 
-export interface Told {
+export interface PostedPoolAlert {
   /** Severity, title, next step and parts in one text. The alert is posted again when that changes. */
   readonly gist: string;
   readonly health?: string;
@@ -49,8 +49,8 @@ export interface Told {
 }
 
 /** The memory with every field present. */
-export type Kept = Required<ZfsMemory>;
-export type Untold = Omit<News, 'cluster' | 'at'>;
+export type FullZfsMemory = Required<ZfsMemory>;
+export type ZfsNews = Omit<News, 'cluster' | 'at'>;
 
 /** How earlier versions kept the pools whose alert is open. */
 interface EarlierMemory {
@@ -60,7 +60,7 @@ interface EarlierMemory {
 }
 
 /** Fills in missing fields, and takes over what earlier versions kept. */
-export function kept(before: ZfsMemory & EarlierMemory): Kept {
+export function completeZfsMemory(before: ZfsMemory & EarlierMemory): FullZfsMemory {
   const { unwell = {}, roles = {}, damaged = {}, pools = {}, ask = [], labels = {} } = before;
   for (const [key, health] of Object.entries(before.bad ?? {})) {
     const mailedAt = before.mailed?.[key];
@@ -72,7 +72,7 @@ export function kept(before: ZfsMemory & EarlierMemory): Kept {
   return { unwell, roles, damaged, pools, ask, labels };
 }
 
-export function split(key: string): { readonly node: string; readonly name: string } {
+export function splitPoolKey(key: string): { readonly node: string; readonly name: string } {
   const slash = key.indexOf('/');
   return { node: key.slice(0, slash), name: key.slice(slash + 1) };
 }
@@ -80,14 +80,14 @@ export function split(key: string): { readonly node: string; readonly name: stri
 /**
  * Returns the entry of a pool, and adds one if there is none. `updatePoolAlert` forgets it again if nothing is wrong.
  */
-export function poolOf({ unwell }: Kept, key: string): UnwellPool {
+export function trackUnhealthyPool({ unwell }: FullZfsMemory, key: string): UnhealthyPool {
   unwell[key] ??= { health: 'ONLINE', scan: '', disks: [] };
   return unwell[key];
 }
 
-export function askAbout(memory: Kept, key: string): void {
+export function requestPoolStatus(memory: FullZfsMemory, key: string): void {
   if (!memory.ask.includes(key)) memory.ask.push(key);
 }
 
 /** ZED may know a pool by its number alone. */
-export const isNumbered = (name: string): boolean => /^0x[0-9a-f]+$/i.test(name);
+export const isPoolGuid = (name: string): boolean => /^0x[0-9a-f]+$/i.test(name);

@@ -1,54 +1,54 @@
-import { someOf } from '../../../guest-names.ts';
-import { isIgnored } from '../../detector.ts';
-import type { Judged, Scene, System } from '../../system.ts';
-import { type CephJudged, judgeCeph } from '../judge.ts';
-import type { Place } from '../place.ts';
-import { silence } from '../troubles.ts';
+import { listFirstNames } from '../../../guest-names.ts';
+import { isIgnoredInConfig } from '../../detector.ts';
+import type { MonitoredSystem, SystemAssessment, SystemContext } from '../../system.ts';
+import { assessCeph, type CephAssessment } from '../judge.ts';
+import type { CephIdentity } from '../place.ts';
+import { cephSilenceTroubles } from '../troubles.ts';
 import {
-  type Cluster,
-  clusterOf,
-  type ExternalMemory,
-  isFresh,
+  type ExternalCephCluster,
+  type ExternalCephMemory,
+  externalCephOfStorage,
+  isCephViewFresh,
+  type NodeViewOfCeph,
+  nodesToAskAboutStorage,
   queries,
   readsEndpoint,
   record,
-  type View,
-  witnesses,
 } from './memory.ts';
 
 /** Covers every Ceph that storages use and Proxmox does not run. A node reads it with the key of such a storage. */
-export const externalCephSystem: System<ExternalMemory> = {
+export const externalCephSystem: MonitoredSystem<ExternalCephMemory> = {
   system: 'ceph',
   title: 'External Ceph',
   kinds: { bad: 'ceph-health', ok: 'ceph-ok' },
   initialMemory: { onCeph: [], configured: [], storages: [], clusters: {}, unasked: {} },
-  frozen: true,
+  seesWithoutQuorum: true,
   queries,
   readsEndpoint,
   record,
   assess,
 };
 
-const identityOf = (storage: string): Place => ({
+const identityOf = (storage: string): CephIdentity => ({
   key: `ceph/external/${storage}`,
   name: `External Ceph “${storage}”`,
   isExternal: true,
 });
 
-function assess(memory: ExternalMemory, context: Scene): Judged | undefined {
+function assess(memory: ExternalCephMemory, context: SystemContext): SystemAssessment | undefined {
   const assessed = Object.entries(memory.clusters)
     .filter(([, { good }]) => good?.status.id === undefined || good.status.id !== memory.ownId)
     .map(([called, cluster]) => ({ called, ...assessCluster(identityOf(called), cluster, memory, context) }));
   const unread = memory.storages
-    .filter(({ id }) => !clusterOf(memory, id))
+    .filter(({ id }) => !externalCephOfStorage(memory, id))
     .map((storage) => ({
       called: storage.id,
-      ...unreadAssessment(whyUnasked(witnesses(storage, memory, context), memory, context), context),
+      ...unreadAssessment(whyUnasked(nodesToAskAboutStorage(storage, memory, context), memory, context), context),
     }));
-  const all = [...assessed, ...unread].filter(({ called }) => !isIgnored(identityOf(called).key, context));
+  const all = [...assessed, ...unread].filter(({ called }) => !isIgnoredInConfig(identityOf(called).key, context));
   const [first] = all;
   if (!first) return undefined;
-  const linesOfAll = (pick: (assessment: CephJudged) => readonly string[] | undefined) =>
+  const linesOfAll = (pick: (assessment: CephAssessment) => readonly string[] | undefined) =>
     all.flatMap((assessment) => {
       const prefix = all.length > 1 ? `${assessment.called}: ` : '';
       return (pick(assessment) ?? []).map((line) => prefix + line);
@@ -72,7 +72,7 @@ function assess(memory: ExternalMemory, context: Scene): Judged | undefined {
   };
 }
 
-const unreadAssessment = (why: string, { at }: Scene): CephJudged => ({
+const unreadAssessment = (why: string, { at }: SystemContext): CephAssessment => ({
   state: 'unknown',
   seenAt: at,
   troubles: [],
@@ -80,29 +80,36 @@ const unreadAssessment = (why: string, { at }: Scene): CephJudged => ({
   unknown: [`State of Ceph: ${why}`],
 });
 
-function assessCluster(ceph: Place, cluster: Cluster, memory: ExternalMemory, context: Scene): CephJudged {
+function assessCluster(
+  ceph: CephIdentity,
+  cluster: ExternalCephCluster,
+  memory: ExternalCephMemory,
+  context: SystemContext,
+): CephAssessment {
   const { good, silent, storages, course } = cluster;
   const newest = Math.max(...Object.values(cluster.views).map(({ at }) => at));
-  const views = Object.entries(cluster.views).filter(([, view]) => isFresh(view, newest, context));
+  const views = Object.entries(cluster.views).filter(([, view]) => isCephViewFresh(view, newest, context));
   const silentNodes = views.filter(([, { state }]) => state === 'silent').map(([node]) => node);
   const why = whyNoStatus(views, memory, context);
-  const troubles = silent ? silence(ceph, { ...silent, why: `no answer to ${someOf(silentNodes, 3)}` }) : [];
-  let assessment: CephJudged;
+  const troubles = silent
+    ? cephSilenceTroubles(ceph, { ...silent, why: `no answer to ${listFirstNames(silentNodes, 3)}` })
+    : [];
+  let assessment: CephAssessment;
   if (good) {
     const unanswered = why ? { why, silent: troubles } : undefined;
-    assessment = judgeCeph({ place: ceph, good, tree: [] }, unanswered, course, context);
+    assessment = assessCeph({ place: ceph, good, tree: [] }, unanswered, course, context);
   } else {
     const unread = unreadAssessment(why ?? 'not read yet', context);
     assessment = { ...unread, troubles, state: troubles[0]?.state ?? unread.state };
   }
 
-  const storagesLine = `Storages on it: ${someOf(storages, 6)}.`;
+  const storagesLine = `Storages on it: ${listFirstNames(storages, 6)}.`;
   const hint = `${storagesLine} Type commands on a machine of that Ceph.`;
   const lines = [...(assessment.lines ?? [])];
   if (assessment.troubles.length === 0) lines.unshift(storagesLine);
   const unknown = [...(assessment.unknown ?? [])];
   const isCutOff = silentNodes.length > 0 && why === undefined;
-  if (isCutOff) unknown.push(`Whether ${someOf(silentNodes, 3)} can use it: only other nodes get an answer`);
+  if (isCutOff) unknown.push(`Whether ${listFirstNames(silentNodes, 3)} can use it: only other nodes get an answer`);
   return {
     ...assessment,
     troubles: assessment.troubles.map((trouble) => ({ ...trouble, means: [...trouble.means, hint] })),
@@ -112,7 +119,11 @@ function assessCluster(ceph: Place, cluster: Cluster, memory: ExternalMemory, co
 }
 
 /** Returns undefined if the newest answers hold a status. */
-function whyNoStatus(views: readonly [string, View][], memory: ExternalMemory, context: Scene): string | undefined {
+function whyNoStatus(
+  views: readonly [string, NodeViewOfCeph][],
+  memory: ExternalCephMemory,
+  context: SystemContext,
+): string | undefined {
   const answering = views.filter(([node]) => !memory.unasked[node]).sort(([, a], [, b]) => b.at - a.at);
   if (answering.some(([, { state }]) => state === 'ok')) return undefined;
   if (!answering[0]) {
@@ -127,7 +138,7 @@ function whyNoStatus(views: readonly [string, View][], memory: ExternalMemory, c
   return `${node}: ${why ?? 'it could not be read'}`;
 }
 
-function whyUnasked(nodes: readonly string[], { unasked }: ExternalMemory, { world }: Scene): string {
+function whyUnasked(nodes: readonly string[], { unasked }: ExternalCephMemory, { world }: SystemContext): string {
   if (nodes.length === 0 && world.limits.withAgent.length === 0) return 'reading it needs SSH access to a node';
   if (nodes.length === 0) return 'no node that has its storage can be asked over SSH';
   for (const node of nodes) {
