@@ -1,7 +1,7 @@
 import { defineCommand } from '../src/core/command.ts';
 import { fail } from '../src/core/failure.ts';
 import { describePolicyNeed } from '../src/core/policy.ts';
-import { defineOption, guestOption, optional, personOption } from './parts/options.ts';
+import { defineOption, guestOption, optional, personOption } from './options/index.ts';
 
 const TONES = { allowed: 'good', needs: 'warning', denied: 'bad' } as const;
 

@@ -1,8 +1,8 @@
 import { defineCommand } from '../src/core/command.ts';
 import { fail } from '../src/core/failure.ts';
 import { titleInSentence } from '../src/core/plan-title.ts';
-import { optional, reasonOption, requestIdOption } from './parts/options.ts';
-import { requestStateText } from './parts/requests.ts';
+import { requestStateText } from './cards/requests.ts';
+import { optional, reasonOption, requestIdOption } from './options/index.ts';
 
 export const deny = defineCommand({
   name: 'deny',

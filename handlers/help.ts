@@ -2,7 +2,7 @@ import type { Card } from '../src/core/card.ts';
 import type { MenuEntry, MenuOption } from '../src/core/chat.ts';
 import { defineCommand, type ReadContext } from '../src/core/command.ts';
 import { fail } from '../src/core/failure.ts';
-import { defineOption, optional } from './parts/options.ts';
+import { defineOption, optional } from './options/index.ts';
 
 export const help = defineCommand({
   name: 'help',

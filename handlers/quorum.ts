@@ -4,10 +4,10 @@ import { defineCommand, type ReadContext } from '../src/core/command.ts';
 import type { Incident } from '../src/core/incident.ts';
 import type { QuorumFacts } from '../src/core/nodes.ts';
 import { countOf, formatTimeOfDay } from '../src/core/text/format.ts';
-import { answerOf, attempt } from './parts/attempt.ts';
-import { type DownLink, downLinksInAlerts, downLinksSeenFrom } from './parts/corosync-links.ts';
-import { clusterOption, optional, yesNoOption } from './parts/options.ts';
-import { forecastLinkCut, nodesThatMayFail } from './parts/quorum.ts';
+import { type DownLink, downLinksInAlerts, downLinksSeenFrom } from './cluster/quorum/corosync-links.ts';
+import { forecastLinkCut, nodesThatMayFail } from './cluster/quorum/votes.ts';
+import { answerOf, attempt } from './cluster/reading/attempt.ts';
+import { clusterOption, optional, yesNoOption } from './options/index.ts';
 
 export const quorum = defineCommand({
   name: 'quorum',

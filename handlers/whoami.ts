@@ -1,6 +1,6 @@
 import { defineCommand } from '../src/core/command.ts';
 import { countOf } from '../src/core/text/format.ts';
-import { fullDateText } from './parts/time-limits.ts';
+import { fullDateText } from './options/time-limits.ts';
 
 export const whoami = defineCommand({
   name: 'whoami',

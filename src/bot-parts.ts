@@ -20,15 +20,15 @@ import type { PolicyJudge } from './core/policy.ts';
 import type { Schedule } from './core/schedule.ts';
 import type { SecondFactorChecker } from './core/second-factors.ts';
 import type { Store } from './core/store.ts';
-import type { ProbeAddress } from './core/web.ts';
-import { loadKeepOffOrders } from './incidents/node-orders.ts';
+import type { ProbeAddress } from './core/web-probes.ts';
+import { loadKeepOffOrders } from './incidents/keep-off-orders.ts';
 import { Notices } from './messages/notices.ts';
 import type { Outbox } from './messages/outbox.ts';
+import { EmergencyOverride } from './requests/emergency-override.ts';
 import { RequestMessages } from './requests/messages.ts';
-import { EmergencyOverride } from './requests/override.ts';
 import { Planning, type PlanningParts } from './requests/planning.ts';
 import { Requests } from './requests/requests.ts';
-import { withOldProgramGuard } from './runs/old-programs.ts';
+import { withOldProgramGuard } from './runs/old-node-programs.ts';
 
 /** What a bot is built from. When it stops, it closes the chats, the connections, the second factors and the store. */
 export interface BotParts {

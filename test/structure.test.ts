@@ -26,6 +26,8 @@ const FLOORS: Readonly<Record<string, number>> = {
 };
 /** These join the parts: they alone import adapters, handlers and policies. */
 const KNOWS_ALL = ['main.ts', 'app.ts', 'cli'];
+/** These folders of `handlers/` hold what commands share, and no command. */
+const SHARED_BY_HANDLERS = ['cards', 'failover', 'guest', 'operations', 'options'];
 
 const root = resolve(import.meta.dirname, '..');
 
@@ -43,6 +45,8 @@ function imports(file: string): string[] {
   );
 }
 
+const isDetector = (file: string) => /^src\/monitoring\/(detectors|systems)\//.test(file);
+
 /** Why this import is not allowed, if it is not. */
 function objection(file: string, target: string): string | undefined {
   const [top = '', room = '', ...rest] = file.split('/');
@@ -50,19 +54,16 @@ function objection(file: string, target: string): string | undefined {
   if (top === 'src' && toTop === 'src') {
     const [from, to] = [FLOORS[room], FLOORS[toRoom]];
     if (from === undefined || to === undefined) return 'has no floor';
-    if (file.startsWith('src/monitoring/detectors/') && room === toRoom && toRest[0] !== 'detectors')
-      return 'leaves the detectors';
-    if (file.startsWith('src/monitoring/detectors/') && room !== toRoom && toRoom !== 'core')
-      return 'leaves the detectors';
+    if (isDetector(file) && !isDetector(target) && toRoom !== 'core') return 'leaves the detectors';
     return room === toRoom || from > to ? undefined : 'goes up';
   }
   if (top === 'src') return KNOWS_ALL.includes(room) ? undefined : 'leaves src';
   if (target.startsWith('src/core/')) return undefined;
   if (top !== toTop || (top === 'adapters' && room !== toRoom)) return 'leaves its room';
   if (top !== 'handlers' || file === 'handlers/index.ts') return undefined;
-  // Another noun's parts, never its verbs.
-  const within = room === toRoom || toRoom === 'parts' || toRest[0] === 'parts' || toRest.length === 0;
-  return within || rest.length === 0 ? undefined : 'uses a verb of another noun';
+  // A noun may use what another one keeps in its subfolders, never its commands.
+  const isCommand = toRest.length === 1 && !SHARED_BY_HANDLERS.includes(toRoom);
+  return isCommand && room !== toRoom && rest.length > 0 ? 'uses a verb of another noun' : undefined;
 }
 
 const files = ['src', 'handlers', 'policies', 'adapters'].flatMap(sources);
@@ -99,6 +100,19 @@ test('no file needs itself, by whatever way round, types included', () => {
 test('nothing is named utils, helpers, manager or service', () => {
   const names = ['src', 'handlers', 'policies', 'adapters', 'test'].flatMap(sources);
   expect(names.filter((name) => /(^|[/-])(utils?|helpers?|manager|service)\b/i.test(name))).toEqual([]);
+});
+
+test('code that handlers share has the name of its subject', () => {
+  expect(sources('handlers').filter((name) => name.includes('/parts/'))).toEqual([]);
+});
+
+test('the lengths of time are defined once', () => {
+  // The demo's page runs in a browser, and cannot import the bot's code.
+  const own = files.filter((file) => !file.startsWith('adapters/web/page/'));
+  const defining = own.filter((file) =>
+    /const (MINUTE|HOUR|DAY|WEEK)(_MS)? =|\b86_?400|\b3_?600_?000\b/.test(readFileSync(join(root, file), 'utf8')),
+  );
+  expect(defining).toEqual(['src/core/time-units.ts']);
 });
 
 test('the top level holds only what the design names and what tools demand', () => {

@@ -11,7 +11,7 @@ import {
 } from 'discord.js';
 import { fail } from '../../src/core/failure.ts';
 import type { DrawPicture } from '../../src/core/picture.ts';
-import type { DiscordLog } from './events.ts';
+import type { DiscordLog } from './log.ts';
 import { drawAndAttachPicture } from './pictures.ts';
 import type { DiscordMessageBody } from './render.ts';
 import { closeRest, logRateLimits, newRest } from './rest.ts';

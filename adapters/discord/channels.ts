@@ -9,7 +9,7 @@ import {
   type REST,
   Routes,
 } from 'discord.js';
-import type { DoctorFinding } from '../../src/core/finding.ts';
+import type { DoctorFinding } from '../../src/core/doctor-finding.ts';
 import { checkSnowflake } from './api.ts';
 import { explainDiscordError } from './errors.ts';
 import { OPTIONAL_PERMISSIONS, REQUIRED_PERMISSIONS } from './invitation.ts';

@@ -7,7 +7,7 @@ import {
   Routes,
 } from 'discord.js';
 import type { MenuEntry } from '../../src/core/chat.ts';
-import type { DoctorFinding } from '../../src/core/finding.ts';
+import type { DoctorFinding } from '../../src/core/doctor-finding.ts';
 import { checkSnowflake } from './api.ts';
 import { examineChannels } from './channels.ts';
 import { explainDiscordError } from './errors.ts';

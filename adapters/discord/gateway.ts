@@ -15,10 +15,10 @@ import { RECONNECT_GRACE_MS } from '../../src/core/chat.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import { Failed, type Failure, failure } from '../../src/core/failure.ts';
 import { explainDiscordError, networkCode } from './errors.ts';
-import type { DiscordLog } from './events.ts';
+import type { createIdentifyThrottler } from './identify-throttler.ts';
 import { inviteUrl } from './invitation.ts';
+import type { DiscordLog } from './log.ts';
 import { restOptions } from './rest.ts';
-import type { createIdentifyThrottler } from './session-pauses.ts';
 
 /** The gateway is the WebSocket over which Discord sends commands and clicks. */
 

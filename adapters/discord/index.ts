@@ -4,25 +4,25 @@ import type { Chat, ChatListener } from '../../src/core/chat.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import type { Failure } from '../../src/core/failure.ts';
 import type { DrawPicture } from '../../src/core/picture.ts';
-import { createEditTokens } from './answers.ts';
 import { createDiscordApi } from './api.ts';
 import { examineChannels } from './channels.ts';
 import { RecentIds } from './deduplicate.ts';
-import { createEditQueue } from './edits.ts';
+import { createEditQueue } from './edit-queue.ts';
+import { createEditTokens } from './edit-tokens.ts';
 import { errorLogFields, explainDiscordError } from './errors.ts';
-import type { DiscordLog } from './events.ts';
 import { connectGateway, createGatewayClient, watchConnection, watchMembership } from './gateway.ts';
+import { createIdentifyThrottler } from './identify-throttler.ts';
 import { interactionHandler } from './interactions.ts';
+import type { DiscordLog } from './log.ts';
 import { createRoleLookup } from './members.ts';
-import { discordChannelId } from './posted.ts';
+import { discordChannelId } from './messages.ts';
 import { createDiscordPoster } from './posts.ts';
 import { closeRest, DISCORD_API, logRateLimits, newRest } from './rest.ts';
-import { createIdentifyThrottler } from './session-pauses.ts';
 import { createMessageUpdater } from './updates.ts';
 
 export { discordCommands } from './commands.ts';
-export type { DiscordEvent, DiscordLog } from './events.ts';
 export { inviteUrl } from './invitation.ts';
+export type { DiscordEvent, DiscordLog } from './log.ts';
 export { describeCommandChanges, type Registered, type RegisterOptions, registerCommands } from './register.ts';
 
 export interface DiscordOptions {

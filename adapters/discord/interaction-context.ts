@@ -1,7 +1,7 @@
 import type { ChatListener, IncomingCommand, MenuEntry } from '../../src/core/chat.ts';
 import type { Clock } from '../../src/core/clock.ts';
-import type { EditTokens } from './answers.ts';
 import type { DiscordApi } from './api.ts';
+import type { EditTokens } from './edit-tokens.ts';
 import type { PostCard } from './posts.ts';
 
 /** The parts of the adapter that every interaction is handled with. */

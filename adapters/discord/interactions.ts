@@ -10,9 +10,9 @@ import {
 import type { Card } from '../../src/core/card.ts';
 import type { IncomingCommand } from '../../src/core/chat.ts';
 import { acknowledge, beforeDeadline, deferAnswer } from './acknowledge.ts';
-import { cannotViewChannel } from './answers.ts';
 import { createCommandFinder, PERSON_COMMAND } from './commands.ts';
 import { completeOption } from './completion.ts';
+import { cannotViewChannel } from './edit-tokens.ts';
 import { discordActor, discordPlace, readModalAnswers, readSlashCommand } from './inputs.ts';
 import type { InteractionContext, InteractionParts } from './interaction-context.ts';
 import { personOfForm, renderPersonForm } from './person-form.ts';

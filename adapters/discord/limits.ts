@@ -1,4 +1,4 @@
-/** Discord's limits, in characters or pieces. test/oracles/limits.json names the sources (discord.085 to discord.145). */
+/** Discord's limits, in characters or pieces. test/support/oracles/limits.json names the sources (discord.085 to discord.145). */
 
 export const CONTENT_MAX = 2000;
 export const EMBED_TITLE_MAX = 256;

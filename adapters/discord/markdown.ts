@@ -1,5 +1,5 @@
 import type { CardText, CardTextPart } from '../../src/core/card.ts';
-import { cardTextAsString, cardTextParts } from '../../src/core/text/said.ts';
+import { cardTextAsString, cardTextParts } from '../../src/core/text/card-text.ts';
 import { truncate, visibleBlock, visibleLine } from '../../src/core/text/untrusted.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
 

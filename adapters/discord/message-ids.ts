@@ -5,7 +5,7 @@ const MARK_LENGTH = 12;
 
 const sha256 = (key: string): string => createHash('sha256').update(key).digest('hex');
 
-/** Lets Discord refuse a second message for the same key for a few minutes (test/oracles/limits.json, discord.141). */
+/** Lets Discord refuse a second message for the same key for a few minutes (test/support/oracles/limits.json, discord.141). */
 export const nonceOf = (key: string): string => sha256(key).slice(0, NONCE_MAX);
 
 /**

@@ -1,6 +1,6 @@
 import { type DrawPicture, pictureFileName } from '../../src/core/picture.ts';
-import type { DiscordLog } from './events.ts';
 import { ALT_MAX, EMBED_DESCRIPTION_MAX } from './limits.ts';
+import type { DiscordLog } from './log.ts';
 import { escapeForDiscordWithin, unformattedText } from './markdown.ts';
 import type { DiscordMessageBody } from './render.ts';
 

@@ -10,7 +10,7 @@ import { whyChannelTakesNoMessages } from './channels.ts';
 import { discordErrorCode, explainDiscordError, isMissingPermission } from './errors.ts';
 import { THREAD_NAME_MAX } from './limits.ts';
 import { footerMarkOf } from './message-ids.ts';
-import { createCard, discordChannelId, editAsBot, toPosted } from './posted.ts';
+import { createCard, discordChannelId, editAsBot, toPosted } from './messages.ts';
 import {
   discordRefusal,
   isNoTextChannelCode,

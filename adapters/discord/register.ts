@@ -31,7 +31,7 @@ type StoredCommand = Partial<DiscordCommand> & { readonly name: string };
 
 /**
  * Makes the server's commands those of the menu: one bulk overwrite, and only when something differs, since Discord
- * allows 200 new commands a day (test/oracles/limits.json, discord.128). Throws Failed.
+ * allows 200 new commands a day (test/support/oracles/limits.json, discord.128). Throws Failed.
  */
 export async function registerCommands(options: RegisterOptions, menu: readonly MenuEntry[]): Promise<Registered> {
   const rest = newRest(options.apiUrl ?? DISCORD_API, options.botToken);

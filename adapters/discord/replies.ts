@@ -1,11 +1,11 @@
 import type { Card } from '../../src/core/card.ts';
 import type { ChatPlace, PostedMessage, Reply } from '../../src/core/chat.ts';
 import { Failed } from '../../src/core/failure.ts';
-import { type EditTokens, withEndOfUpdatesNote } from './answers.ts';
 import type { DiscordApi, InteractionHandle } from './api.ts';
+import { type EditTokens, withEndOfUpdatesNote } from './edit-tokens.ts';
 import { discordErrorCode, explainDiscordError, isInteractionExpired } from './errors.ts';
 import { footerMarkOf } from './message-ids.ts';
-import { editAsBot, toPosted } from './posted.ts';
+import { editAsBot, toPosted } from './messages.ts';
 import type { PostCard } from './posts.ts';
 import { UNKNOWN_MESSAGE } from './refusals.ts';
 import { renderEmbedMessage } from './render.ts';

@@ -1,5 +1,5 @@
 import { REST } from 'discord.js';
-import type { DiscordLog } from './events.ts';
+import type { DiscordLog } from './log.ts';
 
 export const DISCORD_API = 'https://discord.com/api';
 
@@ -8,7 +8,7 @@ const RETRIES = 3;
 
 /**
  * Discord exempts the routes of interactions from its 50 calls a second, but discord.js counts them all the same
- * (test/oracles/limits.json, discord.135). So its own limit is raised out of the way; it still obeys every 429.
+ * (test/support/oracles/limits.json, discord.135). So its own limit is raised out of the way; it still obeys every 429.
  */
 export function restOptions(apiUrl: string, retries = RETRIES) {
   return { api: apiUrl.replace(/\/+$/, ''), globalRequestsPerSecond: 1000, retries };

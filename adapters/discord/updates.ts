@@ -1,9 +1,9 @@
 import type { Card } from '../../src/core/card.ts';
 import type { PostedMessage } from '../../src/core/chat.ts';
-import { type EditToken, type EditTokens, withEndOfUpdatesNote } from './answers.ts';
 import type { DiscordApi } from './api.ts';
+import { type EditToken, type EditTokens, withEndOfUpdatesNote } from './edit-tokens.ts';
 import { isInteractionExpired, isMissingPermission } from './errors.ts';
-import { editAsBot, editCard } from './posted.ts';
+import { editAsBot, editCard } from './messages.ts';
 
 /** Edits a message as the bot or, where the bot may not, with the token of the last command or click on that message. */
 export function createMessageUpdater(

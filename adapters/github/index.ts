@@ -2,6 +2,15 @@ import type { Clock } from '../../src/core/clock.ts';
 import { fail } from '../../src/core/failure.ts';
 import { type GithubAccount, GithubApi, isGithubNotFound } from './api.ts';
 import { type CachedLogin, type LoginCache, readCachedLogin } from './cache.ts';
+import {
+  describeKeyAge,
+  failGithubUnreachable,
+  failLoginChangedHands,
+  failLoginGone,
+  failNoSuchLogin,
+  failNotAPerson,
+  failNoUsableKey,
+} from './failures.ts';
 import { GithubHttp, isGithubUnavailable } from './http.ts';
 import {
   applyKeyRules,
@@ -12,15 +21,6 @@ import {
   type RefusedSshKey,
   type SshKey,
 } from './keys.ts';
-import {
-  describeKeyAge,
-  failGithubUnreachable,
-  failLoginChangedHands,
-  failLoginGone,
-  failNoSuchLogin,
-  failNotAPerson,
-  failNoUsableKey,
-} from './messages.ts';
 import { verifySshSignature } from './signature.ts';
 import { checkGithubLogin, resolveGithubUrls } from './urls.ts';
 import { GithubWebPages } from './web-pages.ts';

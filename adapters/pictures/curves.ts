@@ -1,5 +1,5 @@
 import type { Chart, Curve, CurvesPicture } from '../../src/core/picture.ts';
-import { formatChartValue } from '../../src/core/text/curves.ts';
+import { formatChartValue } from '../../src/core/text/chart-value.ts';
 import { formatDate, formatWeekdayAndTime, formatZoneName } from '../../src/core/text/format.ts';
 import { DAY, toMs } from '../../src/core/time-units.ts';
 import { type Drawing, INK, MARGIN, roundCoordinate, svgPath, svgText, WIDTH } from './svg.ts';

@@ -1,4 +1,4 @@
-import type { HistoryPeriod } from '../../src/core/history.ts';
+import type { HistoryPeriod } from '../../src/core/load-history.ts';
 import type { GuestType } from '../../src/core/plan.ts';
 import { apiPath } from '../../src/core/pve/api-path.ts';
 

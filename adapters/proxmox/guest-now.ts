@@ -1,4 +1,4 @@
-import type { CurrentGuest, GuestLocation } from '../../src/core/guest-now.ts';
+import type { CurrentGuest, GuestLocation } from '../../src/core/guest-lookup.ts';
 import type { GuestSettings } from '../../src/core/guest-settings.ts';
 import { guestIdentityOf, parseGuestSetup } from '../../src/core/pve/guest-config.ts';
 import { taskSucceeded } from '../../src/core/pve/upid.ts';

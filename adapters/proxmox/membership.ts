@@ -1,7 +1,7 @@
+import { cachePerObject } from '../../src/core/cache-per-object.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import type { ClusterMember, Membership } from '../../src/core/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
-import { cachePerObject } from '../../src/core/per-object.ts';
 import { type ClusterStatusRow, type CorosyncNodeRow, QdeviceStatus } from '../../src/core/pve/answers/cluster.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
 import type { ReadOnlyClient } from './client.ts';

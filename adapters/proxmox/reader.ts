@@ -1,3 +1,4 @@
+import { cachePerObject } from '../../src/core/cache-per-object.ts';
 import type { CephSummary } from '../../src/core/ceph.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import type {
@@ -22,8 +23,7 @@ import type {
 import { Failed } from '../../src/core/failure.ts';
 import type { GuestSettings } from '../../src/core/guest-settings.ts';
 import type { GuestSetup } from '../../src/core/guests.ts';
-import type { HistoryPeriod, LoadSample } from '../../src/core/history.ts';
-import { cachePerObject } from '../../src/core/per-object.ts';
+import type { HistoryPeriod, LoadSample } from '../../src/core/load-history.ts';
 import { parseGuestSetup, parseTags } from '../../src/core/pve/guest-config.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
@@ -33,7 +33,7 @@ import { cephFrom } from './ceph.ts';
 import type { ReadOnlyClient } from './client.ts';
 import { apiReads } from './endpoints.ts';
 import { guestDetailFrom, guestsFrom, guestTemplatesFrom, isGuestResource, moveObjectionsFrom } from './guests.ts';
-import { haHomesFrom, haManagerFrom, haSetupFrom } from './ha-homes.ts';
+import { haHomesFrom, haManagerFrom, haSetupFrom } from './ha.ts';
 import { historySamplesFrom } from './history.ts';
 import { readMembership } from './membership.ts';
 import { privilegesByPathFrom } from './missing-privileges.ts';

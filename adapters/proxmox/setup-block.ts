@@ -1,5 +1,5 @@
 import type { CommandWithPrivileges } from './command-privileges.ts';
-import { AGENTS_ROLE, BACKUPS_ROLE, backupStorageRole, changingRoles, type PveRole, WATCH_ROLE } from './rights.ts';
+import { AGENTS_ROLE, BACKUPS_ROLE, backupStorageRole, changingRoles, type PveRole, WATCH_ROLE } from './roles.ts';
 
 /**
  * `bascule init` prints this block for a root shell of any node. It adds roles, user and token, and prints one line to

@@ -6,7 +6,7 @@ import {
   hasPrivilegesOnRequest,
   privilegesForCommands,
 } from './command-privileges.ts';
-import { AGENTS_ROLE, addRoleLine, BACKUPS_ROLE, backupStorageRole, changingRoles, WATCH_ROLE } from './rights.ts';
+import { AGENTS_ROLE, addRoleLine, BACKUPS_ROLE, backupStorageRole, changingRoles, WATCH_ROLE } from './roles.ts';
 
 /**
  * `bascule setup pve` prints what an administrator pastes on a node so that Proxmox VE speaks to the bot. It changes

@@ -2,7 +2,7 @@ import type { Clock } from '../../src/core/clock.ts';
 import type { TaskResult } from '../../src/core/cluster.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import { num } from '../../src/core/pve/answers/fields.ts';
-import { maskRawLxcLineInLog } from '../../src/core/pve/raw-lines.ts';
+import { maskRawLxcLineInLog } from '../../src/core/pve/raw-lxc-lines.ts';
 import { readUpid, taskSucceeded, taskWasKilled, type Upid } from '../../src/core/pve/upid.ts';
 import { MINUTE, toMs, toSeconds } from '../../src/core/time-units.ts';
 import type { ReadOnlyClient } from './client.ts';

@@ -4,8 +4,8 @@ import { Failed, fail, failure } from '../../src/core/failure.ts';
 import { asText } from '../../src/core/json.ts';
 import { type ApiCall, type Effect, isApiCall, type Probe } from '../../src/core/plan.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
+import { changeBackupJobMembers } from './backup-job-members.ts';
 import type { ProxmoxClient } from './client.ts';
-import { changeBackupJobMembers } from './job-members.ts';
 import { probeCluster } from './probes/index.ts';
 import { followTask, type TaskPolling } from './tasks.ts';
 

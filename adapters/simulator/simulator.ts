@@ -1,5 +1,6 @@
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
-import { BackupScheduler } from './api/backup-jobs.ts';
+import { BackupScheduler } from './api/backup-scheduler.ts';
+import type { ApiListener, SeenRequest } from './api-listener.ts';
 import type { ClusterCertificates } from './certificate.ts';
 import { nowInSeconds } from './cluster/clock.ts';
 import type {
@@ -23,7 +24,6 @@ import type { SimulatedDisks } from './disks/index.ts';
 import type { SimulatedGithub } from './github.ts';
 import type { NodeAgent } from './node-agent/index.ts';
 import { notificationBody, type PveNotification, postNotification } from './notifications/index.ts';
-import type { ApiListener, SeenRequest } from './server.ts';
 import type { Simulation } from './simulation.ts';
 import type { SshNodes } from './ssh-nodes.ts';
 import type { SeenSshCall, SshAddress, SshListener } from './ssh-server.ts';

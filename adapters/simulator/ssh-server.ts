@@ -4,7 +4,7 @@ import ssh2, { type Connection, type ServerChannel } from 'ssh2';
 import type { Faults, SshFault } from './cluster/faults.ts';
 import { encodeAnswer, FAULT_EXIT_CODES, type FaultKind } from './node-agent/answer.ts';
 import { type AgentAnswer, type NodeAgent, splitRequestAndArchive } from './node-agent/index.ts';
-import { SwitchablePort } from './port.ts';
+import { SwitchablePort } from './switchable-port.ts';
 
 /** One request that came in over SSH, for tests. */
 export interface SeenSshCall {

@@ -1,7 +1,7 @@
 import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { toMs } from '../../src/core/time-units.ts';
-import { type ProbeAddress, parseWebAddress, type WebAddress, type WebVisit } from '../../src/core/web.ts';
+import { type ProbeAddress, parseWebAddress, type WebAddress, type WebVisit } from '../../src/core/web-probes.ts';
 
 /**
  * Checks a site or a port once. It reads only the status line of an answer, so it follows no redirect and keeps no

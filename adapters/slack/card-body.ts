@@ -1,9 +1,9 @@
 import type { types } from '@slack/bolt';
 import type { Card, CardFact, CardProgress, CardText, Table } from '../../src/core/card.ts';
-import { cardTextAsString } from '../../src/core/text/said.ts';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { moreItemsNote, visibleLine } from '../../src/core/text/untrusted.ts';
 import { LINE_MAX } from './limits.ts';
-import { elementLength, lineElements, textElements } from './line.ts';
+import { elementLength, lineElements, textElements } from './rich-text.ts';
 import { cellElements, tableBlock, tableText } from './table.ts';
 import { fitCode, fitLines, fitPlainText, progressBar } from './text.ts';
 

@@ -1,5 +1,5 @@
+import type { DoctorFinding } from '../../src/core/doctor-finding.ts';
 import { Failed } from '../../src/core/failure.ts';
-import type { DoctorFinding } from '../../src/core/finding.ts';
 import { type SlackApi, slackApi, slackErrorCode } from './api.ts';
 import { OPTIONAL_SCOPES, REQUIRED_SCOPES } from './manifest.ts';
 

@@ -1,6 +1,6 @@
 import type { App, types } from '@slack/bolt';
 import type { Actor, ChatListener, FieldErrors } from '../../src/core/chat.ts';
-import { isThanks } from '../../src/core/text/addressed.ts';
+import { isThanks } from '../../src/core/text/command-surroundings.ts';
 import type { SlackApi } from './api.ts';
 import { resultWithin } from './deadline.ts';
 import {

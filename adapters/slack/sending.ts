@@ -1,5 +1,5 @@
 import type { Card } from '../../src/core/card.ts';
-import { cardTextAsString } from '../../src/core/text/said.ts';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
 import { slackErrorCode } from './api.ts';
 import { redactedReason, type SlackLog } from './log.ts';

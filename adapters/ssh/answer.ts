@@ -3,8 +3,8 @@
 import { z } from 'zod';
 import { Failed, type Failure, failure } from '../../src/core/failure.ts';
 import type { Json } from '../../src/core/plan.ts';
-import { NODE_PROGRAM_PATH } from './agent-command.ts';
 import { noAnswerFailure, type RequestSummary, refusedByNodeFailure, safeNodeText } from './errors.ts';
+import { NODE_PROGRAM_PATH } from './forced-command.ts';
 
 /** What came back over one channel. */
 export interface ChannelOutput {

@@ -6,10 +6,10 @@ import type { ClientChannel } from 'ssh2';
 import type { Clock } from '../../src/core/clock.ts';
 import { Failed, type Failure } from '../../src/core/failure.ts';
 import { toMs } from '../../src/core/time-units.ts';
-import { FORCED_COMMAND } from './agent-command.ts';
 import { type ChannelOutput, readNodeResult } from './answer.ts';
 import type { ChannelOpener } from './connection.ts';
 import { noAnswerFailure, type RequestSummary, refusedByNodeFailure, safeNodeText } from './errors.ts';
+import { FORCED_COMMAND } from './forced-command.ts';
 import type { Timeouts } from './timeouts.ts';
 
 /**

@@ -1,12 +1,12 @@
 /** What `bascule doctor` checks on a node. */
 
 import { z } from 'zod';
+import type { DoctorFinding } from '../../src/core/doctor-finding.ts';
 import { Failed } from '../../src/core/failure.ts';
-import type { DoctorFinding } from '../../src/core/finding.ts';
 import type { NodeProgramInfo, NodeProgramTransport } from '../../src/core/nodes.ts';
 import { nodeProgramSha256, nodeVerbs } from './agent/program.ts';
 import { releasedAgent } from './agent/released.ts';
-import { FORCED_COMMAND, NODE_PROGRAM_PATH } from './agent-command.ts';
+import { FORCED_COMMAND, NODE_PROGRAM_PATH } from './forced-command.ts';
 
 /** What the bot's config expects of a node. */
 export interface ExpectedNode {

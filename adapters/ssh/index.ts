@@ -9,10 +9,10 @@ import type {
 } from '../../src/core/nodes.ts';
 import { DEFAULT_SSH_TIMINGS, PersistentSshConnection, type SshLog, type SshTimings, tunnelTo } from './connection.ts';
 import type { SshHost } from './login.ts';
-import { NodeProgramClient } from './node.ts';
+import { NodeProgramClient } from './node-program-client.ts';
 import { Timeouts } from './timeouts.ts';
 
-export { FORCED_COMMAND, MAX_REQUEST_SECONDS, NODE_PROGRAM_PATH } from './agent-command.ts';
+export { FORCED_COMMAND, MAX_REQUEST_SECONDS, NODE_PROGRAM_PATH } from './forced-command.ts';
 export { quoteArgs } from './quote.ts';
 export type { NodeProgramInfo, NodeProgramTransport, NodeRequest, NodeRequestLimits, SshHost, SshLog, SshTimings };
 

@@ -24,7 +24,7 @@ import {
   webSitesSchema,
   zfsSnapshotsSchema,
 } from './schema.ts';
-import { withoutUntrustedHashes } from './sure-hashes.ts';
+import { withoutUntrustedHashes } from './untrusted-hashes.ts';
 
 /** What each verb would show, for the message that a node has no SSH access. */
 // biome-ignore format: this is a table

@@ -2,7 +2,7 @@
 
 import { fail } from '../../src/core/failure.ts';
 import { nodeProgram, nodeProgramSha256 } from './agent/program.ts';
-import { FORCED_COMMAND, NODE_PROGRAM_PATH } from './agent-command.ts';
+import { FORCED_COMMAND, NODE_PROGRAM_PATH } from './forced-command.ts';
 import { ADD_BINDS_SCRIPT, DATASET_NAME_PATTERN } from './setup-binds.ts';
 
 /** What one site wants of its nodes. Everything is checked, since it ends in a script that root runs. */

@@ -7,8 +7,8 @@ import type { NodeCall } from '../../src/core/plan.ts';
 import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
 import { withUploadProgress } from './archive-stream.ts';
+import { isChangingVerb, isRepeatableVerb, readChangeAnswer, ScriptFailed } from './change-answers.ts';
 import { logRestoreProgress } from './restore-progress.ts';
-import { isChangingVerb, isRepeatableVerb, readChangeAnswer, ScriptFailed } from './verbs.ts';
 
 const probeSchema = z.object({
   state: z.enum(['done', 'already', 'absent', 'partial', 'unknown']),

@@ -2,7 +2,7 @@ import { accessSync, constants, existsSync, statfsSync, statSync } from 'node:fs
 import { dirname } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { sql } from 'kysely';
-import type { DoctorFinding } from '../../src/core/finding.ts';
+import type { DoctorFinding } from '../../src/core/doctor-finding.ts';
 import type { StoreLocation } from './location.ts';
 import { openPostgres } from './postgres.ts';
 import { assertSqliteVersion, isDamagedStoreError } from './sqlite.ts';

@@ -3,8 +3,8 @@ import type { AuditFilter, AuditSealer } from '../../src/core/audit-chain.ts';
 import type { Card } from '../../src/core/card.ts';
 import type { ChatPlace, PostedMessage } from '../../src/core/chat.ts';
 import type { Incident, IncidentFilter } from '../../src/core/incident.ts';
+import type { KeptRecord } from '../../src/core/kept-records.ts';
 import type { QueuedWebhook, StoredMonitoring } from '../../src/core/news.ts';
-import type { KeptRecord } from '../../src/core/records-kept.ts';
 import type { RequestState, Vote } from '../../src/core/request.ts';
 import type { JoinOptions, LetterStore } from '../../src/core/spread.ts';
 import type {
@@ -29,7 +29,6 @@ import {
 } from './audit.ts';
 import { checkAudit, createAuditReader } from './audit-reader.ts';
 import { recordDelivery } from './deliveries.ts';
-import { forgetDeliveries, forgetEnded, type RetentionContext } from './forgetting.ts';
 import * as incidents from './incidents.ts';
 import * as keptRecords from './kept-records.ts';
 import { createLetterStore } from './letters.ts';
@@ -39,6 +38,7 @@ import * as monitoring from './monitoring.ts';
 import * as offers from './offers.ts';
 import * as requests from './requests.ts';
 import { SlotTaken } from './requests.ts';
+import { forgetDeliveries, forgetEnded, type RetentionContext } from './retention.ts';
 import * as schedules from './schedules.ts';
 import type { Tables } from './schema.ts';
 import * as settings from './settings.ts';

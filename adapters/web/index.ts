@@ -4,22 +4,22 @@ import type { Card } from '../../src/core/card.ts';
 import type { Chat, ChatListener, DemoPanel } from '../../src/core/chat.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { DrawPicture } from '../../src/core/picture.ts';
-import { pageRefusal, sendRefusal } from './answers.ts';
+import type { DemoChannel, DemoPerson } from './context.ts';
 import { createPageConversation, type PageConversation, type PageLog } from './conversation.ts';
-import { readPageFiles } from './files.ts';
+import { createEventStreams, type EventStreams } from './event-streams.ts';
 import { createPageGuard, isLoopbackHost, newPageKey } from './guard.ts';
 import { type Guide, type GuideProgress, trackGuideProgress } from './guide.ts';
 import { createPageMessages, type PageMessages } from './messages.ts';
-import type { DemoChannel, DemoPerson } from './parts.ts';
+import { readPageFiles } from './page-files.ts';
 import { createPictures, type Pictures } from './pictures.ts';
 import { render } from './render.ts';
+import { pageRefusal, sendRefusal } from './responses.ts';
 import { createPageRoutes } from './routes.ts';
-import { createEventStreams, type EventStreams } from './streams.ts';
 import { type PanelPoller, pollPanel } from './switches.ts';
 
+export type { DemoChannel, DemoPerson } from './context.ts';
 export type { PageLog } from './conversation.ts';
 export type { Guide, GuideStep, GuideView } from './guide.ts';
-export type { DemoChannel, DemoPerson } from './parts.ts';
 
 export interface WebOptions {
   /** This must be a loopback address, because the page has no logins: a visitor can act as anybody. */

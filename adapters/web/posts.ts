@@ -1,10 +1,10 @@
 import type { z } from 'zod';
 import type { Actor, ChatListener } from '../../src/core/chat.ts';
 import { Failed } from '../../src/core/failure.ts';
-import { type PageRefusal, pageRefusal } from './answers.ts';
+import type { PageContext } from './context.ts';
 import type { PageLog } from './conversation.ts';
-import type { PageContext } from './parts.ts';
 import { LIMITS, render, toShortLine } from './render.ts';
+import { type PageRefusal, pageRefusal } from './responses.ts';
 import { CheckBody, CompleteBody, FlipBody, FormBody, HomeBody, PressBody, PromptBody, SayBody } from './schema.ts';
 import type { PanelPoller } from './switches.ts';
 

@@ -8,7 +8,7 @@ import {
   withPictureAsText,
 } from '../../src/core/card.ts';
 import type { Picture } from '../../src/core/picture.ts';
-import { cardTextAsString } from '../../src/core/text/said.ts';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { foldTableRow, isTableFolded } from '../../src/core/text/table.ts';
 import { moreItemsNote, truncate, visibleBlock, visibleLine } from '../../src/core/text/untrusted.ts';
 
@@ -89,21 +89,21 @@ export function render(original: Card, addressOf?: (picture: Picture) => string)
     value: renderText(value),
   }));
   const table = card.table && renderTable(card.table, takeAtMost);
+  const picture = addressOf && card.picture;
   const view: CardViewDraft = {
     title: toShortLine(card.title, LIMITS.title),
     tone: card.tone,
     lines,
     facts,
+    table,
     code: takeAtMost(card.code, LIMITS.code, 'block').map((block) => truncate(visibleBlock(block), LIMITS.text)),
+    progress: card.progress && renderProgress(card.progress),
     actions: takeAtMost(card.actions, LIMITS.actions, 'button').map(renderAction),
     details: takeAtMost(card.details, LIMITS.lines, 'line').map(renderText),
+    picture: picture && { address: addressOf(picture), alt: toShortLine(picture.alt, LIMITS.text) },
+    footer: card.footer === undefined ? undefined : toShortLine(card.footer, LIMITS.text),
     cuts,
   };
-  if (table) view.table = table;
-  if (card.progress) view.progress = renderProgress(card.progress);
-  if (card.picture && addressOf)
-    view.picture = { address: addressOf(card.picture), alt: toShortLine(card.picture.alt, LIMITS.text) };
-  if (card.footer !== undefined) view.footer = toShortLine(card.footer, LIMITS.text);
   if (card.files?.length)
     view.files = card.files.map((file) => ({ ...file, name: toShortLine(file.name, LIMITS.label) }));
   return view;

@@ -1,8 +1,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { pageRefusal, readJson, sendJson, sendRefusal, setSecurityHeaders } from './answers.ts';
+import type { PageContext } from './context.ts';
 import type { GuardRefusal } from './guard.ts';
-import type { PageContext } from './parts.ts';
 import { createPostHandlers, type PostHandler, unknownPersonRefusal } from './posts.ts';
+import { pageRefusal, readJson, sendJson, sendRefusal, setSecurityHeaders } from './responses.ts';
 
 const REFUSALS: Readonly<Record<GuardRefusal['reason'], readonly [why: string, next: string]>> = {
   host: ['the page was asked for under a name that is not its own', 'open the address that the bot printed'],

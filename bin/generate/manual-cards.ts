@@ -4,7 +4,7 @@ import type { Card } from '../../src/core/card.ts';
 import { NEWS_KINDS } from '../../src/core/news.ts';
 import { incidentCard, incidentOffers } from '../../src/incidents/card.ts';
 import { withRoot } from '../../src/messages/command-prefix.ts';
-import { failover, scene } from '../../test/incidents/samples.ts';
+import { failover, scene } from '../../test/incidents/failover-samples.ts';
 
 /** The card of a node that failed: HA has started two of its guests elsewhere, and a third one waits. */
 export function failoverCard(): string {

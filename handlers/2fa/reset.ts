@@ -1,10 +1,10 @@
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { recordStep } from '../../src/core/pve/node-operations.ts';
-import { FACTOR_RESET_RECORDS } from '../../src/core/records-kept.ts';
-import { previewCard, resultCard } from '../parts/cards.ts';
-import { personOption } from '../parts/options.ts';
-import { fullDateText } from '../parts/time-limits.ts';
+import { FACTOR_RESET_RECORDS } from '../../src/core/kept-records.ts';
+import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { recordStep } from '../operations/node-and-record-steps.ts';
+import { personOption } from '../options/index.ts';
+import { fullDateText } from '../options/time-limits.ts';
 
 export const factorReset = defineCommand({
   name: 'factor reset',

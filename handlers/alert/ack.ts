@@ -1,5 +1,5 @@
 import { defineCommand } from '../../src/core/command.ts';
-import { alertIdOption } from '../parts/options.ts';
+import { alertIdOption } from '../options/index.ts';
 
 export const alertAck = defineCommand({
   name: 'alert ack',

@@ -3,9 +3,9 @@ import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { describeSilence, type Incident, type Silence } from '../../src/core/incident.ts';
 import { keepOffLine } from '../../src/core/keep-off.ts';
 import type { Severity } from '../../src/core/news.ts';
+import { cardEndTime, cardText, cardTimeNear } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
-import { cardEndTime, cardText, cardTimeNear } from '../../src/core/text/said.ts';
-import { choiceOption, clusterOption, optional } from '../parts/options.ts';
+import { choiceOption, clusterOption, optional } from '../options/index.ts';
 
 const MAX_LISTED = 50;
 /** The end of a list longer than this may be cut off, so its next step stands right below the worst problem. */

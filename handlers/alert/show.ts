@@ -3,7 +3,7 @@ import type { Incident } from '../../src/core/incident.ts';
 import { hasNextStep } from '../../src/core/keep-off.ts';
 import { formatIsoDateTime } from '../../src/core/text/format.ts';
 import { toMs } from '../../src/core/time-units.ts';
-import { alertIdOption } from '../parts/options.ts';
+import { alertIdOption } from '../options/index.ts';
 
 const MAX_NEWS = 30;
 

@@ -2,9 +2,9 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import { describeSilence, readActiveSilences, SILENCE_RECORDS } from '../../src/core/incident.ts';
 import type { Json } from '../../src/core/plan.ts';
-import { recordStep } from '../../src/core/pve/node-operations.ts';
 import { formatAge } from '../../src/core/text/format.ts';
-import { previewCard, resultCard } from '../parts/cards.ts';
+import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { recordStep } from '../operations/node-and-record-steps.ts';
 import {
   alertKindOption,
   guestOption,
@@ -13,8 +13,8 @@ import {
   reasonOption,
   silenceForOption,
   storageOption,
-} from '../parts/options.ts';
-import { silenceId } from './parts/silence-id.ts';
+} from '../options/index.ts';
+import { silenceId } from './silences/id.ts';
 
 /** A silence changes no cluster. It only changes what is posted, and only until it ends. */
 type SilenceIntent = {

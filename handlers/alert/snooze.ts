@@ -2,7 +2,7 @@ import { DateTime } from 'luxon';
 import { defineCommand } from '../../src/core/command.ts';
 import { formatDayNear } from '../../src/core/text/format.ts';
 import { HOUR, toMs } from '../../src/core/time-units.ts';
-import { alertIdOption, optional, reasonOption, snoozeForOption } from '../parts/options.ts';
+import { alertIdOption, optional, reasonOption, snoozeForOption } from '../options/index.ts';
 
 /** `for:morning` ends at this hour of the day. */
 const MORNING_HOUR = 8;

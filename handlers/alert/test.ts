@@ -1,6 +1,6 @@
 import { defineCommand } from '../../src/core/command.ts';
 import { countOf, formatDayNear } from '../../src/core/text/format.ts';
-import { choiceOption, optional } from '../parts/options.ts';
+import { choiceOption, optional } from '../options/index.ts';
 
 export const alertTest = defineCommand({
   name: 'alert test',

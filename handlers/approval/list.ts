@@ -1,10 +1,10 @@
 import type { CardText, Tone } from '../../src/core/card.ts';
 import { defineCommand } from '../../src/core/command.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
+import { cardEndTime, cardText, cardTimeNear } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
-import { cardEndTime, cardText, cardTimeNear } from '../../src/core/text/said.ts';
-import { choiceOption, optional } from '../parts/options.ts';
-import { OPEN_REQUEST_STATES, requestStateText } from '../parts/requests.ts';
+import { OPEN_REQUEST_STATES, requestStateText } from '../cards/requests.ts';
+import { choiceOption, optional } from '../options/index.ts';
 
 const MAX_LISTED = 50;
 const STATE_FILTERS = { open: { states: OPEN_REQUEST_STATES }, waiting: { states: ['waiting'] }, all: {} } as const;

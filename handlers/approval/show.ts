@@ -2,9 +2,9 @@ import type { Card, Tone } from '../../src/core/card.ts';
 import { defineCommand } from '../../src/core/command.ts';
 import { titleInSentence } from '../../src/core/plan-title.ts';
 import type { RequestState } from '../../src/core/request.ts';
-import { defineOption, optional, requestIdOption } from '../parts/options.ts';
-import { requestFacts, voteLines } from '../parts/requests.ts';
-import { describeEffect, splitIntoCardParts } from './parts/effects.ts';
+import { requestFacts, voteLines } from '../cards/requests.ts';
+import { defineOption, optional, requestIdOption } from '../options/index.ts';
+import { describeEffect, splitIntoCardParts } from './plan-text/effects.ts';
 
 const part = defineOption<number>({
   summary: 'Which part of a long plan; default: the first',

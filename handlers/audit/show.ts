@@ -6,7 +6,7 @@ import type { AuditEntry } from '../../src/core/request.ts';
 import { countOf, formatDayNear, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { truncate } from '../../src/core/text/untrusted.ts';
 import { toMs } from '../../src/core/time-units.ts';
-import { requirePastTime } from '../parts/moment.ts';
+import { asOneLine } from '../cards/requests.ts';
 import {
   defineOption,
   guestOption,
@@ -14,10 +14,10 @@ import {
   pastTimeOption,
   personOption,
   requestIdOption,
-} from '../parts/options.ts';
-import { asOneLine } from '../parts/requests.ts';
-import { auditedUpids, auditFacts, describeAuditKind } from './parts/entries.ts';
-import { summarizeAudit } from './parts/summary.ts';
+} from '../options/index.ts';
+import { requirePastTime } from '../options/past-time.ts';
+import { auditedUpids, auditFacts, describeAuditKind } from './records/facts.ts';
+import { summarizeAudit } from './records/summary.ts';
 
 const PAGE_SIZE = 20;
 const MAX_CELL_LENGTH = 200;

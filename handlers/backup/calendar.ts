@@ -8,10 +8,10 @@ import type { Guest } from '../../src/core/guests.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
-import { isUsableBackup } from '../parts/backups.ts';
-import { readBindMountWarning } from '../parts/outside.ts';
-import { SEE_BACKUPS_PRIVILEGES } from '../parts/privileges.ts';
-import { CANNOT_READ_BACKUPS, readBackupInventory } from './parts/all-backups.ts';
+import { readBindMountWarning } from '../cards/bind-mounts.ts';
+import { isUsableBackup } from '../guest/backups.ts';
+import { SEE_BACKUPS_PRIVILEGES } from '../operations/privileges.ts';
+import { CANNOT_READ_BACKUPS, readBackupInventory } from './inventory/all-backups.ts';
 
 export const backupCalendar = defineCommand({
   name: 'backup calendar',

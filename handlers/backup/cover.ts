@@ -1,9 +1,9 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import type { Plan } from '../../src/core/plan.ts';
 import { countOf } from '../../src/core/text/format.ts';
-import { previewCard, resultCard } from '../parts/cards.ts';
-import { backupJobOption, guestsOption, optional } from '../parts/options.ts';
-import { type CoverIntent, planBackupCover } from './parts/cover-plan.ts';
+import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { backupJobOption, guestsOption, optional } from '../options/index.ts';
+import { type CoverIntent, planBackupCover } from './job-changes/add-guests.ts';
 
 export const backupCover = defineCommand({
   name: 'backup cover',

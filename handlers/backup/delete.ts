@@ -3,15 +3,15 @@ import { defineCommand, type ParsedOptions, type PlanBody, type PlanContext } fr
 import { fail } from '../../src/core/failure.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { deleteBackupStep } from '../../src/core/pve/restore-operations.ts';
 import { formatBytes, formatIsoDateTimeWithZone } from '../../src/core/text/format.ts';
 import { toMs } from '../../src/core/time-units.ts';
-import { isUsableBackup } from '../parts/backups.ts';
-import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { requireNode, requireNodeOnline } from '../parts/checks.ts';
-import { backupVolumeOption, guestOption, nodeOption, optional } from '../parts/options.ts';
-import { SEE_BACKUPS_PRIVILEGES } from '../parts/privileges.ts';
-import { readArchivedGuest } from '../parts/restore/archive.ts';
+import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { isUsableBackup } from '../guest/backups.ts';
+import { readArchivedGuest } from '../guest/restore/archive.ts';
+import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
+import { SEE_BACKUPS_PRIVILEGES } from '../operations/privileges.ts';
+import { deleteBackupStep } from '../operations/restore-steps.ts';
+import { backupVolumeOption, guestOption, nodeOption, optional } from '../options/index.ts';
 
 const options = {
   vmid: guestOption,

@@ -6,7 +6,7 @@ import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { describeBackupRetention } from '../../src/core/pve/retention.ts';
 import { countOf, formatDayNear } from '../../src/core/text/format.ts';
 import { toMs } from '../../src/core/time-units.ts';
-import { readBindMountWarning } from '../parts/outside.ts';
+import { readBindMountWarning } from '../cards/bind-mounts.ts';
 
 export const backupJobs = defineCommand({
   name: 'backup jobs',

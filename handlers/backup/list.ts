@@ -1,13 +1,14 @@
+import { cachePerObject } from '../../src/core/cache-per-object.ts';
 import type { Card, Fact, Table } from '../../src/core/card.ts';
 import type { Backup, BackupJob, ClusterReader, Guest, GuestDetail } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
-import { cachePerObject } from '../../src/core/per-object.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { inSlices, mapWithLimit } from '../../src/core/slices.ts';
 import { capitalize, countOf, formatAge, formatBytes, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
-import { answerOf, attempt } from '../parts/attempt.ts';
+import { bindMountWarning, bindMountWarningOfAll } from '../cards/bind-mounts.ts';
+import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import {
   disksNotBackedUp,
   isFirstBackupDue,
@@ -15,12 +16,11 @@ import {
   maxBackupAge,
   newestUsableBackup,
   volumesNotBackedUp,
-} from '../parts/backups.ts';
-import { findGuestOrDestroyed } from '../parts/guests.ts';
-import { guestOption, optional } from '../parts/options.ts';
-import { bindMountWarning, bindMountWarningOfAll } from '../parts/outside.ts';
-import { SEE_BACKUPS_PRIVILEGES } from '../parts/privileges.ts';
-import { type BackupInventory, CANNOT_READ_BACKUPS, readBackupInventory } from './parts/all-backups.ts';
+} from '../guest/backups.ts';
+import { findGuestOrDestroyed } from '../guest/list-and-show.ts';
+import { SEE_BACKUPS_PRIVILEGES } from '../operations/privileges.ts';
+import { guestOption, optional } from '../options/index.ts';
+import { type BackupInventory, CANNOT_READ_BACKUPS, readBackupInventory } from './inventory/all-backups.ts';
 
 export const backupList = defineCommand({
   name: 'backup list',

@@ -6,17 +6,17 @@ import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { type BackupRetention, describeBackupRetention, retentionParameter } from '../../src/core/pve/retention.ts';
 import { countOf } from '../../src/core/text/format.ts';
-import { previewCard, resultCard } from '../parts/cards.ts';
-import { backupJobOption, retentionOption } from '../parts/options.ts';
-import { SEE_BACKUPS_PRIVILEGES } from '../parts/privileges.ts';
+import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { SEE_BACKUPS_PRIVILEGES } from '../operations/privileges.ts';
+import { backupJobOption, retentionOption } from '../options/index.ts';
 import {
   backupJobPath,
   findBackupJob,
   findNodeForCall,
   type ThroughNodeIntent,
   tokenMayChangeJob,
-} from './parts/job-changes.ts';
-import { guestJobsWithRetention, predictLostBackups } from './parts/lost-backups.ts';
+} from './job-changes/steps.ts';
+import { guestJobsWithRetention, predictLostBackups } from './losses/lost-backups.ts';
 
 /** `was` is the old rule as Proxmox writes it, `before` and `after` are for people. */
 type RetentionIntent = ThroughNodeIntent & {

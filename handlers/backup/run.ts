@@ -2,24 +2,24 @@ import type { Backup, BackupJob, GuestDetail, Storage } from '../../src/core/clu
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import type { Plan, PlanRisk } from '../../src/core/plan.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
-import { backupStep } from '../../src/core/pve/backup-step.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { formatAge, formatBytes } from '../../src/core/text/format.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
-import { attempt } from '../parts/attempt.ts';
-import { backupJobsIfPermitted, disksNotBackedUp, newestUsableBackup } from '../parts/backups.ts';
-import { guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard } from '../parts/cards.ts';
-import { requireGuestReachable } from '../parts/checks.ts';
-import { guestOption, optional, storageOption } from '../parts/options.ts';
-import { SEE_BACKUPS_PRIVILEGES } from '../parts/privileges.ts';
+import { guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
+import { attempt } from '../cluster/reading/attempt.ts';
+import { backupJobsIfPermitted, disksNotBackedUp, newestUsableBackup } from '../guest/backups.ts';
+import { backupStep } from '../operations/backup-step.ts';
+import { requireGuestReachable } from '../operations/preconditions.ts';
+import { SEE_BACKUPS_PRIVILEGES } from '../operations/privileges.ts';
+import { guestOption, optional, storageOption } from '../options/index.ts';
 import {
   assertBelowBackupLimit,
   assertNoBackupRuns,
   assertRoomForBackup,
   listStoredBackups,
   pickBackupStorage,
-} from './parts/place.ts';
+} from './destination/storage.ts';
 
 interface Wanted {
   readonly vmid: string;

@@ -3,16 +3,15 @@ import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { type NodeCall, type Plan, type PlannedStep, RUN_MARKER } from '../../src/core/plan.ts';
-import { destroyStep } from '../../src/core/pve/create-destroy-steps.ts';
 import { type GuestRef, guestLabel } from '../../src/core/pve/guest-label.ts';
-import { startStep, stopStep } from '../../src/core/pve/guest-power-steps.ts';
-import { nodeProgramStep } from '../../src/core/pve/node-operations.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { formatAge, formatDayNear } from '../../src/core/text/format.ts';
 import { MINUTE, toMs, toSeconds } from '../../src/core/time-units.ts';
-import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { backupOption as from, guestOption, optional } from '../parts/options.ts';
-import { RESTORE_COPY_PRIVILEGES } from '../parts/privileges.ts';
+import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { missingFromCopyLines, rawLinesBlock, restoredGuestType } from '../guest/restore/copy-cards.ts';
+import { type StepOrReason, whyNodeWouldRefuse } from '../guest/restore/detach.ts';
+import type { CopyIntent } from '../guest/restore/intent.ts';
+import { summarizeRawLineKeys } from '../guest/restore/left-out.ts';
 import {
   copyGuardsAndLocks,
   damagedBackupRisks,
@@ -21,12 +20,13 @@ import {
   restoreCopySteps,
   restoredCopyFacts,
   restoredCopyIntent,
-} from '../parts/restore/beside.ts';
-import { missingFromCopyLines, rawLinesBlock, restoredGuestType } from '../parts/restore/cards.ts';
-import type { CopyIntent } from '../parts/restore/intent.ts';
-import { summarizeRawLineKeys } from '../parts/restore/left-out.ts';
-import { type StepOrReason, whyNodeWouldRefuse } from '../parts/restore/on-node.ts';
-import { type PortComparison, planPortComparison } from './parts/ports.ts';
+} from '../guest/restore/plan-copy.ts';
+import { destroyStep } from '../operations/create-destroy-steps.ts';
+import { startStep, stopStep } from '../operations/guest-power-steps.ts';
+import { nodeProgramStep } from '../operations/node-and-record-steps.ts';
+import { RESTORE_COPY_PRIVILEGES } from '../operations/privileges.ts';
+import { backupOption as from, guestOption, optional } from '../options/index.ts';
+import { type PortComparison, planPortComparison } from './restore-test/ports.ts';
 
 type TestIntent = CopyIntent & {
   /** When the backup was made, in words. */

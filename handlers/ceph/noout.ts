@@ -3,14 +3,14 @@ import { MAX_NOOUT_SECONDS } from '../../src/core/ceph.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
-import { recordStep } from '../../src/core/pve/node-operations.ts';
 import { countOf, formatAge } from '../../src/core/text/format.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
-import { previewCard, resultCard } from '../parts/cards.ts';
-import { defineOption, durationReader } from '../parts/options/define.ts';
-import { optional, reasonOption } from '../parts/options.ts';
-import { fullDateOfStamp } from '../parts/time-limits.ts';
-import { cephLock, NO_CEPH, NOOUT, nooutCommand, nooutStep, readNooutRecord } from './parts/flag.ts';
+import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { recordStep } from '../operations/node-and-record-steps.ts';
+import { defineOption, durationReader } from '../options/define.ts';
+import { optional, reasonOption } from '../options/index.ts';
+import { fullDateOfStamp } from '../options/time-limits.ts';
+import { cephLock, NO_CEPH, NOOUT, nooutCommand, nooutStep, readNooutRecord } from './flags/noout.ts';
 
 const AT_ITS_END = 'At its end Bascule unsets it. If disks are still down then, it asks first.';
 

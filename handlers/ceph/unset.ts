@@ -2,9 +2,9 @@ import type { Fact } from '../../src/core/card.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { type PlanRisk, parseStamp } from '../../src/core/plan.ts';
-import { recordStep } from '../../src/core/pve/node-operations.ts';
-import { previewCard, resultCard } from '../parts/cards.ts';
-import { fullDateOfStamp } from '../parts/time-limits.ts';
+import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { recordStep } from '../operations/node-and-record-steps.ts';
+import { fullDateOfStamp } from '../options/time-limits.ts';
 import {
   cephLock,
   NO_CEPH,
@@ -13,7 +13,7 @@ import {
   nooutStep,
   readNooutRecord,
   riskOfUnsettingNoout,
-} from './parts/flag.ts';
+} from './flags/noout.ts';
 
 const COPYING_RESUMES = 'Ceph again makes new copies of the data on disks that stay down.';
 

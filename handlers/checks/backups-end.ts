@@ -3,13 +3,13 @@ import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts'
 import type { BackupJob, Guest } from '../../src/core/cluster.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
-import { jobsEndedByMove, type StoragesByNode } from '../backup/parts/ended-jobs.ts';
-import { backupJobStorage } from '../backup/parts/stores.ts';
-import { attempt } from '../parts/attempt.ts';
-import { ANY_NODE, type NodePreference } from '../parts/failover.ts';
-import { askEachNode } from '../parts/per-node.ts';
-import { possibleDestinations } from './parts/destinations.ts';
-import { type HaChange, preferencesAfter } from './parts/homes.ts';
+import { backupJobStorage } from '../backup/inventory/storages.ts';
+import { jobsEndedByMove, type StoragesByNode } from '../backup/losses/ended-jobs.ts';
+import { attempt } from '../cluster/reading/attempt.ts';
+import { askEachNode } from '../cluster/reading/per-node.ts';
+import { ANY_NODE, type NodePreference } from '../failover/ha-forecast.ts';
+import { possibleDestinations } from './changes/destinations.ts';
+import { type HaChange, preferencesAfter } from './changes/ha-preferences.ts';
 
 /** A guest with the nodes that it goes to, or may go to when its node fails. */
 interface Relocation {

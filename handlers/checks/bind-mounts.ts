@@ -1,6 +1,6 @@
 import { defineCheck } from '../../src/core/changes/check.ts';
-import { type BindMountTopic, bindMountWarning, bindMountWarningOfAll } from '../parts/outside.ts';
-import { guestsOfChanges } from './parts/guests.ts';
+import { type BindMountTopic, bindMountWarning, bindMountWarningOfAll } from '../cards/bind-mounts.ts';
+import { guestsOfChanges } from './changes/guests.ts';
 
 const TOPIC_BY_KIND = {
   snapshot: 'snapshot',

@@ -3,9 +3,9 @@ import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts'
 import { fail } from '../../src/core/failure.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { allInSlices } from '../../src/core/slices.ts';
-import type { PlacementVerdict } from '../parts/fit/verdict.ts';
-import { judgeCreatedGuest, judgeMovedGuest, judgeRecoveredGuest } from './parts/arrivals.ts';
-import { attributeRisksToGuest, refusalTitleFor } from './parts/guests.ts';
+import type { PlacementVerdict } from '../guest/placement/verdict.ts';
+import { judgeCreatedGuest, judgeMovedGuest, judgeRecoveredGuest } from './changes/arrivals.ts';
+import { attributeRisksToGuest, refusalTitleFor } from './changes/guests.ts';
 
 type ArrivalChange = ChangeOf<'move' | 'recover' | 'create' | 'replace'>;
 

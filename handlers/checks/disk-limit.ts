@@ -3,8 +3,8 @@ import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts'
 import { fail } from '../../src/core/failure.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { formatBytes } from '../../src/core/text/format.ts';
-import { readDiskSize } from '../parts/resize/disk.ts';
-import { refusalTitleFor } from './parts/guests.ts';
+import { readDiskSize } from '../guest/resize/disk.ts';
+import { refusalTitleFor } from './changes/guests.ts';
 
 /** The disk of a container may have no limit. Proxmox counts that as 0, so any size is "larger" and caps it. */
 export const diskLimitCheck = defineCheck({

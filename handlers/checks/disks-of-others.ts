@@ -3,9 +3,9 @@ import type { GuestDetail } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { readVolumeUse, volumeName } from '../../src/core/pve/volume-use.ts';
-import { answerOf, attempt } from '../parts/attempt.ts';
-import { volumesDeletedWithGuest } from '../parts/own-disks.ts';
-import { guestsOfChanges, refusalTitleFor } from './parts/guests.ts';
+import { answerOf, attempt } from '../cluster/reading/attempt.ts';
+import { volumesDeletedWithGuest } from '../guest/own-disks.ts';
+import { guestsOfChanges, refusalTitleFor } from './changes/guests.ts';
 
 /** With more guests than this in reach of a disk, what only their snapshots name is not read. */
 const FEW_GUESTS = 50;

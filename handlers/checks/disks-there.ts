@@ -1,7 +1,7 @@
 import { defineCheck } from '../../src/core/changes/check.ts';
 import { allInSlices } from '../../src/core/slices.ts';
-import { assertDisksOnItsNode } from '../parts/disks.ts';
-import { guestsNotRecovered, refusalTitleFor } from './parts/guests.ts';
+import { assertDisksOnItsNode } from '../guest/missing-disks.ts';
+import { guestsNotRecovered, refusalTitleFor } from './changes/guests.ts';
 
 /** HA may have put a guest on a node without its disks. Its copies on other nodes are then all there is of it. */
 export const disksThereCheck = defineCheck({

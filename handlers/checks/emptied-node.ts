@@ -2,8 +2,8 @@ import type { ChangeOf, PlanChange } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
-import { type EmptiedNode, readEmptiedNodes } from '../parts/emptied-nodes.ts';
-import { makesHaStart } from './parts/starts.ts';
+import { type EmptiedNode, readEmptiedNodes } from '../node/drain/emptied-nodes.ts';
+import { makesHaStart } from './changes/ha-state.ts';
 
 const KINDS = ['create', 'replace', 'move', 'start', 'recover', 'ha'] as const;
 type ArrivalChange = ChangeOf<(typeof KINDS)[number]>;

@@ -1,11 +1,11 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { countOf } from '../../src/core/text/format.ts';
-import { backupsLostBy, jobsAfterMove, type Pruning, predictLostBackups } from '../backup/parts/lost-backups.ts';
-import { attempt } from '../parts/attempt.ts';
-import { ANY_NODE, isSamePreference } from '../parts/failover.ts';
-import { preferencesAfter } from './parts/homes.ts';
-import { describePruneRule } from './parts/pruning-text.ts';
+import { backupsLostBy, jobsAfterMove, type Pruning, predictLostBackups } from '../backup/losses/lost-backups.ts';
+import { attempt } from '../cluster/reading/attempt.ts';
+import { ANY_NODE, isSamePreference } from '../failover/ha-forecast.ts';
+import { describePruneRule } from './backups/pruning-text.ts';
+import { preferencesAfter } from './changes/ha-preferences.ts';
 
 /** HA asks nobody when it moves a guest, and a backup job that is bound to the new node then prunes the guest's backups. */
 export const failoverPrunesCheck = defineCheck({

@@ -1,10 +1,10 @@
 import { defineCheck } from '../../src/core/changes/check.ts';
 import type { NodeReader } from '../../src/core/nodes.ts';
 import { visibleLine } from '../../src/core/text/untrusted.ts';
-import { displayPath } from '../parts/paths.ts';
-import { findIndirectAccessFiles, isAboveAccessFiles, isAccessFile } from './parts/access-files.ts';
-import { type FileMove, type MovedItem, readFileMoves } from './parts/file-moves.ts';
-import { autoloadedFolderOf } from './parts/loading-folders.ts';
+import { displayPath } from '../guest/file-paths.ts';
+import { findIndirectAccessFiles, isAboveAccessFiles, isAccessFile } from './files/access-files.ts';
+import { autoloadedFolderOf } from './files/autoloaded-folders.ts';
+import { type FileMove, type MovedItem, readFileMoves } from './files/file-moves.ts';
 
 /** An old key file, sudo rule or job of root lets somebody in again, so it is approved as `ssh grant` is. */
 export const fileAccessCheck = defineCheck({

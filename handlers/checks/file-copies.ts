@@ -1,11 +1,11 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { NodeReader } from '../../src/core/nodes.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
-import { whyCopyStaysReadable } from '../file/parts/copy-beside.ts';
-import { withRefusalTitle } from '../parts/attempt.ts';
-import { displayPath } from '../parts/paths.ts';
-import { type FileMove, type MovedItem, readFileMoves } from './parts/file-moves.ts';
-import { autoloadedFolderOf } from './parts/loading-folders.ts';
+import { withRefusalTitle } from '../cluster/reading/attempt.ts';
+import { whyCopyStaysReadable } from '../file/restore/copy-beside.ts';
+import { displayPath } from '../guest/file-paths.ts';
+import { autoloadedFolderOf } from './files/autoloaded-folders.ts';
+import { type FileMove, type MovedItem, readFileMoves } from './files/file-moves.ts';
 
 /**
  * A restore and its undo leave one version beside the other, under a longer name. A web server sends

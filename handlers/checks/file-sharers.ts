@@ -1,8 +1,8 @@
 import { defineCheck } from '../../src/core/changes/check.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
-import { displayPath } from '../parts/paths.ts';
-import { productionTagRisks } from '../parts/risks.ts';
-import { readFileMoves } from './parts/file-moves.ts';
+import { displayPath } from '../guest/file-paths.ts';
+import { productionTagRisks } from '../guest/ha-and-tags.ts';
+import { readFileMoves } from './files/file-moves.ts';
 
 /** Through bind mounts several containers have the same files. What is restored for one is restored for all of them. */
 export const fileSharersCheck = defineCheck({

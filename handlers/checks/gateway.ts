@@ -3,10 +3,10 @@ import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts'
 import type { Guest, GuestDetail } from '../../src/core/cluster.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { capitalize, countOf } from '../../src/core/text/format.ts';
-import { type GuestNamer, visibleGuestNamer } from '../parts/guest-names.ts';
-import { addressesOfCard, areOnSameNetwork, connectedCards, gatewaysOfCard } from './parts/cards.ts';
-import { INTERRUPTING_KINDS, interruptedBy, isOnlyMoved, mayInterrupt } from './parts/interrupted.ts';
-import { nodeHasAddress, readNeighbours, readNodeAddresses } from './parts/neighbours.ts';
+import { type GuestNamer, visibleGuestNamer } from '../cards/guest-names.ts';
+import { INTERRUPTING_KINDS, interruptedBy, isOnlyMoved, mayInterrupt } from './changes/interruptions.ts';
+import { addressesOfCard, areOnSameNetwork, connectedCards, gatewaysOfCard } from './network/cards.ts';
+import { nodeHasAddress, readNeighbours, readNodeAddresses } from './network/neighbours.ts';
 
 /** At most this many guests are read. A gateway serves many, so a part of a large cluster mostly shows it. */
 const MOST_FOR_NODE = 300;

@@ -12,10 +12,10 @@ import {
   type NodePreference,
   readGuestWithFailoverFacts,
   STARTS_WITH_OLD_DATA,
-} from '../parts/failover.ts';
-import { haSid } from '../parts/risks.ts';
-import { attributeRisksToGuest } from './parts/guests.ts';
-import { preferencesAfter } from './parts/homes.ts';
+} from '../failover/ha-forecast.ts';
+import { haSid } from '../guest/ha-and-tags.ts';
+import { attributeRisksToGuest } from './changes/guests.ts';
+import { preferencesAfter } from './changes/ha-preferences.ts';
 
 /** When a node fails, HA takes its guests wherever their rules allow, and does not check whether they can start there. */
 export const haCanStartCheck = defineCheck({

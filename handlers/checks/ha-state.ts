@@ -4,8 +4,8 @@ import type { Guest, HaService } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haGaveUp, haIsMoving, haServiceFor } from '../../src/core/ha.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
-import { GUEST_TOOL } from '../parts/guest-words.ts';
-import { refusalTitleFor } from './parts/guests.ts';
+import { GUEST_TOOL } from '../guest/type-words.ts';
+import { refusalTitleFor } from './changes/guests.ts';
 
 /** HA acts on its guests by itself: it may be moving one, may have given up on it, and keeps a stopped one off. */
 export const haStateCheck = defineCheck({

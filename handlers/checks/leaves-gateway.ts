@@ -2,8 +2,8 @@ import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { capitalize } from '../../src/core/text/format.ts';
-import { connectedCards, gatewaysOfCard } from './parts/cards.ts';
-import { nodeHasAddress, readNodeAddresses } from './parts/neighbours.ts';
+import { connectedCards, gatewaysOfCard } from './network/cards.ts';
+import { nodeHasAddress, readNodeAddresses } from './network/neighbours.ts';
 
 /** A guest whose gateway is its own node takes that address along, and then depends on a node that it is not on. */
 export const leavesGatewayCheck = defineCheck({

@@ -1,7 +1,7 @@
 import type { GuestChange } from '../../src/core/changes/change.ts';
 import { defineCheck } from '../../src/core/changes/check.ts';
-import { requireUnlocked } from '../parts/checks.ts';
-import { guestsNotRecovered, refusalTitleFor } from './parts/guests.ts';
+import { requireUnlocked } from '../operations/preconditions.ts';
+import { guestsNotRecovered, refusalTitleFor } from './changes/guests.ts';
 
 /** Proxmox locks a guest while it works on it, and refuses other work then. */
 export const lockCheck = defineCheck({

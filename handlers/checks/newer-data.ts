@@ -4,9 +4,9 @@ import type { Guest } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { allInSlices } from '../../src/core/slices.ts';
-import { findNewerData, type NewerData } from '../parts/newer-data.ts';
-import { possibleDestinations } from './parts/destinations.ts';
-import { guestsNotRecovered, refusalTitleFor } from './parts/guests.ts';
+import { findNewerData, type NewerData } from '../replication/safeguards/newer-data.ts';
+import { possibleDestinations } from './changes/destinations.ts';
+import { guestsNotRecovered, refusalTitleFor } from './changes/guests.ts';
 
 type OverwritingChange = ChangeOf<'replication' | 'replace' | 'rollback' | 'move'>;
 

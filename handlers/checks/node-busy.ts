@@ -1,11 +1,11 @@
 import type { PlanChange } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
-import { changesOfPlan } from '../../src/core/changes/of-step.ts';
+import { changesOfPlan } from '../../src/core/changes/step-changes.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
-import { describeRemainingGuests, isGuestMigrating, remainingGuests } from '../../src/core/pve/still-there.ts';
-import { visibleGuestNamer } from '../parts/guest-names.ts';
-import { GUEST_TOOL } from '../parts/guest-words.ts';
+import { describeRemainingGuests, isGuestMigrating, remainingGuests } from '../../src/core/pve/remaining-guests.ts';
+import { visibleGuestNamer } from '../cards/guest-names.ts';
+import { GUEST_TOOL } from '../guest/type-words.ts';
 
 /** Work that is cut off half way leaves a lock and half a copy. So a node is left alone while any is under way there. */
 export const nodeBusyCheck = defineCheck({

@@ -2,7 +2,7 @@ import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
-import { reasonsCephNeedsNode, reasonsQuorumNeedsNode } from '../../src/core/pve/node-leaves.ts';
+import { reasonsCephNeedsNode, reasonsQuorumNeedsNode } from '../../src/core/pve/node-needed.ts';
 
 /** Ceph and the quorum must hold while a node is off. Without quorum, nodes with HA reset themselves. */
 export const nodeMissedCheck = defineCheck({

@@ -1,6 +1,6 @@
 import { defineCheck } from '../../src/core/changes/check.ts';
-import { requireGuestReachable } from '../parts/checks.ts';
-import { guestsNotRecovered, refusalTitleFor } from './parts/guests.ts';
+import { requireGuestReachable } from '../operations/preconditions.ts';
+import { guestsNotRecovered, refusalTitleFor } from './changes/guests.ts';
 
 /** The node of a guest does the work. While it is offline, nothing about the guest can be changed or believed. */
 export const nodeOnlineCheck = defineCheck({

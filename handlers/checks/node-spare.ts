@@ -1,8 +1,8 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { PlanGuard } from '../../src/core/plan.ts';
-import { reasonsNodeIsNeeded } from '../../src/core/pve/node-leaves.ts';
-import { readEmptiedNodes } from '../parts/emptied-nodes.ts';
+import { reasonsNodeIsNeeded } from '../../src/core/pve/node-needed.ts';
+import { readEmptiedNodes } from '../node/drain/emptied-nodes.ts';
 
 /** An emptied node may go off at any time. So one is emptied at a time, and only while the rest can bear its loss. */
 export const nodeSpareCheck = defineCheck({

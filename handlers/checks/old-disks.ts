@@ -1,6 +1,6 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { parseGuestSetup } from '../../src/core/pve/guest-config.ts';
-import { assertNoOldDisks } from '../parts/newer-data.ts';
+import { assertNoOldDisks } from '../replication/safeguards/newer-data.ts';
 
 /** A new replication job must find no disks with the guest's vmid on its target: they may be all that is left of something. */
 export const oldDisksCheck = defineCheck({

@@ -1,6 +1,6 @@
 import { defineCheck } from '../../src/core/changes/check.ts';
-import { productionTagRisks } from '../parts/risks.ts';
-import { guestsOfChanges } from './parts/guests.ts';
+import { productionTagRisks } from '../guest/ha-and-tags.ts';
+import { guestsOfChanges } from './changes/guests.ts';
 
 /** A person who approves an interruption or a loss should know that the guest is tagged as production. */
 export const productionCheck = defineCheck({

@@ -14,17 +14,17 @@ import {
   type Pruning,
   predictLostBackups,
   type UnknownPruning,
-} from '../backup/parts/lost-backups.ts';
-import { attempt } from '../parts/attempt.ts';
-import { restoresOwnVmid } from '../parts/used-numbers.ts';
-import { possibleDestinations } from './parts/destinations.ts';
+} from '../backup/losses/lost-backups.ts';
+import { attempt } from '../cluster/reading/attempt.ts';
+import { restoresOwnVmid } from '../guest/used-vmids.ts';
 import {
   describeBackupOwner,
   describePrunedBackups,
   describePruneRule,
   prunedBackupFacts,
   summarizePruning,
-} from './parts/pruning-text.ts';
+} from './backups/pruning-text.ts';
+import { possibleDestinations } from './changes/destinations.ts';
 
 type GuestJobChange = ChangeOf<'join-backup-job' | 'create' | 'move' | 'recover'>;
 

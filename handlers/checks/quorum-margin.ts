@@ -1,5 +1,5 @@
 import { defineCheck } from '../../src/core/changes/check.ts';
-import { nodesThatMayFail } from '../parts/quorum.ts';
+import { nodesThatMayFail } from '../cluster/quorum/votes.ts';
 
 /** Without quorum nothing starts. So a guest that is down for a moment stays down if one more node fails just then. */
 export const quorumMarginCheck = defineCheck({

@@ -2,15 +2,15 @@ import { defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { RawLxcLine } from '../../src/core/guests.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
-import { isBindOption, parseLxcMountEntry } from '../../src/core/pve/raw-lines.ts';
+import { isBindOption, parseLxcMountEntry } from '../../src/core/pve/raw-lxc-lines.ts';
 import {
   displayRawLines,
   ID_MAP_LINE,
   rawLinesAddedSince,
   rawLinesNotRestored,
   summarizeRawLineKeys,
-} from '../parts/restore/left-out.ts';
-import { isRestore, type PlannedRestore, readPlannedRestores } from './parts/restores.ts';
+} from '../guest/restore/left-out.ts';
+import { isRestore, type PlannedRestore, readPlannedRestores } from './changes/restores.ts';
 
 /** Proxmox restores the raw `lxc.*` lines of a container only for root, never for a token (pve-container 6.1, source). */
 export const rawLinesCheck = defineCheck({

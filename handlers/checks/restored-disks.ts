@@ -7,8 +7,8 @@ import {
   emptyDisksLines,
   nodePathsNotRestored,
   nodePathsNotRestoredLines,
-} from '../parts/restore/left-out.ts';
-import { isRestore, type PlannedRestore, readPlannedRestores } from './parts/restores.ts';
+} from '../guest/restore/left-out.ts';
+import { isRestore, type PlannedRestore, readPlannedRestores } from './changes/restores.ts';
 
 /** A backup may lack the data of a disk, and never holds that of a bind mount. */
 export const restoredDisksCheck = defineCheck({

@@ -2,8 +2,8 @@ import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts'
 import { fail } from '../../src/core/failure.ts';
 import type { GuestSetup, GuestType, PassthroughDevice } from '../../src/core/guests.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
-import { tokenHasPrivilege } from '../parts/token-rights.ts';
-import { isRestore, type PlannedRestore, readPlannedRestores } from './parts/restores.ts';
+import { tokenHasPrivilege } from '../operations/token-rights.ts';
+import { isRestore, type PlannedRestore, readPlannedRestores } from './changes/restores.ts';
 
 /**
  * Some guests Proxmox does not restore for a token at all (pve-container 6.1, qemu-server 9.2, source). A hook script,

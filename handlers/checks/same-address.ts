@@ -1,17 +1,17 @@
 import type { Fact } from '../../src/core/card.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
-import { changesOfPlan } from '../../src/core/changes/of-step.ts';
+import { changesOfPlan } from '../../src/core/changes/step-changes.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { haIsStarting, haServiceFor } from '../../src/core/ha.ts';
 import { mapWithLimit } from '../../src/core/slices.ts';
 import { capitalize, countOf } from '../../src/core/text/format.ts';
-import { answerOf, attempt } from '../parts/attempt.ts';
-import { readOriginalOfCopy } from '../parts/restore/copy-mark.ts';
-import { connectedCards } from './parts/cards.ts';
-import { describeAddressClash } from './parts/clash.ts';
-import { readStartingGuest, type StartingGuest } from './parts/coming-up.ts';
-import { readNeighbours } from './parts/neighbours.ts';
-import { makesHaStart } from './parts/starts.ts';
+import { answerOf, attempt } from '../cluster/reading/attempt.ts';
+import { readOriginalOfCopy } from '../guest/restore/copy-notes.ts';
+import { makesHaStart } from './changes/ha-state.ts';
+import { describeAddressClash } from './network/address-clash.ts';
+import { connectedCards } from './network/cards.ts';
+import { readNeighbours } from './network/neighbours.ts';
+import { readStartingGuest, type StartingGuest } from './network/starting-guest.ts';
 
 /** At most this many other guests are read, since a start is routine and each costs its node a question. */
 const MOST_GUESTS_READ = 200;

@@ -4,10 +4,10 @@ import { fail } from '../../src/core/failure.ts';
 import type { GuestSettings } from '../../src/core/guest-settings.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { countOf, formatBytes, formatMiB } from '../../src/core/text/format.ts';
-import { GUEST_NOUN } from '../parts/guest-words.ts';
-import { nextVmLayout } from '../parts/resize/vm-layout.ts';
-import { refusalTitleFor } from './parts/guests.ts';
-import { type ResizedGuest, resizedGuests, setsCoresOrMemory } from './parts/resized.ts';
+import { nextVmLayout } from '../guest/resize/vm-layout.ts';
+import { GUEST_NOUN } from '../guest/type-words.ts';
+import { refusalTitleFor } from './changes/guests.ts';
+import { type ResizedGuest, resizedGuests, setsCoresOrMemory } from './changes/resizes.ts';
 
 /** New cores and memory must fit the node of the guest, and the memory must hold what runs in the guest now. */
 export const sizesFitCheck = defineCheck({

@@ -3,10 +3,10 @@ import type { Guest, Node } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { countOf, formatBytes } from '../../src/core/text/format.ts';
-import { nextVmLayout, type VmLayout } from '../parts/resize/vm-layout.ts';
-import { haSid, readHaService } from '../parts/risks.ts';
-import { refusalTitleFor } from './parts/guests.ts';
-import { type ResizedGuest, resizedGuests, setsCoresOrMemory } from './parts/resized.ts';
+import { haSid, readHaService } from '../guest/ha-and-tags.ts';
+import { nextVmLayout, type VmLayout } from '../guest/resize/vm-layout.ts';
+import { refusalTitleFor } from './changes/guests.ts';
+import { type ResizedGuest, resizedGuests, setsCoresOrMemory } from './changes/resizes.ts';
 
 /** HA may put a VM on a node with too few cores or too little memory, where it stays down. A container starts anywhere. */
 export const sizesForHaCheck = defineCheck({

@@ -1,7 +1,7 @@
 import { defineCheck } from '../../src/core/changes/check.ts';
 import { countOf, formatDateWithYear } from '../../src/core/text/format.ts';
 import { toMs } from '../../src/core/time-units.ts';
-import { readVmidTraces, restoresOwnVmid, type VmidTrace } from '../parts/used-numbers.ts';
+import { readVmidTraces, restoresOwnVmid, type VmidTrace } from '../guest/used-vmids.ts';
 
 /** Commands avoid the vmid of a destroyed guest. Where it is asked for, or no other is free, the card says what is left of that guest. */
 export const usedNumberCheck = defineCheck({

@@ -9,9 +9,9 @@ import {
   nextVmLayout,
   roundUpToModules,
   type VmLayout,
-} from '../parts/resize/vm-layout.ts';
-import { refusalTitleFor } from './parts/guests.ts';
-import { resizedGuests, setsCoresOrMemory } from './parts/resized.ts';
+} from '../guest/resize/vm-layout.ts';
+import { refusalTitleFor } from './changes/guests.ts';
+import { resizedGuests, setsCoresOrMemory } from './changes/resizes.ts';
 
 /**
  * Proxmox takes cores and memory that do not suit the other settings of a VM, and says so only when the VM is to start

@@ -2,10 +2,10 @@ import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts'
 import type { Guest } from '../../src/core/cluster.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { capitalize } from '../../src/core/text/format.ts';
-import { hostsBot, isSameHost } from '../parts/carries-bot.ts';
-import { addressesOfCard, normalizeAddress } from './parts/cards.ts';
-import { INTERRUPTING_KINDS, interruptedBy, isOnlyMoved, mayInterrupt } from './parts/interrupted.ts';
-import { readNodeAddresses } from './parts/neighbours.ts';
+import { hostsBot, isSameHost } from '../guest/hosts-bot.ts';
+import { INTERRUPTING_KINDS, interruptedBy, isOnlyMoved, mayInterrupt } from './changes/interruptions.ts';
+import { addressesOfCard, normalizeAddress } from './network/cards.ts';
+import { readNodeAddresses } from './network/neighbours.ts';
 
 /** People reach the cluster through the bot, the jump host and the reverse proxy. Each runs on some node or guest. */
 export const wayInCheck = defineCheck({

@@ -3,10 +3,14 @@ import type { Guest, HaService, Node, ReplicationJob, ReplicationState } from '.
 import { defineCommand } from '../../src/core/command.ts';
 import { countOf, formatTimeOfDay, formatUsedOfTotal } from '../../src/core/text/format.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
-import { answerOf, attempt, describeAttempt } from '../parts/attempt.ts';
-import { clusterOption } from '../parts/options.ts';
-import { nodesThatMayFail } from '../parts/quorum.ts';
-import { describeJobState, type ReplicationJobStates, readReplicationJobStates } from '../parts/replication-state.ts';
+import { clusterOption } from '../options/index.ts';
+import {
+  describeJobState,
+  type ReplicationJobStates,
+  readReplicationJobStates,
+} from '../replication/status/job-states.ts';
+import { nodesThatMayFail } from './quorum/votes.ts';
+import { answerOf, attempt, describeAttempt } from './reading/attempt.ts';
 
 const MAX_NAMED_JOBS = 5;
 

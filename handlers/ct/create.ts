@@ -2,12 +2,26 @@ import { defineCommand, type ParsedOptions, type PlanBody, type PlanContext } fr
 import { fail } from '../../src/core/failure.ts';
 import { type ApiCall, type Plan, type PlannedStep, type PlanRisk, RUN_MARKER } from '../../src/core/plan.ts';
 import { checkCalendarEvent } from '../../src/core/pve/calendar-event.ts';
-import { createCtStep } from '../../src/core/pve/create-destroy-steps.ts';
-import { startStep } from '../../src/core/pve/guest-power-steps.ts';
-import { addReplicationStep } from '../../src/core/pve/replication-steps.ts';
-import { downloadTemplateStep } from '../../src/core/pve/template-operations.ts';
 import { formatBytes, formatMiB, formatUsedOfTotal } from '../../src/core/text/format.ts';
-import { isInSameNetwork } from '../parts/address.ts';
+import { isInSameNetwork } from '../guest/address.ts';
+import {
+  assertHostnameFree,
+  chooseFreeVmid,
+  chooseMacAddress,
+  readTakenAddresses,
+} from '../guest/hostname-and-vmid.ts';
+import { readUsedVmids } from '../guest/used-vmids.ts';
+import { createCtStep } from '../operations/create-destroy-steps.ts';
+import { startStep } from '../operations/guest-power-steps.ts';
+import {
+  DISK_SPACE_PRIVILEGE,
+  guestPrivileges,
+  POWER_PRIVILEGES,
+  PRIVILEGES_IF_REPLICATED,
+} from '../operations/privileges.ts';
+import { addReplicationStep } from '../operations/replication-steps.ts';
+import { downloadTemplateStep } from '../operations/template-step.ts';
+import { checkReplicationRight } from '../operations/token-rights.ts';
 import {
   backupJobOrNoneOption,
   coresOption,
@@ -25,22 +39,13 @@ import {
   tagsOption,
   templateOption,
   yesNoOption,
-} from '../parts/options.ts';
-import {
-  DISK_SPACE_PRIVILEGE,
-  guestPrivileges,
-  POWER_PRIVILEGES,
-  PRIVILEGES_IF_REPLICATED,
-} from '../parts/privileges.ts';
-import { freeReplicationJobId } from '../parts/replication-targets.ts';
-import { checkReplicationRight } from '../parts/token-rights.ts';
-import { readUsedVmids } from '../parts/used-numbers.ts';
-import { initialAccessIntent, type PlannedContainer, resolveInitialAccess } from './parts/create-access.ts';
-import { planInitialBackupJob } from './parts/create-backup.ts';
-import { ctCreatePreview, ctCreateResult } from './parts/create-cards.ts';
-import type { CtCreateIntent } from './parts/create-intent.ts';
-import { assertHostnameFree, chooseFreeVmid, chooseMacAddress, readTakenAddresses } from './parts/create-names.ts';
-import { chooseContainerPlacement } from './parts/create-placement.ts';
+} from '../options/index.ts';
+import { freeReplicationJobId } from '../replication/safeguards/new-job.ts';
+import { initialAccessIntent, type PlannedContainer, resolveInitialAccess } from './create/access.ts';
+import { planInitialBackupJob } from './create/backup-job.ts';
+import { ctCreatePreview, ctCreateResult } from './create/cards.ts';
+import type { CtCreateIntent } from './create/intent.ts';
+import { chooseContainerPlacement } from './create/placement.ts';
 import {
   containerSetupSteps,
   createLockHint,
@@ -48,7 +53,7 @@ import {
   optionsNeedingSsh,
   requireSetupScript,
   setupScriptIntent,
-} from './parts/create-setup.ts';
+} from './create/setup.ts';
 
 const options = {
   hostname: hostnameOption,

@@ -3,23 +3,23 @@ import type { Backup, Guest, GuestDetail, Node, ReplicationJob, Volume } from '.
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { Plan, PlannedStep, PlanRisk } from '../../src/core/plan.ts';
-import { destroyStep } from '../../src/core/pve/create-destroy-steps.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { deleteReplicaStep } from '../../src/core/pve/replication-steps.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { awaitLater } from '../../src/core/slices.ts';
 import { formatAge } from '../../src/core/text/format.ts';
 import { HOUR, toSeconds } from '../../src/core/time-units.ts';
-import { type Attempt, answerOf, attempt, describeAttempt } from '../parts/attempt.ts';
-import { newestUsableBackup, volumesNotBackedUp } from '../parts/backups.ts';
-import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { requireGuestReachable } from '../parts/checks.ts';
-import { describeLastBackup } from '../parts/guests.ts';
-import { choiceOption, confirmOption, ctOption, optional } from '../parts/options.ts';
-import { volumesDeletedWithGuest } from '../parts/own-disks.ts';
-import { guestPrivileges, PRIVILEGES_IF_REPLICATED } from '../parts/privileges.ts';
-import { readHaService } from '../parts/risks.ts';
-import { publishedSitesFacts } from '../proxy/parts/published.ts';
+import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { type Attempt, answerOf, attempt, describeAttempt } from '../cluster/reading/attempt.ts';
+import { newestUsableBackup, volumesNotBackedUp } from '../guest/backups.ts';
+import { readHaService } from '../guest/ha-and-tags.ts';
+import { describeLastBackup } from '../guest/list-and-show.ts';
+import { volumesDeletedWithGuest } from '../guest/own-disks.ts';
+import { destroyStep } from '../operations/create-destroy-steps.ts';
+import { requireGuestReachable } from '../operations/preconditions.ts';
+import { guestPrivileges, PRIVILEGES_IF_REPLICATED } from '../operations/privileges.ts';
+import { deleteReplicaStep } from '../operations/replication-steps.ts';
+import { choiceOption, confirmOption, ctOption, optional } from '../options/index.ts';
+import { publishedSitesFacts } from '../proxy/sites/published.ts';
 
 const replicasOption = choiceOption(['delete', 'leave'], {
   summary: 'What becomes of its replicas on other nodes; default: delete',

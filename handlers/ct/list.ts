@@ -1,6 +1,6 @@
 import { defineCommand } from '../../src/core/command.ts';
-import { listGuests } from '../parts/guests.ts';
-import { nodeOption, optional, tagOption } from '../parts/options.ts';
+import { listGuests } from '../guest/list-and-show.ts';
+import { nodeOption, optional, tagOption } from '../options/index.ts';
 
 export const ctList = defineCommand({
   name: 'ct list',

@@ -1,3 +1,3 @@
-import { migrateCommand } from '../parts/migrate.ts';
+import { migrateCommand } from '../guest/migration/command.ts';
 
 export const ctMigrate = migrateCommand('lxc');

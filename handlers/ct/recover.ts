@@ -1,3 +1,3 @@
-import { recoverCommand } from '../parts/recover.ts';
+import { recoverCommand } from '../failover/command.ts';
 
 export const ctRecover = recoverCommand('lxc');

@@ -2,11 +2,11 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import type { ApiCall, Probe } from '../../src/core/plan.ts';
 import { apiPath } from '../../src/core/pve/api-path.ts';
-import { guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard } from '../parts/cards.ts';
-import { requireGuestReachable } from '../parts/checks.ts';
-import { ctOption, hostnameOption } from '../parts/options.ts';
-import { guestPrivileges } from '../parts/privileges.ts';
-import { assertHostnameFree } from './parts/create-names.ts';
+import { guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
+import { assertHostnameFree } from '../guest/hostname-and-vmid.ts';
+import { requireGuestReachable } from '../operations/preconditions.ts';
+import { guestPrivileges } from '../operations/privileges.ts';
+import { ctOption, hostnameOption } from '../options/index.ts';
 
 type RenameIntent = { readonly node: string; readonly vmid: number; readonly from: string; readonly hostname: string };
 

@@ -1,3 +1,3 @@
-import { resizeContainer } from '../parts/resize/command.ts';
+import { resizeContainer } from '../guest/resize/command.ts';
 
 export const ctResize = resizeContainer;

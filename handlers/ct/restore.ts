@@ -1,3 +1,3 @@
-import { restoreCommand } from '../parts/restore/command.ts';
+import { restoreCommand } from '../guest/restore/command.ts';
 
 export const ctRestore = restoreCommand('lxc', ['pct restore {vmid}', 'pct restore {vmid} "{from}"']);

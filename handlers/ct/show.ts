@@ -1,7 +1,7 @@
 import { defineCommand } from '../../src/core/command.ts';
-import { graphOption } from '../parts/graphs.ts';
-import { showGuest } from '../parts/guests.ts';
-import { ctOption } from '../parts/options.ts';
+import { graphOption } from '../cards/graphs.ts';
+import { showGuest } from '../guest/list-and-show.ts';
+import { ctOption } from '../options/index.ts';
 
 export const ctShow = defineCommand({
   name: 'ct show',

@@ -1,3 +1,3 @@
-import { powerCommand } from '../parts/power.ts';
+import { powerCommand } from '../guest/power.ts';
 
 export const ctShutdown = powerCommand('lxc', 'shutdown');

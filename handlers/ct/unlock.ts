@@ -3,12 +3,12 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import { type NodeCall, RUN_MARKER } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { nodeProgramStep } from '../../src/core/pve/node-operations.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
 import { formatIsoDateTime } from '../../src/core/text/format.ts';
-import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { requireGuestReachable } from '../parts/checks.ts';
-import { ctOption } from '../parts/options.ts';
+import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { nodeProgramStep } from '../operations/node-and-record-steps.ts';
+import { requireGuestReachable } from '../operations/preconditions.ts';
+import { ctOption } from '../options/index.ts';
 
 /** `run` and `upid` are those of the create that left the lock. */
 type UnlockIntent = {

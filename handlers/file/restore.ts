@@ -4,27 +4,27 @@ import { fail } from '../../src/core/failure.ts';
 import type { FilePath, FileVersion } from '../../src/core/nodes.ts';
 import type { NodeCall, Plan, PlanGuard, PlanRisk } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { nodeProgramStep, nodeProgramUndo } from '../../src/core/pve/node-operations.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { countOf, formatAge, formatFileSize, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { MINUTE, toMs, toSeconds } from '../../src/core/time-units.ts';
-import { withRefusalTitle } from '../parts/attempt.ts';
-import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { requireGuestReachable } from '../parts/checks.ts';
-import { ctOption, fileVersionOption, optional, overwriteOption, pathOption } from '../parts/options.ts';
-import { displayPath, pathForPlan, splitPath, typedPath } from '../parts/paths.ts';
-import { SEE_BACKUPS_PRIVILEGES } from '../parts/privileges.ts';
-import { productionTagRisks } from '../parts/risks.ts';
-import { mayHoldSecrets, withBindMountCheck } from './parts/bind-mounts.ts';
-import { loadedCopyWarnings, whyCopyStaysReadable } from './parts/copy-beside.ts';
-import { requireContainer } from './parts/find-versions.ts';
+import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { withRefusalTitle } from '../cluster/reading/attempt.ts';
+import { displayPath, pathForPlan, splitPath, typedPath } from '../guest/file-paths.ts';
+import { productionTagRisks } from '../guest/ha-and-tags.ts';
+import { nodeProgramStep, nodeProgramUndo } from '../operations/node-and-record-steps.ts';
+import { requireGuestReachable } from '../operations/preconditions.ts';
+import { SEE_BACKUPS_PRIVILEGES } from '../operations/privileges.ts';
+import { ctOption, fileVersionOption, optional, overwriteOption, pathOption } from '../options/index.ts';
+import { loadedCopyWarnings, whyCopyStaysReadable } from './restore/copy-beside.ts';
 import {
   type FileRestoreIntent,
   findRestorableVersion,
   type RestorableVersion,
   restoreCheckCommands,
   restoredFileNames,
-} from './parts/restorable.ts';
+} from './restore/restorable.ts';
+import { mayHoldSecrets, withBindMountCheck } from './versions/bind-mounts.ts';
+import { requireContainer } from './versions/find.ts';
 
 interface RestoreOptions {
   readonly vmid: string;

@@ -7,15 +7,15 @@ import { countOf, formatFileSize, formatIsoDateTime } from '../../src/core/text/
 import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
 import { visibleLine } from '../../src/core/text/untrusted.ts';
 import { toMs } from '../../src/core/time-units.ts';
-import { attempt, withRefusalTitle } from '../parts/attempt.ts';
-import { ctOption, fileVersionOption, optional, pathOption } from '../parts/options.ts';
-import { displayPath, isSecretPath, quoteIfNeeded, typedPath } from '../parts/paths.ts';
-import { SEE_BACKUPS_PRIVILEGES } from '../parts/privileges.ts';
-import { mayHoldSecrets, withBindMountCheck } from './parts/bind-mounts.ts';
-import { type FileContents, readFileVersion } from './parts/contents.ts';
-import { diffTexts, firstLinesForCard } from './parts/diff.ts';
-import { requireContainer } from './parts/find-versions.ts';
-import { type PickedVersion, pickFileVersion } from './parts/pick-version.ts';
+import { attempt, withRefusalTitle } from '../cluster/reading/attempt.ts';
+import { displayPath, isSecretPath, quoteIfNeeded, typedPath } from '../guest/file-paths.ts';
+import { SEE_BACKUPS_PRIVILEGES } from '../operations/privileges.ts';
+import { ctOption, fileVersionOption, optional, pathOption } from '../options/index.ts';
+import { diffTexts, firstLinesForCard } from './contents/diff.ts';
+import { type FileContents, readFileVersion } from './contents/read.ts';
+import { mayHoldSecrets, withBindMountCheck } from './versions/bind-mounts.ts';
+import { requireContainer } from './versions/find.ts';
+import { type PickedVersion, pickFileVersion } from './versions/pick.ts';
 
 export const fileShow = defineCommand({
   name: 'file show',

@@ -5,22 +5,22 @@ import { fail } from '../../src/core/failure.ts';
 import { asText } from '../../src/core/json.ts';
 import { isNodeCall, type NodeCall, type Plan } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { nodeProgramStep } from '../../src/core/pve/node-operations.ts';
 import type { RequestRecord, RunRecord } from '../../src/core/request.ts';
 import { formatIsoDateTime } from '../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
-import { withRefusalTitle } from '../parts/attempt.ts';
-import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { requireGuestReachable } from '../parts/checks.ts';
-import { defineOption } from '../parts/options.ts';
-import { requestStateText } from '../parts/requests.ts';
-import { loadedCopyWarnings } from './parts/copy-beside.ts';
+import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { requestStateText } from '../cards/requests.ts';
+import { withRefusalTitle } from '../cluster/reading/attempt.ts';
+import { nodeProgramStep } from '../operations/node-and-record-steps.ts';
+import { requireGuestReachable } from '../operations/preconditions.ts';
+import { defineOption } from '../options/index.ts';
+import { loadedCopyWarnings } from './restore/copy-beside.ts';
 import {
   type FileRestoreIntent,
   type RestoredFileNames,
   restoreCheckCommands,
   restoredFileNames,
-} from './parts/restorable.ts';
+} from './restore/restorable.ts';
 
 const run = defineOption<string>({
   summary: 'Id of the restore, as its card shows it',

@@ -5,18 +5,18 @@ import type { FilePath } from '../../src/core/nodes.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { countOf, formatDayNear, formatFileSize, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
-import { requirePastTime } from '../parts/moment.ts';
-import { ctOption, optional, pastTimeOption, pathOption } from '../parts/options.ts';
-import { displayPath, quoteIfNeeded, typedPath } from '../parts/paths.ts';
-import { SEE_BACKUPS_PRIVILEGES } from '../parts/privileges.ts';
-import { fileInBindMountLines, mayHoldSecrets, withBindMountCheck } from './parts/bind-mounts.ts';
+import { displayPath, quoteIfNeeded, typedPath } from '../guest/file-paths.ts';
+import { SEE_BACKUPS_PRIVILEGES } from '../operations/privileges.ts';
+import { ctOption, optional, pastTimeOption, pathOption } from '../options/index.ts';
+import { requirePastTime } from '../options/past-time.ts';
+import { fileInBindMountLines, mayHoldSecrets, withBindMountCheck } from './versions/bind-mounts.ts';
 import {
   type FoundVersions,
   findAllVersions,
   olderVersionsCommand,
   refuseWithoutVersions,
   requireContainer,
-} from './parts/find-versions.ts';
+} from './versions/find.ts';
 import {
   labelContents,
   notComparedLines,
@@ -24,7 +24,7 @@ import {
   type SourcedVersion,
   thinOutVersions,
   withLabels,
-} from './parts/group-versions.ts';
+} from './versions/version.ts';
 
 export const fileVersions = defineCommand({
   name: 'file versions',

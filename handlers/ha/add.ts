@@ -4,24 +4,18 @@ import { fail } from '../../src/core/failure.ts';
 import type { PlannedStep, PlanRisk } from '../../src/core/plan.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import type { HaSettings } from '../../src/core/pve/ha-operations.ts';
-import { addToHaCall, haStep, removeFromHaCall } from '../../src/core/pve/ha-operations.ts';
-import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { requireGuestReachable } from '../parts/checks.ts';
+import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import {
   describePreference,
   type FailoverFacts,
   forecastFailover,
   readGuestWithFailoverFacts,
-} from '../parts/failover.ts';
-import { guestOption, haRuleOptions } from '../parts/options.ts';
-import { haSid } from '../parts/risks.ts';
-import {
-  assertHaGroupsMigrated,
-  chooseHaChannel,
-  dryRunFirstHaStep,
-  requireQuorumWithoutItsNode,
-} from './parts/doer.ts';
+} from '../failover/ha-forecast.ts';
+import { haSid } from '../guest/ha-and-tags.ts';
+import type { HaSettings } from '../operations/ha-steps.ts';
+import { addToHaCall, haStep, removeFromHaCall } from '../operations/ha-steps.ts';
+import { requireGuestReachable } from '../operations/preconditions.ts';
+import { guestOption, haRuleOptions } from '../options/index.ts';
 import {
   assertHaKeepsNewerData,
   type HaIntent,
@@ -31,7 +25,13 @@ import {
   predictHaMove,
   resolveNodePreference,
   withCausesOnLastStep,
-} from './parts/home.ts';
+} from './settings/node-preference.ts';
+import {
+  assertHaGroupsMigrated,
+  chooseHaChannel,
+  dryRunFirstHaStep,
+  requireQuorumWithoutItsNode,
+} from './settings/preconditions.ts';
 
 export const haAdd = defineCommand({
   name: 'ha add',

@@ -5,7 +5,7 @@ import { setupAtNextStart } from '../../src/core/guests.ts';
 import { allInSlices, inSlices } from '../../src/core/slices.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { naturalOrder } from '../../src/core/text/order.ts';
-import { answerOf, attempt } from '../parts/attempt.ts';
+import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import {
   describePreference,
   type FailoverFacts,
@@ -13,9 +13,9 @@ import {
   forecastFailover,
   readFailoverFacts,
   STARTS_WITH_OLD_DATA,
-} from '../parts/failover.ts';
-import { addStoredFiles } from '../parts/fit/files.ts';
-import { haSid } from '../parts/risks.ts';
+} from '../failover/ha-forecast.ts';
+import { haSid } from '../guest/ha-and-tags.ts';
+import { addStoredFiles } from '../guest/placement/files.ts';
 
 export const haList = defineCommand({
   name: 'ha list',

@@ -2,14 +2,14 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import type { PlannedStep } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { haStep, removeFromHaCall, setHaGroupCall } from '../../src/core/pve/ha-operations.ts';
-import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { requireGuestReachable } from '../parts/checks.ts';
-import { ANY_NODE, describePreference } from '../parts/failover.ts';
-import { guestOption } from '../parts/options.ts';
-import { haSid } from '../parts/risks.ts';
-import { chooseHaChannel, dryRunFirstHaStep } from './parts/doer.ts';
-import { currentHaRule } from './parts/home.ts';
+import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { ANY_NODE, describePreference } from '../failover/ha-forecast.ts';
+import { haSid } from '../guest/ha-and-tags.ts';
+import { haStep, removeFromHaCall, setHaGroupCall } from '../operations/ha-steps.ts';
+import { requireGuestReachable } from '../operations/preconditions.ts';
+import { guestOption } from '../options/index.ts';
+import { currentHaRule } from './settings/node-preference.ts';
+import { chooseHaChannel, dryRunFirstHaStep } from './settings/preconditions.ts';
 
 type RemoveIntent = { readonly node: string; readonly vmid: number };
 

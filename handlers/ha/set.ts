@@ -4,18 +4,17 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import type { Plan, PlannedStep, PlanRisk } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { type HaExecutingNode, type HaSettings, haStep, setHaResourceCall } from '../../src/core/pve/ha-operations.ts';
-import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { requireGuestReachable } from '../parts/checks.ts';
+import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import {
   describePreference,
   forecastFailover,
   type NodePreference,
   readGuestWithFailoverFacts,
-} from '../parts/failover.ts';
-import { guestOption, haRuleOptions, haStateOption, optional } from '../parts/options.ts';
-import { haSid } from '../parts/risks.ts';
-import { assertHaGroupsMigrated, chooseHaChannel, dryRunFirstHaStep } from './parts/doer.ts';
+} from '../failover/ha-forecast.ts';
+import { haSid } from '../guest/ha-and-tags.ts';
+import { type HaExecutingNode, type HaSettings, haStep, setHaResourceCall } from '../operations/ha-steps.ts';
+import { requireGuestReachable } from '../operations/preconditions.ts';
+import { guestOption, haRuleOptions, haStateOption, optional } from '../options/index.ts';
 import {
   assertFitsAffinityRules,
   assertHaKeepsNewerData,
@@ -28,7 +27,8 @@ import {
   predictHaMove,
   resolveNodePreference,
   withCausesOnLastStep,
-} from './parts/home.ts';
+} from './settings/node-preference.ts';
+import { assertHaGroupsMigrated, chooseHaChannel, dryRunFirstHaStep } from './settings/preconditions.ts';
 
 export const haSet = defineCommand({
   name: 'ha set',

@@ -2,18 +2,22 @@ import type { PlanChange } from '../../src/core/changes/change.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { DRAIN_RECORDS } from '../../src/core/kept-records.ts';
 import type { PlannedStep, PlanRisk } from '../../src/core/plan.ts';
-import { shutdownStep } from '../../src/core/pve/guest-power-steps.ts';
-import { migrateStep } from '../../src/core/pve/migration-step.ts';
-import { recordStep } from '../../src/core/pve/node-operations.ts';
-import { DRAIN_RECORDS } from '../../src/core/records-kept.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
-import { requireNode, requireNodeOnline } from '../parts/checks.ts';
-import { canMigrateConnections } from '../parts/migration/plan.ts';
-import { migrationConcurrency, migrationTimeout, summarizeDowntime } from '../parts/migration/time.ts';
-import { nodeOption, optional, silenceForOption, untilTimeOption } from '../parts/options.ts';
-import { guestPrivileges } from '../parts/privileges.ts';
-import { type DrainIntent, drainPreview, drainResult } from './parts/drain-cards.ts';
+import { migrationConcurrency, migrationTimeout, summarizeDowntime } from '../guest/migration/downtime.ts';
+import { canMigrateConnections } from '../guest/migration/plan.ts';
+import { shutdownStep } from '../operations/guest-power-steps.ts';
+import { migrateStep } from '../operations/migration-step.ts';
+import { recordStep } from '../operations/node-and-record-steps.ts';
+import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
+import { guestPrivileges } from '../operations/privileges.ts';
+import { nodeOption, optional, silenceForOption, untilTimeOption } from '../options/index.ts';
+import { type DrainIntent, drainPreview, drainResult } from './drain/cards.ts';
+import { chooseDrainTargets } from './drain/choose-targets.ts';
+import { whyNodeMustStayOn } from './drain/must-stay-on.ts';
+import type { DrainMove, StuckGuest } from './drain/placement.ts';
+import { drainSilenceStep, resolveDrainSilence } from './drain/silence.ts';
 import {
   assertNoNodeRunInDoubt,
   factPerGuest,
@@ -23,13 +27,9 @@ import {
   nodeMaintenanceLock,
   pausedReplicationFacts,
   readNodeGuests,
-} from './parts/guests-on.ts';
-import { whyNodeMustStayOn } from './parts/lapse.ts';
-import { planHaMaintenanceStep } from './parts/maintenance.ts';
-import { chooseDrainTargets } from './parts/placed.ts';
-import type { DrainMove, StuckGuest } from './parts/placement.ts';
-import { drainSilenceStep, resolveDrainSilence } from './parts/quiet.ts';
-import { prefetchForDrainMoves, prefetchForNodeChecks } from './parts/read-ahead.ts';
+} from './maintenance/guests.ts';
+import { planHaMaintenanceStep } from './maintenance/ha-mode.ts';
+import { prefetchForDrainMoves, prefetchForNodeChecks } from './maintenance/prefetch.ts';
 
 export const nodeDrain = defineCommand({
   name: 'node drain',

@@ -2,11 +2,11 @@ import type { Card, Fact } from '../../src/core/card.ts';
 import type { Guest, Node, NodeDetail, Storage } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import { countOf, formatAge, formatBytes, formatPercent, formatUsedOfTotal } from '../../src/core/text/format.ts';
-import type { Attempt } from '../parts/attempt.ts';
-import { attempt, describeAttempt } from '../parts/attempt.ts';
-import { requireNode } from '../parts/checks.ts';
-import { graphCard, graphOffers, graphOption } from '../parts/graphs.ts';
-import { nodeOption } from '../parts/options.ts';
+import { graphCard, graphOffers, graphOption } from '../cards/graphs.ts';
+import type { Attempt } from '../cluster/reading/attempt.ts';
+import { attempt, describeAttempt } from '../cluster/reading/attempt.ts';
+import { requireNode } from '../operations/preconditions.ts';
+import { nodeOption } from '../options/index.ts';
 
 export const nodeShow = defineCommand({
   name: 'node show',

@@ -1,3 +1,3 @@
-import { nodePowerCommand } from './parts/power.ts';
+import { nodePowerCommand } from './maintenance/power.ts';
 
 export const nodeShutdown = nodePowerCommand('shutdown');

@@ -1,10 +1,10 @@
 import { defineCommand } from '../../src/core/command.ts';
 import type { Plan } from '../../src/core/plan.ts';
-import { previewCard, resultCard } from '../parts/cards.ts';
-import { defineOption, meOrPersonOption, optional } from '../parts/options.ts';
-import { whyNotAccountName } from '../ssh/parts/steps.ts';
-import { type GithubLinkIntent, githubLoginOption, planGithubLink, RELINK_RISK } from './parts/link-plan.ts';
-import { proofSignCommand } from './parts/proof.ts';
+import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { defineOption, meOrPersonOption, optional } from '../options/index.ts';
+import { whyNotAccountName } from '../ssh/grants/steps.ts';
+import { type GithubLinkIntent, githubLoginOption, planGithubLink, RELINK_RISK } from './link/plan.ts';
+import { proofSignCommand } from './link/proof.ts';
 
 const name = defineOption<string>({
   summary: 'Name of their Linux accounts; default: their login in lower case',

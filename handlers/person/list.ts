@@ -1,6 +1,5 @@
 import type { Card } from '../../src/core/card.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
-import { parseStamp } from '../../src/core/plan.ts';
 import {
   GITHUB_LINK_RECORDS,
   type GithubLink,
@@ -9,10 +8,11 @@ import {
   githubLinkSchema,
   grantSchema,
   readRecords,
-} from '../../src/core/records-kept.ts';
+} from '../../src/core/kept-records.ts';
+import { parseStamp } from '../../src/core/plan.ts';
 import { countOf } from '../../src/core/text/format.ts';
-import { fullDateText } from '../parts/time-limits.ts';
-import { isGrantActive, listGrantedPlaces } from '../ssh/parts/key-changes.ts';
+import { fullDateText } from '../options/time-limits.ts';
+import { isGrantActive, listGrantedPlaces } from '../ssh/github/key-changes.ts';
 
 export const personList = defineCommand({
   name: 'person list',

@@ -1,9 +1,9 @@
 import type { Card } from '../../src/core/card.ts';
 import { type ControlContext, defineCommand } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { defineOption, requestIdOption } from '../parts/options.ts';
-import { requestStateText } from '../parts/requests.ts';
-import { isLinkPlan, proofSentenceVariants, proofSignCommand } from './parts/proof.ts';
+import { requestStateText } from '../cards/requests.ts';
+import { defineOption, requestIdOption } from '../options/index.ts';
+import { isLinkPlan, proofSentenceVariants, proofSignCommand } from './link/proof.ts';
 
 /** An RSA key of 16,384 bits signs in about 6 kB. */
 const signature = defineOption<string>({

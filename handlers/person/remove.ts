@@ -1,23 +1,15 @@
 import type { Fact } from '../../src/core/card.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { GITHUB_LINK_RECORDS, IGNORED_KEY_CHANGE_RECORDS, type KeptRecord } from '../../src/core/kept-records.ts';
 import type { RoleSource } from '../../src/core/person.ts';
 import type { PlannedStep } from '../../src/core/plan.ts';
 import { PLATFORMS } from '../../src/core/platforms.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { recordStep } from '../../src/core/pve/node-operations.ts';
-import { GITHUB_LINK_RECORDS, IGNORED_KEY_CHANGE_RECORDS, type KeptRecord } from '../../src/core/records-kept.ts';
 import { capitalize, countOf } from '../../src/core/text/format.ts';
-import { previewCard, resultCard } from '../parts/cards.ts';
-import { personOption } from '../parts/options.ts';
-import {
-  deferredRevocationRisk,
-  grantStepSuffix,
-  hasDeferredRevocation,
-  NOT_REMOVED,
-  notRemovedLines,
-  revocationLines,
-} from '../ssh/parts/end-lines.ts';
+import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { recordStep } from '../operations/node-and-record-steps.ts';
+import { personOption } from '../options/index.ts';
 import {
   allGrants,
   countAccessElsewhere,
@@ -28,9 +20,17 @@ import {
   queuedForGrant,
   type Revocation,
   readHeldAccess,
-} from '../ssh/parts/revoke-plan.ts';
-import { removeUnrecordedKeysStep, type UnrecordedKeys } from '../ssh/parts/steps.ts';
-import { findUnmanagedKeys } from './parts/unmanaged-keys.ts';
+} from '../ssh/grants/plan-revoke.ts';
+import {
+  deferredRevocationRisk,
+  grantStepSuffix,
+  hasDeferredRevocation,
+  NOT_REMOVED,
+  notRemovedLines,
+  revocationLines,
+} from '../ssh/grants/revoke-lines.ts';
+import { removeUnrecordedKeysStep, type UnrecordedKeys } from '../ssh/grants/steps.ts';
+import { findUnmanagedKeys } from './leaving/unmanaged-keys.ts';
 
 const MAX_CONTAINERS_SHOWN = 4;
 

@@ -3,13 +3,13 @@ import type { Fact } from '../../src/core/card.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { isNodeCall, type Plan } from '../../src/core/plan.ts';
-import { withRefusalTitle } from '../parts/attempt.ts';
-import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { assertNotReserved, requireGuestReachable } from '../parts/checks.ts';
-import { ctOption, domainOption, portOption } from '../parts/options.ts';
-import { assertDomainIsFree, checkSiteReachable, wildcardTakeoverRisks } from './parts/site-checks.ts';
-import { needsCertificate, publishSiteSteps } from './parts/steps.ts';
-import { assertSiteGuestRuns, readWebProxy } from './parts/web-proxy.ts';
+import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { withRefusalTitle } from '../cluster/reading/attempt.ts';
+import { assertNotReserved, requireGuestReachable } from '../operations/preconditions.ts';
+import { ctOption, domainOption, portOption } from '../options/index.ts';
+import { assertDomainIsFree, checkSiteReachable, wildcardTakeoverRisks } from './sites/preconditions.ts';
+import { needsCertificate, publishSiteSteps } from './sites/steps.ts';
+import { assertSiteGuestRuns, readWebProxy } from './sites/web-proxy.ts';
 
 type PublishIntent = {
   readonly domain: string;

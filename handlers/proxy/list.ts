@@ -3,8 +3,8 @@ import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
 import type { WebSite } from '../../src/core/nodes.ts';
 import { countOf } from '../../src/core/text/format.ts';
-import { attempt } from '../parts/attempt.ts';
-import { fixedIpv4Address, readWebProxy } from './parts/web-proxy.ts';
+import { attempt } from '../cluster/reading/attempt.ts';
+import { fixedIpv4Address, readWebProxy } from './sites/web-proxy.ts';
 
 export const proxyList = defineCommand({
   name: 'proxy list',

@@ -3,12 +3,12 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import type { WebSite } from '../../src/core/nodes.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
-import { nodeProgramStep } from '../../src/core/pve/node-operations.ts';
-import { withRefusalTitle } from '../parts/attempt.ts';
-import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { domainOption } from '../parts/options.ts';
-import { removeSiteCall } from './parts/steps.ts';
-import { readWebProxy, type WebProxy } from './parts/web-proxy.ts';
+import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { withRefusalTitle } from '../cluster/reading/attempt.ts';
+import { nodeProgramStep } from '../operations/node-and-record-steps.ts';
+import { domainOption } from '../options/index.ts';
+import { removeSiteCall } from './sites/steps.ts';
+import { readWebProxy, type WebProxy } from './sites/web-proxy.ts';
 
 type RemoveIntent = {
   readonly domain: string;

@@ -1,6 +1,6 @@
 import { defineCommand } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { clusterOrAllOption, optional, reasonOption } from '../parts/options.ts';
+import { clusterOrAllOption, optional, reasonOption } from '../options/index.ts';
 
 export const readonlyOff = defineCommand({
   name: 'readonly off',

@@ -1,10 +1,10 @@
 import { defineCommand } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { countOf } from '../../src/core/text/format.ts';
-import { splitOffTimeLimit } from '../../src/core/text/read-end.ts';
-import { readTime } from '../../src/core/text/read-time.ts';
 import { toMs } from '../../src/core/time-units.ts';
-import { clusterOrAllOption, optional, reasonOption, silenceForOption, untilTimeOption } from '../parts/options.ts';
+import { clusterOrAllOption, optional, reasonOption, silenceForOption, untilTimeOption } from '../options/index.ts';
+import { readTime } from '../options/read-time.ts';
+import { splitOffTimeLimit } from '../options/read-time-limit.ts';
 
 export const readonlyOn = defineCommand({
   name: 'readonly on',

@@ -1,10 +1,10 @@
 import type { Card } from '../../src/core/card.ts';
 import { defineCommand } from '../../src/core/command.ts';
-import { readVisibleZfsCopies } from '../parts/seen-copies.ts';
-import { recoveryPlanCard } from './parts/card.ts';
-import { buildRecoveryPlan } from './parts/page.ts';
-import { readRecoveryState } from './parts/state.ts';
-import { brokenSystemLines } from './parts/systems-part.ts';
+import { readVisibleZfsCopies } from '../replication/status/zfs-copies.ts';
+import { readRecoveryState } from './forecast/cluster-state.ts';
+import { recoveryPlanCard } from './page/card.ts';
+import { buildRecoveryPlan } from './page/page.ts';
+import { brokenSystemLines } from './page/systems-section.ts';
 
 export const recoveryPlan = defineCommand({
   name: 'recovery plan',

@@ -1,9 +1,9 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
-import { previewCard, resultCard } from '../parts/cards.ts';
-import { guestOption, optional, scheduleOption, targetOption } from '../parts/options.ts';
-import { REPLICATION_PRIVILEGES } from '../parts/privileges.ts';
-import { type NewReplicationIntent, planNewReplicationJob } from './parts/add-plan.ts';
+import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { REPLICATION_PRIVILEGES } from '../operations/privileges.ts';
+import { guestOption, optional, scheduleOption, targetOption } from '../options/index.ts';
+import { type NewReplicationIntent, planNewReplicationJob } from './jobs/plan-new-job.ts';
 
 export const replicationAdd = defineCommand({
   name: 'replication add',

@@ -1,11 +1,11 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
-import { switchReplicationStep } from '../../src/core/pve/replication-steps.ts';
-import { previewCard, resultCard } from '../parts/cards.ts';
-import { replicationJobOption } from '../parts/options.ts';
-import { REPLICATION_PRIVILEGES } from '../parts/privileges.ts';
-import { type ReplicationJobIntent, replicationJobPlan, requireReplicationJob } from './parts/jobs.ts';
+import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { REPLICATION_PRIVILEGES } from '../operations/privileges.ts';
+import { switchReplicationStep } from '../operations/replication-steps.ts';
+import { replicationJobOption } from '../options/index.ts';
+import { type ReplicationJobIntent, replicationJobPlan, requireReplicationJob } from './jobs/existing-job.ts';
 
 const MOVE_WARNING = 'That copy is still overwritten if the guest moves there, as HA does with failback on.';
 

@@ -3,9 +3,9 @@ import { defineCommand } from '../../src/core/command.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { countOf, formatAge } from '../../src/core/text/format.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
-import { guestOption, optional } from '../parts/options.ts';
-import { readBindMountWarning } from '../parts/outside.ts';
-import { describeJobState, readReplicationJobStates } from '../parts/replication-state.ts';
+import { readBindMountWarning } from '../cards/bind-mounts.ts';
+import { guestOption, optional } from '../options/index.ts';
+import { describeJobState, readReplicationJobStates } from './status/job-states.ts';
 
 export const replicationList = defineCommand({
   name: 'replication list',

@@ -1,7 +1,7 @@
 import { defineCommand } from '../../src/core/command.ts';
-import { readVisibleZfsCopies } from '../parts/seen-copies.ts';
-import { findGuestsWithoutCopy, missingCopiesTitle, unknownCopiesLines } from './parts/missing.ts';
-import { defaultReplicationTarget } from './parts/obstacle.ts';
+import { defaultReplicationTarget } from './jobs/obstacle.ts';
+import { findGuestsWithoutCopy, missingCopiesTitle, unknownCopiesLines } from './status/missing-copies.ts';
+import { readVisibleZfsCopies } from './status/zfs-copies.ts';
 
 export const replicationMissing = defineCommand({
   name: 'replication missing',

@@ -1,17 +1,17 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { addReplicationStep, deleteReplicaStep } from '../../src/core/pve/replication-steps.ts';
-import { previewCard, resultCard } from '../parts/cards.ts';
-import { replicationJobOption } from '../parts/options.ts';
-import { REPLICATION_PRIVILEGES } from '../parts/privileges.ts';
-import { assertReplicaSourceOnline, replicaDeletionRisks } from './parts/delete-copy.ts';
+import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { REPLICATION_PRIVILEGES } from '../operations/privileges.ts';
+import { addReplicationStep, deleteReplicaStep } from '../operations/replication-steps.ts';
+import { replicationJobOption } from '../options/index.ts';
 import {
   describeLastSync,
   type ReplicationJobIntent,
   readStateOfJob,
   replicationJobPlan,
   requireReplicationJob,
-} from './parts/jobs.ts';
+} from './jobs/existing-job.ts';
+import { assertReplicaSourceOnline, replicaDeletionRisks } from './safeguards/delete-replica.ts';
 
 export const replicationRenew = defineCommand({
   name: 'replication renew',

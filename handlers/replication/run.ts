@@ -1,18 +1,18 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { runReplicationStep } from '../../src/core/pve/replication-steps.ts';
 import { countOf, formatAge } from '../../src/core/text/format.ts';
 import { MINUTE } from '../../src/core/time-units.ts';
-import { previewCard, resultCard } from '../parts/cards.ts';
-import { replicationJobOption } from '../parts/options.ts';
-import { REPLICATION_PRIVILEGES } from '../parts/privileges.ts';
+import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { REPLICATION_PRIVILEGES } from '../operations/privileges.ts';
+import { runReplicationStep } from '../operations/replication-steps.ts';
+import { replicationJobOption } from '../options/index.ts';
 import {
   describeLastSync,
   type ReplicationJobIntent,
   readStateOfJob,
   replicationJobPlan,
   requireReplicationJob,
-} from './parts/jobs.ts';
+} from './jobs/existing-job.ts';
 
 /** Proxmox's scheduler looks for due jobs once a minute. */
 const SCHEDULER_SECONDS = 90;

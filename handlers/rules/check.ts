@@ -1,14 +1,14 @@
 import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/core/command.ts';
 import type { SystemReport } from '../../src/core/systems.ts';
 import { countOf } from '../../src/core/text/format.ts';
-import { readVisibleZfsCopies } from '../parts/seen-copies.ts';
-import { addressFixCommands } from './parts/address-lines.ts';
-import { type CheckedGuest, canFixBreach } from './parts/breaches.ts';
-import { breachTable, hasBreaches, ruleFixOffers } from './parts/cards.ts';
-import { describeLoginFix } from './parts/login-lines.ts';
-import { checkGuestRulesWithObstacles, type GuestRulesReport } from './parts/look.ts';
-import { checkNodeRules, type NodeRulesReport } from './parts/nodes.ts';
-import { describeSystemAdvice, systemsWithAdvice } from './parts/systems.ts';
+import { readVisibleZfsCopies } from '../replication/status/zfs-copies.ts';
+import { checkGuestRulesWithObstacles, type GuestRulesReport } from './breaches/all-guests.ts';
+import { checkNodeRules, type NodeRulesReport } from './breaches/node-logins.ts';
+import { type CheckedGuest, canFixBreach } from './breaches/of-guest.ts';
+import { addressFixCommands } from './report/address-commands.ts';
+import { breachTable, hasBreaches, ruleFixOffers } from './report/cards.ts';
+import { describeLoginFix } from './report/login-commands.ts';
+import { describeSystemAdvice, systemsWithAdvice } from './report/system-advice.ts';
 
 export const rulesCheck = defineCommand({
   name: 'rules check',

@@ -1,9 +1,9 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
-import { previewCard, resultCard } from '../parts/cards.ts';
-import { guestOption } from '../parts/options.ts';
-import { guestPrivileges } from '../parts/privileges.ts';
-import { type ExceptionIntent, planRuleException } from './parts/exception-plan.ts';
-import { houseRuleOption } from './parts/rule-option.ts';
+import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { guestPrivileges } from '../operations/privileges.ts';
+import { guestOption } from '../options/index.ts';
+import { type ExceptionIntent, planRuleException } from './exceptions/plan.ts';
+import { houseRuleOption } from './exceptions/rule-option.ts';
 
 export const rulesEnforce = defineCommand({
   name: 'rules enforce',

@@ -1,11 +1,11 @@
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import { formatIsoDateTime } from '../../src/core/text/format.ts';
 import { toMs } from '../../src/core/time-units.ts';
-import { previewCard, resultCard } from '../parts/cards.ts';
-import { expiresOption, guestOption, optional, reasonOption } from '../parts/options.ts';
-import { guestPrivileges } from '../parts/privileges.ts';
-import { type ExceptionIntent, planRuleException } from './parts/exception-plan.ts';
-import { houseRuleOption } from './parts/rule-option.ts';
+import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { guestPrivileges } from '../operations/privileges.ts';
+import { expiresOption, guestOption, optional, reasonOption } from '../options/index.ts';
+import { type ExceptionIntent, planRuleException } from './exceptions/plan.ts';
+import { houseRuleOption } from './exceptions/rule-option.ts';
 
 export const rulesExcept = defineCommand({
   name: 'rules except',

@@ -2,10 +2,10 @@ import type { Card } from '../../src/core/card.ts';
 import { defineCommand, type PlanContext } from '../../src/core/command.ts';
 import type { Plan } from '../../src/core/plan.ts';
 import { countOf } from '../../src/core/text/format.ts';
-import { previewCard, resultCard } from '../parts/cards.ts';
-import { choiceOption, guestOption, optional } from '../parts/options.ts';
-import { guestPrivileges, REPLICATION_PRIVILEGES } from '../parts/privileges.ts';
-import { planRuleFixes, type RuleFixIntent } from './parts/fix-plan.ts';
+import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { guestPrivileges, REPLICATION_PRIVILEGES } from '../operations/privileges.ts';
+import { choiceOption, guestOption, optional } from '../options/index.ts';
+import { planRuleFixes, type RuleFixIntent } from './fixes/plan.ts';
 
 const rule = choiceOption(['onboot', 'protection', 'swap', 'replication', 'backup'], {
   summary: 'Only this rule; without a guest for all guests that break it',

@@ -2,8 +2,8 @@ import type { Card } from '../../src/core/card.ts';
 import { type ControlContext, defineCommand } from '../../src/core/command.ts';
 import { hasUndoSteps, type Plan } from '../../src/core/plan.ts';
 import { titleInSentence } from '../../src/core/plan-title.ts';
-import { requestIdOption } from '../parts/options.ts';
-import { requestStateText } from '../parts/requests.ts';
+import { requestStateText } from '../cards/requests.ts';
+import { requestIdOption } from '../options/index.ts';
 
 export const runCancel = defineCommand({
   name: 'run cancel',

@@ -3,8 +3,8 @@ import { defineCommand } from '../../src/core/command.ts';
 import { titleInSentence } from '../../src/core/plan-title.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { capitalize } from '../../src/core/text/format.ts';
-import { requestIdOption } from '../parts/options.ts';
-import { requestFacts, requestStateText, stepRows } from '../parts/requests.ts';
+import { requestFacts, requestStateText, stepRows } from '../cards/requests.ts';
+import { requestIdOption } from '../options/index.ts';
 
 export const runShow = defineCommand({
   name: 'run show',

@@ -3,30 +3,30 @@ import { z } from 'zod';
 import type { CommandOffer } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
-import type { JumpKey } from '../../src/core/nodes.ts';
-import { formatStamp } from '../../src/core/plan.ts';
-import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import {
   GRANT_RECORDS,
   type Grant,
   grantSchema,
   QUEUED_GRANT_RECORDS,
   readRecords,
-} from '../../src/core/records-kept.ts';
+} from '../../src/core/kept-records.ts';
+import type { JumpKey } from '../../src/core/nodes.ts';
+import { formatStamp } from '../../src/core/plan.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { RequestState } from '../../src/core/request.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { moreItemsNote } from '../../src/core/text/untrusted.ts';
+import { describeStrayJumpKey, readStrayJumpKeys, runIdOfJumpKey } from '../ssh/accounts/stray-jump-keys.ts';
+import { isGrantActive } from '../ssh/github/key-changes.ts';
 import {
   type AccessFinding,
   type AccessFindingKind,
   accessFinding,
   compareAccountsWithGrants,
-} from '../ssh/parts/compare-grants.ts';
-import { describeStrayJumpKey, readStrayJumpKeys, runIdOfJumpKey } from '../ssh/parts/jump-keys.ts';
-import { isGrantActive } from '../ssh/parts/key-changes.ts';
-import { queuedAccessSchema } from '../ssh/parts/queue.ts';
-import { expiryInKeyOptions, jumpKeyLines, jumpMarker, toPlannedGrant } from '../ssh/parts/steps.ts';
+} from '../ssh/grants/compare.ts';
+import { queuedAccessSchema } from '../ssh/grants/queue.ts';
+import { expiryInKeyOptions, jumpKeyLines, jumpMarker, toPlannedGrant } from '../ssh/grants/steps.ts';
 
 export const accessReconcile = defineSchedule({
   name: 'access-reconcile',

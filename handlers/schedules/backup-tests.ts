@@ -3,8 +3,8 @@ import type { Guest } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { RequestState } from '../../src/core/request.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
-import { readBackupInventory } from '../backup/parts/all-backups.ts';
-import { isUsableBackup } from '../parts/backups.ts';
+import { readBackupInventory } from '../backup/inventory/all-backups.ts';
+import { isUsableBackup } from '../guest/backups.ts';
 
 export const backupTests = defineSchedule({
   name: 'backup-tests',

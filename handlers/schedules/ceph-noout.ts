@@ -2,8 +2,8 @@ import { z } from 'zod';
 import { parseStamp } from '../../src/core/plan.ts';
 import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/schedule.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
-import { cephLock, NOOUT, type NooutRecord, readNooutRecord, riskOfUnsettingNoout } from '../ceph/parts/flag.ts';
-import { fullDateOfStamp } from '../parts/time-limits.ts';
+import { cephLock, NOOUT, type NooutRecord, readNooutRecord, riskOfUnsettingNoout } from '../ceph/flags/noout.ts';
+import { fullDateOfStamp } from '../options/time-limits.ts';
 
 export const cephNooutEnd = defineSchedule({
   name: NOOUT,

@@ -1,7 +1,6 @@
 import { z } from 'zod';
 import { fail } from '../../src/core/failure.ts';
 import type { FetchedGithubKeys } from '../../src/core/github.ts';
-import { formatStamp } from '../../src/core/plan.ts';
 import {
   GRANT_RECORDS,
   type Grant,
@@ -9,7 +8,8 @@ import {
   IGNORED_KEY_CHANGE_RECORDS,
   QUEUED_GRANT_RECORDS,
   readRecords,
-} from '../../src/core/records-kept.ts';
+} from '../../src/core/kept-records.ts';
+import { formatStamp } from '../../src/core/plan.ts';
 import type { RequestState } from '../../src/core/request.ts';
 import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/schedule.ts';
 import { formatIsoDateTime } from '../../src/core/text/format.ts';
@@ -20,7 +20,7 @@ import {
   keyChangeOffers,
   keysChangedCard,
   keysResolvedCard,
-} from '../ssh/parts/key-change-cards.ts';
+} from '../ssh/github/key-change-cards.ts';
 import {
   findKeyChanges,
   type GrantKeyChange,
@@ -30,8 +30,8 @@ import {
   isGrantActive,
   keepDecisionSchema,
   lookUpGrantedKeys,
-} from '../ssh/parts/key-changes.ts';
-import { queuedAccessSchema } from '../ssh/parts/queue.ts';
+} from '../ssh/github/key-changes.ts';
+import { queuedAccessSchema } from '../ssh/grants/queue.ts';
 
 export const keyDrift = defineSchedule({
   name: 'key-drift',

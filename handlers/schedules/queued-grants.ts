@@ -1,17 +1,17 @@
 import { z } from 'zod';
 import type { Guest } from '../../src/core/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
+import { type KeptRecord, QUEUED_GRANT_RECORDS } from '../../src/core/kept-records.ts';
 import type { Plan } from '../../src/core/plan.ts';
-import { type KeptRecord, QUEUED_GRANT_RECORDS } from '../../src/core/records-kept.ts';
 import type { RequestState } from '../../src/core/request.ts';
 import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/schedule.ts';
 import { capitalize } from '../../src/core/text/format.ts';
 import { MINUTE, toMs } from '../../src/core/time-units.ts';
-import type { GrantIntent } from '../ssh/parts/grant-intent.ts';
-import { isGrantActive } from '../ssh/parts/key-changes.ts';
-import { GRANT_QUEUE_SCHEDULE, type QueuedAccess, queuedAccessSchema } from '../ssh/parts/queue.ts';
-import { canReachJumpHost } from '../ssh/parts/revoke-plan.ts';
-import type { KeySyncIntent } from '../ssh/parts/sync-queued.ts';
+import { isGrantActive } from '../ssh/github/key-changes.ts';
+import type { KeySyncIntent } from '../ssh/github/plan-queued-removal.ts';
+import type { GrantIntent } from '../ssh/grants/intent.ts';
+import { canReachJumpHost } from '../ssh/grants/plan-revoke.ts';
+import { GRANT_QUEUE_SCHEDULE, type QueuedAccess, queuedAccessSchema } from '../ssh/grants/queue.ts';
 
 export const queuedGrants = defineSchedule({
   name: GRANT_QUEUE_SCHEDULE,

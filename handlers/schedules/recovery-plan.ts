@@ -5,12 +5,12 @@ import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts
 import { inSlices } from '../../src/core/slices.ts';
 import { formatDate } from '../../src/core/text/format.ts';
 import { DAY, toMs, WEEK } from '../../src/core/time-units.ts';
-import { haStartsGuestsOn } from '../parts/failover.ts';
-import { recoveryPlanCard } from '../recovery/parts/card.ts';
-import { describeRecoveryChanges, recoveryEntries } from '../recovery/parts/changes.ts';
-import { buildRecoveryPlan } from '../recovery/parts/page.ts';
-import { readRecoveryState } from '../recovery/parts/state.ts';
-import { systemRecoveryNotes } from '../recovery/parts/systems-part.ts';
+import { haStartsGuestsOn } from '../failover/ha-forecast.ts';
+import { readRecoveryState } from '../recovery/forecast/cluster-state.ts';
+import { recoveryPlanCard } from '../recovery/page/card.ts';
+import { describeRecoveryChanges, recoveryEntries } from '../recovery/page/changes.ts';
+import { buildRecoveryPlan } from '../recovery/page/page.ts';
+import { systemRecoveryNotes } from '../recovery/page/systems-section.ts';
 
 export const recoveryPlans = defineSchedule({
   name: 'recovery-plan',

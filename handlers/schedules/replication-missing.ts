@@ -1,17 +1,17 @@
 import { DateTime } from 'luxon';
 import { z } from 'zod';
 import type { CommandOffer } from '../../src/core/card.ts';
-import { findZfsCopyReport } from '../../src/core/copies.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/schedule.ts';
+import { findZfsCopyReport } from '../../src/core/zfs-copies.ts';
+import { defaultReplicationTarget } from '../replication/jobs/obstacle.ts';
 import {
   findGuestsWithoutCopy,
   type GuestWithoutCopy,
   missingCopiesTitle,
   unknownCopiesLines,
-} from '../replication/parts/missing.ts';
-import { defaultReplicationTarget } from '../replication/parts/obstacle.ts';
+} from '../replication/status/missing-copies.ts';
 
 export const replicationMissingWeekly = defineSchedule({
   name: 'replication-missing',

@@ -1,14 +1,14 @@
 import { z } from 'zod';
 import type { CommandOffer } from '../../src/core/card.ts';
 import type { Guest } from '../../src/core/cluster.ts';
-import { findZfsCopyReport } from '../../src/core/copies.ts';
 import { giveWay } from '../../src/core/give-way.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { HOUR, toMs } from '../../src/core/time-units.ts';
-import { publicBreachText } from '../rules/parts/cards.ts';
-import { checkGuestRules, checkGuestRulesWithObstacles } from '../rules/parts/look.ts';
-import { checkNodeRules } from '../rules/parts/nodes.ts';
+import { findZfsCopyReport } from '../../src/core/zfs-copies.ts';
+import { checkGuestRules, checkGuestRulesWithObstacles } from '../rules/breaches/all-guests.ts';
+import { checkNodeRules } from '../rules/breaches/node-logins.ts';
+import { publicBreachText } from '../rules/report/cards.ts';
 
 export const rulesNew = defineSchedule({
   name: 'rules-new',
@@ -179,15 +179,13 @@ async function withoutRefused(newBreaches: readonly Subject[], context: Schedule
 
 function breachNotice(newBreaches: readonly Subject[], { cluster, root }: ScheduleContext) {
   const fixable = newBreaches.filter(({ breaches }) => breaches.some((breach) => breach.fixable));
-  const offers = fixable
-    .slice(0, MAX_BUTTONS)
-    .map(
-      ({ id, name }): CommandOffer => ({
-        label: `Fix ${name}`.slice(0, 75),
-        command: 'rules fix',
-        options: { vmid: id },
-      }),
-    );
+  const offers = fixable.slice(0, MAX_BUTTONS).map(
+    ({ id, name }): CommandOffer => ({
+      label: `Fix ${name}`.slice(0, 75),
+      command: 'rules fix',
+      options: { vmid: id },
+    }),
+  );
 
   const lines: string[] = [];
   if (fixable[0]) lines.push(`Next: ${root}rules fix vmid:${fixable[0].id}`);

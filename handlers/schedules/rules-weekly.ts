@@ -1,10 +1,10 @@
-import { findZfsCopyReport } from '../../src/core/copies.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
 import { formatIsoDateTime } from '../../src/core/text/format.ts';
-import { breachTable, hasBreaches, publicBreachText, ruleFixOffers } from '../rules/parts/cards.ts';
-import { checkGuestRulesWithObstacles } from '../rules/parts/look.ts';
-import { checkNodeRules } from '../rules/parts/nodes.ts';
-import { adviceCounts, systemsWithAdvice } from '../rules/parts/systems.ts';
+import { findZfsCopyReport } from '../../src/core/zfs-copies.ts';
+import { checkGuestRulesWithObstacles } from '../rules/breaches/all-guests.ts';
+import { checkNodeRules } from '../rules/breaches/node-logins.ts';
+import { breachTable, hasBreaches, publicBreachText, ruleFixOffers } from '../rules/report/cards.ts';
+import { adviceCounts, systemsWithAdvice } from '../rules/report/system-advice.ts';
 
 export const rulesWeekly = defineSchedule({
   name: 'rules-weekly',

@@ -7,19 +7,19 @@ import type { RequestState } from '../../src/core/request.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
 import { countOf, formatDate } from '../../src/core/text/format.ts';
 import { toMs } from '../../src/core/time-units.ts';
-import { SNAPSHOT_CLASSES } from '../parts/snapshot-retention.ts';
 import {
   findSnapshotWork,
   MAX_PLANS_PER_ROUND,
   type SkippedSnapshotWork,
   type SnapshotWork,
-} from '../snapshot/parts/scheduled.ts';
+} from '../snapshot/schedule/due-work.ts';
+import { SNAPSHOT_CLASSES } from '../snapshot/schedule/retention.ts';
 import {
   findShortenedRetention,
   previousRetentionSchema,
   retentionToRemember,
   type ShortenedRetention,
-} from '../snapshot/parts/shorter-retention.ts';
+} from '../snapshot/schedule/shorter-retention.ts';
 
 export const snapshots = defineSchedule({
   name: 'snapshots',

@@ -2,13 +2,8 @@ import type { GuestDetail } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { createSnapshotStep } from '../../src/core/pve/snapshot-steps.ts';
-import { volumesNotBackedUp } from '../parts/backups.ts';
-import { guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard } from '../parts/cards.ts';
-import { assertNotReserved, requireGuestReachable } from '../parts/checks.ts';
-import { descriptionOption, guestOption, newSnapshotOption, optional } from '../parts/options.ts';
-import { SNAPSHOT_PRIVILEGES } from '../parts/privileges.ts';
-import { snapshotRetentionOf } from '../parts/snapshot-retention.ts';
+import { guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
+import { volumesNotBackedUp } from '../guest/backups.ts';
 import {
   describeEnabledJobs,
   describeSnapshotAge,
@@ -16,7 +11,12 @@ import {
   readJobsWithState,
   readSnapshotStorages,
   summarizeSnapshots,
-} from '../parts/snapshots.ts';
+} from '../guest/snapshots.ts';
+import { assertNotReserved, requireGuestReachable } from '../operations/preconditions.ts';
+import { SNAPSHOT_PRIVILEGES } from '../operations/privileges.ts';
+import { createSnapshotStep } from '../operations/snapshot-steps.ts';
+import { descriptionOption, guestOption, newSnapshotOption, optional } from '../options/index.ts';
+import { snapshotRetentionOf } from './schedule/retention.ts';
 
 interface Wanted {
   readonly vmid: string;

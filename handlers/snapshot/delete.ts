@@ -2,12 +2,8 @@ import type { Snapshot } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import type { PlanRisk } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { deleteSnapshotStep } from '../../src/core/pve/snapshot-steps.ts';
-import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { requireGuestReachable } from '../parts/checks.ts';
-import { guestOption, snapshotOption } from '../parts/options.ts';
-import { SNAPSHOT_PRIVILEGES } from '../parts/privileges.ts';
-import { productionTagRisks } from '../parts/risks.ts';
+import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { productionTagRisks } from '../guest/ha-and-tags.ts';
 import {
   describeRunningJobs,
   describeSnapshotAge,
@@ -17,9 +13,13 @@ import {
   snapshotMadeBy,
   snapshotRemark,
   summarizeSnapshots,
-} from '../parts/snapshots.ts';
-import { assertNotReplicationBase } from './parts/replication-base.ts';
-import { readSnapshotsOnNode } from './parts/zfs.ts';
+} from '../guest/snapshots.ts';
+import { requireGuestReachable } from '../operations/preconditions.ts';
+import { SNAPSHOT_PRIVILEGES } from '../operations/privileges.ts';
+import { deleteSnapshotStep } from '../operations/snapshot-steps.ts';
+import { guestOption, snapshotOption } from '../options/index.ts';
+import { assertNotReplicationBase } from './on-node/replication-base.ts';
+import { readSnapshotsOnNode } from './on-node/zfs-snapshots.ts';
 
 type DeleteIntent = { readonly guest: string; readonly node: string; readonly snapshot: string; readonly at: number };
 

@@ -1,22 +1,15 @@
 import type { Card, Fact, Table } from '../../src/core/card.ts';
 import type { Guest, GuestDetail, Snapshot, Snapshots } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
-import { bindMountsOf } from '../../src/core/pve/bind-mounts.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { countOf, formatAge, formatBytes, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { toMs, toSeconds } from '../../src/core/time-units.ts';
-import { answerOf, attempt } from '../parts/attempt.ts';
-import { guestOption } from '../parts/options.ts';
-import { bindMountWarning } from '../parts/outside.ts';
-import { quoteIfNeeded } from '../parts/paths.ts';
-import {
-  SNAPSHOT_CLASSES,
-  type SnapshotRetention,
-  scheduledClassOf,
-  snapshotKeptUntil,
-  snapshotRetentionOf,
-} from '../parts/snapshot-retention.ts';
-import { describeSnapshotAge, readSnapshotStorages, snapshotMadeBy, snapshotRemark } from '../parts/snapshots.ts';
+import { bindMountWarning } from '../cards/bind-mounts.ts';
+import { answerOf, attempt } from '../cluster/reading/attempt.ts';
+import { bindMountsOf } from '../guest/bind-mounts.ts';
+import { quoteIfNeeded } from '../guest/file-paths.ts';
+import { describeSnapshotAge, readSnapshotStorages, snapshotMadeBy, snapshotRemark } from '../guest/snapshots.ts';
+import { guestOption } from '../options/index.ts';
 import {
   bytesOfAllSnapshots,
   bytesOfSnapshot,
@@ -29,7 +22,14 @@ import {
   readSnapshotsOnNode,
   type SnapshotsOnNode,
   zfsSnapshotsNewerThan,
-} from './parts/zfs.ts';
+} from './on-node/zfs-snapshots.ts';
+import {
+  SNAPSHOT_CLASSES,
+  type SnapshotRetention,
+  scheduledClassOf,
+  snapshotKeptUntil,
+  snapshotRetentionOf,
+} from './schedule/retention.ts';
 
 export const snapshotList = defineCommand({
   name: 'snapshot list',

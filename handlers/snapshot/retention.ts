@@ -4,14 +4,13 @@ import type { SnapshotClass } from '../../src/core/defaults.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { Plan, PlanGuard, PlannedStep, PlanTarget } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { createSnapshotStep, deleteSnapshotStep } from '../../src/core/pve/snapshot-steps.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { countOf } from '../../src/core/text/format.ts';
-import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { defineOption, quoteTyped } from '../parts/options/define.ts';
-import { guestOption, optional } from '../parts/options.ts';
-import { SNAPSHOT_PRIVILEGES } from '../parts/privileges.ts';
-import { SNAPSHOT_CLASSES, scheduledSnapshotNote } from '../parts/snapshot-retention.ts';
+import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { SNAPSHOT_PRIVILEGES } from '../operations/privileges.ts';
+import { createSnapshotStep, deleteSnapshotStep } from '../operations/snapshot-steps.ts';
+import { defineOption, quoteTyped } from '../options/define.ts';
+import { guestOption, optional } from '../options/index.ts';
 import {
   findSnapshotWork,
   type GuestSnapshotWork,
@@ -20,7 +19,8 @@ import {
   snapshotClassReservation,
   snapshotNameReservation,
   snapshotWorkItems,
-} from './parts/scheduled.ts';
+} from './schedule/due-work.ts';
+import { SNAPSHOT_CLASSES, scheduledSnapshotNote } from './schedule/retention.ts';
 
 type RetentionIntent = ScheduledSnapshotsIntent & { readonly table: readonly (readonly string[])[] };
 

@@ -4,20 +4,14 @@ import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/c
 import { fail } from '../../src/core/failure.ts';
 import type { Plan, PlanGuard, PlannedStep, PlanRisk } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { startStep } from '../../src/core/pve/guest-power-steps.ts';
-import { deleteSnapshotStep, rollbackStep } from '../../src/core/pve/snapshot-steps.ts';
 import type { RunRecord } from '../../src/core/request.ts';
 import { countOf, formatAge } from '../../src/core/text/format.ts';
 import { toSeconds } from '../../src/core/time-units.ts';
-import { attempt, describeAttempt } from '../parts/attempt.ts';
-import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { requireGuestReachable } from '../parts/checks.ts';
-import { describeLastBackup } from '../parts/guests.ts';
-import { guestOption, optional, snapshotOption, yesNoOption } from '../parts/options.ts';
-import { guestPrivileges } from '../parts/privileges.ts';
-import { readHaService } from '../parts/risks.ts';
-import { quoteForShell } from '../parts/shell-word.ts';
-import { scheduledClassOf } from '../parts/snapshot-retention.ts';
+import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { quoteForShell } from '../cards/shell-word.ts';
+import { attempt, describeAttempt } from '../cluster/reading/attempt.ts';
+import { readHaService } from '../guest/ha-and-tags.ts';
+import { describeLastBackup } from '../guest/list-and-show.ts';
 import {
   describeRunningJobs,
   describeSnapshotAge,
@@ -27,16 +21,22 @@ import {
   readSnapshotStorages,
   type SnapshotStorages,
   summarizeSnapshots,
-} from '../parts/snapshots.ts';
-import { checkRollbackRight } from '../parts/token-rights.ts';
-import { assertNotReplicationBase } from './parts/replication-base.ts';
+} from '../guest/snapshots.ts';
+import { startStep } from '../operations/guest-power-steps.ts';
+import { requireGuestReachable } from '../operations/preconditions.ts';
+import { guestPrivileges } from '../operations/privileges.ts';
+import { deleteSnapshotStep, rollbackStep } from '../operations/snapshot-steps.ts';
+import { checkRollbackRight } from '../operations/token-rights.ts';
+import { guestOption, optional, snapshotOption, yesNoOption } from '../options/index.ts';
+import { assertNotReplicationBase } from './on-node/replication-base.ts';
 import {
   nameZfsSnapshots,
   OMITS_BLANKS_NOTE,
   readSnapshotsOnNode,
   type SnapshotsOnNode,
   zfsSnapshotsNewerThan,
-} from './parts/zfs.ts';
+} from './on-node/zfs-snapshots.ts';
+import { scheduledClassOf } from './schedule/retention.ts';
 
 interface Wanted {
   readonly vmid: string;

@@ -1,21 +1,21 @@
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import type { Grant } from '../../src/core/kept-records.ts';
 import { type PlanRisk, parseStamp } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import type { Grant } from '../../src/core/records-kept.ts';
+import { cardText } from '../../src/core/text/card-text.ts';
 import { formatAge } from '../../src/core/text/format.ts';
-import { cardText } from '../../src/core/text/said.ts';
 import { toMs } from '../../src/core/time-units.ts';
-import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { requireGuestReachable, requireUnlocked } from '../parts/checks.ts';
-import { ctOption, expiresOption, meOrPersonOption } from '../parts/options.ts';
-import { fullDateText, requireTimeLimit, describeTimeLimit as untilText } from '../parts/time-limits.ts';
-import { assertRunsForAccountChange } from './parts/accounts.ts';
-import { dryRunAccessSteps } from './parts/grant-plan.ts';
-import { findKeyChanges, keyDiffLines, lookUpGrantedKeys } from './parts/key-changes.ts';
-import { queuedForGrant, readHeldAccess } from './parts/revoke-plan.ts';
-import { extendGrantSteps } from './parts/steps.ts';
-import { describeTimeLimit } from './parts/time-limit.ts';
+import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { requireGuestReachable, requireUnlocked } from '../operations/preconditions.ts';
+import { ctOption, expiresOption, meOrPersonOption } from '../options/index.ts';
+import { fullDateText, requireTimeLimit, describeTimeLimit as untilText } from '../options/time-limits.ts';
+import { assertRunsForAccountChange } from './accounts/preconditions.ts';
+import { findKeyChanges, keyDiffLines, lookUpGrantedKeys } from './github/key-changes.ts';
+import { dryRunAccessSteps } from './grants/plan-grant.ts';
+import { queuedForGrant, readHeldAccess } from './grants/plan-revoke.ts';
+import { extendGrantSteps } from './grants/steps.ts';
+import { describeTimeLimit } from './grants/time-limit.ts';
 
 interface ExtendOptions {
   readonly person: string;

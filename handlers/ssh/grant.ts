@@ -2,18 +2,18 @@ import type { CardText, CardTime } from '../../src/core/card.ts';
 import { defineCommand } from '../../src/core/command.ts';
 import { type Plan, parseStamp } from '../../src/core/plan.ts';
 import type { RunRecord } from '../../src/core/request.ts';
+import { cardText } from '../../src/core/text/card-text.ts';
 import { capitalize, countOf, formatAge } from '../../src/core/text/format.ts';
-import { cardText } from '../../src/core/text/said.ts';
-import { previewCard, resultCard } from '../parts/cards.ts';
-import { choiceOption, ctOption, expiresOption, meOrPersonOption, optional, yesNoOption } from '../parts/options.ts';
-import { fullDateMoment, fullDateOfStamp } from '../parts/time-limits.ts';
-import { githubLoginOption } from '../person/parts/link-plan.ts';
-import { githubLinkLines } from './parts/first-access.ts';
-import type { GrantIntent } from './parts/grant-intent.ts';
-import { planGrant } from './parts/grant-plan.ts';
-import { GRANT_QUEUE_SCHEDULE } from './parts/queue.ts';
-import { planQueuedGrant } from './parts/queued-grant-plan.ts';
-import { describeTimeLimit } from './parts/time-limit.ts';
+import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { choiceOption, ctOption, expiresOption, meOrPersonOption, optional, yesNoOption } from '../options/index.ts';
+import { fullDateMoment, fullDateOfStamp } from '../options/time-limits.ts';
+import { githubLoginOption } from '../person/link/plan.ts';
+import { githubLinkLines } from './grants/first-access.ts';
+import type { GrantIntent } from './grants/intent.ts';
+import { planGrant } from './grants/plan-grant.ts';
+import { planQueuedGrant } from './grants/plan-queued-grant.ts';
+import { GRANT_QUEUE_SCHEDULE } from './grants/queue.ts';
+import { describeTimeLimit } from './grants/time-limit.ts';
 
 const stopped = choiceOption(['refuse', 'wait'], {
   summary: 'If the container does not run: refuse (default), or wait until it does',

@@ -1,6 +1,7 @@
 import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
+import { GRANT_RECORDS, type Grant, grantKey, grantSchema, readRecords } from '../../src/core/kept-records.ts';
 import {
   type Json,
   type NodeCall,
@@ -10,23 +11,22 @@ import {
   RUN_MARKER,
 } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { nodeProgramStep, nodeProgramUndo, recordStep } from '../../src/core/pve/node-operations.ts';
-import { GRANT_RECORDS, type Grant, grantKey, grantSchema, readRecords } from '../../src/core/records-kept.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { moreItemsNote } from '../../src/core/text/untrusted.ts';
-import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { requireGuestReachable } from '../parts/checks.ts';
-import { ctOption, defineOption, optional, personOption } from '../parts/options.ts';
-import { productionTagRisks } from '../parts/risks.ts';
-import { dryRunAccessSteps } from './parts/grant-plan.ts';
-import { shortKeyType } from './parts/key-changes.ts';
+import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { productionTagRisks } from '../guest/ha-and-tags.ts';
+import { nodeProgramStep, nodeProgramUndo, recordStep } from '../operations/node-and-record-steps.ts';
+import { requireGuestReachable } from '../operations/preconditions.ts';
+import { ctOption, defineOption, optional, personOption } from '../options/index.ts';
 import {
   type AccountMatch,
   type AccountMatches,
   matchAccountsToPeople,
   type PersonWithKeys,
-} from './parts/match-accounts.ts';
-import { NEW_GRANT_ID } from './parts/steps.ts';
+} from './accounts/match-owners.ts';
+import { shortKeyType } from './github/key-changes.ts';
+import { dryRunAccessSteps } from './grants/plan-grant.ts';
+import { NEW_GRANT_ID } from './grants/steps.ts';
 
 const user = defineOption<string>({
   summary: 'Only this account of the container',

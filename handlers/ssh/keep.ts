@@ -1,18 +1,18 @@
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { recordStep } from '../../src/core/pve/node-operations.ts';
-import { IGNORED_KEY_CHANGE_RECORDS } from '../../src/core/records-kept.ts';
-import { previewCard, resultCard } from '../parts/cards.ts';
-import { personOption } from '../parts/options.ts';
-import { fetchConfirmedKeyChanges, requireGrantHolder } from './parts/held-grants.ts';
+import { IGNORED_KEY_CHANGE_RECORDS } from '../../src/core/kept-records.ts';
+import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { recordStep } from '../operations/node-and-record-steps.ts';
+import { personOption } from '../options/index.ts';
+import { fetchConfirmedKeyChanges, requireGrantHolder } from './github/grant-holder.ts';
 import {
   isCoveredByKeepDecision,
   keepDecisionFor,
   keepDecisionSchema,
   keyDiffLines,
   listGrantedPlaces,
-} from './parts/key-changes.ts';
-import { filterVisibleAccess } from './parts/revoke-plan.ts';
+} from './github/key-changes.ts';
+import { filterVisibleAccess } from './grants/plan-revoke.ts';
 
 type KeepIntent = {
   readonly diff: readonly string[];

@@ -1,7 +1,7 @@
 import { defineCommand } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { countOf, formatIsoDateTimeWithZone } from '../../src/core/text/format.ts';
-import { defineOption, optional } from '../parts/options.ts';
+import { defineOption, optional } from '../options/index.ts';
 
 const person = optional(
   defineOption<string>({

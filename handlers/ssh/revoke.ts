@@ -1,18 +1,9 @@
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { PlanRisk, PlanTarget } from '../../src/core/plan.ts';
-import { guestTarget, previewCard, resultCard } from '../parts/cards.ts';
-import { choiceOption, ctOption, optional, personOption } from '../parts/options.ts';
-import {
-  deferredRevocationRisk,
-  grantStepSuffix,
-  hasDeferredRevocation,
-  notRemovedLines,
-  revocationLines,
-  revokedGuestLabel,
-} from './parts/end-lines.ts';
-import { isGrantActive } from './parts/key-changes.ts';
-import { GRANT_QUEUE_SCHEDULE } from './parts/queue.ts';
+import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { choiceOption, ctOption, optional, personOption } from '../options/index.ts';
+import { isGrantActive } from './github/key-changes.ts';
 import {
   allGrants,
   dropQueuedGrantSteps,
@@ -22,7 +13,16 @@ import {
   queuedForGrant,
   type Revocation,
   readHeldAccess,
-} from './parts/revoke-plan.ts';
+} from './grants/plan-revoke.ts';
+import { GRANT_QUEUE_SCHEDULE } from './grants/queue.ts';
+import {
+  deferredRevocationRisk,
+  grantStepSuffix,
+  hasDeferredRevocation,
+  notRemovedLines,
+  revocationLines,
+  revokedGuestLabel,
+} from './grants/revoke-lines.ts';
 
 const account = choiceOption(['keep', 'remove'], {
   summary: "The Linux account; default: removed if the bot made it and nobody else's key is in it",

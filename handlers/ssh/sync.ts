@@ -2,6 +2,7 @@ import type { Guest } from '../../src/core/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { FetchedGithubKeys } from '../../src/core/github.ts';
+import type { Grant } from '../../src/core/kept-records.ts';
 import {
   isRecordWrite,
   type Json,
@@ -11,15 +12,14 @@ import {
   type PlanRisk,
 } from '../../src/core/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import type { Grant } from '../../src/core/records-kept.ts';
-import { previewCard, resultCard } from '../parts/cards.ts';
-import { choiceOption, ctOption, optional, personOption } from '../parts/options.ts';
-import { productionTagRisks } from '../parts/risks.ts';
-import { fetchConfirmedKeyChanges, type GrantHolder, requireGrantHolder } from './parts/held-grants.ts';
-import { type GrantKeyChange, keyDiffLines, listGrantedPlaces } from './parts/key-changes.ts';
-import { GRANT_QUEUE_SCHEDULE, type QueuedAccess, queueAccessStep, readQueuedAccess } from './parts/queue.ts';
-import { syncKeysSteps } from './parts/steps.ts';
-import { type KeySyncIntent, planQueuedKeyRemoval } from './parts/sync-queued.ts';
+import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { productionTagRisks } from '../guest/ha-and-tags.ts';
+import { choiceOption, ctOption, optional, personOption } from '../options/index.ts';
+import { fetchConfirmedKeyChanges, type GrantHolder, requireGrantHolder } from './github/grant-holder.ts';
+import { type GrantKeyChange, keyDiffLines, listGrantedPlaces } from './github/key-changes.ts';
+import { type KeySyncIntent, planQueuedKeyRemoval } from './github/plan-queued-removal.ts';
+import { GRANT_QUEUE_SCHEDULE, type QueuedAccess, queueAccessStep, readQueuedAccess } from './grants/queue.ts';
+import { syncKeysSteps } from './grants/steps.ts';
 
 interface SyncOptions {
   readonly person: string;

@@ -1,17 +1,17 @@
 import type { Card } from '../../src/core/card.ts';
 import type { Guest, GuestDetail } from '../../src/core/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/command.ts';
+import { GRANT_RECORDS, grantSchema, QUEUED_GRANT_RECORDS, readRecords } from '../../src/core/kept-records.ts';
 import type { CtUser } from '../../src/core/nodes.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { GRANT_RECORDS, grantSchema, QUEUED_GRANT_RECORDS, readRecords } from '../../src/core/records-kept.ts';
 import { countOf } from '../../src/core/text/format.ts';
-import { bareIp } from '../parts/address.ts';
-import { answerOf, attempt } from '../parts/attempt.ts';
-import { ctOption } from '../parts/options.ts';
-import { describeTimeLimit } from '../parts/time-limits.ts';
-import { describeStrayJumpKey, jumpKeyLeadsTo, readStrayJumpKeys } from './parts/jump-keys.ts';
-import { queuedAccessSchema, readQueuedAccess } from './parts/queue.ts';
-import { type AccountFacts, describeAccount, describeKeyExpiry } from './parts/who-table.ts';
+import { answerOf, attempt } from '../cluster/reading/attempt.ts';
+import { bareIp } from '../guest/address.ts';
+import { ctOption } from '../options/index.ts';
+import { describeTimeLimit } from '../options/time-limits.ts';
+import { type AccountFacts, describeAccount, describeKeyExpiry } from './accounts/describe.ts';
+import { describeStrayJumpKey, jumpKeyLeadsTo, readStrayJumpKeys } from './accounts/stray-jump-keys.ts';
+import { queuedAccessSchema, readQueuedAccess } from './grants/queue.ts';
 
 export const sshWho = defineCommand({
   name: 'ssh who',

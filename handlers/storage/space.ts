@@ -4,13 +4,13 @@ import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/
 import { fail } from '../../src/core/failure.ts';
 import { allInSlices } from '../../src/core/slices.ts';
 import { formatBytes, formatPercent } from '../../src/core/text/format.ts';
-import { answerOf, attempt } from '../parts/attempt.ts';
-import { requireNode, requireNodeOnline } from '../parts/checks.ts';
-import { nodeOption, optional, storageOption } from '../parts/options.ts';
-import { readBindMountWarning } from '../parts/outside.ts';
-import { SEE_BACKUPS_PRIVILEGES } from '../parts/privileges.ts';
-import type { NodeStorage, UsageRow } from './parts/holder.ts';
-import { readUsageRows } from './parts/holders.ts';
+import { readBindMountWarning } from '../cards/bind-mounts.ts';
+import { answerOf, attempt } from '../cluster/reading/attempt.ts';
+import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
+import { SEE_BACKUPS_PRIVILEGES } from '../operations/privileges.ts';
+import { nodeOption, optional, storageOption } from '../options/index.ts';
+import { readUsageRows } from './usage/all-rows.ts';
+import type { NodeStorage, UsageRow } from './usage/row.ts';
 
 export const storageSpace = defineCommand({
   name: 'storage space',

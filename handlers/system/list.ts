@@ -2,8 +2,8 @@ import { defineCommand } from '../../src/core/command.ts';
 import { keepOffLine } from '../../src/core/keep-off.ts';
 import { SYSTEM_NAMES } from '../../src/core/systems.ts';
 import { countOf } from '../../src/core/text/format.ts';
-import { SYSTEM_DESCRIPTIONS } from './parts/names.ts';
-import { GRADE_TONES, notCheckedCard, readSystemStatuses, type SystemStatus } from './parts/standing.ts';
+import { GRADE_TONES, notCheckedCard, readSystemStatuses, type SystemStatus } from './status/grades.ts';
+import { SYSTEM_DESCRIPTIONS } from './status/names.ts';
 
 const MAX_BUTTONS = 5;
 

@@ -1,10 +1,10 @@
 import type { Card } from '../../src/core/card.ts';
 import { type CommandAlias, defineCommand, type ReadContext } from '../../src/core/command.ts';
 import type { SystemName } from '../../src/core/systems.ts';
-import { answerOf, attempt } from '../parts/attempt.ts';
-import { systemCard } from './parts/card.ts';
-import { SYSTEM_DESCRIPTIONS, systemOption } from './parts/names.ts';
-import { notCheckedCard, readSystemStatuses } from './parts/standing.ts';
+import { answerOf, attempt } from '../cluster/reading/attempt.ts';
+import { systemCard } from './status/card.ts';
+import { notCheckedCard, readSystemStatuses } from './status/grades.ts';
+import { SYSTEM_DESCRIPTIONS, systemOption } from './status/names.ts';
 
 const aliasesFor = (name: SystemName, ...commands: string[]): CommandAlias[] =>
   commands.map((typed) => ({ typed, sets: { system: name } }));

@@ -1,3 +1,3 @@
-import { resizeVm } from '../parts/resize/command.ts';
+import { resizeVm } from '../guest/resize/command.ts';
 
 export const vmResize = resizeVm;

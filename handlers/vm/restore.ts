@@ -1,4 +1,4 @@
-import { restoreCommand } from '../parts/restore/command.ts';
+import { restoreCommand } from '../guest/restore/command.ts';
 
 export const vmRestore = restoreCommand('qemu', [
   'qm restore {vmid}',

@@ -1,13 +1,13 @@
 import type { Platform } from '../core/chat.ts';
 import type { FindPerson } from '../core/command.ts';
-import type { Json } from '../core/plan.ts';
-import type { KeptRecord, KeptRecords } from '../core/records-kept.ts';
+import type { KeptRecord, KeptRecords } from '../core/kept-records.ts';
 import {
   GITHUB_LINK_RECORDS,
   githubLinkSchema,
   IGNORED_KEY_CHANGE_RECORDS,
   readRecords,
-} from '../core/records-kept.ts';
+} from '../core/kept-records.ts';
+import type { Json } from '../core/plan.ts';
 import type { Store } from '../core/store.ts';
 import type { FoundPerson, People } from './people.ts';
 

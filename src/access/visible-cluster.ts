@@ -1,10 +1,10 @@
+import { cachePerObject } from '../core/cache-per-object.ts';
 import type { ClusterReader, Guest, Node, VisibleCluster } from '../core/cluster.ts';
 import { fail } from '../core/failure.ts';
-import { findNodeByName } from '../core/node-named.ts';
-import { cachePerObject } from '../core/per-object.ts';
+import { findNodeByName } from '../core/find-node.ts';
 import { readStorageUse } from '../core/pve/volume-use.ts';
 import { inSlices } from '../core/slices.ts';
-import { type FormerLocations, findDestroyedGuests } from './gone-guests.ts';
+import { type FormerLocations, findDestroyedGuests } from './destroyed-guests.ts';
 import { failAsAmbiguous, pickGuest } from './pick-guest.ts';
 
 type SeesDestroyed = (guest: Guest, where: Pick<FormerLocations, 'nodes' | 'pools'>) => boolean;

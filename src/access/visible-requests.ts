@@ -1,16 +1,16 @@
 import { auditIndexColumns } from '../core/audit-chain.ts';
 import { isGuestChange } from '../core/changes/change.ts';
-import { changesOfPlan } from '../core/changes/of-step.ts';
+import { changesOfPlan } from '../core/changes/step-changes.ts';
 import type { RequestHistory } from '../core/command.ts';
-import type { AuditEntry, RequestRecord } from '../core/request.ts';
 import {
   type GuestVisibility,
   mentionsHiddenGuest,
   redactHiddenGuests,
   redactHiddenGuestsInJson,
-} from '../core/sight.ts';
+} from '../core/guest-visibility.ts';
+import type { AuditEntry, RequestRecord } from '../core/request.ts';
 import { firstVisibleRows } from './first-visible.ts';
-import { type GuestResource, guestsToSee } from './questions.ts';
+import { type GuestResource, guestsToSee } from './policy-questions.ts';
 import { failAsUnknownRequest } from './visible-records.ts';
 
 /** These functions filter requests and their audit for somebody who may see only some guests. */

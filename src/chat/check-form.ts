@@ -3,9 +3,9 @@ import type { ChatPlace, FieldErrors } from '../core/chat.ts';
 import { Failed, type Failure, type FailureKind } from '../core/failure.ts';
 import type { Person } from '../core/person.ts';
 import { commandPrefixAt } from '../requests/planning.ts';
-import type { HandlerContexts } from './contexts.ts';
-import type { ChatParts } from './parts.ts';
-import { chooseCluster } from './which-cluster.ts';
+import { chooseCluster } from './choose-cluster.ts';
+import type { ChatParts } from './dependencies.ts';
+import type { HandlerContexts } from './handler-contexts.ts';
 
 /** A command as a form holds it. */
 export interface FilledCommand {

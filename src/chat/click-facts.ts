@@ -7,7 +7,7 @@ import type { PolicyNeed, PolicyVerdict } from '../core/policy.ts';
 import type { RequestRecord } from '../core/request.ts';
 import type { ButtonVerb, RequestButton } from '../core/store.ts';
 import { needsSecondFactorFor } from '../requests/planning.ts';
-import type { ButtonParts } from './parts.ts';
+import type { ButtonParts } from './dependencies.ts';
 import { viewerOf } from './viewer.ts';
 
 /** The person who clicks, with the roles that they have at this moment. */

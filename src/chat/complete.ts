@@ -1,16 +1,16 @@
 import { distance } from 'fastest-levenshtein';
-import { guestResource, policyQuestion, readingContext } from '../access/questions.ts';
+import { guestResource, policyQuestion, readingContext } from '../access/policy-questions.ts';
+import { cachePerObject } from '../core/cache-per-object.ts';
 import type { CompletionChoice, CompletionQuery } from '../core/chat.ts';
 import type { ClusterReader, Guest, VisibleCluster } from '../core/cluster.ts';
 import { type CommandOption, shownCommandName } from '../core/command.ts';
-import { cachePerObject } from '../core/per-object.ts';
 import type { Person } from '../core/person.ts';
 import { describeRequestState } from '../core/request.ts';
 import { toMs } from '../core/time-units.ts';
+import { clusterOfChannel } from './choose-cluster.ts';
 import { PathCompleter, type ReadableContainer } from './complete-paths.ts';
-import type { HandlerContexts } from './contexts.ts';
-import type { ChatParts } from './parts.ts';
-import { clusterOfChannel } from './which-cluster.ts';
+import type { ChatParts } from './dependencies.ts';
+import type { HandlerContexts } from './handler-contexts.ts';
 
 /** Keystrokes come fast, so those within this time share one reader and the answers that it has got. */
 const READER_LIFETIME_MS = toMs(5);

@@ -1,4 +1,4 @@
-import { policyQuestion, requestResource } from '../access/questions.ts';
+import { policyQuestion, requestResource } from '../access/policy-questions.ts';
 import { checkOptions, type ParsedCommand } from '../commands/parse.ts';
 import { CLUSTER_OPTION } from '../commands/registry.ts';
 import type { Card } from '../core/card.ts';
@@ -22,6 +22,7 @@ import type { PolicyVerdict } from '../core/policy.ts';
 import type { NewAuditEntry } from '../core/store.ts';
 import { ANSWER_NOTICE_PREFIX, storedOffer, withButtons } from '../messages/notices.ts';
 import { failureCard, notAllowedFailure, verdictDetails } from '../requests/failures.ts';
+import { clusterOrBot } from './choose-cluster.ts';
 import {
   assertIsJudgedRequest,
   assertRolesKnownUnlessStopping,
@@ -30,12 +31,11 @@ import {
   failReasonMissing,
   failRolesUnknown,
 } from './command-guards.ts';
-import type { HandlerContexts } from './contexts.ts';
+import type { ChatParts } from './dependencies.ts';
 import { askEveryCluster } from './every-cluster.ts';
-import type { ChatParts } from './parts.ts';
+import type { HandlerContexts } from './handler-contexts.ts';
 import type { RateLimits } from './rate-limits.ts';
 import { deliveryId, refusalRecord } from './refusals.ts';
-import { clusterOrBot } from './which-cluster.ts';
 import { withWholeOutput } from './whole-output.ts';
 
 /** A command that has been parsed, with who asked, where, and about which cluster. */

@@ -14,12 +14,12 @@ import type {
 import { Failed, type Failure } from '../core/failure.ts';
 import type { StoredOffer } from '../core/store.ts';
 import { withoutSecondFactorCode } from '../requests/forms.ts';
-import { checkButtonForm, requestButtonPrompt } from './buttons.ts';
 import { checkCommandForm, type FilledCommand, fieldErrorsOf } from './check-form.ts';
-import type { HandlerContexts } from './contexts.ts';
-import { applyCorrections, correctionForm, FormDrafts } from './drafts.ts';
-import type { ChatParts } from './parts.ts';
+import type { ChatParts } from './dependencies.ts';
+import { applyCorrections, correctionForm, FormDrafts } from './form-drafts.ts';
+import type { HandlerContexts } from './handler-contexts.ts';
 import { prefilledOptions } from './prefill.ts';
+import { checkButtonForm, requestButtonPrompt } from './request-buttons.ts';
 
 /** What a button stands for once its form is filled: a command, or a click on a request's button with its answers. */
 export type ButtonMeaning =

@@ -2,9 +2,9 @@ import { CLUSTER_OPTION } from '../commands/registry.ts';
 import type { Actor, ChatPlace } from '../core/chat.ts';
 import type { Command } from '../core/command.ts';
 import { incidentCardKey } from '../messages/keys.ts';
-import type { ChatParts } from './parts.ts';
+import { clusterOfChannel } from './choose-cluster.ts';
+import type { ChatParts } from './dependencies.ts';
 import { viewerOf } from './viewer.ts';
-import { clusterOfChannel } from './which-cluster.ts';
 
 /** Only this many recent cards are searched for a thread, since nobody talks about older ones. */
 const RECENT_CARDS = 100;

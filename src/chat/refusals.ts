@@ -6,8 +6,8 @@ import { SecretMasker } from '../core/text/mask-secrets.ts';
 import { truncate } from '../core/text/untrusted.ts';
 import { failureCard } from '../requests/failures.ts';
 import type { ClickFacts } from './click-facts.ts';
+import type { ButtonParts } from './dependencies.ts';
 import type { Objection } from './objections.ts';
-import type { ButtonParts } from './parts.ts';
 
 /** What is refused may be anything, so a record keeps only this much of each text, name and list. */
 const MAX_TEXT_LENGTH = 300;

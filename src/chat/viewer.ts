@@ -1,12 +1,12 @@
-import { type GuestResource, policyQuestion } from '../access/questions.ts';
+import { type GuestResource, policyQuestion } from '../access/policy-questions.ts';
 import type { RequestViewer } from '../access/visible-requests.ts';
 import type { ChatPlace } from '../core/chat.ts';
 import { Failed } from '../core/failure.ts';
+import { type GuestVisibility, SEES_ALL } from '../core/guest-visibility.ts';
 import type { Person } from '../core/person.ts';
-import { type GuestVisibility, SEES_ALL } from '../core/sight.ts';
 import { inSlices } from '../core/slices.ts';
 import type { KnownGuest } from '../incidents/incidents.ts';
-import type { ChatParts } from './parts.ts';
+import type { ChatParts } from './dependencies.ts';
 
 type ViewerParts = Pick<ChatParts, 'clusters' | 'incidents' | 'judge' | 'planning'>;
 

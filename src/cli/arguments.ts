@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util';
 import { fail } from '../core/failure.ts';
-import { findClosestMatch } from '../core/text/nearest.ts';
+import { findClosestMatch } from '../core/text/closest-match.ts';
 import { generalHelp, helpForVerbs, optionUsage, versionText } from './help.ts';
 import type { OptionValues } from './option-values.ts';
 import { CLI_VERBS, type CliOption, type CliVerb } from './verbs.ts';

@@ -1,5 +1,5 @@
 import type { ClusterReader } from '../core/cluster.ts';
-import type { DoctorFinding } from '../core/finding.ts';
+import type { DoctorFinding } from '../core/doctor-finding.ts';
 import { countOf, formatAge } from '../core/text/format.ts';
 import { toSeconds } from '../core/time-units.ts';
 

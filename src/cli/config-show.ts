@@ -1,6 +1,6 @@
+import { SECRET_REFERENCE } from '../config/file-permissions.ts';
 import { configOutline, type Setting, settingsBelow } from '../config/outline.ts';
 import { type ConfigWithRemarks, readConfigWithRemarks } from '../config/read.ts';
-import { SECRET_REFERENCE } from '../config/secret-files.ts';
 import { formatDuration } from '../core/text/format.ts';
 import { SecretMasker } from '../core/text/mask-secrets.ts';
 import { visibleLine } from '../core/text/untrusted.ts';

@@ -70,7 +70,7 @@ const CHANNEL_NAME_READERS: Record<ChatService, (channel: string, config: Config
   },
   async discord(channel, { discord }) {
     if (!discord) return undefined;
-    const { createDiscordSetupClient } = await import('../../adapters/discord/new-bot.ts');
+    const { createDiscordSetupClient } = await import('../../adapters/discord/setup-client.ts');
     const bot = createDiscordSetupClient(discord.botToken, discord.apiUrl);
     const channels = await bot.channels(discord.guild).finally(() => bot.close());
     return channels.find(({ id }) => id === channel)?.name;

@@ -9,8 +9,8 @@ import { type Incident, SILENCE_RECORDS, type Silence } from '../core/incident.t
 import { makeLog } from '../core/log.ts';
 import type { News } from '../core/news.ts';
 import type { Store } from '../core/store.ts';
+import { cardTextAsString } from '../core/text/card-text.ts';
 import { formatIsoDateTime } from '../core/text/format.ts';
-import { cardTextAsString } from '../core/text/said.ts';
 import { DAY, MINUTE, toMs } from '../core/time-units.ts';
 import { withoutAge } from '../incidents/card.ts';
 import { Incidents } from '../incidents/incidents.ts';
@@ -21,11 +21,11 @@ import { incidentCardKey } from '../messages/keys.ts';
 import { placeKey } from '../messages/places.ts';
 import { lastBackupTime, oldestBackup } from '../monitoring/detectors/backups/last-backups.ts';
 import { blankDetectorMemory, type DetectorMemory } from '../monitoring/detectors/index.ts';
-import { readConfigWithStoreSecrets } from './audit/store.ts';
 import type { OptionValues } from './option-values.ts';
 import { print } from './print.ts';
 import { finalNews, type Recording, type ReplayOutput, readRecordings, replayAsJson, replaySteps } from './replay.ts';
 import { type KnownSilences, readSilences, silenceRemark } from './replay-silences.ts';
+import { readConfigWithStoreSecrets } from './store-config.ts';
 
 /** This file makes the messages of a recording with the same code that posts them, on a store in memory. */
 

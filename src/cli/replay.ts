@@ -12,7 +12,7 @@ import {
   detectNews,
   detectTimedNews,
 } from '../monitoring/detectors/index.ts';
-import { readableRows } from '../monitoring/detectors/read.ts';
+import { readableRows } from '../monitoring/detectors/read-answers.ts';
 
 /**
  * `bascule replay FILE… [--json]`: recorded answers through the very code that watches, and what it would post in

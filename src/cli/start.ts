@@ -15,9 +15,9 @@ import { serveHealth } from '../health/health.ts';
 import { configuredChannelsOn } from './doctor/chats.ts';
 import { startupGreeting, withFirstPostPrinted } from './greeting.ts';
 import { logSentence } from './log-sentences.ts';
+import { missingAlertChannelFindings } from './missing-alert-channels.ts';
 import { type OptionValues, readPortOption } from './option-values.ts';
 import { print } from './print.ts';
-import { missingAlertChannelFindings } from './without-alerts.ts';
 
 const PARENT_CHECK_MS = 500;
 

@@ -1,7 +1,7 @@
 import { type Command, shownCommandName } from '../core/command.ts';
 import { type Failure, fail } from '../core/failure.ts';
+import { formatCommandLine } from './format-command-line.ts';
 import { isFreeName, isGuestOption } from './option-kinds.ts';
-import { formatCommandLine } from './typed-again.ts';
 
 /** A command line as far as it could be read. */
 interface PartialLine {

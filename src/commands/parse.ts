@@ -1,11 +1,11 @@
 import { type Command, shownCommandName } from '../core/command.ts';
 import { fail } from '../core/failure.ts';
-import { stripCommandSurroundings } from '../core/text/addressed.ts';
-import { assertOptionExists, nearestName } from './names.ts';
+import { stripCommandSurroundings } from '../core/text/command-surroundings.ts';
+import { formatCommandLine } from './format-command-line.ts';
 import { readOptions } from './read-options.ts';
 import { type CommandRegistry, isOptionRequired } from './registry.ts';
+import { assertOptionExists, nearestName } from './suggest-names.ts';
 import { assertQuoteClosed, type CommandToken, tokenizeCommand } from './tokens.ts';
-import { formatCommandLine } from './typed-again.ts';
 
 export { formatCommandLine, nearestName };
 

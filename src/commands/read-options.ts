@@ -1,8 +1,8 @@
 import { type Command, type CommandOption, shownCommandName } from '../core/command.ts';
 import { failExtraWord } from './extra-word.ts';
-import { assertOptionExists, nearestName } from './names.ts';
 import { isFreeName, isGuestOption, isOneWordOption } from './option-kinds.ts';
 import { CLUSTER_OPTION, type CommandRegistry } from './registry.ts';
+import { assertOptionExists, nearestName } from './suggest-names.ts';
 import { assertQuoteClosed, type CommandToken, failOptionGivenTwice, tokenizeCommand } from './tokens.ts';
 
 /**

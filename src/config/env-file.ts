@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { fail } from '../core/failure.ts';
-import { decodeText } from './decode.ts';
-import { SECRET_REFERENCE, whySecretFileIsUnsafe } from './secret-files.ts';
+import { decodeText } from './decode-text.ts';
+import { SECRET_REFERENCE, whySecretFileIsUnsafe } from './file-permissions.ts';
 
 /** `bascule.env` lies beside `bascule.yaml` and holds the secrets that `bascule init` wrote, one NAME=value a line. */
 export const envFileOf = (config: string): string => `${config.replace(/\.ya?ml$/i, '')}.env`;

@@ -1,9 +1,9 @@
 import { accessSync, constants, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { describeFileError } from '../core/text/file-problem.ts';
-import { decodeText } from './decode.ts';
+import { decodeText } from './decode-text.ts';
+import { SECRET_REFERENCE, whySecretFileIsUnsafe } from './file-permissions.ts';
 import { UNAVAILABLE_SECRET_PREFIX } from './schema-secret.ts';
-import { SECRET_REFERENCE, whySecretFileIsUnsafe } from './secret-files.ts';
 
 /** It stands in for a secret that cannot be read here, and is long enough for every setting's minimum. */
 const UNAVAILABLE_SECRET = `${UNAVAILABLE_SECRET_PREFIX}-at-this-terminal`;

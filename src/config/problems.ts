@@ -1,7 +1,7 @@
 import { type Document, isMap, isNode, isScalar, isSeq } from 'yaml';
 import type { z } from 'zod';
 import { Failed, failure } from '../core/failure.ts';
-import { findClosestMatch } from '../core/text/nearest.ts';
+import { findClosestMatch } from '../core/text/closest-match.ts';
 import { configOutline, settingsBelow } from './outline.ts';
 
 /** Says what is wrong with a config, where, and what it may be instead. */

@@ -4,17 +4,17 @@ import { type Document, isMap, isPair, LineCounter, parseDocument, visit } from 
 import { fail } from '../core/failure.ts';
 import { describeFileError } from '../core/text/file-problem.ts';
 import { crossCheckConfig } from './cross-check.ts';
-import { decodeText } from './decode.ts';
+import { decodeText } from './decode-text.ts';
 import { withEnvFile } from './env-file.ts';
+import { assertConfigFileProtected, assertNamedFilesProtected } from './file-permissions.ts';
 import { fillSecrets } from './fill-secrets.ts';
-import { issuesOfClosestForm, zodIssueMessage } from './issues.ts';
 import { withLowerCaseChoices } from './outline.ts';
 import { withAbsolutePaths } from './paths.ts';
 import { describeConfigIssue, offsetOfSetting, refusedConfigError } from './problems.ts';
 import { configRemarks } from './remarks.ts';
 import { type Config, configSchema } from './schema.ts';
-import { assertConfigFileProtected, assertNamedFilesProtected } from './secret-files.ts';
 import { yamlProblems } from './yaml-problems.ts';
+import { issuesOfClosestForm, zodIssueMessage } from './zod-messages.ts';
 
 /**
  * Which secrets must be readable. At a terminal those of a service are not: systemd reads them from files that only root

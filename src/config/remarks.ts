@@ -1,9 +1,9 @@
 import { asText } from '../core/json.ts';
 import { formatMiB } from '../core/text/format.ts';
-import { expandAlertKind } from './copied.ts';
 import { hasLoneM } from './durations.ts';
 import { type WrittenValue, writtenValuesIn } from './outline.ts';
 import type { Config } from './schema.ts';
+import { expandAlertKind } from './schema-pasted-values.ts';
 import { UNAVAILABLE_SECRET_PREFIX } from './schema-secret.ts';
 
 /**

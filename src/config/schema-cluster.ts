@@ -2,15 +2,15 @@ import { IANAZone } from 'luxon';
 import { z } from 'zod';
 import type { Platform } from '../core/platforms.ts';
 import { DAY, HOUR, MINUTE, WEEK } from '../core/time-units.ts';
+import { durationSetting, intervalSetting, longDurationSetting } from './durations.ts';
 import {
   alertKindSchema,
   certificateFingerprintSchema,
   hostKeySchema,
   tagListSchema,
   timeOfDaySchema,
-} from './copied.ts';
-import { quantitySetting } from './counted.ts';
-import { durationSetting, intervalSetting, longDurationSetting } from './durations.ts';
+} from './schema-pasted-values.ts';
+import { quantitySetting } from './schema-quantities.ts';
 import { secretSetting } from './schema-secret.ts';
 import { systemsSchema } from './schema-systems.ts';
 

@@ -1,10 +1,10 @@
 import { isIP } from 'node:net';
 import { z } from 'zod';
-import { MAX_UNITS_PER_CONTAINER, SYSTEMD_UNIT_NAME } from '../core/services.ts';
+import { MAX_UNITS_PER_CONTAINER, SYSTEMD_UNIT_NAME } from '../core/systemd-units.ts';
 import { GUEST_CHECKS } from '../core/systems.ts';
-import { parseWebAddress } from '../core/web.ts';
-import { quantitySetting } from './counted.ts';
+import { parseWebAddress } from '../core/web-probes.ts';
 import { longDurationSetting } from './durations.ts';
+import { quantitySetting } from './schema-quantities.ts';
 import { secretSetting } from './schema-secret.ts';
 
 const nonEmptyText = z.string().trim().min(1);

@@ -1,10 +1,15 @@
 import { z } from 'zod';
 import type { ChatService, GroupsSetting, Platform } from '../core/platforms.ts';
 import { HOUR, WEEK } from '../core/time-units.ts';
-import { certificateFingerprintSchema, discordUserSchema, githubLoginSchema, slackMemberSchema } from './copied.ts';
-import { quantitySetting } from './counted.ts';
 import { durationSetting, intervalSetting } from './durations.ts';
 import { channelSettings, clusterSchema, nameListSchema } from './schema-cluster.ts';
+import {
+  certificateFingerprintSchema,
+  discordUserSchema,
+  githubLoginSchema,
+  slackMemberSchema,
+} from './schema-pasted-values.ts';
+import { quantitySetting } from './schema-quantities.ts';
 import { secretSetting, UNAVAILABLE_SECRET_PREFIX } from './schema-secret.ts';
 
 /**

@@ -9,12 +9,12 @@ import type {
 } from './backups.ts';
 import type { CephSummary } from './ceph.ts';
 import type { BackupSource, Effect } from './effects.ts';
-import type { GuestLookup } from './guest-now.ts';
+import type { GuestLookup } from './guest-lookup.ts';
 import type { GuestSettings, StorageUse, StoredVolume } from './guest-settings.ts';
 import type { Guest, GuestDetail, GuestSetup, GuestType, Snapshots, Volume } from './guests.ts';
 import type { HaManager, HaPlacement, HaService, HaSetup } from './ha.ts';
-import type { HistoryPeriod, LoadSample } from './history.ts';
 import type { Json } from './json.ts';
+import type { HistoryPeriod, LoadSample } from './load-history.ts';
 import type { Membership, Node, NodeDetail } from './membership.ts';
 import type { Observation } from './news.ts';
 import type { Probe, ProbeAnswer, StepTrace } from './probe.ts';

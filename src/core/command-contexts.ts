@@ -2,21 +2,21 @@ import type { AuditFilter } from './audit-chain.ts';
 import type { MenuEntry } from './chat.ts';
 import type { Clock } from './clock.ts';
 import type { ClusterReader, Guest, GuestDetail, VisibleCluster } from './cluster.ts';
-import type { ZfsCopyReport } from './copies.ts';
 import type { Defaults } from './defaults.ts';
 import type { Github } from './github.ts';
 import type { AlertReader, AlertWriter, Incident, TestAlertResult } from './incident.ts';
 import type { KeepOffOrder } from './keep-off.ts';
+import type { KeptRecords } from './kept-records.ts';
+import type { BotLocation, ClusterSite } from './locations.ts';
 import type { Severity } from './news.ts';
 import type { NodeReader } from './nodes.ts';
 import type { Person, RoleSource } from './person.ts';
 import type { AnyIntent, Intent, Plan } from './plan.ts';
 import type { PolicyVerdict, WhyHeldBack } from './policy.ts';
-import type { KeptRecords } from './records-kept.ts';
 import type { AuditEntry, RequestRecord, RunRecord } from './request.ts';
 import type { Enrolment } from './second-factors.ts';
 import type { SystemName } from './systems.ts';
-import type { BotLocation, ClusterSite } from './where.ts';
+import type { ZfsCopyReport } from './zfs-copies.ts';
 
 /** What the bot gives to each kind of command while it runs. Commands import these types from command.ts. */
 

@@ -5,8 +5,8 @@ import type { AnyIntent, Intent, Plan, PlanBody } from './plan.ts';
 import type { RunRecord } from './request.ts';
 
 export type * from './command-contexts.ts';
+export type { BotLocation, ClusterSite } from './locations.ts';
 export type { PlanBody } from './plan.ts';
-export type { BotLocation, ClusterSite } from './where.ts';
 
 /**
  * What a command can change.

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { cachePerObject } from './per-object.ts';
+import { cachePerObject } from './cache-per-object.ts';
 
 /** Compiling a schema takes about as long as parsing this many rows with it. */
 const ROWS_WORTH_COMPILING = 1000;

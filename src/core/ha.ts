@@ -1,5 +1,5 @@
+import { cachePerObject } from './cache-per-object.ts';
 import type { Guest } from './guests.ts';
-import { cachePerObject } from './per-object.ts';
 import { naturalOrder } from './text/order.ts';
 
 /**

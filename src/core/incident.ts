@@ -2,10 +2,10 @@ import { z } from 'zod';
 import type { BackupNights } from './backup-nights.ts';
 import type { Card } from './card.ts';
 import type { NodeOrders } from './keep-off.ts';
+import type { KeptRecords } from './kept-records.ts';
+import { endStampSchema, readRecords } from './kept-records.ts';
 import type { News, NewsKind, Severity } from './news.ts';
 import { parseStamp } from './plan.ts';
-import type { KeptRecords } from './records-kept.ts';
-import { endStampSchema, readRecords } from './records-kept.ts';
 import type { SystemReport } from './systems.ts';
 
 /** The label of the button with which somebody takes on an alert. Slack also offers it on the message. */

@@ -2,8 +2,8 @@ import type { Card, CardText } from './card.ts';
 import type { Failure } from './failure.ts';
 import type { News } from './news.ts';
 import type { SystemReport } from './systems.ts';
+import { cardText, cardTextAsString } from './text/card-text.ts';
 import { capitalize } from './text/format.ts';
-import { cardText, cardTextAsString } from './text/said.ts';
 
 /**
  * While an alert says that a node must stay off, no other card may advise people to start it. This file replaces such

@@ -1,10 +1,10 @@
 import type { CommandOffer } from './card.ts';
+import type { ClusterSite } from './locations.ts';
 import type { NewsKind } from './news-kinds.ts';
 import type { CurvesPicture } from './picture.ts';
 import type { Json } from './plan.ts';
 import type { Severity } from './severity.ts';
 import type { SystemReport, SystemSettings } from './systems.ts';
-import type { ClusterSite } from './where.ts';
 
 export { NEWS_KINDS, type NewsKind } from './news-kinds.ts';
 export type { Severity };

@@ -1,4 +1,4 @@
-import { changesOfPlan } from './changes/of-step.ts';
+import { changesOfPlan } from './changes/step-changes.ts';
 import type { Plan } from './plan.ts';
 
 /**

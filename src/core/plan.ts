@@ -19,8 +19,8 @@ export {
   type RecordWrite,
 } from './effects.ts';
 export type { GuestType } from './guests.ts';
-export { fillPlaceholders, formatStamp, type PlaceholderValues, parseStamp, RUN_MARKER } from './holes.ts';
 export { canonicalJson, type Json } from './json.ts';
+export { fillPlaceholders, formatStamp, type PlaceholderValues, parseStamp, RUN_MARKER } from './placeholders.ts';
 export type { Probe } from './probe.ts';
 
 /**

@@ -1,7 +1,7 @@
 import type { NodeCall, RecordWrite } from './effects.ts';
 import type { GuestType } from './guests.ts';
-import type { PlaceholderValues } from './holes.ts';
 import type { Json } from './json.ts';
+import type { PlaceholderValues } from './placeholders.ts';
 
 /**
  * The state that a call brings about. After a lost answer or a crash, the bot checks it to find out what became of the

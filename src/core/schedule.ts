@@ -3,13 +3,13 @@ import type { Clock } from './clock.ts';
 import type { VisibleCluster } from './cluster.ts';
 import type { Defaults } from './defaults.ts';
 import type { Github } from './github.ts';
+import type { KeptRecords } from './kept-records.ts';
+import type { BotLocation, ClusterSite } from './locations.ts';
 import type { NodeReader } from './nodes.ts';
 import type { Json } from './plan.ts';
 import type { WhyHeldBack } from './policy.ts';
-import type { KeptRecords } from './records-kept.ts';
 import type { RequestRecord } from './request.ts';
 import type { SystemReport } from './systems.ts';
-import type { BotLocation, ClusterSite } from './where.ts';
 
 /**
  * Work that runs on a schedule. It reads, posts notices and requests commands as `Automation::<name>`. It has no

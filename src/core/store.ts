@@ -2,8 +2,8 @@ import type { AuditFilter, AuditHead } from './audit-chain.ts';
 import type { Card } from './card.ts';
 import type { ChatPlace, PostedMessage } from './chat.ts';
 import type { IncidentStore } from './incident.ts';
+import type { KeptRecord } from './kept-records.ts';
 import type { MonitoringStore } from './news.ts';
-import type { KeptRecord } from './records-kept.ts';
 import type { AuditEntry, RequestRecord, RequestState, StepRecord, Vote } from './request.ts';
 import type { BotMembership, JoinOptions, LetterStore } from './spread.ts';
 

@@ -1,8 +1,8 @@
 import type { Table } from './card.ts';
-import type { ZfsCopyReport } from './copies.ts';
 import type { Json } from './json.ts';
-import type { ServiceRule } from './services.ts';
 import type { Severity } from './severity.ts';
+import type { ServiceRule } from './systemd-units.ts';
+import type { ZfsCopyReport } from './zfs-copies.ts';
 
 /**
  * The systems that guests depend on besides Proxmox, and their state as monitoring last saw it. Times are epoch

@@ -5,14 +5,14 @@ import { type KeepOffOrder, keepOffLine } from '../core/keep-off.ts';
 import type { News } from '../core/news.ts';
 import type { BackupCalendar } from '../core/picture.ts';
 import type { SystemReport } from '../core/systems.ts';
+import { cardText } from '../core/text/card-text.ts';
 import { countOf, formatDate, formatDayNear, formatDuration, formatWeekdayAndTime } from '../core/text/format.ts';
-import { cardText } from '../core/text/said.ts';
 import { toMs, toSeconds } from '../core/time-units.ts';
 import { listVmidsAndNames, vmidAndName } from '../monitoring/detectors/guest-names.ts';
 import { incidentCard, withoutAge } from './card.ts';
 import { backupWarningLines, type DailyNotes, dailyNoteLines } from './daily-report-notes.ts';
 import { hasEndedWithoutProof } from './ending.ts';
-import { openMembers } from './group.ts';
+import { openMembers } from './grouping.ts';
 import { guestsWithProblem, isFailedBackup } from './kinds.ts';
 import type { OldestCopies } from './parts.ts';
 

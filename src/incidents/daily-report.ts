@@ -1,6 +1,6 @@
 import { DateTime } from 'luxon';
 import { backupCalendarPicture, lastBackupNights } from '../core/backup-calendar.ts';
-import { changesOfPlan } from '../core/changes/of-step.ts';
+import { changesOfPlan } from '../core/changes/step-changes.ts';
 import { readActiveSilences } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import type { BackupCalendar } from '../core/picture.ts';
@@ -20,7 +20,7 @@ import {
   emptyDailyNotes,
   notesAfterReport,
 } from './daily-report-notes.ts';
-import type { KeepOffOrders } from './node-orders.ts';
+import type { KeepOffOrders } from './keep-off-orders.ts';
 import type { IncidentParts } from './parts.ts';
 import { nextTimeOfDay } from './quiet-hours.ts';
 import { clusterAlertRoutes } from './routes.ts';

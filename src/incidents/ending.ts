@@ -1,7 +1,7 @@
 import type { Incident } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
 import { titleLineOf } from './card-text.ts';
-import { newestPerMember } from './group.ts';
+import { newestPerMember } from './grouping.ts';
 
 /** An alert is called resolved only with proof that the thing is OK again. Every other end has words of its own. */
 

@@ -1,10 +1,10 @@
 import type { Card } from '../core/card.ts';
 import type { Escalation, Incident } from '../core/incident.ts';
+import { cardText, cardTextAsString } from '../core/text/card-text.ts';
 import { capitalize } from '../core/text/format.ts';
-import { cardText, cardTextAsString } from '../core/text/said.ts';
 import { type AlertCardContext, incidentCard } from './card.ts';
 import { isNextStepLine, linkToAlert } from './card-text.ts';
-import { openMembers, worstKindAndSeverity } from './group.ts';
+import { openMembers, worstKindAndSeverity } from './grouping.ts';
 
 /** An escalation is a new message about a change of an open alert. Its title is what a phone shows. */
 

@@ -4,7 +4,7 @@ import { SEVERITIES, severityRank } from '../core/severity.ts';
 import { DAY, HOUR, MINUTE, toMs } from '../core/time-units.ts';
 import { followsFromFailedBackups, haveOneCause } from './causes.ts';
 import { newsHeadline } from './ending.ts';
-import { FLAP_WINDOW_MS, GROUP_WINDOW_MS, isFlapping, openMembers } from './group.ts';
+import { FLAP_WINDOW_MS, GROUP_WINDOW_MS, isFlapping, openMembers } from './grouping.ts';
 import { guestsWithProblem, hasSeverityAtLeast } from './kinds.ts';
 import { replicasAtRisk } from './lost-changes.ts';
 import { isSystemNews } from './system-groups.ts';

@@ -1,14 +1,18 @@
 import { z } from 'zod';
 import type { Card, CommandOffer, Table } from '../core/card.ts';
-import { ZFS_COPY_PREFIX } from '../core/copies.ts';
 import type { Incident } from '../core/incident.ts';
 import type { GuestName, News } from '../core/news.ts';
 import { formatBytes, formatClockTime, formatDuration, formatZoneName } from '../core/text/format.ts';
 import { toMs } from '../core/time-units.ts';
+import { ZFS_COPY_PREFIX } from '../core/zfs-copies.ts';
 import { listVmidsAndNames, vmidAndName } from '../monitoring/detectors/guest-names.ts';
-import { describeWhereDisksAre, missingDisksFact, stepsToReachDisks } from '../monitoring/detectors/ha/copies.ts';
 import { describeDataLoss } from '../monitoring/detectors/ha/data-loss.ts';
 import { HA_ERROR_ADVICE, ORDERLY_SHUTDOWN_CAUSE } from '../monitoring/detectors/ha/failover.ts';
+import {
+  describeWhereDisksAre,
+  missingDisksFact,
+  stepsToReachDisks,
+} from '../monitoring/detectors/ha/missing-disks.ts';
 import { clockWithZone, titleLineOf } from './card-text.ts';
 import { ENDING_LABELS } from './ending.ts';
 import {

@@ -4,7 +4,7 @@ import { asText } from '../core/json.ts';
 import type { News } from '../core/news.ts';
 import { failedBackupOffers, withoutBackedUpGuests } from './failed-backups.ts';
 import { keepLostChangesOffers } from './failover-card.ts';
-import { openMembers } from './group.ts';
+import { openMembers } from './grouping.ts';
 import { guestsWithProblem } from './kinds.ts';
 import type { LostChangeSafeguards } from './lost-changes.ts';
 import { recoverGuestOffers } from './recovered-card.ts';

@@ -4,7 +4,7 @@ import type { Clock } from '../core/clock.ts';
 import type { Escalation, Incident, TestAlertResult } from '../core/incident.ts';
 import type { Log } from '../core/log.ts';
 import type { Store } from '../core/store.ts';
-import { cardTextAsString } from '../core/text/said.ts';
+import { cardTextAsString } from '../core/text/card-text.ts';
 import { DAY, MINUTE, toMs } from '../core/time-units.ts';
 import { withRoot } from '../messages/command-prefix.ts';
 import type { Notices } from '../messages/notices.ts';

@@ -1,6 +1,6 @@
 import { describeSilence, type Incident, type Silence } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
-import { openMembers } from './group.ts';
+import { openMembers } from './grouping.ts';
 import { guestsWithProblem, kindWithAliases } from './kinds.ts';
 import { isSystemNews } from './system-groups.ts';
 

@@ -1,9 +1,9 @@
+import { type GuestVisibility, mentionsHiddenGuest, redactHiddenGuestsInJson } from '../core/guest-visibility.ts';
 import type { Incident } from '../core/incident.ts';
 import type { News } from '../core/news.ts';
-import { type GuestVisibility, mentionsHiddenGuest, redactHiddenGuestsInJson } from '../core/sight.ts';
 import { listVmidsAndNames } from '../monitoring/detectors/guest-names.ts';
-import { openMembers, worstKindAndSeverity } from './group.ts';
 import { describeNewsSubject, problemLabel } from './group-card.ts';
+import { openMembers, worstKindAndSeverity } from './grouping.ts';
 import { guestsWithProblem, isFailedBackup } from './kinds.ts';
 
 /** This file trims an alert for a person who may see only some guests. Everybody may see problems of a node or storage. */

@@ -1,7 +1,7 @@
 import type { Card, CardText } from '../core/card.ts';
 import type { Chat, ChatPlace, Reply } from '../core/chat.ts';
 import { PLATFORM_IDS, PLATFORMS } from '../core/platforms.ts';
-import { mapCardTextWords } from '../core/text/said.ts';
+import { mapCardTextWords } from '../core/text/card-text.ts';
 import { type FindLink, withLinks } from './links.ts';
 
 /**

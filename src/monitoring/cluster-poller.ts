@@ -3,11 +3,17 @@ import type { ClusterConnection } from '../core/cluster.ts';
 import { createPacer } from '../core/give-way.ts';
 import type { Observation } from '../core/news.ts';
 import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
+import { askInOrder } from './ask-in-order.ts';
+import { ClusterMemory } from './cluster-memory.ts';
 import { corosyncPollInterval } from './detectors/corosync-links.ts';
 import { backupServerListsToAsk, backupServerLogsToAsk, followUpEndpoints } from './detectors/detector-list.ts';
 import { HA_STATUS_ENDPOINT } from './detectors/ha/answers.ts';
 import type { DetectorMemory } from './detectors/index.ts';
 import { isHaStatusStale } from './detectors/no-answer.ts';
+import { widenHeapIfManyGuests } from './heap-room.ts';
+import { clusterConfigOf } from './limits.ts';
+import { CorosyncLinkPoller } from './link-poller.ts';
+import { MissingNodes } from './missing-nodes.ts';
 import {
   CLUSTER_STATUS_PATH,
   HA_MANAGER_PATH,
@@ -19,16 +25,10 @@ import {
   PollSchedule,
   pollQuestionsFor,
   UNKNOWN_CLUSTER,
-} from './endpoints.ts';
-import { widenHeapIfManyGuests } from './heap-room.ts';
-import { askInOrder } from './in-turn.ts';
-import { clusterConfigOf } from './limits.ts';
-import { ClusterMemory } from './memory.ts';
-import { MissingNodes } from './missing-nodes.ts';
-import { CorosyncLinkPoller } from './node-links.ts';
-import type { PollCounts, PollerParts } from './parts.ts';
+} from './poll-schedule.ts';
+import type { PollCounts, PollerParts } from './poller-types.ts';
 import { RestingNodes } from './resting-nodes.ts';
-import { SystemPoller } from './system-looks.ts';
+import { SystemPoller } from './system-poller.ts';
 
 /** An answer may call for a follow-up question, and its answer for another, up to this depth. */
 const MAX_FOLLOW_UP_DEPTH = 3;

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { Observation } from '../core/news.ts';
 import type { PbsConnection } from '../core/pbs.ts';
-import type { HostBackup, UnreadBackupSource } from './detectors/systems/backups/memory.ts';
+import type { HostBackup, UnreadBackupSource } from './systems/backups/memory.ts';
 
 const datastoresSchema = z.array(z.object({ store: z.string().regex(/^\w[\w.-]*$/) }));
 const namespacesSchema = z.array(z.object({ ns: z.string() }));

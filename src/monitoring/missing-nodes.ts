@@ -3,7 +3,7 @@ import type { ClusterConnection } from '../core/cluster.ts';
 import type { Observation } from '../core/news.ts';
 import { toMs } from '../core/time-units.ts';
 import { readClusterStatus } from './detectors/ha/answers.ts';
-import { CLUSTER_STATUS_PATH } from './endpoints.ts';
+import { CLUSTER_STATUS_PATH } from './poll-schedule.ts';
 
 /** While the same nodes are missing, they are asked again after this time. */
 const ASK_AGAIN_MS = toMs(20);

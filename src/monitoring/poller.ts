@@ -3,8 +3,8 @@ import { LostLead } from '../core/store.ts';
 import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
 import { ClusterPoller } from './cluster-poller.ts';
 import type { DetectorMemory } from './detectors/index.ts';
-import { systemReports } from './detectors/systems/index.ts';
-import type { PollCounts, PollerParts } from './parts.ts';
+import type { PollCounts, PollerParts } from './poller-types.ts';
+import { systemReports } from './systems/index.ts';
 
 /** A cluster is polled at least this often, even while nothing is due, since silence is news too. */
 const MAX_INTERVAL_MS = toMs(10);

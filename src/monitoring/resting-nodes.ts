@@ -2,7 +2,7 @@ import type { Observation } from '../core/news.ts';
 import { MINUTE } from '../core/time-units.ts';
 import { type ConfiguredReplicationJob, configuredReplicationJobs } from './detectors/replication/configured.ts';
 import { type PolledReplicationJob, readPolledReplicationJobs } from './detectors/replication/job.ts';
-import type { KnownCluster, PollQuestion } from './endpoints.ts';
+import type { KnownCluster, PollQuestion } from './poll-schedule.ts';
 
 /** With fewer nodes the questions cost little, and a run that somebody starts by hand is seen within the minute. */
 const MANY_NODES = 50;

@@ -4,13 +4,13 @@ import type { CardWithOffers } from '../core/command.ts';
 import { hasUndoSteps } from '../core/plan.ts';
 import { titleInSentence } from '../core/plan-title.ts';
 import type { RequestRecord, RunRecord } from '../core/request.ts';
-import { cardText } from '../core/text/said.ts';
+import { cardText } from '../core/text/card-text.ts';
 import { quotedReasonLines } from './denial.ts';
 import { failedRunCard, unknownResultCard } from './failed-cards.ts';
 import { capitalizeUnlessName } from './failures.ts';
 import { buttonRef, planCard, type RequestCardContext, requestFooter } from './plan-card.ts';
 import { begunStepLines, isUndoStep, stepWarningLines } from './step-lines.ts';
-import { waitingRequestCard } from './waiting.ts';
+import { waitingRequestCard } from './waiting-card.ts';
 
 /** An expired card offers its command to be typed again up to this length. A longer one is in `approval show`. */
 const MAX_COMMAND_LENGTH = 200;

@@ -5,10 +5,10 @@ import type { Card } from '../core/card.ts';
 import type { ChatPlace, PostedMessage, Reply } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
 import type { CardWithOffers } from '../core/command.ts';
+import { redactHiddenGuestsInJson, visibilityOfRequester } from '../core/guest-visibility.ts';
 import { KeyedQueue } from '../core/keyed-queue.ts';
 import type { Log } from '../core/log.ts';
 import type { RequestRecord, RequestState, StepRecord } from '../core/request.ts';
-import { redactHiddenGuestsInJson, visibilityOfRequester } from '../core/sight.ts';
 import type { Store, StoredOffer, StoredStep } from '../core/store.ts';
 import { DAY, toMs } from '../core/time-units.ts';
 import { escalatedCardKey, mirroredCardKey, requestCardKey } from '../messages/keys.ts';
@@ -19,12 +19,12 @@ import { describeRivalRun, LOCK_HOLDING_STATES, requestsSharingLocks, runLaneOf 
 import { describeApprovers } from './approvers.ts';
 import { requestCard } from './cards.ts';
 import { denialCard, isFreshDenial } from './denial.ts';
+import type { EmergencyOverride } from './emergency-override.ts';
 import { cardStillOffers, hasResultEnded, lapseOfResult, resultsEndedBy } from './ended-results.ts';
 import { internalErrorCard } from './failures.ts';
-import type { EmergencyOverride } from './override.ts';
 import type { RequestCardContext } from './plan-card.ts';
 import { commandPrefixAt, type Planning } from './planning.ts';
-import { buttonsRefusedToAll } from './refused-to-all.ts';
+import { buttonsRefusedToAll } from './refused-buttons.ts';
 
 /** Log lines edit the card at most once in so many milliseconds. A change of state always does. */
 export const LOG_EDIT_MS = 1000;

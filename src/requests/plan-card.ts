@@ -3,7 +3,7 @@ import type { ChangeCommand, ResultLapse } from '../core/command.ts';
 import type { PolicyVerdict } from '../core/policy.ts';
 import { type RequestRecord, requesterReason, type StepRecord } from '../core/request.ts';
 import type { ButtonVerb } from '../core/store.ts';
-import { mapCardTextWords } from '../core/text/said.ts';
+import { mapCardTextWords } from '../core/text/card-text.ts';
 
 /** This file holds what all cards of a request share, whatever state it is in. */
 

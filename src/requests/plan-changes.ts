@@ -4,7 +4,7 @@ import type { ChangeCommand } from '../core/command.ts';
 import { canonicalJson } from '../core/json.ts';
 import type { Plan } from '../core/plan.ts';
 import { guestLabel } from '../core/pve/guest-label.ts';
-import { cardTextAsString } from '../core/text/said.ts';
+import { cardTextAsString } from '../core/text/card-text.ts';
 import { describeGuestChanges } from './guest-changes.ts';
 
 /** Each change gets a line, up to this number. The rest is only counted. */

@@ -1,8 +1,7 @@
+import { mayRestoreDestroyedGuest } from '../access/destroyed-guests.ts';
 import { listKnownPeople, personFinder, recordsWithCurrentIds } from '../access/github-links.ts';
-import { mayRestoreDestroyedGuest } from '../access/gone-guests.ts';
 import { type People, roleTable } from '../access/people.ts';
-import { decisionAspects, type OwnAction, planAspects } from '../access/plan-questions.ts';
-import { withProtection } from '../access/protection.ts';
+import { decisionAspects, type OwnAction, planAspects } from '../access/plan-aspects.ts';
 import {
   changedGuestResource,
   guestResource,
@@ -13,7 +12,8 @@ import {
   readingContext,
   requestResource,
   tallyVotes,
-} from '../access/questions.ts';
+} from '../access/policy-questions.ts';
+import { withProtection } from '../access/protection.ts';
 import type { ReadOnlyMode } from '../access/read-only.ts';
 import { visibleClusterOf } from '../access/visible-cluster.ts';
 import { visibleRecords } from '../access/visible-records.ts';
@@ -27,7 +27,6 @@ import type { ChatPlace } from '../core/chat.ts';
 import type { Clock } from '../core/clock.ts';
 import type { ClusterConnection, ClusterReader, Guest, VisibleCluster } from '../core/cluster.ts';
 import type { ChangeCommand, PlanContext, RequestHistory } from '../core/command.ts';
-import { findZfsCopyReport } from '../core/copies.ts';
 import type { Defaults } from '../core/defaults.ts';
 import { fail } from '../core/failure.ts';
 import type { Github } from '../core/github.ts';
@@ -48,10 +47,11 @@ import { guestLabel } from '../core/pve/guest-label.ts';
 import { type RequestRecord, requesterReason, type Vote } from '../core/request.ts';
 import type { Store } from '../core/store.ts';
 import type { SystemReport } from '../core/systems.ts';
-import { nodesWithoutSsh } from '../runs/no-nodes.ts';
+import { findZfsCopyReport } from '../core/zfs-copies.ts';
+import { nodesWithoutSsh } from '../runs/nodes-without-ssh.ts';
+import { whyNodeMayBeOn } from './node-still-off.ts';
 import { readNodeOutage } from './outages.ts';
 import { describeRefusedPart } from './refused-part.ts';
-import { whyNodeMayBeOn } from './still-off.ts';
 import { withUnseenPools } from './unseen-pools.ts';
 
 export interface PlanningParts {

@@ -1,4 +1,4 @@
-import { isPlanTarget, type PlanAspect } from '../access/plan-questions.ts';
+import { isPlanTarget, type PlanAspect } from '../access/plan-aspects.ts';
 import type { ChangedGuest } from '../core/changes/change.ts';
 import type { Plan } from '../core/plan.ts';
 import type { RefusedPart } from '../core/policy.ts';

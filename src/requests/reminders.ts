@@ -12,7 +12,7 @@ import { isDirectMessage, mentionsOnPlatform } from '../messages/places.ts';
 import { describeApprovers, peopleNotToMention } from './approvers.ts';
 import type { RequestMessages } from './messages.ts';
 import type { Planning } from './planning.ts';
-import { describeMissingVotes } from './waiting.ts';
+import { describeMissingVotes } from './waiting-card.ts';
 
 export interface RemindersParts {
   readonly config: Config;

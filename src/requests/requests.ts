@@ -14,8 +14,8 @@ import type { NewAuditEntry, Store } from '../core/store.ts';
 import { HOUR, MINUTE, toMs } from '../core/time-units.ts';
 import { expiredWhileWaitingNote } from '../runs/queue.ts';
 import { draftRequest, refusalAuditEntry, requestButtons, type Submitter, submissionAuditEntries } from './draft.ts';
+import type { EmergencyOverride } from './emergency-override.ts';
 import type { RequestMessages } from './messages.ts';
-import type { EmergencyOverride } from './override.ts';
 import { acceptsOwnProof, type Planning } from './planning.ts';
 
 export interface RequestsParts {

@@ -4,7 +4,7 @@ import type { PlannedStep } from '../core/plan.ts';
 import type { RequestRecord } from '../core/request.ts';
 import type { NewAuditEntry, StoredStep } from '../core/store.ts';
 import type { StepWork } from './journaled-step.ts';
-import type { RunnerParts } from './parts.ts';
+import type { RunnerParts } from './runner-hooks.ts';
 import type { SameGuestCheck } from './same-guest.ts';
 import { performStep } from './step.ts';
 

@@ -1,5 +1,5 @@
 import type { ChangeKind, PlanChange } from '../core/changes/change.ts';
-import { changesOfPlan } from '../core/changes/of-step.ts';
+import { changesOfPlan } from '../core/changes/step-changes.ts';
 import { Failed } from '../core/failure.ts';
 import type { RequestRecord, RequestState } from '../core/request.ts';
 

@@ -1,17 +1,17 @@
 import { canUndoAfterLastStep, type PlannedStep } from '../core/plan.ts';
 import { type RequestRecord, STOPPED_ON_REQUEST } from '../core/request.ts';
 import type { StoredStep } from '../core/store.ts';
-import { restrictToApprovedPlan } from './approved-effects.ts';
-import { describeWhatStepsMade, manualCleanupLines } from './by-hand.ts';
-import { routingWriter } from './effects.ts';
+import { restrictToApprovedPlan } from './approved-writer.ts';
 import { throwIfInterrupted } from './interrupted.ts';
 import { FIRST_UNDO_ROW, RunJournal } from './journal.ts';
-import type { RunnerParts } from './parts.ts';
+import { describeWhatStepsMade, manualCleanupLines } from './leftover-lines.ts';
+import { groupParallelSteps, type NumberedStep, runStepsInParallel } from './parallel-steps.ts';
 import { lastStepHasWaited, secondsSinceLastStep } from './pauses.ts';
+import { routingWriter } from './routing-writer.ts';
+import type { RunnerParts } from './runner-hooks.ts';
 import { SameGuestCheck } from './same-guest.ts';
-import { groupParallelSteps, type NumberedStep, runStepsInParallel } from './side-by-side.ts';
 import { runSignature } from './signature.ts';
-import { RunUndo } from './undoing.ts';
+import { RunUndo } from './undo.ts';
 
 /** Ends the run. It is called only once the steps that run beside each other have ended. */
 type EndRun = () => Promise<void>;

@@ -5,7 +5,6 @@ import { formatDuration } from '../core/text/format.ts';
 import { toSeconds } from '../core/time-units.ts';
 import type { BotAbsence } from './downtime.ts';
 import { Interrupted } from './interrupted.ts';
-import type { RunnerParts } from './parts.ts';
 import {
   type AdmittedRun,
   fullLaneNote,
@@ -17,6 +16,7 @@ import {
   waitingForRunNote,
 } from './queue.ts';
 import { PlanRun } from './run.ts';
+import type { RunnerParts } from './runner-hooks.ts';
 
 const PLAN_WAS_ALTERED =
   'the stored plan is not the one that was approved: somebody changed the store. Check the audit';

@@ -1,15 +1,15 @@
 import { type ChangedGuest, type GuestChange, isGuestChange } from '../core/changes/change.ts';
-import { changesOfStep } from '../core/changes/of-step.ts';
+import { changesOfStep } from '../core/changes/step-changes.ts';
 import type { Clock } from '../core/clock.ts';
 import { Failed } from '../core/failure.ts';
-import type { CurrentGuest, GuestLookup } from '../core/guest-now.ts';
+import type { CurrentGuest, GuestLookup } from '../core/guest-lookup.ts';
 import { fillPlaceholders, isRecordWrite, type PlannedStep, RUN_MARKER } from '../core/plan.ts';
 import { hasMarker } from '../core/pve/guest-config.ts';
 import { guestLabel } from '../core/pve/guest-label.ts';
 import type { RequestRecord } from '../core/request.ts';
 import { mapWithLimit } from '../core/slices.ts';
 import { toMs } from '../core/time-units.ts';
-import type { RunnerParts } from './parts.ts';
+import type { RunnerParts } from './runner-hooks.ts';
 
 /** A guest whose node does not answer is read again after each of these pauses. */
 const RETRY_PAUSES_MS = [1000, 5000] as const;

@@ -2,7 +2,7 @@ import { DateTime } from 'luxon';
 import { z } from 'zod';
 import { listKnownPeople, recordsWithCurrentIds } from '../access/github-links.ts';
 import { schedulePerson } from '../access/people.ts';
-import type { ChatParts } from '../chat/parts.ts';
+import type { ChatParts } from '../chat/dependencies.ts';
 import { checkOptions, parseStructuredCommand } from '../commands/parse.ts';
 import { CLUSTER_OPTION } from '../commands/registry.ts';
 import { botHome } from '../config/bot-home.ts';

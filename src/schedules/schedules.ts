@@ -3,7 +3,7 @@ import type { Config } from '../config/schema.ts';
 import { fail } from '../core/failure.ts';
 import { giveWay } from '../core/give-way.ts';
 import type { Schedule } from '../core/schedule.ts';
-import { findClosestMatch } from '../core/text/nearest.ts';
+import { findClosestMatch } from '../core/text/closest-match.ts';
 import { HOUR, MINUTE, toMs } from '../core/time-units.ts';
 import { noticePlaces } from '../messages/places.ts';
 import { runSchedule, type ScheduleRunParts } from './run.ts';

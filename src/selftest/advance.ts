@@ -2,11 +2,10 @@ import { Failed } from '../core/failure.ts';
 import { canonicalJson } from '../core/json.ts';
 import type { RequestRecord } from '../core/request.ts';
 import { MINUTE, toMs } from '../core/time-units.ts';
-import { chooseStopCommand, findPolicyObstacle, STEP_COMMANDS } from './allowed.ts';
-import { followOrder, identifySponsor, obstacleFromFailure } from './asking.ts';
 import { findSelftestLeftovers, unknownLeftover } from './leftovers.ts';
-import { SelftestResources } from './made.ts';
+import { followOrder, identifySponsor, obstacleFromFailure } from './orders.ts';
 import type { SelftestParts } from './parts.ts';
+import { chooseStopCommand, findPolicyObstacle, STEP_COMMANDS } from './permissions.ts';
 import {
   type CommandOrder,
   hasStepPassed,
@@ -21,6 +20,7 @@ import {
   type Sponsor,
   selftestOutcomeOf,
 } from './progress.ts';
+import { SelftestResources } from './resources.ts';
 import { SELFTEST_STEPS, type SelftestStepContext, STEP_PREREQUISITES } from './steps.ts';
 
 /**

@@ -1,11 +1,11 @@
+import { formatCommandLine } from '../commands/format-command-line.ts';
 import { CLUSTER_OPTION } from '../commands/registry.ts';
-import { formatCommandLine } from '../commands/typed-again.ts';
 import type { GuestDetail } from '../core/cluster.ts';
 import { Failed } from '../core/failure.ts';
 import { guestLabel } from '../core/pve/guest-label.ts';
-import { SelftestResources } from './made.ts';
 import type { SelftestParts } from './parts.ts';
 import type { CommandOrder, SelftestLeftover, SelftestProgress } from './progress.ts';
+import { SelftestResources } from './resources.ts';
 
 /**
  * Lists what still exists of all that a selftest has made, in the order of removal. Snapshots, replication and replicas

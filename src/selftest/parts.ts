@@ -1,4 +1,4 @@
-import type { ChatParts } from '../chat/parts.ts';
+import type { ChatParts } from '../chat/dependencies.ts';
 import type { ClusterReader } from '../core/cluster.ts';
 import { fail } from '../core/failure.ts';
 import type { Notices } from '../messages/notices.ts';

@@ -6,9 +6,9 @@ import { LostLead, type StoredOffer } from '../core/store.ts';
 import { MINUTE, toMs } from '../core/time-units.ts';
 import { noticePlaces } from '../messages/places.ts';
 import { advanceSelftest, endUnstarted, endWithLeftovers, giveUpRemainingSteps } from './advance.ts';
-import { findPolicyObstacle } from './allowed.ts';
 import { findSelftestLeftovers, unknownLeftover } from './leftovers.ts';
 import type { SelftestParts } from './parts.ts';
+import { findPolicyObstacle } from './permissions.ts';
 import {
   readSelftestProgress,
   readSelftestWish,
@@ -20,7 +20,7 @@ import {
   selftestVerdictOf,
 } from './progress.ts';
 import { surveySite } from './survey.ts';
-import { describeSelftestObstacle, SELFTEST_START_COMMAND, selftestLeftoverLines, selftestNotice } from './words.ts';
+import { describeSelftestObstacle, SELFTEST_START_COMMAND, selftestLeftoverLines, selftestNotice } from './texts.ts';
 
 export interface SelftestsParts extends SelftestParts {
   /** Reads the wish that a terminal has written last. */

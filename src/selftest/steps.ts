@@ -4,7 +4,6 @@ import { Failed } from '../core/failure.ts';
 import type { JumpKey } from '../core/nodes.ts';
 import { formatStamp } from '../core/plan.ts';
 import { HOUR, MINUTE } from '../core/time-units.ts';
-import type { SelftestResources } from './made.ts';
 import type { SelftestParts } from './parts.ts';
 import {
   type CommandOrder,
@@ -14,6 +13,7 @@ import {
   type SelftestStepName,
   type Sponsor,
 } from './progress.ts';
+import type { SelftestResources } from './resources.ts';
 
 /** What each step requests, and how its result is checked afterwards. A run that says "done" proves nothing. */
 

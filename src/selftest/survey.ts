@@ -1,16 +1,16 @@
 import { schedulePerson } from '../access/people.ts';
-import { changesOfPlan } from '../core/changes/of-step.ts';
+import { changesOfPlan } from '../core/changes/step-changes.ts';
 import type { ChatPlace } from '../core/chat.ts';
 import type { ClusterReader, Storage } from '../core/cluster.ts';
 import { Failed } from '../core/failure.ts';
+import { DRAIN_RECORDS } from '../core/kept-records.ts';
 import type { NodeProgramInfo } from '../core/nodes.ts';
 import { backupJobIncludes } from '../core/pve/backup-jobs.ts';
 import { describeSchedule } from '../core/pve/calendar-event.ts';
-import { DRAIN_RECORDS } from '../core/records-kept.ts';
 import { noticePlaces } from '../messages/places.ts';
-import { findMissingRight, findPolicyObstacle } from './allowed.ts';
-import { findPlanObstacle, obstacleFromFailure, planOrder } from './asking.ts';
+import { findPlanObstacle, obstacleFromFailure, planOrder } from './orders.ts';
 import { openClusterReader, type SelftestParts } from './parts.ts';
+import { findMissingRight, findPolicyObstacle } from './permissions.ts';
 import {
   SELFTEST_STEP_NAMES,
   type SelftestContainer,

@@ -5,13 +5,13 @@ import type { News } from '../core/news.ts';
 import type { ClusterOwnership } from '../core/spread.ts';
 import type { Store } from '../core/store.ts';
 import { toMs } from '../core/time-units.ts';
-import type { PollerParts } from '../monitoring/parts.ts';
 import { Poller } from '../monitoring/poller.ts';
+import type { PollerParts } from '../monitoring/poller-types.ts';
 import { LOG_EDIT_MS, THREAD_LOG_LINES } from '../requests/messages.ts';
 import { DowntimeTracker } from '../runs/downtime.ts';
 import { Interrupted } from '../runs/interrupted.ts';
-import type { RunnerHooks, RunnerParts } from '../runs/parts.ts';
 import { Runner } from '../runs/runner.ts';
+import type { RunnerHooks, RunnerParts } from '../runs/runner-hooks.ts';
 import { Inbox } from './inbox.ts';
 import {
   addressToLeader,

@@ -3,12 +3,12 @@ import type { ChangedHostKey } from '../core/nodes.ts';
 import type { BotMembership, WakeUpBell } from '../core/spread.ts';
 import { LostLead, type Store } from '../core/store.ts';
 import { toMs } from '../core/time-units.ts';
+import { assignClusters } from './assign-clusters.ts';
 import { HungBots, type HungBotsParts } from './hung-bots.ts';
 import type { Inbox } from './inbox.ts';
 import { type LeaderSide, leaderInbox } from './leader.ts';
 import { addressToLeader, addressToOwner, type LetterToLeader, type LetterToOwner } from './letters.ts';
 import { OwnedCluster, type OwnerParts } from './owned-cluster.ts';
-import { assignClusters } from './shares.ts';
 import { ClusterSummaries } from './summaries.ts';
 
 export interface SpreadParts extends OwnerParts, Pick<HungBotsParts, 'notices'> {

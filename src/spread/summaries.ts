@@ -2,8 +2,8 @@ import type { Clock } from '../core/clock.ts';
 import { KeyedQueue } from '../core/keyed-queue.ts';
 import type { BotMembership } from '../core/spread.ts';
 import { MINUTE, toMs } from '../core/time-units.ts';
+import { type MonitoringFacts, monitoringFactsFrom } from '../incidents/monitoring-facts.ts';
 import type { GuestRoutingFacts } from '../incidents/routes.ts';
-import { type MonitoringFacts, monitoringFactsFrom } from '../incidents/seen.ts';
 import type { Poller } from '../monitoring/poller.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { afterAll, expect } from 'vitest';
-import { OPS } from '../fakes/bot-world.ts';
-import { listen } from '../platforms/loopback.ts';
+import { OPS } from '../support/fakes/bot-world.ts';
+import { listen } from '../support/platforms/loopback.ts';
 import { type Instead, type MutatingProxy, startMutatingProxy } from '../system/mutating-proxy.ts';
 import { attacksOn, type Scene } from './attack.ts';
 

@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { OPS, PEOPLE } from '../fakes/bot-world.ts';
+import { OPS, PEOPLE } from '../support/fakes/bot-world.ts';
 import { attacksOn, type Scene } from './attack.ts';
 
 /** What is pressed. Slack signs what it delivers, so a button is what the client shows; who presses it, when and how often is not. */

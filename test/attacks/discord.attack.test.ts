@@ -7,8 +7,8 @@ import { assembleBot } from '../../src/app.ts';
 import type { Bot } from '../../src/bot.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { makeLog } from '../../src/core/log.ts';
-import { hurried } from '../fakes/bot-world.ts';
-import { type FakeDiscord, startDiscord } from '../platforms/discord.ts';
+import { hurried } from '../support/fakes/bot-world.ts';
+import { type FakeDiscord, startDiscord } from '../support/platforms/discord.ts';
 import { clusterOf } from './attack.ts';
 
 /** What comes over Discord’s gateway: its ids are true, everything else in it somebody may have made. */

@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
 import type { Card } from '../../src/core/card.ts';
-import { type Name, OPS, PEOPLE } from '../fakes/bot-world.ts';
+import { type Name, OPS, PEOPLE } from '../support/fakes/bot-world.ts';
 import { attacksOn, type Scene } from './attack.ts';
 
 /** Too much of everything from one account, while the others have to stop it. */

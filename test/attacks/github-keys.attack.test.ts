@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
-import { dss, ed25519, lineOf, mpint, rsa, skEd25519, str } from '../platforms/github-keys.ts';
-import { listen } from '../platforms/loopback.ts';
+import { dss, ed25519, lineOf, mpint, rsa, skEd25519, str } from '../support/platforms/github-keys.ts';
+import { listen } from '../support/platforms/loopback.ts';
 import { attacksOn, type Scene } from './attack.ts';
 
 /**

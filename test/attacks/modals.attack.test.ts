@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { type Name, OPS, PEOPLE } from '../fakes/bot-world.ts';
+import { type Name, OPS, PEOPLE } from '../support/fakes/bot-world.ts';
 import { attacksOn, type Scene } from './attack.ts';
 
 /** What is filled in. Everything that a form sends back is forged here, as if Slack had signed it. */

@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import type { Name } from '../fakes/bot-world.ts';
+import type { Name } from '../support/fakes/bot-world.ts';
 import { attacksOn } from './attack.ts';
 
 /** What is typed. Oscar's account was taken over: he is an operator, so only reading his words rightly protects anybody. */

@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
-import { guesses } from '../fakes/guessed-button.ts';
-import { ask, judge, refusal, request, robotoff, site, votesOf } from '../fakes/policy-questions.ts';
+import { guesses } from '../support/fakes/guessed-button.ts';
+import { ask, judge, refusal, request, robotoff, site, votesOf } from '../support/fakes/policy-questions.ts';
 import { attacksOn } from './attack.ts';
 
 /**

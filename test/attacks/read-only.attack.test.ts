@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import type { SlackMessage } from '../platforms/slack.ts';
+import type { SlackMessage } from '../support/platforms/slack.ts';
 import { attacksOn } from './attack.ts';
 
 /** The brake is on; whoever works against it wants it off, or something through. */

@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
-import { cardTextAsString } from '../../src/core/text/said.ts';
-import { enrolled, type Phone } from '../fakes/authenticator.ts';
-import { type Name, OPS, PEOPLE } from '../fakes/bot-world.ts';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
+import { enrolled, type Phone } from '../support/fakes/authenticator.ts';
+import { type Name, OPS, PEOPLE } from '../support/fakes/bot-world.ts';
 import { attacksOn, type Scene } from './attack.ts';
 
 /**

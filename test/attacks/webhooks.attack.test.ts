@@ -2,9 +2,9 @@ import { connect } from 'node:net';
 import { gzipSync } from 'node:zlib';
 import { afterAll, expect } from 'vitest';
 import { send } from '../contract/web-client.ts';
-import { OPS, PEOPLE } from '../fakes/bot-world.ts';
-import { type ClosedPort, closedPort } from '../fakes/closed-port.ts';
-import type { Forgery } from '../platforms/slack.ts';
+import { OPS, PEOPLE } from '../support/fakes/bot-world.ts';
+import { type ClosedPort, closedPort } from '../support/fakes/closed-port.ts';
+import type { Forgery } from '../support/platforms/slack.ts';
 import { attacksOn, type Scene } from './attack.ts';
 
 /** Somebody can post to the addresses where PVE, PBS and Slack are expected. */

@@ -9,8 +9,8 @@ import { auditEntryHash, createAuditSealer } from '../../src/core/audit-chain.ts
 import type { AuditCheckOptions } from '../../src/core/audit-check.ts';
 import type { AuditEntry } from '../../src/core/request.ts';
 import type { NewAuditEntry } from '../../src/core/store.ts';
-import { type Ground, groundsOn } from '../fakes/guards.ts';
-import { startPostgres } from '../fakes/postgres.ts';
+import { startPostgres } from '../support/fakes/postgres.ts';
+import { type Ground, groundsOn } from '../support/fakes/test-databases.ts';
 
 const postgres = await startPostgres();
 afterAll(() => postgres?.stop());

@@ -5,8 +5,8 @@ import type { WorldSpec } from '../../adapters/simulator/cluster/types.ts';
 import { type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
 import type { AgentAnswer } from '../../adapters/simulator/node-agent/index.ts';
 import { nodeProgramSha256, nodeVerbs } from '../../adapters/ssh/agent/program.ts';
-import { newKey } from '../fakes/ssh-server.ts';
 import { useRealTime } from '../setup/time.ts';
+import { newKey } from '../support/fakes/ssh-server.ts';
 import { type NodeWorld, OPEN_CONFIG, openNode } from './world.ts';
 
 /**

@@ -1,5 +1,4 @@
 import { test } from 'vitest';
-import { addSyncoid } from '../../adapters/simulator/systems/copies.ts';
 import { poolStalls } from '../../adapters/simulator/systems/drives.ts';
 import { hostStateOf } from '../../adapters/simulator/systems/hosts.ts';
 import { addBonds, setBondLeg } from '../../adapters/simulator/systems/network.ts';
@@ -7,6 +6,7 @@ import { addSan, setSanPath } from '../../adapters/simulator/systems/san.ts';
 import { containerServicesOf, runOutOfMemory } from '../../adapters/simulator/systems/services.ts';
 import { addShare, setShareHanging } from '../../adapters/simulator/systems/shares.ts';
 import { fillDisk } from '../../adapters/simulator/systems/space.ts';
+import { addSyncoid } from '../../adapters/simulator/systems/syncoid.ts';
 import { addTunnels, setTunnel } from '../../adapters/simulator/systems/vpn.ts';
 import { NODE, openTwin } from './twin.ts';
 

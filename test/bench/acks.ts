@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { Agent, request } from 'undici';
-import type { FakeDiscord } from '../platforms/discord.ts';
-import type { FakeSlack } from '../platforms/slack.ts';
-import { signed } from '../platforms/slack-http.ts';
+import type { FakeDiscord } from '../support/platforms/discord.ts';
+import type { FakeSlack } from '../support/platforms/slack.ts';
+import { signed } from '../support/platforms/slack-http.ts';
 import {
   ALICE,
   type Cluster,

@@ -11,7 +11,7 @@ import { assembleBot, connectClusters } from '../../src/app.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { makeLog } from '../../src/core/log.ts';
-import { type FakeSlack, startSlack } from '../platforms/slack.ts';
+import { type FakeSlack, startSlack } from '../support/platforms/slack.ts';
 import { OPS } from './bots.ts';
 import { spread } from './stats.ts';
 

@@ -5,7 +5,7 @@ import {
   PollSchedule,
   pollQuestionsFor,
   UNKNOWN_CLUSTER,
-} from '../../src/monitoring/endpoints.ts';
+} from '../../src/monitoring/poll-schedule.ts';
 
 /**
  * The requests of monitoring at their pace, and `JSON.parse`: nothing is checked, judged or stored. So it cannot know,

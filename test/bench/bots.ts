@@ -3,9 +3,9 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } fr
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
-import { UNLIMITED } from '../fakes/limits.ts';
-import { type FakeDiscord, startDiscord } from '../platforms/discord.ts';
-import { type FakeSlack, startSlack } from '../platforms/slack.ts';
+import { UNLIMITED } from '../support/fakes/no-rate-limits.ts';
+import { type FakeDiscord, startDiscord } from '../support/platforms/discord.ts';
+import { type FakeSlack, startSlack } from '../support/platforms/slack.ts';
 import { type Running, run } from './processes.ts';
 
 export const ALICE = { slack: 'U000ALICE', discord: 'alice' } as const;

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { configSchema } from '../../src/config/schema.ts';
-import type { Size } from '../fakes/calm-cluster.ts';
-import type { FakeSlack } from '../platforms/slack.ts';
+import type { Size } from '../support/fakes/healthy-cluster.ts';
+import type { FakeSlack } from '../support/platforms/slack.ts';
 import { ALICE, type Cluster, OPS, openSlack, startBareBolt, startOurs } from './bots.ts';
 import { GOALS } from './goals.ts';
 import { openLargeCluster } from './large-cluster.ts';

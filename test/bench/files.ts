@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { openSsh } from '../../adapters/ssh/index.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import type { Json } from '../../src/core/plan.ts';
-import { openStage, ROOTFS, type Stage, VMID } from '../system/node/stage.ts';
+import { openStage, ROOTFS, type Stage, VMID } from '../system/node/real-node.ts';
 import { fingerprint } from './openssh.ts';
 
 /** Milliseconds of each restore through the pool, and of each `cp -a` of the same thing by root on the same disk. */

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { FakeDiscord } from '../platforms/discord.ts';
-import type { FakeSlack } from '../platforms/slack.ts';
+import type { FakeDiscord } from '../support/platforms/discord.ts';
+import type { FakeSlack } from '../support/platforms/slack.ts';
 import {
   ALICE,
   type Cluster,

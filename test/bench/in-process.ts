@@ -8,7 +8,7 @@ import type { Chat, ChatListener } from '../../src/core/chat.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { makeLog } from '../../src/core/log.ts';
 import { LAUNCH_FLAGS } from '../../src/core/v8-flags.cjs';
-import { UNLIMITED } from '../fakes/limits.ts';
+import { UNLIMITED } from '../support/fakes/no-rate-limits.ts';
 import { ALICE, type Cluster, OPS } from './bots.ts';
 import { run } from './processes.ts';
 import { median } from './stats.ts';

@@ -1,7 +1,7 @@
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { makeCertificate } from '../../adapters/simulator/certificate.ts';
-import { calmCluster, NOT_THERE, type Size } from '../fakes/calm-cluster.ts';
+import { calmCluster, NOT_THERE, type Size } from '../support/fakes/healthy-cluster.ts';
 import type { Cluster } from './bots.ts';
 import { run } from './processes.ts';
 

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { availableParallelism, cpus, tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { notHere } from '../system/node/stage.ts';
+import { notHere } from '../system/node/real-node.ts';
 import { discordAck, slackHttp, slackSocket } from './acks.ts';
 import { openCluster } from './bots.ts';
 import { type Duel, type Sides, WIDTH } from './duel.ts';

@@ -1,6 +1,6 @@
 import { demoWorld } from '../../adapters/simulator/cluster/demo-world.ts';
 import type { WorldSpec } from '../../adapters/simulator/cluster/types.ts';
-import { openWorld } from '../fakes/bot-world.ts';
+import { openWorld } from '../support/fakes/bot-world.ts';
 import type { Row } from './table.ts';
 
 /** How much monitoring asks of a calm cluster, counted by the simulator during an hour after the first look. */

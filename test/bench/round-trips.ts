@@ -4,7 +4,7 @@ import { commands } from '../../handlers/index.ts';
 import { demoConfig, startDemoCluster } from '../../src/cli/demo.ts';
 import { type Config, configSchema } from '../../src/config/schema.ts';
 import { systemClock } from '../../src/core/clock.ts';
-import { UNLIMITED } from '../fakes/limits.ts';
+import { UNLIMITED } from '../support/fakes/no-rate-limits.ts';
 import { ALICE, OPS } from './bots.ts';
 import { inProcessWith } from './in-process.ts';
 import type { Row } from './table.ts';

@@ -10,7 +10,7 @@ import type { ClusterConnection } from '../../src/core/cluster.ts';
 import { makeLog } from '../../src/core/log.ts';
 import type { Observation } from '../../src/core/news.ts';
 import { Poller } from '../../src/monitoring/poller.ts';
-import { calmCluster, NOT_THERE } from '../fakes/calm-cluster.ts';
+import { calmCluster, NOT_THERE } from '../support/fakes/healthy-cluster.ts';
 
 /**
  * What watching costs: many clusters of ten nodes and a hundred guests at the default intervals, with the poller, the

@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { parseConfig } from '../../src/config/read.ts';
 import { Failed } from '../../src/core/failure.ts';
-import { type Name, openWorld, TWO_OTHERS, type World, type WorldOptions } from '../fakes/bot-world.ts';
-import { site } from '../fakes/policy-questions.ts';
+import { type Name, openWorld, TWO_OTHERS, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
+import { site } from '../support/fakes/policy-questions.ts';
 
 /** Whatever is wrong is answered with what, why and what next, and leaves the cluster and the store as they were. */
 

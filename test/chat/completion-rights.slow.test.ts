@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { type Name, OPS, openWorld, PEOPLE } from '../fakes/bot-world.ts';
+import { type Name, OPS, openWorld, PEOPLE } from '../support/fakes/bot-world.ts';
 
 test('keys that share one look at the cluster are judged for each person and channel', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'bascule-site-'));

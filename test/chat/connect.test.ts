@@ -3,8 +3,8 @@ import { connectChats } from '../../src/chat/connect.ts';
 import type { Chat, ChatListener } from '../../src/core/chat.ts';
 import { Failed, failure } from '../../src/core/failure.ts';
 import { makeLog } from '../../src/core/log.ts';
-import { hurried, openWorld } from '../fakes/bot-world.ts';
-import { startDiscord } from '../platforms/discord.ts';
+import { hurried, openWorld } from '../support/fakes/bot-world.ts';
+import { startDiscord } from '../support/platforms/discord.ts';
 
 /** A start in the middle of an outage: nobody knows when a supervisor brings the bot back. */
 

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Simulator } from '../../adapters/simulator/index.ts';
-import { openWired, WIRES, type Wired } from '../fakes/chat-wires.ts';
+import { openWired, WIRES, type Wired } from '../support/fakes/chat-wires.ts';
 
 const named = (simulator: Simulator, hostname: string) =>
   [...simulator.world.state.guests.values()].filter((guest) => guest.config['hostname'] === hostname);

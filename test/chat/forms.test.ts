@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
-import { OPS, openWorld, type World, type WorldOptions } from '../fakes/bot-world.ts';
-import type { SlackView } from '../platforms/slack.ts';
+import { OPS, openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
+import type { SlackView } from '../support/platforms/slack.ts';
 
 /** Forms keep what was typed: they stay open where something is wrong, and can be opened again where they could not. */
 

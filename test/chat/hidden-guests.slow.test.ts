@@ -6,8 +6,8 @@ import { commands } from '../../handlers/index.ts';
 import type { Card } from '../../src/core/card.ts';
 import { type Command, shownCommandName } from '../../src/core/command.ts';
 import type { News } from '../../src/core/news.ts';
-import { type Name, OPS, openWorld, PEOPLE, type World } from '../fakes/bot-world.ts';
-import { PROXY } from '../handlers/proxy/proxy.ts';
+import { PROXY } from '../handlers/proxy/sample-proxy.ts';
+import { type Name, OPS, openWorld, PEOPLE, type World } from '../support/fakes/bot-world.ts';
 
 /**
  * Oscar may ask for everything, but sees only CT 110 and the proxy. Every command is tried with each of its examples, about

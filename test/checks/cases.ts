@@ -1,13 +1,13 @@
 import { translateAlias } from '../../handlers/aliases.ts';
 import { commands } from '../../handlers/index.ts';
-import { sharedOptions } from '../../handlers/parts/options.ts';
+import { sharedOptions } from '../../handlers/options/index.ts';
 import { parseCommandText } from '../../src/commands/parse.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';
 import type { ChangeCommand } from '../../src/core/command.ts';
-import { type Around, defaults } from '../views/ask.ts';
-import { fakeNodes, zfsOf, zfsSnapshot } from '../views/fake-nodes.ts';
-import { anywhere, backup, type FakeWorld, fourNodes, GIB, job, NOW } from '../views/fake-view.ts';
-import { type Normal, normal } from '../views/normal-cases.ts';
+import { type Around, defaults } from '../support/views/call-command.ts';
+import { anywhere, backup, type FakeWorld, fourNodes, GIB, job, NOW } from '../support/views/fake-cluster-reader.ts';
+import { fakeNodes, zfsOf, zfsSnapshot } from '../support/views/fake-nodes.ts';
+import { type Normal, normal } from '../support/views/normal-cases.ts';
 
 /** A command in a world where nothing speaks against it. */
 export interface Case {

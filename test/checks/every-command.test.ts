@@ -4,10 +4,10 @@ import { checks } from '../../handlers/checks/index.ts';
 import { isGuestChange, type PlanChange } from '../../src/core/changes/change.ts';
 import type { PlanCheck } from '../../src/core/changes/check.ts';
 import { changesForCheck, makeCheckedPlan } from '../../src/core/changes/checked-plan.ts';
-import { changesOfPlan, changesOfStep } from '../../src/core/changes/of-step.ts';
+import { changesOfPlan, changesOfStep } from '../../src/core/changes/step-changes.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { canonicalJson, type Plan } from '../../src/core/plan.ts';
-import { planContext, planOf } from '../views/ask.ts';
+import { planContext, planOf } from '../support/views/call-command.ts';
 import { type Case, cases } from './cases.ts';
 import type { Danger } from './danger.ts';
 

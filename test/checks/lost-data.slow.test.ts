@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from 'vitest';
-import { openWorld, type World } from '../fakes/bot-world.ts';
+import { openWorld, type World } from '../support/fakes/bot-world.ts';
 
 /** Two commands in a row, or a command and a night, with the whole bot and the simulator's own jobs. */
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Plan } from '../../src/core/plan.ts';
-import { planOf } from '../views/ask.ts';
-import { fourNodes } from '../views/fake-view.ts';
+import { planOf } from '../support/views/call-command.ts';
+import { fourNodes } from '../support/views/fake-cluster-reader.ts';
 
 function neverRun() {
   const world = fourNodes();

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { changesOfPlan } from '../../src/core/changes/of-step.ts';
+import { changesOfPlan } from '../../src/core/changes/step-changes.ts';
 import type { BackupJob } from '../../src/core/cluster.ts';
 import { type Plan, riskKeys } from '../../src/core/plan.ts';
-import { planOf } from '../views/ask.ts';
-import { fakeNodes, zfsOf, zfsSnapshot } from '../views/fake-nodes.ts';
-import { backupJob, fourNodes, job, NOW, prunable } from '../views/fake-view.ts';
+import { planOf } from '../support/views/call-command.ts';
+import { backupJob, fourNodes, job, NOW, prunable } from '../support/views/fake-cluster-reader.ts';
+import { fakeNodes, zfsOf, zfsSnapshot } from '../support/views/fake-nodes.ts';
 
 /** 110 metabase on ovh1 has no job, and backups of so many days ago. */
 function withBackups(days: readonly number[], ...jobs: readonly BackupJob[]) {

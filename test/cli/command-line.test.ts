@@ -3,7 +3,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { describe, expect, test } from 'vitest';
 import { commands } from '../../handlers/index.ts';
 import { expandRoles } from '../../policies/index.ts';
-import { type AssumedCircumstances, policyExplanationLines } from '../../src/access/explain.ts';
+import { type AssumedCircumstances, policyExplanationLines } from '../../src/access/explain-policy.ts';
 import { roleTable } from '../../src/access/people.ts';
 import { loadJudge } from '../../src/app.ts';
 import { readArguments } from '../../src/cli/arguments.ts';
@@ -13,7 +13,7 @@ import { asSystemFailure } from '../../src/cli/system-errors.ts';
 import { CLI_VERBS } from '../../src/cli/verbs.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { serveHealth } from '../../src/health/health.ts';
-import { failureNow } from '../fakes/failures.ts';
+import { failureNow } from '../support/fakes/failures.ts';
 
 function explained(command: string, imagined: AssumedCircumstances = {}, more: Record<string, unknown> = {}): string {
   return policyExplanationLines({ ...explaining(more), command, imagined }).join('\n');

@@ -9,9 +9,9 @@ import { runDoctorChecks } from '../../src/cli/doctor/check.ts';
 import { externalCephChecks } from '../../src/cli/doctor/external-ceph.ts';
 import { siteChecks } from '../../src/cli/doctor/sites.ts';
 import { configSchema } from '../../src/config/schema.ts';
-import { sshOf } from '../fakes/bot-world.ts';
-import { closedPort } from '../fakes/closed-port.ts';
-import { listen } from '../platforms/loopback.ts';
+import { sshOf } from '../support/fakes/bot-world.ts';
+import { closedPort } from '../support/fakes/closed-port.ts';
+import { listen } from '../support/platforms/loopback.ts';
 
 let simulator: Simulator;
 beforeAll(async () => {

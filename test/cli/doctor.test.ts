@@ -1,8 +1,8 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { nodeProgramSha256, nodeVerbs } from '../../adapters/ssh/agent/program.ts';
-import { FORCED_COMMAND } from '../../adapters/ssh/agent-command.ts';
 import { checkNodeSetup } from '../../adapters/ssh/doctor.ts';
+import { FORCED_COMMAND } from '../../adapters/ssh/forced-command.ts';
 import { nodeSetup } from '../../adapters/ssh/setup.ts';
 import { describeNodeSetup, publicKeyOf } from '../../adapters/ssh/setup-text.ts';
 import { findingLine, runDoctorChecks } from '../../src/cli/doctor/check.ts';

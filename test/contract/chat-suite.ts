@@ -2,8 +2,8 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Card } from '../../src/core/card.ts';
 import type { Chat, ChatPlace, PostedMessage } from '../../src/core/chat.ts';
 import { Failed } from '../../src/core/failure.ts';
-import { cards, destroyPrompt, hostile, OUR_URL } from '../fakes/sample-cards.ts';
-import { NODES, type ScriptedDesk, scriptedDesk } from './desk.ts';
+import { cards, destroyPrompt, hostile, OUR_URL } from '../support/fakes/sample-cards.ts';
+import { NODES, type ScriptedDesk, scriptedDesk } from './scripted-receiver.ts';
 
 export type Who = 'alice' | 'bob';
 

@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { ButtonForm, Card } from '../../src/core/card.ts';
 import type { PostedMessage } from '../../src/core/chat.ts';
-import { failureOf } from '../fakes/failures.ts';
-import { destroyPrompt } from '../fakes/sample-cards.ts';
-import { openRoom, type Room } from './discord-room.ts';
+import { failureOf } from '../support/fakes/failures.ts';
+import { destroyPrompt } from '../support/fakes/sample-cards.ts';
+import { openRoom, type Room } from './discord-server-with-bot.ts';
 
 let room: Room;
 beforeEach(async () => {

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { examineDiscord } from '../../adapters/discord/doctor.ts';
 import { createDiscord, type DiscordEvent } from '../../adapters/discord/index.ts';
-import { type FakeDiscord, startDiscord } from '../platforms/discord.ts';
-import { menu, scriptedDesk } from './desk.ts';
+import { type FakeDiscord, startDiscord } from '../support/platforms/discord.ts';
+import { menu, scriptedDesk } from './scripted-receiver.ts';
 
 /** What `doctor` and the log say of the channels that the config names. */
 

@@ -2,14 +2,14 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { countCommandCharacters, createCommandFinder, discordCommands } from '../../adapters/discord/commands.ts';
 import { describeCommandChanges, type RegisterOptions, registerCommands } from '../../adapters/discord/index.ts';
 import { commands } from '../../handlers/index.ts';
-import { sharedOptions } from '../../handlers/parts/options.ts';
+import { sharedOptions } from '../../handlers/options/index.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';
 import type { MenuEntry, MenuOption } from '../../src/core/chat.ts';
-import { failureOf } from '../fakes/failures.ts';
-import { discordApiPresent } from '../oracles/discord-api.ts';
-import { commandCharacters, commandProblems, commandSchemaProblems } from '../oracles/discord-commands.ts';
-import { type FakeDiscord, startDiscord } from '../platforms/discord.ts';
-import { menu } from './desk.ts';
+import { failureOf } from '../support/fakes/failures.ts';
+import { discordApiPresent } from '../support/oracles/discord-api.ts';
+import { commandCharacters, commandProblems, commandSchemaProblems } from '../support/oracles/discord-commands.ts';
+import { type FakeDiscord, startDiscord } from '../support/platforms/discord.ts';
+import { menu } from './scripted-receiver.ts';
 
 const option = (name: string, more: Partial<MenuOption> = {}): MenuOption => ({
   name,

@@ -1,9 +1,9 @@
 import { DiscordAPIError } from 'discord.js';
 import { describe, expect, test } from 'vitest';
 import type { DiscordApi } from '../../adapters/discord/api.ts';
-import { createEditQueue, EDIT_EVERY_MS } from '../../adapters/discord/edits.ts';
+import { createEditQueue, EDIT_EVERY_MS } from '../../adapters/discord/edit-queue.ts';
+import { createIdentifyThrottler } from '../../adapters/discord/identify-throttler.ts';
 import { createRoleLookup } from '../../adapters/discord/members.ts';
-import { createIdentifyThrottler } from '../../adapters/discord/session-pauses.ts';
 import type { Card } from '../../src/core/card.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import { Failed, failure } from '../../src/core/failure.ts';

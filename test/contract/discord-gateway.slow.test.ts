@@ -3,11 +3,11 @@ import type { AddressInfo } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { createDiscord, type DiscordEvent } from '../../adapters/discord/index.ts';
-import { closedPort } from '../fakes/closed-port.ts';
-import { failureOf } from '../fakes/failures.ts';
-import { startDiscord } from '../platforms/discord.ts';
-import { menu, scriptedDesk } from './desk.ts';
-import { openRoom, registered } from './discord-room.ts';
+import { closedPort } from '../support/fakes/closed-port.ts';
+import { failureOf } from '../support/fakes/failures.ts';
+import { startDiscord } from '../support/platforms/discord.ts';
+import { openRoom, registered } from './discord-server-with-bot.ts';
+import { menu, scriptedDesk } from './scripted-receiver.ts';
 
 const cleanups: (() => Promise<unknown>)[] = [];
 afterEach(async () => {

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { CommandForm } from '../../src/core/chat.ts';
-import { menu } from './desk.ts';
-import { openRoom, type Room, registered } from './discord-room.ts';
+import { openRoom, type Room, registered } from './discord-server-with-bot.ts';
+import { menu } from './scripted-receiver.ts';
 
 const option = (name: string, required: boolean) => ({ name, summary: `The ${name}`, required, completes: false });
 const options = [option('person', true), option('vmid', true), option('expires', false)];

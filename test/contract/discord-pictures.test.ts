@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { drawAndAttachPicture } from '../../adapters/discord/pictures.ts';
 import { renderEmbedMessage } from '../../adapters/discord/render.ts';
-import { cards } from '../fakes/sample-cards.ts';
+import { cards } from '../support/fakes/sample-cards.ts';
 
 test('where a picture cannot be drawn, the card has its words and nothing is attached', async () => {
   const said: string[] = [];

@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Card } from '../../src/core/card.ts';
 import type { PostedMessage } from '../../src/core/chat.ts';
-import { failureOf } from '../fakes/failures.ts';
-import { cards } from '../fakes/sample-cards.ts';
-import { openRoom, type Room } from './discord-room.ts';
+import { failureOf } from '../support/fakes/failures.ts';
+import { cards } from '../support/fakes/sample-cards.ts';
+import { openRoom, type Room } from './discord-server-with-bot.ts';
 
 /** Channels, threads and messages that do not take what the bot sends. */
 

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { examineSlack } from '../../adapters/slack/doctor.ts';
 import { REQUIRED_SCOPES } from '../../adapters/slack/manifest.ts';
-import { type FakeSlack, startSlack } from '../platforms/slack.ts';
+import { type FakeSlack, startSlack } from '../support/platforms/slack.ts';
 
 let slack: FakeSlack;
 

@@ -1,7 +1,7 @@
 import { createSlack, type SlackChat, type SlackEvent } from '../../adapters/slack/index.ts';
 import type { ChatPlace } from '../../src/core/chat.ts';
-import { tinyPng } from '../fakes/sample-cards.ts';
-import { type Exchange, type FakeSlack, type SlackMessage, startSlack } from '../platforms/slack.ts';
+import { tinyPng } from '../support/fakes/sample-cards.ts';
+import { type Exchange, type FakeSlack, type SlackMessage, startSlack } from '../support/platforms/slack.ts';
 import type { ChatDriver, Who } from './chat-suite.ts';
 
 export interface SlackDriver extends ChatDriver {

@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { commandView, promptView } from '../../adapters/slack/forms.ts';
 import type { FieldErrors } from '../../src/core/chat.ts';
-import { hostileTexts } from '../fakes/sample-cards.ts';
-import { checkView } from '../oracles/slack-blocks.ts';
-import { NODES, type ScriptedDesk, scriptedDesk } from './desk.ts';
+import { hostileTexts } from '../support/fakes/sample-cards.ts';
+import { checkView } from '../support/oracles/slack-blocks.ts';
+import { NODES, type ScriptedDesk, scriptedDesk } from './scripted-receiver.ts';
 import { type SlackDriver, slackDriver } from './slack-driver.ts';
 
 describe('forms, buttons and the home tab', () => {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { slackManifest } from '../../adapters/slack/index.ts';
-import { manifestProblems, manifestSchemaPresent } from '../oracles/manifest.ts';
-import { menu } from './desk.ts';
+import { manifestProblems, manifestSchemaPresent } from '../support/oracles/manifest.ts';
+import { menu } from './scripted-receiver.ts';
 
 describe.skipIf(!manifestSchemaPresent)('the app manifest', () => {
   test.each([

@@ -3,9 +3,9 @@ import type { SlackApi } from '../../adapters/slack/api.ts';
 import { groupLookup } from '../../adapters/slack/groups.ts';
 import type { Card } from '../../src/core/card.ts';
 import type { ChatPlace } from '../../src/core/chat.ts';
-import { failureOf } from '../fakes/failures.ts';
-import { cards } from '../fakes/sample-cards.ts';
-import { type ScriptedDesk, scriptedDesk } from './desk.ts';
+import { failureOf } from '../support/fakes/failures.ts';
+import { cards } from '../support/fakes/sample-cards.ts';
+import { type ScriptedDesk, scriptedDesk } from './scripted-receiver.ts';
 import { type SlackDriver, slackDriver } from './slack-driver.ts';
 
 const card = (title: string): Card => ({ title, tone: 'plain' });

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Card } from '../../src/core/card.ts';
-import { failureOf } from '../fakes/failures.ts';
-import { cards } from '../fakes/sample-cards.ts';
-import { type ScriptedDesk, scriptedDesk } from './desk.ts';
+import { failureOf } from '../support/fakes/failures.ts';
+import { cards } from '../support/fakes/sample-cards.ts';
+import { type ScriptedDesk, scriptedDesk } from './scripted-receiver.ts';
 import { type SlackDriver, slackDriver } from './slack-driver.ts';
 
 const card = (title: string): Card => ({ title, tone: 'plain' });

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { slackManifest } from '../../adapters/slack/index.ts';
-import { menu, type ScriptedDesk, scriptedDesk } from './desk.ts';
+import { menu, type ScriptedDesk, scriptedDesk } from './scripted-receiver.ts';
 import { type SlackDriver, slackDriver } from './slack-driver.ts';
 
 let driver: SlackDriver;

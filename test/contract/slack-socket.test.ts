@@ -5,8 +5,8 @@ import { type WebSocket, WebSocketServer } from 'ws';
 import { createSlack } from '../../adapters/slack/index.ts';
 import { socketReceiver } from '../../adapters/slack/socket.ts';
 import { Failed } from '../../src/core/failure.ts';
-import { type FakeSlack, startSlack } from '../platforms/slack.ts';
-import { type ScriptedDesk, scriptedDesk } from './desk.ts';
+import { type FakeSlack, startSlack } from '../support/platforms/slack.ts';
+import { type ScriptedDesk, scriptedDesk } from './scripted-receiver.ts';
 import { type SlackDriver, slackDriver } from './slack-driver.ts';
 
 async function pinged(socket: WebSocket): Promise<void> {

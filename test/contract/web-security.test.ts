@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { createWeb, type Web } from '../../adapters/web/index.ts';
-import { cards, tinyPng } from '../fakes/sample-cards.ts';
-import { type ScriptedDesk, scriptedDesk } from './desk.ts';
+import { cards, tinyPng } from '../support/fakes/sample-cards.ts';
+import { type ScriptedDesk, scriptedDesk } from './scripted-receiver.ts';
 import { listen, openSession, post, type Session, send } from './web-client.ts';
 
 /** Whom the page lets in, and how it tells the others; those who try to get in anyway are in test/attacks. */

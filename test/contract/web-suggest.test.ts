@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { MenuEntry } from '../../src/core/chat.ts';
-import { menu } from './desk.ts';
+import { menu } from './scripted-receiver.ts';
 
 interface Suggestion {
   kind: 'choices' | 'ask';

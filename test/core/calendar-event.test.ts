@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { parseSchedule } from '../../adapters/simulator/cluster/schedule.ts';
+import { parseSchedule } from '../../adapters/simulator/cluster/calendar-events.ts';
 import { checkCalendarEvent, describeSchedule, longestGapBetweenRuns } from '../../src/core/pve/calendar-event.ts';
 
 const problem = (text: string): string => {

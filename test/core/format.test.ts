@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { cardEndTime, cardText, cardTextAsString, cardTimeNear } from '../../src/core/text/card-text.ts';
 import {
   formatAge,
   formatBytes,
@@ -13,7 +14,6 @@ import {
   formatUsedOfTotal,
   formatWeekdayAndTime,
 } from '../../src/core/text/format.ts';
-import { cardEndTime, cardText, cardTextAsString, cardTimeNear } from '../../src/core/text/said.ts';
 
 const at = Date.parse('2026-09-12T12:02:11Z');
 const PARIS = 'Europe/Paris';

@@ -29,7 +29,7 @@ describe('a file that was written to hold the bot up', () => {
     ];
     for (const [n, text] of texts.entries()) {
       process.stdout.write(JSON.stringify(text.slice(0, 24)) + '\\n');
-      new Masker().mask(text);
+      new SecretMasker().mask(text);
     }
     process.stdout.write('through\\n');
   `;
@@ -40,7 +40,7 @@ describe('a file that was written to hold the bot up', () => {
       'sh',
       [
         ...['-c', 'ulimit -t 15; exec "$0" "$@"', process.execPath, '--input-type=module', '-e'],
-        `import { Masker } from ${JSON.stringify(masker)};${HOSTILE}`,
+        `import { SecretMasker } from ${JSON.stringify(masker)};${HOSTILE}`,
       ],
       { encoding: 'utf8' },
     );

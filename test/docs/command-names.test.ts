@@ -10,7 +10,9 @@ import { commands } from '../../handlers/index.ts';
 const top = join(import.meta.dirname, '../..');
 const names = commands.map(({ name }) => name).filter((name) => name.includes(' ') || name === 'whoami');
 /** Not behind a root, and more than the name alone, which is no text but a command's id. */
-const bare = new RegExp(`(?<!root\\}|Of\\([^)]*\\)\\}|[\\w.-])(?!(?<=')[a-z ]+')(?:${names.join('|')})(?![\\w-])`);
+const bare = new RegExp(
+  `(?<!root\\}|(?:Of|PrefixAt)\\([^)]*\\)\\}|[\\w.-])(?!(?<=')[a-z ]+')(?:${names.join('|')})(?![\\w-])`,
+);
 /** Not for people in a chat, typed for them behind `/pve`, or the same words with another meaning. */
 const OTHERWISE =
   /^(\/?\*|\/\/|import |summary: |name: |const text =)|\btext: |\bfill: |cluster status'|final replication run|backup list irc|backup jobs and backups|the backup jobs|not a file restore/;

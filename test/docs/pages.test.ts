@@ -6,7 +6,7 @@ import { generatedPages } from '../../bin/generate/manual.ts';
 import { documentedSettings } from '../../bin/generate/manual-settings.ts';
 import { translateAlias } from '../../handlers/aliases.ts';
 import { commands } from '../../handlers/index.ts';
-import { sharedOptions } from '../../handlers/parts/options.ts';
+import { sharedOptions } from '../../handlers/options/index.ts';
 import { CLI_VERBS } from '../../src/cli/verbs.ts';
 import { checkOptions, missingOptions, parseCommandText } from '../../src/commands/parse.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';

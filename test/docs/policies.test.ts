@@ -8,7 +8,7 @@ import { testPolicies } from '../../src/cli/policy/cases.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import type { PolicyCircumstances } from '../../src/core/policy.ts';
 import { describePolicyNeed } from '../../src/core/policy.ts';
-import { ask, judge, request, robotoff, site, tuesday, votesOf } from '../fakes/policy-questions.ts';
+import { ask, judge, request, robotoff, site, tuesday, votesOf } from '../support/fakes/policy-questions.ts';
 
 const readme = readFileSync(new URL('../../docs/policies.md', import.meta.url), 'utf8');
 const yaml = /```yaml\n([\s\S]*?)```/.exec(readme)![1]!;

@@ -6,10 +6,10 @@ import type { WorldSpec } from '../../adapters/simulator/cluster/types.ts';
 import { slackManifest } from '../../adapters/slack/index.ts';
 import launcher from '../../bin/bascule.cjs';
 import { commands } from '../../handlers/index.ts';
-import { sharedOptions } from '../../handlers/parts/options.ts';
+import { sharedOptions } from '../../handlers/options/index.ts';
 import manifest from '../../package.json' with { type: 'json' };
 import { makeRegistry } from '../../src/commands/registry.ts';
-import { openWorld, type World, type WorldOptions } from '../fakes/bot-world.ts';
+import { openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 import { read } from './pages.ts';
 
 const DISCORD = read('docs/setup-discord.md');

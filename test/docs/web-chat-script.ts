@@ -10,8 +10,8 @@ import type {
   MenuEntry,
   PostedMessage,
 } from '../../src/core/chat.ts';
-import { spoken } from '../contract/desk.ts';
-import { cards, destroyPrompt, hostile } from '../fakes/sample-cards.ts';
+import { spoken } from '../contract/scripted-receiver.ts';
+import { cards, destroyPrompt, hostile } from '../support/fakes/sample-cards.ts';
 
 /** A desk that plays the demo's story from a script, for looking at the page without a cluster. */
 

@@ -10,8 +10,8 @@ import { configSchema } from '../../src/config/schema.ts';
 import type { Card } from '../../src/core/card.ts';
 import type { Actor, Chat, ChatPlace, IncomingCommand, PostedMessage } from '../../src/core/chat.ts';
 import { makeLog } from '../../src/core/log.ts';
-import { hurried } from '../fakes/bot-world.ts';
-import { UNLIMITED } from '../fakes/limits.ts';
+import { hurried } from '../support/fakes/bot-world.ts';
+import { UNLIMITED } from '../support/fakes/no-rate-limits.ts';
 import { type MutatingProxy, startMutatingProxy } from '../system/mutating-proxy.ts';
 import { wholeBots } from './inputs.ts';
 

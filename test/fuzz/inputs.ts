@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { hostileTexts } from '../fakes/sample-cards.ts';
+import { hostileTexts } from '../support/fakes/sample-cards.ts';
 
 /** 50,000 inputs in CI; `npm run fuzz` makes a million, `BASCULE_FUZZ` any number. */
 const TOTAL = Number(process.env['BASCULE_FUZZ'] ?? 50_000);

@@ -20,7 +20,7 @@ import { render } from '../../adapters/web/render.ts';
 import * as web from '../../adapters/web/schema.ts';
 import { translateAlias } from '../../handlers/aliases.ts';
 import { commands } from '../../handlers/index.ts';
-import { clusterOption, reasonOption } from '../../handlers/parts/options.ts';
+import { clusterOption, reasonOption } from '../../handlers/options/index.ts';
 import { checkOptions, missingOptions, parseCommandText, parseStructuredCommand } from '../../src/commands/parse.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';
 import type { Card } from '../../src/core/card.ts';
@@ -31,10 +31,10 @@ import { findCauseInLinesAbove } from '../../src/monitoring/detectors/backups/fa
 import { readVzdumpLog } from '../../src/monitoring/detectors/backups/vzdump-log.ts';
 import { readBackupNotification, readNotification } from '../../src/monitoring/detectors/notification-text.ts';
 import { replicationRootCause } from '../../src/monitoring/detectors/replication/job.ts';
-import { cardFullOf, foreign } from '../fakes/sample-cards.ts';
-import { Living } from '../monitoring/living.ts';
-import { liveMarkup as liveOnDiscord } from '../platforms/discord-text.ts';
-import { liveMarkup as liveOnSlack } from '../platforms/slack-text.ts';
+import { Living } from '../monitoring/detector-driver.ts';
+import { cardFullOf, foreign } from '../support/fakes/sample-cards.ts';
+import { liveMarkup as liveOnDiscord } from '../support/platforms/discord-text.ts';
+import { liveMarkup as liveOnSlack } from '../support/platforms/slack-text.ts';
 import { json, log, text } from './inputs.ts';
 
 /** Everything that reads what somebody else has written, and what it is given. */

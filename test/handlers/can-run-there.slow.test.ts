@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, test } from 'vitest';
-import { openWorld, type World } from '../fakes/bot-world.ts';
+import { openWorld, type World } from '../support/fakes/bot-world.ts';
 
 /** The same questions as beside this file, through the API of the simulator and with the rights of a released token. */
 

@@ -3,9 +3,9 @@ import type { GuestSetup } from '../../src/core/cluster.ts';
 import type { Plan } from '../../src/core/plan.ts';
 import { parseGuestSetup } from '../../src/core/pve/guest-config.ts';
 import { changeGuest, switchOff } from '../checks/danger.ts';
-import { answerOf, planOf, refusalOf } from '../views/ask.ts';
-import { fakeNodes, zfsOf, zfsSnapshot } from '../views/fake-nodes.ts';
-import { backup, type FakeWorld, fourNodes, GIB, job, NOW } from '../views/fake-view.ts';
+import { answerOf, planOf, refusalOf } from '../support/views/call-command.ts';
+import { backup, type FakeWorld, fourNodes, GIB, job, NOW } from '../support/views/fake-cluster-reader.ts';
+import { fakeNodes, zfsOf, zfsSnapshot } from '../support/views/fake-nodes.ts';
 
 type Config = Readonly<Record<string, string>>;
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { visibleClusterOf } from '../../src/access/visible-cluster.ts';
 import type { ClusterReader } from '../../src/core/cluster.ts';
-import { failureOf } from '../fakes/failures.ts';
+import { failureOf } from '../support/fakes/failures.ts';
 
 /** How people name a guest. */
 

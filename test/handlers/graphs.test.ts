@@ -2,9 +2,9 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { pictureAsSvg } from '../../adapters/pictures/index.ts';
 import { historySamplesFrom } from '../../adapters/proxmox/history.ts';
 import { RrdAnswer } from '../../adapters/proxmox/schema.ts';
-import { graphCard } from '../../handlers/parts/graphs.ts';
+import { graphCard } from '../../handlers/cards/graphs.ts';
 import type { CurvesPicture } from '../../src/core/picture.ts';
-import { OPS, openWorld, type World } from '../fakes/bot-world.ts';
+import { OPS, openWorld, type World } from '../support/fakes/bot-world.ts';
 
 describe('in chat', () => {
   let world: World;

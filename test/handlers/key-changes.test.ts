@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { compareAccountsWithGrants } from '../../handlers/ssh/parts/compare-grants.ts';
+import { matchAccountsToPeople } from '../../handlers/ssh/accounts/match-owners.ts';
 import {
   findKeyChanges,
   hashGithubKeys,
@@ -10,14 +10,14 @@ import {
   listGrantedPlaces,
   lookUpGrantedKeys,
   shortKeyType,
-} from '../../handlers/ssh/parts/key-changes.ts';
-import { matchAccountsToPeople } from '../../handlers/ssh/parts/match-accounts.ts';
-import { syncKeysSteps } from '../../handlers/ssh/parts/steps.ts';
+} from '../../handlers/ssh/github/key-changes.ts';
+import { compareAccountsWithGrants } from '../../handlers/ssh/grants/compare.ts';
+import { syncKeysSteps } from '../../handlers/ssh/grants/steps.ts';
 import { Failed, failure } from '../../src/core/failure.ts';
 import type { FetchedGithubKeys, GithubKey } from '../../src/core/github.ts';
+import type { Grant } from '../../src/core/kept-records.ts';
 import type { CtKey, CtUser } from '../../src/core/nodes.ts';
-import type { Grant } from '../../src/core/records-kept.ts';
-import { dss, ed25519, fingerprint, rsa } from '../platforms/github-keys.ts';
+import { dss, ed25519, fingerprint, rsa } from '../support/platforms/github-keys.ts';
 
 /** Comparing, matching and telling, as functions of what was seen. */
 

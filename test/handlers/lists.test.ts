@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Card } from '../../src/core/card.ts';
-import { answerOf } from '../views/ask.ts';
-import { type FakeWorld, fourNodes } from '../views/fake-view.ts';
+import { answerOf } from '../support/views/call-command.ts';
+import { type FakeWorld, fourNodes } from '../support/views/fake-cluster-reader.ts';
 
 const off = (world: FakeWorld, ...names: string[]) => {
   world.nodes = world.nodes.map((node) => (names.includes(node.name) ? { ...node, online: false } : node));

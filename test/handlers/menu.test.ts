@@ -2,13 +2,13 @@ import { existsSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { commandIndex } from '../../bin/generate/command-index.ts';
 import { commands } from '../../handlers/index.ts';
-import { sharedOptions } from '../../handlers/parts/options.ts';
+import { sharedOptions } from '../../handlers/options/index.ts';
 import { checkOptions, missingOptions, parseCommandText } from '../../src/commands/parse.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';
 import { shownCommandName } from '../../src/core/command.ts';
-import { cardTextAsString } from '../../src/core/text/said.ts';
-import { answerOf, menuOf } from '../views/ask.ts';
-import { fourNodes } from '../views/fake-view.ts';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
+import { answerOf, menuOf } from '../support/views/call-command.ts';
+import { fourNodes } from '../support/views/fake-cluster-reader.ts';
 
 const folder = new URL('../../handlers/', import.meta.url);
 

@@ -1,9 +1,17 @@
 import { describe, expect, test } from 'vitest';
-import type { MigrationTarget } from '../../handlers/parts/migration/parts.ts';
-import { readMigrationFacts } from '../../handlers/parts/migration/read.ts';
-import { migrationTargets } from '../../handlers/parts/migration/targets.ts';
+import type { MigrationTarget } from '../../handlers/guest/migration/facts.ts';
+import { readMigrationFacts } from '../../handlers/guest/migration/read-facts.ts';
+import { migrationTargets } from '../../handlers/guest/migration/targets.ts';
 import type { Storage, Volume } from '../../src/core/cluster.ts';
-import { anywhere, type FakeGuest, type FakeWorld, fakeView, fourNodes, GIB, job } from '../views/fake-view.ts';
+import {
+  anywhere,
+  type FakeGuest,
+  type FakeWorld,
+  fakeView,
+  fourNodes,
+  GIB,
+  job,
+} from '../support/views/fake-cluster-reader.ts';
 
 /** No node was emptied. */
 const kept = { entries: async () => [], entry: async () => undefined };

@@ -1,5 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { createCtStep } from '../../handlers/operations/create-destroy-steps.ts';
+import { startStep } from '../../handlers/operations/guest-power-steps.ts';
+import { nodeProgramStep, recordStep } from '../../handlers/operations/node-and-record-steps.ts';
+import { addReplicationStep } from '../../handlers/operations/replication-steps.ts';
 import {
   type ApiCall,
   canonicalJson,
@@ -11,10 +15,6 @@ import {
   type RecordWrite,
   RUN_MARKER,
 } from '../../src/core/plan.ts';
-import { createCtStep } from '../../src/core/pve/create-destroy-steps.ts';
-import { startStep } from '../../src/core/pve/guest-power-steps.ts';
-import { nodeProgramStep, recordStep } from '../../src/core/pve/node-operations.ts';
-import { addReplicationStep } from '../../src/core/pve/replication-steps.ts';
 
 /** What people approve is hashed, what only informs them is not. */
 

@@ -4,9 +4,9 @@ import type { ClusterSite } from '../../src/core/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { Incident } from '../../src/core/incident.ts';
 import type { QuorumFacts } from '../../src/core/nodes.ts';
-import { answerOf, noAlerts } from '../views/ask.ts';
-import { fakeNodes, quorumFacts } from '../views/fake-nodes.ts';
-import { type FakeWorld, fourNodes } from '../views/fake-view.ts';
+import { answerOf, noAlerts } from '../support/views/call-command.ts';
+import { type FakeWorld, fourNodes } from '../support/views/fake-cluster-reader.ts';
+import { fakeNodes, quorumFacts } from '../support/views/fake-nodes.ts';
 
 const sites: readonly ClusterSite[] = [
   { name: 'Roubaix', nodes: ['ovh1', 'ovh2'] },

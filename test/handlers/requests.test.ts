@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest';
 import type { RequestHistory } from '../../src/core/command.ts';
 import type { Plan } from '../../src/core/plan.ts';
 import type { AuditEntry, RequestRecord, RunRecord } from '../../src/core/request.ts';
-import { cardTextAsString } from '../../src/core/text/said.ts';
-import { actOf, answerOf, noRecords, planOf } from '../views/ask.ts';
-import { fourNodes, NOW } from '../views/fake-view.ts';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
+import { actOf, answerOf, noRecords, planOf } from '../support/views/call-command.ts';
+import { fourNodes, NOW } from '../support/views/fake-cluster-reader.ts';
 
 describe('requests', () => {
   const request = (plan: Plan, more: Partial<RequestRecord> = {}): RequestRecord => ({

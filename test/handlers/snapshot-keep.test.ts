@@ -1,5 +1,6 @@
 import { DateTime } from 'luxon';
 import { describe, expect, test } from 'vitest';
+import { snapshots as automation } from '../../handlers/schedules/snapshots.ts';
 import {
   planSnapshotUpkeep,
   type SnapshotRetention,
@@ -8,16 +9,15 @@ import {
   scheduledSnapshotNote,
   snapshotKeptUntil,
   snapshotRetentionOf,
-} from '../../handlers/parts/snapshot-retention.ts';
-import { snapshots as automation } from '../../handlers/schedules/snapshots.ts';
+} from '../../handlers/snapshot/schedule/retention.ts';
 import type { Snapshot } from '../../src/core/cluster.ts';
 import type { SnapshotClass } from '../../src/core/defaults.ts';
 import { type Plan, planFingerprint } from '../../src/core/plan.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
 import type { Notice, ScheduleContext } from '../../src/core/schedule.ts';
-import { type Around, BOT, defaults, planOf, refusalOf } from '../views/ask.ts';
-import { fakeNodes } from '../views/fake-nodes.ts';
-import { type FakeWorld, fakeView, fourNodes, job, NOW, snapshot } from '../views/fake-view.ts';
+import { type Around, BOT, defaults, planOf, refusalOf } from '../support/views/call-command.ts';
+import { type FakeWorld, fakeView, fourNodes, job, NOW, snapshot } from '../support/views/fake-cluster-reader.ts';
+import { fakeNodes } from '../support/views/fake-nodes.ts';
 
 /** Which scheduled snapshots are due and which are past their time, by the cluster's clock. */
 

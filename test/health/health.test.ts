@@ -7,7 +7,7 @@ import { serveHealth } from '../../src/health/health.ts';
 import { Heartbeat } from '../../src/health/heartbeat.ts';
 import { type MemoryForMetrics, metricsText } from '../../src/health/metrics.ts';
 import { formatPrometheus } from '../../src/health/prometheus.ts';
-import { openWorld } from '../fakes/bot-world.ts';
+import { openWorld } from '../support/fakes/bot-world.ts';
 
 /** What somebody outside sees of the bot: probes, numbers, and a sign of life. */
 

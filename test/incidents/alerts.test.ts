@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { News } from '../../src/core/news.ts';
-import { OPS } from '../fakes/bot-world.ts';
+import { OPS } from '../support/fakes/bot-world.ts';
 import {
   at,
   back,

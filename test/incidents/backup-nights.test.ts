@@ -6,10 +6,10 @@ import { BackupNightRecorder } from '../../src/incidents/backup-nights.ts';
 import { dailyReportCard } from '../../src/incidents/daily-report-card.ts';
 import { emptyDailyNotes } from '../../src/incidents/daily-report-notes.ts';
 import type { IncidentParts } from '../../src/incidents/parts.ts';
-import { openWorld } from '../fakes/bot-world.ts';
-import { cards } from '../fakes/sample-cards.ts';
+import { openWorld } from '../support/fakes/bot-world.ts';
+import { cards } from '../support/fakes/sample-cards.ts';
+import { news } from './failover-samples.ts';
 import { close, open, take, world } from './news-world.ts';
-import { news } from './samples.ts';
 
 /** How the backups of each night are remembered, and shown. */
 

@@ -6,8 +6,8 @@ import type { Card } from '../../src/core/card.ts';
 import type { Incident } from '../../src/core/incident.ts';
 import type { News } from '../../src/core/news.ts';
 import { incidentCard, incidentOffers, withoutAge } from '../../src/incidents/card.ts';
-import { groupNews } from '../../src/incidents/group.ts';
-import { failover, news, of, scene, T } from './samples.ts';
+import { groupNews } from '../../src/incidents/grouping.ts';
+import { failover, news, of, scene, T } from './failover-samples.ts';
 
 /** What the cards of incidents say, and how they look on each platform. */
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import type { News } from '../../src/core/news.ts';
-import { cardTextAsString } from '../../src/core/text/said.ts';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { dailyReportCard, isWeeklyReportDay } from '../../src/incidents/daily-report-card.ts';
 import { addToDailyNotes, emptyDailyNotes, notesAfterReport } from '../../src/incidents/daily-report-notes.ts';
-import { news, of, T } from './samples.ts';
+import { news, of, T } from './failover-samples.ts';
 
 /** The daily report. */
 

@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
 import type { News } from '../../src/core/news.ts';
-import { type Night, openNight } from './night.ts';
+import { type Night, openNight } from './alerts-without-chat.ts';
 
 /** When a change of an open alert notifies again. every-kind.slow.test.ts holds the rules against all kinds. */
 

@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { NEWS_KINDS, type News, type NewsKind } from '../../src/core/news.ts';
 import { groupOfKind, isForDailyReport } from '../../src/incidents/kinds.ts';
-import { type Night, openNight, textOf } from './night.ts';
+import { type Night, openNight, textOf } from './alerts-without-chat.ts';
 
 /** The four rules of alerts, held against every kind of news. A new kind is tested without a line more. */
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Incident } from '../../src/core/incident.ts';
 import type { News } from '../../src/core/news.ts';
 import { incidentCard, incidentOffers } from '../../src/incidents/card.ts';
-import { groupNews } from '../../src/incidents/group.ts';
+import { groupNews } from '../../src/incidents/grouping.ts';
 
 /** One backup job whose parts run on two nodes, and the storage that they all write to. */
 const T0 = Date.UTC(2026, 10, 21, 1);

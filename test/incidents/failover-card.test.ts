@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { cardTextAsString } from '../../src/core/text/said.ts';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { incidentCard, incidentOffers } from '../../src/incidents/card.ts';
-import { failover, moved, news, of, scene, T, unreachable } from './samples.ts';
+import { failover, moved, news, of, scene, T, unreachable } from './failover-samples.ts';
 
 /** The card of a failover: who is down, what was lost, and how to keep what the failed node still has. */
 

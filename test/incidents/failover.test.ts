@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
 import { demoWorld, type WorldSpec } from '../../adapters/simulator/index.ts';
-import { OPS, openWorld, type World } from '../fakes/bot-world.ts';
+import { OPS, openWorld, type World } from '../support/fakes/bot-world.ts';
 
 /** A node's plug is pulled: poller, watch, incident, thread and the button that rescues what it still holds. */
 

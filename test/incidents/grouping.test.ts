@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { Incident } from '../../src/core/incident.ts';
 import type { News } from '../../src/core/news.ts';
 import { incidentCard } from '../../src/incidents/card.ts';
-import { groupNews, openMembers, resolveIfExpired } from '../../src/incidents/group.ts';
+import { groupNews, openMembers, resolveIfExpired } from '../../src/incidents/grouping.ts';
 import { silencedReason } from '../../src/incidents/silences.ts';
 
 /** News become incidents. Times: epoch milliseconds; a fake cluster `off`. */

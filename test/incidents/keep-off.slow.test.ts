@@ -1,10 +1,10 @@
 import { afterEach, expect, test } from 'vitest';
 import { addCeph } from '../../adapters/simulator/systems/ceph.ts';
-import { sharedOptions } from '../../handlers/parts/options.ts';
+import { sharedOptions } from '../../handlers/options/index.ts';
 import { buildRequestPipeline } from '../../src/bot-parts.ts';
 import type { Card } from '../../src/core/card.ts';
-import { cardTextAsString } from '../../src/core/text/said.ts';
-import { OPS, openWorld, type World } from '../fakes/bot-world.ts';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
+import { OPS, openWorld, type World } from '../support/fakes/bot-world.ts';
 
 /** A node with Ceph disks loses power. People act in Proxmox as well as in chat, and no card contradicts another. */
 let world: World;

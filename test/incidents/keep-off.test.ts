@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { applyOrdersToCard, applyOrdersToNews, type NodeOrders } from '../../src/core/keep-off.ts';
-import { cardTextAsString } from '../../src/core/text/said.ts';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
 
 /** Steps of kinds that do not exist yet, while ovh2 must stay off. */
 

@@ -1,5 +1,5 @@
 import type { News } from '../../src/core/news.ts';
-import { OPS, openWorld, type World } from '../fakes/bot-world.ts';
+import { OPS, openWorld, type World } from '../support/fakes/bot-world.ts';
 
 /** A whole bot that is given news by the test, instead of polling a cluster. */
 

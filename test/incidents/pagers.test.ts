@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { configSchema } from '../../src/config/schema.ts';
 import type { News } from '../../src/core/news.ts';
-import { OPS, openWorld, type World } from '../fakes/bot-world.ts';
-import { type Loopback, listen } from '../platforms/loopback.ts';
+import { OPS, openWorld, type World } from '../support/fakes/bot-world.ts';
+import { type Loopback, listen } from '../support/platforms/loopback.ts';
 
 /** Chat wakes nobody: services that do are called for critical alerts. */
 

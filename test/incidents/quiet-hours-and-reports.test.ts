@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { OPS } from '../fakes/bot-world.ts';
+import { OPS } from '../support/fakes/bot-world.ts';
 import { at, back, cards, close, failover, HOUR, lost, MINUTE, news, open, take, tick, world } from './news-world.ts';
 
 /** When alerts are posted and where: quiet hours, reminders, several channels, the daily report. */

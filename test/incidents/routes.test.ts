@@ -3,7 +3,7 @@ import type { Incident } from '../../src/core/incident.ts';
 import { isReminderDue } from '../../src/incidents/reminders.ts';
 import { type AlertRoute, routesForIncident } from '../../src/incidents/routes.ts';
 import { silenceCovers } from '../../src/incidents/silences.ts';
-import { failover, news, of, T } from './samples.ts';
+import { failover, news, of, T } from './failover-samples.ts';
 
 /** Where an incident is posted, and when somebody is reminded of it. */
 

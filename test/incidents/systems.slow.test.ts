@@ -4,10 +4,10 @@ import type { News } from '../../src/core/news.ts';
 import { incidentCard, incidentOffers } from '../../src/incidents/card.ts';
 import { dailyReportCard } from '../../src/incidents/daily-report-card.ts';
 import { emptyDailyNotes } from '../../src/incidents/daily-report-notes.ts';
-import { groupNews } from '../../src/incidents/group.ts';
+import { groupNews } from '../../src/incidents/grouping.ts';
 import { silencedReason } from '../../src/incidents/silences.ts';
+import { scene, T } from './failover-samples.ts';
 import { cards, close, MINUTE, open, openNew, take, world } from './news-world.ts';
-import { scene, T } from './samples.ts';
 
 /** Troubles of the systems under the guests, as their detectors word them, become cards. */
 

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import type { RequestRecord } from '../../src/core/request.ts';
 import { Interrupted } from '../../src/runs/interrupted.ts';
-import { type Name, OPS, openWorld, PEOPLE, type World } from '../fakes/bot-world.ts';
-import type { SlackMessage } from '../platforms/slack.ts';
+import { type Name, OPS, openWorld, PEOPLE, type World } from '../support/fakes/bot-world.ts';
+import type { SlackMessage } from '../support/platforms/slack.ts';
 import { someCommand } from './commands.ts';
 import { Dice } from './dice.ts';
 import { type Deed, Promises } from './promises.ts';

@@ -4,7 +4,7 @@ import type { Card } from '../../src/core/card.ts';
 import type { Notice } from '../../src/core/schedule.ts';
 import { defineSchedule } from '../../src/core/schedule.ts';
 import { noticePlaces } from '../../src/messages/places.ts';
-import { OPS, openWorld, PEOPLE, type World } from '../fakes/bot-world.ts';
+import { OPS, openWorld, PEOPLE, type World } from '../support/fakes/bot-world.ts';
 
 /** Messages of the bot's own accord, and the buttons that help. */
 let world: World;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { longestGapBetweenRuns } from '../../src/core/pve/backup-jobs.ts';
-import { saidOf } from './cases.ts';
-import { gistOf, Living } from './living.ts';
+import { gistOf, Living } from './detector-driver.ts';
+import { saidOf } from './recorded-cases.ts';
 import { T0, Timeline } from './timeline.ts';
 
 const NOW = 1_795_000_000;

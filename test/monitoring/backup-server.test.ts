@@ -2,11 +2,11 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { readRecording, replay } from '../../src/cli/replay.ts';
 import { findNotifiableChange } from '../../src/incidents/escalation.ts';
-import { groupNews } from '../../src/incidents/group.ts';
 import { groupCard } from '../../src/incidents/group-card.ts';
+import { groupNews } from '../../src/incidents/grouping.ts';
 import { backupServerListsToAsk, backupServerLogsToAsk } from '../../src/monitoring/detectors/detector-list.ts';
 import { readHostBackups } from '../../src/monitoring/host-backups.ts';
-import { gistOf, Living } from './living.ts';
+import { gistOf, Living } from './detector-driver.ts';
 
 /** What a backup server does by itself, as its task list and the logs of its tasks tell it. */
 const NOW = 1_797_000_000;

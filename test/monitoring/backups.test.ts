@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { findBackupJobId, readMonitoredBackupJobs } from '../../src/monitoring/detectors/backups/jobs.ts';
 import { readVzdumpLog } from '../../src/monitoring/detectors/backups/vzdump-log.ts';
 import { followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';
-import { answers, gistOf, Living, recordings } from './living.ts';
+import { answers, gistOf, Living, recordings } from './detector-driver.ts';
 import { bad, command, good, lines } from './vzdump-lines.ts';
 
 const START = 1_794_445_202;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Living } from './living.ts';
+import { Living } from './detector-driver.ts';
 
 const NOW = 1_795_000_000;
 const DAY = 86_400;

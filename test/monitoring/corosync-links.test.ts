@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { corosyncPollInterval, QUORUM_FACTS_ENDPOINT } from '../../src/monitoring/detectors/corosync-links.ts';
-import { gistOf, Living } from './living.ts';
+import { gistOf, Living } from './detector-driver.ts';
 
 /** Corosync links that are cut while another still holds: only the nodes themselves tell. */
 

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import type { Incident } from '../../src/core/incident.ts';
 import { addToDailyNotes, emptyDailyNotes } from '../../src/incidents/daily-report-notes.ts';
-import { groupNews } from '../../src/incidents/group.ts';
+import { groupNews } from '../../src/incidents/grouping.ts';
 import { followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';
-import { saidOf } from './cases.ts';
-import { gistOf, Living } from './living.ts';
+import { gistOf, Living } from './detector-driver.ts';
+import { saidOf } from './recorded-cases.ts';
 
 const NOW = 1_795_000_000;
 const mail = (title: string, message = '', hostname = 'ovh2', type = 'system-mail') =>

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { finalNews } from '../../src/cli/replay.ts';
 import type { News, Observation } from '../../src/core/news.ts';
 import type { DetectorMemory } from '../../src/monitoring/detectors/index.ts';
+import { stories } from './ha-stories.ts';
 import { powerLoss, three } from './node-timelines.ts';
-import { stories } from './stories.ts';
 import { gist, T0, told } from './timeline.ts';
 
 /** Told apart: what happened to a node and its guests. */

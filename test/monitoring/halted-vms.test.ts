@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { guestStatusFrom } from '../../adapters/proxmox/guests.ts';
-import { gistOf, Living } from './living.ts';
+import { gistOf, Living } from './detector-driver.ts';
 
 const NOW = 1_795_221_000;
 const seen = (watch: Living, status: string, after: number) =>

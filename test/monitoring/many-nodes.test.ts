@@ -3,9 +3,9 @@ import { expect, test } from 'vitest';
 import { configSchema } from '../../src/config/schema.ts';
 import { makeLog } from '../../src/core/log.ts';
 import type { News, StoredMonitoring } from '../../src/core/news.ts';
+import { askInOrder } from '../../src/monitoring/ask-in-order.ts';
 import { ClusterPoller } from '../../src/monitoring/cluster-poller.ts';
-import { askInOrder } from '../../src/monitoring/in-turn.ts';
-import { calmCluster, NOT_THERE } from '../fakes/calm-cluster.ts';
+import { calmCluster, NOT_THERE } from '../support/fakes/healthy-cluster.ts';
 
 /** A calm cluster but for the answers in `instead`, and a store that takes its time. */
 function watching(nodes: number, instead: Record<string, unknown> = {}) {

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { replay } from '../../src/cli/replay.ts';
 import type { News, Observation } from '../../src/core/news.ts';
-import { gistOf, Living } from './living.ts';
+import { gistOf, Living } from './detector-driver.ts';
+import { stories } from './ha-stories.ts';
 import { three } from './node-timelines.ts';
-import { stories } from './stories.ts';
 import { T0, Timeline } from './timeline.ts';
 
 /** Whether the bot sees anything at all, and whether what it sees is the present. */

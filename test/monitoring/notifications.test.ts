@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { readNotification } from '../../src/monitoring/detectors/notification-text.ts';
-import { gistOf, Living, recordings } from './living.ts';
+import { gistOf, Living, recordings } from './detector-driver.ts';
 import { powerOff } from './node-timelines.ts';
 import { T0 } from './timeline.ts';
 

@@ -2,7 +2,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import type { News } from '../../src/core/news.ts';
 import { LostLead } from '../../src/core/store.ts';
 import { Poller } from '../../src/monitoring/poller.ts';
-import { openWorld, type World, type WorldOptions } from '../fakes/bot-world.ts';
+import { openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 
 /** The watch over a simulated cluster: both clocks are turned by hand, and rounds are looks of ten seconds. */
 let world: World | undefined;

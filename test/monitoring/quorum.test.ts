@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { QUORUM_FACTS_ENDPOINT } from '../../src/monitoring/detectors/corosync-links.ts';
-import { gistOf, Living } from './living.ts';
+import { gistOf, Living } from './detector-driver.ts';
 
 /** What the votes rest on: the QDevice, and how many each node has. */
 

@@ -7,7 +7,7 @@ import {
   replicationNextLine,
   replicationRootCause,
 } from '../../src/monitoring/detectors/replication/job.ts';
-import { answers, gistOf, Living, recordings } from './living.ts';
+import { answers, gistOf, Living, recordings } from './detector-driver.ts';
 import { powerLoss, three } from './node-timelines.ts';
 import { T0 } from './timeline.ts';
 

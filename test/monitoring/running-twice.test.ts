@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { OPS, openWorld, type World } from '../fakes/bot-world.ts';
-import { gistOf, Living } from './living.ts';
+import { OPS, openWorld, type World } from '../support/fakes/bot-world.ts';
+import { gistOf, Living } from './detector-driver.ts';
 
 /** A guest that runs on a node which was cut off, and on the one where it was started meanwhile. */
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { guestsWithoutBackupJob } from '../../src/monitoring/detectors/backups/coverage.ts';
 import { readMonitoredBackupJobs } from '../../src/monitoring/detectors/backups/jobs.ts';
 import { followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';
-import { answers, gistOf, Living, recordings } from './living.ts';
+import { answers, gistOf, Living, recordings } from './detector-driver.ts';
 
 const NOW = 1_795_000_000;
 const RESOURCES = '/cluster/resources';

@@ -4,7 +4,7 @@ import { openStore, type SqlStore } from '../../adapters/store/index.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import type { Observation } from '../../src/core/news.ts';
 import { serveWebhooks, type Webhooks } from '../../src/monitoring/webhooks.ts';
-import { openWorld, type World } from '../fakes/bot-world.ts';
+import { openWorld, type World } from '../support/fakes/bot-world.ts';
 
 /** Webhooks over real HTTP: what comes in, what is refused, and what people read of it. */
 const SECRET = 'correct-horse-battery';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { followUpEndpoints } from '../../src/monitoring/detectors/detector-list.ts';
-import { gistOf, Living } from './living.ts';
+import { gistOf, Living } from './detector-driver.ts';
 
 /** Mail of ZED, with the titles and labels of its scripts, as Proxmox forwards it. */
 const NOW = 1_795_000_000;

@@ -1,5 +1,5 @@
 import { afterEach, beforeAll, expect, onTestFinished, test } from 'vitest';
-import type { World } from '../fakes/bot-world.ts';
+import type { World } from '../support/fakes/bot-world.ts';
 import { type Container, CT_ROOT, container } from './container.ts';
 import { machine } from './machine.ts';
 import { mirror, worldOnMachine } from './world.ts';

@@ -6,9 +6,9 @@ import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { stringify } from 'yaml';
 import { startSimulator } from '../../adapters/simulator/index.ts';
 import { root } from '../docs/pages.ts';
-import { OPS, PEOPLE } from '../fakes/bot-world.ts';
-import { startSlack } from '../platforms/slack.ts';
-import { copyRepository, npmAlone, readRoot } from '../system/installed.ts';
+import { OPS, PEOPLE } from '../support/fakes/bot-world.ts';
+import { startSlack } from '../support/platforms/slack.ts';
+import { copyRepository, npmAlone, readRoot } from '../system/clean-install.ts';
 import { container } from './container.ts';
 import { machine, NODE } from './machine.ts';
 

@@ -1,6 +1,6 @@
 import { demoWorld } from '../../adapters/simulator/cluster/demo-world.ts';
 import type { StorageSpec } from '../../adapters/simulator/cluster/types.ts';
-import { openWorld, type World, type WorldOptions } from '../fakes/bot-world.ts';
+import { openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 import { machine, NODE } from './machine.ts';
 
 /**

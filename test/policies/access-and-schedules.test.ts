@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { describePolicyNeed } from '../../src/core/policy.ts';
-import { ask, asksItself, judge, request, robotoff, site, votesOf } from '../fakes/policy-questions.ts';
+import { ask, asksItself, judge, request, robotoff, site, votesOf } from '../support/fakes/policy-questions.ts';
 
 /** What the shipped policies say of keys, files and the bot's own schedules. */
 const presets = ['team', 'strict', 'solo'] as const;

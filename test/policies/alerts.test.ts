@@ -3,9 +3,9 @@ import { nextMorning } from '../../handlers/alert/snooze.ts';
 import { commands } from '../../handlers/index.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import type { PolicyResource } from '../../src/core/policy.ts';
-import { ask, judge } from '../fakes/policy-questions.ts';
-import { refusalOf } from '../views/ask.ts';
-import { fourNodes } from '../views/fake-view.ts';
+import { ask, judge } from '../support/fakes/policy-questions.ts';
+import { refusalOf } from '../support/views/call-command.ts';
+import { fourNodes } from '../support/views/fake-cluster-reader.ts';
 
 /** Who may do what about incidents, what the config says of alerts, and what is refused. */
 

@@ -11,7 +11,7 @@ import { readPolicies, shippedPolicyFiles, sitePolicyFiles } from '../../policie
 import { expandRoles } from '../../policies/roles.ts';
 import { allPolicyActions, buildPolicySchema } from '../../policies/schema.ts';
 import type { PolicyQuestion, PolicyResource } from '../../src/core/policy.ts';
-import { ask, judge, robotoff, site, someActions, tuesday } from '../fakes/policy-questions.ts';
+import { ask, judge, robotoff, site, someActions, tuesday } from '../support/fakes/policy-questions.ts';
 
 /** Two clusters with nodes of the same names and guests of the same numbers, and roles three levels deep. */
 const clusters = ['ovh', 'home'];

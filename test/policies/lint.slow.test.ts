@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { lintPolicies } from '../../policies/index.ts';
-import { site, someActions } from '../fakes/policy-questions.ts';
+import { site, someActions } from '../support/fakes/policy-questions.ts';
 
 const roles = { sre: { includes: ['operator'] } };
 

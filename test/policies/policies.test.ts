@@ -3,7 +3,16 @@ import { describe, expect, test } from 'vitest';
 import { BUILT_IN_ACTIONS } from '../../policies/index.ts';
 import { shippedPolicyFiles } from '../../policies/read.ts';
 import { splitPolicies } from '../../policies/split.ts';
-import { ask, judge, request, robotoff, site, someActions, tuesday, votesOf } from '../fakes/policy-questions.ts';
+import {
+  ask,
+  judge,
+  request,
+  robotoff,
+  site,
+  someActions,
+  tuesday,
+  votesOf,
+} from '../support/fakes/policy-questions.ts';
 
 const no = 'denied';
 const yes = 'allowed';

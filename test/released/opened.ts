@@ -11,7 +11,7 @@ import { openPostgres } from '../../adapters/store/postgres.ts';
 import { createAuditSealer } from '../../src/core/audit-chain.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { type Effect, fillPlaceholders, type Json, type Plan } from '../../src/core/plan.ts';
-import { openWorld, type World } from '../fakes/bot-world.ts';
+import { openWorld, type World } from '../support/fakes/bot-world.ts';
 import { AUDIT_KEY, fill, type Rest } from './scene.ts';
 
 /** The bot of today on the store of a release, in the channel and between the nodes that its bot left. */

@@ -1,5 +1,5 @@
 import type { Simulator } from '../../adapters/simulator/index.ts';
-import type { SlackMessage } from '../platforms/slack.ts';
+import type { SlackMessage } from '../support/platforms/slack.ts';
 
 /** What writing the store of a release and opening it have in common. */
 

@@ -3,8 +3,8 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { checkAudit, openAudit } from '../../adapters/store/audit-reader.ts';
 import { openSecondFactors } from '../../src/app.ts';
 import { createAuditSealer } from '../../src/core/audit-chain.ts';
-import { GRANT_RECORDS } from '../../src/core/records-kept.ts';
-import { startPostgres } from '../fakes/postgres.ts';
+import { GRANT_RECORDS } from '../../src/core/kept-records.ts';
+import { startPostgres } from '../support/fakes/postgres.ts';
 import { type OpenOptions, openReleased, type Released, stores } from './opened.ts';
 import { AUDIT_KEY, fill } from './scene.ts';
 

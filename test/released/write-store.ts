@@ -5,8 +5,8 @@ import { exportKeyFiles, restoreKeyFiles } from '../../adapters/key-files/index.
 import { schemaVersion } from '../../adapters/store/migrations.ts';
 import { openSqlite } from '../../adapters/store/sqlite.ts';
 import { createAuditSealer } from '../../src/core/audit-chain.ts';
-import { enrolled } from '../fakes/authenticator.ts';
-import { OPS, openWorld, type World } from '../fakes/bot-world.ts';
+import { enrolled } from '../support/fakes/authenticator.ts';
+import { OPS, openWorld, type World } from '../support/fakes/bot-world.ts';
 import { AUDIT_KEY, FACTOR_KEY, fill, HOUR, type Rest } from './scene.ts';
 
 /**

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
-import { cardTextAsString } from '../../src/core/text/said.ts';
-import { OPS, openWorld, TWO_OTHERS, type World, type WorldOptions } from '../fakes/bot-world.ts';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
+import { OPS, openWorld, TWO_OTHERS, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 
 /** Who decides: requesters, approvers, bystanders, and clicks that come twice, late or from the wrong person. */
 

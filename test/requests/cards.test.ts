@@ -2,12 +2,12 @@ import { expect, test } from 'vitest';
 import type { ChangeCommand } from '../../src/core/command.ts';
 import type { PolicyNeed } from '../../src/core/policy.ts';
 import type { RequestRecord, StepRecord, Vote } from '../../src/core/request.ts';
-import { cardTextAsString } from '../../src/core/text/said.ts';
+import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { withRoot } from '../../src/messages/command-prefix.ts';
 import { requestCard } from '../../src/requests/cards.ts';
 import type { RequestCardContext } from '../../src/requests/plan-card.ts';
-import { commandNamed, planOf } from '../views/ask.ts';
-import { fourNodes } from '../views/fake-view.ts';
+import { commandNamed, planOf } from '../support/views/call-command.ts';
+import { fourNodes } from '../support/views/fake-cluster-reader.ts';
 
 /** One request from the question to each of its ends, as people read it. */
 

@@ -4,7 +4,7 @@ import type { ChangeCommand } from '../../src/core/command.ts';
 import { Failed } from '../../src/core/failure.ts';
 import type { Person } from '../../src/core/person.ts';
 import type { Plan } from '../../src/core/plan.ts';
-import { OPS, openWorld, PEOPLE, type World } from '../fakes/bot-world.ts';
+import { OPS, openWorld, PEOPLE, type World } from '../support/fakes/bot-world.ts';
 
 /** A proof of the requester's instead of somebody's approval; whether a signature is sound is not asked here. */
 let world: World;

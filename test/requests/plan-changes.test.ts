@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { ChangeCommand } from '../../src/core/command.ts';
 import { describePlanChanges } from '../../src/requests/plan-changes.ts';
-import { commandNamed, planOf } from '../views/ask.ts';
-import { fourNodes } from '../views/fake-view.ts';
+import { commandNamed, planOf } from '../support/views/call-command.ts';
+import { fourNodes } from '../support/views/fake-cluster-reader.ts';
 
 const create = commandNamed('ct create') as ChangeCommand;
 const wanted = { hostname: 'newbie', node: 'ovh1' };

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DateTime } from 'luxon';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { OPS, openWorld, type World } from '../fakes/bot-world.ts';
+import { OPS, openWorld, type World } from '../support/fakes/bot-world.ts';
 
 /** What a site's own policies can demand besides approvals: a reason, a time, a channel. */
 

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { openWorld, PEOPLE, type World, type WorldOptions } from '../fakes/bot-world.ts';
+import { openWorld, PEOPLE, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 
 /** The brake: who pulls it, what it stops, what goes on, and who releases it. */
 

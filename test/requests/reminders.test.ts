@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { OPS, openWorld, PEOPLE, type World } from '../fakes/bot-world.ts';
+import { OPS, openWorld, PEOPLE, type World } from '../support/fakes/bot-world.ts';
 
 /** Nobody answers: who is called when, and how often. */
 

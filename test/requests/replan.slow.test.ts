@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { openWorld, TWO_OTHERS, type World, type WorldOptions } from '../fakes/bot-world.ts';
+import { openWorld, TWO_OTHERS, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 
 /** Between the card and the first call the world may move: what then still runs, and what asks again. */
 

@@ -5,8 +5,8 @@ import { Secret } from 'otpauth';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { openSecondFactors } from '../../src/app.ts';
 import { removeEnrolment } from '../../src/cli/enrol.ts';
-import { enrolled, type Phone } from '../fakes/authenticator.ts';
-import { openWorld, PEOPLE, type World } from '../fakes/bot-world.ts';
+import { enrolled, type Phone } from '../support/fakes/authenticator.ts';
+import { openWorld, PEOPLE, type World } from '../support/fakes/bot-world.ts';
 
 /** Codes beside the buttons: what they open, and what whoever has only the chat account gets. */
 

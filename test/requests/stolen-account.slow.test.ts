@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { enrolled, type Phone } from '../fakes/authenticator.ts';
-import { hurried } from '../fakes/bot-world.ts';
-import { openWired, type Wired } from '../fakes/chat-wires.ts';
+import { enrolled, type Phone } from '../support/fakes/authenticator.ts';
+import { hurried } from '../support/fakes/bot-world.ts';
+import { openWired, type Wired } from '../support/fakes/chat-wires.ts';
 
 /** Somebody has taken over Bob's chat account, and has everything of Bob's but the phone. */
 

@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import type { World } from '../fakes/bot-world.ts';
+import type { World } from '../support/fakes/bot-world.ts';
 
 /** The calls of creating CT 100 on ovh1, and of undoing that. */
 export const CREATE = 'POST /nodes/ovh1/lxc';

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { openWorld, type World } from '../fakes/bot-world.ts';
+import { openWorld, type World } from '../support/fakes/bot-world.ts';
 import { CREATE, creationIn, DESTROY, REPLICATE, START, UNPROTECT } from './creation.ts';
 
 /** Runs that somebody stops, and runs in whose middle the bot starts anew. */

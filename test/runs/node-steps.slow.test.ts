@@ -2,19 +2,19 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { connectNodes } from '../../adapters/ssh/cluster.ts';
 import { openStore, type SqlStore } from '../../adapters/store/index.ts';
+import { nodeProgramStep, nodeProgramUndo, recordStep } from '../../handlers/operations/node-and-record-steps.ts';
+import { switchReplicationStep } from '../../handlers/operations/replication-steps.ts';
 import type { ClusterConnection, ClusterWriter } from '../../src/core/cluster.ts';
 import { Failed, failure } from '../../src/core/failure.ts';
 import { makeLog } from '../../src/core/log.ts';
 import { isApiCall, type NodeCall, type PlannedStep, RUN_MARKER } from '../../src/core/plan.ts';
-import { nodeProgramStep, nodeProgramUndo, recordStep } from '../../src/core/pve/node-operations.ts';
-import { switchReplicationStep } from '../../src/core/pve/replication-steps.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
 import type { StoredStep } from '../../src/core/store.ts';
-import type { RunnerHooks } from '../../src/runs/parts.ts';
 import { Runner } from '../../src/runs/runner.ts';
+import type { RunnerHooks } from '../../src/runs/runner-hooks.ts';
 import { type NodeWorld, openNode } from '../bascule-node/world.ts';
-import { furnish, keyLine, type PerlShell, perlShell } from '../fakes/node-agent-shell.ts';
-import { approvedRequest, nodeCall as call } from '../views/node-run.ts';
+import { furnish, keyLine, type PerlShell, perlShell } from '../support/fakes/node-agent-shell.ts';
+import { approvedRequest, nodeCall as call } from '../support/views/node-run.ts';
 
 /** Runs whose steps are done by the real helper on a node, by the API and by our own books, on a real store. */
 

@@ -2,19 +2,19 @@ import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { connectNodes } from '../../adapters/ssh/cluster.ts';
 import { openStore, type SqlStore } from '../../adapters/store/index.ts';
+import { nodeProgramStep, recordStep } from '../../handlers/operations/node-and-record-steps.ts';
 import type { ClusterConnection, ClusterWriter } from '../../src/core/cluster.ts';
 import { Failed, failure } from '../../src/core/failure.ts';
 import { makeLog } from '../../src/core/log.ts';
 import type { NodeProgramTransport, NodeRequest } from '../../src/core/nodes.ts';
 import type { Json, PlannedStep } from '../../src/core/plan.ts';
-import { nodeProgramStep, recordStep } from '../../src/core/pve/node-operations.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
 import type { StoredStep } from '../../src/core/store.ts';
 import { Interrupted } from '../../src/runs/interrupted.ts';
 import { Runner } from '../../src/runs/runner.ts';
 import { performStep } from '../../src/runs/step.ts';
-import { hurried } from '../fakes/bot-world.ts';
-import { approvedRequest, nodeCall as call } from '../views/node-run.ts';
+import { hurried } from '../support/fakes/bot-world.ts';
+import { approvedRequest, nodeCall as call } from '../support/views/node-run.ts';
 
 /** The engine over nodes that lie, stop, and are told about by somebody who has changed the store. */
 

@@ -7,7 +7,7 @@ import type { RequestRecord } from '../../src/core/request.ts';
 import { RequestMessages } from '../../src/requests/messages.ts';
 import { Interrupted } from '../../src/runs/interrupted.ts';
 import { performStep } from '../../src/runs/step.ts';
-import { hurried, openWorld, type World, type WorldOptions } from '../fakes/bot-world.ts';
+import { hurried, openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 
 /** Runs in the places where a process dies, an answer is lost, or somebody else has been there meanwhile. */
 
@@ -71,7 +71,7 @@ test('a card that was begun earlier does not overwrite a later one', async () =>
     log: makeLog('silent'),
     registry: { commands: new Map() },
     // Drawing a waiting card looks up who asked, which takes as long as the platform takes.
-    planning: { standing: () => lookedUp.then(() => ({ needs: [], why: '' })) },
+    planning: { currentNeeds: () => lookedUp.then(() => ({ needs: [], why: '' })) },
     store: { request: async () => asked(state), steps: async () => [], message: async () => undefined },
     people: { nameOf: (id: string) => id },
     outbox: { show: async (_key: string, _place: unknown, card: Card) => void shown.push(card.title) },

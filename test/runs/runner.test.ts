@@ -1,12 +1,12 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { openStore, type SqlStore } from '../../adapters/store/index.ts';
+import { stopStep } from '../../handlers/operations/guest-power-steps.ts';
 import type { ClusterConnection, ClusterWriter, ProbeAnswer } from '../../src/core/cluster.ts';
 import { makeLog } from '../../src/core/log.ts';
 import { isApiCall, type Plan, planFingerprint } from '../../src/core/plan.ts';
-import { stopStep } from '../../src/core/pve/guest-power-steps.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
-import type { RunnerHooks } from '../../src/runs/parts.ts';
 import { Runner } from '../../src/runs/runner.ts';
+import type { RunnerHooks } from '../../src/runs/runner-hooks.ts';
 
 /** The runner alone, on a real store, with a cluster and a last check that do as told. */
 

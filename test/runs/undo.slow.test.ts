@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import type { Simulator } from '../../adapters/simulator/index.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
-import { openWorld, type World, type WorldOptions } from '../fakes/bot-world.ts';
+import { openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 import { CREATE, creationIn, DESTROY, REPLICATE, START, STOP, UNPROTECT } from './creation.ts';
 
 /** Every step of a create failing in turn: what is taken back, what is left, and what is never touched. */

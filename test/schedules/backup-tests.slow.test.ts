@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { backupTests } from '../../handlers/schedules/backup-tests.ts';
-import { openWorld, type World } from '../fakes/bot-world.ts';
+import { openWorld, type World } from '../support/fakes/bot-world.ts';
 
 let world: World;
 beforeEach(async () => {

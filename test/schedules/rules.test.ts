@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from 'vitest';
-import { OPS, openWorld, type World } from '../fakes/bot-world.ts';
+import { OPS, openWorld, type World } from '../support/fakes/bot-world.ts';
 
 let world: World;
 afterEach(() => world?.close());

@@ -6,7 +6,7 @@ import type { Card } from '../../src/core/card.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/schedule.ts';
-import { OPS, openWorld, type World, type WorldOptions } from '../fakes/bot-world.ts';
+import { OPS, openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 
 /**
  * The bot's own schedules, end to end, with one made up for the tests: `morning`, every hour at seven past. The site

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { scheduledSnapshotName, scheduledSnapshotNote } from '../../handlers/parts/snapshot-retention.ts';
 import { snapshots } from '../../handlers/schedules/snapshots.ts';
+import { scheduledSnapshotName, scheduledSnapshotNote } from '../../handlers/snapshot/schedule/retention.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { Json } from '../../src/core/plan.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
 import type { Notice, ScheduleContext } from '../../src/core/schedule.ts';
-import { defaults, planOf } from '../views/ask.ts';
-import { fakeView, fourNodes, NOW } from '../views/fake-view.ts';
+import { defaults, planOf } from '../support/views/call-command.ts';
+import { fakeView, fourNodes, NOW } from '../support/views/fake-cluster-reader.ts';
 
 /** Somebody shortens a retention in the config: nothing may be deleted before they have seen what goes. */
 

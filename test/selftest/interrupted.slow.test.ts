@@ -1,8 +1,8 @@
 import { expect, test, vi } from 'vitest';
-import { selftestChannelOver } from '../../adapters/store/terminal.ts';
+import { selftestChannelOver } from '../../adapters/store/selftest-channel.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
 import { readSelftestWish } from '../../src/selftest/progress.ts';
-import type { World } from '../fakes/bot-world.ts';
+import type { World } from '../support/fakes/bot-world.ts';
 import { agrees, agreeUntil, atTerminal, clusterOf, nextRequest, openStage, progressOf, started } from './stage.ts';
 
 type Terminal = ReturnType<typeof atTerminal>;

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { demoWorld } from '../../adapters/simulator/index.ts';
-import { selftestPlanLines } from '../../src/selftest/words.ts';
-import type { World } from '../fakes/bot-world.ts';
+import { selftestPlanLines } from '../../src/selftest/texts.ts';
+import type { World } from '../support/fakes/bot-world.ts';
 import { agreeUntil, atTerminal, clusterOf, openStage, started } from './stage.ts';
 
 const planOf = async (world: World, wanted = {}) =>

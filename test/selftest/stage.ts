@@ -1,8 +1,8 @@
 import { onTestFinished } from 'vitest';
-import { openSelftestChannel } from '../../adapters/store/terminal.ts';
+import { openSelftestChannel } from '../../adapters/store/selftest-channel.ts';
 import { connectSsh } from '../../src/cli/connect-ssh.ts';
+import { followSelftest } from '../../src/cli/selftest/follow.ts';
 import { selftestReport } from '../../src/cli/selftest/report.ts';
-import { followSelftest } from '../../src/cli/selftest/watch.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { makeLog } from '../../src/core/log.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
@@ -13,7 +13,7 @@ import {
   type SelftestWish,
   selftestVerdictOf,
 } from '../../src/selftest/progress.ts';
-import { openWorld, type World, type WorldOptions } from '../fakes/bot-world.ts';
+import { openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 
 /** A world with a terminal beside its bot, and people who say yes to what a selftest asks. */
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { demoWorld } from '../../adapters/simulator/index.ts';
-import type { World } from '../fakes/bot-world.ts';
+import type { World } from '../support/fakes/bot-world.ts';
 import { agrees, agreeUntil, atTerminal, clusterOf, openStage, started } from './stage.ts';
 
 const openAlerts = async (world: World) => {

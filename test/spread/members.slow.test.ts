@@ -7,9 +7,9 @@ import { makeLog } from '../../src/core/log.ts';
 import { LostLead } from '../../src/core/store.ts';
 import { Inbox } from '../../src/spread/inbox.ts';
 import { waitUntilNewsAreRead } from '../../src/spread/letters.ts';
-import { record, step } from '../adapters/store/world.ts';
-import { startPostgres } from '../fakes/postgres.ts';
-import { until } from '../system/stage.ts';
+import { record, step } from '../adapters/store/sample-records.ts';
+import { startPostgres } from '../support/fakes/postgres.ts';
+import { until } from '../system/crash-world.ts';
 
 const postgres = await startPostgres();
 afterAll(() => postgres?.stop());

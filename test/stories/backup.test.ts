@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { maxBackupAge } from '../../handlers/parts/backups.ts';
+import { maxBackupAge } from '../../handlers/guest/backups.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
-import { openWorld, type World, type WorldOptions } from '../fakes/bot-world.ts';
+import { openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 
 /** Backups and replication by hand: from the first word to what lies on the storage. */
 

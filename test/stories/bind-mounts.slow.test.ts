@@ -1,8 +1,8 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import { openWorld, type World, type WorldOptions } from '../fakes/bot-world.ts';
-import { site } from '../fakes/policy-questions.ts';
+import { openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
+import { site } from '../support/fakes/policy-questions.ts';
 
 /** Files in bind mounts. 103 and 104 are on ovh2, whose data set tank/photos has an hourly snapshot by sanoid. */
 

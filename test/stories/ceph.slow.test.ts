@@ -2,7 +2,7 @@ import { afterEach, expect, test } from 'vitest';
 import { addCeph, cephOf, setCephDisk, setCephFlag } from '../../adapters/simulator/systems/ceph.ts';
 import { setExternalCeph } from '../../adapters/simulator/systems/external-ceph.ts';
 import { cephNooutEnd } from '../../handlers/schedules/ceph-noout.ts';
-import { OPS, openWorld, type World, type WorldOptions } from '../fakes/bot-world.ts';
+import { OPS, openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 
 let world: World;
 afterEach(() => world?.close());

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
-import { openWorld, type World } from '../fakes/bot-world.ts';
+import { openWorld, type World } from '../support/fakes/bot-world.ts';
 
 let world: World | undefined;
 let lab: Simulator | undefined;

@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import { openWorld, type World } from '../fakes/bot-world.ts';
+import { openWorld, type World } from '../support/fakes/bot-world.ts';
 
 /** What a restore of files may open up: access that was taken away, and copies that others can read. */
 

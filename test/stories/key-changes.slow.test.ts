@@ -1,8 +1,8 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterEach, expect, test } from 'vitest';
-import { GRANT_RECORDS, IGNORED_KEY_CHANGE_RECORDS } from '../../src/core/records-kept.ts';
-import { OPS, type World, type WorldOptions } from '../fakes/bot-world.ts';
-import { ed25519, fingerprint } from '../platforms/github-keys.ts';
+import { GRANT_RECORDS, IGNORED_KEY_CHANGE_RECORDS } from '../../src/core/kept-records.ts';
+import { OPS, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
+import { ed25519, fingerprint } from '../support/platforms/github-keys.ts';
 import { accessIn, HOUR, openAccess, REFUSED } from './ssh-access.ts';
 
 /** Keys that change on GitHub, against accounts that somebody made by hand in CT 103 and 110. */

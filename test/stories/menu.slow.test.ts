@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
-import { openWorld, type Somebody, type World } from '../fakes/bot-world.ts';
-import { site } from '../fakes/policy-questions.ts';
+import { openWorld, type Somebody, type World } from '../support/fakes/bot-world.ts';
+import { site } from '../support/fakes/policy-questions.ts';
 
 /** The commands that somebody may run are remembered, but never beyond what the policies were told. */
 

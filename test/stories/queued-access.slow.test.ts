@@ -2,9 +2,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import { QUEUED_GRANT_RECORDS } from '../../src/core/records-kept.ts';
-import type { World, WorldOptions } from '../fakes/bot-world.ts';
-import { ed25519, fingerprint } from '../platforms/github-keys.ts';
+import { QUEUED_GRANT_RECORDS } from '../../src/core/kept-records.ts';
+import type { World, WorldOptions } from '../support/fakes/bot-world.ts';
+import { ed25519, fingerprint } from '../support/platforms/github-keys.ts';
 import { accessIn, HOUR, openAccess, REFUSED } from './ssh-access.ts';
 
 /** Access that changes while its container is stopped or its jump host is down: what happens at once, and what waits. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 import type { Simulator } from '../../adapters/simulator/index.ts';
 import type { RequestRecord } from '../../src/core/request.ts';
-import { OPS, openWorld, PEOPLE, type World, type WorldOptions } from '../fakes/bot-world.ts';
+import { OPS, openWorld, PEOPLE, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 
 /** Snapshots from the first word to the last effect: made, listed, gone back to, deleted, and everything between. */
 

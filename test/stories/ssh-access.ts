@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { GRANT_RECORDS } from '../../src/core/records-kept.ts';
-import { openWorld, type World, type WorldOptions } from '../fakes/bot-world.ts';
+import { GRANT_RECORDS } from '../../src/core/kept-records.ts';
+import { openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 
 export const HOUR = 3_600_000;
 

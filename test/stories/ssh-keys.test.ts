@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { openWorld, PEOPLE, type World } from '../fakes/bot-world.ts';
-import { type GithubPlatform, githubPlatform } from '../platforms/github.ts';
-import { ed25519, fingerprint, rsa } from '../platforms/github-keys.ts';
+import { openWorld, PEOPLE, type World } from '../support/fakes/bot-world.ts';
+import { type GithubPlatform, githubPlatform } from '../support/platforms/github.ts';
+import { ed25519, fingerprint, rsa } from '../support/platforms/github-keys.ts';
 
 let world: World;
 let github: GithubPlatform;

@@ -6,8 +6,8 @@ import { openStore } from '../../adapters/store/index.ts';
 import { openSecondFactors } from '../../src/app.ts';
 import { backUpStore, restoreStore } from '../../src/cli/backup.ts';
 import { systemClock } from '../../src/core/clock.ts';
-import { enrolled } from '../fakes/authenticator.ts';
-import { type Postgres, startPostgres } from '../fakes/postgres.ts';
+import { enrolled } from '../support/fakes/authenticator.ts';
+import { type Postgres, startPostgres } from '../support/fakes/postgres.ts';
 
 /** A backup of one database restored into the other, so that a site can grow from a file to PostgreSQL and go back. */
 const folder = mkdtempSync(join(tmpdir(), 'bascule-backup-'));

@@ -2,8 +2,8 @@ import { type Browser, type BrowserContextOptions, chromium, type Page } from 'p
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { startDemo } from '../../src/cli/demo.ts';
 import { createScriptedDemo, type ScriptedDemo } from '../docs/web-chat-script.ts';
-import { cards, hostile, hostileTexts, OUR_URL } from '../fakes/sample-cards.ts';
 import { useRealTime } from '../setup/time.ts';
+import { cards, hostile, hostileTexts, OUR_URL } from '../support/fakes/sample-cards.ts';
 import { CHROMIUM, FLAGS } from './chromium.ts';
 
 // The page tells times by the clock of the browser.

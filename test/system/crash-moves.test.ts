@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { Killing } from './killing.ts';
-import { openStage, type Stage, until } from './stage.ts';
+import { openStage, type Stage, until } from './crash-world.ts';
+import { Killing } from './kill-at-each-write.ts';
 
 /**
  * kill -9 around every write of the steps that move guests, start them elsewhere or bring them back. Whatever happened:

@@ -1,10 +1,10 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { GRANT_RECORDS } from '../../src/core/records-kept.ts';
-import { ed25519 } from '../platforms/github-keys.ts';
-import { Killing } from './killing.ts';
-import { openStage, type Stage } from './stage.ts';
+import { GRANT_RECORDS } from '../../src/core/kept-records.ts';
+import { ed25519 } from '../support/platforms/github-keys.ts';
+import { openStage, type Stage } from './crash-world.ts';
+import { Killing } from './kill-at-each-write.ts';
 
 /**
  * kill -9 around every journal write of runs whose steps are done by nodes over SSH and by our own books. Afterwards

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { RequestRecord } from '../../src/core/request.ts';
-import { lookInto, openStage, type Stage, type StoreConfig, until } from './stage.ts';
+import { lookInto, openStage, type Stage, type StoreConfig, until } from './crash-world.ts';
 
 /**
  * kill -9 around every journal write and at random instants of a create run. Afterwards, whatever happened: no

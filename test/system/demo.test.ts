@@ -5,7 +5,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } fr
 import { root } from '../docs/pages.ts';
 import { useRealTime } from '../setup/time.ts';
 import { CHROMIUM, FLAGS } from './chromium.ts';
-import { until } from './stage.ts';
+import { until } from './crash-world.ts';
 
 // The page tells times by the clock of the browser.
 useRealTime();

@@ -7,8 +7,8 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { openStore } from '../../adapters/store/index.ts';
 import { openSecondFactors } from '../../src/app.ts';
 import { systemClock } from '../../src/core/clock.ts';
-import { enrolled } from '../fakes/authenticator.ts';
-import { type Postgres, startPostgres } from '../fakes/postgres.ts';
+import { enrolled } from '../support/fakes/authenticator.ts';
+import { type Postgres, startPostgres } from '../support/fakes/postgres.ts';
 
 /** Second factors where they rest: a file that two processes have open, and a table of PostgreSQL. */
 

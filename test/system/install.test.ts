@@ -10,10 +10,10 @@ import { parse, stringify } from 'yaml';
 import { type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
 import { monitoringOnlyConfig } from '../../bin/generate/manual.ts';
 import { root } from '../docs/pages.ts';
-import { type FakeSlack, startSlack } from '../platforms/slack.ts';
 import { useRealTime } from '../setup/time.ts';
-import { copyRepository, endAll, npmAlone, type Run, readRoot, run } from './installed.ts';
-import { until } from './stage.ts';
+import { type FakeSlack, startSlack } from '../support/platforms/slack.ts';
+import { copyRepository, endAll, npmAlone, type Run, readRoot, run } from './clean-install.ts';
+import { until } from './crash-world.ts';
 
 // What is installed is started as people start it, with nothing of ours in its environment.
 useRealTime();

@@ -10,8 +10,8 @@ import { nodeWriter } from '../../adapters/ssh/writer.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { Failed, failure } from '../../src/core/failure.ts';
 import { fingerprint } from '../bench/openssh.ts';
-import { asRoot, host, makeNeighbour, NEIGHBOUR, portrait, snatching, swapping } from './node/looks.ts';
-import { openStage, ROOTFS, ran, STAGE_TIMEOUT, type Stage, unfit, VMID } from './node/stage.ts';
+import { asRoot, host, makeNeighbour, NEIGHBOUR, portrait, snatching, swapping } from './node/file-tree-checks.ts';
+import { openStage, ROOTFS, ran, STAGE_TIMEOUT, type Stage, unfit, VMID } from './node/real-node.ts';
 
 /**
  * Files that come from elsewhere: packed out of a snapshot by the helper of one node, unpacked by that of another, with

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { asRoot, host, makeNeighbour, NEIGHBOUR, portrait, swapping } from './node/looks.ts';
-import { openStage, ROOTFS, ran, STAGE_TIMEOUT, type Stage, sh, unfit, VMID } from './node/stage.ts';
+import { asRoot, host, makeNeighbour, NEIGHBOUR, portrait, swapping } from './node/file-tree-checks.ts';
+import { openStage, ROOTFS, ran, STAGE_TIMEOUT, type Stage, sh, unfit, VMID } from './node/real-node.ts';
 
 /**
  * Files back from a snapshot, into a real unprivileged container, running and stopped, also where somebody in it plants

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { hostileRequests } from '../bascule-node/hostile.ts';
-import { openStage, ROOTFS, ran, STAGE_TIMEOUT, type Stage, sh, unfit, VMID } from './node/stage.ts';
+import { openStage, ROOTFS, ran, STAGE_TIMEOUT, type Stage, sh, unfit, VMID } from './node/real-node.ts';
 
 /** 100,000 hostile requests, and 100,000 hostile argument lists, against the installed helper and a real container. */
 const PROGRAM = '/usr/local/sbin/bascule-node';

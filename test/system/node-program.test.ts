@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
 import { nodeSetup } from '../../adapters/ssh/setup.ts';
 import { useRealTime } from '../setup/time.ts';
-import { openStage, ROOTFS, ran, STAGE_TIMEOUT, type Stage, sh, unfit, VERBS, VMID } from './node/stage.ts';
+import { openStage, ROOTFS, ran, STAGE_TIMEOUT, type Stage, sh, unfit, VERBS, VMID } from './node/real-node.ts';
 
 // A real sshd judges the ends of keys.
 useRealTime();

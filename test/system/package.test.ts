@@ -16,10 +16,10 @@ import { type Simulator, startSimulator } from '../../adapters/simulator/index.t
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
 import manifest from '../../package.json' with { type: 'json' };
 import { root } from '../docs/pages.ts';
-import { type FakeSlack, startSlack } from '../platforms/slack.ts';
 import { useRealTime } from '../setup/time.ts';
-import { copyRepository, endAll, groupOf, npmAlone, type Run, run } from './installed.ts';
-import { until } from './stage.ts';
+import { type FakeSlack, startSlack } from '../support/platforms/slack.ts';
+import { copyRepository, endAll, groupOf, npmAlone, type Run, run } from './clean-install.ts';
+import { until } from './crash-world.ts';
 
 // What is installed is started as people start it, with nothing of ours in its environment.
 useRealTime();

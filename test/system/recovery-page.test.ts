@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { openShells, type Shells } from '../../adapters/simulator/shell/index.ts';
-import { openStage, type Stage, until } from './stage.ts';
+import { openStage, type Stage, until } from './crash-world.ts';
 
 /**
  * Somebody has nothing but the page: the bot is off and a node has died. Only lines out of the Markdown are typed, into

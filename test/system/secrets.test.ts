@@ -9,11 +9,11 @@ import { createDiscord } from '../../adapters/discord/index.ts';
 import { connectProxmox } from '../../adapters/proxmox/index.ts';
 import { startSimulator } from '../../adapters/simulator/index.ts';
 import { createSlack } from '../../adapters/slack/index.ts';
-import { hurried, OPS, openWorld, PEOPLE, type World, type WorldOptions } from '../fakes/bot-world.ts';
-import { closedPort } from '../fakes/closed-port.ts';
-import { type Postgres, startPostgres } from '../fakes/postgres.ts';
-import { startDiscord } from '../platforms/discord.ts';
-import { startSlack } from '../platforms/slack.ts';
+import { hurried, OPS, openWorld, PEOPLE, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
+import { closedPort } from '../support/fakes/closed-port.ts';
+import { type Postgres, startPostgres } from '../support/fakes/postgres.ts';
+import { startDiscord } from '../support/platforms/discord.ts';
+import { startSlack } from '../support/platforms/slack.ts';
 
 /**
  * Every secret the bot holds, looked for in everything it says: logs, messages, audit, store, standard output and

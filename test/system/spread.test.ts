@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { openStore, type SqlStore } from '../../adapters/store/index.ts';
-import { startPostgres } from '../fakes/postgres.ts';
-import { type Estate, type EstateBot, HOOK_SECRET, openEstate } from './estate.ts';
-import { openStage, type Stage, until } from './stage.ts';
+import { startPostgres } from '../support/fakes/postgres.ts';
+import { openStage, type Stage, until } from './crash-world.ts';
+import { type Estate, type EstateBot, HOOK_SECRET, openEstate } from './several-bots.ts';
 
 const CLUSTERS = ['lille', 'nantes', 'paris'];
 const postgres = await startPostgres();

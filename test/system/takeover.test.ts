@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type Postgres, startPostgres } from '../fakes/postgres.ts';
-import { type BotProcess, lookInto, openStage, type Stage, until } from './stage.ts';
+import { type Postgres, startPostgres } from '../support/fakes/postgres.ts';
+import { type BotProcess, lookInto, openStage, type Stage, until } from './crash-world.ts';
 
 /** Two bots on one PostgreSQL: one leads, the other stands by and takes over when the first is gone. */
 let stage: Stage;

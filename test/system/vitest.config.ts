@@ -21,7 +21,7 @@ export default defineConfig({
     reporters: ['default', new Shaky()],
     testTimeout: 300_000,
     hookTimeout: 120_000,
-    // Most wait for processes of their own. Those that change the machine wait for each other (system/node/stage.ts).
+    // Most wait for processes of their own. Those that change the machine wait for each other (system/node/real-node.ts).
     maxWorkers: 2,
   },
 });

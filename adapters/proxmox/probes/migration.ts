@@ -1,5 +1,5 @@
 import type { ProbeAnswer } from '../../../src/core/cluster.ts';
-import { asMigrationResult } from '../../../src/core/pve/migration.ts';
+import { asMigrationResult } from '../../../src/core/pve/migration-result.ts';
 import { readUpid, taskSucceeded, taskWasKilled } from '../../../src/core/pve/upid.ts';
 import { toMs } from '../../../src/core/time-units.ts';
 import type { ReadOnlyClient } from '../client.ts';

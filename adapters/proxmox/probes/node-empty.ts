@@ -1,13 +1,13 @@
 import type { Clock } from '../../../src/core/clock.ts';
 import type { ClusterReader, Guest, HaService, ProbeAnswer } from '../../../src/core/cluster.ts';
 import { haGaveUp, haServiceFor } from '../../../src/core/ha.ts';
-import { reasonsNodeIsNeeded } from '../../../src/core/pve/node-leaves.ts';
+import { reasonsNodeIsNeeded } from '../../../src/core/pve/node-needed.ts';
 import {
   describeRemainingGuests,
   isGuestMigrating,
   type RemainingGuest,
   remainingGuests,
-} from '../../../src/core/pve/still-there.ts';
+} from '../../../src/core/pve/remaining-guests.ts';
 import type { ReadOnlyClient } from '../client.ts';
 import { ProxmoxReader } from '../reader.ts';
 import type { ProbeOfKind } from './evidence.ts';

@@ -9,7 +9,7 @@ import {
   serverError,
 } from './call.ts';
 import { splitList } from './formats.ts';
-import { flagParam, formatParam, integerParam, optionalParam, textParam } from './verify.ts';
+import { flagParam, formatParam, integerParam, optionalParam, textParam } from './param-rules.ts';
 
 /** Users, tokens, roles and the ACL: the routes below /access. */
 

@@ -8,7 +8,7 @@ import {
   serverError,
   taskSpec,
 } from './call.ts';
-import { formatParam, nodeParam, textParam } from './verify.ts';
+import { formatParam, nodeParam, textParam } from './param-rules.ts';
 
 /** Container templates that a node can download: GET and POST /nodes/N/aplinfo (PVE 9.2, source). */
 

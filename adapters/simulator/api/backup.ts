@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
+import { nextRun, parseSchedule } from '../cluster/calendar-events.ts';
 import { nowInSeconds } from '../cluster/clock.ts';
-import { nextRun, parseSchedule } from '../cluster/schedule.ts';
 import type { ClusterState, SimulatedBackupJob } from '../cluster/state.ts';
 import { configuredGuestName } from '../cluster/world.ts';
 import {
@@ -16,7 +16,7 @@ import {
 } from './call.ts';
 import { splitList } from './formats.ts';
 import { maySeeGuest } from './guest-rows.ts';
-import { enumParam, flagParam, formatParam, optionalParam, type ParamRules, textParam } from './verify.ts';
+import { enumParam, flagParam, formatParam, optionalParam, type ParamRules, textParam } from './param-rules.ts';
 
 /** The configuration of backup jobs. `BackupScheduler` runs them. */
 

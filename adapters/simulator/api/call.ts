@@ -5,7 +5,7 @@ import type { SimulatedTasks } from '../cluster/tasks.ts';
 import type { ApiCaller, SimulatedPveVersion } from '../cluster/types.ts';
 import type { World } from '../cluster/world.ts';
 import type { SimulatedDisks } from '../disks/index.ts';
-import type { ParamRules } from './verify.ts';
+import type { ParamRules } from './param-rules.ts';
 
 /** What every route works with: the call, Proxmox's errors, and the checks of rights, quorum and guest. */
 

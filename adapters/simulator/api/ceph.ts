@@ -8,7 +8,7 @@ import {
   requireSysAudit,
   serverError,
 } from './call.ts';
-import { nodeParam } from './verify.ts';
+import { nodeParam } from './param-rules.ts';
 
 /** Ceph as Proxmox shows it. The shapes follow the API descriptions of 8.4 and 9.2, and the texts follow Ceph 16.2. */
 

@@ -3,8 +3,8 @@ import type { SimulatedTask } from '../cluster/types.ts';
 import { type ApiRoute, type ApiRow, badParameters, hasPrivilege, type RouteCall, requireSysAudit } from './call.ts';
 import { guestResourceRow, maySeeGuest, STATS_STALE_AFTER_MS } from './guest-rows.ts';
 import { nodeRow } from './node-rows.ts';
+import { enumParam, optionalParam, vmidParam } from './param-rules.ts';
 import { taskRow } from './task.ts';
-import { enumParam, optionalParam, vmidParam } from './verify.ts';
 
 /** The routes about the whole cluster: its status, resources, tasks and corosync. */
 

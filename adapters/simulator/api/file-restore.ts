@@ -18,8 +18,8 @@ import {
   taskSpec,
 } from './call.ts';
 import { configFileContent } from './guest-rows.ts';
+import { flagParam, formatParam, nodeParam, textParam } from './param-rules.ts';
 import { FileAnswer } from './router.ts';
-import { flagParam, formatParam, nodeParam, textParam } from './verify.ts';
 
 /** Routes that look into backups: the configuration, and on a Proxmox Backup Server the files that a container had. */
 

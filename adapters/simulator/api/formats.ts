@@ -1,4 +1,4 @@
-import { parseSchedule } from '../cluster/schedule.ts';
+import { parseSchedule } from '../cluster/calendar-events.ts';
 
 /**
  * The formats of Proxmox's parameter schemas, by their own names. A check returns the complaint in Proxmox's

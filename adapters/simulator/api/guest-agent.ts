@@ -1,6 +1,6 @@
 import { fileSystemsOf } from '../systems/space.ts';
 import { type ApiRoute, type RouteCall, requireAnyPrivilege, requireGuestOnNode, serverError } from './call.ts';
-import { nodeParam, vmidParam } from './verify.ts';
+import { nodeParam, vmidParam } from './param-rules.ts';
 
 /** The one question that Bascule asks the agent of a VM (PVE 9.2, source). */
 

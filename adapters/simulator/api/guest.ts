@@ -1,4 +1,4 @@
-import { setGuestSetting } from '../cluster/pending.ts';
+import { setGuestSetting } from '../cluster/pending-settings.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
 import { guestDigest, haSidOf } from '../cluster/world.ts';
@@ -24,7 +24,7 @@ import { listContainerInterfaces } from './guest-interfaces.ts';
 import { guestConfigRow, guestListRow, guestStatusRow, maySeeGuest, pendingSettingRows } from './guest-rows.ts';
 import { requireConfigRights, storedConfigValue } from './lxc-create.ts';
 import { containerUpdateRules } from './lxc-rules.ts';
-import { flagParam, formatParam, nodeParam, optionalParam, ruleFor, vmidParam } from './verify.ts';
+import { flagParam, formatParam, nodeParam, optionalParam, ruleFor, vmidParam } from './param-rules.ts';
 
 /** Lists, status, configuration and removal of guests. */
 

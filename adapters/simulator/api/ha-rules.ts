@@ -16,7 +16,7 @@ import {
   haNoQuorumMessage,
   requireSysConsole,
   withoutUndefinedValues,
-} from './ha-parts.ts';
+} from './ha-common.ts';
 import {
   enumParam,
   flagParam,
@@ -25,7 +25,7 @@ import {
   type ParamRules,
   textParam,
   UNKNOWN_PROPERTY,
-} from './verify.ts';
+} from './param-rules.ts';
 
 /** On which nodes resources may run: groups in PVE 8, rules in PVE 9. */
 

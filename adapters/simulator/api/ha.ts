@@ -17,7 +17,7 @@ import {
   requireSysConsole,
   sidRule,
   withoutUndefinedValues,
-} from './ha-parts.ts';
+} from './ha-common.ts';
 import { haRuleRoutes } from './ha-rules.ts';
 import { haStatusRoutes } from './ha-status.ts';
 import {
@@ -29,7 +29,7 @@ import {
   optionalParam,
   type ParamRules,
   textParam,
-} from './verify.ts';
+} from './param-rules.ts';
 
 /** The HA part of the API: resources here, status and rules in files of their own. */
 

@@ -11,7 +11,7 @@ import {
   requireSysAudit,
   serverError,
 } from './call.ts';
-import { flagParam, nodeParam, textParam } from './verify.ts';
+import { flagParam, nodeParam, textParam } from './param-rules.ts';
 
 /**
  * A node's health: its pools, disks, certificates and updates. The shapes follow the API descriptions of 8.4 and

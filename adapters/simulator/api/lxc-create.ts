@@ -21,8 +21,8 @@ import {
 import { splitList } from './formats.ts';
 import { networkRule, privilegeForSetting } from './lxc-rules.ts';
 import { requireBridgeUse } from './networks.ts';
+import { parseProperties } from './param-rules.ts';
 import { startGuestAsCaller } from './power.ts';
-import { parseProperties } from './verify.ts';
 
 /**
  * POST /nodes/N/lxc: a new container from a template. Restores and updates share its handling of settings and disks.

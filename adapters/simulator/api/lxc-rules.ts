@@ -10,7 +10,7 @@ import {
   propertyStringParam,
   textParam,
   vmidParam,
-} from './verify.ts';
+} from './param-rules.ts';
 
 /** The parameters of a container, as the API schemas of 8.4 and 9.2 have them. */
 

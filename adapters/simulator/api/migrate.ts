@@ -1,5 +1,5 @@
 import { migrateGuest } from '../cluster/migration.ts';
-import { hostDevicesOf, unmappedDevicesOn } from '../cluster/needs.ts';
+import { hostDevicesOf, unmappedDevicesOn } from '../cluster/start-requirements.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import { haSidOf } from '../cluster/world.ts';
 import {
@@ -27,7 +27,7 @@ import {
   optionalParam,
   type ParamRules,
   vmidParam,
-} from './verify.ts';
+} from './param-rules.ts';
 
 /** Migrating guests, and the preconditions that Proxmox reports beforehand. */
 

@@ -1,6 +1,6 @@
 import { type ApiRoute, hasPrivilege, type RouteCall, requirePrivileges } from './call.ts';
 import { propertyValue } from './formats.ts';
-import { flagParam } from './verify.ts';
+import { flagParam } from './param-rules.ts';
 
 /** Bridges and the vnets of SDN, and who may see and use them (pve-manager and pve-guest-common 9, source). */
 

@@ -4,7 +4,7 @@ import { type ApiRoute, type ApiRow, privilegeCheck, type RouteCall, recordEffec
 import { PVE_VERSION_ROWS } from './cluster.ts';
 import { maySeeBridge, sdnRoutes, vnetRows } from './networks.ts';
 import { nodeRow, nodeStatusRow } from './node-rows.ts';
-import { enumParam, nodeParam, type ParamRule } from './verify.ts';
+import { enumParam, nodeParam, type ParamRule } from './param-rules.ts';
 
 const linuxTypes = ['bridge', 'bond', 'eth', 'alias', 'vlan'];
 const ovsAndOtherTypes = ['OVSBridge', 'OVSBond', 'OVSPort', 'OVSIntPort', 'vnet', 'any_bridge', 'any_local_bridge'];

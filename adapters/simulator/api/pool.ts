@@ -10,7 +10,7 @@ import {
 } from './call.ts';
 import { splitList } from './formats.ts';
 import { guestResourceRow, maySeeGuest } from './guest-rows.ts';
-import { enumParam, flagParam, formatParam, optionalParam, textParam } from './verify.ts';
+import { enumParam, flagParam, formatParam, optionalParam, textParam } from './param-rules.ts';
 
 const noQuorumMessage = (action: string) => `${action} failed: cfs-lock 'file-user_cfg' error: no quorum!`;
 

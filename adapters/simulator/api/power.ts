@@ -1,5 +1,5 @@
-import { assertGuestCanStart } from '../cluster/needs.ts';
-import { applyPendingSettings } from '../cluster/pending.ts';
+import { applyPendingSettings } from '../cluster/pending-settings.ts';
+import { assertGuestCanStart } from '../cluster/start-requirements.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
 import { haltGuest, haSidOf, type World } from '../cluster/world.ts';
@@ -24,7 +24,7 @@ import {
   optionalParam,
   type ParamRules,
   vmidParam,
-} from './verify.ts';
+} from './param-rules.ts';
 
 /** Start, stop, shutdown and reboot of containers and VMs. */
 

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { nowInSeconds } from '../cluster/clock.ts';
-import { hostDevicesOf } from '../cluster/needs.ts';
+import { hostDevicesOf } from '../cluster/start-requirements.ts';
 import type { SimulatedGuest, SimulatedVolume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
 import {
@@ -21,14 +21,6 @@ import {
 } from './call.ts';
 import { volidIn } from './formats.ts';
 import { randomMacAddress, storedConfigValue } from './lxc-create.ts';
-import { startGuestAsCaller } from './power.ts';
-import {
-  diskBytesInOptions,
-  findArchive,
-  openArchive,
-  requireArchiveAccess,
-  requireRestoredBridges,
-} from './restore-archive.ts';
 import {
   flagParam,
   formatParam,
@@ -38,7 +30,15 @@ import {
   type ParamRules,
   textParam,
   vmidParam,
-} from './verify.ts';
+} from './param-rules.ts';
+import { startGuestAsCaller } from './power.ts';
+import {
+  diskBytesInOptions,
+  findArchive,
+  openArchive,
+  requireArchiveAccess,
+  requireRestoredBridges,
+} from './restore-archive.ts';
 
 /** POST /nodes/N/qemu with `archive` restores a VM from a backup (qemu-server 9.1, source). */
 

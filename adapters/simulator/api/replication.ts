@@ -28,7 +28,7 @@ import {
   type ParamRules,
   textParam,
   vmidParam,
-} from './verify.ts';
+} from './param-rules.ts';
 
 /** Replication jobs: their configuration in the cluster, and their status and log on a node. */
 

@@ -14,7 +14,7 @@ import {
 import { volidIn } from './formats.ts';
 import { requireWritableConfig } from './guest.ts';
 import { configuredDiskBytes, diskSizeToBytes } from './guest-rows.ts';
-import { flagParam, nodeParam, optionalParam, textParam, vmidParam } from './verify.ts';
+import { flagParam, nodeParam, optionalParam, textParam, vmidParam } from './param-rules.ts';
 
 /** PUT …/resize makes a disk larger, never smaller. A size such as `+1G` is added to the current one. */
 

@@ -1,6 +1,6 @@
 import type { Simulation } from '../simulation.ts';
 import { ApiError, type ApiRoute, badParameters, PagedRows, type RouteCall, serverError } from './call.ts';
-import { normaliseBooleans, verifyParams } from './verify.ts';
+import { normaliseBooleans, verifyParams } from './param-rules.ts';
 
 export interface RouterAnswer {
   status: number;

@@ -13,8 +13,8 @@ import {
   taskSpec,
 } from './call.ts';
 import { requireWritableConfig } from './guest.ts';
-import { canSnapshot, createSnapshot, deleteSnapshot, rollBackToSnapshot } from './snapshot-work.ts';
-import { enumParam, flagParam, formatParam, nodeParam, optionalParam, textParam, vmidParam } from './verify.ts';
+import { enumParam, flagParam, formatParam, nodeParam, optionalParam, textParam, vmidParam } from './param-rules.ts';
+import { canSnapshot, createSnapshot, deleteSnapshot, rollBackToSnapshot } from './snapshot-tasks.ts';
 
 /** The routes of snapshots. Their failures show up in the task, not in the answer. */
 

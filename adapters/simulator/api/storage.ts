@@ -22,7 +22,7 @@ import {
   type ParamRule,
   textParam,
   vmidParam,
-} from './verify.ts';
+} from './param-rules.ts';
 
 const maySeeStorage = (call: RouteCall, id: string) =>
   hasPrivilege(call, `/storage/${id}`, 'Datastore.Audit') ||

@@ -18,7 +18,7 @@ import {
   optionalParam,
   textParam,
   vmidParam,
-} from './verify.ts';
+} from './param-rules.ts';
 
 const UPID_PATTERN =
   /^UPID:[a-zA-Z0-9](?:[a-zA-Z0-9-]*[a-zA-Z0-9])?:[0-9A-Fa-f]{8}:[0-9A-Fa-f]{8,9}:[0-9A-Fa-f]{8}:[^:\s]+:[^:\s]*:[^:\s]+:$/;

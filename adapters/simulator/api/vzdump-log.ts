@@ -4,7 +4,7 @@ import type { TaskRun } from '../cluster/tasks.ts';
 import { configuredGuestName } from '../cluster/world.ts';
 import { guestKindLabel, type RouteCall } from './call.ts';
 import { propertyValue } from './formats.ts';
-import { canSnapshot } from './snapshot-work.ts';
+import { canSnapshot } from './snapshot-tasks.ts';
 
 /** The lines that vzdump logs about how it backs up a guest, and about what (PVE 9.2). */
 

@@ -2,9 +2,9 @@ import { backupsToPrune, retentionFromProxmox } from '../../../src/core/pve/rete
 import { toMs, toSeconds } from '../../../src/core/time-units.ts';
 import type { SimulatedGuest, SimulatedStorage, SimulatedVolume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
+import { nodeLogTime } from '../cluster/time-zone.ts';
 import type { SimulatedTask } from '../cluster/types.ts';
 import { configuredGuestName, type World } from '../cluster/world.ts';
-import { nodeLogTime } from '../cluster/zone.ts';
 import { type GuestBackupResult, type VzdumpResult, vzdumpNotification } from '../notifications/vzdump.ts';
 import {
   type ApiRoute,
@@ -18,7 +18,7 @@ import {
 } from './call.ts';
 import { configFileText } from './file-restore.ts';
 import { splitList } from './formats.ts';
-import { enumParam, flagParam, formatParam, integerParam, nodeParam, optionalParam, textParam } from './verify.ts';
+import { enumParam, flagParam, formatParam, integerParam, nodeParam, optionalParam, textParam } from './param-rules.ts';
 import { backupSizeText, elapsedText, logFreeze, logModeAndContents } from './vzdump-log.ts';
 import { checkNotesTemplate, expandNotesTemplate } from './vzdump-notes.ts';
 

@@ -1,12 +1,12 @@
 import { type PowerContext, startGuest } from '../api/power.ts';
 import { nowInSeconds } from './clock.ts';
-import { assertGuestCanStart, hostDevicesOf, unmappedDevicesOn } from './needs.ts';
 import { replicatableVolumes, replicationStateOn } from './replication.ts';
 import { sendVolumes } from './replication-run.ts';
+import { assertGuestCanStart, hostDevicesOf, unmappedDevicesOn } from './start-requirements.ts';
 import type { SimulatedGuest, SimulatedReplicationJob } from './state.ts';
 import type { TaskRun } from './tasks.ts';
+import { nodeLogTime } from './time-zone.ts';
 import { haltGuest, kindLabel, type World } from './world.ts';
-import { nodeLogTime } from './zone.ts';
 
 /** This file imitates the tasks vzmigrate and qmigrate. The guest's lock is `migrate` while its disks are copied. */
 

@@ -1,7 +1,7 @@
 import { MINUTE, toMs, toSeconds } from '../../../src/core/time-units.ts';
+import { nextRun, parseSchedule } from './calendar-events.ts';
 import { nowInSeconds } from './clock.ts';
 import { prepareTarget, sendVolumes } from './replication-run.ts';
-import { nextRun, parseSchedule } from './schedule.ts';
 import type {
   ClusterState,
   NodeState,
@@ -9,8 +9,8 @@ import type {
   SimulatedReplicationJob,
   SimulatedReplicationState,
 } from './state.ts';
+import { nodeLogTime } from './time-zone.ts';
 import { kindLabel, type World } from './world.ts';
-import { nodeLogTime } from './zone.ts';
 
 /** The replication scheduler of every node. Jobs run without task, as in Proxmox. */
 

@@ -1,5 +1,5 @@
 import { DAY } from '../../../src/core/time-units.ts';
-import type { RunningContainer } from './programs-inside.ts';
+import type { RunningContainer } from './running-container.ts';
 
 /** An account in a container's passwd, shadow and group, as useradd and userdel leave it. Its strings are bytes. */
 export interface ContainerAccount {

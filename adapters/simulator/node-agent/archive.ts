@@ -18,7 +18,7 @@ import {
   restoreState,
   withAccess,
 } from './restore.ts';
-import { mustBeWritable } from './sharers.ts';
+import { mustBeWritable } from './shared-data.ts';
 
 /** file.pack and file.unpack carry a file or folder from another node or a backup, as a tar archive. */
 

@@ -4,7 +4,7 @@ import { badInput, fault, oneLine } from './answer.ts';
 import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
 import * as field from './fields.ts';
 import { runOrRecord } from './guest.ts';
-import { mayTouch } from './ranges.ts';
+import { mayTouch } from './vmid-ranges.ts';
 
 /** backup.cover and backup.retention change backup jobs, which belong to the whole cluster. */
 

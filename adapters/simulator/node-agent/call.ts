@@ -3,7 +3,7 @@ import type { SimulatedTasks } from '../cluster/tasks.ts';
 import type { World } from '../cluster/world.ts';
 import type { SimulatedDisks } from '../disks/index.ts';
 import type { ArgsOf, FieldChecks } from './fields.ts';
-import type { OutsideNetwork } from './outside.ts';
+import type { OutsideNetwork } from './outside-network.ts';
 
 /** The node records each restore, for a later probe or undo. */
 export interface RestoreRecord {

@@ -16,7 +16,7 @@ import {
   versionName,
   versionRoot,
 } from './paths.ts';
-import { sharedFacts } from './sharers.ts';
+import { sharedFacts } from './shared-data.ts';
 import { type GuestDataset, guestDatasets, snapshotsOf } from './volumes.ts';
 
 /** These verbs only read: zfs.snapshots, file.versions, file.stat and file.show. */

@@ -4,7 +4,7 @@ import { badInput, fault } from './answer.ts';
 import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
 import * as field from './fields.ts';
 import { runOrRecord } from './guest.ts';
-import { mayTouch } from './ranges.ts';
+import { mayTouch } from './vmid-ranges.ts';
 
 /** The ha.* verbs put guests under HA, and say on which nodes it may run them. */
 

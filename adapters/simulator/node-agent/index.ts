@@ -25,8 +25,8 @@ import type {
   ScriptResult,
 } from './call.ts';
 import * as field from './fields.ts';
-import { defaultOutsideNetwork, type OutsideNetwork } from './outside.ts';
-import { mayTouch } from './ranges.ts';
+import { defaultOutsideNetwork, type OutsideNetwork } from './outside-network.ts';
+import { mayTouch } from './vmid-ranges.ts';
 
 export interface AgentAnswer {
   readonly stdout: string;

@@ -1,6 +1,6 @@
 import { DateTime } from 'luxon';
 import { fault } from './answer.ts';
-import type { RunningContainer } from './programs-inside.ts';
+import type { RunningContainer } from './running-container.ts';
 
 /**
  * sshd reads a key's expiry in UTC (`…Z`) since OpenSSH 9.1, and before that only in local time. A simulated container

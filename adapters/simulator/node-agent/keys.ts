@@ -4,7 +4,7 @@ import { badInput, fault, oneLine, visibleBytes } from './answer.ts';
 import { type AgentCall, type AgentVerbs, defineVerb } from './call.ts';
 import * as field from './fields.ts';
 import { runOrRecord } from './guest.ts';
-import { withBorrowedOptions, withoutBorrowedOptions } from './jump.ts';
+import { withBorrowedOptions, withoutBorrowedOptions } from './jump-lines.ts';
 import { localizeExpiry } from './key-expiry.ts';
 import {
   changeMarkers,
@@ -16,8 +16,8 @@ import {
   replaceMarkedLines,
   requireKeyLine,
 } from './key-lines.ts';
-import { RunningContainer, statTypeName } from './programs-inside.ts';
-import { strictTroubles } from './strict.ts';
+import { RunningContainer, statTypeName } from './running-container.ts';
+import { strictTroubles } from './strict-modes.ts';
 
 /** ct.keys.set writes a user's keys in a container; jump.keys and jump.keys.set handle those of a jump account. */
 

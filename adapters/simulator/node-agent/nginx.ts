@@ -1,6 +1,6 @@
 import { listFolderNames } from '../disks/tree.ts';
 import { fault } from './answer.ts';
-import type { RunningContainer } from './programs-inside.ts';
+import type { RunningContainer } from './running-container.ts';
 
 /** This simulates which files a container's nginx reads, and which configurations it refuses. */
 

@@ -1,6 +1,6 @@
 import type { DiskSnapshot } from '../disks/index.ts';
 import { badInput, fault, visibleBytes } from './answer.ts';
-import { bindPlace, mustNotBeRaw } from './binds.ts';
+import { bindPlace, mustNotBeRaw } from './bind-mounts.ts';
 import { type AgentCall, isBefore150, type RestoreRecord } from './call.ts';
 import { type LocalGuestConfig, localConfig, requireLocalConfig } from './guest.ts';
 import type { PathPlace } from './place.ts';

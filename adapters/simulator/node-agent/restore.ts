@@ -18,7 +18,7 @@ import {
   versionRoot,
   visiblePathInContainer,
 } from './paths.ts';
-import { mustAnchorNoMount, mustBeWritable } from './sharers.ts';
+import { mustAnchorNoMount, mustBeWritable } from './shared-data.ts';
 
 /** file.restore copies and moves real files on this machine. */
 

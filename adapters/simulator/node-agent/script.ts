@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { fault, oneLine, visibleBytes } from './answer.ts';
 import { type AgentCall, type AgentVerbs, defineVerb, type ScriptResult } from './call.ts';
 import * as field from './fields.ts';
-import { RunningContainer } from './programs-inside.ts';
+import { RunningContainer } from './running-container.ts';
 
 /** ct.script runs a post-install script at most once per id. */
 

@@ -6,7 +6,7 @@ import { certbotTrouble } from './certbot.ts';
 import * as field from './fields.ts';
 import { mustRun } from './guest.ts';
 import { mustReadNginxConfig, nginxConfig, serverNames } from './nginx.ts';
-import { RunningContainer } from './programs-inside.ts';
+import { RunningContainer } from './running-container.ts';
 import { mustAllowHash } from './script.ts';
 
 /** The proxy.* verbs manage web sites behind the nginx of a container. */

@@ -1,4 +1,3 @@
-import { copiesQuestions } from '../systems/copies.ts';
 import { drivesQuestions } from '../systems/drives.ts';
 import { externalCephQuestions } from '../systems/external-ceph.ts';
 import { hostsQuestions } from '../systems/hosts.ts';
@@ -9,6 +8,7 @@ import { sanQuestions } from '../systems/san.ts';
 import { servicesQuestions } from '../systems/services.ts';
 import { sharesQuestions } from '../systems/shares.ts';
 import { spaceQuestions } from '../systems/space.ts';
+import { copiesQuestions } from '../systems/syncoid.ts';
 import { vpnQuestions } from '../systems/vpn.ts';
 import { webQuestions } from '../systems/web.ts';
 import { badInput, oneLine, utf8Bytes } from './answer.ts';

@@ -19,7 +19,7 @@ import {
   treeState,
   withAccess,
 } from './restore.ts';
-import { mustBeWritable } from './sharers.ts';
+import { mustBeWritable } from './shared-data.ts';
 
 /** file.undo reverses a restore with two moves. Unlike on a real node, they never fail halfway. */
 

@@ -5,8 +5,8 @@ import * as field from './fields.ts';
 import { expiryInUtc, mustSupportExpiry } from './key-expiry.ts';
 import { keyFacts } from './key-lines.ts';
 import { readKeyFileAsUser } from './keys.ts';
-import { RunningContainer } from './programs-inside.ts';
-import { strictTroubles } from './strict.ts';
+import { RunningContainer } from './running-container.ts';
+import { strictTroubles } from './strict-modes.ts';
 
 /** ct.users, ct.user.ensure and ct.user.remove work on the container's own passwd, shadow and group. */
 

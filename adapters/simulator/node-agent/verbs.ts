@@ -2,8 +2,8 @@ import { archiveVerbs } from './archive.ts';
 import { backupJobVerbs } from './backup-jobs.ts';
 import { type AgentCall, type AgentVerbs, defineVerb, isBefore150 } from './call.ts';
 import { cephVerbs } from './ceph.ts';
-import { configVerbs } from './config.ts';
 import { detachVerbs } from './detach.ts';
+import { configVerbs } from './features-and-unlock.ts';
 import { fileVersionVerbs } from './file-versions.ts';
 import { haVerbs } from './ha.ts';
 import { keyVerbs } from './keys.ts';
@@ -12,7 +12,6 @@ import { maintenanceVerbs } from './maintenance.ts';
 import { portVerbs } from './ports.ts';
 import { quorumVerbs } from './quorum.ts';
 import { quotaVerbs } from './quota.ts';
-import { parseVmidRange } from './ranges.ts';
 import { recoverVerbs } from './recover.ts';
 import { restoreVerbs } from './restore.ts';
 import { scriptVerbs } from './script.ts';
@@ -21,6 +20,7 @@ import { siteVerbs } from './sites.ts';
 import { systemVerbs } from './systems.ts';
 import { undoVerbs } from './undo.ts';
 import { userVerbs } from './users.ts';
+import { parseVmidRange } from './vmid-ranges.ts';
 
 /** This registers every verb that the simulated bascule-node knows. */
 

@@ -1,5 +1,5 @@
+import { nodeLogTime } from '../cluster/time-zone.ts';
 import type { World } from '../cluster/world.ts';
-import { nodeLogTime } from '../cluster/zone.ts';
 import type { PveNotification } from './index.ts';
 
 /**

@@ -1,4 +1,4 @@
-import { cachePerObject } from '../../../src/core/per-object.ts';
+import { cachePerObject } from '../../../src/core/cache-per-object.ts';
 import type { World } from '../cluster/world.ts';
 
 /** A Ceph on the first three nodes: each has a monitor, a manager and two disks, and holds one copy of all data. */

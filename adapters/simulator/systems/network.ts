@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { cachePerObject } from '../../../src/core/per-object.ts';
+import { cachePerObject } from '../../../src/core/cache-per-object.ts';
 import type { World } from '../cluster/world.ts';
 import { badInput } from '../node-agent/answer.ts';
 import type { FactsQuestion, FactsQuestions } from './question.ts';

@@ -1,11 +1,15 @@
-import { cachePerObject } from '../../../src/core/per-object.ts';
-import { MAX_CONTAINERS_PER_NODE, MAX_UNITS_PER_CONTAINER, SYSTEMD_UNIT_NAME } from '../../../src/core/services.ts';
+import { cachePerObject } from '../../../src/core/cache-per-object.ts';
+import {
+  MAX_CONTAINERS_PER_NODE,
+  MAX_UNITS_PER_CONTAINER,
+  SYSTEMD_UNIT_NAME,
+} from '../../../src/core/systemd-units.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import type { World } from '../cluster/world.ts';
 import { badInput } from '../node-agent/answer.ts';
 import type { AgentConfig, AgentState } from '../node-agent/call.ts';
 import * as field from '../node-agent/fields.ts';
-import { mayTouch } from '../node-agent/ranges.ts';
+import { mayTouch } from '../node-agent/vmid-ranges.ts';
 import type { FactsQuestions } from './question.ts';
 
 /** Services in containers, and what the kernel killed there for lack of memory. */

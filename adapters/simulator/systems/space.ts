@@ -10,7 +10,7 @@ import type { World } from '../cluster/world.ts';
 import { badInput } from '../node-agent/answer.ts';
 import { aFlag, aVmid, type FieldCheck } from '../node-agent/fields.ts';
 import { rawMounts } from '../node-agent/node-folders.ts';
-import { mayTouch } from '../node-agent/ranges.ts';
+import { mayTouch } from '../node-agent/vmid-ranges.ts';
 import { diskSettings } from '../node-agent/volumes.ts';
 import type { FactsQuestions } from './question.ts';
 

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { cachePerObject } from '../../../src/core/per-object.ts';
+import { cachePerObject } from '../../../src/core/cache-per-object.ts';
 import type { NodeAnswer } from '../../../src/core/systems.ts';
 import { DAY, toMs } from '../../../src/core/time-units.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
@@ -8,7 +8,7 @@ import { hostPath, lstatOf } from '../disks/tree.ts';
 import type { AgentConfig, AgentState } from '../node-agent/call.ts';
 import * as field from '../node-agent/fields.ts';
 import { serverNames } from '../node-agent/nginx.ts';
-import { mayTouch } from '../node-agent/ranges.ts';
+import { mayTouch } from '../node-agent/vmid-ranges.ts';
 import type { FactsQuestions } from './question.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { DAY } from '../../../src/core/time-units.ts';
-import { addSyncoid, isSyncoidStalled, stallSyncoid } from '../systems/copies.ts';
+import { addSyncoid, isSyncoidStalled, stallSyncoid } from '../systems/syncoid.ts';
 import type { DemoTrouble } from './trouble.ts';
 
 /** The stall begins in the past, since nobody would wait the hours after which the bot reports it. */

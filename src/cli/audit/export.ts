@@ -1,13 +1,13 @@
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { openAudit } from '../../../adapters/store/audit-reader.ts';
-import { readPastTime } from '../../../handlers/parts/moment.ts';
+import { readPastTime } from '../../../handlers/options/past-time.ts';
 import { type AuditReader, auditIndexColumns, toAuditIndexValue } from '../../core/audit-chain.ts';
 import { systemClock } from '../../core/clock.ts';
 import { fail } from '../../core/failure.ts';
 import type { AuditEntry } from '../../core/request.ts';
 import type { OptionValues } from '../option-values.ts';
-import { readConfigWithStoreSecrets } from './store.ts';
+import { readConfigWithStoreSecrets } from '../store-config.ts';
 
 /** `bascule audit export`: the bot may run beside it. */
 export async function exportAudit(options: OptionValues): Promise<void> {

@@ -9,7 +9,7 @@ import { Failed } from '../../core/failure.ts';
 import { withBotFileOwnership } from '../file-owner.ts';
 import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
-import { readConfigWithStoreSecrets } from './store.ts';
+import { readConfigWithStoreSecrets } from '../store-config.ts';
 
 /** `bascule audit rotate`: needs the bot stopped. */
 export function runAuditRotate({ config: file }: OptionValues): Promise<void> {

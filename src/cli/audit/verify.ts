@@ -11,7 +11,7 @@ import { countOf } from '../../core/text/format.ts';
 import { parseAuditAnchor, readAuditAnchors } from '../../health/audit-anchors.ts';
 import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
-import { readConfigWithStoreSecrets } from './store.ts';
+import { readConfigWithStoreSecrets } from '../store-config.ts';
 
 /** `bascule audit verify`: resolves with the exit code, 1 when anything is wrong. The bot may run beside it. */
 export async function verifyAudit(options: OptionValues): Promise<0 | 1> {

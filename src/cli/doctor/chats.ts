@@ -1,12 +1,12 @@
 import { commands } from '../../../handlers/index.ts';
-import { sharedOptions } from '../../../handlers/parts/options.ts';
+import { sharedOptions } from '../../../handlers/options/index.ts';
 import { People } from '../../access/people.ts';
 import { makeRegistry } from '../../commands/registry.ts';
 import type { Config } from '../../config/schema.ts';
-import type { DoctorFinding } from '../../core/finding.ts';
+import type { DoctorFinding } from '../../core/doctor-finding.ts';
 import { CHAT_SERVICES, type ChatService, configuredServices, groupsOfRole, PLATFORMS } from '../../core/platforms.ts';
 import { mentionsOnPlatform, placeOfSetting, sharedPlaces } from '../../messages/places.ts';
-import { missingAlertChannelFindings } from '../without-alerts.ts';
+import { missingAlertChannelFindings } from '../missing-alert-channels.ts';
 import { type DoctorCheck, failedFinding, okFinding } from './check.ts';
 
 /** Every channel that the config names, of all platforms. */

@@ -3,7 +3,7 @@ import { connectClusters } from '../../app.ts';
 import type { ClusterConfig, Config } from '../../config/schema.ts';
 import { systemClock } from '../../core/clock.ts';
 import type { ClusterConnection } from '../../core/cluster.ts';
-import type { DoctorFinding } from '../../core/finding.ts';
+import type { DoctorFinding } from '../../core/doctor-finding.ts';
 import { makeLog } from '../../core/log.ts';
 import type { NodeReader } from '../../core/nodes.ts';
 import { openClusterSsh } from '../connect-ssh.ts';

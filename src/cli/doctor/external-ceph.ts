@@ -1,7 +1,7 @@
 import type { ClusterConfig, Config } from '../../config/schema.ts';
 import type { ClusterConnection } from '../../core/cluster.ts';
+import type { DoctorFinding } from '../../core/doctor-finding.ts';
 import { Failed } from '../../core/failure.ts';
-import type { DoctorFinding } from '../../core/finding.ts';
 import type { NodeReader } from '../../core/nodes.ts';
 import {
   CEPH_QUESTION,
@@ -9,7 +9,7 @@ import {
   externalCephStorages,
   type NodeViewOfCeph,
   STORAGE_CONFIG_ENDPOINT,
-} from '../../monitoring/detectors/systems/ceph/external/memory.ts';
+} from '../../monitoring/systems/ceph/external/memory.ts';
 import { type DoctorCheck, okFinding, warningFinding } from './check.ts';
 import { withCluster, withNodes } from './connections.ts';
 

@@ -9,8 +9,8 @@ import { type ConfigWithRemarks, readConfigWithRemarks } from '../../config/read
 import type { ClusterConfig, Config } from '../../config/schema.ts';
 import { systemClock } from '../../core/clock.ts';
 import type { ClusterReader } from '../../core/cluster.ts';
+import type { DoctorFinding } from '../../core/doctor-finding.ts';
 import { Failed } from '../../core/failure.ts';
-import type { DoctorFinding } from '../../core/finding.ts';
 import { makeLog } from '../../core/log.ts';
 import { DAY, toMs } from '../../core/time-units.ts';
 import { webhookRoutesOf, webhooksUrl } from '../../monitoring/webhooks.ts';

@@ -1,11 +1,11 @@
 import { probeAddress } from '../../../adapters/sites/index.ts';
 import type { ClusterConfig, Config } from '../../config/schema.ts';
-import type { DoctorFinding } from '../../core/finding.ts';
+import type { DoctorFinding } from '../../core/doctor-finding.ts';
 import type { NodeReader } from '../../core/nodes.ts';
 import { countOf } from '../../core/text/format.ts';
-import { addressAnswerSchema, proxyAnswerSchema, SITES_QUESTION, type WebVisit } from '../../core/web.ts';
+import { addressAnswerSchema, proxyAnswerSchema, SITES_QUESTION, type WebVisit } from '../../core/web-probes.ts';
 import { listFirstNames } from '../../monitoring/detectors/guest-names.ts';
-import { hasVisitFailed, wasSiteVisited } from '../../monitoring/detectors/systems/web/memory.ts';
+import { hasVisitFailed, wasSiteVisited } from '../../monitoring/systems/web/memory.ts';
 import { type DoctorCheck, okFinding, warningFinding } from './check.ts';
 import { withCluster, withNodes } from './connections.ts';
 

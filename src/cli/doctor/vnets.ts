@@ -1,8 +1,8 @@
 import { grantPrivilegeLine } from '../../../adapters/proxmox/missing-privileges.ts';
-import { attempt } from '../../../handlers/parts/attempt.ts';
-import { checkNetworkRights } from '../../../handlers/parts/fit/network.ts';
+import { attempt } from '../../../handlers/cluster/reading/attempt.ts';
+import { checkNetworkRights } from '../../../handlers/guest/placement/network.ts';
 import type { ClusterReader, NetworkCard } from '../../core/cluster.ts';
-import type { DoctorFinding } from '../../core/finding.ts';
+import type { DoctorFinding } from '../../core/doctor-finding.ts';
 import { mapWithLimit } from '../../core/slices.ts';
 import { countOf } from '../../core/text/format.ts';
 

@@ -1,9 +1,9 @@
 import type { ClusterReader } from '../../core/cluster.ts';
+import type { DoctorFinding } from '../../core/doctor-finding.ts';
 import { Failed } from '../../core/failure.ts';
-import type { DoctorFinding } from '../../core/finding.ts';
 import type { NodeReader } from '../../core/nodes.ts';
 import { guestLabel } from '../../core/pve/guest-label.ts';
-import { findVolumeAmbiguity, HOW_TO_UPDATE_NODE_PROGRAM, readOldZfsListing } from '../../core/pve/old-listing.ts';
+import { findVolumeAmbiguity, HOW_TO_UPDATE_NODE_PROGRAM, readOldZfsListing } from '../../core/pve/old-zfs-listing.ts';
 import { mapWithLimit } from '../../core/slices.ts';
 
 /** The containers, and replicas of containers, whose volumes the old program of a node would mix up. */

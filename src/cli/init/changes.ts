@@ -1,12 +1,12 @@
 import type { TlsTrust } from '../../../adapters/proxmox/tls.ts';
+import { readCaCertificate } from '../../config/file-permissions.ts';
 import { readConfig } from '../../config/read.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
-import { readCaCertificate } from '../../config/secret-files.ts';
 import { fail } from '../../core/failure.ts';
 import { envVariableAt, isSecretMissing } from './missing-secrets.ts';
-import type { ConfigDraft, InitStep, Prompter } from './parts.ts';
 import { askForProxmoxToken, clustersInDraft, explainInitError, tokenVariableFor } from './proxmox.ts';
 import { fetchServerCertificate } from './proxmox-server.ts';
+import type { ConfigDraft, InitStep, Prompter } from './types.ts';
 
 /** `bascule init --changes`: the token that may change things takes the place of the one that only reads. */
 export const allowChangesStep = (file: string): InitStep => ({

@@ -1,10 +1,10 @@
 import { CHAT_SERVICES, type ChatService, PLATFORMS } from '../../core/platforms.ts';
 import { isSecretMissing } from './missing-secrets.ts';
-import type { ConfigDraft, InitStep } from './parts.ts';
+import { askForPager } from './pager.ts';
 import { addPerson, hasPeople } from './people.ts';
 import { clustersInDraft } from './proxmox.ts';
 import { firstSetUpService, SERVICE_SETUPS } from './services.ts';
-import { askForPager } from './wake.ts';
+import type { ConfigDraft, InitStep } from './types.ts';
 
 /** This step asks where people talk to the bot, where it posts alerts, and who is its first admin. */
 export const chatStep: InitStep = {

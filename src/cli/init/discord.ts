@@ -1,19 +1,19 @@
 import { inviteUrl } from '../../../adapters/discord/invitation.ts';
+import { registerCommands } from '../../../adapters/discord/register.ts';
+import { DISCORD_API } from '../../../adapters/discord/rest.ts';
 import {
   botTokenProblem,
   createDiscordSetupClient,
   type DiscordSelf,
   type DiscordSetupClient,
-} from '../../../adapters/discord/new-bot.ts';
-import { registerCommands } from '../../../adapters/discord/register.ts';
-import { DISCORD_API } from '../../../adapters/discord/rest.ts';
+} from '../../../adapters/discord/setup-client.ts';
 import type { Config } from '../../config/schema.ts';
 import { fail } from '../../core/failure.ts';
 import { commandRegistryFor } from '../setup/registry.ts';
-import { askByName } from './by-name.ts';
+import { askByName } from './ask-by-name.ts';
 import { envVariableAt, isSecretMissing } from './missing-secrets.ts';
-import type { ChatSetupResult, ConfigDraft, Prompter } from './parts.ts';
 import { explainInitError } from './proxmox.ts';
+import type { ChatSetupResult, ConfigDraft, Prompter } from './types.ts';
 
 /** Sets up the bot, its server and its commands there, the channel for alerts and the first admin. */
 export async function setUpDiscordChat(

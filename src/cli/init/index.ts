@@ -5,18 +5,18 @@ import { howToCall, howToStart } from '../how-to-call.ts';
 import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
 import { start } from '../start.ts';
-import { openSavedAnswers } from './answers.ts';
 import { allowChangesStep, missingTokensStep } from './changes.ts';
 import { chatStep } from './chat.ts';
-import { openConfigDraft } from './draft.ts';
-import { StoppedByUser } from './lines.ts';
+import { openConfigDraft } from './config-draft.ts';
 import { otherSecretsStep } from './missing-secrets.ts';
-import type { InitStep } from './parts.ts';
 import { approverStep } from './people.ts';
+import { createPrompter } from './prompter.ts';
 import { proxmoxStep } from './proxmox.ts';
+import { openSavedAnswers } from './saved-answers.ts';
 import { sshStep } from './ssh.ts';
-import { createPrompter } from './talk.ts';
-import { wrapForTerminal } from './wrapped.ts';
+import { StoppedByUser } from './terminal-input.ts';
+import type { InitStep } from './types.ts';
+import { wrapForTerminal } from './wrap-text.ts';
 
 /** `bascule init`: from nothing to a bot that runs, in questions. */
 

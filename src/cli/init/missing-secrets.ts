@@ -1,5 +1,5 @@
 import { asText } from '../../core/json.ts';
-import type { ConfigDraft, InitStep } from './parts.ts';
+import type { ConfigDraft, InitStep } from './types.ts';
 
 /** The config may name secrets that are nowhere: it came from another machine, or `bascule.env` is gone. */
 

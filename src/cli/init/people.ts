@@ -1,8 +1,8 @@
 import { CHAT_SERVICES, PLATFORMS } from '../../core/platforms.ts';
-import { askByName } from './by-name.ts';
-import type { ChatSetupResult, ConfigDraft, InitStep, Prompter } from './parts.ts';
+import { askByName } from './ask-by-name.ts';
 import { clustersInDraft } from './proxmox.ts';
 import { firstSetUpService, SERVICE_SETUPS } from './services.ts';
+import type { ChatSetupResult, ConfigDraft, InitStep, Prompter } from './types.ts';
 
 /** Who may ask the bot, and who approves. */
 

@@ -5,15 +5,15 @@ import type { TlsTrust } from '../../../adapters/proxmox/tls.ts';
 import { commands } from '../../../handlers/index.ts';
 import { systemClock } from '../../core/clock.ts';
 import type { ClusterConnection } from '../../core/cluster.ts';
+import type { DoctorFinding } from '../../core/doctor-finding.ts';
 import { Failed } from '../../core/failure.ts';
-import type { DoctorFinding } from '../../core/finding.ts';
 import { countOf } from '../../core/text/format.ts';
 import { withRoot } from '../../messages/command-prefix.ts';
 import { examineClocks } from '../clocks.ts';
-import { type DiscoveredCluster, discoverCluster } from './nodes.ts';
-import type { ConfigDraft, InitStep, Prompter } from './parts.ts';
+import { type DiscoveredCluster, discoverCluster } from './discover-cluster.ts';
 import { readPastedToken } from './pasted-token.ts';
 import { fetchServerCertificate, parseProxmoxAddress, sameFingerprint, whyNotProxmox } from './proxmox-server.ts';
+import type { ConfigDraft, InitStep, Prompter } from './types.ts';
 
 /** This step asks for one address, its certificate and a token, and learns the rest from the cluster. */
 export const proxmoxStep: InitStep = {

@@ -1,11 +1,11 @@
-import { createDiscordSetupClient } from '../../../adapters/discord/new-bot.ts';
 import { DISCORD_API } from '../../../adapters/discord/rest.ts';
+import { createDiscordSetupClient } from '../../../adapters/discord/setup-client.ts';
 import { slackPeople } from '../../../adapters/slack/directory.ts';
 import { CHAT_SERVICES, type ChatService } from '../../core/platforms.ts';
-import type { NamedChatEntity } from './by-name.ts';
+import type { NamedChatEntity } from './ask-by-name.ts';
 import { obtainDiscordToken, setUpDiscordChat } from './discord.ts';
-import type { ChatSetupResult, ConfigDraft, Prompter } from './parts.ts';
 import { obtainSlackTokens, SLACK_API, setUpSlackChat } from './slack.ts';
+import type { ChatSetupResult, ConfigDraft, Prompter } from './types.ts';
 
 /** What `bascule init` does differently for each chat service. */
 interface ServiceSetup {

@@ -9,9 +9,9 @@ import {
 } from '../../../adapters/slack/new-app.ts';
 import type { Config } from '../../config/schema.ts';
 import { commandRegistryFor } from '../setup/registry.ts';
-import { askByName } from './by-name.ts';
+import { askByName } from './ask-by-name.ts';
 import { envVariableAt, isSecretMissing } from './missing-secrets.ts';
-import type { ChatSetupResult, ConfigDraft, Prompter } from './parts.ts';
+import type { ChatSetupResult, ConfigDraft, Prompter } from './types.ts';
 
 export const SLACK_API = 'https://slack.com/api/';
 

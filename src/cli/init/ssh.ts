@@ -12,13 +12,13 @@ import { systemClock } from '../../core/clock.ts';
 import { Failed, fail } from '../../core/failure.ts';
 import { makeLog } from '../../core/log.ts';
 import { ClusterStatusRow } from '../../core/pve/answers/cluster.ts';
-import { readableRows } from '../../monitoring/detectors/read.ts';
+import { readableRows } from '../../monitoring/detectors/read-answers.ts';
 import { openClusterSsh } from '../connect-ssh.ts';
 import { commandReadingBotFile, howToCall } from '../how-to-call.ts';
 import { chooseConfiguredCluster } from './changes.ts';
-import type { InitStep, Prompter } from './parts.ts';
+import { askForJumpHost, askForPeopleJumpNode, hostKeyIn, type JumpHost } from './jump-hosts.ts';
 import { explainInitError } from './proxmox.ts';
-import { askForJumpHost, askForPeopleJumpNode, hostKeyIn, type JumpHost } from './ssh-ways.ts';
+import type { InitStep, Prompter } from './types.ts';
 
 /** `bascule init --ssh`: the account of the bot on the nodes, for what the API of Proxmox cannot do. */
 

@@ -1,9 +1,9 @@
 import { DateTime } from 'luxon';
 import { parseDocument } from 'yaml';
 import { z } from 'zod';
-import { rolesInConfig } from '../../access/explain.ts';
-import { planAspects } from '../../access/plan-questions.ts';
-import { initialCircumstances, policyQuestion } from '../../access/questions.ts';
+import { rolesInConfig } from '../../access/explain-policy.ts';
+import { planAspects } from '../../access/plan-aspects.ts';
+import { initialCircumstances, policyQuestion } from '../../access/policy-questions.ts';
 import type { Config } from '../../config/schema.ts';
 import type { Command } from '../../core/command.ts';
 import { fail } from '../../core/failure.ts';

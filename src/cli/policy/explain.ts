@@ -1,6 +1,6 @@
 import { commands } from '../../../handlers/index.ts';
 import { expandRoles } from '../../../policies/index.ts';
-import { policyExplanationLines } from '../../access/explain.ts';
+import { policyExplanationLines } from '../../access/explain-policy.ts';
 import { roleTable } from '../../access/people.ts';
 import { loadJudge } from '../../app.ts';
 import { readConfig } from '../../config/read.ts';

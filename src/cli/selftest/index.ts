@@ -1,7 +1,11 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { openStore } from '../../../adapters/store/index.ts';
-import { openSelftestChannel, type SelftestChannel, selftestChannelOver } from '../../../adapters/store/terminal.ts';
+import {
+  openSelftestChannel,
+  type SelftestChannel,
+  selftestChannelOver,
+} from '../../../adapters/store/selftest-channel.ts';
 import { assembleBot, connectClusters } from '../../app.ts';
 import { readConfig } from '../../config/read.ts';
 import type { Config } from '../../config/schema.ts';
@@ -20,14 +24,14 @@ import {
   selftestVerdictOf,
   selftestWishSchema,
 } from '../../selftest/progress.ts';
-import { selftestPlanLines } from '../../selftest/words.ts';
+import { selftestPlanLines } from '../../selftest/texts.ts';
 import { connectSsh } from '../connect-ssh.ts';
 import { type OptionValues, readPveOption } from '../option-values.ts';
 import { print } from '../print.ts';
 import { namedOrOnlyCluster } from '../setup/cluster.ts';
 import { exitOnBrokenStore } from '../start.ts';
+import { failWithoutBot, followSelftest, NOT_BEGUN } from './follow.ts';
 import { selftestReport } from './report.ts';
-import { failWithoutBot, followSelftest, NOT_BEGUN } from './watch.ts';
 
 /** `bascule selftest`. It asks nothing at the terminal: whoever presses Start in chat is the one who agrees. */
 

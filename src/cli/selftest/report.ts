@@ -12,7 +12,7 @@ import {
   selftestOutcomeOf,
   selftestVerdictOf,
 } from '../../selftest/progress.ts';
-import { describePassedSteps, SELFTEST_VERDICT_LABELS } from '../../selftest/words.ts';
+import { describePassedSteps, SELFTEST_VERDICT_LABELS } from '../../selftest/texts.ts';
 
 /**
  * The report is for strangers. Nothing is masked in it, since nothing of a site gets in: it is made of Bascule's own

@@ -1,5 +1,5 @@
 import { commands } from '../../../handlers/index.ts';
-import { sharedOptions } from '../../../handlers/parts/options.ts';
+import { sharedOptions } from '../../../handlers/options/index.ts';
 import { makeRegistry } from '../../commands/registry.ts';
 import type { Config } from '../../config/schema.ts';
 

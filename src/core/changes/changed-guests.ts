@@ -4,8 +4,8 @@ import type { Guest, GuestDetail } from '../guests.ts';
 import type { Plan } from '../plan.ts';
 import { guestIdentityOf } from '../pve/guest-config.ts';
 import { mapWithLimit } from '../slices.ts';
-import { equivalentActionsOf } from './actions.ts';
 import type { ChangedGuest, ChangeOf, GuestAction, GuestChange } from './change.ts';
+import { equivalentActionsOf } from './guest-actions.ts';
 import { highestRisk } from './risk.ts';
 
 /** A guest as the cluster lists it, and its configuration where that can be read. */

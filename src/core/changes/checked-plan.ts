@@ -13,8 +13,8 @@ import {
   readGuestsWithDetail,
 } from './changed-guests.ts';
 import type { CheckContext, CheckFindings, PlanCheck } from './check.ts';
-import { changesOfPlan } from './of-step.ts';
-import { readPlannedSizes } from './sizes.ts';
+import { readPlannedSizes } from './planned-sizes.ts';
+import { changesOfPlan } from './step-changes.ts';
 
 /**
  * This is the only way to get a plan. The command drafts it, and then every check that its changes call for runs. The

@@ -1,6 +1,6 @@
 /**
  * Makes untrusted text safe to look at, for all three renderers. Neither Slack nor Discord strips bidi controls,
- * zero-width or control characters (both.146 in test/oracles/limits.json), so a name that holds U+202E would show
+ * zero-width or control characters (both.146 in test/support/oracles/limits.json), so a name that holds U+202E would show
  * another name to the approver. They are spelled out instead, as `\u{202E}`. Each renderer escapes markup itself.
  */
 
@@ -45,7 +45,7 @@ const ELLIPSIS = '…';
 
 /**
  * Cuts a text between graphemes to at most `max` UTF-16 units, and ends it with `…`. The platforms count code points,
- * which are never more (both.147 in test/oracles/limits.json). A single grapheme that is longer than `max`, such as a
+ * which are never more (both.147 in test/support/oracles/limits.json). A single grapheme that is longer than `max`, such as a
  * letter under a thousand accents, is cut between code points.
  */
 export function truncate(text: string, max: number): string {

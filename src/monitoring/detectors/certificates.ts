@@ -3,7 +3,7 @@ import type { Detector, DetectorWorld, Observation, Severity } from '../../core/
 import { maybe, num } from '../../core/pve/answers/fields.ts';
 import { DAY, toMs } from '../../core/time-units.ts';
 import { isWebhookEndpoint, readNotification } from './notification-text.ts';
-import { pathWithoutQuery, readableRows, strictName, strictText } from './read.ts';
+import { pathWithoutQuery, readableRows, strictName, strictText } from './read-answers.ts';
 import { type DetectedNews, type NewsFacts, stepInPlace } from './step.ts';
 
 /**

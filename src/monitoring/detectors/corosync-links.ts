@@ -3,7 +3,7 @@ import type { Detector, Observation } from '../../core/news.ts';
 import { flag, num } from '../../core/pve/answers/fields.ts';
 import { formatDuration } from '../../core/text/format.ts';
 import { clusterMemberRows } from './ha/answers.ts';
-import { readableEntries } from './read.ts';
+import { readableEntries } from './read-answers.ts';
 import { type DetectedNews, stepInPlace } from './step.ts';
 
 /**

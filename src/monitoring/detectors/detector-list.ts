@@ -1,11 +1,16 @@
 import type { Detector } from '../../core/news.ts';
+import { earlierCephIncidentDetector, withImmediateCephAssessment } from '../systems/ceph/earlier-releases.ts';
+import { systemDetectors } from '../systems/index.ts';
+import { withReleasedStorageNews } from '../systems/space/earlier-releases.ts';
+import { storageAvailabilityDetector } from '../systems/storage-availability.ts';
+import { zfsDetector, zfsPoolEndpointsDue } from '../systems/zfs/index.ts';
 import { pbsDetector, pbsListsToAsk, pbsLogsToAsk } from './backup-server/index.ts';
 import { backupCoverageDetector } from './backups/coverage.ts';
 import { backupRunsDetector } from './backups/index.ts';
 import { backupTasksToAsk } from './backups/tasks.ts';
 import { certificatesDetector } from './certificates.ts';
 import { corosyncLinksDetector } from './corosync-links.ts';
-import { createdContainersDetector } from './create-warnings.ts';
+import { createdContainersDetector } from './created-containers.ts';
 import { failoverConfigsToAsk } from './ha/disk-checks.ts';
 import { haGroupsToAsk } from './ha/failback.ts';
 import { haDetector } from './ha/index.ts';
@@ -16,11 +21,6 @@ import { replicationDetector, replicationLogsToAsk } from './replication/index.t
 import { restartedGuestsDetector } from './restarted-guests.ts';
 import { runningTwiceDetector, secondCopiesToAsk } from './running-twice.ts';
 import { stoppedGuestsDetector, stoppedGuestsToAsk } from './stopped-guests.ts';
-import { earlierCephIncidentDetector, withImmediateCephAssessment } from './systems/ceph/released.ts';
-import { systemDetectors } from './systems/index.ts';
-import { withReleasedStorageNews } from './systems/space/released.ts';
-import { storageAvailabilityDetector } from './systems/storage.ts';
-import { zfsDetector, zfsPoolEndpointsDue } from './systems/zfs/index.ts';
 import { packageVersionsToAsk, updatesDetector } from './updates.ts';
 
 /** These are all detectors but those of nodes, HA and quorum, in the order in which they run. */

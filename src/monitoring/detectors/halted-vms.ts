@@ -1,6 +1,6 @@
 import type { Detector, DetectorWorld } from '../../core/news.ts';
 import { vmidAndName } from './guest-names.ts';
-import { pathWithoutQuery } from './read.ts';
+import { pathWithoutQuery } from './read-answers.ts';
 import { type GuestRow, guestRows } from './resources.ts';
 import { type DetectedNews, stepInPlace } from './step.ts';
 

@@ -1,17 +1,17 @@
 import { runInOneGo, type Stepwise } from '../../core/give-way.ts';
 import type { Detector, DetectorWorld, MonitoringLimits, News, Observation } from '../../core/news.ts';
 import { DAY, HOUR, MINUTE } from '../../core/time-units.ts';
+import { systemQueries, systemReports } from '../systems/index.ts';
+import { isPostedAsFull } from '../systems/space/earlier-releases.ts';
+import { isPostedAsOffline } from '../systems/storage-availability.ts';
 import { archiveRows } from './backups/archives.ts';
-import { blankWorldMemory, updateWorldMemory, type WorldMemory } from './cluster-state.ts';
 import { otherDetectors } from './detector-list.ts';
 import { HA_STATUS_ENDPOINT, isQuorateByAnswer, readHaCurrent } from './ha/answers.ts';
 import { haDetector, nodeSummaries, outageStartByNode } from './ha/index.ts';
 import type { HaMemory } from './ha/memory.ts';
 import { quorumDetector } from './quorum.ts';
 import { type StoppedGuestsMemory, stoppedGuestsDetector } from './stopped-guests.ts';
-import { systemQueries, systemReports } from './systems/index.ts';
-import { isPostedAsFull } from './systems/space/released.ts';
-import { isPostedAsOffline } from './systems/storage.ts';
+import { blankWorldMemory, updateWorldMemory, type WorldMemory } from './world.ts';
 
 /**
  * Runs all detectors. They turn their memory and one observation into news, and use neither a clock nor the network.

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import type { Detector, DetectorStep, DetectorWorld, GuestName, News, Observation, Severity } from '../../core/news.ts';
 import { DAY, MINUTE } from '../../core/time-units.ts';
+import { driveCause, readSmartdMail, type SmartdMail } from '../systems/smartd-mail.ts';
+import { readZedMail } from '../systems/zed-mail.ts';
 import { listVmidsAndNames } from './guest-names.ts';
 import { isWebhookEndpoint, type ProxmoxNotification, readNotification, valueAfterLabel } from './notification-text.ts';
 import { type DetectedNews, type NewsFacts, stepInPlace } from './step.ts';
-import { driveCause, readSmartdMail, type SmartdMail } from './systems/disk-mail.ts';
-import { readZedMail } from './systems/zed-mail.ts';
 
 /**
  * Reports the webhooks that no other detector reads: fencing, forwarded mail and tests. What cannot be read at all is

@@ -4,7 +4,7 @@ import { QdeviceStatus } from '../../core/pve/answers/cluster.ts';
 import { num } from '../../core/pve/answers/fields.ts';
 import { formatDuration } from '../../core/text/format.ts';
 import { DAY } from '../../core/time-units.ts';
-import { readableEntries } from './read.ts';
+import { readableEntries } from './read-answers.ts';
 import type { DetectedNews, NewsFacts } from './step.ts';
 
 /** Detects that the vote of a cluster's QDevice no longer counts. This is a part of the quorum detector. */

@@ -4,7 +4,7 @@ import { QUORUM_FACTS_ENDPOINT } from './corosync-links.ts';
 import { listFirstNames } from './guest-names.ts';
 import { HA_STATUS_ENDPOINT, isQuorateByAnswer, readClusterStatus, readHaCurrent } from './ha/answers.ts';
 import { type QdeviceMemory, seeQdeviceAmongMembers, seeQdeviceStatus } from './qdevice.ts';
-import { pathWithoutQuery } from './read.ts';
+import { pathWithoutQuery } from './read-answers.ts';
 import { type DetectedNews, type NewsFacts, stepInPlace } from './step.ts';
 import { seeConfiguredVotes, seeExpectedVotes, type VotesMemory } from './votes.ts';
 

@@ -1,5 +1,5 @@
 import { GuestResource, NodeResource, StorageResource } from '../../core/pve/answers/resources.ts';
-import { oncePerAnswer, oncePerAnswerInSteps, readableRows, readableRowsInSteps, rowsOfType } from './read.ts';
+import { oncePerAnswer, oncePerAnswerInSteps, readableRows, readableRowsInSteps, rowsOfType } from './read-answers.ts';
 
 /** Reads the rows of `/cluster/resources`. */
 

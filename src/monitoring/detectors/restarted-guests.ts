@@ -4,7 +4,7 @@ import { formatDuration } from '../../core/text/format.ts';
 import { MINUTE } from '../../core/time-units.ts';
 import { listVmidsAndNames, vmidAndName } from './guest-names.ts';
 import { isQuorateByAnswer, readStartedTasks } from './ha/answers.ts';
-import { pathWithoutQuery } from './read.ts';
+import { pathWithoutQuery } from './read-answers.ts';
 import { guestRows, nodeRows } from './resources.ts';
 import { type DetectedNews, type NewsFacts, stepInPlace } from './step.ts';
 

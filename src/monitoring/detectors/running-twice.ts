@@ -2,7 +2,7 @@ import type { Detector, DetectorStep, DetectorWorld, GuestName, Observation } fr
 import { GuestCardRow } from '../../core/pve/answers/node.ts';
 import { stopSecondCopyCommand } from '../../core/pve/second-copy.ts';
 import { listFirstNames, listVmidsAndNames } from './guest-names.ts';
-import { pathWithoutQuery, readableRows } from './read.ts';
+import { pathWithoutQuery, readableRows } from './read-answers.ts';
 import { completeReplicationJobs } from './replication/configured.ts';
 import { type DetectedNews, stepInPlace } from './step.ts';
 

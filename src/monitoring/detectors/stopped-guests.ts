@@ -3,7 +3,7 @@ import { GuestConfigAnswer, startsAtBoot } from '../../core/pve/answers/guest-co
 import { readUpid, type Upid } from '../../core/pve/upid.ts';
 import { DAY, MINUTE } from '../../core/time-units.ts';
 import { vmidAndName } from './guest-names.ts';
-import { pathWithoutQuery } from './read.ts';
+import { pathWithoutQuery } from './read-answers.ts';
 import { GUEST_CONFIG_PATH, type GuestRow, guestRows } from './resources.ts';
 import { type DetectedNews, stepInPlace } from './step.ts';
 import { tasksWithUpid } from './task-rows.ts';

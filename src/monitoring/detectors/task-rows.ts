@@ -1,5 +1,5 @@
 import { TaskLogRow, TaskRow } from '../../core/pve/answers/tasks.ts';
-import { oncePerAnswer, readableRows } from './read.ts';
+import { oncePerAnswer, readableRows } from './read-answers.ts';
 
 /** These are the readable rows of `/cluster/tasks` or of `/nodes/N/tasks`. */
 export const taskRows = oncePerAnswer((data): readonly TaskRow[] => readableRows(TaskRow, data));

@@ -4,7 +4,7 @@ import { countOf } from '../../core/text/format.ts';
 import { HOUR, WEEK } from '../../core/time-units.ts';
 import { listFirstNames } from './guest-names.ts';
 import { isWebhookEndpoint, notificationTableRows, readNotification } from './notification-text.ts';
-import { pathWithoutQuery, readableRows, strictName } from './read.ts';
+import { pathWithoutQuery, readableRows, strictName } from './read-answers.ts';
 import { type DetectedNews, stepInPlace } from './step.ts';
 
 /**

@@ -3,7 +3,7 @@ import type { Observation } from '../../core/news.ts';
 import { CorosyncNodeRow } from '../../core/pve/answers/cluster.ts';
 import { num } from '../../core/pve/answers/fields.ts';
 import { DAY } from '../../core/time-units.ts';
-import { readableEntries, readableRows } from './read.ts';
+import { readableEntries, readableRows } from './read-answers.ts';
 import type { DetectedNews, NewsFacts } from './step.ts';
 
 /** Detects votes that were changed in the config of corosync, or lowered at run time with `pvecm expected`. */

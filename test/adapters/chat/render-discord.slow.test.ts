@@ -3,10 +3,10 @@ import { describe, expect, test } from 'vitest';
 import { escapeForDiscord } from '../../../adapters/discord/markdown.ts';
 import { renderEmbedMessage, renderModal, renderTextMessage } from '../../../adapters/discord/render.ts';
 import type { Card, Tone } from '../../../src/core/card.ts';
-import { cardFullOf, cards, destroyPrompt, foreign, hostile, hostileTexts } from '../../fakes/sample-cards.ts';
-import { discordApiPresent, schemaProblems, strayFields } from '../../oracles/discord-api.ts';
-import { mentionsOpen, messageProblems, modalProblems } from '../../oracles/discord-message.ts';
-import { liveMarkup, markdown, visibleText } from '../../platforms/discord-text.ts';
+import { cardFullOf, cards, destroyPrompt, foreign, hostile, hostileTexts } from '../../support/fakes/sample-cards.ts';
+import { discordApiPresent, schemaProblems, strayFields } from '../../support/oracles/discord-api.ts';
+import { mentionsOpen, messageProblems, modalProblems } from '../../support/oracles/discord-message.ts';
+import { liveMarkup, markdown, visibleText } from '../../support/platforms/discord-text.ts';
 
 /** What nobody can see; U+2060 is our own way to take mentions and fences apart. */
 const HIDDEN =

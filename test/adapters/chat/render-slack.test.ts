@@ -4,9 +4,9 @@ import { homeBlocks, renderCard } from '../../../adapters/slack/render.ts';
 import { escapeEntitiesWithin, typedText } from '../../../adapters/slack/text.ts';
 import type { Card } from '../../../src/core/card.ts';
 import { truncate, visibleLine } from '../../../src/core/text/untrusted.ts';
-import { cards, foreign, hostile, hostileTexts } from '../../fakes/sample-cards.ts';
-import { checkBlocks, checkView } from '../../oracles/slack-blocks.ts';
-import { liveMarkup, visibleText } from '../../platforms/slack-text.ts';
+import { cards, foreign, hostile, hostileTexts } from '../../support/fakes/sample-cards.ts';
+import { checkBlocks, checkView } from '../../support/oracles/slack-blocks.ts';
+import { liveMarkup, visibleText } from '../../support/platforms/slack-text.ts';
 
 const hidden =
   /[\u0000-\u0009\u000B-\u001F\u007F-\u009F\u200B\u200C\u200E\u200F\u202A-\u202E\u2060-\u2069\uD800-\uDFFF]/u;

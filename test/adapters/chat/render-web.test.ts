@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { type CardView, LIMITS, render } from '../../../adapters/web/render.ts';
 import type { Card } from '../../../src/core/card.ts';
 import { truncate, visibleLine } from '../../../src/core/text/untrusted.ts';
-import { cardFullOf, cards, hostile, hostileTexts } from '../../fakes/sample-cards.ts';
+import { cardFullOf, cards, hostile, hostileTexts } from '../../support/fakes/sample-cards.ts';
 
 const hidden =
   /[\u0000-\u0009\u000B-\u001F\u007F-\u009F\u200B\u200E\u200F\u2028-\u202E\u2060-\u2069\u3164\uFEFF\uD800-\uDFFF]/u;

@@ -19,7 +19,7 @@ import {
   skEcdsa,
   skEd25519,
   str,
-} from '../../platforms/github-keys.ts';
+} from '../../support/platforms/github-keys.ts';
 
 const good = (text: string): SshKey => {
   const key = parseSshKey(text);

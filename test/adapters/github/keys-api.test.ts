@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { CachedLogin, GithubLoginKeys } from '../../../adapters/github/index.ts';
-import { failureOf } from '../../fakes/failures.ts';
-import { type GithubDesk, githubDesk, MINUTE, START } from '../../platforms/github-desk.ts';
-import { dss, ed25519, fingerprint, rsa } from '../../platforms/github-keys.ts';
+import { failureOf } from '../../support/fakes/failures.ts';
+import { type GithubDesk, githubDesk, MINUTE, START } from '../../support/platforms/github-client.ts';
+import { dss, ed25519, fingerprint, rsa } from '../../support/platforms/github-keys.ts';
 
 let desk: GithubDesk;
 let there: GithubDesk['there'];

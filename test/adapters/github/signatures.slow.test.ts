@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { verifySshSignature } from '../../../adapters/github/signature.ts';
-import { fingerprint, lineOf, mpint, str } from '../../platforms/github-keys.ts';
+import { fingerprint, lineOf, mpint, str } from '../../support/platforms/github-keys.ts';
 
 /** A signature made with ssh-keygen of OpenSSH 9.2. */
 const MESSAGE = 'I am @alice and alice-hub is mine';

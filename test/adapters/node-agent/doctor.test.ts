@@ -2,7 +2,7 @@ import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
-import { FORCED_COMMAND } from '../../../adapters/ssh/agent-command.ts';
+import { FORCED_COMMAND } from '../../../adapters/ssh/forced-command.ts';
 import { type NodeWorld, openNode } from '../../bascule-node/world.ts';
 
 /** What a node tells the doctor of its own set-up. */

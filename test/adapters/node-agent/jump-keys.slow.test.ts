@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { type NodeWorld, OPEN_CONFIG, openNode } from '../../bascule-node/world.ts';
-import { ed25519, fingerprint } from '../../platforms/github-keys.ts';
+import { ed25519, fingerprint } from '../../support/platforms/github-keys.ts';
 
 /** sshd takes the first line of a key that has not ended, and asks no other line what else that key may open. */
 let node: NodeWorld;

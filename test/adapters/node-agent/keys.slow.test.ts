@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync }
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { type NodeWorld, openNode } from '../../bascule-node/world.ts';
-import { newKey } from '../../fakes/ssh-server.ts';
+import { newKey } from '../../support/fakes/ssh-server.ts';
 
 /** Key files and homes as they are found in containers that somebody else made. */
 let node: NodeWorld;

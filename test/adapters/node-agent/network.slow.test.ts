@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { Wired, wiredNode } from '../../monitoring/systems/wired.ts';
+import { Wired, wiredNode } from '../../monitoring/systems/network-world.ts';
 
 const recordings = new URL('../../recordings/programs/corosync/', import.meta.url).pathname;
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { nodeProgram, nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
-import { FORCED_COMMAND } from '../../../adapters/ssh/agent-command.ts';
+import { FORCED_COMMAND } from '../../../adapters/ssh/forced-command.ts';
 import { type NodeSetupOptions, nodeSetup } from '../../../adapters/ssh/setup.ts';
 import { Failed } from '../../../src/core/failure.ts';
 

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { readFileSync, utimesSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { Wired, wiredNode } from '../../monitoring/systems/wired.ts';
+import { Wired, wiredNode } from '../../monitoring/systems/network-world.ts';
 import { useRealTime } from '../../setup/time.ts';
 
 // Perl judges the age of a status file.

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { volumesNotBackedUp } from '../../../handlers/parts/backups.ts';
+import { volumesNotBackedUp } from '../../../handlers/guest/backups.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
 
 test.each([

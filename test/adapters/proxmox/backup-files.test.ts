@@ -6,9 +6,9 @@ import { packTar, unpackTar } from 'modern-tar';
 import { describe, expect, test } from 'vitest';
 import { ProxmoxReader } from '../../../adapters/proxmox/reader.ts';
 import { visibleClusterOf } from '../../../src/access/visible-cluster.ts';
-import { failureOf } from '../../fakes/failures.ts';
-import { connect, pinned, replay } from '../../fakes/proxmox-line.ts';
-import { type Behaviour, json, refusal } from '../../fakes/proxmox-recordings.ts';
+import { failureOf } from '../../support/fakes/failures.ts';
+import { connect, pinned, replay } from '../../support/fakes/proxmox-connection.ts';
+import { type Behaviour, json, refusal } from '../../support/fakes/proxmox-recordings.ts';
 
 /** Files in backups on PBS: asked for as the API wants it, read byte for byte, never more than was allowed. */
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { cephFrom } from '../../../adapters/proxmox/ceph.ts';
 import { CephPoolsAnswer, CephStatusAnswer } from '../../../adapters/proxmox/schema.ts';
-import { reasonsCephNeedsNode } from '../../../src/core/pve/node-leaves.ts';
+import { reasonsCephNeedsNode } from '../../../src/core/pve/node-needed.ts';
 
 /** As `crushtool -d` writes it. */
 const MAP = `# buckets

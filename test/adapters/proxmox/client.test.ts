@@ -2,9 +2,9 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { describe, expect, test } from 'vitest';
 import { ProxmoxClient, type ProxmoxEvent } from '../../../adapters/proxmox/client.ts';
 import { Failed } from '../../../src/core/failure.ts';
-import { failureOf } from '../../fakes/failures.ts';
-import { connect, nobody, open, pinned, read, replay, token, write } from '../../fakes/proxmox-line.ts';
-import { json, refusal } from '../../fakes/proxmox-recordings.ts';
+import { failureOf } from '../../support/fakes/failures.ts';
+import { connect, nobody, open, pinned, read, replay, token, write } from '../../support/fakes/proxmox-connection.ts';
+import { json, refusal } from '../../support/fakes/proxmox-recordings.ts';
 
 test('the token and clean forms are what is sent', async () => {
   const server = await replay(() => json({ data: null }));

@@ -1,8 +1,15 @@
 import { describe, expect, test } from 'vitest';
 import type { Failure, FailureKind } from '../../../src/core/failure.ts';
-import { failureOf } from '../../fakes/failures.ts';
-import { connect, pinned, read, replay, secret, write } from '../../fakes/proxmox-line.ts';
-import { json, type Recording, type Replay, recording, recordings, refusal } from '../../fakes/proxmox-recordings.ts';
+import { failureOf } from '../../support/fakes/failures.ts';
+import { connect, pinned, read, replay, secret, write } from '../../support/fakes/proxmox-connection.ts';
+import {
+  json,
+  type Recording,
+  type Replay,
+  recording,
+  recordings,
+  refusal,
+} from '../../support/fakes/proxmox-recordings.ts';
 
 // biome-ignore format: this is a table
 const expected: Readonly<Record<string, FailureKind>> = {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { parseApiBody } from '../../../adapters/proxmox/http.ts';
 import { parseProxmoxAnswer, parseProxmoxAnswerInSlices, ResourcesAnswer } from '../../../adapters/proxmox/schema.ts';
-import { failureOf } from '../../fakes/failures.ts';
+import { failureOf } from '../../support/fakes/failures.ts';
 
 const attempt = { cluster: 'off', method: 'GET', path: '/cluster/resources', token: 'a@pve!b=secret' } as const;
 const ODD = [1, '1', '0', '', ' 2e3 ', true, null, undefined, [], {}];

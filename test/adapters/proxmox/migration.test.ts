@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { MigrationLog } from '../../../adapters/proxmox/migration-log.ts';
 import type { Probe } from '../../../src/core/plan.ts';
-import { setUp } from '../../fakes/proxmox-client.ts';
+import { setUp } from '../../support/fakes/proxmox-client.ts';
 
 function heard(...lines: readonly string[]) {
   const log = new MigrationLog();

@@ -7,7 +7,7 @@ import { followTask } from '../../../adapters/proxmox/tasks.ts';
 import type { ClusterReader } from '../../../src/core/cluster.ts';
 import { Failed } from '../../../src/core/failure.ts';
 import type { Probe } from '../../../src/core/plan.ts';
-import { recordings } from '../../fakes/proxmox-recordings.ts';
+import { recordings } from '../../support/fakes/proxmox-recordings.ts';
 
 const clock = { now: () => 1_795_220_989_000, wait: () => Promise.resolve() };
 

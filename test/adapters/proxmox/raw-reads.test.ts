@@ -4,8 +4,8 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { connectPbs } from '../../../adapters/proxmox/pbs.ts';
 import { makeCertificate } from '../../../adapters/simulator/certificate.ts';
 import { systemClock } from '../../../src/core/clock.ts';
-import { closedPort } from '../../fakes/closed-port.ts';
-import { type Setting, setUp } from '../../fakes/proxmox-client.ts';
+import { closedPort } from '../../support/fakes/closed-port.ts';
+import { type Setting, setUp } from '../../support/fakes/proxmox-client.ts';
 
 /** What monitoring gets from PVE and PBS: every answer as it came, and never an exception. */
 let setting: Setting | undefined;

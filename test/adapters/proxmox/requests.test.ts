@@ -1,17 +1,17 @@
 import { describe, expect, test } from 'vitest';
 import { type ApiRead, apiReads } from '../../../adapters/proxmox/endpoints.ts';
+import * as backupStepModule from '../../../handlers/operations/backup-step.ts';
+import * as createDestroyStepsModule from '../../../handlers/operations/create-destroy-steps.ts';
+import * as guestPowerStepsModule from '../../../handlers/operations/guest-power-steps.ts';
+import * as replicationStepsModule from '../../../handlers/operations/replication-steps.ts';
+import * as sizes from '../../../handlers/operations/resize-steps.ts';
+import * as restoring from '../../../handlers/operations/restore-steps.ts';
+import * as snapshotStepsModule from '../../../handlers/operations/snapshot-steps.ts';
+import * as templates from '../../../handlers/operations/template-step.ts';
 import { isApiCall, type PlannedStep, RUN_MARKER } from '../../../src/core/plan.ts';
 import * as apiPathModule from '../../../src/core/pve/api-path.ts';
-import * as backupStepModule from '../../../src/core/pve/backup-step.ts';
-import * as createDestroyStepsModule from '../../../src/core/pve/create-destroy-steps.ts';
 import * as guestLabelModule from '../../../src/core/pve/guest-label.ts';
-import * as guestPowerStepsModule from '../../../src/core/pve/guest-power-steps.ts';
-import * as replicationStepsModule from '../../../src/core/pve/replication-steps.ts';
-import * as restoring from '../../../src/core/pve/restore-operations.ts';
-import * as sizes from '../../../src/core/pve/size-operations.ts';
-import * as snapshotStepsModule from '../../../src/core/pve/snapshot-steps.ts';
-import * as templates from '../../../src/core/pve/template-operations.ts';
-import { complaints, type Facts, facts, factsAreHere, type Sent } from '../../fakes/proxmox-api-description.ts';
+import { complaints, type Facts, facts, factsAreHere, type Sent } from '../../support/fakes/proxmox-api-description.ts';
 
 const operations = {
   ...apiPathModule,

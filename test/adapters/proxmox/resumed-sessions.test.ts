@@ -6,7 +6,7 @@ import type { TLSSocket } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
 import { ProxmoxClient } from '../../../adapters/proxmox/client.ts';
 import { makeCertificate } from '../../../adapters/simulator/certificate.ts';
-import { read, token } from '../../fakes/proxmox-line.ts';
+import { read, token } from '../../support/fakes/proxmox-connection.ts';
 
 const ours = makeCertificate(['localhost'], ['127.0.0.1']);
 const another = makeCertificate(['localhost'], ['127.0.0.1']);

@@ -1,16 +1,16 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { TaskMatch } from '../../../adapters/simulator/index.ts';
+import * as backupStepModule from '../../../handlers/operations/backup-step.ts';
+import * as createDestroyStepsModule from '../../../handlers/operations/create-destroy-steps.ts';
+import * as guestPowerStepsModule from '../../../handlers/operations/guest-power-steps.ts';
+import * as replicationStepsModule from '../../../handlers/operations/replication-steps.ts';
+import * as snapshotStepsModule from '../../../handlers/operations/snapshot-steps.ts';
 import type { ClusterConnection, ProbeAnswer, StepTrace } from '../../../src/core/cluster.ts';
 import type { Effect, PlannedStep, Probe } from '../../../src/core/plan.ts';
 import * as apiPathModule from '../../../src/core/pve/api-path.ts';
-import * as backupStepModule from '../../../src/core/pve/backup-step.ts';
-import * as createDestroyStepsModule from '../../../src/core/pve/create-destroy-steps.ts';
 import * as guestLabelModule from '../../../src/core/pve/guest-label.ts';
-import * as guestPowerStepsModule from '../../../src/core/pve/guest-power-steps.ts';
-import * as replicationStepsModule from '../../../src/core/pve/replication-steps.ts';
-import * as snapshotStepsModule from '../../../src/core/pve/snapshot-steps.ts';
-import { failureOf } from '../../fakes/failures.ts';
-import { type Setting, setUp } from '../../fakes/proxmox-client.ts';
+import { failureOf } from '../../support/fakes/failures.ts';
+import { type Setting, setUp } from '../../support/fakes/proxmox-client.ts';
 
 const steps = {
   ...apiPathModule,

@@ -1,7 +1,7 @@
 import { connect as connectTls } from 'node:tls';
 import { afterEach, describe, expect, test } from 'vitest';
 import { ManualClock } from '../../../adapters/simulator/index.ts';
-import { type Client, container, startClient, until } from '../../simulator/client.ts';
+import { type Client, container, startClient, until } from '../../support/fakes/simulator-client.ts';
 
 let client: Client;
 afterEach(() => client.close());

@@ -6,7 +6,7 @@ import { connectProxmox } from '../../../adapters/proxmox/index.ts';
 import { pastBackupNights } from '../../../adapters/simulator/cluster/demo-past.ts';
 import { type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import { systemClock } from '../../../src/core/clock.ts';
-import { type Client, startClient } from '../../simulator/client.ts';
+import { type Client, startClient } from '../../support/fakes/simulator-client.ts';
 
 /** What stands beside the simulated cluster on request: a GitHub, a backup server, and a past. */
 let client: Client | undefined;

@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
-import { nextRun, parseSchedule } from '../../../adapters/simulator/cluster/schedule.ts';
+import { nextRun, parseSchedule } from '../../../adapters/simulator/cluster/calendar-events.ts';
 import { demoWorld, ManualClock } from '../../../adapters/simulator/index.ts';
-import { type Client, startClient } from '../../simulator/client.ts';
+import { type Client, startClient } from '../../support/fakes/simulator-client.ts';
 
 /** What a cluster does by itself, and what people do to its nodes. */
 let client: Client | undefined;

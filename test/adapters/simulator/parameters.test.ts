@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { ApiRoute } from '../../../adapters/simulator/api/call.ts';
-import type { ParamRule } from '../../../adapters/simulator/api/verify.ts';
+import type { ParamRule } from '../../../adapters/simulator/api/param-rules.ts';
 import { type SimulatedPveVersion, simulatorRoutes } from '../../../adapters/simulator/index.ts';
-import { facts as described, factsAreHere } from '../../fakes/proxmox-api-description.ts';
+import { facts as described, factsAreHere } from '../../support/fakes/proxmox-api-description.ts';
 
 /** One parameter as the API viewer of Proxmox describes it. */
 interface Fact {

@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from 'vitest';
-import { type Client, container, startClient } from '../../simulator/client.ts';
+import { type Client, container, startClient } from '../../support/fakes/simulator-client.ts';
 
 /** What the API servers of PVE 9.2.11 and 8.4.21 answered to the same calls, where a guess would be wrong. */
 

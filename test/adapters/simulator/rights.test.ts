@@ -1,6 +1,6 @@
 import { connect as connectTls } from 'node:tls';
 import { afterEach, describe, expect, test } from 'vitest';
-import { type Client, fetchRaw, startClient } from '../../simulator/client.ts';
+import { type Client, fetchRaw, startClient } from '../../support/fakes/simulator-client.ts';
 
 let client: Client;
 afterEach(() => client.close());

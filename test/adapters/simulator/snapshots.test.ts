@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import type { SimulatedPveVersion } from '../../../adapters/simulator/index.ts';
-import { type Client, startClient } from '../../simulator/client.ts';
+import { type Client, startClient } from '../../support/fakes/simulator-client.ts';
 
 /** Snapshots of the simulated cluster, where they differ from a simple list: locks, order, ZFS and replication. */
 

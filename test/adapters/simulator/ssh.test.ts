@@ -8,8 +8,8 @@ import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { checkNodeSetup } from '../../../adapters/ssh/doctor.ts';
 import { type NodeProgramTransport, openSsh } from '../../../adapters/ssh/index.ts';
 import { systemClock } from '../../../src/core/clock.ts';
-import { failureOf } from '../../fakes/failures.ts';
-import { newKey } from '../../fakes/ssh-server.ts';
+import { failureOf } from '../../support/fakes/failures.ts';
+import { newKey } from '../../support/fakes/ssh-server.ts';
 
 /** The simulated nodes over real SSH, asked by the bot's own connection pool. */
 let simulator: Simulator;

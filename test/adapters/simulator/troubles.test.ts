@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { demoWorld, ManualClock } from '../../../adapters/simulator/index.ts';
 import { demoTroubles } from '../../../adapters/simulator/troubles.ts';
-import { type Client, startClient } from '../../simulator/client.ts';
+import { type Client, startClient } from '../../support/fakes/simulator-client.ts';
 
 /** What the demo's switches do, as a client of the API sees it. */
 let client: Client;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { startClient } from '../../simulator/client.ts';
+import { startClient } from '../../support/fakes/simulator-client.ts';
 
 test('memory hotplug rounds, refuses and fails a start as the API server code of 9.2.11 did', async ({
   onTestFinished,

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, describe, expect, test } from 'vitest';
 import type { Failure } from '../../../src/core/failure.ts';
-import { failureOf } from '../../fakes/failures.ts';
-import { botKey, openTo, probe, run } from '../../fakes/ssh-client.ts';
-import { type Behaviour, type Call, complain, startSshServer, tell } from '../../fakes/ssh-server.ts';
+import { failureOf } from '../../support/fakes/failures.ts';
+import { botKey, openTo, probe, run } from '../../support/fakes/ssh-client.ts';
+import { type Behaviour, type Call, complain, startSshServer, tell } from '../../support/fakes/ssh-server.ts';
 
 const open: { close(): Promise<void> }[] = [];
 afterEach(async () => {

@@ -1,8 +1,8 @@
 import { buffer } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
-import { failureOf } from '../../fakes/failures.ts';
-import { nodesAndShells, run } from '../../fakes/ssh-client.ts';
-import { answer, tell } from '../../fakes/ssh-server.ts';
+import { failureOf } from '../../support/fakes/failures.ts';
+import { nodesAndShells, run } from '../../support/fakes/ssh-client.ts';
+import { answer, tell } from '../../support/fakes/ssh-server.ts';
 
 const { node, to } = nodesAndShells();
 

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import ssh2 from 'ssh2';
 import { describe, expect, test } from 'vitest';
-import { failureOf } from '../../fakes/failures.ts';
-import { botKey, nodesAndShells, run } from '../../fakes/ssh-client.ts';
-import { answer, type Call, newKey, type ShellServerOptions } from '../../fakes/ssh-server.ts';
+import { failureOf } from '../../support/fakes/failures.ts';
+import { botKey, nodesAndShells, run } from '../../support/fakes/ssh-client.ts';
+import { answer, type Call, newKey, type ShellServerOptions } from '../../support/fakes/ssh-server.ts';
 
 const { open, node, to } = nodesAndShells();
 

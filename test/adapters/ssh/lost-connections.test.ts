@@ -1,8 +1,8 @@
 import { createServer, type Server, type Socket } from 'node:net';
 import { describe, expect, test } from 'vitest';
-import { failureOf } from '../../fakes/failures.ts';
-import { botKey, nodesAndShells, type Opened, probe, run } from '../../fakes/ssh-client.ts';
-import { answer, type Call, newKey, startSshServer } from '../../fakes/ssh-server.ts';
+import { failureOf } from '../../support/fakes/failures.ts';
+import { botKey, nodesAndShells, type Opened, probe, run } from '../../support/fakes/ssh-client.ts';
+import { answer, type Call, newKey, startSshServer } from '../../support/fakes/ssh-server.ts';
 
 const { open, node, to } = nodesAndShells();
 

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { FORCED_COMMAND, NODE_PROGRAM_PATH } from '../../../adapters/ssh/index.ts';
 import { quoteArgs } from '../../../adapters/ssh/quote.ts';
 import { Failed } from '../../../src/core/failure.ts';
-import { expectThrough, throughShell, vectors } from '../../fakes/hostile-arguments.ts';
+import { expectThrough, throughShell, vectors } from '../../support/fakes/hostile-arguments.ts';
 
 describe('an argument vector as a command line', () => {
   test('hostile vectors go through sh and arrive as they were sent', () => {

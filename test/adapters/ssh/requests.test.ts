@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { afterEach, describe, expect, test } from 'vitest';
 import { FORCED_COMMAND, openSsh, type SshAccessOptions } from '../../../adapters/ssh/index.ts';
-import { failureOf } from '../../fakes/failures.ts';
-import { botKey, type Opened, openTo, probe, run, turnedClock } from '../../fakes/ssh-client.ts';
+import { failureOf } from '../../support/fakes/failures.ts';
+import { botKey, type Opened, openTo, probe, run, turnedClock } from '../../support/fakes/ssh-client.ts';
 import {
   answer,
   type Behaviour,
@@ -11,7 +11,7 @@ import {
   type ShellServer,
   type ShellServerOptions,
   startSshServer,
-} from '../../fakes/ssh-server.ts';
+} from '../../support/fakes/ssh-server.ts';
 
 const open: { close(): Promise<void> }[] = [];
 afterEach(async () => {
@@ -206,8 +206,8 @@ describe('the helper on the node', () => {
 test('all of it works without the native parts of ssh2', () => {
   const noNative = 'data:text/javascript,process.dlopen = () => { throw new Error("no native parts here"); };';
   const script = `
-    import { startSshServer } from './test/fakes/ssh-server.ts';
-    import { openTo, botKey, run } from './test/fakes/ssh-client.ts';
+    import { startSshServer } from './test/support/fakes/ssh-server.ts';
+    import { openTo, botKey, run } from './test/support/fakes/ssh-client.ts';
     const server = await startSshServer({ authorized: botKey.public });
     const { shell } = openTo(server);
     console.log(JSON.stringify(await shell.ask('ovh1', run({ n: 1 }))));

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { nodeSetup } from '../../../adapters/ssh/setup.ts';
-import { newKey } from '../../fakes/ssh-server.ts';
+import { newKey } from '../../support/fakes/ssh-server.ts';
 
 /** What stands in for programs of the node that only root may run, or that would reach this machine's own. */
 const PROGRAMS = {

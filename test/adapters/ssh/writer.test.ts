@@ -1,15 +1,15 @@
 import { describe, expect, test } from 'vitest';
+import { isChangingVerb } from '../../../adapters/ssh/change-answers.ts';
 import { restoreTempFolder } from '../../../adapters/ssh/restore-progress.ts';
-import { isChangingVerb } from '../../../adapters/ssh/verbs.ts';
 import { nodeWriter } from '../../../adapters/ssh/writer.ts';
 import { Failed, failure } from '../../../src/core/failure.ts';
 import type { NodeProgramTransport, NodeRequest, NodeRequestLimits } from '../../../src/core/nodes.ts';
 import type { Json, NodeCall } from '../../../src/core/plan.ts';
 import { ALL_VERBS } from '../../bascule-node/world.ts';
-import { hurried } from '../../fakes/bot-world.ts';
-import { failureOf } from '../../fakes/failures.ts';
-import { turnedClock } from '../../fakes/ssh-client.ts';
-import { nodeCall as call } from '../../views/node-run.ts';
+import { hurried } from '../../support/fakes/bot-world.ts';
+import { failureOf } from '../../support/fakes/failures.ts';
+import { turnedClock } from '../../support/fakes/ssh-client.ts';
+import { nodeCall as call } from '../../support/views/node-run.ts';
 
 /** What the helper says of a change, as a step is told. */
 

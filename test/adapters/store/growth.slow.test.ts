@@ -6,9 +6,9 @@ import { migrate } from '../../../adapters/store/migrations.ts';
 import { openSqlite } from '../../../adapters/store/sqlite.ts';
 import type { Incident } from '../../../src/core/incident.ts';
 import { manyRequests } from '../../bench/many-requests.ts';
-import { groundsOn } from '../../fakes/guards.ts';
-import { startPostgres } from '../../fakes/postgres.ts';
-import { create, onEachEngine, place, raw, reopen, said, store, vote } from './world.ts';
+import { startPostgres } from '../../support/fakes/postgres.ts';
+import { groundsOn } from '../../support/fakes/test-databases.ts';
+import { create, onEachEngine, place, raw, reopen, said, store, vote } from './sample-records.ts';
 
 const postgres = await startPostgres();
 afterAll(() => postgres?.stop());

@@ -1,10 +1,10 @@
 import { afterAll, describe, expect, test } from 'vitest';
 import type { SqlStore } from '../../../adapters/store/index.ts';
 import type { Incident } from '../../../src/core/incident.ts';
+import type { KeptRecord } from '../../../src/core/kept-records.ts';
 import type { News } from '../../../src/core/news.ts';
-import type { KeptRecord } from '../../../src/core/records-kept.ts';
-import { startPostgres } from '../../fakes/postgres.ts';
-import { create, onEachEngine, place, reopen, said, store, vote } from './world.ts';
+import { startPostgres } from '../../support/fakes/postgres.ts';
+import { create, onEachEngine, place, reopen, said, store, vote } from './sample-records.ts';
 
 const postgres = await startPostgres();
 afterAll(() => postgres?.stop());

@@ -2,8 +2,8 @@ import { afterAll, expect, test } from 'vitest';
 import type { SqlStore } from '../../../adapters/store/index.ts';
 import type { RequestState } from '../../../src/core/request.ts';
 import type { StoredOffer } from '../../../src/core/store.ts';
-import { startPostgres } from '../../fakes/postgres.ts';
-import { create, onEachEngine, place, record, reopen, said, step, store, vote } from './world.ts';
+import { startPostgres } from '../../support/fakes/postgres.ts';
+import { create, onEachEngine, place, record, reopen, said, step, store, vote } from './sample-records.ts';
 
 const postgres = await startPostgres();
 afterAll(() => postgres?.stop());

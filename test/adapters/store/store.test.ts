@@ -10,8 +10,8 @@ import type { Tables } from '../../../adapters/store/schema.ts';
 import { openSqlite } from '../../../adapters/store/sqlite.ts';
 import { Failed } from '../../../src/core/failure.ts';
 import { LostLead } from '../../../src/core/store.ts';
-import { closedPort } from '../../fakes/closed-port.ts';
-import { startPostgres } from '../../fakes/postgres.ts';
+import { closedPort } from '../../support/fakes/closed-port.ts';
+import { startPostgres } from '../../support/fakes/postgres.ts';
 import {
   actor,
   create,
@@ -26,7 +26,7 @@ import {
   step,
   store,
   vote,
-} from './world.ts';
+} from './sample-records.ts';
 
 const postgres = await startPostgres();
 afterAll(() => postgres?.stop());

@@ -1,4 +1,4 @@
-import { backupJob } from '../../views/fake-view.ts';
+import { backupJob } from '../../support/views/fake-cluster-reader.ts';
 import type { Danger } from '../danger.ts';
 
 /** The only job is bound to the node that the guest has now. */

@@ -1,4 +1,4 @@
-import { haSid } from '../../../handlers/parts/risks.ts';
+import { haSid } from '../../../handlers/guest/ha-and-tags.ts';
 import type { Danger } from '../danger.ts';
 
 export const danger: Danger = {

@@ -1,4 +1,4 @@
-import { job } from '../../views/fake-view.ts';
+import { job } from '../../support/views/fake-cluster-reader.ts';
 import type { Danger } from '../danger.ts';
 
 /** The guest came from another node by a failover, and its job has not run since. */

@@ -17,10 +17,10 @@ import { slackManifest } from '../../../adapters/slack/manifest.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { openStore } from '../../../adapters/store/index.ts';
 import { commands } from '../../../handlers/index.ts';
-import { sharedOptions } from '../../../handlers/parts/options.ts';
+import { sharedOptions } from '../../../handlers/options/index.ts';
 import { makeRegistry } from '../../../src/commands/registry.ts';
-import { openTerminal } from '../../fakes/typing.ts';
-import { type FakeSlack, startSlack } from '../../platforms/slack.ts';
+import { openTerminal } from '../../support/fakes/terminal.ts';
+import { type FakeSlack, startSlack } from '../../support/platforms/slack.ts';
 
 /** `bascule init` at a real terminal, against a simulated cluster and a local Slack. */
 

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { chatStep } from '../../../src/cli/init/chat.ts';
-import { type FakeDiscord, startDiscord } from '../../platforms/discord.ts';
+import { type FakeDiscord, startDiscord } from '../../support/platforms/discord.ts';
 import { openConversation, type Typed } from './conversation.ts';
 
 let discord: FakeDiscord;

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { startSimulator } from '../../../adapters/simulator/index.ts';
 import { slackManifest } from '../../../adapters/slack/manifest.ts';
 import { commandRegistryFor } from '../../../src/cli/setup/registry.ts';
-import { startSlack } from '../../platforms/slack.ts';
+import { startSlack } from '../../support/platforms/slack.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 

@@ -8,13 +8,13 @@ import { connectClusters } from '../../../src/app.ts';
 import { missingTokensStep } from '../../../src/cli/init/changes.ts';
 import type { InitValues } from '../../../src/cli/init/flags.ts';
 import { otherSecretsStep } from '../../../src/cli/init/missing-secrets.ts';
+import { createPrompter } from '../../../src/cli/init/prompter.ts';
 import { proxmoxStep } from '../../../src/cli/init/proxmox.ts';
 import { parseProxmoxAddress } from '../../../src/cli/init/proxmox-server.ts';
-import { createPrompter } from '../../../src/cli/init/talk.ts';
 import { readConfig } from '../../../src/config/read.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 import { makeLog } from '../../../src/core/log.ts';
-import { closedPort } from '../../fakes/closed-port.ts';
+import { closedPort } from '../../support/fakes/closed-port.ts';
 import { openConversation } from './conversation.ts';
 
 /** `bascule init` for a script: the cluster, with every answer as an option. */

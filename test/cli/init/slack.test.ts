@@ -4,8 +4,8 @@ import { newAppLink } from '../../../adapters/slack/new-app.ts';
 import { chatStep } from '../../../src/cli/init/chat.ts';
 import { approverStep } from '../../../src/cli/init/people.ts';
 import { commandRegistryFor } from '../../../src/cli/setup/registry.ts';
-import { manifestProblems, manifestSchemaPresent } from '../../oracles/manifest.ts';
-import { type FakeSlack, startSlack } from '../../platforms/slack.ts';
+import { manifestProblems, manifestSchemaPresent } from '../../support/oracles/manifest.ts';
+import { type FakeSlack, startSlack } from '../../support/platforms/slack.ts';
 import { openConversation, type Typed } from './conversation.ts';
 
 let slack: FakeSlack;

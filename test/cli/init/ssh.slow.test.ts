@@ -6,7 +6,7 @@ import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { publicKeyOf } from '../../../adapters/ssh/setup-text.ts';
 import { sshStep } from '../../../src/cli/init/ssh.ts';
 import { readConfig } from '../../../src/config/read.ts';
-import { startSshServer } from '../../fakes/ssh-server.ts';
+import { startSshServer } from '../../support/fakes/ssh-server.ts';
 import { openConversation } from './conversation.ts';
 
 let simulator: Simulator;

@@ -11,7 +11,7 @@ import { readClusterStatus } from '../../../src/monitoring/detectors/ha/answers.
 import { configuredReplicationJobs } from '../../../src/monitoring/detectors/replication/configured.ts';
 import { readPolledReplicationJobs } from '../../../src/monitoring/detectors/replication/job.ts';
 import { guestRows } from '../../../src/monitoring/detectors/resources.ts';
-import { summarizeCephStatus } from '../../../src/monitoring/detectors/systems/ceph/answers.ts';
+import { summarizeCephStatus } from '../../../src/monitoring/systems/ceph/answers.ts';
 
 /** Commands and monitoring read the same answer of Proxmox alike. */
 

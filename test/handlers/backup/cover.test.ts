@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { isApiCall, isNodeCall } from '../../../src/core/plan.ts';
-import { openWorld, type World } from '../../fakes/bot-world.ts';
-import { goldenPlan, planOf, refusalOf } from '../../views/ask.ts';
-import { fakeNodes } from '../../views/fake-nodes.ts';
-import { backupJob, fourNodes } from '../../views/fake-view.ts';
+import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { goldenPlan, planOf, refusalOf } from '../../support/views/call-command.ts';
+import { backupJob, fourNodes } from '../../support/views/fake-cluster-reader.ts';
+import { fakeNodes } from '../../support/views/fake-nodes.ts';
 
 describe('backup cover', () => {
   let world: World | undefined;

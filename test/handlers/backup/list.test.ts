@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { answerOf } from '../../views/ask.ts';
-import { backup, backupJob, fourNodes, NOW } from '../../views/fake-view.ts';
+import { answerOf } from '../../support/views/call-command.ts';
+import { backup, backupJob, fourNodes, NOW } from '../../support/views/fake-cluster-reader.ts';
 
 /** It is 14:02 in Paris, and the job runs at 02:30. */
 function madeHoursAgo(hours: number | undefined) {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { CephSummary } from '../../../src/core/ceph.ts';
-import { goldenPlan, planOf, refusalOf } from '../../views/ask.ts';
-import { fourNodes } from '../../views/fake-view.ts';
+import { goldenPlan, planOf, refusalOf } from '../../support/views/call-command.ts';
+import { fourNodes } from '../../support/views/fake-cluster-reader.ts';
 
 function withCeph(more: Partial<CephSummary>) {
   const four = fourNodes();

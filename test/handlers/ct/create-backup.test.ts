@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import type { ChangeCommand } from '../../../src/core/command.ts';
 import type { Plan } from '../../../src/core/plan.ts';
-import { openWorld, type World } from '../../fakes/bot-world.ts';
-import { commandNamed, planOf, refusalOf } from '../../views/ask.ts';
-import { backupJob, fourNodes } from '../../views/fake-view.ts';
+import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { commandNamed, planOf, refusalOf } from '../../support/views/call-command.ts';
+import { backupJob, fourNodes } from '../../support/views/fake-cluster-reader.ts';
 
 describe('a new container', () => {
   let world: World | undefined;

@@ -3,10 +3,10 @@ import type { ChangeCommand } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { FetchedGithubKeys } from '../../../src/core/github.ts';
 import { fillPlaceholders, isApiCall, type Json, type Plan, planFingerprint } from '../../../src/core/plan.ts';
-import { cardTextAsString } from '../../../src/core/text/said.ts';
-import { type Around, commandNamed, defaults, planOf, refusalOf } from '../../views/ask.ts';
-import { fakeNodes } from '../../views/fake-nodes.ts';
-import { fourNodes, GIB, NOW } from '../../views/fake-view.ts';
+import { cardTextAsString } from '../../../src/core/text/card-text.ts';
+import { type Around, commandNamed, defaults, planOf, refusalOf } from '../../support/views/call-command.ts';
+import { fourNodes, GIB, NOW } from '../../support/views/fake-cluster-reader.ts';
+import { fakeNodes } from '../../support/views/fake-nodes.ts';
 
 /** What Proxmox is told by the first step. */
 const paramsOf = ({ steps: [first] }: Plan) => (first && isApiCall(first.call) ? first.call.params : {});

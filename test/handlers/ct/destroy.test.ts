@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { isApiCall, type Plan } from '../../../src/core/plan.ts';
-import { openWorld, type World } from '../../fakes/bot-world.ts';
-import { withRounds } from '../../fakes/replication-rounds.ts';
-import { planOf, refusalOf } from '../../views/ask.ts';
-import { fourNodes, job } from '../../views/fake-view.ts';
+import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { withRounds } from '../../support/fakes/replication-rounds.ts';
+import { planOf, refusalOf } from '../../support/views/call-command.ts';
+import { fourNodes, job } from '../../support/views/fake-cluster-reader.ts';
 
 const calls = ({ steps }: Plan) => steps.map(({ call }) => (isApiCall(call) ? `${call.method} ${call.path}` : ''));
 const destroying = (world = fourNodes(), more = {}) => planOf('ct destroy', { vmid: '110', ...more }, world);

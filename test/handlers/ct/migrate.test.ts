@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { RequestRecord, RunRecord } from '../../../src/core/request.ts';
-import { openWorld, type World } from '../../fakes/bot-world.ts';
-import { type Around, noRecords, planOf, refusalOf } from '../../views/ask.ts';
-import { fourNodes, GIB, job } from '../../views/fake-view.ts';
+import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { type Around, noRecords, planOf, refusalOf } from '../../support/views/call-command.ts';
+import { fourNodes, GIB, job } from '../../support/views/fake-cluster-reader.ts';
 
 describe('moving guests in a whole world', () => {
   let world: World;

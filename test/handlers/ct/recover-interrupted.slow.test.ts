@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { openWorld, type World } from '../../fakes/bot-world.ts';
+import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 
 /** What a lost answer and a bot that ends between two steps leave of `ct recover`. */
 let world: World;

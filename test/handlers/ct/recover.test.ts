@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { openWorld, type World } from '../../fakes/bot-world.ts';
-import { goldenPlan, planOf, refusalOf } from '../../views/ask.ts';
-import { fakeNodes, zfsOf, zfsSnapshot } from '../../views/fake-nodes.ts';
-import { fourNodes, job, NOW } from '../../views/fake-view.ts';
+import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { goldenPlan, planOf, refusalOf } from '../../support/views/call-command.ts';
+import { fourNodes, job, NOW } from '../../support/views/fake-cluster-reader.ts';
+import { fakeNodes, zfsOf, zfsSnapshot } from '../../support/views/fake-nodes.ts';
 
 /** 104 mongodb is on ovh2, with a replica on ovh1, and HA does not manage it. */
 const SEEN = 'seen:"power is off in the panel"';

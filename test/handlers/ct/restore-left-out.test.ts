@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { parseArchivedConfig } from '../../../adapters/proxmox/archived-guest.ts';
 import type { ChangeCommand } from '../../../src/core/command.ts';
 import { parseGuestConfigFile, parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
-import { commandNamed, planOf, refusalOf } from '../../views/ask.ts';
-import { backup, fourNodes } from '../../views/fake-view.ts';
+import { commandNamed, planOf, refusalOf } from '../../support/views/call-command.ts';
+import { backup, fourNodes } from '../../support/views/fake-cluster-reader.ts';
 
 /** What Proxmox does not restore for a token, from the configuration in a backup to the cards. */
 

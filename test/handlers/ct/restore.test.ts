@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import type { ChangeCommand } from '../../../src/core/command.ts';
 import type { Plan } from '../../../src/core/plan.ts';
-import { openWorld, type World } from '../../fakes/bot-world.ts';
-import { commandNamed, goldenPlan, planOf, refusalOf } from '../../views/ask.ts';
-import { backup, backupJob, fourNodes, GIB } from '../../views/fake-view.ts';
+import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { commandNamed, goldenPlan, planOf, refusalOf } from '../../support/views/call-command.ts';
+import { backup, backupJob, fourNodes, GIB } from '../../support/views/fake-cluster-reader.ts';
 
 /** A container with a backup of last night, and one of the night before. */
 function backedUp() {

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { fail } from '../../../src/core/failure.ts';
-import { type Around, refusalOf } from '../../views/ask.ts';
-import { fakeNodes } from '../../views/fake-nodes.ts';
-import { type FakeWorld, fourNodes } from '../../views/fake-view.ts';
-import { killed } from '../../views/killed-create.ts';
+import { type Around, refusalOf } from '../../support/views/call-command.ts';
+import { type FakeWorld, fourNodes } from '../../support/views/fake-cluster-reader.ts';
+import { fakeNodes } from '../../support/views/fake-nodes.ts';
+import { killed } from '../../support/views/killed-create.ts';
 
 describe('ct unlock', () => {
   const locked = (lock?: string) => {

@@ -2,11 +2,11 @@ import { describe, expect, test } from 'vitest';
 import type { ChangeCommand } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { isNodeCall, type Plan, planFingerprint } from '../../../src/core/plan.ts';
-import { type Around, commandNamed, planOf, refusalOf } from '../../views/ask.ts';
-import { filesOn, fileVersion } from '../../views/fake-files.ts';
-import { fakeNodes } from '../../views/fake-nodes.ts';
-import { NOW } from '../../views/fake-view.ts';
-import { CONF, daily, files, now, replicate, VOLID, withBackups } from '../../views/nginx-conf.ts';
+import { type Around, commandNamed, planOf, refusalOf } from '../../support/views/call-command.ts';
+import { NOW } from '../../support/views/fake-cluster-reader.ts';
+import { filesOn, fileVersion } from '../../support/views/fake-files.ts';
+import { fakeNodes } from '../../support/views/fake-nodes.ts';
+import { CONF, daily, files, now, replicate, VOLID, withBackups } from '../../support/views/nginx-conf.ts';
 
 describe('file restore', () => {
   const restore = (given: Record<string, string> = {}, around: Around = {}, world = withBackups()) =>
@@ -96,7 +96,7 @@ describe('file restore', () => {
     const around = {
       nodes: {
         ...filesOn({ versions: { ovh1: [now, daily], ovh3: [there] } }),
-        packed: async () => ({ bytes: 10_240, sha256: 'ab'.repeat(32), sockets: 0 }),
+        measureArchive: async () => ({ bytes: 10_240, sha256: 'ab'.repeat(32), sockets: 0 }),
       },
     };
     const ofReplica = callOf(await restore({ from: `ovh3:${daily.from}` }, around));
@@ -110,7 +110,7 @@ describe('file restore', () => {
     const sums = { bytes: 10_240, sha256: 'ab'.repeat(32), sockets: 2 };
     const nodes = {
       ...filesOn(files),
-      packed: async (...what: unknown[]) => {
+      measureArchive: async (...what: unknown[]) => {
         asked.push(what);
         return sums;
       },
@@ -143,7 +143,7 @@ describe('file restore', () => {
 
     test('takes it from there as it is, beside the current one', async () => {
       const sums = { bytes: 10_240, sha256: 'ab'.repeat(32), sockets: 0 };
-      const nodes = { ...filesOn({ versions: lost }), packed: async () => sums };
+      const nodes = { ...filesOn({ versions: lost }), measureArchive: async () => sums };
       const plan = await restore({ from }, { nodes }, disabled());
       const of = { vmid: 103, volume: 'local-zfs:subvol-103-disk-0', from: 'live', path: CONF, bytes: 10_240 };
       expect(callOf(plan)).toMatchObject({

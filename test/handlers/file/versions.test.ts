@@ -2,12 +2,12 @@ import { describe, expect, test } from 'vitest';
 import type { Card } from '../../../src/core/card.ts';
 import type { CardWithOffers } from '../../../src/core/command.ts';
 import { type Failure, fail } from '../../../src/core/failure.ts';
-import { cardTextAsString } from '../../../src/core/text/said.ts';
-import { type Around, answerOf } from '../../views/ask.ts';
-import { filesOn, fileVersion } from '../../views/fake-files.ts';
-import { fakeNodes, zfsOf } from '../../views/fake-nodes.ts';
-import { fourNodes, GIB } from '../../views/fake-view.ts';
-import { CONF, daily, files, now, withBackups } from '../../views/nginx-conf.ts';
+import { cardTextAsString } from '../../../src/core/text/card-text.ts';
+import { type Around, answerOf } from '../../support/views/call-command.ts';
+import { fourNodes, GIB } from '../../support/views/fake-cluster-reader.ts';
+import { filesOn, fileVersion } from '../../support/views/fake-files.ts';
+import { fakeNodes, zfsOf } from '../../support/views/fake-nodes.ts';
+import { CONF, daily, files, now, withBackups } from '../../support/views/nginx-conf.ts';
 
 /** One of October. */
 const pbs = (day: number): string => `pbs:2026-10-${String(day).padStart(2, '0')}T01:00:01Z`;

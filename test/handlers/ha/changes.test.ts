@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { openWorld, type World, type WorldOptions } from '../../fakes/bot-world.ts';
+import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
 
 /** Guests come under HA, are bound to nodes and leave again: the whole bot, by the program on the nodes and by the API. */
 let world: World;

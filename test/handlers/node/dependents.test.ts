@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { changesOfPlan } from '../../../src/core/changes/of-step.ts';
+import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
 import type { NetworkCard } from '../../../src/core/cluster.ts';
 import type { Plan } from '../../../src/core/plan.ts';
 import { changeGuest } from '../../checks/danger.ts';
-import { BOT, defaults, goldenPlan, planOf } from '../../views/ask.ts';
-import { fakeNodes } from '../../views/fake-nodes.ts';
-import { anywhere, card, fourNodes } from '../../views/fake-view.ts';
+import { BOT, defaults, goldenPlan, planOf } from '../../support/views/call-command.ts';
+import { anywhere, card, fourNodes } from '../../support/views/fake-cluster-reader.ts';
+import { fakeNodes } from '../../support/views/fake-nodes.ts';
 
 const said = ({ risks }: Plan, code: string) => risks.filter((risk) => risk.code === code).map(({ says }) => says);
 

@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { migrateStep } from '../../../src/core/pve/migration-step.ts';
+import { migrateStep } from '../../../handlers/operations/migration-step.ts';
 import type { RequestRecord, RunRecord } from '../../../src/core/request.ts';
-import { OPS, openWorld, type World } from '../../fakes/bot-world.ts';
-import { noRecords, planOf, refusalOf } from '../../views/ask.ts';
-import { fakeNodes } from '../../views/fake-nodes.ts';
-import { anywhere, fourNodes, job } from '../../views/fake-view.ts';
+import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { noRecords, planOf, refusalOf } from '../../support/views/call-command.ts';
+import { anywhere, fourNodes, job } from '../../support/views/fake-cluster-reader.ts';
+import { fakeNodes } from '../../support/views/fake-nodes.ts';
 
 describe('emptying a node and bringing everybody home', () => {
   let world: World;

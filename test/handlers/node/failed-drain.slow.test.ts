@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { openWorld, type World } from '../../fakes/bot-world.ts';
+import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 
 describe('emptying a node that does not come to its end', () => {
   let world: World;

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { openWorld, type World } from '../../fakes/bot-world.ts';
+import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 
 let world: World;
 beforeEach(() => world.settled());

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import type { ChangeCommand } from '../../../src/core/command.ts';
+import { GITHUB_LINK_RECORDS } from '../../../src/core/kept-records.ts';
 import { type Plan, planFingerprint } from '../../../src/core/plan.ts';
-import { GITHUB_LINK_RECORDS } from '../../../src/core/records-kept.ts';
-import { commandNamed, planOf } from '../../views/ask.ts';
-import { access, around, keyOf, linkEntry } from '../../views/fake-access.ts';
-import { fourNodes } from '../../views/fake-view.ts';
+import { commandNamed, planOf } from '../../support/views/call-command.ts';
+import { access, around, keyOf, linkEntry } from '../../support/views/fake-access.ts';
+import { fourNodes } from '../../support/views/fake-cluster-reader.ts';
 
 const codes = (plan: Plan) => plan.risks.map(({ code }) => code);
 const previewOf = (plan: Plan) => (commandNamed(plan.command) as ChangeCommand).preview(plan);

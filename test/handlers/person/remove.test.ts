@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { GITHUB_LINK_RECORDS } from '../../../src/core/kept-records.ts';
 import { isNodeCall, type NodeCall, type Plan } from '../../../src/core/plan.ts';
-import { GITHUB_LINK_RECORDS } from '../../../src/core/records-kept.ts';
-import { planOf } from '../../views/ask.ts';
+import { planOf } from '../../support/views/call-command.ts';
 import {
   accessGranted,
   around,
@@ -11,8 +11,8 @@ import {
   linkEntry,
   queueEntry,
   user,
-} from '../../views/fake-access.ts';
-import { fourNodes } from '../../views/fake-view.ts';
+} from '../../support/views/fake-access.ts';
+import { fourNodes } from '../../support/views/fake-cluster-reader.ts';
 
 /** What each command of people's access plans, against people, books and containers as plain data. */
 const nodeCalls = (plan: Plan) =>

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { DomainReach, WebSite, WebSites } from '../../../src/core/nodes.ts';
 import { isNodeCall, type Plan } from '../../../src/core/plan.ts';
-import { type Around, answerOf, defaults, goldenPlan, planOf, refusalOf } from '../../views/ask.ts';
-import { fakeNodes } from '../../views/fake-nodes.ts';
-import { type FakeWorld, fourNodes } from '../../views/fake-view.ts';
+import { type Around, answerOf, defaults, goldenPlan, planOf, refusalOf } from '../../support/views/call-command.ts';
+import { type FakeWorld, fourNodes } from '../../support/views/fake-cluster-reader.ts';
+import { fakeNodes } from '../../support/views/fake-nodes.ts';
 
 /** Publishing a web site: what is planned, and what is refused before anybody approves. */
 const TEMPLATE = 'server { server_name {domain}; proxy_pass http://{address}:{port}; }\n';

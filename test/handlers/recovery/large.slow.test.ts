@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { recoveryPlanCard } from '../../../handlers/recovery/parts/card.ts';
-import { buildRecoveryPlan } from '../../../handlers/recovery/parts/page.ts';
-import type { RecoveryGuest, RecoveryState } from '../../../handlers/recovery/parts/state.ts';
-import { BOT } from '../../views/ask.ts';
-import { GIB, job, NOW } from '../../views/fake-view.ts';
+import type { RecoveryGuest, RecoveryState } from '../../../handlers/recovery/forecast/cluster-state.ts';
+import { recoveryPlanCard } from '../../../handlers/recovery/page/card.ts';
+import { buildRecoveryPlan } from '../../../handlers/recovery/page/page.ts';
+import { BOT } from '../../support/views/call-command.ts';
+import { GIB, job, NOW } from '../../support/views/fake-cluster-reader.ts';
 
 /** Every guest is replicated to the node after its own. */
 function cluster(size: number): RecoveryState {

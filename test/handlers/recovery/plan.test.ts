@@ -1,8 +1,16 @@
 import { expect, test } from 'vitest';
 import type { Card } from '../../../src/core/card.ts';
-import { answerOf, refusalOf } from '../../views/ask.ts';
-import { alertsWith, sentDisk } from '../../views/fake-copies.ts';
-import { anywhere, backup, type FakeGuest, type FakeWorld, fourNodes, job, NOW } from '../../views/fake-view.ts';
+import { answerOf, refusalOf } from '../../support/views/call-command.ts';
+import {
+  anywhere,
+  backup,
+  type FakeGuest,
+  type FakeWorld,
+  fourNodes,
+  job,
+  NOW,
+} from '../../support/views/fake-cluster-reader.ts';
+import { alertsWith, sentDisk } from '../../support/views/fake-copies.ts';
 
 const disk = (vmid: number, key = 'rootfs') => [
   { key, storage: 'local-zfs', volid: `local-zfs:${vmid}-disk-0`, replicate: true },

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { openWorld, type World } from '../../fakes/bot-world.ts';
+import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 
 /** The first run of a new job writes over whatever the target has of the guest. */
 let world: World;

@@ -2,9 +2,9 @@ import { describe, expect, test, vi } from 'vitest';
 import { replicationMissingWeekly } from '../../../handlers/schedules/replication-missing.ts';
 import type { Json } from '../../../src/core/plan.ts';
 import type { Notice, ScheduleContext } from '../../../src/core/schedule.ts';
-import { answerOf, defaults } from '../../views/ask.ts';
-import { alertsWith, sentDisk } from '../../views/fake-copies.ts';
-import { type FakeWorld, fakeView, fourNodes, NOW } from '../../views/fake-view.ts';
+import { answerOf, defaults } from '../../support/views/call-command.ts';
+import { type FakeWorld, fakeView, fourNodes, NOW } from '../../support/views/fake-cluster-reader.ts';
+import { alertsWith, sentDisk } from '../../support/views/fake-copies.ts';
 
 const onZfs = (): FakeWorld => {
   const four = fourNodes();

@@ -3,9 +3,9 @@ import type { ChangeCommand } from '../../../src/core/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { NodeReader, ZfsSnapshot } from '../../../src/core/nodes.ts';
 import { planFingerprint } from '../../../src/core/plan.ts';
-import { commandNamed, planOf, refusalOf } from '../../views/ask.ts';
-import { fakeNodes, zfsOf, zfsSnapshot } from '../../views/fake-nodes.ts';
-import { fourNodes, snapshot } from '../../views/fake-view.ts';
+import { commandNamed, planOf, refusalOf } from '../../support/views/call-command.ts';
+import { fourNodes, snapshot } from '../../support/views/fake-cluster-reader.ts';
+import { fakeNodes, zfsOf, zfsSnapshot } from '../../support/views/fake-nodes.ts';
 
 describe('snapshot rollback with access to the node', () => {
   const seen = (...newer: readonly ZfsSnapshot[]) =>

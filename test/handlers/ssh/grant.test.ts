@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { ChangeCommand } from '../../../src/core/command.ts';
+import { grantSchema } from '../../../src/core/kept-records.ts';
 import {
   fillPlaceholders,
   isNodeCall,
@@ -9,10 +10,9 @@ import {
   planFingerprint,
   type RecordWrite,
 } from '../../../src/core/plan.ts';
-import { grantSchema } from '../../../src/core/records-kept.ts';
-import { cardTextAsString } from '../../../src/core/text/said.ts';
-import { rsa } from '../../platforms/github-keys.ts';
-import { commandNamed, planOf, refusalOf } from '../../views/ask.ts';
+import { cardTextAsString } from '../../../src/core/text/card-text.ts';
+import { rsa } from '../../support/platforms/github-keys.ts';
+import { commandNamed, planOf, refusalOf } from '../../support/views/call-command.ts';
 import {
   access,
   accessGranted,
@@ -25,8 +25,8 @@ import {
   queueEntry,
   seen,
   user,
-} from '../../views/fake-access.ts';
-import { type FakeWorld, fourNodes, NOW } from '../../views/fake-view.ts';
+} from '../../support/views/fake-access.ts';
+import { type FakeWorld, fourNodes, NOW } from '../../support/views/fake-cluster-reader.ts';
 
 /** What each command of people's access plans, against people, books and containers as plain data. */
 const ask = { person: '@alice', vmid: '103' };

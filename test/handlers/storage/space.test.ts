@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import type { StoredVolume } from '../../../src/core/guest-settings.ts';
-import { openWorld, type World } from '../../fakes/bot-world.ts';
-import { answerOf } from '../../views/ask.ts';
-import { fakeNodes, zfsOf, zfsSnapshot } from '../../views/fake-nodes.ts';
-import { type FakeGuest, fourNodes, GIB, NOW } from '../../views/fake-view.ts';
+import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { answerOf } from '../../support/views/call-command.ts';
+import { type FakeGuest, fourNodes, GIB, NOW } from '../../support/views/fake-cluster-reader.ts';
+import { fakeNodes, zfsOf, zfsSnapshot } from '../../support/views/fake-nodes.ts';
 
 const disk = (vmid: number, gib: number, n = 0): StoredVolume => ({
   ...{

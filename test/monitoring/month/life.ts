@@ -1,5 +1,5 @@
-import { addSyncoid, stallSyncoid } from '../../../adapters/simulator/systems/copies.ts';
 import { fillDisk } from '../../../adapters/simulator/systems/space.ts';
+import { addSyncoid, stallSyncoid } from '../../../adapters/simulator/systems/syncoid.ts';
 import type { Month } from './month.ts';
 import { People } from './people.ts';
 import { publishes, renewsWithoutReload, wikiHangs } from './sites.ts';

@@ -15,7 +15,7 @@ import { assembleBot } from '../../../src/app.ts';
 import type { Bot } from '../../../src/bot.ts';
 import { type Config, configSchema } from '../../../src/config/schema.ts';
 import { makeLog } from '../../../src/core/log.ts';
-import { sshOf } from '../../fakes/bot-world.ts';
+import { sshOf } from '../../support/fakes/bot-world.ts';
 import { BackupServer } from './backup-server.ts';
 import { Channels } from './channel.ts';
 import { BotClock } from './clock.ts';

@@ -5,10 +5,10 @@ import { finalNews, readRecording, replay } from '../../../src/cli/replay.ts';
 import type { PbsConnection } from '../../../src/core/pbs.ts';
 import type { SystemSettings } from '../../../src/core/systems.ts';
 import { DEFAULT_MONITORING_LIMITS } from '../../../src/monitoring/detectors/index.ts';
-import { backupsSystem } from '../../../src/monitoring/detectors/systems/backups/index.ts';
-import type { SystemContext } from '../../../src/monitoring/detectors/systems/system.ts';
 import { readHostBackups } from '../../../src/monitoring/host-backups.ts';
-import { openWorld } from '../../fakes/bot-world.ts';
+import { backupsSystem } from '../../../src/monitoring/systems/backups/index.ts';
+import type { SystemContext } from '../../../src/monitoring/systems/system.ts';
+import { openWorld } from '../../support/fakes/bot-world.ts';
 
 /** Inputs are made after the API schema of PVE 9.2, and GroupListItem in the source of PBS. */
 const NOW = 1_800_000_000;

@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { finalNews, newsAsJsonLine, readRecording, replay } from '../../../src/cli/replay.ts';
 import { systemQuestionsToAsk } from '../../../src/monitoring/detectors/index.ts';
-import { systemReports } from '../../../src/monitoring/detectors/systems/index.ts';
-import { gistOf, Living } from '../living.ts';
+import { systemReports } from '../../../src/monitoring/systems/index.ts';
+import { gistOf, Living } from '../detector-driver.ts';
 
 /** Inputs that are not recorded follow Ceph's manual ("Health checks", "Placement group states") and the API viewer of Proxmox. */
 

@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
-import { addSyncoid } from '../../../adapters/simulator/systems/copies.ts';
+import { addSyncoid } from '../../../adapters/simulator/systems/syncoid.ts';
 import { demoTroubles } from '../../../adapters/simulator/troubles.ts';
-import { OPS, openWorld, type World } from '../../fakes/bot-world.ts';
+import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
 
 /** A whole bot beside a team that copies with syncoid: 102 and 120 go to ovh3, and 102 has a bind mount. */
 

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { finalNews, readRecording, replay } from '../../../src/cli/replay.ts';
-import { diskCopyStatusOf } from '../../../src/core/copies.ts';
 import type { MonitoringLimits } from '../../../src/core/news.ts';
+import { diskCopyStatusOf } from '../../../src/core/zfs-copies.ts';
 import {
   blankDetectorMemory,
   DEFAULT_MONITORING_LIMITS,
@@ -10,7 +10,7 @@ import {
   detectTimedNews,
   systemQuestionsToAsk,
 } from '../../../src/monitoring/detectors/index.ts';
-import { systemReports } from '../../../src/monitoring/detectors/systems/index.ts';
+import { systemReports } from '../../../src/monitoring/systems/index.ts';
 import { T0, Timeline } from '../timeline.ts';
 
 /** Made from the names and schedules of sanoid and syncoid, in the form that copies-question.slow.test.ts shows. */

@@ -2,10 +2,10 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { readRecording, replay } from '../../../src/cli/replay.ts';
 import type { News, Observation } from '../../../src/core/news.ts';
-import { groupNews } from '../../../src/incidents/group.ts';
-import { Living } from '../living.ts';
+import { groupNews } from '../../../src/incidents/grouping.ts';
+import { Living } from '../detector-driver.ts';
 import { T0 } from '../timeline.ts';
-import { notifying } from './notifying.ts';
+import { notifying } from './notifying-titles.ts';
 
 /** Made from pve-storage's Diskmanage.pm, the columns of a node's rrddata, and the kernel's list of transaction groups. */
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Night } from './storage-night.ts';
+import { Night } from './storage-world.ts';
 
 /** Answers in the form that the node's program gives in test/system/systems/external-ceph.test.ts. */
 

@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
 import { demoWorld } from '../../../adapters/simulator/index.ts';
 import { hostStateOf } from '../../../adapters/simulator/systems/hosts.ts';
-import { OPS, openWorld, type World } from '../../fakes/bot-world.ts';
+import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
 
 /** A node loses its power and starts again beside the whole bot. */
 let world: World;

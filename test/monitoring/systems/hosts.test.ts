@@ -4,9 +4,9 @@ import { finalNews, newsAsJsonLine, readRecording, replay } from '../../../src/c
 import type { DetectorWorld, News } from '../../../src/core/news.ts';
 import type { SystemName, SystemReport } from '../../../src/core/systems.ts';
 import { blankDetectorMemory, DEFAULT_MONITORING_LIMITS, detectNews } from '../../../src/monitoring/detectors/index.ts';
-import { detectorForSystem } from '../../../src/monitoring/detectors/systems/detector.ts';
-import { hostsSystem } from '../../../src/monitoring/detectors/systems/hosts/index.ts';
-import type { MonitoredSystem } from '../../../src/monitoring/detectors/systems/system.ts';
+import { detectorForSystem } from '../../../src/monitoring/systems/detector.ts';
+import { hostsSystem } from '../../../src/monitoring/systems/hosts/index.ts';
+import type { MonitoredSystem } from '../../../src/monitoring/systems/system.ts';
 
 /** Answers are made after pve-manager's API2/Cluster.pm, Services.pm and APT.pm, and after the program on the nodes. */
 

@@ -19,8 +19,8 @@ import {
   detectTimedNews,
   systemQuestionsToAsk,
 } from '../../../src/monitoring/detectors/index.ts';
-import { systemReports } from '../../../src/monitoring/detectors/systems/index.ts';
-import { openWorld } from '../../fakes/bot-world.ts';
+import { systemReports } from '../../../src/monitoring/systems/index.ts';
+import { openWorld } from '../../support/fakes/bot-world.ts';
 import {
   aNode,
   anAttachment,
@@ -31,8 +31,8 @@ import {
   iso,
   PASSWORD,
   startKubernetes,
-} from '../../fakes/kubernetes.ts';
-import { startPostgres } from '../../fakes/postgres.ts';
+} from '../../support/fakes/kubernetes.ts';
+import { startPostgres } from '../../support/fakes/postgres.ts';
 
 const DAY = 86_400;
 let api: FakeKubernetes;

@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import type { News } from '../../../src/core/news.ts';
-import { systemReports } from '../../../src/monitoring/detectors/systems/index.ts';
-import { Living } from '../living.ts';
+import { systemReports } from '../../../src/monitoring/systems/index.ts';
+import { Living } from '../detector-driver.ts';
 
 /**
  * Recordings of OpenZFS 2.3.2 on Debian 12: `zpool` passed through the parser of pve-storage 9.1.7, whole mails of ZED,

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { serviceDemoTroubles } from '../../../adapters/simulator/troubles/services.ts';
 import { openNode } from '../../bascule-node/world.ts';
-import { openWorld } from '../../fakes/bot-world.ts';
+import { openWorld } from '../../support/fakes/bot-world.ts';
 
 test('the bot posts a failed service and a killed process, and the button gives more memory', async () => {
   const world = await openWorld({

@@ -10,7 +10,7 @@ import {
   detectTimedNews,
   systemQuestionsToAsk,
 } from '../../../src/monitoring/detectors/index.ts';
-import { systemReports } from '../../../src/monitoring/detectors/systems/index.ts';
+import { systemReports } from '../../../src/monitoring/systems/index.ts';
 
 /** Answers are made after the manuals of systemctl and of cgroup v2. */
 

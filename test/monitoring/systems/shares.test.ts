@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { T0 } from '../timeline.ts';
-import { Night, NODES, ofNodes } from './storage-night.ts';
+import { Night, NODES, ofNodes } from './storage-world.ts';
 
 /** Made from pve-storage's NFSPlugin.pm and the answers of the node's program in storage-questions.slow.test.ts. */
 

@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
 import { demoTroubles } from '../../../adapters/simulator/troubles.ts';
-import { OPS, openWorld, type World, type WorldOptions } from '../../fakes/bot-world.ts';
+import { OPS, openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
 
 /** A whole bot while the switches of the demo fill disks. */
 

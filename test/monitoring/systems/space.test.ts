@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { finalNews, readRecording, replay } from '../../../src/cli/replay.ts';
 import { DEFAULT_MONITORING_LIMITS } from '../../../src/monitoring/detectors/index.ts';
-import { container, Filling, GIB, node, storage } from './filling.ts';
-import { notifying } from './notifying.ts';
+import { notifying } from './notifying-titles.ts';
+import { container, Filling, GIB, node, storage } from './space-world.ts';
 
 const pool = (name: string, used: number, total: number) => ({
   name,

@@ -3,7 +3,7 @@ import { driveOf, poolStalls, replaceDrive } from '../../../adapters/simulator/s
 import { poolScans } from '../../../adapters/simulator/systems/pools.ts';
 import { addSan, setSanPath } from '../../../adapters/simulator/systems/san.ts';
 import { addShare, setShareHanging } from '../../../adapters/simulator/systems/shares.ts';
-import { OPS, openWorld, type World } from '../../fakes/bot-world.ts';
+import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
 
 /** A whole bot while the storage below its guests breaks and is fixed. */
 

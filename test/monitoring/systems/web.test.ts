@@ -9,7 +9,7 @@ import {
   detectTimedNews,
   systemQuestionsToAsk,
 } from '../../../src/monitoring/detectors/index.ts';
-import { systemReports } from '../../../src/monitoring/detectors/systems/index.ts';
+import { systemReports } from '../../../src/monitoring/systems/index.ts';
 
 const START = Date.parse('2026-11-02T08:00:00Z') / 1000;
 const day = (days: number) => new Date((START + days * 86_400) * 1000).toISOString();

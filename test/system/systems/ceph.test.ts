@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { cephFrom } from '../../../adapters/proxmox/ceph.ts';
 import { CephStatusAnswer } from '../../../adapters/proxmox/schema.ts';
-import { systemReports } from '../../../src/monitoring/detectors/systems/index.ts';
-import { Living } from '../../monitoring/living.ts';
+import { systemReports } from '../../../src/monitoring/systems/index.ts';
+import { Living } from '../../monitoring/detector-driver.ts';
 import { CephDaemons, hasCeph } from './ceph-daemons.ts';
 
 if (!hasCeph) console.log('skipped: Ceph is not installed (ceph-mon, ceph-mgr, ceph-osd)');

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { Night } from '../../monitoring/systems/storage-night.ts';
-import { wiredNode } from '../../monitoring/systems/wired.ts';
+import { wiredNode } from '../../monitoring/systems/network-world.ts';
+import { Night } from '../../monitoring/systems/storage-world.ts';
 import { CephDaemons, hasCeph } from './ceph-daemons.ts';
 
 test.skipIf(!hasCeph)(

@@ -8,7 +8,7 @@ import { Agent, request } from 'undici';
 import { expect, onTestFinished, test } from 'vitest';
 import { connectKubernetes } from '../../../adapters/kubernetes/index.ts';
 import { ClusterCertificates } from '../../../adapters/simulator/certificate.ts';
-import { aNode, anAttachment, aPod, aVolume, crashed, iso } from '../../fakes/kubernetes.ts';
+import { aNode, anAttachment, aPod, aVolume, crashed, iso } from '../../support/fakes/kubernetes.ts';
 
 const isThere = ['etcd', 'kube-apiserver'].every((program) => spawnSync(program, ['--version']).status === 0);
 if (!isThere) console.warn('Skipped: a real Kubernetes API needs etcd and kube-apiserver in PATH.');

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { maybe, num } from '../../../core/pve/answers/fields.ts';
-import { readableRows, strictName, strictText } from '../read.ts';
+import { readableRows, strictName, strictText } from '../read-answers.ts';
 import type { BackupDamage } from './memory.ts';
 import { formatPbsSnapshotName, parseKnownSnapshotName, parsePbsSnapshotName } from './snapshots.ts';
 

@@ -4,8 +4,15 @@ import { flag, maybe } from '../../../core/pve/answers/fields.ts';
 import { readUpid } from '../../../core/pve/upid.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { isWebhookEndpoint, readNotification } from '../notification-text.ts';
-import { decodePathPart, pathWithoutQuery, readableRows, strictName, strictText } from '../read.ts';
+import { decodePathPart, pathWithoutQuery, readableRows, strictName, strictText } from '../read-answers.ts';
 import { type DetectedNews, stepInPlace } from '../step.ts';
+import {
+  changeDatastoreDamage,
+  endPbsAlertsWithoutProof,
+  seePbsRunLog,
+  seePbsRuns,
+  upgradeOldPbsAlerts,
+} from './alerts.ts';
 import { clearDamagedBackups, damageListsToAsk, seePbsSnapshotList } from './damage.ts';
 import { readPbsRunFromMail } from './mails.ts';
 import {
@@ -23,13 +30,6 @@ import { describePbsFailure } from './news.ts';
 import { parseKnownSnapshotName } from './snapshots.ts';
 import { readPbsLog } from './task-log.ts';
 import { takeNewPbsRuns, unescapePbsTaskId } from './tasks.ts';
-import {
-  changeDatastoreDamage,
-  endPbsAlertsWithoutProof,
-  seePbsRunLog,
-  seePbsRuns,
-  upgradeOldPbsAlerts,
-} from './troubles.ts';
 
 /**
  * Reports what a backup server does with its datastores: verification, prune, garbage collection, sync and tape backup.

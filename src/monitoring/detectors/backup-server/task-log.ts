@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { readableRows, strictText } from '../read.ts';
+import { readableRows, strictText } from '../read-answers.ts';
 import { parsePbsSnapshotName } from './snapshots.ts';
 
 /** Reads what only the log of a task on a backup server says: which job it was, which way it went, and what exactly failed. */

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { maybe, num } from '../../../core/pve/answers/fields.ts';
 import { readUpid, type Upid } from '../../../core/pve/upid.ts';
 import { HOUR } from '../../../core/time-units.ts';
-import { readableRows, strictName, strictText } from '../read.ts';
+import { readableRows, strictName, strictText } from '../read-answers.ts';
 import type { NewsFacts } from '../step.ts';
 import { type FullPbsMemory, type PbsJob, type PbsJobType, type PbsRun, REMEMBER_PBS_RUNS_FOR } from './memory.ts';
 import { snapshotNameInTaskId } from './snapshots.ts';

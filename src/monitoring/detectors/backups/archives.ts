@@ -1,5 +1,5 @@
 import { StorageContentRow, vmidOfBackup } from '../../../core/pve/answers/storage.ts';
-import { oncePerAnswerInSteps, readableRowsInSteps } from '../read.ts';
+import { oncePerAnswerInSteps, readableRowsInSteps } from '../read-answers.ts';
 
 /** Remembers the newest good archive of each guest on each backup storage. Times are epoch seconds. */
 

@@ -5,7 +5,7 @@ import { backupJobIncludes } from '../../../core/pve/backup-jobs.ts';
 import { countOf } from '../../../core/text/format.ts';
 import { DAY, MINUTE } from '../../../core/time-units.ts';
 import { listVmidsAndNames, vmidAndName } from '../guest-names.ts';
-import { pathWithoutQuery, readableRows, strictName } from '../read.ts';
+import { pathWithoutQuery, readableRows, strictName } from '../read-answers.ts';
 import { guestRows } from '../resources.ts';
 import { type DetectedNews, stepInPlace } from '../step.ts';
 import { type BackupAgeMemory, checkBackupAges, listGuestsByVmid, rememberBackupJobTimes } from './age.ts';

@@ -2,13 +2,22 @@ import type { Detector, DetectorWorld, Observation } from '../../../core/news.ts
 import { readUpid } from '../../../core/pve/upid.ts';
 import { MINUTE } from '../../../core/time-units.ts';
 import { isWebhookEndpoint, readBackupNotification, readNotification } from '../notification-text.ts';
-import { pathWithoutQuery } from '../read.ts';
+import { pathWithoutQuery } from '../read-answers.ts';
 import { type DetectedNews, type NewsFacts, stepInPlace } from '../step.ts';
-import { checkFrozenGuests, endAlertsOfStoppedFrozenGuests, type FrozenGuests } from './frozen.ts';
+import { assignBackupNewsToAlerts, givenUpBackupNews } from './alerts.ts';
+import {
+  type AwaitedBackups,
+  type AwaitedBackupsMemory,
+  forgetBackupsOfRemovedGuests,
+  giveUpOnRemovedGuests,
+  giveUpOnRemovedJobs,
+  takeEndedBackupAlerts,
+  upgradeAwaitedBackups,
+} from './awaited-backups.ts';
+import { checkFrozenGuests, endAlertsOfStoppedFrozenGuests, type FrozenGuests } from './frozen-guests.ts';
 import { findBackupJobId, readMonitoredBackupJobs } from './jobs.ts';
 import { endHangingBackupAlert, reportHangingBackups } from './long-running.ts';
 import { backupRunNews, classifyBackupRun } from './news.ts';
-import { assignBackupNewsToAlerts, givenUpBackupNews } from './placed.ts';
 import {
   type BackupTask,
   type BackupTasksMemory,
@@ -18,15 +27,6 @@ import {
   markBackupTaskReported,
 } from './tasks.ts';
 import { readVzdumpLog, type VzdumpLog } from './vzdump-log.ts';
-import {
-  type AwaitedBackups,
-  type AwaitedBackupsMemory,
-  forgetBackupsOfRemovedGuests,
-  giveUpOnRemovedGuests,
-  giveUpOnRemovedJobs,
-  takeEndedBackupAlerts,
-  upgradeAwaitedBackups,
-} from './waiting.ts';
 
 /**
  * Reports each backup run once, when it has ended and its log is read. The report comes from its task, or from its

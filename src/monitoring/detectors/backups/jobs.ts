@@ -1,7 +1,7 @@
 import { BackupJobRow, isVzdumpJob } from '../../../core/pve/answers/backup-jobs.ts';
 import { taskWasKilled } from '../../../core/pve/upid.ts';
 import { DAY, HOUR, MINUTE } from '../../../core/time-units.ts';
-import { readableRows } from '../read.ts';
+import { readableRows } from '../read-answers.ts';
 import type { VzdumpCommand } from './vzdump-log.ts';
 
 /** This is what monitoring stores of a row of `/cluster/backup`. */

@@ -4,7 +4,7 @@ import { formatDuration } from '../../../core/text/format.ts';
 import { DAY, HOUR } from '../../../core/time-units.ts';
 import { vmidAndName } from '../guest-names.ts';
 import type { DetectedNews, NewsFacts } from '../step.ts';
-import { vzdumpLockCause } from './advice.ts';
+import { vzdumpLockCause } from './diagnosis.ts';
 import { type BackupTask, type BackupTasksMemory, backupTaskLogLines } from './tasks.ts';
 import { readVzdumpLog, type VzdumpLog } from './vzdump-log.ts';
 

@@ -4,7 +4,7 @@ import { taskSucceeded, taskWasKilled } from '../../../core/pve/upid.ts';
 import { capitalize, countOf, formatDuration } from '../../../core/text/format.ts';
 import { listVmidsAndNames, vmidAndName } from '../guest-names.ts';
 import type { NewsFacts } from '../step.ts';
-import { type BackupDiagnosis, type BackupErrorContext, diagnoseBackupError, VZDUMP_LOCK_ERROR } from './advice.ts';
+import { type BackupDiagnosis, type BackupErrorContext, diagnoseBackupError, VZDUMP_LOCK_ERROR } from './diagnosis.ts';
 import { describeHookFailure, failedStepAfterArchive, type StepAfterArchive } from './failure-cause.ts';
 import type { GuestBackup, VzdumpLog } from './vzdump-log.ts';
 

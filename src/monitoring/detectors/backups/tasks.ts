@@ -2,7 +2,7 @@ import type { Observation } from '../../../core/news.ts';
 import { TaskStatus } from '../../../core/pve/answers/tasks.ts';
 import { readUpid, type Upid } from '../../../core/pve/upid.ts';
 import { DAY, HOUR, MINUTE } from '../../../core/time-units.ts';
-import { decodePathPart, pathWithoutQuery } from '../read.ts';
+import { decodePathPart, pathWithoutQuery } from '../read-answers.ts';
 import { numberedLogLines, tasksWithUpid } from '../task-rows.ts';
 import { isVzdumpNoise } from './vzdump-log.ts';
 

@@ -1,6 +1,5 @@
 import { MINUTE } from '../../../core/time-units.ts';
 import { GUEST_CONFIG_PATH } from '../resources.ts';
-import { findMissingDisks } from './copies.ts';
 import { readFailoverDisks } from './data-loss.ts';
 import { reportHaError } from './errors.ts';
 import { refineLossOfMove, reportFailover } from './failover.ts';
@@ -13,6 +12,7 @@ import {
   servicesWithMove,
   vmidInSid,
 } from './memory.ts';
+import { findMissingDisks } from './missing-disks.ts';
 import { reportHaMove } from './move-news.ts';
 
 /** Learns where the disks of a moved guest lie, and reports its move or its error again when that changes. */

@@ -3,9 +3,9 @@ import { MINUTE } from '../../../core/time-units.ts';
 import { vmidAndName } from '../guest-names.ts';
 import type { DetectedNews, NewsFacts } from '../step.ts';
 import type { HaServiceRow } from './answers.ts';
-import { describeWhereDisksAre, stepsToReachDisks } from './copies.ts';
 import { HA_ERROR_ADVICE, HA_ERROR_MANUAL_STEPS, reportFailover, takeMissingDisksToReport } from './failover.ts';
 import { guestOfSid, type HaContext, type HaServiceMemory, isConfirmedRunning } from './memory.ts';
+import { describeWhereDisksAre, stepsToReachDisks } from './missing-disks.ts';
 
 /** Reports the services that HA has given up (state `error`), or finds no node for (state `recovery`). */
 

@@ -1,6 +1,6 @@
 import { parseRankedNodes } from '../../../core/ha.ts';
 import { HaGroupRow } from '../../../core/pve/answers/ha.ts';
-import { readableRows } from '../read.ts';
+import { readableRows } from '../read-answers.ts';
 import type { HaMemory } from './memory.ts';
 
 /** Finds out whether HA will move a guest home. On Proxmox VE 9 that is a setting of the guest, on 8 one of its group. */

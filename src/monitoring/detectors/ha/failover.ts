@@ -4,7 +4,6 @@ import { vmidAndName } from '../guest-names.ts';
 import { toBotClock } from '../nodes/evidence.ts';
 import type { NewsFacts } from '../step.ts';
 import { followEndangeredJobs } from './aftermath.ts';
-import { describeWhereDisksAre, findMissingDisks, type MissingDisks } from './copies.ts';
 import { describeDataLoss, noReplicaBasis, refineLossByDisk } from './data-loss.ts';
 import {
   guestOfSid,
@@ -15,6 +14,7 @@ import {
   type RescueJob,
   vmidInSid,
 } from './memory.ts';
+import { describeWhereDisksAre, findMissingDisks, type MissingDisks } from './missing-disks.ts';
 
 /** Follows the failover of one guest, and reports where it went and what it lost. */
 

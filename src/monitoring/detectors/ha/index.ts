@@ -7,7 +7,7 @@ import {
   seeNodeOwnAnswer,
 } from '../nodes/evidence.ts';
 import { updateNodeOutages } from '../nodes/index.ts';
-import { pathWithoutQuery } from '../read.ts';
+import { pathWithoutQuery } from '../read-answers.ts';
 import { GUEST_CONFIG_PATH } from '../resources.ts';
 import { type DetectedNews, stepInPlace } from '../step.ts';
 import { followFailoverAftermath } from './aftermath.ts';

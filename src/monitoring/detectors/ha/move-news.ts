@@ -1,8 +1,8 @@
 import { vmidAndName } from '../guest-names.ts';
 import type { NewsFacts } from '../step.ts';
-import { describeWhereDisksAre } from './copies.ts';
 import { reportFailover, takeMissingDisksToReport } from './failover.ts';
 import { guestOfSid, type HaContext, type HaMove } from './memory.ts';
+import { describeWhereDisksAre } from './missing-disks.ts';
 
 /** Reports that HA has moved a guest to another node. */
 

@@ -1,10 +1,10 @@
 import { completeReplicationJobs } from '../replication/configured.ts';
 import { type PolledReplicationJob, readPolledReplicationJobs } from '../replication/job.ts';
 import { countMissedEndangeredJobs } from './aftermath.ts';
-import { MISSING_VOLUME_ERROR } from './copies.ts';
 import { recheckAllDisks, seeMissingVolume } from './disk-checks.ts';
 import { sidOfVmid } from './failback.ts';
 import type { HaContext } from './memory.ts';
+import { MISSING_VOLUME_ERROR } from './missing-disks.ts';
 
 /** Remembers the replication jobs and their last syncs, from which the data loss of a failover is worked out. */
 

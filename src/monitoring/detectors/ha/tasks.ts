@@ -1,10 +1,10 @@
 import { toBotClock } from '../nodes/evidence.ts';
 import { noteOutageFoundLate } from '../nodes/index.ts';
 import { readStartedTasks, type StartedTask } from './answers.ts';
-import { MISSING_VOLUME_ERROR } from './copies.ts';
 import { seeMissingVolume } from './disk-checks.ts';
 import { newFailoverMove } from './failover.ts';
 import { type HaContext, type HaMemory, type HaMove, servicesWithMove, vmidInSid } from './memory.ts';
+import { MISSING_VOLUME_ERROR } from './missing-disks.ts';
 import { reportHaMove } from './move-news.ts';
 
 /** The tasks of the cluster give more exact times than HA, say who asked for a move, and show what happened between polls. */

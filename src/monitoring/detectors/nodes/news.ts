@@ -4,9 +4,9 @@ import { vmidAndName } from '../guest-names.ts';
 import { followEndangeredJobs } from '../ha/aftermath.ts';
 import type { HaContext, NodeMemory, NodeOutageMemory } from '../ha/memory.ts';
 import type { DetectedNews, NewsFacts } from '../step.ts';
+import { nodeOutageText } from './alert-text.ts';
 import { isCutOff } from './evidence.ts';
 import { guestsLeftDown, noteGuestsRecoveredByHand, willHaveToStayOff } from './guests.ts';
-import { nodeOutageText } from './words.ts';
 
 /** Reports a node that is away, once for each stage of its outage. */
 

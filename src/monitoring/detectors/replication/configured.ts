@@ -1,5 +1,5 @@
 import { ReplicationJobRow } from '../../../core/pve/answers/replication.ts';
-import { oncePerAnswer, readableRows } from '../read.ts';
+import { oncePerAnswer, readableRows } from '../read-answers.ts';
 
 /** Reads the answer of `/cluster/replication`. Its id alone is enough for a job to count as existing. */
 

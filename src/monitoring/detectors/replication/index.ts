@@ -2,7 +2,7 @@ import type { Detector, DetectorStep, DetectorWorld, Observation } from '../../.
 import { HOUR } from '../../../core/time-units.ts';
 import { vmidAndName } from '../guest-names.ts';
 import { isWebhookEndpoint } from '../notification-text.ts';
-import { pathWithoutQuery } from '../read.ts';
+import { pathWithoutQuery } from '../read-answers.ts';
 import { type DetectedNews, stepInPlace } from '../step.ts';
 import { logTexts } from '../task-rows.ts';
 import { configuredReplicationJobs } from './configured.ts';

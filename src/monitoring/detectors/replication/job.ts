@@ -1,6 +1,6 @@
 import { ReplicationStateRow } from '../../../core/pve/answers/replication.ts';
-import { isRealSyncTime, type ReplicationHealth, replicationHealth } from '../../../core/pve/replication.ts';
-import { oncePerAnswer, readableRows } from '../read.ts';
+import { isRealSyncTime, type ReplicationHealth, replicationHealth } from '../../../core/pve/replication-health.ts';
+import { oncePerAnswer, readableRows } from '../read-answers.ts';
 
 /** Reads the rows of `/nodes/N/replication`, and says what state a job is in and why it fails. */
 

@@ -1,0 +1,84 @@
+import type { z } from 'zod';
+import type { Clock } from '../../src/core/clock.ts';
+import type { Node } from '../../src/core/cluster.ts';
+import { Failed, fail } from '../../src/core/failure.ts';
+import { findNodeByName } from '../../src/core/find-node.ts';
+import type { ReadOnlyClient } from './client.ts';
+import { type ApiRead, apiReads } from './endpoints.ts';
+import { hiddenListFailure } from './errors.ts';
+import { nodesFrom } from './guests.ts';
+import { holdsPrivilege, privilegesByPathFrom } from './missing-privileges.ts';
+import * as schema from './schema.ts';
+
+/** A reader of a cluster asks each question at most once. Only one that failed may be asked again. */
+export class CachingReader {
+  readonly name: string;
+  protected readonly client: ReadOnlyClient;
+  protected readonly clock: Clock;
+  readonly #answers = new Map<string, Promise<unknown>>();
+
+  constructor(client: ReadOnlyClient, clock: Clock) {
+    this.name = client.name;
+    this.client = client;
+    this.clock = clock;
+  }
+
+  nodes(): Promise<readonly Node[]> {
+    return this.askOnce('nodes', async () => nodesFrom(await this.resources()));
+  }
+
+  protected resources(): Promise<readonly schema.ResourceRow[]> {
+    return this.get(apiReads.resources(), schema.ResourcesAnswer);
+  }
+
+  /** This finds a node as Proxmox spells it. Any other spelling in a path gives a 596 or a failed name lookup. */
+  protected async findNode(name: string): Promise<Node> {
+    const nodes = await this.nodes();
+    const node = findNodeByName(nodes, name);
+    if (node) return node;
+    return fail('not-found', {
+      what: `there is no node ${JSON.stringify(name.slice(0, 80))}`,
+      why: `the nodes of ${this.name} are ${nodes.map((known) => known.name).join(', ')}`,
+      next: 'name one of these: {root}node list',
+    });
+  }
+
+  /** An empty list with 200 is how Proxmox says that a token may not read it. So this is called when a list is empty. */
+  protected async assertMayList(
+    read: ApiRead,
+    privileges: readonly [string, ...string[]],
+    paths: readonly [string, ...string[]],
+    orBelow = true,
+  ): Promise<void> {
+    const rights = await this.get(apiReads.permissions(), schema.PermissionsAnswer);
+    if (privileges.some((privilege) => paths.some((path) => holdsPrivilege(rights, privilege, path, orBelow)))) return;
+    throw new Failed(
+      hiddenListFailure({ ...this.client.attempt(read), held: privilegesByPathFrom(rights) }, paths[0], privileges[0]),
+    );
+  }
+
+  /** A storage that we may not look into holds nothing for us. */
+  protected async getIfAllowed<S extends z.ZodType>(read: ApiRead, answerSchema: S): Promise<z.output<S> | []> {
+    try {
+      return await this.get(read, answerSchema);
+    } catch (error) {
+      if (error instanceof Failed && error.failure.kind === 'no-privilege') return [];
+      throw error;
+    }
+  }
+
+  protected get<S extends z.ZodType>(read: ApiRead, answerSchema: S): Promise<z.output<S>> {
+    return this.askOnce(`${read.path}?${JSON.stringify(read.query)}`, async () =>
+      schema.parseProxmoxAnswerInSlices(answerSchema, (await this.client.get(read)).data, this.client.attempt(read)),
+    );
+  }
+
+  protected askOnce<T>(key: string, question: () => Promise<T>): Promise<T> {
+    const cached = this.#answers.get(key);
+    if (cached) return cached as Promise<T>;
+    const asked = question();
+    this.#answers.set(key, asked);
+    asked.catch(() => this.#answers.delete(key));
+    return asked;
+  }
+}

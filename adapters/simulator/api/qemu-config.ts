@@ -1,0 +1,124 @@
+import { setGuestSetting } from '../cluster/pending-settings.ts';
+import type { SimulatedGuest } from '../cluster/state.ts';
+import { hasMemoryHotplug, mebibytesIn, memoryAfterHotplug } from '../cluster/vm-memory.ts';
+import { guestDigest } from '../cluster/world.ts';
+import {
+  type ApiRoute,
+  badParameters,
+  hasParam,
+  type RouteCall,
+  recordEffect,
+  requireAnyPrivilege,
+  requireGuestOnNode,
+  serverError,
+  taskSpec,
+} from './call.ts';
+import { splitList } from './formats.ts';
+import { requireWritableConfig } from './guest.ts';
+import { storedConfigValue } from './lxc-create.ts';
+import {
+  flagParam,
+  formatParam,
+  integerParam,
+  nodeParam,
+  optionalParam,
+  type ParamRules,
+  propertyStringParam,
+  textParam,
+  vmidParam,
+} from './param-rules.ts';
+
+/** Changing a VM's settings. Only those that the commands use are imitated. */
+
+const settings: ParamRules = {
+  node: nodeParam,
+  vmid: vmidParam,
+  cores: optionalParam(integerParam(1)),
+  description: optionalParam(textParam({ maxLength: 8192 })),
+  memory: optionalParam(propertyStringParam({ current: integerParam(16) }, { defaultKey: 'current' })),
+  name: optionalParam(formatParam('dns-name')),
+  onboot: flagParam,
+  protection: flagParam,
+  sockets: optionalParam(integerParam(1)),
+  tags: optionalParam(formatParam('pve-tag-list')),
+  delete: optionalParam(formatParam('pve-configid-list')),
+  revert: optionalParam(formatParam('pve-configid-list')),
+  digest: optionalParam(textParam({ maxLength: 40 })),
+};
+
+const settingNames = (call: RouteCall) =>
+  Object.keys(call.params).filter((key) => !['node', 'vmid', 'delete', 'revert', 'digest'].includes(key));
+
+function checkUpdate(call: RouteCall): SimulatedGuest {
+  const guest = requireGuestOnNode(call, 'qemu');
+  if (settingNames(call).length === 0 && !hasParam(call, 'delete') && !hasParam(call, 'revert'))
+    throw serverError('no options specified');
+  if (hasParam(call, 'digest') && call.params.digest !== guestDigest(guest)) {
+    throw serverError('detected modified configuration - file changed by other user? Try again.');
+  }
+  if (guest.lock !== undefined) throw serverError(`VM is locked (${guest.lock})`);
+  const memory = Number(/\d+/.exec(call.params.memory ?? '')?.[0] ?? Number.NaN);
+  if (Number(guest.pending?.balloon || guest.config.balloon) > memory)
+    throw serverError('balloon value too large (must be smaller than assigned memory)');
+  requireWritableConfig(call, 'qemu', guest.vmid);
+  return guest;
+}
+
+function applyUpdate(call: RouteCall, guest: SimulatedGuest): void {
+  for (const key of splitList(call.params.revert ?? '')) setGuestSetting(guest, key, guest.config[key] ?? null);
+  const hotplugsMemory = guest.running && hasMemoryHotplug(guest) && hasParam(call, 'memory');
+  for (const key of settingNames(call).filter((name) => !(hotplugsMemory && name === 'memory')))
+    setGuestSetting(guest, key, storedConfigValue(key, call.params[key] as string));
+  for (const key of splitList(call.params.delete ?? '')) setGuestSetting(guest, key, null);
+  recordEffect(call, 'config', guest.vmid, { node: guest.node });
+  if (hotplugsMemory) hotplugMemory(guest, mebibytesIn(call.params.memory));
+}
+
+/** A value that cannot be plugged in is refused, and stays pending all the same. The other values of the call hold. */
+function hotplugMemory(guest: SimulatedGuest, mib: number): void {
+  try {
+    setGuestSetting(guest, 'memory', memoryAfterHotplug(guest, mib));
+  } catch (error) {
+    guest.pending = { ...guest.pending, memory: mib };
+    throw badParameters({ memory: `hotplug problem - ${(error as Error).message}` });
+  }
+}
+
+const updateNow = (call: RouteCall): null => {
+  applyUpdate(call, checkUpdate(call));
+  return null;
+};
+
+function updateInTask(call: RouteCall): string {
+  const guest = checkUpdate(call);
+  return call.tasks.start(taskSpec(call, 'qmconfig', guest.vmid), async (run) => {
+    const options = settingNames(call).map((key) => `-${key} ${call.params[key]}`);
+    run.log(`update VM ${guest.vmid}: ${options.join(' ')}`);
+    await run.pass(0.1);
+    applyUpdate(call, guest);
+  });
+}
+
+const requireAnyConfigRight = (call: RouteCall) =>
+  requireAnyPrivilege(
+    call,
+    `/vms/${call.params.vmid}`,
+    ...['Disk', 'CDROM', 'CPU', 'Memory', 'Network', 'HWType', 'Options', 'Cloudinit'].map((key) => `VM.Config.${key}`),
+  );
+
+export const qemuRoutes: ApiRoute[] = [
+  {
+    method: 'PUT',
+    path: '/nodes/{node}/qemu/{vmid}/config',
+    rules: settings,
+    checkRights: requireAnyConfigRight,
+    run: updateNow,
+  },
+  {
+    method: 'POST',
+    path: '/nodes/{node}/qemu/{vmid}/config',
+    rules: settings,
+    checkRights: requireAnyConfigRight,
+    run: updateInTask,
+  },
+];

@@ -1,0 +1,235 @@
+import { z } from 'zod';
+import { Failed } from '../../src/core/failure.ts';
+import type { NodeProgramInfo, NodeRequest, NodeRequestLimits } from '../../src/core/nodes.ts';
+import type { Json } from '../../src/core/plan.ts';
+import { MINUTE, toMs } from '../../src/core/time-units.ts';
+import { releasedAgent } from './agent/released.ts';
+import { readNodeResult } from './answer.ts';
+import { downloadOpener, explainBrokenUpload, readDownload } from './archive-stream.ts';
+import { ChannelQueue } from './channel-queue.ts';
+import {
+  type ChannelOpener,
+  type Destroyable,
+  PersistentSshConnection,
+  type PersistentSshOptions,
+} from './connection.ts';
+import {
+  invalidRequestError,
+  noAnswerFailure,
+  notSentFailure,
+  type RequestSummary,
+  SshConnectionError,
+  safeNodeText,
+  toRequestError,
+} from './errors.ts';
+import { MAX_REQUEST_SECONDS, NODE_PROGRAM_PATH } from './forced-command.ts';
+import { startNodeProgram, type WaitingProgram } from './run-node-program.ts';
+import type { Timeouts } from './timeouts.ts';
+
+const nameList = z.array(z.string().max(100)).max(10_000);
+const helloSchema = z.object({
+  version: z.string().max(100),
+  sha256: z.string().regex(/^[0-9a-f]{64}$/),
+  known: nameList.default([]),
+  verbs: nameList.default([]),
+  vmids: nameList.default([]),
+  sudo: z.boolean().default(false),
+  jump: nameList.default([]),
+  binds: z.array(z.string().max(255)).max(10_000).optional(),
+});
+
+const MiB = 1024 * 1024;
+const DEFAULT_LIMITS = { seconds: MINUTE, bytes: MiB };
+const MAX_ANSWER_BYTES = 16 * MiB;
+/** This is the node program's own limit. */
+const MAX_REQUEST_BYTES = 256 * 1024;
+
+const HELLO: NodeRequest = { verb: 'hello', mode: 'run', id: 'hello', args: {} };
+/** It is generous because a busy node starts the program for several reads at once, and a late hello fails them all. */
+const HELLO_TIMEOUT_MS = toMs(30);
+const MAX_HELLO_BYTES = 64 * 1024;
+
+const READ_ONLY: NodeRequestLimits = { looks: true };
+
+/** Sends requests to the node program on one node. */
+export class NodeProgramClient {
+  readonly #name: string;
+  readonly #sha256: string | undefined;
+  readonly #alarms: Timeouts;
+  readonly #queueTimeoutMs: number;
+  readonly #line: PersistentSshConnection;
+  readonly #slots = new ChannelQueue();
+  /** The connection on which the node last showed an accepted program. */
+  #checkedGeneration: number | undefined;
+  /** The check that is under way, which all requests share. */
+  #checking: Promise<void> | undefined;
+
+  constructor(options: PersistentSshOptions & { readonly sha256?: string }) {
+    this.#name = options.name;
+    this.#sha256 = options.sha256;
+    this.#alarms = options.alarms;
+    this.#queueTimeoutMs = options.timings.queueMs;
+    this.#line = new PersistentSshConnection(options);
+  }
+
+  /** Sends a request, and the archive behind it if there is one, and returns the result. Throws Failed. */
+  async ask(request: NodeRequest, limits: NodeRequestLimits = {}, archive?: AsyncIterable<Uint8Array>): Promise<Json> {
+    const summary = summarize(this.#name, request, limits);
+    const text = encodeRequest(summary, request);
+    const bounds = checkedLimits(summary, limits);
+    return this.#withSlot(summary, async () => {
+      const program = await this.#openCheckedChannel(summary, this.#programOpener(bounds.maxBytes));
+      const output = await program.send(text, bounds.timeoutMs, archive);
+      try {
+        return readNodeResult(output, summary);
+      } catch (error) {
+        throw explainBrokenUpload(summary, error, output.uploadError);
+      }
+    });
+  }
+
+  /** Downloads the archive that follows the answer to a request. Throws Failed. */
+  async *pull(request: NodeRequest, seconds: number): AsyncGenerator<Uint8Array> {
+    const summary = summarize(this.#name, request, READ_ONLY);
+    const text = encodeRequest(summary, request);
+    const { timeoutMs } = checkedLimits(summary, { seconds });
+    const slot = this.#slots.take(true);
+    try {
+      if (slot.ready) await this.#waitForTurn(slot.ready);
+      const channel = await this.#openCheckedChannel(summary, downloadOpener);
+      channel.end(text);
+      yield* readDownload(channel, summary, timeoutMs, this.#alarms);
+    } catch (error) {
+      throw toRequestError(summary, error);
+    } finally {
+      slot.leave();
+    }
+  }
+
+  /** Asks the node program for its version and for what it allows. Throws Failed. */
+  async hello(): Promise<NodeProgramInfo> {
+    return this.#withSlot(summarize(this.#name, HELLO, READ_ONLY), () => this.#askHello());
+  }
+
+  async close(): Promise<void> {
+    this.#slots.close(new SshConnectionError('internal', 'the connection to the nodes was closed', 'ask again later'));
+    await this.#line.close();
+  }
+
+  async #withSlot<T>(summary: RequestSummary, work: () => Promise<T>): Promise<T> {
+    const slot = this.#slots.take(summary.changes);
+    try {
+      if (slot.ready) await this.#waitForTurn(slot.ready);
+      return await work();
+    } catch (error) {
+      throw toRequestError(summary, error);
+    } finally {
+      slot.leave();
+    }
+  }
+
+  async #waitForTurn(ready: Promise<void>): Promise<void> {
+    const timeout = Promise.withResolvers<never>();
+    const error = new SshConnectionError(
+      'unavailable',
+      `${this.#name} is busy with earlier requests`,
+      'try again later',
+    );
+    const cancel = this.#alarms.set(this.#queueTimeoutMs, () => timeout.reject(error));
+    await Promise.race([ready, timeout.promise]).finally(cancel);
+  }
+
+  #programOpener(maxBytes: number): ChannelOpener<WaitingProgram> {
+    return { retriesWhenBusy: true, open: ({ ssh }) => startNodeProgram(ssh, maxBytes, this.#alarms) };
+  }
+
+  /** Starts the node program, on a connection on which it has shown the expected checksum. */
+  async #openCheckedChannel<C extends Destroyable>(summary: RequestSummary, opener: ChannelOpener<C>): Promise<C> {
+    if (this.#sha256 === undefined) return this.#line.openChannel(opener);
+    for (let tries = 0; tries < 3; tries += 1) {
+      if (this.#checkedGeneration !== this.#line.generation) await this.#checkProgramOnce(summary, this.#sha256);
+      const channel = await this.#line.openChannel(opener);
+      if (this.#checkedGeneration === this.#line.generation) return channel;
+      // The connection was replaced since the check. The program got no request, so it does nothing.
+      channel.destroy();
+    }
+    throw new SshConnectionError(
+      'unavailable',
+      `the connection to ${this.#name} breaks again and again`,
+      'check that node',
+    );
+  }
+
+  async #checkProgramOnce(summary: RequestSummary, sha256: string): Promise<void> {
+    this.#checking ??= this.#checkProgram(sha256).finally(() => {
+      this.#checking = undefined;
+    });
+    try {
+      await this.#checking;
+    } catch (error) {
+      // This request was not sent, whatever became of the hello.
+      if (error instanceof Failed)
+        throw new Failed(notSentFailure(summary, error.failure.why, error.failure.next, error.failure.kind));
+      throw error;
+    }
+  }
+
+  async #checkProgram(sha256: string): Promise<void> {
+    const hello = await this.#askHello();
+    if (!this.#isAccepted(hello.sha256))
+      throw new SshConnectionError(
+        'unavailable',
+        `${NODE_PROGRAM_PATH} on ${this.#name} is not the expected program: expected sha256 ${sha256}, seen ${hello.sha256} (version ${safeNodeText(hello.version)})`,
+        'compare it with what `bascule setup node` prints, and install it again',
+      );
+  }
+
+  #isAccepted(sha256: string): boolean {
+    return sha256 === this.#sha256 || releasedAgent(sha256) !== undefined;
+  }
+
+  async #askHello(): Promise<NodeProgramInfo> {
+    const summary = summarize(this.#name, HELLO, READ_ONLY);
+    const program = await this.#line.openChannel(this.#programOpener(MAX_HELLO_BYTES));
+    const generation = this.#line.generation;
+    const text = encodeRequest(summary, HELLO);
+    const output = await program.send(text, HELLO_TIMEOUT_MS);
+    const answer = helloSchema.safeParse(readNodeResult(output, summary));
+    if (!answer.success)
+      throw new Failed(noAnswerFailure(summary, `${NODE_PROGRAM_PATH} on ${this.#name} does not say what it is`));
+    if (this.#isAccepted(answer.data.sha256)) this.#checkedGeneration = generation;
+    return answer.data;
+  }
+}
+
+const summarize = (
+  node: string,
+  { verb, mode, id }: NodeRequest,
+  { looks = false }: NodeRequestLimits,
+): RequestSummary => ({
+  node,
+  verb: safeNodeText(verb),
+  id,
+  changes: mode === 'run' && !looks,
+});
+
+/** Returns the request as one line of JSON. Throws Failed bad-input for what cannot be sent. */
+function encodeRequest(summary: RequestSummary, { verb, mode, id, args }: NodeRequest): string {
+  if (!/^[a-z]{2,12}(\.[a-z]{2,12}){0,2}$/.test(verb))
+    throw invalidRequestError(summary, 'there is no such verb', 'report this');
+  if (!/^[A-Za-z0-9][A-Za-z0-9._:-]{0,63}$/.test(id))
+    throw invalidRequestError(summary, 'its id is not plain', 'report this');
+  const text = `${JSON.stringify({ v: 1, id, verb, mode, args })}\n`;
+  if (Buffer.byteLength(text) > MAX_REQUEST_BYTES)
+    throw invalidRequestError(summary, 'it is larger than 256 KiB', 'ask for less at once');
+  return text;
+}
+
+function checkedLimits(summary: RequestSummary, limits: NodeRequestLimits): { timeoutMs: number; maxBytes: number } {
+  const { seconds, bytes } = { ...DEFAULT_LIMITS, ...limits };
+  if (!(seconds > 0 && seconds <= MAX_REQUEST_SECONDS))
+    throw invalidRequestError(summary, `${seconds} s is no time limit`, `at most ${MAX_REQUEST_SECONDS} s`);
+  if (!(bytes > 0 && bytes <= MAX_ANSWER_BYTES))
+    throw invalidRequestError(summary, `${bytes} bytes is no limit`, `at most ${MAX_ANSWER_BYTES} bytes`);
+  return { timeoutMs: toMs(seconds), maxBytes: bytes };
+}

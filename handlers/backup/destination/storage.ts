@@ -1,0 +1,108 @@
+import type { Backup, BackupJob, Storage } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { Failed, fail } from '../../../src/core/failure.ts';
+import type { PlanGuard } from '../../../src/core/plan.ts';
+import { countOf, formatBytes, formatPercent } from '../../../src/core/text/format.ts';
+import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import { takesBackups } from '../../guest/backups.ts';
+
+/** These functions choose the storage of a backup that is made now, and check that it can be made. */
+
+/** The bot writes no backup to a storage fuller than this: a full one fails the jobs of everybody else as well. */
+const MAX_FULLNESS = 0.95;
+
+/** Picks the storage that was named, or that of the guest's job (an enabled one first), or the only one there is. */
+export function pickBackupStorage(
+  named: string | undefined,
+  jobs: readonly BackupJob[],
+  storages: readonly Storage[],
+  node: string,
+  what: string,
+): Storage {
+  const fitting = storages.filter(takesBackups);
+  const choices = fitting.filter((storage) => storage.active).map((storage) => `storage:${storage.id}`);
+  let next = `check in Proxmox which storages of ${node} may hold backups, and that the bot's token has Datastore.Audit`;
+  if (choices.length > 0) next = `choose one of ${choices.join(', ')}`;
+  const [first] = fitting;
+  if (!first) return fail('not-found', { what, why: `No storage of ${node} takes backups`, next });
+  const enabledFirst = jobs.toSorted((a, b) => Number(b.enabled) - Number(a.enabled));
+  let wanted = named ?? enabledFirst.find((job) => job.storage !== undefined)?.storage;
+  if (fitting.length === 1) wanted ??= first.id;
+  if (wanted === undefined) {
+    return fail('bad-input', { what, why: `No backup job names a storage for it, and ${node} has several`, next });
+  }
+  const chosen = storages.find((storage) => storage.id === wanted);
+  if (!chosen) return fail('not-found', { what, why: `${node} has no storage ${wanted}`, next });
+  if (!takesBackups(chosen)) {
+    const why = `Storage ${wanted} takes no backups (content: ${chosen.content.join(', ')})`;
+    return fail('bad-input', { what, why, next });
+  }
+  if (!chosen.active) return fail('unavailable', { what, why: `Storage ${wanted} does not answer on ${node}`, next });
+  return chosen;
+}
+
+/** A second backup would wait up to three hours for the lock of the node (vzdump's default, Proxmox VE 9). */
+export async function assertNoBackupRuns(node: string, { everything }: PlanContext, what: string): Promise<PlanGuard> {
+  const [running] = await everything.runningBackups(node);
+  if (!running) return { code: `no-backup-on:${node}`, says: `no other backup runs on ${node}` };
+  const which = running.vmid === undefined ? 'job' : `of ${running.vmid}`;
+  return fail('conflict', {
+    what,
+    why: `A backup ${which} runs on ${node}, and a node makes one at a time`,
+    next: 'try again when it has ended',
+  });
+}
+
+/** Lists a guest's backups on that storage. A token that may not see them is no reason to refuse a new one. */
+export async function listStoredBackups(
+  vmid: number,
+  node: string,
+  chosen: Storage,
+  { everything }: PlanContext,
+): Promise<readonly Backup[]> {
+  try {
+    return (await everything.storedBackups(node, chosen.id)).filter((backup) => backup.vmid === vmid);
+  } catch (error) {
+    if (error instanceof Failed && error.failure.kind === 'no-privilege') return [];
+    throw error;
+  }
+}
+
+/** The bot prunes nothing, and then Proxmox refuses one more backup than the storage is to keep (pve-manager 9.2, source). */
+export async function assertBelowBackupLimit(
+  stored: readonly Backup[],
+  node: string,
+  { id }: Storage,
+  { everything }: PlanContext,
+  what: string,
+): Promise<void> {
+  const limit = answerOf(await attempt(() => everything.backupLimit(node, id)));
+  const counted = stored.filter((backup) => !backup.protected).length;
+  if (limit === undefined || counted < limit) return;
+  fail('conflict', {
+    what,
+    why: `${id} keeps at most ${countOf(limit, 'backup')} of a guest, and has ${counted} of it`,
+    next: 'delete one in Proxmox, protect one (it then no longer counts), or choose another storage:',
+  });
+}
+
+/** Backup Server keeps equal blocks once, so there the size of the last backup says nothing about the next. */
+export function assertRoomForBackup(
+  chosen: Storage,
+  last: Backup | undefined,
+  node: string,
+  what: string,
+): readonly PlanGuard[] {
+  const { id, free, total } = chosen;
+  if (free === undefined || total === undefined || total === 0) return [];
+  const next = 'free space there, or choose another storage';
+  if (free < total * (1 - MAX_FULLNESS)) {
+    const why = `Storage ${id} is ${formatPercent(1 - free / total)} full, ${formatBytes(free)} are free`;
+    return fail('conflict', { what, why, next });
+  }
+  if (last && chosen.type !== 'pbs' && free < last.size * 1.2) {
+    const why = `Its last backup has ${formatBytes(last.size)}, and ${formatBytes(free)} are free on ${id}`;
+    return fail('conflict', { what, why, next });
+  }
+  return [{ code: `room:${node}/${id}`, says: `storage ${id} of ${node} answers and has room` }];
+}

@@ -1,0 +1,11 @@
+import type { ClusterReader } from '../../../src/core/cluster.ts';
+import { attempt } from '../../cluster/reading/attempt.ts';
+
+/** Proxmox shows backups only to a token that may make them. Rights that cannot be read do not count as lacking. */
+export async function tokenCannotSeeBackups(reader: ClusterReader): Promise<boolean> {
+  const rights = await attempt(() => reader.permissions());
+  if ('failed' in rights || rights.value.size === 0) return false;
+  const rightsByPath = [...rights.value.values()];
+  const holds = (right: string) => rightsByPath.some((held) => held.has(right));
+  return !holds('Datastore.Allocate') && !(holds('VM.Backup') && holds('Datastore.AllocateSpace'));
+}

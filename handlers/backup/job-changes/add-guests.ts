@@ -1,0 +1,154 @@
+import type { Fact } from '../../../src/core/card.ts';
+import type { BackupJob, Guest } from '../../../src/core/cluster.ts';
+import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import { isNodeCall, type PlannedStep, type PlanRisk, type PlanTarget } from '../../../src/core/plan.ts';
+import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
+import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { describeBackupRetention } from '../../../src/core/pve/retention.ts';
+import { countOf } from '../../../src/core/text/format.ts';
+import { guestTarget } from '../../cards/change-cards.ts';
+import { joinPoolStep } from './pool-step.ts';
+import { findBackupJob, joinBackupJobStep, type ThroughNodeIntent } from './steps.ts';
+
+export interface WantedCover {
+  readonly vmid?: readonly string[] | undefined;
+  readonly job?: string | undefined;
+}
+
+/** What a plan must remember for the next one to choose the same job and node. */
+export type BackupJobChoice = ThroughNodeIntent & { readonly job?: string | null };
+
+export type CoverIntent = ThroughNodeIntent & {
+  readonly job: string;
+  /** Each is written as `110 metabase`. */
+  readonly guests: readonly string[];
+  readonly schedule: string;
+  readonly storage: string;
+  readonly keep: string;
+};
+
+/** Plans that guests join one backup job. */
+export async function planBackupCover(
+  wanted: WantedCover,
+  context: PlanContext<BackupJobChoice>,
+): Promise<PlanBody<CoverIntent>> {
+  const { reader, everything } = context;
+  const what = wanted.vmid ? `${wanted.vmid.join(', ')}: no backup job was changed` : 'No backup job was changed';
+  const jobs = await everything.backupJobs();
+  const asked = await findWantedGuests(wanted, jobs, context);
+  if (asked.length === 0)
+    fail('conflict', { what, why: 'Every guest that you may see has a backup job', next: 'nothing to do' });
+  const job = wanted.job === undefined ? defaultJob(jobs, context, what) : findBackupJob(jobs, wanted.job, what);
+  const joining = guestsToAdd(asked, job, what);
+  const step = await addToJobStep(job, joining, context, what);
+  const only = joining.length === 1 ? joining[0] : undefined;
+  let target: PlanTarget = { kind: 'cluster', id: reader.name, name: reader.name };
+  let who = countOf(joining.length, 'guest');
+  let forSome: string | undefined;
+  if (only) {
+    target = guestTarget(only);
+    who = guestLabel(only);
+  } else {
+    forSome = `{root}backup cover job:${job.id} vmid:`;
+  }
+  return {
+    refusal: what,
+    target,
+    title: `Add ${who} to backup job ${job.id}`,
+    intent: {
+      job: job.id,
+      guests: joining.map(({ vmid, name }) => `${vmid} ${name}`),
+      schedule: describeSchedule(job.schedule),
+      storage: job.storage ?? 'local',
+      keep: job.keep ? describeBackupRetention(job.keep) : 'as the storage says',
+      through: isNodeCall(step.call) ? step.call.node : null,
+    },
+    guards: [{ code: `backup-job:${job.id}`, says: `backup job ${job.id} is enabled` }],
+    observations: describeChoice(job, jobs, joining),
+    risks: joiningRisks(job, joining),
+    forSome,
+    steps: [step],
+    reserves: [],
+    locks: [`backup-job/${reader.name}/${job.id}`],
+  };
+}
+
+/** Where no guest is named, all guests without an enabled job are meant. */
+async function findWantedGuests(
+  wanted: WantedCover,
+  jobs: readonly BackupJob[],
+  { reader }: PlanContext<BackupJobChoice>,
+): Promise<readonly Guest[]> {
+  if (wanted.vmid) return Promise.all(wanted.vmid.map((vmid) => reader.findGuest(vmid)));
+  const guests = await reader.guests();
+  return guests.filter((guest) => !jobs.some((job) => job.enabled && backupJobIncludes(job, guest)));
+}
+
+function describeChoice(job: BackupJob, jobs: readonly BackupJob[], joining: readonly Guest[]): readonly Fact[] {
+  const facts = [{ label: 'Guests', value: joining.map(({ vmid, name }) => `${vmid} ${name}`).join(', ') }];
+  if (job.comment) facts.push({ label: 'The job says', value: job.comment });
+  const otherJobs = jobs.filter(({ id, enabled }) => enabled && id !== job.id).map(({ id }) => id);
+  if (otherJobs.length > 0) facts.push({ label: 'Could join instead', value: otherJobs.join(', ') });
+  return facts;
+}
+
+/** Any guest can join such a job, wherever it runs and whichever pool it is in. */
+export const canTakeAnyGuest = ({ enabled, node, pool }: BackupJob): boolean => enabled && !node && !pool;
+
+/** The default is the job of the approved plan, or else the one with most guests, which people mean by “the backup”. */
+function defaultJob(jobs: readonly BackupJob[], { previous }: PlanContext<BackupJobChoice>, what: string): BackupJob {
+  const enabled = jobs.filter(canTakeAnyGuest);
+  const size = (job: BackupJob) => (job.all ? Number.POSITIVE_INFINITY : job.vmids.length);
+  const [largest] = enabled.toSorted((a, b) => size(b) - size(a) || a.id.localeCompare(b.id, 'en'));
+  const approved = enabled.find(({ id }) => id === previous?.intent.job);
+  const chosen = approved ?? largest;
+  if (chosen) return chosen;
+  if (jobs.length === 0)
+    fail('not-found', { what, why: 'There is no backup job', next: 'make one in Proxmox, Datacenter → Backup' });
+  return fail('not-found', {
+    what,
+    why: 'No enabled backup job takes guests of every node',
+    next: `name one: ${jobs.map(({ id }) => `job:${id}`).join(', ')}`,
+  });
+}
+
+/** Returns the guests that the job does not take yet. It refuses if the job could not back one of them up. */
+function guestsToAdd(asked: readonly Guest[], job: BackupJob, what: string): readonly Guest[] {
+  if (!job.enabled) {
+    const next = 'enable it in Proxmox, Datacenter → Backup, or choose another job';
+    fail('conflict', { what, why: `Backup job ${job.id} is disabled: it backs up nobody`, next });
+  }
+  const onOtherNode = asked.find(({ node }) => job.node !== undefined && node !== job.node);
+  if (onOtherNode) {
+    const why = `Backup job ${job.id} only takes guests on ${job.node ?? 'its own node'}, and ${guestLabel(onOtherNode)} is on ${onOtherNode.node}`;
+    fail('conflict', { what, why, next: 'choose another job: {root}backup jobs' });
+  }
+  const distinct = [...new Map(asked.map((guest) => [guest.vmid, guest])).values()];
+  const joining = distinct.filter((guest) => !backupJobIncludes(job, guest)).toSorted((a, b) => a.vmid - b.vmid);
+  if (joining.length === 0)
+    fail('conflict', { what, why: `Backup job ${job.id} takes them already`, next: 'nothing to do' });
+  return joining;
+}
+
+function addToJobStep(
+  job: BackupJob,
+  joining: readonly Guest[],
+  context: PlanContext<BackupJobChoice>,
+  what: string,
+): Promise<PlannedStep> {
+  if (job.pool !== undefined) return joinPoolStep(job, job.pool, joining, context, what);
+  const vmids = joining.map(({ vmid }) => vmid);
+  return joinBackupJobStep(job, vmids, context, what);
+}
+
+function joiningRisks(job: BackupJob, joining: readonly Guest[]): readonly PlanRisk[] {
+  if (job.pool !== undefined)
+    return [
+      { code: 'joins-pool', says: `They join pool ${job.pool}: whoever has rights on it then has them here too.` },
+    ];
+  if (!job.all) return [];
+  const names = joining.map(({ vmid, name }) => `${vmid} ${name}`).join(', ');
+  return [{ code: 'was-excluded', says: `Somebody left ${names} out of this job, perhaps for a reason.` }];
+}

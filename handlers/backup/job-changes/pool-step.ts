@@ -1,0 +1,49 @@
+import type { BackupJob, Guest } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { ApiCall, PlannedStep, Probe } from '../../../src/core/plan.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { tokenHasPrivilege } from '../../operations/token-rights.ts';
+
+/** A job for a pool takes every guest in that pool, and a guest can be in one pool only. */
+export async function joinPoolStep(
+  job: BackupJob,
+  pool: string,
+  joining: readonly Guest[],
+  context: PlanContext,
+  what: string,
+): Promise<PlannedStep<ApiCall>> {
+  const inOtherPool = joining.find((guest) => guest.pool);
+  if (inOtherPool?.pool) {
+    const why = `Backup job ${job.id} takes pool ${pool}, and ${guestLabel(inOtherPool)} is in pool ${inOtherPool.pool}`;
+    fail('conflict', { what, why, next: 'choose another job: {root}backup jobs' });
+  }
+  const vmids = joining.map(({ vmid }) => vmid);
+  const byHand = `pvesh set /pools --poolid ${pool} --vms ${vmids.join(',')}`;
+  if (!(await tokenHasPrivilege(context, 'Pool.Allocate', `/pool/${pool}`))) {
+    const why = `Backup job ${job.id} takes pool ${pool}, and the bot's token may not add guests to it`;
+    fail('no-privilege', { what, why, next: `on any node, as root: ${byHand}` });
+  }
+  const probe = (want: boolean): Probe => ({ kind: 'backup-job-takes', job: job.id, vmids, want });
+  const call = (extraParams: ApiCall['params']): ApiCall => ({
+    method: 'PUT',
+    path: '/pools',
+    params: { poolid: pool, vms: vmids.join(','), ...extraParams },
+  });
+  return {
+    name: 'backup-job',
+    says: `Adding ${vmids.join(', ')} to pool ${pool}`,
+    call: call({}),
+    probe: probe(true),
+    repeat: 'refused',
+    undo: [
+      {
+        says: `Taking ${vmids.join(', ')} out of pool ${pool} again`,
+        call: call({ delete: 1 }),
+        probe: probe(false),
+        needsMarker: false,
+      },
+    ],
+    byHand: [byHand],
+  };
+}

@@ -1,0 +1,120 @@
+import type { BackupJob } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { Failed, fail } from '../../../src/core/failure.ts';
+import type { ApiCall, BackupJobMembers, NodeCall, PlannedStep, Probe, UndoCall } from '../../../src/core/plan.ts';
+import { apiPath } from '../../../src/core/pve/api-path.ts';
+import { backupJobMemberParams } from '../../../src/core/pve/backup-jobs.ts';
+import { tokenHasPrivilege } from '../../operations/token-rights.ts';
+
+/**
+ * These functions change a backup job. Proxmox asks for Sys.Modify on everything, so a node does it where the token has
+ * no such right.
+ */
+
+export function findBackupJob(jobs: readonly BackupJob[], wanted: string, what: string): BackupJob {
+  const found =
+    jobs.find(({ id }) => id === wanted) ?? jobs.find(({ id }) => id.toLowerCase() === wanted.toLowerCase());
+  if (found) return found;
+  let next = 'make one in Proxmox, Datacenter → Backup';
+  if (jobs.length > 0) next = `choose one of ${jobs.map(({ id }) => `job:${id}`).join(', ')}`;
+  return fail('not-found', { what, why: `There is no backup job ${wanted}`, next });
+}
+
+export const backupJobPath = ({ id }: Pick<BackupJob, 'id'>): string => apiPath('cluster', 'backup', id);
+
+/** `through` is the node that changes the job. It is null where the bot's token does that. */
+export type ThroughNodeIntent = { readonly through?: string | null };
+
+/** Says whether the bot's token may change this job without a node. */
+export const tokenMayChangeJob = async (context: Pick<PlanContext, 'everything'>, { storage = 'local' }: BackupJob) =>
+  (await tokenHasPrivilege(context, 'Sys.Modify', '/')) &&
+  (await tokenHasPrivilege(context, 'Datastore.Allocate', `/storage/${storage}`));
+
+/**
+ * Finds a node that accepts the call in a dry run; that of the approved plan is tried first. If none does, the refusal
+ * says what to type by hand.
+ */
+export async function findNodeForCall(
+  call: Pick<NodeCall, 'verb' | 'args'>,
+  { everything, nodes, previous, reader }: PlanContext<ThroughNodeIntent>,
+  what: string,
+  byHand: string,
+): Promise<NodeCall> {
+  const approvedNode = previous?.intent.through;
+  const online = (await everything.nodes()).filter((node) => node.online && nodes.has(node.name));
+  const names = online.map(({ name }) => name).sort((a, b) => Number(b === approvedNode) - Number(a === approvedNode));
+  let firstRefusal: Failed | undefined;
+  for (const node of names) {
+    try {
+      await nodes.dryRun({ ...call, node });
+      return { ...call, node, cluster: reader.name };
+    } catch (error) {
+      if (!(error instanceof Failed)) throw error;
+      firstRefusal ??= error;
+    }
+  }
+  const next = `on any node, as root: ${byHand}`;
+  if (!firstRefusal) {
+    const why = "The bot's token may not change a backup job, and the bot has SSH access to no node that is online";
+    return fail('no-privilege', { what, why, next });
+  }
+  const { kind, why } = firstRefusal.failure;
+  return fail(
+    kind,
+    { what, why: `${names[0] ?? 'A node'}: ${why}`, next: `${next}; or update bascule-node there` },
+    firstRefusal,
+  );
+}
+
+/** Reading back is part of the step: of two changes at once Proxmox keeps the later one only. */
+const READ_BACK_SECONDS = 30;
+
+/** The step adds guests to a job's list, or takes them off the exclusions of a job for all guests. */
+export async function joinBackupJobStep(
+  job: BackupJob,
+  vmids: readonly number[],
+  context: PlanContext<ThroughNodeIntent>,
+  what: string,
+): Promise<PlannedStep<ApiCall | NodeCall>> {
+  const byHand = manualJoinCommand(job, vmids);
+  const effect = await membersCall(job, vmids, context, what, byHand);
+  const probe = (want: boolean): Probe => ({ kind: 'backup-job-takes', job: job.id, vmids, want });
+  const undo: UndoCall = {
+    says: `Taking ${vmids.join(', ')} out of backup job ${job.id} again`,
+    call: effect('leave'),
+    probe: probe(false),
+    needsMarker: false,
+  };
+  return {
+    name: 'backup-job',
+    says: `Adding ${vmids.join(', ')} to backup job ${job.id}`,
+    call: effect('join'),
+    probe: probe(true),
+    repeat: 'refused',
+    settle: { probe: probe(true), seconds: READ_BACK_SECONDS },
+    otherwise: `somebody changed the job at the same time: see {root}backup jobs, then ask again`,
+    undo: [undo],
+    byHand: [byHand],
+  };
+}
+
+/** The token makes the call where it may, and a node otherwise. */
+async function membersCall(
+  job: BackupJob,
+  vmids: readonly number[],
+  context: PlanContext<ThroughNodeIntent>,
+  what: string,
+  byHand: string,
+): Promise<(change: BackupJobMembers['change']) => ApiCall | NodeCall> {
+  if (await tokenMayChangeJob(context, job))
+    return (change) => ({ method: 'PUT', path: backupJobPath(job), params: {}, members: { change, vmids } });
+  const args = { job: job.id, vmids, join: true };
+  const call = await findNodeForCall({ verb: 'backup.cover', args }, context, what, byHand);
+  return (change) => ({ ...call, args: { ...args, join: change === 'join' } });
+}
+
+function manualJoinCommand(job: BackupJob, vmids: readonly number[]): string {
+  const [changed] = Object.entries(backupJobMemberParams(job, { change: 'join', vmids }) ?? {});
+  const [name, value] = changed ?? ['vmid', vmids.join(',')];
+  return `pvesh set ${backupJobPath(job)} --${name} ${value}`;
+}

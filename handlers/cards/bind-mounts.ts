@@ -1,0 +1,56 @@
+import { readGuestsWithDetail } from '../../src/core/changes/changed-guests.ts';
+import type { ClusterReader, Guest, GuestDetail } from '../../src/core/cluster.ts';
+import { bindMountsOf } from '../guest/bind-mounts.ts';
+
+/** Snapshots, backups, replicas and sizes all leave bind mounts out, and their cards say so with these lines. */
+
+const WARNINGS = {
+  snapshot: 'NOT in snapshots of Proxmox',
+  rollback: 'NOT rolled back',
+  backup: 'NOT backed up',
+  replication: 'NOT replicated',
+  move: 'NOT moved along',
+  size: 'NOT in these sizes',
+  destroy: 'NOT deleted, and in no backup of Proxmox',
+  all: 'NOT in its sizes, snapshots, replicas or backups of Proxmox',
+  recovery: 'NOT in replicas or backups of Proxmox',
+} as const;
+
+export type BindMountTopic = keyof typeof WARNINGS;
+
+/** Gives the line for a card about one guest, or none if it has no bind mount. */
+export function bindMountWarning(guest: GuestDetail, topic: BindMountTopic): readonly string[] {
+  const mounts = bindMountsOf(guest).map(({ key, mountpoint }) => `${key} ${mountpoint}`);
+  if (mounts.length === 0) return [];
+  const kind = mounts.length === 1 ? 'a bind mount' : 'bind mounts';
+  return [`${WARNINGS[topic]}: ${shortList(mounts)} (${kind}).`];
+}
+
+/** Gives the line for a card about several guests. */
+export function bindMountWarningOfAll(guests: readonly GuestDetail[], topic: BindMountTopic): readonly string[] {
+  const names = guests.filter((guest) => bindMountsOf(guest).length > 0).map(({ vmid, name }) => `${vmid} ${name}`);
+  if (names.length === 0) return [];
+  return [`${WARNINGS[topic]}: the bind mounts of ${shortList(names)}.`];
+}
+
+/** Each configuration costs one call of the API. */
+const MAX_CONFIGS_READ = 200;
+
+/** Gives the line for several guests whose configurations have not been read yet. */
+export async function readBindMountWarning(
+  guests: readonly Guest[],
+  topic: BindMountTopic,
+  reader: ClusterReader,
+): Promise<readonly string[]> {
+  const vmids = new Set(guests.filter(({ type }) => type === 'lxc').map(({ vmid }) => vmid));
+  if (vmids.size > MAX_CONFIGS_READ) return [`${WARNINGS[topic]}: bind mounts, where a container has any.`];
+  const details = [...(await readGuestsWithDetail(vmids, reader)).values()].flatMap(({ detail }) => detail ?? []);
+  return bindMountWarningOfAll(details, topic);
+}
+
+const MAX_NAMED = 4;
+
+function shortList(names: readonly string[]): string {
+  if (names.length <= MAX_NAMED + 1) return names.join(', ');
+  return `${names.slice(0, MAX_NAMED).join(', ')} and ${names.length - MAX_NAMED} more`;
+}

@@ -1,0 +1,99 @@
+import type { Fact } from '../../src/core/card.ts';
+import {
+  type RequestRecord,
+  type RequestState,
+  type RunRecord,
+  requesterReason,
+  type StepRecord,
+} from '../../src/core/request.ts';
+import { formatAge, formatIsoDateTime } from '../../src/core/text/format.ts';
+import { toSeconds } from '../../src/core/time-units.ts';
+import { quoteIfNeeded } from '../guest/file-paths.ts';
+
+/** This file puts requests and runs into words. */
+
+/** In these states something may still happen. */
+export const OPEN_REQUEST_STATES: readonly RequestState[] = ['waiting', 'approved', 'running', 'undoing', 'in-doubt'];
+
+const REQUEST_STATES: Readonly<Record<RequestState, string>> = {
+  waiting: 'waiting for approval',
+  approved: 'approved, about to run',
+  running: 'running',
+  undoing: 'being undone',
+  done: 'done',
+  failed: 'failed',
+  'in-doubt': 'result UNKNOWN',
+  denied: 'denied',
+  withdrawn: 'cancelled',
+  expired: 'expired',
+  superseded: 'replaced by a newer plan',
+};
+
+export function requestStateText(state: RequestState): string {
+  return REQUEST_STATES[state];
+}
+
+/** Lists who voted how. Votes on an older plan do not count, and their lines say so. */
+export function voteLines(request: RequestRecord, zone: string): readonly string[] {
+  const verbs = {
+    approve: 'approved',
+    deny: 'denied',
+    confirm: 'confirmed',
+    proof: 'proved the account',
+    'break-glass': 'used the EMERGENCY OVERRIDE',
+  } as const;
+  return request.votes.map((vote) => {
+    const outdated = vote.fingerprint === request.fingerprint ? '' : ' (an older plan: does not count)';
+    const reason = vote.reason ? `: ${vote.reason}` : '';
+    return `${formatIsoDateTime(vote.at, zone)} ${vote.person} ${verbs[vote.kind]}${outdated}${reason}`;
+  });
+}
+
+export function requestFacts(request: RequestRecord, zone: string, now: number): readonly Fact[] {
+  let state = requestStateText(request.state);
+  if (request.note) state += `: ${asOneLine(request.note)}`;
+  const facts: Fact[] = [
+    { label: 'State', value: state },
+    {
+      label: 'Asked by',
+      value: `${request.requester} on ${request.actor.platform}, ${formatIsoDateTime(request.createdAt, zone)}`,
+    },
+  ];
+  const reason = requesterReason(request);
+  if (reason !== '') facts.push({ label: 'Reason', value: asOneLine(reason) });
+  facts.push(
+    { label: 'Risk', value: [request.risk, ...request.plan.risks.map((risk) => risk.code)].join(', ') },
+    { label: 'Typed', value: commandLineOf(request) },
+  );
+  const secondsLeft = toSeconds(request.expiresAt - now);
+  if (request.state === 'waiting' && secondsLeft > 0)
+    facts.push({ label: 'Expires', value: `in ${formatAge(secondsLeft)}` });
+  if (request.endedAt !== undefined) facts.push({ label: 'Ended', value: formatIsoDateTime(request.endedAt, zone) });
+  return facts;
+}
+
+/** A card's cells and facts are of one line each. */
+export const asOneLine = (text: string): string => text.trim().replaceAll(/\s*\n\s*/g, '; ');
+
+function commandLineOf({ command, options }: RequestRecord): string {
+  return [command, ...Object.entries(options).map(([name, value]) => `${name}:${quoteIfNeeded(value)}`)].join(' ');
+}
+
+const STEP_STATES: Readonly<Record<StepRecord['state'], string>> = {
+  pending: 'not started',
+  intent: 'running',
+  done: 'done',
+  failed: 'FAILED',
+  'in-doubt': 'result UNKNOWN',
+  undone: 'undone',
+  'undo-failed': 'NOT UNDONE',
+};
+
+export function stepRows(run: RunRecord): readonly (readonly string[])[] {
+  return run.steps.map((step) => [step.says, STEP_STATES[step.state], timeTaken(step), asOneLine(step.note)]);
+}
+
+function timeTaken({ startedAt, endedAt }: StepRecord): string {
+  if (startedAt === undefined || endedAt === undefined) return '';
+  return formatAge(toSeconds(endedAt - startedAt));
+}

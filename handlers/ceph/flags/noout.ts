@@ -1,0 +1,77 @@
+import { z } from 'zod';
+import type { CephSummary } from '../../../src/core/ceph.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import { endStampSchema, type KeptRecords, readRecords } from '../../../src/core/kept-records.ts';
+import type { Effect, PlannedStep, PlanRisk, Probe } from '../../../src/core/plan.ts';
+import { countOf } from '../../../src/core/text/format.ts';
+import { findNodeForCall } from '../../backup/job-changes/steps.ts';
+import { tokenHasPrivilege } from '../../operations/token-rights.ts';
+
+/** This file sets Ceph's flag noout and reads the record of when it ends. Ceph itself knows no end. */
+
+/** This names both the schedule and the kind of record. A record's key is the cluster. */
+export const NOOUT = 'ceph-noout';
+
+const nooutSchema = z.strictObject({ cluster: z.string(), until: endStampSchema, by: z.string(), reason: z.string() });
+export type NooutRecord = z.infer<typeof nooutSchema>;
+
+export const readNooutRecord = async (kept: KeptRecords, cluster: string): Promise<NooutRecord | undefined> =>
+  (await readRecords(kept, NOOUT, nooutSchema)).find((noout) => noout.cluster === cluster);
+
+export const cephLock = (cluster: string): string => `ceph/${cluster}`;
+
+export const NO_CEPH = 'The node that Bascule talks to has no Ceph';
+
+export const nooutCommand = (on: boolean): string => `ceph osd ${on ? 'set' : 'unset'} noout`;
+
+/** `through` is the node that changes the flag, for the plan's intent. It is null where the token does that. */
+export async function nooutStep(
+  on: boolean,
+  context: PlanContext,
+  what: string,
+): Promise<{ readonly step: PlannedStep; readonly through: string | null }> {
+  const call = await callThroughNode(on, context, what);
+  const setTo = (want: boolean): { says: string; call: Effect; probe: Probe } => {
+    const says = want ? 'Setting noout' : 'Unsetting noout';
+    const probe: Probe = { kind: 'ceph-noout', want };
+    if (call) return { says, call: { ...call, args: { on: want } }, probe };
+    return { says, call: { method: 'PUT', path: '/cluster/ceph/flags/noout', params: { value: Number(want) } }, probe };
+  };
+  const settle = { probe: setTo(on).probe, seconds: 30 };
+  return {
+    through: call?.node ?? null,
+    step: {
+      name: 'flag',
+      ...setTo(on),
+      repeat: 'refused',
+      settle,
+      undo: [{ ...setTo(!on), needsMarker: false }],
+      byHand: [nooutCommand(on)],
+    },
+  };
+}
+
+/** Proxmox asks for Sys.Modify on everything, so a node does it where the token has no such right. */
+async function callThroughNode(on: boolean, context: PlanContext, what: string) {
+  if (await tokenHasPrivilege(context, 'Sys.Modify', '/')) return undefined;
+  if (!(await context.everything.nodes()).some(({ name, online }) => online && context.nodes.has(name)))
+    fail('no-privilege', {
+      what,
+      why: "The bot's token may not change flags of Ceph, and the bot has SSH access to no node that is online",
+      next: `on a node with Ceph, as root: ${nooutCommand(on)}`,
+    });
+  return findNodeForCall({ verb: 'ceph.noout', args: { on } }, context, what, nooutCommand(on));
+}
+
+/** Returns the reason why a person must decide whether noout is unset, if there is one. */
+export function riskOfUnsettingNoout(ceph: CephSummary | undefined): PlanRisk | undefined {
+  if (ceph?.noout === undefined)
+    return { code: 'ceph-unknown', says: `${NO_CEPH}. If other nodes have, run there: ${nooutCommand(false)}` };
+  if (!ceph.noout || ceph.disksDown === 0) return undefined;
+  const down = ceph.disksDown === undefined ? 'Disks may be' : countOf(ceph.disksDown, 'disk');
+  return {
+    code: 'disks-down',
+    says: `${down} still down. Without noout, Ceph copies all that data to other disks: guests can be slow for hours.`,
+  };
+}

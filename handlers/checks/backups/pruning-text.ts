@@ -1,0 +1,105 @@
+import type { Fact } from '../../../src/core/card.ts';
+import type { CheckContext } from '../../../src/core/changes/check.ts';
+import type { Backup, Guest } from '../../../src/core/cluster.ts';
+import { describeBackupRetention } from '../../../src/core/pve/retention.ts';
+import { countOf, formatBytes, formatDateWithYear, formatTimeOfDay } from '../../../src/core/text/format.ts';
+import { toMs } from '../../../src/core/time-units.ts';
+import { backupsLostBy, type PruneRule, type Pruning } from '../../backup/losses/lost-backups.ts';
+import { restoresOwnVmid } from '../../guest/used-vmids.ts';
+
+/** These texts say which backups are deleted. Somebody may need just one of them, so each is named with its day and size. */
+
+/** Slack cuts a line after so many characters. A list that does not fit into the danger goes into the facts below it. */
+const LONGEST_LINE = 600;
+const HOW_TO_KEEP = 'To keep one, protect it in Proxmox first.';
+
+/** A longer list is shortened to stretches, "all 12 from … to …", and goes on in further facts after so many entries. */
+const LONGEST_LIST = 10;
+const SHORTEST_STRETCH = 4;
+const ENTRIES_OF_FACT = 6;
+
+export const describePruneRule = ({ job, keep }: PruneRule): string =>
+  `job ${job} (keeps ${describeBackupRetention(keep)})`;
+
+export function describePrunedBackups(
+  losses: readonly Pruning[],
+  context: CheckContext,
+): { readonly says: string; readonly facts: readonly Fact[] } {
+  const all = losses.flatMap(backupsLostBy);
+  const lines = losses.map((loss) => `${summarizePruning(loss, context)} ${listText(loss, context)}`);
+  const whole = [...lines, HOW_TO_KEEP].join(' ');
+  if (whole.length <= LONGEST_LINE) return { says: whole, facts: [] };
+  const jobs = [...new Set(losses.flatMap(({ rules }) => rules.map(describePruneRule)))].join(' with ');
+  const owners = [...new Map(losses.map(({ guest }) => [guest.vmid, guest])).values()];
+  const [firstLoss] = losses;
+  let whose = countOf(owners.length, 'guest');
+  if (firstLoss && owners.length === 1) whose = describeBackupOwner(firstLoss.guest, context);
+  const atOnce = losses.reduce((sum, { first }) => sum + first.length, 0);
+  const oldestAt = all.reduce((least, { at }) => Math.min(least, at), Infinity);
+  const oldest = formatDateWithYear(toMs(oldestAt), context.zone);
+  const deletes = losses.every(({ onlyRotates }) => onlyRotates) ? 'in time deletes' : 'DELETES';
+  return {
+    says: `Backup ${jobs} ${deletes} ${countOf(all.length, 'backup')} of ${whose}, ${atOnce || 'none'} of them with its next run. The oldest is of ${oldest}. ${HOW_TO_KEEP}`,
+    facts: losses.flatMap((loss) =>
+      prunedBackupFacts(`Deleted of ${describeBackupOwner(loss.guest, context)}`, loss, context),
+    ),
+  };
+}
+
+/** Says how many backups are deleted, without their days. */
+export function summarizePruning(loss: Pruning, context: CheckContext): string {
+  const backups = `${countOf(backupsLostBy(loss).length, 'backup')} of ${describeBackupOwner(loss.guest, context)} on ${loss.storage}`;
+  const jobs = `Backup ${loss.rules.map(describePruneRule).join(' with ')}`;
+  if (loss.onlyRotates) return `${jobs} in time deletes ${backups}, as it does its own.`;
+  return `${jobs} DELETES ${backups}.`;
+}
+
+/** Says when they go, and then which. */
+function listsByTime({ all, first, later }: Pruning, { zone }: CheckContext) {
+  const whenLater = first.length > 0 ? 'Over the following runs' : 'Not with its next run, but with later ones';
+  const lists = [
+    { when: 'With its next run', backups: first },
+    { when: whenLater, backups: later },
+  ];
+  return lists
+    .filter(({ backups }) => backups.length > 0)
+    .map(({ when, backups }) => ({ when, entries: listEntries(backups, all, zone) }));
+}
+
+const listText = (loss: Pruning, context: CheckContext): string =>
+  listsByTime(loss, context)
+    .map(({ when, entries }) => `${when}: ${entries.join(', ')}.`)
+    .join(' ');
+
+/** Spreads the list over as many facts as it takes for none to be cut. */
+export function prunedBackupFacts(label: string, loss: Pruning, context: CheckContext): readonly Fact[] {
+  const value = listText(loss, context);
+  if (label.length + value.length < LONGEST_LINE) return [{ label, value }];
+  return listsByTime(loss, context).flatMap(({ when, entries }) => {
+    const parts = Map.groupBy(entries, (_, index) => Math.floor(index / ENTRIES_OF_FACT));
+    return [...parts.values()].map((group) => ({ label, value: `${when}: ${group.join(', ')}.` }));
+  });
+}
+
+/** A stretch ends at each backup that is not in the list, so that “all” is exact. */
+function listEntries(backups: readonly Backup[], all: readonly Backup[], zone: string): readonly string[] {
+  const day = ({ at }: Backup) => formatDateWithYear(toMs(at), zone);
+  const describeOne = (backup: Backup) => `${day(backup)} (${formatBytes(backup.size)})`;
+  if (backups.length <= LONGEST_LIST) return backups.map(describeOne);
+  const dayAndMinute = (backup: Backup) => `${day(backup)} ${formatTimeOfDay(toMs(backup.at), zone).slice(0, 5)}`;
+  const stretches = Map.groupBy(backups, (backup, index) => all.indexOf(backup) - index);
+  return [...stretches.values()].flatMap((group) => {
+    const [first, last] = [group[0], group.at(-1)];
+    if (!first || !last || group.length < SHORTEST_STRETCH) return group.map(describeOne);
+    const bytes = group.reduce((sum, backup) => sum + backup.size, 0);
+    return [`all ${group.length} from ${dayAndMinute(first)} to ${dayAndMinute(last)} (${formatBytes(bytes)})`];
+  });
+}
+
+/** Backups under the number of a new guest are those of an earlier one, unless it is made from one of them. */
+export function describeBackupOwner(guest: Guest, { changes, label }: CheckContext): string {
+  const inheritsBackups = changes.some(
+    (change) => change.kind === 'create' && change.vmid === guest.vmid && !restoresOwnVmid(change),
+  );
+  return inheritsBackups ? `the earlier guest ${guest.vmid}` : label(guest);
+}

@@ -1,0 +1,156 @@
+import type { ChangeOf } from '../../../src/core/changes/change.ts';
+import type { CheckContext } from '../../../src/core/changes/check.ts';
+import type { GuestSetup } from '../../../src/core/cluster.ts';
+import { attempt } from '../../cluster/reading/attempt.ts';
+import { checkCanBeRecoveredOn } from '../../failover/lost-guest.ts';
+import type { MigrationFacts } from '../../guest/migration/facts.ts';
+import { assumeNodeEmptied, assumeNodeReturned, readMigrationFacts } from '../../guest/migration/read-facts.ts';
+import { judgeMigrationTarget } from '../../guest/migration/targets.ts';
+import { checkCanBeCreatedOn, type GuestToCreate, withoutHookScript } from '../../guest/placement/new-guest.ts';
+import {
+  mergeVerdicts,
+  NO_OBJECTION,
+  obstacleKind,
+  obstaclesAsRisk,
+  type PlacementVerdict,
+  riskVerdict,
+} from '../../guest/placement/verdict.ts';
+
+/** These functions answer "Can it run there?" for each way in which a plan puts a guest on a node. */
+
+export async function judgeMovedGuest(change: ChangeOf<'move'>, context: CheckContext): Promise<PlacementVerdict> {
+  const listed = context.guest(change.vmid);
+  // The check `node-online` refuses a guest that cannot be read.
+  if (!listed || !context.configured(change.vmid) || listed.node === change.target) return NO_OBJECTION;
+  const [guest, factsNow] = await Promise.all([
+    context.everything.guestDetail(listed),
+    readMigrationFacts(listed, context),
+  ]);
+  const facts = afterMaintenance(factsNow, context);
+  const node = facts.nodes.find(({ name }) => name === change.target);
+  if (!node) return NO_OBJECTION;
+  const place = judgeMigrationTarget(node, guest, facts);
+  // Emptied nodes have a check of their own.
+  const against = place.against.filter(({ code }) => code !== 'maintenance');
+  const isForWholeNode = context.changes.some(
+    ({ kind }) => kind === 'node-emptied' || kind === 'node-returned' || kind === 'maintenance',
+  );
+  // A plan for a whole node adds up the memory of all its guests, and means them to come home.
+  const risks = place.risks.filter(
+    ({ code }) => !isForWholeNode || (code !== 'memory-tight' && code !== 'ha-failback'),
+  );
+  const isByHa = context.plan.steps.some(({ causes }) => causes?.includes(change));
+  if (!isByHa) return { against, risks };
+  // HA follows the rules that hold by then. What only makes its move fail leaves the guest running where it is.
+  const remaining = against.filter(({ code }) => !code.startsWith('ha-'));
+  const failingMove = remaining.filter((obstacle) => !LEAVES_GUEST_DOWN.has(obstacleKind(obstacle)));
+  return mergeVerdicts([
+    { against: remaining.filter((obstacle) => LEAVES_GUEST_DOWN.has(obstacleKind(obstacle))), risks },
+    ...failingMove.map(({ why }) => riskVerdict('move-may-fail', `HA may fail to move it to ${node.name}: ${why}.`)),
+  ]);
+}
+
+/** With these obstacles Proxmox moves the guest all the same, and it is down afterwards. */
+const LEAVES_GUEST_DOWN = new Set(['bridge', 'snippet', 'cores', 'processor']);
+
+function afterMaintenance(factsNow: MigrationFacts, { changes }: CheckContext): MigrationFacts {
+  let facts = factsNow;
+  for (const change of changes) {
+    switch (change.kind) {
+      case 'node-emptied':
+      case 'node-off':
+        facts = assumeNodeEmptied(facts, change.node);
+        break;
+      case 'node-returned':
+        facts = assumeNodeReturned(facts, change.node);
+        break;
+      case 'maintenance':
+        facts = change.enable ? assumeNodeEmptied(facts, change.node) : assumeNodeReturned(facts, change.node);
+        break;
+      default:
+        break;
+    }
+  }
+  return facts;
+}
+
+/** Nothing is refused: the only copy of the guest may lie on that node. */
+export async function judgeRecoveredGuest(
+  change: ChangeOf<'recover'>,
+  context: CheckContext,
+): Promise<PlacementVerdict> {
+  const { vmid, from, target } = change;
+  const guest = context.guest(vmid);
+  if (!guest) return NO_OBJECTION;
+  const verdict = await attempt(async () => {
+    const lost = await context.nodes.lostGuest(target, { vmid, type: guest.type, from });
+    return (await checkCanBeRecoveredOn([target], guest, lost, context.everything)).get(target) ?? NO_OBJECTION;
+  });
+  if ('failed' in verdict)
+    return riskVerdict('may-not-start', `Whether it can run on ${target} cannot be checked: ${verdict.failed}.`);
+  const { against, risks } = verdict.value;
+  const nodeBound = against.filter(
+    (obstacle) => obstacleKind(obstacle) === 'mount' || obstacleKind(obstacle) === 'device',
+  );
+  return mergeVerdicts([
+    ...nodeBound.map(({ why }) =>
+      riskVerdict('tied-to-node', `${why}: without the same on ${target} it does not start.`),
+    ),
+    ...risks.map(({ code, says }) => riskVerdict(code === 'devices' ? 'tied-to-node' : code, says)),
+    obstaclesAsRisk(
+      against.filter((obstacle) => !nodeBound.includes(obstacle)),
+      target,
+    ),
+    await checkNodeProgramVersion(target, guest.type, context),
+  ]);
+}
+
+const UNREPORTED_SETTINGS = {
+  lxc: 'raw mounts (lxc.mount.entry) and id map',
+  qemu: 'cloud-init snippets and shared folders',
+} as const;
+
+async function checkNodeProgramVersion(
+  node: string,
+  type: keyof typeof UNREPORTED_SETTINGS,
+  { nodes }: CheckContext,
+): Promise<PlacementVerdict> {
+  const reportsSettings = await attempt(() => nodes.reportsNodeTies(node));
+  if ('failed' in reportsSettings || reportsSettings.value) return NO_OBJECTION;
+  const says = `Its ${UNREPORTED_SETTINGS[type]} could NOT be checked, since the program on ${node} is of an earlier release. If it has any, it may not start there.`;
+  return riskVerdict('ties-unread', says);
+}
+
+export async function judgeCreatedGuest(
+  change: ChangeOf<'create' | 'replace'>,
+  context: CheckContext,
+): Promise<PlacementVerdict> {
+  const { everything, changes } = context;
+  const { node, type, given, vmid } = change;
+  const starts = changes.some((other) => other.kind === 'start' && other.vmid === vmid);
+  const archived = await archivedSetup(change, context);
+  // A new container uses next to no memory, and a guest that is replaced gives its own back first.
+  const isAdded = change.kind === 'create' && archived !== undefined;
+  const toCreate: GuestToCreate = { type, given, archived, starts: starts && isAdded };
+  const verdict = (await checkCanBeCreatedOn([node], toCreate, everything)).get(node) ?? NO_OBJECTION;
+  const { against, risks } = verdict;
+  if (!isAdded || starts || against.length === 0 || against.some((obstacle) => obstacleKind(obstacle) === 'right'))
+    return verdict;
+  // Where no node could start it as it was, its data is still worth having back.
+  const allNodes = (await everything.nodes()).map(({ name }) => name);
+  const elsewhere = [...(await checkCanBeCreatedOn(allNodes, toCreate, everything)).values()];
+  if (elsewhere.some((other) => other.against.length === 0)) return verdict;
+  return mergeVerdicts([{ against: [], risks }, obstaclesAsRisk(against, node)]);
+}
+
+async function archivedSetup(
+  { backup, kind, node, vmid }: ChangeOf<'create' | 'replace'>,
+  context: CheckContext,
+): Promise<GuestSetup | undefined> {
+  if (backup === undefined) return undefined;
+  const { setup } = await context.everything.backupGuest(node, backup);
+  if (kind === 'create') return withoutHookScript(setup);
+  // The snippets that the guest reads on this node today exist there.
+  const inUse = context.configured(vmid)?.snippets ?? [];
+  return { ...setup, snippets: setup.snippets?.filter(({ volid }) => !inUse.some((used) => used.volid === volid)) };
+}

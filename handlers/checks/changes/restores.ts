@@ -1,0 +1,45 @@
+import type { ArchivedGuest } from '../../../src/core/backups.ts';
+import type { ChangeOf } from '../../../src/core/changes/change.ts';
+import type { CheckContext } from '../../../src/core/changes/check.ts';
+import type { GuestSetup } from '../../../src/core/guests.ts';
+import { readOriginalOfCopy } from '../../guest/restore/copy-notes.ts';
+import { restoreAsRootLine } from '../../guest/restore/root-commands.ts';
+
+type CreationChange = ChangeOf<'create' | 'replace'>;
+
+export const isRestore = ({ backup }: CreationChange): boolean => backup !== undefined;
+
+/** A change that makes a guest out of a backup, with what that backup holds. */
+export interface PlannedRestore {
+  readonly change: CreationChange;
+  readonly archived: ArchivedGuest;
+  /** The settings that the guest has now, where the restore replaces one. */
+  readonly present: GuestSetup | undefined;
+  /** A restore that is no copy takes the place of the guest in the backup, and is relied on as that was. */
+  readonly isCopy: boolean;
+  /** The advice for where only root can restore it. */
+  readonly asRoot: string;
+}
+
+export async function readPlannedRestores(
+  changes: readonly CreationChange[],
+  context: CheckContext,
+): Promise<readonly PlannedRestore[]> {
+  const restores = changes.map(async (change) => {
+    const { backup, given, kind, node, vmid } = change;
+    if (backup === undefined) return [];
+    const isCopy = kind === 'create' && readOriginalOfCopy(given['description']) !== undefined;
+    const archived = await context.everything.backupGuest(node, backup);
+    const asRoot = `${precaution(change, isCopy)}as root on ${node}: ${restoreAsRootLine(change, backup, isCopy)}`;
+    const present = kind === 'replace' ? context.configured(vmid) : undefined;
+    return [{ change, archived, present, isCopy, asRoot }];
+  });
+  return (await Promise.all(restores)).flat();
+}
+
+/** By hand, nothing is backed up first and no copy is disconnected. */
+function precaution({ kind, vmid }: CreationChange, isCopy: boolean): string {
+  if (kind === 'replace') return `back it up with {root}backup run vmid:${vmid}, then restore it `;
+  if (!isCopy) return 'restore it ';
+  return 'restore it by hand, and before you start it, disconnect it and untick Start at boot; ';
+}

@@ -1,0 +1,43 @@
+import type { Guest, NetworkCard } from '../../../src/core/guests.ts';
+import { readOriginalOfCopy } from '../../guest/restore/copy-notes.ts';
+import { addressesOfCard, areOnSameNetwork, connectedCards } from './cards.ts';
+import type { StartingGuest } from './starting-guest.ts';
+
+/** Says what two guests have in common on one network, as the words between their names: `shares the address 10.1.0.102 with`. */
+export function describeAddressClash(first: StartingGuest, second: StartingGuest): string | undefined {
+  const pairs = connectedCards(first).flatMap((card) =>
+    connectedCards(second)
+      .filter((otherCard) => areOnSameNetwork(card, otherCard))
+      .map((otherCard) => [card, otherCard] as const),
+  );
+  for (const [card, otherCard] of pairs) {
+    const address = addressesOfCard(card).find((candidate) => addressesOfCard(otherCard).includes(candidate));
+    if (address) return `shares the address ${address} with`;
+    if (card.mac !== undefined && card.mac === otherCard.mac) return `shares the MAC address ${card.mac} with`;
+  }
+  const isInside = pairs.some(([card, otherCard]) => keepsAddressInside(first.guest, card, otherCard));
+  if (isInside && areCopies(first, second)) return `has the same address inside as ${describeKinship(first, second)},`;
+  return undefined;
+}
+
+/** Says what the second guest is to the first. */
+function describeKinship(first: StartingGuest, second: StartingGuest): string {
+  if (readOriginalOfCopy(first.description)?.vmid === second.guest.vmid) return 'its original';
+  if (readOriginalOfCopy(second.description)?.vmid === first.guest.vmid) return 'its copy';
+  return 'another copy of its original';
+}
+
+/** Proxmox knows the address of a VM only where cloud-init sets it. Two such that differ were set apart on purpose. */
+function keepsAddressInside({ type }: Guest, card: NetworkCard, otherCard: NetworkCard): boolean {
+  if (type === 'lxc') return card.ip === 'manual' && otherCard.ip === 'manual';
+  return addressesOfCard(card).length === 0 || addressesOfCard(otherCard).length === 0;
+}
+
+/** One is a restored copy of the other, or both are copies of one guest. */
+function areCopies(first: StartingGuest, second: StartingGuest): boolean {
+  const family = ({ description, guest }: StartingGuest) => [
+    guest.vmid,
+    readOriginalOfCopy(description)?.vmid ?? guest.vmid,
+  ];
+  return first.guest.type === second.guest.type && family(first).some((vmid) => family(second).includes(vmid));
+}

@@ -1,0 +1,26 @@
+import type { GuestSetup, NetworkCard } from '../../../src/core/guests.ts';
+import { bareIp } from '../../guest/address.ts';
+
+/** These functions read the network cards of a guest, and the addresses on them. */
+
+export const connectedCards = ({ networks }: Pick<GuestSetup, 'networks'>): readonly NetworkCard[] =>
+  networks.filter(({ bridge, linkDown }) => bridge !== undefined && !linkDown);
+
+/** A bridge carries what has no tag as VLAN 1. */
+export const areOnSameNetwork = (card: NetworkCard, other: NetworkCard): boolean =>
+  card.bridge === other.bridge && (card.tag ?? 1) === (other.tag ?? 1);
+
+/** Drops the prefix length, and spells IPv6 in its shortest way. Returns undefined for `dhcp`, `auto`, `manual` or a name. */
+export function normalizeAddress(text: string | undefined): string | undefined {
+  if (!text?.includes(':')) return bareIp(text);
+  const ip = text.replace(/\/.*/s, '');
+  return URL.parse(`http://[${ip}]`)?.hostname.slice(1, -1);
+}
+
+export const normalizeAddresses = (texts: readonly (string | undefined)[]): readonly string[] =>
+  texts.flatMap((text) => normalizeAddress(text) ?? []);
+
+export const addressesOfCard = ({ ip, ip6 }: NetworkCard): readonly string[] => normalizeAddresses([ip, ip6]);
+
+export const gatewaysOfCard = ({ gateway, gateway6 }: NetworkCard): readonly string[] =>
+  normalizeAddresses([gateway, gateway6]);

@@ -1,0 +1,63 @@
+import type { CheckContext } from '../../../src/core/changes/check.ts';
+import type { Guest, GuestDetail } from '../../../src/core/cluster.ts';
+import { mapWithLimit } from '../../../src/core/slices.ts';
+import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import { normalizeAddresses } from './cards.ts';
+
+/** The configurations of other guests, as far as they were read. */
+export interface Neighbours {
+  readonly read: readonly GuestDetail[];
+  /** Their node is off, or did not answer. */
+  readonly unreadable: readonly Guest[];
+  /** How many were left out, since the cluster has too many. */
+  readonly skipped: number;
+}
+
+/** Proxmox reports addresses only guest by guest. So of a long list only the first `most` are read: put the likeliest first. */
+export async function readNeighbours(
+  guests: readonly Guest[],
+  most: number,
+  { everything }: CheckContext,
+): Promise<Neighbours> {
+  const online = new Set((await everything.nodes()).filter((node) => node.online).map(({ name }) => name));
+  const reachable = guests.filter(({ node }) => online.has(node));
+  const answers = await mapWithLimit(reachable.slice(0, most), async (guest) => ({
+    guest,
+    detail: answerOf(await attempt(() => everything.guestDetailFromConfig(guest))),
+  }));
+  const offline = guests.filter(({ node }) => !online.has(node));
+  const unanswered = answers.filter(({ detail }) => !detail).map(({ guest }) => guest);
+  return {
+    read: answers.flatMap(({ detail }) => detail ?? []),
+    unreadable: [...offline, ...unanswered],
+    skipped: Math.max(0, reachable.length - most),
+  };
+}
+
+/**
+ * Reads every address of a node. Where its interfaces cannot be read, `whole` is false, and there is only the address
+ * by which the cluster knows it.
+ */
+export async function readNodeAddresses(
+  node: string,
+  { everything }: CheckContext,
+): Promise<{ readonly addresses: readonly string[]; readonly whole: boolean }> {
+  const [interfaces, { members }] = await Promise.all([
+    attempt(() => everything.nodeAddresses(node)),
+    everything.membership(),
+  ]);
+  const inCluster = members.find(({ name }) => name === node)?.address;
+  if ('failed' in interfaces) return { addresses: normalizeAddresses([inCluster]), whole: false };
+  return { addresses: normalizeAddresses([...interfaces.value, inCluster]), whole: true };
+}
+
+/** Without a node, HA chooses one, so every node must have the address. */
+export async function nodeHasAddress(
+  node: string | undefined,
+  address: string,
+  context: CheckContext,
+): Promise<boolean> {
+  const nodes = node === undefined ? (await context.everything.nodes()).map(({ name }) => name) : [node];
+  const ofEachNode = await mapWithLimit(nodes, (name) => readNodeAddresses(name, context));
+  return ofEachNode.every(({ addresses }) => addresses.includes(address));
+}

@@ -1,0 +1,38 @@
+import { Failed } from '../../../src/core/failure.ts';
+
+/** These functions handle the expected failures of a question to the cluster. Any other error is thrown on. */
+
+/** The answer, or the reason why there is none. */
+export type Attempt<T> = { readonly value: T } | { readonly failed: string };
+
+/** One part of an answer may be missing without taking the rest with it; the card then says why. */
+export async function attempt<T>(read: () => Promise<T>): Promise<Attempt<T>> {
+  try {
+    return { value: await read() };
+  } catch (error) {
+    if (!(error instanceof Failed)) throw error;
+    return { failed: error.failure.why };
+  }
+}
+
+/** Returns undefined where the attempt failed. */
+export function answerOf<T>(result: Attempt<T>): T | undefined {
+  return 'value' in result ? result.value : undefined;
+}
+
+export function describeAttempt<T>(result: Attempt<T>, format: (value: T) => string): string {
+  if ('failed' in result) return `cannot be read: ${result.failed}`;
+  return format(result.value);
+}
+
+/** Makes a node's refusal that of the command. `nextIfMissing` is what to try when something is not found. */
+export async function withRefusalTitle<T>(what: string, work: () => Promise<T>, nextIfMissing?: string): Promise<T> {
+  try {
+    return await work();
+  } catch (error) {
+    if (!(error instanceof Failed)) throw error;
+    let { next } = error.failure;
+    if (nextIfMissing !== undefined && error.failure.kind === 'not-found') next = nextIfMissing;
+    throw new Failed({ ...error.failure, what, next }, { cause: error });
+  }
+}

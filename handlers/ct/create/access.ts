@@ -1,0 +1,178 @@
+import type { PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import { GRANT_RECORDS, type Grant, grantSchema, readRecords } from '../../../src/core/kept-records.ts';
+import { isNodeCall, type PlannedStep, type PlanRisk } from '../../../src/core/plan.ts';
+import { countOf } from '../../../src/core/text/format.ts';
+import { requireTimeLimit } from '../../options/time-limits.ts';
+import {
+  describeGithubKey,
+  fetchLinkedKeys,
+  githubKeyRisks,
+  requireLinkedPerson,
+} from '../../ssh/github/linked-people.ts';
+import { grantSteps, linuxAccountName, NEW_GRANT_ID, type PlannedGrant } from '../../ssh/grants/steps.ts';
+import type { InitialAccessIntent } from './intent.ts';
+
+/** This file plans who gets SSH access to a new container: with which keys, for how long, through which jump host. */
+
+export interface InitialAccessRequest {
+  readonly person?: readonly string[] | undefined;
+  readonly sudo?: boolean | undefined;
+  /** How long the access lasts, in seconds. */
+  readonly expires?: number | undefined;
+}
+
+/** A person who gets access to the new container. */
+export interface InitialUser {
+  readonly id: string;
+  readonly name: string;
+  readonly login: string;
+  readonly githubId: number;
+  /** Their Linux account in the container. */
+  readonly user: string;
+  /** Their lines for authorized_keys. */
+  readonly lines: readonly string[];
+  readonly fingerprints: readonly string[];
+  /** The keys as a card shows them, for people to compare. */
+  readonly keys: readonly string[];
+}
+
+export interface InitialAccess {
+  readonly people: readonly InitialUser[];
+  readonly sudo: boolean;
+  /** How long the access lasts, in seconds from the approval. */
+  readonly timeLimit: number;
+  readonly jump?: { readonly node: string; readonly account: string; readonly host: string; readonly port: number };
+  /** The recorded grants of this cluster. One with the new container's vmid is of a destroyed guest, and is replaced. */
+  readonly oldGrants: readonly Grant[];
+  readonly risks: readonly PlanRisk[];
+}
+
+/** Returns undefined when nobody is named. Throws with the reason when somebody cannot get access. */
+export async function resolveInitialAccess(
+  request: InitialAccessRequest,
+  context: PlanContext,
+  what: string,
+): Promise<InitialAccess | undefined> {
+  const { defaults, nodes } = context;
+  if (!request.person) return undefined;
+  const sudo = request.sudo ?? false;
+  const timeLimit = requireTimeLimit(request.expires, defaults, what);
+  if (sudo && !defaults.ssh.sudo)
+    fail('forbidden', { what, why: 'The config allows no sudo (house.ssh.sudo)', next: 'ask without sudo:yes' });
+  const { jump } = defaults.ssh;
+  if (jump && !nodes.has(jump.node))
+    fail('unavailable', {
+      what,
+      why: `People log in via the jump host ${jump.node}, and the bot has no SSH access to it`,
+      next: `an admin gives it access: bascule setup node prints what ${jump.node} needs`,
+    });
+  const people: InitialUser[] = [];
+  const risks: PlanRisk[] = [];
+  for (const typed of request.person) {
+    const { newcomer, risks: risksOfKeys } = await resolvePerson(typed, context, what);
+    const duplicate = people.find((other) => other.id === newcomer.id || other.user === newcomer.user);
+    if (duplicate?.id === newcomer.id) continue;
+    if (duplicate) {
+      fail('conflict', {
+        what,
+        why: `${duplicate.name} and ${newcomer.name} would both have the account ${newcomer.user} in it`,
+        next: `give one of them another account name: ${context.root}person add person:… github:… name:…`,
+      });
+    }
+    people.push(newcomer);
+    risks.push(...risksOfKeys);
+  }
+  const grants = await readRecords(context.kept, GRANT_RECORDS, grantSchema);
+  const oldGrants = grants.filter(({ cluster }) => cluster === context.reader.name);
+  return { people, sudo, timeLimit, jump, oldGrants, risks: [...risks, ...sudoRisks(people, sudo)] };
+}
+
+async function resolvePerson(
+  typed: string,
+  context: PlanContext,
+  what: string,
+): Promise<{ readonly newcomer: InitialUser; readonly risks: readonly PlanRisk[] }> {
+  const person = await requireLinkedPerson(typed, context, what);
+  const github = await fetchLinkedKeys(person, context.github, what);
+  const { refused } = github;
+  const newcomer: InitialUser = {
+    id: person.id,
+    name: person.name,
+    login: github.login,
+    githubId: github.id,
+    user: linuxAccountName(person.login, person.alias),
+    lines: github.keys.map(({ line }) => line),
+    fingerprints: github.keys.map(({ fingerprint }) => fingerprint),
+    keys: github.keys.map(describeGithubKey),
+  };
+  const risks = [...githubKeyRisks(github)];
+  if (refused.length > 0) {
+    const reasons = [...new Set(refused.map(({ why }) => why))].join('; ');
+    const says = `${countOf(refused.length, 'key')} of ${github.login} will not work: ${reasons}.`;
+    risks.push({ code: 'keys-left-out', says });
+  }
+  return { newcomer, risks };
+}
+
+function sudoRisks(people: readonly InitialUser[], sudo: boolean): readonly PlanRisk[] {
+  if (!sudo) return [];
+  return [{ code: 'sudo', says: `${people.map(({ user }) => user).join(', ')} may do everything in it, as root.` }];
+}
+
+/** The container as it will be. The bot chooses its MAC address, so that a grant can be bound to it. */
+export interface PlannedContainer {
+  readonly cluster: string;
+  readonly node: string;
+  readonly vmid: number;
+  readonly name: string;
+  readonly mac: string;
+  readonly ip: string;
+}
+
+/** Accounts and keys are gone with the container when its create is undone; jump host and records need an undo of their own. */
+export function initialAccessSteps(
+  { people, sudo, timeLimit, jump, oldGrants }: InitialAccess,
+  guest: PlannedContainer,
+): readonly PlannedStep[] {
+  return people.flatMap((person) => {
+    const access: PlannedGrant = {
+      id: NEW_GRANT_ID,
+      cluster: guest.cluster,
+      node: guest.node,
+      vmid: guest.vmid,
+      identity: guest.mac,
+      guest: guest.name,
+      person: person.id,
+      login: person.login,
+      githubId: person.githubId,
+      user: person.user,
+      sudo,
+      lines: person.lines,
+      fingerprints: person.fingerprints,
+      ...(jump ? { jump: { node: jump.node, account: jump.account, address: guest.ip } } : {}),
+      from: '{stamp}',
+      ends: { seconds: timeLimit },
+    };
+    const oldGrant = oldGrants.find(({ vmid, user }) => vmid === guest.vmid && user === person.user);
+    const suffix = people.length > 1 ? person.user : undefined;
+    return grantSteps(access, { suffix, before: oldGrant }).map(undoneWithContainer);
+  });
+}
+
+/** A step inside the container needs no undo of its own: undoing the create removes what it did. */
+export function undoneWithContainer(step: PlannedStep): PlannedStep {
+  if (!isNodeCall(step.call) || !step.call.verb.startsWith('ct.')) return step;
+  const { undo: _, ...rest } = step;
+  return { ...rest, goesWith: 'create' };
+}
+
+/** These go into the fingerprint: who gets access, with which keys, for how long, through which jump host. */
+export function initialAccessIntent({ people, sudo, timeLimit, jump }: InitialAccess): InitialAccessIntent {
+  return {
+    people: people.map(({ id, login, githubId, user, keys }) => ({ id, login, githubId, user, keys })),
+    sudo,
+    leaseSeconds: timeLimit,
+    jump: jump ? { ...jump } : null,
+  };
+}

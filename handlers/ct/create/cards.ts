@@ -1,0 +1,144 @@
+import type { Card, CardText } from '../../../src/core/card.ts';
+import type { Plan } from '../../../src/core/plan.ts';
+import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
+import type { RunRecord } from '../../../src/core/request.ts';
+import { cardText } from '../../../src/core/text/card-text.ts';
+import { countOf, formatAge, formatMiB } from '../../../src/core/text/format.ts';
+import { toMs } from '../../../src/core/time-units.ts';
+import { resultCard } from '../../cards/change-cards.ts';
+import { fullDateMoment } from '../../options/time-limits.ts';
+import type { CtCreateIntent, InitialAccessIntent } from './intent.ts';
+
+/** These are the cards of `ct create`: the plan that people approve, and the result. */
+
+type CreatePlan = Plan<CtCreateIntent>;
+
+export function ctCreatePreview(plan: CreatePlan): Card {
+  const { intent, observations, risks } = plan;
+  const sizes = `${countOf(intent.cores, 'core')}, ${formatMiB(intent.memoryMiB)} memory, ${intent.diskGiB} GiB disk`;
+  let summary = `${sizes}, ${withoutPrefixLength(intent.address)}`;
+  if (!intent.start) summary += '. It is not started';
+  const { lines, details } = describeAccess(plan);
+  return {
+    title: plan.title,
+    tone: risks.length > 0 ? 'warning' : 'plain',
+    lines: [summary, redundancyLine(plan), ...downloadLines(plan), ...lines, ...setupLines(plan)],
+    facts: observations,
+    details: [...details, ...configurationLines(plan)],
+  };
+}
+
+const withoutPrefixLength = (cidr: string): string => cidr.replace(/\/.*/, '');
+
+/** Proxmox does not report the size of a template beforehand, so the line says what is usual. */
+function downloadLines({ intent }: CreatePlan): readonly string[] {
+  const from = intent.downloadFrom;
+  if (!from) return [];
+  const storage = intent.template.replace(/:.*/, '');
+  return [
+    `${intent.templateName} is downloaded first, from ${from} to ${storage}: mostly 100 to 200 MB, so it can take some minutes.`,
+  ];
+}
+
+/** Says what is left if its node fails: `Replicated to ovh3 every 5 min. No backup job, no HA.` */
+function redundancyLine({ intent }: CreatePlan): string {
+  const { backupJobs, replicateTo, schedule } = intent;
+  let replication = 'NOT replicated.';
+  if (replicateTo && schedule) replication = `Replicated to ${replicateTo} ${describeSchedule(schedule)}.`;
+  if (backupJobs === undefined) return `${replication} No HA.`;
+  if (backupJobs.length === 0) return `${replication} No backup job, no HA.`;
+  return `${replication} Backup job ${backupJobs.join(', ')}, no HA.`;
+}
+
+/** Only an expert checks these, so they go into the details. */
+function configurationLines({ intent, target }: CreatePlan): readonly string[] {
+  const tags = target.tags ?? [];
+  const settings = [intent.unprivileged ? 'unprivileged' : 'PRIVILEGED'];
+  if (intent.docker) settings.push('Docker allowed (nesting, keyctl)');
+  if (intent.onboot) settings.push('starts with its node');
+  settings.push(intent.protection ? 'protected' : 'NOT protected');
+  if (tags.length > 0) settings.push(`tags ${tags.join(' ')}`);
+  if (intent.pool) settings.push(`pool ${intent.pool}`);
+  return [
+    `${intent.address} on ${intent.bridge}, gateway ${intent.gateway}`,
+    `${intent.templateName} on ${intent.storage}, swap ${formatMiB(intent.swapMiB)}`,
+    settings.join(', '),
+  ];
+}
+
+/** Everybody reads who gets in. The fingerprints of their keys go into the details, for those who compare them. */
+function describeAccess(plan: CreatePlan): { readonly lines: readonly string[]; readonly details: readonly string[] } {
+  const access = plan.intent.access;
+  if (!access) return { lines: [], details: ['No root password: people log in with SSH keys'] };
+  const { people, sudo, leaseSeconds, jump } = access;
+  const names = people.map(({ user }) => user).join(', ');
+  let terms = formatAge(leaseSeconds);
+  if (sudo) terms += ', with sudo';
+  terms += jump ? ` via jump host ${jump.node}` : ', WITHOUT a jump host';
+  return {
+    lines: [`SSH access for ${names}: ${terms}.`],
+    details: people.flatMap(({ user, keys }) => keys.map((key) => `Key of ${user}: ${key}`)),
+  };
+}
+
+/** The script is too long for the card. Its checksum says which it is, and people read it before they approve. */
+function setupLines(plan: CreatePlan): readonly string[] {
+  const setup = plan.intent.setup;
+  if (!setup) return [];
+  const { name, sha256, bytes, minutes } = setup;
+  return [
+    `Runs the script ${name} in it, for at most ${minutes} min. If it fails, the container is destroyed again.`,
+    `To read it first: {root}approval show {run} (${bytes} bytes, SHA-256 ${sha256})`,
+  ];
+}
+
+export function ctCreateResult(plan: CreatePlan, run: RunRecord): Card {
+  const { intent } = plan;
+  const { access, replicateTo, schedule } = intent;
+  const details = [`${intent.address} on ${intent.bridge}, gateway ${intent.gateway}`];
+  if (replicateTo && schedule) {
+    const job = intent.replicationJob ?? `${intent.vmid}-0`;
+    details.push(
+      `Replicated to ${replicateTo} ${describeSchedule(schedule)} (job ${job}); the first run copies everything`,
+    );
+  }
+  const card = resultCard(resultTitle(intent), run, resultLines(intent, run));
+  if (!access) return { ...card, details };
+  return { ...card, code: access.people.map(({ user }) => loginLine(user, access, intent.address)), details };
+}
+
+function resultTitle({ address, hostname, node, start, vmid }: CtCreateIntent): string {
+  const ip = withoutPrefixLength(address);
+  if (start) return `Created: CT ${vmid} ${hostname} runs on ${node}, ${ip}`;
+  return `Created, not started: CT ${vmid} ${hostname} on ${node}, ${ip}`;
+}
+
+function resultLines(intent: CtCreateIntent, run: RunRecord): readonly CardText[] {
+  const { access, backupJobs, node, replicateTo, setup, vmid, zone } = intent;
+  const lines: CardText[] = [];
+  if (access) lines.push(accessLine(access, zone, run));
+  if (setup) lines.push(`The script ${setup.name} ran in it; its output is in the thread.`);
+  if (!replicateTo) lines.push(`It is not replicated: only ${node} has it.`);
+  if (backupJobs?.length === 0) lines.push(`No job backs it up: {root}backup cover vmid:${vmid} adds it to one.`);
+  if (!access) lines.push(`Next: {root}ssh grant person:… vmid:${vmid}, or on ${node}: pct enter ${vmid}`);
+  return lines;
+}
+
+function accessLine(
+  { people, sudo, leaseSeconds }: InitialAccessIntent,
+  zone: string,
+  { approvedAt }: RunRecord,
+): CardText {
+  const names = people.map(({ user }) => user).join(', ');
+  let until: CardText = `for ${formatAge(leaseSeconds)} from the approval`;
+  if (approvedAt !== undefined) until = cardText`until ${fullDateMoment(approvedAt + toMs(leaseSeconds), zone)}`;
+  const withSudo = sudo ? ', with sudo' : '';
+  return cardText`${names} can log in ${until}${withSudo}. Open sessions are not closed then.`;
+}
+
+function loginLine(user: string, { jump }: InitialAccessIntent, cidr: string): string {
+  const login = `${user}@${withoutPrefixLength(cidr)}`;
+  if (!jump) return `ssh ${login}`;
+  const port = jump.port === 22 ? '' : `:${jump.port}`;
+  return `ssh -J ${jump.account}@${jump.host}${port} ${login}`;
+}

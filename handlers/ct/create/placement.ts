@@ -1,0 +1,167 @@
+import type { CtTemplate, Node, OfferedTemplate, Storage } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { Failed, fail } from '../../../src/core/failure.ts';
+import type { PlanGuard } from '../../../src/core/plan.ts';
+import { awaitLater } from '../../../src/core/slices.ts';
+import { type NodeRefusal, nodeRefusalLines } from '../../cards/node-refusals.ts';
+import { freeMemoryOf } from '../../guest/placement/hardware.ts';
+import { checkCanBeCreatedOn } from '../../guest/placement/new-guest.ts';
+import { readEmptiedNodes } from '../../node/drain/emptied-nodes.ts';
+import { requireNode, requireNodeOnline, requireRootDiskSpace } from '../../operations/preconditions.ts';
+import { requireReplicableStorage, requireReplicationTarget } from '../../replication/safeguards/new-job.ts';
+import type { CtCreateIntent } from './intent.ts';
+import { chooseTemplate } from './template.ts';
+
+/** This file chooses where a new container goes: node, template, storage, bridge and the node it is replicated to. */
+
+export interface ContainerPlacementRequest {
+  readonly node?: string;
+  readonly template?: string;
+  readonly storage?: string;
+  readonly disk?: number;
+  readonly replicate?: boolean | string;
+  /** The given options that need SSH access to the node, such as `docker:`. The refusal of a node names them. */
+  readonly sshOptions?: readonly string[];
+}
+
+export interface ContainerPlacement {
+  readonly node: Node;
+  readonly template: CtTemplate;
+  /** Set where the node lacks the template, and downloads it first. */
+  readonly download?: OfferedTemplate;
+  readonly storage: Storage;
+  /** The size of the root disk in GiB. */
+  readonly disk: number;
+  readonly bridge: string;
+  readonly replicaOn?: string;
+  readonly guards: readonly PlanGuard[];
+}
+
+/** Takes the node that was asked for, else the one planned before, else the one with most free memory where all fits. */
+export async function chooseContainerPlacement(
+  request: ContainerPlacementRequest,
+  context: PlanContext<CtCreateIntent>,
+  what: string,
+): Promise<ContainerPlacement> {
+  const nodes = await context.reader.nodes();
+  if (request.node !== undefined)
+    return requirePlacementOn(requireNode(nodes, request.node, what), nodes, request, true, context, what);
+  const plannedNode = context.previous?.target.node;
+  const rank = (node: Node) => (node.name === plannedNode ? Number.POSITIVE_INFINITY : freeMemoryOf(node));
+  const emptied = await readEmptiedNodes(context);
+  const emptiedRefusals = nodes.filter((node) => node.online).flatMap(({ name }) => emptied.get(name) ?? []);
+  const candidates = nodes
+    .filter((node) => node.online && !emptied.has(node.name))
+    .sort((a, b) => rank(b) - rank(a) || (a.name < b.name ? -1 : 1));
+  let refusals: NodeRefusal[] = [];
+  // A node that has the template is ready sooner than one that has to download it.
+  for (const mayDownload of [false, true]) {
+    refusals = [...emptiedRefusals];
+    for (const candidate of candidates) {
+      try {
+        return await requirePlacementOn(candidate, nodes, request, mayDownload, context, what);
+      } catch (error) {
+        if (!(error instanceof Failed)) throw error;
+        refusals.push({ node: candidate.name, why: error.failure.why });
+      }
+    }
+  }
+  let why = 'No node is online';
+  if (refusals.length > 0) why = `No node can take it:\n${nodeRefusalLines(refusals).join('\n')}`;
+  return fail('conflict', {
+    what,
+    why,
+    next: 'change what does not fit, for example template:, storage:, disk: or replicate:no',
+  });
+}
+
+async function requirePlacementOn(
+  node: Node,
+  nodes: readonly Node[],
+  request: ContainerPlacementRequest,
+  mayDownload: boolean,
+  context: PlanContext<CtCreateIntent>,
+  what: string,
+): Promise<ContainerPlacement> {
+  const { reader, defaults } = context;
+  const onlineGuard = requireNodeOnline(node, nodes, what);
+  assertSshAccess(node, request.sshOptions ?? [], context, what);
+  const { bridge } = defaults.ct;
+  const given = { net0: `name=eth0,bridge=${bridge}` };
+  const bridgeVerdicts = awaitLater(
+    checkCanBeCreatedOn([node.name], { type: 'lxc', given, starts: false }, context.everything),
+  );
+  const storages = await reader.storages(node.name);
+  const wanted = request.template ?? defaults.ct.template;
+  const where = { node: node.name, storages };
+  const { template, download, guard: templateGuard } = await chooseTemplate(wanted, where, mayDownload, context, what);
+  const disk = request.disk ?? defaults.ct.disk;
+  const room = requireRootDiskSpace(storages, request.storage ?? defaults.ct.storage, node.name, disk, what);
+  const [obstacle] = (await bridgeVerdicts).get(node.name)?.against ?? [];
+  if (obstacle) {
+    const { code, why, next } = obstacle;
+    if (code.startsWith('right:') && next) fail('no-privilege', { what, why, next });
+    fail('not-found', { what, why, next: 'choose another node, or an admin corrects house.ct.bridge in the config' });
+  }
+  const replica = await chooseReplica(request.replicate, { node, nodes, storages }, room.storage, context, what);
+  return {
+    node,
+    template,
+    download,
+    storage: room.storage,
+    disk,
+    bridge,
+    replicaOn: replica?.name,
+    guards: [
+      onlineGuard,
+      templateGuard,
+      ...room.guards,
+      { code: `bridge:${node.name}/${bridge}`, says: `${node.name} has bridge ${bridge}` },
+      ...(replica?.guards ?? []),
+    ],
+  };
+}
+
+function assertSshAccess(node: Node, sshOptions: readonly string[], context: PlanContext, what: string): void {
+  if (sshOptions.length === 0 || context.nodes.has(node.name)) return;
+  const [need, them] = sshOptions.length === 1 ? ['needs', 'it'] : ['need', 'them'];
+  fail('unavailable', {
+    what,
+    why: `${sshOptions.join(', ')} ${need} SSH access to ${node.name}, which the bot does not have`,
+    next: `choose another node, leave ${them} out, or give the bot access: bascule setup node prints how`,
+  });
+}
+
+interface Source {
+  readonly node: Node;
+  readonly nodes: readonly Node[];
+  readonly storages: readonly Storage[];
+}
+
+/** Returns the node that gets the replica, or undefined where the container is not replicated. */
+async function chooseReplica(
+  request: boolean | string | undefined,
+  source: Source,
+  storage: Storage,
+  { reader, defaults }: PlanContext,
+  what: string,
+): Promise<{ readonly name: string; readonly guards: readonly PlanGuard[] } | undefined> {
+  const { node, nodes, storages } = source;
+  const configured = defaults.ct.replicateTo;
+  if (request === false || (request === undefined && configured.length === 0)) return undefined;
+  const other = configured.find((name) => name.toLowerCase() !== node.name.toLowerCase());
+  const wanted = typeof request === 'string' ? request : (other ?? refuseWithoutTarget(configured, node.name, what));
+  const target = requireReplicationTarget(nodes, wanted, node.name, what, 'replicate');
+  const sides = [
+    { node: node.name, storages },
+    { node: target.name, storages: await reader.storages(target.name) },
+  ];
+  const next = 'choose replicate:no, another node to replicate to, or a ZFS storage that both nodes have';
+  return { name: target.name, guards: [target.guard, requireReplicableStorage(storage.id, sides, what, next)] };
+}
+
+function refuseWithoutTarget(configured: readonly string[], node: string, what: string): never {
+  let why = `The config replicates only to ${node} itself (house.ct.replicateTo)`;
+  if (configured.length === 0) why = 'The config names no node to replicate to (house.ct.replicateTo)';
+  return fail('bad-input', { what, why, next: 'name one: replicate:ovh3, or choose replicate:no' });
+}

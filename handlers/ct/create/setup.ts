@@ -1,0 +1,160 @@
+import { Buffer } from 'node:buffer';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { Failed, fail } from '../../../src/core/failure.ts';
+import { isNodeCall, type NodeCall, type PlannedStep } from '../../../src/core/plan.ts';
+import { MINUTE } from '../../../src/core/time-units.ts';
+import { nodeProgramStep } from '../../operations/node-and-record-steps.ts';
+import {
+  type InitialAccess,
+  type InitialAccessRequest,
+  initialAccessSteps,
+  type PlannedContainer,
+  undoneWithContainer,
+} from './access.ts';
+import type { SetupScriptIntent } from './intent.ts';
+
+/** These steps need SSH access to the node of a new container: the features for Docker, and a script of the config. */
+
+export interface ContainerSetupRequest extends InitialAccessRequest {
+  readonly docker?: boolean | undefined;
+  readonly setup?: string | undefined;
+}
+
+type ContainerRef = Pick<PlannedContainer, 'cluster' | 'node' | 'vmid'>;
+
+/** Only root may set keyctl: no API token can, not even root's own (Proxmox VE 8 and 9). */
+function dockerStep({ cluster, node, vmid }: ContainerRef): PlannedStep {
+  const call: NodeCall = { cluster, node, verb: 'ct.features', args: { vmid, nesting: true, keyctl: true } };
+  return undoneWithContainer(nodeProgramStep(call, { name: 'features', says: `Allowing Docker in CT ${vmid}` }));
+}
+
+export interface ContainerSetupScript {
+  readonly name: string;
+  readonly text: string;
+  readonly sha256: string;
+  readonly bytes: number;
+}
+
+/** A script may take this long, since packages come over the network. */
+const SETUP_MINUTES = 20;
+/** The program on the node takes no script with more characters. */
+const LONGEST_SCRIPT = 65_000;
+
+/** Finds a script of the config by its name. Its text is what it was when the bot started. */
+export function requireSetupScript(name: string, { defaults }: PlanContext, what: string): ContainerSetupScript {
+  const names = Object.keys(defaults.scripts);
+  const script = Object.hasOwn(defaults.scripts, name) ? defaults.scripts[name] : undefined;
+  if (!script) {
+    let next = 'an admin adds one to the config, under house.scripts';
+    if (names.length > 0) next = `choose one of ${names.map((other) => `setup:${other}`).join(', ')}`;
+    return fail('not-found', { what, why: `The config has no script ${name}`, next });
+  }
+  const refuse = (why: string) =>
+    fail('bad-input', { what, why: `Script ${name} ${why}`, next: 'an admin corrects it' });
+  if (!script.text.startsWith('#!/')) refuse('does not begin with #!/ and its interpreter');
+  if (script.text.length > LONGEST_SCRIPT) refuse(`has more than ${LONGEST_SCRIPT} characters`);
+  return { name, text: script.text, sha256: script.sha256, bytes: Buffer.byteLength(script.text) };
+}
+
+function setupStep({ name, text }: ContainerSetupScript, { cluster, node, vmid }: ContainerRef): PlannedStep {
+  const call: NodeCall = {
+    cluster,
+    node,
+    verb: 'ct.script',
+    args: { vmid, run: '{run}', script: text, minutes: SETUP_MINUTES },
+    // Before it begins, its node waits a while for the container's network.
+    seconds: (SETUP_MINUTES + 3) * MINUTE,
+    asIs: ['script'],
+  };
+  const byHand = [`ssh root@${node} pct exec ${vmid} -- ls -l /var/lib/bascule/scripts`];
+  return undoneWithContainer(nodeProgramStep(call, { name: 'setup', says: `Running ${name} in CT ${vmid}`, byHand }));
+}
+
+/**
+ * Asks the nodes whether they would do these steps. The container does not exist yet, but a node checks that last. So
+ * any other answer is a refusal that would come after the create.
+ */
+export async function dryRunSetupSteps(
+  steps: readonly PlannedStep[],
+  { nodes }: PlanContext,
+  what: string,
+): Promise<void> {
+  const calls = steps.map(({ call }) => call).filter(isNodeCall);
+  await Promise.all(
+    calls.map(async (call) => {
+      const { node, verb } = call;
+      try {
+        await nodes.dryRun(call);
+      } catch (error) {
+        if (!(error instanceof Failed)) throw error;
+        const { kind, why, next } = error.failure;
+        if (kind !== 'not-found' || !verb.startsWith('ct.')) fail(kind, { what, why: `${node}: ${why}`, next }, error);
+      }
+    }),
+  );
+}
+
+/** Returns the given options that need SSH access to the node. Throws where options contradict each other or the config. */
+export function optionsNeedingSsh(
+  wanted: ContainerSetupRequest,
+  start: boolean,
+  { defaults }: PlanContext,
+  what: string,
+): readonly string[] {
+  if (wanted.docker && !defaults.ct.unprivileged) {
+    fail('conflict', {
+      what,
+      why: 'The config makes privileged containers, where nesting and keyctl would give access to the node',
+      next: 'leave docker: out',
+    });
+  }
+  const needRunning: string[] = [];
+  if (wanted.person) needRunning.push('person:');
+  if (wanted.setup) needRunning.push('setup:');
+  if (needRunning.length > 0 && !start) {
+    fail('bad-input', {
+      what,
+      why: `${needRunning.join(' and ')} can only be done in a container that runs`,
+      next: 'leave start:no out',
+    });
+  }
+  const needPerson: string[] = [];
+  if (wanted.sudo !== undefined) needPerson.push('sudo:');
+  if (wanted.expires !== undefined) needPerson.push('expires:');
+  if (needPerson.length > 0 && !wanted.person) {
+    fail('bad-input', {
+      what,
+      why: `${needPerson.join(' and ')} is about the access of people, and nobody is named`,
+      next: 'add person:@…',
+    });
+  }
+  if (wanted.docker) return [...needRunning, 'docker:'];
+  return needRunning;
+}
+
+export function containerSetupSteps(
+  docker: boolean,
+  setup: ContainerSetupScript | undefined,
+  access: InitialAccess | undefined,
+  guest: PlannedContainer,
+) {
+  const beforeStart = docker ? [dockerStep(guest)] : [];
+  const accounts = access ? initialAccessSteps(access, guest) : [];
+  const script = setup ? [setupStep(setup, guest)] : [];
+  // With sudo the script comes first, since a template without sudo gets it from there.
+  if (access?.sudo) return { beforeStart, afterStart: [...script, ...accounts] };
+  return { beforeStart, afterStart: [...accounts, ...script] };
+}
+
+export const setupScriptIntent = ({ name, sha256, bytes }: ContainerSetupScript): SetupScriptIntent => ({
+  name,
+  sha256,
+  bytes,
+  minutes: SETUP_MINUTES,
+});
+
+/** An interrupted create leaves a lock, which the program on the node can remove. */
+export function createLockHint({ node, vmid }: PlannedContainer, { nodes, root }: PlanContext): readonly string[] {
+  if (!nodes.has(node)) return [];
+  return [`if it is locked (create): ${root}ct unlock ${vmid}, then ${root}ct destroy ${vmid}`];
+}

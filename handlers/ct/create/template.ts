@@ -1,0 +1,122 @@
+import type { CtTemplate, OfferedTemplate, Storage } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { PlanGuard } from '../../../src/core/plan.ts';
+import { findClosestMatch } from '../../../src/core/text/closest-match.ts';
+import { formatBytes } from '../../../src/core/text/format.ts';
+import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import { tokenHasPrivilege } from '../../operations/token-rights.ts';
+import type { CtCreateIntent } from './intent.ts';
+
+/** A new container is made of a template that its node has, or of one that is downloaded first. */
+export interface ChosenTemplate {
+  readonly template: CtTemplate;
+  readonly download?: OfferedTemplate;
+  readonly guard: PlanGuard;
+}
+
+interface NodeStorages {
+  readonly node: string;
+  readonly storages: readonly Storage[];
+}
+
+/** A download needs this much room. Proxmox does not report the size of a template beforehand; most are a tenth of it. */
+const DOWNLOAD_BYTES = 1024 ** 3;
+
+const fileNameOf = (volid: string): string => volid.slice(volid.lastIndexOf('/') + 1);
+
+/** Takes the one planned before while it is still there, else the newest whose name, file or volume id fits `wanted`. */
+export async function chooseTemplate(
+  wanted: string,
+  place: NodeStorages,
+  mayDownload: boolean,
+  context: PlanContext<CtCreateIntent>,
+  what: string,
+): Promise<ChosenTemplate> {
+  const { node } = place;
+  const { previous, reader } = context;
+  const templates = await reader.templates(node);
+  const matches = (text: string): boolean => text.toLowerCase().startsWith(wanted.toLowerCase());
+  const matching = templates.filter(
+    ({ name, volid }) => matches(name) || volid === wanted || matches(fileNameOf(volid)),
+  );
+  const planned = matching.find(({ volid }) => volid === previous?.intent.template);
+  const from = previous?.intent.downloadFrom;
+  // Somebody else has downloaded it since people approved that: the plan is the same, and its step finds it done.
+  if (planned && from !== undefined)
+    return templateToDownload(node, planned.storage, { file: fileNameOf(planned.volid), name: planned.name, from });
+  const template = planned ?? matching[0];
+  if (template)
+    return { template, guard: { code: `template:${node}/${template.volid}`, says: `${template.name} is on ${node}` } };
+  let offered: readonly OfferedTemplate[] = [];
+  if (mayDownload) offered = answerOf(await attempt(() => reader.offeredTemplates(node))) ?? [];
+  const wantedFile = fileNameOf(wanted).toLowerCase();
+  const download = offered.find(({ file }) => file.toLowerCase().startsWith(wantedFile));
+  if (!download) return refuseUnknownTemplate(wanted, node, templates, offered, what);
+  return templateToDownload(node, await chooseDownloadStorage(download, place, context, what), download);
+}
+
+const templateToDownload = (node: string, storage: string, download: OfferedTemplate): ChosenTemplate => ({
+  template: { volid: `${storage}:vztmpl/${download.file}`, storage, name: download.name },
+  download,
+  guard: { code: `template-offered:${node}/${download.file}`, says: `${node} can download ${download.name}` },
+});
+
+/** A shared storage is preferred, since it serves every node. After that the one with most room is. */
+async function chooseDownloadStorage(
+  { file, name }: OfferedTemplate,
+  { node, storages }: NodeStorages,
+  context: PlanContext,
+  what: string,
+): Promise<string> {
+  const templateStorages = storages
+    .filter(({ active, content }) => active && content.includes('vztmpl'))
+    .toSorted((a, b) => Number(b.shared) - Number(a.shared) || (b.free ?? 0) - (a.free ?? 0));
+  const missing = `${node} has no template ${name}`;
+  const [first] = templateStorages;
+  if (!first) {
+    const next = 'allow CT templates on one of its storages: Datacenter → Storage';
+    return fail('not-found', { what, why: `${missing}, and no storage that takes one`, next });
+  }
+  const permitted: Storage[] = [];
+  for (const storage of templateStorages) {
+    if (await tokenHasPrivilege(context, 'Datastore.AllocateTemplate', `/storage/${storage.id}`))
+      permitted.push(storage);
+  }
+  const [best] = permitted;
+  if (!best) {
+    const why = `${missing}, and the bot's token may not download it: it lacks Datastore.AllocateTemplate`;
+    const byHand = `on ${node}: pveam download ${first.id} ${file}`;
+    return fail('no-privilege', { what, why, next: `${byHand}; or an admin gives it what bascule setup pve prints` });
+  }
+  const withRoom = permitted.find(({ free }) => free === undefined || free >= DOWNLOAD_BYTES);
+  if (withRoom) return withRoom.id;
+  const why = `${missing}, and only ${formatBytes(best.free ?? 0)} are free on ${best.id} for the download`;
+  return fail('conflict', { what, why, next: `see what fills it: {root}storage space` });
+}
+
+function refuseUnknownTemplate(
+  wanted: string,
+  node: string,
+  templates: readonly CtTemplate[],
+  offered: readonly OfferedTemplate[],
+  what: string,
+): never {
+  const allNames = [...new Set([...templates, ...offered].map(({ name }) => name))];
+  const near = findClosestMatch(
+    wanted,
+    allNames.map((name) => name.slice(0, wanted.length)),
+  );
+  const similarNames = allNames.filter((name) => near !== undefined && name.startsWith(near));
+  const suggestions = similarNames.length > 0 ? similarNames : templates.map(({ name }) => name);
+  const choices = suggestions.slice(0, 5).map((name) => `template:${name}`);
+  let why = `${node} has no template that begins with ${wanted}`;
+  if (offered.length > 0) why += ', and Proxmox offers none';
+  if (choices.length === 0) {
+    const next = `download one to ${node} first: pveam update, then pveam download local ${wanted}…`;
+    return fail('not-found', { what, why, next });
+  }
+  let next = `choose one of ${choices.join(', ')}`;
+  if (offered.length === 0) next += ', or download it there';
+  return fail('not-found', { what, why, next });
+}

@@ -1,0 +1,84 @@
+import type { GuestType } from '../../src/core/plan.ts';
+import { GUEST_NOUN, GUEST_TOOL } from '../guest/type-words.ts';
+
+/**
+ * People type these lines as root to start the guest of a node that is off. Refusals and the recovery plan share them.
+ */
+
+export interface ManualRecovery {
+  readonly vmid: number;
+  readonly type: GuestType;
+  /** The node that is off. */
+  readonly from: string;
+  /** The node on which it is typed. */
+  readonly to: string;
+  /** Ids of its replication jobs that are not disabled. */
+  readonly jobs: readonly string[];
+}
+
+export function guestConfigFolder(node: string, type: GuestType): string {
+  const folder = type === 'lxc' ? 'lxc' : 'qemu-server';
+  return `/etc/pve/nodes/${node}/${folder}`;
+}
+
+export const guestToolOf = (type: GuestType): string => GUEST_TOOL[type];
+
+/** This line prints the node and stops the chain if it is a member again, since its guests then run there. */
+export const notAMemberLine = (node: string): string => `! pvecm nodes | grep ' ${node}$'`;
+
+/**
+ * Each line must run only if the one before it worked. Replication is disabled first: the job turns round with the
+ * guest, and would overwrite the newer disks of the old node about a minute after that returns (run on PVE 9.2).
+ */
+export function linesToStart({ vmid, type, from, to, jobs }: ManualRecovery): readonly string[] {
+  return [
+    notAMemberLine(from),
+    ...jobs.map((id) => `pvesh set /cluster/replication/${id} --disable 1`),
+    `mv ${guestConfigFolder(from, type)}/${vmid}.conf ${guestConfigFolder(to, type)}/`,
+    `${guestToolOf(type)} start ${vmid}`,
+  ];
+}
+
+/**
+ * HA moves only the configuration, so these lines move it to where the disks are. HA notices `disabled` within 10 s.
+ */
+export function linesToMoveInHa({ type, vmid }: Pick<ManualRecovery, 'type' | 'vmid'>, to: string): readonly string[] {
+  const set = `ha-manager set ${GUEST_NOUN[type]}:${vmid} --state`;
+  return [
+    `${set} disabled`,
+    'sleep 30',
+    `mv ${guestConfigFolder('*', type)}/${vmid}.conf ${guestConfigFolder(to, type)}/`,
+    `${set} started`,
+  ];
+}
+
+export interface ManualRestore extends ManualRecovery {
+  /** The storage of its backups. */
+  readonly backups: string;
+  /** The storage for its disks. */
+  readonly storage: string;
+}
+
+/**
+ * The backup is restored as a new guest, so that this can be tried again. Only then is the old configuration taken from
+ * the node that is off, which therefore does not start the guest a second time when it returns.
+ */
+export function linesToRestore({ vmid, type, from, to, jobs, backups, storage }: ManualRestore): readonly string[] {
+  const restore = type === 'lxc' ? 'pct restore $NEW $FILE' : 'qmrestore $FILE $NEW';
+  return [
+    notAMemberLine(from),
+    `NEW=$(pvesh get /cluster/nextid)`,
+    `FILE=$(pvesm list ${backups} --vmid ${vmid} | tail -n 1 | cut -d ' ' -f 1)`,
+    `${restore} --storage ${storage}`,
+    ...linesToStart({ vmid, type, from, to, jobs }).slice(1, -1),
+    `${guestToolOf(type)} start $NEW`,
+  ];
+}
+
+/** After `&&` a shell waits for the next line, and runs it only if the one before it worked. */
+export function chainShellLines(lines: readonly string[]): readonly string[] {
+  return lines.map((line, index) => {
+    const indented = index === 0 ? line : `  ${line}`;
+    return index === lines.length - 1 ? indented : `${indented} &&`;
+  });
+}

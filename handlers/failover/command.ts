@@ -1,0 +1,78 @@
+import type { Card } from '../../src/core/card.ts';
+import type { GuestType } from '../../src/core/cluster.ts';
+import { type ChangeCommand, type CommandOption, defineCommand } from '../../src/core/command.ts';
+import type { Plan } from '../../src/core/plan.ts';
+import type { RunRecord } from '../../src/core/request.ts';
+import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { GUEST_NOUN, GUEST_TOOL, GUEST_WORD } from '../guest/type-words.ts';
+import { POWER_PRIVILEGES, PRIVILEGES_IF_REPLICATED } from '../operations/privileges.ts';
+import { ctOption, optional, seenOption, targetOption, vmOption } from '../options/index.ts';
+import { planRecovery, type RecoverIntent } from './plan.ts';
+
+/** `ct recover` and `vm recover` start a guest elsewhere while its node is off. They differ in names only. */
+
+type RecoverOptions = {
+  readonly vmid: CommandOption<string>;
+  readonly seen: CommandOption<string | undefined>;
+  readonly target: CommandOption<string | undefined>;
+};
+
+export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions, RecoverIntent> {
+  const noun = GUEST_NOUN[type];
+  const [vmid, example] = type === 'lxc' ? [ctOption, '104'] : [vmOption, '200'];
+  return defineCommand<RecoverOptions, RecoverIntent>({
+    name: `${noun} recover`,
+    summary: `Start a ${GUEST_WORD[type]} on another node, from its replica, while its own node is off`,
+    examples: [`${noun} recover ${example} ${seenOption.example ?? ''}`, `${noun} recover ${example}`],
+    options: {
+      vmid,
+      seen: optional(seenOption),
+      target: optional({ ...targetOption, summary: 'Node to start it on; default: the one with the newest copy' }),
+    },
+    positional: ['vmid'],
+    action: `${noun}.recover`,
+    privileges: [...POWER_PRIVILEGES, ...PRIVILEGES_IF_REPLICATED],
+    risk: 'disruptive',
+    version: 1,
+    plan: (wanted, context) => planRecovery(type, wanted, context),
+    preview,
+    result: (plan, run) => result(type, plan, run),
+  });
+}
+
+function staysDisabled(jobs: readonly string[]): string {
+  const stay = jobs.length === 1 ? 'stays' : 'stay';
+  return `Replication ${jobs.join(', ')} ${stay} disabled`;
+}
+
+function preview(plan: Plan<RecoverIntent>): Card {
+  const { from, to, lock, replication: jobs } = plan.intent;
+  const lines = [`${from} must be OFF: if it still runs, the guest runs twice and its data is damaged.`];
+  if (lock !== null) {
+    lines.push(`It is not started: a backup held it when ${from} failed, and only somebody on ${to} can unlock it.`);
+  }
+  if (jobs.length > 0) {
+    const them = jobs.length === 1 ? 'it' : 'them';
+    lines.push(`${staysDisabled(jobs)} until somebody enables ${them}, so that ${from} keeps its newer data.`);
+  }
+  return previewCard(plan, lines);
+}
+
+function result(type: GuestType, plan: Plan<RecoverIntent>, run: RunRecord): Card {
+  const { from, to, lock, replication: jobs } = plan.intent;
+  const { id, name } = plan.target;
+  const label = `${GUEST_NOUN[type].toUpperCase()} ${id} ${name}`.trim();
+  const lines = plan.risks.filter(({ code }) => code === 'older-copy').map(({ says }) => says);
+  const [firstJob] = jobs;
+  if (firstJob !== undefined) lines.push(`${staysDisabled(jobs)}, so that ${from} keeps it.`);
+  if (lock !== null) {
+    lines.push(`Next: on ${to}: ${GUEST_TOOL[type]} unlock ${id}, then {root}${GUEST_NOUN[type]} start vmid:${id}`);
+    return resultCard(`NOT started yet: ${label} belongs to ${to} now`, run, lines);
+  }
+  if (firstJob !== undefined) {
+    lines.push(
+      `Next: when ${from} is back, copy what you need from there, then {root}replication enable job:${firstJob}`,
+    );
+  }
+  return resultCard(`${label} runs on ${to}`, run, lines);
+}

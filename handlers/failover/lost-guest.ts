@@ -1,0 +1,32 @@
+import type { ClusterReader, Guest, GuestSetup } from '../../src/core/cluster.ts';
+import type { LostGuest } from '../../src/core/nodes.ts';
+import { parseGuestSetup } from '../../src/core/pve/guest-config.ts';
+import { arrivingGuest } from '../guest/placement/arrival.ts';
+import { checkCanRunOn } from '../guest/placement/can-run.ts';
+import { readNodeEquipment } from '../guest/placement/equipment.ts';
+import { addStoredFiles } from '../guest/placement/files.ts';
+import type { PlacementVerdict } from '../guest/placement/verdict.ts';
+
+/** The node program on another node reads the configuration of a guest whose own node is off. */
+
+/** Raw lines come one by one, as `lxc0`, `lxc1` … */
+export function setupOfLostGuest({ config }: LostGuest): GuestSetup {
+  const raw = Object.entries(config).filter(([key]) => /^lxc\d+$/.test(key));
+  return parseGuestSetup({ ...config, lxc: raw.map(([, line]) => line).join('\n') });
+}
+
+/**
+ * Returns a verdict by node. A node program of an earlier release does not report cores and memory; then the last that
+ * the cluster listed counts.
+ */
+export async function checkCanBeRecoveredOn(
+  nodes: readonly string[],
+  guest: Guest,
+  lost: LostGuest,
+  reader: ClusterReader,
+): Promise<ReadonlyMap<string, PlacementVerdict>> {
+  const starting = arrivingGuest(guest, setupOfLostGuest(lost), true);
+  const equipment = await addStoredFiles(await readNodeEquipment(reader, nodes), [starting.setup], reader);
+  const candidates = equipment.nodes.filter(({ name }) => nodes.includes(name));
+  return new Map(candidates.map((node) => [node.name, checkCanRunOn(starting, node, equipment)]));
+}

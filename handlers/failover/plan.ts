@@ -1,0 +1,260 @@
+import type { Guest, Node, ReplicationJob } from '../../src/core/cluster.ts';
+import type { PlanBody, PlanContext } from '../../src/core/command.ts';
+import { Failed, fail } from '../../src/core/failure.ts';
+import type { GuestType, NodeCall, PlannedStep, PlanRisk } from '../../src/core/plan.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { formatAge, formatClockTime } from '../../src/core/text/format.ts';
+import { toSeconds } from '../../src/core/time-units.ts';
+import { copiedDisks, diskCopyStatusOf } from '../../src/core/zfs-copies.ts';
+import { guestTarget } from '../cards/change-cards.ts';
+import { startStep } from '../operations/guest-power-steps.ts';
+import { nodeProgramStep, nodeProgramUndo } from '../operations/node-and-record-steps.ts';
+import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
+import { switchReplicationStep } from '../operations/replication-steps.ts';
+import { chooseBestReplica } from './best-copy.ts';
+import { linesToStart } from './by-hand.ts';
+import { setupOfLostGuest } from './lost-guest.ts';
+import {
+  type NodeSeenOff,
+  requireNodeUnreachable,
+  requireNotManagedByHa,
+  requireProofNodeIsOff,
+  requireQuorum,
+} from './proof.ts';
+import { type GuestReplica, readReplicaOn } from './replicas.ts';
+
+/** This file plans to start the guest of a node that is off on another node, from what was replicated there. */
+
+export interface RecoveryRequest {
+  readonly vmid: string;
+  readonly seen?: string;
+  readonly target?: string;
+}
+
+export type RecoverIntent = NodeSeenOff & {
+  readonly to: string;
+  /** The line of the card that says why the old node is surely off. */
+  readonly proof: string;
+  /** When its disks were replicated there, in epoch seconds. It is null when they are on shared storage. */
+  readonly copy: number | null;
+  /** The ids of its replication jobs, all of which are disabled afterwards. */
+  readonly replication: readonly string[];
+  /** The lock that the guest had when its node failed. A locked guest is not started. */
+  readonly lock: string | null;
+};
+
+export async function planRecovery(
+  type: GuestType,
+  wanted: RecoveryRequest,
+  context: PlanContext<RecoverIntent>,
+): Promise<PlanBody<RecoverIntent>> {
+  const { reader, everything, zone } = context;
+  const guest = await reader.findGuest(wanted.vmid, type);
+  const { node: from, vmid } = guest;
+  const label = guestLabel(guest);
+  const what = `${label} was not started on another node`;
+  const nodes = await everything.nodes();
+  const guards = [
+    requireQuorum(await reader.membership(), what),
+    await requireNodeUnreachable(guest, what, context),
+    await requireNotManagedByHa(guest, what, context),
+  ];
+  const jobs = (await everything.replicationJobs()).filter((job) => job.guest === vmid);
+  assertNoJobBeingRemoved(jobs, from, what);
+  const { copy, newer } = await chooseCopy(guest, wanted.target, jobs, nodes, what, context);
+  const to = copy.node;
+  const lock = requireHarmlessLock(copy, guest, what);
+  const { since, ...proven } = await requireProofNodeIsOff(guest, wanted.seen, what, context);
+  const whileOff = { node: from, since };
+  const takeOver = takeOverStep(guest, to, context);
+  // The node itself checks once more: it asks the old one and the guest's own address.
+  await context.nodes.dryRun(takeOver.call as NodeCall);
+  const steps = jobs.filter(({ disabled }) => !disabled).map((job) => pauseStep(job, from));
+  steps.push({ ...takeOver, whileOff });
+  if (lock === null) steps.push({ ...startStep({ ...guest, node: to }), whileOff });
+  return {
+    refusal: what,
+    target: guestTarget(guest, { identity: setupOfLostGuest(copy.guest).mac }),
+    title: `Start ${label} on ${to} instead of ${from}`,
+    intent: { from, to, ...proven, copy: copy.taken ?? null, replication: jobs.map(({ id }) => id).sort(), lock },
+    guards: [...guards, { code: `copy:${to}`, says: `${to} has all its disks` }],
+    observations: [
+      { label: `Why ${from} is off`, value: proven.proof },
+      { label: `Disks on ${to}`, value: describeCopyAge(copy, context) },
+    ],
+    risks: [...lostChangesRisks(copy, from, zone), ...newer],
+    steps,
+    reserves: [],
+    locks: [`guest/${reader.name}/${vmid}`],
+  };
+}
+
+/**
+ * Such a job turns round with the guest as well, runs even if disabled, and deletes the disks of its target: those with the
+ * newest data, as soon as their node is back (pve-guest-common 6.0, source).
+ */
+function assertNoJobBeingRemoved(jobs: readonly ReplicationJob[], from: string, what: string): void {
+  const job = jobs.find(({ removing }) => removing);
+  if (!job) return;
+  fail('conflict', {
+    what,
+    why: `Replication ${job.id} is being removed. Once the guest runs elsewhere, that deletes its newest data on ${from}`,
+    next: `remove only the job and keep all disks, on a node that is up: pvesr delete ${job.id} --force 1, then ask again`,
+  });
+}
+
+/** Returns the copy to start from, and the risk that another one is newer. */
+async function chooseCopy(
+  guest: Guest,
+  wanted: string | undefined,
+  jobs: readonly ReplicationJob[],
+  nodes: readonly Node[],
+  what: string,
+  context: PlanContext,
+): Promise<{ readonly copy: GuestReplica; readonly newer: readonly PlanRisk[] }> {
+  const { node: from } = guest;
+  const named = wanted === undefined ? undefined : requireNode(nodes, wanted, what, 'target');
+  if (named) requireNodeOnline(named, nodes, what, 'target');
+  const up = nodes.filter((node) => node.online).map(({ name }) => name);
+  const replicas = jobs.map(({ target }) => target).filter((name) => up.includes(name));
+  const usual = replicas.length > 0 ? replicas : up;
+  const candidates = named ? [named.name] : [...new Set(usual)].sort();
+  if (!candidates.some((name) => context.nodes.has(name))) refuseWithoutSsh(guest, jobs, candidates, what);
+  const copies = await readCopies([...new Set([...candidates, ...replicas])], candidates, guest, context);
+  const possible = copies.filter(({ node }) => candidates.includes(node));
+  const complete = possible.filter(({ missing }) => missing.length === 0);
+  const best = await chooseBestReplica(guest, complete, copies, what, context);
+  if (best) return { copy: best, newer: newerCopyRisks(best, copies, jobs, from) };
+  const lacks = possible.map(({ node, missing }) => `${node} lacks ${missing.join(', ')}`);
+  const zfsCopy = diskCopyStatusOf(copiedDisks(guest, context.copies), toSeconds(context.clock.now()));
+  if (zfsCopy)
+    return fail('conflict', {
+      what,
+      why: `The bot starts only replicas of Proxmox, and it has none. By zfs send: ${zfsCopy.says}`,
+      next: `bring ${from} back; if that is impossible, {root}recovery plan says what to type`,
+    });
+  return fail('conflict', {
+    what,
+    why: `No other node has a copy of all its disks: ${lacks.join('; ')}`,
+    next: `bring ${from} back; if that is impossible, restore its last backup: {root}backup list`,
+  });
+}
+
+/**
+ * A node that cannot be read does not prevent a start from another one. It throws if none of `required` can be read.
+ */
+async function readCopies(
+  nodes: readonly string[],
+  required: readonly string[],
+  { node: from, vmid, type }: Guest,
+  context: PlanContext,
+): Promise<readonly GuestReplica[]> {
+  const copies: GuestReplica[] = [];
+  const failures: Failed[] = [];
+  const reached = nodes.filter((name) => context.nodes.has(name));
+  await Promise.all(
+    reached.map(async (name) => {
+      try {
+        copies.push(await readReplicaOn(name, { vmid, type, from }, context));
+      } catch (error) {
+        if (!(error instanceof Failed)) throw error;
+        if (required.includes(name)) failures.push(error);
+      }
+    }),
+  );
+  if (failures[0] && !copies.some(({ node }) => required.includes(node))) throw failures[0];
+  return copies.sort((a, b) => a.node.localeCompare(b.node, 'en'));
+}
+
+/** Shared disks have one state. Of replicas, another node may have a newer one, and may be off or unread. */
+function newerCopyRisks(
+  { node, taken }: GuestReplica,
+  copies: readonly GuestReplica[],
+  jobs: readonly ReplicationJob[],
+  from: string,
+): readonly PlanRisk[] {
+  if (taken === undefined) return [];
+  const others = [...new Set(jobs.map(({ target }) => target))].filter((name) => name !== node && name !== from).sort();
+  const says = others.flatMap((name) => {
+    const other = copies.find((copy) => copy.node === name);
+    if (!other) return [`${name} may have a newer copy: it cannot be checked now.`];
+    const isNewer = other.missing.length === 0 && (other.taken ?? 0) > taken;
+    return isNewer ? [`${name} has a NEWER copy.`] : [];
+  });
+  if (says.length === 0) return [];
+  return [{ code: 'newer-copy', says: says.join(' ') }];
+}
+
+function refuseWithoutSsh(
+  { node, vmid, type }: Guest,
+  jobs: readonly ReplicationJob[],
+  candidates: readonly string[],
+  what: string,
+): never {
+  const to = candidates[0] ?? 'the other node';
+  const lines = linesToStart({ vmid, type, from: node, to, jobs: jobs.map(({ id }) => id) });
+  return fail('unavailable', {
+    what,
+    why: `The bot has no SSH access to ${candidates.join(' or ') || 'any node that is up'}, and Proxmox has no API call for this`,
+    next: `if you have SEEN that ${node} is off, on ${to}: ${lines.join(' && ')}`,
+  });
+}
+
+/**
+ * The task that held the lock ended with its node. A backup leaves the disks whole; other locks need a person's check.
+ */
+function requireHarmlessLock({ guest }: GuestReplica, { node: from }: Guest, what: string): string | null {
+  const { lock } = guest.config;
+  if (lock === undefined || lock === 'backup') return lock ?? null;
+  return fail('conflict', {
+    what,
+    why: `It is locked (${lock}): its disks may be half changed`,
+    next: `bring ${from} back; if that is impossible, restore its last backup: {root}backup list`,
+  });
+}
+
+/**
+ * This step comes first: the job turns round, and would overwrite the newer disks about a minute after their node
+ * returns (PVE 9.2).
+ */
+function pauseStep({ id }: ReplicationJob, from: string): PlannedStep {
+  return {
+    ...switchReplicationStep(id, true),
+    name: `pause-${id}`,
+    stays: `Replication ${id} stays disabled. Next: once ${from} is back, {root}replication enable job:${id}`,
+  };
+}
+
+function takeOverStep({ vmid, type, name, node: from }: Guest, to: string, { reader }: PlanContext): PlannedStep {
+  const call = (verb: string, args: NodeCall['args']): NodeCall => ({
+    cluster: reader.name,
+    node: to,
+    verb,
+    args: { vmid, type, ...args },
+  });
+  const label = guestLabel({ type, vmid, name });
+  return nodeProgramStep(call('guest.adopt', { from }), {
+    name: 'take',
+    says: `Moving the configuration of ${label} from ${from} to ${to}`,
+    // The node refuses this once anything was written there: then two states exist, and a person decides.
+    undo: [nodeProgramUndo(call('guest.return', { to: from }), `Giving ${label} back to ${from}`)],
+  });
+}
+
+function describeCopyAge({ taken }: GuestReplica, { clock: { now }, zone }: PlanContext): string {
+  if (taken === undefined) return 'on shared storage, nothing is missing';
+  return `replicated at ${formatClockTime(taken, zone, now())}, ${formatAge(Math.max(0, toSeconds(now()) - taken))} ago`;
+}
+
+function lostChangesRisks({ taken, node, uneven }: GuestReplica, from: string, zone: string): readonly PlanRisk[] {
+  if (taken === undefined) return [];
+  const says = `What it wrote after ${formatClockTime(taken, zone)} is MISSING on ${node}. Only ${from} may still have it.`;
+  const risks: PlanRisk[] = [{ code: 'older-copy', says }];
+  if (uneven) {
+    risks.push({
+      code: 'uneven-copy',
+      says: `Its disks on ${node} were copied at different times: a database that uses several of them may be damaged.`,
+    });
+  }
+  return risks;
+}

@@ -1,0 +1,119 @@
+import type { Guest, Membership } from '../../src/core/cluster.ts';
+import type { PlanContext } from '../../src/core/command.ts';
+import { fail } from '../../src/core/failure.ts';
+import type { PlanGuard } from '../../src/core/plan.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { findSignOfLife } from '../../src/core/pve/sign-of-life.ts';
+import { formatClockTime } from '../../src/core/text/format.ts';
+import { toSeconds } from '../../src/core/time-units.ts';
+import { readHaService } from '../guest/ha-and-tags.ts';
+import { GUEST_NOUN } from '../guest/type-words.ts';
+import { isSeenExample } from '../options/index.ts';
+
+/**
+ * These checks make sure that the node of a guest is off. Silence proves nothing: a node that is cut off runs on with
+ * its guests, and a second copy of them would damage what both write to, or answer at the same address (run on PVE
+ * 9.2).
+ */
+
+export function requireQuorum(membership: Membership, what: string): PlanGuard {
+  if (membership.quorate) return { code: 'quorate', says: 'the cluster has quorum' };
+  const { asked, present, needed } = membership;
+  return fail('no-quorum', {
+    what,
+    why: `The cluster has no quorum: ${present} of ${needed} needed votes, says ${asked}`,
+    next: [
+      'bring another node or the network back.',
+      `Only if you have SEEN that all the other nodes are off: on ${asked}, pvecm expected 1.`,
+      'If one of them still runs, the same guests then run twice and their data is damaged.',
+      'HA starts its guests there within 2 min.',
+    ].join(' '),
+  });
+}
+
+/** The guest's node must have left the cluster, and must not answer in any other way either. */
+export async function requireNodeUnreachable(guest: Guest, what: string, context: PlanContext): Promise<PlanGuard> {
+  const { node } = guest;
+  const { everything, nodes, root } = context;
+  const sign = await findSignOfLife(node, everything, nodes);
+  if (sign === 'member') {
+    const noun = GUEST_NOUN[guest.type];
+    fail('conflict', {
+      what,
+      why: `Its node ${node} is online`,
+      next: `start it there: ${root}${noun} start vmid:${guest.vmid}, or move it: ${root}${noun} migrate vmid:${guest.vmid}`,
+    });
+  }
+  if (sign) {
+    fail('conflict', {
+      what,
+      why: `${node} STILL RUNS: it is cut off from the cluster, but answers ${sign}`,
+      next: `repair the network of ${node}, or switch it off; ${guest.vmid} may still run there`,
+    });
+  }
+  return { code: `silent:${node}`, says: `${node} answers neither the cluster nor the bot` };
+}
+
+/** HA recovers its own guests, and the bot would get in its way. */
+export async function requireNotManagedByHa(guest: Guest, what: string, context: PlanContext): Promise<PlanGuard> {
+  if (!(await readHaService(context, guest))) return { code: 'not-in-ha', says: 'HA does not manage it' };
+  return fail('conflict', {
+    what,
+    why: `HA manages it, and starts it on another node once ${guest.node} is fenced`,
+    next: 'wait 3 min, then check Datacenter → HA; if it is in error there, the failover card says what to do',
+  });
+}
+
+/** A plan keeps this of somebody's word that a node is off: which node, and when, in epoch seconds. */
+export type NodeSeenOff = { readonly from: string; readonly seenAt?: number };
+
+interface Proof {
+  /** This line of the card names a completed fencing, or what somebody saw. */
+  readonly proof: string;
+  /** When somebody typed what they saw, epoch seconds. */
+  readonly seenAt?: number;
+  /** Since when the node is off according to this proof, in epoch seconds. */
+  readonly since: number;
+}
+
+/** Says why people may rely on the node being off, and refuses when nothing proves it. */
+export async function requireProofNodeIsOff(
+  guest: Guest,
+  seen: string | undefined,
+  what: string,
+  context: PlanContext<NodeSeenOff>,
+): Promise<Proof> {
+  const { node, type, vmid } = guest;
+  const { asker, root, zone, outage } = context;
+  const knownOutage = await outage(node);
+  const retryCommand = `${root}${GUEST_NOUN[type]} recover vmid:${vmid} seen:"…"`;
+  const next = `look whether ${node} is off, at the machine or in your provider's panel, and type what you saw: ${retryCommand}`;
+  if (seen !== undefined) {
+    if (isSeenExample(seen)) fail('bad-input', { what, why: 'These are the words of the example, not yours', next });
+    const seenAt = requireSightingStillHolds(node, knownOutage?.aliveAt, what, next, context);
+    return { proof: `${asker.name} saw: ${seen}`, seenAt, since: seenAt };
+  }
+  const since = knownOutage?.fencedAt;
+  if (since !== undefined) return { proof: `HA fenced it at ${formatClockTime(since, zone)}`, since };
+  const why = `Nothing proves that ${node} is off. If it still runs, ${guestLabel(guest)} would run twice`;
+  return fail('bad-input', { what, why, next });
+}
+
+/** An approval may take an hour, and what somebody saw holds only for that node and that time. It returns that time. */
+function requireSightingStillHolds(
+  node: string,
+  aliveAt: number | undefined,
+  what: string,
+  next: string,
+  { asker, clock: { now }, previous, zone }: PlanContext<NodeSeenOff>,
+): number {
+  const from = previous?.intent.from ?? node;
+  const seenAt = previous?.intent.seenAt ?? Math.floor(toSeconds(now()));
+  if (from !== node)
+    fail('changed', { what, why: `It is on ${node} now, and what ${asker.name} saw was of ${from}`, next });
+  if (aliveAt !== undefined && aliveAt > seenAt) {
+    const why = `${node} was there again at ${formatClockTime(aliveAt, zone)}, after ${asker.name} had typed that it is off`;
+    fail('changed', { what, why, next });
+  }
+  return seenAt;
+}

@@ -1,0 +1,39 @@
+import type { Guest } from '../../../src/core/cluster.ts';
+import type { ReadContext } from '../../../src/core/command.ts';
+import type { FileFacts, FilePath, ShownFileContent } from '../../../src/core/nodes.ts';
+import { decodeIfText, readBackupFile } from '../versions/backups.ts';
+import type { PickedVersion } from '../versions/pick.ts';
+
+/** No more of a file than this is ever read. */
+const MAX_BYTES = 64 * 1024;
+
+/** What is known of one version. A backup gives only a little of it. */
+export type FileContents = Partial<FileFacts> &
+  Pick<FileFacts, 'type'> &
+  Partial<Pick<ShownFileContent, 'text' | 'binary' | 'target' | 'names' | 'whole'>>;
+
+/** Without `withContents`, nothing of the text leaves the node. */
+export async function readFileVersion(
+  guest: Guest,
+  picked: PickedVersion,
+  path: FilePath,
+  withContents: boolean,
+  { nodes, reader }: Pick<ReadContext, 'nodes' | 'reader'>,
+): Promise<FileContents> {
+  if (picked.source === 'backup') {
+    const { version } = picked;
+    const facts: FileContents = { type: version.type, size: version.size, mtime: version.mtime };
+    if (!withContents || version.type !== 'file' || (version.size ?? 0) > MAX_BYTES) return facts;
+    const text = decodeIfText(await readBackupFile(version, path, { reader }, MAX_BYTES), true);
+    if (text === undefined) return { ...facts, binary: true };
+    return { ...facts, text, whole: true };
+  }
+  const { node, from } = picked;
+  const volume = picked.source === 'replica' ? picked.volume : undefined;
+  const stat = () => nodes.stat(node, guest.vmid, picked.path, from, volume);
+  if (!withContents) return stat();
+  const shown = await nodes.show(node, guest.vmid, picked.path, from, volume);
+  if (shown.type !== 'directory') return shown;
+  // Only stat counts the names and bytes below a folder.
+  return { ...shown, ...(await stat()) };
+}

@@ -1,0 +1,183 @@
+import type { Guest } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import {
+  type FileFacts,
+  type FilePath,
+  type FileVersion,
+  type FileVersions,
+  MAX_ARCHIVE_BYTES,
+} from '../../../src/core/nodes.ts';
+import type { ArchiveSource, BackupSource } from '../../../src/core/plan.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { countOf, formatFileSize, formatIsoDateTime } from '../../../src/core/text/format.ts';
+import { toMs } from '../../../src/core/time-units.ts';
+import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
+import { displayPath, pathForPlan, pathToBytes, typedPath } from '../../guest/file-paths.ts';
+import { backupVersionName, isHardLink } from '../versions/backups.ts';
+import type { PickedVersion } from '../versions/pick.ts';
+import type { SourcedVersion } from '../versions/version.ts';
+
+/** A version that is not on the container's own node is copied there by the bot, as an archive. */
+
+export interface ArchiveTransfer {
+  readonly source: ArchiveSource;
+  readonly bytes: number;
+  readonly sha256: string;
+  /** What is restored besides the content, and what this source cannot give. People read it before they approve. */
+  readonly keeps: string;
+  /** Where it comes from, for people to read. */
+  readonly way: string;
+}
+
+interface ArchivedVersion {
+  readonly version: FileVersion;
+  readonly archive: ArchiveTransfer;
+  readonly weight?: Pick<FileFacts, 'entries' | 'bytes' | 'complete'>;
+}
+
+export async function planArchiveFromBackup(
+  { version }: Extract<PickedVersion, { source: 'backup' }>,
+  ownVersions: FileVersions,
+  guest: Guest,
+  path: FilePath,
+  what: string,
+  context: PlanContext,
+): Promise<ArchivedVersion> {
+  const { reader } = context;
+  const shown = displayPath(path);
+  const name = backupVersionName({ volid: version.from });
+  const { type, size, mtime = 0, node, storage = '', from: volid } = version;
+  const refuseType = (actual: string, next: string): never =>
+    fail('conflict', { what, why: `${shown} in ${name} is ${actual}, and Proxmox sends only files and folders`, next });
+  if (isHardLink(version)) return refuseType('a hard link to another file', 'restore it by its other name');
+  if (type !== 'directory' && type !== 'file') return refuseType(`a ${type}`, 'restore the folder it is in');
+  const refuseTooLarge = (amount: string): never =>
+    fail('conflict', {
+      what,
+      why: `${shown} has ${amount}; Bascule copies at most ${formatFileSize(MAX_ARCHIVE_BYTES)}`,
+      next: `restore parts of it one by one, or by hand ${manualRestoreSteps(version, guest, path, context)}`,
+    });
+  if ((size ?? 0) > MAX_ARCHIVE_BYTES) refuseTooLarge(formatFileSize(size ?? 0));
+  const owner = type === 'file' ? inheritedOwner(ownVersions) : undefined;
+  let source: BackupSource = { kind: 'backup', node, storage, volid, pathBase64: pathToBytes(path).toString('base64') };
+  if (owner) {
+    const mode = Number.parseInt(owner.mode, 8);
+    source = { ...source, file: { size: size ?? 0, mtime, uid: owner.uid, gid: owner.gid, mode } };
+  }
+  const {
+    bytes,
+    sha256,
+    entries,
+    empty,
+    whole,
+    owner: folderOwner,
+  } = await withRefusalTitle(what, () => reader.summarizeBackupArchive(source));
+  if (bytes > MAX_ARCHIVE_BYTES) refuseTooLarge(`more than ${formatFileSize(MAX_ARCHIVE_BYTES)}`);
+  if (!whole)
+    fail('unavailable', {
+      what,
+      why: `Proxmox stopped while it packed ${shown}, as it does for folders with hard links`,
+      next: `restore its files one by one; the log of the task pbs-download on ${node} may say more`,
+    });
+  const fileVersion: FileVersion = {
+    from: name,
+    class: 'backup',
+    guid: '',
+    taken: version.taken,
+    hidden: false,
+    type,
+    size: size ?? 0,
+    mtime,
+    mode: owner?.mode ?? folderOwner.mode.toString(8).padStart(4, '0'),
+    uid: owner?.uid ?? folderOwner.uid,
+    gid: owner?.gid ?? folderOwner.gid,
+    identity: '',
+  };
+  const keeps = owner ? describeFileRestore(owner.whose) : describeFolderRestore(empty);
+  const archive = {
+    source,
+    bytes,
+    sha256,
+    keeps,
+    way: `${storage}, through ${node} and Bascule, ${formatFileSize(bytes)}`,
+  };
+  if (owner) return { version: fileVersion, archive };
+  // The folder itself is the first of its entries.
+  return { version: fileVersion, archive, weight: { entries: entries - 1, bytes, complete: true } };
+}
+
+const describeFileRestore = (ownerAndMode: string): string =>
+  `Proxmox sends only the content and time of a file. Owner and mode are ${ownerAndMode}. ACLs, extended attributes and capabilities are LOST`;
+
+function describeFolderRestore(emptyFiles: number): string {
+  const keeps =
+    'Owner, mode, times and links are restored too. ACLs, extended attributes, capabilities and sockets are LOST: Proxmox does not send them';
+  if (emptyFiles === 0) return keeps;
+  const are = emptyFiles === 1 ? 'is' : 'are';
+  return `${keeps}; ${countOf(emptyFiles, 'file')} in it ${are} empty, perhaps because of hard links to files outside of it`;
+}
+
+/** A backup does not give the owner and mode of a single file, so it gets those that it has now, or had last. */
+function inheritedOwner({ versions }: FileVersions) {
+  const latest = versions.find((candidate) => candidate.type === 'file');
+  if (!latest) return { uid: 0, gid: 0, mode: '0600', whose: 'root and 0600, since no other version has them' };
+  const { uid, gid, mode, from } = latest;
+  const whose = `uid ${uid}, gid ${gid} and ${mode}, as in ${from === 'live' ? 'the current one' : from}`;
+  return { uid, gid, mode, whose };
+}
+
+export async function planArchiveFromReplica(
+  { node, from, path: pathInVolume, volume }: Extract<PickedVersion, { source: 'replica' }>,
+  version: FileVersion,
+  guest: Guest,
+  what: string,
+  { nodes }: PlanContext,
+): Promise<ArchivedVersion> {
+  const guid: { readonly guid?: string } = from === 'live' ? {} : { guid: version.guid };
+  const packArgs = { vmid: guest.vmid, volume, from, ...guid, ...pathForPlan(pathInVolume) };
+  const { bytes, sha256, sockets } = await withRefusalTitle(what, () => nodes.measureArchive(node, packArgs));
+  let weight: ArchivedVersion['weight'];
+  if (version.type === 'directory')
+    weight = await withRefusalTitle(what, () => nodes.stat(node, guest.vmid, pathInVolume, from, volume));
+  const socketNote = sockets > 0 ? `; ${countOf(sockets, 'socket')} in it cannot be copied` : '';
+  return {
+    version: { ...version, from: `${node}:${from}` },
+    weight,
+    archive: {
+      source: { kind: 'node', node, args: { ...packArgs, bytes } },
+      bytes,
+      sha256,
+      keeps: `Owner, mode, times, ACLs, attributes and links are restored too${socketNote}`,
+      way: `${node}, through Bascule, ${formatFileSize(bytes)}`,
+    },
+  };
+}
+
+/** Without SSH access to the container's node, people can still fetch the file from a backup by hand. */
+export function refuseRestoreWithoutSsh(
+  { version }: Extract<PickedVersion, { source: 'backup' }>,
+  guest: Guest,
+  path: FilePath,
+  what: string,
+  context: PlanContext,
+): never {
+  return fail('unavailable', {
+    what,
+    why: `The bot has no SSH access to ${guest.node}, which a restore needs`,
+    next: `an admin gives it access (bascule setup node prints how); or by hand ${manualRestoreSteps(version, guest, path, context)}`,
+  });
+}
+
+/** Says how to fetch a file from a backup that the bot cannot copy. */
+function manualRestoreSteps(
+  { storage, taken }: SourcedVersion,
+  guest: Guest,
+  path: FilePath,
+  { zone }: PlanContext,
+): string {
+  return (
+    `in the GUI: storage ${storage ?? 'of the backup'}, Backups, ${guestLabel(guest)} of ${formatIsoDateTime(toMs(taken), zone)}, File Restore, download ${typedPath(path)}; ` +
+    `copy it to ${guest.node} and, there, pct push ${guest.vmid} <file> ${displayPath(path)}.restored`
+  );
+}

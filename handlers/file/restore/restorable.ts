@@ -1,0 +1,222 @@
+import { z } from 'zod';
+import type { Guest } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { Failed, fail } from '../../../src/core/failure.ts';
+import type { FileFacts, FilePath, FileVersion, FileVersions, MountSharing } from '../../../src/core/nodes.ts';
+import { formatStamp, type Plan } from '../../../src/core/plan.ts';
+import type { RunRecord } from '../../../src/core/request.ts';
+import { DAY, toSeconds } from '../../../src/core/time-units.ts';
+import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
+import { displayPath, quoteIfNeeded, splitPath, typedPath } from '../../guest/file-paths.ts';
+import { type PickedVersion, pickFileVersion } from '../versions/pick.ts';
+import {
+  type ArchiveTransfer,
+  planArchiveFromBackup,
+  planArchiveFromReplica,
+  refuseRestoreWithoutSsh,
+} from './archive.ts';
+
+/** These functions find the version that a restore would bring back, or say why it cannot be restored. */
+
+export interface RestorableVersion extends MountSharing {
+  readonly version: FileVersion;
+  /** How it comes to the container's own node, when it is not there. */
+  readonly archive?: ArchiveTransfer;
+  readonly live?: FileVersion;
+  /** How much a folder holds. */
+  readonly weight?: Pick<FileFacts, 'entries' | 'bytes' | 'complete'>;
+}
+
+/** The intent of `file restore`. */
+export type FileRestoreIntent = {
+  readonly guest: string;
+  readonly node: string;
+  readonly path: string;
+  readonly from: string;
+  readonly guid?: string;
+  /** Where the node has it, if it is in a bind mount. */
+  readonly onNode?: string;
+  /** What is restored besides the content, for people to read. */
+  readonly keeps: string;
+  readonly type: string;
+  readonly inPlace: boolean;
+  readonly replaces: boolean;
+  /** Only root can read the one that lies beside afterwards. */
+  readonly rootOnly?: boolean;
+  /** The owner and mode that such a copy would have had. */
+  readonly owner?: string;
+};
+
+/** When the result of a restore is unknown, these commands show what its node recorded, and the folder itself. */
+export function restoreCheckCommands({ node, vmid, status }: Guest, path: FilePath, run: string): readonly string[] {
+  const folder = displayPath(splitPath(path)?.folder ?? path);
+  const commands = [`ssh root@${node} cat /var/lib/bascule-node/restores/${vmid}-${run}.json`];
+  // The folder is named only if no shell reads it as anything else. For a stopped container the record says enough.
+  if (status === 'running' && /^[\w./@:+-]+$/.test(folder))
+    commands.push(`ssh root@${node} pct exec ${vmid} -- ls -la ${folder}`);
+  return commands;
+}
+
+export async function findRestorableVersion(
+  guest: Guest,
+  path: FilePath,
+  from: string,
+  what: string,
+  context: PlanContext,
+): Promise<RestorableVersion> {
+  const { nodes } = context;
+  const picked = await pickFileVersion(guest, path, from, what, context);
+  if (picked.source === 'live')
+    fail('bad-input', {
+      what,
+      why: 'That is the current version',
+      next: 'choose an older one: {root}file versions lists them',
+    });
+  if (picked.source === 'backup' && !nodes.has(guest.node)) refuseRestoreWithoutSsh(picked, guest, path, what, context);
+  const ownVersions = await withRefusalTitle(what, () => nodes.versions(guest.node, guest.vmid, path));
+  const live = ownVersions.versions.find((candidate) => candidate.from === 'live');
+  const found = await resolveVersion(picked, ownVersions, guest, path, what, context);
+  return { ...found, bind: ownVersions.bind, sharers: ownVersions.sharers, live };
+}
+
+async function resolveVersion(
+  picked: Exclude<PickedVersion, { source: 'live' }>,
+  ownVersions: FileVersions,
+  guest: Guest,
+  path: FilePath,
+  what: string,
+  context: PlanContext,
+): Promise<Omit<RestorableVersion, 'live'>> {
+  if (picked.source === 'backup') return planArchiveFromBackup(picked, ownVersions, guest, path, what, context);
+  let snapshot = picked.from;
+  if (picked.source === 'replica') {
+    const resolved = await resolveReplicaVersion(picked, ownVersions, guest, what, context);
+    if (typeof resolved === 'object') return resolved;
+    snapshot = resolved;
+  }
+  const version = ownVersions.versions.find((candidate) => candidate.from === snapshot);
+  if (!version) return refuseMissingVersion(snapshot, ownVersions, guest, path, what, context);
+  if (version.type !== 'directory') return { version };
+  return {
+    version,
+    weight: await withRefusalTitle(what, () => context.nodes.stat(guest.node, guest.vmid, path, snapshot)),
+  };
+}
+
+/** The node is asked once more, since it says best whether the snapshot is missing or only the file in it. */
+async function refuseMissingVersion(
+  from: string,
+  ownVersions: FileVersions,
+  guest: Guest,
+  path: FilePath,
+  what: string,
+  { nodes, root }: PlanContext,
+): Promise<never> {
+  const redirect = ownVersions.troubles.find((trouble) => trouble.from === from);
+  if (redirect)
+    return fail('bad-input', {
+      what,
+      why: `${displayPath(path)} in ${from}: ${redirect.why}`,
+      next: redirect.real ? `use the real path: path:${redirect.real}` : 'check it inside the container',
+    });
+  const similar = ownVersions.versions
+    .map((candidate) => candidate.from)
+    .filter((name) => name !== 'live' && name.toLowerCase().startsWith(from.toLowerCase().slice(0, 3)))
+    .slice(0, 3);
+  let next = `${root}file versions vmid:${guest.vmid} path:${typedPath(path)} lists what there is`;
+  if (similar.length > 0) next = `did you mean from:${similar.map(quoteIfNeeded).join(' or from:')}?`;
+  const found = await withRefusalTitle(what, () => nodes.stat(guest.node, guest.vmid, path, from), next);
+  return fail('changed', { what, why: `${found.path} was created just now`, next: 'try again' });
+}
+
+/**
+ * Usually the very same snapshot is on the container's own node too, and this returns its name there. Otherwise it
+ * plans an archive from the replica.
+ */
+async function resolveReplicaVersion(
+  picked: Extract<PickedVersion, { source: 'replica' }>,
+  ownVersions: FileVersions,
+  guest: Guest,
+  what: string,
+  context: PlanContext,
+): Promise<string | Omit<RestorableVersion, 'live'>> {
+  const { node, from, path, volume } = picked;
+  if (from === 'live') return planLostChanges(picked, guest, what, context);
+  const onReplica = await withRefusalTitle(what, () => context.nodes.versions(node, guest.vmid, path, volume));
+  const version = onReplica.versions.find((candidate) => candidate.from === from);
+  if (!version)
+    return fail('not-found', {
+      what,
+      why: `The replica on ${node} has no ${from} with this file`,
+      next: '{root}file versions lists what there is',
+    });
+  const same = ownVersions.versions.find(
+    (candidate) => candidate.guid !== undefined && candidate.guid === version.guid,
+  );
+  return same ? same.from : planArchiveFromReplica(picked, version, guest, what, context);
+}
+
+/**
+ * What a node wrote between the last replication and its failure is still on its disk, until the next replication
+ * deletes it. The archive is checked against its SHA-256, so that what is restored is what was approved.
+ */
+async function planLostChanges(
+  picked: Extract<PickedVersion, { source: 'replica' }>,
+  guest: Guest,
+  what: string,
+  context: PlanContext,
+): Promise<Omit<RestorableVersion, 'live'>> {
+  const { node, path, volume } = picked;
+  const activeJob = (await context.reader.replicationJobs()).find(
+    (job) => job.guest === guest.vmid && job.target === node && !job.disabled,
+  );
+  if (activeJob)
+    fail('conflict', {
+      what,
+      why: `Replication ${activeJob.id} overwrites the current state on ${node} with its next run`,
+      next: `disable it first: {root}replication disable job:${activeJob.id}`,
+    });
+  const onReplica = await withRefusalTitle(what, () => context.nodes.versions(node, guest.vmid, path, volume));
+  const live = onReplica.versions.find((candidate) => candidate.from === 'live');
+  if (!live)
+    return fail('not-found', {
+      what,
+      why: `${displayPath(path)} is not on ${node} now`,
+      next: '{root}file versions lists what there is',
+    });
+  try {
+    return await planArchiveFromReplica(picked, live, guest, what, context);
+  } catch (error) {
+    // The program of an earlier release packs only snapshots.
+    if (!(error instanceof Failed) || error.failure.kind !== 'bad-input') throw error;
+    return fail('conflict', {
+      what,
+      why: `The program on ${node} is of an earlier release and copies only snapshots`,
+      next: `on ${node}: zfs snapshot ${onReplica.dataset}@keep, then restore from:${node}:keep`,
+    });
+  }
+}
+
+const restoredSchema = z.object({ restored: z.string(), kept: z.string().nullish(), undoUntil: z.number() });
+export type RestoredFileNames = z.output<typeof restoredSchema>;
+
+/**
+ * Reads the names that a restore gave, and until when it can be undone, in epoch seconds. A run whose answer was lost,
+ * and that was then found done, has reported none. They then follow from the plan and the time of its approval, the way
+ * the node makes them.
+ */
+export function restoredFileNames(plan: Plan<FileRestoreIntent>, run: RunRecord): RestoredFileNames | undefined {
+  const reported = run.steps
+    .map((step) => restoredSchema.safeParse(step.result))
+    .find((candidate) => candidate.success);
+  if (reported) return reported.data;
+  const { path, replaces, inPlace } = plan.intent;
+  const endedAt = run.steps[0]?.endedAt ?? run.endedAt;
+  if (run.approvedAt === undefined || endedAt === undefined) return undefined;
+  const approvalStamp = formatStamp(run.approvedAt);
+  return {
+    restored: inPlace ? path : `${path}.restored-${approvalStamp}`,
+    kept: replaces ? `${path}.before-restore-${approvalStamp}` : null,
+    undoUntil: Math.floor(toSeconds(endedAt)) + DAY,
+  };
+}

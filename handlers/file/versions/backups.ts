@@ -1,0 +1,149 @@
+import type { Backup, Guest } from '../../../src/core/cluster.ts';
+import type { ReadContext } from '../../../src/core/command.ts';
+import { Failed, fail } from '../../../src/core/failure.ts';
+import type { FilePath } from '../../../src/core/nodes.ts';
+import { countOf } from '../../../src/core/text/format.ts';
+import { displayPath, pathToBytes, splitPath } from '../../guest/file-paths.ts';
+import type { SourcedVersion } from './version.ts';
+
+/** These functions find a file in its container's backups on PBS. The API gives its type, size, time and content. */
+
+type Reader = Pick<ReadContext, 'reader'>;
+
+/** Proxmox takes a second or so to open each backup, and a PBS has other work. */
+const MAX_BACKUPS_OPENED = 8;
+const OPENED_AT_ONCE = 2;
+
+export interface BackupFileVersions {
+  readonly versions: readonly SourcedVersion[];
+  /** How many backups do not hold the file. */
+  readonly absent: number;
+  /** What could not be checked, and why. */
+  readonly missing: readonly string[];
+  /** Only the latest backups are opened. This is when the newest of the others was made, in epoch seconds. */
+  readonly unopened?: number;
+}
+
+/** `pbs:2026-11-12T01:00:01Z`: the time is in the volume's own name, in UTC. */
+export const backupVersionName = ({ volid }: Pick<Backup, 'volid'>): string =>
+  `pbs:${/\/([^/]+)$/.exec(volid)?.[1] ?? volid}`;
+
+/** Any node reaches a PBS, so another one is asked when the container's own is down. */
+export async function nodeForBackupQueries(guest: Guest, { reader }: Reader): Promise<string> {
+  const online = (await reader.nodes()).filter((node) => node.online).map(({ name }) => name);
+  return online.includes(guest.node) ? guest.node : (online[0] ?? guest.node);
+}
+
+/** The newest comes first. */
+export async function listPbsBackups(guest: Guest, context: Reader): Promise<readonly Backup[]> {
+  const { reader } = context;
+  const node = await nodeForBackupQueries(guest, context);
+  const [backups, storages] = await Promise.all([reader.backups({ vmid: guest.vmid, node }), reader.storages(node)]);
+  const pbs = new Set(storages.filter((storage) => storage.type === 'pbs').map(({ id }) => id));
+  return backups.filter((backup) => pbs.has(backup.storage)).toSorted((a, b) => b.at - a.at);
+}
+
+/** Only backups from before `before`, in epoch seconds, are opened. */
+export async function findVersionsInBackups(
+  guest: Guest,
+  path: FilePath,
+  context: Reader,
+  before = Number.POSITIVE_INFINITY,
+): Promise<BackupFileVersions> {
+  const backups = (await listPbsBackups(guest, context)).filter(({ at }) => at < before);
+  if (backups.length === 0) return { versions: [], absent: 0, missing: [] };
+  if ('pathBase64' in path)
+    return { versions: [], absent: 0, missing: ['backups: they can be searched by UTF-8 names only'] };
+  const missing: string[] = [];
+  const versions: SourcedVersion[] = [];
+  let absent = 0;
+  const opened = backups.slice(0, MAX_BACKUPS_OPENED);
+  await forEachLimited(opened, OPENED_AT_ONCE, async (backup) => {
+    try {
+      const version = await findVersionInBackup(guest, backup, path, context);
+      if (version) versions.push(version);
+      else absent += 1;
+    } catch (error) {
+      if (!(error instanceof Failed)) throw error;
+      missing.push(`${backupVersionName(backup)}: ${error.failure.why}`);
+    }
+  });
+  const next = backups[MAX_BACKUPS_OPENED];
+  if (next) missing.push(`${countOf(backups.length - MAX_BACKUPS_OPENED, 'older backup')}: not opened`);
+  return { versions, absent, missing: missing.sort(), unopened: next?.at };
+}
+
+/** Returns undefined when the backup does not hold the path. */
+export async function findVersionInBackup(
+  guest: Guest,
+  backup: Backup,
+  path: FilePath,
+  context: Reader,
+): Promise<SourcedVersion | undefined> {
+  const { reader } = context;
+  const parent = splitPath(path);
+  if (!parent || 'pathBase64' in parent.folder) return undefined;
+  const { storage, volid, at } = backup;
+  const node = await nodeForBackupQueries(guest, context);
+  const found = await reader.backupFiles(node, storage, volid, parent.folder.path).catch(emptyIfNotFound);
+  const entry = found.find(({ name }) => Buffer.from(name).equals(parent.name));
+  if (!entry) return undefined;
+  return {
+    name: backupVersionName(backup),
+    source: 'backup',
+    node,
+    from: volid,
+    kind: 'backup',
+    taken: at,
+    storage,
+    volid,
+    type: entry.type,
+    size: entry.size,
+    mtime: entry.mtime,
+  };
+}
+
+/** A folder that is not in the backup holds no files. */
+function emptyIfNotFound(error: unknown): readonly [] {
+  if (error instanceof Failed && error.failure.kind === 'not-found') return [];
+  throw error;
+}
+
+/** Proxmox lists a further name of a file without a size, and sends an empty archive for it. */
+export const isHardLink = ({ type, size }: Pick<SourcedVersion, 'type' | 'size'>): boolean =>
+  type === 'file' && size === undefined;
+
+/** Reads at most `limit` bytes. */
+export async function readBackupFile(
+  version: SourcedVersion,
+  path: FilePath,
+  { reader }: Reader,
+  limit: number,
+): Promise<Uint8Array> {
+  if (isHardLink(version))
+    return fail('conflict', {
+      what: `${displayPath(path)} cannot be shown`,
+      why: `In ${version.name} it is a hard link to another file, and Proxmox does not send its contents`,
+      next: 'show that other file',
+    });
+  return reader.backupFile(version.node, version.storage ?? '', version.from, pathToBytes(path).toString(), limit);
+}
+
+/** Returns undefined for binary data, which it recognises as the node program does. */
+export function decodeIfText(bytes: Uint8Array, whole: boolean): string | undefined {
+  if (bytes.includes(0)) return undefined;
+  try {
+    // A letter cut in two by the limit is no sign of binary data.
+    return new TextDecoder('utf-8', { fatal: true }).decode(bytes, { stream: !whole });
+  } catch {
+    return undefined;
+  }
+}
+
+async function forEachLimited<T>(items: readonly T[], limit: number, work: (item: T) => Promise<void>): Promise<void> {
+  const queue = [...items];
+  const worker = async (): Promise<void> => {
+    for (let item = queue.shift(); item !== undefined; item = queue.shift()) await work(item);
+  };
+  await Promise.all(Array.from({ length: limit }, worker));
+}

@@ -1,0 +1,256 @@
+import type { Guest } from '../../../src/core/cluster.ts';
+import type { ReadContext } from '../../../src/core/command.ts';
+import { Failed, type Failure, fail } from '../../../src/core/failure.ts';
+import type { FilePath, FileVersions, MountSharing } from '../../../src/core/nodes.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { readConfiguredVolumes } from '../../../src/core/pve/zfs-volumes.ts';
+import { toMs } from '../../../src/core/time-units.ts';
+import { describeNodeRefusal } from '../../cards/node-refusals.ts';
+import { attempt } from '../../cluster/reading/attempt.ts';
+import { displayPath, locateOnVolume, type PathOnVolume, typedPath } from '../../guest/file-paths.ts';
+import { snapshotMadeBy } from '../../guest/snapshots.ts';
+import { type BackupFileVersions, findVersionsInBackups } from './backups.ts';
+import {
+  type ReplicaVersions,
+  type SourcedVersion,
+  sortVersions,
+  toSourcedVersion,
+  versionsOnlyOnReplicas,
+} from './version.ts';
+
+/** These functions find the versions of a container's file, and say which sources could not be asked. */
+
+export type FileReadContext = Pick<ReadContext, 'reader' | 'nodes' | 'root'>;
+
+export interface FoundVersions extends MountSharing {
+  readonly guest: Guest;
+  readonly versions: readonly SourcedVersion[];
+  /** How many snapshots and backups do not hold the file. */
+  readonly absent: number;
+  /** Snapshots in which the path leads elsewhere, and where. */
+  readonly troubles: FileVersions['troubles'];
+  /** Sources that could not be checked, and why. */
+  readonly missing: readonly string[];
+  /** When the newest backup was made that was not opened, in epoch seconds. */
+  readonly unopened?: number | undefined;
+  /** Whether any source could be looked into at all. */
+  readonly anyChecked: boolean;
+  /** The refusal of the guest's own node. */
+  readonly failure?: Failure;
+}
+
+/** Finds a container. Throws for a VM, whose disks the bot does not open. */
+export async function requireContainer(wanted: string, what: string, { reader }: FileReadContext): Promise<Guest> {
+  const guest = await reader.findGuest(wanted);
+  if (guest.type === 'lxc') return guest;
+  return fail('bad-input', {
+    what,
+    why: `${guestLabel(guest)} is a VM, and only the VM itself can open its disk`,
+    next: 'restore a file from a backup on PBS: in Proxmox, open the storage, Backups, File Restore',
+  });
+}
+
+/**
+ * Asks each node once and opens a few backups, all at the same time. `before`, in epoch seconds, leaves out later
+ * backups.
+ */
+export async function findAllVersions(
+  guest: Guest,
+  path: FilePath,
+  context: FileReadContext,
+  before?: number,
+): Promise<FoundVersions> {
+  const [own, replicas, backups] = await Promise.all([
+    readOwnNode(guest, path, context),
+    readReplicas(guest, path, context),
+    attempt(() => findVersionsInBackups(guest, path, context, before)),
+  ]);
+  const listing = own.listing;
+  if (listing?.bind) return bindMountVersions(guest, listing);
+  const backupResult: BackupFileVersions =
+    'value' in backups ? backups.value : { versions: [], absent: 0, missing: [`backups: ${backups.failed}`] };
+  const onOwnNode = listing
+    ? listing.versions.map((version) => toSourcedVersion(version, guest.node, false))
+    : own.unread;
+  const onReplicas = versionsOnlyOnReplicas(listing?.versions ?? [], replicas.found);
+  return {
+    guest,
+    sharers: listing?.sharers,
+    versions: sortVersions([...onOwnNode, ...onReplicas, ...backupResult.versions]),
+    absent: (listing?.absent ?? 0) + backupResult.absent,
+    troubles: listing?.troubles ?? [],
+    missing: [...own.missing, ...replicas.missing, ...backupResult.missing],
+    unopened: backupResult.unopened,
+    anyChecked:
+      listing !== undefined || replicas.found.length > 0 || backupResult.versions.length + backupResult.absent > 0,
+    failure: own.failure,
+  };
+}
+
+/** Replicas and backups are left out: under that path they have only what the mount covers. */
+function bindMountVersions(guest: Guest, { versions, absent, troubles, bind, sharers }: FileVersions): FoundVersions {
+  const own = sortVersions(versions.map((version) => toSourcedVersion(version, guest.node, false)));
+  return { guest, versions: own, absent, troubles, bind, sharers, missing: [], anyChecked: true };
+}
+
+interface OwnNodeResult {
+  readonly listing?: FileVersions;
+  /** Without SSH access to the node, these are the snapshots that Proxmox knows. They may hold the file or not. */
+  readonly unread: readonly SourcedVersion[];
+  readonly missing: readonly string[];
+  readonly failure?: Failure;
+}
+
+async function readOwnNode(guest: Guest, path: FilePath, context: FileReadContext): Promise<OwnNodeResult> {
+  const { nodes, reader } = context;
+  try {
+    if (nodes.has(guest.node))
+      return { listing: await nodes.versions(guest.node, guest.vmid, path), unread: [], missing: [] };
+  } catch (error) {
+    if (!(error instanceof Failed)) throw error;
+    return {
+      unread: [],
+      missing: [describeNodeRefusal({ node: guest.node, why: error.failure.why })],
+      failure: error.failure,
+    };
+  }
+  const list = await attempt(() => reader.snapshots(guest));
+  if ('failed' in list) return { unread: [], missing: [noSshAccessLine(guest.node), `snapshots: ${list.failed}`] };
+  const unread = list.value.all.map((snapshot): SourcedVersion => {
+    const { name, at } = snapshot;
+    return {
+      name,
+      source: 'snapshot',
+      node: guest.node,
+      from: name,
+      kind: snapshotMadeBy(snapshot),
+      taken: at,
+      type: 'unread',
+    };
+  });
+  return { unread, missing: [noSshAccessLine(guest.node)] };
+}
+
+const noSshAccessLine = (node: string): string =>
+  `${node}: the bot has no SSH access to it, so it cannot look into snapshots (bascule setup node)`;
+
+async function readReplicas(guest: Guest, path: FilePath, { reader, nodes }: FileReadContext) {
+  const none = { found: [] as ReplicaVersions[], missing: [] as string[] };
+  const jobs = await attempt(() => reader.replicationJobs());
+  if ('failed' in jobs) return { ...none, missing: [`replicas: ${jobs.failed}`] };
+  const own = jobs.value.filter((job) => job.guest === guest.vmid && job.target !== guest.node);
+  const targets = [...new Set(own.map((job) => job.target))].sort();
+  if (targets.length === 0) return none;
+  const found: ReplicaVersions[] = [];
+  const missing: string[] = [];
+  await Promise.all(
+    targets.map(async (node) => {
+      const replica = await attempt(() => readReplica(node, guest, path, { reader, nodes }));
+      if ('failed' in replica) missing.push(`${node} (replica): ${replica.failed}`);
+      else found.push(replica.value);
+    }),
+  );
+  const byNode = (a: ReplicaVersions, b: ReplicaVersions): number => (a.node < b.node ? -1 : 1);
+  return { found: found.sort(byNode), missing: missing.sort() };
+}
+
+async function readReplica(
+  node: string,
+  guest: Guest,
+  path: FilePath,
+  context: ClusterAccess,
+): Promise<ReplicaVersions> {
+  const what = `The replica on ${node} was not checked`;
+  if (!context.nodes.has(node))
+    return fail('unavailable', { what, why: 'the bot has no SSH access to this node', next: 'bascule setup node' });
+  const place = await locateOnReplica(node, guest, path, what, context);
+  return { node, versions: (await context.nodes.versions(node, guest.vmid, place.path, place.name)).versions };
+}
+
+type ClusterAccess = Pick<FileReadContext, 'reader' | 'nodes'>;
+
+/** Finds the volume and the path within it, on a replica of the container. Throws Failed when no replica holds it. */
+export async function locateOnReplica(
+  node: string,
+  guest: Guest,
+  path: FilePath,
+  what: string,
+  { reader, nodes }: ClusterAccess,
+): Promise<Pick<PathOnVolume, 'name' | 'path'>> {
+  const disks = await attempt(() => readConfiguredVolumes(guest, node, { reader, nodes }));
+  if ('failed' in disks) {
+    // Its configuration cannot be read, but a container with one volume leaves no doubt.
+    const [only, ...others] = (await nodes.zfsSnapshots(node, guest.vmid)).volumes;
+    if (only && others.length === 0)
+      return { name: only.storage ? `${only.storage}:${only.volume}` : only.volume, path };
+    return fail('unavailable', {
+      what,
+      why: `It is unknown which of its volumes has the path: ${disks.failed}`,
+      next: 'wait until its node is back',
+    });
+  }
+  const place = locateOnVolume(disks.value, path);
+  if (!place)
+    return fail('bad-input', {
+      what,
+      why: `${displayPath(path)} is not on a ZFS volume`,
+      next: 'see its disks: {root}ct show',
+    });
+  if (place.volume.replicate) return place;
+  return fail('bad-input', {
+    what,
+    why: `${place.volume.key} is not replicated`,
+    next: 'see its disks: {root}ct show',
+  });
+}
+
+/** Gives what to type for the versions from before `before`, in epoch seconds. */
+export const olderVersionsCommand = (
+  { vmid }: Guest,
+  path: FilePath,
+  before: number,
+  { root }: Pick<FileReadContext, 'root'>,
+): string =>
+  `${root}file versions vmid:${vmid} path:${typedPath(path)} before:${new Date(toMs(before)).toISOString().slice(0, 19)}Z`;
+
+/** Refuses a path that no source holds, or none within `limit`, which reads ` before 2026-12-01 00:00:00`. */
+export function refuseWithoutVersions(
+  found: FoundVersions,
+  path: FilePath,
+  what: string,
+  context: FileReadContext,
+  limit = '',
+): never {
+  const { guest, troubles, missing, unopened, failure } = found;
+  const redirect = troubles.find((trouble) => trouble.real) ?? troubles[0];
+  if (redirect)
+    return fail('bad-input', {
+      what,
+      why: `${displayPath(path)}: ${redirect.why}`,
+      next: redirect.real ? `use the real path: path:${redirect.real}` : 'check it inside the container',
+    });
+  if (failure && failure.kind !== 'unavailable') throw new Failed({ ...failure, what });
+  if (!found.anyChecked)
+    return fail('unavailable', {
+      what,
+      why: [`Nothing could be checked, so ${displayPath(path)} may well exist`, ...missing].join('\n'),
+      next: failure ? failure.next : 'an admin gives the bot SSH access: bascule setup node prints how',
+    });
+  if (failure)
+    return fail('unavailable', {
+      what,
+      why: [`The container itself could not be checked, so ${displayPath(path)} may well exist`, ...missing].join('\n'),
+      next: failure.next,
+    });
+  let next = `check the spelling; ${context.root}file show vmid:${guest.vmid} path:/ shows what there is`;
+  if (unopened !== undefined)
+    next = `search older backups: ${olderVersionsCommand(guest, path, unopened + 1, context)}`;
+  return fail('not-found', {
+    what,
+    why: [
+      `${guestLabel(guest)} has no ${displayPath(path)}${limit || ', now or in what could be checked'}`,
+      ...missing,
+    ].join('\n'),
+    next,
+  });
+}

@@ -1,0 +1,110 @@
+import type { Backup, Guest } from '../../../src/core/cluster.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { FilePath } from '../../../src/core/nodes.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { displayPath } from '../../guest/file-paths.ts';
+import { backupVersionName, findVersionInBackup, listPbsBackups, nodeForBackupQueries } from './backups.ts';
+import { type FileReadContext, locateOnReplica } from './find.ts';
+import { meansCurrentVersion, type SourcedVersion } from './version.ts';
+
+/** Which version somebody means with `from:`. */
+export type PickedVersion =
+  | { readonly source: 'live' | 'snapshot'; readonly node: string; readonly from: string; readonly path: FilePath }
+  | {
+      readonly source: 'replica';
+      readonly node: string;
+      readonly from: string;
+      readonly path: FilePath;
+      /** On a replica the path counts from its volume. */
+      readonly volume: string;
+    }
+  | { readonly source: 'backup'; readonly version: SourcedVersion };
+
+const BACKUP_NAME = /^pbs:\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/;
+
+/** Throws not-found for a backup that does not exist. Whether a snapshot exists, its node says when it is asked. */
+export async function pickFileVersion(
+  guest: Guest,
+  path: FilePath,
+  wanted: string,
+  what: string,
+  context: FileReadContext,
+): Promise<PickedVersion> {
+  if (meansCurrentVersion(wanted)) return { source: 'live', node: guest.node, from: 'live', path };
+  if (BACKUP_NAME.test(wanted) || wanted.includes('/')) return pickBackup(guest, path, wanted, what, context);
+  const [, prefix = '', snapshot = ''] = /^([^:]+):(.+)$/.exec(wanted) ?? [];
+  const node = prefix === '' ? undefined : await findNode(prefix, context);
+  if (node === undefined) return { source: 'snapshot', node: guest.node, from: wanted, path };
+  if (node === guest.node) return { source: 'snapshot', node, from: snapshot, path };
+  const place = await locateOnReplica(node, guest, path, what, context);
+  return { source: 'replica', node, from: snapshot, path: place.path, volume: place.name };
+}
+
+/** Whether `from:` means the current one or a snapshot, and no replica or backup. */
+export async function meansVersionOnOwnNode(guest: Guest, wanted: string, context: FileReadContext): Promise<boolean> {
+  if (BACKUP_NAME.test(wanted) || wanted.includes('/')) return false;
+  const [, prefix] = /^([^:]+):./.exec(wanted) ?? [];
+  const node = prefix === undefined ? undefined : await findNode(prefix, context);
+  return node === undefined || node === guest.node;
+}
+
+/** What stands before a colon need not be a node: the name of a ZFS snapshot may have a colon too. */
+async function findNode(name: string, { reader }: FileReadContext): Promise<string | undefined> {
+  return (await reader.nodes()).find((node) => node.name.toLowerCase() === name.toLowerCase())?.name;
+}
+
+async function pickBackup(
+  guest: Guest,
+  path: FilePath,
+  wanted: string,
+  what: string,
+  context: FileReadContext,
+): Promise<PickedVersion> {
+  const backups = await listPbsBackups(guest, context);
+  const matching = backups.filter((backup) => backup.volid === wanted || backupVersionName(backup) === wanted);
+  const [backup] = matching;
+  if (!backup)
+    return fail('not-found', {
+      what,
+      why: `${guestLabel(guest)} has no such backup on PBS that the bot may read`,
+      next: backups[0]
+        ? `the newest is from:${backupVersionName(backups[0])}`
+        : `see what there is: ${context.root}file versions`,
+    });
+  if (matching.length > 1)
+    return fail('conflict', {
+      what,
+      why: `${matching.map(({ storage }) => storage).join(' and ')} both have a backup of that time`,
+      next: `name one: ${matching.map(({ volid }) => `from:${volid}`).join(' or ')}`,
+    });
+  // Both are asked side by side, but whose backup it is counts first.
+  const ownerCheck = assertBackupOfGuest(guest, backup, what, context);
+  const search = findVersionInBackup(guest, backup, path, context);
+  await Promise.allSettled([ownerCheck, search]);
+  await ownerCheck;
+  const version = await search;
+  if (version) return { source: 'backup', version };
+  return fail('not-found', {
+    what,
+    why: `${backupVersionName(backup)} does not hold ${displayPath(path)}`,
+    next: `see where it is: ${context.root}file versions`,
+  });
+}
+
+/** Vmids are used again, so a backup with this vmid may hold the files of somebody else's container. */
+async function assertBackupOfGuest(
+  guest: Guest,
+  backup: Backup,
+  what: string,
+  { reader }: FileReadContext,
+): Promise<void> {
+  const owner = await reader.backupOwner(await nodeForBackupQueries(guest, { reader }), backup.volid);
+  if (owner.name === guest.name) return;
+  const { mac } = await reader.guestDetail(guest);
+  if (mac !== undefined && mac === owner.mac) return;
+  fail('changed', {
+    what,
+    why: `${backupVersionName(backup)} is of another container, ${owner.name ?? 'without a name'}, which had the number ${guest.vmid} then`,
+    next: 'if you may see its files, use Proxmox: storage, Backups, File Restore',
+  });
+}

@@ -1,0 +1,34 @@
+import type { Guest, HaService } from '../../src/core/cluster.ts';
+import type { PlanContext } from '../../src/core/command.ts';
+import { haServiceFor } from '../../src/core/ha.ts';
+import type { GuestType, PlanRisk } from '../../src/core/plan.ts';
+import { GUEST_NOUN } from './type-words.ts';
+
+/** Several commands ask whether HA manages a guest, and whether it is tagged as production. */
+
+/**
+ * Reads the HA service of a guest, if HA manages it. A guest that HA is set to ignore behaves as if it had none
+ * (pve-ha-manager 5.2, source).
+ */
+export async function readHaService(
+  { reader }: Pick<PlanContext, 'reader'>,
+  guest: Pick<Guest, 'type' | 'vmid'>,
+): Promise<HaService | undefined> {
+  return findHaService(guest, await reader.haServices());
+}
+
+/** Finds the HA service of a guest among services that have been read already. */
+export const findHaService = haServiceFor;
+
+/** HA knows a guest by this id: `ct:103`. */
+export function haSid(guest: { readonly type: GuestType; readonly vmid: number }): string {
+  return `${GUEST_NOUN[guest.type]}:${guest.vmid}`;
+}
+
+const PRODUCTION_TAGS = new Set(['prod', 'production']);
+
+export function productionTagRisks(guest: Pick<Guest, 'tags'>): readonly PlanRisk[] {
+  const tag = guest.tags.find((candidate) => PRODUCTION_TAGS.has(candidate.toLowerCase()));
+  if (tag === undefined) return [];
+  return [{ code: 'prod-tag', says: `Tagged ${tag}: people depend on it.` }];
+}

@@ -1,0 +1,284 @@
+import { cachePerObject } from '../../src/core/cache-per-object.ts';
+import type { Card, Fact } from '../../src/core/card.ts';
+import type {
+  Backup,
+  Guest,
+  GuestDetail,
+  GuestType,
+  HaService,
+  NetworkCard,
+  Node,
+  ReplicationJob,
+  ReplicationState,
+  Volume,
+} from '../../src/core/cluster.ts';
+import type { CardWithOffers, ReadContext } from '../../src/core/command.ts';
+import { Failed } from '../../src/core/failure.ts';
+import type { HistoryPeriod } from '../../src/core/load-history.ts';
+import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import {
+  countOf,
+  formatAge,
+  formatBytes,
+  formatMiB,
+  formatPercent,
+  formatUsedOfTotal,
+} from '../../src/core/text/format.ts';
+import { toSeconds } from '../../src/core/time-units.ts';
+import { copiedDisks, diskCopyStatusOf, wereCopiesSearched } from '../../src/core/zfs-copies.ts';
+import { bindMountWarning } from '../cards/bind-mounts.ts';
+import { graphCard, graphOffers } from '../cards/graphs.ts';
+import { type Attempt, answerOf, attempt, describeAttempt } from '../cluster/reading/attempt.ts';
+import { requireNode } from '../operations/preconditions.ts';
+import { readVisibleZfsCopies } from '../replication/status/zfs-copies.ts';
+import { newestUsableBackup, volumesNotBackedUp } from './backups.ts';
+import { haSid } from './ha-and-tags.ts';
+import { GUEST_NOUN, GUEST_WORD } from './type-words.ts';
+
+/** This file answers `list` and `show` for containers and VMs, which differ in little. */
+
+export interface GuestFilter {
+  readonly node?: string;
+  readonly tag?: string;
+}
+
+export async function listGuests(type: GuestType, filter: GuestFilter, context: ReadContext): Promise<Card> {
+  const { reader, root } = context;
+  const [guests, nodes] = await Promise.all([reader.guests(), reader.nodes()]);
+  const offline = new Set(nodes.filter((node) => !node.online).map((node) => node.name));
+  const shown = guests.filter((guest) => guest.type === type && matchesFilter(guest, filter));
+  let [running, unknown] = [0, 0];
+  const rows = shown.map((guest) => {
+    const status = guestStatusText(guest, offline);
+    if (status === 'running') running += 1;
+    else if (status.startsWith('unknown')) unknown += 1;
+    const memory = status === 'running' ? formatUsedOfTotal(guest.memoryUsed, guest.memoryTotal) : '';
+    return [`${guest.vmid} ${guest.name || '?'}`, status, guest.node, memory, notesOf(guest)];
+  });
+  const [first] = shown;
+  if (!first) return emptyListCard(type, filter, nodes, context);
+  let counts = `${countOf(shown.length, GUEST_WORD[type])}, ${running} running`;
+  if (unknown > 0) counts += `, ${unknown} UNKNOWN`;
+  return {
+    title: `${counts}: cluster ${reader.name}`,
+    tone: unknown > 0 ? 'warning' : 'plain',
+    table: { columns: ['Guest', 'Status', 'Node', 'Memory', 'Notes'], rows },
+    footer: `${root}${GUEST_NOUN[type]} show ${first.vmid} for more`,
+  };
+}
+
+/** An empty list must not come from a misspelt node. */
+function emptyListCard(
+  type: GuestType,
+  { node, tag }: GuestFilter,
+  nodes: readonly Node[],
+  { reader }: ReadContext,
+): Card {
+  let which = '';
+  if (node !== undefined) {
+    const name = nodes.length > 0 ? requireNode(nodes, node, 'Nothing was listed').name : node;
+    which += ` on ${name}`;
+  }
+  if (tag !== undefined) which += ` with the tag ${tag}`;
+  return { title: `No ${GUEST_WORD[type]}${which} that you may see: cluster ${reader.name}`, tone: 'plain' };
+}
+
+function matchesFilter(guest: Guest, filter: GuestFilter): boolean {
+  if (filter.node !== undefined && guest.node.toLowerCase() !== filter.node.toLowerCase()) return false;
+  const wanted = filter.tag?.split(/[,;\s]+/);
+  return wanted === undefined || guest.tags.some((tag) => wanted.includes(tag.toLowerCase()));
+}
+
+/** Proxmox goes on listing the last state of guests whose node is unreachable; for minutes none of it is true (VE 9.1). */
+export function guestStatusText(guest: Guest, offline: ReadonlySet<string>): string {
+  if (offline.has(guest.node)) return 'unknown (node unreachable)';
+  return guest.status;
+}
+
+function notesOf(guest: Guest): string {
+  if (!guest.lock && !guest.hastate) return tagsText(guest.tags);
+  let notes = '';
+  if (guest.lock) notes += `locked: ${guest.lock} `;
+  if (guest.hastate) notes += `HA ${guest.hastate} `;
+  return (notes + tagsText(guest.tags)).trimEnd();
+}
+
+/** Guests with the same tags share one list, so its text is made once. */
+const tagsText = cachePerObject((tags: readonly string[]) => tags.join(' '));
+
+export async function showGuest(
+  type: GuestType,
+  wanted: string,
+  period: HistoryPeriod | undefined,
+  context: ReadContext,
+): Promise<CardWithOffers> {
+  const { reader } = context;
+  const guest = await reader.findGuest(wanted, type);
+  const showCommand = { command: `${GUEST_NOUN[type]} show`, options: { vmid: String(guest.vmid) } };
+  if (period)
+    return graphCard(guestLabel(guest), showCommand, period, await reader.guestHistory(guest, period), context);
+  const nodes = await reader.nodes();
+  const offline = new Set(nodes.filter((node) => !node.online).map((node) => node.name));
+  const [detail, jobs, states, services, backups] = await Promise.all([
+    attempt(() => reader.guestDetail(guest)),
+    attempt(() => reader.replicationJobs()),
+    attempt(() => reader.replicationState(guest.node)),
+    attempt(() => reader.haServices()),
+    attempt(() => reader.backups(guest)),
+  ]);
+  const now = toSeconds(context.clock.now());
+  const status = guestStatusText(guest, offline);
+  const copies = await readVisibleZfsCopies(context);
+  const zfsCopy = diskCopyStatusOf(copiedDisks(guest, copies), now, wereCopiesSearched(guest, copies));
+
+  const facts: Fact[] = [
+    ...usageFacts(guest, status),
+    ...configurationFacts(detail),
+    { label: 'HA', value: describeAttempt(services, (all) => haText(all, guest)) },
+    { label: 'Replication', value: describeAttempt(jobs, (all) => replicationText(all, states, guest, now)) },
+  ];
+  if (zfsCopy) {
+    const late = zfsCopy.state === 'old' ? 'LATE: ' : '';
+    facts.push({ label: 'ZFS copy', value: `${late}${zfsCopy.says}` });
+  }
+  facts.push({ label: 'Backup', value: describeAttempt(backups, (all) => describeLastBackup(all, now)) });
+  if (guest.lock) facts.push({ label: 'Lock', value: guest.lock });
+  if (guest.pool) facts.push({ label: 'Pool', value: guest.pool });
+  if (guest.tags.length > 0) facts.push({ label: 'Tags', value: guest.tags.join(' ') });
+
+  const card: CardWithOffers = {
+    title: `${guestLabel(guest)}: ${status} on ${guest.node}`,
+    tone: toneOf(guest, status),
+    facts,
+    offers: offline.has(guest.node) ? [] : graphOffers(showCommand),
+    private: true,
+  };
+  if ('failed' in detail) return card;
+  const lines = bindMountWarning(detail.value, 'all');
+  return lines.length > 0 ? { ...card, lines } : card;
+}
+
+function toneOf(guest: Guest, status: string): Card['tone'] {
+  if (status.startsWith('unknown') || guest.lock) return 'warning';
+  return status === 'running' ? 'good' : 'plain';
+}
+
+function usageFacts({ uptime, memoryUsed, memoryTotal, disk, diskTotal }: Guest, status: string): readonly Fact[] {
+  if (status !== 'running') return [];
+  const facts: Fact[] = [];
+  if (uptime !== undefined) facts.push({ label: 'Up', value: formatAge(uptime) });
+  facts.push({ label: 'Memory', value: formatUsedOfTotal(memoryUsed, memoryTotal) });
+  if (diskTotal && disk !== undefined && disk > 0) {
+    facts.push({ label: 'Disk', value: `${formatUsedOfTotal(disk, diskTotal)}, ${formatPercent(disk / diskTotal)}` });
+  }
+  return facts;
+}
+
+function configurationFacts(detail: Attempt<GuestDetail>): readonly Fact[] {
+  if ('failed' in detail) return [{ label: 'Configuration', value: `cannot be read: ${detail.failed}` }];
+  const guest = detail.value;
+  const facts: Fact[] = [
+    { label: 'Size', value: sizeText(guest) },
+    ...guest.networks.map(networkFact),
+    ...guest.volumes.map(volumeFact),
+    { label: 'Options', value: optionsText(guest) },
+  ];
+  const note = firstLineOfNotes(guest.description);
+  if (note) facts.push({ label: 'Note', value: note });
+  return facts;
+}
+
+function networkFact({ name, ip, bridge, gateway, mac }: NetworkCard): Fact {
+  const words = [ip ?? 'no address'];
+  if (bridge !== undefined) words.push(bridge);
+  if (gateway) words.push(`gw ${gateway}`);
+  if (mac !== undefined) words.push(mac);
+  return { label: name, value: words.join(' ') };
+}
+
+function volumeFact(volume: Volume): Fact {
+  const words = [volume.volid];
+  if (volume.size) words.push(volume.size);
+  if (!volume.replicate) words.push('not replicated');
+  if (volumesNotBackedUp([volume]).length > 0) words.push('NOT in backups');
+  return { label: volume.key, value: words.join(', ') };
+}
+
+/** Proxmox shows notes as Markdown, and scripts that make guests fill them with HTML. */
+function firstLineOfNotes(notes: string): string | undefined {
+  const text = notes.replace(/<!--[\s\S]*?(-->|$)|<\/?[a-z][a-z0-9]*(\s[^<>]*)?\/?>/gi, '');
+  return text
+    .split('\n')
+    .map((line) => line.trim())
+    .find((line) => line !== '');
+}
+
+function sizeText({ cores, memoryTotal, swap }: GuestDetail): string {
+  const sizes: string[] = [];
+  if (cores !== undefined) sizes.push(countOf(cores, 'core'));
+  if (memoryTotal !== undefined) sizes.push(formatBytes(memoryTotal));
+  if (swap !== undefined) sizes.push(`swap ${formatMiB(swap)}`);
+  return sizes.join(', ');
+}
+
+const onOrOff = (isOn: boolean | undefined): string => (isOn ? 'on' : 'off');
+
+function optionsText(detail: GuestDetail): string {
+  const options = [`protection ${onOrOff(detail.protection)}`, `onboot ${onOrOff(detail.onboot)}`];
+  if (detail.type === 'lxc') options.push(detail.unprivileged ? 'unprivileged' : 'PRIVILEGED');
+  if (detail.features) options.push(detail.features);
+  return options.join(', ');
+}
+
+function haText(services: readonly HaService[], guest: Guest): string {
+  const service = services.find((candidate) => candidate.sid === haSid(guest));
+  if (!service) return 'not managed by HA';
+  const state = service.state ?? service.crmState ?? 'queued';
+  const wanted = service.requested ?? 'started';
+  return state === wanted ? state : `${state}, should be ${wanted}`;
+}
+
+function replicationText(
+  jobs: readonly ReplicationJob[],
+  states: Attempt<readonly ReplicationState[]>,
+  guest: Guest,
+  now: number,
+): string {
+  const ownJobs = jobs.filter((job) => job.guest === guest.vmid);
+  if (ownJobs.length === 0) return 'none';
+  return ownJobs
+    .map((job) => {
+      const state = answerOf(states)?.find(({ id }) => id === job.id);
+      const age = state && state.lastSync > 0 ? `synced ${formatAge(now - state.lastSync)} ago` : 'last sync unknown';
+      const disabled = job.disabled ? 'DISABLED, ' : '';
+      return `${job.id} to ${job.target} ${describeSchedule(job.schedule)}, ${disabled}${age}`;
+    })
+    .join('; ');
+}
+
+export function describeLastBackup(backups: readonly Backup[], now: number): string {
+  const newest = newestUsableBackup(backups);
+  if (newest) return `${formatAge(now - newest.at)} ago on ${newest.storage}, ${formatBytes(newest.size)}`;
+  return backups.length > 0 ? 'only DAMAGED ones: their verification failed' : 'none found';
+}
+
+/**
+ * Finds a guest that exists, or one that was destroyed and has backups. Only a person who may restore the latter finds
+ * it.
+ */
+export async function findGuestOrDestroyed(
+  { reader }: Pick<ReadContext, 'reader'>,
+  wanted: string,
+  type?: GuestType,
+  node?: string,
+): Promise<{ readonly guest: Guest; readonly gone: boolean }> {
+  try {
+    return { guest: await reader.findGuest(wanted, type), gone: false };
+  } catch (error) {
+    if (!(error instanceof Failed) || error.failure.kind !== 'not-found') throw error;
+    const guest = await reader.findDestroyedGuest(wanted, type, node);
+    if (guest) return { guest, gone: true };
+    throw error;
+  }
+}

@@ -1,0 +1,94 @@
+import type { Card } from '../../../src/core/card.ts';
+import type { GuestType } from '../../../src/core/cluster.ts';
+import { type ChangeCommand, type CommandOption, defineCommand } from '../../../src/core/command.ts';
+import type { Plan } from '../../../src/core/plan.ts';
+import { asMigrationResult } from '../../../src/core/pve/migration-result.ts';
+import type { RunRecord, StepRecord } from '../../../src/core/request.ts';
+import { formatDuration } from '../../../src/core/text/format.ts';
+import { toMs, toSeconds } from '../../../src/core/time-units.ts';
+import { previewCard, resultCard } from '../../cards/change-cards.ts';
+import { guestPrivileges } from '../../operations/privileges.ts';
+import { ctOption, optional, targetOption, vmOption } from '../../options/index.ts';
+import { GUEST_NOUN, GUEST_TOOL } from '../type-words.ts';
+import { type MigrationIntent, planMigration } from './plan.ts';
+
+/** `ct migrate` and `vm migrate` differ only in what happens to the guest while it moves. */
+
+type MoveOptions = { readonly vmid: CommandOption<string>; readonly target: CommandOption<string | undefined> };
+
+const BY_TYPE = {
+  lxc: {
+    vmid: ctOption,
+    example: '102',
+    summary: 'Move a container to another node; if it runs, it is down meanwhile',
+  },
+  qemu: { vmid: vmOption, example: '200', summary: 'Move a VM to another node; if it runs, it goes on running' },
+} as const;
+
+export function migrateCommand(type: GuestType): ChangeCommand<MoveOptions, MigrationIntent> {
+  const noun = GUEST_NOUN[type];
+  const { vmid, example, summary } = BY_TYPE[type];
+  return defineCommand<MoveOptions, MigrationIntent>({
+    name: `${noun} migrate`,
+    summary,
+    examples: [`${noun} migrate ${example} ovh2`, `${noun} migrate ${example}`],
+    options: {
+      vmid,
+      target: optional({ ...targetOption, summary: 'Node to move it to; default: the best one' }),
+    },
+    positional: ['vmid', 'target'],
+    action: `${noun}.migrate`,
+    aliases: aliasesFor(type),
+    privileges: [guestPrivileges('VM.Migrate')],
+    risk: 'disruptive',
+    version: 1,
+    plan: (wanted, context) => planMigration(type, wanted, context),
+    preview,
+    result: (plan, run) => result(type, plan, run),
+  });
+}
+
+function aliasesFor(type: GuestType): readonly string[] {
+  const migrate = `${GUEST_TOOL[type]} migrate {vmid} {target}`;
+  const online = type === 'lxc' ? '--restart' : '--online';
+  const aliases = [migrate, `${migrate} ${online}`, `${migrate} ${online} 1`];
+  if (type === 'qemu') {
+    aliases.push(`${migrate} --online --with-local-disks`, `${migrate} --online 1 --with-local-disks 1`);
+  }
+  for (const verb of ['migrate', 'relocate', 'crm-command migrate', 'crm-command relocate']) {
+    aliases.push(`ha-manager ${verb} ${GUEST_NOUN[type]}:{vmid} {target}`);
+  }
+  return aliases;
+}
+
+function preview(plan: Plan<MigrationIntent>): Card {
+  const [downtime, ...facts] = plan.observations;
+  return previewCard(plan, downtime ? [downtime.value] : [], facts);
+}
+
+function result(type: GuestType, plan: Plan<MigrationIntent>, run: RunRecord): Card {
+  const { from, to, replica, paused } = plan.intent;
+  const running = plan.intent.running && !asMigrationResult(run.steps[0]?.result).stopped;
+  const label = `${plan.target.id} ${plan.target.name}`;
+  const title = running ? `Moved: ${label} runs on ${to}` : `Moved: ${label} is on ${to}, switched off`;
+  const lines: string[] = [];
+  if (running) lines.push(...downtimeLines(type, run.steps[0]));
+  if (replica !== null) {
+    const copying = paused ? 'stays disabled' : `now copies from ${to} to ${from}`;
+    lines.push(`Its replication turned round: ${replica} ${copying}.`);
+  }
+  return resultCard(title, run, lines);
+}
+
+/** The downtime comes from the task's log. Where HA moves a container, it was at most as long as the step took. */
+function downtimeLines(type: GuestType, step: StepRecord | undefined): readonly string[] {
+  const { away } = asMigrationResult(step?.result);
+  if (type === 'qemu') {
+    if (away === undefined) return ['It went on running.'];
+    return [`It went on running, and paused for ${toMs(away).toFixed(0)} ms.`];
+  }
+  if (away !== undefined) return [`It was down for ${formatDuration(away)}.`];
+  const { startedAt, endedAt } = step ?? {};
+  if (startedAt === undefined || endedAt === undefined) return [];
+  return [`It was down for less than ${formatDuration(Math.ceil(toSeconds(endedAt - startedAt)))}.`];
+}

@@ -1,0 +1,211 @@
+import type { GuestDetail, ReplicationJob, Storage, Volume } from '../../../src/core/cluster.ts';
+import { isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
+import { formatBytes } from '../../../src/core/text/format.ts';
+import { commandToReplicateNow } from '../../replication/status/job-states.ts';
+import { checkVolume } from '../placement/storages.ts';
+import {
+  mergeVerdicts,
+  NO_OBJECTION,
+  obstacleVerdict,
+  type PlacementObstacle,
+  type PlacementVerdict,
+  riskVerdict,
+} from '../placement/verdict.ts';
+import type { MigrationFacts, MigrationTarget } from './facts.ts';
+
+/** This file works out what becomes of the disks when a guest moves (pve-container 6.1 and qemu-server 9.2, source). */
+
+type DiskMove = Omit<MigrationTarget, 'node' | 'freeMemory' | 'backupHarm'>;
+
+export const NO_DISKS_TO_MOVE: DiskMove = {
+  ...NO_OBJECTION,
+  copies: 0,
+  bytesByStorage: new Map(),
+  isOpenEnded: false,
+  unknownSizes: [],
+};
+
+/** Disks on these types of storage can be copied to another node. */
+const COPYABLE_TYPES = new Set(['dir', 'btrfs', 'zfspool', 'lvm', 'lvmthin']);
+
+export function planDiskMove(guest: GuestDetail, node: string, facts: MigrationFacts): DiskMove {
+  const [sourceStorages, targetStorages] = [facts.storages.get(guest.node), facts.storages.get(node)];
+  if (!sourceStorages || !targetStorages) {
+    const next = "try again; if it stays so, the bot's token needs Datastore.Audit there";
+    const unread = sourceStorages ? node : guest.node;
+    const why = `The storages of ${unread} cannot be read now`;
+    return { ...NO_DISKS_TO_MOVE, ...obstacleVerdict('unread', why, next) };
+  }
+  const replica = facts.jobs.find((job) => job.guest === guest.vmid && job.target === node && !job.removing);
+  const synced = facts.states?.some(({ id, lastSync }) => id === replica?.id && lastSync > 0);
+  const isLocal = ({ storage }: Volume) =>
+    storage !== undefined && !sourceStorages.find(({ id }) => id === storage)?.shared;
+  const volumes = volumesOf(guest);
+  const local = volumes.filter(isLocal);
+  const disks = local.filter(({ volid }) => !isCdOrCloudInit(volid));
+  const isReplicated = ({ replicate, storage }: Volume) =>
+    replica !== undefined && replicate && sourceStorages.find(({ id }) => id === storage)?.type === 'zfspool';
+  const unreplicated = disks.filter((disk) => !isReplicated(disk));
+  const toCopy = synced ? unreplicated : disks;
+  const copied = toCopy.map((disk) => ({ ...disk, holds: bytesIn(disk, guest, facts) }));
+  const bytesByStorage = new Map(
+    [...Map.groupBy(copied, ({ storage }) => storage ?? '')].map(([id, group]) => [id, totalBytes(group)]),
+  );
+  const unknownSizes = copied.filter(({ holds }) => holds === undefined).map(({ key }) => key);
+  const inSnapshots = facts.inSnapshots.filter((disk) => isLocal(disk) && !isCdOrCloudInit(disk.volid));
+  const against = [...replicationObstacles(guest, node, facts)];
+  if (replica && !synced) against.push(...newerDataObstacles(guest, replica, facts));
+  against.push(...snapshotObstacles(guest, unreplicated, sourceStorages, facts));
+  const move: DiskMove = {
+    ...mergeVerdicts([
+      ...volumes.map((volume) => checkVolume(volume, { type: guest.type, from: guest.node }, node, facts)),
+      ...local.map(checkMedium),
+      ...[...disks, ...inSnapshots].map((disk) => checkCopyable(disk, guest, sourceStorages)),
+      { against, risks: [] },
+      ...checkFreeSpace(bytesByStorage, targetStorages, node),
+      checkUnknownSizes(unknownSizes, node),
+    ]),
+    copies: totalBytes(copied),
+    bytesByStorage: bytesByStorage,
+    isOpenEnded: copied.some(({ bytes, unlimited, volid }) => unlimited || !(bytes ?? facts.listedSizes.get(volid))),
+    unknownSizes: unknownSizes,
+  };
+  return replica && synced ? { ...move, replica } : move;
+}
+
+/** Pending disks move along. One that is only asked for yet (`local-zfs:8`) belongs to nobody, and is made at the start. */
+function volumesOf({ volumes, next }: GuestDetail): readonly Volume[] {
+  const isNew = ({ volid, owner }: Volume) =>
+    owner !== undefined && !volumes.some((current) => current.volid === volid);
+  return [...volumes, ...(next?.volumes.filter(isNew) ?? [])];
+}
+
+/** A disk without a size counts as what its storage lists, or as what a running container uses of its root disk. */
+function bytesIn(
+  { bytes, key, volid }: Volume,
+  guest: GuestDetail,
+  { listedSizes }: MigrationFacts,
+): number | undefined {
+  const used = key === 'rootfs' && guest.status === 'running' ? guest.disk : undefined;
+  return bytes ?? (Math.max(listedSizes.get(volid) ?? 0, used ?? 0) || undefined);
+}
+
+const totalBytes = (disks: readonly { readonly holds: number | undefined }[]): number =>
+  disks.reduce((total, { holds = 0 }) => total + holds, 0);
+
+/** Proxmox does not check whether the other node has the same image. */
+function checkMedium({ key, volid }: Volume): PlacementVerdict {
+  if (!volid.includes(':iso/')) return NO_OBJECTION;
+  return obstacleVerdict(`medium:${volid}`, `${volid} is in its drive ${key}`, `set ${key} to "no media" in Proxmox`);
+}
+
+/** Proxmox finds all of this out only after it has shut a container down. */
+function checkCopyable(
+  { key, storage, volid, base, owner }: Volume,
+  guest: GuestDetail,
+  sourceStorages: readonly Storage[],
+): PlacementVerdict {
+  const type = sourceStorages.find(({ id }) => id === storage)?.type;
+  if (type !== undefined && !COPYABLE_TYPES.has(type)) {
+    const why = `Disks on ${storage ?? 'its storage'} (${type}) cannot be copied to another node`;
+    return obstacleVerdict(
+      `kind:${storage ?? 'its storage'}`,
+      why,
+      'move the disk to another storage first, in Proxmox',
+    );
+  }
+  if (base !== undefined) {
+    const why = `${volid} is a linked clone, which needs the template on its node`;
+    return obstacleVerdict('linked-clone', why, 'make a full clone of it in Proxmox');
+  }
+  if (owner === undefined || owner === guest.vmid) return NO_OBJECTION;
+  const why = `Its ${key} is ${volid}, which belongs to the number ${owner}: Proxmox moves only a guest's own disks`;
+  return obstacleVerdict('foreign-disk', why, 'move that disk to shared storage, or take it out, in Proxmox');
+}
+
+/**
+ * A move to the target of a job runs that job, even a disabled one. Where it has not run from here yet, the target can have
+ * changes that are nowhere else: after a failover those of the last minutes before it (Proxmox VE 9.2).
+ */
+function newerDataObstacles(
+  { node }: GuestDetail,
+  job: ReplicationJob,
+  { states }: MigrationFacts,
+): readonly PlacementObstacle[] {
+  const { id, target } = job;
+  let why = `${id} has not run from ${node} yet, so moving it there deletes what only ${target} has`;
+  if (states === undefined) {
+    why = `${node} does not tell whether ${id} has run from there, so ${target} may have data that is nowhere else`;
+  }
+  return [{ code: 'newer-data', why, next: `if nobody needs that, replicate it first: ${commandToReplicateNow(job)}` }];
+}
+
+/** Proxmox moves a running VM that is replicated only to a replica, since its replication would fail from then on. */
+function replicationObstacles(
+  { type, status, vmid }: GuestDetail,
+  node: string,
+  { jobs }: MigrationFacts,
+): readonly PlacementObstacle[] {
+  const ownJobs = jobs.filter(({ guest }) => guest === vmid);
+  if (type === 'lxc' || ownJobs.length === 0) return [];
+  if (ownJobs.some(({ target, removing }) => target === node && removing)) {
+    const why = `Its replication to ${node} is being removed`;
+    return [{ code: 'replica-going', why, next: 'try again in a few minutes' }];
+  }
+  if (status === 'stopped' || ownJobs.some(({ target }) => target === node)) return [];
+  const replicas = ownJobs.map(({ target }) => target);
+  return [
+    {
+      code: 'replicated-elsewhere',
+      why: `While it runs, it can move only to its replica on ${replicas.join(' or ')}`,
+      next: `replicate it first: {root}replication add vmid:${vmid} target:${node}`,
+    },
+  ];
+}
+
+/** `disks` are those that no replica holds. */
+function snapshotObstacles(
+  { type, status, vmid }: GuestDetail,
+  disks: readonly Volume[],
+  sourceStorages: readonly Storage[],
+  { inSnapshots }: MigrationFacts,
+): readonly PlacementObstacle[] {
+  const withSnapshots = disks.filter(({ volid }) => inSnapshots.some((kept) => kept.volid === volid));
+  if (withSnapshots.length === 0) return [];
+  const next = `delete its snapshots first: {root}snapshot list vmid:${vmid}`;
+  if (type === 'qemu' && status !== 'stopped') {
+    const why = 'It has snapshots. While it runs, it can take them along only to a replica';
+    return [{ code: 'snapshots', why, next: `${next}, or shut it down` }];
+  }
+  const unmovable = withSnapshots.find(({ storage, volid }) => {
+    const kind = sourceStorages.find(({ id }) => id === storage)?.type ?? '';
+    return !['zfspool', 'btrfs'].includes(kind) && !(type === 'qemu' && volid.endsWith('.qcow2'));
+  });
+  if (!unmovable) return [];
+  return [
+    {
+      code: 'snapshots',
+      why: `It has snapshots on ${unmovable.storage ?? 'its storage'}, which cannot be moved`,
+      next,
+    },
+  ];
+}
+
+function checkFreeSpace(
+  bytesByStorage: MigrationTarget['bytesByStorage'],
+  targetStorages: readonly Storage[],
+  node: string,
+): readonly PlacementVerdict[] {
+  return [...bytesByStorage].map(([storage, needs]) => {
+    const free = targetStorages.find(({ id }) => id === storage)?.free;
+    if (free === undefined || needs <= free) return NO_OBJECTION;
+    const why = `Its disks need ${formatBytes(needs)}, and ${storage} of ${node} has ${formatBytes(free)} free`;
+    return obstacleVerdict(`room:${storage}`, why, `free space on ${node}`);
+  });
+}
+
+function checkUnknownSizes(keys: readonly string[], node: string): PlacementVerdict {
+  if (keys.length === 0) return NO_OBJECTION;
+  const says = `The size of ${keys.join(' and ')} is UNKNOWN: the copy may take hours, or fill the storage of ${node}.`;
+  return riskVerdict('size-unknown', says);
+}

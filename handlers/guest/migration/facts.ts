@@ -1,0 +1,53 @@
+import type {
+  HaPlacement,
+  HaService,
+  MigrationObstacles,
+  ReplicationJob,
+  ReplicationState,
+  Volume,
+} from '../../../src/core/cluster.ts';
+import type { BackupHarm } from '../../backup/losses/harm-by-node.ts';
+import type { EmptiedNode } from '../../node/drain/emptied-nodes.ts';
+import type { NodeEquipment } from '../placement/equipment.ts';
+import type { PlacementVerdict } from '../placement/verdict.ts';
+
+/** These types hold what is read of a cluster before a guest moves, and what that means for each node. */
+
+export interface MigrationFacts extends NodeEquipment {
+  readonly emptied: ReadonlyMap<string, EmptiedNode>;
+  readonly jobs: readonly ReplicationJob[];
+  /** The states of the jobs on the guest's node, or undefined when that node did not answer. */
+  readonly states: readonly ReplicationState[] | undefined;
+  readonly services: readonly HaService[];
+  readonly homes: readonly HaPlacement[];
+  /** The HA ids of the guests that the asker may see. Other guests are not named. */
+  readonly visibleSids: ReadonlySet<string>;
+  /** Models of processors by node, where they were asked for. */
+  readonly processors: ReadonlyMap<string, string>;
+  /** Volumes that snapshots of the guest refer to. */
+  readonly inSnapshots: readonly Volume[];
+  /** Bytes by volume id, as the storages list the disks that have no size in the configuration. */
+  readonly listedSizes: ReadonlyMap<string, number>;
+  /** What Proxmox itself has against a move, or undefined when it did not answer. */
+  readonly objections: MigrationObstacles | undefined;
+  /** It is read only where a node is to be chosen. */
+  readonly backupHarm?: BackupHarm;
+}
+
+export interface MigrationTarget extends PlacementVerdict {
+  readonly node: string;
+  /** The replication job whose copy is there. */
+  readonly replica?: ReplicationJob;
+  /** Bytes that have to be copied, beyond what the replica has, and without the disks in `unknownSizes`. */
+  readonly copies: number;
+  /** The bytes to copy, by storage. */
+  readonly bytesByStorage: ReadonlyMap<string, number>;
+  /** A disk that is copied has no fixed size, so `copies` is no upper limit. */
+  readonly isOpenEnded: boolean;
+  /** Keys of the disks that are copied, and of which nobody can tell how much they hold. */
+  readonly unknownSizes: readonly string[];
+  /** How bad the node is for its backups; 0 is best. */
+  readonly backupHarm: number;
+  /** Bytes of memory that are free there. */
+  readonly freeMemory: number;
+}

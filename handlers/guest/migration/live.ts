@@ -1,0 +1,51 @@
+import type { GuestDetail } from '../../../src/core/cluster.ts';
+import { isMemoryEncryption, localDeviceObstacle } from '../placement/hardware.ts';
+import { NO_OBJECTION, obstacleVerdict, type PlacementVerdict, riskVerdict } from '../placement/verdict.ts';
+import type { MigrationFacts } from './facts.ts';
+
+/** These checks find what keeps a VM from moving, above all while it runs (qemu-server 9.2, source). */
+
+/** Such a guest goes on running, and so keeps the settings that it has now. */
+export const migratesLive = ({ type, status }: GuestDetail): boolean => type === 'qemu' && status !== 'stopped';
+
+const shutDownFirst = ({ vmid }: GuestDetail): string => `shut it down first: {root}vm shutdown vmid:${vmid}`;
+
+export function checkVmDevices(guest: GuestDetail, { objections }: MigrationFacts): readonly PlacementVerdict[] {
+  const { type, node, devices = [] } = guest;
+  if (type === 'lxc') return [];
+  const localDevices = devices.filter((device) => device.mapping === undefined && !isMemoryEncryption(device));
+  const localObstacles = localDevices.map((device) => localDeviceObstacle(device, node));
+  if (!migratesLive(guest)) return localObstacles;
+  // Only Proxmox knows the rare mapped device that can move with a running VM.
+  const blocking = devices.map(({ key }) => key).filter((key) => !objections?.alive.includes(key));
+  const liveObstacles = [...blocking, ...(objections?.notAlive ?? [])].map((key) =>
+    obstacleVerdict(`device:${key}`, `With ${key} it cannot move while it runs`, shutDownFirst(guest)),
+  );
+  return [...localObstacles, ...liveObstacles];
+}
+
+/** With these CPU types a VM sees the processor as it is, and may crash on another one. */
+const HOST_CPU_TYPES = new Set(['host', 'max']);
+
+export const needsSameProcessor = (guest: GuestDetail): boolean =>
+  migratesLive(guest) && HOST_CPU_TYPES.has(guest.cpuType ?? '');
+
+export function checkProcessor(guest: GuestDetail, node: string, { processors }: MigrationFacts): PlacementVerdict {
+  if (!needsSameProcessor(guest)) return NO_OBJECTION;
+  const [here, there] = [processors.get(guest.node), processors.get(node)];
+  const type = `Its CPU type is "${guest.cpuType ?? 'host'}"`;
+  if (here === undefined || there === undefined)
+    return riskVerdict(
+      'processor-unknown',
+      `${type}. If ${node} has another processor than ${guest.node}, it may crash.`,
+    );
+  if (here === there) return NO_OBJECTION;
+  const why = `${type}, and ${node} has another processor (${there}, not ${here}): running, it may crash there`;
+  if (!guest.next || HOST_CPU_TYPES.has(guest.next.cpuType ?? ''))
+    return obstacleVerdict('processor', why, shutDownFirst(guest));
+  return obstacleVerdict(
+    'processor',
+    why,
+    `restart it, so that its new CPU type counts: {root}vm reboot vmid:${guest.vmid}`,
+  );
+}

@@ -1,0 +1,100 @@
+import { cachePerObject } from '../../../src/core/cache-per-object.ts';
+import type { ClusterReader, Guest, GuestDetail } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { setupAtNextStart } from '../../../src/core/guests.ts';
+import { isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
+import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import { askEachNode } from '../../cluster/reading/per-node.ts';
+import { readEmptiedNodes } from '../../node/drain/emptied-nodes.ts';
+import { haSid } from '../ha-and-tags.ts';
+import { readNodeEquipment } from '../placement/equipment.ts';
+import { addStoredFiles } from '../placement/files.ts';
+import type { MigrationFacts } from './facts.ts';
+import { needsSameProcessor } from './live.ts';
+
+type Context = Pick<PlanContext, 'reader' | 'everything' | 'kept' | 'underWay'>;
+
+/** Reads what {@link migrationTargets} needs, in two round trips at most: hidden guests count as well. */
+export async function readMigrationFacts(guest: Guest, context: Context): Promise<MigrationFacts> {
+  const { everything: reader } = context;
+  const [facts, states, inSnapshots, objections] = await Promise.all([
+    readFactsForSettings(guest, context),
+    attempt(() => reader.replicationState(guest.node)),
+    reader.snapshotVolumes(guest),
+    attempt(() => reader.migrationObstacles(guest)),
+  ]);
+  return {
+    ...facts,
+    states: answerOf(states),
+    inSnapshots,
+    objections: answerOf(objections),
+  };
+}
+
+async function readFactsForSettings(listed: Guest, context: Context) {
+  const { everything: reader } = context;
+  const [guest, cluster] = await Promise.all([reader.guestDetail(listed), readClusterFacts(context)]);
+  const up = cluster.nodes.filter(({ online }) => online).map(({ name }) => name);
+  const [equipped, processors, listedSizes] = await Promise.all([
+    addStoredFiles(cluster, [guest, setupAtNextStart(guest)], reader),
+    readProcessorModels(needsSameProcessor(guest) ? up : [], reader),
+    readListedSizes(guest, reader),
+  ]);
+  return { ...equipped, processors, listedSizes };
+}
+
+/** These facts are read once for a plan, since a drain needs them for each of its guests. */
+const readClusterFacts = cachePerObject(async (context: Context) => {
+  const { everything: reader, reader: asker } = context;
+  const [equipment, emptied, jobs, services, homes, visible] = await Promise.all([
+    readNodeEquipment(reader),
+    readEmptiedNodes(context),
+    reader.replicationJobs(),
+    reader.haServices(),
+    reader.haPlacements(),
+    asker.guests(),
+  ]);
+  return { ...equipment, emptied, jobs, services, homes, visibleSids: new Set(visible.map(haSid)) };
+});
+
+async function readProcessorModels(
+  nodes: readonly string[],
+  reader: ClusterReader,
+): Promise<ReadonlyMap<string, string>> {
+  const models = await askEachNode(nodes, async (name) => (await reader.node(name)).cpuModel);
+  const byNode = new Map<string, string>();
+  for (const [node, model] of models) {
+    if (model !== undefined) byNode.set(node, model);
+  }
+  return byNode;
+}
+
+/** A storage lists a volume without a limit with the size 0. */
+async function readListedSizes(
+  { node, volumes }: GuestDetail,
+  reader: ClusterReader,
+): Promise<ReadonlyMap<string, number>> {
+  const unsized = volumes.filter(({ bytes, volid }) => bytes === undefined && !isCdOrCloudInit(volid));
+  const storages = new Set(unsized.flatMap(({ storage }) => storage ?? []));
+  const lists = await Promise.all([...storages].map((id) => attempt(() => reader.contents(node, id))));
+  const listed = lists.flatMap((list) => answerOf(list) ?? []);
+  return new Map(listed.filter(({ size }) => size > 0).map(({ volid, size }) => [volid, size]));
+}
+
+/** Returns the facts as they will be once the maintenance of that node has ended. */
+export function assumeNodeReturned(facts: MigrationFacts, node: string): MigrationFacts {
+  const { nodes, emptied, objections } = facts;
+  const objected = [...(objections?.nodes ?? [])].map(([name, lacks]) => [name, { ...lacks, ha: false }] as const);
+  return {
+    ...facts,
+    nodes: nodes.map((listed) => (listed.name === node ? { ...listed, hastate: 'online' } : listed)),
+    emptied: new Map([...emptied].filter(([name]) => name !== node)),
+    objections: objections && { ...objections, nodes: new Map(objected) },
+  };
+}
+
+/** Returns the facts as HA will see them once that node is in maintenance. */
+export function assumeNodeEmptied(facts: MigrationFacts, node: string): MigrationFacts {
+  const nodes = facts.nodes.map((listed) => (listed.name === node ? { ...listed, hastate: 'maintenance' } : listed));
+  return { ...facts, nodes };
+}

@@ -1,0 +1,110 @@
+import type { GuestDetail, Node } from '../../../src/core/cluster.ts';
+import { naturalOrder } from '../../../src/core/text/order.ts';
+import { arrivingRestarted, arrivingUnchanged, mappedDeviceLookup } from '../placement/arrival.ts';
+import { checkCanRunOn } from '../placement/can-run.ts';
+import { freeMemoryOf } from '../placement/hardware.ts';
+import {
+  mergeVerdicts,
+  NO_OBJECTION,
+  obstacleVerdict,
+  type PlacementVerdict,
+  riskVerdict,
+} from '../placement/verdict.ts';
+import { NO_DISKS_TO_MOVE, planDiskMove } from './disks.ts';
+import type { MigrationFacts, MigrationTarget } from './facts.ts';
+import { haObstacles, haPreferenceFor, haSideEffectRisks } from './ha.ts';
+import { checkProcessor, checkVmDevices, migratesLive } from './live.ts';
+
+/**
+ * This file says where a guest can go, what speaks against each node, and what a move there means. It reads nothing:
+ * the caller has read the cluster (read-facts.ts), and may change the facts to count in guests that are on their way.
+ */
+
+/**
+ * Returns every other node, the best first. In this order count: that the guest can go there, what HA prefers, a
+ * replica, safe backups, a sure start, the least to copy, the most free memory.
+ */
+export function migrationTargets(guest: GuestDetail, facts: MigrationFacts): readonly MigrationTarget[] {
+  const rank = (target: MigrationTarget) => [
+    target.against.length === 0 ? 0 : 1,
+    -haPreferenceFor(guest, target.node, facts),
+    target.replica ? 0 : 1,
+    target.backupHarm,
+    target.risks.filter(({ code }) => UNSURE_START_CODES.has(code)).length,
+    target.copies,
+    -target.freeMemory,
+  ];
+  return facts.nodes
+    .filter(({ name }) => name !== guest.node)
+    .map((node) => judgeMigrationTarget(node, guest, facts))
+    .map((target) => ({ place: target, ranks: rank(target) }))
+    .toSorted((a, b) => compareRanks(a.ranks, b.ranks) || naturalOrder(a.place.node, b.place.node))
+    .map(({ place: target }) => target);
+}
+
+/** Whether another node that could take the guest is worse for its backups. */
+export const isBetterForBackups = ({ backupHarm }: MigrationTarget, targets: readonly MigrationTarget[]): boolean =>
+  targets.some((other) => other.against.length === 0 && other.backupHarm > backupHarm);
+
+const UNSURE_START_CODES = new Set(['bridge-unknown', 'snippet', 'next-start', 'processor-unknown']);
+
+/** The first rank that differs decides. */
+function compareRanks(ranks: readonly number[], others: readonly number[]): number {
+  for (const [index, rank] of ranks.entries()) {
+    const other = others[index];
+    if (other !== undefined && rank !== other) return rank - other;
+  }
+  return 0;
+}
+
+export function judgeMigrationTarget(node: Node, guest: GuestDetail, facts: MigrationFacts): MigrationTarget {
+  const { name } = node;
+  const base = { node: name, freeMemory: freeMemoryOf(node), backupHarm: facts.backupHarm?.get(name) ?? 0 };
+  if (!node.online)
+    return {
+      ...base,
+      ...NO_DISKS_TO_MOVE,
+      ...obstacleVerdict('offline', `${name} is offline`, 'wait until it is back'),
+    };
+  const disks = planDiskMove(guest, name, facts);
+  const ha = { against: haObstacles(guest, node, facts), risks: haSideEffectRisks(guest, node, facts) };
+  const verdict = mergeVerdicts([
+    ha,
+    ha.against.length > 0 ? NO_OBJECTION : checkNotEmptied(name, facts),
+    disks,
+    ...checkVmDevices(guest, facts),
+    checkProcessor(guest, name, facts),
+    checkStartThere(guest, node, facts),
+    ...reportedObstacles(name, facts),
+  ]);
+  return { ...base, ...disks, ...verdict };
+}
+
+/** Without HA nothing would keep a guest from a node that is about to go off. */
+function checkNotEmptied(node: string, { emptied }: MigrationFacts): PlacementVerdict {
+  const found = emptied.get(node);
+  return found ? obstacleVerdict('maintenance', found.why, found.next) : NO_OBJECTION;
+}
+
+/** A container is started anew there, with what is pending. A running VM takes that up only at some later start. */
+function checkStartThere(guest: GuestDetail, node: Node, facts: MigrationFacts): PlacementVerdict {
+  const mappedOn = mappedDeviceLookup(guest, facts.objections);
+  if (!migratesLive(guest))
+    return checkCanRunOn({ ...arrivingRestarted(guest, guest.status !== 'stopped'), mappedOn }, node, facts);
+  const now = checkCanRunOn({ ...arrivingUnchanged(guest, true), mappedOn }, node, facts);
+  if (!guest.next) return now;
+  const later = checkCanRunOn({ ...arrivingRestarted(guest, false), mappedOn }, node, facts);
+  const nextStartRisks = later.against.map(({ why }) =>
+    riskVerdict('next-start', `With its pending settings, its next start there FAILS: ${why}.`),
+  );
+  return mergeVerdicts([now, { against: [], risks: later.risks }, ...nextStartRisks]);
+}
+
+/** Proxmox also knows the storages that only a snapshot or a saved state of the VM lies on. */
+function reportedObstacles(node: string, { objections }: MigrationFacts): readonly PlacementVerdict[] {
+  const { storages = [], devices = [] } = objections?.nodes.get(node) ?? {};
+  return [
+    ...storages.map((id) => obstacleVerdict(`storage:${id}`, `${node} has no storage ${id}, which it needs`)),
+    ...devices.map((key) => obstacleVerdict(`device:${key}`, `${node} lacks the mapped device that its ${key} needs`)),
+  ];
+}

@@ -1,0 +1,128 @@
+import type { GuestDetail, Volume } from '../../src/core/cluster.ts';
+import type { PlanContext } from '../../src/core/command.ts';
+import { fail } from '../../src/core/failure.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { diskContentType } from '../../src/core/pve/volumes.ts';
+import { attempt } from '../cluster/reading/attempt.ts';
+import { tokenHasPrivilege } from '../operations/token-rights.ts';
+import { readHaService } from './ha-and-tags.ts';
+
+/** This file finds out whether the disks of a guest are really on its node, and where else they are. */
+
+type Context = Pick<PlanContext, 'everything'>;
+
+interface MissingDisks {
+  readonly missing: readonly Volume[];
+  /** These nodes have at least one of the disks. */
+  readonly copies: readonly string[];
+  /** These nodes cannot be asked now. */
+  readonly unreachable: readonly string[];
+}
+
+/**
+ * HA moves only the configuration of a guest and does not look whether its disks are there (pve-ha-manager 5.2, source).
+ * Until it has them again, its replication jobs and the copies on other nodes may be all there is of it, so whatever
+ * could delete them is refused. With `orGone`, a guest whose disks are on no node at all passes: it may be destroyed.
+ */
+export async function assertDisksOnItsNode(
+  detail: GuestDetail,
+  context: PlanContext,
+  what: string,
+  { orGone = false }: { readonly orGone?: boolean } = {},
+): Promise<void> {
+  const found = await locateMissingDisks(detail, context);
+  if (!found) return;
+  const { missing, copies, unreachable } = found;
+  const volids = missing.map(({ volid }) => volid).join(', ');
+  const [are, them] = missing.length === 1 ? ['is', 'it'] : ['are', 'them'];
+  const problem = `${volids} of ${guestLabel(detail)} ${are} not on ${detail.node}`;
+  const [nodeWithCopy] = copies;
+  if (nodeWithCopy !== undefined) {
+    const have = copies.length === 1 ? 'has' : 'have';
+    let why = `${problem}, where only its configuration was moved. ${copies.join(' and ')} ${have} a copy`;
+    if (unreachable.length > 0) why += `, and ${unreachable.join(' and ')}, now unreachable, may have newer data`;
+    return fail('conflict', { what, why, next: await howToReturnToDisks(detail, nodeWithCopy, context) });
+  }
+  if (unreachable.length > 0) {
+    const why = `${problem}. Only ${unreachable.join(' or ')}, now unreachable, can have ${them}`;
+    return fail('conflict', { what, why, next: `bring ${unreachable.join(' and ')} back, and delete nothing there` });
+  }
+  if (orGone) return;
+  return fail('conflict', {
+    what,
+    why: `${problem}, and on no other node`,
+    next: `restore it from a backup in Proxmox: {root}backup list vmid:${detail.vmid}`,
+  });
+}
+
+/** Names the disks that are not on the guest's node, for a command that skips the guest instead of refusing. */
+export async function describeMissingDisks(detail: GuestDetail, context: Context): Promise<string | undefined> {
+  const found = await locateMissingDisks(detail, context);
+  return found && `${found.missing.map(({ volid }) => volid).join(', ')} not on ${detail.node}`;
+}
+
+async function howToReturnToDisks(detail: GuestDetail, to: string, context: PlanContext): Promise<string> {
+  const { node, type, vmid } = detail;
+  const folder = type === 'lxc' ? 'lxc' : 'qemu-server';
+  const file = (onNode: string) => `/etc/pve/nodes/${onNode}/${folder}/${vmid}.conf`;
+  const move = `run on a node: mv ${file(node)} ${file(to)}`;
+  const managed = await attempt(() => readHaService(context, detail));
+  if ('value' in managed && managed.value === undefined) return `${move}, then start ${vmid}`;
+  return `set ${vmid} to disabled under Datacenter → HA, ${move}, then set ${vmid} to started`;
+}
+
+/** Returns undefined when the guest's own node has all its disks, when the guest runs, and when nobody can tell. */
+async function locateMissingDisks(detail: GuestDetail, context: Context): Promise<MissingDisks | undefined> {
+  if (detail.status !== 'stopped') return undefined;
+  const here = await attempt(() => missingOnOwnNode(detail, context));
+  if ('failed' in here || here.value.length === 0) return undefined;
+  const missing = here.value;
+  const others = (await context.everything.nodes()).filter(({ name }) => name !== detail.node);
+  const answers = await Promise.all(
+    others.map(async ({ name, online }) => {
+      if (!online) return { name, hasCopy: undefined };
+      const disks = await attempt(() => context.everything.disksOf({ ...detail, node: name }));
+      if ('failed' in disks) return { name, hasCopy: undefined };
+      return { name, hasCopy: missing.some((disk) => isAmong(disk, disks.value)) };
+    }),
+  );
+  const copies = answers.filter(({ hasCopy }) => hasCopy).map(({ name }) => name);
+  // Without the right to see disks every list is empty; a copy that is seen proves that we have the right.
+  if (copies.length === 0 && !(await maySeeDisks(detail, missing, context))) return undefined;
+  const unreachable = answers.filter(({ hasCopy }) => hasCopy === undefined).map(({ name }) => name);
+  return { missing, copies, unreachable };
+}
+
+/** Returns the attached disks that the local storages of the guest's own node should have, and do not. */
+async function missingOnOwnNode(detail: GuestDetail, { everything }: Context): Promise<readonly Volume[]> {
+  const kind = diskContentType(detail.type);
+  const storages = await everything.storages(detail.node);
+  const localStorages = storages.filter(({ active, shared, content }) => active && !shared && content.includes(kind));
+  const localIds = new Set(localStorages.map(({ id }) => id));
+  const localDisks = detail.volumes.filter(
+    ({ key, storage, volid }) =>
+      storage !== undefined && localIds.has(storage) && !/^unused|:iso\//.test(`${key} ${volid}`),
+  );
+  if (localDisks.length === 0) return [];
+  const listed = await everything.disksOf(detail);
+  return localDisks.filter((disk) => !isAmong(disk, listed));
+}
+
+/** A linked clone is listed with or without the disk that it is based on. */
+const isAmong = ({ volid }: Volume, disks: readonly string[]): boolean =>
+  disks.some((disk) => withoutBaseDisk(disk) === withoutBaseDisk(volid));
+
+function withoutBaseDisk(volid: string): string {
+  const storage = volid.split(':')[0]!;
+  const name = volid.split(/[/:]/).at(-1)!;
+  return `${storage}:${name}`;
+}
+
+async function maySeeDisks(detail: GuestDetail, missing: readonly Volume[], context: Context): Promise<boolean> {
+  if (await tokenHasPrivilege(context, 'Datastore.Allocate', '/storage')) return true;
+  const storages = [...new Set(missing.flatMap(({ storage }) => storage ?? []))];
+  const audits = await Promise.all(
+    storages.map((id) => tokenHasPrivilege(context, 'Datastore.Audit', `/storage/${id}`)),
+  );
+  return audits.every(Boolean) && tokenHasPrivilege(context, 'VM.Config.Disk', `/vms/${detail.vmid}`, detail.pool);
+}

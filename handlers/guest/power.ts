@@ -1,0 +1,241 @@
+import type { Card } from '../../src/core/card.ts';
+import type { Guest, HaService } from '../../src/core/cluster.ts';
+import type { ChangeCommand, CommandOption, PlanBody, PlanContext } from '../../src/core/command.ts';
+import { defineCommand } from '../../src/core/command.ts';
+import { fail } from '../../src/core/failure.ts';
+import { haIsMoving, haIsStarting } from '../../src/core/ha.ts';
+import type { GuestType, Plan, PlannedStep } from '../../src/core/plan.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { formatAge } from '../../src/core/text/format.ts';
+import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { attempt } from '../cluster/reading/attempt.ts';
+import { rebootStep, shutdownStep, startStep, stopStep } from '../operations/guest-power-steps.ts';
+import { requireGuestReachable } from '../operations/preconditions.ts';
+import { POWER_PRIVILEGES } from '../operations/privileges.ts';
+import { ctOption, optional, timeoutOption, vmOption } from '../options/index.ts';
+import { readHaService } from './ha-and-tags.ts';
+import { GUEST_NOUN, GUEST_TOOL, GUEST_WORD } from './type-words.ts';
+
+/** Start, shutdown, stop and reboot of containers and VMs are eight commands that differ in one row of a table. */
+
+export type PowerVerb = 'start' | 'shutdown' | 'stop' | 'reboot';
+
+interface VerbRow {
+  readonly risk: 'routine' | 'disruptive';
+  /** It begins the title: `Shut down CT 103 robotoff`. */
+  readonly order: string;
+  /** It completes the refusal `103 robotoff was not …`. */
+  readonly done: string;
+  readonly summary: string | Readonly<Record<GuestType, string>>;
+  /** The state that the guest must be in. */
+  readonly needs: 'running' | 'stopped';
+  /** What will happen, for the preview. */
+  readonly effect: (seconds: number, type: GuestType, managed: boolean) => string;
+  readonly result: string;
+  readonly step: (guest: Guest, seconds: number) => PlannedStep;
+}
+
+const NOT_FORCED = 'It is not forced off.';
+const HA_GIVES_UP = 'If that takes longer, it runs on, but HA gives up on it (state "error").';
+const FORCED = 'If that takes longer, it is FORCED OFF: unsaved data is lost.';
+
+const VERBS: Readonly<Record<PowerVerb, VerbRow>> = {
+  start: {
+    risk: 'routine',
+    order: 'Start',
+    done: 'started',
+    summary: 'and wait until it runs',
+    needs: 'stopped',
+    effect: () => 'Starts it and waits until it runs.',
+    result: 'runs',
+    step: (guest) => startStep(guest),
+  },
+  shutdown: {
+    risk: 'disruptive',
+    order: 'Shut down',
+    done: 'shut down',
+    summary: {
+      lxc: 'cleanly; it is never forced off',
+      qemu: 'cleanly; only where HA manages it, it may be forced off',
+    },
+    needs: 'running',
+    // HA shuts a VM down with forceStop, and a container without (pve-ha-manager 5, source).
+    effect: (seconds, type, managed) => {
+      const asks = `Asks it to shut down and waits ${formatAge(seconds)}.`;
+      if (!managed) return `${asks} ${NOT_FORCED}`;
+      return type === 'qemu' ? `${asks} ${FORCED}` : `${asks} ${HA_GIVES_UP}`;
+    },
+    result: 'is shut down',
+    step: shutdownStep,
+  },
+  stop: {
+    risk: 'disruptive',
+    order: 'Stop',
+    done: 'stopped',
+    summary: 'by force: unsaved data is lost',
+    needs: 'running',
+    effect: () => 'Forces it off: unsaved data is lost.',
+    result: 'is stopped',
+    step: stopStep,
+  },
+  reboot: {
+    risk: 'disruptive',
+    order: 'Reboot',
+    done: 'rebooted',
+    summary: {
+      lxc: 'and wait until it runs again; forced off if it takes too long',
+      qemu: 'cleanly and wait until it runs again',
+    },
+    needs: 'running',
+    // lxc-stop kills what is left after the time, QEMU gives up (pve-container 6.1, qemu-server 9.1, source).
+    effect: (seconds, type) => {
+      const afterTimeout = type === 'lxc' ? FORCED : NOT_FORCED;
+      return `Asks it to shut down, waits up to ${formatAge(seconds)}, then starts it again. ${afterTimeout}`;
+    },
+    result: 'was rebooted and runs',
+    step: rebootStep,
+  },
+};
+
+const DEFAULT_TIMEOUT = { lxc: 60, qemu: 180 } as const;
+
+/** The other verbs act at once, and so take no `timeout:`. */
+const waitsForShutdown = (verb: PowerVerb): boolean => verb === 'shutdown' || verb === 'reboot';
+
+type PowerIntent = {
+  readonly node: string;
+  /** How long it may take to shut down. */
+  readonly seconds: number | null;
+  /**
+   * HA carries out this start. For the other verbs HA is listed as a risk, which may go away without a new approval.
+   */
+  readonly managed?: true;
+};
+
+type PowerOptions = { readonly vmid: CommandOption<string>; readonly timeout: CommandOption<number | undefined> };
+type PlainOptions = { readonly vmid: CommandOption<string> };
+
+export function powerCommand(type: GuestType, verb: PowerVerb): ChangeCommand<PlainOptions, PowerIntent> {
+  const row = VERBS[verb];
+  const noun = GUEST_NOUN[type];
+  const [vmid, exampleVmid] = type === 'lxc' ? [ctOption, '103'] : [vmOption, '200'];
+  const summary = typeof row.summary === 'string' ? row.summary : row.summary[type];
+  const examples = [`${noun} ${verb} ${exampleVmid}`];
+  let options: PlainOptions | PowerOptions = { vmid };
+  if (waitsForShutdown(verb)) {
+    options = { vmid, timeout: optional(timeoutOption) };
+    examples.push(`${noun} ${verb} ${exampleVmid} timeout:2m`);
+  }
+  return defineCommand<PlainOptions, PowerIntent>({
+    name: `${noun} ${verb}`,
+    summary: `${row.order} a ${GUEST_WORD[type]} ${summary}`,
+    examples,
+    options,
+    positional: ['vmid'],
+    aliases: [`${GUEST_TOOL[type]} ${verb} {vmid}`],
+    action: `${noun}.${verb}`,
+    privileges: POWER_PRIVILEGES,
+    risk: row.risk,
+    version: 1,
+    plan(values, context) {
+      const timeoutSeconds = (values as { readonly timeout?: number }).timeout;
+      return planPower(type, verb, values.vmid, timeoutSeconds ?? DEFAULT_TIMEOUT[type], context);
+    },
+    preview: (plan) => preview(plan, type, verb),
+    result: (plan, run) => resultCard(`${label(type, plan)} ${row.result} on ${plan.target.node ?? 'its node'}`, run),
+  });
+}
+
+async function planPower(
+  type: GuestType,
+  verb: PowerVerb,
+  wanted: string,
+  seconds: number,
+  context: PlanContext,
+): Promise<PlanBody<PowerIntent>> {
+  const { reader } = context;
+  const row = VERBS[verb];
+  const found = await reader.findGuest(wanted, type);
+  const what = `${guestLabel(found)} was not ${row.done}`;
+  const [guest, service] = await Promise.all([
+    withCurrentStatus(found, context),
+    readHaService(context, found),
+    requireGuestReachable(found, context, what),
+  ]);
+  // A container that HA moves is stopped only in passing, and the check of HA's state says so.
+  if (!haIsMoving(service)) refuseWrongState(guest, verb, service, what);
+  let intent: PowerIntent = { node: guest.node, seconds: waitsForShutdown(verb) ? seconds : null };
+  if (service && verb === 'start') intent = { ...intent, managed: true };
+  const state = guest.uptime ? `${guest.status} for ${formatAge(guest.uptime)}` : guest.status;
+  const haState = service ? (service.state ?? service.crmState ?? 'queued') : 'no';
+  return {
+    refusal: what,
+    target: guestTarget(guest),
+    title: `${row.order} ${guestLabel(guest)} on ${guest.node}`,
+    intent,
+    guards: [{ code: `guest:${row.needs}`, says: `it is ${row.needs}` }],
+    observations: [
+      { label: 'State', value: state },
+      { label: 'HA', value: haState },
+    ],
+    risks: [],
+    steps: [row.step(guest, seconds)],
+    reserves: [],
+    locks: [`guest/${reader.name}/${guest.vmid}`],
+  };
+}
+
+/** The list is up to ten seconds old, and says nothing while a node's statistics hang. Its own node knows now. */
+async function withCurrentStatus(guest: Guest, { reader }: PlanContext): Promise<Guest> {
+  const detail = await attempt(() => reader.guestDetail(guest));
+  if ('failed' in detail) return guest;
+  const { status, uptime, lock } = detail.value;
+  return { ...guest, status, uptime, lock };
+}
+
+function refuseWrongState(guest: Guest, verb: PowerVerb, service: HaService | undefined, what: string): void {
+  if (guest.status === 'unknown') {
+    fail('unavailable', { what, why: `${guest.node} does not report whether it runs`, next: 'try again in a minute' });
+  }
+  const running = guest.status !== 'stopped';
+  const paused = guest.status === 'paused';
+  if (VERBS[verb].needs === 'stopped' && running) {
+    fail('conflict', {
+      what,
+      why: `It is already ${guest.status}`,
+      next: paused ? 'resume it in Proxmox' : 'nothing to do',
+    });
+  }
+  // Proxmox refuses both: a paused guest could not react (qemu-server 9.2, source).
+  if (paused && waitsForShutdown(verb)) {
+    fail('conflict', {
+      what,
+      why: 'It is paused, and cannot shut down by itself',
+      next: `resume it in Proxmox first, or force it off: {root}${GUEST_NOUN[guest.type]} stop vmid:${guest.vmid}`,
+    });
+  }
+  if (VERBS[verb].needs === 'stopped' || running) return;
+  if (haIsStarting(service))
+    fail('conflict', {
+      what,
+      why: 'It is stopped just now, but HA is about to start it',
+      next: `to keep it off: {root}ha set vmid:${guest.vmid} state:stopped`,
+    });
+  fail('conflict', {
+    what,
+    why: 'It is already stopped',
+    next: verb === 'reboot' ? 'start it instead' : 'nothing to do',
+  });
+}
+
+function preview(plan: Plan<PowerIntent>, type: GuestType, verb: PowerVerb): Card {
+  // Plans of earlier versions say it only by their risk.
+  const managed = plan.intent.managed ?? plan.risks.some(({ code }) => code === 'ha-managed');
+  const lines = [VERBS[verb].effect(plan.intent.seconds ?? 0, type, managed)];
+  if (verb === 'start' && managed) lines.push('HA starts it: its wanted state becomes "started".');
+  return previewCard(plan, lines);
+}
+
+function label(type: GuestType, plan: Plan): string {
+  return guestLabel({ type, vmid: Number(plan.target.id), name: plan.target.name });
+}

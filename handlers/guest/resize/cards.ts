@@ -1,0 +1,142 @@
+import type { Card, Fact } from '../../../src/core/card.ts';
+import type { GuestDetail } from '../../../src/core/cluster.ts';
+import type { CardWithOffers } from '../../../src/core/command.ts';
+import type { Plan } from '../../../src/core/plan.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import type { RunRecord } from '../../../src/core/request.ts';
+import { capitalize, countOf, formatBytes, formatMiB } from '../../../src/core/text/format.ts';
+import { previewCard, resultCard } from '../../cards/change-cards.ts';
+import type { SizeSettings } from '../../operations/resize-steps.ts';
+import type { CurrentDiskSize, DiskResize } from './disk.ts';
+import type { ResizeIntent } from './intent.ts';
+import { type RequestedSizes, type SizeKey, sizeKeysOf } from './sizes.ts';
+
+/** These are the cards of a resize, before and after the run. */
+
+function formatSize(key: SizeKey, value = 0): string {
+  if (key === 'cores') return countOf(value, 'core');
+  return value === 0 ? 'none' : formatMiB(value);
+}
+
+/** Gives words such as `4 cores` and `memory 8 GiB`. */
+function describeSizes(sizes: RequestedSizes, keys: readonly SizeKey[]): readonly string[] {
+  return keys.map((key) => {
+    const amount = formatSize(key, sizes[key]);
+    return key === 'cores' ? amount : `${key} ${amount}`;
+  });
+}
+
+/** A guest has these sizes where none was ever set (pve-container 6.1, qemu-server 9.2, source). */
+function describeDefault({ type }: GuestDetail, key: SizeKey): string {
+  if (key !== 'cores') return formatMiB(512);
+  return type === 'lxc' ? 'all cores of the node' : countOf(1, 'core');
+}
+
+export function describeNewSizes(sizes: RequestedSizes, disk: DiskResize | undefined): readonly string[] {
+  const words = [...describeSizes(sizes, sizeKeysOf(sizes))];
+  if (disk) words.push(`${disk.disk.key} ${formatBytes(disk.to)}`);
+  return words;
+}
+
+export function resizeFacts(
+  guest: GuestDetail,
+  sizes: RequestedSizes,
+  before: SizeSettings,
+  disk: DiskResize | undefined,
+): readonly Fact[] {
+  const rows: Fact[] = [{ label: 'State', value: guest.status }];
+  for (const key of sizeKeysOf(sizes)) {
+    const old = typeof before[key] === 'number' ? formatSize(key, before[key]) : describeDefault(guest, key);
+    let value = `${old} → ${formatSize(key, sizes[key])}`;
+    if (key === 'memory' && guest.status !== 'stopped' && guest.memoryUsed)
+      value += `, ${formatBytes(guest.memoryUsed)} in use`;
+    rows.push({ label: capitalize(key), value });
+  }
+  if (disk) rows.push(diskFact(disk));
+  return rows;
+}
+
+function diskFact({ disk, from, storage, to }: DiskResize): Fact {
+  let label = `Disk ${disk.key}`;
+  if (disk.mountpoint) label += ` (${disk.mountpoint})`;
+  return { label, value: `${sizeBefore(from)} → ${formatBytes(to)} on ${storage.id}` };
+}
+
+function sizeBefore(from: CurrentDiskSize): string {
+  if (from === 'unlimited') return 'no limit';
+  return from === 'unknown' ? 'size unknown' : formatBytes(from);
+}
+
+const isVm = ({ command }: Plan<ResizeIntent>): boolean => command.startsWith('vm ');
+
+export const resizePreview = (plan: Plan<ResizeIntent>): Card =>
+  previewCard(plan, [
+    ...timingLines(plan),
+    ...roundedLines(plan.intent),
+    ...diskLines(plan.intent),
+    ...partitionLines(plan),
+  ]);
+
+function timingLines({ intent: { running, waits }, target }: Plan<ResizeIntent>): readonly string[] {
+  if (waits.length > 0)
+    return [
+      `It goes on running. It gets the new ${waits.join(' and ')} only with a full stop and start.`,
+      `For that, run {root}vm reboot vmid:${target.id} afterwards. A reboot from inside the VM is not enough.`,
+    ];
+  if (running === undefined) return [];
+  if (running) return ['It goes on running, and has the new sizes at once.'];
+  return ['It stays off, and has the new sizes when it starts.'];
+}
+
+function roundedLines({ memory, roundedFrom }: ResizeIntent): readonly string[] {
+  if (memory === undefined || roundedFrom === undefined) return [];
+  return [`${roundedFrom} MiB are rounded up to ${memory} MiB: with memory hotplug, Proxmox gives whole modules only.`];
+}
+
+function diskLines({ capped, disk, smaller }: ResizeIntent): readonly string[] {
+  if (disk === undefined) return [];
+  if (capped) return [`Only root can take the limit from ${disk} again, on its node.`];
+  if (smaller) return [`A smaller ${disk} deletes nothing, and can grow again.`];
+  return [`A larger ${disk} CANNOT be undone.`];
+}
+
+function partitionLines(plan: Plan<ResizeIntent>): readonly string[] {
+  if (!plan.intent.disk || !isVm(plan)) return [];
+  return ['Inside the VM, somebody must then grow the partition and its file system.'];
+}
+
+/** The pending sizes are those that Proxmox reported after the change, not those that the plan expected. */
+function pendingKeys({ intent, steps }: Plan<ResizeIntent>, run: RunRecord): readonly SizeKey[] {
+  const step = steps.find(({ probe }) => probe.kind === 'guest-settings');
+  const reported = run.steps.find(({ name }) => name === step?.name)?.result;
+  if (!reported || typeof reported !== 'object' || !('waiting' in reported)) return intent.waits;
+  const keys = reported['waiting'];
+  if (!Array.isArray(keys)) return intent.waits;
+  return sizeKeysOf(intent).filter((key) => keys.includes(key));
+}
+
+export function resizeResult(plan: Plan<ResizeIntent>, run: RunRecord): CardWithOffers {
+  const { intent, target } = plan;
+  const waits = pendingKeys(plan, run);
+  const atOnce = sizeKeysOf(intent).filter((key) => !waits.includes(key));
+  const applied = [...describeSizes(intent, atOnce)];
+  if (intent.bytes !== undefined) applied.push(`${intent.disk ?? 'disk'} ${formatBytes(intent.bytes)}`);
+  const done = applied.join(', ');
+  const label = guestLabel({ type: isVm(plan) ? 'qemu' : 'lxc', vmid: Number(target.id), name: target.name });
+  if (waits.length === 0) return resultCard(`Resized: ${label} has ${done}`, run, partitionLines(plan));
+  const lines = [
+    'Until then it runs as before. A reboot from inside the VM is not enough.',
+    `Next: {root}vm reboot vmid:${target.id}`,
+    ...partitionLines(plan),
+  ];
+  if (done) lines.unshift(`It has ${done} already.`);
+  return {
+    ...resultCard(
+      `Restart needed: ${label} gets ${describeSizes(intent, waits).join(', ')} at its next start`,
+      run,
+      lines,
+    ),
+    tone: 'warning',
+    offers: [{ label: `Restart ${target.id}`, command: 'vm reboot', options: { vmid: target.id } }],
+  };
+}

@@ -1,0 +1,159 @@
+import type { GuestDetail } from '../../../src/core/cluster.ts';
+import { defineCommand, type PlanBody, type PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { GuestSettings } from '../../../src/core/guest-settings.ts';
+import type { GuestType, PlannedStep } from '../../../src/core/plan.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { guestTarget } from '../../cards/change-cards.ts';
+import { requireGuestReachable } from '../../operations/preconditions.ts';
+import { DISK_SPACE_PRIVILEGE, guestPrivileges } from '../../operations/privileges.ts';
+import { growDiskStep, sizesStep } from '../../operations/resize-steps.ts';
+import {
+  ctOption,
+  type DiskSize,
+  diskSizeOption,
+  memoryOption,
+  newCoresOption,
+  optional,
+  swapOption,
+  vmOption,
+  volumeOption,
+} from '../../options/index.ts';
+import { GUEST_NOUN } from '../type-words.ts';
+import { describeNewSizes, resizeFacts, resizePreview, resizeResult } from './cards.ts';
+import { chooseDiskToResize, type DiskResize, requireRoomToGrow, resolveDiskResize } from './disk.ts';
+import type { ResizeIntent } from './intent.ts';
+import { planShrinkStep } from './shrink.ts';
+import { type RequestedSizes, resolveNewSizes, sizeKeysOf } from './sizes.ts';
+
+/** This file defines `ct resize` and `vm resize`. */
+
+interface ResizeRequest extends RequestedSizes {
+  readonly vmid: string;
+  readonly disk?: DiskSize;
+  readonly volume?: string;
+}
+
+const OPTIONS = {
+  cores: optional(newCoresOption),
+  memory: optional(memoryOption, 'New memory in MiB, or with G for GiB'),
+  disk: optional(diskSizeOption),
+  volume: optional(volumeOption),
+};
+
+const setAliases = (tool: string, keys: readonly string[]): readonly string[] =>
+  keys.flatMap((key) => [`${tool} set {vmid} --${key} {${key}}`, `${tool} set {vmid} -${key} {${key}}`]);
+
+const SHARED = {
+  positional: ['vmid'],
+  privileges: [guestPrivileges('VM.Config.CPU', 'VM.Config.Memory', 'VM.Config.Disk'), DISK_SPACE_PRIVILEGE],
+  risk: 'routine',
+  version: 1,
+  preview: resizePreview,
+  result: resizeResult,
+} as const;
+
+export const resizeContainer = defineCommand({
+  ...SHARED,
+  name: 'ct resize',
+  summary: 'Change cores, memory, swap or the size of a disk of a container, while it runs',
+  examples: ['ct resize 103 memory:4096', 'ct resize 103 cores:4 disk:+10G'],
+  options: { vmid: ctOption, ...OPTIONS, swap: optional(swapOption) },
+  aliases: ['pct resize {vmid} {volume} "{disk}"', ...setAliases('pct', ['cores', 'memory', 'swap'])],
+  action: 'ct.resize',
+  plan: (request, context) => planResize('lxc', request, context),
+});
+
+export const resizeVm = defineCommand({
+  ...SHARED,
+  name: 'vm resize',
+  summary: 'Change cores, memory or the size of a disk of a VM; some changes need a vm reboot',
+  examples: ['vm resize 200 memory:8G', 'vm resize 200 disk:+20G'],
+  options: { vmid: vmOption, ...OPTIONS },
+  aliases: [
+    'qm resize {vmid} {volume} "{disk}"',
+    'qm disk resize {vmid} {volume} "{disk}"',
+    ...setAliases('qm', ['cores', 'memory']),
+  ],
+  action: 'vm.resize',
+  plan: (request, context) => planResize('qemu', request, context),
+});
+
+async function planResize(
+  type: GuestType,
+  request: ResizeRequest,
+  context: PlanContext<ResizeIntent>,
+): Promise<PlanBody<ResizeIntent>> {
+  const { reader } = context;
+  const found = await reader.findGuest(request.vmid, type);
+  const what = `${guestLabel(found)} was not resized`;
+  assertSizeGiven(found.vmid, type, request, what);
+  await requireGuestReachable(found, context, what);
+  const [guest, settings] = await Promise.all([reader.guestDetail(found), reader.settings(found)]);
+  const { sizes, before, waits, roundedFrom } = resolveNewSizes(guest, request, settings);
+  const changesSizes = sizeKeysOf(sizes).length > 0;
+  const requestedDisk =
+    request.disk &&
+    (await resolveDiskResize(guest, chooseDiskToResize(guest, request.volume, what), request.disk, context, what));
+  const disk = requestedDisk && requestedDisk.to !== requestedDisk.from ? requestedDisk : undefined;
+  if (!changesSizes && !disk) refuseUnchangedSizes(guest, request, settings, what);
+  const diskPlan = disk && (await planDiskChange(guest, disk, context, what));
+  let intent: Omit<ResizeIntent, 'waits'> = { node: guest.node, running: guest.status !== 'stopped', ...sizes };
+  if (roundedFrom !== undefined) intent = { ...intent, roundedFrom };
+  const steps: PlannedStep[] = [];
+  if (changesSizes) steps.push(sizesStep(guest, sizes, before));
+  // The disk comes last, since a larger one cannot be undone.
+  if (diskPlan) steps.push(diskPlan.step);
+  return {
+    target: guestTarget(guest, { identity: guest.mac, protected: guest.protection }),
+    refusal: what,
+    title: `Resize ${guestLabel(guest)}: ${describeNewSizes(sizes, disk).join(', ')}`,
+    intent: { ...intent, waits, ...diskPlan?.intent },
+    guards: diskPlan?.guards ?? [],
+    observations: resizeFacts(guest, sizes, before, disk),
+    risks: [],
+    steps,
+    reserves: [],
+    locks: [`guest/${reader.name}/${guest.vmid}`],
+  };
+}
+
+async function planDiskChange(guest: GuestDetail, change: DiskResize, context: PlanContext, what: string) {
+  const { disk, from, to } = change;
+  const intent = { disk: disk.key, volume: disk.volid, bytes: to, smaller: false };
+  const step = growDiskStep(guest, disk.key, disk.volid, to);
+  if (typeof from !== 'number') {
+    const says = `Setting the size of ${disk.key} of ${guestLabel(guest)}`;
+    return { intent: { ...intent, capped: guest.type === 'lxc' }, step: { ...step, says }, guards: [] };
+  }
+  if (to > from) return { intent, step, guards: await requireRoomToGrow(guest, change, to - from, context, what) };
+  return {
+    intent: { ...intent, smaller: true },
+    step: await planShrinkStep(guest, change, from, context, what),
+    guards: [],
+  };
+}
+
+function refuseUnchangedSizes(
+  { type, vmid }: GuestDetail,
+  request: ResizeRequest,
+  settings: GuestSettings,
+  what: string,
+): never {
+  if (type === 'qemu' && sizeKeysOf(request).some((key) => settings.get(key)?.next !== undefined))
+    return fail('conflict', {
+      what,
+      why: 'These sizes are set already, and wait for its next start',
+      next: `{root}vm reboot vmid:${vmid}`,
+    });
+  return fail('conflict', { what, why: 'It has these sizes already', next: 'nothing to do' });
+}
+
+function assertSizeGiven(vmid: number, type: GuestType, request: ResizeRequest, what: string): void {
+  if (sizeKeysOf(request).length > 0 || request.disk) return;
+  fail('bad-input', {
+    what,
+    why: 'No new size was given',
+    next: `for example: {root}${GUEST_NOUN[type]} resize vmid:${vmid} memory:4096, or disk:+10G`,
+  });
+}

@@ -1,0 +1,140 @@
+import type { ClusterReader, Guest, GuestDetail, Storage, Volume } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { PlanGuard } from '../../../src/core/plan.ts';
+import { describeNodePathKind, isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
+import { formatBytes } from '../../../src/core/text/format.ts';
+import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import type { DiskSize } from '../../options/index.ts';
+import type { ResizeIntent } from './intent.ts';
+
+/** This file finds the disk that is meant, and works out its new size. */
+
+export interface DiskResize {
+  readonly disk: Volume;
+  readonly storage: Storage;
+  readonly from: CurrentDiskSize;
+  /** The new size in bytes. */
+  readonly to: number;
+}
+
+/** The size is in bytes, where the disk has a limit that is known. */
+export type CurrentDiskSize = number | 'unlimited' | 'unknown';
+
+/** Bind mounts, media and disks that are not attached cannot be resized. */
+const isResizable = ({ key, storage, volid }: Volume): boolean =>
+  storage !== undefined && !/^(unused|efidisk|tpmstate)/.test(key) && !isCdOrCloudInit(volid);
+
+/** Writes a disk as people can choose it: `volume:mp0 100G, /srv/data`. */
+function describeChoice({ key, mountpoint, size: sizeText }: Volume): string {
+  const details = [sizeText, mountpoint].filter(Boolean).join(', ');
+  return details ? `volume:${key} ${details}` : `volume:${key}`;
+}
+
+export function chooseDiskToResize(
+  { node, type, volumes }: GuestDetail,
+  wanted: string | undefined,
+  what: string,
+): Volume {
+  const isWanted = ({ key, mountpoint }: Volume) => wanted === undefined || key === wanted || mountpoint === wanted;
+  const disks = volumes.filter(isResizable);
+  const found = disks.filter(isWanted);
+  const path = volumes.find((volume) => isWanted(volume) && volume.volid.startsWith('/'));
+  if (found.length === 0 && path)
+    fail('bad-input', {
+      what,
+      why: `Its ${path.key} is a ${describeNodePathKind(type, path.volid)} (${path.volid} on ${node}), and Proxmox does not manage its size`,
+      next: `change the size of ${path.volid} on ${node} itself`,
+    });
+  if (disks.length === 0)
+    fail('not-found', { what, why: 'It has no disk that can change its size', next: 'check its disks in Proxmox' });
+  const [disk, ...others] = found;
+  if (disk && others.length === 0) return disk;
+  return fail('bad-input', {
+    what,
+    why: disk ? `It has ${disks.length} disks` : `It has no disk ${wanted ?? 'that can be resized'}`,
+    next: `say which one: ${disks.map(describeChoice).join('; ')}`,
+  });
+}
+
+export async function resolveDiskResize(
+  guest: GuestDetail,
+  disk: Volume,
+  requested: DiskSize,
+  { reader, previous }: PlanContext<ResizeIntent>,
+  what: string,
+): Promise<DiskResize> {
+  if (guest.type === 'lxc' && disk.owner !== undefined && disk.owner !== guest.vmid)
+    fail('conflict', {
+      what,
+      why: `Its ${disk.key} has another number in its name (${disk.volid}), and Proxmox resizes only a container’s own disks`,
+      next: `change its size on ${guest.node}, with the tools of its storage`,
+    });
+  const [storages, from] = await Promise.all([reader.storages(guest.node), readDiskSize(guest, disk, reader)]);
+  const storage = storages.find(({ id }) => id === disk.storage);
+  if (!storage?.active)
+    return fail('unavailable', {
+      what,
+      why: `Its storage ${disk.storage ?? disk.key} is not active on ${guest.node}`,
+      next: 'check the storage in Proxmox',
+    });
+  const bytes = requested.mib * 1024 ** 2;
+  if (!requested.more) return { disk, storage, from, to: bytes };
+  if (from === 'unlimited')
+    return fail('bad-input', {
+      what,
+      why: `Its ${disk.key} has no limit, so there is nothing to add to. Proxmox would cap it at ${formatBytes(bytes)}`,
+      next: `if it is full, free space on ${storage.id}; to give it a limit, name the whole size without +`,
+    });
+  if (from === 'unknown')
+    return fail('bad-input', {
+      what,
+      why: `The size of its ${disk.key} cannot be read, and it may have no limit`,
+      next: 'name the whole size without +',
+    });
+  // When the plan is made again before the run, `+10G` means what people approved, not ten more than there are by then.
+  return { disk, storage, from, to: previous?.intent.bytes ?? from + bytes };
+}
+
+/** The size comes from the storage, where our token may see that, since the one in the configuration is only a note. */
+export async function readDiskSize({ node }: Guest, disk: Volume, reader: ClusterReader): Promise<CurrentDiskSize> {
+  const { storage } = disk;
+  if (storage === undefined) return 'unknown';
+  const contents = await attempt(() => reader.contents(node, storage));
+  const listed = answerOf(contents)?.find(({ volid }) => volid === disk.volid)?.size;
+  if (listed) return listed;
+  // Only a subvolume can be without a limit.
+  if (listed === 0 && /[:/](subvol|basevol)-/.test(disk.volid)) return 'unlimited';
+  return disk.unlimited ? 'unlimited' : (disk.bytes ?? 'unknown');
+}
+
+/** The growth must also fit where the disk is replicated to, since a full storage there ends the replication. */
+export async function requireRoomToGrow(
+  guest: GuestDetail,
+  { disk, storage }: DiskResize,
+  growth: number,
+  { everything }: PlanContext,
+  what: string,
+): Promise<readonly PlanGuard[]> {
+  const isReplicated = disk.replicate && storage.type === 'zfspool';
+  const [nodes, jobs] = await Promise.all([everything.nodes(), isReplicated ? everything.replicationJobs() : []]);
+  const targets = jobs.filter((job) => job.guest === guest.vmid && !job.removing).map(({ target }) => target);
+  // Nothing can be known of a node that is off, and the guest may need the room now.
+  const up = [guest.node, ...new Set(targets)].filter((node) => nodes.find(({ name }) => name === node)?.online);
+  const lists = await Promise.all(up.map(async (node) => ({ node, storages: await everything.storages(node) })));
+  const guards: PlanGuard[] = [];
+  for (const { node, storages } of lists) {
+    const onNode = storages.find(({ id }) => id === storage.id);
+    if (onNode?.free === undefined) continue;
+    if (onNode.free < growth) {
+      let why = `${formatBytes(growth)} more do not fit: ${formatBytes(onNode.free)} free on ${onNode.id} of ${node}`;
+      if (node !== guest.node) why += ', where it is replicated to';
+      fail('conflict', { what, why, next: `free space there: {root}storage space node:${node} storage:${onNode.id}` });
+    }
+    guards.push({
+      code: `free:${node}/${onNode.id}>=${growth}`,
+      says: `${formatBytes(growth)} are free on ${onNode.id} of ${node}`,
+    });
+  }
+  return guards;
+}

@@ -1,0 +1,47 @@
+import type { GuestDetail } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { NodeCall, PlannedStep } from '../../../src/core/plan.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { formatBytes } from '../../../src/core/text/format.ts';
+import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
+import { nodeProgramStep } from '../../operations/node-and-record-steps.ts';
+import { growDiskStep } from '../../operations/resize-steps.ts';
+import type { DiskResize } from './disk.ts';
+
+/**
+ * A container's disk on ZFS is a quota, which may also become smaller; Proxmox has no call for it. The node is asked
+ * while planning, so that people read what it would refuse: less than is in use.
+ */
+export async function planShrinkStep(
+  guest: GuestDetail,
+  { disk, storage, to }: DiskResize,
+  from: number,
+  context: PlanContext,
+  what: string,
+): Promise<PlannedStep> {
+  const { nodes, reader } = context;
+  const { mac, node, type, vmid } = guest;
+  if (type !== 'lxc' || storage.type !== 'zfspool')
+    fail('bad-input', {
+      what,
+      why: `Its ${disk.key} has ${formatBytes(from)}. Only disks of containers on ZFS can become smaller`,
+      next: 'for a smaller disk, copy its data into a new guest',
+    });
+  if (!nodes.has(node))
+    fail('unavailable', {
+      what,
+      why: `Its ${disk.key} has ${formatBytes(from)}. To make it smaller, the bot needs SSH access to ${node}`,
+      next: 'give the bot access: bascule setup node prints how',
+    });
+  let args: NodeCall['args'] = { vmid, disk: disk.key, mib: to / 1024 ** 2 };
+  if (mac) args = { ...args, mac };
+  const call: NodeCall = { cluster: reader.name, node, verb: 'ct.quota', args };
+  await withRefusalTitle(what, () => nodes.dryRun(call));
+  const growBack = growDiskStep(guest, disk.key, disk.volid, from);
+  return nodeProgramStep(call, {
+    name: 'disk',
+    says: `Making ${disk.key} of ${guestLabel(guest)} smaller`,
+    undo: [{ says: `Giving ${disk.key} its old size`, call: growBack.call, probe: growBack.probe, needsMarker: false }],
+  });
+}

@@ -1,0 +1,80 @@
+import { type ChangeCommand, defineCommand, type PlanBody, type PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { GuestType } from '../../../src/core/plan.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { PRIVILEGES_IF_REPLICATED, RESTORE_COPY_PRIVILEGES } from '../../operations/privileges.ts';
+import * as options from '../../options/index.ts';
+import { findGuestOrDestroyed } from '../list-and-show.ts';
+import { restoredCopyPreview, restoredCopyResult } from './copy-cards.ts';
+import { restoreInPlacePreview, restoreInPlaceResult } from './in-place-cards.ts';
+import { type GuestRestoreIntent, isCopyIntent } from './intent.ts';
+import { planRestoreAsCopy } from './plan-copy.ts';
+import { planRestoreInPlace } from './plan-in-place.ts';
+
+/** This file defines `ct restore` and `vm restore`, which differ in little. */
+
+const RESTORE_OPTIONS = {
+  from: options.optional(options.backupOption),
+  hostname: options.optional(
+    options.hostnameOption,
+    'Name of the copy; default: the old one and the day of the backup',
+  ),
+  node: options.optional(options.nodeOption, 'Node to restore it on; default: where the guest is'),
+  storage: options.optional(options.storageOption, 'Storage for its disks; default: that of the guest'),
+  start: options.optional(options.yesNoOption('start', 'Start the copy; default: no')),
+  network: options.optional(options.yesNoOption('network', 'Connect the copy to the network; default: no')),
+  replace: options.optional(
+    options.yesNoOption('replace', 'In place of the guest itself, which must be stopped; default: no'),
+  ),
+  confirm: options.optional(options.confirmOption),
+};
+
+const BY_TYPE = {
+  lxc: { noun: 'ct', label: 'container', vmid: options.ctOption, example: '103' },
+  qemu: { noun: 'vm', label: 'VM', vmid: options.vmOption, example: '200' },
+} as const;
+
+/** Proxmox warns of the raw lines that it leaves out, and lists them. */
+const SKIPPED_LINES = /^(?:skipping custom lxc options|lxc\.)/;
+
+export function restoreCommand(type: GuestType, aliases: NonNullable<ChangeCommand['aliases']>) {
+  const { noun, label, vmid, example } = BY_TYPE[type];
+  return defineCommand({
+    name: `${noun} restore`,
+    summary: `Restore a ${label} from a backup as a copy beside it, stopped and without network`,
+    examples: [
+      `${noun} restore ${example}`,
+      `${noun} restore ${example} yesterday`,
+      `${noun} restore vmid:${example} from:"2026-12-01 02:30" start:yes`,
+      `${noun} restore vmid:${example} from:yesterday replace:yes`,
+    ],
+    options: { vmid, ...RESTORE_OPTIONS },
+    positional: ['vmid', 'from'],
+    aliases,
+    action: `${noun}.restore`,
+    privileges: [...RESTORE_COPY_PRIVILEGES, ...PRIVILEGES_IF_REPLICATED],
+    risk: 'disruptive',
+    version: 1,
+    plan: async (wanted, context: PlanContext<GuestRestoreIntent>): Promise<PlanBody<GuestRestoreIntent>> => {
+      const { guest, gone } = await findGuestOrDestroyed(context, wanted.vmid, type, wanted.node);
+      const { confirm, replace } = wanted;
+      if (confirm !== undefined && confirm !== guest.vmid)
+        fail('bad-input', {
+          what: `${guestLabel(guest)} was not restored`,
+          why: `confirm:${confirm} is not its number`,
+          next: `type its number again: confirm:${guest.vmid}`,
+        });
+      if (replace) return planRestoreInPlace(guest, { ...wanted, gone }, context);
+      return planRestoreAsCopy(guest, { ...wanted, gone }, context);
+    },
+    preview: ({ intent, ...plan }) => {
+      if (isCopyIntent(intent)) return restoredCopyPreview({ ...plan, intent });
+      return restoreInPlacePreview({ ...plan, intent });
+    },
+    result: ({ intent, ...plan }, run) => {
+      if (isCopyIntent(intent)) return restoredCopyResult({ ...plan, intent }, run);
+      return restoreInPlaceResult({ ...plan, intent }, run);
+    },
+    explainsWarning: ({ intent }, warning) => intent.rawLines !== undefined && SKIPPED_LINES.test(warning),
+  });
+}

@@ -1,0 +1,121 @@
+import type { Card } from '../../../src/core/card.ts';
+import type { GuestType, Plan } from '../../../src/core/plan.ts';
+import type { RunRecord } from '../../../src/core/request.ts';
+import { previewCard, resultCard } from '../../cards/change-cards.ts';
+import { GUEST_TOOL, GUEST_WORD } from '../type-words.ts';
+import type { CopyIntent } from './intent.ts';
+import { emptyDisksLines, ID_MAP_LINE, nodePathsNotRestoredLines, summarizeRawLineKeys } from './left-out.ts';
+import { putBackRawLinesCommand } from './root-commands.ts';
+
+/** These are the cards of a restore as a copy, before and after the run. */
+
+type CopyPlan = Plan<CopyIntent>;
+
+export function restoredGuestType({ steps }: Pick<Plan, 'steps'>): GuestType {
+  const probes = steps.map(({ probe }) => probe);
+  return probes.find((probe) => probe.kind === 'guest-restored' || probe.kind === 'guest-replaced')?.type ?? 'lxc';
+}
+
+const isVm = (plan: CopyPlan): boolean => restoredGuestType(plan) === 'qemu';
+
+/** Shows the raw lines themselves, below the risk that names their keys. */
+export function rawLinesBlock(lines: readonly string[] = []): Pick<Card, 'code'> {
+  if (lines.length === 0) return {};
+  return { code: [lines.join('\n')] };
+}
+
+export function restoredCopyPreview(plan: CopyPlan): Card {
+  const { backup, gone, guest, network, rawLines, start, storage } = plan.intent;
+  let origin = `The copy is made from its backup. ${guest} itself is not touched.`;
+  if (gone)
+    origin = `This cluster has no ${guest} now. Its backup becomes a new ${GUEST_WORD[restoredGuestType(plan)]}.`;
+  return {
+    ...previewCard(plan, [origin, startLine(start, network), ...missingFromCopyLines(plan), ...tiedLines(plan)]),
+    ...rawLinesBlock(rawLines),
+    details: [
+      `Backup ${backup}`,
+      `Disks on ${storage}; it does not start with its node, and HA and replication leave it out`,
+      addressLine(plan),
+    ],
+  };
+}
+
+/** A connected copy has a risk that says so, and this line does not repeat it. */
+function startLine(start: boolean, network: boolean | undefined): string {
+  if (network) return start ? 'The copy is started.' : 'The copy is not started.';
+  return start ? 'The copy is started, without network.' : 'The copy is not started and has no network.';
+}
+
+/** Names what the backup does not hold, and what the run takes away. */
+export function missingFromCopyLines(plan: CopyPlan): readonly string[] {
+  const { empty, folders, removed = [] } = plan.intent;
+  const type = restoredGuestType(plan);
+  const names = removed.map((key) => (key === 'hookscript' ? 'its hook script' : key));
+  const lines = [...emptyDisksLines(type, empty), ...nodePathsNotRestoredLines(type, folders)];
+  if (names.length > 0) lines.push(`Left out, since it belongs to the node: ${names.join(', ')}`);
+  return lines;
+}
+
+/** Hook scripts and devices come along where no program on the node takes them away. */
+function tiedLines(plan: CopyPlan): readonly string[] {
+  const { gone, node, tied, vmid } = plan.intent;
+  if (tied.length === 0) return [];
+  const line = `${GUEST_TOOL[restoredGuestType(plan)]} set ${vmid} --delete ${tied.join(',')}`;
+  const otherwise = gone ? `uses them on ${node}` : 'shares them with the original';
+  return [`Before you start it, on ${node}: ${line}. Else it ${otherwise}.`];
+}
+
+function addressLine(plan: CopyPlan): string {
+  const { address, gone, network } = plan.intent;
+  const before = network ? 'before you start it' : 'before you connect it';
+  if (isVm(plan) && gone) return `Inside, it has its old address: check that nothing else uses that ${before}`;
+  if (isVm(plan)) return `Inside, it may still have the address of the original: change that ${before}`;
+  if (address) return `Its address is ${address}, with a new MAC`;
+  return 'It has a new MAC and no fixed address from Proxmox. One that is set inside it is still the old one';
+}
+
+export function restoredCopyResult(plan: CopyPlan, run: RunRecord): Card {
+  const { backup, gone, guest, jobs = [], name, network, node, rawLines = [], start, vmid } = plan.intent;
+  const toPutBack = rawLines.filter((line) => !ID_MAP_LINE.test(line));
+  const hasIdMap = toPutBack.length < rawLines.length;
+
+  const lines: string[] = [];
+  if (gone) lines.push(`It was made from a backup of ${guest}, which this cluster no longer has.`);
+  else lines.push(`It is a copy of ${guest}, which was not touched.`);
+  lines.push(...missingFromCopyLines(plan));
+  let next = nextStep(plan);
+  if (toPutBack.length > 0) {
+    const shared = gone ? '' : ' The copy then shares what they name with the original.';
+    lines.push(`NOT restored: ${summarizeRawLineKeys(toPutBack)}. The line below puts them back.${shared}`);
+    next = `if it needs them, type that line as root on ${node}. Then: ${next}`;
+  }
+  if (hasIdMap) {
+    lines.push(
+      'NOT restored: lxc.idmap. Do not add it: files would get wrong owners. Only pct restore as root keeps it.',
+    );
+  }
+  lines.push(...tiedLines(plan));
+  if (network) lines.push('It is CONNECTED to the network.');
+  else lines.push('It has no network. To connect it, in Proxmox: Network → edit → untick Disconnect.');
+  lines.push(`Next: ${next}`);
+
+  const details = [`Backup ${backup}`, addressLine(plan)];
+  if (jobs.length > 0) {
+    details.push(
+      `Backup job ${jobs.join(', ')} backs up the copy as well, as long as it exists. To prevent that, exclude it in Proxmox`,
+    );
+  }
+
+  const state = start ? 'runs' : 'is stopped';
+  const card = { ...resultCard(`Restored: ${vmid} ${name} ${state} on ${node}`, run, lines), details };
+  if (toPutBack.length === 0) return card;
+  return { ...card, code: [putBackRawLinesCommand(vmid, backup, { butIdMap: hasIdMap })] };
+}
+
+function nextStep(plan: CopyPlan): string {
+  const { gone, guest, network, node, start, vmid } = plan.intent;
+  if (!isVm(plan)) return start ? `look into it, on ${node}: pct enter ${vmid}` : `{root}ct start vmid:${vmid}`;
+  if (start) return `look into it, on ${node}: Console of ${vmid} in Proxmox`;
+  if (!network || gone) return `{root}vm start vmid:${vmid}`;
+  return `start it only while ${guest} is off, since inside both may have one address. Or tick Disconnect in Proxmox first.`;
+}

@@ -1,0 +1,89 @@
+import type { Card } from '../../../src/core/card.ts';
+import type { CardWithOffers } from '../../../src/core/command.ts';
+import type { Plan } from '../../../src/core/plan.ts';
+import type { RunRecord } from '../../../src/core/request.ts';
+import { previewCard, resultCard } from '../../cards/change-cards.ts';
+import { GUEST_NOUN } from '../type-words.ts';
+import { rawLinesBlock, restoredGuestType } from './copy-cards.ts';
+import type { InPlaceIntent } from './intent.ts';
+import { emptyDisksLines, summarizeRawLineKeys } from './left-out.ts';
+import { oldCopiesLines, oldCopiesOffers } from './old-copies.ts';
+import { putBackRawLinesCommand } from './root-commands.ts';
+
+/** These are the cards of a restore under the old vmid, before and after the run. */
+
+export function restoreInPlacePreview(plan: Plan<InPlaceIntent>): Card {
+  const { backup, newerLines = [], rawLines = [] } = plan.intent;
+  const settings =
+    rawLines.length > 0 ? 'Its other settings and its firewall rules are' : 'Settings and firewall rules are also';
+  return {
+    ...previewCard(plan, [...procedureLines(plan.intent), ...oldCopiesLines(plan)]),
+    ...rawLinesBlock([...rawLines, ...newerLines]),
+    details: [`Backup ${backup}`, `${settings} those of the backup; HA and pool stay`],
+  };
+}
+
+function procedureLines({ back, guest, safety, start }: InPlaceIntent): readonly string[] {
+  const startLine = start ? 'It is started at the end.' : 'It is not started.';
+  if (back) return [`This cluster has no ${guest} now. It gets its old number, name and address back.`, startLine];
+  if (!safety) return ['It has no disks now, so there is nothing to back up first.', startLine];
+  return [
+    `First all its disks are backed up to ${safety}. Without that backup nothing is replaced.`,
+    startLine,
+    'If the restore fails, the card says how to bring it back from the new backup.',
+  ];
+}
+
+export function restoreInPlaceResult(plan: Plan<InPlaceIntent>, run: RunRecord): CardWithOffers {
+  const { back, backup, empty, name, node, start, vmid } = plan.intent;
+  const type = restoredGuestType(plan);
+  const safety = safetyBackupOf(plan, run);
+  const { lines: rawLineWarnings, code } = howToPutBackRawLines(plan.intent, safety);
+  const warnings = [...rawLineWarnings, ...emptyDisksLines(type, empty)];
+
+  const lines = [back ? 'It has its old number, name and address.' : 'It has the data of that backup.', ...warnings];
+  if (safety) lines.push(`Its state before is in ${safety}, which is kept until you remove its protection in Proxmox.`);
+  lines.push(...oldCopiesLines(plan));
+  if (code) {
+    const verb = start ? 'reboot' : 'start';
+    lines.push(`Next: type the line below as root on ${node}, then {root}ct ${verb} vmid:${vmid}`);
+  } else if (!start) {
+    lines.push(`Next: {root}${GUEST_NOUN[type]} start vmid:${vmid}`);
+  }
+
+  const state = start ? 'runs' : 'is stopped';
+  let card: CardWithOffers = {
+    ...resultCard(`Restored: ${vmid} ${name} ${state} on ${node}`, run, lines),
+    details: [`Backup ${backup}`],
+  };
+  if (warnings.length > 0) card = { ...card, tone: 'warning' };
+  if (code) card = { ...card, code: [code] };
+  const offers = oldCopiesOffers(plan);
+  if (offers.length > 0) card = { ...card, offers };
+  return card;
+}
+
+function safetyBackupOf({ steps }: Plan<InPlaceIntent>, run: RunRecord): string | undefined {
+  const step = steps.find(({ probe }) => probe.kind === 'backup-made');
+  const made = run.steps.find(({ name }) => name === step?.name)?.result;
+  return typeof made === 'string' ? made : undefined;
+}
+
+/** The lines of one backup are put back, since those of two may contradict each other. */
+function howToPutBackRawLines(
+  { backup, newerLines = [], rawLines = [], vmid }: InPlaceIntent,
+  safety: string | undefined,
+) {
+  const backupHasLines = rawLines.length > 0;
+  const lines: string[] = [];
+  if (backupHasLines) lines.push(`NOT restored: ${summarizeRawLineKeys(rawLines)}. The line below puts them back.`);
+  if (newerLines.length > 0) {
+    const lost = `LOST, since they were added after that backup: ${summarizeRawLineKeys(newerLines)}.`;
+    if (!safety) lines.push(lost);
+    else if (backupHasLines) lines.push(`${lost} For them, name the new backup in that line.`);
+    else lines.push(`${lost} The line below puts them back.`);
+  }
+  const source = backupHasLines ? backup : safety;
+  if (lines.length === 0 || !source) return { lines, code: undefined };
+  return { lines, code: putBackRawLinesCommand(vmid, source) };
+}

@@ -1,0 +1,49 @@
+import type { ArchivedDisk, ArchivedGuest } from '../../../src/core/backups.ts';
+import type { GuestSetup, GuestType, RawLxcLine } from '../../../src/core/guests.ts';
+import { maskRawLxcLine } from '../../../src/core/pve/raw-lxc-lines.ts';
+
+/** A restore by a token does not bring everything back. Checks warn of that before, and the result says it again. */
+
+/** Proxmox reads `lxc.environment.runtime` as the setting `env`, which it does restore (pve-container 6.1, source). */
+export const rawLinesNotRestored = (setup: GuestSetup | undefined): readonly RawLxcLine[] =>
+  (setup?.rawLines ?? []).filter(({ key }) => key !== 'lxc.environment.runtime');
+
+/** Returns the raw lines that a guest has now, and its backup lacks. */
+export function rawLinesAddedSince(current: GuestSetup | undefined, archived: GuestSetup): readonly RawLxcLine[] {
+  const isInBackup = ({ key, value }: RawLxcLine) =>
+    archived.rawLines?.some((line) => line.key === key && line.value === value);
+  return rawLinesNotRestored(current).filter((line) => !isInBackup(line));
+}
+
+export const ID_MAP_LINE = /^lxc\.id_?map\b/;
+
+export const displayRawLines = (lines: readonly RawLxcLine[]): readonly string[] => lines.map(maskRawLxcLine);
+
+/** Gives a text such as `lxc.idmap (4 lines), lxc.mount.entry`. */
+export function summarizeRawLineKeys(shown: readonly string[]): string {
+  const byKey = Map.groupBy(shown, (line) => line.slice(0, line.indexOf(':')));
+  return [...byKey].map(([key, { length }]) => (length > 1 ? `${key} (${length} lines)` : key)).join(', ');
+}
+
+export const diskLabel = ({ key, mountpoint }: Pick<ArchivedDisk, 'key' | 'mountpoint'>): string =>
+  mountpoint ? `${key} ${mountpoint}` : key;
+
+/** Disks whose data the backup does not hold: a container gets them empty, a VM not at all. */
+export const emptyDisks = ({ disks }: ArchivedGuest): readonly string[] =>
+  disks.filter(({ storage, held }) => storage !== undefined && !held).map(diskLabel);
+
+/** Of a disk of the node that a VM's backup holds, Proxmox makes a disk like any other (qemu-server 9.2, source). */
+export const nodePathsNotRestored = (type: GuestType, { disks }: ArchivedGuest): readonly string[] =>
+  disks.filter(({ storage, held }) => storage === undefined && (type === 'lxc' || !held)).map(diskLabel);
+
+export function emptyDisksLines(type: GuestType, empty: readonly string[] = []): readonly string[] {
+  if (empty.length === 0) return [];
+  const state = type === 'lxc' ? 'empty' : 'missing';
+  return [`NOT in the backup, so ${state} after the restore: ${empty.join(', ')}`];
+}
+
+export function nodePathsNotRestoredLines(type: GuestType, paths: readonly string[]): readonly string[] {
+  if (paths.length === 0) return [];
+  const kind = type === 'lxc' ? 'Bind mounts' : 'Disks of the node';
+  return [`${kind} that the copy LACKS: ${paths.join(', ')}`];
+}

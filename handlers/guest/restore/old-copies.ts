@@ -1,0 +1,125 @@
+import type { CommandOffer } from '../../../src/core/card.ts';
+import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
+import type { Guest, ReplicationJob, Storage } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import type { Plan, PlannedStep } from '../../../src/core/plan.ts';
+import { attempt } from '../../cluster/reading/attempt.ts';
+import { switchReplicationStep } from '../../operations/replication-steps.ts';
+import type { InPlaceIntent, OldCopiesIntent } from './intent.ts';
+
+/**
+ * Other nodes may have copies of the guest that a restore brings back, perhaps with the newest data there is. Its
+ * replication would delete them within a minute, or cannot go on from them (PVE 9.2, source).
+ */
+export interface OldCopies {
+  /** Jobs that must be made anew. */
+  readonly jobs: readonly Pick<ReplicationJob, 'id' | 'target'>[];
+  /** Old disks on other nodes that no replication job maintains. */
+  readonly left: readonly { readonly node: string; readonly storage: string }[];
+  /** No other node has a copy, though it could. */
+  readonly isAlone: boolean;
+}
+
+const readReplicationJobs = async ({ vmid }: Guest, { everything }: PlanContext): Promise<readonly ReplicationJob[]> =>
+  (await everything.replicationJobs())
+    .filter(({ guest, removing }) => guest === vmid && !removing)
+    .toSorted((a, b) => a.id.localeCompare(b.id, 'en'));
+
+const idAndTarget = ({ id, target }: ReplicationJob) => ({ id, target });
+
+/** Nothing else has what the guest wrote last, so its jobs wait until somebody has checked. */
+export async function planKeepingOldCopies(
+  guest: Guest,
+  { node, storage }: { readonly node: string; readonly storage: Pick<Storage, 'type'> },
+  context: PlanContext,
+): Promise<OldCopies & { readonly steps: readonly PlannedStep[] }> {
+  const jobs = await readReplicationJobs(guest, context);
+  const nodes = (await context.everything.nodes()).filter(({ name, online }) => online && name !== node);
+  const found = await Promise.all(
+    nodes.map(async ({ name }) => {
+      if (jobs.some(({ target }) => target === name)) return [];
+      const [disks, storages] = await Promise.all([
+        attempt(() => context.everything.disksOf({ ...guest, node: name })),
+        attempt(() => context.everything.storages(name)),
+      ]);
+      if ('failed' in disks || 'failed' in storages) return [];
+      const withOldDisks = storages.value.filter(
+        ({ id, shared }) => !shared && disks.value.some((disk) => disk.startsWith(`${id}:`)),
+      );
+      return withOldDisks.slice(0, 1).map(({ id }) => ({ node: name, storage: id }));
+    }),
+  );
+  const steps = jobs
+    .filter(({ disabled }) => !disabled)
+    .map(({ id }) => ({
+      ...switchReplicationStep(id, true),
+      name: `pause-${id}`,
+      stays: `Replication ${id} stays disabled, so that the old copy is kept`,
+    }));
+  const left = found.flat();
+  // Where nothing else is replicated either, nobody misses it.
+  const othersAreReplicated = storage.type === 'zfspool' && (await context.everything.replicationJobs()).length > 0;
+  return { jobs: jobs.map(idAndTarget), left, isAlone: othersAreReplicated && jobs.length + left.length === 0, steps };
+}
+
+/** The new disks of a VM have the names of the old ones, which a container’s have not (PVE 9.2, source). */
+export async function jobsBrokenByRestore(guest: Guest, context: PlanContext): Promise<OldCopies> {
+  return {
+    jobs: guest.type === 'qemu' ? (await readReplicationJobs(guest, context)).map(idAndTarget) : [],
+    left: [],
+    isAlone: false,
+  };
+}
+
+/** The intent keeps this, since the result card is made from it. */
+export function oldCopiesIntent({ jobs, left, isAlone }: OldCopies): OldCopiesIntent {
+  let intent: OldCopiesIntent = {};
+  if (jobs.length > 0) intent = { ...intent, renew: jobs.map(({ id, target }) => ({ id, target })) };
+  if (left.length > 0) intent = { ...intent, copies: left.map(({ node, storage }) => ({ node, storage })) };
+  if (isAlone) intent = { ...intent, alone: true };
+  return intent;
+}
+
+/** The preview and the result both show these lines. */
+export function oldCopiesLines(plan: Plan<InPlaceIntent>): readonly string[] {
+  const { alone, copies = [] } = plan.intent;
+  const lines = [...jobLines(plan)];
+  const [first] = copies;
+  if (first) {
+    const nodes = copies.map(({ node }) => node).join(' and ');
+    lines.push(
+      `It is NOT replicated. ${nodes} still has disks of the old guest, perhaps with newer data than the backup.`,
+      `To check them: {root}storage space node:${first.node} storage:${first.storage}`,
+    );
+  }
+  if (alone) lines.push('It is not replicated: no other node has a copy.');
+  return lines;
+}
+
+function jobLines(plan: Plan<InPlaceIntent>): readonly string[] {
+  const { back, renew = [] } = plan.intent;
+  if (renew.length === 0) return [];
+  const nodes = renew.map(({ target }) => target).join(' and ');
+  const ids = renew.map(({ id }) => id).join(', ');
+  const isKept =
+    back || changesOfPlan(plan).some((change) => change.kind === 'replication' && change.how === 'disable');
+  if (!isKept) return [`Replication ${ids} STOPS until it is renewed: the copy on ${nodes} is of the old disks.`];
+  return [
+    `Replication ${ids} stays DISABLED: ${nodes} has a copy of the old guest, perhaps with newer data than the backup.`,
+    'Copy what you need from there first. Renewing the replication deletes it.',
+  ];
+}
+
+export function oldCopiesOffers({ intent, target }: Plan<InPlaceIntent>): readonly CommandOffer[] {
+  const { alone, copies = [], renew = [] } = intent;
+  const vmid = target.id;
+  const offers: CommandOffer[] = [];
+  if (alone) offers.push({ label: `Replicate ${vmid}…`, command: 'replication add', options: { vmid, target: '' } });
+  for (const { id } of renew) {
+    offers.push({ label: `Renew replication ${id}`, command: 'replication renew', options: { job: id } });
+  }
+  for (const { node, storage } of copies) {
+    offers.push({ label: `Show old disks on ${node}`, command: 'storage space', options: { node, storage } });
+  }
+  return offers.slice(0, 3);
+}

@@ -1,0 +1,138 @@
+import type { Backup, Guest, Node } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { GuestType } from '../../../src/core/plan.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { mapWithLimit } from '../../../src/core/slices.ts';
+import { formatIsoDateTime } from '../../../src/core/text/format.ts';
+import { DAY, MINUTE, toMs, toSeconds } from '../../../src/core/time-units.ts';
+import { attempt } from '../../cluster/reading/attempt.ts';
+import { askEachNode } from '../../cluster/reading/per-node.ts';
+import { readEmptiedNodes } from '../../node/drain/emptied-nodes.ts';
+import { requirePastTime } from '../../options/past-time.ts';
+import { isUsableBackup, newestUsableBackup, takesBackups } from '../backups.ts';
+import type { BaseRestoreIntent } from './intent.ts';
+
+/** This file finds the backup that somebody means with `from:`, among those that a node can read. */
+
+const VOLID_PATTERNS = { lxc: /vzdump-lxc-|:backup\/ct\//, qemu: /vzdump-qemu-|:backup\/vm\// } as const;
+
+/** The same number may have been a VM's before it was a container's. */
+export const isBackupOfType = (type: GuestType, { volid }: Backup): boolean => VOLID_PATTERNS[type].test(volid);
+
+/**
+ * By default a copy is made on the guest's node. Where that is emptied or has no backup of it, it is made on a node
+ * that has one: backups on a local storage stay behind when a guest moves.
+ */
+export async function findNodeWithBackup(guest: Guest, nodes: readonly Node[], context: PlanContext): Promise<string> {
+  const { reader } = context;
+  const emptied = await readEmptiedNodes(context);
+  const up = nodes.filter(({ online }) => online).map(({ name }) => name);
+  if (!up.includes(guest.node)) return guest.node;
+  const hasBackupIn = async (list: () => Promise<readonly Backup[]>) => {
+    const found = await attempt(list);
+    return (
+      'value' in found && found.value.some((backup) => backup.vmid === guest.vmid && isBackupOfType(guest.type, backup))
+    );
+  };
+  if (!emptied.has(guest.node) && (await hasBackupIn(() => reader.backups(guest)))) return guest.node;
+  const others = up.filter((name) => name !== guest.node && !emptied.has(name));
+  const places = [...(await askEachNode(others, (node) => reader.storages(node)))].flatMap(([node, storages]) =>
+    storages
+      .filter((storage) => storage.active && takesBackups(storage))
+      .map(({ id, shared }) => ({ node, id, shared })),
+  );
+  // A shared storage shows the same to every node.
+  const groups = Map.groupBy(places, ({ node, id, shared }) => (shared ? id : `${node}/${id}`));
+  const asked = [...groups.values()].map(([first]) => first!);
+  const found = await mapWithLimit(asked, ({ node, id }) => hasBackupIn(() => reader.storedBackups(node, id)));
+  return asked[found.indexOf(true)]?.node ?? guest.node;
+}
+
+export async function pickBackup(
+  guest: Guest,
+  node: string,
+  wanted: string | undefined,
+  what: string,
+  context: PlanContext<BaseRestoreIntent>,
+): Promise<Backup> {
+  const all = await context.reader.backups({ vmid: guest.vmid, node });
+  const ofType = all.filter((backup) => isBackupOfType(guest.type, backup));
+  if (wanted?.includes(':backup/')) return requireBackupByVolid(wanted, guest, node, all, what, context);
+  const [first] = ofType;
+  if (!first) return refuseWithoutBackup(guest, node, what);
+  // What was approved stays, though there may be a newer one by now.
+  const approved = ofType.find(({ volid }) => volid === context.previous?.intent.backup);
+  if (approved) return approved;
+  if (wanted === undefined || wanted === 'latest') {
+    return (
+      newestUsableBackup(ofType) ??
+      fail('conflict', {
+        what,
+        why: 'All its backups are damaged: their verification failed',
+        next: `if one must do, name it: from:${first.volid}`,
+      })
+    );
+  }
+  const range = timeRangeOf(wanted, what, context);
+  return (
+    newestUsableBackup(ofType.filter(({ at }) => at >= range.from && at <= range.to)) ??
+    refuseTime(ofType, what, context)
+  );
+}
+
+/** A day means its last backup; a time means the guest as it was then, so the last backup begun by that minute. */
+function timeRangeOf(wanted: string, what: string, context: PlanContext) {
+  const at = toSeconds(requirePastTime('from', wanted, what, context));
+  const isDay =
+    formatIsoDateTime(toMs(at), context.zone).endsWith(' 00:00:00') && !/\d:\d\d|midnight|[ap]\.?m\b/i.test(wanted);
+  if (isDay) return { from: at, to: at + DAY - 1 };
+  return { from: 0, to: at + MINUTE - 1 };
+}
+
+function requireBackupByVolid(
+  volid: string,
+  guest: Guest,
+  node: string,
+  all: readonly Backup[],
+  what: string,
+  context: PlanContext,
+): Backup {
+  const found = all.find((backup) => backup.volid === volid);
+  if (!found) {
+    return fail('not-found', {
+      what,
+      why: `${node} has no backup ${volid} of ${guestLabel(guest)}`,
+      next: `see which there are: ${context.root}backup list vmid:${guest.vmid}`,
+    });
+  }
+  if (isBackupOfType(guest.type, found)) return found;
+  const [foundType, guestType] = guest.type === 'lxc' ? ['VM', 'container'] : ['container', 'VM'];
+  return fail('bad-input', {
+    what,
+    why: `${volid} is the backup of a ${foundType} that had the number ${guest.vmid} before, not of this ${guestType}`,
+    next: `leave from: out, or see which there are: ${context.root}backup list vmid:${guest.vmid}`,
+  });
+}
+
+function refuseWithoutBackup(guest: Guest, node: string, what: string): never {
+  return fail('not-found', {
+    what,
+    why: `${node} has no backup of ${guestLabel(guest)} that the bot may read`,
+    next: `see where there are any: {root}backup list vmid:${guest.vmid}; those on a storage of another node need node:`,
+  });
+}
+
+const MAX_SUGGESTIONS = 3;
+
+function refuseTime(all: readonly Backup[], what: string, { zone }: PlanContext): never {
+  const times = all
+    .filter(isUsableBackup)
+    .slice(0, MAX_SUGGESTIONS)
+    .map(({ at }) => `"${formatIsoDateTime(toMs(at), zone).slice(0, 16)}"`);
+  return fail('not-found', {
+    what,
+    why: 'There is no backup of that time',
+    next: `choose one of the newest: from:${times.join(', from:')}`,
+  });
+}

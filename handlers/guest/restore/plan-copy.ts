@@ -1,0 +1,296 @@
+import type { ArchivedGuest } from '../../../src/core/backups.ts';
+import type { Fact } from '../../../src/core/card.ts';
+import type { Backup, Guest, GuestDetail } from '../../../src/core/cluster.ts';
+import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { Plan, PlannedStep, PlanRisk } from '../../../src/core/plan.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { awaitLater } from '../../../src/core/slices.ts';
+import {
+  formatAge,
+  formatBytes,
+  formatDate,
+  formatDayNear,
+  formatIsoDateTimeWithZone,
+} from '../../../src/core/text/format.ts';
+import { toMs, toSeconds } from '../../../src/core/time-units.ts';
+import { guestTarget } from '../../cards/change-cards.ts';
+import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import { startStep } from '../../operations/guest-power-steps.ts';
+import { requireNode, requireNodeOnline } from '../../operations/preconditions.ts';
+import { restoreStep } from '../../operations/restore-steps.ts';
+import { tokenHasPrivilege } from '../../operations/token-rights.ts';
+import { isUsableBackup } from '../backups.ts';
+import { assertHostnameFree, chooseFreeVmid, readTakenAddresses } from '../hostname-and-vmid.ts';
+import { prefetchEquipment } from '../placement/new-guest.ts';
+import { GUEST_NOUN } from '../type-words.ts';
+import { readUsedVmids } from '../used-vmids.ts';
+import { assertBackupIsOfGuest, readArchivedGuest } from './archive.ts';
+import { backupJobsCoveringCopy } from './backup-jobs.ts';
+import { copyDescription } from './copy-notes.ts';
+import { copyAddressSetting, copyParameters, settingsTiedToNode } from './copy-parameters.ts';
+import { planDetachStep } from './detach.ts';
+import type { BaseRestoreIntent, CopyIntent } from './intent.ts';
+import { displayRawLines, emptyDisks, nodePathsNotRestored, rawLinesNotRestored } from './left-out.ts';
+import { findNodeWithBackup, pickBackup } from './pick-backup.ts';
+import { chooseNodeForCopy } from './pick-node.ts';
+import { chooseRestoreStorage } from './storage.ts';
+import { chooseTemporaryVmid } from './temporary-vmid.ts';
+
+/** This file plans a restore as a copy beside the guest, which touches nothing that exists. */
+
+export interface RestoreRequest {
+  readonly vmid: string;
+  readonly from?: string | undefined;
+  readonly hostname?: string | undefined;
+  readonly node?: string | undefined;
+  readonly storage?: string | undefined;
+  readonly start?: boolean | undefined;
+  readonly network?: boolean | undefined;
+  /** The guest itself was destroyed. */
+  readonly gone?: boolean;
+  /** The copy is removed again at once, so nobody needs to find it in the pool of its original. */
+  readonly brief?: boolean;
+}
+
+/** Settles the backup, node, storage, vmid and name of the copy, and makes sure that each is free and possible. */
+export async function resolveRestoredCopy(
+  guest: Guest,
+  wanted: RestoreRequest,
+  context: PlanContext<BaseRestoreIntent>,
+  what: string,
+) {
+  const { reader, everything } = context;
+  const nodes = await reader.nodes();
+  const original = awaitLater(attempt(() => reader.guestDetail(guest)));
+  const pendingVmid = awaitLater(chooseVmid(guest, wanted, context, what));
+  const preferredNode = requireNode(nodes, wanted.node ?? (await findNodeWithBackup(guest, nodes, context)), what);
+  requireNodeOnline(preferredNode, nodes, what);
+  prefetchEquipment(preferredNode.name, everything);
+  const backup = await pickBackup(guest, preferredNode.name, wanted.from, what, context);
+  const archived = await readArchivedGuest(guest, backup, preferredNode.name, what, context);
+  const source = { backup, archived, starts: wanted.start ?? false };
+  const node =
+    wanted.node === undefined ? await chooseNodeForCopy(preferredNode, guest, source, context) : preferredNode;
+  const onlineGuard = requireNodeOnline(node, nodes, what);
+  const detail = answerOf(await original);
+  assertBackupIsOfGuest(guest, detail, archived, backup, what);
+  const usual = usualStorages(detail, archived, context);
+  const place = { type: guest.type, node: node.name, storage: wanted.storage, usual };
+  const room = chooseRestoreStorage(place, await everything.storages(node.name), backup, archived, detail, what);
+  const numbered = await pendingVmid;
+  const name = await chooseName(guest, backup, wanted.hostname, what, context);
+  const copy = { node: node.name, type: guest.type, vmid: numbered.vmid, name };
+  const tied = settingsTiedToNode(archived);
+  const detach = tied.length > 0 ? await planDetachStep(copy, tied, context) : undefined;
+  if (wanted.start && detach && 'why' in detach) refuseStart(tied, detach.why, guest, wanted.gone, what);
+  if (wanted.start && wanted.network && guest.type === 'qemu' && !wanted.gone)
+    fail('conflict', {
+      what,
+      why: 'Inside, the copy may have the address of the original, and then both would answer there',
+      next: 'leave network:yes out, change the address in its console, then connect it in Proxmox',
+    });
+  const skipsPool = wanted.brief && (await tokenHasPrivilege(context, 'VM.Allocate', `/vms/${copy.vmid}`));
+  const pool = skipsPool ? undefined : guest.pool;
+  const jobs = await backupJobsCoveringCopy({ ...copy, pool }, context);
+  return {
+    archived,
+    backup,
+    copy,
+    detach,
+    detail,
+    jobs,
+    tied,
+    pool,
+    room,
+    address: numbered.address,
+    start: wanted.start ?? false,
+    network: (wanted.network ?? false) && archived.cards.length > 0,
+    guards: [onlineGuard, ...room.guards],
+  };
+}
+
+async function chooseVmid(
+  guest: Guest,
+  { brief, node }: RestoreRequest,
+  context: PlanContext<BaseRestoreIntent>,
+  what: string,
+) {
+  const used = awaitLater(readUsedVmids(context, [node ?? guest.node]));
+  if (brief) return chooseTemporaryVmid(await used, context, what);
+  return chooseFreeVmid(undefined, await readTakenAddresses(context), context, what, await used);
+}
+
+export type ResolvedCopy = Awaited<ReturnType<typeof resolveRestoredCopy>>;
+
+/** These steps make the copy. Its description says what it is, for anybody who finds it later. */
+export function restoreCopySteps(
+  guest: Guest,
+  chosen: ResolvedCopy,
+  { asker, zone }: PlanContext,
+): readonly PlannedStep[] {
+  const { address, archived, backup, copy, detach, network, pool, room } = chosen;
+  const params = copyParameters(archived, {
+    type: guest.type,
+    name: copy.name,
+    storage: room.storage.id,
+    network,
+    address,
+    pool,
+    description: copyDescription(guest, formatIsoDateTimeWithZone(toMs(backup.at), zone), asker.id),
+  });
+  const steps: PlannedStep[] = [restoreStep(copy, backup.volid, params)];
+  if (detach && 'step' in detach) steps.push(detach.step);
+  return steps;
+}
+
+/** Returns what must hold, and what no other request may take meanwhile. */
+export function copyGuardsAndLocks({ address, backup, copy: { name, vmid }, guards }: ResolvedCopy, cluster: string) {
+  const reserves = [`vmid/${cluster}/${vmid}`];
+  if (address) reserves.push(`address/${cluster}/${address.ip}`);
+  reserves.push(`hostname/${cluster}/${name}`);
+  return {
+    guards: [
+      ...guards,
+      { code: `backup:${backup.volid}`, says: 'the backup is there and can be read' },
+      { code: `vmid-free:${vmid}`, says: `the number ${vmid} is free` },
+      { code: `hostname-free:${name}`, says: `the name ${name} is free` },
+    ],
+    reserves,
+    locks: [`guest/${cluster}/${vmid}`],
+  };
+}
+
+export async function planRestoreAsCopy(
+  guest: Guest,
+  wanted: RestoreRequest,
+  context: PlanContext<BaseRestoreIntent>,
+): Promise<PlanBody<CopyIntent>> {
+  const label = guestLabel(guest);
+  const what = `${label} was not restored`;
+  const chosen = await resolveRestoredCopy(guest, wanted, context, what);
+  const { archived, backup, copy, detail, jobs, room, start } = chosen;
+  const restored = wanted.gone ? label : `a copy of ${label}`;
+  let intent = restoredCopyIntent(label, chosen);
+  if (jobs.length > 0) intent = { ...intent, jobs: jobs.map(({ id }) => id) };
+  if (wanted.gone) intent = { ...intent, gone: true };
+  const steps = [...restoreCopySteps(guest, chosen, context)];
+  if (start) steps.push(startStep(copy, { undo: true }));
+  return {
+    refusal: what,
+    target: guestTarget(guest, { identity: detail?.mac ?? archived.mac ?? '' }),
+    title: `Restore ${restored} on ${copy.node}, as ${copy.vmid} ${copy.name}`,
+    intent,
+    observations: restoredCopyFacts(chosen, context),
+    risks: [...room.risks, ...damagedBackupRisks(backup), ...networkRisks(chosen)],
+    steps,
+    ...copyGuardsAndLocks(chosen, context.reader.name),
+  };
+}
+
+export function restoredCopyIntent(
+  guest: string,
+  { address, archived, backup, copy, detach, network, room, start, tied }: ResolvedCopy,
+): CopyIntent {
+  const { node, type, vmid, name } = copy;
+  const [card] = archived.cards;
+  let ip: string | undefined;
+  if (card && type === 'lxc') ip = /^ip=([^,]+)/.exec(copyAddressSetting(card, { address }, true))?.[1];
+  let intent: CopyIntent = {
+    guest,
+    node,
+    vmid,
+    name,
+    backup: backup.volid,
+    at: backup.at,
+    storage: room.storage.id,
+    start,
+    network,
+    empty: emptyDisks(archived),
+    folders: nodePathsNotRestored(type, archived),
+    tied,
+    address: ip ?? null,
+  };
+  if (detach && 'step' in detach) intent = { ...intent, tied: [], removed: tied };
+  const rawLines = displayRawLines(rawLinesNotRestored(archived.setup));
+  if (rawLines.length > 0) intent = { ...intent, rawLines };
+  return intent;
+}
+
+export function restoredCopyFacts(
+  { backup, copy, jobs, room }: ResolvedCopy,
+  { clock, zone }: PlanContext,
+): Plan['observations'] {
+  const { id, free } = room.storage;
+  const at = toMs(backup.at);
+  const age = formatAge(toSeconds(clock.now() - at));
+  const facts: Fact[] = [
+    {
+      label: 'Backup',
+      value: `${formatDayNear(at, clock.now(), zone)}, ${age} ago, ${formatBytes(backup.size)} on ${backup.storage}`,
+    },
+    { label: 'Free', value: free === undefined ? 'unknown' : `${formatBytes(free)} on ${id} of ${copy.node}` },
+  ];
+  if (jobs.length > 0) facts.push({ label: 'Also backed up by', value: jobs.map((job) => job.id).join(', ') });
+  return facts;
+}
+
+function usualStorages(detail: GuestDetail | undefined, { disks }: ArchivedGuest, { defaults }: PlanContext) {
+  return [...(detail?.volumes ?? []), ...disks].map(({ storage }) => storage).concat(defaults.ct.storage);
+}
+
+/** The default name is like `nutrition-backup-22dec`, with a number behind it when that is taken. */
+async function chooseName(
+  guest: Guest,
+  { at }: Backup,
+  wanted: string | undefined,
+  what: string,
+  context: PlanContext<BaseRestoreIntent>,
+): Promise<string> {
+  if (wanted !== undefined) {
+    await assertHostnameFree(wanted, context, what);
+    return wanted;
+  }
+  const { everything, previous, reserved, reader, zone } = context;
+  const [, ...dayAndMonth] = formatDate(toMs(at), zone).toLowerCase().split(' ');
+  const base = `${guest.name.toLowerCase().replaceAll('.', '-').slice(0, 45)}-backup-${dayAndMonth.join('')}`;
+  const names = new Set((await everything.guests()).map(({ name }) => name.toLowerCase()));
+  const isFree = (name: string) => !names.has(name) && !reserved.has(`hostname/${reader.name}/${name}`);
+  const plannedName = previous?.intent.name;
+  if (plannedName !== undefined && isFree(plannedName)) return plannedName;
+  for (let suffix = 1; ; suffix += 1) {
+    const name = suffix === 1 ? base : `${base}-${suffix}`;
+    if (isFree(name)) return name;
+  }
+}
+
+/** A copy must not start while it is tied to its node. The card of a stopped copy says how to untie it. */
+function refuseStart(
+  tied: readonly string[],
+  reason: string,
+  { type, vmid }: Guest,
+  gone: boolean | undefined,
+  what: string,
+): void {
+  const settings = tied.join(', ');
+  let consequence = `The copy would share ${settings} with the original once it runs`;
+  if (gone) consequence = `It would use ${settings} of its node once it runs`;
+  fail('conflict', {
+    what,
+    why: `${consequence}, and the bot cannot take that away: ${reason}`,
+    next: `restore it without start:yes, then read there what to type: {root}${GUEST_NOUN[type]} restore vmid:${vmid}`,
+  });
+}
+
+export function damagedBackupRisks(backup: Backup): readonly PlanRisk[] {
+  if (isUsableBackup(backup)) return [];
+  return [{ code: 'damaged-backup', says: 'The backup server found this backup DAMAGED: data may be missing.' }];
+}
+
+function networkRisks({ copy, network, start }: ResolvedCopy): readonly PlanRisk[] {
+  if (!network) return [];
+  const andStarts = start ? ' and starts' : '';
+  let says = `It is connected to the network${andStarts}: what runs in it may send mail or change data elsewhere a second time.`;
+  if (copy.type === 'qemu') says += ' Inside, it may have the address of the original.';
+  return [{ code: 'network', says }];
+}

@@ -1,0 +1,305 @@
+import type { ArchivedGuest } from '../../../src/core/backups.ts';
+import type { Backup, Guest, GuestDetail, Storage } from '../../../src/core/cluster.ts';
+import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import { type PlanGuard, type PlannedStep, type PlanRisk, RUN_MARKER } from '../../../src/core/plan.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { diskContentType } from '../../../src/core/pve/volumes.ts';
+import { awaitLater } from '../../../src/core/slices.ts';
+import { countOf, formatDayNear } from '../../../src/core/text/format.ts';
+import { toMs } from '../../../src/core/time-units.ts';
+import { guestTarget } from '../../cards/change-cards.ts';
+import { startStep } from '../../operations/guest-power-steps.ts';
+import {
+  assertNotReserved,
+  requireGuestReachable,
+  requireNode,
+  requireNodeOnline,
+} from '../../operations/preconditions.ts';
+import { replaceStep, restoreStep } from '../../operations/restore-steps.ts';
+import { bareIp } from '../address.ts';
+import { haSid, readHaService } from '../ha-and-tags.ts';
+import { assertHostnameFree, readTakenAddresses, type TakenAddresses } from '../hostname-and-vmid.ts';
+import { prefetchEquipment } from '../placement/new-guest.ts';
+import { GUEST_NOUN, GUEST_TOOL } from '../type-words.ts';
+import { assertBackupIsOfGuest, readArchivedGuest } from './archive.ts';
+import { disksOnStorages, restoredDiskSetting } from './copy-parameters.ts';
+import type { BaseRestoreIntent, GuestRestoreIntent, InPlaceIntent } from './intent.ts';
+import { displayRawLines, emptyDisks, rawLinesAddedSince, rawLinesNotRestored } from './left-out.ts';
+import { jobsBrokenByRestore, oldCopiesIntent, planKeepingOldCopies } from './old-copies.ts';
+import { findNodeWithBackup, pickBackup } from './pick-backup.ts';
+import { damagedBackupRisks, type RestoreRequest } from './plan-copy.ts';
+import { planSafetyBackup, prefetchForSafetyBackup } from './safety-backup.ts';
+import { chooseRestoreStorage } from './storage.ts';
+
+/** This file plans a restore under the old vmid: over the guest that has it, or anew where that was destroyed. */
+
+type Context = PlanContext<GuestRestoreIntent>;
+
+interface Source {
+  readonly node: string;
+  readonly archived: ArchivedGuest;
+  readonly backup: Backup;
+  readonly storage: Storage;
+  readonly guards: readonly PlanGuard[];
+  readonly risks: readonly PlanRisk[];
+  readonly params: Readonly<Record<string, string | number>>;
+}
+
+export function planRestoreInPlace(
+  guest: Guest,
+  wanted: RestoreRequest,
+  context: Context,
+): Promise<PlanBody<InPlaceIntent>> {
+  const copyOption = (['hostname', 'network'] as const).find((name) => wanted[name] !== undefined);
+  const what = `${guestLabel(guest)} was not restored`;
+  if (copyOption)
+    fail('bad-input', {
+      what,
+      why: `${copyOption}: is for a copy, and replace:yes keeps name and network as the backup has them`,
+      next: `leave ${copyOption}: out`,
+    });
+  if (wanted.gone) return planForDestroyedGuest(guest, wanted, context, what);
+  return planOverGuest(guest, wanted, context, what);
+}
+
+async function planOverGuest(
+  guest: Guest,
+  wanted: RestoreRequest,
+  context: Context,
+  what: string,
+): Promise<PlanBody<InPlaceIntent>> {
+  const { reader } = context;
+  if (wanted.node !== undefined && wanted.node !== guest.node)
+    fail('bad-input', { what, why: `It is on ${guest.node}`, next: 'leave node: out, and move it afterwards' });
+  await requireGuestReachable(guest, context, what);
+  const pendingDetail = reader.guestDetail(guest);
+  const pendingSource = awaitLater(chooseSource(guest, guest.node, pendingDetail, wanted, context, what));
+  prefetchForSafetyBackup(guest, context);
+  // The list of losses and the checks need these answers, so they are fetched while the backup is being found.
+  void Promise.allSettled([reader.snapshots(guest), context.everything.disksOf(guest)]);
+  const detail = await pendingDetail;
+  const guards = await requireReplaceable(detail, context, what);
+  const source = await pendingSource;
+  const safety = await planSafetyBackup(detail, source.backup.storage, context, what);
+  const identity = detail.mac ?? '';
+  const { archived, backup } = source;
+  const newer = displayRawLines(rawLinesAddedSince(detail, archived.setup));
+  // Without disks here nothing is backed up first, and the copies may be all there is.
+  const copies = safety.storage
+    ? { ...(await jobsBrokenByRestore(guest, context)), steps: [] }
+    : await planKeepingOldCopies(guest, { node: guest.node, storage: source.storage }, context);
+  const backupTime = formatDayNear(toMs(backup.at), context.clock.now(), context.zone);
+  let intent: InPlaceIntent = { ...intentOf(guest, source, wanted), replaces: true, safety: safety.storage ?? null };
+  if (newer.length > 0) intent = { ...intent, newerLines: newer };
+  const losses = await lossRisks(detail, backupTime, copies.jobs.length > 0, context);
+  const steps: PlannedStep[] = [
+    ...copies.steps,
+    ...safety.steps,
+    replaceStep(guest, backup.volid, identity, source.params),
+  ];
+  if (wanted.start) steps.push(startStep(guest));
+  return {
+    refusal: what,
+    target: guestTarget(guest, { identity, protected: detail.protection }),
+    title: `Replace ${guestLabel(guest)} on ${guest.node} with its backup of ${backupTime}`,
+    intent: { ...intent, ...oldCopiesIntent(copies) },
+    guards: [...source.guards, ...guards, ...safety.guards],
+    observations: [{ label: 'Backup', value: `${backupTime}, on ${backup.storage}` }],
+    risks: [...losses, ...source.risks],
+    steps,
+    reserves: [],
+    locks: [`guest/${reader.name}/${guest.vmid}`, `backup/${reader.name}/${guest.node}`],
+  };
+}
+
+/** No guest has the vmid now, as after a replacement that failed, so nothing is destroyed. */
+async function planForDestroyedGuest(
+  guest: Guest,
+  wanted: RestoreRequest,
+  context: Context,
+  what: string,
+): Promise<PlanBody<InPlaceIntent>> {
+  const { asker, clock, everything, reader, zone } = context;
+  const { vmid, type } = guest;
+  const isFree = awaitLater(everything.vmidFree(vmid));
+  const node = wanted.node ?? (await findNodeWithBackup(guest, await reader.nodes(), context));
+  const source = await chooseSource(guest, node, undefined, wanted, context, what);
+  const { archived, backup } = source;
+  const name = archived.name ?? guest.name;
+  if (!(await isFree))
+    fail('conflict', { what, why: `The number ${vmid} is taken`, next: 'leave replace: out to restore it as a copy' });
+  assertNotReserved(context, `vmid/${reader.name}/${vmid}`, `the number ${vmid}`, what, 'leave replace: out');
+  await assertHostnameFree(name.toLowerCase(), context, what);
+  const copy = { node: source.node, type, vmid, name };
+  const copies = await planKeepingOldCopies(guest, { node: copy.node, storage: source.storage }, context);
+  const backupTime = formatDayNear(toMs(backup.at), clock.now(), zone);
+  const description = `Restored from its backup of ${backupTime} for ${asker.id} by Bascule\n${RUN_MARKER}`;
+  const service = (await everything.haServices()).find(({ sid }) => sid === haSid(guest));
+  const risks = [...source.risks];
+  if (service && service.requested !== 'stopped') {
+    risks.push({ code: 'ha-managed', says: 'It is still under HA, which starts it as soon as it is there.' });
+  }
+  const steps = [...copies.steps, restoreStep(copy, backup.volid, { ...source.params, description, start: 0 })];
+  if (wanted.start) steps.push(startStep(copy, { undo: true }));
+  return {
+    refusal: what,
+    target: guestTarget(guest, { identity: archived.mac ?? '' }),
+    title: `Restore ${guestLabel(guest)} on ${copy.node}, with its old number`,
+    intent: { ...intentOf({ ...guest, node: copy.node }, source, wanted), back: true, ...oldCopiesIntent(copies) },
+    guards: [...source.guards, { code: `vmid-free:${vmid}`, says: `the number ${vmid} is free` }],
+    observations: [{ label: 'Backup', value: `${backupTime}, on ${backup.storage}` }],
+    risks,
+    steps,
+    reserves: [`vmid/${reader.name}/${vmid}`, `hostname/${reader.name}/${name.toLowerCase()}`],
+    locks: [`guest/${reader.name}/${vmid}`],
+  };
+}
+
+function intentOf(guest: Guest, { archived, backup }: Source, { start = false }: RestoreRequest): BaseRestoreIntent {
+  const { node, vmid, name } = guest;
+  let intent: BaseRestoreIntent = {
+    guest: guestLabel(guest),
+    node,
+    vmid,
+    name,
+    backup: backup.volid,
+    at: backup.at,
+    start,
+  };
+  const rawLines = displayRawLines(rawLinesNotRestored(archived.setup));
+  if (rawLines.length > 0) intent = { ...intent, rawLines };
+  const empty = emptyDisks(archived);
+  if (empty.length > 0) intent = { ...intent, empty };
+  return intent;
+}
+
+/** Finds the backup, and makes sure that it is of this guest, that it fits, and that its old addresses are free. */
+async function chooseSource(
+  guest: Guest,
+  nodeName: string,
+  pendingDetail: Promise<GuestDetail> | undefined,
+  wanted: RestoreRequest,
+  context: Context,
+  what: string,
+): Promise<Source> {
+  const { everything, reader } = context;
+  const nodes = await reader.nodes();
+  const node = requireNode(nodes, nodeName, what);
+  const onlineGuard = requireNodeOnline(node, nodes, what);
+  // Only the backup of a container names addresses.
+  const taken = guest.type === 'lxc' ? awaitLater(readTakenAddresses(context)) : undefined;
+  prefetchEquipment(node.name, everything);
+  const backup = await pickBackup(guest, node.name, wanted.from, what, context);
+  const archived = await readArchivedGuest(guest, backup, node.name, what, context);
+  const detail = await pendingDetail;
+  const hasNoDisks = detail !== undefined && detail.volumes.length === 0;
+  if (!hasNoDisks) assertBackupIsOfGuest(guest, detail, archived, backup, what);
+  if (taken) assertAddressesFree(guest, archived, await taken, what);
+  const storages = await everything.storages(node.name);
+  const usual = [...archived.disks, ...(detail?.volumes ?? [])].map(({ storage }) => storage);
+  const room = chooseRestoreStorage(
+    { type: guest.type, node: node.name, storage: wanted.storage, usual: usual.concat(context.defaults.ct.storage) },
+    storages,
+    backup,
+    archived,
+    detail,
+    what,
+  );
+  return {
+    node: node.name,
+    archived,
+    backup,
+    storage: room.storage,
+    guards: [onlineGuard, ...room.guards],
+    risks: [...room.risks, ...damagedBackupRisks(backup)],
+    params: paramsOf(guest, archived, room.storage.id, wanted.storage === undefined ? storages : []),
+  };
+}
+
+/**
+ * Each disk returns to its own storage where that still exists. A VM does so by itself, and takes no disks beside a
+ * backup.
+ */
+function paramsOf(
+  { type }: Guest,
+  archived: ArchivedGuest,
+  storage: string,
+  storages: readonly Storage[],
+): Source['params'] {
+  const isUsable = (id: string | undefined) =>
+    storages.some(
+      (candidate) => candidate.id === id && candidate.active && candidate.content.includes(diskContentType(type)),
+    );
+  const disks = disksOnStorages(archived);
+  if (type === 'qemu') return disks.every((disk) => isUsable(disk.storage)) ? {} : { storage };
+  const params: Record<string, string> = { storage };
+  for (const disk of disks) {
+    const own = disk.storage;
+    params[disk.key] = restoredDiskSetting(disk, own !== undefined && isUsable(own) ? own : storage);
+  }
+  return params;
+}
+
+/** Since that backup somebody else may have got its address. */
+function assertAddressesFree(guest: Guest, { cards }: ArchivedGuest, { byIp }: TakenAddresses, what: string): void {
+  const wanted = cards.flatMap(({ ip }) => bareIp(ip) ?? []);
+  const taken = wanted.find((ip) => {
+    const holder = byIp.get(ip);
+    return holder !== undefined && holder.vmid !== guest.vmid;
+  });
+  if (taken === undefined) return;
+  fail('conflict', {
+    what,
+    why: `It had the address ${taken} then, which another guest has now`,
+    next: 'restore a copy instead: leave replace: out',
+  });
+}
+
+/** The guest must be stopped and unprotected, and HA must not start it meanwhile. */
+async function requireReplaceable(
+  detail: GuestDetail,
+  context: PlanContext,
+  what: string,
+): Promise<readonly PlanGuard[]> {
+  const { node, type, vmid, status } = detail;
+  const noun = GUEST_NOUN[type];
+  const tool = GUEST_TOOL[type];
+  if (status !== 'stopped')
+    fail('conflict', { what, why: `It is ${status}`, next: `shut it down first: {root}${noun} shutdown ${vmid}` });
+  if (detail.protection)
+    fail('conflict', {
+      what,
+      why: 'Its protection is on',
+      next: `if you are sure, on ${node}: ${tool} set ${vmid} --protection 0`,
+    });
+  const service = await readHaService(context, detail);
+  if (service && (service.requested ?? 'started') === 'started')
+    fail('conflict', {
+      what,
+      why: 'HA wants it to run, and could start it half restored',
+      next: `first: {root}ha set vmid:${vmid} state:stopped`,
+    });
+  return [
+    { code: 'guest:stopped', says: 'it is stopped' },
+    { code: 'unprotected', says: 'its protection is off' },
+  ];
+}
+
+async function lossRisks(
+  detail: GuestDetail,
+  backupTime: string,
+  replicationStops: boolean,
+  { reader }: PlanContext,
+): Promise<readonly PlanRisk[]> {
+  const [snapshots, jobs] = await Promise.all([reader.snapshots(detail), reader.replicationJobs()]);
+  const targets = jobs.filter((job) => job.guest === detail.vmid && !job.disabled).map(({ target }) => target);
+  let deleted = 'its disks';
+  if (snapshots.all.length > 0) deleted += ` and ${countOf(snapshots.all.length, 'snapshot')}`;
+  const says = `Proxmox deletes ${deleted} first. What it wrote since ${backupTime} is then only in the new backup.`;
+  const risks: PlanRisk[] = [{ code: 'replaces-guest', says }];
+  if (targets.length > 0 && !replicationStops) {
+    risks.push({ code: 'replicated', says: `Its replica on ${targets.join(' and ')} is deleted and copied anew.` });
+  }
+  return risks;
+}

@@ -1,0 +1,73 @@
+import type { Guest, GuestDetail } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { PlanGuard, PlannedStep } from '../../../src/core/plan.ts';
+import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
+import {
+  assertNoBackupRuns,
+  assertRoomForBackup,
+  listStoredBackups,
+  pickBackupStorage,
+} from '../../backup/destination/storage.ts';
+import { safetyBackupStep } from '../../operations/restore-steps.ts';
+import { backupJobsIfPermitted, newestUsableBackup, takesBackups, volumesNotBackedUp } from '../backups.ts';
+import { type GuestRestoreIntent, isCopyIntent } from './intent.ts';
+
+/** A safety backup is made of a guest right before it is replaced. */
+
+interface SafetyBackup {
+  readonly storage?: string;
+  readonly guards: readonly PlanGuard[];
+  readonly steps: readonly PlannedStep[];
+}
+
+/** All that Proxmox will delete is backed up right before. A guest without any disk has nothing to lose. */
+export async function planSafetyBackup(
+  detail: GuestDetail,
+  usualStorage: string,
+  context: PlanContext<GuestRestoreIntent>,
+  what: string,
+): Promise<SafetyBackup> {
+  const { everything } = context;
+  const { node } = detail;
+  // Proxmox deletes no path of the node. A check says that the guest would lose it.
+  const volumes = detail.volumes.filter(({ volid }) => !volid.startsWith('/'));
+  if (volumes.length === 0) return { guards: [], steps: [] };
+  const unsaved = [
+    ...volumesNotBackedUp(volumes),
+    ...volumes.filter(({ key }) => key.startsWith('unused')).map(({ key, volid }) => `${key} ${volid}`),
+  ];
+  if (unsaved.length > 0)
+    fail('conflict', {
+      what,
+      why: `No backup holds ${[...new Set(unsaved)].join(', ')}, and Proxmox may delete that`,
+      next: `in Proxmox, tick Backup for it or take it from ${detail.vmid}; or restore a copy: leave replace: out`,
+    });
+  const jobs = ((await backupJobsIfPermitted(() => everything.backupJobs())) ?? []).filter((job) =>
+    backupJobIncludes(job, detail),
+  );
+  const approved = context.previous?.intent;
+  const approvedStorage = approved && !isCopyIntent(approved) ? approved.safety : undefined;
+  const preferred = approvedStorage ?? (jobs.some(({ storage }) => storage) ? undefined : usualStorage);
+  const store = pickBackupStorage(preferred, jobs, await everything.storages(node), node, what);
+  const guard = await assertNoBackupRuns(node, context, what);
+  const last = newestUsableBackup(await listStoredBackups(detail.vmid, node, store, context));
+  const compress = jobs.find((job) => job.storage === store.id)?.compress ?? 'zstd';
+  const disks = volumes
+    .filter(({ volid }) => !/:iso\/|cloudinit/.test(volid) && volid !== 'none')
+    .map(({ key }) => key);
+  return {
+    storage: store.id,
+    guards: [guard, ...assertRoomForBackup(store, last, node, what)],
+    steps: [safetyBackupStep(detail, { storage: store.id, compress }, disks)],
+  };
+}
+
+/** Starts the reads of the safety backup early, since it can be planned only once the backup to restore is found. */
+export function prefetchForSafetyBackup({ node }: Guest, { everything }: PlanContext): void {
+  const readStoredBackups = async () => {
+    const stores = (await everything.storages(node)).filter((storage) => storage.active && takesBackups(storage));
+    return Promise.all(stores.map(({ id }) => everything.storedBackups(node, id)));
+  };
+  void Promise.allSettled([readStoredBackups(), everything.runningBackups(node)]);
+}

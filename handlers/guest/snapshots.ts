@@ -1,0 +1,145 @@
+import type {
+  Guest,
+  GuestDetail,
+  ReplicationJob,
+  ReplicationState,
+  Snapshot,
+  Snapshots,
+} from '../../src/core/cluster.ts';
+import type { PlanContext, ReadContext } from '../../src/core/command.ts';
+import { fail } from '../../src/core/failure.ts';
+import type { PlanGuard, PlanRisk } from '../../src/core/plan.ts';
+import { countOf, formatAge, formatBytes } from '../../src/core/text/format.ts';
+import { toSeconds } from '../../src/core/time-units.ts';
+import { answerOf, attempt } from '../cluster/reading/attempt.ts';
+import { GUEST_TOOL } from './type-words.ts';
+
+/** This file reads and describes a guest's snapshots, and the storages and replication jobs that they affect. */
+
+type Context = Pick<ReadContext | PlanContext, 'reader' | 'clock' | 'root'>;
+
+/** A snapshot is by `bascule` if it carries the marker of a run, and `auto …` if it is named as by proxmox-autosnap. */
+export function snapshotMadeBy({ name, description }: Snapshot): 'bascule' | 'hand' | `auto ${string}` {
+  const auto = AUTOSNAP_NAME.exec(name)?.[1];
+  if (auto) return `auto ${auto}`;
+  return RUN_MARKER_PATTERN.test(description) ? 'bascule' : 'hand';
+}
+
+/** proxmox-autosnap names its snapshots like `autodaily261112020001`. */
+export const AUTOSNAP_NAME = /^auto(hourly|daily|weekly|monthly|yearly)\d{12}$/;
+/** The marker of any run, as MARKER leaves it. */
+export const RUN_MARKER_PATTERN = /(?<![\w-])bascule:[\w-]+/;
+
+/** Returns the first line of what people wrote, without our marker. */
+export function snapshotRemark({ description }: Snapshot): string {
+  return description.replaceAll(new RegExp(RUN_MARKER_PATTERN, 'g'), '').trim().split('\n')[0] ?? '';
+}
+
+export function describeSnapshotAge(snapshot: Snapshot, { clock }: Pick<Context, 'clock'>): string {
+  if (snapshot.at > 0) return `${formatAge(toSeconds(clock.now()) - snapshot.at)} old`;
+  return 'of unknown age';
+}
+
+export function summarizeSnapshots({ all }: Snapshots, context: Pick<Context, 'clock'>): string {
+  const newest = all.at(-1);
+  if (!newest) return 'none';
+  return `${countOf(all.length, 'snapshot')}, newest ${newest.name}, ${describeSnapshotAge(newest, context)}`;
+}
+
+/** Finds the snapshot of that name, which must be complete. The guard notices if another one takes its name. */
+export function findSnapshot(
+  list: Snapshots,
+  wanted: string,
+  guest: Guest,
+  what: string,
+  { root }: Pick<Context, 'root'>,
+): { readonly snapshot: Snapshot; readonly guard: PlanGuard } {
+  const snapshot = list.all.find((candidate) => candidate.name === wanted);
+  if (!snapshot) {
+    const prefix = wanted.toLowerCase().slice(0, 3);
+    const similar = list.all.map(({ name }) => name).filter((name) => name.toLowerCase().startsWith(prefix));
+    let next = `${root}snapshot list vmid:${guest.vmid} shows them`;
+    if (similar.length > 0) next = `did you mean ${similar.slice(-3).join(' or ')}?`;
+    return fail('not-found', { what, why: `It has no snapshot ${wanted}`, next });
+  }
+  if (!snapshot.usable) {
+    return fail('conflict', {
+      what,
+      why: `Snapshot ${wanted} is incomplete: creating or deleting it was interrupted`,
+      next: `if no task still uses it, on ${guest.node}: ${GUEST_TOOL[guest.type]} delsnapshot ${guest.vmid} ${wanted} --force 1`,
+    });
+  }
+  return {
+    snapshot,
+    guard: { code: `snapshot:${wanted}@${snapshot.at}`, says: `snapshot ${wanted} is the one that was seen` },
+  };
+}
+
+/** The storages that hold a guest's disks. */
+export interface SnapshotStorages {
+  /** Whether one of them is ZFS. It is `unknown` when our token may not see storages. */
+  readonly zfs: boolean | 'unknown';
+  /** The free space as a card shows it: `local-zfs 412 GiB`. */
+  readonly free: string;
+  /** Storages with less than a tenth free. */
+  readonly tight: readonly string[];
+}
+
+export async function readSnapshotStorages(
+  detail: GuestDetail,
+  { reader }: Pick<Context, 'reader'>,
+): Promise<SnapshotStorages> {
+  const storages = await attempt(() => reader.storages(detail.node));
+  if ('failed' in storages) return { zfs: 'unknown', free: `cannot be read: ${storages.failed}`, tight: [] };
+  const ids = new Set(detail.volumes.map((volume) => volume.storage));
+  const used = storages.value.filter((storage) => ids.has(storage.id));
+  const free: string[] = [];
+  const tight: string[] = [];
+  for (const { id, free: bytes, total = 0 } of used) {
+    if (bytes === undefined) continue;
+    free.push(`${id} ${formatBytes(bytes)}`);
+    if (total > 0 && bytes < total / 10) tight.push(id);
+  }
+  return {
+    zfs: used.length === 0 ? 'unknown' : used.some((storage) => storage.type === 'zfspool'),
+    free: free.join(', ') || 'unknown',
+    tight,
+  };
+}
+
+export interface JobWithState {
+  readonly job: ReplicationJob;
+  /** It is undefined when the node does not report it. */
+  readonly state?: ReplicationState;
+}
+
+/** The replication jobs of a guest, with what its node says of their last runs. */
+export async function readJobsWithState(
+  guest: Guest,
+  { reader }: Pick<Context, 'reader'>,
+): Promise<readonly JobWithState[]> {
+  const jobs = (await reader.replicationJobs()).filter((job) => job.guest === guest.vmid && !job.removing);
+  if (jobs.length === 0) return [];
+  const states = await attempt(() => reader.replicationState(guest.node));
+  return jobs.map((job) => ({ job, state: answerOf(states)?.find(({ id }) => id === job.id) }));
+}
+
+/** A disabled job is left out, since it copies a snapshot nowhere. */
+export function describeEnabledJobs(jobs: readonly JobWithState[]): string {
+  const enabled = jobs.filter(({ job }) => !job.disabled);
+  return enabled.map(({ job }) => `${job.id} to ${job.target}`).join(', ');
+}
+
+/** Proxmox itself waits ten seconds for a replication to end before it gives up. */
+export function describeRunningJobs(jobs: readonly JobWithState[]): string | undefined {
+  const running = jobs.filter(({ state }) => state?.running).map(({ job }) => job.id);
+  if (running.length === 0) return undefined;
+  return `${running.join(', ')} runs now; Proxmox waits 10 s for it`;
+}
+
+/** ZFS keeps what is deleted as long as a snapshot holds it. */
+export function lowSpaceRisks({ tight }: SnapshotStorages): readonly PlanRisk[] {
+  if (tight.length === 0) return [];
+  const says = `Less than a tenth of ${tight.join(', ')} is free, and with a snapshot deleted files still use space.`;
+  return [{ code: 'little-room', says }];
+}

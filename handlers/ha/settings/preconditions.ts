@@ -1,0 +1,79 @@
+import type { Guest, HaSetup, Membership } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { Failed, fail } from '../../../src/core/failure.ts';
+import { isNodeCall, type PlanGuard, type PlannedStep } from '../../../src/core/plan.ts';
+import type { HaExecutingNode } from '../../operations/ha-steps.ts';
+import { tokenHasPrivilege } from '../../operations/token-rights.ts';
+
+/** This file checks what every change of HA needs. */
+
+/**
+ * Chooses how HA is changed: through the API where the bot's token may do that, which is undefined here, else by the
+ * program on a node. `manualCommand` is what a person types instead.
+ */
+export async function chooseHaChannel(
+  context: PlanContext,
+  guest: Guest,
+  what: string,
+  manualCommand: string,
+): Promise<HaExecutingNode> {
+  if (await tokenHasPrivilege(context, 'Sys.Console', '/')) return undefined;
+  const onlineNodes = (await context.everything.nodes()).filter(({ online }) => online).map(({ name }) => name);
+  const node = [guest.node, ...onlineNodes].find((name) => onlineNodes.includes(name) && context.nodes.has(name));
+  if (node !== undefined) return { cluster: context.reader.name, node };
+  return fail('unavailable', {
+    what,
+    why: 'The API wants Sys.Console on / for this, which the bot should not have, and it has no SSH access to a node',
+    next: `on a node: ${manualCommand}; bascule setup node prints how to give the bot SSH access`,
+  });
+}
+
+/** Lets the node check the first step now: a program of an earlier release does not know it. */
+export async function dryRunFirstHaStep(
+  steps: readonly PlannedStep[],
+  { nodes }: PlanContext,
+  what: string,
+  manualCommand: string,
+): Promise<void> {
+  const call = steps[0]?.call;
+  if (!call || !isNodeCall(call)) return;
+  try {
+    await nodes.dryRun(call);
+  } catch (error) {
+    if (!(error instanceof Failed)) throw error;
+    let { why, next } = error.failure;
+    if (error.failure.kind === 'bad-input') {
+      why = `The program bascule-node on ${call.node} is too old for this`;
+      next = `update it: bascule setup node; or on a node: ${manualCommand}`;
+    }
+    throw new Failed({ ...error.failure, what, why, next }, { cause: error });
+  }
+}
+
+/** Without quorum HA starts nothing, and a node with guests under HA resets itself. */
+export function requireQuorumWithoutItsNode(
+  { members, expected, needed }: Membership,
+  { node }: Guest,
+  what: string,
+): PlanGuard {
+  if (members.length <= 1) {
+    const why = 'The cluster has one node: there is no other on which it could start';
+    return fail('conflict', { what, why, next: 'add nodes first' });
+  }
+  const votesLeft = expected - (members.find(({ name }) => name === node)?.votes ?? 1);
+  if (votesLeft >= needed) return { code: `outlives:${node}`, says: `the cluster keeps quorum without ${node}` };
+  return fail('conflict', {
+    what,
+    why: `Without ${node} the others have ${votesLeft} of ${needed} needed votes: HA could start nothing there, and would reset them as well`,
+    next: members.length === 2 ? 'add a QDevice first: on a node, pvecm qdevice setup ADDRESS' : 'add nodes first',
+  });
+}
+
+export function assertHaGroupsMigrated({ kind }: HaSetup, what: string): void {
+  if (kind !== 'migrating') return;
+  fail('conflict', {
+    what,
+    why: 'Proxmox is still turning the HA groups of version 8 into rules',
+    next: 'update every node to version 9, then try again',
+  });
+}

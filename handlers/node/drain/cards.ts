@@ -1,0 +1,79 @@
+import type { Card, Fact } from '../../../src/core/card.ts';
+import type { CardWithOffers } from '../../../src/core/command.ts';
+import type { Plan } from '../../../src/core/plan.ts';
+import type { RunRecord } from '../../../src/core/request.ts';
+import { countOf } from '../../../src/core/text/format.ts';
+import { previewCard, resultCard } from '../../cards/change-cards.ts';
+import { describeConcurrency } from '../../guest/migration/downtime.ts';
+import { nodeCommandOffer, nodeReturnOffer } from './last-drain.ts';
+
+export type DrainIntent = {
+  readonly node: string;
+  readonly moves: readonly {
+    readonly vmid: number;
+    readonly to: string;
+    /** HA moves it when the maintenance mode begins. */
+    readonly pinned: boolean;
+    /** Its name, or null where the asker may not see it. Earlier versions left it out. */
+    readonly guest?: string | null;
+  }[];
+  /** Guests that are shut down instead. */
+  readonly down: readonly number[];
+  /** How long its absence raises no alarm, in words: `for 4 h`. */
+  readonly quiet: string | null;
+};
+
+export function drainPreview(plan: Plan<DrainIntent>): Card {
+  const { moves, node, quiet } = plan.intent;
+  const lines: string[] = [];
+  if (moves.length > 0) {
+    const hasHidden = moves.some(({ guest }) => guest === null);
+    const guests = hasHidden ? 'its guests' : countOf(moves.length, 'guest');
+    const [pace, ...reasons] = describeConcurrency(plan, `Moves ${guests}`);
+    lines.push(`${pace ?? ''} You can stop it at any time.`, ...reasons);
+  } else {
+    lines.push('No guest has to move.');
+  }
+  if (quiet === null) lines.push(`Alerts about ${node} are not silenced: switching it off raises one.`);
+  else lines.push(`While ${node} is off, that raises no alarm ${quiet}. If it is still off then, it alarms.`);
+  return previewCard(plan, lines);
+}
+
+/** Risks with these codes mean that others depend on the node, although no guest runs there. */
+const STILL_NEEDED = new Set(['gateway', 'jump-host', 'carries-bot']);
+
+export function drainResult(plan: Plan<DrainIntent>, run: RunRecord): CardWithOffers {
+  const { node } = plan.intent;
+  if (run.over) {
+    const lines = [`Guests may run there: before it goes off, {root}node drain ${node}`];
+    return { ...resultCard(`In use again: ${node}, which was emptied before`, run, lines), tone: 'plain' };
+  }
+  const dependencies = plan.risks.filter(({ code, vmid }) => vmid === undefined && STILL_NEEDED.has(code));
+  const powerCommands = `{root}node reboot ${node}, or {root}node shutdown ${node}`;
+  const returnLine = `Afterwards {root}node return ${node} brings its guests home.`;
+  const factsAndOffers = {
+    facts: movedGuestFacts(plan),
+    offers: [
+      nodeCommandOffer('Reboot', 'node reboot', node),
+      nodeCommandOffer('Shut down', 'node shutdown', node),
+      nodeReturnOffer(node),
+    ],
+  };
+  if (dependencies.length === 0) {
+    const lines = ['No guest runs there, and all that moved have arrived.', `Next: ${powerCommands}`, returnLine];
+    return { ...resultCard(`Empty, may go off: ${node}`, run, lines), ...factsAndOffers };
+  }
+  const lines = [
+    ...dependencies.map(({ says }) => says),
+    `Next: change that, or accept the outage: ${powerCommands}`,
+    returnLine,
+  ];
+  return { ...resultCard(`Empty, but STILL NEEDED: ${node}`, run, lines), tone: 'warning', ...factsAndOffers };
+}
+
+/** HA chooses the target of a pinned guest, so none is named. Earlier plans name their guests only in their first facts. */
+const movedGuestFacts = ({ intent, observations }: Plan<DrainIntent>): readonly Fact[] =>
+  intent.moves.flatMap(({ guest, pinned, to }, index) => {
+    if (guest === null) return [];
+    return [{ label: guest ?? observations[index]?.label ?? '', value: pinned ? 'moved by HA' : `now on ${to}` }];
+  });

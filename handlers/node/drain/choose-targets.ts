@@ -1,0 +1,54 @@
+import type { Guest } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { mapWithLimit } from '../../../src/core/slices.ts';
+import { scoreBackupHarm } from '../../backup/losses/harm-by-node.ts';
+import { readMigrationFacts } from '../../guest/migration/read-facts.ts';
+import type { NodeGuests } from '../maintenance/guests.ts';
+import type { DrainIntent } from './cards.ts';
+import {
+  type DrainMove,
+  type LeavingGuest,
+  placeRunningGuests,
+  placeStoppedGuests,
+  type StuckGuest,
+} from './placement.ts';
+
+interface DrainTargets {
+  readonly moves: readonly DrainMove[];
+  /** These guests run, and no node can take them. */
+  readonly stuck: readonly StuckGuest[];
+  /** These guests are off, and move along. */
+  readonly off: readonly DrainMove[];
+  /** These guests are off, and stay. */
+  readonly stay: readonly StuckGuest[];
+}
+
+/** Reads what is needed to say where each guest of a node goes. */
+export async function chooseDrainTargets(
+  name: string,
+  { running, stopped, services }: NodeGuests,
+  context: PlanContext<DrainIntent>,
+): Promise<DrainTargets> {
+  const { everything, previous } = context;
+  const approvedTargets = new Map(previous?.intent.moves.map(({ vmid, to }) => [vmid, to]));
+  const read = async (listed: Guest): Promise<LeavingGuest> => {
+    const [guest, facts] = await Promise.all([everything.guestDetail(listed), readMigrationFacts(listed, context)]);
+    return { guest, facts, managed: services.has(guest.vmid), approvedTarget: approvedTargets.get(guest.vmid) };
+  };
+  const [leaving, leavingStopped, harm] = await Promise.all([
+    mapWithLimit(running, read),
+    mapWithLimit(stopped, read),
+    scoreBackupHarm([...running, ...stopped], context),
+  ]);
+  const withHarm = (leavingGuest: LeavingGuest): LeavingGuest => ({
+    ...leavingGuest,
+    facts: { ...leavingGuest.facts, backupHarm: harm.get(leavingGuest.guest.vmid) },
+  });
+  const committedMemory = new Map<string, number>();
+  for (const { node, status, memoryTotal = 0 } of await everything.guests()) {
+    if (status !== 'stopped') committedMemory.set(node, (committedMemory.get(node) ?? 0) + memoryTotal);
+  }
+  const { moves, stuck } = placeRunningGuests(name, leaving.map(withHarm), committedMemory);
+  const off = placeStoppedGuests(name, leavingStopped.map(withHarm), moves);
+  return { moves, stuck, off: off.moves, stay: off.stuck };
+}

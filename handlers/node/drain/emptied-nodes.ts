@@ -1,0 +1,64 @@
+import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { DRAIN_RECORDS, drainSchema, readRecords } from '../../../src/core/kept-records.ts';
+
+/** A node that takes no guests, since it may go off at any time. */
+export interface EmptiedNode {
+  readonly node: string;
+  /** With `emptying` and `going-off`, such a run is approved or under way. With `maintenance`, only HA says so. */
+  readonly state: 'emptied' | 'emptying' | 'going-off' | 'maintenance';
+  /** This is a sentence without its full stop: `ovh2 was emptied, and may go off at any time`. */
+  readonly why: string;
+  readonly next: string;
+}
+
+type Context = Pick<PlanContext, 'everything' | 'kept' | 'underWay'>;
+
+/** Reads the nodes that are emptied or being emptied, by name, no matter who asked for that or who may see it. */
+export async function readEmptiedNodes({
+  everything,
+  kept,
+  underWay,
+}: Context): Promise<ReadonlyMap<string, EmptiedNode>> {
+  const [nodes, drains, plans] = await Promise.all([
+    everything.nodes(),
+    readRecords(kept, DRAIN_RECORDS, drainSchema),
+    underWay(),
+  ]);
+  const changes = plans.flatMap(changesOfPlan);
+  // Of several reasons for one node, the last counts.
+  const emptied = new Map<string, EmptiedNode>();
+  const mark = (node: string, state: EmptiedNode['state']) => emptied.set(node, describeEmptied(node, state));
+  for (const { name, hastate } of nodes) {
+    if (hastate === 'maintenance') mark(name, 'maintenance');
+  }
+  for (const change of changes) {
+    if (change.kind === 'node-off') mark(change.node, 'going-off');
+  }
+  for (const { cluster, node } of drains) {
+    if (cluster === everything.name) mark(node, 'emptied');
+  }
+  for (const change of changes) {
+    if (change.kind === 'node-emptied') mark(change.node, 'emptying');
+  }
+  return emptied;
+}
+
+function describeEmptied(node: string, state: EmptiedNode['state']): EmptiedNode {
+  const howToReturn = `if it is ready for guests again: {root}node return node:${node}`;
+  switch (state) {
+    case 'emptied':
+      return { node, state, why: `${node} was emptied, and may go off at any time`, next: howToReturn };
+    case 'maintenance':
+      return { node, state, why: `${node} is in maintenance, and may go off at any time`, next: howToReturn };
+    case 'emptying':
+      return {
+        node,
+        state,
+        why: `${node} is being emptied, so that it can go off`,
+        next: 'wait until it has returned',
+      };
+    case 'going-off':
+      return { node, state, why: `${node} is being rebooted or shut down`, next: 'wait until it is back' };
+  }
+}

@@ -1,0 +1,70 @@
+import type { Guest } from '../../../src/core/cluster.ts';
+import type { LapseContext, ResultLapse } from '../../../src/core/command.ts';
+import { reasonsNodeIsNeeded } from '../../../src/core/pve/node-needed.ts';
+import { describeRemainingGuests, remainingGuests } from '../../../src/core/pve/remaining-guests.ts';
+import { type GuestNamer, visibleGuestNamer } from '../../cards/guest-names.ts';
+import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import { nodeReturnOffer } from './last-drain.ts';
+
+/** These are reason codes of a lapse. Reasons that lie with the other nodes have the codes that `node drain` checks. */
+const guestReason = ({ vmid }: Guest): string => `guest:${vmid}`;
+const WENT_OFF = 'off';
+
+/** Says why a node that was reported as empty may not go off now. The card of its drain then shows that instead. */
+export async function whyNodeMustStayOn(node: string, context: LapseContext): Promise<ResultLapse | undefined> {
+  const { everything, reader } = context;
+  const [nodes, guests, services, membership, named] = await Promise.all([
+    everything.nodes(),
+    everything.guests(),
+    everything.haServices(),
+    everything.membership(),
+    visibleGuestNamer(reader),
+  ]);
+  const listed = guests.filter((guest) => guest.node === node);
+  const isOff = membership.quorate && !nodes.some(({ name, online }) => name === node && online);
+  if (isOff) return lapseWhileOff(node, listed, named, context.before);
+  const [fromNode, ceph] = await Promise.all([
+    attempt(() => everything.guestsOf(node)),
+    attempt(() => everything.ceph()),
+  ]);
+  // For some seconds after its node has booted, the state of a guest is not known.
+  const withKnownState = (answerOf(fromNode) ?? listed).filter(({ status }) => status !== 'unknown');
+  const remaining = remainingGuests(withKnownState, services);
+  const needs: { code: string; why: string }[] = [
+    ...reasonsNodeIsNeeded(node, { nodes, membership, ceph: answerOf(ceph) }),
+  ];
+  if ('failed' in ceph) needs.push({ code: 'ceph', why: 'The state of Ceph cannot be read' });
+  if (remaining.length + needs.length === 0) return undefined;
+  const explanations = [...describeRemainingGuests(node, remaining, named), ...needs.map(({ why }) => why)];
+  const next = remaining.length > 0 ? `empty it again: {root}node drain ${node}` : 'leave it on until that is fixed';
+  return {
+    reasons: [...remaining.map(({ guest }) => guestReason(guest)), ...needs.map(({ code }) => code)],
+    card: {
+      title: `Must NOT go off: ${node}, which was emptied before`,
+      tone: 'bad',
+      lines: [...explanations.map((why) => `${why}.`), `Next: ${next}`],
+      offers: [nodeReturnOffer(node)],
+    },
+    resolved: `Resolved: what kept ${node} from going off`,
+  };
+}
+
+/** Its absence may be silenced, and then nobody would hear of the guests that went down with it. */
+function lapseWhileOff(
+  node: string,
+  listed: readonly Guest[],
+  named: GuestNamer,
+  before: ResultLapse | undefined,
+): ResultLapse | undefined {
+  const down = listed.filter((guest) => before?.reasons.includes(guestReason(guest)));
+  if (down.length === 0) return before?.reasons.includes(WENT_OFF) ? undefined : before;
+  return {
+    reasons: [WENT_OFF, ...down.map(guestReason)],
+    card: {
+      title: `Guests DOWN with ${node}, which was emptied before`,
+      tone: 'bad',
+      lines: [`${node} is unreachable, and was still in use by ${named(down)}.`, `Next: switch ${node} on again`],
+    },
+    resolved: `Resolved: guests that were down with ${node}`,
+  };
+}

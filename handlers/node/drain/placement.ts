@@ -1,0 +1,225 @@
+import type { GuestDetail } from '../../../src/core/cluster.ts';
+import { formatBytes, formatDuration } from '../../../src/core/text/format.ts';
+import { MINUTE } from '../../../src/core/time-units.ts';
+import { nodeRefusalLines } from '../../cards/node-refusals.ts';
+import { haSid } from '../../guest/ha-and-tags.ts';
+import { estimateBytesToCopy, secondsToCopy } from '../../guest/migration/downtime.ts';
+import type { MigrationFacts, MigrationTarget } from '../../guest/migration/facts.ts';
+import { assumeNodeEmptied } from '../../guest/migration/read-facts.ts';
+import { isBetterForBackups, migrationTargets } from '../../guest/migration/targets.ts';
+import { RemainingCapacity } from './capacity.ts';
+
+/** This file decides where each guest of a node goes when that is emptied. Nothing is read from the cluster here. */
+
+export interface LeavingGuest {
+  readonly guest: GuestDetail;
+  readonly facts: MigrationFacts;
+  /** The guest is under HA, so HA does the move, also when the bot asks for it. */
+  readonly managed: boolean;
+  /** The node to which the approved plan sends it. */
+  readonly approvedTarget?: string;
+}
+
+export interface DrainMove extends LeavingGuest {
+  readonly place: MigrationTarget;
+  /** Why this target was chosen, for the card. */
+  readonly why: string;
+  /** HA prefers the node that is emptied: it would carry the guest back at once, so it leaves with maintenance mode. */
+  readonly pinned: boolean;
+  /** The guest is pinned, and HA prefers several nodes equally, so it may choose another one. */
+  readonly unsure?: boolean;
+  /** The guests of the target may come to use more memory than it has. */
+  readonly tight: boolean;
+}
+
+export interface StuckGuest extends LeavingGuest {
+  readonly why: string;
+}
+
+export interface DrainPlacement {
+  readonly moves: readonly DrainMove[];
+  readonly stuck: readonly StuckGuest[];
+}
+
+/**
+ * Places the running guests in several orders, and takes the result that leaves the fewest stuck. `committedMemory` has
+ * the bytes that the running guests of each node may use.
+ */
+export function placeRunningGuests(
+  node: string,
+  guests: readonly LeavingGuest[],
+  committedMemory: ReadonlyMap<string, number>,
+): DrainPlacement {
+  const memoryOf = ({ guest }: LeavingGuest) => guest.memoryTotal ?? 0;
+  // The largest guest goes first, while there is room for it.
+  const largestFirst = guests
+    .map((leaving) => assumeMaintenance(leaving, node))
+    .sort((a, b) => memoryOf(b) - memoryOf(a));
+  const fewestChoicesFirst = largestFirst.toSorted((a, b) => possibleNodes(a).size - possibleNodes(b).size);
+  const results: DrainPlacement[] = [];
+  for (const order of [largestFirst, fewestChoicesFirst]) {
+    for (const spread of [false, true])
+      results.push(placeInOrder(node, order, new RemainingCapacity(committedMemory), spread));
+  }
+  const penalty = ({ moves, stuck }: DrainPlacement) => stuck.length * 1000 + moves.filter(({ tight }) => tight).length;
+  return results.reduce((best, result) => (penalty(result) < penalty(best) ? result : best));
+}
+
+/** With `spread` a guest goes to where most memory is left, even if a better target could still take it. */
+function placeInOrder(
+  node: string,
+  guests: readonly LeavingGuest[],
+  capacity: RemainingCapacity,
+  spread: boolean,
+): DrainPlacement {
+  const candidates = guests.map((leaving) => ({ leaving, nodes: possibleNodes(leaving) }));
+  const moves: DrainMove[] = [];
+  const stuck: StuckGuest[] = [];
+  for (const leaving of guests) {
+    const { guest, facts, approvedTarget } = leaving;
+    const targets = migrationTargets(guest, capacity.factsAfterMoves(facts));
+    const spareMemory = (target: MigrationTarget) => capacity.spareMemory(target.node, guest, facts);
+    const fits = (target: MigrationTarget) => spareMemory(target) >= 0;
+    const companions = candidates.filter((other) => isKeptTogether(leaving, other.leaving));
+    const companionMove = moves.find((move) =>
+      companions.some((other) => other.leaving.guest.vmid === move.guest.vmid),
+    );
+    const allowed = targets.filter(
+      (target) =>
+        target.against.length === 0 &&
+        companions.every(({ nodes }) => nodes.has(target.node)) &&
+        (companionMove === undefined || companionMove.place.node === target.node),
+    );
+    const ranked = harmlessToBackups(allowed);
+    if (spread) ranked.sort((a, b) => spareMemory(b) - spareMemory(a));
+    const pinned = isPinned(leaving, node) || companions.some((other) => isPinned(other.leaving, node));
+    let choicesOfHa: readonly MigrationTarget[] = [];
+    let [chosen] = ranked;
+    if (pinned) choicesOfHa = targets.filter((target) => mayHaChoose(leaving, target.node, targets));
+    else chosen = allowed.find((target) => target.node === approvedTarget) ?? ranked.find(fits) ?? chosen;
+    const [badChoice] = refusalsOf(choicesOfHa);
+    if (badChoice) {
+      stuck.push({ ...leaving, why: `HA could move it to ${badChoice.node}: ${badChoice.why}` });
+    } else if (!chosen) {
+      stuck.push({ ...leaving, why: whyStuck(targets) });
+    } else {
+      const why = whyThisTarget(chosen, targets, pinned);
+      moves.push({ ...leaving, place: chosen, pinned, unsure: choicesOfHa.length > 1, why, tight: !fits(chosen) });
+      capacity.take(chosen, guest);
+    }
+  }
+  return { moves, stuck };
+}
+
+/** Spare memory is no reason to harm backups, so only targets that harm them no more than the best one are left. */
+function harmlessToBackups(bestFirst: readonly MigrationTarget[]): MigrationTarget[] {
+  const [best] = bestFirst;
+  if (!best) return [];
+  return bestFirst.filter(({ backupHarm }) => backupHarm <= best.backupHarm);
+}
+
+/** Nobody waits for a guest that is off, so it keeps no node waiting for longer than this either. */
+const LONGEST_COPY = 10 * MINUTE;
+
+/** Guests that are off go along where that is quick. The moves before them need room as well. */
+export function placeStoppedGuests(
+  node: string,
+  guests: readonly LeavingGuest[],
+  earlierMoves: readonly DrainMove[],
+): DrainPlacement {
+  const capacity = new RemainingCapacity(new Map());
+  for (const move of earlierMoves) capacity.take(move.place, move.guest);
+  const moves: DrainMove[] = [];
+  const stuck: StuckGuest[] = [];
+  for (const leaving of guests) {
+    const { guest, facts, approvedTarget } = assumeMaintenance(leaving, node);
+    const targets = migrationTargets(guest, capacity.factsAfterMoves(facts));
+    const possible = targets.filter(({ against }) => against.length === 0);
+    const chosen = possible.find((target) => target.node === approvedTarget) ?? possible[0];
+    if (!chosen) {
+      stuck.push({ ...leaving, why: whyNoTarget(targets) });
+      continue;
+    }
+    const tooSlow = whyCopyIsTooSlow(guest, chosen);
+    if (tooSlow) {
+      stuck.push({ ...leaving, why: tooSlow });
+      continue;
+    }
+    let why = chosen.copies > 0 ? 'its disks are copied' : 'sees its disks';
+    if (chosen.replica) why = whyThisTarget(chosen, targets, false);
+    moves.push({ ...leaving, place: chosen, pinned: false, why, tight: false });
+    capacity.take(chosen, guest);
+  }
+  return { moves, stuck };
+}
+
+function whyCopyIsTooSlow(guest: GuestDetail, target: MigrationTarget): string | undefined {
+  if (target.unknownSizes.length > 0)
+    return `the size of ${target.unknownSizes.join(' and ')} is unknown, so copying may take hours`;
+  const bytes = estimateBytesToCopy(guest, target);
+  const seconds = secondsToCopy(bytes);
+  if (seconds > LONGEST_COPY)
+    return `copying its ${formatBytes(bytes)} would take about ${formatDuration(Math.ceil(seconds))}`;
+  return undefined;
+}
+
+/** Returns the guest with the cluster as HA will see it once the node is in maintenance. */
+function assumeMaintenance(leaving: LeavingGuest, node: string): LeavingGuest {
+  return { ...leaving, facts: assumeNodeEmptied(leaving.facts, node) };
+}
+
+/** Returns the nodes that could take the guest if it were the only one to move. */
+function possibleNodes({ guest, facts }: LeavingGuest): ReadonlySet<string> {
+  const possible = migrationTargets(guest, facts).filter(({ against }) => against.length === 0);
+  return new Set(possible.map(({ node }) => node));
+}
+
+/** HA takes such a guest along: sent elsewhere, they would all move twice (Proxmox VE 9.2). */
+function isKeptTogether(leaving: LeavingGuest, other: LeavingGuest): boolean {
+  if (!leaving.managed || !other.managed) return false;
+  return homeOf(leaving)?.together.includes(haSid(other.guest)) === true;
+}
+
+/** Returns the first obstacle of each target that has one. */
+function refusalsOf(targets: readonly MigrationTarget[]): readonly { readonly node: string; readonly why: string }[] {
+  return targets.flatMap(({ node, against }) => against.slice(0, 1).map(({ why }) => ({ node, why })));
+}
+
+function whyStuck(targets: readonly MigrationTarget[]): string {
+  const couldMoveAlone = targets.some(({ against }) => against.length === 0);
+  if (couldMoveAlone) return 'HA keeps it together with other guests, and no node can take them all';
+  return whyNoTarget(targets);
+}
+
+function whyNoTarget(targets: readonly MigrationTarget[]): string {
+  return nodeRefusalLines(refusalsOf(targets)).join('; ') || 'there is no other node';
+}
+
+function whyThisTarget(place: MigrationTarget, places: readonly MigrationTarget[], pinned: boolean): string {
+  const { replica, copies, freeMemory } = place;
+  if (pinned) return 'HA prefers it next';
+  if (replica) return `its replica is there (${replica.id})`;
+  if (isBetterForBackups(place, places)) return `best for its backups, ${formatBytes(freeMemory)} of memory free`;
+  if (copies > 0) return `no replica elsewhere, ${formatBytes(freeMemory)} of memory free`;
+  return `sees its disks, ${formatBytes(freeMemory)} of memory free`;
+}
+
+const homeOf = ({ guest, facts }: LeavingGuest) => facts.homes.find(({ sid }) => sid === haSid(guest));
+
+const haPriority = (leaving: LeavingGuest, node: string): number =>
+  homeOf(leaving)?.nodes.find(({ name }) => name === node)?.priority ?? -1;
+
+function isPinned(leaving: LeavingGuest, node: string): boolean {
+  const home = homeOf(leaving);
+  if (!leaving.managed || !home?.failback) return false;
+  return leaving.facts.nodes.every(
+    ({ name }) => name === node || haPriority(leaving, name) < haPriority(leaving, node),
+  );
+}
+
+/** HA chooses among the nodes that are up, and that have the highest priority of those. */
+function mayHaChoose(leaving: LeavingGuest, node: string, places: readonly MigrationTarget[]): boolean {
+  const up = places.filter(({ against }) => !against.some(({ code }) => /^(offline|ha-node)$/.test(code)));
+  const best = Math.max(...up.map((candidate) => haPriority(leaving, candidate.node)));
+  return up.some((candidate) => candidate.node === node) && haPriority(leaving, node) === best;
+}

@@ -1,0 +1,37 @@
+import type { PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { NodeCall, PlannedStep, Probe } from '../../../src/core/plan.ts';
+import { attempt } from '../../cluster/reading/attempt.ts';
+import { nodeProgramStep } from '../../operations/node-and-record-steps.ts';
+
+/** Only the program on a node can switch HA's maintenance mode of that node. */
+export async function planHaMaintenanceStep(
+  node: string,
+  on: boolean,
+  settle: { readonly probe: Probe; readonly seconds: number },
+  { nodes, reader }: PlanContext,
+  what: string,
+): Promise<PlannedStep> {
+  const call: NodeCall = { cluster: reader.name, node, verb: 'node.maintenance', args: { on } };
+  const manualCommand = `ha-manager crm-command node-maintenance ${on ? 'enable' : 'disable'} ${node}`;
+  const dryRun = await attempt(async () => nodes.dryRun(call));
+  if ('failed' in dryRun)
+    fail('unavailable', {
+      what,
+      why: `The bot cannot switch the maintenance mode of HA on ${node}: ${dryRun.failed}`,
+      next: `on ${node}: ${manualCommand}, then ask again; or install the newest program there: bascule setup node`,
+    });
+  const otherwise = `on ${node}: ha-manager status`;
+  if (!on) {
+    const step = nodeProgramStep(call, { name: 'maintenance', says: `Switching the maintenance mode of ${node} off` });
+    return { ...step, settle, otherwise };
+  }
+  const returnCommand = `{root}node return node:${node}`;
+  const step = nodeProgramStep(call, {
+    name: 'maintenance',
+    says: `Switching the maintenance mode of ${node} on`,
+    byHand: [`To end the maintenance of ${node}: ${returnCommand}`],
+  });
+  const stays = `${node} stays in maintenance: HA starts nothing there. To end that: ${returnCommand}`;
+  return { ...step, stays, settle, otherwise };
+}

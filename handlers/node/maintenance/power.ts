@@ -1,0 +1,240 @@
+import type { Fact } from '../../../src/core/card.ts';
+import type { Guest } from '../../../src/core/cluster.ts';
+import {
+  type CardWithOffers,
+  type ChangeCommand,
+  type CommandOption,
+  defineCommand,
+  type PlanBody,
+  type PlanContext,
+} from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import { DRAIN_RECORDS } from '../../../src/core/kept-records.ts';
+import type { Plan, PlannedStep, PlanRisk } from '../../../src/core/plan.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import type { RunRecord } from '../../../src/core/request.ts';
+import { mapWithLimit } from '../../../src/core/slices.ts';
+import { countOf, formatAge, formatDuration } from '../../../src/core/text/format.ts';
+import { MINUTE, toSeconds } from '../../../src/core/time-units.ts';
+import { previewCard, resultCard } from '../../cards/change-cards.ts';
+import { startStep } from '../../operations/guest-power-steps.ts';
+import { countUnplannedStops, nodePowerStep } from '../../operations/node-power-step.ts';
+import { requireNode, requireNodeOnline } from '../../operations/preconditions.ts';
+import { POWER_PRIVILEGES } from '../../operations/privileges.ts';
+import { nodeOption, optional } from '../../options/index.ts';
+import { nodeReturnOffer } from '../drain/last-drain.ts';
+import {
+  assertNoNodeRunInDoubt,
+  guestsDownOption,
+  type NodeGuests,
+  nodeMaintenanceLock,
+  pausedReplicationFacts,
+  readNodeGuests,
+} from './guests.ts';
+import { prefetchForNodeChecks } from './prefetch.ts';
+
+/** `node reboot` and `node shutdown` are one command here. They differ in whether the node and its guests come back. */
+
+type NodePowerVerb = 'reboot' | 'shutdown';
+type PowerOptions = { readonly node: CommandOption<string>; readonly down: CommandOption<boolean | undefined> };
+
+type NodePowerIntent = {
+  readonly node: string;
+  /** The vmids of the guests that go down with it. */
+  readonly guests: readonly number[];
+  /** The cluster has no other node. */
+  readonly sole?: true;
+  /** `node drain` has emptied it, so the result offers `node return`. */
+  readonly emptied?: true;
+};
+type NodePowerPlan = Plan<NodePowerIntent>;
+
+const WORDS = {
+  reboot: {
+    summary: 'Reboot a node that runs no guest, and wait until it is back',
+    order: 'Reboot',
+    done: 'rebooted',
+    until: 'until it is back',
+  },
+  shutdown: {
+    summary: 'Switch off a node that runs no guest',
+    order: 'Shut down',
+    done: 'shut down',
+    until: 'until somebody switches it on again',
+  },
+} as const;
+
+export function nodePowerCommand(verb: NodePowerVerb): ChangeCommand<PowerOptions, NodePowerIntent> {
+  const reboots = verb === 'reboot';
+  // After a reboot the bot starts the guests that the node does not start by itself.
+  const startPrivileges = reboots ? POWER_PRIVILEGES : [];
+  return defineCommand<PowerOptions, NodePowerIntent>({
+    name: `node ${verb}`,
+    summary: WORDS[verb].summary,
+    examples: [`node ${verb} ovh2`, `node ${verb} ovh2 down:yes`],
+    options: { node: nodeOption, down: optional(guestsDownOption, 'Its guests may go down with it; default: no') },
+    positional: ['node'],
+    action: `node.${verb}`,
+    aliases: [`pvesh create /nodes/{node}/status --command ${verb}`],
+    privileges: [{ path: '/nodes', privileges: ['Sys.PowerMgmt'] }, ...startPrivileges],
+    risk: 'disruptive',
+    version: 1,
+    plan: (wanted, context) => planNodePower(verb, wanted, context),
+    preview: (plan) => previewCard(plan, previewLines(verb, plan)),
+    result: reboots ? rebootResult : shutdownResult,
+  });
+}
+
+async function planNodePower(
+  verb: NodePowerVerb,
+  wanted: { readonly node: string; readonly down: boolean | undefined },
+  context: PlanContext,
+): Promise<PlanBody<NodePowerIntent>> {
+  const { reader } = context;
+  const nodes = await reader.nodes();
+  const { order, done } = WORDS[verb];
+  const target = requireNode(nodes, wanted.node, `${wanted.node} was not ${done}`);
+  const { name, uptime } = target;
+  const what = `${name} was not ${done}`;
+  const guards = [requireNodeOnline(target, nodes, what)];
+  prefetchForNodeChecks(name, context.everything);
+  await assertNoNodeRunInDoubt(context, what);
+  const [guests, membership] = await Promise.all([readNodeGuests(name, context), reader.membership()]);
+  const isOnlyNode = membership.members.length === 1;
+  const drainCommand = isOnlyNode ? undefined : `{root}node drain node:${name}`;
+  assertGuestsMayGoDown(guests, wanted.down ?? false, drainCommand, what);
+  const { running, stopped, named } = guests;
+  const vmids = running.map(({ vmid }) => vmid);
+  const reboots = verb === 'reboot';
+  const onboot = reboots ? await readOnbootGuests(guests, context) : [];
+  const stoppedOnboot = onboot.filter(({ status }) => status === 'stopped');
+  const runningOnboot = onboot.filter(({ status }) => status !== 'stopped');
+  let intent: NodePowerIntent = { node: name, guests: vmids };
+  if (isOnlyNode) intent = { ...intent, sole: true };
+  if (await context.kept.entry(DRAIN_RECORDS, `${reader.name}/${name}`)) intent = { ...intent, emptied: true };
+  const starts = runningOnboot.map(({ vmid }) => vmid);
+  let powerStep: PlannedStep = nodePowerStep(name, verb, { goes: vmids, starts, sole: intent.sole });
+  if (stoppedOnboot.length > 0)
+    powerStep = { ...powerStep, causes: stoppedOnboot.map(({ vmid }) => ({ kind: 'start', vmid, node: name })) };
+  const steps = [powerStep];
+  if (reboots) steps.push(...running.map(startAgainStep));
+  const whatRuns = running.length === 0 ? 'no guest runs there' : `nothing else runs there than ${named(running)}`;
+  return {
+    refusal: what,
+    target: { kind: 'node', id: name, name, node: name },
+    title: `${order} node ${name}`,
+    intent,
+    guards: [...guards, { code: `guests:${vmids.join()}`, says: whatRuns }],
+    observations: powerFacts(uptime, guests, stoppedOnboot),
+    risks: downtimeRisks(guests, verb),
+    steps,
+    reserves: [],
+    locks: [
+      nodeMaintenanceLock(reader.name),
+      `node/${reader.name}/${name}`,
+      ...[...running, ...stopped].map(({ vmid }) => `guest/${reader.name}/${vmid}`),
+    ],
+  };
+}
+
+function powerFacts(uptime: number | undefined, guests: NodeGuests, stoppedOnboot: readonly Guest[]): readonly Fact[] {
+  const { stopped, named } = guests;
+  const staysOff = stopped.filter(({ vmid }) => !stoppedOnboot.some((guest) => guest.vmid === vmid));
+  const facts: Fact[] = [];
+  if (uptime !== undefined) facts.push({ label: 'Up', value: `for ${formatAge(uptime)}` });
+  if (staysOff.length > 0) facts.push({ label: 'Already off', value: named(staysOff) });
+  if (stoppedOnboot.length > 0) facts.push({ label: 'Off now, but started at boot', value: named(stoppedOnboot) });
+  return [...facts, ...pausedReplicationFacts(guests)];
+}
+
+function downtimeRisks({ running, named }: NodeGuests, verb: NodePowerVerb): readonly PlanRisk[] {
+  if (running.length === 0) return [];
+  return [{ code: 'guests-down', says: `DOWN ${WORDS[verb].until}: ${named(running)}.` }];
+}
+
+/** Starts a guest unless the node has done so. One that does not start is named, and holds up no other. */
+const startAgainStep = (guest: Guest): PlannedStep => ({
+  ...startStep(guest, { seconds: 3 * MINUTE }),
+  name: `start-${guest.vmid}`,
+  says: `Starting ${guestLabel(guest)}, unless it runs`,
+  alone: true,
+  needs: ['reboot'],
+});
+
+/** `drainCommand` moves the guests away. There is none where the cluster has no other node. */
+function assertGuestsMayGoDown(
+  { running, services, named }: NodeGuests,
+  isDownAllowed: boolean,
+  drainCommand: string | undefined,
+  what: string,
+): void {
+  const managed = running.filter(({ vmid }) => services.has(vmid));
+  const remedy = drainCommand ? `move them away first: ${drainCommand}` : 'shut them down first';
+  if (managed.length > 0) fail('conflict', { what, why: `HA runs ${named(managed)} there`, next: remedy });
+  if (running.length > 0 && !isDownAllowed)
+    fail('conflict', {
+      what,
+      why: `Guests would go down: ${named(running)}`,
+      next: `${remedy}; or add down:yes, and they go down with it`,
+    });
+}
+
+/** Returns the guests that the node starts when it boots, also if they are off now. It leaves HA's guests to HA. */
+async function readOnbootGuests(
+  { running, stopped, services }: NodeGuests,
+  { everything }: PlanContext,
+): Promise<readonly Guest[]> {
+  const guests = [...running, ...stopped].filter(({ vmid }) => !services.has(vmid));
+  const details = await mapWithLimit(guests, (guest) => everything.guestDetailFromConfig(guest));
+  return details.filter(({ onboot }) => onboot);
+}
+
+function previewLines(verb: NodePowerVerb, { intent }: NodePowerPlan): readonly string[] {
+  const hasGuests = intent.guests.length > 0;
+  let aboutGuests = 'No guest runs there.';
+  if (hasGuests)
+    aboutGuests =
+      'Its guests are shut down first. One that takes longer than 3 minutes is FORCED OFF: unsaved data is lost.';
+  if (verb === 'shutdown')
+    return [aboutGuests, 'The bot cannot switch it on again: that takes its power button or its management card.'];
+  if (hasGuests) return [aboutGuests, `It ends when ${intent.node} is back and its guests run again.`];
+  return [aboutGuests, `It ends when ${intent.node} is back.`];
+}
+
+function rebootResult(plan: NodePowerPlan, run: RunRecord): CardWithOffers {
+  const { startedAt = 0, endedAt = startedAt, result } = run.steps[0] ?? {};
+  const { name } = plan.target;
+  const seconds = Math.ceil(toSeconds(endedAt - startedAt));
+  const title = `Rebooted: ${name} is back after ${formatDuration(seconds)}`;
+  const lines = [...lateGuestLines(plan, run)];
+  if (plan.intent.guests.length > 0) lines.push('All guests that ran there run again.');
+  else if (countUnplannedStops(result) === 0) lines.push('No guest was down.');
+  if (!plan.intent.emptied) return resultCard(title, run, lines);
+  lines.push(`Next: bring its guests home: {root}node return ${name}`);
+  return { ...resultCard(title, run, lines), offers: [nodeReturnOffer(name)] };
+}
+
+/** Proxmox has no way to keep guests from being started while a node is told to go down. */
+function lateGuestLines({ target }: Plan, { steps }: RunRecord): readonly string[] {
+  const lateGuests = countUnplannedStops(steps[0]?.result);
+  if (lateGuests === 0) return [];
+  const which = lateGuests === 1 ? 'It was started' : 'They were started';
+  return [
+    `${countOf(lateGuests, 'more guest')} went DOWN with it. ${which} after the last check.`,
+    `Next: see what runs: {root}node show node:${target.name}`,
+  ];
+}
+
+function shutdownResult(plan: NodePowerPlan, run: RunRecord): CardWithOffers {
+  const { emptied, guests, sole } = plan.intent;
+  const { name } = plan.target;
+  const lines = [
+    ...lateGuestLines(plan, run),
+    'Its power goes off within minutes: look at it before you unplug anything.',
+  ];
+  if (guests.length > 0) lines.push('Its guests are down until it is on again.');
+  lines.push('Next: when you are done, switch it on at its power button or management card.');
+  if (emptied) lines.push(`Then bring its guests home: {root}node return ${name}`);
+  const state = sole ? 'no longer answers' : 'has left the cluster';
+  return resultCard(`Shut down: ${name} ${state}`, run, lines);
+}

@@ -1,0 +1,52 @@
+import type { Fact } from '../../../src/core/card.ts';
+import type { Guest } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import type { PlannedStep } from '../../../src/core/plan.ts';
+import { isGuestMigrating } from '../../../src/core/pve/remaining-guests.ts';
+import { findHaService } from '../../guest/ha-and-tags.ts';
+import { migrationConcurrency, migrationTimeout, summarizeDowntime } from '../../guest/migration/downtime.ts';
+import { canMigrateConnections } from '../../guest/migration/plan.ts';
+import { assumeNodeReturned, readMigrationFacts } from '../../guest/migration/read-facts.ts';
+import { migrationTargets } from '../../guest/migration/targets.ts';
+import { migrateStep } from '../../operations/migration-step.ts';
+import type { LastDrain } from '../drain/last-drain.ts';
+import { HIDDEN_GUESTS_LABEL } from '../maintenance/guests.ts';
+
+/** Plans the move of one guest back to its node, or says why it stays. One that somebody has moved since stays there. */
+export async function planMoveHome(
+  { vmid, to }: LastDrain['moved'][number],
+  home: string,
+  { guests, up }: { readonly guests: readonly Guest[]; readonly up: ReadonlySet<string> },
+  context: PlanContext,
+): Promise<{ readonly fact: Fact; readonly step?: PlannedStep }> {
+  const guest = guests.find((candidate) => candidate.vmid === vmid);
+  const isVisible = (await context.reader.guests()).some((candidate) => candidate.vmid === vmid);
+  const withFact = (value: string) => {
+    if (!isVisible) return { fact: { label: HIDDEN_GUESTS_LABEL, value: 'come home where they can' } };
+    return { fact: { label: `${vmid} ${guest?.name ?? ''}`.trim(), value } };
+  };
+  if (!guest) return withFact('is gone');
+  if (isGuestMigrating(guest, await context.everything.haServices()))
+    return withFact('is being moved just now, and is left alone');
+  if (guest.node === home) return withFact('is home already');
+  if (guest.node !== to) return withFact(`stays on ${guest.node}: somebody moved it since`);
+  if (!up.has(to)) return withFact(`stays on ${to}, which is unreachable`);
+  if (guest.lock) return withFact(`stays on ${to}: Proxmox is working on it (${guest.lock})`);
+  const [detail, facts, canKeepConnections] = await Promise.all([
+    context.everything.guestDetail(guest),
+    readMigrationFacts(guest, context),
+    guest.type === 'qemu' && canMigrateConnections([to, home], context),
+  ]);
+  const place = migrationTargets(detail, assumeNodeReturned(facts, home)).find((candidate) => candidate.node === home);
+  if (!place) return withFact(`stays on ${to}: ${home} is not there`);
+  const [obstacle] = place.against;
+  if (obstacle) return withFact(`stays on ${to}: ${obstacle.why}`);
+  const managed = findHaService(detail, facts.services) !== undefined;
+  const seconds = migrationTimeout(place, managed);
+  const running = detail.status !== 'stopped';
+  const connections = running && canKeepConnections;
+  const step = migrateStep(detail, { target: home, running, managed, connections, seconds });
+  const { fact } = withFact(`comes home from ${to}, ${summarizeDowntime(detail, place)}`);
+  const beside = migrationConcurrency(detail, place, await context.everything.maxWorkers());
+  return { fact, step: { ...step, name: `move-${vmid}`, beside } };
+}

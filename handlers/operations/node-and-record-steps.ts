@@ -1,0 +1,42 @@
+import type { Json, NodeCall, PlannedStep, RecordWrite, UndoCall } from '../../src/core/plan.ts';
+
+/** These steps are done by the node program, or in the bot's own records. Repeating any of them changes nothing. */
+
+interface StepDetails {
+  /** It is unique within the plan. */
+  readonly name: string;
+  readonly says: string;
+  readonly undo?: readonly UndoCall[];
+  readonly byHand?: readonly string[];
+}
+
+export function nodeProgramStep(call: NodeCall, { name, says, undo, byHand }: StepDetails): PlannedStep {
+  let step: PlannedStep = { name, says, call, probe: { kind: 'node-verb', call }, repeat: 'refused' };
+  if (undo) step = { ...step, undo };
+  if (byHand) step = { ...step, byHand };
+  return step;
+}
+
+export function nodeProgramUndo(call: NodeCall, says: string): UndoCall {
+  return { says, call, probe: { kind: 'node-verb', call }, needsMarker: false };
+}
+
+/** `before` is the value that the undo writes, and null if the record did not exist. */
+export function recordStep(call: RecordWrite, before: Json, { name, says }: StepDetails): PlannedStep {
+  const undoCall: RecordWrite = { ...call, value: before };
+  return {
+    name,
+    says,
+    call,
+    probe: { kind: 'book', call },
+    repeat: 'refused',
+    undo: [
+      {
+        says: 'Restoring the record of the bot',
+        call: undoCall,
+        probe: { kind: 'book', call: undoCall },
+        needsMarker: false,
+      },
+    ],
+  };
+}

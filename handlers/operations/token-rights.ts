@@ -1,0 +1,90 @@
+import type { Guest } from '../../src/core/cluster.ts';
+import type { PlanContext } from '../../src/core/command.ts';
+import { type FailureText, fail } from '../../src/core/failure.ts';
+import { aclGranteeOptions, hasPrivilegeOnPath } from '../../src/core/pve/token-privileges.ts';
+import { awaitLater } from '../../src/core/slices.ts';
+import { attempt } from '../cluster/reading/attempt.ts';
+
+/**
+ * Checks a right of our token while planning. It throws no-privilege when the token lacks the right. It resolves to
+ * undefined when the token has it, and to the reason when the rights cannot be read.
+ */
+type RightCheck = (
+  context: Pick<PlanContext, 'everything'>,
+  guest: Pick<Guest, 'vmid' | 'pool'>,
+  what: string,
+) => Promise<string | undefined>;
+
+/** Proxmox VE 9 wants VM.Replicate on the guest, 8 wants Datastore.Allocate on exactly /storage. */
+export const checkReplicationRight: RightCheck = async (context, { vmid, pool }, what) => {
+  awaitLater(context.everything.permissions());
+  const { major } = await context.everything.version();
+  const refusal = (privilege: string, audit: string, path: string): FailureText => ({
+    what,
+    why: `The bot's token lacks ${privilege} on ${path} (PVE ${major})`,
+    next: `an admin runs on a node: ${grantCommand('BasculeReplicate', `${audit},${privilege}`, path, context.everything.tokenId)}`,
+  });
+  if (major >= 9) {
+    const path = `/vms/${vmid}`;
+    return requirePrivilege(context, 'VM.Replicate', path, pool, refusal('VM.Replicate', 'VM.Audit', path));
+  }
+  const privilege = 'Datastore.Allocate';
+  return requirePrivilege(context, privilege, '/storage', undefined, refusal(privilege, 'Datastore.Audit', '/storage'));
+};
+
+/**
+ * Proxmox lets everybody who may make snapshots roll back as well (VE 8 and 9). The bot wants the narrower privilege, by
+ * which an admin says that rollbacks from chat are wanted at all.
+ */
+export const checkRollbackRight: RightCheck = async (context, { vmid, pool }, what) => {
+  const privilege = 'VM.Snapshot.Rollback';
+  const path = `/vms/${vmid}`;
+  return requirePrivilege(context, privilege, path, pool, {
+    what,
+    why: `Rollbacks are off: the bot's token lacks ${privilege} on ${path}`,
+    next: `if they are wanted, an admin runs on a node: ${grantCommand('BasculeRollback', `VM.Audit,${privilege}`, path, context.everything.tokenId)}`,
+  });
+};
+
+async function requirePrivilege(
+  { everything }: Pick<PlanContext, 'everything'>,
+  privilege: string,
+  path: string,
+  pool: string | undefined,
+  refusal: FailureText,
+): Promise<string | undefined> {
+  const rights = await attempt(() => everything.permissions());
+  if ('failed' in rights) return rights.failed;
+  if (rights.value.size === 0) return 'the token cannot read its own rights';
+  if (isGranted(rights.value, privilege, path, pool)) return undefined;
+  return fail('no-privilege', refusal);
+}
+
+/** Rights that cannot be read count as missing. */
+export async function tokenHasPrivilege(
+  { everything }: Pick<PlanContext, 'everything'>,
+  privilege: string,
+  path: string,
+  pool?: string,
+): Promise<boolean> {
+  const rights = await attempt(() => everything.permissions());
+  return 'value' in rights && isGranted(rights.value, privilege, path, pool);
+}
+
+/** A pool adds to the rights on its guests. */
+function isGranted(
+  rights: ReadonlyMap<string, ReadonlySet<string>>,
+  privilege: string,
+  path: string,
+  pool: string | undefined,
+): boolean {
+  const poolRights = pool ? rights.get(`/pool/${pool}`) : undefined;
+  return hasPrivilegeOnPath(rights, path, privilege) || Boolean(poolRights?.has(privilege));
+}
+
+/** Gives `/vms` for `/vms/103`. */
+const topPathOf = (path: string): string => `/${path.split('/')[1] ?? ''}`;
+
+/** The role is granted where the other roles are: on the guest alone it would replace them there. */
+const grantCommand = (role: string, privileges: string, path: string, tokenId: string | undefined): string =>
+  `pveum role add ${role} --privs ${privileges}; pveum acl modify ${topPathOf(path)} --roles ${role} ${aclGranteeOptions(tokenId)}`;

@@ -1,0 +1,65 @@
+import { closest } from 'fastest-levenshtein';
+import { NEWS_KINDS } from '../../src/core/news.ts';
+import { DAY, MINUTE } from '../../src/core/time-units.ts';
+import { checkTimeText, defineOption, durationReader, quoteTyped } from './define.ts';
+
+export const alertIdOption = defineOption<string>({
+  summary: 'Id of the alert, as its card shows it',
+  example: 'id:…',
+  completes: 'incident',
+  read: (text) => {
+    if (/^[a-z0-9]{4,40}$/i.test(text)) return { value: text.toLowerCase() };
+    return { problem: `${quoteTyped(text)} is not the id of an alert` };
+  },
+});
+
+/** The value is in seconds, or means until the next morning. */
+export const snoozeForOption = defineOption<number | 'morning'>({
+  summary: 'How long: 1h, 30min, 2d, or morning',
+  example: 'for:1h',
+  takes: 'words',
+  read: (text) => {
+    if (text.toLowerCase() === 'morning') return { value: 'morning' };
+    return durationReader(MINUTE, 14 * DAY)(text);
+  },
+});
+
+/** The value is in seconds. */
+export const silenceForOption = defineOption({
+  summary: 'How long; default: with no end, which needs a reason and stays in the daily report',
+  example: 'for:4h',
+  takes: 'words',
+  read: durationReader(MINUTE, 366 * DAY),
+});
+
+/** The value stays as typed, since only the command knows the cluster's zone. */
+export const untilTimeOption = defineOption<string>({
+  summary: 'Or until when: 18:00, or 2026-01-10 18:00',
+  example: 'until:18:00',
+  takes: 'words',
+  read: (text) => checkTimeText(text, 'future'),
+});
+
+/** A kind of incident, as its card and `alert show` name it. */
+export const alertKindOption = defineOption<string>({
+  summary: 'Kind of alert, for example backup-failed',
+  example: 'kind:backup-failed',
+  read: (text) => {
+    const word = text.toLowerCase().replaceAll(' ', '-');
+    if (NEWS_KINDS.some((name) => name === word)) return { value: word };
+    // `backup` is no kind, and begins five: a guess would silence one of them only.
+    const alike = NEWS_KINDS.filter((name) => name.split('-').includes(word.replace(/s$/, '')));
+    const problem = `${quoteTyped(text)} is not a kind of alert`;
+    if (alike.length > 1) return { problem: `${problem}; there are ${alike.join(', ')}` };
+    return { problem: `${problem}; the nearest is ${alike[0] ?? closest(word, NEWS_KINDS)}` };
+  },
+});
+
+export const silenceIdOption = defineOption<string>({
+  summary: 'Id of the silence, as alert list shows it',
+  example: 'id:…',
+  read: (text) => {
+    if (/^s[a-z0-9]{4,12}$/i.test(text)) return { value: text.toLowerCase() };
+    return { problem: `${quoteTyped(text)} is not the id of a silence` };
+  },
+});

@@ -1,0 +1,81 @@
+import type { CommandOption } from '../../src/core/command.ts';
+import { DAY, MINUTE } from '../../src/core/time-units.ts';
+import { defineOption, durationReader, patternReader, quoteTyped } from './define.ts';
+
+/** These options name people and requests, and say why and for how long. */
+
+/** A person is named by mention, name or id. `findPerson` says who that is. */
+export const personOption = defineOption<string>({
+  summary: 'Who: a mention, or the name in the config',
+  example: 'person:…',
+  completes: 'person',
+  read: (text) => {
+    if (text.length > 80) return { problem: 'person is longer than 80 characters' };
+    return { value: text };
+  },
+});
+
+/** A person; by default the one who typed the command. A command that takes something away never uses this. */
+export const meOrPersonOption: CommandOption<string> = { ...personOption, defaultsToAsker: true };
+
+/** Each of the people is named by mention, name or id. */
+export const peopleOption = defineOption<readonly string[]>({
+  summary: 'Who gets SSH access with their GitHub keys: mentions or names, separated by commas',
+  example: 'person:…',
+  completes: 'person',
+  read: (text) => {
+    const names = text.split(/[,;\s]+/).filter((name) => name !== '');
+    if (names.length === 0) return { problem: 'person names nobody' };
+    if (names.length > 10) return { problem: `${names.length} people are named, 10 are allowed` };
+    return { value: [...new Set(names)] };
+  },
+});
+
+/** The value is in seconds. The plan compares it with the limit of the config, and names that limit. */
+export const expiresOption = defineOption({
+  summary: 'How long it lasts',
+  example: 'expires:2h',
+  takes: 'words',
+  read: durationReader(MINUTE, 100 * 365 * DAY),
+});
+
+/** The id of a request is also the id of its run. */
+export const requestIdOption = defineOption<string>({
+  summary: 'Id of the request, as its card shows it',
+  example: 'id:…',
+  completes: 'request',
+  read: patternReader(/^[A-Za-z0-9][A-Za-z0-9_.:-]{0,79}$/, 'a request id'),
+});
+
+const SEEN_EXAMPLE = 'the provider panel says it is powered off';
+
+/** Words that were copied from a card or the manual do not say what somebody saw. */
+export const isSeenExample = (text: string): boolean => plainWords(text) === plainWords(SEEN_EXAMPLE);
+const plainWords = (text: string): string =>
+  text
+    .toLowerCase()
+    .replaceAll(/[^\p{L}\p{N}]+/gu, ' ')
+    .trim();
+
+/** The audit keeps a person's own words, since a bare yes would say nothing to somebody who reads it later. */
+export const seenOption = defineOption<string>({
+  summary: 'What you saw that proves that its node is off: power, remote management, provider panel',
+  example: `seen:"${SEEN_EXAMPLE}"`,
+  takes: 'line',
+  read: (text) => {
+    if (text.length > 200) return { problem: `seen has ${text.length} characters, 200 are allowed` };
+    const words = plainWords(text);
+    if (words.length >= 10 && words.includes(' ')) return { value: text };
+    return { problem: `${quoteTyped(text)} does not say what you saw, and where` };
+  },
+});
+
+export const reasonOption = defineOption<string>({
+  summary: 'Why, in a few words',
+  example: 'reason:"disk is being replaced"',
+  takes: 'line',
+  read: (text) => {
+    if (text.length > 200) return { problem: `the reason has ${text.length} characters, 200 are allowed` };
+    return { value: text };
+  },
+});

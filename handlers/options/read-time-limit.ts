@@ -1,0 +1,28 @@
+import { readDuration } from '../../src/core/text/read-duration.ts';
+import { toMs } from '../../src/core/time-units.ts';
+import { readTime, type TimeContext } from './read-time.ts';
+
+/** This is either the text before a time limit and its `end` in epoch milliseconds, or what is wrong with the limit. */
+export type TextWithTimeLimit =
+  | { readonly text: string; readonly end?: number }
+  | { readonly wanted: string; readonly problem: string };
+
+/**
+ * Splits a time limit off the end of a text: `maintenance until 18:00`, `broken disk for 2 hours`. Words that only look
+ * like one, as in `until Oscar is back` or `for the upgrade`, stay part of the text.
+ */
+export function splitOffTimeLimit(text: string, context: Omit<TimeContext, 'side'>): TextWithTimeLimit {
+  const [, before = '', word, wanted = ''] =
+    /^(.*?)[\s,]*\b(until|till|for) ((?:(?!\b(?:until|till|for) ).)+)$/i.exec(text) ?? [];
+  if (word === undefined) return { text };
+  if (word.toLowerCase() === 'for') {
+    const seconds = readDuration(wanted);
+    if (seconds === undefined) return { text };
+    return { text: before, end: context.now + toMs(seconds) };
+  }
+  const time = readTime(wanted, { ...context, side: 'future' });
+  if ('value' in time) return { text: before, end: time.value };
+  const looksLikeTime = !time.problem.startsWith('is not a time') || /^\d+[:.-]\d/.test(wanted);
+  if (looksLikeTime) return { wanted, problem: time.problem };
+  return { text };
+}

@@ -1,0 +1,43 @@
+import { SCHEDULED_SNAPSHOT_NAME } from '../../src/core/defaults.ts';
+import { AUTOSNAP_NAME } from '../guest/snapshots.ts';
+import { defineOption, type OptionReading, quoteTyped } from './define.ts';
+
+/** Proxmox reads the name as a pve-configid, in which upper and lower case differ. */
+function readSnapshot(text: string): OptionReading<string> {
+  if (text.length > 40) return { problem: `the snapshot's name has ${text.length} characters, 40 are allowed` };
+  if (/^[a-z][a-z0-9_-]+$/i.test(text)) return { value: text };
+  return { problem: `${quoteTyped(text)} is not a snapshot's name: a letter, then at least one letter, digit, - or _` };
+}
+
+export const snapshotOption = defineOption<string>({
+  summary: 'Name of the snapshot',
+  example: 'snapshot:…',
+  completes: 'snapshot',
+  read: readSnapshot,
+});
+
+/** It refuses names that Proxmox uses itself, or that a schedule would take for its own and delete. */
+export const newSnapshotOption = defineOption<string>({
+  summary: 'Name of the new snapshot: 2 to 40 letters, digits, - and _, a letter first',
+  example: 'snapshot:before-upgrade',
+  read: (text) => {
+    if (['current', 'pending', 'vzdump'].includes(text.toLowerCase()))
+      return { problem: `${quoteTyped(text)} is a name that Proxmox uses itself` };
+    if (AUTOSNAP_NAME.test(text))
+      return { problem: `${quoteTyped(text)} looks like a name of proxmox-autosnap, which would delete it` };
+    if (SCHEDULED_SNAPSHOT_NAME.test(text)) return { problem: `${quoteTyped(text)} is a name for scheduled snapshots` };
+    return readSnapshot(text);
+  },
+});
+
+export const descriptionOption = defineOption<string>({
+  summary: 'What it is for, in a few words',
+  example: 'description:"before v2"',
+  takes: 'line',
+  read: (text) => {
+    if (text.length > 200) return { problem: `the description has ${text.length} characters, 200 are allowed` };
+    if (/bascule:/i.test(text))
+      return { problem: 'the description contains "bascule:", the mark of what the bot created' };
+    return { value: text };
+  },
+});

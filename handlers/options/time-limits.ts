@@ -1,0 +1,47 @@
+import type { CardTime } from '../../src/core/card.ts';
+import type { Defaults } from '../../src/core/defaults.ts';
+import { fail } from '../../src/core/failure.ts';
+import type { Grant } from '../../src/core/kept-records.ts';
+import { parseStamp } from '../../src/core/plan.ts';
+import { formatAge, formatIsoDateTimeWithZone, formatWeekday } from '../../src/core/text/format.ts';
+import { DAY, HOUR, MINUTE } from '../../src/core/time-units.ts';
+
+/** This file says how long access lasts, and how its end is shown. */
+
+/** Returns seconds; by default those of the config. It throws bad-input when they are more than the config allows. */
+export function requireTimeLimit(expires: number | undefined, { ssh }: Pick<Defaults, 'ssh'>, what: string): number {
+  const seconds = expires ?? ssh.lease;
+  if (seconds <= ssh.longest) return seconds;
+  return fail('bad-input', {
+    what,
+    why: `${formatAge(seconds)} is longer than the config allows: ${formatAge(ssh.longest)} (house.ssh.longest)`,
+    next: `ask for at most expires:${durationAsTyped(ssh.longest)}`,
+  });
+}
+
+/** Writes seconds as an option takes them: `30d`, `90m`. */
+export function durationAsTyped(seconds: number): string {
+  if (seconds % DAY === 0) return `${seconds / DAY}d`;
+  if (seconds % HOUR === 0) return `${seconds / HOUR}h`;
+  if (seconds % MINUTE === 0) return `${seconds / MINUTE}m`;
+  return `${seconds}s`;
+}
+
+/**
+ * Writes `Sat 2026-11-21 18:30 CET`. Year and zone are named, since access lasts for days and people are in other
+ * zones.
+ */
+export const fullDateText = (at: number, zone: string): string =>
+  `${formatWeekday(at, zone)} ${formatIsoDateTimeWithZone(at, zone)}`;
+
+/** Gives that time for a line of a card, where each reader sees it in their own zone. */
+export const fullDateMoment = (at: number, zone: string): CardTime => ({ at, text: fullDateText(at, zone) });
+
+export const fullDateOfStamp = (stamp: string, zone: string): string => fullDateText(parseStamp(stamp), zone);
+
+/** Writes `until Sat …`, `ENDED Sat …` or `with no end`. */
+export function describeTimeLimit({ until }: Pick<Grant, 'until'>, now: number, zone: string): string {
+  if (until === undefined) return 'with no end';
+  const end = fullDateOfStamp(until, zone);
+  return parseStamp(until) > now ? `until ${end}` : `ENDED ${end}`;
+}

@@ -1,0 +1,183 @@
+import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import {
+  GITHUB_LINK_RECORDS,
+  type GithubLink,
+  GRANT_RECORDS,
+  type Grant,
+  githubLinkSchema,
+  grantSchema,
+  readRecords,
+} from '../../../src/core/kept-records.ts';
+import type { PlanRisk } from '../../../src/core/plan.ts';
+import { recordStep } from '../../operations/node-and-record-steps.ts';
+import { defineOption } from '../../options/index.ts';
+import { describeGithubKey, githubKeyRisks, requirePerson } from '../../ssh/github/linked-people.ts';
+import { linuxAccountName } from '../../ssh/grants/steps.ts';
+
+/** This file plans the link of a person to a GitHub login, by itself or with the first access that needs it. */
+
+export const githubLoginOption = defineOption<string>({
+  summary: 'Their login on GitHub',
+  example: 'github:…',
+  // `@nina`, `https://github.com/nina/` and `github.com/nina.keys` are how people copy it.
+  read: (text) => {
+    const login = text
+      .replace(/^(?:https?:\/\/)?(?:www\.)?github\.com\//i, '')
+      .replace(/(?:\.(?:keys|gpg))?(?:[/?#].*)?$/i, '')
+      .replace(/^@/, '');
+    if (/^[a-z0-9](?:[a-z0-9_-]{0,38})$/i.test(login)) return { value: login };
+    return { problem: 'github is a login: letters, digits and hyphens, at most 39' };
+  },
+});
+
+export interface LinkOptions {
+  readonly person: string;
+  readonly github: string;
+  readonly name?: string | undefined;
+}
+
+export type GithubLinkIntent = {
+  readonly login: string;
+  readonly githubId: number;
+  readonly user: string;
+  readonly keys: readonly string[];
+  /** They ask for it themselves, and so may prove it. */
+  readonly own: boolean;
+};
+
+/** Policies read this risk: a person who is linked already cannot change that by a proof alone. */
+export const RELINK_RISK = 'relink';
+
+/** Throws when the person cannot be linked like that, and says why. */
+export async function planGithubLink(wanted: LinkOptions, context: PlanContext): Promise<PlanBody<GithubLinkIntent>> {
+  const { kept, reader, root, asker } = context;
+  const who = await requirePerson(wanted.person, context, `Nobody was linked to ${wanted.github}`);
+  const what = `${who.name} was not linked to ${wanted.github}`;
+  const [links, grants] = await Promise.all([
+    readRecords(kept, GITHUB_LINK_RECORDS, githubLinkSchema),
+    readRecords(kept, GRANT_RECORDS, grantSchema),
+  ]);
+  const before = links.find(({ person }) => person === who.id);
+  assertConfigAllowsLink(who, before, wanted, what);
+  const seen = await context.github.keys(wanted.github);
+  if (!seen.fresh) {
+    fail('unavailable', {
+      what,
+      why: `GitHub must confirm the login first: ${seen.stale ?? 'no answer'}`,
+      next: 'try again when GitHub answers',
+    });
+  }
+  const ownLinks = (await kept.entries(GITHUB_LINK_RECORDS)).filter(
+    ({ value }) => (value as unknown as GithubLink).person === who.id,
+  );
+  const current = ownLinks.find(({ key }) => key === who.id)?.value ?? null;
+  // A link has another key if it was written before the person was listed.
+  const formerLinks = ownLinks.filter(({ key }) => key !== who.id);
+  const user = linuxAccountName(seen.login, wanted.name);
+  await assertNotTaken({ login: seen.login, id: seen.id, user, person: who.id }, links, grants, context, what);
+  let link: GithubLink = { person: who.id, login: seen.login, githubId: seen.id };
+  if (user !== seen.login.toLowerCase()) link = { ...link, name: user };
+  if (before && before.login === link.login && before.githubId === link.githubId && before.name === link.name)
+    fail('conflict', {
+      what,
+      why: 'They are linked like that already',
+      next: `nothing to do; ${root}ssh keys person:${who.id} shows their keys`,
+    });
+  return {
+    target: { kind: 'person', id: who.id, name: who.name, identity: String(seen.id) },
+    title: `Link ${who.name} to ${seen.login} on GitHub`,
+    intent: {
+      login: seen.login,
+      githubId: seen.id,
+      user,
+      keys: seen.keys.map(describeGithubKey),
+      own: who.id === asker.id,
+    },
+    guards: [{ code: `github:${seen.id}`, says: `${seen.login} is GitHub account ${seen.id}` }],
+    observations: seen.refused.map(({ fingerprint, type, why }) => ({
+      label: 'Key not used',
+      value: `${fingerprint ?? type}: ${why}`,
+    })),
+    risks: [...relinkRisks(before, link, grants), ...githubKeyRisks(seen)],
+    steps: [
+      ...formerLinks.map(({ shelf, key, value }) =>
+        recordStep({ shelf, key, value: null }, value, { name: `unlink ${key}`, says: `Removing the link of ${key}` }),
+      ),
+      recordStep({ shelf: GITHUB_LINK_RECORDS, key: who.id, value: { ...link } }, current, {
+        name: 'link',
+        says: `Linking ${who.name} to ${seen.login}`,
+      }),
+    ],
+    reserves: [`person/${reader.name}/${who.id}`, `login/${reader.name}/${seen.login.toLowerCase()}`],
+    // These locks hold across clusters, since a login and a Linux name belong to one person.
+    locks: [`link/${who.id}`, `login/${seen.id}`, `name/${user}`],
+  };
+}
+
+/** The config wins over what was linked in chat, so a link beside it would do nothing. */
+function assertConfigAllowsLink(
+  who: { readonly id: string; readonly name: string; readonly github?: string },
+  before: GithubLink | undefined,
+  wanted: LinkOptions,
+  what: string,
+): void {
+  if (who.github === undefined || who.github.toLowerCase() === before?.login.toLowerCase()) return;
+  if (who.github.toLowerCase() !== wanted.github.toLowerCase())
+    fail('conflict', {
+      what,
+      why: `The config links ${who.name} to ${who.github}, and the config wins`,
+      next: `an admin changes github: in the config, under people: ${who.id}:`,
+    });
+  if (wanted.name === undefined)
+    fail('conflict', {
+      what,
+      why: 'The config links them like that already',
+      next: 'nothing to do; to change the name of their Linux accounts, add name:',
+    });
+}
+
+/** A login, an account and a Linux name belong to one person each. */
+async function assertNotTaken(
+  wanted: { readonly login: string; readonly id: number; readonly user: string; readonly person: string },
+  links: readonly GithubLink[],
+  grants: readonly Grant[],
+  { people, root }: PlanContext,
+  what: string,
+): Promise<void> {
+  const others = (await people()).filter(({ id }) => id !== wanted.person);
+  const linked = links.filter(({ person }) => person !== wanted.person);
+  const owner =
+    others.find(({ github }) => github?.toLowerCase() === wanted.login.toLowerCase())?.name ??
+    [...linked, ...grants].find(({ githubId, person }) => githubId === wanted.id && person !== wanted.person)?.person;
+  if (owner !== undefined) {
+    fail('conflict', {
+      what,
+      why: `${wanted.login} is already linked to ${owner}`,
+      next: `call both, do not ask in chat: one of them is wrong. ${root}person remove removes a link`,
+    });
+  }
+  const accountNameOf = (id: string, login: string) =>
+    linked.find(({ person }) => person === id)?.name ?? login.toLowerCase();
+  const namesake = others.find(({ id, github }) => github !== undefined && accountNameOf(id, github) === wanted.user);
+  if (namesake) {
+    fail('conflict', {
+      what,
+      why: `The Linux accounts of ${namesake.name} are called ${wanted.user}`,
+      next: `choose another name: ${root}person add person:${wanted.person} github:${wanted.login} name:…`,
+    });
+  }
+}
+
+function relinkRisks(before: GithubLink | undefined, link: GithubLink, grants: readonly Grant[]): readonly PlanRisk[] {
+  const otherAccountGrant = grants.find(({ person, githubId }) => person === link.person && githubId !== link.githubId);
+  const earlier = before ?? otherAccountGrant;
+  if (!earlier || (earlier.githubId === link.githubId && before?.name === link.name && !otherAccountGrant)) return [];
+  const name = before?.name ? `, as ${before.name}` : '';
+  return [
+    {
+      code: RELINK_RISK,
+      says: `They were ${earlier.login} before (account ${earlier.githubId})${name}. Access that was granted then stays until it is removed.`,
+    },
+  ];
+}

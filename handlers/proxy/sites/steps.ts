@@ -1,0 +1,65 @@
+import { type NodeCall, type PlannedStep, RUN_MARKER } from '../../../src/core/plan.ts';
+import { MINUTE } from '../../../src/core/time-units.ts';
+import { nodeProgramStep, nodeProgramUndo } from '../../operations/node-and-record-steps.ts';
+
+/** The node program does these steps inside the proxy's container. */
+
+export interface ProxyLocation {
+  readonly cluster: string;
+  readonly node: string;
+  readonly vmid: number;
+  readonly mac?: string | undefined;
+}
+
+export interface NewSite {
+  readonly domain: string;
+  readonly guest: number;
+  /** The MAC address of the guest. */
+  readonly owner: string;
+  readonly address: string;
+  readonly port: number;
+  readonly template: { readonly text: string; readonly https: boolean };
+}
+
+function proxyCall(
+  { cluster, node, vmid, mac }: ProxyLocation,
+  verb: string,
+  args: NodeCall['args'],
+  seconds: number,
+): NodeCall {
+  const container: NodeCall['args'] = mac ? { vmid, mac } : { vmid };
+  return { cluster, node, verb, args: { ...container, ...args }, seconds };
+}
+
+/** The marker makes it remove only what that run published. */
+export const removeSiteCall = (proxy: ProxyLocation, domain: string, marker: string): NodeCall =>
+  proxyCall(proxy, 'proxy.remove', { domain, marker }, 2 * MINUTE);
+
+/** Such a call has no dry run, since the certificate is not there yet. */
+export const needsCertificate = ({ args }: NodeCall): boolean => args['https'] === true;
+
+/** The site is published over http first, since that is how the certificate is fetched, and then over https. */
+export function publishSiteSteps(proxy: ProxyLocation, site: NewSite): readonly PlannedStep[] {
+  const { domain, guest, owner, address, port, template } = site;
+  const write = (https: boolean): NodeCall => ({
+    ...proxyCall(
+      proxy,
+      'proxy.site',
+      { domain, marker: RUN_MARKER, guest, owner, address, port, template: template.text, https },
+      2 * MINUTE,
+    ),
+    asIs: ['template'],
+  });
+  const http = nodeProgramStep(write(false), {
+    name: 'site',
+    says: `Adding ${domain} to nginx`,
+    undo: [nodeProgramUndo(removeSiteCall(proxy, domain, RUN_MARKER), `Removing ${domain} from nginx`)],
+  });
+  if (!template.https) return [http];
+  const certificate = nodeProgramStep(proxyCall(proxy, 'proxy.certificate', { domain }, 5 * MINUTE), {
+    name: 'certificate',
+    says: `Getting a certificate for ${domain}`,
+  });
+  const https = nodeProgramStep(write(true), { name: 'https', says: `Switching ${domain} to https` });
+  return [http, { ...certificate, goesWith: 'site' }, { ...https, goesWith: 'site' }];
+}

@@ -1,0 +1,56 @@
+import type { Guest, GuestDetail } from '../../../src/core/cluster.ts';
+import type { PlanContext, ReadContext } from '../../../src/core/command.ts';
+import type { ProxyRules } from '../../../src/core/defaults.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { WebSites } from '../../../src/core/nodes.ts';
+import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
+import { bareIp } from '../../guest/address.ts';
+
+/** The container that serves the web sites of the others, as the config names it. */
+export interface WebProxy {
+  readonly rules: ProxyRules;
+  readonly guest: Guest;
+  /** `101 proxy` */
+  readonly label: string;
+  /** The sites and server names that its nginx has now. */
+  readonly nginx: WebSites;
+}
+
+type Context = Pick<PlanContext | ReadContext, 'reader' | 'nodes' | 'defaults'>;
+
+export async function readWebProxy({ reader, nodes, defaults }: Context, what: string): Promise<WebProxy> {
+  const rules = defaults.proxy;
+  if (!rules)
+    return fail('unavailable', {
+      what,
+      why: `The config of ${reader.name} names no reverse proxy`,
+      next: 'ask an admin to set house.proxy in the config: its container and a template',
+    });
+  const guests = await withRefusalTitle(what, () => reader.guests());
+  const guest = guests.find(({ type, vmid }) => type === 'lxc' && vmid === rules.vmid);
+  if (!guest)
+    return fail('not-found', {
+      what,
+      why: 'The container of the reverse proxy is gone, or you may not see it',
+      next: 'ask an admin, who checks house.proxy in the config',
+    });
+  const label = `${guest.vmid} ${guest.name}`;
+  assertSiteGuestRuns(guest, `The proxy ${label}`, what);
+  if (!nodes.has(guest.node))
+    fail('unavailable', {
+      what,
+      why: `The bot has no SSH access to ${guest.node}, where the proxy ${label} runs`,
+      next: 'give the bot access: bascule setup node prints how',
+    });
+  const nginx = await withRefusalTitle(what, () => nodes.webSites(guest.node, guest.vmid));
+  return { rules, guest, label, nginx };
+}
+
+export function assertSiteGuestRuns({ status, vmid }: Guest, name: string, what: string): void {
+  if (status !== 'running')
+    fail('conflict', { what, why: `${name} is ${status}`, next: `start it first: {root}ct start vmid:${vmid}` });
+}
+
+/** nginx reaches a container at this address. It is undefined when the container has no fixed one. */
+export const fixedIpv4Address = ({ networks }: Pick<GuestDetail, 'networks'>): string | undefined =>
+  networks.map(({ ip }) => bareIp(ip)).find((ip) => ip !== undefined);

@@ -1,0 +1,189 @@
+import type { BackupStorage, GuestDetail, HaPlacement, Membership } from '../../../src/core/cluster.ts';
+import type { ReadContext } from '../../../src/core/command.ts';
+import type { KeepOffOrder } from '../../../src/core/keep-off.ts';
+import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
+import { isRealSyncTime, type ReplicationHealth, replicationHealth } from '../../../src/core/pve/replication-health.ts';
+import { allInSlices, mapWithLimit } from '../../../src/core/slices.ts';
+import type { SystemReport } from '../../../src/core/systems.ts';
+import { formatDateAndTime } from '../../../src/core/text/format.ts';
+import { toMs, toSeconds } from '../../../src/core/time-units.ts';
+import { findZfsCopyReport, type ZfsCopyReport } from '../../../src/core/zfs-copies.ts';
+import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import { type FailoverFacts, readFailoverFacts } from '../../failover/ha-forecast.ts';
+import { newestUsableBackup } from '../../guest/backups.ts';
+import { findHaService, haSid } from '../../guest/ha-and-tags.ts';
+import { addStoredFiles } from '../../guest/placement/files.ts';
+
+/** The recovery plan is made from this state, all of which is read from the running cluster. */
+
+export type RecoverySources = Pick<ReadContext, 'reader' | 'clock' | 'zone' | 'sites' | 'bot'>;
+
+export interface RecoveryGuest {
+  readonly detail: GuestDetail;
+  /** Where HA may start it. It is undefined where HA does not start it. */
+  readonly home?: Pick<HaPlacement, 'nodes' | 'strict'>;
+  /** How current the copy on each node is: `copied every 5 min`. A node is missing where it has no copy, or the disks are shared. */
+  readonly copies: ReadonlyMap<string, string>;
+  /** Replication jobs that run, by id. */
+  readonly jobs: readonly string[];
+  /** Why its settings could not be read: mostly its node is away. Then `detail` has no disks. */
+  readonly unread?: string;
+  /** Storage with its newest usable backup, and when that was made, epoch seconds. */
+  readonly backup?: { readonly storage: string; readonly at: number };
+}
+
+export interface RecoveryState {
+  /** Nodes that must stay off now, since they hold lost changes. */
+  readonly keepOff?: readonly KeepOffOrder[];
+  readonly cluster: string;
+  /** The person whose view of the guests this is. It is undefined for all guests that the bot sees. */
+  readonly seenBy?: string;
+  /** Epoch milliseconds. */
+  readonly at: number;
+  readonly zone: string;
+  readonly membership: Membership;
+  readonly holdings: FailoverFacts;
+  readonly sites: RecoverySources['sites'];
+  readonly bot: RecoverySources['bot'];
+  /** Guests that run, or start with their node. */
+  readonly members: readonly RecoveryGuest[];
+  /** So many guests are off and stay so. */
+  readonly off: number;
+  /** HA restarts nothing, whatever is under it. */
+  readonly disarmed: boolean;
+  readonly places: readonly BackupStorage[];
+  /** Why the storages for backups could not be read. */
+  readonly placesUnread?: string;
+  readonly systems: readonly SystemReport[];
+  /** The copies that Proxmox does not make. */
+  readonly sent?: ZfsCopyReport;
+}
+
+export async function readRecoveryState(
+  { reader, clock: { now }, zone, sites, bot }: RecoverySources,
+  systems: RecoveryState['systems'] = [],
+  sent = findZfsCopyReport(systems),
+): Promise<RecoveryState> {
+  const guests = await reader.guests();
+  const [membership, services, homes, manager, holdings, places] = await Promise.all([
+    reader.membership(),
+    reader.haServices(),
+    reader.haPlacements(),
+    reader.haManager(),
+    readFailoverFacts(
+      reader,
+      guests.map(({ node }) => node),
+    ),
+    attempt(() => reader.backupStorages()),
+  ]);
+  const [copies, backups, configured] = await Promise.all([
+    copyTexts({ reader, zone }, holdings, toSeconds(now())),
+    newestBackups(reader, holdings),
+    mapWithLimit(guests, async (guest) => {
+      const detail = await attempt(() => reader.guestDetailFromConfig(guest));
+      if ('failed' in detail) return { detail: { ...guest, ...UNREAD_SETTINGS }, unread: detail.failed };
+      return { detail: detail.value };
+    }),
+  ]);
+  const jobsOf = Map.groupBy(holdings.jobs, ({ guest }) => guest);
+  const homesOf = Map.groupBy(homes, ({ sid }) => sid);
+  const toRecover = configured.filter(({ detail }) => detail.status !== 'stopped' || detail.onboot);
+  return {
+    cluster: reader.name,
+    at: now(),
+    zone,
+    membership,
+    holdings: await addStoredFiles(
+      holdings,
+      toRecover.map(({ detail }) => detail),
+      reader,
+    ),
+    sites: sites.map(({ name, nodes }) => ({ name, nodes: nodes.filter((node) => isMember(membership, node)) })),
+    bot,
+    systems,
+    sent,
+    members: toRecover.map(({ detail, unread }): RecoveryGuest => {
+      const { vmid } = detail;
+      const service = findHaService(detail, services);
+      const home = homesOf.get(haSid(detail))?.[0] ?? { nodes: [], strict: false };
+      return {
+        detail,
+        home: service?.requested === 'started' ? home : undefined,
+        copies: copies.get(vmid) ?? new Map(),
+        jobs: (jobsOf.get(vmid) ?? []).filter((job) => !job.disabled).map(({ id }) => id),
+        backup: backups.get(vmid),
+        unread,
+      };
+    }),
+    off: configured.length - toRecover.length,
+    disarmed: manager.disarmed,
+    places: answerOf(places) ?? [],
+    placesUnread: 'failed' in places ? places.failed : undefined,
+  };
+}
+
+/** These stand in for the settings of a guest that could not be read. With `onboot` it is part of the plan. */
+const UNREAD_SETTINGS = {
+  protection: false,
+  onboot: true,
+  unprivileged: true,
+  description: '',
+  digest: '',
+  networks: [],
+  volumes: [],
+} as const;
+
+const isMember = ({ members }: Membership, node: string): boolean =>
+  members.some(({ name }) => name.toLowerCase() === node.toLowerCase());
+
+/** The keys are the vmid and then the node. The text of a copy that is not kept current says when it was made. */
+async function copyTexts(
+  { reader, zone }: Pick<RecoverySources, 'reader' | 'zone'>,
+  { jobs, nodes }: FailoverFacts,
+  now: number,
+): Promise<ReadonlyMap<number, ReadonlyMap<string, string>>> {
+  const onlineNodes = nodes.filter(({ online }) => online);
+  const answers = await allInSlices(onlineNodes, ({ name }) => attempt(() => reader.replicationState(name)));
+  const states = new Map(
+    answers.flatMap((answer) => answerOf(answer) ?? []).map((state) => [state.id, state] as const),
+  );
+  const texts = new Map<number, Map<string, string>>();
+  for (const job of jobs) {
+    const state = states.get(job.id);
+    const health = state && replicationHealth({ ...job, ...state }, now);
+    const byNode = texts.get(job.guest) ?? new Map<string, string>();
+    byNode.set(job.target, copyText(job.schedule, health, state?.lastSync ?? 0, zone));
+    texts.set(job.guest, byNode);
+  }
+  return texts;
+}
+
+function copyText(schedule: string, health: ReplicationHealth | undefined, lastSync: number, zone: string): string {
+  // Only the guest's own node knows the state of the job, and it did not answer.
+  if (health === undefined) return `copied ${describeSchedule(schedule)} if all went well`;
+  if (health === 'ok' || health === 'running') return `copied ${describeSchedule(schedule)}`;
+  if (!isRealSyncTime(lastSync)) return 'not copied yet';
+  return `LATE: last copied ${formatDateAndTime(toMs(lastSync), zone)}`;
+}
+
+/** Each storage is asked once, by a node that has it. */
+async function newestBackups(
+  reader: RecoverySources['reader'],
+  { nodes, storages }: FailoverFacts,
+): Promise<ReadonlyMap<number, { readonly storage: string; readonly at: number }>> {
+  const asked = new Map<string, { readonly node: string; readonly id: string }>();
+  // Only shared storages count: a backup on the node itself is lost with it.
+  for (const { name } of nodes)
+    for (const { id, shared, active, content } of storages.get(name) ?? [])
+      if (active && shared && content.includes('backup') && !asked.has(id)) asked.set(id, { node: name, id });
+  const lists = await Promise.all(
+    [...asked.values()].map(({ node, id }) => attempt(() => reader.storedBackups(node, id))),
+  );
+  const all = lists.flatMap((list) => answerOf(list) ?? []);
+  const newest = new Map<number, { readonly storage: string; readonly at: number }>();
+  for (const [vmid, own] of Map.groupBy(all, (backup) => backup.vmid)) {
+    const best = newestUsableBackup(own);
+    if (best) newest.set(vmid, { storage: best.storage, at: best.at });
+  }
+  return newest;
+}

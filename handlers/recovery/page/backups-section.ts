@@ -1,0 +1,86 @@
+import type { BackupStorage } from '../../../src/core/cluster.ts';
+import { inSlices } from '../../../src/core/slices.ts';
+import { formatDateAndTime } from '../../../src/core/text/format.ts';
+import { toMs } from '../../../src/core/time-units.ts';
+import { bindMountWarning } from '../../cards/bind-mounts.ts';
+import type { RecoveryGuest, RecoveryState } from '../forecast/cluster-state.ts';
+import { code, type DocumentBlock, type DocumentText, strong } from './document.ts';
+
+/** This section says where the backups are, what it takes to read them, and which is the newest of each guest. */
+export async function backupsSection(state: RecoveryState): Promise<readonly DocumentBlock[]> {
+  const { places, placesUnread, members } = state;
+  const blocks: DocumentBlock[] = [{ heading: 'Backups', level: 2, sheet: true }];
+  if (placesUnread) blocks.push({ text: [strong('Where they are could not be read:'), ' ', placesUnread] });
+  if (places.length > 0) blocks.push({ items: places.map(placeText) });
+  else blocks.push({ text: [strong('No storage for backups was found'), ' that the bot may see.'] });
+  return [
+    ...blocks,
+    ...encryptionKeyBlocks(places),
+    ...noNodeLeftBlocks(places),
+    { heading: 'Newest backups when this was written', level: 3 },
+    {
+      columns: ['Guest', 'Newest backup'],
+      rows: await inSlices(members, (slice) => slice.map((member) => newestBackupRow(member, state.zone))),
+    },
+    ...members.flatMap(({ detail }) =>
+      bindMountWarning(detail, 'recovery').map((line) => ({
+        text: [strong(`${detail.vmid} ${detail.name}`), ` ${line}`],
+      })),
+    ),
+  ];
+}
+
+function newestBackupRow({ detail, backup }: RecoveryGuest, zone: string): readonly DocumentText[] {
+  const name = `${detail.vmid} ${detail.name}`;
+  if (!backup) return [name, [strong('NONE found')]];
+  return [name, `${formatDateAndTime(toMs(backup.at), zone)} in ${backup.storage}`];
+}
+
+function placeText({ id, type, settings, shared }: BackupStorage): DocumentText {
+  const { server, export: path, share, datastore, path: folder } = settings;
+  const location = datastore === undefined ? (path ?? share ?? folder) : `datastore ${datastore}`;
+  const where = [server && `on ${server}`, location].filter(Boolean).join(', ');
+  let text = type;
+  if (where) text += ` ${where}`;
+  if (!shared) text += '. Each node has its own: it is lost with the node';
+  return [strong(id), `: ${text}.`];
+}
+
+function encryptionKeyBlocks(places: readonly BackupStorage[]): readonly DocumentBlock[] {
+  return places
+    .filter(({ encrypted }) => encrypted)
+    .map(({ id }) => ({
+      text: [
+        strong(`The backups in ${id} are encrypted. Without their key nobody can read them.`),
+        ' Every node has it in ',
+        code(`/etc/pve/priv/storage/${id}.enc`),
+        '. Keep a copy of that file outside the cluster, now.',
+      ],
+    }));
+}
+
+/** These lines add the same storages to a new Proxmox VE, for the day on which no node is left. */
+function noNodeLeftBlocks(places: readonly BackupStorage[]): readonly DocumentBlock[] {
+  const remote = places.filter(({ settings }) => settings['server'] !== undefined);
+  if (remote.length === 0) return [];
+  return [
+    { heading: 'If no node is left', level: 3 },
+    {
+      text: 'Install Proxmox VE on any machine and type this there. Then its page lists the backups and restores them.',
+    },
+    { lines: remote.map(addStorageCommand) },
+  ];
+}
+
+function addStorageCommand({ id, type, settings, encrypted }: BackupStorage): string {
+  const words = [`pvesm add ${type} ${id} --content backup`];
+  for (const [key, value] of Object.entries(settings)) {
+    if (key !== 'path') words.push(`--${key} ${quoteForShell(value)}`);
+  }
+  if (type === 'pbs' || type === 'cifs') words.push('--password');
+  if (encrypted) words.push(`--encryption-key ${id}.enc`);
+  return words.join(' ');
+}
+
+const quoteForShell = (text: string): string =>
+  /^[\w./:@+=,-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;

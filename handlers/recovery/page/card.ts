@@ -1,0 +1,47 @@
+import type { Card } from '../../../src/core/card.ts';
+import { keepOffLine } from '../../../src/core/keep-off.ts';
+import { countOf } from '../../../src/core/text/format.ts';
+import { moreItemsNote } from '../../../src/core/text/untrusted.ts';
+import { bindMountWarningOfAll } from '../../cards/bind-mounts.ts';
+import { toHtml, toMarkdown } from './document.ts';
+import { offlineNodeNames, type RecoveryPlan, recoveryPage, recoveryPlanTitle } from './page.ts';
+
+const MAX_CHANGES = 10;
+
+/** The card is a summary. The plan itself is attached as files that can be saved and printed. */
+export async function recoveryPlanCard(plan: RecoveryPlan, changes: readonly string[] = [], since = ''): Promise<Card> {
+  const { state, nodes } = plan;
+  const total = (fate: 'byHa' | 'byHand' | 'stuck') => nodes.reduce((sum, outage) => sum + outage[fate].length, 0);
+  const away = offlineNodeNames(state).join(', ');
+  const page = await recoveryPage(plan, changes, since);
+  const name = `recovery-plan-${state.cluster.replace(/[^\w-]/g, '-')}`;
+  const lines = (state.keepOff ?? []).map(keepOffLine);
+  if (away !== '') lines.push(`Away now: ${away}. While the bot works, start its guests with {root}ct recover.`);
+  for (const change of changes.slice(0, MAX_CHANGES)) lines.push(`Changed since ${since}: ${change}`);
+  if (changes.length > MAX_CHANGES) lines.push(moreItemsNote(changes.length - MAX_CHANGES, 'line'));
+  const guests = state.members.map(({ detail }) => detail);
+  return {
+    title: recoveryPlanTitle(plan),
+    tone: total('stuck') > 0 ? 'warning' : 'plain',
+    lines: [
+      ...lines,
+      `If its node fails: HA starts ${countOf(total('byHa'), 'guest')}, you start ${total('byHand')} by hand, ${total('stuck')} must wait for the node or a backup.`,
+      ...bindMountWarningOfAll(guests, 'recovery'),
+      'Before you start a guest elsewhere, SEE that its own node is off: otherwise it runs twice and its data is damaged.',
+      'Next: save or print the attached page. It says which lines to type when nothing else works.',
+    ],
+    table: {
+      columns: ['If this fails', 'HA starts', 'By hand', 'Must wait'],
+      rows: nodes.map(({ down, byHa, byHand, stuck }) => [
+        down.join(', '),
+        String(byHa.length),
+        String(byHand.length),
+        String(stuck.length),
+      ]),
+    },
+    files: [
+      { name: `${name}.html`, type: 'text/html', text: await toHtml(recoveryPlanTitle(plan), page) },
+      { name: `${name}.md`, type: 'text/markdown', text: await toMarkdown(page) },
+    ],
+  };
+}

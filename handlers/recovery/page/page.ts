@@ -1,0 +1,289 @@
+import { keepOffLine } from '../../../src/core/keep-off.ts';
+import type { PlanRisk } from '../../../src/core/plan.ts';
+import { inSlices } from '../../../src/core/slices.ts';
+import { formatBytes, formatIsoDateTimeWithZone } from '../../../src/core/text/format.ts';
+import { chainShellLines, linesToMoveInHa } from '../../failover/by-hand.ts';
+import type { RecoveryGuest, RecoveryState } from '../forecast/cluster-state.ts';
+import { type OutageForecast, outageForecaster, type StuckAfterOutage } from '../forecast/outage.ts';
+import { backupsSection } from './backups-section.ts';
+import { botSection } from './bot-section.ts';
+import { code, type DocumentBlock, type DocumentText, type DocumentWord, strong } from './document.ts';
+import { systemsSection } from './systems-section.ts';
+
+/** This file writes the recovery plan as people read it: what to do first, then one section for each node and site. */
+
+export interface RecoveryPlan {
+  readonly state: RecoveryState;
+  readonly nodes: readonly OutageForecast[];
+  readonly sites: readonly { readonly name: string; readonly outage: OutageForecast }[];
+}
+
+/** So many outages are worked out before other commands get their turn. */
+const AT_ONCE = 10;
+
+export async function buildRecoveryPlan(state: RecoveryState): Promise<RecoveryPlan> {
+  const outageOf = outageForecaster(state);
+  const names = state.membership.members.map(({ name }) => name).sort((a, b) => a.localeCompare(b, 'en'));
+  return {
+    state,
+    nodes: await inSlices(names, (slice) => slice.map((name) => outageOf([name])), AT_ONCE),
+    // A site of one node is that node.
+    sites: state.sites
+      .filter(({ nodes }) => nodes.length > 1 && nodes.length < names.length)
+      .map(({ name, nodes }) => ({ name, outage: outageOf(nodes) })),
+  };
+}
+
+export const recoveryGuestLabel = ({ detail }: RecoveryGuest): string =>
+  `${detail.type === 'lxc' ? 'CT' : 'VM'} ${detail.vmid} ${detail.name}`;
+
+export const recoveryPlanTitle = ({ state }: RecoveryPlan): string => `Recovery plan: cluster ${state.cluster}`;
+
+export async function recoveryPage(
+  plan: RecoveryPlan,
+  changes: readonly string[],
+  since: string,
+): Promise<readonly DocumentBlock[]> {
+  const { state, nodes, sites } = plan;
+  const ofNode = (outage: OutageForecast) => outageSection(`If ${outage.down[0] ?? 'a node'} fails`, outage, state);
+  const scope = state.seenBy ? `, with the guests that ${state.seenBy} may see` : '';
+  const head: DocumentBlock[] = [
+    { heading: recoveryPlanTitle(plan), level: 1 },
+    {
+      text: `Made ${formatIsoDateTimeWithZone(state.at, state.zone)} from the running cluster${scope}. Guests that were moved since are on another node now: use the newest plan.`,
+    },
+    ...(state.keepOff ?? []).map((order) => ({ text: [strong(keepOffLine(order))] })),
+    ...offlineNodesNote(state),
+  ];
+  if (changes.length > 0) head.push({ heading: `Changed since ${since}`, level: 2 }, { items: changes });
+  return [
+    ...head,
+    ...firstStepsSection(plan),
+    ...(await inSlices(nodes, (slice) => slice.flatMap(ofNode), AT_ONCE)),
+    ...sites.flatMap(({ name, outage }) =>
+      outageSection(`If all of ${name} fails: ${outage.down.join(', ')}`, outage, state),
+    ),
+    ...nodeIsBackSection(plan),
+    ...(await backupsSection(state)),
+    ...botSection(state),
+    ...systemsSection(state),
+  ];
+}
+
+export const offlineNodeNames = ({ membership }: RecoveryState): readonly string[] =>
+  membership.members.filter(({ online }) => !online).map(({ name }) => name);
+
+/** An earlier plan knows more about the guests of a node that is offline. */
+function offlineNodesNote(state: RecoveryState): readonly DocumentBlock[] {
+  const away = offlineNodeNames(state).join(', ');
+  if (away === '') return [];
+  const says = ` is away now. The disks of its guests could not be checked: if you have an older plan, use its part “If ${away} fails”.`;
+  return [{ text: [strong(away), says] }];
+}
+
+const WAIT_FOR_HA: DocumentText = [strong('Wait 5 minutes.'), ' HA starts its guests on other nodes by itself.'];
+
+const FIRST_STEPS: readonly DocumentText[] = [
+  [
+    strong('Log in as root to a node that answers'),
+    ' (table below) and type ',
+    code('pvecm nodes'),
+    '. It lists the nodes that are there. The one that is missing has failed.',
+  ],
+  [
+    strong('Make sure that the failed node is OFF.'),
+    ' Check its power switch, its remote management or your provider’s panel. No answer is not enough: if it still runs, the same guests run twice and their data is damaged.',
+  ],
+  [
+    strong('Check that there is quorum:'),
+    ' ',
+    code('pvecm status'),
+    ' must say “Quorate: Yes”. If it says No, nothing can be started. Only when you have SEEN that all missing nodes are off, type ',
+    code('pvecm expected 1'),
+    ' on one node. HA then starts its guests there within 2 minutes.',
+  ],
+  [strong('Find the part “If … fails”'), ' of that node, and type its lines from top to bottom.'],
+];
+
+function firstStepsSection({ state, nodes }: RecoveryPlan): readonly DocumentBlock[] {
+  const { membership, off, disarmed } = state;
+  const hasHa = nodes.some(({ byHa }) => byHa.length > 0);
+  const address = new Map(membership.members.map(({ name, address: ip }) => [name, ip]));
+  const notes: DocumentBlock[] = [];
+  if (disarmed) notes.push({ text: [strong('HA is switched OFF for the whole cluster.'), ' It starts nothing.'] });
+  if (off > 0) notes.push({ text: `Not in this plan: ${off} that are off and do not start with their node.` });
+  return [
+    { heading: 'Do this first', level: 2 },
+    { steps: hasHa ? [WAIT_FOR_HA, ...FIRST_STEPS] : FIRST_STEPS },
+    {
+      columns: ['Node', 'Log in', 'Started by HA', 'By hand', 'Must wait'],
+      rows: nodes.map(({ down: [name = ''], byHa, byHand, stuck }) => [
+        name,
+        [code(`ssh root@${address.get(name) ?? name}`)],
+        String(byHa.length),
+        String(byHand.length),
+        String(stuck.length),
+      ]),
+    },
+    ...notes,
+    { heading: 'If a line does not work', level: 3 },
+    {
+      columns: ['It says', 'Do this'],
+      rows: [
+        ['only the name of the failed node', 'STOP: that node is back, and its guests run there.'],
+        ['No such file or directory', ['The guest was moved already. Find it: ', code('ls /etc/pve/nodes/*/*/*.conf')]],
+        ['Permission denied, or no quorum', 'Go back to the step about quorum.'],
+        [
+          'is locked (backup)',
+          ['Type ', code('pct unlock'), ' or ', code('qm unlock'), ' with its number, then start it.'],
+        ],
+      ],
+    },
+  ];
+}
+
+function outageSection(heading: string, outage: OutageForecast, state: RecoveryState): readonly DocumentBlock[] {
+  const { byHa, byHand, stuck, quorate, votes, full } = outage;
+  const { needed } = state.membership;
+  const isEmpty = byHa.length + byHand.length + stuck.length === 0;
+  const blocks: DocumentBlock[] = [{ heading, level: 2, sheet: !isEmpty }];
+  if (!quorate)
+    blocks.push({
+      text: [
+        strong('The other nodes lose quorum'),
+        ` (${votes} of ${needed} needed votes). Those with guests under HA restart after 60 seconds. Nothing starts before you have done the step about quorum.`,
+      ],
+    });
+  if (isEmpty) blocks.push({ text: 'No guest runs there: nothing to start.' });
+  blocks.push(...haBlocks(outage), ...byHandBlocks(outage, state));
+  if (full.length > 0) {
+    const lacking = full.map(({ node, bytes }) => `${node} lacks ${formatBytes(bytes)}`).join(', ');
+    blocks.push({
+      text: [
+        strong('Too little memory: '),
+        `${lacking} if all guests use what they may. Start the important ones first.`,
+      ],
+    });
+  }
+  return [...blocks, ...stuckBlocks(outage)];
+}
+
+function haBlocks({ byHa }: OutageForecast): readonly DocumentBlock[] {
+  if (byHa.length === 0) return [];
+  return [
+    { heading: 'HA starts these by itself', level: 3 },
+    {
+      items: byHa.map(({ member, to, doubts }): DocumentText => {
+        // HA has at least one node for a guest that it starts.
+        const copy = member.copies.get(to[0]!);
+        let text = ` on ${nodesText(to)}`;
+        if (copy) text += ` (${copy})`;
+        text += '.';
+        if (member.unread) text += ' Whether its disks are there could not be checked.';
+        return [strong(recoveryGuestLabel(member)), `${text}${doubtsText(doubts)}`];
+      }),
+    },
+    ...byHa
+      .filter(({ astray }) => astray.length > 0)
+      .map(
+        ({ member, astray, better }): DocumentBlock => ({
+          title: [
+            strong(recoveryGuestLabel(member)),
+            ` cannot start on ${nodesText(astray)}. Only if HA has moved it there:`,
+          ],
+          lines: chainShellLines(linesToMoveInHa(member.detail, better)),
+        }),
+      ),
+  ];
+}
+
+const doubtsText = (doubts: readonly PlanRisk[]): string => doubts.map(({ says }) => ` ${says}`).join('');
+
+const nodesText = (nodes: readonly string[]): string =>
+  nodes.length > 5 ? `one of ${nodes.length} nodes` : nodes.join(' or ');
+
+function stuckBlocks({ stuck }: OutageForecast): readonly DocumentBlock[] {
+  if (stuck.length === 0) return [];
+  const restored = stuck.filter(({ lines }) => lines);
+  const blocks: DocumentBlock[] = [
+    { heading: 'Must wait until the node is back', level: 3 },
+    { items: stuck.map(stuckText) },
+  ];
+  if (restored.length > 0)
+    blocks.push({
+      text: [
+        strong('If the node will not come back soon,'),
+        ' start them from their backups. What was written since is missing. Each gets a new number, and its old disks are not touched.',
+      ],
+    });
+  for (const { member, to, lines = [] } of restored)
+    blocks.push({
+      title: [strong(recoveryGuestLabel(member)), `, typed on ${to ?? 'another node'}`],
+      lines: chainShellLines(lines),
+    });
+  return blocks;
+}
+
+function stuckText({ member, why, astray, lines }: StuckAfterOutage): DocumentText {
+  const reason = [strong(recoveryGuestLabel(member)), `: ${why}.`];
+  if (astray) return [...reason, ' HA moves it all the same, and it fails there: see “When the failed node is back”.'];
+  if (lines) return reason;
+  if (member.backup) return [...reason, ` It has a backup in ${member.backup.storage}.`];
+  return [...reason, ' NO backup was found.'];
+}
+
+/** This is for people who want to know what they lose before they start a replica. */
+const HOW_TO_SEE_AGE: readonly DocumentWord[] = [
+  '. To see when the copies were made: ',
+  code('zfs list -t snapshot -o creation,name | grep __replicate_'),
+];
+
+function byHandBlocks({ byHand }: OutageForecast, { membership }: RecoveryState): readonly DocumentBlock[] {
+  return [...Map.groupBy(byHand, ({ to }) => to)].flatMap(([node, own]): readonly DocumentBlock[] => {
+    const ip = membership.members.find(({ name }) => name === node)?.address ?? node;
+    const login: DocumentWord[] = ['Log in: ', code(`ssh root@${ip}`)];
+    if (own.some(({ copy, isSent }) => copy && !isSent)) login.push(...HOW_TO_SEE_AGE);
+    return [
+      { heading: `Type on ${node}`, level: 3 },
+      { text: login },
+      ...own.map(
+        ({ member, lines, copy, doubts }): DocumentBlock => ({
+          title: [
+            strong(recoveryGuestLabel(member)),
+            ` (${copy ?? 'shared disks, nothing is lost'})${doubtsText(doubts)}`,
+          ],
+          lines: chainShellLines(lines),
+        }),
+      ),
+    ];
+  });
+}
+
+function nodeIsBackSection({ nodes }: RecoveryPlan): readonly DocumentBlock[] {
+  const job = nodes.flatMap(({ byHand }) => byHand).flatMap(({ member }) => member.jobs)[0];
+  const astray = nodes.flatMap(({ stuck }) => stuck).filter((fate) => fate.astray);
+  if (job === undefined && astray.length === 0) return [];
+  const blocks: DocumentBlock[] = [{ heading: 'When the failed node is back', level: 2, sheet: true }];
+  if (job !== undefined) blocks.push({ steps: moveHomeSteps(job) });
+  for (const { member } of astray)
+    blocks.push({
+      title: [
+        strong(recoveryGuestLabel(member)),
+        `: HA has moved it away from its disks. When ${member.detail.node} is back:`,
+      ],
+      lines: chainShellLines(linesToMoveInHa(member.detail, member.detail.node)),
+    });
+  return blocks;
+}
+
+const moveHomeSteps = (job: string): readonly DocumentText[] => [
+  'It does not start the guests that you moved. Leave them where they run.',
+  'Its disks still have what was written after the last copy. Copy out what you need BEFORE the next step.',
+  [
+    'Switch replication on again, for each job that the lines switched off: ',
+    code(`pvesh set /cluster/replication/${job} --disable 0`),
+    '. This deletes the old changes on the node that is back.',
+  ],
+  'A guest that was started from a backup has its newer data on its old disks. Leave its replication off until somebody has decided which one to keep, and never run both: they have the same address.',
+  'Then migrate the guests home in Proxmox, if you want.',
+];

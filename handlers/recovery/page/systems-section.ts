@@ -1,0 +1,47 @@
+import type { SystemReport } from '../../../src/core/systems.ts';
+import { formatDateAndTime } from '../../../src/core/text/format.ts';
+import { moreItemsNote } from '../../../src/core/text/untrusted.ts';
+import { toMs } from '../../../src/core/time-units.ts';
+import type { RecoveryState } from '../forecast/cluster-state.ts';
+import { type DocumentBlock, type DocumentText, strong } from './document.ts';
+
+const MAX_LINES = 5;
+
+/** This section lists the systems under the guests, in the order in which they must come back. */
+export function systemsSection({ systems, zone }: RecoveryState): readonly DocumentBlock[] {
+  const parts: DocumentBlock[] = [];
+  for (const report of systems) {
+    const items = [...(report.recovery ?? []), ...problemTexts(report, zone)];
+    if (items.length > 0) parts.push({ heading: report.title, level: 3 }, { items });
+  }
+  if (parts.length === 0) return [];
+  return [
+    { heading: 'What the guests stand on', level: 2, sheet: true },
+    {
+      text: 'After an outage of several nodes, check these from top to bottom. Guests need network and storage first.',
+    },
+    ...parts,
+  ];
+}
+
+function problemTexts({ troubles, unknown = [] }: SystemReport, zone: string): readonly DocumentText[] {
+  const texts: DocumentText[] = [];
+  for (const { title, since, next } of troubles.slice(0, MAX_LINES))
+    texts.push([
+      strong('Not OK when this plan was made:'),
+      ` ${title}, since ${formatDateAndTime(toMs(since), zone)}. Next: ${next}`,
+    ]);
+  if (troubles.length > MAX_LINES) texts.push(moreItemsNote(troubles.length - MAX_LINES, 'line'));
+  for (const why of unknown.slice(0, MAX_LINES)) texts.push([strong('Unknown when this plan was made:'), ` ${why}`]);
+  return texts;
+}
+
+/** These notes say how the systems are built, so they do not change with today's state. */
+export const systemRecoveryNotes = (systems: readonly SystemReport[] = []) =>
+  systems.map(({ title, recovery = [] }) => ({ title, recovery })).filter(({ recovery }) => recovery.length > 0);
+
+/** Only an answer shows these lines: on the message that stands for a week, they would soon be untrue. */
+export const brokenSystemLines = ({ systems }: RecoveryState): readonly string[] =>
+  systems
+    .filter(({ troubles }) => troubles.some(({ severity }) => severity !== 'info' && severity !== 'notice'))
+    .map(({ title, state }) => `Not OK now: ${title}, ${state}`);

@@ -1,0 +1,38 @@
+import type { ClusterReader, GuestDetail } from '../../../src/core/cluster.ts';
+import type { Defaults } from '../../../src/core/defaults.ts';
+import { awaitLater } from '../../../src/core/slices.ts';
+import { attempt } from '../../cluster/reading/attempt.ts';
+import { checkReplicationRight } from '../../operations/token-rights.ts';
+import { requireReplicableStorage, requireReplicationTarget, storagesToReplicate } from '../safeguards/new-job.ts';
+import { assertNoOldDisks } from '../safeguards/newer-data.ts';
+
+/** Returns the node to which the config replicates a guest of this node. */
+export const defaultReplicationTarget = ({ ct }: Pick<Defaults, 'ct'>, node: string): string | undefined =>
+  ct.replicateTo.find((name) => name !== node);
+
+/**
+ * Says why `replication add` would refuse this guest, so that nobody is offered that command. Without a target only
+ * the guest's own node is checked.
+ */
+export async function whyCannotReplicate(
+  guest: GuestDetail,
+  target: string | undefined,
+  reader: ClusterReader,
+): Promise<string | undefined> {
+  const what = `${guest.vmid} cannot be replicated`;
+  const rightChecked = awaitLater(checkReplicationRight({ everything: reader }, guest, what));
+  const result = await attempt(async () => {
+    const targets: string[] = [];
+    if (target !== undefined)
+      targets.push(requireReplicationTarget(await reader.nodes(), target, guest.node, what, 'target').name);
+    const readSide = async (node: string) => ({ node, storages: await reader.storages(node) });
+    const sides = await Promise.all([readSide(guest.node), ...targets.map(readSide)]);
+    const [source] = sides;
+    const storages = storagesToReplicate(guest, source.storages, what);
+    for (const storage of storages) requireReplicableStorage(storage, sides, what, '');
+    for (const node of targets) await assertNoOldDisks({ vmid: guest.vmid, node }, storages, reader, what);
+    await rightChecked;
+  });
+  if ('failed' in result) return result.failed;
+  return undefined;
+}

@@ -1,0 +1,106 @@
+import type { ReplicationJob, Volume } from '../../../src/core/cluster.ts';
+import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { guestTarget } from '../../cards/change-cards.ts';
+import { requireGuestReachable } from '../../operations/preconditions.ts';
+import { addReplicationStep } from '../../operations/replication-steps.ts';
+import { checkReplicationRight } from '../../operations/token-rights.ts';
+import {
+  freeReplicationJobId,
+  requireReplicableStorage,
+  requireReplicationTarget,
+  storagesToReplicate,
+} from '../safeguards/new-job.ts';
+
+export interface NewReplicationRequest {
+  readonly vmid: string;
+  readonly target: string;
+  readonly schedule?: string;
+}
+
+export type NewReplicationIntent = {
+  readonly job: string;
+  readonly source: string;
+  readonly target: string;
+  readonly schedule: string;
+  readonly storages: readonly string[];
+};
+
+/** Proxmox also copies disks that are unused or that only a snapshot still has, and refuses the job over one of them. */
+function howToFixStorage(disks: readonly Volume[]): string {
+  const [disk] = disks;
+  if (disk?.key.includes(' in snapshot '))
+    return `${disk.volid} is ${disk.key}: delete that snapshot if nobody needs it`;
+  if (disk?.key.startsWith('unused')) return `${disk.volid} is ${disk.key}: delete it in Proxmox if nobody needs it`;
+  return 'move the disk to a ZFS storage that both nodes have';
+}
+
+/** Plans a new replication job for a guest. */
+export async function planNewReplicationJob(
+  wanted: NewReplicationRequest,
+  context: PlanContext,
+): Promise<PlanBody<NewReplicationIntent>> {
+  const { reader, everything, defaults } = context;
+  const guest = await reader.findGuest(wanted.vmid);
+  const what = `${guestLabel(guest)} is not replicated to ${wanted.target}`;
+  await requireGuestReachable(guest, context, what);
+  const destination = requireReplicationTarget(await reader.nodes(), wanted.target, guest.node, what, 'target');
+  const [detail, snapshotVolumes, sourceStorages, targetStorages, jobs] = await Promise.all([
+    reader.guestDetail(guest),
+    reader.snapshotVolumes(guest),
+    reader.storages(guest.node),
+    reader.storages(destination.name),
+    everything.replicationJobs(),
+  ]);
+  const volumes = [
+    ...detail.volumes,
+    ...snapshotVolumes.filter(({ volid }) => !detail.volumes.some((disk) => disk.volid === volid)),
+  ];
+  const storages = storagesToReplicate({ ...detail, volumes }, sourceStorages, what);
+  const sides = [
+    { node: guest.node, storages: sourceStorages },
+    { node: destination.name, storages: targetStorages },
+  ];
+  const ownJobs = jobs.filter((job) => job.guest === guest.vmid);
+  const existingJob = ownJobs.find((job) => job.target === destination.name);
+  if (existingJob) fail('conflict', { what, ...whyJobIsInTheWay(existingJob) });
+  const unknownRights = await checkReplicationRight(context, guest, what);
+  const schedule = wanted.schedule ?? defaults.ct.replicateSchedule;
+  const id = freeReplicationJobId(guest.vmid, ownJobs, context.reserved, reader.name);
+  const observations = [
+    { label: 'Disks on', value: storages.join(' ') },
+    { label: 'Other jobs', value: ownJobs.map((job) => `${job.id} to ${job.target}`).join(', ') || 'none' },
+  ];
+  if (unknownRights) observations.push({ label: 'Token rights', value: `not checked: ${unknownRights}` });
+  return {
+    refusal: what,
+    target: guestTarget(guest, { identity: detail.mac, protected: detail.protection }),
+    title: `Replicate ${guestLabel(guest)} from ${guest.node} to ${destination.name}`,
+    intent: { job: id, source: guest.node, target: destination.name, schedule: schedule, storages },
+    guards: [
+      destination.guard,
+      ...storages.map((storage) =>
+        requireReplicableStorage(
+          storage,
+          sides,
+          what,
+          howToFixStorage(volumes.filter((volume) => volume.storage === storage)),
+        ),
+      ),
+      { code: `replication-free:${id}`, says: `no job ${id} and none to ${destination.name} exists` },
+    ],
+    observations,
+    risks: [],
+    steps: [addReplicationStep(id, destination.name, schedule, `Adding replication job ${id} to ${destination.name}`)],
+    reserves: [`replication/${reader.name}/${id}`],
+    locks: [`guest/${reader.name}/${guest.vmid}`],
+  };
+}
+
+/** A disabled job may keep changes that only a failed node has, so enabling it is a question of its own. */
+function whyJobIsInTheWay({ id, disabled, removing }: ReplicationJob): { readonly why: string; readonly next: string } {
+  if (removing) return { why: `Job ${id} to it is being removed`, next: 'try again in a minute' };
+  if (disabled) return { why: `Job ${id} to it is disabled`, next: `{root}replication enable job:${id}` };
+  return { why: `Job ${id} already copies it there`, next: 'nothing to do, or choose another target' };
+}

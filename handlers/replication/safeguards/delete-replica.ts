@@ -1,0 +1,43 @@
+import type { PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { PlanRisk } from '../../../src/core/plan.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { readHaService } from '../../guest/ha-and-tags.ts';
+import type { FoundReplicationJob } from '../jobs/existing-job.ts';
+
+/** This file says what must hold, and what may be lost, when the replica of a job is deleted. */
+
+/** The guest's node deletes the replica as soon as it can, also if it is unreachable now and comes back later. */
+export async function assertReplicaSourceOnline(
+  { job, guest }: FoundReplicationJob,
+  context: PlanContext,
+  what = `Replication job ${job.id} was not removed`,
+): Promise<void> {
+  const node = (await context.everything.nodes()).find(({ name }) => name === guest.node);
+  if (!node?.online)
+    fail('unavailable', {
+      what,
+      why: `${guest.node} is unreachable, so the copy on ${job.target} may be all that is left of ${guestLabel(guest)}`,
+      next: `wait until ${guest.node} is back`,
+    });
+}
+
+export async function replicaDeletionRisks(
+  { job, guest }: FoundReplicationJob,
+  context: PlanContext,
+): Promise<readonly PlanRisk[]> {
+  const jobs = await context.reader.replicationJobs();
+  const isLast = !jobs.some((other) => other.guest === guest.vmid && other.id !== job.id && !other.removing);
+  const risks: PlanRisk[] = [];
+  if (isLast)
+    risks.push({
+      code: 'last-replica',
+      says: `This is its only replica: after that, only ${guest.node} has its data.`,
+    });
+  // HA moves only the configuration and does not check whether the disks are there (Proxmox VE 9.1).
+  if (await readHaService(context, guest)) {
+    const says = `HA would still move it to ${job.target}, and could not start it there without its disks.`;
+    risks.push({ code: 'ha-managed', says });
+  }
+  return risks;
+}

@@ -1,0 +1,95 @@
+import type { ClusterReader, Guest, ReplicationJob } from '../../../src/core/cluster.ts';
+import { fail } from '../../../src/core/failure.ts';
+import { answerOf, attempt, withRefusalTitle } from '../../cluster/reading/attempt.ts';
+
+/**
+ * After a failover or a recovery, the node that failed has what the guest wrote last, and nobody else has. The replication
+ * job turns round towards that node and has no last run; its first one deletes those changes (Proxmox VE 9.2).
+ */
+export interface NewerData {
+  readonly job: ReplicationJob;
+  /** The node that may have it. */
+  readonly node: string;
+  /**
+   * With `not-run` the job has no last run. With `untold` the guest's node does not report on the job. With `lost-disk`
+   * the job is disabled, and its other node has a disk that the guest's own lacks, as after a failed restore in place.
+   */
+  readonly sign: 'not-run' | 'untold' | 'lost-disk';
+}
+
+/** A job that has never run has nothing to delete where its target is seen to have no disk of the guest. */
+export async function findNewerData(guest: Guest, everything: ClusterReader): Promise<readonly NewerData[]> {
+  const jobs = (await everything.replicationJobs()).filter((job) => job.guest === guest.vmid);
+  if (jobs.length === 0) return [];
+  const [states, lostDisk] = await Promise.all([
+    attempt(() => everything.replicationState(guest.node)),
+    Promise.all(jobs.map((job) => job.disabled && hasLostDisk(guest, otherNodeOfJob(job, guest), everything))),
+  ]);
+  const found = jobs.map(async (job, index): Promise<readonly NewerData[]> => {
+    const state = answerOf(states)?.find(({ id }) => id === job.id);
+    const node = otherNodeOfJob(job, guest);
+    if (state && state.lastSync > 0) return lostDisk[index] ? [{ job, node, sign: 'lost-disk' }] : [];
+    if (await hasNoDisk(guest, node, everything)) return [];
+    return [{ job, node, sign: state ? 'not-run' : 'untold' }];
+  });
+  return (await Promise.all(found)).flat();
+}
+
+/** Until the guest's new node has looked at the job, it is written down as if it copied to that node. */
+export const otherNodeOfJob = ({ source, target }: ReplicationJob, { node }: Pick<Guest, 'node'>): string =>
+  target === node ? (source ?? target) : target;
+
+/** A run deletes on its target each disk of the guest that it does not copy (pve-guest-common 6.0, source). */
+async function hasLostDisk(guest: Guest, node: string, everything: ClusterReader): Promise<boolean> {
+  if (!(await everything.nodes()).some(({ name, online }) => online && name === node)) return false;
+  const [here, there] = await Promise.all([
+    attempt(() => everything.disksOf(guest)),
+    attempt(() => everything.disksOf({ ...guest, node })),
+  ]);
+  const seenHere = answerOf(here) ?? [];
+  return 'value' in there && there.value.some((volid) => !seenHere.includes(volid));
+}
+
+/**
+ * An empty list proves this only if our token sees the guest's own disks, and their storages are active on that node.
+ */
+async function hasNoDisk(guest: Guest, node: string, everything: ClusterReader): Promise<boolean> {
+  if (!(await everything.nodes()).some(({ name, online }) => online && name === node)) return false;
+  const answers = await attempt(() =>
+    Promise.all([everything.disksOf(guest), everything.disksOf({ ...guest, node }), everything.storages(node)]),
+  );
+  if ('failed' in answers) return false;
+  const [here, there, storages] = answers.value;
+  const storageOf = (volid: string) => storages.find(({ id }) => volid.startsWith(`${id}:`));
+  const isListed = here.length > 0 && here.every((volid) => storageOf(volid)?.active !== false);
+  return isListed && there.every((volid) => storageOf(volid)?.shared);
+}
+
+/**
+ * Refuses a new job to a node that has disks with the guest's number on these storages. Where such a disk shares a snapshot
+ * with the guest, the first run writes over it, and it deletes others (pve-guest-common 6.0, source).
+ */
+export async function assertNoOldDisks(
+  { vmid, node }: Pick<Guest, 'vmid' | 'node'>,
+  storages: readonly string[],
+  reader: Pick<ClusterReader, 'contents' | 'storages'>,
+  what: string,
+): Promise<void> {
+  const lists = await withRefusalTitle(what, async () => {
+    const replicated = (await reader.storages(node)).filter(
+      ({ id, type }) => storages.includes(id) && type === 'zfspool',
+    );
+    return Promise.all(replicated.map(({ id }) => reader.contents(node, id)));
+  });
+  const oldVolumes = lists.flat().filter((volume) => volume.vmid === vmid);
+  const oldVolids = oldVolumes.map(({ volid }) => volid);
+  const [first] = oldVolids;
+  if (first === undefined) return;
+  const storage = first.split(':')[0]!;
+  const them = oldVolids.length === 1 ? 'it' : 'them';
+  fail('conflict', {
+    what,
+    why: `${node} already has ${oldVolids.join(', ')}. Replication would overwrite or delete ${them}, and newer data may be there if a guest ${vmid} ran on ${node} before`,
+    next: `see how to check and delete old copies: {root}storage space node:${node} storage:${storage}`,
+  });
+}

@@ -1,0 +1,61 @@
+import type { Node, ReplicationJob, ReplicationState } from '../../../src/core/cluster.ts';
+import type { ReadContext } from '../../../src/core/command.ts';
+import { replicationHealth } from '../../../src/core/pve/replication-health.ts';
+import { askEachNode } from '../../cluster/reading/per-node.ts';
+
+export interface ReplicationJobStates {
+  readonly byJob: ReadonlyMap<string, ReplicationState>;
+  /** Nodes that are up and did not answer. */
+  readonly unreachable: readonly string[];
+}
+
+/** Only the node a guest is on now knows the state of its jobs (Proxmox VE 9.1). */
+export async function readReplicationJobStates(
+  nodes: readonly Node[],
+  { reader }: ReadContext,
+): Promise<ReplicationJobStates> {
+  const online = nodes.filter((node) => node.online).map(({ name }) => name);
+  const answers = await askEachNode(online, (node) => reader.replicationState(node));
+  const states = [...answers.values()].flat();
+  return {
+    byJob: new Map(states.map((state) => [state.id, state])),
+    unreachable: online.filter((node) => !answers.has(node)),
+  };
+}
+
+/**
+ * Says how a job stands, in the words of a table. `well` means that it needs no attention. `now` is in epoch seconds.
+ */
+export function describeJobState(
+  job: ReplicationJob,
+  state: ReplicationState | undefined,
+  now: number,
+): { readonly text: string; readonly well: boolean } {
+  if (!state && !job.removing) return { text: 'unknown: its node does not answer', well: false };
+  const { failCount = 0, error, nextSync = 0, lastSync = 0, running = false, duration = 0 } = state ?? {};
+  const { disabled, removing } = job;
+  const failed = failCount === 1 ? 'FAILED once' : `FAILED ${failCount} times`;
+  switch (replicationHealth({ removing, disabled, running, failCount, lastSync, nextSync, duration }, now)) {
+    case 'being-removed':
+      return { text: 'being removed', well: true };
+    case 'disabled':
+      return { text: 'DISABLED', well: false };
+    case 'running':
+      if (failCount > 0) return { text: `running now, ${failed} before`, well: false };
+      return { text: 'running now', well: true };
+    case 'failing': {
+      const offline = nextSync === 0 ? ', target offline' : '';
+      return { text: `${failed}${offline}: ${error ?? 'no reason given'}`, well: false };
+    }
+    case 'never-synced':
+      return { text: 'never run, or the guest has just moved', well: false };
+    case 'overdue':
+      return { text: 'OVERDUE', well: false };
+    case 'ok':
+      return { text: 'OK', well: true };
+  }
+}
+
+/** The command that makes a job copy now. Proxmox runs no job that is disabled. */
+export const commandToReplicateNow = ({ id, disabled }: Pick<ReplicationJob, 'id' | 'disabled'>): string =>
+  disabled ? `{root}replication enable job:${id}` : `{root}replication run job:${id}`;

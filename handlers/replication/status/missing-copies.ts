@@ -1,0 +1,203 @@
+import type { Guest, GuestDetail, ReplicationJob, ReplicationState, Storage } from '../../../src/core/cluster.ts';
+import type { ReadContext } from '../../../src/core/command.ts';
+import { isRealSyncTime, replicationHealth } from '../../../src/core/pve/replication-health.ts';
+import { allInSlices } from '../../../src/core/slices.ts';
+import { countOf, formatAge } from '../../../src/core/text/format.ts';
+import { toSeconds } from '../../../src/core/time-units.ts';
+import {
+  type CopiedDisk,
+  copiedDisks,
+  type DiskCopyStatus,
+  describeMissingCopies,
+  diskCopyStatusOf,
+  wereCopiesSearched,
+  type ZfsCopyReport,
+} from '../../../src/core/zfs-copies.ts';
+import type { Attempt } from '../../cluster/reading/attempt.ts';
+import { attempt } from '../../cluster/reading/attempt.ts';
+import { findHaService } from '../../guest/ha-and-tags.ts';
+import { defaultReplicationTarget, whyCannotReplicate } from '../jobs/obstacle.ts';
+
+/** A guest that another node could not start with its current data. */
+export interface GuestWithoutCopy {
+  readonly guest: Guest;
+  readonly isHa: boolean;
+  /** With `old` it has a replication job or a copy, but no current one. */
+  readonly state: 'none' | 'old' | 'unknown';
+  /** The state in words: `NO copy`, `copy is 3 d old`, `unknown: …`. */
+  readonly says: string;
+  /** It has no replication job, and `replication add` would take it. */
+  readonly canAdd: boolean;
+  /** Its disks are on a storage that cannot be replicated, which somebody has chosen. */
+  readonly isByChoice?: true;
+  /** It may have a copy by syncoid that the bot cannot see. */
+  readonly isUnsure?: true;
+}
+
+type CopyContext = Pick<ReadContext, 'reader' | 'clock' | 'defaults'>;
+
+/** What one guest lacks. `findGuestsWithoutCopy` fills in the rest of its entry. */
+type Lack = Pick<GuestWithoutCopy, 'state' | 'says' | 'isByChoice'> & { readonly canAdd?: true };
+
+/** What is known of a guest's copies by syncoid or zfs send. */
+interface ZfsCopies {
+  readonly disks: readonly CopiedDisk[];
+  readonly standing: DiskCopyStatus | undefined;
+  /** Whether every machine that may hold a copy was searched. */
+  readonly searched: boolean;
+}
+
+/**
+ * Lists the guests without a current copy, among those of `only` if it is given. Guests under HA come first: HA starts
+ * them elsewhere, copy or not, and only from a replica of Proxmox.
+ */
+export async function findGuestsWithoutCopy(
+  context: CopyContext,
+  seen: ZfsCopyReport | undefined,
+  only?: ReadonlySet<number>,
+): Promise<readonly GuestWithoutCopy[]> {
+  const { reader, clock } = context;
+  const now = toSeconds(clock.now());
+  const [allGuests, nodes, jobs, services] = await Promise.all([
+    reader.guests(),
+    reader.nodes(),
+    reader.replicationJobs(),
+    reader.haServices(),
+  ]);
+  const guests = allGuests.filter(({ vmid }) => !only || only.has(vmid));
+  const hosts = new Set(guests.map(({ node }) => node));
+  const onlineHosts = nodes.filter(({ name, online }) => online && hosts.has(name)).map(({ name }) => name);
+  const lastingJobs = jobs.filter(({ removing }) => !removing);
+  const jobsByGuest = Map.groupBy(lastingJobs, ({ guest }) => guest);
+  const withoutJob = guests.filter(({ vmid, node }) => !jobsByGuest.has(vmid) && onlineHosts.includes(node));
+  const [nodeAnswers, details] = await Promise.all([
+    allInSlices(onlineHosts, async (node) => {
+      const [storages, states] = await Promise.all([
+        attempt(() => reader.storages(node)),
+        attempt(() => reader.replicationState(node)),
+      ]);
+      return [node, { storages, states }] as const;
+    }),
+    allInSlices(
+      withoutJob,
+      async (guest) => [guest.vmid, await attempt(() => reader.guestDetailFromConfig(guest))] as const,
+    ),
+  ]);
+  const answersByNode = new Map(nodeAnswers);
+  const detailByVmid = new Map(details);
+
+  const findLack = async (guest: Guest, isHa: boolean, zfs: ZfsCopies): Promise<Lack | undefined> => {
+    const answers = answersByNode.get(guest.node);
+    if (!answers) {
+      const prefix = zfs.standing ? `${zfs.standing.says};` : 'unknown:';
+      return { state: 'unknown', says: `${prefix} ${guest.node} is unreachable` };
+    }
+    if (zfs.standing?.state === 'current' && !isHa) return undefined;
+    const ownJobs = jobsByGuest.get(guest.vmid);
+    if (ownJobs) return lackWithJobs(ownJobs, answers.states, zfs, now);
+    const detail = detailByVmid.get(guest.vmid);
+    if (!detail) throw new Error(`The configuration of guest ${guest.vmid} was not read`);
+    return lackWithoutJob({ guest, isHa, detail, storages: answers.storages }, zfs, context);
+  };
+
+  const rows = await allInSlices(guests, async (guest): Promise<readonly GuestWithoutCopy[]> => {
+    const isHa = findHaService(guest, services) !== undefined;
+    const searched = wereCopiesSearched(guest, seen);
+    const disks = copiedDisks(guest, seen);
+    const lack = await findLack(guest, isHa, { disks, standing: diskCopyStatusOf(disks, now, searched), searched });
+    if (!lack) return [];
+    const row = { guest, isHa, canAdd: false, ...lack };
+    if (lack.state === 'none' && !searched) return [{ ...row, isUnsure: true }];
+    return [row];
+  });
+  return rows.flat().toSorted((a, b) => Number(b.isHa) - Number(a.isHa) || a.guest.vmid - b.guest.vmid);
+}
+
+function lackWithJobs(
+  jobs: readonly ReplicationJob[],
+  states: Attempt<readonly ReplicationState[]>,
+  { disks, searched }: ZfsCopies,
+  now: number,
+): Lack | undefined {
+  if ('failed' in states) return { state: 'unknown', says: `unknown: ${states.failed}` };
+  const healths = jobs.map((job) => {
+    const state = states.value.find(({ id }) => id === job.id);
+    if (!state) return { health: 'never-synced', lastSync: 0 };
+    return { health: replicationHealth({ ...job, ...state }, now), lastSync: state.lastSync };
+  });
+  const isCurrent = healths.some(
+    ({ health, lastSync }) => health === 'ok' || (health === 'running' && isRealSyncTime(lastSync)),
+  );
+  if (!isCurrent) {
+    const newestSync = Math.max(...healths.map(({ lastSync }) => lastSync));
+    if (!isRealSyncTime(newestSync)) return { state: 'old', says: 'not copied yet' };
+    return { state: 'old', says: `copy is ${formatAge(now - newestSync)} old` };
+  }
+  const leftOut = disks.filter(({ excluded }) => excluded);
+  const standing = diskCopyStatusOf(leftOut, now, searched);
+  if (leftOut.length === 0 || standing?.state === 'current') return undefined;
+  if (standing && standing.state !== 'partly')
+    return { state: standing.state, says: `what replication leaves out: ${standing.says}` };
+  const withoutCopy = leftOut.filter(({ copies }) => copies.length === 0);
+  return { state: 'old', says: `replicated, but ${describeMissingCopies(withoutCopy, searched)}`, isByChoice: true };
+}
+
+interface UnreplicatedGuest {
+  readonly guest: Guest;
+  readonly isHa: boolean;
+  readonly detail: Attempt<GuestDetail>;
+  /** The storages of its node. */
+  readonly storages: Attempt<readonly Storage[]>;
+}
+
+async function lackWithoutJob(
+  { guest, isHa, detail, storages }: UnreplicatedGuest,
+  zfs: ZfsCopies,
+  { defaults, reader }: CopyContext,
+): Promise<Lack | undefined> {
+  if ('failed' in detail) return { state: 'unknown', says: `unknown: its disks cannot be read: ${detail.failed}` };
+  if ('failed' in storages)
+    return { state: 'unknown', says: `unknown: the storages of ${guest.node} cannot be read: ${storages.failed}` };
+  const disks = detail.value.volumes.filter(({ volid }) => !volid.includes(':iso/'));
+  const local = storages.value.filter(({ id, shared }) => !shared && disks.some(({ storage }) => storage === id));
+  if (local.length === 0) return undefined;
+  const lacking = lackText(zfs);
+  const notZfs = local.find(({ type }) => type !== 'zfspool');
+  if (notZfs) {
+    const says = `${lacking}: ${notZfs.id} is ${notZfs.type}, only ZFS can be replicated`;
+    return { state: 'none', says, isByChoice: true };
+  }
+  const { standing } = zfs;
+  // Then the job that sends its copy needs fixing, and the guest needs no second way of copying.
+  if (standing && !isHa && standing.state !== 'current')
+    return { state: standing.state === 'partly' ? 'none' : standing.state, says: standing.says };
+  const obstacle = await whyCannotReplicate(detail.value, defaultReplicationTarget(defaults, guest.node), reader);
+  if (obstacle === undefined) return { state: 'none', says: lacking, canAdd: true };
+  return { state: 'none', says: `${lacking}: ${obstacle}` };
+}
+
+function lackText({ disks, standing, searched }: ZfsCopies): string {
+  if (standing?.state === 'partly') return standing.says;
+  if (standing) return `${standing.says}, but HA needs a replica`;
+  if (!searched) return 'NO replica';
+  if (disks.some(({ isCopiedBeside }) => isCopiedBeside)) return 'NO copy but on its own node';
+  return 'NO copy';
+}
+
+/** Says why the list may name guests that do have a copy. */
+export function unknownCopiesLines(
+  missing: readonly GuestWithoutCopy[],
+  seen: ZfsCopyReport | undefined,
+): readonly string[] {
+  if (!missing.some(({ isUnsure }) => isUnsure)) return [];
+  if (!seen) return ['Copies by syncoid or zfs send are UNKNOWN: they are seen only by monitoring with SSH access.'];
+  let where = 'for some guests';
+  if (seen.unread.length > 0) where = `on ${seen.unread.slice(0, 3).join(', ')}`;
+  if (seen.unread.length > 3) where += ' and more';
+  return [`Copies by syncoid or zfs send are UNKNOWN ${where}: {root}system show copies`];
+}
+
+export function missingCopiesTitle(missing: readonly GuestWithoutCopy[], cluster: string): string {
+  const copy = missing.some(({ isUnsure }) => isUnsure) ? 'known current copy' : 'current copy';
+  return `${countOf(missing.length, 'guest')} without a ${copy} on another node: cluster ${cluster}`;
+}

@@ -1,0 +1,52 @@
+import type { Guest } from '../../../src/core/cluster.ts';
+import type { Defaults } from '../../../src/core/defaults.ts';
+import { inSlices } from '../../../src/core/slices.ts';
+import { countOf, formatIsoDateTime } from '../../../src/core/text/format.ts';
+import { toSeconds } from '../../../src/core/time-units.ts';
+import { copiedDisks, diskCopyStatusOf, wereCopiesSearched } from '../../../src/core/zfs-copies.ts';
+import { type RulesContext, withFixObstacles } from '../fixes/obstacles.ts';
+import { type RuleFacts, readRuleFacts } from './facts.ts';
+import { type CheckedGuest, checkGuestAgainstRules } from './of-guest.ts';
+
+/** This is the result of checking all visible guests against the house rules. */
+export interface GuestRulesReport {
+  readonly facts: RuleFacts;
+  /** The guest with most breaches comes first. */
+  readonly checked: readonly CheckedGuest[];
+  /** These lines say what could not be checked, and why. With any of them, the result is not “all is fine”. */
+  readonly gaps: readonly string[];
+}
+
+/** It also finds out why a breach cannot be fixed, which takes more requests. */
+export async function checkGuestRulesWithObstacles(
+  context: RulesContext,
+  only?: readonly Guest[],
+): Promise<GuestRulesReport> {
+  const report = await checkGuestRules(context, only);
+  return { ...report, checked: await withFixObstacles(report.checked, report.facts.backups, context) };
+}
+
+export async function checkGuestRules(context: RulesContext, only?: readonly Guest[]): Promise<GuestRulesReport> {
+  const { reader, defaults, clock, zone, copies } = context;
+  const sent = (guest: Guest) =>
+    diskCopyStatusOf(copiedDisks(guest, copies), toSeconds(clock.now()), wereCopiesSearched(guest, copies));
+  const facts = { ...(await readRuleFacts(reader, requiresReplication(defaults), only)), sent };
+  const today = formatIsoDateTime(clock.now(), zone).slice(0, 10);
+  const all = await inSlices(facts.guests, (slice) =>
+    slice.map((guest) => checkGuestAgainstRules(guest, defaults, facts, today)),
+  );
+  const checked = all.toSorted((a, b) => b.breaches.length - a.breaches.length || a.guest.vmid - b.guest.vmid);
+  return { facts: facts, checked, gaps: gapsOf(facts, defaults) };
+}
+
+const requiresReplication = ({ ct, rules }: Defaults): boolean => rules.replication && ct.replicateTo.length > 0;
+
+function gapsOf({ backups, guests, storages, unread }: RuleFacts, defaults: Defaults): readonly string[] {
+  const unreadNodes = [...new Set(guests.map(({ node }) => node))].filter((node) => !storages.has(node));
+  const gaps: string[] = [];
+  if (unread > 0) gaps.push(`${countOf(unread, 'guest')} could not be checked: no answer from the node.`);
+  if (defaults.rules.backup && !backups) gaps.push('Backup jobs could not be checked: the token may not see them.');
+  if (requiresReplication(defaults) && unreadNodes.length > 0)
+    gaps.push(`Replication could not be checked on ${unreadNodes.join(', ')}: its storages could not be read.`);
+  return gaps;
+}

@@ -1,0 +1,49 @@
+import type {
+  BackupJob,
+  Guest,
+  GuestDetail,
+  HaService,
+  ReplicationJob,
+  Storage,
+  VisibleCluster,
+} from '../../../src/core/cluster.ts';
+import { mapWithLimit } from '../../../src/core/slices.ts';
+import type { DiskCopyStatus } from '../../../src/core/zfs-copies.ts';
+import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import { askEachNode } from '../../cluster/reading/per-node.ts';
+import { backupJobsIfPermitted } from '../../guest/backups.ts';
+
+/** The house rules are checked against these facts, which are read once for all guests. */
+export interface RuleFacts {
+  readonly guests: readonly GuestDetail[];
+  /** So many guests are on a node that did not answer. */
+  readonly unread: number;
+  readonly services: readonly HaService[];
+  readonly jobs: readonly ReplicationJob[];
+  /** The backup jobs are undefined where the token may not see them. */
+  readonly backups: readonly BackupJob[] | undefined;
+  /** The key is the node; one that did not answer is missing. The list is empty, without asking, where no guest can lack replication. */
+  readonly storages: ReadonlyMap<string, readonly Storage[]>;
+  /** It returns the state of a guest's copy by syncoid or zfs send, where one was seen. */
+  readonly sent?: (guest: Guest) => DiskCopyStatus | undefined;
+}
+
+/** `replicates` says that the rules ask for replication. With `only`, just those guests are read. */
+export async function readRuleFacts(
+  reader: VisibleCluster,
+  replicates: boolean,
+  only?: readonly Guest[],
+): Promise<RuleFacts> {
+  const [listed, nodes, jobs] = await Promise.all([only ?? reader.guests(), reader.nodes(), reader.replicationJobs()]);
+  const onlineNodes = nodes.filter(({ online }) => online).map(({ name }) => name);
+  const replicated = new Set(jobs.filter(({ disabled, removing }) => !disabled && !removing).map(({ guest }) => guest));
+  const nodesToAsk = new Set(listed.filter(({ vmid }) => replicates && !replicated.has(vmid)).map(({ node }) => node));
+  const [services, backups, storages, answers] = await Promise.all([
+    reader.haServices(),
+    backupJobsIfPermitted(() => reader.backupJobs()),
+    askEachNode(onlineNodes, async (name) => (nodesToAsk.has(name) ? reader.storages(name) : [])),
+    mapWithLimit(listed, (guest) => attempt(() => reader.guestDetailFromConfig(guest))),
+  ]);
+  const guests = answers.flatMap((answer) => answerOf(answer) ?? []);
+  return { guests, unread: listed.length - guests.length, services, jobs, backups, storages };
+}

@@ -1,0 +1,121 @@
+import { cachePerObject } from '../../../src/core/cache-per-object.ts';
+import type { GuestDetail } from '../../../src/core/cluster.ts';
+import type { Defaults, GuestRule } from '../../../src/core/defaults.ts';
+import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
+import { formatMiB } from '../../../src/core/text/format.ts';
+import { bareIp, deriveAddress } from '../../guest/address.ts';
+import { findHaService } from '../../guest/ha-and-tags.ts';
+import { type RuleException, readRuleException } from '../exceptions/tag-and-notes.ts';
+import type { RuleFacts } from './facts.ts';
+
+/** A breach is one way in which a guest differs from a house rule. */
+export interface Breach {
+  readonly rule: GuestRule;
+  /** It is short: a table on a phone has room for 36 characters. */
+  readonly says: string;
+  /** Why an exception does not count. */
+  readonly note?: string;
+  /** It is of a kind that `rules fix` ends. */
+  readonly fixable: boolean;
+  /** Why `rules fix` would be refused for it all the same. */
+  readonly obstacle?: string;
+  /** The setting that ends it. */
+  readonly set?: { readonly key: string; readonly value: number };
+}
+
+export const canFixBreach = ({ fixable, obstacle }: Breach): boolean => fixable && obstacle === undefined;
+
+export interface CheckedGuest {
+  readonly guest: GuestDetail;
+  readonly breaches: readonly Breach[];
+  readonly excepted: readonly { readonly breach: Breach; readonly exception: RuleException }[];
+}
+
+type Rules = Pick<Defaults, 'ct' | 'rules'>;
+
+/** `today` is written as `2027-03-31`. */
+export function checkGuestAgainstRules(
+  guest: GuestDetail,
+  rules: Rules,
+  facts: RuleFacts,
+  today: string,
+): CheckedGuest {
+  const breaches: Breach[] = [];
+  const excepted: { breach: Breach; exception: RuleException }[] = [];
+  for (const breach of findBreaches(guest, rules, facts)) {
+    const exception = readRuleException(guest, breach.rule, today);
+    if (!exception) breaches.push(breach);
+    else if ('reason' in exception) excepted.push({ breach, exception });
+    else breaches.push({ ...breach, note: exception.invalid });
+  }
+  return { guest, breaches, excepted };
+}
+
+/** The notes of a copy that was restored beside its original begin like this. No rule holds for it while it is stopped. */
+const RESTORED_COPY = /\brestored for \S+ by Bascule\b/;
+
+function findBreaches(guest: GuestDetail, { ct, rules }: Rules, facts: RuleFacts): readonly Breach[] {
+  if (guest.status === 'stopped' && RESTORED_COPY.test(guest.description)) return [];
+  const { onboot, protection } = guest;
+  // HA starts its guests itself, and one that is off now may be off on purpose.
+  const starts = onboot || guest.status === 'stopped' || findHaService(guest, facts.services) !== undefined;
+  const found: (Breach | undefined)[] = [];
+  if (ct.onboot && !starts) found.push(settingBreach('onboot', 'does not start at boot', 1));
+  if (ct.protection && !protection) found.push(settingBreach('protection', 'protection is off', 1));
+  if (guest.type === 'lxc') found.push(swapBreach(guest, ct.swap), addressBreach(guest, ct.address));
+  if (ct.replicateTo.length > 0) found.push(replicationBreach(guest, facts));
+  if (facts.backups && !facts.backups.some((job) => job.enabled && backupJobIncludes(job, guest)))
+    found.push({ rule: 'backup', says: 'NO backup job', fixable: true });
+  return found.filter((breach) => breach !== undefined).filter(({ rule }) => rules[rule]);
+}
+
+/** Such a breach ends when the setting of the rule's name gets this value. */
+const settingBreach = (rule: GuestRule, says: string, value: number): Breach => ({
+  rule,
+  says,
+  fixable: true,
+  set: { key: rule, value },
+});
+
+/** Proxmox leaves out what is not set: a container without a swap has this much, in MiB. */
+export const DEFAULT_SWAP_MIB = 512;
+
+function swapBreach({ swap = DEFAULT_SWAP_MIB }: GuestDetail, wanted: number): Breach | undefined {
+  if (swap === wanted) return undefined;
+  return settingBreach('swap', `swap ${formatMiB(swap)}, not ${formatMiB(wanted)}`, wanted);
+}
+
+function addressBreach({ networks, vmid }: GuestDetail, pattern: string): Breach | undefined {
+  const ip = bareIp(networks[0]?.ip);
+  const wanted = deriveAddress(pattern, vmid);
+  if (ip === undefined || !('ip' in wanted) || wanted.ip === ip) return undefined;
+  return { rule: 'address', says: `address ${ip}, not ${wanted.ip}`, fixable: false };
+}
+
+const byGuest = cachePerObject((jobs: RuleFacts['jobs']) => Map.groupBy(jobs, ({ guest }) => guest));
+
+/** The bot cannot fix these: the job that sends such a copy is not one of Proxmox. */
+const ZFS_COPY_PROBLEMS = {
+  old: 'its ZFS copy is old',
+  partly: 'its ZFS copy lacks a disk',
+  unknown: 'its ZFS copy cannot be seen',
+};
+
+/** Only ZFS disks of a node itself can be replicated. */
+function replicationBreach(guest: GuestDetail, { jobs, storages, services, sent }: RuleFacts): Breach | undefined {
+  const { vmid, node, volumes } = guest;
+  const local = (storages.get(node) ?? []).filter(({ shared, type }) => !shared && type === 'zfspool');
+  if (!volumes.some(({ replicate, storage }) => replicate && local.some(({ id }) => id === storage))) return undefined;
+  const ownJobs = (byGuest(jobs).get(vmid) ?? []).filter(({ removing }) => !removing);
+  const [firstJob] = ownJobs;
+  if (firstJob) {
+    if (ownJobs.some(({ disabled }) => !disabled)) return undefined;
+    // Somebody may have disabled it to save what only the other node still has: that is for people to decide.
+    return { rule: 'replication', says: `replication ${firstJob.id} is disabled`, fixable: false };
+  }
+  // A copy by zfs send does not count for an HA guest, since HA starts a guest only from a replica of Proxmox.
+  const copy = findHaService(guest, services) ? undefined : sent?.(guest);
+  if (!copy) return { rule: 'replication', says: 'not replicated', fixable: true };
+  if (copy.state === 'current') return undefined;
+  return { rule: 'replication', says: ZFS_COPY_PROBLEMS[copy.state], fixable: false };
+}

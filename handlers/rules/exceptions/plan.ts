@@ -1,0 +1,93 @@
+import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
+import type { GuestRule } from '../../../src/core/defaults.ts';
+import { fail } from '../../../src/core/failure.ts';
+import { type ApiCall, fillPlaceholders, type Probe } from '../../../src/core/plan.ts';
+import { apiPath } from '../../../src/core/pve/api-path.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { guestTarget } from '../../cards/change-cards.ts';
+import { requireGuestReachable } from '../../operations/preconditions.ts';
+import { exceptionTag, notesWithException, type RuleException } from './tag-and-notes.ts';
+
+/** `reason` is null where an exception ends, and `until` also where it has no last day. */
+export type ExceptionIntent = {
+  readonly node: string;
+  readonly rule: GuestRule;
+  readonly reason: string | null;
+  readonly until: string | null;
+};
+
+/** Puts the tag and the reason of an exception on a guest, or takes both away. */
+export async function planRuleException(
+  { vmid: wanted, rule }: { readonly vmid: string; readonly rule: GuestRule },
+  exception: RuleException | undefined,
+  context: PlanContext,
+): Promise<PlanBody<ExceptionIntent>> {
+  const { reader } = context;
+  const found = await reader.findGuest(wanted);
+  const label = guestLabel(found);
+  const what = `${label} has the same exceptions as before`;
+  await requireGuestReachable(found, context, what);
+  const guest = await reader.guestDetail(found);
+  const { description, node, tags, type, vmid } = guest;
+  const tag = exceptionTag(rule);
+  const newTags = tags.filter((existing) => existing.toLowerCase() !== tag);
+  if (exception) newTags.push(tag);
+  const before = { tags: tags.join(';'), description };
+  const after = {
+    tags: newTags.sort().join(';'),
+    description: notesWithException(description, rule, exception),
+  };
+  if (after.tags === before.tags && after.description === before.description)
+    fail('conflict', {
+      what,
+      why: exception ? 'It has this exception already' : `It has no exception from the rule ${rule}`,
+      next: 'nothing to do',
+    });
+  // A text that looks like a placeholder of a plan would be filled in, and the bot must not change what people wrote.
+  if (fillPlaceholders(after.description, { run: '', approvedAt: 0 }) !== after.description)
+    fail('conflict', {
+      what,
+      why: 'Its notes hold a text in braces that the bot would change',
+      next: `change them in Proxmox: the tag ${tag}, and in the notes a line that begins with ${tag}:`,
+    });
+  const key = after.tags === before.tags ? 'description' : 'tags';
+  const effect = (values: typeof after): { readonly call: ApiCall; readonly probe: Probe } => ({
+    call: { method: 'PUT', path: apiPath('nodes', node, type, vmid, 'config'), params: parameters(values) },
+    probe: { kind: 'guest-config', node, type, vmid, key, value: values[key] },
+  });
+  let title = `End the exception of ${label} from house rule ${rule}`;
+  if (exception) title = `Let ${label} differ from house rule ${rule}`;
+  return {
+    refusal: what,
+    target: guestTarget(guest, { identity: guest.mac, protected: guest.protection }),
+    title,
+    intent: { node, rule, reason: exception?.reason ?? null, until: exception?.until ?? null },
+    guards: [],
+    observations: [{ label: 'Tags', value: after.tags.replaceAll(';', ', ') || 'none' }],
+    risks: [],
+    steps: [
+      {
+        name: 'exception',
+        says: `Changing tags and notes of ${label}`,
+        ...effect(after),
+        // The values are absolute, so a repeat changes nothing.
+        repeat: 'refused',
+        undo: [{ says: 'Writing the old tags and notes again', ...effect(before), needsMarker: false }],
+      },
+    ],
+    reserves: [],
+    locks: [`guest/${reader.name}/${vmid}`],
+  };
+}
+
+/** Proxmox takes no empty tags, so an empty value is deleted instead. */
+function parameters(values: { readonly tags: string; readonly description: string }): ApiCall['params'] {
+  const params: Record<string, string> = {};
+  const emptyKeys: string[] = [];
+  for (const [key, value] of Object.entries(values)) {
+    if (value === '') emptyKeys.push(key);
+    else params[key] = value;
+  }
+  if (emptyKeys.length > 0) params['delete'] = emptyKeys.join(',');
+  return params;
+}

@@ -1,0 +1,48 @@
+import type { BackupJob, GuestDetail } from '../../../src/core/cluster.ts';
+import type { ReadContext } from '../../../src/core/command.ts';
+import { allInSlices } from '../../../src/core/slices.ts';
+import type { ZfsCopyReport } from '../../../src/core/zfs-copies.ts';
+import { canTakeAnyGuest } from '../../backup/job-changes/add-guests.ts';
+import { tokenMayChangeJob } from '../../backup/job-changes/steps.ts';
+import { defaultReplicationTarget, whyCannotReplicate } from '../../replication/jobs/obstacle.ts';
+import type { Breach, CheckedGuest } from '../breaches/of-guest.ts';
+
+export type RulesContext = Pick<ReadContext, 'reader' | 'nodes' | 'defaults' | 'clock' | 'zone'> & {
+  readonly copies?: ZfsCopyReport;
+};
+
+/** Notes on each breach why `rules fix` would be refused for it, so that no button leads only to a refusal. */
+export async function withFixObstacles(
+  checked: readonly CheckedGuest[],
+  jobs: readonly BackupJob[] | undefined,
+  context: RulesContext,
+): Promise<readonly CheckedGuest[]> {
+  const lacksJob = checked.some(({ breaches }) => breaches.some(({ rule }) => rule === 'backup'));
+  const backupObstacle = lacksJob ? await obstacleToBackup(jobs ?? [], context) : undefined;
+  const obstacleTo = async ({ rule, fixable }: Breach, guest: GuestDetail) => {
+    if (!fixable) return undefined;
+    if (rule === 'backup') return backupObstacle;
+    if (rule !== 'replication') return undefined;
+    const target = defaultReplicationTarget(context.defaults, guest.node);
+    if (target === undefined) return `The config names only its own node ${guest.node} to replicate to`;
+    return whyCannotReplicate(guest, target, context.reader);
+  };
+  return allInSlices(checked, async (result) => {
+    const breaches = result.breaches.map(async (breach) => {
+      const obstacle = await obstacleTo(breach, result.guest);
+      return obstacle === undefined ? breach : { ...breach, obstacle };
+    });
+    return { ...result, breaches: await Promise.all(breaches) };
+  });
+}
+
+async function obstacleToBackup(
+  jobs: readonly BackupJob[],
+  { nodes, reader }: RulesContext,
+): Promise<string | undefined> {
+  const [job] = jobs.filter(canTakeAnyGuest);
+  if (!job) return 'No enabled backup job takes guests of every node';
+  const hasAccess = (await reader.nodes()).some(({ name, online }) => online && nodes.has(name));
+  if (hasAccess || (await tokenMayChangeJob({ everything: reader }, job))) return undefined;
+  return 'The bot may not change a backup job: add the guest in Proxmox, Datacenter → Backup';
+}

@@ -1,0 +1,244 @@
+import type { Guest } from '../../../src/core/cluster.ts';
+import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
+import { GUEST_RULES, type GuestRule } from '../../../src/core/defaults.ts';
+import { Failed, fail } from '../../../src/core/failure.ts';
+import type { PlanTarget } from '../../../src/core/plan.ts';
+import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { awaitLater } from '../../../src/core/slices.ts';
+import { countOf, formatMiB } from '../../../src/core/text/format.ts';
+import { type BackupJobChoice, planBackupCover } from '../../backup/job-changes/add-guests.ts';
+import { guestTarget } from '../../cards/change-cards.ts';
+import { assertDisksOnItsNode } from '../../guest/missing-disks.ts';
+import { requireGuestReachable, requireUnlocked } from '../../operations/preconditions.ts';
+import { defaultReplicationTarget } from '../../replication/jobs/obstacle.ts';
+import { planNewReplicationJob } from '../../replication/jobs/plan-new-job.ts';
+import { assertNoOldDisks } from '../../replication/safeguards/newer-data.ts';
+import { checkGuestRulesWithObstacles, type GuestRulesReport } from '../breaches/all-guests.ts';
+import { type Breach, type CheckedGuest, canFixBreach, DEFAULT_SWAP_MIB } from '../breaches/of-guest.ts';
+import { describeBreaches } from '../report/cards.ts';
+import { fixSettingsStep } from './settings-step.ts';
+
+/** This file plans `rules fix`: all that can be fixed of one guest, or one rule for all guests. */
+
+export interface WantedFix {
+  readonly vmid?: string | undefined;
+  readonly rule?: GuestRule | undefined;
+}
+
+/** `changes` are the rows of its table: a guest, and what it gets. */
+export type RuleFixIntent = BackupJobChoice & { readonly changes: readonly (readonly string[])[] };
+
+/** Nobody would read a longer plan. The guests that are left are fixed by the next one. */
+const MAX_GUESTS = 20;
+
+/** A part of the plan fixes one kind of breach. */
+type Part = Pick<PlanBody, 'guards' | 'risks' | 'steps' | 'reserves' | 'locks'> & {
+  /** The change in words, for each guest. */
+  readonly says: readonly { readonly vmid: number; readonly text: string }[];
+  readonly intent?: BackupJobChoice;
+};
+
+export async function planRuleFixes(
+  wanted: WantedFix,
+  context: PlanContext<RuleFixIntent>,
+): Promise<PlanBody<RuleFixIntent>> {
+  const { reader } = context;
+  const what = await refusalTitle(wanted, context);
+  const named = wanted.vmid === undefined ? undefined : [await reader.findGuest(wanted.vmid)];
+  for (const guest of named ?? []) readAheadFor(guest, context);
+  const report = await checkGuestRulesWithObstacles(context, named);
+  const broken = await chooseGuests(wanted, report, context, what);
+  const batch = broken.slice(0, MAX_GUESTS);
+  const { parts, refused } = await planParts(batch, context, what);
+  const [first] = refused;
+  if (parts.length === 0 && first) throw first.error;
+  const changes = batch
+    .map(({ guest }) => ({
+      guest,
+      texts: parts.flatMap(({ says }) => says.filter(({ vmid }) => vmid === guest.vmid).map(({ text }) => text)),
+    }))
+    .filter(({ texts }) => texts.length > 0);
+  const left = broken.length - batch.length;
+  const observations = refused.map(({ label, error }) => ({
+    label: `NOT changed: ${label}`,
+    value: error.failure.why,
+  }));
+  if (left > 0) observations.push({ label: 'Later', value: `${countOf(left, 'guest')} more: ask again after this` });
+  const [only, ...others] = changes.map(({ guest }) => guest);
+  let target: PlanTarget = { kind: 'cluster', id: reader.name, name: reader.name };
+  let who = countOf(changes.length, 'guest');
+  if (only && others.length === 0) {
+    target = guestTarget(only, { identity: only.mac, protected: only.protection });
+    who = guestLabel(only);
+  }
+  const rules = wanted.rule ? `house rule ${wanted.rule}` : 'the house rules';
+  return {
+    target,
+    refusal: what,
+    title: `Apply ${rules} to ${who}`,
+    intent: {
+      ...parts.find(({ intent }) => intent)?.intent,
+      changes: changes.flatMap(({ guest, texts }) => texts.map((text) => [`${guest.vmid} ${guest.name}`, text])),
+    },
+    guards: uniqueByCode(parts.flatMap(({ guards }) => guards)),
+    observations,
+    risks: uniqueByCode(parts.flatMap(({ risks }) => risks)),
+    steps: parts.flatMap(({ steps }) => steps.map((step) => ({ ...step, alone: true }) as const)),
+    reserves: parts.flatMap(({ reserves }) => reserves),
+    locks: [...new Set(parts.flatMap(({ locks }) => locks))],
+  };
+}
+
+/** The parts of the plan need these answers once the breaches are known. Asking now saves a round trip. */
+function readAheadFor(guest: Guest, { reader }: PlanContext): void {
+  awaitLater(Promise.all([reader.settings(guest), reader.guestDetail(guest), reader.snapshots(guest)]));
+}
+
+function uniqueByCode<T extends { readonly code: string }>(items: readonly T[]): readonly T[] {
+  return [...new Map(items.map((item) => [item.code, item])).values()];
+}
+
+async function refusalTitle({ vmid, rule }: WantedFix, { reader }: PlanContext): Promise<string> {
+  if (vmid !== undefined) return `${guestLabel(await reader.findGuest(vmid))} was not changed`;
+  const what = 'No guest was changed';
+  if (rule !== undefined) return what;
+  return fail('bad-input', {
+    what,
+    why: 'Neither a guest nor a rule was named',
+    next: `for one guest: {root}rules fix vmid:103; for all guests: {root}rules fix rule:${GUEST_RULES[1]}`,
+  });
+}
+
+/** Returns the guests to change, each with the breaches that are to end. It refuses if there are none. */
+async function chooseGuests(
+  { vmid, rule }: WantedFix,
+  { checked, gaps }: GuestRulesReport,
+  context: PlanContext,
+  what: string,
+): Promise<readonly CheckedGuest[]> {
+  const guest = vmid === undefined ? undefined : await context.reader.findGuest(vmid);
+  if (guest) await requireGuestReachable(guest, context, what);
+  const asked = checked.filter((result) => guest === undefined || result.guest.vmid === guest.vmid);
+  const ofRule = ({ breaches }: CheckedGuest) =>
+    breaches.filter((result) => rule === undefined || result.rule === rule);
+  const fixable = asked
+    .map((result) => ({ ...result, breaches: ofRule(result).filter((breach) => breach.fixable) }))
+    .filter(({ breaches }) => breaches.length > 0)
+    .toSorted((a, b) => a.guest.vmid - b.guest.vmid);
+  // Guests that will be refused come last, or the same twenty would keep all others waiting.
+  const isHopeless = ({ breaches }: CheckedGuest) => Number(!breaches.some(canFixBreach));
+  if (fixable.length > 0) return fixable.toSorted((a, b) => isHopeless(a) - isHopeless(b));
+  const byHand = asked.find((result) => ofRule(result).length > 0);
+  if (byHand)
+    fail('conflict', {
+      what,
+      why: `${byHand.guest.vmid} ${byHand.guest.name}: ${describeBreaches({ ...byHand, breaches: ofRule(byHand) })}. Only people can decide that`,
+      next: 'for what to do, see {root}rules check',
+    });
+  const excepted = asked.flatMap((result) => result.excepted).find(({ breach }) => !rule || breach.rule === rule);
+  if (excepted)
+    fail('conflict', {
+      what,
+      why: `It has an exception: ${excepted.exception.reason}`,
+      next: `to end the exception: {root}rules enforce vmid:${guest?.vmid ?? '…'} rule:${excepted.breach.rule}`,
+    });
+  const why = ['All that could be checked is as the house rules say', ...gaps].join('. ');
+  return fail('conflict', { what, why, next: 'nothing to do' });
+}
+
+interface Refused {
+  readonly label: string;
+  readonly error: Failed;
+}
+
+/** A refusal for one guest must not keep the others from being fixed. */
+async function planParts(
+  broken: readonly CheckedGuest[],
+  context: PlanContext<RuleFixIntent>,
+  what: string,
+): Promise<{ readonly parts: readonly Part[]; readonly refused: readonly Refused[] }> {
+  const has = ({ breaches }: CheckedGuest, rule: GuestRule) => breaches.some((breach) => breach.rule === rule);
+  const pending: Promise<Part | Refused>[] = [];
+  for (const result of broken) {
+    const settings = result.breaches.filter(({ set }) => set);
+    const label = `${result.guest.vmid} ${result.guest.name}`;
+    if (settings.length > 0) pending.push(partOrRefusal(label, settingsPart(result, settings, context, what)));
+    if (has(result, 'replication'))
+      pending.push(partOrRefusal(`${label}, replication`, replicationPart(result, context)));
+  }
+  const uncovered = broken.filter((result) => has(result, 'backup'));
+  if (uncovered.length > 0) pending.push(partOrRefusal('backup job', backupPart(uncovered, context)));
+  const all = await Promise.all(pending);
+  return { parts: all.filter((item) => 'steps' in item), refused: all.filter((item) => 'error' in item) };
+}
+
+async function partOrRefusal(label: string, part: Promise<Part>): Promise<Part | Refused> {
+  try {
+    return await part;
+  } catch (error) {
+    if (!(error instanceof Failed)) throw error;
+    return { label, error };
+  }
+}
+
+async function settingsPart(
+  { guest }: CheckedGuest,
+  breaches: readonly Breach[],
+  context: PlanContext,
+  what: string,
+): Promise<Part> {
+  const guards = [await requireGuestReachable(guest, context, what), requireUnlocked(guest, what)];
+  const settings = breaches.flatMap(({ set }) => set ?? []);
+  return {
+    guards,
+    risks: [],
+    steps: [fixSettingsStep(guest, breaches, await context.reader.settings(guest))],
+    reserves: [],
+    locks: [`guest/${context.reader.name}/${guest.vmid}`],
+    says: settings.map((setting) => ({ vmid: guest.vmid, text: changeText(setting, guest) })),
+  };
+}
+
+const CHANGE_TEXTS: Readonly<Record<string, string>> = {
+  onboot: 'starts at boot',
+  protection: 'protected against removal',
+};
+
+const changeText = (
+  { key, value }: NonNullable<Breach['set']>,
+  { swap = DEFAULT_SWAP_MIB }: CheckedGuest['guest'],
+): string => CHANGE_TEXTS[key] ?? `${key} ${value} MiB (now: ${formatMiB(swap)})`;
+
+async function replicationPart({ guest }: CheckedGuest, context: PlanContext): Promise<Part> {
+  const what = `${guestLabel(guest)} is not replicated`;
+  const target = defaultReplicationTarget(context.defaults, guest.node);
+  if (target === undefined)
+    return fail('conflict', {
+      what,
+      why: `The config names only its own node ${guest.node} to replicate to (house.ct.replicateTo)`,
+      next: `choose another node: {root}replication add vmid:${guest.vmid}`,
+    });
+  const { intent, ...body } = await planNewReplicationJob({ vmid: String(guest.vmid), target }, context);
+  // The checks would refuse the whole plan over these.
+  await assertDisksOnItsNode(guest, context, what);
+  await assertNoOldDisks({ vmid: guest.vmid, node: intent.target }, intent.storages, context.everything, what);
+  const text = `replicated to ${intent.target} ${describeSchedule(intent.schedule)}`;
+  return {
+    ...body,
+    steps: body.steps.map((step) => ({ ...step, name: `${step.name}-${guest.vmid}` })),
+    says: [{ vmid: guest.vmid, text }],
+  };
+}
+
+async function backupPart(uncovered: readonly CheckedGuest[], context: PlanContext<RuleFixIntent>): Promise<Part> {
+  const vmids = uncovered.map(({ guest }) => guest.vmid);
+  const { intent, ...body } = await planBackupCover({ vmid: vmids.map(String) }, context);
+  const text = `joins backup job ${intent.job}`;
+  return {
+    ...body,
+    // By these the next plan chooses the same job and node again.
+    intent: { job: intent.job, through: intent.through ?? null },
+    says: vmids.map((vmid) => ({ vmid, text })),
+  };
+}

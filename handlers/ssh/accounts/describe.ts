@@ -1,0 +1,125 @@
+import type { Grant } from '../../../src/core/kept-records.ts';
+import type { CtKey, CtUser } from '../../../src/core/nodes.ts';
+import { parseStamp } from '../../../src/core/plan.ts';
+import { describeTimeLimit, fullDateOfStamp, fullDateText } from '../../options/time-limits.ts';
+import { shortKeyType } from '../github/key-changes.ts';
+import type { QueuedAccess } from '../grants/queue.ts';
+import { expiryInKeyOptions, grantMarker } from '../grants/steps.ts';
+
+/** `ssh who` describes each account of a container like this. A line that somebody should check begins with `!`. */
+
+export interface AccountFacts {
+  readonly user: CtUser | undefined;
+  /** Whether the container itself was checked. Otherwise only the bot's records are known. */
+  readonly wasChecked: boolean;
+  readonly grant: Grant | undefined;
+  /** The name of the person it was granted to. */
+  readonly person: string | undefined;
+  /** The grant was for another guest of that number. */
+  readonly isForEarlierGuest: boolean;
+  readonly queuedKind: QueuedAccess['kind'] | undefined;
+}
+
+export interface AccountDescription {
+  readonly text: string;
+  /** How many of its lines somebody should check. */
+  readonly warnings: number;
+}
+
+/** Returns undefined when nobody can log in with the account, and nobody was granted it. */
+export function describeAccount(
+  name: string,
+  facts: AccountFacts,
+  now: number,
+  zone: string,
+): AccountDescription | undefined {
+  const { user, grant } = facts;
+  const allowsLogin = user !== undefined && (user.keys.length > 0 || hasPassword(user));
+  if (!grant && !allowsLogin) return undefined;
+  const lines = [headline(name, facts)];
+  if (grant) lines.push(...grantLines(grant, facts, now, zone));
+  if (user) lines.push(...userLines(user, grant, now, zone));
+  else if (grant) lines.push(...recordedKeyLines(grant));
+  return { text: lines.join('\n'), warnings: lines.filter((line) => line.startsWith('!')).length };
+}
+
+/** The password of root is not reported. */
+const hasPassword = ({ locked, uid }: CtUser): boolean => !locked && uid !== 0;
+
+const recordedKeyLines = ({ fingerprints, lines }: Grant): readonly string[] =>
+  fingerprints.map((fingerprint, index) => `  ${fingerprint} ${shortKeyType(lines[index] ?? '')}`);
+
+function headline(name: string, { user, grant, person }: AccountFacts): string {
+  if (name === 'root') return name;
+  const hasSudo = user ? user.sudo : grant?.sudo;
+  const sudo = hasSudo ? ', SUDO' : '';
+  if (grant) return `${name}: ${person ?? grant.login} (github ${grant.login})${sudo}`;
+  if (user?.ours) return `${name}: made by Bascule${sudo}`;
+  return `${name}: made by hand${sudo}`;
+}
+
+function grantLines(grant: Grant, facts: AccountFacts, now: number, zone: string): readonly string[] {
+  const ended = grant.until !== undefined && parseStamp(grant.until) <= now;
+  let route = 'without the jump host';
+  if (grant.jump) route = `via jump host ${grant.jump.node} to ${grant.jump.address}`;
+  if (grant.adopted) route += '; imported';
+  const lines = [
+    `${ended ? '!' : ' '} since ${fullDateOfStamp(grant.from, zone)}, ${describeTimeLimit(grant, now, zone)}`,
+    `  ${route}`,
+  ];
+  if (facts.isForEarlierGuest) lines.push('! granted for another guest that had this number before');
+  if (facts.queuedKind === 'revoke') lines.push('! removing it is approved, and waits until the bot can reach it');
+  if (facts.queuedKind === 'keys') lines.push('! old keys stay in it until it runs');
+  if (facts.queuedKind === 'grant') lines.push('  new access waits until the container runs');
+  if (facts.wasChecked && !facts.user && facts.queuedKind !== 'revoke')
+    lines.push('! the account is missing: somebody removed it');
+  return [...lines, ...missingKeyLines(grant, facts.user)];
+}
+
+function missingKeyLines(grant: Grant, user: CtUser | undefined): readonly string[] {
+  if (!user) return [];
+  const present = new Set(user.keys.filter((key) => key.marker === grantMarker(grant)).map((key) => key.fingerprint));
+  return grant.fingerprints
+    .filter((fingerprint) => !present.has(fingerprint))
+    .map((fingerprint) => `! ${fingerprint} was granted, but is missing`);
+}
+
+function userLines(user: CtUser, grant: Grant | undefined, now: number, zone: string): readonly string[] {
+  const lines: string[] = [];
+  if (user.expired) lines.push('! the account has expired: no key works');
+  if (hasPassword(user)) lines.push('! it has a password');
+  for (const trouble of user.troubles) lines.push(`! ${trouble}`);
+  for (const key of user.keys) lines.push(describeKey(key, grant, now, zone));
+  if (user.keys.length === 0) lines.push('  no key');
+  return lines;
+}
+
+function describeKey(key: CtKey, grant: Grant | undefined, now: number, zone: string): string {
+  const name = keyName(key);
+  const end = expiresAt(key);
+  const ends = describeKeyExpiry(key, now, zone);
+  if (!key.ours) return `! ${name}${key.comment ? ` (${key.comment})` : ''}: added by hand, ${ends}`;
+  if (!grant || key.marker !== grantMarker(grant))
+    return `! ${name}: marked as ours (${key.marker ?? 'without a name'}), but not in our records; ${ends}`;
+  const grantedEnd = grant.until === undefined ? undefined : parseStamp(grant.until);
+  if (grantedEnd === end) return `  ${name}`;
+  return `! ${name}: ${ends}, but something else was granted`;
+}
+
+function keyName(key: CtKey): string {
+  if (key.fingerprint) return `${key.fingerprint} ${shortKeyType(key.type ?? '')}`;
+  return `line ${key.line} of ${key.file}: ${key.unreadable ?? 'no key'}`;
+}
+
+/** Gives `until Sat …`, `ENDED Sat …` or `no end`, going by the line's own options. */
+export function describeKeyExpiry(key: Pick<CtKey, 'options'>, now: number, zone: string): string {
+  const end = expiresAt(key);
+  if (end === undefined) return 'no end';
+  return `${end > now ? 'until' : 'ENDED'} ${fullDateText(end, zone)}`;
+}
+
+/** When sshd stops accepting the key, in epoch milliseconds. */
+function expiresAt({ options }: Pick<CtKey, 'options'>): number | undefined {
+  const end = expiryInKeyOptions(options);
+  return end === undefined ? undefined : parseStamp(end);
+}

@@ -1,0 +1,188 @@
+import type { Guest, GuestDetail } from '../../../src/core/cluster.ts';
+import type { PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { Grant } from '../../../src/core/kept-records.ts';
+import type { CtUser } from '../../../src/core/nodes.ts';
+import type { PlanGuard, PlanRisk } from '../../../src/core/plan.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { countOf } from '../../../src/core/text/format.ts';
+import { bareIp } from '../../guest/address.ts';
+import { grantMarker } from '../grants/key-lines.ts';
+
+/** These functions check what a grant needs of its container: an identity, a route to it, and a usable account. */
+
+/** The MAC address of net0 tells a guest from a later one with its vmid. Throws conflict when it has no network. */
+export function requireMacAddress(detail: GuestDetail, what: string): string {
+  if (detail.mac !== undefined) return detail.mac;
+  return fail('conflict', {
+    what,
+    why: 'It has no network card net0, so nobody could log in to it',
+    next: 'add one first',
+  });
+}
+
+/** Throws conflict unless the container runs. `alternative` is what people can do instead of starting it. */
+export function assertRunsForAccountChange(guest: Guest, what: string, alternative?: string): PlanGuard {
+  if (guest.status === 'running') return { code: 'running', says: 'it runs' };
+  let next = `start it first: {root}ct start ${guest.vmid}`;
+  if (alternative) next += `; or ${alternative}`;
+  return fail('conflict', {
+    what,
+    why: `${guestLabel(guest)} is ${guest.status}, and its accounts can be changed only while it runs`,
+    next,
+  });
+}
+
+/** How people reach a container. Without a jump host, `none` says why, and they connect to `address` directly. */
+export type SshRoute =
+  | { readonly jump: NonNullable<Grant['jump']> }
+  | { readonly none: string; readonly address?: string };
+
+/**
+ * Chooses the jump host where that is possible. sshd's permitopen names an address, so a container without a fixed one
+ * gets no jump host: the card says so, and people connect directly. Throws when the configured jump host cannot be
+ * reached.
+ */
+export async function chooseSshRoute(
+  detail: GuestDetail,
+  context: PlanContext,
+  what: string,
+  wantsJump = true,
+): Promise<SshRoute> {
+  const { defaults, nodes, reader } = context;
+  const { jump } = defaults.ssh;
+  const address = detail.networks.map((card) => bareIp(card.ip)).find((ip) => ip !== undefined);
+  if (!jump) return { none: 'the config names none (house.ssh.jump)', address };
+  if (address === undefined) return { none: 'the container has no fixed IPv4 address' };
+  if (!wantsJump) return { none: 'as asked for (jump:no)', address };
+  const withoutJump = `ask with jump:no, if they can reach ${address} without it`;
+  const isOffline = (await reader.nodes()).some(({ name, online }) => name === jump.node && !online);
+  if (isOffline)
+    fail('unavailable', {
+      what,
+      why: `The jump host ${jump.node} is offline`,
+      next: `wait until it is back; or ${withoutJump}`,
+    });
+  if (!nodes.has(jump.node)) {
+    fail('unavailable', {
+      what,
+      why: `The bot has no SSH access to the jump host ${jump.node}`,
+      next: `an admin gives it access (bascule setup node prints how), or removes house.ssh.jump from the config; or ${withoutJump}`,
+    });
+  }
+  return { jump: { node: jump.node, account: jump.account, address } };
+}
+
+export interface CheckedAccount {
+  /** It is undefined when the container has no account of that name. */
+  readonly user?: CtUser;
+  readonly risks: readonly PlanRisk[];
+}
+
+/** What a grant wants of an account, and what is recorded of it. */
+export interface AccountRequirements {
+  readonly guest: Guest;
+  /** The recorded grant that the new one replaces. */
+  readonly before?: Grant;
+  readonly person: string;
+  /** The fingerprints of the keys that are granted. */
+  readonly keys: readonly string[];
+  readonly sudo: boolean;
+}
+
+/** An account belongs to one person as long as their grant is recorded. Throws conflict for anybody else. */
+export function assertAccountNotTaken(
+  before: Grant | undefined,
+  person: string,
+  guest: Guest,
+  what: string,
+  root: string,
+): void {
+  if (!before || before.person === person) return;
+  fail('conflict', {
+    what,
+    why: `The account ${before.user} in ${guestLabel(guest)} belongs to ${before.person}`,
+    next: `first ${root}ssh revoke person:${before.person} vmid:${guest.vmid}; or give this person another account name: ${root}person add … name:…`,
+  });
+}
+
+/**
+ * Finds the account of that name, with the risks of using it. Throws conflict when somebody else made it and it was not
+ * imported, or when it cannot be used.
+ */
+export function checkExistingAccount(
+  users: readonly CtUser[],
+  name: string,
+  { guest, before, person, keys, sudo }: AccountRequirements,
+  what: string,
+  root: string,
+): CheckedAccount {
+  const user = users.find((candidate) => candidate.name === name);
+  if (!user) return { risks: [] };
+  if (!user.ours && !before?.adopted) {
+    fail('conflict', {
+      what,
+      why: `${guestLabel(guest)} already has an account ${name}, and the bot did not make it${keyCountSuffix(user)}`,
+      next: `check whose it is and import it: ${root}ssh import vmid:${guest.vmid}; or give the person another account name: ${root}person add … name:…`,
+    });
+  }
+  assertAccountNotTaken(before, person, guest, what, root);
+  if (user.expired) {
+    fail('conflict', {
+      what,
+      why: `The account ${name} in ${guestLabel(guest)} has expired, so no key works`,
+      next: `on ${guest.node}: pct exec ${guest.vmid} -- usermod --expiredate '' ${name}`,
+    });
+  }
+  const risks: PlanRisk[] = [];
+  if (!sudo) risks.push(...rootGroupRisks(user));
+  risks.push(...foreignKeyRisks(user, keys, before));
+  if (user.troubles.length > 0)
+    risks.push({
+      code: 'keys-may-not-work',
+      says: `The keys of ${user.name} may not work: ${user.troubles.join('; ')}.`,
+    });
+  return { user, risks };
+}
+
+const ADMIN_GROUPS: ReadonlySet<string> = new Set(['sudo', 'wheel', 'admin', 'root']);
+
+/** Through these groups an account may become root, whatever the bot writes. */
+export const rootGroups = ({ groups }: Pick<CtUser, 'groups'>): readonly string[] =>
+  groups.filter((group) => ADMIN_GROUPS.has(group));
+
+function rootGroupRisks(user: CtUser): readonly PlanRisk[] {
+  const [group] = rootGroups(user);
+  if (group === undefined) return [];
+  return [{ code: 'sudo', says: `${user.name} may become root anyway: it is in the group ${group}.` }];
+}
+
+function keyCountSuffix({ keys }: CtUser): string {
+  if (keys.length === 0) return '';
+  return ` (${countOf(keys.length, 'key line')})`;
+}
+
+/** Lines that are not of this grant stay, and go on working after any time limit: sshd takes the first line of a key. */
+function foreignKeyRisks(user: CtUser, granted: readonly string[], before?: Pick<Grant, 'id'>): readonly PlanRisk[] {
+  // Anybody can write the bot's marker, so only the recorded one is replaced.
+  const recordedMarker = before && grantMarker(before);
+  const foreign = user.keys.filter((key) => !key.ours || key.marker !== recordedMarker);
+  if (foreign.length === 0) return [];
+
+  const names = foreign.map(({ fingerprint, unreadable }) => fingerprint ?? `(no key: ${unreadable ?? '?'})`);
+  const stay = foreign.length === 1 ? 'stays' : 'stay';
+  const risks: PlanRisk[] = [
+    {
+      code: 'foreign-lines',
+      says: `${countOf(foreign.length, 'other key')} of ${user.name} ${stay}, with no end: ${names.join(', ')}.`,
+    },
+  ];
+  const duplicates = foreign.filter(({ fingerprint }) => fingerprint !== undefined && granted.includes(fingerprint));
+  if (duplicates.length > 0) {
+    risks.push({
+      code: 'key-without-lease',
+      says: `${duplicates.map((key) => key.fingerprint).join(', ')} was also added by hand: it still works after the end.`,
+    });
+  }
+  return risks;
+}

@@ -1,0 +1,85 @@
+import type { PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { FetchedGithubKeys, Github, GithubKey } from '../../../src/core/github.ts';
+import { GITHUB_LINK_RECORDS, type GithubLink, githubLinkSchema, readRecords } from '../../../src/core/kept-records.ts';
+import type { PlanRisk } from '../../../src/core/plan.ts';
+import { keyTypeWithBits } from './key-changes.ts';
+
+/** These functions find a person, their GitHub login and its keys. */
+
+export interface LinkedPerson {
+  readonly id: string;
+  readonly name: string;
+  readonly login: string;
+  readonly alias?: string;
+  readonly link?: GithubLink;
+}
+
+type PeopleContext = Pick<PlanContext, 'findPerson' | 'kept' | 'root'>;
+
+/** Throws not-found when nobody has that name. */
+export async function requirePerson(
+  text: string,
+  { findPerson, root }: Pick<PeopleContext, 'findPerson' | 'root'>,
+  what: string,
+): Promise<NonNullable<Awaited<ReturnType<PlanContext['findPerson']>>>> {
+  const person = await findPerson(text);
+  if (person) return person;
+  return fail('not-found', {
+    what,
+    why: `Nobody here is called ${text}`,
+    next: `mention them, or use their name in the config; ${root}whoami shows yours`,
+  });
+}
+
+/** Finds a person who has a GitHub login. Otherwise it throws not-found, and says how to link one. */
+export async function requireLinkedPerson(text: string, context: PeopleContext, what: string): Promise<LinkedPerson> {
+  const { github, ...found } = await requirePerson(text, context, what);
+  if (github === undefined) {
+    return fail('not-found', {
+      what,
+      why: `${found.name} is not linked to a GitHub login`,
+      next: `link them first: ${context.root}person add person:${found.id} github:…`,
+    });
+  }
+  const links = await readRecords(context.kept, GITHUB_LINK_RECORDS, githubLinkSchema);
+  const link = links.find(({ person }) => person === found.id);
+  return { ...found, login: github, link };
+}
+
+/**
+ * Fetches a person's keys from GitHub. Throws conflict when the login now belongs to another account than was linked.
+ */
+export async function fetchLinkedKeys(
+  { login, link, name }: Pick<LinkedPerson, 'login' | 'link' | 'name'>,
+  github: Pick<Github, 'keys'>,
+  what: string,
+): Promise<FetchedGithubKeys> {
+  const seen = await github.keys(login);
+  if (link && link.login.toLowerCase() === login.toLowerCase() && link.githubId !== seen.id) {
+    fail('conflict', {
+      what,
+      why: `${login} is another GitHub account now (${seen.id}) than the one ${name} was linked to (${link.githubId})`,
+      next: `call ${name}, do not ask in chat; then link them again`,
+    });
+  }
+  return seen;
+}
+
+const STRONG_RSA_BITS = 3072;
+
+/** Warns of keys that are weak, or that may be out of date because GitHub does not answer. */
+export function githubKeyRisks(seen: FetchedGithubKeys): readonly PlanRisk[] {
+  const risks: PlanRisk[] = [];
+  if (seen.stale)
+    risks.push({ code: 'stale-keys', says: `GitHub does not answer, so the keys may be old: ${seen.stale}.` });
+  const weak = seen.keys.filter(({ type, bits }) => type === 'ssh-rsa' && (bits ?? 0) < STRONG_RSA_BITS);
+  if (weak.length > 0) {
+    const fingerprints = weak.map((key) => key.fingerprint).join(', ');
+    risks.push({ code: 'weak-keys', says: `Weak keys, RSA below ${STRONG_RSA_BITS} bits: ${fingerprints}.` });
+  }
+  return risks;
+}
+
+/** Gives `SHA256:… ed25519`. The fingerprint is whole, so that people can compare it with `ssh-keygen -lf`. */
+export const describeGithubKey = (key: GithubKey): string => `${key.fingerprint} ${keyTypeWithBits(key)}`;

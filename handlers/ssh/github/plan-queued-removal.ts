@@ -1,0 +1,70 @@
+import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
+import { grantKey } from '../../../src/core/kept-records.ts';
+import type { CtKey } from '../../../src/core/nodes.ts';
+import type { PlannedStep } from '../../../src/core/plan.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { readGrant } from '../grants/plan-grant.ts';
+import { requireQueuedAccess } from '../grants/plan-queued-grant.ts';
+import { dequeueAccessStep } from '../grants/queue.ts';
+import { grantMarker, writeRecordedKeysStep } from '../grants/steps.ts';
+import { isGrantActive, shortKeyType } from './key-changes.ts';
+
+export type KeySyncIntent = {
+  readonly person: string;
+  readonly login?: string;
+  readonly diff: readonly string[];
+  readonly places: string;
+  /** How many keys are left, as text. */
+  readonly keys?: string;
+  /** What cannot be done now, for people to read. */
+  readonly left: readonly string[];
+  /** Why nothing of the queued removal is left to do. */
+  readonly moot?: string;
+};
+
+/**
+ * Some keys were removed while the container could not be reached. This removes them from it, and changes nothing else.
+ */
+export async function planQueuedKeyRemoval(
+  wanted: { readonly person: string; readonly vmid?: string | undefined },
+  context: PlanContext,
+): Promise<PlanBody<KeySyncIntent>> {
+  const { kept, clock, nodes, reader } = context;
+  const vmid = Number(wanted.vmid);
+  const what = `What waited for CT ${vmid} was not done`;
+  const entry = await requireQueuedAccess('keys', { person: wanted.person, vmid }, context, what);
+  const { person, guest: guestName } = entry.grant;
+  const guest = (await reader.guests()).find((candidate) => candidate.vmid === vmid && candidate.type === 'lxc');
+  const grant = await readGrant(kept, grantKey(reader.name, vmid, entry.grant.user));
+
+  let oldKeys: readonly CtKey[] = [];
+  const steps: PlannedStep[] = [];
+  if (guest && grant && (await reader.guestDetail(guest)).mac === grant.identity && isGrantActive(grant, clock.now())) {
+    const users = await nodes.users(guest.node, vmid);
+    oldKeys = users
+      .filter(({ name }) => name === grant.user)
+      .flatMap(({ keys }) => keys)
+      .filter((key) => key.marker === grantMarker(grant) && !grant.fingerprints.includes(key.fingerprint ?? ''));
+    if (oldKeys.length > 0) steps.push(writeRecordedKeysStep(grant, guest.node));
+  }
+
+  let intent: KeySyncIntent = {
+    person,
+    diff: oldKeys.map(({ fingerprint, type }) => `− ${fingerprint ?? 'a line'} ${shortKeyType(type ?? '')}`),
+    places: String(vmid),
+    left: [],
+  };
+  if (oldKeys.length === 0) intent = { ...intent, moot: 'none of these keys is in it any more' };
+  const label = guest ? guestLabel(guest) : `CT ${vmid} ${guestName}`;
+  return {
+    target: { kind: 'person', id: person, name: person },
+    title: `Remove old keys: ${person} in ${label}, which runs now`,
+    intent,
+    guards: [],
+    observations: [],
+    risks: [{ code: 'queued', says: 'Approved while the container did not run.' }],
+    steps: [...steps, { ...dequeueAccessStep(entry.grant, entry, 'queue'), needs: steps.map(({ name }) => name) }],
+    reserves: [],
+    locks: [`guest/${reader.name}/${vmid}`],
+  };
+}

@@ -1,0 +1,112 @@
+import type { Grant } from '../../../src/core/kept-records.ts';
+import type { CtKey, CtUser } from '../../../src/core/nodes.ts';
+import { countOf } from '../../../src/core/text/format.ts';
+import { isGrantActive, shortKeyType } from '../github/key-changes.ts';
+import { containerKeyLines } from './key-lines.ts';
+import { grantMarker, toPlannedGrant } from './steps.ts';
+
+/**
+ * How the keys in a container or on a jump host differ from what was granted.
+ * - `lost`: a granted key or account is missing.
+ * - `wrong`: a line of the bot is not as it was granted.
+ * - `unknown`: a line has the bot's marker, but is not recorded.
+ * - `foreign`: a line is not the bot's. It is reported and never changed.
+ * - `ended`: the access has ended, and lines are left.
+ * - `gone`: the granted container is gone.
+ * - `unseen`: it could not be checked.
+ */
+export type AccessFindingKind = 'lost' | 'wrong' | 'unknown' | 'foreign' | 'ended' | 'gone' | 'unseen';
+
+export interface AccessFinding {
+  readonly kind: AccessFindingKind;
+  /** A vmid, or the jump account it is about. */
+  readonly place: number | string;
+  /** The same finding has the same id in every round. */
+  readonly id: string;
+  readonly says: string;
+  readonly grant?: Grant;
+}
+
+export function accessFinding(
+  kind: AccessFindingKind,
+  place: number | string,
+  says: string,
+  { grant, mark = says }: { readonly grant?: Grant; readonly mark?: string } = {},
+): AccessFinding {
+  return { kind, place, id: `${place}/${kind}/${mark}`, says, grant };
+}
+
+/** Compares the accounts of one container, as they were read just now, with the grants for it. */
+export function compareAccountsWithGrants(
+  vmid: number,
+  users: readonly CtUser[],
+  grants: readonly Grant[],
+  now: number,
+): readonly AccessFinding[] {
+  const findings = users.flatMap((user) => user.keys.flatMap((key) => checkKeyLine(vmid, user, key, grants, now)));
+  for (const grant of grants) {
+    const user = users.find(({ name }) => name === grant.user);
+    findings.push(...checkGrant(grant, user, now));
+  }
+  return findings;
+}
+
+function checkKeyLine(
+  vmid: number,
+  user: CtUser,
+  key: CtKey,
+  grants: readonly Grant[],
+  now: number,
+): readonly AccessFinding[] {
+  const keyName = key.fingerprint ?? `"${key.unreadable ?? ''}"`;
+  const type = key.type ? ` ${shortKeyType(key.type)}` : '';
+  const line = `${vmid} ${user.name}: ${keyName}${type}`;
+  if (!key.ours || !key.marker) {
+    const comment = key.comment ? ` (${key.comment})` : '';
+    return [
+      accessFinding('foreign', vmid, `${line}${comment} was added by hand`, {
+        mark: `${line}${comment} ${key.options ?? ''}`,
+      }),
+    ];
+  }
+  const grant = grants.find((candidate) => candidate.user === user.name && grantMarker(candidate) === key.marker);
+  if (!grant)
+    return [accessFinding('unknown', vmid, `${line} has the mark ${key.marker}, which the bot does not know`)];
+  // Access that has ended is reported once for the whole grant, by checkGrant.
+  if (!isGrantActive(grant, now)) return [];
+  if (!grant.fingerprints.includes(key.fingerprint ?? ''))
+    return [accessFinding('wrong', vmid, `${line} was not granted, but has the mark ${key.marker}`, { grant })];
+  const granted = grantedOptions(grant);
+  if ((key.options ?? '') === granted) return [];
+  const lacksEnd = granted !== '' && !key.options?.includes('expiry-time=');
+  const how = lacksEnd ? 'has no end' : `has ${key.options || 'no options'}`;
+  return [accessFinding('wrong', vmid, `${line} ${how}, granted was ${granted || 'no end'}`, { grant })];
+}
+
+/** The options every line of this grant has inside its container. */
+function grantedOptions(grant: Grant): string {
+  const [key] = grant.lines;
+  if (key === undefined) return '';
+  const [line = ''] = containerKeyLines(toPlannedGrant(grant, ''));
+  return line.slice(0, line.indexOf(key)).trim();
+}
+
+function checkGrant(grant: Grant, user: CtUser | undefined, now: number): readonly AccessFinding[] {
+  const { vmid, person } = grant;
+  const label = `${vmid} ${grant.user}`;
+  const ours = user?.keys.filter(({ marker }) => marker === grantMarker(grant)) ?? [];
+  if (!isGrantActive(grant, now)) {
+    const left = ours.length > 0 ? `, ${countOf(ours.length, 'key')} still there` : '';
+    return [
+      accessFinding('ended', vmid, `${label}: access of ${person} ended ${grant.until ?? 'earlier'}${left}`, { grant }),
+    ];
+  }
+  if (!user) return [accessFinding('lost', vmid, `${label}: the account of ${person} is missing`, { grant })];
+  const troubles = user.troubles.map((why) => accessFinding('unseen', vmid, `${label}: ${why}`, { grant }));
+  // A file that sshd would refuse was read all the same. After any other trouble, lines may have gone unread.
+  if (user.troubles.some((why) => !why.endsWith('so sshd takes no key'))) return troubles;
+  const lost = grant.fingerprints
+    .filter((fingerprint) => !ours.some((key) => key.fingerprint === fingerprint))
+    .map((fingerprint) => accessFinding('lost', vmid, `${label}: ${fingerprint} of ${person} is missing`, { grant }));
+  return [...troubles, ...lost];
+}

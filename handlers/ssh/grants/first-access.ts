@@ -1,0 +1,73 @@
+import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { Plan } from '../../../src/core/plan.ts';
+import { type GithubLinkIntent, planGithubLink } from '../../person/link/plan.ts';
+import { type LinkedPerson, requireLinkedPerson, requirePerson } from '../github/linked-people.ts';
+import type { GrantIntent } from './intent.ts';
+
+/** A person who gets access for the first time may not be linked to a GitHub login yet. The same request links them. */
+
+export interface Grantee {
+  readonly who: LinkedPerson;
+  /** The plan that links them. It is undefined when they are linked already. */
+  readonly link?: PlanBody<GithubLinkIntent>;
+}
+
+export async function findGrantee(
+  wanted: { readonly person: string; readonly vmid: string; readonly github?: string | undefined },
+  context: PlanContext,
+  what: string,
+): Promise<Grantee> {
+  const { github: linkedLogin, id, name } = await requirePerson(wanted.person, context, what);
+  const { github } = wanted;
+  if (linkedLogin !== undefined) {
+    if (github !== undefined && github.toLowerCase() !== linkedLogin.toLowerCase())
+      fail('conflict', {
+        what,
+        why: `${name} is linked to ${linkedLogin} on GitHub, not to ${github}`,
+        next: `leave github: out; or change the link first: ${context.root}person add person:${id} github:${github}`,
+        parameters: { github: `${name} is linked to ${linkedLogin}. Leave this empty to use it` },
+      });
+    return { who: await requireLinkedPerson(wanted.person, context, what) };
+  }
+  if (github === undefined)
+    return fail('not-found', {
+      what,
+      why: `${name} is not linked to a GitHub login, whose keys they would use`,
+      next: `add their login, one approval is for both: ${context.root}ssh grant person:${id} vmid:${wanted.vmid} github:…`,
+      parameters: { github: `Type the GitHub login of ${name}: it is not known here yet` },
+    });
+  const link = await planGithubLink({ person: wanted.person, github }, context);
+  return { who: { id, name, login: link.intent.login }, link };
+}
+
+/** Joins both plans, so that approvers read both. The link comes first, and is undone when the access fails. */
+export function withGithubLink(
+  link: PlanBody<GithubLinkIntent> | undefined,
+  grant: PlanBody<GrantIntent>,
+): PlanBody<GrantIntent> {
+  if (!link) return grant;
+  const { login } = link.intent;
+  const { id } = link.target;
+  const grantRiskCodes = new Set(grant.risks.map(({ code }) => code));
+  return {
+    ...grant,
+    title: `${grant.title}, and link them to ${login} on GitHub`,
+    intent: { ...grant.intent, links: true },
+    guards: [...link.guards, ...grant.guards],
+    risks: [...link.risks.filter(({ code }) => !grantRiskCodes.has(code)), ...grant.risks],
+    steps: [...link.steps, ...grant.steps],
+    reserves: [...link.reserves, ...grant.reserves],
+    locks: [...new Set([...link.locks, ...grant.locks])],
+    also: [{ action: 'person.add', risk: 'disruptive', person: id }],
+  };
+}
+
+/** Those who approve have to know that the request also links the person. */
+export function githubLinkLines({ intent }: Plan<GrantIntent>): readonly string[] {
+  if (!intent.links) return [];
+  return [
+    `${intent.name} is linked to ${intent.login} on GitHub with it: the keys of that login open everything they may use.`,
+    `Next: before you approve, call ${intent.name} and ask for their login, do not ask in chat.`,
+  ];
+}

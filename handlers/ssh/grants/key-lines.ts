@@ -1,0 +1,80 @@
+import type { Grant } from '../../../src/core/kept-records.ts';
+import { type Json, RUN_MARKER } from '../../../src/core/plan.ts';
+
+/** This file describes a grant while it is planned, and writes its lines for authorized_keys. */
+
+/**
+ * Access ends so many seconds after the approval, or at a stamp. An imported account has no end until it is revoked.
+ */
+export type AccessEnd = { readonly seconds: number } | { readonly until: string } | undefined;
+
+/** A grant before its run. Its id and times may still be holes, such as `{stamp}`, which the run fills in. */
+export interface PlannedGrant extends Omit<Grant, 'until'> {
+  /** Where the container is now. */
+  readonly node: string;
+  readonly ends: AccessEnd;
+}
+
+/** `bascule:<id>` is the last word of each line in the container, and marks the account in its GECOS field. */
+export const grantMarker = ({ id }: Pick<Grant, 'id'>): string => `bascule:${id}`;
+
+/** A run may make several grants and they share one file on the jump node, so there the marker names the grant. */
+export const jumpMarker = ({ id, vmid, user }: Pick<Grant, 'id' | 'vmid' | 'user'>): string =>
+  `bascule:${id}:${vmid}:${user}`;
+
+/** A new grant has this hole as its id while its plan is made. */
+export const NEW_GRANT_ID = RUN_MARKER.replace('bascule:', '');
+
+/** Writes the end of access as sshd's option. A time limit starts at the approval. */
+function expiryOption(ends: NonNullable<AccessEnd>): string {
+  if ('seconds' in ends) return `expiry-time="{expiry:${ends.seconds}}"`;
+  return `expiry-time="${ends.until.replace('T', '')}"`;
+}
+
+/** Reads the end from a line's options, as a stamp. It is undefined when there is none, or none in UTC. */
+export function expiryInKeyOptions(options = ''): string | undefined {
+  const [, day, time] = /expiry-time="(\d{8})(\d{6}Z)"/.exec(options) ?? [];
+  if (day === undefined || time === undefined) return undefined;
+  return `${day}T${time}`;
+}
+
+/** Writes `[options] type base64 marker`, as the node program takes it. `key` is `type base64`. */
+export function authorizedKeysLine(
+  key: string,
+  {
+    ends,
+    marker,
+    options = [],
+  }: { readonly ends: AccessEnd; readonly marker: string; readonly options?: readonly string[] },
+): string {
+  const allOptions = [...options];
+  if (ends !== undefined) allOptions.push(expiryOption(ends));
+  if (allOptions.length === 0) return `${key} ${marker}`;
+  return `${allOptions.join(',')} ${key} ${marker}`;
+}
+
+export type KeyLineFields = Pick<PlannedGrant, 'id' | 'vmid' | 'user' | 'lines' | 'jump' | 'ends'>;
+
+export function containerKeyLines(access: Pick<KeyLineFields, 'id' | 'lines' | 'ends'>): readonly string[] {
+  return access.lines.map((key) => authorizedKeysLine(key, { ends: access.ends, marker: grantMarker(access) }));
+}
+
+/** A grant without an end gets no lines on the jump host: an imported account keeps the access that it has. */
+export function jumpKeyLines(access: KeyLineFields): readonly string[] {
+  const { jump, ends } = access;
+  if (!jump || ends === undefined) return [];
+  const options = ['restrict', 'port-forwarding', `permitopen="${jump.address}:22"`];
+  return access.lines.map((key) => authorizedKeysLine(key, { ends, marker: jumpMarker(access), options }));
+}
+
+/** Turns a recorded grant into the form that steps are planned from. */
+export function toPlannedGrant({ until, ...grant }: Grant, node: string): PlannedGrant {
+  return { ...grant, node, ends: until === undefined ? undefined : { until } };
+}
+
+/** Gives what will be recorded of a grant, with the holes that the run fills in. */
+export function toGrantRecord({ ends, node: _node, ...grant }: PlannedGrant): Json {
+  if (ends === undefined) return grant as unknown as Json;
+  const until = 'seconds' in ends ? `{until:${ends.seconds}}` : ends.until;
+  return { ...grant, until } as unknown as Json;
+}

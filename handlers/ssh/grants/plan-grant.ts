@@ -1,0 +1,280 @@
+import type { Fact } from '../../../src/core/card.ts';
+import type { Guest, GuestDetail } from '../../../src/core/cluster.ts';
+import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { FetchedGithubKeys } from '../../../src/core/github.ts';
+import { GRANT_RECORDS, type Grant, grantKey, grantSchema } from '../../../src/core/kept-records.ts';
+import {
+  isNodeCall,
+  type NodeCall,
+  type Plan,
+  type PlanGuard,
+  type PlannedStep,
+  type PlanRisk,
+} from '../../../src/core/plan.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { countOf, formatAge } from '../../../src/core/text/format.ts';
+import { guestTarget } from '../../cards/change-cards.ts';
+import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
+import { requireGuestReachable, requireUnlocked } from '../../operations/preconditions.ts';
+import { describeTimeLimit, requireTimeLimit } from '../../options/time-limits.ts';
+import type { GithubLinkIntent } from '../../person/link/plan.ts';
+import {
+  assertAccountNotTaken,
+  assertRunsForAccountChange,
+  checkExistingAccount,
+  chooseSshRoute,
+  requireMacAddress,
+  type SshRoute,
+} from '../accounts/preconditions.ts';
+import { describeGithubKey, fetchLinkedKeys, githubKeyRisks, type LinkedPerson } from '../github/linked-people.ts';
+import { findGrantee, withGithubLink } from './first-access.ts';
+import type { GrantIntent, SshRouteIntent } from './intent.ts';
+import { type AccessReaders, canReachJumpHost } from './plan-revoke.ts';
+import { dequeueAccessStep, queueAccessStep, readQueuedAccess } from './queue.ts';
+import { grantSteps, linuxAccountName, NEW_GRANT_ID, type PlannedGrant, toGrantRecord } from './steps.ts';
+
+export interface GrantOptions {
+  readonly person: string;
+  readonly vmid: string;
+  /** Their login on GitHub, where they are not linked to one yet. */
+  readonly github?: string | undefined;
+  /** The time limit, in seconds. */
+  readonly expires?: number | undefined;
+  readonly sudo?: boolean | undefined;
+  readonly stopped?: 'refuse' | 'wait' | undefined;
+  /** When it is false, the access does not go via the jump host. */
+  readonly jump?: boolean | undefined;
+}
+
+/** Everything that was read and decided for a grant, whether its container runs or not. */
+interface GrantFacts {
+  readonly guest: Guest;
+  readonly detail: GuestDetail;
+  readonly guards: readonly PlanGuard[];
+  readonly who: LinkedPerson;
+  readonly link?: PlanBody<GithubLinkIntent>;
+  readonly seen: FetchedGithubKeys;
+  readonly access: PlannedGrant;
+  readonly route: SshRoute;
+  /** The recorded grant for this vmid and account, which may be that of an earlier guest with the vmid. */
+  readonly before?: Grant;
+  /** The same grant, if it is for this very guest. */
+  readonly sameGuestGrant?: Grant;
+  /** The jump host of the earlier access cannot be reached, so its lines stay. */
+  readonly keepJump: boolean;
+  readonly what: string;
+}
+
+/** Plans access for a person. For a stopped container it can queue the grant until the container runs. */
+export async function planGrant(wanted: GrantOptions, context: PlanContext): Promise<PlanBody<GrantIntent>> {
+  const facts = await readGrantFacts(wanted, context);
+  const { guest, link, what } = facts;
+  const isStopped = guest.status === 'stopped';
+  if (isStopped && wanted.stopped === 'wait') return withGithubLink(link, await planForLater(facts, context));
+  const alternative = isStopped ? 'ask again with stopped:wait, and they get access once it runs' : undefined;
+  const runningGuard = assertRunsForAccountChange(guest, what, alternative);
+  return withGithubLink(link, await planForNow(facts, runningGuard, context));
+}
+
+async function readGrantFacts(wanted: GrantOptions, context: PlanContext): Promise<GrantFacts> {
+  const { reader, defaults, github, kept } = context;
+  const guest = await reader.findGuest(wanted.vmid, 'lxc');
+  const { link, who } = await findGrantee(wanted, context, `No SSH access to ${guestLabel(guest)} was granted`);
+  const what = `SSH access of ${who.name} to ${guestLabel(guest)} was not granted`;
+  const user = linuxAccountName(who.login, who.alias);
+  const timeLimit = requireTimeLimit(wanted.expires, defaults, what);
+  const sudo = wanted.sudo ?? false;
+  if (sudo && !defaults.ssh.sudo)
+    fail('forbidden', { what, why: 'The config allows no sudo (house.ssh.sudo)', next: 'ask without sudo:yes' });
+  const guards = [await requireGuestReachable(guest, context, what), requireUnlocked(guest, what)];
+  const [detail, seen] = await Promise.all([reader.guestDetail(guest), fetchLinkedKeys(who, github, what)]);
+  const identity = requireMacAddress(detail, what);
+  const before = await readGrant(kept, grantKey(reader.name, guest.vmid, user));
+  let route = await chooseSshRoute(detail, context, what, wanted.jump);
+  const sameGuestGrant = before?.identity === identity ? before : undefined;
+  let keepJump = false;
+  if ('none' in route) {
+    const unreachable = await findUnreachableJumpHost(sameGuestGrant, context);
+    if (unreachable !== undefined) {
+      keepJump = true;
+      route = { ...route, none: `${route.none}; the earlier access via ${unreachable} keeps its end` };
+    }
+  }
+  // It is recorded, and `approval show` lists every key of a record, so a key without a value stays out.
+  const access: PlannedGrant = {
+    id: sameGuestGrant?.id ?? NEW_GRANT_ID,
+    cluster: reader.name,
+    vmid: guest.vmid,
+    identity,
+    guest: guest.name,
+    person: who.id,
+    login: seen.login,
+    githubId: seen.id,
+    user,
+    sudo,
+    lines: seen.keys.map((key) => key.line),
+    fingerprints: seen.keys.map((key) => key.fingerprint),
+    ...('jump' in route ? { jump: route.jump } : {}),
+    ...(sameGuestGrant?.adopted ? { adopted: true } : {}),
+    from: '{stamp}',
+    node: guest.node,
+    ends: { seconds: timeLimit },
+  };
+  return { guest, detail, guards, who, seen, access, route, keepJump, link, before, sameGuestGrant, what };
+}
+
+/** Names the jump host of an earlier grant, if it cannot be reached to end that access now. */
+export async function findUnreachableJumpHost(
+  grant: Grant | undefined,
+  place: AccessReaders,
+): Promise<string | undefined> {
+  const node = grant?.jump?.node;
+  if (node === undefined || (await canReachJumpHost(node, place))) return undefined;
+  return node;
+}
+
+/**
+ * Reads a recorded grant. One in a format that this version does not write counts as none, and the step that replaces
+ * it says so.
+ */
+export async function readGrant(kept: PlanContext['kept'], key: string): Promise<Grant | undefined> {
+  const parsed = grantSchema.safeParse((await kept.entry(GRANT_RECORDS, key))?.value);
+  return parsed.success ? parsed.data : undefined;
+}
+
+async function planForNow(
+  facts: GrantFacts,
+  runningGuard: PlanGuard,
+  context: PlanContext,
+): Promise<PlanBody<GrantIntent>> {
+  const { guest, access, before, sameGuestGrant, keepJump, what, who } = facts;
+  const { nodes, kept, root } = context;
+  const users = await nodes.users(guest.node, guest.vmid);
+  const { user, risks } = checkExistingAccount(
+    users,
+    access.user,
+    { guest, person: who.id, keys: access.fingerprints, sudo: access.sudo, before: sameGuestGrant },
+    what,
+    root,
+  );
+  const steps = [...grantSteps(access, { account: user, adopt: user && !user.ours, before, keepJump })];
+  await dryRunAccessSteps(steps, user !== undefined, nodes, what);
+  const queued = await readQueuedAccess(kept, access);
+  if (queued) steps.push(dequeueAccessStep(access, queued, 'queue'));
+  return {
+    ...commonPlanFields(facts, context),
+    title: `Give SSH access: ${who.name} to ${guestLabel(guest)} for ${formatAge(timeLimitSeconds(access))}`,
+    intent: { ...grantIntent(facts, context), account: user ? 'is there' : 'new' },
+    guards: [...facts.guards, runningGuard],
+    risks: [...grantRisks(facts), ...risks],
+    steps,
+  };
+}
+
+/**
+ * Lets the node program refuse now, before anybody approves, what it would refuse in the run: sudo, vmids, verbs or the
+ * jump account.
+ */
+export async function dryRunAccessSteps(
+  steps: readonly PlannedStep[],
+  accountExists: boolean,
+  nodes: PlanContext['nodes'],
+  what: string,
+): Promise<void> {
+  const calls = steps.map(({ call }) => call).filter((call): call is NodeCall => isNodeCall(call));
+  for (const call of calls) {
+    // The node program looks for the account whose keys it would write, and would not find a new one yet.
+    if (call.verb === 'ct.keys.set' && !accountExists) continue;
+    await withRefusalTitle(what, () => nodes.dryRun(call));
+  }
+}
+
+/** The plan changes nothing in the container. The time limit runs from the approval all the same. */
+async function planForLater(facts: GrantFacts, context: PlanContext): Promise<PlanBody<GrantIntent>> {
+  const { guest, access, sameGuestGrant, who, what } = facts;
+  const before = await readQueuedAccess(context.kept, access);
+  for (const other of [sameGuestGrant, before?.grant]) assertAccountNotTaken(other, who.id, guest, what, context.root);
+  if (before && before.kind !== 'grant') {
+    const removed = before.kind === 'keys' ? 'some keys from it' : 'access to it';
+    fail('conflict', {
+      what,
+      why: `Removing ${removed} was approved, and waits until it runs`,
+      next: `start it with ${context.root}ct start ${guest.vmid}, and ask again once that is done`,
+    });
+  }
+  return {
+    ...commonPlanFields(facts, context),
+    title: `Give SSH access: ${who.name} to ${guestLabel(guest)}, once it runs`,
+    intent: { ...grantIntent(facts, context), waits: true },
+    guards: [...facts.guards, { code: 'stopped', says: 'it is stopped' }],
+    risks: [
+      ...grantRisks(facts),
+      { code: 'stopped', says: 'It is stopped: they get access once it runs. The time limit starts at the approval.' },
+    ],
+    steps: [queueAccessStep(access, { kind: 'grant', grant: toGrantRecord(access) }, before, 'queue')],
+  };
+}
+
+function commonPlanFields(
+  { guest, detail, seen, sameGuestGrant, who }: GrantFacts,
+  { reader, clock, zone }: PlanContext,
+): Pick<Plan, 'target' | 'observations' | 'reserves' | 'locks'> {
+  const refused = seen.refused.map(({ fingerprint, type, why }) => `${fingerprint ?? type}: ${why}`);
+  const observations: Fact[] = [];
+  if (sameGuestGrant)
+    observations.push({ label: 'Access now', value: describeCurrentAccess(sameGuestGrant, clock.now(), zone) });
+  if (refused.length > 0) observations.push({ label: 'Keys not used', value: refused.join('; ') });
+  return {
+    target: guestTarget(guest, { identity: detail.mac, protected: detail.protection }),
+    observations,
+    reserves: [`grant/${reader.name}/${guest.vmid}`],
+    // Nobody gets access here while another run removes all of theirs.
+    locks: [`guest/${reader.name}/${guest.vmid}`, `link/${who.id}`],
+  };
+}
+
+function describeCurrentAccess(grant: Grant, now: number, zone: string): string {
+  const sudo = grant.sudo ? ', sudo' : '';
+  return `${describeTimeLimit(grant, now, zone)}${sudo}, ${countOf(grant.lines.length, 'key')}`;
+}
+
+const timeLimitSeconds = ({ ends }: PlannedGrant): number => (ends && 'seconds' in ends ? ends.seconds : 0);
+
+/** The intent holds everything that people rely on. Its zone only says how the end is shown. */
+function grantIntent({ guest, who, seen, access, route }: GrantFacts, { zone, defaults }: PlanContext): GrantIntent {
+  return {
+    guest: guestLabel(guest),
+    node: guest.node,
+    person: who.id,
+    name: who.name,
+    login: access.login,
+    githubId: access.githubId,
+    user: access.user,
+    keys: seen.keys.map(describeGithubKey),
+    sudo: access.sudo,
+    lease: timeLimitSeconds(access),
+    ...sshRouteIntent(route, defaults),
+    zone,
+  };
+}
+
+export function sshRouteIntent(route: SshRoute, { ssh }: PlanContext['defaults']): SshRouteIntent {
+  if ('jump' in route)
+    return { jump: route.jump.node, address: route.jump.address, through: proxyJumpArgument(ssh.jump) };
+  if (route.address) return { noJump: route.none, address: route.address };
+  return { noJump: route.none };
+}
+
+/** Builds the argument of `-J` in the ssh command. */
+function proxyJumpArgument(jump: PlanContext['defaults']['ssh']['jump']): string {
+  if (!jump) return '';
+  const login = `${jump.account}@${jump.host}`;
+  return jump.port === 22 ? login : `${login}:${jump.port}`;
+}
+
+function grantRisks({ seen, access }: GrantFacts): readonly PlanRisk[] {
+  const risks: PlanRisk[] = [];
+  if (access.sudo) risks.push({ code: 'sudo', says: `${access.user} may become root with sudo, without a password.` });
+  return [...risks, ...githubKeyRisks(seen)];
+}

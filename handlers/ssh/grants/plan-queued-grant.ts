@@ -1,0 +1,191 @@
+import type { Guest, GuestDetail } from '../../../src/core/cluster.ts';
+import type { PlanBody, PlanContext } from '../../../src/core/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import { type Grant, grantKey, QUEUED_GRANT_RECORDS, readRecords } from '../../../src/core/kept-records.ts';
+import { type PlanRisk, parseStamp } from '../../../src/core/plan.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { MINUTE, toSeconds } from '../../../src/core/time-units.ts';
+import { guestTarget } from '../../cards/change-cards.ts';
+import { requireGuestReachable, requireUnlocked } from '../../operations/preconditions.ts';
+import { assertRunsForAccountChange, checkExistingAccount, requireMacAddress } from '../accounts/preconditions.ts';
+import { lookUpGrantedKeys, shortKeyType } from '../github/key-changes.ts';
+import type { GrantIntent } from './intent.ts';
+import { dryRunAccessSteps, findUnreachableJumpHost, readGrant, sshRouteIntent } from './plan-grant.ts';
+import { dequeueAccessStep, type QueuedAccess, queuedAccessSchema } from './queue.ts';
+import { revokedGuestLabel } from './revoke-lines.ts';
+import { grantSteps, toPlannedGrant } from './steps.ts';
+
+/** Finds what is queued for a person and a container. Throws not-found when nothing is. */
+export async function requireQueuedAccess(
+  kind: QueuedAccess['kind'],
+  wanted: { readonly person: string; readonly vmid: number },
+  { kept, findPerson, reader }: PlanContext,
+  what: string,
+): Promise<QueuedAccess> {
+  const person = (await findPerson(wanted.person))?.id ?? wanted.person.replace(/^@/, '');
+  const queue = await readRecords(kept, QUEUED_GRANT_RECORDS, queuedAccessSchema);
+  const isWanted = (grant: Grant) =>
+    grant.cluster === reader.name && grant.vmid === wanted.vmid && grant.person === person;
+  const found = queue.find((entry) => entry.kind === kind && isWanted(entry.grant));
+  return found ?? fail('not-found', { what, why: `Nothing of ${person} waits for it`, next: 'nothing to do' });
+}
+
+/**
+ * Plans what was approved while the container did not run, and no more: the same sudo, what is left of the time, and
+ * those of the approved keys that are still on GitHub.
+ */
+export async function planQueuedGrant(
+  wanted: { readonly person: string; readonly vmid: string },
+  context: PlanContext,
+): Promise<PlanBody<GrantIntent>> {
+  const { reader, clock } = context;
+  const vmid = Number(wanted.vmid);
+  const guest = (await reader.guests()).find((candidate) => candidate.vmid === vmid && candidate.type === 'lxc');
+  const label = guest ? guestLabel(guest) : `CT ${vmid}`;
+  const what = `What waited for ${label} was not done`;
+  const entry = await requireQueuedAccess('grant', { person: wanted.person, vmid }, context, what);
+  const { grant } = entry;
+  const drop = (moot: string) => planDrop(entry, guest, moot, context);
+  if (grant.until !== undefined && parseStamp(grant.until) <= clock.now())
+    return drop('the time ran out while it waited');
+  if (!guest) {
+    // Without the right to see a guest, Proxmox answers as if there were none.
+    const isVm = (await reader.guests()).some((candidate) => candidate.vmid === vmid);
+    if (isVm || (await reader.vmidFree(vmid))) return drop('the container is gone');
+    return fail('unavailable', {
+      what,
+      why: 'The bot cannot see the container',
+      next: "an admin checks the rights of the bot's token",
+    });
+  }
+  const nodeGuard = await requireGuestReachable(guest, context, what);
+  const detail = await reader.guestDetail(guest);
+  const recheck = await recheckGrant(grant, requireMacAddress(detail, what), context);
+  if ('moot' in recheck) return drop(recheck.moot);
+  const guards = [nodeGuard, requireUnlocked(guest, what), assertRunsForAccountChange(guest, what)];
+  return { ...(await planCarryOut(entry, recheck, { guest, detail }, context, what)), guards };
+}
+
+const commonPlanFields = ({ grant }: QueuedAccess, { reader }: PlanContext) => ({
+  observations: [],
+  risks: [{ code: 'queued', says: `Approved as request ${grant.id}, while the container did not run.` }],
+  reserves: [`grant/${reader.name}/${grant.vmid}`],
+  locks: [`guest/${reader.name}/${grant.vmid}`, `link/${grant.person}`],
+});
+
+/** Nobody wants the grant any more, so the plan only takes it out of the queue. */
+function planDrop(
+  entry: QueuedAccess,
+  guest: Guest | undefined,
+  moot: string,
+  context: PlanContext,
+): PlanBody<GrantIntent> {
+  const { grant } = entry;
+  return {
+    ...commonPlanFields(entry, context),
+    target: { kind: 'person', id: grant.person, name: grant.person },
+    title: `Drop approved SSH access: ${grant.person} to CT ${grant.vmid} ${grant.guest}, ${moot}`,
+    intent: { ...queuedGrantIntent(grant, guest), moot },
+    guards: [],
+    steps: [dequeueAccessStep(grant, entry, 'queue')],
+  };
+}
+
+async function planCarryOut(
+  entry: QueuedAccess,
+  { keys, risks: keyRisks }: Exclude<Recheck, { readonly moot: string }>,
+  { guest, detail }: { readonly guest: Guest; readonly detail: GuestDetail },
+  context: PlanContext,
+  what: string,
+): Promise<Omit<PlanBody<GrantIntent>, 'guards'>> {
+  const { kept, nodes, clock, root, defaults, zone } = context;
+  const { grant } = entry;
+  const before = await readGrant(kept, grantKey(grant.cluster, grant.vmid, grant.user));
+  const sameGuestGrant = before?.identity === grant.identity ? before : undefined;
+  const requirements = {
+    guest,
+    person: grant.person,
+    keys: keys.fingerprints,
+    sudo: grant.sudo,
+    before: sameGuestGrant,
+  };
+  const users = await nodes.users(guest.node, guest.vmid);
+  const { user, risks } = checkExistingAccount(users, grant.user, requirements, what, root);
+  const access = toPlannedGrant({ ...grant, ...keys, id: sameGuestGrant?.id ?? grant.id }, guest.node);
+  const keepJump = grant.jump === undefined && (await findUnreachableJumpHost(sameGuestGrant, context)) !== undefined;
+  const steps = grantSteps(access, { account: user, adopt: user && !user.ours, before, keepJump });
+  await dryRunAccessSteps(steps, user !== undefined, nodes, what);
+  const minutesLeft = Math.floor(toSeconds(parseStamp(grant.until ?? '') - clock.now()) / MINUTE);
+  const observations = Number.isFinite(minutesLeft) ? [{ label: 'Time left', value: `${minutesLeft} min` }] : [];
+  const route = grant.jump ? { jump: grant.jump } : { none: 'none was approved' };
+  const base = commonPlanFields(entry, context);
+  return {
+    ...base,
+    target: guestTarget(guest, { identity: detail.mac, protected: detail.protection }),
+    title: `Give SSH access: ${grant.person} to ${guestLabel(guest)}, which runs now`,
+    risks: [...base.risks, ...keyRisks, ...risks],
+    intent: {
+      ...queuedGrantIntent({ ...grant, ...keys }, guest),
+      account: user ? 'is there' : 'new',
+      ...sshRouteIntent(route, defaults),
+      zone,
+    },
+    observations,
+    steps: [...steps, dequeueAccessStep(grant, entry, 'queue')],
+  };
+}
+
+function queuedGrantIntent(grant: Grant, guest: Guest | undefined): GrantIntent {
+  const intent = {
+    guest: revokedGuestLabel({ guest, grant }),
+    node: guest?.node ?? '',
+    person: grant.person,
+    name: grant.person,
+    login: grant.login,
+    githubId: grant.githubId,
+    user: grant.user,
+    keys: grant.fingerprints.map((fingerprint, index) => `${fingerprint} ${shortKeyType(grant.lines[index] ?? '')}`),
+    sudo: grant.sudo,
+  };
+  if (grant.until === undefined) return intent;
+  return { ...intent, until: grant.until };
+}
+
+/** Either why a queued grant is no longer wanted (`moot`), or the keys that it still gives. */
+type Recheck =
+  | { readonly moot: string }
+  | { readonly keys: Pick<Grant, 'lines' | 'fingerprints'>; readonly risks: readonly PlanRisk[] };
+
+/**
+ * Nobody wants a grant for another guest, or for a person who left or is somebody else on GitHub now. A key that its
+ * owner removed meanwhile lets nobody in, and one that was added was not approved.
+ */
+async function recheckGrant(
+  grant: Grant,
+  identity: string,
+  { findPerson, github, defaults }: PlanContext,
+): Promise<Recheck> {
+  if (grant.identity !== identity) return { moot: 'another guest has its number now' };
+  if (grant.sudo && !defaults.ssh.sudo) return { moot: 'the config no longer allows sudo' };
+  const who = await findPerson(grant.person);
+  if (who?.github?.toLowerCase() !== grant.login.toLowerCase())
+    return { moot: 'the person is no longer linked to that login' };
+  const lookup = await lookUpGrantedKeys([grant], who.github, github);
+  if (lookup.state === 'stranger') return { moot: lookup.why };
+  const { lines, fingerprints } = grant;
+  if (lookup.state === 'unsure')
+    return {
+      keys: { lines, fingerprints },
+      risks: [{ code: 'stale-keys', says: `GitHub does not answer, so the keys may have changed: ${lookup.why}.` }],
+    };
+  const onGithub = new Set(lookup.seen.keys.map(({ fingerprint }) => fingerprint));
+  const isOnGithub = fingerprints.map((fingerprint) => onGithub.has(fingerprint));
+  if (!isOnGithub.includes(true)) return { moot: 'none of the keys is on GitHub any more' };
+  return {
+    keys: {
+      lines: lines.filter((_, index) => isOnGithub[index]),
+      fingerprints: fingerprints.filter((_, index) => isOnGithub[index]),
+    },
+    risks: [],
+  };
+}

@@ -1,0 +1,284 @@
+import type { ClusterReader, Guest } from '../../../src/core/cluster.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { KeptRecords } from '../../../src/core/kept-records.ts';
+import {
+  GRANT_RECORDS,
+  type Grant,
+  grantSchema,
+  QUEUED_GRANT_RECORDS,
+  readRecords,
+} from '../../../src/core/kept-records.ts';
+import type { CtUser, NodeReader } from '../../../src/core/nodes.ts';
+import type { Json, PlannedStep, PlanRisk } from '../../../src/core/plan.ts';
+import { countOf } from '../../../src/core/text/format.ts';
+import { attempt } from '../../cluster/reading/attempt.ts';
+import { rootGroups } from '../accounts/preconditions.ts';
+import { grantMarker } from './key-lines.ts';
+import { dequeueAccessStep, type QueuedAccess, queueAccessStep, queuedAccessSchema } from './queue.ts';
+import { revokeSteps } from './steps.ts';
+
+/** Grants are revoked as far as each container can be reached now. The rest is queued until it can be. */
+
+/** What one person was granted on one cluster, and what is queued for them there. */
+export interface HeldAccess {
+  readonly grants: readonly Grant[];
+  readonly queued: readonly QueuedAccess[];
+}
+
+export async function readHeldAccess(
+  person: string,
+  cluster: string,
+  kept: KeptRecords,
+  vmid?: number,
+): Promise<HeldAccess> {
+  const isTheirs = (grant: Grant) =>
+    grant.person === person && grant.cluster === cluster && (vmid === undefined || grant.vmid === vmid);
+  const byVmid = (a: Grant, b: Grant) => a.vmid - b.vmid;
+  return {
+    grants: (await readRecords(kept, GRANT_RECORDS, grantSchema)).filter(isTheirs).toSorted(byVmid),
+    queued: (await readRecords(kept, QUEUED_GRANT_RECORDS, queuedAccessSchema)).filter(({ grant }) => isTheirs(grant)),
+  };
+}
+
+/** Counts a person's accounts, granted or queued, on all clusters but these. */
+export async function countAccessElsewhere(
+  person: string,
+  clusters: ReadonlySet<string>,
+  kept: KeptRecords,
+): Promise<number> {
+  const isTheirs = (grant: Grant) => grant.person === person && !clusters.has(grant.cluster);
+  const grants = (await readRecords(kept, GRANT_RECORDS, grantSchema)).filter(isTheirs);
+  const queued = (await readRecords(kept, QUEUED_GRANT_RECORDS, queuedAccessSchema)).filter(({ grant }) =>
+    isTheirs(grant),
+  );
+  const accounts = allGrants({ grants, queued }).map(({ cluster, vmid, user }) => `${cluster}/${vmid}/${user}`);
+  return new Set(accounts).size;
+}
+
+/** The asker may see access to containers that are shown to them, and to those that no longer exist. */
+export async function filterVisibleAccess(
+  held: HeldAccess,
+  { reader }: Pick<AccessReaders, 'reader'>,
+): Promise<{ readonly held: HeldAccess; readonly hidden: number }> {
+  const guests = await attempt(() => reader.guests());
+  // When the guests cannot be listed, access via the jump host must end all the same.
+  if ('failed' in guests) return { held, hidden: 0 };
+  const isVisible = new Map(guests.value.map(({ vmid }) => [vmid, true]));
+  // Without the right to see a guest, Proxmox answers as if there were none: only a free number surely has no guest.
+  for (const { vmid } of allGrants(held)) if (!isVisible.has(vmid)) isVisible.set(vmid, await reader.vmidFree(vmid));
+  const grants = held.grants.filter(({ vmid }) => isVisible.get(vmid));
+  const queued = held.queued.filter(({ grant }) => isVisible.get(grant.vmid));
+  return { held: { grants, queued }, hidden: countAccounts(held) - countAccounts({ grants, queued }) };
+}
+
+/** Lists the recorded grants, and after them those in the queue. */
+export const allGrants = ({ grants, queued }: HeldAccess): readonly Grant[] => [
+  ...grants,
+  ...queued.map(({ grant }) => grant),
+];
+
+const countAccounts = (held: HeldAccess): number => held.grants.length + queuedWithoutGrant(held).length;
+
+/** Lists what is queued for accounts that have no recorded grant yet. */
+export const queuedWithoutGrant = ({ grants, queued }: HeldAccess): readonly QueuedAccess[] =>
+  queued.filter(({ grant }) => !grants.some((granted) => granted.vmid === grant.vmid && granted.user === grant.user));
+
+/** How one grant is revoked. */
+export interface Revocation {
+  readonly grant: Grant;
+  /**
+   * - `now`: everything ends now.
+   * - `later`: access via the jump host ends now; keys and account follow when the container can be reached.
+   * - `gone`: there is no such container.
+   */
+  readonly when: 'now' | 'later' | 'gone';
+  /** Why it is not `now`, for people to read. */
+  readonly why?: string;
+  /** The jump host that cannot be reached now: access via it ends once it can be. */
+  readonly unreachableJump?: string;
+  /** Whether the account is removed. */
+  readonly remove: boolean;
+  /** The container runs, and the account is not in it any more. */
+  readonly absent?: true;
+  /** A group through which the account may become root all the same. */
+  readonly rootGroup?: string;
+  /** What still lets somebody in afterwards, for people to read. */
+  readonly left?: string;
+  readonly risks: readonly PlanRisk[];
+  readonly steps: readonly PlannedStep[];
+  readonly guest?: Guest;
+}
+
+export interface AccessReaders {
+  readonly reader: ClusterReader;
+  readonly nodes: NodeReader;
+}
+
+export interface RevocationOptions {
+  /**
+   * What becomes of the account. `ours` removes it if the bot made it, whoever wrote lines into it. Without a value, it
+   * is removed if the bot made it and no other line is in it.
+   */
+  readonly account?: QueuedAccess['account'];
+  /** It follows the name of each step, and must be unique within the plan. */
+  readonly suffix: string;
+  readonly queued?: QueuedAccess | undefined;
+  readonly what: string;
+}
+
+type OptionsWithJump = RevocationOptions & { readonly unreachableJump?: string };
+
+/** Plans the revocation of one grant. The caller has checked that the asker may see it. */
+export async function planRevocation(
+  grant: Grant,
+  readers: AccessReaders,
+  options: RevocationOptions,
+): Promise<Revocation> {
+  const { jump } = grant;
+  if (!jump || (await canReachJumpHost(jump.node, readers))) return planInContainer(grant, readers, options);
+  const revocation = await planInContainer(grant, readers, { ...options, unreachableJump: jump.node });
+  const says = `Jump host access to ${grant.vmid} stays until ${jump.node} can be reached.`;
+  return { ...revocation, unreachableJump: jump.node, risks: [...revocation.risks, { code: 'stopped', says }] };
+}
+
+/** Whether lines on that jump host can be changed now. Where that is unknown, the bot tries. */
+export async function canReachJumpHost(jump: string, { reader, nodes }: AccessReaders): Promise<boolean> {
+  const members = await attempt(() => reader.nodes());
+  const isOnline = 'failed' in members || (members.value.find(({ name }) => name === jump)?.online ?? true);
+  return isOnline && nodes.has(jump);
+}
+
+/** A node that does not answer only defers its own part, so that the rest can still be revoked. */
+async function planInContainer(grant: Grant, readers: AccessReaders, options: OptionsWithJump): Promise<Revocation> {
+  const guests = await attempt(() => readers.reader.guests());
+  if ('failed' in guests) return revokeLater(grant, undefined, guests.failed, options);
+  const guest = guests.value.find(({ vmid }) => vmid === grant.vmid);
+  if (!guest) return revokeGone(grant, options, 'the container no longer exists');
+  if (guest.type !== 'lxc') return revokeGone(grant, options, 'a VM has its number now');
+
+  const obstacle = await whyNotNow(guest, readers);
+  if (obstacle !== undefined) return revokeLater(grant, guest, obstacle, options);
+  const { mac } = await readers.reader.guestDetail(guest);
+  if (mac !== grant.identity)
+    return revokeGone(grant, options, 'another container has its number now, and is not changed');
+
+  const users = await attempt(() => readers.nodes.users(guest.node, guest.vmid));
+  if ('failed' in users) return revokeLater(grant, guest, users.failed, options);
+  const user = users.value.find(({ name }) => name === grant.user);
+  return revokeNow(grant, guest, user, options);
+}
+
+async function whyNotNow(guest: Guest, { reader, nodes }: AccessReaders): Promise<string | undefined> {
+  const online = (await reader.nodes()).find(({ name }) => name === guest.node)?.online ?? true;
+  if (!online) return `its node ${guest.node} is offline`;
+  if (guest.status !== 'running') return `it is ${guest.status}`;
+  if (!nodes.has(guest.node)) return `the bot has no SSH access to its node ${guest.node}`;
+  return undefined;
+}
+
+function revokeGone(grant: Grant, options: OptionsWithJump, why: string): Revocation {
+  return {
+    grant,
+    when: 'gone',
+    why,
+    remove: false,
+    risks: [],
+    steps: stepsWithQueue(grant, '', options, 'gone', false),
+  };
+}
+
+function revokeLater(grant: Grant, guest: Guest | undefined, why: string, options: OptionsWithJump): Revocation {
+  const steps = stepsWithQueue(grant, guest?.node ?? '', options, undefined, false);
+  return { grant, guest, when: 'later', why, remove: false, risks: [], steps };
+}
+
+/** The steps do all that can be done now. The rest is queued, with the jump host access if that cannot end yet. */
+function stepsWithQueue(
+  grant: Grant,
+  node: string,
+  options: OptionsWithJump,
+  account: CtUser | 'gone' | undefined,
+  remove: boolean,
+): readonly PlannedStep[] {
+  const { suffix, queued } = options;
+  const keepJump = options.unreachableJump !== undefined;
+  const keepEntry = keepJump || account === undefined;
+  const steps = revokeSteps(grant, node, { account, remove, keepEntry, keepJump, suffix, alone: true });
+  if (!keepEntry) return [...steps, ...dequeueAfter(grant, options, steps)];
+
+  const { jump: _jump, ...withoutJump } = grant;
+  const remaining = keepJump ? grant : withoutJump;
+  let entry: Parameters<typeof queueAccessStep>[1] = { kind: 'revoke', grant: remaining as unknown as Json };
+  if (options.account) entry = { ...entry, account: options.account };
+  const enqueue: PlannedStep = { ...queueAccessStep(grant, entry, queued, `queue ${suffix}`), alone: true };
+  if (queued?.kind !== 'revoke') return [...steps, enqueue];
+  // The entry that is queued already includes the jump host access, and must stay until that has ended.
+  return [...steps, { ...enqueue, needs: steps.map(({ name }) => name) }];
+}
+
+function revokeNow(grant: Grant, guest: Guest, user: CtUser | undefined, options: OptionsWithJump): Revocation {
+  if (!user) {
+    const steps = stepsWithQueue(grant, guest.node, options, 'gone', false);
+    return { grant, guest, when: 'now', remove: false, absent: true, risks: [], steps };
+  }
+  const foreign = user.keys.filter((key) => !key.ours || key.marker !== grantMarker(grant));
+  const remove = shouldRemoveAccount(grant, user, foreign.length > 0, options);
+  const revocation: Revocation = {
+    grant,
+    guest,
+    when: 'now',
+    remove,
+    rootGroup: remove ? undefined : rootGroups(user)[0],
+    risks: [],
+    steps: stepsWithQueue(grant, guest.node, options, user, remove),
+  };
+  if (foreign.length === 0) return revocation;
+
+  const otherKeys = `${countOf(foreign.length, 'other key')} of ${grant.user} in CT ${grant.vmid}`;
+  if (remove) {
+    const says = `${otherKeys} ${foreign.length === 1 ? 'is' : 'are'} removed with the account.`;
+    return { ...revocation, risks: [{ code: 'foreign-lines', says }] };
+  }
+  const left = `${otherKeys} ${foreign.length === 1 ? 'stays and still gives' : 'stay and still give'} access`;
+  return { ...revocation, left, risks: [{ code: 'foreign-lines', says: `${left}.` }] };
+}
+
+function shouldRemoveAccount(
+  grant: Grant,
+  user: CtUser,
+  hasForeignKeys: boolean,
+  { account, what }: RevocationOptions,
+): boolean {
+  if (account === 'keep') return false;
+  if (account === 'ours') return user.ours;
+  if (account === undefined) return user.ours && !hasForeignKeys;
+  if (user.ours || grant.adopted) return true;
+  return fail('conflict', {
+    what,
+    why: `The bot did not make the account ${user.name} in CT ${grant.vmid}`,
+    next: 'ask with account:keep, which removes its keys, then remove the account by hand',
+  });
+}
+
+/** A queued entry for the grant is taken out once all the steps have worked. */
+function dequeueAfter(
+  grant: Grant,
+  { queued, suffix }: RevocationOptions,
+  steps: readonly PlannedStep[],
+): readonly PlannedStep[] {
+  if (!queued) return [];
+  return [
+    { ...dequeueAccessStep(grant, queued, `queue ${suffix}`), alone: true, needs: steps.map(({ name }) => name) },
+  ];
+}
+
+/** A grant that is only queued is revoked by taking it out of the queue. */
+export function dropQueuedGrantSteps(held: HeldAccess, suffix = ''): readonly PlannedStep[] {
+  return queuedWithoutGrant(held).map((entry) => ({
+    ...dequeueAccessStep(entry.grant, entry, `queue ${suffix}${entry.grant.vmid} ${entry.grant.user}`),
+    alone: true as const,
+  }));
+}
+
+export const queuedForGrant = ({ queued }: HeldAccess, { vmid, user }: Grant): QueuedAccess | undefined =>
+  queued.find(({ grant }) => grant.vmid === vmid && grant.user === user);

@@ -1,0 +1,74 @@
+import { z } from 'zod';
+import { fail } from '../../../src/core/failure.ts';
+import {
+  type Grant,
+  grantKey,
+  grantSchema,
+  type KeptRecords,
+  QUEUED_GRANT_RECORDS,
+} from '../../../src/core/kept-records.ts';
+import type { Json, PlannedStep, RecordWrite } from '../../../src/core/plan.ts';
+import { recordStep } from '../../operations/node-and-record-steps.ts';
+
+/**
+ * The queue holds what was approved for a container that did not run. Once it runs, the schedule
+ * `Automation::queued-grants` asks for `ssh grant`, `ssh revoke` or, for keys that were removed, `ssh sync`, with the
+ * person and the vmid. Their plan is then exactly what the entry holds.
+ */
+
+/** The name of the schedule that carries out the queue. */
+export const GRANT_QUEUE_SCHEDULE = 'queued-grants';
+
+export const queuedAccessSchema = z.strictObject({
+  kind: z.enum(['grant', 'revoke', 'keys']),
+  /** The grant as it was approved. Its end counts from the approval, not from when the container runs. */
+  grant: grantSchema,
+  /**
+   * What a revoke does with the account. `ours` removes it if the bot made it. Without a value, the default applies.
+   */
+  account: z.enum(['keep', 'remove', 'ours']).optional(),
+});
+export type QueuedAccess = z.infer<typeof queuedAccessSchema>;
+
+type QueueKey = Pick<Grant, 'cluster' | 'vmid' | 'user'>;
+
+/** Reads what is queued for an account. Throws internal for a format that this version does not write. */
+export async function readQueuedAccess(
+  kept: KeptRecords,
+  { cluster, vmid, user }: QueueKey,
+): Promise<QueuedAccess | undefined> {
+  const entry = await kept.entry(QUEUED_GRANT_RECORDS, grantKey(cluster, vmid, user));
+  if (entry === undefined || entry.value === null) return undefined;
+  const parsed = queuedAccessSchema.safeParse(entry.value);
+  if (parsed.success) return parsed.data;
+  return fail('internal', {
+    what: 'What waits for this container cannot be read',
+    why: `Entry ${entry.key} has a format that this version of Bascule does not know`,
+    next: 'an admin checks whether a newer version has used this store',
+  });
+}
+
+const queueWrite = ({ cluster, vmid, user }: QueueKey, value: Json): RecordWrite => ({
+  shelf: QUEUED_GRANT_RECORDS,
+  key: grantKey(cluster, vmid, user),
+  value,
+});
+
+/** `value` may hold holes, which the run fills in. */
+export function queueAccessStep(
+  key: QueueKey,
+  value: { readonly kind: QueuedAccess['kind']; readonly grant: Json; readonly account?: QueuedAccess['account'] },
+  before: QueuedAccess | undefined,
+  name: string,
+): PlannedStep {
+  return recordStep(queueWrite(key, value as unknown as Json), asJson(before), {
+    name,
+    says: `Saving it until CT ${key.vmid} runs`,
+  });
+}
+
+export function dequeueAccessStep(key: QueueKey, before: QueuedAccess, name: string): PlannedStep {
+  return recordStep(queueWrite(key, null), asJson(before), { name, says: 'Removing it from what waits' });
+}
+
+const asJson = (queued: QueuedAccess | undefined): Json => (queued ?? null) as unknown as Json;

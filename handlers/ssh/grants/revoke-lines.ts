@@ -1,0 +1,78 @@
+import type { Grant } from '../../../src/core/kept-records.ts';
+import { type Plan, parseStamp } from '../../../src/core/plan.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { fullDateOfStamp } from '../../options/time-limits.ts';
+import { type HeldAccess, queuedWithoutGrant, type Revocation } from './plan-revoke.ts';
+
+/** These lines tell people what becomes of each grant that is revoked. */
+
+export const grantStepSuffix = ({ vmid, user }: Pick<Grant, 'vmid' | 'user'>): string => `${vmid} ${user}`;
+
+export function revokedGuestLabel({ guest, grant }: Pick<Revocation, 'guest' | 'grant'>): string {
+  if (guest) return guestLabel(guest);
+  return `CT ${grant.vmid} ${grant.guest}`;
+}
+
+export function revocationLines(
+  revocations: readonly Revocation[],
+  held: HeldAccess,
+  now: number,
+  zone: string,
+): readonly string[] {
+  return [
+    ...revocations.map((revocation) => describeRevocation(revocation, now, zone)),
+    ...queuedWithoutGrant(held).map(
+      ({ grant }) => `CT ${grant.vmid} ${grant.guest}: the approved access that waits for it is dropped`,
+    ),
+  ];
+}
+
+function describeRevocation(revocation: Revocation, now: number, zone: string): string {
+  const line = describeInContainer(revocation, now, zone);
+  if (revocation.unreachableJump === undefined) return line;
+  return `${line}; jump host access ends once ${revocation.unreachableJump} can be reached`;
+}
+
+function describeInContainer(revocation: Revocation, now: number, zone: string): string {
+  const { grant, when, why = 'it is out of reach', remove, rootGroup } = revocation;
+  const label = revokedGuestLabel(revocation);
+  const endsJump = grant.jump !== undefined && revocation.unreachableJump === undefined;
+  const jumpNote = endsJump ? '; jump host access ends' : '';
+
+  if (when === 'gone') return `${label}: ${why}${jumpNote}`;
+  if (when === 'later') {
+    const opening = endsJump ? 'Jump host access ends now, the' : 'The';
+    const line = `${label}: ${why}. ${opening} keys of ${grant.user} end once it runs`;
+    if (grant.until !== undefined && parseStamp(grant.until) > now)
+      return `${line}, at the latest ${fullDateOfStamp(grant.until, zone)}`;
+    return line;
+  }
+  if (revocation.absent) return `${label}: the account ${grant.user} no longer exists${jumpNote}`;
+
+  const ended = endsJump ? 'keys and jump host access end' : 'keys end';
+  const account = `the account ${grant.user} ${remove ? 'is removed' : 'stays'}`;
+  if (rootGroup !== undefined) return `${label}: ${ended}; ${account}, and stays in the group ${rootGroup}`;
+  if (grant.sudo && !remove) return `${label}: ${ended}, sudo too; ${account}`;
+  return `${label}: ${ended}; ${account}`;
+}
+
+/** Each line about what a plan cannot remove begins with this, so that somebody removes it by hand. */
+export const NOT_REMOVED = 'NOT removed: ';
+
+export function notRemovedLines(
+  revocations: readonly Revocation[],
+  hidden: number,
+  cluster: string,
+): readonly string[] {
+  const remaining = revocations.map(({ left }) => left).filter((left) => left !== undefined);
+  if (hidden > 0) remaining.push(`access on cluster ${cluster} that you may not see`);
+  return remaining.map((left) => `${NOT_REMOVED}${left}`);
+}
+
+/** Whether a part of the revocation has to wait until its container or jump host can be reached. */
+export const hasDeferredRevocation = ({ risks }: Plan): boolean => risks.some(({ code }) => code === 'stopped');
+
+export const deferredRevocationRisk = (revocation: Revocation) => ({
+  code: 'stopped',
+  says: `The keys in ${revokedGuestLabel(revocation)} stay until the bot can reach it (${revocation.why ?? 'it is out of reach'}).`,
+});

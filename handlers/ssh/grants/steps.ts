@@ -1,0 +1,359 @@
+import type { Guest } from '../../../src/core/cluster.ts';
+import { GRANT_RECORDS, type Grant, grantKey } from '../../../src/core/kept-records.ts';
+import type { CtUser } from '../../../src/core/nodes.ts';
+import { isRecordWrite, type Json, type NodeCall, type PlannedStep, type UndoCall } from '../../../src/core/plan.ts';
+import { countOf } from '../../../src/core/text/format.ts';
+import { nodeProgramStep, nodeProgramUndo, recordStep } from '../../operations/node-and-record-steps.ts';
+import {
+  type AccessEnd,
+  containerKeyLines,
+  grantMarker,
+  jumpKeyLines,
+  jumpMarker,
+  type PlannedGrant,
+  toGrantRecord,
+  toPlannedGrant,
+} from './key-lines.ts';
+
+export { linuxAccountName, whyNotAccountName } from '../accounts/names.ts';
+export * from './key-lines.ts';
+
+/**
+ * These functions build the steps that give, change and end access. One grant is an account inside the container, key
+ * lines there, key lines on the jump host, and a record of the bot. sshd itself ends the access, since every line
+ * carries its end.
+ */
+
+/** A vmid may be given to another container later, but the MAC address of its network card is not. */
+const containerArgs = ({ vmid, identity }: PlannedGrant) => ({ vmid, mac: identity });
+
+function ensureUserCall(access: PlannedGrant, sudo: boolean, adopt = false): NodeCall {
+  let args: NodeCall['args'] = { ...containerArgs(access), user: access.user, marker: grantMarker(access), sudo };
+  if (adopt) args = { ...args, adopt };
+  return { cluster: access.cluster, node: access.node, verb: 'ct.user.ensure', args };
+}
+
+/** The home folder stays: what is in it may be all that is left of somebody's work. */
+function removeUserCall(access: PlannedGrant, adopt = false): NodeCall {
+  let args: NodeCall['args'] = { ...containerArgs(access), user: access.user, home: 'keep' };
+  if (adopt) args = { ...args, adopt };
+  return { cluster: access.cluster, node: access.node, verb: 'ct.user.remove', args };
+}
+
+const setKeysCall = (access: PlannedGrant, lines: readonly string[]): NodeCall => ({
+  cluster: access.cluster,
+  node: access.node,
+  verb: 'ct.keys.set',
+  args: { ...containerArgs(access), user: access.user, marker: grantMarker(access), lines },
+});
+
+type Jump = NonNullable<Grant['jump']>;
+
+function setJumpKeysCall(access: PlannedGrant, jump: Jump, lines: readonly string[]): NodeCall {
+  return {
+    cluster: access.cluster,
+    node: jump.node,
+    verb: 'jump.keys.set',
+    args: { user: jump.account, marker: jumpMarker(access), lines },
+  };
+}
+
+const grantWrite = (access: PlannedGrant, value: Json) => ({
+  shelf: GRANT_RECORDS,
+  key: grantKey(access.cluster, access.vmid, access.user),
+  value,
+});
+
+export interface AccessStepOptions {
+  /** It follows each step's name where a plan has several grants: `keys 103`. */
+  readonly suffix?: string;
+  /** This and `goesWith` are set on every step; see {@link PlannedStep}. */
+  readonly alone?: true;
+  readonly goesWith?: string;
+}
+
+const stepName = (name: string, { suffix }: AccessStepOptions): string =>
+  suffix === undefined ? name : `${name} ${suffix}`;
+
+function applyStepOptions(
+  steps: readonly PlannedStep[],
+  { alone, goesWith }: AccessStepOptions,
+): readonly PlannedStep[] {
+  return steps.map((plain, index) => {
+    let step = plain;
+    if (alone) step = { ...step, alone };
+    if (goesWith !== undefined) step = { ...step, goesWith };
+    // Where a failure stops nothing, no record may be made of keys that were not written or still give access.
+    if (alone && isRecordWrite(step.call) && index > 0)
+      step = { ...step, needs: steps.slice(0, index).map(({ name }) => name) };
+    return step;
+  });
+}
+
+/** This command shows the bot's lines in the key file, for people who check by hand. */
+const showKeysByHand = ({ node, vmid, user }: PlannedGrant): readonly string[] => [
+  `ssh root@${node} pct exec ${vmid} -- grep -n bascule: /home/${user}/.ssh/authorized_keys`,
+];
+
+export interface GrantStepOptions extends AccessStepOptions {
+  /** The account as it is in the container now. If there is none, the bot creates it, and an undo removes it. */
+  readonly account?: Pick<CtUser, 'ours' | 'sudo'>;
+  /** The grant that this one replaces, with the same id, if there is one. */
+  readonly before?: Grant;
+  /** Whether it imports an account that somebody made by hand. */
+  readonly adopt?: boolean;
+  /** The jump host of earlier access cannot be reached now: its lines keep their own end, and stay recorded. */
+  readonly keepJump?: boolean;
+}
+
+/** The steps are account, keys, jump host and record. Whichever fails, those before it are undone. */
+export function grantSteps(access: PlannedGrant, options: GrantStepOptions = {}): readonly PlannedStep[] {
+  const { before, keepJump } = options;
+  const old = before && toPlannedGrant(before, access.node);
+  const label = `${access.user} in CT ${access.vmid}`;
+  // Lines with another id are those of another guest that had this vmid.
+  const oldLines = old?.id === access.id ? containerKeyLines(old) : [];
+  const recorded = keepJump && old?.jump ? { ...access, jump: old.jump } : access;
+  const steps = [
+    nodeProgramStep(ensureUserCall(access, access.sudo, options.adopt), {
+      name: stepName('account', options),
+      says: `Setting up ${label}${access.sudo ? ' with sudo' : ''}`,
+      undo: [accountUndo(access, options, label)],
+    }),
+    nodeProgramStep(setKeysCall(access, containerKeyLines(access)), {
+      name: stepName('keys', options),
+      says: `Writing ${countOf(access.lines.length, 'key')} of ${label}`,
+      undo: [nodeProgramUndo(setKeysCall(access, oldLines), `Putting the keys of ${label} back`)],
+      byHand: showKeysByHand(access),
+    }),
+    ...jumpHostSteps(access, old, options),
+    recordStep(grantWrite(access, toGrantRecord(recorded)), (before ?? null) as unknown as Json, {
+      name: stepName('book', options),
+      says: 'Saving who may log in',
+    }),
+  ];
+  return applyStepOptions(steps, options);
+}
+
+/** Opens access via the jump host. Earlier access that the new lines do not overwrite is ended first. */
+function jumpHostSteps(
+  access: PlannedGrant,
+  old: PlannedGrant | undefined,
+  options: GrantStepOptions,
+): readonly PlannedStep[] {
+  const steps: PlannedStep[] = [];
+  let overwrittenLines: readonly string[] = [];
+  if (old?.jump && !options.keepJump) {
+    const { node } = old.jump;
+    if (overwritesJumpLines(access, old)) {
+      overwrittenLines = jumpKeyLines(old);
+    } else {
+      steps.push(
+        nodeProgramStep(setJumpKeysCall(old, old.jump, []), {
+          name: stepName('old jump', options),
+          says: `Ending the old access via jump host ${node}`,
+          undo: [
+            nodeProgramUndo(
+              setJumpKeysCall(old, old.jump, jumpKeyLines(old)),
+              `Restoring the old access via jump host ${node}`,
+            ),
+          ],
+        }),
+      );
+    }
+  }
+  const { jump } = access;
+  if (jump) {
+    const putBack = setJumpKeysCall(access, jump, overwrittenLines);
+    steps.push(
+      nodeProgramStep(setJumpKeysCall(access, jump, jumpKeyLines(access)), {
+        name: stepName('jump', options),
+        says: `Opening access via jump host ${jump.node}`,
+        undo: [nodeProgramUndo(putBack, `Putting access via jump host ${jump.node} back as it was`)],
+      }),
+    );
+  }
+  return steps;
+}
+
+function overwritesJumpLines(access: PlannedGrant, old: PlannedGrant): boolean {
+  if (!access.jump || !old.jump) return false;
+  const isSameAccount = access.jump.node === old.jump.node && access.jump.account === old.jump.account;
+  return isSameAccount && jumpMarker(access) === jumpMarker(old);
+}
+
+/** An account that was there before stays, with the sudo it had. A home that somebody left is never deleted. */
+function accountUndo(access: PlannedGrant, { account, before }: GrantStepOptions, label: string): UndoCall {
+  if (!account) return nodeProgramUndo(removeUserCall(access), `Removing ${label}`);
+  const sudo = before?.sudo ?? (account.ours && account.sudo);
+  return nodeProgramUndo(ensureUserCall(access, sudo, !account.ours), `Putting ${label} back as it was`);
+}
+
+export interface RevokeStepOptions extends AccessStepOptions {
+  /**
+   * The account as it is now, or `gone` when there is none. It is undefined when the container cannot be reached: only
+   * the jump host access ends then.
+   */
+  readonly account: Pick<CtUser, 'ours'> | 'gone' | undefined;
+  /** Whether the account is removed. */
+  readonly remove: boolean;
+  /** Whether the record stays, because not everything can be reached now. */
+  readonly keepEntry?: boolean;
+  /** The jump host cannot be reached now. */
+  readonly keepJump?: boolean;
+}
+
+/** The steps are jump host, keys, account and record. Each can be undone, except the removal of an account. */
+export function revokeSteps(grant: Grant, node: string, options: RevokeStepOptions): readonly PlannedStep[] {
+  const access = toPlannedGrant(grant, node);
+  const { account, keepEntry, keepJump } = options;
+  const jump = keepJump ? undefined : access.jump;
+  const steps: PlannedStep[] = [];
+  if (jump) {
+    steps.push(
+      nodeProgramStep(setJumpKeysCall(access, jump, []), {
+        name: stepName('jump', options),
+        says: `Ending access via jump host ${jump.node}`,
+        undo: [
+          nodeProgramUndo(
+            setJumpKeysCall(access, jump, jumpKeyLines(access)),
+            `Restoring access via jump host ${jump.node}`,
+          ),
+        ],
+      }),
+    );
+  }
+  if (account !== undefined && account !== 'gone') steps.push(...revokeAccountSteps(access, !account.ours, options));
+
+  const record = (value: Json, says: string) =>
+    recordStep(grantWrite(access, value), grant as unknown as Json, { name: stepName('book', options), says });
+  if (!keepEntry) steps.push(record(null, 'Saving that it has ended'));
+  else if (jump)
+    steps.push(record(toGrantRecord(withoutJump(access)), 'Saving that access via the jump host has ended'));
+  return applyStepOptions(steps, options);
+}
+
+function revokeAccountSteps(
+  access: PlannedGrant,
+  madeByHand: boolean,
+  options: RevokeStepOptions,
+): readonly PlannedStep[] {
+  const label = `${access.user} in CT ${access.vmid}`;
+  const steps: PlannedStep[] = [
+    nodeProgramStep(setKeysCall(access, []), {
+      name: stepName('keys', options),
+      says: `Removing the keys of ${label}`,
+      undo: [nodeProgramUndo(setKeysCall(access, containerKeyLines(access)), `Putting the keys of ${label} back`)],
+      byHand: showKeysByHand(access),
+    }),
+  ];
+  if (options.remove) {
+    steps.push(
+      nodeProgramStep(removeUserCall(access, madeByHand), {
+        name: stepName('account', options),
+        says: `Removing ${label}; its home folder stays`,
+      }),
+    );
+  } else if (access.sudo) {
+    steps.push(
+      nodeProgramStep(ensureUserCall(access, false, madeByHand), {
+        name: stepName('sudo', options),
+        says: `Removing sudo from ${label}`,
+        undo: [nodeProgramUndo(ensureUserCall(access, true, madeByHand), `Giving ${label} sudo again`)],
+      }),
+    );
+  }
+  return steps;
+}
+
+const withoutJump = ({ jump: _jump, ...access }: PlannedGrant): PlannedGrant => access;
+
+/** Writes the same keys with another end. */
+export function extendGrantSteps(
+  grant: Grant,
+  node: string,
+  ends: AccessEnd,
+  options: AccessStepOptions = {},
+): readonly PlannedStep[] {
+  return rewriteSteps(grant, { ...toPlannedGrant(grant, node), ends }, 'end', options);
+}
+
+/** Writes other keys with the same end. A container that is not `reachable` keeps its own lines. */
+export function syncKeysSteps(
+  grant: Grant,
+  node: string,
+  keys: Pick<Grant, 'lines' | 'fingerprints'>,
+  { reachable = true, ...options }: AccessStepOptions & { readonly reachable?: boolean } = {},
+): readonly PlannedStep[] {
+  return rewriteSteps(grant, { ...toPlannedGrant(grant, node), ...keys }, 'keys', options, reachable);
+}
+
+/** Writes the recorded keys into the container, which removes all other keys of this grant from it. */
+export function writeRecordedKeysStep(grant: Grant, node: string): PlannedStep {
+  const access = toPlannedGrant(grant, node);
+  return nodeProgramStep(setKeysCall(access, containerKeyLines(access)), {
+    name: 'keys',
+    says: `Removing old keys of ${grant.user} in CT ${grant.vmid}`,
+    byHand: showKeysByHand(access),
+  });
+}
+
+/** Lines that have the bot's marker, but are not recorded. */
+export interface UnrecordedKeys {
+  readonly cluster: string;
+  readonly guest: Guest;
+  readonly mac: string;
+  readonly user: string;
+  readonly marker: string;
+}
+
+export function removeUnrecordedKeysStep({ cluster, guest, mac, user, marker }: UnrecordedKeys): PlannedStep {
+  const { node, vmid } = guest;
+  const call: NodeCall = { cluster, node, verb: 'ct.keys.set', args: { vmid, mac, user, marker, lines: [] } };
+  const says = `Removing unknown keys of ${user} in CT ${vmid}`;
+  return { ...nodeProgramStep(call, { name: `stray ${cluster} ${vmid} ${user} ${marker}`, says }), alone: true };
+}
+
+function rewriteSteps(
+  grant: Grant,
+  access: PlannedGrant,
+  changed: 'end' | 'keys',
+  options: AccessStepOptions,
+  reachable = true,
+): readonly PlannedStep[] {
+  const old = toPlannedGrant(grant, access.node);
+  const label = `${grant.user} in CT ${grant.vmid}`;
+  const extending = changed === 'end';
+  const steps: PlannedStep[] = [];
+  if (reachable) {
+    steps.push(
+      nodeProgramStep(setKeysCall(access, containerKeyLines(access)), {
+        name: stepName('keys', options),
+        says: extending ? `Extending the keys of ${label}` : `Writing the keys of ${label} as GitHub has them`,
+        undo: [
+          nodeProgramUndo(setKeysCall(old, containerKeyLines(old)), `Putting the old ${changed} of ${label} back`),
+        ],
+        byHand: showKeysByHand(access),
+      }),
+    );
+  }
+  const { jump } = grant;
+  if (jump) {
+    const doing = extending ? 'Extending' : 'Writing the keys of';
+    const putBack = setJumpKeysCall(old, jump, jumpKeyLines(old));
+    steps.push(
+      nodeProgramStep(setJumpKeysCall(access, jump, jumpKeyLines(access)), {
+        name: stepName('jump', options),
+        says: `${doing} the access via jump host ${jump.node}`,
+        undo: [nodeProgramUndo(putBack, `Putting the old ${changed} on jump host ${jump.node} back`)],
+      }),
+    );
+  }
+  steps.push(
+    recordStep(grantWrite(access, toGrantRecord(access)), grant as unknown as Json, {
+      name: stepName('book', options),
+      says: `Saving the new ${changed}`,
+    }),
+  );
+  return applyStepOptions(steps, options);
+}

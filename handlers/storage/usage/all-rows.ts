@@ -1,0 +1,56 @@
+import type { ReadContext } from '../../../src/core/command.ts';
+import type { StorageUse } from '../../../src/core/guest-settings.ts';
+import { countOf } from '../../../src/core/text/format.ts';
+import { toSeconds } from '../../../src/core/time-units.ts';
+import { attempt } from '../../cluster/reading/attempt.ts';
+import { backupUsage } from './backups.ts';
+import { diskUsage } from './disks.ts';
+import { type NodeStorage, type StorageScan, totalVolumeSize, type UsageRow } from './row.ts';
+
+/** Lists what uses the space of a storage, the largest first, and what of it could be deleted. */
+export async function readUsageRows(
+  { node, storage }: NodeStorage,
+  context: ReadContext,
+): Promise<readonly UsageRow[]> {
+  const { clock, reader } = context;
+  const [volumes, guests, jobs] = await Promise.all([
+    reader.contents(node, storage.id),
+    reader.guests(),
+    reader.replicationJobs(),
+  ]);
+  const now = toSeconds(clock.now());
+  const files = volumes.filter(({ content }) => content !== 'backup' && !isDisk(content));
+  let use: Promise<StorageUse> | undefined;
+  const scan: StorageScan = {
+    node,
+    storage,
+    guests,
+    jobs,
+    context,
+    readUse: () => (use ??= readStorageUse({ node, storage }, context)),
+  };
+  const disks = Map.groupBy(
+    volumes.filter(({ content }) => isDisk(content)),
+    ({ vmid }) => vmid,
+  );
+  const backups = Map.groupBy(
+    volumes.filter(({ content }) => content === 'backup'),
+    ({ vmid }) => vmid,
+  );
+  const found = await Promise.all([
+    ...[...disks].map(([vmid, own]) => diskUsage(vmid, own, scan)),
+    ...[...backups].map(([vmid, own]) => backupUsage(vmid, own, now, scan)),
+  ]);
+  const holders = found.flat();
+  if (files.length > 0)
+    holders.push({ what: countOf(files.length, 'template or image'), bytes: totalVolumeSize(files) });
+  return holders.filter(({ bytes }) => bytes > 0).toSorted((a, b) => b.bytes - a.bytes);
+}
+
+const isDisk = (content: string): boolean => content === 'rootdir' || content === 'images';
+
+async function readStorageUse({ node, storage }: NodeStorage, { reader }: ReadContext): Promise<StorageUse> {
+  const read = await attempt(() => reader.storageUse(node, storage));
+  if ('failed' in read) return { users: new Map(), unknown: read.failed };
+  return read.value;
+}

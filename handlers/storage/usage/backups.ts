@@ -1,0 +1,45 @@
+import type { StoredVolume } from '../../../src/core/guest-settings.ts';
+import { countOf, formatAge } from '../../../src/core/text/format.ts';
+import { DAY } from '../../../src/core/time-units.ts';
+import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import { pvesmFreeCommands, type StorageScan, totalVolumeSize, type UsageRow } from './row.ts';
+
+/** A backup older than a month is rarely wanted, as long as there are newer ones. */
+const OLD_AFTER = 30 * DAY;
+/** So many of the newest stay, however old they are: the newest alone may be damaged. */
+const ALWAYS_KEPT = 3;
+
+/** Returns the rows for the backups that one vmid has on a storage. */
+export async function backupUsage(
+  vmid: number | undefined,
+  backups: readonly StoredVolume[],
+  now: number,
+  scan: StorageScan,
+): Promise<readonly UsageRow[]> {
+  const label = await describeOwner(vmid, scan);
+  // Backup Server stores equal blocks once, and prunes by its own rules.
+  if (scan.storage.type === 'pbs')
+    return [{ what: `${countOf(backups.length, 'backup')} of ${label}`, bytes: totalVolumeSize(backups), upTo: true }];
+  const newestFirst = backups.toSorted((a, b) => b.at - a.at);
+  const isOld = (backup: StoredVolume) => backup.at > 0 && !backup.protected && now - backup.at > OLD_AFTER;
+  const old = newestFirst.slice(ALWAYS_KEPT).filter(isOld);
+  const kept = newestFirst.filter((backup) => !old.includes(backup));
+  return [
+    { what: `${countOf(kept.length, 'backup')} of ${label}`, bytes: totalVolumeSize(kept) },
+    {
+      what: `${countOf(old.length, 'old backup')} of ${label}`,
+      bytes: totalVolumeSize(old),
+      go: { why: `older than ${formatAge(OLD_AFTER)}, with ${kept.length} newer ones`, type: pvesmFreeCommands(old) },
+    },
+  ];
+}
+
+async function describeOwner(vmid: number | undefined, { context, guests, storage }: StorageScan): Promise<string> {
+  if (vmid === undefined) return 'unknown guests';
+  const owner = guests.find((guest) => guest.vmid === vmid);
+  if (owner) return `${vmid} ${owner.name}`;
+  const isGone = answerOf(await attempt(() => context.reader.vmidFree(vmid)));
+  if (!isGone) return `${vmid}`;
+  if (storage.shared) return `${vmid}, which is not in this cluster`;
+  return `${vmid}, which no longer exists`;
+}

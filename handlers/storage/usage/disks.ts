@@ -1,0 +1,185 @@
+import type { Guest } from '../../../src/core/cluster.ts';
+import type { StoredVolume } from '../../../src/core/guest-settings.ts';
+import type { ZfsSnapshots } from '../../../src/core/nodes.ts';
+import { volumeName } from '../../../src/core/pve/volume-use.ts';
+import { isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
+import { findListedZfsVolume } from '../../../src/core/pve/zfs-volumes.ts';
+import { quoteForShell } from '../../cards/shell-word.ts';
+import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import { otherNodeOfJob } from '../../replication/safeguards/newer-data.ts';
+import { pvesmFreeCommands, type StorageScan, totalVolumeSize, type UsageRow } from './row.ts';
+import { splitDiskAndSnapshotUsage } from './snapshots.ts';
+
+/** These are the disks of one vmid on a storage, and what ZFS says of them where the node can be asked. */
+interface Disks {
+  readonly all: readonly StoredVolume[];
+  readonly zfs: ZfsSnapshots | undefined;
+}
+
+export async function diskUsage(
+  vmid: number | undefined,
+  all: readonly StoredVolume[],
+  scan: StorageScan,
+): Promise<readonly UsageRow[]> {
+  const { context, guests, node, storage } = scan;
+  const guest = guests.find((candidate) => candidate.vmid === vmid);
+  let zfs: ZfsSnapshots | undefined;
+  if (vmid !== undefined && storage.type === 'zfspool' && context.nodes.has(node))
+    zfs = answerOf(await attempt(() => context.nodes.zfsSnapshots(node, vmid)));
+  const disks = { all, zfs };
+  if (!guest) return rowsWithoutGuest(vmid, disks, scan);
+  if (guest.node === node || storage.shared) return rowsOfLocalGuest(guest, disks, scan);
+  return rowsOfCopy(guest, disks, scan);
+}
+
+const nameOf = ({ volid }: StoredVolume): string => volumeName(volid);
+
+/** The node program says what the disks really use, snapshots included. Without it only their limit is known. */
+function spaceUsed(volumes: readonly StoredVolume[], { zfs }: Disks): Pick<UsageRow, 'bytes' | 'upTo'> {
+  let bytes = 0;
+  for (const { volid } of volumes) {
+    const used = zfs && findListedZfsVolume(volid, zfs)?.used;
+    if (used === undefined) return { bytes: totalVolumeSize(volumes), upTo: true };
+    bytes += used;
+  }
+  return { bytes };
+}
+
+interface Candidates {
+  readonly volumes: readonly StoredVolume[];
+  readonly what: string;
+  /** The guest that has their vmid. The caller has already checked its configuration. */
+  readonly owner?: number;
+  /** It says how unused ones are deleted. Without it they are only listed. */
+  readonly go?: (unused: readonly StoredVolume[]) => NonNullable<UsageRow['go']>;
+}
+
+/** Every disk is offered through here: its name only says whose vmid it has, and the configurations say who uses it. */
+async function offerUnlessUsed(
+  { volumes, what, owner, go }: Candidates,
+  disks: Disks,
+  scan: StorageScan,
+): Promise<readonly UsageRow[]> {
+  const { users, unknown } = await scan.readUse();
+  const userOf = (disk: StoredVolume) =>
+    users.get(nameOf(disk))?.find(({ vmid }) => owner === undefined || vmid !== owner)?.label;
+  return [...Map.groupBy(volumes, userOf)].map(([user, same]) => {
+    const size = spaceUsed(same, disks);
+    if (user !== undefined) return { what: `${same.map(nameOf).join(', ')}, used by ${user}`, ...size };
+    if (!go) return { what, ...size };
+    if (unknown !== undefined) return { what, ...size, doubt: unknown };
+    return { what, ...size, go: go(same) };
+  });
+}
+
+/** A vmid without a listed guest may still belong to a template, or to a guest that the token may not see. */
+async function rowsWithoutGuest(
+  vmid: number | undefined,
+  disks: Disks,
+  scan: StorageScan,
+): Promise<readonly UsageRow[]> {
+  const { context, storage } = scan;
+  const volumes = disks.all;
+  if (vmid === undefined) return [{ what: 'Disks without a number', ...spaceUsed(volumes, disks) }];
+  const isFree = answerOf(await attempt(() => context.reader.vmidFree(vmid)));
+  if (!isFree) return [{ what: `Disks of ${vmid}, a template or hidden guest`, ...spaceUsed(volumes, disks) }];
+  if (storage.shared) {
+    const what = `Disks of ${vmid}, which is not in this cluster. KEEP them if another cluster uses ${storage.id}`;
+    return offerUnlessUsed({ volumes, what }, disks, scan);
+  }
+  const why = `there is no guest ${vmid} any more, and no configuration names them`;
+  const what = `Disks of ${vmid}, which no longer exists`;
+  return offerUnlessUsed({ volumes, what, go: (unused) => ({ why, type: pvesmFreeCommands(unused) }) }, disks, scan);
+}
+
+/** The rows are the guest's attached disks, its snapshots, and the disks that it does not use. */
+async function rowsOfLocalGuest(guest: Guest, disks: Disks, scan: StorageScan): Promise<readonly UsageRow[]> {
+  const label = `${guest.vmid} ${guest.name}`;
+  const { detached, strays } = await findIdleDisks(guest, disks.all, scan);
+  const used = disks.all.filter((disk) => !detached.has(disk) && !strays.includes(disk));
+  const rows = [...splitDiskAndSnapshotUsage(guest, used, spaceUsed(used, disks), disks.zfs)];
+  // Somebody detached such a disk and kept it, so the bot does not suggest deleting it.
+  for (const [disk, key] of detached)
+    rows.push({ what: `Detached disk ${key} of ${label}`, ...spaceUsed([disk], disks) });
+  if (strays.length === 0) return rows;
+  const tool = guest.type === 'lxc' ? 'pct' : 'qm';
+  const rescan = (unused: readonly StoredVolume[]) => ({
+    why: 'no configuration names it',
+    type: [`${tool} rescan --vmid ${guest.vmid}   # lists ${unused.map(({ volid }) => volid).join(', ')} as unused`],
+  });
+  const unnamed = { volumes: strays, what: `Unused disk of ${label}`, owner: guest.vmid, go: rescan };
+  return [...rows, ...(await offerUnlessUsed(unnamed, disks, scan))];
+}
+
+/** Finds the detached disks with their keys, and the strays, which neither the configuration nor a snapshot names. */
+async function findIdleDisks(
+  guest: Guest,
+  all: readonly StoredVolume[],
+  { context: { reader }, readUse }: StorageScan,
+) {
+  const detached = new Map<StoredVolume, string>();
+  const detail = await attempt(() => reader.guestDetail(guest));
+  // Whatever holds its lock may be making a disk that the configuration does not name yet.
+  if ('failed' in detail || detail.value.lock) return { detached, strays: [] };
+  const volumes = [...detail.value.volumes, ...(detail.value.next?.volumes ?? [])];
+  const unnamed = all.filter((disk) => {
+    const keys = volumes.filter(({ volid }) => isSameVolume(volid, disk.volid)).map(({ key }) => key);
+    if (keys[0] && keys.every((key) => key.startsWith('unused'))) detached.set(disk, keys[0]);
+    // The saved memory of a snapshot has no key, and neither has a cloud-init disk, which is made anew at each start.
+    return keys.length === 0 && !/-(state|cloudinit)\b/.test(disk.volid);
+  });
+  if (unnamed.length === 0) return { detached, strays: [] };
+  const [old] = await Promise.all([attempt(() => reader.snapshotVolumes(guest)), readUse()]);
+  if ('failed' in old) return { detached, strays: [] };
+  return {
+    detached,
+    strays: unnamed.filter((disk) => !old.value.some(({ volid }) => isSameVolume(volid, disk.volid))),
+  };
+}
+
+/** A linked clone is written with or without its base. */
+const isSameVolume = (volid: string, other: string): boolean =>
+  volid.split(':')[0] === other.split(':')[0] && volumeName(volid) === volumeName(other);
+
+/**
+ * A copy that no replication job keeps is old, but may be all there is: HA moves a guest without its disks. So it may go
+ * only where the guest runs on its own node, from disks that are seen there. If it once ran from the copy until that node
+ * failed, the copy has changes that are nowhere else: ZFS tells whether anything was written to it since the last replication.
+ */
+async function rowsOfCopy(guest: Guest, disks: Disks, scan: StorageScan): Promise<readonly UsageRow[]> {
+  const { context, jobs, node, storage } = scan;
+  const label = `${guest.vmid} ${guest.name}`;
+  const kept = (what: string) => [{ what, ...spaceUsed(disks.all, disks) }];
+  if (jobs.some((job) => job.guest === guest.vmid && otherNodeOfJob(job, guest) === node))
+    return kept(`Replica of ${label}`);
+  const [read] = await Promise.all([
+    attempt(() => Promise.all([context.reader.disksOf(guest), context.reader.guestDetail(guest)])),
+    scan.readUse(),
+  ]);
+  const [ownDisks, detail] = answerOf(read) ?? [[], undefined];
+  if (detail?.lock === 'migrate') return kept(`Copy of ${label}, which is being moved`);
+  const hasOwnDisk = ({ volid }: { readonly volid: string }) => ownDisks.some((own) => isSameVolume(own, volid));
+  const needed = detail?.volumes.filter(({ storage: id, volid }) => id !== undefined && !isCdOrCloudInit(volid)) ?? [];
+  if (ownDisks.length === 0 || (guest.status !== 'running' && !needed.every(hasOwnDisk)))
+    return kept(`Copy of ${label}. KEEP it: it may be the only good one`);
+  const runsFromOwnDisks = guest.status === 'running' && disks.all.every(hasOwnDisk);
+  const candidates = { volumes: disks.all, owner: guest.vmid };
+  if (!runsFromOwnDisks) {
+    const what = `Copy of ${label}. KEEP it after a failover or restore, when it may be newer. Otherwise a failed move left it: the guest uses its disks on ${guest.node}`;
+    return offerUnlessUsed({ ...candidates, what }, disks, scan);
+  }
+  const why = `${label} runs on ${guest.node} from its own disks, and no job renews this copy`;
+  const go = (unused: readonly StoredVolume[]) => {
+    if (storage.type !== 'zfspool') return { why, type: pvesmFreeCommands(unused) };
+    return { why, type: [...unused.map((disk) => changesCheckCommand(disk, disks)), ...pvesmFreeCommands(unused)] };
+  };
+  return offerUnlessUsed({ ...candidates, what: `Old copy of ${label}`, go }, disks, scan);
+}
+
+/** The command lists the snapshots too, since one that was taken later hides what was written before it. */
+function changesCheckCommand(disk: StoredVolume, { zfs }: Disks): string {
+  const dataset = zfs && findListedZfsVolume(disk.volid, zfs)?.dataset;
+  // The path of a volume leads to its own data set, where its name may be that of several.
+  const which = dataset ? quoteForShell(dataset) : `"$(pvesm path ${disk.volid} | sed s,^/dev/zvol/,,)"`;
+  return `zfs list -r -t all -o name,written ${which}   # no __replicate_ line: a failed move left it. Otherwise, not 0B in the first line, or below the last __replicate_: KEEP it, it has changes of its own`;
+}

@@ -1,0 +1,119 @@
+import type { Card, CardText, Table } from '../../../src/core/card.ts';
+import type { ReadContext } from '../../../src/core/command.ts';
+import { severityRank } from '../../../src/core/severity.ts';
+import type { SystemTrouble } from '../../../src/core/systems.ts';
+import { cardText, cardTimeNear } from '../../../src/core/text/card-text.ts';
+import { countOf, formatAge } from '../../../src/core/text/format.ts';
+import { toMs } from '../../../src/core/time-units.ts';
+import { GRADE_TONES, type SystemStatus } from './grades.ts';
+
+/** This is the card of `system show`: the gravest trouble in full, some more by name, then the state of the rest. */
+
+const MAX = { troubles: 6, guests: 8, unknown: 4, lines: 10, advice: 8, rows: 12, commands: 8 };
+
+/** These are the vmids that the asker may see, or undefined where the cluster did not list its guests. */
+type Visible = ReadonlySet<number> | undefined;
+
+/** `statuses` are the reports of one system, the worst first. */
+export function systemCard(statuses: readonly SystemStatus[], visible: Visible, context: ReadContext): Card {
+  const [worst] = statuses;
+  if (!worst) throw new Error('The card of a system needs at least one report');
+  const reports = statuses.map(({ report }) => report);
+  const troubles = reports
+    .flatMap((report) => report.troubles)
+    .sort((a, b) => severityRank(b.severity) - severityRank(a.severity));
+  const named = troubles.slice(0, MAX.troubles);
+  const [gravest, ...others] = named;
+
+  const lines: CardText[] = [];
+  for (const { report, age, isOld } of statuses) {
+    if (isOld) lines.push(`Answers about ${report.title} are up to ${formatAge(age)} OLD: it may be different now.`);
+  }
+  lines.push(...troubleLines(troubles, visible, context));
+  const unknown = reports.flatMap((report) => report.unknown ?? []).map((why) => `UNKNOWN: ${why}`);
+  lines.push(...firstOf(unknown, MAX.unknown));
+  for (const { report, says } of statuses) {
+    if (report !== worst.report) lines.push(`${report.title}: ${says}`);
+    lines.push(...firstOf(report.lines ?? [], MAX.lines));
+  }
+
+  // A card has room for one table, so the others become lines.
+  const withTable = reports.find(({ table }) => table?.rows.length);
+  const background: string[] = [];
+  for (const report of reports) {
+    if (report.table && report !== withTable) background.push(...firstOf(asLines(report.table), MAX.lines));
+  }
+  const advice = reports.flatMap((report) => report.advice ?? []);
+  const adviceLines = advice.map(({ says, next }) => `To improve: ${says.replace(/\.$/, '')}. To fix: ${next}`);
+  background.push(...firstOf(adviceLines, MAX.advice));
+
+  const details = others.map((trouble) =>
+    [`${trouble.title}.`, ...meaningLines(trouble, visible), `Next: ${trouble.next}`].join(' '),
+  );
+  if (gravest) details.push(...background);
+  else lines.push(...background);
+  const keys = [...named, ...advice.slice(0, MAX.advice)].map(({ key }) => key);
+  if (keys.length > 0) details.push(`Wanted so? Keys for systems.ignore in the config: ${keys.join(', ')}`);
+
+  const commands = [gravest?.commands ?? [], ...reports.map((report) => report.commands ?? [])];
+  const separator = worst.says.startsWith('OK') ? ' ' : ', ';
+  return {
+    title: `${worst.report.title}${separator}${worst.says}: cluster ${context.reader.name}`,
+    tone: GRADE_TONES[worst.grade],
+    lines,
+    table: withTable?.table && shortenTable(withTable.table),
+    code: commands.filter((block) => block.length > 0).map((block) => firstOf(block, MAX.commands, '# ').join('\n')),
+    details,
+    footer: statuses.map(({ report, age }) => `${report.title} checked ${formatAge(age)} ago`).join(' · '),
+  };
+}
+
+function troubleLines(
+  troubles: readonly SystemTrouble[],
+  visible: Visible,
+  { clock, root, zone }: ReadContext,
+): CardText[] {
+  const [gravest, ...others] = troubles.slice(0, MAX.troubles);
+  if (!gravest) return [];
+  const headline = ({ title, since }: SystemTrouble) =>
+    cardText`${title}, since ${cardTimeNear(toMs(since), clock.now(), zone)}`;
+  const lines: CardText[] = [headline(gravest), ...meaningLines(gravest, visible), `Next: ${gravest.next}`];
+  for (const trouble of others) lines.push(cardText`Also: ${headline(trouble)}`);
+  const unnamed = troubles.length - MAX.troubles;
+  if (unnamed > 0) lines.push(`And ${countOf(unnamed, 'more problem')}: ${root}alert list`);
+  return lines;
+}
+
+function meaningLines({ means, guests }: SystemTrouble, visible: Visible): readonly string[] {
+  if (!guests?.all.length) return means;
+  if (!visible) return [...means, `${guests.says}: not shown, the cluster does not list its guests now.`];
+  const names = guests.all
+    .filter(({ vmid }) => visible.has(vmid))
+    .map(({ vmid, name = '' }) => `${vmid} ${name}`.trim());
+  if (names.length === 0) return means;
+  return [...means, `${guests.says}: ${firstOf(names, MAX.guests).join(', ')}.`];
+}
+
+/** Cuts a list to its limit, and says in one more item how many are left out. */
+function firstOf(items: readonly string[], limit: number, prefix = ''): readonly string[] {
+  if (items.length <= limit) return items;
+  return [...items.slice(0, limit), `${prefix}… ${items.length - limit} more`];
+}
+
+function asLines({ columns, rows }: Table): readonly string[] {
+  const labels = columns.map((column, index) => (index === 0 ? column : column.toLowerCase()));
+  return rows.map((row) => {
+    const cells: string[] = [];
+    for (const [index, cell] of row.entries()) {
+      if (cell) cells.push(`${labels[index] ?? ''} ${cell}`);
+    }
+    return cells.join(', ');
+  });
+}
+
+/** The last row does not say how many are left out, since monitoring may have cut the table before. */
+function shortenTable({ columns, rows }: Table): Table {
+  const shownRows = rows.slice(0, MAX.rows);
+  if (rows.length > MAX.rows) shownRows.push(columns.map((_, index) => (index === 0 ? '… more' : '')));
+  return { columns, rows: shownRows };
+}

@@ -1,0 +1,119 @@
+import type { Backup, ClusterReader, Guest, GuestType } from '../core/cluster.ts';
+import { Failed, fail } from '../core/failure.ts';
+import type { PolicyJudge } from '../core/policy.ts';
+import { guestResource, type PolicyScene, policyQuestion } from './policy-questions.ts';
+
+/** A guest that was destroyed is known only from its newest backup, which holds its number, name and tags. */
+
+interface BackupOnNode extends Backup {
+  readonly node: string;
+}
+
+const typeOf = ({ volid }: Backup): GuestType => (/vzdump-qemu-|:backup\/vm\//.test(volid) ? 'qemu' : 'lxc');
+
+/** Finds destroyed guests by number or name. A name is searched in the notes of backups, and confirmed in the backup itself. */
+export async function findDestroyedGuests(
+  reader: ClusterReader,
+  nodes: readonly string[],
+  wanted: string,
+  type: GuestType | undefined,
+): Promise<readonly Guest[]> {
+  const typed = wanted.trim().toLowerCase();
+  const unreadable = new Set<string>();
+  const existing = new Set((await reader.guests()).map(({ vmid }) => vmid));
+  const fits = (backup: Backup) =>
+    !existing.has(backup.vmid) &&
+    (type === undefined || typeOf(backup) === type) &&
+    (String(backup.vmid) === typed || (typed !== '' && backup.notes?.toLowerCase().includes(typed)));
+  const newest = new Map<number, BackupOnNode>();
+  for (const backup of await listBackups(reader, nodes, unreadable)) {
+    if (fits(backup) && backup.at > (newest.get(backup.vmid)?.at ?? 0)) newest.set(backup.vmid, backup);
+  }
+  const found: Guest[] = [];
+  for (const backup of newest.values()) {
+    const guest = await readGuestFromBackup(reader, backup);
+    if (guest && (String(guest.vmid) === typed || guest.name.toLowerCase() === typed)) found.push(guest);
+  }
+  // The answer is the same for the number of a guest that this person may not see.
+  if (found.length > 0 || unreadable.size === 0 || !/^\d+$/.test(typed)) return found;
+  return fail('unavailable', {
+    what: `There is no guest ${wanted}`,
+    why: `If it was destroyed, its backups may be on ${[...unreadable].sort().join(', ')}, which cannot be read now`,
+    next: 'check the spelling, or ask again when that storage answers',
+  });
+}
+
+/** Lists the backups on these nodes, and adds the nodes and storages that cannot be read to `unreadable`. */
+async function listBackups(reader: ClusterReader, nodes: readonly string[], unreadable: Set<string>) {
+  // A shared storage is read only once.
+  const sharedAndRead = new Set<string>();
+  const found: BackupOnNode[] = [];
+  for (const node of nodes) {
+    const storages = await tryRead(() => reader.storages(node));
+    if (!storages) unreadable.add(node);
+    for (const { active, content, id, shared } of storages ?? []) {
+      if (sharedAndRead.has(id) || !content.includes('backup')) continue;
+      const backups = active ? await tryRead(() => reader.storedBackups(node, id)) : undefined;
+      if (!backups) {
+        unreadable.add(id);
+        continue;
+      }
+      if (shared) sharedAndRead.add(id);
+      found.push(...backups.map((backup) => ({ ...backup, node })));
+    }
+  }
+  return found;
+}
+
+/**
+ * Resolves undefined if the number is still taken, by a template or by a guest that our token may not see. It does so too
+ * if the backup cannot be read, since nobody can then say who may see that guest.
+ */
+async function readGuestFromBackup(reader: ClusterReader, backup: BackupOnNode): Promise<Guest | undefined> {
+  const { node, vmid, volid } = backup;
+  if (!(await reader.vmidFree(vmid))) return undefined;
+  const archived = await tryRead(() => reader.backupGuest(node, volid));
+  if (!archived?.name) return undefined;
+  const { name, tags = [] } = archived;
+  return { vmid, type: typeOf(backup), name, node, status: 'unknown', tags, template: false };
+}
+
+async function tryRead<T>(read: () => Promise<T>): Promise<T | undefined> {
+  try {
+    return await read();
+  } catch (error) {
+    if (error instanceof Failed) return undefined;
+    throw error;
+  }
+}
+
+/** Where a destroyed guest may have been. No backup records its node or pool, and clusters may share a storage. */
+export interface FormerLocations {
+  readonly nodes: readonly string[];
+  readonly pools: readonly string[];
+  readonly clusters: readonly string[];
+}
+
+/** Says whether the policies let somebody see and restore a destroyed guest, and on the same terms wherever it was. */
+export function mayRestoreDestroyedGuest(
+  judge: PolicyJudge,
+  scene: PolicyScene,
+  guest: Guest,
+  { nodes, pools, clusters }: FormerLocations,
+): boolean {
+  const action = guest.type === 'lxc' ? 'ct.restore' : 'vm.restore';
+  // Read-only mode keeps nobody from looking.
+  const writable = { ...scene, readonly: false };
+  const termsIn = (cluster: string, node: string, pool: string | undefined): string | undefined => {
+    // Proxmox destroys no protected guest.
+    const resource = { ...guestResource(cluster, { ...guest, node, pool }), protected: false };
+    if (!judge.allows(policyQuestion(writable, 'guest.see', 'read', resource))) return undefined;
+    const { answer, needs } = judge.decide(policyQuestion(writable, action, 'disruptive', resource));
+    return answer === 'denied' ? undefined : JSON.stringify(needs);
+  };
+  const possiblePools = [undefined, ...new Set([...pools, ...judge.pools])];
+  const terms = new Set<string | undefined>();
+  for (const cluster of clusters)
+    for (const node of nodes) for (const pool of possiblePools) terms.add(termsIn(cluster, node, pool));
+  return terms.size === 1 && !terms.has(undefined);
+}

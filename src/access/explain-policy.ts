@@ -1,0 +1,178 @@
+import type { Config } from '../config/schema.ts';
+import type { PlannedSizes } from '../core/changes/change.ts';
+import type { Command } from '../core/command.ts';
+import { fail } from '../core/failure.ts';
+import { configuredServices, type Platform } from '../core/platforms.ts';
+import { describePolicyNeed, type PolicyJudge, type PolicyResource, type PolicyVerdict } from '../core/policy.ts';
+import { countOf } from '../core/text/format.ts';
+import { type GuestResource, type PolicyScene, policyQuestion, requestResource } from './policy-questions.ts';
+
+export interface PolicyExplanationInput {
+  readonly config: Config;
+  readonly judge: PolicyJudge;
+  /** Each role, with itself and all the roles that it includes. */
+  readonly roles: ReadonlyMap<string, readonly string[]>;
+  readonly commands: readonly Pick<Command, 'name' | 'action' | 'risk'>[];
+  /** The name of the command to explain, such as `ct destroy`. */
+  readonly command: string;
+  /** The time in epoch milliseconds, since policies may depend on the clock. */
+  readonly now: number;
+  readonly imagined: AssumedCircumstances;
+}
+
+/** The made-up circumstances to ask about. The defaults are the first cluster, no channel and no tags. */
+export interface AssumedCircumstances {
+  /** A person of the config, with the roles that the config gives them. Without one, each role is explained in turn. */
+  readonly person?: string | undefined;
+  readonly tag?: readonly string[] | undefined;
+  readonly pool?: string | undefined;
+  readonly protected?: boolean | undefined;
+  /** The sizes are whole numbers as they were typed: cores, MiB of memory and GiB of disk. */
+  readonly cores?: string | undefined;
+  readonly memory?: string | undefined;
+  readonly disk?: string | undefined;
+  readonly channel?: string | undefined;
+  readonly cluster?: string | undefined;
+}
+
+interface Asker {
+  readonly name: string;
+  readonly id: string;
+  readonly roles: readonly string[];
+}
+
+/** Writes the lines of `bascule policy explain`: what the policies would answer now, what is missing, and which say so. */
+export function policyExplanationLines({
+  config,
+  judge,
+  roles,
+  commands,
+  command,
+  now,
+  imagined,
+}: PolicyExplanationInput): readonly string[] {
+  const found = commands.find(({ name }) => name === command);
+  if (!found) return refuse(`there is no command ${command}`.trim(), "for example: bascule policy explain 'ct stop'");
+  const clusters = Object.keys(config.clusters);
+  const cluster = imagined.cluster ?? clusters[0];
+  const entry = cluster === undefined ? undefined : config.clusters[cluster];
+  if (cluster === undefined || !entry)
+    return refuse(
+      `the config has no cluster ${cluster ?? ''}`.trim(),
+      `its clusters: ${clusters.join(', ') || 'none'}`,
+    );
+  const guest = {
+    ...plainGuestResource(cluster),
+    tags: imagined.tag ?? [],
+    pool: imagined.pool,
+    protected: imagined.protected === true,
+  };
+  const sizes = sizesOf(imagined);
+  const platform: Platform = configuredServices(config)[0] ?? 'web';
+  const place = { platform, channel: imagined.channel ?? '' } as const;
+  const scene = { place, now, zone: entry.zone, readonly: config.readonly || entry.readonly };
+  const rows = askersOf(config, roles, imagined.person).map((asker) => {
+    const verdict = verdictForCommand(judge, found, { ...scene, person: { ...asker, accounts: {} } }, guest, sizes);
+    return `  ${asker.name}: ${describeVerdict(verdict, asker.name)}`;
+  });
+  return [`${found.name} (${found.risk}) in cluster ${cluster}${describeSubject(found.risk, guest, sizes)}:`, ...rows];
+}
+
+function sizesOf({ cores, memory, disk }: AssumedCircumstances): PlannedSizes {
+  const wholeNumber = (option: string, text: string | undefined) => {
+    if (text === undefined) return undefined;
+    if (/^\d{1,9}$/.test(text)) return Number(text);
+    return refuse(`--${option} ${text} is not a whole number`, 'give it without a unit');
+  };
+  return {
+    cores: wholeNumber('cores', cores),
+    memoryMiB: wholeNumber('memory', memory),
+    diskGiB: wholeNumber('disk', disk),
+  };
+}
+
+function askersOf(
+  config: Config,
+  roles: PolicyExplanationInput['roles'],
+  person: string | undefined,
+): readonly Asker[] {
+  if (person === undefined)
+    return [...roles].map(([role, all]) => ({ name: role, id: `somebody who is ${role}`, roles: all }));
+  const held = rolesInConfig(config, roles, person);
+  if (!held)
+    return refuse(
+      `the config has no person ${person}`,
+      `its people: ${Object.keys(config.people).join(', ') || 'none'}`,
+    );
+  return [{ name: person, id: person, roles: held }];
+}
+
+/** Lists the roles that the config gives somebody, with all that they include. It is undefined if they are not listed. */
+export function rolesInConfig(
+  config: Pick<Config, 'people' | 'everyone'>,
+  roles: PolicyExplanationInput['roles'],
+  person: string,
+): readonly string[] | undefined {
+  const entry = Object.hasOwn(config.people, person) ? config.people[person] : undefined;
+  if (!entry) return undefined;
+  const held = [...entry.roles];
+  if (config.everyone === 'viewer') held.push('viewer');
+  return [...new Set(held.flatMap((role) => [role, ...(roles.get(role) ?? [])]))];
+}
+
+type CommandToJudge = Pick<Command, 'name' | 'action' | 'risk'>;
+
+/** Makes up a guest that has nothing which a policy might single out. */
+export const plainGuestResource = (cluster: string): GuestResource => ({
+  type: 'Guest',
+  cluster,
+  vmid: 100,
+  name: '',
+  node: '',
+  tags: [],
+  protected: false,
+});
+
+/** Asks the policies as the bot does: first about the cluster, and then, for a change, about the guest in its plan. */
+export function verdictForCommand(
+  judge: PolicyJudge,
+  { name, action, risk }: CommandToJudge,
+  scene: PolicyScene,
+  guest: GuestResource,
+  sizes?: PlannedSizes,
+): PolicyVerdict {
+  const { cluster } = guest;
+  const ask = (resource: PolicyResource, early: boolean) =>
+    judge.decide(policyQuestion(scene, action, risk, resource, { early }));
+  if (risk === 'control' && /^(alert|readonly)\./.test(action)) return ask({ type: 'Cluster', cluster }, false);
+  if (risk === 'control')
+    return ask(requestResource({ cluster, id: '', requester: 'another', command: name, action, risk }), false);
+  const first = ask({ type: 'Cluster', cluster }, true);
+  if (risk === 'read' || first.answer === 'denied') return first;
+  return judge.decide(policyQuestion(scene, action, risk, guest, { sizes }));
+}
+
+function describeSubject(risk: string, guest: GuestResource, { cores, memoryMiB, diskGiB }: PlannedSizes): string {
+  if (risk === 'read') return '';
+  if (risk === 'control') return ', for a request of somebody else';
+  const phrases: string[] = [];
+  if (guest.tags.length > 0) phrases.push(`for a guest tagged ${guest.tags.join(' ')}`);
+  else phrases.push('for a guest without tags');
+  if (guest.pool) phrases.push(`in the pool ${guest.pool}`);
+  if (guest.protected) phrases.push('protected');
+  if (cores) phrases.push(countOf(cores, 'core'));
+  if (memoryMiB) phrases.push(`${memoryMiB} MiB of memory`);
+  if (diskGiB) phrases.push(`${diskGiB} GiB of disk`);
+  return `, ${phrases.join(', ')}`;
+}
+
+function describeVerdict({ answer, needs, policies, why }: PolicyVerdict, askerName: string): string {
+  const by = policies.length > 0 ? ` [${policies.join(', ')}]` : '';
+  if (answer === 'allowed') return `yes${by}`;
+  if (answer === 'denied') return `no: ${why}${by}`;
+  return `needs ${needs.map((need) => describePolicyNeed(need, askerName).replace(/^0 of /, '')).join('; ')}${by}`;
+}
+
+function refuse(why: string, next: string): never {
+  return fail('bad-input', { what: 'Nothing was explained', why, next });
+}

@@ -1,0 +1,139 @@
+import type { ChangedGuest } from '../core/changes/change.ts';
+import { largestSizes } from '../core/changes/planned-sizes.ts';
+import { highestRisk, isRiskAbove, riskOfPlan } from '../core/changes/risk.ts';
+import { type Plan, type PlanRisk, riskKey } from '../core/plan.ts';
+import type { PolicyAspect, PolicyResource } from '../core/policy.ts';
+import type { RequestRecord } from '../core/request.ts';
+import { changedGuestResource, requestResource, targetResource } from './policy-questions.ts';
+
+/** These functions list all that the policies are asked about one plan. It may run once each of these aspects is allowed. */
+
+export interface PlanAspect extends PolicyAspect {
+  /** The guest that it is about, unless it is about the plan as a whole. */
+  readonly guest?: ChangedGuest;
+}
+
+/** The parts of a plan that the policies are asked about. */
+export type JudgedPlan = Pick<Plan, 'cluster' | 'target' | 'risks' | 'also' | 'guests'>;
+
+/** The action of the command, with the risk that it has by itself. */
+export interface OwnAction {
+  readonly action: string;
+  readonly risk: string;
+}
+
+/** The first aspect is the plan as a whole, under the command's own action and risk. */
+export function planAspects(
+  plan: JudgedPlan,
+  own: OwnAction,
+  isSchedule: boolean,
+): readonly [PlanAspect, ...PlanAspect[]] {
+  const planRisk = riskOfPlan(own.risk, plan);
+  const riskCodes = [...new Set(plan.risks.flatMap((danger) => [danger.code, riskKey(danger)]))];
+  const sizes = largestSizes((plan.guests ?? []).map((guest) => guest.sizes));
+  // An effect that raises the risk is approved as its own command would be, without a confirmation on top.
+  let ownContext: PolicyAspect['context'] = { risk: own.risk };
+  if (planRisk !== own.risk) ownContext = { ...ownContext, ...CONFIRMED };
+
+  const whole = { action: own.action, resource: targetResource(plan), context: { ...ownContext, riskCodes, sizes } };
+  const cluster = { type: 'Cluster', cluster: plan.cluster } as const;
+  const otherActions = (plan.also ?? []).map(({ action, risk }) => ({
+    action,
+    resource: cluster,
+    context: { risk, riskCodes },
+  }));
+  const codesOf = codesByGuest(plan.risks);
+  const ofGuests = (plan.guests ?? []).flatMap((guest) =>
+    aspectsOfGuest(guest, codesOf(guest.vmid), { plan, own, ownContext, isSchedule }),
+  );
+  return [whole, ...otherActions, ...ofGuests, ...atRaisedRisk(whole, planRisk)];
+}
+
+interface WholePlan {
+  readonly plan: JudgedPlan;
+  readonly own: OwnAction;
+  /** The context in which the command's own action is asked about. */
+  readonly ownContext: PolicyAspect['context'];
+  readonly isSchedule: boolean;
+}
+
+/** A guest is asked about under the command's own action, and under the action of each single command with the same effect. */
+function aspectsOfGuest(
+  guest: ChangedGuest,
+  riskCodes: readonly string[],
+  { plan, own, ownContext, isSchedule }: WholePlan,
+): readonly PlanAspect[] {
+  const resource = changedGuestResource(guest);
+  const guestContext = { riskCodes, sizes: guest.sizes };
+  // A permit for a command on one guest or node need not name the other guests that it touches.
+  const hasSingleTarget = plan.target.vmid !== undefined || plan.target.kind === 'node';
+  const underOwnAction: PlanAspect = {
+    guest,
+    resource,
+    action: own.action,
+    context: { ...guestContext, ...ownContext },
+    permitted: isSchedule || (hasSingleTarget && !guest.actions.some(({ needsPermit }) => needsPermit)),
+  };
+
+  const aspects = [underOwnAction];
+  const isCoveredByOwnPermit = isSchedule || guest.isNew || isPlanTarget(plan, guest);
+  for (const { action, risk } of guest.actions) {
+    const raisesRisk = isRiskAbove(risk, own.risk);
+    if (action === own.action && !raisesRisk) continue;
+    let context: PolicyAspect['context'] = { ...guestContext, risk };
+    if (risk === 'routine') context = { ...context, ...CONFIRMED };
+    aspects.push({ guest, resource, action, context, permitted: isCoveredByOwnPermit && !raisesRisk });
+  }
+  aspects.push(...atRaisedRisk(underOwnAction, highestRisk(own.risk, guest.actions)));
+
+  // The rules of a pool also hold for a guest that joins it, or that may be in it without our token seeing that.
+  const inPool = (aspect: PlanAspect, pool: string): PlanAspect => ({ ...aspect, resource: { ...resource, pool } });
+  const inOtherPools: PlanAspect[] = [];
+  if (guest.joins !== undefined) inOtherPools.push(inPool(underOwnAction, guest.joins));
+  for (const pool of guest.mayBeIn ?? []) inOtherPools.push(...aspects.map((aspect) => inPool(aspect, pool)));
+  return [...aspects, ...inOtherPools];
+}
+
+/** Lists what an approval or an override is judged by. Somebody who may not approve a thing may not approve it as a part either. */
+export function decisionAspects(
+  action: string,
+  request: RequestRecord,
+  own: OwnAction,
+): readonly [PolicyAspect, ...PolicyAspect[]] {
+  const { plan } = request;
+  const whole = requestResource(request);
+  const about = (resource: PolicyResource): PolicyAspect => ({ action, resource, context: { risk: 'control' } });
+  const aspects: [PolicyAspect, ...PolicyAspect[]] = [about(whole)];
+  for (const otherAction of plan.also ?? []) aspects.push(about({ ...whole, ...otherAction }));
+  const effects = planAspects(plan, own, false)
+    .filter((aspect) => aspect.guest && !aspect.permitted && aspect.action !== own.action)
+    .map((aspect) => aspect.action);
+  for (const effect of new Set(effects)) aspects.push(about({ ...whole, action: effect }));
+  // A rule about the risk that the command has by itself still holds when its effects raise that risk.
+  if (own.risk !== whole.risk) aspects.push({ ...about({ ...whole, risk: own.risk }), permitted: true });
+  return aspects;
+}
+
+/** A routine part needs somebody to agree to the plan. Another aspect sees to that, where an approval is enough. */
+const CONFIRMED = { confirmed: true } as const;
+
+/** Asks about the command's own action once more, at the risk of its effects. The aspect of the effect needs the permit. */
+function atRaisedRisk(aspect: PlanAspect, risk: string): readonly PlanAspect[] {
+  const { confirmed: _, ...context } = aspect.context;
+  if (risk === context.risk) return [];
+  return [{ ...aspect, context: { ...context, risk }, permitted: true }];
+}
+
+export const isPlanTarget = ({ cluster, target }: JudgedPlan, guest: ChangedGuest): boolean =>
+  guest.vmid === target.vmid && guest.cluster === cluster;
+
+/** Gives for each guest the dangers of the whole plan and its own, as its single command names them: `104:devices` is `devices`. */
+function codesByGuest(risks: readonly PlanRisk[]): (vmid: number) => readonly string[] {
+  const parsed = risks.map(riskKey).map((key) => {
+    const [, vmid, code = key] = /^(\d+):(.+)$/.exec(key) ?? [];
+    return { vmid: vmid === undefined ? undefined : Number(vmid), code };
+  });
+  const byGuest = Map.groupBy(parsed, ({ vmid }) => vmid);
+  const codes = (vmid?: number) => (byGuest.get(vmid) ?? []).map(({ code }) => code);
+  return (vmid) => [...new Set([...codes(), ...codes(vmid)])];
+}

@@ -1,0 +1,37 @@
+import type { SecondFactor } from '../access/second-factor.ts';
+import type { AliasResolver } from '../commands/parse.ts';
+import type { CommandRegistry } from '../commands/registry.ts';
+import type { Log } from '../core/log.ts';
+import type { Incidents } from '../incidents/incidents.ts';
+import type { EmergencyOverride } from '../requests/emergency-override.ts';
+import type { RequestMessages } from '../requests/messages.ts';
+import type { Planning, PlanningParts } from '../requests/planning.ts';
+import type { Requests } from '../requests/requests.ts';
+
+/** The rest of the bot, as the code that handles commands and clicks needs it. */
+export interface ChatParts extends PlanningParts {
+  readonly registry: CommandRegistry;
+  readonly log: Log;
+  readonly planning: Planning;
+  readonly requests: Requests;
+  readonly secondFactor: SecondFactor;
+  readonly incidents: Incidents;
+  readonly aliases: AliasResolver;
+  readonly messages: RequestMessages;
+  readonly override: EmergencyOverride;
+}
+
+/** What is needed to judge and carry out a click on the button of a request. */
+export type ButtonParts = Pick<
+  ChatParts,
+  | 'clock'
+  | 'clusters'
+  | 'incidents'
+  | 'judge'
+  | 'override'
+  | 'people'
+  | 'planning'
+  | 'requests'
+  | 'secondFactor'
+  | 'store'
+>;

@@ -1,0 +1,287 @@
+import { checkOptions, type ParsedCommand, parseCommandText, parseStructuredCommand } from '../commands/parse.ts';
+import type { ButtonForm, Card, CardButton } from '../core/card.ts';
+import type {
+  Actor,
+  ButtonClick,
+  ButtonPress,
+  ChatListener,
+  ChatPlace,
+  CommandForm,
+  CompletionChoice,
+  CompletionQuery,
+  FieldErrors,
+  FilledForm,
+  IncomingCommand,
+  MenuEntry,
+  Platform,
+} from '../core/chat.ts';
+import { Failed, type Failure, fail } from '../core/failure.ts';
+import type { Person } from '../core/person.ts';
+import type { StoredOffer } from '../core/store.ts';
+import type { Notices } from '../messages/notices.ts';
+import { isFreshAnswer } from '../messages/notices.ts';
+import { newRequestId } from '../requests/draft.ts';
+import { failureCard, internalErrorCard } from '../requests/failures.ts';
+import { commandPrefixAt } from '../requests/planning.ts';
+import { chooseCluster } from './choose-cluster.ts';
+import { type Completer, makeCompleter } from './complete.ts';
+import type { ChatParts } from './dependencies.ts';
+import { CommandDispatcher } from './dispatch.ts';
+import { type ButtonCommand, type ButtonMeaning, ChatForms } from './forms.ts';
+import { HandlerContexts } from './handler-contexts.ts';
+import { homeTabRequests } from './home-tab.ts';
+import { EventLoopQueue, type RateLimitKind, RateLimits } from './rate-limits.ts';
+import { deliveryId, refusalRecord } from './refusals.ts';
+import { handleRequestClick } from './request-buttons.ts';
+
+export interface ChatReceiverParts extends ChatParts {
+  readonly notices: Pick<Notices, 'stillShows'>;
+  /** The button of a selftest stands for no command: the person who presses it agrees to a series of requests. */
+  readonly selftests: {
+    owns(offer: StoredOffer): boolean;
+    pressed(offer: StoredOffer, click: ButtonClick, person: Person, doubt: string | undefined): Promise<void>;
+  };
+}
+
+/** Every command, click and form of every chat platform arrives here. */
+export class ChatReceiver implements ChatListener {
+  readonly menu: readonly MenuEntry[];
+  readonly #parts: ChatReceiverParts;
+  readonly #completer: Completer;
+  readonly #contexts: HandlerContexts;
+  readonly #dispatch: CommandDispatcher;
+  readonly #entryQueue = new EventLoopQueue();
+  readonly #limits: RateLimits;
+  readonly #forms: ChatForms;
+
+  constructor(parts: ChatReceiverParts) {
+    this.#parts = parts;
+    this.menu = parts.registry.menu;
+    this.#contexts = new HandlerContexts(parts);
+    this.#limits = new RateLimits(parts.config.limits, parts.clock);
+    this.#dispatch = new CommandDispatcher(parts, this.#contexts, this.#limits);
+    this.#forms = new ChatForms(parts, this.#contexts);
+    this.#completer = makeCompleter(parts, this.#contexts);
+  }
+
+  /** How often each command was asked for since the start, including those that only read. */
+  get commands(): ReadonlyMap<string, number> {
+    return this.#dispatch.counts;
+  }
+
+  async command(ask: IncomingCommand): Promise<void> {
+    const work = async () => {
+      if (!(await this.#admit('commands', ask))) return;
+      const root = commandPrefixAt(ask.place, this.#parts.config);
+      const { person, doubt } = await this.#parts.people.identify(ask.actor);
+      const { parsed, cluster } = await this.#parseOrAudit(ask, person, root);
+      await this.#dispatch.run({ ask, person, doubt, parsed, cluster }, root);
+    };
+    await this.#replyToErrors(ask.reply, work, (failure) => this.#forms.retryButtons(failure, ask.actor, ask.input));
+  }
+
+  async click(click: ButtonClick): Promise<void> {
+    let meaning: ButtonMeaning | undefined;
+    const work = async () => {
+      if (!(await this.#admit('clicks', click))) return;
+      const { person, doubt } = await this.#parts.people.identify(click.actor);
+      meaning = await this.#forms.meaningOf(click);
+      if ('command' in meaning) return this.#runButtonCommand(click, meaning, person, doubt);
+      const refused = await handleRequestClick({ ...click, ...meaning }, { person, doubt }, this.#parts);
+      if (!refused) return;
+      const actions = this.#forms.retryButtons(refused.failure, click.actor, meaning);
+      await click.reply({ ...withActions(refused.card, actions), private: true });
+    };
+    const retryButtons = (failure: Failure) => {
+      if (!meaning) return [];
+      return this.#forms.retryButtons(failure, click.actor, meaning);
+    };
+    await this.#replyToErrors(click.reply, work, retryButtons);
+  }
+
+  /** Runs the command of a button as if the person who pressed it had typed it there: it is judged and planned for them. */
+  async #runButtonCommand(
+    click: ButtonClick,
+    meaning: ButtonCommand,
+    person: Person,
+    doubt: string | undefined,
+  ): Promise<void> {
+    const { config, registry, selftests } = this.#parts;
+    const { actor, delivery, place, reply } = click;
+    const { command, offer, options } = meaning;
+    if (offer && !(await this.#isStillOffered(offer)))
+      fail('changed', {
+        what: 'Nothing done: this button is outdated',
+        why: 'Its message has changed since',
+        next: 'use the buttons the message shows now',
+      });
+    if (offer && selftests.owns(offer)) return selftests.pressed(offer, click, person, doubt);
+    const root = commandPrefixAt(place, config);
+    const parsed = parseStructuredCommand(command, options, registry, root);
+    const ask: IncomingCommand = { delivery, actor, place, input: { command, options }, reply };
+    const cluster = this.#chooseCluster(parsed, person, place);
+    await this.#dispatch.run({ ask, person, doubt, parsed, cluster, isFromButton: true }, root);
+  }
+
+  async #isStillOffered(offer: StoredOffer): Promise<boolean> {
+    const { clock, clusters, notices } = this.#parts;
+    if (!clusters.has(offer.cluster)) return false;
+    return isFreshAnswer(offer, clock.now()) || notices.stillShows(offer);
+  }
+
+  prompt(press: ButtonPress): Promise<ButtonForm | undefined> {
+    return this.#forms.prompt(press);
+  }
+
+  form(text: string, who: Pick<IncomingCommand, 'actor' | 'place'>): Promise<CommandForm | undefined> {
+    return this.#forms.open(text, who);
+  }
+
+  async check(filled: FilledForm): Promise<FieldErrors> {
+    try {
+      if (this.#limits.countUse(this.#personIdOf(filled.actor), 'completions')) return {};
+      return await this.#forms.check(filled);
+    } catch (error) {
+      // The form is then sent unchecked, and the answer to it says what is wrong.
+      if (!(error instanceof Failed)) this.#parts.log.warn({ error: String(error) }, 'a form could not be checked');
+      return {};
+    }
+  }
+
+  async complete(query: CompletionQuery): Promise<readonly CompletionChoice[]> {
+    try {
+      if (this.#limits.countUse(this.#personIdOf(query.actor), 'completions')) return [];
+      return await this.#completer(query);
+    } catch (error) {
+      const cause = error instanceof Failed ? error.failure : String(error);
+      this.#parts.log.warn({ error: cause, option: query.option }, 'suggestions failed');
+      return [];
+    }
+  }
+
+  /** The cards of a person's home tab: the requests that wait for them, their roles, and the help. */
+  async home(actor: Actor): Promise<readonly Card[]> {
+    if (actor.platform === 'bot') return [];
+    const exceeded = this.#limits.countUse(this.#personIdOf(actor), 'completions');
+    if (exceeded) return [failureCard(exceeded.failure)];
+    const place: ChatPlace = { platform: actor.platform, channel: 'home' };
+    const identity = await this.#parts.people.identify(actor);
+    const { person } = identity;
+    const cards: Card[] = [];
+    const addCard = async (card: Card) => void cards.push(card);
+    // If the waiting requests cannot be read, the list is shown in their place.
+    let needsList = true;
+    await this.#replyToErrors(addCard, async () => {
+      const waiting = await homeTabRequests(actor, identity, place, this.#contexts.records(person, place), this.#parts);
+      cards.push(...waiting.cards);
+      needsList = waiting.others > 0;
+    });
+    const commandNames = ['whoami', 'help'];
+    if (needsList || cards.length === 0) commandNames.unshift('approval list');
+    for (const name of commandNames) {
+      const command = this.#parts.registry.commands.get(name);
+      if (!command || !('answer' in command)) continue;
+      await this.#replyToErrors(addCard, async () => {
+        const values = checkOptions({ command, options: {} }, '');
+        cards.push(
+          await command.answer(values as never, this.#contexts.readContext(command, person, place, undefined)),
+        );
+      });
+    }
+    return cards;
+  }
+
+  /** False if the person is over their rate limit, or if this delivery came before: platforms retry and replay. */
+  async #admit(
+    kind: RateLimitKind,
+    { actor, delivery, place, reply }: IncomingCommand | ButtonClick,
+  ): Promise<boolean> {
+    const { clock, log, store } = this.#parts;
+    const account = this.#personIdOf(actor);
+    const id = deliveryId({ actor, delivery });
+    const exceeded = this.#limits.countUse(account, kind);
+    if (!exceeded) {
+      await this.#entryQueue.enter();
+      return store.firstSeen(id, clock.now());
+    }
+    if (exceeded.isFirst) {
+      log.warn({ account, kind }, 'one account sends too much; the rest is refused for a moment');
+      const body = { why: exceeded.failure.why, actor: { ...actor }, place: { ...place } };
+      await store.audit([{ at: clock.now(), id, kind: 'too-much', who: account, body }]);
+    }
+    if (exceeded.shouldReply) await reply(failureCard(exceeded.failure));
+    return false;
+  }
+
+  /** A person's accounts on several platforms share one id. Finding it asks no platform. */
+  #personIdOf(actor: Actor): string {
+    return this.#parts.people.currentId(`${platformOf(actor)}:${actor.id}`);
+  }
+
+  /** Does the work, and replies with a card to whatever goes wrong in it. */
+  async #replyToErrors(
+    reply: IncomingCommand['reply'],
+    work: () => Promise<void>,
+    retryButtons: (failure: Failure) => readonly CardButton[] = () => [],
+  ): Promise<void> {
+    try {
+      await work();
+    } catch (error) {
+      let card: Card;
+      if (error instanceof Failed) card = withActions(failureCard(error.failure), retryButtons(error.failure));
+      else card = internalErrorCard(this.#logUnexpected(error));
+      await reply(card).catch((replyError: unknown) =>
+        this.#parts.log.warn({ error: String(replyError) }, 'an answer could not be delivered'),
+      );
+    }
+  }
+
+  /** Returns the reference under which a maintainer finds the error in the log. */
+  #logUnexpected(error: unknown): string {
+    const reference = newRequestId();
+    const stack = String((error as Error)?.stack ?? error);
+    this.#parts.log.error({ reference, error: stack }, 'an error in Bascule: a request failed');
+    return reference;
+  }
+
+  /** A command that cannot be parsed, or whose cluster is not clear, is audited as it was typed. */
+  async #parseOrAudit(ask: IncomingCommand, person: Person, root: string) {
+    try {
+      const parsed = this.#parse(ask, root);
+      return { parsed, cluster: this.#chooseCluster(parsed, person, ask.place) };
+    } catch (error) {
+      if (!(error instanceof Failed)) throw error;
+      const { clock, store } = this.#parts;
+      const { actor, input, place } = ask;
+      const body = { typed: { ...input }, actor: { ...actor }, place: { ...place }, failure: { ...error.failure } };
+      const id = deliveryId(ask);
+      await store.audit([refusalRecord({ at: clock.now(), id, kind: 'not-understood', who: person.id, body })]);
+      throw error;
+    }
+  }
+
+  #parse(ask: IncomingCommand, root: string): ParsedCommand {
+    const { registry, aliases } = this.#parts;
+    if ('text' in ask.input) return parseCommandText(ask.input.text, registry, aliases, root);
+    return parseStructuredCommand(ask.input.command, ask.input.options, registry, root);
+  }
+
+  #chooseCluster(parsed: ParsedCommand, person: Person, place: ChatPlace): string | undefined {
+    return chooseCluster(parsed, place, this.#parts, () => this.#contexts.visibleClusters(person, place));
+  }
+}
+
+function withActions(card: Card, actions: readonly CardButton[]): Card {
+  if (actions.length === 0) return card;
+  return { ...card, actions };
+}
+
+/** The platform `bot` stands for the bot's own schedules, which never come through a chat. An adapter that claims so is wrong. */
+function platformOf({ platform }: Actor): Platform {
+  if (platform !== 'bot') return platform;
+  return fail('forbidden', {
+    what: 'Nothing done: an error in Bascule',
+    why: 'no chat can speak for a schedule of the bot',
+    next: 'please report this',
+  });
+}

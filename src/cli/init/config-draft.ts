@@ -1,0 +1,103 @@
+import { chmodSync, copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { envFileOf, parseEnvFile } from '../../config/env-file.ts';
+import { fillSecrets } from '../../config/fill-secrets.ts';
+import { fail } from '../../core/failure.ts';
+import type { ConfigDraft } from './types.ts';
+import { settingAt, withSetting } from './yaml-text.ts';
+
+const BYTE_ORDER_MARK = '\uFEFF';
+
+const NEW_CONFIG = `# The config of Bascule. docs/settings.md explains every setting; bascule init adds more.
+`;
+
+/** The config and the secrets' file beside it. A file that was there before is copied once, before its first change. */
+export function openConfigDraft(file: string, env: NodeJS.ProcessEnv, say: (text: string) => void): ConfigDraft {
+  const written = existsSync(file) ? readUtf8(file) : undefined;
+  const mark = written?.startsWith(BYTE_ORDER_MARK) ? BYTE_ORDER_MARK : '';
+  const original = written?.slice(mark.length);
+  let saved = original;
+  let text = original ?? NEW_CONFIG;
+  let isCopied = false;
+  const secretsFile = envFileOf(file);
+  return {
+    get: (path) => settingAt(text, path),
+    set(path, value) {
+      text = withSetting(text, path, value);
+    },
+    secret(name, value) {
+      writeSecret(secretsFile, name, value);
+      // What a shell still has from the last time would win over the file.
+      env[name] = value;
+      return `\${env:${name}}`;
+    },
+    reveal(setting) {
+      if (typeof setting !== 'string') return undefined;
+      const variables = existsSync(secretsFile)
+        ? Object.fromEntries(parseEnvFile(readFileSync(secretsFile, 'utf8')))
+        : {};
+      try {
+        return fillSecrets(setting, file.replace(/[^/\\]*$/, '') || '.', { ...variables, ...env }, [], false);
+      } catch {
+        // A secret that cannot be read counts as missing, and is asked for again.
+        return undefined;
+      }
+    },
+    file(name, content) {
+      const [, stem = name, extension = ''] = /^(.+?)(\.\w+)?$/.exec(name) ?? [];
+      for (let n = 1; ; n++) {
+        const candidate = n === 1 ? name : `${stem}-${n}${extension}`;
+        const path = join(dirname(file), candidate);
+        if (!existsSync(path)) writeFileSync(path, content, { mode: 0o644 });
+        else if (readFileSync(path, 'utf8') !== content) continue;
+        return candidate;
+      }
+    },
+    save() {
+      if (text === saved) return;
+      if (original !== undefined && !isCopied) say(`Your config as it was is kept as ${saveCopy(file)}.`);
+      isCopied = true;
+      writeFileSync(file, `${mark}${text}`);
+      saved = text;
+    },
+  };
+}
+
+function readUtf8(file: string): string {
+  const bytes = readFileSync(file);
+  const text = bytes.toString('utf8');
+  if (Buffer.from(text).equals(bytes) && !text.includes('\0')) return text;
+  return fail('bad-input', {
+    what: 'Nothing was changed',
+    why: `${file} is not UTF-8`,
+    next: 'save it as UTF-8 in your editor, then run bascule init again',
+  });
+}
+
+/** Copies the file, never over an older copy, and returns the name of the copy. */
+function saveCopy(file: string): string {
+  for (let n = 1; ; n++) {
+    const copy = `${file}.old${n === 1 ? '' : `-${n}`}`;
+    if (existsSync(copy)) continue;
+    copyFileSync(file, copy);
+    return basename(copy);
+  }
+}
+
+/** The file is readable by its owner alone from its first byte on. */
+function writeSecret(file: string, name: string, value: string): void {
+  if (/[\r\n\0]/.test(value))
+    fail('internal', { what: `${name} was not written`, why: 'it has several lines', next: 'report this' });
+  const before = existsSync(file) ? readFileSync(file, 'utf8') : '';
+  const isNamed = (line: string) => new RegExp(`^\\s*(?:export\\s+)?${name}\\s*=`).test(line);
+  const otherLines = before.split('\n').filter((line) => !isNamed(line));
+  while (otherLines.at(-1) === '') otherLines.pop();
+  if (existsSync(file)) chmodSync(file, 0o600);
+  writeFileSync(file, `${[...otherLines, `${name}=${quoted(value)}`].join('\n')}\n`, { mode: 0o600 });
+}
+
+/** Both a shell and Docker read the file: what means something to a shell stands in quotes, which the bot takes off. */
+function quoted(value: string): string {
+  if (/^[\w@%+=:,./!~^-]+$/.test(value)) return value;
+  return value.includes("'") ? `"${value}"` : `'${value}'`;
+}

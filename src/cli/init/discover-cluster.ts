@@ -1,0 +1,175 @@
+import { X509Certificate } from 'node:crypto';
+import type { TlsTrust } from '../../../adapters/proxmox/tls.ts';
+import type { ClusterConnection } from '../../core/cluster.ts';
+import { ClusterStatusRow } from '../../core/pve/answers/cluster.ts';
+import { readableRows } from '../../monitoring/detectors/read-answers.ts';
+import { fetchServerCertificate, isLoopbackUrl } from './proxmox-server.ts';
+
+/** What the first node knows of the cluster. It is asked with the token, over a certificate that was compared. */
+export interface DiscoveredCluster {
+  /** As Proxmox calls the cluster, or the only node. */
+  readonly name: string;
+  readonly zone: string | undefined;
+  readonly urls: readonly string[];
+  /** How the bot knows all of them again. */
+  readonly trust: TlsTrust;
+  /** Nodes that the bot cannot ask by themselves, each with the reason in words. */
+  readonly skippedNodes: readonly string[];
+}
+
+/** `/nodes/N/certificates/info`: the cluster's authority, and what the node has. */
+interface CertificateInfo {
+  readonly filename?: string;
+  readonly fingerprint?: string;
+  readonly pem?: string;
+  readonly san?: readonly string[];
+}
+
+/** These are the addresses at which a node proves its identity, by the kind of proof. */
+interface NodeAddresses {
+  readonly node: string;
+  /** At this address, a public authority has signed the certificate. */
+  readonly known?: string;
+  /** At this address, the cluster's own authority has signed it. */
+  readonly signed?: string;
+  readonly pinned?: { readonly url: string; readonly fingerprint: string };
+  readonly problem?: string;
+}
+
+/** `trust` is how the first node was known: with fingerprints, a person has compared one. */
+export async function discoverCluster(
+  connection: ClusterConnection,
+  url: string,
+  trust: TlsTrust,
+): Promise<DiscoveredCluster> {
+  const statusRows = readableRows(ClusterStatusRow, (await connection.observe('/cluster/status')).data);
+  const nodes = statusRows.filter(({ type }) => type === 'node');
+  const localNode = nodes.find(({ local }) => local);
+  const time = localNode && (await connection.observe(`/nodes/${localNode.name ?? 'localhost'}/time`));
+  const authority = localNode?.name ? clusterAuthority(await readCertificates(connection, localNode.name)) : undefined;
+  const localUrls = [url];
+  if (localNode?.ip) localUrls.push(withHost(url, localNode.ip));
+  const reached = await Promise.all([
+    probeAddresses(localUrls, localNode?.name ?? url, authority, trust.fingerprints?.[0]),
+    ...nodes
+      .filter((node) => node !== localNode)
+      .map((node) => probeOtherNode(connection, node, new URL(url), authority)),
+  ]);
+  return {
+    name: statusRows.find(({ type }) => type === 'cluster')?.name ?? localNode?.name ?? 'home',
+    zone: (time?.data as { timezone?: string } | undefined)?.timezone,
+    ...chooseTrust(reached, authority, trust),
+  };
+}
+
+/**
+ * A fingerprint is another one after each renewal, and the bot would then see nothing: an authority is better, even where
+ * it does not know every node.
+ */
+function chooseTrust(reached: readonly NodeAddresses[], authority: string | undefined, first: TlsTrust) {
+  const urlsBy = (key: 'known' | 'signed') => reached.flatMap((addresses) => addresses[key] ?? []);
+  const pinned = first.fingerprints ? reached.flatMap((addresses) => addresses.pinned ?? []) : [];
+  const ways: readonly { readonly urls: readonly string[]; readonly trust: TlsTrust }[] = [
+    { urls: urlsBy('known'), trust: {} },
+    { urls: urlsBy('signed'), trust: authority === undefined ? {} : { ca: authority } },
+    {
+      urls: pinned.map(({ url }) => url),
+      trust: { fingerprints: [...new Set(pinned.map(({ fingerprint }) => fingerprint))] },
+    },
+  ];
+  const most = Math.max(...ways.map(({ urls }) => urls.length));
+  // Two addresses are enough for when one node is down.
+  const way = ways.find(({ urls }) => urls.length >= Math.min(2, most));
+  if (most === 0 || !way)
+    throw new Error(reached.find(({ problem }) => problem)?.problem ?? 'No node shows its certificate.');
+  const leftOut = reached.filter(({ known, signed, pinned: pin }) =>
+    [known, signed, pin?.url].every((url) => url === undefined || !way.urls.includes(url)),
+  );
+  const problems = leftOut.map(
+    ({ node, problem }) =>
+      problem ?? `${node}: its certificate is of another kind than those of the others, so the bot does not ask it.`,
+  );
+  return { ...way, skippedNodes: [...new Set(problems)] };
+}
+
+async function probeOtherNode(
+  connection: ClusterConnection,
+  { name = 'A node', ip, online }: ClusterStatusRow,
+  first: URL,
+  authority: string | undefined,
+): Promise<NodeAddresses> {
+  const skipped = (problem: string): NodeAddresses => ({ node: name, problem });
+  if (!ip) return skipped(`${name}: the cluster names no address.`);
+  if (online === false) return skipped(`${name} is unreachable now.`);
+  const url = withHost(first.origin, ip);
+  // Through a tunnel only the one node is there: the addresses of the others are those of another network.
+  if (isLoopbackUrl(first.origin) && !isLoopbackUrl(url))
+    return skipped(`${first.hostname} leads to one node only, so the bot cannot ask the others when that one is down.`);
+  const certificate = servedCertificate(await readCertificates(connection, name));
+  if (!certificate?.fingerprint) return skipped(`${name}: its certificate could not be read.`);
+  // Public authorities sign names, and the cluster tells only the address.
+  const names = (certificate.san ?? []).filter((san) => /[a-z].*\./i.test(san) && !san.includes('*'));
+  return probeAddresses(
+    [url, ...names.map((san) => withHost(first.origin, san))],
+    name,
+    authority,
+    certificate.fingerprint,
+  );
+}
+
+/** `expected`: the fingerprint that the node has. Another machine at one of its addresses is not it. */
+async function probeAddresses(
+  urls: readonly string[],
+  node: string,
+  authority: string | undefined,
+  expected: string | undefined,
+): Promise<NodeAddresses> {
+  let found: NodeAddresses = { node };
+  let problem: string | undefined;
+  for (const url of urls) {
+    try {
+      const { fingerprint, isKnown } = await fetchServerCertificate(url);
+      if (expected !== undefined && fingerprint !== expected) {
+        problem ??= `${node}: ${url} shows another certificate than the node has.`;
+        continue;
+      }
+      const isSigned = authority !== undefined && (await fetchServerCertificate(url, authority)).isKnown;
+      // The first address that shows the right certificate stays the pinned one.
+      found = { pinned: { url, fingerprint }, ...found };
+      if (isKnown) found = { ...found, known: url };
+      if (isSigned) found = { ...found, signed: url };
+      if (isKnown || isSigned) return found;
+    } catch (error) {
+      problem ??= `${node}: ${(error as Error).message}`;
+    }
+  }
+  return found.pinned || problem === undefined ? found : { node, problem };
+}
+
+/** The same port on another host. */
+const withHost = (url: string, host: string): string =>
+  `https://${host.includes(':') ? `[${host}]` : host}:${new URL(url).port || 443}`;
+
+async function readCertificates(connection: ClusterConnection, node: string): Promise<readonly CertificateInfo[]> {
+  const { data } = await connection.observe(`/nodes/${node}/certificates/info`);
+  return Array.isArray(data) ? (data as CertificateInfo[]) : [];
+}
+
+/** A certificate of one's own wins over that of the cluster, as in pveproxy. */
+function servedCertificate(list: readonly CertificateInfo[]): CertificateInfo | undefined {
+  const named = (file: string) => list.find(({ filename }) => filename === file);
+  const certificate = named('pveproxy-ssl.pem') ?? named('pve-ssl.pem');
+  return certificate && { ...certificate, fingerprint: certificate.fingerprint?.toUpperCase() };
+}
+
+/** The cluster's authority signs the certificates of all nodes, and is valid for ten years. */
+function clusterAuthority(list: readonly CertificateInfo[]): string | undefined {
+  const pem = list.find(({ filename }) => filename === 'pve-root-ca.pem')?.pem;
+  if (pem === undefined) return undefined;
+  try {
+    return new X509Certificate(pem).ca ? pem : undefined;
+  } catch {
+    // Something else stands in the file: the fingerprints are left.
+    return undefined;
+  }
+}

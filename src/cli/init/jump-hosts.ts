@@ -1,0 +1,87 @@
+import { logInOverSsh } from '../../../adapters/ssh/login.ts';
+import { publicKeyOf } from '../../../adapters/ssh/setup-text.ts';
+import type { ClusterConfig } from '../../config/schema.ts';
+import { systemClock } from '../../core/clock.ts';
+import { explainInitError } from './proxmox.ts';
+import type { Prompter } from './types.ts';
+
+/** This file asks for the jump hosts between the bot and the nodes, and between people and their containers. */
+
+export type JumpHost = NonNullable<NonNullable<ClusterConfig['shell']>['jump']>;
+
+const NONE = 'none';
+const TIMEOUT_MS = 15_000;
+
+/** `shell.jump` of the config: the host through which the bot logs in to the nodes, tried with its key. */
+export async function askForJumpHost(talk: Prompter, key: string): Promise<JumpHost | undefined> {
+  const typed = await talk.text({
+    name: 'ssh-jump',
+    asks: 'Jump host, as USER@HOST',
+    initial: NONE,
+    help: '\nThe bot logs in to the nodes with SSH. If only another host can reach them, name that one.',
+    check: async (text) =>
+      text === NONE || parseJumpHost(text) ? undefined : 'Write it as USER@HOST, or USER@HOST:PORT, or none.',
+  });
+  const jump = parseJumpHost(typed);
+  if (!jump) return undefined;
+  const { user, host, port } = jump;
+  const line = await talk.text({
+    name: 'ssh-jump-key',
+    asks: 'Paste the line with SHA256 that it prints',
+    help: `
+${host} must let the bot pass, and do nothing else there. Type this:
+
+  echo 'restrict,port-forwarding ${publicKeyOf(key).trim()}' | ssh${port === 22 ? '' : ` -p ${port}`} ${user}@${host} 'umask 077; mkdir -p .ssh; cat >> .ssh/authorized_keys; ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub'`,
+    check: async (text) => {
+      const hostKey = hostKeyIn(text);
+      if (hostKey === undefined) return 'There is no SHA256:… in this.';
+      try {
+        const link = await logInOverSsh(
+          { host, port, hostKeys: [hostKey] },
+          { user, key },
+          { clock: systemClock, timeoutMs: TIMEOUT_MS, keepaliveMs: TIMEOUT_MS },
+        );
+        link.drop();
+        return undefined;
+      } catch (error) {
+        return explainInitError(error);
+      }
+    },
+  });
+  const hostKey = hostKeyIn(line);
+  if (hostKey === undefined) throw new Error('an answer without a host key was accepted');
+  return { ...jump, hostKeys: [hostKey] };
+}
+
+export const hostKeyIn = (text: string): string | undefined => /SHA256:[A-Za-z0-9+/]{43}/.exec(text)?.[0];
+
+function parseJumpHost(text: string): Omit<JumpHost, 'hostKeys'> | undefined {
+  const [, user, host, port = '22'] =
+    /^(?:ssh\s+)?([a-z_][a-z0-9_-]{0,31})@([A-Za-z0-9][\w.-]*)(?::(\d{1,5}))?$/.exec(text.trim()) ?? [];
+  return user && host ? { user, host, port: Number(port) } : undefined;
+}
+
+/** `house.ssh.jump` of the config: the node that people pass on their way to a container. Cards then show the whole line. */
+export async function askForPeopleJumpNode(
+  talk: Prompter,
+  addresses: ReadonlyMap<string, string>,
+): Promise<{ readonly node: string; readonly host: string } | undefined> {
+  const node = await talk.choose({
+    name: 'people-jump',
+    asks: 'Through which node do people log in to containers?',
+    from: [
+      { value: NONE, label: NONE, hint: 'they reach containers directly, for example over a VPN' },
+      ...[...addresses.keys()].map((name) => ({ value: name, label: name })),
+    ],
+    initial: NONE,
+  });
+  if (node === NONE) return undefined;
+  const host = await talk.text({
+    name: 'people-jump-address',
+    asks: `Address of ${node} for people outside`,
+    initial: addresses.get(node),
+    check: async (text) =>
+      /^[A-Za-z0-9][\w.:-]*$/.test(text) ? undefined : 'Write only a name or an IP address, without a user.',
+  });
+  return { node, host };
+}

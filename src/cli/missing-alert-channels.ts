@@ -1,0 +1,18 @@
+import type { Config } from '../config/schema.ts';
+import type { DoctorFinding } from '../core/doctor-finding.ts';
+import { configuredServices, PLATFORMS } from '../core/platforms.ts';
+import { noticePlaces } from '../messages/places.ts';
+
+/** Clusters about which the bot would never post anything by itself, with the line to add. */
+export function missingAlertChannelFindings(config: Config): readonly DoctorFinding[] {
+  const [service = 'slack'] = configuredServices(config);
+  const example = `${service}: ${PLATFORMS[service].exampleChannel}`;
+  return Object.keys(config.clusters)
+    .filter((name) => noticePlaces(config, name).length === 0)
+    .map((name) => ({
+      about: `${name}: alerts`,
+      state: 'warning',
+      says: 'it has no channel for alerts, so the bot posts nothing when a node fails or a backup is missing',
+      remedy: `run bascule init, or add this line under clusters.${name} with the id of your channel: alerts: [{ ${example} }]`,
+    }));
+}

@@ -1,0 +1,75 @@
+import { z } from 'zod';
+import { type Effect, isNodeCall, isRecordWrite, type NodeCall, type RecordWrite } from '../effects.ts';
+import { GRANT_RECORDS, QUEUED_GRANT_RECORDS } from '../kept-records.ts';
+
+/**
+ * Tells whether a step gives SSH access or ends it. The same calls do both, since each writes what is to be there
+ * afterwards. So a call is compared with its undo call, which holds what was there before. Without an undo call,
+ * whatever is written counts as given.
+ */
+
+type Direction = 'give' | 'end';
+
+function argsOf(effect: Effect | undefined): NodeCall['args'] {
+  return effect && isNodeCall(effect) ? effect.args : {};
+}
+
+const keyLinesOf = ({ lines }: NodeCall['args']) => (Array.isArray(lines) ? lines : []);
+
+/** A key line contains its own expiry, so extending the time limit makes it a new line. */
+export function accessChangeByKeys({ args }: NodeCall, undoCall: Effect | undefined): Direction {
+  const oldLines = keyLinesOf(argsOf(undoCall));
+  const newLines = keyLinesOf(args);
+  if (newLines.length === 0) return 'end';
+  const onlyRemoves = newLines.length < oldLines.length && newLines.every((line) => oldLines.includes(line));
+  return onlyRemoves ? 'end' : 'give';
+}
+
+export function accessChangeByAccount({ args }: NodeCall, undoCall: Effect | undefined): Direction {
+  const removesSudo = args['sudo'] !== true && argsOf(undoCall)['sudo'] === true;
+  return removesSudo ? 'end' : 'give';
+}
+
+/** These are the fields of a recorded grant that let somebody in. `until` may still be a placeholder. */
+const grantSchema = z.object({
+  fingerprints: z.array(z.string()),
+  sudo: z.boolean(),
+  until: z.string().optional(),
+  jump: z.unknown().optional(),
+});
+const queuedSchema = z.object({ kind: z.string() });
+
+const isQueuedGrant = (record: unknown): boolean => queuedSchema.safeParse(record).data?.kind === 'grant';
+
+/** The result is undefined if the record changes nobody's access. */
+export function accessChangeByRecord(
+  { shelf, value }: RecordWrite,
+  undoCall: Effect | undefined,
+): Direction | undefined {
+  const oldValue = undoCall && isRecordWrite(undoCall) ? undoCall.value : null;
+  if (shelf === QUEUED_GRANT_RECORDS) return accessByQueueEntry(value, oldValue);
+  if (shelf === GRANT_RECORDS) return accessByGrant(value, oldValue);
+  return undefined;
+}
+
+/**
+ * What is queued for a stopped container is done later without another approval. So it counts when it enters the queue,
+ * and not when it leaves.
+ */
+function accessByQueueEntry(value: unknown, oldValue: unknown): Direction | undefined {
+  if (value !== null) return isQueuedGrant(value) ? 'give' : 'end';
+  return isQueuedGrant(oldValue) ? 'end' : undefined;
+}
+
+function accessByGrant(value: unknown, oldValue: unknown): Direction {
+  if (value === null) return 'end';
+  const after = grantSchema.safeParse(value).data;
+  const before = grantSchema.safeParse(oldValue).data;
+  if (!after || !before) return 'give';
+  const givesMore =
+    after.fingerprints.some((fingerprint) => !before.fingerprints.includes(fingerprint)) ||
+    after.until !== before.until ||
+    (after.sudo && !before.sudo) ||
+    (after.jump !== undefined && before.jump === undefined);
+  return givesMore ? 'give' : 'end';
+}

@@ -1,0 +1,46 @@
+import type { Card } from '../core/card.ts';
+import type { ChatPlace } from '../core/chat.ts';
+import type { Incident, Silence } from '../core/incident.ts';
+import type { News } from '../core/news.ts';
+import { incidentCardKey } from '../messages/keys.ts';
+import { placeKey } from '../messages/places.ts';
+import { groupNews } from './grouping.ts';
+import type { IncidentMessages } from './messages.ts';
+import type { IncidentParts } from './parts.ts';
+import { silenceCovers } from './silences.ts';
+
+/**
+ * That a node is fully back is no alert, but somebody waits to read it. It is posted where a warning about the node would
+ * go, and mentions nobody. A check by the API alone adds little to the node's own alert, so it goes into that thread.
+ */
+export async function postNodeFullyBack(
+  { outbox, store, clock }: IncidentParts,
+  messages: IncidentMessages,
+  news: News,
+  recent: readonly Incident[],
+  silences: readonly Silence[],
+): Promise<void> {
+  if (silences.some((silence) => silenceCovers(silence, news))) return;
+  const { cluster, node, startedAt, text, facts } = news;
+  const now = clock.now();
+  const [title = '', ...lines] = text.split('\n');
+  const card: Card = { title, lines, tone: facts?.['allBack'] ? 'good' : 'plain', footer: `Cluster ${cluster}` };
+  const keyPrefix = `back/${cluster}/${node ?? ''}/${startedAt ?? 0}`;
+  const post = (place: ChatPlace) => outbox.show(`${keyPrefix}/${placeKey(place)}`, place, card);
+
+  if (facts?.['overSsh']) {
+    const [asWarning] = groupNews([], [{ ...news, severity: 'warning', phase: 'opens' }], now).changed;
+    if (!asWarning) throw new Error('a warning about a node became no incident');
+    for (const route of messages.routes(asWarning)) {
+      if (messages.mayPost(asWarning, route, now)) await post(route.place);
+    }
+    return;
+  }
+
+  const nodeAlert = recent.find(({ key }) => key === `node/${node ?? ''}`);
+  if (!nodeAlert) return;
+  for (const { place } of messages.routes(nodeAlert)) {
+    const { posted } = (await store.message(incidentCardKey(nodeAlert.id, place))) ?? {};
+    if (posted) await post({ ...place, thread: posted.thread ?? posted.message });
+  }
+}

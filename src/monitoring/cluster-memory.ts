@@ -1,0 +1,175 @@
+import { runGivingWay, type Stepwise } from '../core/give-way.ts';
+import { KeyedQueue } from '../core/keyed-queue.ts';
+import type { MonitoringLimits, News, Observation } from '../core/news.ts';
+import { LostLead } from '../core/store.ts';
+import { MINUTE, toMs, toSeconds } from '../core/time-units.ts';
+import {
+  blankDetectorMemory,
+  type DetectionResult,
+  type DetectorMemory,
+  detectNewsInSteps,
+  detectTimedNewsInSteps,
+  readDetectorMemory,
+  systemQuestionsToAsk,
+} from './detectors/index.ts';
+import { monitoringLimitsOf } from './limits.ts';
+import type { PollCounts, PollerParts } from './poller-types.ts';
+
+/** While all is calm, the memory is saved this often. With news it is saved at once. */
+const SAVE_EVERY_MS = toMs(MINUTE);
+/** For this long after news, it is saved with every poll. */
+const SAVE_EACH_POLL_MS = toMs(10 * MINUTE);
+/** The memory of thousands of guests has megabytes, and writing it costs more than all else in a calm minute. */
+const MANY_GUESTS = 1000;
+const SAVE_LARGE_EVERY_MS = toMs(5 * MINUTE);
+
+/** Holds what the detectors remember of one cluster, and feeds them answers. Their news is stored, and then handed on. */
+export class ClusterMemory {
+  readonly #cluster: string;
+  readonly #parts: PollerParts;
+  readonly #counts: PollCounts;
+  readonly #limits: MonitoringLimits;
+  #memory: DetectorMemory | undefined;
+  /** The news that has not been handed on yet. */
+  #pendingNews: News[] = [];
+  /** The beginning of the pending news, which the store already has. */
+  #storedNews: readonly News[] = [];
+  #savedAt = Number.NEGATIVE_INFINITY;
+  #newsAt = Number.NEGATIVE_INFINITY;
+  #dirty = false;
+  readonly #locks = new KeyedQueue();
+
+  constructor(cluster: string, parts: PollerParts, counts: PollCounts) {
+    this.#cluster = cluster;
+    this.#parts = parts;
+    this.#counts = counts;
+    this.#limits = monitoringLimitsOf(parts.config, cluster);
+  }
+
+  /** It is undefined before {@link load}. */
+  get memory(): DetectorMemory | undefined {
+    return this.#memory;
+  }
+
+  /** This is the memory for callers that run after {@link load}. */
+  get loaded(): DetectorMemory {
+    if (!this.#memory) throw new Error(`the monitoring memory of ${this.#cluster} is not loaded yet`);
+    return this.#memory;
+  }
+
+  see(observation: Observation): Promise<void> {
+    return this.#runDetectors(
+      (memory, onDefect) => detectNewsInSteps(memory, observation, this.#limits, onDefect),
+      observation,
+    );
+  }
+
+  /** Lets the detectors see that time has passed, since silence is news too. */
+  passTime(): Promise<void> {
+    return this.#runDetectors((memory, onDefect) =>
+      detectTimedNewsInSteps(memory, toSeconds(this.#parts.clock.now()), this.#limits, onDefect),
+    );
+  }
+
+  /** Lists the questions that the detectors of the systems want asked. */
+  systemQuestions(): ReturnType<typeof systemQuestionsToAsk> {
+    try {
+      return systemQuestionsToAsk(this.loaded, toSeconds(this.#parts.clock.now()), this.#limits);
+    } catch (error) {
+      this.#reportDefect(error);
+      return [];
+    }
+  }
+
+  #runDetectors(
+    detect: (memory: DetectorMemory, onDefect: (error: unknown) => void) => Stepwise<DetectionResult>,
+    observation?: Observation,
+  ): Promise<void> {
+    const onDefect = (error: unknown) => this.#reportDefect(error, observation);
+    return this.#withMemoryLock(async () => {
+      this.#dirty = true;
+      const { news } = await runGivingWay(detect(this.loaded, onDefect));
+      this.#pendingNews.push(...news);
+      if (news.length > 0) this.#newsAt = this.#parts.clock.now();
+    }).catch(onDefect);
+  }
+
+  /**
+   * The memory changes in place. The lock ensures that no other answer meets it half changed, and that the store never gets
+   * it ahead of its news.
+   */
+  #withMemoryLock(work: () => Promise<void>): Promise<void> {
+    return this.#locks.run('memory', work);
+  }
+
+  /** A detector that throws on an answer is a bug in Bascule, and must not end monitoring. */
+  #reportDefect(error: unknown, observation?: Observation): void {
+    this.#counts.broken += 1;
+    const { endpoint, via, status } = observation ?? {};
+    this.#parts.log.error(
+      { cluster: this.#cluster, endpoint, via, status, error: String((error as Error).stack) },
+      'an error in Bascule: an answer of Proxmox could not be processed',
+    );
+  }
+
+  /** Stores the pending news with the memory that it came from, hands it on, and then forgets it. */
+  publishNews(): Promise<void> {
+    return this.#withStoreLock(async () => {
+      if (this.#pendingNews.length === 0) return;
+      const { store, onNews, log } = this.#parts;
+      await this.#writeIfDirty();
+      const untaken = this.#storedNews;
+      try {
+        await onNews(this.#cluster, untaken);
+      } catch (error) {
+        if (error instanceof LostLead) throw error;
+        // The news stays pending, and is handed on again in the next poll.
+        log.error({ cluster: this.#cluster, error: String((error as Error).stack) }, 'news could not be posted');
+        return;
+      }
+      await store.markNewsTaken(this.#cluster);
+      this.#pendingNews = this.#pendingNews.slice(untaken.length);
+      this.#storedNews = [];
+      this.#counts.news += untaken.length;
+    });
+  }
+
+  save(): Promise<void> {
+    return this.#withStoreLock(() => this.#writeIfDirty());
+  }
+
+  async saveIfDue(): Promise<void> {
+    const now = this.#parts.clock.now();
+    // A clock that was set back must not put the next write off.
+    const ageMs = Math.abs(now - this.#savedAt);
+    if (now - this.#newsAt < SAVE_EACH_POLL_MS || ageMs >= SAVE_LARGE_EVERY_MS) return this.save();
+    if (ageMs < SAVE_EVERY_MS) return;
+    const guestCount = Object.keys(this.#memory?.world.guests ?? {}).length;
+    if (guestCount < MANY_GUESTS) await this.save();
+  }
+
+  #writeIfDirty(): Promise<void> {
+    const { store, clock } = this.#parts;
+    return this.#withMemoryLock(async () => {
+      if (!this.#memory || !this.#dirty) return;
+      this.#dirty = false;
+      this.#savedAt = clock.now();
+      this.#storedNews = [...this.#pendingNews];
+      await store.saveMonitoring(this.#cluster, { at: this.#savedAt, memory: this.#memory, untaken: this.#storedNews });
+    });
+  }
+
+  #withStoreLock(work: () => Promise<void>): Promise<void> {
+    return this.#locks.run('store', work);
+  }
+
+  /** Loads what the previous process knew. News that it stored and could not hand on goes out first. */
+  async load(): Promise<void> {
+    if (this.#memory) return;
+    const saved = await this.#parts.store.loadMonitoring(this.#cluster);
+    if (this.#memory) return;
+    this.#memory = saved ? readDetectorMemory(saved.memory, this.#cluster) : blankDetectorMemory(this.#cluster);
+    this.#storedNews = saved?.untaken ?? [];
+    this.#pendingNews = [...this.#storedNews, ...this.#pendingNews];
+  }
+}

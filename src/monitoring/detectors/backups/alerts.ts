@@ -1,0 +1,145 @@
+import type { DetectorWorld, News } from '../../../core/news.ts';
+import { listVmidsAndNames } from '../guest-names.ts';
+import type { DetectedNews } from '../step.ts';
+import {
+  type AwaitedBackups,
+  addAwaitedBackups,
+  type EndedBackupRun,
+  guessIntendedBackups,
+  settleAwaitedBackups,
+  storageInVzdumpLog,
+  takeEndedBackupAlerts,
+} from './awaited-backups.ts';
+import type { backupRunNews } from './news.ts';
+import type { VzdumpLog } from './vzdump-log.ts';
+
+/** Decides which alert the news of a backup run open, go on with or end. */
+
+type RunNews = ReturnType<typeof backupRunNews>;
+type GuestResults = NonNullable<News['guests']>;
+
+export interface BackupNewsSource {
+  readonly log: VzdumpLog;
+  /** This is when the run ended, in epoch seconds. */
+  readonly end: number;
+  /** This is the guest that the id of its task names. */
+  readonly vmid?: number | undefined;
+}
+
+/** Gives the news of a run their incident and phase, and adds the ends of the alerts that the run has settled. */
+export function assignBackupNewsToAlerts(
+  memory: AwaitedBackups,
+  news: RunNews,
+  source: BackupNewsSource,
+  world: DetectorWorld,
+): DetectedNews[] {
+  const run = summarizeRun(memory, news, source);
+  const wasOpen = run.key in memory.waiting;
+  const awaitedVmids = new Set(Object.values(memory.waiting).flatMap((waits) => waits.map(({ vmid }) => vmid)));
+  const helpedAlerts = settleAwaitedBackups(memory, run, world);
+  const keepsAlertOpen =
+    hasRunFailed(news) && addAwaitedBackups(memory, run, missedGuests(memory, news, run, source, world), world);
+  const endedAlerts = takeEndedBackupAlerts(memory);
+  const backedUpAgain = (news.guests ?? []).filter(({ vmid, result }) => result === 'ok' && awaitedVmids.has(vmid));
+  const ends = [...endedAlerts].map(([incident, givenUpVmids]) => {
+    if (givenUpVmids.length > 0) return givenUpBackupNews(incident, givenUpVmids, run.end, world);
+    return resolvedNews(incident, run, backedUpAgain);
+  });
+
+  if (keepsAlertOpen) return [{ ...news, incident: run.key, phase: wasOpen ? 'goes-on' : 'opens' }, ...ends];
+  if (hasRunFailed(news)) return [outdatedFailureNews(news, run), ...ends];
+
+  const incident = incidentOfGoodRun(run, helpedAlerts);
+  if (endedAlerts.get(incident)?.length === 0) {
+    const otherEnds = ends.filter((end) => end.incident !== incident);
+    return [{ ...news, incident, phase: 'ends', text: backedUpAgainText(backedUpAgain, news) }, ...otherEnds];
+  }
+  // In the thread of an alert that the run does nothing for, its guests would count as backed up again.
+  const isUnrelated = wasOpen && !helpedAlerts.includes(incident);
+  return [{ ...news, incident: isUnrelated ? `${incident}/other` : incident, phase: 'note' }, ...ends];
+}
+
+const hasRunFailed = ({ severity, kind, facts }: RunNews): boolean =>
+  severity === 'error' || kind === 'backup-aborted' || facts?.['unfinished'] === true;
+
+/** The run of a single guest ends the alert that waited for it, or is a line in its thread while others still wait. */
+function incidentOfGoodRun({ key, good }: EndedBackupRun, helpedAlerts: readonly string[]): string {
+  if (helpedAlerts.includes(key) || good.length !== 1) return key;
+  return helpedAlerts[0] ?? key;
+}
+
+function summarizeRun({ jobs }: AwaitedBackups, news: RunNews, { log, end, vmid }: BackupNewsSource): EndedBackupRun {
+  const { guests = [], facts = {} } = news;
+  const jobId = news.jobId ?? undefined;
+  // Guests that are backed up by hand each get their own alert: the next one that fails must not take its place.
+  const onlyVmid = guests.length === 1 ? guests[0]!.vmid : vmid;
+  const namedStorage = typeof facts['storage'] === 'string' ? facts['storage'] : undefined;
+  return {
+    key: `backup/${jobId ?? onlyVmid ?? news.node}`,
+    node: news.node,
+    jobId,
+    start: news.startedAt,
+    end,
+    storage: namedStorage ?? jobs.find(({ id }) => id === jobId)?.storage ?? storageInVzdumpLog(log),
+    command: log.command,
+    good: guests.filter(({ result }) => result === 'ok').map((guest) => guest.vmid),
+    isClean: !hasRunFailed(news) && facts['logIncomplete'] !== true,
+  };
+}
+
+function missedGuests(
+  memory: AwaitedBackups,
+  news: RunNews,
+  run: EndedBackupRun,
+  source: BackupNewsSource,
+  world: DetectorWorld,
+) {
+  const { guests = [], facts = {}, kind } = news;
+  const onItsStorage = (vmid: number) => ({ vmid, storage: run.storage });
+  // What failed after the archives is tried again by the next run of the job, or without a job by one of these guests.
+  if (facts['unfinished'] === true) return run.jobId === undefined ? run.good.map(onItsStorage) : [];
+  if (guests.length === 0 && source.vmid !== undefined) return [onItsStorage(source.vmid)];
+  const notOk = guests.filter(({ result }) => result !== 'ok').map(({ vmid }) => onItsStorage(vmid));
+  if (guests.length > 0 && kind !== 'backup-aborted') return notOk;
+  const loggedVmids = new Set(guests.map(({ vmid }) => vmid));
+  const neverReached = guessIntendedBackups(memory, run, world).filter(
+    ({ vmid }) => vmid === undefined || !loggedVmids.has(vmid),
+  );
+  return [...notOk, ...neverReached];
+}
+
+/** This failure is seen only after the backups that made up for it. */
+function outdatedFailureNews(news: RunNews, { key }: EndedBackupRun): DetectedNews {
+  const [title = ''] = news.text.split('\n');
+  return { ...news, incident: `${key}/other`, phase: 'note', text: `${title}, but backed up since` };
+}
+
+/** Replaces the title with one such as `102 wiki is backed up again`. */
+function backedUpAgainText(guests: GuestResults, { node, text }: RunNews): string {
+  const [, ...details] = text.split('\n');
+  if (guests.length === 0) return [`Backups on ${node} work again`, ...details].join('\n');
+  const verb = guests.length === 1 ? 'is' : 'are';
+  return [`${listVmidsAndNames(guests, 2)} ${verb} backed up again`, ...details].join('\n');
+}
+
+function resolvedNews(incident: string, { end, node }: EndedBackupRun, guests: GuestResults): DetectedNews {
+  const text =
+    guests.length === 0 ? `Backups on ${node} work again` : `Backed up again: ${listVmidsAndNames(guests, 3)}`;
+  return { kind: 'backup-succeeded', severity: 'info', phase: 'ends', incident, at: end, node, text };
+}
+
+/** Ends an alert although these guests were not backed up to its storage. */
+export function givenUpBackupNews(
+  incident: string,
+  vmids: readonly number[],
+  at: number,
+  world: DetectorWorld,
+): DetectedNews {
+  const guests = vmids.map((vmid) => world.guests[vmid] ?? { vmid });
+  const subject = guests.length > 0 ? `of ${listVmidsAndNames(guests, 3)}` : incident.replace('backup/', '');
+  const areAllRemoved = vmids.length > 0 && vmids.every((vmid) => !(vmid in world.guests));
+  let reason = 'It was not made good, and no job tries it again.';
+  if (areAllRemoved) reason = 'The cluster no longer has what was to be backed up.';
+  const text = `failed backup ${subject}\n${reason}`;
+  return { kind: 'backup-recent', severity: 'info', phase: 'ends', incident, at, unseen: true, text };
+}

@@ -1,0 +1,115 @@
+import type { Detector, DetectorStep, DetectorWorld } from '../../core/news.ts';
+import { GuestConfigAnswer } from '../../core/pve/answers/guest-config.ts';
+import { TaskStatus } from '../../core/pve/answers/tasks.ts';
+import type { GuestConfig } from '../../core/pve/guest-config.ts';
+import { readUpid, taskSucceeded } from '../../core/pve/upid.ts';
+import { HOUR, MINUTE } from '../../core/time-units.ts';
+import { vmidAndName } from './guest-names.ts';
+import { decodePathPart, pathWithoutQuery } from './read-answers.ts';
+import { type DetectedNews, type NewsFacts, stepInPlace } from './step.ts';
+import { numberedLogLines } from './task-rows.ts';
+
+/** Reports a new container whose task was followed, with the warnings of that task. Warnings are no failure. */
+
+interface Creation {
+  vmid: number;
+  node: string;
+  start: number;
+  /** This is the exit status of the task, which is absent while it runs. */
+  exit?: string;
+  warnings: string[];
+}
+
+export interface CreatedContainersMemory {
+  /** These are the tasks by UPID. Each is reported as soon as the config is read, or after a while without it. */
+  making: Record<string, Creation>;
+}
+
+const TASK_PATH = /^\/nodes\/[^/]+\/tasks\/([^/]+)\/(status|log)$/;
+const CONFIG_PATH = /^\/nodes\/([^/]+)\/lxc\/(\d+)\/config$/;
+/** Both count from the start of the task. */
+const WAIT_FOR_CONFIG = 2 * MINUTE;
+const WAIT_FOR_EXIT = HOUR;
+
+export const createdContainersDetector: Detector<CreatedContainersMemory> = {
+  name: 'created',
+  initialMemory: { making: {} },
+  readsEndpoint(endpoint) {
+    const path = pathWithoutQuery(endpoint);
+    return CONFIG_PATH.test(path) || (TASK_PATH.test(path) && decodePathPart(path).includes(':vzcreate:'));
+  },
+  readAnswer(before, { endpoint, status, data, at }, world): DetectorStep<CreatedContainersMemory> {
+    if (status !== 200) return { memory: before, news: [] };
+    const path = pathWithoutQuery(endpoint);
+    return stepInPlace(before, world, (memory) => {
+      const upid = TASK_PATH.exec(path)?.[1];
+      if (upid === undefined) return seeConfig(memory, path, data, at, world);
+      followTask(memory, decodePathPart(upid), data);
+      return [];
+    });
+  },
+  passTime: (before, at, world) => stepInPlace(before, world, (memory) => stopWaiting(memory, at, world)),
+};
+
+function followTask(memory: CreatedContainersMemory, upid: string, data: unknown): void {
+  const task = readUpid(upid);
+  if (task?.type !== 'vzcreate' || !/^\d+$/.test(task.id)) return;
+  memory.making[upid] ??= { vmid: Number(task.id), node: task.node, start: task.start, warnings: [] };
+  const creation = memory.making[upid];
+  const state = TaskStatus.safeParse(data).data;
+  if (state?.status === 'stopped' && state.exitstatus) creation.exit = state.exitstatus;
+  const warnings = numberedLogLines(data).flatMap(({ t }) => /^WARN: (.*)$/.exec(t)?.[1] ?? []);
+  if (warnings.length > 0) creation.warnings = warnings.slice(0, 10);
+}
+
+function seeConfig(memory: CreatedContainersMemory, path: string, data: unknown, at: number, world: DetectorWorld) {
+  const [, node, vmid] = CONFIG_PATH.exec(path) ?? [];
+  for (const [upid, creation] of Object.entries(memory.making)) {
+    if (creation.node !== node || creation.vmid !== Number(vmid) || creation.exit === undefined) continue;
+    delete memory.making[upid];
+    return createdNews(creation, at, world, GuestConfigAnswer.safeParse(data).data ?? {});
+  }
+  return [];
+}
+
+function stopWaiting(memory: CreatedContainersMemory, at: number, world: DetectorWorld): DetectedNews[] {
+  const news: DetectedNews[] = [];
+  for (const [upid, creation] of Object.entries(memory.making)) {
+    const timeLimit = creation.exit === undefined ? WAIT_FOR_EXIT : WAIT_FOR_CONFIG;
+    if (at - creation.start < timeLimit) continue;
+    delete memory.making[upid];
+    news.push(...createdNews(creation, at, world, {}));
+  }
+  return news;
+}
+
+function createdNews(
+  { vmid, node, exit, warnings, start }: Creation,
+  at: number,
+  world: DetectorWorld,
+  { hostname, net0 }: GuestConfig,
+): DetectedNews[] {
+  if (exit === undefined || !taskSucceeded(exit)) return [];
+  const ip = /(?:^|,)ip=([^,]+)/.exec(net0 ?? '')?.[1];
+  const name = hostname || world.guests[vmid]?.name;
+  let title = `Created: ${vmidAndName({ vmid, name })} on ${node}`;
+  const facts: NewsFacts = { vmid };
+  if (ip) {
+    title += `, ${ip}`;
+    facts.ip = ip;
+  }
+  return [
+    {
+      kind: 'ct-created',
+      severity: 'info',
+      phase: 'note',
+      incident: `guest/${vmid}/created`,
+      guest: { vmid, type: 'lxc', name },
+      node,
+      startedAt: start,
+      at: Math.max(at, start),
+      text: [title, ...warnings].join('\n'),
+      facts: { ...facts, warnings },
+    },
+  ];
+}

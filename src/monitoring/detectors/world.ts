@@ -1,0 +1,107 @@
+import type { Stepwise } from '../../core/give-way.ts';
+import type { DetectorWorld, Observation } from '../../core/news.ts';
+import { MINUTE } from '../../core/time-units.ts';
+import { pathWithoutQuery } from './read-answers.ts';
+import { type PolledReplicationJob, readPolledReplicationJobs } from './replication/job.ts';
+import { type GuestRow, guestRows, nodeRows, storageRows } from './resources.ts';
+
+/**
+ * Keeps what every detector may know of the cluster, such as the names of guests and the last successful run of each
+ * replication job. Both are still known when their node is gone.
+ */
+
+export type GuestsByVmid = DetectorWorld['guests'];
+export type LastSyncsByJob = DetectorWorld['syncs'];
+
+export interface WorldMemory {
+  readonly guests: Record<number, GuestsByVmid[number]>;
+  /** This counts the answers in a row that lacked a vmid. A node whose pvestatd restarts gives an empty list once. */
+  missed: Readonly<Record<number, number>>;
+  /** This is the RAM of each node. */
+  memory: DetectorWorld['memory'];
+  storages: DetectorWorld['storages'];
+  readonly syncs: Record<string, LastSyncsByJob[string]>;
+}
+
+export const blankWorldMemory = (): WorldMemory => ({ guests: {}, missed: {}, memory: {}, storages: {}, syncs: {} });
+
+/** Takes in one answer, which must come from a node with quorum. */
+export function* updateWorldMemory(world: WorldMemory, { endpoint, status, data, at }: Observation): Stepwise<void> {
+  if (status !== 200 || !Array.isArray(data) || data.length === 0) return;
+  const path = pathWithoutQuery(endpoint);
+  if (/^\/nodes\/[^/]+\/replication$/.test(path)) updateSyncs(world, data, at);
+  if (path !== '/cluster/resources') return;
+  const guests = yield* guestRows.inSteps(data);
+  yield;
+  updateGuests(world, guests);
+  yield;
+  updateNodeRam(world, data);
+  const storages = yield* storageRows.inSteps(data);
+  if (storages.length > 0) {
+    world.storages = Object.fromEntries(storages.map(({ storage, shared }) => [storage, { shared }]));
+  }
+}
+
+function updateNodeRam(world: WorldMemory, data: unknown): void {
+  const ramByNode = new Map<string, { used: number; total: number }>();
+  for (const { node, mem, maxmem } of nodeRows(data)) {
+    if (mem !== undefined && maxmem !== undefined) ramByNode.set(node, { used: mem, total: maxmem });
+  }
+  if (ramByNode.size > 0) world.memory = Object.fromEntries(ramByNode);
+}
+
+function updateGuests(world: WorldMemory, listed: readonly GuestRow[]): void {
+  const { guests } = world;
+  const listedVmids = new Set<number>();
+  for (const row of listed) {
+    const previous = guests[row.vmid];
+    listedVmids.add(row.vmid);
+    if (!previous || !isGuestUnchanged(previous, row)) guests[row.vmid] = guestFromRow(row, row.name ?? previous?.name);
+  }
+  const missed: Record<number, number> = {};
+  for (const { vmid } of Object.values(guests)) {
+    if (listedVmids.has(vmid)) continue;
+    if (world.missed[vmid]) delete guests[vmid];
+    else missed[vmid] = 1;
+  }
+  world.missed = missed;
+}
+
+const isGuestUnchanged = (previous: GuestsByVmid[number], row: GuestRow): boolean =>
+  previous.status === row.status &&
+  previous.node === row.node &&
+  previous.type === row.type &&
+  previous.name === row.name &&
+  previous.lock === row.lock &&
+  previous.pool === row.pool &&
+  previous.hastate === row.hastate &&
+  previous.tags.join(';') === (row.tags ?? '');
+
+const guestFromRow = (row: GuestRow, name: string | undefined): GuestsByVmid[number] => ({
+  vmid: row.vmid,
+  type: row.type,
+  node: row.node,
+  status: row.status || 'unknown',
+  tags: row.tags?.split(/[;, ]+/).filter(Boolean) ?? [],
+  name,
+  lock: row.lock,
+  pool: row.pool,
+  hastate: row.hastate,
+});
+
+/** An unchanged sync is written again only this often, since hundreds of nodes report the same each minute. */
+const REWRITE_SYNC_EVERY = 5 * MINUTE;
+
+function isSyncUpToDate(stored: LastSyncsByJob[string] | undefined, row: PolledReplicationJob, at: number): boolean {
+  if (stored === undefined || at - stored.at >= REWRITE_SYNC_EVERY || at < stored.at) return false;
+  return stored.lastSync === row.last_sync && stored.target === row.target && stored.source === row.source;
+}
+
+/** A reversed job starts again with `last_sync` 0 (PVE 9.2). That is no sync, and does not replace the known one. */
+function updateSyncs({ syncs }: WorldMemory, data: unknown, at: number): void {
+  for (const row of readPolledReplicationJobs(data)) {
+    const { id, guest, source, target, last_sync } = row;
+    if (guest === undefined || last_sync <= 0 || isSyncUpToDate(syncs[id], row, at)) continue;
+    syncs[id] = { guest, target, lastSync: last_sync, at, source };
+  }
+}

@@ -1,0 +1,44 @@
+import type { Config } from '../config/schema.ts';
+import type { Clock } from '../core/clock.ts';
+import type { ClusterConnection } from '../core/cluster.ts';
+import type { KubernetesConnection } from '../core/kubernetes.ts';
+import type { Log } from '../core/log.ts';
+import type { News } from '../core/news.ts';
+import type { NodeReader } from '../core/nodes.ts';
+import type { PbsConnection } from '../core/pbs.ts';
+import type { Store } from '../core/store.ts';
+import type { ProbeAddress } from '../core/web-probes.ts';
+import type { CorosyncLinkReader } from './link-poller.ts';
+
+/** The pollers are given these when they are created. */
+export interface PollerParts {
+  readonly config: Config;
+  readonly clusters: ReadonlyMap<string, ClusterConnection>;
+  readonly pbs: ReadonlyMap<string, PbsConnection>;
+  /** It has an entry for each cluster whose nodes can be asked over SSH. */
+  readonly nodes?: ReadonlyMap<string, CorosyncLinkReader & Pick<NodeReader, 'systemFacts'>>;
+  /** The key is the name of the Proxmox cluster. */
+  readonly kubernetes?: ReadonlyMap<string, KubernetesConnection>;
+  readonly askAddress?: ProbeAddress;
+  readonly store: Store;
+  readonly clock: Clock;
+  readonly log: Log;
+  /** It must tolerate the same news twice, and resolves once that is stored. An empty list means that the first poll is done. */
+  readonly onNews: (cluster: string, news: readonly News[]) => Promise<void>;
+  /** It is called when the store is unreachable, or another process leads. */
+  readonly onBroken: (error: unknown) => void;
+}
+
+export interface PollCounts {
+  /** The number of polls. */
+  looks: number;
+  /** The number of polls that got no answer at all. */
+  missed: number;
+  /** When the last poll got an answer, in epoch milliseconds. */
+  seenAt: number;
+  /** How late the last poll began, in milliseconds. */
+  lag: number;
+  /** The number of answers on which a detector threw, which is a bug in Bascule. */
+  broken: number;
+  news: number;
+}

@@ -1,0 +1,91 @@
+import { z } from 'zod';
+import { kubernetesEndpoint, kubernetesFactSchemas } from '../../../core/kubernetes.ts';
+import type { Observation } from '../../../core/news.ts';
+import { CephPoolRow } from '../../../core/pve/answers/ceph.ts';
+import { StorageConfigRow } from '../../../core/pve/answers/storage.ts';
+import { archiveRows } from '../../detectors/backups/archives.ts';
+import { strictName } from '../../detectors/read-answers.ts';
+import { type LastReading, nextReading } from '../readings.ts';
+import type { SystemContext } from '../system.ts';
+
+/** Says where signs of backups are read, and what is kept of them. Times are epoch seconds. */
+
+export const BACKUP_STORAGES_ENDPOINT = '/storage';
+export const HOST_BACKUPS_ENDPOINT = 'pbs:hosts';
+export const STORE_BACKUP_ENDPOINT = 'bascule:backup';
+const CEPH_POOLS_PATH = /^\/nodes\/[^/]+\/ceph\/pool$/;
+export const ARCHIVE_LIST_PATH = /^\/nodes\/([^/]+)\/storage\/([^/]+)\/content\?content=backup$/;
+
+const hostBackup = z.object({ id: strictName, at: z.number(), files: z.array(strictName), where: strictName });
+export type HostBackup = z.output<typeof hostBackup>;
+const unreadPlace = z.object({ unread: strictName });
+/** A server or a datastore that could not be read, with the reason. */
+export type UnreadBackupSource = z.output<typeof unreadPlace>;
+
+/** The Ceph pools in which a storage keeps the disks of guests. */
+function cephPoolsOf(storage: z.output<typeof StorageConfigRow>): string[] {
+  if (storage.type !== 'rbd') return [];
+  const pools = [storage.pool ?? 'rbd'];
+  if (storage['data-pool']) pools.push(storage['data-pool']);
+  return pools;
+}
+
+const SOURCES = {
+  storages: z.array(
+    StorageConfigRow.refine(({ type }) => type !== undefined).transform((row) => ({
+      id: row.storage,
+      pools: cephPoolsOf(row),
+      isEncrypted: Boolean(row['encryption-key']),
+    })),
+  ),
+  pools: z.array(CephPoolRow.pick({ pool_name: true, bytes_used: true })),
+  hosts: z.array(z.union([hostBackup, unreadPlace])),
+  store: z.object({ newest: z.number().optional() }),
+  etcd: kubernetesFactSchemas.snapshots,
+};
+type Source = keyof typeof SOURCES;
+
+export type OtherBackupsMemory = { [S in Source]?: LastReading<z.output<(typeof SOURCES)[S]>> } & {
+  /** By storage: the newest backup of the guest that holds the store. */
+  guest: Record<string, { readonly vmid: number; readonly at: number }>;
+  /** By the name of the need: since when it lacks a backup, and whether the daily report has said so (`isTold`). */
+  missing: Record<string, { readonly since: number; isTold?: true }>;
+};
+
+export const hostBackupReadErrors = ({ hosts }: OtherBackupsMemory): string[] =>
+  (hosts?.good?.facts ?? []).flatMap((entry) => ('unread' in entry ? [entry.unread] : []));
+
+const SOURCE_BY_ENDPOINT = new Map<string, Source>([
+  [BACKUP_STORAGES_ENDPOINT, 'storages'],
+  [HOST_BACKUPS_ENDPOINT, 'hosts'],
+  [STORE_BACKUP_ENDPOINT, 'store'],
+  [kubernetesEndpoint('snapshots'), 'etcd'],
+]);
+
+export function backupSourceOf(endpoint: string): Source | undefined {
+  if (CEPH_POOLS_PATH.test(endpoint)) return 'pools';
+  return SOURCE_BY_ENDPOINT.get(endpoint);
+}
+
+export function recordBackupSigns(
+  memory: OtherBackupsMemory,
+  observation: Observation,
+  { world }: SystemContext,
+): void {
+  const source = backupSourceOf(observation.endpoint);
+  if (source) {
+    Object.assign(memory, { [source]: nextReading<unknown>(memory[source], SOURCES[source], observation) });
+    return;
+  }
+
+  const vmid = world.limits.systems.backups?.storeGuest;
+  if (vmid === undefined || observation.status !== 200 || !Array.isArray(observation.data)) return;
+  const [, node, storage] = ARCHIVE_LIST_PATH.exec(observation.endpoint) ?? [];
+  if (!node || !storage) throw new Error(`${observation.endpoint} names no node and storage`);
+  const key = world.storages[storage]?.shared ? `/${storage}` : `${node}/${storage}`;
+  const times = archiveRows(observation.data)
+    .filter((archive) => archive.vmid === vmid)
+    .map(({ ctime }) => ctime);
+  if (times.length > 0) memory.guest[key] = { vmid, at: Math.max(...times) };
+  else delete memory.guest[key];
+}

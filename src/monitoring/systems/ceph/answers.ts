@@ -1,0 +1,107 @@
+import { z } from 'zod';
+import { type CephCheck, CephStatusAnswer } from '../../../core/pve/answers/ceph.ts';
+import { maybe, num } from '../../../core/pve/answers/fields.ts';
+import { strictName, strictText } from '../../detectors/read-answers.ts';
+
+/** Reads Ceph's status, as Proxmox or `ceph -s` gives it, and its tree of disks. What these return is stored. */
+
+export type CephStatusSummary = NonNullable<ReturnType<typeof summarizeCephStatus>>;
+
+export function summarizeCephStatus(data: unknown) {
+  const answer = CephStatusAnswer.safeParse(data).data;
+  if (!answer) return undefined;
+  const { health, osdmap, pgmap, quorum_names: quorum = [], monmap, mgrmap, fsmap } = answer;
+  if (!health?.status || !osdmap || !pgmap.pgs_by_state) return undefined;
+  const checks = Object.entries(health.checks).sort(([a], [b]) => (a < b ? -1 : 1));
+  const monitors = monmap?.mons?.map(({ name }) => name) ?? quorum;
+  return {
+    id: answer.fsid,
+    health: health.status,
+    checks: checks.filter(([, { muted }]) => !muted).map(([code, check]) => readCheck(code, check)),
+    muted: checks.filter(([, { muted }]) => muted).map(([code]) => code),
+    // The count of this check is that of its letters (Ceph 16.2).
+    flags: /^(\S+) flag/.exec(health.checks['OSDMAP_FLAGS']?.summary?.message ?? '')?.[1]?.split(',') ?? [],
+    osds: { total: osdmap.num_osds, up: osdmap.num_up_osds, in: osdmap.num_in_osds },
+    /** The placement groups, counted by their state in plain words (`are`). */
+    groups: pgmap.pgs_by_state.map(({ state_name, count }) => ({ are: plainGroupState(state_name), count })),
+    monitors: { names: monitors, quorum, total: monmap?.num_mons ?? monitors.length },
+    manager: mgrmap && { active: mgrmap.available, spares: mgrmap.standbys?.length ?? mgrmap.num_standbys },
+    files: fsmap && { ranks: fsmap.by_rank.map(({ status }) => status), spares: fsmap['up:standby'] },
+    space: { used: pgmap.bytes_used, total: pgmap.bytes_total },
+    /** How many objects lack a copy. */
+    toCopy: pgmap.degraded_objects ?? 0,
+    /** How many objects are copied each second. */
+    rate: pgmap.recovering_objects_per_sec ?? 0,
+  };
+}
+
+function readCheck(code: string, { severity, summary, detail = [] }: CephCheck) {
+  const disks = detail.flatMap(({ message }) => {
+    const [, disk, host] = /^(osd\.\d+)(?: \([^)]*\bhost=([^,)]+))?/.exec(message) ?? [];
+    return disk ? [{ disk, host }] : [];
+  });
+  return { code, isError: severity === 'HEALTH_ERR', says: summary?.message?.slice(0, 200) ?? code, disks };
+}
+
+/** The first pattern that fits names the state: a group that is `stale+active+clean` serves nobody. */
+const GROUP_STATES = [
+  [/\b(peered|incomplete|down|stale|inactive)\b/, 'NOT usable'],
+  [/unknown/, 'not reported'],
+  [/^(?!.*\bactive\b)/, 'starting'],
+  [/_unfound/, 'with objects MISSING'],
+  [/inconsistent/, 'with copies that differ'],
+  [/_toofull/, 'waiting for space'],
+  [/degraded|undersized/, 'with copies missing'],
+  [/recover|backfill|remapped/, 'moving'],
+] as const;
+
+const plainGroupState = (state: string) =>
+  GROUP_STATES.find(([pattern]) => pattern.test(state))?.[1] ?? ('OK' as const);
+
+export const countPlacementGroups = (
+  { groups }: CephStatusSummary,
+  ...states: ReturnType<typeof plainGroupState>[]
+): number => groups.filter(({ are }) => states.includes(are)).reduce((sum, { count }) => sum + count, 0);
+
+export const findCephCheck = ({ checks }: CephStatusSummary, wanted: string) =>
+  checks.find(({ code }) => code === wanted);
+
+export interface CephTreeDisk {
+  readonly name: string;
+  readonly host: string;
+  readonly up: boolean;
+  /** How full it is, as a fraction. */
+  readonly used?: number;
+  /** The version of Ceph that it runs. */
+  readonly runs?: string;
+  /** The version of Ceph that is installed on its host. */
+  readonly installed?: string;
+}
+
+const branch = z.object({
+  type: maybe(strictText),
+  name: maybe(strictText),
+  status: maybe(strictText),
+  percent_used: maybe(num),
+  version: maybe(strictName),
+  ceph_version_short: maybe(strictName),
+  get children() {
+    return z.array(branch).optional();
+  },
+});
+type Branch = z.output<typeof branch>;
+const tree = z.object({ root: branch });
+
+/** Reads `/nodes/N/ceph/osd`. A host may hang below several roots, so each disk is kept once. */
+export function readCephDiskTree(data: unknown): CephTreeDisk[] | undefined {
+  const root = tree.safeParse(data).data?.root;
+  return root && [...new Map(disksBelow(root).map((disk) => [disk.name, disk])).values()];
+}
+
+function disksBelow(item: Branch, host?: Branch): CephTreeDisk[] {
+  const { type, name, status, percent_used: percent, ceph_version_short: runs, children = [] } = item;
+  if (type !== 'osd') return children.flatMap((child) => disksBelow(child, type === 'host' ? item : host));
+  if (!name || !host?.name) return [];
+  const used = percent === undefined ? undefined : percent / 100;
+  return [{ name, host: host.name, up: status === 'up', used, runs, installed: host.version }];
+}

@@ -1,0 +1,52 @@
+import type { Detector } from '../../../core/news.ts';
+import { type SystemMemory, systemMemoryName } from '../detector.ts';
+import { cephSystem } from './index.ts';
+import { type CephMemory, isCephStatusEndpoint } from './memory.ts';
+import { cephFacts } from './troubles.ts';
+
+/** Keeps what scripts and stores of earlier releases rely on. */
+
+/** A single recorded status is assessed with no time passing, and `ceph-ok` has the same facts as `ceph-health`. */
+export function withImmediateCephAssessment(detector: Detector<SystemMemory>): Detector<SystemMemory> {
+  if (detector.name !== systemMemoryName(cephSystem)) return detector;
+  return {
+    ...detector,
+    readAnswer(before, observation, world) {
+      const step = detector.readAnswer(before, observation, world);
+      if (!isCephStatusEndpoint(observation.endpoint)) return step;
+      if (!detector.passTime) throw new Error('the detector of Ceph has no passTime()');
+      const { memory, news } = detector.passTime(step.memory, observation.at, world);
+      const { good } = memory.own as CephMemory;
+      const facts = good && cephFacts(good.status);
+      return { memory, news: news.map((item) => ({ ...item, facts: { ...facts, ...item.facts } })) };
+    },
+  };
+}
+
+/**
+ * Ends the incident that was open at an upgrade, unless the system has taken it over under the same key. `told` is
+ * what the earlier version posted, and `waits` means that the incident is still to be ended here.
+ */
+export const earlierCephIncidentDetector: Detector<{ told?: string; waits?: true }> = {
+  name: 'ceph',
+  initialMemory: {},
+  seesWithoutQuorum: true,
+  readsEndpoint: isCephStatusEndpoint,
+  readAnswer(memory, { at }, world) {
+    if (memory.told === undefined) return { memory, news: [] };
+    const report = world.systems.find(({ title }) => title === cephSystem.title);
+    if (!report || report.state === 'unknown') return { memory, news: [] };
+    const [gravest] = report.troubles;
+    if (gravest) {
+      const isTakenOver = gravest.key === 'ceph' && !memory.waits;
+      return { memory: isTakenOver ? {} : { ...memory, waits: true }, news: [] };
+    }
+    const { cluster } = world;
+    return {
+      memory: {},
+      news: [
+        { kind: 'ceph-ok', severity: 'info', phase: 'ends', cluster, incident: 'ceph', at, text: 'Ceph is OK again' },
+      ],
+    };
+  },
+};

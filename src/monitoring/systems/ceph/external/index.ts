@@ -1,0 +1,148 @@
+import { listFirstNames } from '../../../detectors/guest-names.ts';
+import { isIgnoredInConfig } from '../../detector.ts';
+import type { MonitoredSystem, SystemAssessment, SystemContext } from '../../system.ts';
+import { assessCeph, type CephAssessment } from '../assess.ts';
+import type { CephIdentity } from '../identity.ts';
+import { cephSilenceTroubles } from '../troubles.ts';
+import {
+  type ExternalCephCluster,
+  type ExternalCephMemory,
+  externalCephOfStorage,
+  isCephViewFresh,
+  type NodeViewOfCeph,
+  nodesToAskAboutStorage,
+  queries,
+  readsEndpoint,
+  record,
+} from './memory.ts';
+
+/** Covers every Ceph that storages use and Proxmox does not run. A node reads it with the key of such a storage. */
+export const externalCephSystem: MonitoredSystem<ExternalCephMemory> = {
+  system: 'ceph',
+  title: 'External Ceph',
+  kinds: { bad: 'ceph-health', ok: 'ceph-ok' },
+  initialMemory: { onCeph: [], configured: [], storages: [], clusters: {}, unasked: {} },
+  seesWithoutQuorum: true,
+  queries,
+  readsEndpoint,
+  record,
+  assess,
+};
+
+const identityOf = (storage: string): CephIdentity => ({
+  key: `ceph/external/${storage}`,
+  name: `External Ceph “${storage}”`,
+  isExternal: true,
+});
+
+function assess(memory: ExternalCephMemory, context: SystemContext): SystemAssessment | undefined {
+  const assessed = Object.entries(memory.clusters)
+    .filter(([, { good }]) => good?.status.id === undefined || good.status.id !== memory.ownId)
+    .map(([called, cluster]) => ({ called, ...assessCluster(identityOf(called), cluster, memory, context) }));
+  const unread = memory.storages
+    .filter(({ id }) => !externalCephOfStorage(memory, id))
+    .map((storage) => ({
+      called: storage.id,
+      ...unreadAssessment(whyUnasked(nodesToAskAboutStorage(storage, memory, context), memory, context), context),
+    }));
+  const all = [...assessed, ...unread].filter(({ called }) => !isIgnoredInConfig(identityOf(called).key, context));
+  const [first] = all;
+  if (!first) return undefined;
+  const linesOfAll = (pick: (assessment: CephAssessment) => readonly string[] | undefined) =>
+    all.flatMap((assessment) => {
+      const prefix = all.length > 1 ? `${assessment.called}: ` : '';
+      return (pick(assessment) ?? []).map((line) => prefix + line);
+    });
+  const worst =
+    all.find(({ troubles }) => troubles.some(({ severity }) => severity === 'critical')) ??
+    all.find(({ troubles }) => troubles.length > 0) ??
+    all.find(({ state }) => state === 'unknown') ??
+    first;
+  return {
+    state: worst.state,
+    seenAt: Math.min(...all.map(({ seenAt }) => seenAt)),
+    troubles: all.flatMap(({ troubles }) => troubles),
+    isHealthy: (key) =>
+      all.some(({ called, isHealthy }) => `${key}/`.startsWith(`${identityOf(called).key}/`) && isHealthy?.(key)),
+    ended: Object.assign({}, ...all.map(({ ended }) => ended)),
+    unknown: linesOfAll(({ unknown }) => unknown),
+    lines: linesOfAll(({ lines }) => lines),
+    advice: all.flatMap(({ advice = [] }) => advice),
+    recovery: [...new Set(all.flatMap(({ recovery = [] }) => recovery))],
+  };
+}
+
+const unreadAssessment = (why: string, { at }: SystemContext): CephAssessment => ({
+  state: 'unknown',
+  seenAt: at,
+  troubles: [],
+  isHealthy: () => false,
+  unknown: [`State of Ceph: ${why}`],
+});
+
+function assessCluster(
+  ceph: CephIdentity,
+  cluster: ExternalCephCluster,
+  memory: ExternalCephMemory,
+  context: SystemContext,
+): CephAssessment {
+  const { good, silent, storages, course } = cluster;
+  const newest = Math.max(...Object.values(cluster.views).map(({ at }) => at));
+  const views = Object.entries(cluster.views).filter(([, view]) => isCephViewFresh(view, newest, context));
+  const silentNodes = views.filter(([, { state }]) => state === 'silent').map(([node]) => node);
+  const why = whyNoStatus(views, memory, context);
+  const troubles = silent
+    ? cephSilenceTroubles(ceph, { ...silent, why: `no answer to ${listFirstNames(silentNodes, 3)}` })
+    : [];
+  let assessment: CephAssessment;
+  if (good) {
+    const unanswered = why ? { why, silent: troubles } : undefined;
+    assessment = assessCeph({ place: ceph, good, tree: [] }, unanswered, course, context);
+  } else {
+    const unread = unreadAssessment(why ?? 'not read yet', context);
+    assessment = { ...unread, troubles, state: troubles[0]?.state ?? unread.state };
+  }
+
+  const storagesLine = `Storages on it: ${listFirstNames(storages, 6)}.`;
+  const hint = `${storagesLine} Type commands on a machine of that Ceph.`;
+  const lines = [...(assessment.lines ?? [])];
+  if (assessment.troubles.length === 0) lines.unshift(storagesLine);
+  const unknown = [...(assessment.unknown ?? [])];
+  const isCutOff = silentNodes.length > 0 && why === undefined;
+  if (isCutOff) unknown.push(`Whether ${listFirstNames(silentNodes, 3)} can use it: only other nodes get an answer`);
+  return {
+    ...assessment,
+    troubles: assessment.troubles.map((trouble) => ({ ...trouble, means: [...trouble.means, hint] })),
+    lines,
+    unknown,
+  };
+}
+
+/** Returns undefined if the newest answers hold a status. */
+function whyNoStatus(
+  views: readonly [string, NodeViewOfCeph][],
+  memory: ExternalCephMemory,
+  context: SystemContext,
+): string | undefined {
+  const answering = views.filter(([node]) => !memory.unasked[node]).sort(([, a], [, b]) => b.at - a.at);
+  if (answering.some(([, { state }]) => state === 'ok')) return undefined;
+  if (!answering[0]) {
+    const nodes = views.map(([node]) => node);
+    return whyUnasked(nodes, memory, context);
+  }
+  const [node, { state, why, user = 'admin' }] = answering[0];
+  if (state === 'silent') return `${node} gets no answer from its monitors`;
+  if (state === 'rejected') return `it rejects the key of client.${user}. Give the storage a valid key`;
+  if (state === 'denied')
+    return `the key of client.${user} may not read it. On that Ceph, add mon 'allow r' to its rights with ceph auth caps`;
+  return `${node}: ${why ?? 'it could not be read'}`;
+}
+
+function whyUnasked(nodes: readonly string[], { unasked }: ExternalCephMemory, { world }: SystemContext): string {
+  if (nodes.length === 0 && world.limits.withAgent.length === 0) return 'reading it needs SSH access to a node';
+  if (nodes.length === 0) return 'no node that has its storage can be asked over SSH';
+  for (const node of nodes) {
+    if (unasked[node]) return `${node}: ${unasked[node].why}`;
+  }
+  return 'not read yet';
+}

@@ -1,0 +1,294 @@
+import { MINUTE } from '../../../core/time-units.ts';
+import { listFirstNames } from '../../detectors/guest-names.ts';
+import type { TroubleWithAffected } from '../affected.ts';
+import type { SystemContext } from '../system.ts';
+import { keepOpenBesideWorse } from '../worsened.ts';
+import { type CephStatusSummary, type CephTreeDisk, findCephCheck } from './answers.ts';
+import { trackDownDisks } from './down-disks.ts';
+import {
+  blockedIoFindings,
+  CEPH_DISK_RESTART_TIME,
+  type CephFinding,
+  cephWarningFindings,
+  downDisksFinding,
+  lostDataFinding,
+} from './findings.ts';
+import { type CephIdentity, PROXMOX_CEPH } from './identity.ts';
+import { describeCephData } from './report.ts';
+import { CEPH_FLAGS_FORGOTTEN_AFTER, type CephAlertHistory, type LastCephStatus } from './state.ts';
+import {
+  areAllNodesAway,
+  CEPH_NODE_REBOOT_TIME,
+  partsThatCount,
+  trackAwayNodes,
+  trackPartWaits,
+  type WaitingPart,
+  waitOfPart,
+} from './waits.ts';
+
+/** Findings become alerts: one for all that only weakens Ceph, and one each for what stops or loses data. */
+
+/** A trouble with the words that `system list` shows for it. */
+export type CephTrouble = TroubleWithAffected & { readonly state: string };
+
+export interface CephSnapshot {
+  readonly place: CephIdentity;
+  readonly good: LastCephStatus;
+  readonly tree: readonly CephTreeDisk[];
+}
+
+export interface CephSilence {
+  readonly since: number;
+  readonly at: number;
+  readonly why: string;
+}
+
+/** Ceph counts as silent after this many seconds without an answer. An election of monitors is shorter. */
+const SILENT_AFTER = 50;
+/** A warning that is this much older has nothing to do with a disk that fails. */
+const UNRELATED_AFTER = 15 * MINUTE;
+
+export function cephFacts(status: CephStatusSummary) {
+  const usable = blockedIoFindings(status, [], PROXMOX_CEPH).length === 0 && !lostDataFinding(status);
+  return { status: status.health, checks: status.checks.map(({ code }) => code), osds: { ...status.osds }, usable };
+}
+
+/**
+ * Lists the troubles, the gravest first, and notes in `history` what waits. `silent` come from {@link
+ * cephSilenceTroubles}.
+ */
+export function cephTroubles(
+  snapshot: CephSnapshot,
+  silent: readonly CephTrouble[],
+  history: CephAlertHistory,
+  context: SystemContext,
+): CephTrouble[] {
+  const { place, good, tree } = snapshot;
+  const { key, name } = place;
+  const blocked = blockedIoFindings(good.status, tree, place);
+  const lost = lostDataFinding(good.status);
+  const findingsByKey = warningFindingsByKey(snapshot, history, context);
+  const causes = findingsByKey.flatMap(([, findings]) => findings).filter(({ isDown }) => isDown);
+
+  const grave = [...silent];
+  if (lost)
+    grave.push(dataTrouble(`${key}/lost`, `${name} reports no missing objects any more`, [lost], causes, snapshot));
+  if (blocked.length > 0)
+    grave.push(dataTrouble(`${key}/data`, `${name} reads and writes all data again`, blocked, causes, snapshot));
+
+  const warnings = findingsByKey.flatMap(([alertKey, findings]) => {
+    if (findings.length === 0) return keepOutgrownOpen(alertKey, grave, context);
+    return warningTrouble(alertKey, findings, grave.length > 0, snapshot, context);
+  });
+  return [...grave, ...warnings, ...forgottenFlagTroubles(snapshot)];
+}
+
+/** The findings of each of the two alerts for warnings. */
+function warningFindingsByKey(
+  { place, good, tree }: CephSnapshot,
+  history: CephAlertHistory,
+  context: SystemContext,
+): [string, CephFinding[]][] {
+  const { status, at } = good;
+  const downDisks = (good.dead ?? trackDownDisks(undefined, undefined, status)).all.map((disk) => ({
+    ...disk,
+    after: CEPH_DISK_RESTART_TIME,
+    nodes: disk.host && !place.isExternal ? [disk.host] : [],
+  }));
+  // Every finding of a check has at least one part.
+  const others = cephWarningFindings(status, tree, place, downDisks.length > 0).map((check) => ({
+    ...check,
+    part: check.parts[0]!,
+  }));
+  const waits = trackPartWaits(history.waits, [...downDisks, ...others], at, context);
+  history.waits = waits;
+  history.awayAt = trackAwayNodes(history.awayAt, at, context);
+  const earliestStart = (items: readonly WaitingPart[]) =>
+    Math.min(...items.map(({ part }) => waitOfPart(waits, part).since));
+  if (downDisks.length === 0) delete history.areDisksApart;
+  else history.areDisksApart ??= earliestStart(downDisks) - earliestStart(others) >= UNRELATED_AFTER;
+  const findingsOf = (disks: typeof downDisks, checks: typeof others): CephFinding[] => {
+    const parts = new Set(partsThatCount<WaitingPart>([...disks, ...checks], waits, at).map(({ part }) => part));
+    const down = disks.filter(({ part }) => parts.has(part));
+    const findings: CephFinding[] = checks.filter(({ part }) => parts.has(part));
+    if (down.length > 0) findings.unshift(downDisksFinding(down, status, place));
+    return findings.map((finding) => withAbsentNodes(finding, history, context));
+  };
+  const disksKey = `${place.key}/disks`;
+  if (history.areDisksApart) {
+    return [
+      [disksKey, findingsOf(downDisks, [])],
+      [place.key, findingsOf([], others)],
+    ];
+  }
+  return [
+    [disksKey, []],
+    [place.key, findingsOf(downDisks, others)],
+  ];
+}
+
+/** Nobody can start a disk or a monitor on a node that is away, and it needs no replacing. */
+function withAbsentNodes(
+  finding: CephFinding,
+  { awayAt = {} }: CephAlertHistory,
+  { world }: SystemContext,
+): CephFinding {
+  const { nodes = [], next } = finding;
+  const { away, there } = Object.groupBy(nodes, (node) => (world.nodes[node]?.online === false ? 'away' : 'there'));
+  if (!away && there?.every((node) => node in awayAt))
+    return {
+      ...finding,
+      isStarting: true,
+      next: `wait a few minutes: Ceph is starting on ${listFirstNames(there, 3)}.`,
+    };
+  if (!away) return finding;
+  const verb = away.length > 1 ? 'are' : 'is';
+  const then = there ? `On ${listFirstNames(there, 3)}, ${next}` : 'Stop no other node now.';
+  return { ...finding, next: `bring back ${listFirstNames(away, 3)}, which ${verb} unreachable. ${then}` };
+}
+
+/** A warning that has turned into something graver stays open beside it. */
+function keepOutgrownOpen(key: string, [worse]: readonly CephTrouble[], { world }: SystemContext): CephTrouble[] {
+  const wasOpen = worse && world.systems.some(({ troubles }) => troubles.some((trouble) => trouble.key === key));
+  if (!wasOpen) return [];
+  return [{ ...keepOpenBesideWorse(key, worse), state: worse.state, about: [] }];
+}
+
+function commonFields(findings: readonly CephFinding[], { place, good: { at, status, isFirst } }: CephSnapshot) {
+  const [gravest] = findings;
+  if (!gravest) throw new Error('an alert about Ceph needs a finding');
+  const { state, next, command = 'ceph health detail' } = gravest;
+  const states = findings.slice(0, 2).map(({ state }) => state);
+  let title = `${place.name}: ${states.join(', ')}`;
+  if (findings.length > 2) title += ` and ${findings.length - 2} more`;
+  return {
+    state,
+    subject: place.name,
+    title,
+    next,
+    commands: [command],
+    parts: findings.flatMap(({ parts }) => parts),
+    about: findings.flatMap(({ codes }) => codes),
+    seenAt: at,
+    // Nobody knows how long something has lasted that the very first answer shows.
+    after: isFirst ? 0 : Math.min(...findings.map(({ after }) => after)),
+    facts: cephFacts(status),
+  };
+}
+
+const meaningsOf = (findings: readonly CephFinding[]): string[] => findings.slice(0, 5).map(({ means }) => means);
+const nodesOf = (findings: readonly CephFinding[]): string[] => [
+  ...new Set(findings.flatMap(({ nodes = [] }) => nodes)),
+];
+
+function dataTrouble(
+  key: string,
+  over: string,
+  findings: readonly CephFinding[],
+  causes: readonly CephFinding[],
+  snapshot: CephSnapshot,
+): CephTrouble {
+  const trouble: CephTrouble = {
+    ...commonFields(findings, snapshot),
+    key,
+    over,
+    means: meaningsOf([...findings, ...causes]),
+    severity: 'critical',
+    nature: 'data',
+  };
+  if (!findings[0]?.needsNodes) return trouble;
+  // Its next step is to bring back these nodes, which another alert may forbid.
+  return { ...trouble, nodes: nodesOf(causes), isWider: true };
+}
+
+function warningTrouble(
+  key: string,
+  findings: readonly CephFinding[],
+  isWorse: boolean,
+  snapshot: CephSnapshot,
+  context: SystemContext,
+): CephTrouble {
+  const { place, good } = snapshot;
+  const common = commonFields(findings, snapshot);
+  const means = meaningsOf(findings);
+  if (!isWorse) means.unshift(describeCephData(good.status));
+  const areNodesAway = findings.every(({ nodes }) => areAllNodesAway(nodes, context));
+  const mayBeWire = findings.every(({ wire }) => wire) && !place.isExternal;
+  const isOnlyShown = isWorse || findings.every(({ isStarting }) => isStarting);
+  const trouble: CephTrouble = {
+    ...common,
+    key,
+    severity: good.status.health === 'HEALTH_ERR' ? 'error' : 'warning',
+    means,
+    over: `${place.name} is OK again`,
+    nodes: nodesOf(findings),
+    isWider: findings.some(({ nodes }) => !nodes),
+    excusedFor: areNodesAway ? CEPH_NODE_REBOOT_TIME : undefined,
+    nature: mayBeWire ? 'wire' : undefined,
+    after: isOnlyShown ? 'shown' : common.after,
+  };
+  if (key === place.key) return trouble;
+  return {
+    ...trouble,
+    subject: `Disks of ${place.name}`,
+    severity: 'warning',
+    over: `${place.name} has its disks again`,
+  };
+}
+
+export function cephSilenceTroubles(
+  { key, name, isExternal }: CephIdentity,
+  { since, at, why }: CephSilence,
+): CephTrouble[] {
+  if (at - since < SILENT_AFTER) return [];
+  let cause = 'Its monitors probably have no quorum.';
+  if (isExternal) cause = 'Its monitors have no quorum, or the way to them is cut.';
+  const commands = ['ceph -s --connect-timeout 10'];
+  if (!isExternal) commands.push("systemctl status 'ceph-mon@*'");
+  return [
+    {
+      key: `${key}/monitors`,
+      state: 'NO ANSWER',
+      subject: name,
+      severity: 'critical',
+      nature: 'data',
+      title: `${name} does NOT ANSWER`,
+      means: [`${cause} Then guests with disks on Ceph hang, or soon will.`, `Last error: ${why}`],
+      next: 'check the storage network, and start the monitors: more than half must run.',
+      commands,
+      over: `${name} answers again`,
+      since,
+      seenAt: at,
+      after: 0,
+      facts: { status: 'UNKNOWN', checks: [], usable: false },
+    },
+  ];
+}
+
+/** While somebody may be at work a flag is no trouble at all, only a line. */
+function forgottenFlagTroubles({ place, good: { status, at, idleFlagsSince: since } }: CephSnapshot): CephTrouble[] {
+  if (since === undefined || at - since < CEPH_FLAGS_FORGOTTEN_AFTER) return [];
+  const flags = findCephCheck(status, 'OSDMAP_FLAGS') ? status.flags : [];
+  const trouble: CephTrouble = {
+    key: `${place.key}/flags`,
+    state: 'flags still set',
+    subject: `Flags of ${place.name}`,
+    severity: 'warning',
+    title: `${place.name}: ${flags.join(', ') || 'flags of single disks'} set for more than a day`,
+    means: ['They can keep Ceph from checking data or making new copies.'],
+    next: 'if the maintenance is done, remove the flags.',
+    commands: ['ceph health detail'],
+    parts: flags,
+    about: ['OSDMAP_FLAGS', 'OSD_FLAGS'],
+    over: `${place.name} has no flags left set`,
+    since,
+    seenAt: at,
+    after: 0,
+    facts: cephFacts(status),
+  };
+  if (flags.join() !== 'noout') return [trouble];
+  const means = ['If a disk fails, Ceph makes no new copies of its data.'];
+  const noout = { ...trouble, state: 'noout still set', means };
+  if (place.isExternal) return [noout];
+  return [{ ...noout, next: 'if the maintenance is done: {root}ceph unset', commands: [] }];
+}

@@ -1,0 +1,213 @@
+import { slowPaceSeconds } from '../../../core/system-paces.ts';
+import { countOf, formatAge } from '../../../core/text/format.ts';
+import { MINUTE, WEEK } from '../../../core/time-units.ts';
+import { listFirstNames } from '../../detectors/guest-names.ts';
+import { isIgnoredInConfig } from '../detector.ts';
+import { KERNEL_POOLS_QUESTION } from '../pools/kernel.ts';
+import { nodeQuestionEndpoint } from '../readings.ts';
+import type { DetectedTrouble, MonitoredSystem, SystemAssessment, SystemContext, SystemQuery } from '../system.ts';
+import type { MonitoredDrive } from './drive.ts';
+import { ASLEEP_QUESTION, type DrivesMemory, type NodeDrives, readsEndpoint, record } from './memory.ts';
+import { isSmartPassed } from './smart.ts';
+import type { DiskActivity } from './stall-signs.ts';
+import { diskStallKey, diskStallTrouble } from './stalls.ts';
+import { driveTrouble, driveTroubleKey } from './trouble.ts';
+import { driveLifeLeft } from './wear.ts';
+
+/**
+ * Monitors drives that wear out, count errors or hang. Proxmox wakes every drive when it lists them with their SMART
+ * values, so they are listed without, and then asked one by one.
+ */
+
+/** For this long a list is believed to say which drive has which device name. */
+const LIST_TRUSTED_FOR = 10 * MINUTE;
+/** A drive that was asleep each time is woken after this long. */
+const WAKE_AFTER = WEEK;
+
+function queries(memory: DrivesMemory, context: SystemContext): SystemQuery[] {
+  const { nodes, limits } = context.world;
+  const withAgent = new Set(limits.withAgent);
+  const all: SystemQuery[] = [];
+  for (const [node, { online }] of Object.entries(nodes)) {
+    if (!online) continue;
+    const hasAgent = withAgent.has(node);
+    if (!isIgnoredInConfig(`storage/drives/${node}`, context))
+      all.push(...driveQueries(node, memory.nodes[node], hasAgent, context));
+    if (!isIgnoredInConfig(diskStallKey(node), context))
+      all.push(...stallQueries(node, memory.activity[node] ?? {}, hasAgent, context));
+  }
+  return all;
+}
+
+function driveQueries(
+  node: string,
+  nodeDrives: NodeDrives | undefined,
+  hasAgent: boolean,
+  context: SystemContext,
+): SystemQuery[] {
+  const { at, world } = context;
+  const { pace } = world.limits;
+  const { drives = [], listedAt = Number.NEGATIVE_INFINITY, unread, asleep, isTroubled } = nodeDrives ?? {};
+  // That a bad drive was replaced is to be seen soon.
+  const list = {
+    endpoint: `/nodes/${node}/disks/list?skipsmart=1`,
+    every: unread || isTroubled ? pace.health : pace.slow,
+  };
+  if (at - listedAt > LIST_TRUSTED_FOR) return [list];
+  const due = drives.filter(
+    (drive) =>
+      at - (drive.askedAt ?? 0) >= 0.9 * pace.slow && !isIgnoredInConfig(driveTroubleKey(node, drive), context),
+  );
+  const maySleep = (drive: MonitoredDrive) =>
+    hasAgent && drive.spins && at - (drive.askedAt ?? drive.listedAt) < WAKE_AFTER;
+  const isAwake = ({ device }: MonitoredDrive) =>
+    asleep && at - asleep.at <= LIST_TRUSTED_FOR && !asleep.devices.includes(device);
+  const all = [list];
+  if (due.some(maySleep))
+    all.push({ endpoint: nodeQuestionEndpoint(node, ASLEEP_QUESTION), every: Math.min(LIST_TRUSTED_FOR, pace.slow) });
+  for (const drive of due) {
+    if (maySleep(drive) && !isAwake(drive)) continue;
+    all.push({ endpoint: `/nodes/${node}/disks/smart?disk=${drive.device}`, every: pace.slow });
+  }
+  return all;
+}
+
+function stallQueries(
+  node: string,
+  activity: DiskActivity,
+  hasAgent: boolean,
+  { world }: SystemContext,
+): SystemQuery[] {
+  const { pace } = world.limits;
+  const { hasPools, hasNoKernel, isPressed, pressure, unanswered = {} } = activity;
+  const soon = Math.min(slowPaceSeconds(pace), pace.health);
+  const all = [
+    { endpoint: `/nodes/${node}/rrddata?timeframe=hour`, every: isPressed || pressure ? soon : pace.health },
+  ];
+  if (hasAgent && hasPools !== false)
+    all.push({
+      endpoint: nodeQuestionEndpoint(node, KERNEL_POOLS_QUESTION),
+      every: hasNoKernel ? pace.health : pace.systems,
+    });
+  if (Object.keys(unanswered).length > 0) all.push({ endpoint: `/nodes/${node}/status`, every: soon });
+  return all;
+}
+
+interface DriveOnNode {
+  readonly node: string;
+  readonly drive: MonitoredDrive;
+  readonly trouble: DetectedTrouble | undefined;
+}
+
+function assess(memory: DrivesMemory, context: SystemContext): SystemAssessment | undefined {
+  const { nodes } = context.world;
+  const hasMembers = Object.keys(nodes).length > 0;
+  const entriesOfMembers = <T>(byNode: Record<string, T>) =>
+    Object.entries(byNode).filter(([node]) => !hasMembers || nodes[node]);
+  const lists = entriesOfMembers(memory.nodes);
+  const activities = entriesOfMembers(memory.activity);
+  const all = lists.flatMap(([node, nodeDrives]): DriveOnNode[] => {
+    const onNode = nodeDrives.drives
+      .filter((drive) => !isIgnoredInConfig(driveTroubleKey(node, drive), context))
+      .map((drive) => ({ node, drive, trouble: driveTrouble(node, drive, context) }));
+    nodeDrives.isTroubled = onNode.some(({ trouble }) => trouble) || undefined;
+    return onNode;
+  });
+  const stalls = activities.flatMap(([node, activity]) => diskStallTrouble(node, activity, context) ?? []);
+  const { gone } = memory;
+  memory.gone = {};
+  const hasStalled = activities.some(([, { hasRecovered }]) => hasRecovered);
+  if (all.length + stalls.length + Object.keys(gone).length === 0 && !hasStalled) return undefined;
+  const faulty = all.filter(({ trouble }) => trouble);
+  const unknown = unknownLines(lists, all, context);
+  const heard = activities
+    .filter(([node]) => nodes[node]?.online !== false)
+    .flatMap(([, { heardAt }]) => heardAt ?? []);
+  return {
+    state: summarizeState(all.length, faulty.length, stalls.length, unknown.length > 0),
+    seenAt: heard.length > 0 ? Math.min(...heard) : Math.max(0, ...all.map(({ drive }) => drive.listedAt)),
+    troubles: [...faulty.flatMap(({ trouble }) => trouble ?? []), ...stalls],
+    isHealthy: (key) =>
+      all.some(({ node, drive }) => driveTroubleKey(node, drive) === key) ||
+      activities.some(([node, { hasRecovered }]) => diskStallKey(node) === key && hasRecovered),
+    ended: gone,
+    unknown,
+    lines: remarkLines(lists, all),
+    table: {
+      columns: ['Drive', 'Health', 'Life left'],
+      rows: [...faulty, ...all.filter(({ trouble }) => !trouble)].map(rowOf),
+    },
+  };
+}
+
+function summarizeState(drives: number, faulty: number, stalls: number, isPartlyUnknown: boolean): string {
+  if (stalls > 0) return `STALLED on ${countOf(stalls, 'node')}`;
+  if (faulty > 0) return `${faulty} of ${drives} NOT OK`;
+  if (isPartlyUnknown) return 'partly unknown';
+  return `OK, ${countOf(drives, 'drive')}`;
+}
+
+const nameWithNode = ({ node, drive }: DriveOnNode): string => `${node} ${drive.device.replace('/dev/', '')}`;
+
+function unknownLines(
+  lists: readonly [string, NodeDrives][],
+  all: readonly DriveOnNode[],
+  { at, world }: SystemContext,
+): string[] {
+  const longest = WAKE_AFTER + 3 * world.limits.pace.slow;
+  const whyOf = ({ drive: { unread, readAt } }: DriveOnNode) => {
+    if (unread !== undefined) return unread;
+    if (readAt !== undefined && at - readAt > longest) return `none for more than ${formatAge(longest)}`;
+    return undefined;
+  };
+  const lines: string[] = [];
+  for (const [why, group] of Map.groupBy(lists, ([, { unread }]) => unread)) {
+    const nodes = group.map(([node]) => node);
+    if (why) lines.push(`Drives of ${listFirstNames(nodes, 3)}: ${why}`);
+  }
+  for (const [why, group] of Map.groupBy(all, whyOf)) {
+    if (why) lines.push(`SMART values of ${listFirstNames(group.map(nameWithNode), 3)}: ${why}`);
+  }
+  return lines;
+}
+
+function remarkLines(lists: readonly [string, NodeDrives][], all: readonly DriveOnNode[]): string[] {
+  const asleep = new Set(
+    lists.flatMap(([node, nodeDrives]) => (nodeDrives.asleep?.devices ?? []).map((device) => node + device)),
+  );
+  const sleeping = all.filter(({ node, drive }) => asleep.has(node + drive.device));
+  const withoutSmart = all.filter(
+    ({ drive }) => drive.askedAt !== undefined && drive.readAt === undefined && !drive.unread,
+  );
+  const lines: string[] = [];
+  if (sleeping.length > 0) lines.push(`Asleep, and not woken: ${listFirstNames(sleeping.map(nameWithNode), 4)}.`);
+  if (withoutSmart.length > 0)
+    lines.push(
+      `Without SMART values, as behind a RAID controller: ${listFirstNames(withoutSmart.map(nameWithNode), 4)}.`,
+    );
+  return lines;
+}
+
+function rowOf(onNode: DriveOnNode): string[] {
+  const { drive, trouble } = onNode;
+  return [nameWithNode(onNode), healthWord(drive, trouble), drive.wear ? `${driveLifeLeft(drive.wear)} %` : '–'];
+}
+
+function healthWord({ health, counters = {} }: MonitoredDrive, trouble: DetectedTrouble | undefined): string {
+  if (health !== undefined && !isSmartPassed(health)) return 'FAILING';
+  if (trouble) return trouble.parts?.some((part) => part === 'pending' || part === 'errors') ? 'ERRORS' : 'WORN';
+  if (health === undefined) return 'unknown';
+  if (Object.values(counters).some((errors) => errors > 0)) return 'OK, old errors';
+  return 'OK';
+}
+
+export const drivesSystem: MonitoredSystem<DrivesMemory> = {
+  system: 'storage',
+  title: 'Drives',
+  kinds: { bad: 'drive-trouble', ok: 'drive-ok' },
+  initialMemory: { nodes: {}, activity: {}, gone: {} },
+  queries,
+  readsEndpoint,
+  record,
+  assess,
+};

@@ -1,0 +1,185 @@
+import type { Json } from '../../../core/json.ts';
+import type { Severity } from '../../../core/news.ts';
+import { countOf } from '../../../core/text/format.ts';
+import { MINUTE } from '../../../core/time-units.ts';
+import { driveCause } from '../smartd-mail.ts';
+import type { DetectedTrouble, SystemContext } from '../system.ts';
+import { DRIVE_STEADY_DAYS, type MonitoredDrive } from './drive.ts';
+import { isSmartPassed, type SmartCounter } from './smart.ts';
+import { driveDaysLeft, driveLifeLeft } from './wear.ts';
+
+/** Says what is wrong with a drive. It has one alert, whose title is the gravest of its faults. */
+
+interface Fault {
+  readonly part: string;
+  /** The marks that it has passed. The alert notifies again at each new one. */
+  readonly marks?: readonly string[];
+  readonly severity: Severity;
+  /** The title has this before the name of the drive, and `figure` after it. */
+  readonly word: string;
+  readonly figure?: string;
+  readonly says: string;
+  readonly next: string;
+  /** How long it must last before it is posted. */
+  readonly after?: number;
+}
+
+/** These are the words of the card that smartd's mail opens, so that one drive asks for one thing. */
+const REPLACE_STEP = 'check its backups, then replace it.';
+
+const COUNTER_NOUNS: Readonly<Record<SmartCounter, string>> = {
+  pending: 'unreadable sector',
+  reallocated: 'reallocated sector',
+  uncorrectable: 'uncorrectable error',
+  media: 'media error',
+};
+
+/** One mark for each power of ten that a counter has reached. */
+const marksOf = (counter: SmartCounter, errors: number): string[] =>
+  [10, 100, 1000, 10_000, 100_000].filter((mark) => errors >= mark).map((mark) => `${counter} ${mark}`);
+
+function healthFault({ health }: MonitoredDrive): Fault | undefined {
+  if (health === undefined || isSmartPassed(health)) return undefined;
+  const common = { part: 'health', next: REPLACE_STEP };
+  // A SAS drive warns so of heat, or of a self-test that failed.
+  if (/^WARNING/i.test(health))
+    return { ...common, severity: 'error', word: 'WARNS', says: `Its SMART health is ${health}.` };
+  const says = `Its SMART health is ${health}: it may stop at any time.`;
+  return { ...common, severity: 'critical', word: 'FAILING', says };
+}
+
+function pendingSectorsFault({ counters: { pending = 0 } = {} }: MonitoredDrive): Fault | undefined {
+  if (pending === 0) return undefined;
+  const figure = countOf(pending, COUNTER_NOUNS.pending);
+  const says = `It has ${figure} (pending), and may fail soon.`;
+  return {
+    part: 'pending',
+    marks: marksOf('pending', pending),
+    severity: 'error',
+    word: 'ERRORS',
+    figure,
+    says,
+    next: REPLACE_STEP,
+  };
+}
+
+/** From so many new errors on, one reading is enough to advise a new drive. */
+const MANY_NEW_ERRORS = 10;
+
+function growingErrorsFault({ device, counters = {}, growth }: MonitoredDrive): Fault | undefined {
+  if (!growth) return undefined;
+  const grown = (Object.entries(growth.from) as [SmartCounter, number][]).map(([counter, from]) => {
+    const now = counters[counter] ?? from;
+    return { more: now - from, figure: countOf(now, COUNTER_NOUNS[counter]), from, marks: marksOf(counter, now) };
+  });
+  const isDying = growth.times > 1 || grown.some(({ more }) => more >= MANY_NEW_ERRORS);
+  return {
+    part: 'errors',
+    marks: grown.flatMap(({ marks }) => marks),
+    severity: isDying ? 'error' : 'warning',
+    word: 'errors GROW',
+    figure: grown[0]?.figure,
+    says: `It counts ${grown.map(({ figure, from }) => `${figure} (before: ${from})`).join(', ')}.`,
+    next: isDying ? REPLACE_STEP : `test it with smartctl -t long ${device}, and have a new one ready.`,
+  };
+}
+
+/** With this percentage of life left, a worn drive is urgent. */
+const NEARLY_NONE = 3;
+/** A new drive that counts the other way stands as low as this. A second reading may show it rise. */
+const LOOKS_NEW = 5;
+const SECOND_READING = 30 * MINUTE;
+/** Below so many days, the life left is given in weeks, and in days. */
+const IN_WEEKS_BELOW = 90;
+const IN_DAYS_BELOW = 14;
+
+function wearFault({ device, wear, readAt = 0 }: MonitoredDrive, { world }: SystemContext): Fault | undefined {
+  if (!wear) return undefined;
+  const life = driveLifeLeft(wear);
+  const isLow = life <= world.limits.driveWorn;
+  if (!isLow && !wear.isFast) return undefined;
+  const common = { part: isLow ? 'wear' : 'pace', figure: `${life} % of its life left` };
+  if (!wear.counts)
+    return {
+      ...common,
+      severity: 'warning',
+      word: 'WORN',
+      says: 'A worn SSD may fail or stop taking writes. This value was not yet seen to fall, and some models count it the other way.',
+      next: `confirm it with smartctl -A ${device}, and order a new drive.`,
+      after: life <= LOOKS_NEW ? SECOND_READING : 0,
+    };
+  const days = driveDaysLeft(wear, readAt);
+  let says = 'A worn SSD may fail or stop taking writes.';
+  if (days !== undefined && life !== 0) says += ` At this pace it is used up in ${roughTimeLeft(days)}.`;
+  const isUrgent = life <= NEARLY_NONE;
+  let next = 'order a new drive.';
+  if (isUrgent) next = REPLACE_STEP;
+  else if (!isLow) next = 'order a new drive, and find out what writes so much.';
+  return {
+    ...common,
+    marks: [IN_WEEKS_BELOW, IN_DAYS_BELOW]
+      .filter((mark) => days !== undefined && days < mark)
+      .map((mark) => `${mark} days left`),
+    severity: isUrgent ? 'error' : 'warning',
+    word: isLow ? 'WORN' : 'wears FAST',
+    says,
+    next,
+  };
+}
+
+function roughTimeLeft(days: number): string {
+  if (days < IN_DAYS_BELOW) return `about ${countOf(Math.max(Math.round(days), 1), 'day')}`;
+  if (days < IN_WEEKS_BELOW) return `about ${Math.round(days / 7)} weeks`;
+  return `about ${Math.round(days / 30)} months`;
+}
+
+export const driveTroubleKey = (node: string, { id }: Pick<MonitoredDrive, 'id'>): string =>
+  `storage/drives/${node}/${id}`;
+
+export const driveSubject = (node: string, { serial, device }: MonitoredDrive): string =>
+  `drive ${serial ?? device} on ${node}`;
+
+const GRAVEST_FIRST: readonly Severity[] = ['critical', 'error', 'warning'];
+
+export function driveTrouble(node: string, drive: MonitoredDrive, context: SystemContext): DetectedTrouble | undefined {
+  const faults = [healthFault(drive), pendingSectorsFault(drive), growingErrorsFault(drive), wearFault(drive, context)]
+    .filter((fault) => fault !== undefined)
+    .sort((a, b) => GRAVEST_FIRST.indexOf(a.severity) - GRAVEST_FIRST.indexOf(b.severity));
+  const [gravest, ...others] = faults;
+  if (!gravest) return undefined;
+  const { device, serial, model, readAt = drive.listedAt } = drive;
+  const { severity, word, figure, says, next } = gravest;
+  const label = [model?.replaceAll('_', ' '), serial ? `serial ${serial}` : 'serial number unknown'];
+  const otherLines = others.map((fault) => {
+    if (/^(wear|pace)$/.test(fault.part)) return `It reports ${fault.figure ?? 'wear'}.`;
+    return fault.says;
+  });
+  let title = `Drive ${word} on ${node}: ${device}`;
+  if (figure) title += `, ${figure}`;
+  const facts: Record<string, Json> = { disk: device };
+  if (serial) facts['serial'] = serial;
+  if (model) facts['model'] = model;
+  return {
+    key: driveTroubleKey(node, drive),
+    severity,
+    title,
+    means: [says, ...otherLines, `Drive: ${label.filter(Boolean).join(', ')}.`],
+    next,
+    nodes: [node],
+    parts: faults.flatMap(({ part, marks = [] }) => [part, ...marks]),
+    cause: driveCause(node, serial ?? device),
+    seenAt: readAt,
+    after: gravest.after ?? 0,
+    subject: driveSubject(node, drive),
+    over: `Drive ${serial ?? device} on ${node} ${describeRecovery(gravest)}`,
+    facts,
+  };
+}
+
+function describeRecovery({ part }: Fault): string {
+  if (part === 'health') return 'passes its SMART check again';
+  if (part === 'pending') return 'has no unreadable sectors any more';
+  if (part === 'errors') return `has had no new errors for ${DRIVE_STEADY_DAYS} days`;
+  if (part === 'pace') return 'wears slowly again';
+  return 'has more life left than it seemed';
+}

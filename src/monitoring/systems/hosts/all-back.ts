@@ -1,0 +1,178 @@
+import type { News } from '../../../core/news.ts';
+import type { SystemName, SystemTrouble } from '../../../core/systems.ts';
+import { countOf } from '../../../core/text/format.ts';
+import { MINUTE } from '../../../core/time-units.ts';
+import { listFirstNames } from '../../detectors/guest-names.ts';
+import type { DetectedTrouble } from '../system.ts';
+import {
+  awaitedGuestKey,
+  awaitedStorageKey,
+  type NodeReboot,
+  shouldRunAfterReboot,
+  type UnavailableStorages,
+} from './reboots.ts';
+
+/** Words the one message after a reboot: all is back, or what is not. */
+
+/** A trouble of any system that concerns a node. */
+export type TroubleAtNode = Pick<SystemTrouble, 'key' | 'title' | 'next' | 'since' | 'commands' | 'nodes'> & {
+  readonly system: SystemName;
+};
+
+/** What is known of a node besides its guests. */
+export interface NodeCheck {
+  readonly node: string;
+  readonly troubles: readonly TroubleAtNode[];
+  /** What should have been read and was not. */
+  readonly unknown: readonly string[];
+  /** Whether the node itself can be asked. */
+  readonly hasAgent: boolean;
+  readonly inMaintenance: boolean;
+}
+
+/** What must be back, with its word on the card. Each needs those before it. */
+const START_ORDER = {
+  network: 'network',
+  vpn: 'VPN',
+  san: 'SAN',
+  storage: 'storage',
+  ceph: 'Ceph',
+  guests: 'guests',
+  kubernetes: 'Kubernetes',
+  nodes: 'services',
+};
+const MAX_LINES = 8;
+
+/** A node stops its services while it is still listed, so what began this long before it left belongs to the reboot. */
+const GOING_DOWN = 3 * MINUTE;
+
+export const isCheckedAfterReboot = (system: SystemName): boolean => system in START_ORDER;
+
+const eventWord = ({ was }: NodeReboot): string => was ?? 'restart';
+
+type Missing = Pick<TroubleAtNode, 'key' | 'title' | 'next' | 'commands'> & { readonly part: string };
+
+export const unavailableStorageTroubles = (node: string, away: UnavailableStorages = {}): TroubleAtNode[] =>
+  Object.entries(away).map(([storage, since]) => ({
+    system: 'storage',
+    key: awaitedStorageKey(node, storage),
+    title: `Storage ${storage} is NOT AVAILABLE`,
+    next: `check the disks or the server of ${storage}, and the way there from ${node}.`,
+    since,
+  }));
+
+export function missingAfterReboot(reboot: NodeReboot, { node, troubles }: NodeCheck): Missing[] {
+  // Ceph has one trouble for all its warnings, which is as old as the oldest.
+  const candidates: (Omit<Missing, 'part'> & { readonly system: string })[] = troubles.filter(
+    ({ since, key, nodes }) =>
+      since >= reboot.leftAt - GOING_DOWN || (/^ceph(\/disks)?$/.test(key) && nodes?.includes(node)),
+  );
+  const down = guestsDown(reboot).length;
+  if (down > 0) {
+    const pronoun = down === 1 ? 'it' : 'them';
+    candidates.push({
+      system: 'guests',
+      key: 'guests',
+      title: 'Guests that should run are DOWN',
+      next: `read why in the task list of ${node} in Proxmox, then start ${pronoun}.`,
+    });
+  }
+  // What breaks later has an alert of its own.
+  const missing = candidates.filter(({ key }) => reboot.missed?.includes(key) ?? true);
+  return Object.entries(START_ORDER).flatMap(([system, part]) =>
+    missing
+      .filter((item) => item.system === system)
+      .map((item) => ({ ...item, part: item.key === `nodes/${node}/clock` ? 'clock' : part })),
+  );
+}
+
+const guestsDown = (reboot: NodeReboot) => reboot.waiting.filter((guest) => shouldRunAfterReboot(reboot, guest));
+
+/** Lists the keys of what is missing and whose end no alert of another system will report. */
+export function keysToProve(reboot: NodeReboot, node: string, missing: readonly Missing[]): string[] {
+  const keys = missing.map(({ key }) => key);
+  const own = keys.filter((key) => key.startsWith(`nodes/${node}/`) || key.startsWith(awaitedStorageKey(node, '')));
+  if (!keys.includes('guests')) return own;
+  return [...own, ...guestsDown(reboot).map(({ vmid }) => awaitedGuestKey(vmid))];
+}
+
+function describePart(part: string, howMany: number, reboot: NodeReboot): string {
+  if (part === 'guests') return countOf(guestsDown(reboot).length, 'guest');
+  if (part === 'services') return countOf(howMany, 'service');
+  return howMany > 1 ? `${part} (${howMany})` : part;
+}
+
+export function notBackTrouble(reboot: NodeReboot, checked: NodeCheck, missing: readonly Missing[]): DetectedTrouble {
+  const { node } = checked;
+  const [first] = missing;
+  if (!first) throw new Error(`nothing is missing on ${node}`);
+  const byPart = Map.groupBy(missing, ({ part }) => part);
+  const parts = [...byPart].map(([part, items]) => describePart(part, items.length, reboot));
+  let means = [first.title];
+  if (missing.length > 1) means = missing.slice(0, MAX_LINES).map(({ title }, index) => `${index + 1}. ${title}`);
+  if (missing.length > MAX_LINES) means.push(`and ${missing.length - MAX_LINES} more`);
+  means.push(...unknownLines(reboot, checked));
+  if (checked.inMaintenance) means.push('It is still in maintenance mode.');
+  return {
+    key: `nodes/${node}/reboot`,
+    severity: 'warning',
+    title: `NOT back after the ${eventWord(reboot)} of ${node}: ${parts.join(', ')}`,
+    means,
+    next: first.next,
+    commands: first.commands,
+    nodes: [node],
+    guests: { says: 'Not started', all: guestsDown(reboot) },
+    since: reboot.backAt,
+    seenAt: reboot.seenAt,
+    after: 0,
+    parts: missing.map(({ key }) => key),
+    subject: `${eventWord(reboot)} of ${node}`,
+    over: `What was missing after the ${eventWord(reboot)} of ${node} is back`,
+    facts: { missing: parts },
+  };
+}
+
+function unknownLines(reboot: NodeReboot, { unknown }: NodeCheck): string[] {
+  const items = [...unknown];
+  const undecided = reboot.waiting.filter((guest) => shouldRunAfterReboot(reboot, guest) === undefined).length;
+  if (undecided > 0) items.push(`whether ${countOf(undecided, 'stopped guest')} should run`);
+  return items.map((item) => `UNKNOWN: ${item}`);
+}
+
+function allBackTitle(reboot: NodeReboot, { node, hasAgent, inMaintenance }: NodeCheck, hasUnknown: boolean): string {
+  const event = eventWord(reboot);
+  if (hasUnknown) return `${node} is up after its ${event}, but NOT all could be checked`;
+  if (inMaintenance) return `${node} is up after its ${event}, but still in maintenance mode`;
+  if (!hasAgent) return `All back after the ${event} of ${node}, as far as the API shows`;
+  return `All back after the ${event} of ${node}`;
+}
+
+/** This is no alert, since nothing is known to be wrong. But it says "back" only of what was seen. */
+export function allBackNews(reboot: NodeReboot, checked: NodeCheck, at: number): Omit<News, 'cluster'> {
+  const { node, troubles, hasAgent, inMaintenance } = checked;
+  const unknown = unknownLines(reboot, checked);
+  const hasUnknown = unknown.length > 0;
+  const oldTroubles = troubles.filter(({ system }) => isCheckedAfterReboot(system)).map(({ title }) => title);
+  const leftOff = reboot.waiting.filter((guest) => shouldRunAfterReboot(reboot, guest) === false).length;
+
+  const lines = [allBackTitle(reboot, checked, hasUnknown)];
+  if (hasUnknown) lines.push(...unknown);
+  else if (hasAgent) lines.push('Checked: network, storages, guests, services.');
+  else lines.push('Checked: storages, guests, services of Proxmox.');
+  if (!hasAgent) lines.push('Its network, clock and other services need SSH access to be checked.');
+  if (leftOff > 0) lines.push(`Stopped, and not set to start: ${countOf(leftOff, 'guest')}.`);
+  if (oldTroubles.length > 0) lines.push(`As before the ${eventWord(reboot)}: ${listFirstNames(oldTroubles, 2)}`);
+  if (hasUnknown) lines.push('Next: check that before you reboot another node: {root}system list');
+  if (inMaintenance) lines.push(`Next: end its maintenance mode: {root}node return node:${node}`);
+  return {
+    kind: 'host-back',
+    severity: 'info',
+    phase: 'note',
+    incident: `nodes/${node}/reboot`,
+    node,
+    at,
+    startedAt: reboot.backAt,
+    text: lines.map((line) => line.replace(/[\r\n]+/g, ' ')).join('\n'),
+    facts: { allBack: !hasUnknown && !inMaintenance, overSsh: hasAgent },
+  };
+}

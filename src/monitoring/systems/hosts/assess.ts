@@ -1,0 +1,284 @@
+import type { News } from '../../../core/news.ts';
+import { NODES_UNREACHABLE } from '../../../core/systems.ts';
+import { countOf } from '../../../core/text/format.ts';
+import { listFirstNames } from '../../detectors/guest-names.ts';
+import { isIgnoredInConfig } from '../detector.ts';
+import { describeUnreadNodes, type LastReading } from '../readings.ts';
+import type { DetectedTrouble, SystemAssessment, SystemContext } from '../system.ts';
+import {
+  allBackNews,
+  isCheckedAfterReboot,
+  keysToProve,
+  missingAfterReboot,
+  type NodeCheck,
+  notBackTrouble,
+  type TroubleAtNode,
+  unavailableStorageTroubles,
+} from './all-back.ts';
+import { clockTroubles, describeClock, isClockRight } from './clocks.ts';
+import type { HostsMemory } from './memory.ts';
+import { type NodeReboot, REBOOT_CHECK_LEAD, REBOOT_GRACE } from './reboots.ts';
+import { failedUnitsOf, isNodeUnitFixed, isReadingRefused, knowsAllUnits, nodeServiceTroubles } from './services.ts';
+import { assessNodeVersions } from './versions.ts';
+
+/** Builds the troubles of the nodes themselves, and their report. */
+
+export function assess(memory: HostsMemory, context: SystemContext): SystemAssessment | undefined {
+  const { nodes: members } = context.world;
+  const nodes = Object.keys(members).sort();
+  if (nodes.length === 0) return undefined;
+  const gone = forgetGone(memory, context);
+  const { troubles, news, back, ended } = followNodes(memory, nodes, context);
+  const troubled = new Set(troubles.flatMap((trouble) => trouble.nodes ?? []));
+  const isOnline = (node: string) => members[node]?.online === true;
+  const away = nodes.filter((node) => !isOnline(node));
+  const isFine = (node: string) => isOnline(node) && !troubled.has(node);
+  const unknown = unknownLines(memory, nodes, context);
+  if (away.length > 0) {
+    troubles.unshift(unreachableTrouble(away, context));
+    unknown.unshift(`${listFirstNames(away, 3)}: unreachable`);
+  }
+  return {
+    ...assessNodeVersions(memory, context),
+    state: summarizeState(nodes.length, away.length, troubled.size, Object.keys(memory.reboots).length),
+    seenAt: Math.min(context.at, ...nodes.filter(isOnline).flatMap((node) => memory.up[node]?.at || [])),
+    troubles,
+    ended: { ...gone, ...ended },
+    isHealthy: (key) => back.has(key) || isServiceOrClockHealthy(memory, key),
+    news,
+    unknown,
+    table: {
+      columns: ['Node', 'Services', 'Clock'],
+      rows: [...nodes.filter((node) => !isFine(node)), ...nodes.filter(isFine)].map((node) => {
+        if (isOnline(node)) return rowOf(memory, node);
+        return [node, 'unknown', 'unknown'];
+      }),
+    },
+    recovery: [
+      'After a node has started, check in this order: quorum, network, storages, Ceph, guests. A reboot does not end maintenance mode.',
+    ],
+  };
+}
+
+function summarizeState(total: number, away: number, troubled: number, started: number): string {
+  if (away > 0) return `${away} of ${total} UNREACHABLE`;
+  if (troubled > 0) return `${troubled} of ${total} with PROBLEMS`;
+  if (started > 0) return `${started} of ${total} just started`;
+  return `${countOf(total, 'node')} online`;
+}
+
+/** Collects the troubles of each node, and follows its reboot. `back` has the keys of reboots that ended with proof. */
+function followNodes(memory: HostsMemory, nodes: readonly string[], context: SystemContext) {
+  const otherTroubles = otherTroublesByNode(context);
+  // A corosync link or the health of Ceph is every node's. Its flags are set for the reboot on purpose.
+  const clusterWide = (otherTroubles.get(NO_NODE) ?? []).filter(
+    ({ system, key }) => system === 'network' || (system === 'ceph' && !/^ceph\/(flags|external)\b/.test(key)),
+  );
+  const before = context.world.systems.find(({ system }) => system === 'nodes')?.troubles;
+  const began = new Map(before?.map(({ key, since }) => [key, since]));
+  const troubles: DetectedTrouble[] = [];
+  const news: Omit<News, 'cluster'>[] = [];
+  const back = new Set<string>();
+  const ended: Record<string, string> = {};
+  for (const node of nodes) {
+    const others = otherTroubles.get(node) ?? [];
+    const own = ownTroubles(memory, node, others, began).filter(({ key }) => !isIgnoredInConfig(key, context));
+    const reboot = memory.reboots[node];
+    if (!reboot) {
+      troubles.push(...own);
+      continue;
+    }
+
+    const nodeTroubles = [
+      ...clusterWide,
+      ...others,
+      ...unavailableStorageTroubles(node, memory.up[node]?.away),
+      ...own.map((trouble) => ({
+        ...trouble,
+        system: 'nodes' as const,
+        since: began.get(trouble.key) ?? trouble.seenAt,
+      })),
+    ];
+    news.push(...followReboot(memory, reboot, checkNode(memory, node, reboot, nodeTroubles, context), context));
+    const isOver = !memory.reboots[node];
+    if (isOver) {
+      if (reboot.unproven?.some((key) => !isServiceOrClockHealthy(memory, key)))
+        ended[`nodes/${node}/reboot`] = `what was missing on ${node}: some of it was removed, or is to stay off`;
+      else back.add(`nodes/${node}/reboot`);
+      troubles.push(...own);
+      continue;
+    }
+
+    if (reboot.trouble) troubles.push(reboot.trouble);
+    for (const trouble of own) {
+      const isOnRebootCard = reboot.missed?.includes(trouble.key) ?? true;
+      troubles.push(isOnRebootCard ? { ...trouble, after: 'shown' } : trouble);
+    }
+  }
+  return { troubles, news, back, ended };
+}
+
+/** This trouble is only shown, since each node has its own alert. */
+const unreachableTrouble = (away: readonly string[], { at }: SystemContext): DetectedTrouble => ({
+  key: NODES_UNREACHABLE,
+  severity: 'error',
+  title: `UNREACHABLE: ${listFirstNames(away, 3)}`,
+  means: ['Disks, links and tunnels there are missing in other systems too.'],
+  next: `check power and network of ${listFirstNames(away, 3)}, unless that is planned.`,
+  seenAt: at,
+  after: 'shown',
+  subject: 'Nodes',
+  over: 'All nodes are online',
+});
+
+const ownTroubles = (
+  memory: HostsMemory,
+  node: string,
+  others: readonly TroubleAtNode[],
+  began: ReadonlyMap<string, number>,
+): DetectedTrouble[] => [
+  ...nodeServiceTroubles(memory, node, others, Object.keys(memory.up[node]?.away ?? {}), began),
+  ...clockTroubles(node, memory.clocks[node]),
+];
+
+/** `key` is that of a service or a clock. */
+function isServiceOrClockHealthy(memory: HostsMemory, key: string): boolean {
+  const [system, node = '', topic, unit] = key.split('/');
+  if (system !== 'nodes') return false;
+  const clock = memory.clocks[node]?.good?.facts;
+  if (topic === 'clock') return clock !== undefined && isClockRight(clock);
+  return unit !== undefined && isNodeUnitFixed(memory, node, unit);
+}
+
+const NO_NODE = '';
+
+function otherTroublesByNode({ world }: SystemContext): Map<string, TroubleAtNode[]> {
+  const all: (TroubleAtNode & { readonly node: string })[] = [];
+  for (const { system, troubles } of world.systems) {
+    if (system === 'nodes') continue;
+    for (const trouble of troubles) {
+      const nodes = trouble.nodes?.length ? trouble.nodes : [NO_NODE];
+      for (const node of nodes) all.push({ ...trouble, system, node });
+    }
+  }
+  return Map.groupBy(all, ({ node }) => node);
+}
+
+/** Forgets nodes that left the cluster, or lost their SSH access or their chrony. It returns why their troubles end. */
+function forgetGone(memory: HostsMemory, { world: { nodes, systems, limits } }: SystemContext): Record<string, string> {
+  const { up, reboots, units, apiUnits, apiMended = {}, clocks, versions, pins } = memory;
+  for (const byNode of [up, reboots, units, apiUnits, apiMended, clocks, versions, pins])
+    for (const node in byNode) if (!nodes[node]) delete byNode[node];
+  const asked = new Set(limits.withAgent);
+  for (const byNode of [units, clocks, pins])
+    for (const [node, { good, failed }] of Object.entries<LastReading<unknown>>(byNode)) {
+      // A replay has answers without any access.
+      if (!asked.has(node) && (up[node]?.at ?? 0) - ((failed ?? good)?.at ?? 0) > limits.pace.health)
+        delete byNode[node];
+      else if (good && isReadingRefused({ failed })) byNode[node] = { failed };
+    }
+  const ended: Record<string, string> = {};
+  for (const { key } of systems.find(({ system }) => system === 'nodes')?.troubles ?? []) {
+    const [, node = '', topic, unit] = key.split('/');
+    if (!nodes[node]) ended[key] = `${node} is no longer a member of the cluster`;
+    else if (topic === 'clock' && !clocks[node]?.good) ended[key] = `The clock of ${node} is no longer checked`;
+    else if (unit && !isNodeUnitFixed(memory, node, unit))
+      ended[key] = `${unit} on ${node}: the API does not list it as running`;
+  }
+  return ended;
+}
+
+function checkNode(
+  memory: HostsMemory,
+  node: string,
+  { backAt }: NodeReboot,
+  troubles: TroubleAtNode[],
+  { world }: SystemContext,
+): NodeCheck {
+  const hasAgent = memory.units[node] !== undefined && !isReadingRefused(memory.units[node]);
+  const unknown: string[] = [];
+  const noteIfStale = (label: string, reading: LastReading<unknown> | undefined) => {
+    const isFresh = (reading?.good?.at ?? 0) > backAt && !reading?.failed;
+    if (!isFresh) unknown.push(`${label}: ${reading?.failed?.why ?? 'no answer since its start'}`);
+  };
+  if (hasAgent) {
+    noteIfStale('Services', memory.units[node]);
+    const clock = memory.clocks[node];
+    if (clock?.good || clock?.failed) noteIfStale('Clock', clock);
+    const otherReports = world.systems.filter(({ system }) => system !== 'nodes' && isCheckedAfterReboot(system));
+    const otherLines = otherReports.flatMap((report) => report.unknown ?? []);
+    unknown.push(...otherLines.filter((line) => line.split(/[^\w-]+/).includes(node)));
+  } else {
+    noteIfStale('Services', memory.apiUnits[node]);
+  }
+  return { node, troubles, unknown, hasAgent, inMaintenance: world.nodes[node]?.state === 'node-maintenance' };
+}
+
+function followReboot(
+  memory: HostsMemory,
+  reboot: NodeReboot,
+  checked: NodeCheck,
+  context: SystemContext,
+): Omit<News, 'cluster'>[] {
+  const { node, unknown } = checked;
+  const isWanted = !isIgnoredInConfig(`nodes/${node}/reboot`, context);
+  // A node that is away again has its own alert. An answer that is late gets a little more time.
+  let due = reboot.backAt + REBOOT_GRACE;
+  if (unknown.length > 0) due += REBOOT_CHECK_LEAD;
+  if (isWanted && (!context.world.nodes[node]?.online || reboot.seenAt < due)) return [];
+  const missing = isWanted ? missingAfterReboot(reboot, checked) : [];
+  if (missing.length === 0) {
+    delete memory.reboots[node];
+    if (isWanted && !reboot.trouble) return [allBackNews(reboot, checked, context.at)];
+    return [];
+  }
+  reboot.missed = missing.map(({ key }) => key);
+  reboot.unproven = [...new Set([...(reboot.unproven ?? []), ...keysToProve(reboot, node, missing)])];
+  reboot.trouble = notBackTrouble(reboot, checked, missing);
+  return [];
+}
+
+function unknownLines(memory: HostsMemory, nodes: readonly string[], context: SystemContext): string[] {
+  const { units, apiUnits, clocks, versions } = memory;
+  const asked = new Set(context.world.limits.withAgent);
+  const withoutSsh = nodes.filter((node) => !asked.has(node) && !units[node]);
+  const noChrony = nodes.filter((node) => clocks[node] && !clocks[node].good && !clocks[node].failed);
+  const failures = (
+    label: string,
+    readings: Record<string, LastReading<unknown>>,
+    counts = (_node: string) => true,
+  ) => {
+    const failed = Object.entries(readings).filter(
+      ([node, reading]) => reading.failed && context.world.nodes[node]?.online && counts(node),
+    );
+    return describeUnreadNodes(label, Object.fromEntries(failed), context);
+  };
+  const isAlike = (node: string) => units[node]?.failed?.why === clocks[node]?.failed?.why;
+
+  const lines: string[] = [];
+  if (withoutSsh.length > 0)
+    lines.push(`Clock, network and most services of ${listFirstNames(withoutSsh, 3)}: no SSH access`);
+  lines.push(
+    ...failures('Clock and services', units, isAlike),
+    ...failures('Services', units, (node) => !isAlike(node)),
+    ...failures('Clock', clocks, (node) => !isAlike(node)),
+  );
+  if (noChrony.length > 0) lines.push(`Clock of ${listFirstNames(noChrony, 3)}: chrony is not installed`);
+  lines.push(
+    ...failures('Proxmox services', apiUnits, (node) => !knowsAllUnits(memory, node)),
+    ...failures('Versions', versions),
+  );
+  return lines;
+}
+
+function rowOf(memory: HostsMemory, node: string): string[] {
+  const currentFacts = <T>(reading?: LastReading<T>) => (reading?.failed ? undefined : reading?.good?.facts);
+  const clock = currentFacts(memory.clocks[node]);
+  return [node, describeUnits(currentFacts(failedUnitsOf(memory, node))), clock ? describeClock(clock) : 'unknown'];
+}
+
+function describeUnits(failedUnits: readonly string[] | undefined): string {
+  if (!failedUnits) return 'unknown';
+  if (failedUnits.length > 0) return `${failedUnits.length} FAILED`;
+  return 'OK';
+}

@@ -1,0 +1,150 @@
+import type { Observation } from '../../../core/news.ts';
+import { GuestConfigAnswer, startsAtBoot } from '../../../core/pve/answers/guest-config.ts';
+import { HOUR, MINUTE } from '../../../core/time-units.ts';
+import { oncePerAnswer } from '../../detectors/read-answers.ts';
+import { GUEST_CONFIG_PATH, type GuestRow, guestRows, nodeRows, storageRows } from '../../detectors/resources.ts';
+import type { DetectedTrouble, SystemContext, SystemQuery } from '../system.ts';
+
+/** Keeps which nodes have just booted, and what `/cluster/resources` says of them since. Times are epoch seconds. */
+
+export interface RebootsMemory {
+  /** By node, how it was last seen online. */
+  readonly up: Record<string, LastOnline>;
+  /** By node, until all is back. */
+  readonly reboots: Record<string, NodeReboot>;
+}
+
+interface LastOnline {
+  readonly at: number;
+  readonly uptime: number;
+  readonly away: UnavailableStorages;
+  /** The kind of the node's own alert while it was away since. */
+  leftAs?: string;
+}
+
+/** By storage that is not available on a node: since when. */
+export type UnavailableStorages = Readonly<Record<string, number>>;
+
+export interface NodeReboot {
+  /** When the node was last seen before it. */
+  readonly leftAt: number;
+  /** When the node was first seen after it. */
+  readonly backAt: number;
+  /** When the node was last seen. */
+  seenAt: number;
+  /** The guests that were not seen running since. One that ran and stopped is no matter of the reboot. */
+  waiting: Pick<GuestRow, 'vmid' | 'type' | 'name' | 'hastate'>[];
+  /** By vmid, whether the guest is set to start at boot. */
+  readonly onboot: Record<number, boolean>;
+  /** The keys of what was missing when time was up. */
+  missed?: string[];
+  /**
+   * The keys of the guests, storages, services and clock that were missing, and that no answer has shown healthy since.
+   */
+  unproven?: string[];
+  /** What it is called. Without it, nobody saw how the node went. */
+  readonly was?: 'reboot' | 'outage';
+  trouble?: DetectedTrouble;
+}
+
+/** A power cut is no reboot: only a node that announced its end had one. */
+const EVENT_BY_ALERT_KIND: Readonly<Record<string, NodeReboot['was']>> = {
+  'node-reboot': 'reboot',
+  'node-shutdown': 'reboot',
+  'node-lost': 'outage',
+};
+
+export const awaitedGuestKey = (vmid: number): string => `guest/${vmid}`;
+export const awaitedStorageKey = (node: string, storage: string): string => `storage/${node}/${storage}`;
+
+/** How long a node has for everything to come up. */
+export const REBOOT_GRACE = 5 * MINUTE;
+/** The node is asked from this long before that time is up. */
+export const REBOOT_CHECK_LEAD = 2 * MINUTE;
+/** What two nodes know of a third may differ by this much. */
+const LAG = MINUTE;
+/** A reboot that the bot slept through is no news. */
+const LONG_AGO = HOUR;
+
+export function recordReboots(
+  { up, reboots }: RebootsMemory,
+  { data, at }: Observation,
+  { world }: SystemContext,
+): void {
+  const back = new Map<string, NodeReboot>();
+  const storages = Map.groupBy(
+    storageRows(data).filter(({ status }) => status !== 'available'),
+    ({ node }) => node,
+  );
+  for (const { node, status, uptime } of nodeRows(data)) {
+    const before = up[node];
+    if (before) before.leftAs = world.nodes[node]?.state ?? before.leftAs;
+    if (status !== 'online' || !uptime) continue;
+    const away = (storages.get(node) ?? []).map(({ storage }) => [storage, before?.away[storage] ?? at]);
+    up[node] = { at, uptime, away: Object.fromEntries(away) };
+    if (before && uptime < Math.min(before.uptime, at - before.at + LAG, LONG_AGO)) {
+      const { leftAt = before.at, unproven, trouble } = reboots[node] ?? {};
+      const was = EVENT_BY_ALERT_KIND[before.leftAs ?? ''];
+      reboots[node] = { leftAt, backAt: at, seenAt: at, waiting: [], onboot: {}, unproven, was, trouble };
+    }
+    if (reboots[node]) back.set(node, reboots[node]);
+  }
+  if (back.size === 0) return;
+  const guests = Map.groupBy(guestRows(data), ({ node }) => node);
+  for (const [node, reboot] of back) {
+    const waited = new Set(reboot.waiting.map(({ vmid }) => vmid));
+    reboot.seenAt = at;
+    if (reboot.unproven?.length) {
+      const healthy = healthyKeys(data);
+      reboot.unproven = reboot.unproven.filter((key) => !healthy.has(key));
+    }
+    reboot.waiting = (guests.get(node) ?? [])
+      .filter(({ status, template }) => !template && /^(stopped|unknown)$/.test(status))
+      // At first a guest may still be listed as it was before.
+      .filter(({ vmid }) => at - reboot.backAt <= LAG || waited.has(vmid))
+      .map(({ vmid, type, name, hastate }) => ({ vmid, type, name, hastate }));
+  }
+}
+
+/** A guest that was destroyed, or a storage that was removed, is no longer missing, and not back either. */
+const healthyKeys = oncePerAnswer((data) => {
+  const guests = guestRows(data).filter(({ status }) => status === 'running');
+  const storages = storageRows(data).filter(({ status }) => status === 'available');
+  return new Set([
+    ...guests.map(({ vmid }) => awaitedGuestKey(vmid)),
+    ...storages.map(({ node, storage }) => awaitedStorageKey(node, storage)),
+  ]);
+});
+
+export function recordStartAtBoot(
+  { reboots }: RebootsMemory,
+  node: string,
+  { endpoint, status, data }: Observation,
+): void {
+  const reboot = reboots[node];
+  if (!reboot || status !== 200) return;
+  const config = GuestConfigAnswer.safeParse(data).data;
+  const onboot = config && startsAtBoot(config);
+  if (onboot !== undefined) reboot.onboot[Number(GUEST_CONFIG_PATH.exec(endpoint)?.[2])] = onboot;
+}
+
+/** Returns undefined where nobody knows. HA does not go by “Start at boot”. */
+export function shouldRunAfterReboot(
+  { onboot }: NodeReboot,
+  { vmid, hastate }: NodeReboot['waiting'][number],
+): boolean | undefined {
+  if (!hastate || hastate === 'ignored') return onboot[vmid];
+  return !/^(stopped|disabled|request_stop)$/.test(hastate);
+}
+
+export const isRebootCheckNear = ({ backAt }: NodeReboot, at: number): boolean =>
+  at >= backAt + REBOOT_GRACE - REBOOT_CHECK_LEAD;
+
+/** The configs are read again now and then, since somebody may decide that a guest stays off. */
+export const guestConfigQueries = (node: string, reboot: NodeReboot): SystemQuery[] =>
+  reboot.waiting
+    .filter((guest) => shouldRunAfterReboot(reboot, guest) === undefined || reboot.onboot[guest.vmid])
+    .map(({ type, vmid }) => ({
+      endpoint: `/nodes/${node}/${type}/${vmid}/config`,
+      every: reboot.missed ? REBOOT_GRACE : MINUTE,
+    }));

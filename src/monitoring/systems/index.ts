@@ -1,0 +1,54 @@
+import type { SystemReport } from '../../core/systems.ts';
+import { backupsSystem } from './backups/index.ts';
+import { externalCephSystem } from './ceph/external/index.ts';
+import { cephSystem } from './ceph/index.ts';
+import { copiesSystem } from './copies/index.ts';
+import { detectorForSystem, isIgnoredInConfig, type SystemMemory, systemMemoryName } from './detector.ts';
+import { drivesSystem } from './drives/index.ts';
+import { hostsSystem } from './hosts/index.ts';
+import { kubernetesSystem } from './kubernetes/index.ts';
+import { networkSystem } from './network/index.ts';
+import { poolsSystem } from './pools/index.ts';
+import { sanSystem } from './san/index.ts';
+import { servicesSystem } from './services/index.ts';
+import { sharesSystem } from './shares/index.ts';
+import { spaceSystem } from './space/index.ts';
+import type { MonitoredSystem, SystemContext, SystemQuery } from './system.ts';
+import { vpnSystem } from './vpn/index.ts';
+import { webSystem } from './web/index.ts';
+
+/** The systems are assessed in this order: one that carries others comes before them. */
+const systems: readonly MonitoredSystem[] = [
+  networkSystem,
+  vpnSystem,
+  sanSystem,
+  sharesSystem,
+  poolsSystem,
+  drivesSystem,
+  spaceSystem,
+  cephSystem,
+  externalCephSystem,
+  kubernetesSystem,
+  servicesSystem,
+  backupsSystem,
+  copiesSystem,
+  hostsSystem,
+  webSystem,
+];
+
+/** The memories of all detectors, by name. */
+type DetectorMemories = Readonly<Record<string, object>>;
+
+const memoryOf = (memories: DetectorMemories, system: MonitoredSystem) =>
+  memories[systemMemoryName(system)] as SystemMemory | undefined;
+
+export const systemDetectors = systems.map(detectorForSystem);
+
+/** The reports of the systems that were found in this cluster. */
+export const systemReports = (memories: DetectorMemories): SystemReport[] =>
+  systems.flatMap((system) => memoryOf(memories, system)?.report ?? []);
+
+export const systemQueries = (memories: DetectorMemories, context: SystemContext): SystemQuery[] =>
+  systems
+    .filter(({ system }) => !isIgnoredInConfig(system, context))
+    .flatMap((system) => system.queries(memoryOf(memories, system)?.own ?? system.initialMemory, context));

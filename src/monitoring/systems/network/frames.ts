@@ -1,0 +1,168 @@
+import { countOf } from '../../../core/text/format.ts';
+import { MINUTE } from '../../../core/time-units.ts';
+import { listFirstNames } from '../../detectors/guest-names.ts';
+import { isIgnoredInConfig } from '../detector.ts';
+import { lastGoodReadings } from '../readings.ts';
+import type { SystemContext } from '../system.ts';
+import {
+  distinctNodesOf,
+  type NetworkFact,
+  type NetworkFindings,
+  type NetworkMemory,
+  newestTimeOf,
+  type PingTarget,
+} from './memory.ts';
+
+/** Tries large frames between storage addresses: those of a network in which some node has an MTU above 1500. */
+
+type Member = NetworkFact<'addresses'> & { readonly node: string };
+type Path = NetworkFact<'pings'> & { readonly node: string; readonly at: number; readonly to: string };
+
+/** One node sends at most so many pings. */
+const MAX_PINGS = 20;
+
+const keyOf = (network: string) => `network/frames/${network}`;
+
+/** Each node is listed once in a network. An address that several have is on a bridge that does not leave them. */
+function storageNetworks(memory: NetworkMemory, context: SystemContext): [string, Member[]][] {
+  const all = lastGoodReadings(memory.addresses, context).flatMap(({ node, facts }) =>
+    facts
+      .filter((entry, position) => facts.findIndex(({ network }) => network === entry.network) === position)
+      .map((entry) => ({ ...entry, node })),
+  );
+  const unique = [...Map.groupBy(all, ({ address }) => address).values()]
+    .filter((holders) => holders.length === 1)
+    .flat();
+  return [...Map.groupBy(unique, ({ network }) => network)].filter(
+    ([network, members]) => members.some(({ mtu }) => mtu > 1500) && !isIgnoredInConfig(keyOf(network), context),
+  );
+}
+
+export function ringNeighbours<T>(ring: readonly T[], index: number): T[] {
+  const before = ring.at(index - 1);
+  const after = ring[(index + 1) % ring.length];
+  if (ring.length < 2 || before === undefined || after === undefined) return [];
+  return [...new Set([before, after])];
+}
+
+/** Lists by node what it pings. A ring tries every port in both directions, with two pings a node at any size. */
+export function largeFrameTargets(memory: NetworkMemory, context: SystemContext): Map<string, PingTarget[]> {
+  const { nodes } = context.world;
+  const targets = new Map<string, PingTarget[]>();
+  for (const [, members] of storageNetworks(memory, context)) {
+    const ring = members.filter(({ node }) => nodes[node]?.online);
+    for (const [position, { node, address: from, mtu, servers }] of ring.entries()) {
+      const to = new Set([...ringNeighbours(ring, position).map(({ address }) => address), ...servers.slice(0, 4)]);
+      const more = [...to].map((address) => ({ address, from, mtu: Math.min(Math.max(mtu, 1000), 65_535) }));
+      targets.set(node, [...(targets.get(node) ?? []), ...more].slice(0, MAX_PINGS));
+    }
+  }
+  return targets;
+}
+
+export const assessLargeFrames = (memory: NetworkMemory, context: SystemContext): NetworkFindings[] =>
+  storageNetworks(memory, context).flatMap(([network, members]) => {
+    const { nodes } = context.world;
+    const owners = new Map(members.map(({ address, node }) => [address, node]));
+    const paths = members.flatMap(({ node, address }): Path[] => {
+      const { at = 0, facts = [] } = memory.pings[node]?.good ?? {};
+      return facts
+        .filter(({ from }) => from === address)
+        .map((entry) => ({ ...entry, node, at, to: owners.get(entry.address) ?? entry.address }));
+    });
+    if (paths.length === 0) return [];
+    // An unreachable node has its own alert, and so has a storage server.
+    const silent = paths.filter(({ result, to }) => result === 'silent' && nodes[to]?.online !== false);
+    const cut = silent.filter(({ node, address }) => owners.has(address) && memory.answered[`${node} ${address}`]);
+    const neverAnswered = silent.filter(({ node, address }) => !memory.answered[`${node} ${address}`]);
+    const small = paths.filter(({ result }) => result === 'small' || result === 'own');
+    const passing = paths.filter(({ result }) => result === 'ok');
+    const mtu = Math.max(...members.map((entry) => entry.mtu));
+    const common = {
+      key: keyOf(network),
+      subject: `storage network ${network}`,
+      over: `Large frames pass again in ${network}`,
+      nature: 'wire',
+    } as const;
+    const trouble =
+      cut.length > 0 ? describeCut(network, cut, paths) : describeLostFrames(network, small, paths, members, mtu);
+    const reached = new Set(passing.map(({ address }) => address));
+    const unproved = (memory.unreached?.[network] ?? []).filter((address) => !reached.has(address));
+    memory.unreached = {
+      ...memory.unreached,
+      [network]: trouble ? [...new Set([...unproved, ...[...cut, ...small].map(({ address }) => address)])] : [],
+    };
+    return {
+      proves: (key, senders) =>
+        key === common.key && unproved.length === 0 && senders.every((node) => distinctNodesOf(passing).includes(node)),
+      ended: unproved.length > 0 ? { [common.key]: `large frames to ${listFirstNames(unproved, 3)}` } : {},
+      troubles: trouble ? [{ ...common, ...trouble }] : [],
+      lines: [`MTU ${mtu} in ${network}: ${passing.length} of ${countOf(paths.length, 'path')} OK.`],
+      unknown: neverAnswered.length > 0 ? [`Large frames ${namePaths(neverAnswered)}: no ping was ever answered`] : [],
+      recovery: [`Storage network ${network} needs MTU ${mtu} on every switch port.`],
+    };
+  });
+
+function namePaths(paths: readonly Path[]): string {
+  const names = paths.map(({ node, to }) => `${node} → ${to}`);
+  return listFirstNames(names, 4);
+}
+
+const farEnds = (paths: readonly Path[]): string[] => [...new Set(paths.map(({ to }) => to))].sort();
+
+/** Names who is reached by nobody while others are: the fault is at that port. */
+function nameSuspects(failing: readonly Path[], all: readonly Path[]): string {
+  const reached = new Set(all.filter(({ result }) => result === 'ok').map(({ to }) => to));
+  if (reached.size === 0) return '';
+  const unreached = farEnds(failing).filter((to) => !reached.has(to));
+  return listFirstNames(unreached, 3);
+}
+
+function describeCut(network: string, cut: readonly Path[], all: readonly Path[]) {
+  const at = nameSuspects(cut, all);
+  return {
+    severity: 'critical',
+    brief: 'Storage network CUT',
+    title: `Storage network CUT: ${network}`,
+    means: ['Guests with disks on this network may stand still.', `No answer: ${namePaths(cut)}.`],
+    next: at ? `check the cable, switch port and VLAN of ${at}.` : 'check the switches between these nodes.',
+    nodes: distinctNodesOf(cut),
+    parts: farEnds(cut),
+    seenAt: newestTimeOf(cut),
+    after: 2 * MINUTE,
+  } as const;
+}
+
+function describeLostFrames(
+  network: string,
+  small: readonly Path[],
+  all: readonly Path[],
+  members: readonly Member[],
+  highestMtu: number,
+) {
+  const [first] = small;
+  if (!first) return undefined;
+  const lower = members
+    .filter(({ mtu }) => mtu < highestMtu)
+    .map(({ node, device, mtu }) => `${device} on ${node} has ${mtu}`);
+  const own = listFirstNames(distinctNodesOf(small.filter(({ result }) => result === 'own')), 3);
+  const at = nameSuspects(small, all);
+  let next = 'check the MTU of the switches between them.';
+  if (lower.length > 0) next = `give all the same MTU: ${listFirstNames(lower, 3)}, not ${highestMtu}.`;
+  else if (own) next = `check the MTU of the device and route on ${own}.`;
+  else if (at) next = `check the MTU of ${at} and its switch port.`;
+  const { address, mtu = highestMtu } = first;
+  const headerBytes = address.includes(':') ? 48 : 28;
+  return {
+    severity: 'warning',
+    brief: 'Large frames LOST',
+    title: `Large frames LOST: ${network}`,
+    means: [`Frames of ${mtu} bytes do not pass. Storage looks connected, but may hang.`, `Lost: ${namePaths(small)}.`],
+    next,
+    commands: [`ping -c 3 -M do -s ${mtu - headerBytes} ${address}`],
+    nodes: distinctNodesOf(small),
+    parts: farEnds(small),
+    seenAt: newestTimeOf(small),
+    after: 5 * MINUTE,
+  } as const;
+}

@@ -1,0 +1,56 @@
+import { countOf } from '../../../core/text/format.ts';
+import { MINUTE } from '../../../core/time-units.ts';
+import { listFirstNames } from '../../detectors/guest-names.ts';
+import { lastGoodReadings } from '../readings.ts';
+import type { SystemContext } from '../system.ts';
+import { distinctNodesOf, type NetworkFindings, type NetworkMemory, newestTimeOf } from './memory.ts';
+
+/** Checks the addresses of `systems.mustAnswer`. Each is one trouble, however many nodes miss it. */
+export function assessMustAnswer(memory: NetworkMemory, context: SystemContext): NetworkFindings[] {
+  const { nodes, limits } = context.world;
+  const answers = lastGoodReadings(memory.pings, context);
+  return Object.entries(limits.systems.mustAnswer).map(([name, address]) => {
+    const subject = `${name} (${address})`;
+    const pings = answers.flatMap(({ facts, ...source }) =>
+      facts.filter((ping) => ping.address === address && !ping.from).map(({ result }) => ({ ...source, result })),
+    );
+    const asked = pings.filter(({ node, result }) => result !== 'ok' || nodes[node]?.online !== false);
+    const recovery = [`${subject} must answer before the nodes start.`];
+    if (asked.length === 0)
+      return {
+        troubles: [],
+        lines: [],
+        unknown: [`${subject}: no node has pinged it; that needs SSH access`],
+        recovery,
+      };
+    const silent = asked.filter(({ result }) => result !== 'ok');
+
+    const silentNodes = listFirstNames(distinctNodesOf(silent), 4);
+    let trouble: NetworkFindings['troubles'][number] = {
+      key: `network/address/${name}`,
+      severity: 'warning',
+      brief: 'Address UNREACHABLE',
+      title: `Address UNREACHABLE: ${subject}`,
+      means: [`No answer to ping from ${silentNodes}. The other nodes reach it.`],
+      next: `check the network of ${silentNodes}.`,
+      nodes: distinctNodesOf(silent),
+      parts: distinctNodesOf(silent),
+      seenAt: newestTimeOf(silent),
+      after: 2 * MINUTE,
+      subject,
+      over: `${subject} answers again`,
+      nature: 'wire',
+    };
+    if (silent.length === asked.length) {
+      const means = ['No node gets an answer to ping.'];
+      trouble = { ...trouble, severity: 'error', means, next: `check power and network of ${name}.` };
+    }
+    const lines = [`${subject} answers ${asked.length - silent.length} of ${countOf(asked.length, 'node')}.`];
+    return {
+      troubles: silent.length > 0 ? [trouble] : [],
+      proves: (key, about) => key === trouble.key && about.every((node) => distinctNodesOf(asked).includes(node)),
+      lines,
+      recovery,
+    };
+  });
+}

@@ -1,0 +1,129 @@
+import { slowPaceSeconds } from '../../../core/system-paces.ts';
+import type { SystemAdvice } from '../../../core/systems.ts';
+import { countOf } from '../../../core/text/format.ts';
+import { DAY } from '../../../core/time-units.ts';
+import { listFirstNames } from '../../detectors/guest-names.ts';
+import { describeUnreadNodes, lastGoodReadings, nodeQuestionEndpoint } from '../readings.ts';
+import type { MonitoredSystem, SystemAssessment, SystemContext, SystemQuery } from '../system.ts';
+import { type MonitoredPool, type PoolsMemory, readsEndpoint, record } from './memory.ts';
+import { describeScanProgress } from './status.ts';
+import { type PoolOnNode, poolStateWord, poolTroubleKey, poolTroubles } from './troubles.ts';
+
+/** Reports on ZFS pools, from what monitoring asks Proxmox anyway. Only the bays need SSH. */
+
+/** Debian scrubs on the second Sunday of each month, so at most 35 days apart, and a scrub may take some more. */
+const SCRUB_OVERDUE_DAYS = 45;
+
+const isUnhealthy = (pool: PoolOnNode) => poolStateWord(pool) !== 'ONLINE';
+const nameWithNode = ({ name, node }: PoolOnNode) => `${name} on ${node}`;
+
+function queries(memory: PoolsMemory, { world: { nodes, limits } }: SystemContext): SystemQuery[] {
+  const withAgent = new Set(limits.withAgent);
+  return Object.entries(memory.nodes).flatMap(([node, { good }]) => {
+    if (!good?.facts.length || !nodes[node]?.online) return [];
+    const unhealthy = good.facts.filter((pool) => isUnhealthy({ ...pool, node, at: good.at }));
+    const every = unhealthy.length > 0 ? slowPaceSeconds(limits.pace) : limits.pace.slow;
+    const endpoints: string[] = [];
+    if (withAgent.has(node)) endpoints.push(nodeQuestionEndpoint(node, 'disks'));
+    if (!withAgent.has(node) || memory.unlabelled[node]) endpoints.push(`/nodes/${node}/disks/list?skipsmart=1`);
+    for (const { name } of unhealthy) endpoints.push(`/nodes/${node}/disks/zfs/${encodeURIComponent(name)}`);
+    return endpoints.map((endpoint) => ({ endpoint, every }));
+  });
+}
+
+function summarizeState(
+  all: readonly PoolOnNode[],
+  unhealthy: readonly PoolOnNode[],
+  isPartlyUnknown: boolean,
+): string {
+  const [word, otherWord] = new Set(unhealthy.map(poolStateWord));
+  if (otherWord) return `${unhealthy.length} of ${all.length} NOT OK`;
+  if (word) return `${unhealthy.length} of ${all.length} ${word}`;
+  if (isPartlyUnknown) return 'partly unknown';
+  return `OK, ${countOf(all.length, 'pool')}`;
+}
+
+function assess(memory: PoolsMemory, context: SystemContext): SystemAssessment | undefined {
+  const all = lastGoodReadings(memory.nodes, context).flatMap(({ node, at, facts }) =>
+    facts.map((pool) => ({ ...pool, node, at })),
+  );
+  if (all.length === 0) return undefined;
+  const unhealthy = all.filter(isUnhealthy);
+  const healthy = all.filter((pool) => !isUnhealthy(pool));
+  const silent = all.filter(({ isUnread }) => isUnread).map(nameWithNode);
+  const unknown = describeUnreadNodes('Pools', memory.nodes, context);
+  if (silent.length > 0) unknown.push(`Disks and scrub of ${listFirstNames(silent, 3)}: no answer that could be read`);
+  return {
+    state: summarizeState(all, unhealthy, unknown.length > 0),
+    seenAt: Math.min(...all.map(({ at }) => at)),
+    troubles: unhealthy.flatMap((pool) => poolTroubles(pool, memory.labels, context.at)),
+    isHealthy: (key) => healthy.some((pool) => poolTroubleKey(pool) === key),
+    unknown,
+    lines: [...unhealthy, ...healthy].flatMap(scrubLines).slice(0, 6),
+    table: {
+      columns: ['Pool', 'State', 'Last scrub'],
+      rows: [...unhealthy, ...healthy].map((pool) => [
+        `${pool.node} ${pool.name}`,
+        poolStateWord(pool),
+        describeLastScrub(pool, context.at),
+      ]),
+    },
+    advice: scrubAdvice(all, context.at),
+    recovery: [
+      `ZFS pools: ${listFirstNames(all.map(nameWithNode), 8)}.`,
+      'After an outage: check zpool status -x on each node. Replace one disk at a time, found by its serial number.',
+    ],
+  };
+}
+
+const isNeverScrubbed = ({ status }: MonitoredPool) => status !== undefined && /^(none requested)?$/.test(status.scan);
+const isPaused = ({ status }: MonitoredPool) => status?.scan.startsWith('scrub paused') === true;
+const isClean = ({ status }: MonitoredPool) => status?.scrub?.errors === 0 && /^0B?$/.test(status.scrub.repaired);
+
+function describeLastScrub(pool: MonitoredPool, now: number): string {
+  const scrub = pool.status?.scrub;
+  if (isNeverScrubbed(pool) && !scrub) return 'never';
+  if (!scrub) return /^scrub (paused|canceled)/.exec(pool.status?.scan ?? '')?.[1] ?? 'unknown';
+  const days = Math.floor((now - scrub.at) / DAY);
+  const age = days < 1 ? '<1' : days;
+  const result = isClean(pool) ? 'OK' : 'ERRORS';
+  return `${age} d ago, ${result}`;
+}
+
+function scrubLines(pool: PoolOnNode): string[] {
+  const { scan = '', scrub } = pool.status ?? {};
+  const running = !isUnhealthy(pool) && describeScanProgress(scan);
+  if (running) return [`Pool ${nameWithNode(pool)}. ${running}`];
+  if (isPaused(pool)) return [`The scrub of ${nameWithNode(pool)} is paused.`];
+  if (!scrub || isClean(pool)) return [];
+  return [
+    `The last scrub of ${nameWithNode(pool)} repaired ${scrub.repaired}, and left ${countOf(scrub.errors, 'error')}.`,
+  ];
+}
+
+function scrubAdvice(pools: readonly PoolOnNode[], now: number): SystemAdvice[] {
+  const isOverdue = ({ status }: MonitoredPool) =>
+    now - (status?.scrub?.at ?? status?.unscrubbedSince ?? now) > SCRUB_OVERDUE_DAYS * DAY;
+  return pools
+    .filter(({ health, status }) => health === 'ONLINE' && !describeScanProgress(status?.scan ?? ''))
+    .filter((pool) => isNeverScrubbed(pool) || isOverdue(pool))
+    .map((pool) => {
+      const resumes = isPaused(pool) ? ', which goes on with the paused one' : '';
+      return {
+        key: `storage/zfs/${pool.node}/${pool.name}/scrub`,
+        says: `ZFS pool ${nameWithNode(pool)} had no scrub in the last ${SCRUB_OVERDUE_DAYS} days: damaged data would go unnoticed.`,
+        next: `run zpool scrub ${pool.name} on ${pool.node}${resumes}.`,
+      };
+    });
+}
+
+export const poolsSystem: MonitoredSystem<PoolsMemory> = {
+  system: 'storage',
+  title: 'ZFS',
+  kinds: { bad: 'zfs-degraded', ok: 'zfs-ok' },
+  initialMemory: { nodes: {}, labels: {}, unlabelled: {} },
+  queries,
+  readsEndpoint,
+  record,
+  assess,
+};

@@ -1,0 +1,130 @@
+import type { z } from 'zod';
+import type { Observation } from '../../core/news.ts';
+import { listFirstNames } from '../detectors/guest-names.ts';
+import type { SystemContext, SystemQuery } from './system.ts';
+
+/** Keeps what each node last answered to one question of the verb `system.facts`. */
+
+/**
+ * The status that an observation gets for each kind of answer. `refused`: the node's program is too old, or may not.
+ */
+export const NODE_ANSWER_STATUS = {
+  ok: 200,
+  absent: 404,
+  refused: 403,
+  failed: 500,
+  hangs: 504,
+  unreachable: 0,
+} as const;
+
+export const nodeQuestionEndpoint = (node: string, question: string): string => `ssh:${node}/${question}`;
+
+export function parseNodeQuestion(endpoint: string): { readonly node: string; readonly question: string } | undefined {
+  const [, node, question] = /^ssh:([A-Za-z0-9][\w.-]*)\/([a-z]+)$/.exec(endpoint) ?? [];
+  return node && question ? { node, question } : undefined;
+}
+/** The node of an endpoint that is known to be a question to a node's program. */
+export function askedNodeOf(endpoint: string): string {
+  const question = parseNodeQuestion(endpoint);
+  if (!question) throw new Error(`${endpoint} is no question to a node`);
+  return question.node;
+}
+
+export const UNKNOWN_FORM = 'its answer has a form that Bascule does not know';
+
+export interface LastReading<T> {
+  /** The last answer that could be read. There is none where the node has no such thing. */
+  readonly good?: { readonly at: number; readonly facts: T };
+  /** The failures since that answer. */
+  readonly failed?: { readonly since: number; readonly at: number; readonly status: number; readonly why: string };
+}
+
+/** By node. */
+export type ReadingsByNode<T> = Record<string, LastReading<T>>;
+
+/** An answer counts only if `schema` holds for all of it. */
+export function nextReading<T>(
+  before: LastReading<T> | undefined,
+  schema: z.ZodType<T>,
+  { status, data, error, at }: Observation,
+): LastReading<T> {
+  const facts = status === 200 ? schema.safeParse(data).data : undefined;
+  if (facts !== undefined) return { good: { at, facts } };
+  const why = error?.slice(0, 200) ?? UNKNOWN_FORM;
+  return { ...before, failed: { since: before?.failed?.since ?? at, at, status, why } };
+}
+
+/**
+ * Records the answer of a node's program, which may say that it has no such thing. Returns the facts if they were read.
+ */
+export function recordNodeReading<T>(
+  readings: ReadingsByNode<T>,
+  schema: z.ZodType<T>,
+  observation: Observation,
+): T | undefined {
+  const node = askedNodeOf(observation.endpoint);
+  const reading =
+    observation.status === NODE_ANSWER_STATUS.absent ? {} : nextReading(readings[node], schema, observation);
+  readings[node] = reading;
+  return reading.failed ? undefined : reading.good?.facts;
+}
+
+/** Every node that is online is asked, but only seldom if it has no such thing or refuses. */
+export function queryEachNode(
+  question: string,
+  readings: ReadingsByNode<unknown>,
+  { world }: SystemContext,
+  every = world.limits.pace.systems,
+): SystemQuery[] {
+  const { nodes, limits } = world;
+  const seldom = Math.max(every, limits.pace.health);
+  return limits.withAgent
+    .filter((node) => nodes[node]?.online)
+    .map((node) => ({
+      endpoint: nodeQuestionEndpoint(node, question),
+      every: isAbsentOrRefused(readings[node]) ? seldom : every,
+    }));
+}
+
+function isAbsentOrRefused(reading: LastReading<unknown> | undefined): boolean {
+  if (!reading) return false;
+  if (reading.failed) return reading.failed.status === NODE_ANSWER_STATUS.refused;
+  return !reading.good;
+}
+
+/** A node that has left the cluster takes its troubles along. While no node is known, all readings count. */
+function readingsOfMembers<T>(
+  readings: ReadingsByNode<T>,
+  { world: { nodes } }: SystemContext,
+): [string, LastReading<T>][] {
+  const all = Object.entries(readings).sort(([a], [b]) => (a < b ? -1 : 1));
+  const members = all.filter(([node]) => nodes[node]);
+  if (members.length > 0 || all.length === 0) return members;
+  return Object.keys(nodes).length > 0 ? members : all;
+}
+
+/** The last good answer of each node, however old. */
+export function lastGoodReadings<T>(
+  readings: ReadingsByNode<T>,
+  context: SystemContext,
+): { node: string; at: number; facts: T }[] {
+  return readingsOfMembers(readings, context).flatMap(([node, { good }]) => (good ? [{ node, ...good }] : []));
+}
+
+/** Says what could not be read, with a line for each reason: `Bonds of ovh2, ovh3: it hangs`. */
+export function describeUnreadNodes(
+  label: string,
+  readings: ReadingsByNode<unknown>,
+  context: SystemContext,
+): string[] {
+  const byReason = Map.groupBy(readingsOfMembers(readings, context), ([node, { good, failed }]) => {
+    if (good && context.world.nodes[node]?.online === false) return 'the node is unreachable';
+    return failed?.why;
+  });
+  const lines: string[] = [];
+  for (const [reason, group] of byReason) {
+    const nodes = group.map(([node]) => node);
+    if (reason !== undefined) lines.push(`${label} of ${listFirstNames(nodes, 3)}: ${reason}`);
+  }
+  return lines;
+}

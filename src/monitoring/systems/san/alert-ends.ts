@@ -1,0 +1,76 @@
+import { DAY } from '../../../core/time-units.ts';
+import { listFirstNames } from '../../detectors/guest-names.ts';
+import type { AffectedByKey } from '../affected.ts';
+import type { SystemAssessment } from '../system.ts';
+import { isThinPoolActive, type ThinPool, thinPoolKey, thinPoolName, type VolumeGroup, volumeGroupKey } from './lvm.ts';
+import { SAN_FORGOTTEN_AFTER, type SanMemory } from './memory.ts';
+import type { NodeSanPaths, SanConnection } from './paths.ts';
+
+/** Says whether a trouble that is gone was fixed, or only went out of sight. */
+
+interface SanLayout {
+  readonly paths: readonly NodeSanPaths[];
+  readonly groups: readonly VolumeGroup[];
+  readonly pools: readonly ThinPool[];
+}
+
+/** `why` has the words for an end without proof, where more is known than that it is gone. */
+type AlertEnd = { readonly isHealthy: boolean; readonly why?: string };
+
+/** `ending` has the subjects of the troubles that have just gone, by key. */
+export function sanAlertEnds(
+  ending: Readonly<Record<string, string>>,
+  concerned: AffectedByKey,
+  layout: SanLayout,
+  memory: SanMemory,
+): Required<Pick<SystemAssessment, 'isHealthy' | 'ended'>> {
+  const forgotten = memory.forgetful.splice(0).flatMap((node) => [`san/${node}/paths`, `san/${node}/volumes`]);
+  const resolved = new Set<string>();
+  const ended: Record<string, string> = {};
+  for (const [key, subject] of Object.entries(ending)) {
+    if (forgotten.includes(key)) {
+      ended[key] = `${subject}: what is gone for ${SAN_FORGOTTEN_AFTER / DAY} days counts as removed`;
+      continue;
+    }
+    const end = endOf(key, concerned[key] ?? [], layout, memory);
+    if (end.isHealthy) resolved.add(key);
+    if (end.why) ended[key] = end.why;
+  }
+  return { isHealthy: (key) => resolved.has(key), ended };
+}
+
+function endOf(
+  key: string,
+  about: readonly string[],
+  { paths, groups, pools }: SanLayout,
+  memory: SanMemory,
+): AlertEnd {
+  const owner = key.slice(0, key.lastIndexOf('/'));
+  const matter = key.slice(owner.length + 1);
+  const pool = pools.find((candidate) => thinPoolKey(candidate) === owner);
+  if (pool) return poolEnd(pool, matter);
+  const group = groups.find((candidate) => volumeGroupKey(candidate) === owner);
+  if (group) return { isHealthy: matter === 'space' || about.every((node) => group.nodes.includes(node)) };
+  const node = owner.slice('san/'.length);
+  if (matter === 'volumes') return { isHealthy: seesAll(node, about, memory) };
+  if (matter !== 'paths' && matter !== 'cut-off') return { isHealthy: false };
+  const { volumes = [], targets = [] } = paths.find((candidate) => candidate.node === node) ?? {};
+  return pathsEnd(node, about, [...volumes, ...targets]);
+}
+
+function poolEnd(pool: ThinPool, matter: string): AlertEnd {
+  if (!isThinPoolActive(pool)) return { isHealthy: false, why: `Thin pool ${thinPoolName(pool)}, which is not active` };
+  return { isHealthy: matter !== 'stopped' || pool.health === '-' };
+}
+
+function seesAll(node: string, uuids: readonly string[], { multipath, lvm }: SanMemory): boolean {
+  const listed = [...(multipath[node]?.good?.facts.maps ?? []), ...(lvm[node]?.good?.facts.groups ?? [])];
+  return listed.length > 0 && uuids.every((uuid) => listed.some((candidate) => candidate.uuid === uuid));
+}
+
+/** A node that boots while the SAN is dead lists no failed path: it lists nothing. */
+function pathsEnd(node: string, names: readonly string[], listed: readonly SanConnection[]): AlertEnd {
+  const gone = names.filter((name) => !listed.some((candidate) => candidate.name === name));
+  if (gone.length === 0) return { isHealthy: listed.length > 0 };
+  return { isHealthy: false, why: `${listFirstNames(gone, 3)} on ${node}: removed, or cut off from the SAN` };
+}

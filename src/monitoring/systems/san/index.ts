@@ -1,0 +1,83 @@
+import { slowPaceSeconds } from '../../../core/system-paces.ts';
+import { accumulateAffected, type TroubleWithAffected } from '../affected.ts';
+import { askedNodeOf, describeUnreadNodes, NODE_ANSWER_STATUS, queryEachNode } from '../readings.ts';
+import type { DetectedTrouble, MonitoredSystem, SystemAssessment, SystemContext, SystemQuery } from '../system.ts';
+import { keepOpenBesideWorse } from '../worsened.ts';
+import { sanAlertEnds } from './alert-ends.ts';
+import { isThinPoolActive, lvmLayoutOf, lvmTroubles, thinPoolName } from './lvm.ts';
+import { readsEndpoint, record, type SanMemory } from './memory.ts';
+import { sanPathsOf, sanPathTroubles } from './paths.ts';
+import { sanReport, summarizeSanState } from './report.ts';
+import { missingSanVolumeTroubles } from './volumes.ts';
+
+/** Monitors iSCSI, multipath and LVM. Without SSH only thin pools can be seen. */
+
+function queries(memory: SanMemory, context: SystemContext): SystemQuery[] {
+  const { nodes, limits } = context.world;
+  const withAgent = new Set(
+    limits.withAgent.filter((node) => memory.iscsi[node]?.failed?.status !== NODE_ANSWER_STATUS.refused),
+  );
+  // LVM reads every volume, and freezes with one that has no path.
+  const mayAskLvm = (node: string) => withAgent.has(node) && !memory.standing[`san/${node}/cut-off`];
+  const lvmQueries = queryEachNode('lvm', memory.lvm, context, slowPaceSeconds(limits.pace));
+  return [
+    ...queryEachNode('multipath', memory.multipath, context),
+    ...queryEachNode('iscsi', memory.iscsi, context),
+    ...lvmQueries.filter(({ endpoint }) => mayAskLvm(askedNodeOf(endpoint))),
+    ...Object.entries(memory.storages)
+      .filter(([node]) => !withAgent.has(node) && nodes[node]?.online)
+      .filter(([node, storages]) => storages.some(({ thin }) => thin) || memory.lvm[node]?.good?.facts.thin.length)
+      .map(([node]) => ({ endpoint: `/nodes/${node}/disks/lvmthin`, every: limits.pace.health })),
+  ];
+}
+
+function assess(memory: SanMemory, context: SystemContext): SystemAssessment | undefined {
+  const layout = { paths: sanPathsOf(memory, context), ...lvmLayoutOf(memory, context) };
+  const troublesOfPaths = layout.paths.flatMap((paths) => sanPathTroubles(paths, memory));
+  const cutOff = new Set(troublesOfPaths.filter(({ nature }) => nature === 'data').flatMap(({ nodes = [] }) => nodes));
+  const troubles = [
+    ...troublesOfPaths,
+    ...missingSanVolumeTroubles(memory, context, cutOff),
+    ...lvmTroubles(layout, memory, context),
+  ];
+  troubles.push(...keepOutgrownOpen(memory, troubles));
+  const { standing, concerned = {} } = memory;
+  memory.standing = Object.fromEntries(troubles.map(({ key, subject }) => [key, subject]));
+  memory.concerned = accumulateAffected(concerned, troubles);
+  const ending = Object.fromEntries(Object.entries(standing).filter(([key]) => !memory.standing[key]));
+  const ends = sanAlertEnds(ending, concerned, layout, memory);
+  const times = (layout.paths.length > 0 ? layout.paths : [...layout.groups, ...layout.pools]).map(({ at }) => at);
+  const hangs = Object.values(memory.lvm).some(({ failed }) => failed?.status === NODE_ANSWER_STATUS.hangs);
+  if (times.length + troubles.length === 0 && !hangs) return undefined;
+  const unknown = [
+    ...describeUnreadNodes('Paths', memory.multipath, context),
+    ...describeUnreadNodes('iSCSI sessions', memory.iscsi, context),
+    ...describeUnreadNodes('LVM', memory.lvm, context),
+    ...layout.pools
+      .filter((pool) => !isThinPoolActive(pool))
+      .map((pool) => `Thin pool ${thinPoolName(pool)}: not active, or failed`),
+  ];
+  const state = summarizeSanState(layout, troubles, unknown.length === 0);
+  return { state, seenAt: Math.min(context.at, ...times), troubles, ...ends, unknown, ...sanReport(layout) };
+}
+
+/** A warning that has turned into something graver stays open beside it. */
+function keepOutgrownOpen({ standing }: SanMemory, troubles: readonly DetectedTrouble[]): TroubleWithAffected[] {
+  const current = new Map(troubles.map((trouble) => [trouble.key, trouble]));
+  return Object.keys(standing).flatMap((key) => {
+    const worse = current.get(key.replace(/\/paths$/, '/cut-off').replace(/\/(meta)?data$/, '/stopped'));
+    if (worse && !current.has(key)) return { ...keepOpenBesideWorse(key, worse), about: [] };
+    return [];
+  });
+}
+
+export const sanSystem: MonitoredSystem<SanMemory> = {
+  system: 'san',
+  title: 'SAN',
+  kinds: { bad: 'san-trouble', ok: 'san-ok' },
+  initialMemory: { multipath: {}, iscsi: {}, lvm: {}, had: {}, storages: {}, levels: {}, standing: {}, forgetful: [] },
+  queries,
+  readsEndpoint,
+  record,
+  assess,
+};

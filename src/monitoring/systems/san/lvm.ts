@@ -1,0 +1,190 @@
+import { countOf, formatBytes } from '../../../core/text/format.ts';
+import { listFirstNames } from '../../detectors/guest-names.ts';
+import { lastGoodReadings } from '../readings.ts';
+import type { DetectedTrouble, SystemContext } from '../system.ts';
+import type { LvmFacts, SanMemory } from './memory.ts';
+import { SWITCH_REBOOT_TIME } from './paths.ts';
+
+/**
+ * Checks volume groups and thin pools before they fill. What the alert about full storages covers is only shown here.
+ */
+
+/** These are percentages. LVM's own monitor warns from 80 on, too. */
+const FULL_FROM = { warning: 80, critical: 95 } as const;
+
+type OnNode<T> = T & { readonly node: string; readonly at: number; readonly isStorage: boolean };
+export type ThinPool = OnNode<LvmFacts['thin'][number]>;
+export type VolumeGroup = OnNode<LvmFacts['groups'][number]> & { readonly nodes: string[]; readonly partial: string[] };
+
+export function lvmLayoutOf(memory: SanMemory, context: SystemContext): { groups: VolumeGroup[]; pools: ThinPool[] } {
+  const answers = lastGoodReadings(memory.lvm, context);
+  // The list of storages does not name their groups or pools, but has their sizes to the byte.
+  const collect = <T extends { size: number }>(thin: boolean, pick: (facts: LvmFacts) => T[]): OnNode<T>[] =>
+    answers.flatMap(({ node, at, facts }) =>
+      pick(facts).map((item) => {
+        const storages = memory.storages[node] ?? [];
+        const isStorage = storages.some((storage) => storage.thin === thin && storage.size === item.size);
+        return { ...item, node, at, isStorage };
+      }),
+    );
+  const views = collect(false, (facts) => facts.groups);
+  const groups = [...Map.groupBy(views, ({ uuid }) => uuid).values()].map((sameGroup) => ({
+    ...sameGroup.reduce((a, b) => (b.at > a.at ? b : a)),
+    isStorage: sameGroup.some(({ isStorage }) => isStorage),
+    nodes: sameGroup.map(({ node }) => node),
+    partial: sameGroup.filter(({ missing }) => missing > 0).map(({ node }) => node),
+  }));
+  return {
+    // The installer gives nearly all of a node's own group away: that one is full by design.
+    groups: groups.filter(
+      (group) =>
+        group.nodes.length > 1 ||
+        group.isStorage ||
+        group.partial.length > 0 ||
+        memory.standing[`${volumeGroupKey(group)}/disks`],
+    ),
+    pools: collect(true, (facts) => facts.thin),
+  };
+}
+
+export const volumeGroupUsedPercent = ({ size: total, free }: VolumeGroup): number =>
+  total > 0 ? 100 - (100 * free) / total : 0;
+
+export const thinPoolKey = ({ node, group, name }: ThinPool): string => `san/${node}/thin/${group}/${name}`;
+export const thinPoolName = ({ node, group, name }: ThinPool): string => `${group}/${name} on ${node}`;
+
+/** A pool that is not active, or has failed, has no figures. */
+export const isThinPoolActive = ({ data }: ThinPool): boolean => data !== undefined;
+
+type LevelOf = (key: string, used: number) => keyof typeof FULL_FROM | undefined;
+
+export function lvmTroubles(
+  space: ReturnType<typeof lvmLayoutOf>,
+  memory: SanMemory,
+  { world }: SystemContext,
+): DetectedTrouble[] {
+  const before = memory.levels;
+  memory.levels = {};
+  const levelOf: LevelOf = (key, used) => {
+    const level = (['critical', 'warning'] as const).find((candidate) => {
+      const wasReached = before[key] === candidate || before[key] === 'critical';
+      const slack = wasReached ? 100 * world.limits.hysteresis : 0;
+      return used >= FULL_FROM[candidate] - slack;
+    });
+    if (level) memory.levels[key] = level;
+    return level;
+  };
+  return [
+    ...space.groups.flatMap((group) => [...incompleteGroupTroubles(group), ...fullGroupTroubles(group, levelOf)]),
+    ...space.pools.flatMap((pool) => [
+      ...stoppedPoolTroubles(pool),
+      ...fullPoolTroubles(pool, 'data', levelOf),
+      ...fullPoolTroubles(pool, 'metadata', levelOf),
+    ]),
+  ];
+}
+
+/** The key holds the uuid, since each node has a group called pve. */
+export const volumeGroupKey = ({ name, uuid }: VolumeGroup): string => `san/group/${name}-${uuid.slice(0, 6)}`;
+
+function incompleteGroupTroubles(group: VolumeGroup): DetectedTrouble[] {
+  const { name, partial, at } = group;
+  if (partial.length === 0) return [];
+  return [
+    {
+      key: `${volumeGroupKey(group)}/disks`,
+      severity: 'error',
+      nature: 'data',
+      title: `Volume group INCOMPLETE: ${name} on ${listFirstNames(partial, 3)}`,
+      means: [
+        `A disk of it is missing on ${countOf(partial.length, 'node')}. What lies only on that disk cannot be used.`,
+      ],
+      next: 'find the missing disk and bring it back. Do not remove it from the group.',
+      commands: ['pvs'],
+      nodes: partial,
+      parts: partial,
+      seenAt: at,
+      after: SWITCH_REBOOT_TIME / 2,
+      subject: `Volume group ${name}`,
+      over: `Volume group ${name} misses no disk any more`,
+    },
+  ];
+}
+
+function fullGroupTroubles(group: VolumeGroup, levelOf: LevelOf): DetectedTrouble[] {
+  const { name, nodes, free, at, isStorage } = group;
+  const key = `${volumeGroupKey(group)}/space`;
+  if (!(isStorage || nodes.length > 1) || !levelOf(key, volumeGroupUsedPercent(group))) return [];
+  const where = nodes.length === 1 ? `${name} on ${group.node}` : name;
+  return [
+    {
+      key,
+      severity: 'warning',
+      title: `Volume group nearly FULL: ${where}`,
+      means: [
+        `${formatBytes(free)} of ${formatBytes(group.size)} are free. Guests keep running; new or larger disks may not fit.`,
+      ],
+      next: 'remove unused disks, or add a volume to the group.',
+      nodes,
+      seenAt: at,
+      after: isStorage ? 'shown' : 0,
+      subject: `Volume group ${name}`,
+      over: `Volume group ${name} is no longer nearly full`,
+    },
+  ];
+}
+
+/** What the ninth letter of `lv_attr` means (lvs(8)). */
+const STOPPED_MEANINGS: Readonly<Record<string, string>> = {
+  D: 'It has no space left for data.',
+  M: 'Its metadata is read-only.',
+  F: 'It has failed.',
+};
+
+function stoppedPoolTroubles(thinPool: ThinPool): DetectedTrouble[] {
+  const { node, health, at } = thinPool;
+  if (!Object.hasOwn(STOPPED_MEANINGS, health)) return [];
+  const pool = thinPoolName(thinPool);
+  return [
+    {
+      key: `${thinPoolKey(thinPool)}/stopped`,
+      severity: 'critical',
+      nature: 'data',
+      title: `Thin pool STOPPED: ${pool}`,
+      means: [`${STOPPED_MEANINGS[health] ?? 'It has stopped.'} Guests on it cannot write new data.`],
+      next: health === 'D' ? 'make it larger with lvextend.' : 'stop its guests, then repair it as man lvmthin says.',
+      commands: ['lvs -a'],
+      nodes: [node],
+      seenAt: at,
+      after: 0,
+      subject: `Thin pool ${pool}`,
+      over: `Thin pool ${pool} is no longer stopped`,
+    },
+  ];
+}
+
+function fullPoolTroubles(thinPool: ThinPool, part: 'data' | 'metadata', levelOf: LevelOf): DetectedTrouble[] {
+  const { node, at, health, isStorage, [part]: used = 0 } = thinPool;
+  const key = `${thinPoolKey(thinPool)}/${part}`;
+  const severity = levelOf(key, used);
+  if (!severity) return [];
+  const pool = thinPoolName(thinPool);
+  const isData = part === 'data';
+  const caveat = isData ? '' : ', even if Proxmox shows free space';
+  const command = isData ? 'lvextend' : 'lvextend --poolmetadatasize';
+  return [
+    {
+      key,
+      severity,
+      title: `Thin pool ${part} nearly FULL: ${pool}`,
+      means: [`${Math.floor(used)} % used. At 100 % its guests cannot write${caveat}.`],
+      next: `delete old snapshots, or make it larger with ${command}.`,
+      nodes: [node],
+      seenAt: at,
+      after: (isData && isStorage) || Object.hasOwn(STOPPED_MEANINGS, health) ? 'shown' : 0,
+      subject: `Thin pool ${pool}`,
+      over: `Thin pool ${pool}: its ${part} is no longer nearly full`,
+      facts: { percent: used },
+    },
+  ];
+}

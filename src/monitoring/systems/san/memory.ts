@@ -1,0 +1,153 @@
+import { z } from 'zod';
+import type { Observation } from '../../../core/news.ts';
+import { num } from '../../../core/pve/answers/fields.ts';
+import { WEEK } from '../../../core/time-units.ts';
+import { pathWithoutQuery, strictName, strictText } from '../../detectors/read-answers.ts';
+import { storageRows } from '../../detectors/resources.ts';
+import type { AffectedByKey } from '../affected.ts';
+import {
+  askedNodeOf,
+  nodeQuestionEndpoint,
+  parseNodeQuestion,
+  type ReadingsByNode,
+  recordNodeReading,
+} from '../readings.ts';
+
+/** Keeps what the nodes say of their SAN, and what they had before: a path that the kernel removed is in no list. */
+
+const path = z
+  .object({ dev: strictText, kernel: z.enum(['active', 'failed', 'undef']), check: strictText })
+  // A ghost is the passive half of an array, and takes over when needed.
+  .transform(({ dev, kernel, check }) => ({ dev, up: kernel === 'active' && !/faulty|shaky|timeout/.test(check) }));
+const multipath = z.object({
+  maps: z.array(z.object({ name: strictName, uuid: strictName, queueing: strictText, paths: z.array(path) })),
+});
+const iscsi = z.object({
+  sessions: z.array(
+    z.object({ target: strictName, portal: strictName, state: z.enum(['LOGGED_IN', 'FAILED', 'FREE']) }),
+  ),
+});
+const lvm = z.object({
+  groups: z.array(
+    z.object({ name: strictName, uuid: strictName, size: num, free: num, missing: num, autoactivated: num }),
+  ),
+  thin: z.array(
+    z.object({
+      group: strictName,
+      name: strictName,
+      size: num,
+      health: strictText,
+      data: num.optional(),
+      metadata: num.optional(),
+    }),
+  ),
+});
+export type LvmFacts = z.output<typeof lvm>;
+export type MultipathFacts = z.output<typeof multipath>;
+
+const lvmOfApi = z
+  .array(z.object({ vg: strictName, lv: strictName, lv_size: num, used: num, metadata_size: num, metadata_used: num }))
+  .transform(
+    (pools): LvmFacts => ({
+      groups: [],
+      thin: pools.map(({ vg, lv, lv_size, used, metadata_size, metadata_used }) => {
+        const pool: LvmFacts['thin'][number] = { group: vg, name: lv, size: lv_size, health: '-' };
+        // Proxmox gives zeros for a pool that is not active or has failed. A working one always uses some metadata.
+        if (metadata_used > 0 && lv_size > 0) pool.data = (100 * used) / lv_size;
+        if (metadata_used > 0 && metadata_size > 0) pool.metadata = (100 * metadata_used) / metadata_size;
+        return pool;
+      }),
+    }),
+  );
+
+/** How many ways led to a volume or a target, and when there were last so many. */
+export type PeakWayCounts = Record<string, { readonly ways: number; readonly at: number }>;
+
+export interface SanMemory {
+  readonly multipath: ReadingsByNode<MultipathFacts>;
+  readonly iscsi: ReadingsByNode<z.output<typeof iscsi>>;
+  readonly lvm: ReadingsByNode<LvmFacts>;
+  /** The paths that it had, by node and then by the uuid of a volume or group, or by target. */
+  readonly had: Record<string, PeakWayCounts>;
+  /** By node, its storages on LVM. */
+  storages: Record<string, { readonly thin: boolean; readonly size: number }[]>;
+  /** By key, how grave a filling was at the last assessment. */
+  levels: Record<string, 'warning' | 'critical'>;
+  /** By key, the subjects of the troubles of the last assessment. */
+  standing: Record<string, string>;
+  /** By key, what the alert has been about. */
+  concerned?: AffectedByKey;
+  /** The nodes of which a missing path or volume was forgotten since the last assessment. */
+  forgetful: string[];
+}
+
+/** What is gone without a trace for this long counts as removed on purpose. */
+export const SAN_FORGOTTEN_AFTER = WEEK;
+
+const THIN_POOLS_PATH = /^\/nodes\/([A-Za-z0-9][\w.-]*)\/disks\/lvmthin$/;
+
+export const readsEndpoint = (endpoint: string): boolean =>
+  pathWithoutQuery(endpoint) === '/cluster/resources' ||
+  THIN_POOLS_PATH.test(pathWithoutQuery(endpoint)) ||
+  ['multipath', 'iscsi', 'lvm'].includes(parseNodeQuestion(endpoint)?.question ?? '');
+
+export function record(memory: SanMemory, observation: Observation): void {
+  const { node, question } = parseNodeQuestion(observation.endpoint) ?? {};
+  const apiNode = THIN_POOLS_PATH.exec(pathWithoutQuery(observation.endpoint))?.[1];
+  if (node) trackWayCounts(memory, node, recordAndCountWays(memory, question, observation), observation.at);
+  else if (apiNode) recordLvm(memory, lvmOfApi, { ...observation, endpoint: nodeQuestionEndpoint(apiNode, 'lvm') });
+  else recordStorages(memory, observation.data);
+}
+
+/** A repair begins by deactivating the pool, and LVM then no longer says that it has failed. */
+function recordLvm(memory: SanMemory, schema: z.ZodType<LvmFacts>, observation: Observation): LvmFacts | undefined {
+  const before = memory.lvm[askedNodeOf(observation.endpoint)]?.good?.facts.thin ?? [];
+  const facts = recordNodeReading(memory.lvm, schema, observation);
+  for (const pool of facts?.thin ?? []) {
+    if (pool.data !== undefined || pool.health !== '-') continue;
+    pool.health = before.find(({ group, name }) => group === pool.group && name === pool.name)?.health ?? '-';
+  }
+  return facts;
+}
+
+/** Records the answer, and returns how many ways lead to each volume, group or target in it. */
+function recordAndCountWays(
+  memory: SanMemory,
+  question: string | undefined,
+  observation: Observation,
+): [string, number][] {
+  if (question === 'lvm') return recordLvm(memory, lvm, observation)?.groups.map(({ uuid }) => [uuid, 1]) ?? [];
+  if (question === 'multipath')
+    return (
+      recordNodeReading(memory.multipath, multipath, observation)?.maps.map(({ uuid, paths }) => [
+        uuid,
+        paths.length,
+      ]) ?? []
+    );
+  const targets = Map.groupBy(
+    recordNodeReading(memory.iscsi, iscsi, observation)?.sessions ?? [],
+    ({ target }) => target,
+  );
+  return [...targets].map(([target, sessions]) => [target, sessions.length]);
+}
+
+function trackWayCounts(memory: SanMemory, node: string, now: readonly [string, number][], at: number): void {
+  const had = new Map(
+    Object.entries(memory.had[node] ?? {}).filter(([, entry]) => at - entry.at < SAN_FORGOTTEN_AFTER),
+  );
+  if (had.size < Object.keys(memory.had[node] ?? {}).length) memory.forgetful.push(node);
+  for (const [id, ways] of now) if (ways >= (had.get(id)?.ways ?? 0)) had.set(id, { ways, at });
+  if (had.size > 0) memory.had[node] = Object.fromEntries(had);
+  else delete memory.had[node];
+}
+
+function recordStorages(memory: SanMemory, data: unknown): void {
+  const storages = storageRows(data);
+  if (storages.length === 0) return;
+  memory.storages = {};
+  for (const { node, plugintype, maxdisk = 0 } of storages) {
+    if (!plugintype?.startsWith('lvm')) continue;
+    memory.storages[node] ??= [];
+    memory.storages[node].push({ thin: plugintype === 'lvmthin', size: maxdisk });
+  }
+}

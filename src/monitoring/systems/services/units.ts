@@ -1,0 +1,168 @@
+import { z } from 'zod';
+import type { DetectorWorld, Observation } from '../../../core/news.ts';
+import { MAX_CONTAINERS_PER_NODE, MAX_UNITS_PER_CONTAINER } from '../../../core/systemd-units.ts';
+import { MINUTE } from '../../../core/time-units.ts';
+import { vmidAndName } from '../../detectors/guest-names.ts';
+import { guestRows } from '../../detectors/resources.ts';
+import { tagIgnoringCheck } from '../../detectors/settings-by-tag.ts';
+import {
+  askedNodeOf,
+  NODE_ANSWER_STATUS,
+  nextReading,
+  nodeQuestionEndpoint,
+  type ReadingsByNode,
+} from '../readings.ts';
+import type { SystemContext, SystemQuery } from '../system.ts';
+import {
+  configuredUnitsOf,
+  containerNameOf,
+  containersWithConfiguredUnits,
+  isGuestRemoved,
+  type ListedGuest,
+} from './configured.ts';
+import { isUnitFault, type MonitoredUnit, systemdUnitFacts, trackUnit } from './unit-state.ts';
+
+/** Asks about the services in containers, and remembers the answers. Times are epoch seconds. */
+
+export interface ContainerUnitsMemory {
+  /** Whether each node answers. What it says is kept by container, since those move. */
+  readonly asked: ReadingsByNode<true>;
+  /** By vmid. */
+  readonly containers: Record<string, MonitoredContainer>;
+}
+
+export interface MonitoredContainer {
+  /** The node that last answered for it. */
+  node: string;
+  /** By name. */
+  readonly units: Record<string, MonitoredUnit>;
+  /** Why its last answer showed nothing. */
+  why?: string;
+  startedAt?: number;
+  stoppedAt?: number;
+}
+
+const answerSchema = z.object({
+  containers: z.array(
+    z.union([
+      z.object({ vmid: z.int(), state: z.literal('ok'), facts: z.array(systemdUnitFacts) }),
+      z.object({ vmid: z.int(), state: z.enum(['absent', 'hangs', 'failed', 'refused']), why: z.string() }),
+    ]),
+  ),
+});
+
+/** How long a container may take to start its services, and to come back when it is rebooted. */
+const CONTAINER_START_TIME = 3 * MINUTE;
+
+export const containerUnitKey = (vmid: number | string, unit: string): string => `services/${vmid}/${unit}`;
+
+const isMoving = ({ lock, hastate }: ListedGuest): boolean =>
+  lock === 'migrate' || /^(migrate|relocate)$/.test(hastate ?? '');
+
+/** Under the lock of a backup a container may run for hours, so it is asked then too. */
+export const canAskContainer = (guest: ListedGuest): boolean => guest.status === 'running' && !isMoving(guest);
+
+export function containerUnitQueries({ asked }: ContainerUnitsMemory, { world }: SystemContext): SystemQuery[] {
+  const { pace, withAgent } = world.limits;
+  const running = containersWithConfiguredUnits(world).filter(({ guest }) => canAskContainer(guest));
+  return [...Map.groupBy(running, ({ guest }) => guest.node)]
+    .filter(([node]) => world.nodes[node]?.online && withAgent.includes(node))
+    .map(([node, all]) => ({
+      endpoint: nodeQuestionEndpoint(node, 'ctunits'),
+      every:
+        asked[node]?.failed?.status === NODE_ANSWER_STATUS.refused ? Math.max(pace.systems, pace.health) : pace.systems,
+      fields: {
+        containers: all
+          .slice(0, MAX_CONTAINERS_PER_NODE)
+          .map(({ guest, units }) => ({ vmid: guest.vmid, units: units.slice(0, MAX_UNITS_PER_CONTAINER) })),
+      },
+    }));
+}
+
+export function recordContainerUnits(
+  { asked, containers }: ContainerUnitsMemory,
+  observation: Observation,
+  { at, world }: SystemContext,
+): void {
+  const node = askedNodeOf(observation.endpoint);
+  const { good, failed } = nextReading(undefined, answerSchema, observation);
+  if (good) asked[node] = { good: { at, facts: true } };
+  else asked[node] = { ...asked[node], failed };
+  for (const answer of good?.facts.containers ?? []) {
+    const guest = world.guests[answer.vmid];
+    // It was stopped, frozen or moved while the question was on its way.
+    if (answer.state === 'absent' || (guest && (guest.node !== node || !canAskContainer(guest)))) continue;
+    const container = containers[answer.vmid] ?? { node, units: {} };
+    containers[answer.vmid] = container;
+    container.node = node;
+    if (answer.state === 'ok') container.why = undefined;
+    else container.why = answer.why.slice(0, 200);
+    if (answer.state === 'ok') recordUnits(container, answer.facts, at);
+  }
+}
+
+function recordUnits(
+  { units, startedAt }: MonitoredContainer,
+  all: readonly z.output<typeof systemdUnitFacts>[],
+  at: number,
+): void {
+  const isStarting = startedAt !== undefined && at >= startedAt && at - startedAt < CONTAINER_START_TIME;
+  for (const facts of all) {
+    const before = Object.hasOwn(units, facts.name) ? units[facts.name] : undefined;
+    const unit = trackUnit(before, facts, at);
+    if (!isStarting || !isUnitFault(unit.state)) units[facts.name] = unit;
+  }
+}
+
+/** A reboot between two polls shows only in the uptime. */
+export function recordContainerUptimes({ containers }: ContainerUnitsMemory, { data, at }: Observation): void {
+  if (Object.keys(containers).length === 0) return;
+  for (const { vmid, status, uptime } of guestRows(data)) {
+    const container = containers[vmid];
+    if (!container) continue;
+    if (status === 'stopped') container.stoppedAt ??= at;
+    else container.stoppedAt = undefined;
+    if (uptime && uptime < CONTAINER_START_TIME) container.startedAt = at - uptime;
+    else container.startedAt = undefined;
+  }
+}
+
+/** Forgets the services that are no longer to be seen. It returns why, by the keys of their troubles. */
+export function forgetUnseenUnits(
+  { asked, containers }: ContainerUnitsMemory,
+  context: SystemContext,
+): Record<string, string> {
+  const { world } = context;
+  const ended: Record<string, string> = {};
+  for (const [id, container] of Object.entries(containers)) {
+    const vmid = Number(id);
+    const configured = unitsToMonitor(vmid, container, world);
+    const whyContainerUnseen = whyUnseen(vmid, container, context);
+    for (const unit of Object.keys(container.units)) {
+      if (whyContainerUnseen === undefined && configured.includes(unit)) continue;
+      const why = whyContainerUnseen ?? 'the config no longer names it';
+      ended[containerUnitKey(vmid, unit)] = `${unit} in ${vmidAndName(containerNameOf(vmid, world))}: ${why}`;
+      delete container.units[unit];
+    }
+    if (whyContainerUnseen !== undefined || configured.length === 0) delete containers[id];
+  }
+  const used = new Set(containersWithConfiguredUnits(world).map(({ guest }) => guest.node));
+  for (const node in asked) if (world.limits.systems.services && !used.has(node)) delete asked[node];
+  return ended;
+}
+
+/** A replay without a config assesses what its recording holds. */
+function unitsToMonitor(vmid: number, { units }: MonitoredContainer, world: DetectorWorld): string[] {
+  const guest = world.guests[vmid];
+  if (guest && world.limits.systems.services) return configuredUnitsOf(guest, world);
+  return Object.keys(units);
+}
+
+function whyUnseen(vmid: number, { stoppedAt }: MonitoredContainer, { at, world }: SystemContext): string | undefined {
+  const guest = world.guests[vmid];
+  if (!guest) return isGuestRemoved(vmid, world) ? 'the container was removed' : undefined;
+  const tag = tagIgnoringCheck('services', vmid, world);
+  if (tag) return `the container has the tag ${tag}`;
+  const isOff = stoppedAt !== undefined && at - stoppedAt >= CONTAINER_START_TIME && !isMoving(guest);
+  return isOff ? 'the container is stopped' : undefined;
+}

@@ -1,0 +1,124 @@
+import { z } from 'zod';
+import type { Observation } from '../../../core/news.ts';
+import { MINUTE } from '../../../core/time-units.ts';
+import { type MonitoredBackupJob, readMonitoredBackupJobs } from '../../detectors/backups/jobs.ts';
+import { pathWithoutQuery, strictName, strictText } from '../../detectors/read-answers.ts';
+import { storageRows } from '../../detectors/resources.ts';
+import type { AffectedByKey } from '../affected.ts';
+import { lastGoodReadings, parseNodeQuestion, type ReadingsByNode, recordNodeReading } from '../readings.ts';
+import type { SystemContext } from '../system.ts';
+import type { PastAbsence } from '../usual-absence.ts';
+
+/** Keeps each share as its nodes see it: by their own answer where there is one, else by what Proxmox lists. */
+
+const mount = z.object({
+  path: strictName,
+  source: strictText,
+  state: z.enum(['ok', 'hangs', 'stale', 'failed', 'unmounted']),
+  why: strictText.optional(),
+  soft: z.boolean(),
+  storages: z.array(strictName),
+  /** Directory storages on it without `is_mountpoint`. */
+  unguarded: z.array(strictName),
+  guests: z.array(z.number()),
+});
+const answer = z.object({ mounts: z.array(mount) });
+export type ShareMount = z.output<typeof mount>;
+
+export interface SharesMemory {
+  readonly nodes: ReadingsByNode<z.output<typeof answer>>;
+  /** The shares that Proxmox lists, each with the nodes on which it is available and those on which it is not. */
+  listed: { readonly storage: string; readonly ok: string[]; readonly away: string[] }[];
+  listedAt: number;
+  jobs: MonitoredBackupJob[];
+  /**
+   * By key, the shares that were in trouble at the last assessment. `hadNoDisks`: its alert began while no running
+   * guest had a disk on it. `isOffline`: the detector of storages that are away reported it first.
+   */
+  troubled: Record<
+    string,
+    { readonly name: string; readonly since: number; hadNoDisks?: boolean; isOffline?: boolean }
+  >;
+  concerned?: AffectedByKey;
+  /** By key: when it was last away, and came back. */
+  readonly absences: Record<string, PastAbsence>;
+}
+
+export interface NodeViewOfShare {
+  readonly node: string;
+  readonly at: number;
+  readonly isOk: boolean;
+  /** It is undefined where only Proxmox reports on it. */
+  readonly mount?: ShareMount;
+}
+
+export interface MonitoredShare {
+  /** The name of its storage, or its path where it is no storage. */
+  readonly name: string;
+  readonly source?: string;
+  readonly storages: readonly string[];
+  readonly views: readonly NodeViewOfShare[];
+}
+
+export const readsEndpoint = (endpoint: string): boolean =>
+  ['/cluster/resources', '/cluster/backup'].includes(pathWithoutQuery(endpoint)) ||
+  parseNodeQuestion(endpoint)?.question === 'shares';
+
+export function record(memory: SharesMemory, observation: Observation): void {
+  const { endpoint, data, status, at } = observation;
+  if (parseNodeQuestion(endpoint)) {
+    recordNodeReading(memory.nodes, answer, observation);
+    return;
+  }
+  if (status !== 200 || !Array.isArray(data)) return;
+  if (pathWithoutQuery(endpoint) === '/cluster/backup') {
+    memory.jobs = readMonitoredBackupJobs(data).filter(({ enabled }) => enabled);
+    return;
+  }
+  if (storageRows(data).length === 0) return;
+  const shares = storageRows(data).filter(({ plugintype }) => plugintype === 'nfs' || plugintype === 'cifs');
+  memory.listedAt = at;
+  memory.listed = [...Map.groupBy(shares, ({ storage }) => storage)].map(([storage, rows]) => ({
+    storage,
+    ok: rows.filter((row) => row.status === 'available').map(({ node }) => node),
+    away: rows.filter((row) => row.status !== 'available').map(({ node }) => node),
+  }));
+}
+
+const shareNameOf = ({ path, storages }: ShareMount) => /^\/mnt\/pve\/([^/]+)$/.exec(path)?.[1] ?? storages[0] ?? path;
+
+export function listMonitoredShares(memory: SharesMemory, context: SystemContext): MonitoredShare[] {
+  const { nodes, trouble } = context.world;
+  const isUp = (node: string) => nodes[node]?.online !== false && !(node in trouble);
+  const viewsByShare = new Map<string, Map<string, NodeViewOfShare>>();
+  const viewsOf = (share: string) => {
+    const views = viewsByShare.get(share) ?? new Map<string, NodeViewOfShare>();
+    viewsByShare.set(share, views);
+    return views;
+  };
+  for (const { storage, ok, away } of memory.listed) {
+    const views = viewsOf(storage);
+    for (const node of ok.filter(isUp)) views.set(node, { node, at: memory.listedAt, isOk: true });
+    for (const node of away.filter(isUp)) views.set(node, { node, at: memory.listedAt, isOk: false });
+  }
+  for (const { node, at, facts } of lastGoodReadings(memory.nodes, context)) {
+    const isOld = !isUp(node) || memory.nodes[node]?.failed !== undefined;
+    for (const mounted of facts.mounts) {
+      const views = viewsOf(shareNameOf(mounted));
+      const isOk = mounted.state === 'ok';
+      // Proxmox knows better than an old answer, but only once its own figures are newer than that.
+      const listed = views.get(node);
+      const isOutdated = isOld && (isOk || (listed?.isOk && listed.at - at > LISTED_FOR));
+      const confirmedAt = isOld && listed?.isOk === false ? listed.at : at;
+      if (!isOutdated) views.set(node, { node, at: confirmedAt, isOk, mount: mounted });
+    }
+  }
+  return [...viewsByShare.keys()].sort().map((share) => {
+    const views = [...viewsOf(share).values()].sort((a, b) => (a.node < b.node ? -1 : 1));
+    const storages = [...new Set(views.flatMap((view) => view.mount?.storages ?? share))];
+    return { name: share, source: views.find((view) => view.mount)?.mount?.source, storages, views };
+  });
+}
+
+/** Proxmox goes on listing a dead storage as available for five minutes. One more is added. */
+const LISTED_FOR = 6 * MINUTE;

@@ -1,0 +1,159 @@
+import type { DetectorWorld } from '../../../core/news.ts';
+import { formatAge } from '../../../core/text/format.ts';
+import { DAY, HOUR, MINUTE } from '../../../core/time-units.ts';
+import type { MonitoredBackupJob } from '../../detectors/backups/jobs.ts';
+import { listFirstNames } from '../../detectors/guest-names.ts';
+import type { DetectedTrouble, SystemContext } from '../system.ts';
+import { isUsualAbsence } from '../usual-absence.ts';
+import type { MonitoredShare, NodeViewOfShare, SharesMemory } from './memory.ts';
+
+/** Says of a share that does not work whether it is the server or the node, and who needs it. */
+
+export const shareTroubleKey = (name: string): string => `storage/share/${name.replace(/^\//, '')}`;
+
+/** Whether a share's own alert reports on this storage, sooner and better than the list of storages could. */
+export const isPostedAsShare = (storage: string, { systems }: DetectorWorld): boolean =>
+  systems.some(
+    ({ title, troubles }) =>
+      title === 'Shares' && troubles.some(({ key }) => `${key}/`.startsWith(`${shareTroubleKey(storage)}/`)),
+  );
+
+const STATE_WORDS = {
+  hangs: 'HANGS',
+  stale: 'STALE',
+  failed: 'FAILS',
+  unmounted: 'NOT MOUNTED',
+  away: 'NOT AVAILABLE',
+};
+type State = keyof typeof STATE_WORDS;
+
+const worstState = (views: readonly NodeViewOfShare[]): State =>
+  (Object.keys(STATE_WORDS) as State[]).find((state) => views.some(({ mount }) => mount?.state === state)) ?? 'away';
+
+export function shareStateWord({ views }: MonitoredShare): string {
+  if (views.length === 0) return 'unknown';
+  if (views.every(({ isOk }) => isOk)) return 'OK';
+  return STATE_WORDS[worstState(views)];
+}
+
+type ScheduledJob = MonitoredBackupJob & { readonly nextRun: number };
+
+/** Lists the jobs that write to the share within a day, the next first. */
+export const backupJobsDueOnShare = (
+  { storages }: MonitoredShare,
+  jobs: readonly MonitoredBackupJob[],
+  at: number,
+): ScheduledJob[] =>
+  jobs
+    .filter((job): job is ScheduledJob => job.nextRun !== undefined)
+    .filter(({ storage, nextRun }) => storages.includes(storage) && nextRun - at <= DAY)
+    .sort((a, b) => a.nextRun - b.nextRun);
+
+export const describeNextRun = ({ nextRun = 0 }: MonitoredBackupJob, at: number): string =>
+  nextRun > at ? `in ${formatAge(nextRun - at)}` : 'now';
+
+function whoNeedsShare(
+  share: MonitoredShare,
+  broken: readonly NodeViewOfShare[],
+  jobs: readonly MonitoredBackupJob[],
+  { at, world }: SystemContext,
+) {
+  const nodes = new Set(broken.map(({ node }) => node));
+  const guestsThere = Object.values(world.guests).filter(({ node }) => nodes.has(node));
+  const withDisks = new Set(broken.flatMap(({ mount }) => mount?.guests ?? []));
+  const due = backupJobsDueOnShare(share, jobs, at).flatMap((job) => {
+    const named = new Set(job.all ? job.exclude : job.vmids);
+    const guests = guestsThere
+      .filter(({ node }) => !job.node || job.node === node)
+      .filter(({ vmid, pool }) => (job.pool ? job.pool === pool : named.has(vmid) !== job.all));
+    return guests.length > 0 ? [{ job, guests }] : [];
+  });
+  return {
+    // A mount that hangs stops pvestatd too, and the state of the guests is then unknown.
+    running: guestsThere.filter(({ vmid, status }) => withDisks.has(vmid) && status !== 'stopped'),
+    job: due[0]?.job,
+    saved: [...new Set(due.flatMap(({ guests }) => guests))],
+  };
+}
+
+function diagnose({ source, views }: MonitoredShare, state: State, where: string): { says: string; next: string } {
+  const [, cifsServer, nfsServer] = /^\/\/([^/]+)|^(.+?):\//.exec(source ?? '') ?? [];
+  const host = cifsServer ?? nfsServer;
+  const server = host ? `server ${host}` : 'its server';
+  if (state === 'stale')
+    return { says: `The export on ${server} has changed.`, next: `unmount it on ${where}, and mount it again.` };
+  const workingNodes = views.filter(({ isOk }) => isOk).map(({ node }) => node);
+  if (workingNodes.length > 0)
+    return {
+      says: `It works on ${listFirstNames(workingNodes, 3)}, so the server runs.`,
+      next: `check the network and the access from ${where} to ${server}.`,
+    };
+  const next = `check ${server} and the network to it.`;
+  if (views.length > 1) return { says: 'No node can use it: most likely it is the server.', next };
+  return { says: 'No other node tells if the server runs.', next };
+}
+
+export function shareTroubles(
+  share: MonitoredShare,
+  { jobs, troubled, absences }: SharesMemory,
+  context: SystemContext,
+): DetectedTrouble[] {
+  const { name, views } = share;
+  const broken = views.filter(({ isOk }) => !isOk);
+  if (broken.length === 0) return [];
+  const state = worstState(broken);
+  const nodes = broken.map(({ node }) => node);
+  const isEverywhere = broken.length > 1 && broken.length === views.length;
+  const where = isEverywhere ? 'every node' : listFirstNames(nodes, 3);
+  // That Proxmox still lists it for a node proves nothing: its figures are up to five minutes old.
+  const witnesses = views.filter(({ isOk, mount }) => !isOk || mount || state === 'away');
+  const { says, next } = diagnose({ ...share, views: witnesses }, state, where);
+  const { running, job, saved } = whoNeedsShare(share, broken, jobs, context);
+  const doGuestsHang = running.length > 0;
+  const absence = absences[shareTroubleKey(name)];
+  const since = troubled[shareTroubleKey(name)]?.since;
+  const isUsualPause = !doGuestsHang && absence && since !== undefined && isUsualAbsence(absence, since, context.at);
+  const why = broken.find(({ mount }) => mount?.why)?.mount?.why;
+
+  const means: string[] = [];
+  if (doGuestsHang) means.push('Running guests cannot read or write their disks on it.');
+  means.push(why ? `${why}. ${says}` : says);
+  if (isUsualPause) means.push('It was away at this hour before, and came back.');
+  if (job) means.push(`Backup job ${job.id} needs it ${describeNextRun(job, context.at)}.`);
+
+  let key = doGuestsHang ? `${shareTroubleKey(name)}/disks` : shareTroubleKey(name);
+  if (state === 'away') key = `storage/${name}`;
+  let severity: DetectedTrouble['severity'] = isEverywhere ? 'error' : 'warning';
+  if (doGuestsHang) severity = 'critical';
+  return [
+    {
+      key,
+      severity,
+      nature: doGuestsHang ? 'data' : 'wire',
+      title: `Share “${name}” ${STATE_WORDS[state]} on ${where}`,
+      means,
+      guests: doGuestsHang ? { says: 'Disks on it', all: running } : job && { says: 'Backups at risk', all: saved },
+      next,
+      nodes,
+      parts: nodes,
+      seenAt: Math.max(...broken.map(({ at }) => at)),
+      after: isUsualPause ? 'shown' : waitBeforePosting(state, job, context),
+      subject: `Share ${name}`,
+      over: `Share ${name} works again`,
+      facts: { storage: name, nodes, everywhere: isEverywhere },
+    },
+  ];
+}
+
+function waitBeforePosting(
+  state: State,
+  job: ScheduledJob | undefined,
+  { at, world }: SystemContext,
+): DetectedTrouble['after'] {
+  if (state === 'away') return 'shown';
+  const isUrgent = job !== undefined && job.nextRun - at <= HOUR;
+  const secondMiss = world.limits.pace.systems * 0.75;
+  // A node that has just started mounts its shares a little later.
+  if (state === 'unmounted') return isUrgent ? secondMiss : 3 * MINUTE;
+  return isUrgent ? 0 : secondMiss;
+}

@@ -1,0 +1,95 @@
+import type { Observation } from '../../../core/news.ts';
+import { pathWithoutQuery } from '../../detectors/read-answers.ts';
+import { parseNodeQuestion } from '../readings.ts';
+import type { MonitoredSystem, SystemAssessment, SystemContext } from '../system.ts';
+import { readSpaceHolders } from './holders.ts';
+import { initialMemory, type SpaceMemory } from './memory.ts';
+import { queries, ZFS_STORAGES_ENDPOINT } from './queries.ts';
+import { forgetGuestSpaces, recordContainerRootDisks, recordContainerVolumes } from './record-containers.ts';
+import {
+  recordDatastoreLevels,
+  recordNodeRootDisks,
+  recordPoolLevels,
+  recordPoolsOfStorages,
+  recordStorageLevels,
+} from './record-storages.ts';
+import { GUEST_FSINFO_PATH, recordGuestAgentAnswer, recordGuestAgentsOfNode } from './record-vms.ts';
+import { describeSpaceGaps, spaceTable } from './report.ts';
+import { listSpaceMembers } from './shared-spaces.ts';
+import { spaceTroublesAndEnds } from './troubles.ts';
+
+/** Monitors everything that can fill up: storages, ZFS pools, the root disks of nodes and the disks of guests. */
+
+export const CLUSTER_RESOURCES_PATH = '/cluster/resources';
+export const DATASTORE_USAGE_PATH = '/status/datastore-usage';
+const POOL_LIST_PATH = /^\/nodes\/([A-Za-z0-9][\w.-]*)\/disks\/zfs$/;
+const QUESTIONS = ['volumes', 'filesystems', 'holders'];
+
+function readsEndpoint(endpoint: string): boolean {
+  const path = pathWithoutQuery(endpoint);
+  if (
+    [CLUSTER_RESOURCES_PATH, DATASTORE_USAGE_PATH, pathWithoutQuery(ZFS_STORAGES_ENDPOINT)].includes(path) ||
+    POOL_LIST_PATH.test(path) ||
+    GUEST_FSINFO_PATH.test(path)
+  )
+    return true;
+  return QUESTIONS.includes(parseNodeQuestion(endpoint)?.question ?? '');
+}
+
+function record(memory: SpaceMemory, observation: Observation, context: SystemContext): void {
+  const path = pathWithoutQuery(observation.endpoint);
+  const asked = parseNodeQuestion(observation.endpoint);
+  const vmid = GUEST_FSINFO_PATH.exec(path)?.[1];
+  if (vmid) recordGuestAgentAnswer(memory, Number(vmid), observation, context);
+  else if (asked?.question === 'volumes') recordContainerVolumes(memory, observation, context);
+  else if (asked?.question === 'filesystems') recordGuestAgentsOfNode(memory, observation, context);
+  else if (asked) memory.holders[asked.node] = readSpaceHolders(observation);
+  else if (observation.status === 200 && Array.isArray(observation.data))
+    recordList(memory, observation, observation.data, context);
+}
+
+function recordList(
+  memory: SpaceMemory,
+  observation: Observation,
+  list: readonly unknown[],
+  context: SystemContext,
+): void {
+  const path = pathWithoutQuery(observation.endpoint);
+  const node = POOL_LIST_PATH.exec(path)?.[1];
+  if (node) recordPoolLevels(memory, node, list, context);
+  else if (path === DATASTORE_USAGE_PATH) recordDatastoreLevels(memory, observation, context);
+  else if (path !== CLUSTER_RESOURCES_PATH) recordPoolsOfStorages(memory, list);
+  else if (list.length > 0) {
+    memory.seenAt = context.at;
+    recordStorageLevels(memory, observation, context);
+    recordNodeRootDisks(memory, observation, context);
+    recordContainerRootDisks(memory, observation, context);
+    forgetGuestSpaces(memory, context);
+  }
+}
+
+function assess(memory: SpaceMemory, context: SystemContext): SystemAssessment | undefined {
+  const members = listSpaceMembers(memory);
+  const table = spaceTable(members, memory, context);
+  if (!table?.rows.length && Object.keys(memory.told).length === 0) return undefined;
+  const found = spaceTroublesAndEnds(members, memory, context);
+  const full = found.troubles.length;
+  return {
+    ...found,
+    ...describeSpaceGaps(memory, context),
+    state: full === 0 ? 'OK' : `${full} SHORT of space`,
+    seenAt: memory.seenAt ?? context.at,
+    table,
+  };
+}
+
+export const spaceSystem: MonitoredSystem<SpaceMemory> = {
+  system: 'space',
+  title: 'Space',
+  kinds: { bad: 'disk-full', ok: 'disk-ok' },
+  initialMemory,
+  queries,
+  readsEndpoint,
+  record,
+  assess,
+};

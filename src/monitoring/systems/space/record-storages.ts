@@ -1,0 +1,125 @@
+import { z } from 'zod';
+import type { Observation } from '../../../core/news.ts';
+import { maybe, num } from '../../../core/pve/answers/fields.ts';
+import { StorageConfigRow } from '../../../core/pve/answers/storage.ts';
+import { readableRows, strictName } from '../../detectors/read-answers.ts';
+import {
+  groupSharedStorages,
+  listsAllResourcesOf,
+  nodeRows,
+  onlineStateByNode,
+  type StorageRow,
+  storageRows,
+} from '../../detectors/resources.ts';
+import type { SystemContext } from '../system.ts';
+import { updateGauge } from './gauge.ts';
+import type { FillLevel } from './history.ts';
+import type { SpaceMemory } from './memory.ts';
+import { diskFillRule, storageFillRule } from './rules.ts';
+
+/** Records storages, datastores, ZFS pools and the root disks of nodes from the answers of Proxmox. */
+
+/** Proxmox says 0 where it does not know. */
+export function fillLevelFrom(at: number, used: number | undefined, total: number | undefined): FillLevel | undefined {
+  if (!used || !total || used < 0 || total < 0) return undefined;
+  return { at, used: Math.min(used, total), total };
+}
+
+const isOnBackupServer = (id: string): boolean => id.startsWith('pbs:');
+
+export function recordStorageLevels(
+  memory: SpaceMemory,
+  { data, endpoint }: Observation,
+  context: SystemContext,
+): void {
+  const listed = groupSharedStorages(storageRows(data));
+  const online = onlineStateByNode(data);
+  for (const [id, group] of listed) {
+    const row = group.find(({ status, maxdisk = 0 }) => status === 'available' && maxdisk > 0);
+    if (row) recordStorage(memory, id, row, context);
+    const gauge = memory.storages[id];
+    if (!gauge) continue;
+    delete gauge.isMissed;
+    gauge.isAway = group.some(({ node, status }) => status !== 'available' && online[node] !== false) || undefined;
+  }
+  if (!listsAllResourcesOf(endpoint, 'storage')) return;
+  const hasServers = context.world.limits.systems.hasPbs !== false;
+  forgetUnlisted(memory, (id) => listed.has(id) || (isOnBackupServer(id) && hasServers));
+}
+
+function recordStorage(memory: SpaceMemory, id: string, row: StorageRow, { at, world }: SystemContext): void {
+  const { storage, node, shared, plugintype = '', content, disk, maxdisk } = row;
+  // A storage that says it is available may really be empty.
+  if (disk === undefined || disk < 0 || !maxdisk) return;
+  const rule = storageFillRule(world, content.includes('backup'));
+  const gauge = updateGauge(memory.storages[id], { at, used: disk, total: maxdisk }, rule);
+  memory.storages[id] = Object.assign(gauge, { storage, node: shared ? undefined : node, type: plugintype, content });
+}
+
+/** One list without it is not enough: a node whose pvestatd restarts leaves rows out. */
+function forgetUnlisted({ storages }: SpaceMemory, isListed: (id: string) => boolean): void {
+  for (const [id, storage] of Object.entries(storages)) {
+    if (isListed(id)) continue;
+    if (storage.isMissed) delete storages[id];
+    else storage.isMissed = true;
+  }
+}
+
+const datastore = z.object({ store: strictName, used: maybe(num), total: maybe(num), error: maybe(strictName) });
+
+export function recordDatastoreLevels(memory: SpaceMemory, { data, via }: Observation, context: SystemContext): void {
+  const listed = new Map(readableRows(datastore, data).map((row) => [`${via}/${row.store}`, row]));
+  for (const [id, { used, total = 0, error }] of listed) {
+    const row = { type: 'storage', storage: id, node: via, status: 'available', shared: true } as const;
+    if (!error && total > 0)
+      recordStorage(memory, id, { ...row, content: 'backup', disk: used, maxdisk: total }, context);
+    delete memory.storages[id]?.isMissed;
+  }
+  forgetUnlisted(memory, (id) => listed.has(id) || !id.startsWith(`${via}/`));
+}
+
+export function recordNodeRootDisks(
+  memory: SpaceMemory,
+  { data, endpoint }: Observation,
+  { at, world }: SystemContext,
+): void {
+  const listed = nodeRows(data);
+  const rule = diskFillRule(world);
+  for (const { node, status, disk, maxdisk } of listed) {
+    if (status !== 'online') continue;
+    const level = fillLevelFrom(at, disk, maxdisk);
+    if (level) memory.roots[node] = updateGauge(memory.roots[node], level, rule);
+  }
+  if (listed.length === 0 || !listsAllResourcesOf(endpoint, 'node')) return;
+  const members = new Set(listed.map(({ node }) => node));
+  for (const byNode of [memory.roots, memory.pools, memory.holders, memory.volumes])
+    for (const node of Object.keys(byNode)) if (!members.has(node)) delete byNode[node];
+}
+
+const pool = z.object({ name: strictName.regex(/^[A-Za-z][\w.: -]*$/), size: maybe(num), alloc: maybe(num) });
+
+/** A pool that is faulted is listed without numbers, and keeps those that it had. */
+export function recordPoolLevels(
+  memory: SpaceMemory,
+  node: string,
+  data: readonly unknown[],
+  { at, world }: SystemContext,
+): void {
+  const before = new Map(Object.entries(memory.pools[node] ?? {}));
+  const listed = readableRows(pool, data);
+  const gauges = new Map(listed.length < data.length ? before : []);
+  for (const { name: poolName, alloc, size } of listed) {
+    const level = fillLevelFrom(at, alloc, size);
+    const gauge = level
+      ? updateGauge(before.get(poolName), level, storageFillRule(world, false))
+      : before.get(poolName);
+    if (gauge) gauges.set(poolName, gauge);
+  }
+  memory.pools[node] = Object.fromEntries(gauges);
+}
+
+export function recordPoolsOfStorages(memory: SpaceMemory, data: unknown): void {
+  memory.poolOf = {};
+  for (const { storage, type, pool: dataset } of readableRows(StorageConfigRow, data))
+    if (type === 'zfspool' && dataset) memory.poolOf[storage] = dataset.replace(/\/.*/s, '');
+}

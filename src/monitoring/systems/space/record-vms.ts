@@ -1,0 +1,114 @@
+import { z } from 'zod';
+import type { Observation } from '../../../core/news.ts';
+import { maybe, num, orElse } from '../../../core/pve/answers/fields.ts';
+import { readableRows, strictName, strictText } from '../../detectors/read-answers.ts';
+import { tagIgnoringCheck } from '../../detectors/settings-by-tag.ts';
+import { askedNodeOf, NODE_ANSWER_STATUS } from '../readings.ts';
+import type { SystemContext } from '../system.ts';
+import { updateGauge } from './gauge.ts';
+import { type GuestAgentResult, type SpaceMemory, trackGuestSpace } from './memory.ts';
+import { fillLevelFrom } from './record-storages.ts';
+import { diskFillRule } from './rules.ts';
+
+/**
+ * Records the file systems of VMs, as their guest agents report them. Root in the VM can make its agent say anything.
+ */
+
+export const GUEST_FSINFO_PATH = /^\/nodes\/[^/]+\/qemu\/(\d+)\/agent\/get-fsinfo$/;
+
+const fileSystem = z.object({
+  name: orElse(strictText, ''),
+  mountpoint: strictName,
+  type: orElse(strictText, ''),
+  'used-bytes': maybe(num),
+  'total-bytes': maybe(num),
+  disk: maybe(z.array(z.object({ serial: maybe(strictText) }))),
+});
+type FileSystem = z.output<typeof fileSystem>;
+
+/** The agent does not say what is read-only. These types always are, and so are always full, or they are no disks. */
+const NO_DISK =
+  /^(squashfs|iso9660|udf|cdfs|cd9660|erofs|cramfs|romfs|overlay|(dev)?tmpfs|devfs|nfs4?|cifs|fuse\..*)$/i;
+/** Windows also lists its recovery partitions, which are full by design and have no drive letter. */
+const MOUNTED = /^(\/|[A-Za-z]:)/;
+
+const MAX_READ = 1000;
+const MAX_KEPT = 16;
+const LONGEST_PATH = 80;
+
+/**
+ * Gives one entry for each device, under the shortest of its paths. The data sets of a ZFS pool share their free space.
+ */
+function devicesOf(listed: readonly FileSystem[]) {
+  const disks = listed
+    .filter(({ type, mountpoint }) => !NO_DISK.test(type) && MOUNTED.test(mountpoint))
+    .sort((a, b) => a.mountpoint.length - b.mountpoint.length || (a.mountpoint < b.mountpoint ? -1 : 1));
+  const deviceOf = (mount: FileSystem) =>
+    (mount.type === 'zfs' ? mount.name.split('/')[0] : mount.name) || mount.mountpoint;
+  return [...Map.groupBy(disks, deviceOf).values()].slice(0, MAX_KEPT).map((mounts) => {
+    // No group of groupBy is empty.
+    const { mountpoint, disk = [], 'used-bytes': ownUsed = 0, 'total-bytes': total = 0 } = mounts[0]!;
+    const dataSets = new Map(mounts.map((mount) => [mount.name, mount['used-bytes'] ?? 0]));
+    const used = dataSets.size > 1 ? [...dataSets.values()].reduce((sum, bytes) => sum + bytes) : ownUsed;
+    return {
+      path: mountpoint.replace(/\p{C}/gu, '?').slice(0, LONGEST_PATH),
+      // QEMU makes the serial number of a SCSI disk from its name in the config.
+      volume: disk.length === 1 ? /drive-(scsi\d{1,2})$/.exec(disk[0]!.serial ?? '')?.[1] : undefined,
+      used,
+      total: total > 0 ? used + total - ownUsed : 0,
+    };
+  });
+}
+
+/** Returns whether the answer could be read. What is listed without sizes keeps those that it had. */
+function recordFileSystems(memory: SpaceMemory, vmid: number, result: unknown, { at, world }: SystemContext): boolean {
+  const devices = devicesOf(readableRows(fileSystem, Array.isArray(result) ? result.slice(0, MAX_READ) : []));
+  if (!devices.some(({ used, total }) => fillLevelFrom(at, used, total))) return false;
+  const { disks } = trackGuestSpace(memory, vmid);
+  for (const key of Object.keys(disks)) if (!devices.some(({ path }) => key === `fs:${path}`)) delete disks[key];
+  for (const { path, volume, used, total } of devices) {
+    const level = fillLevelFrom(at, used, total);
+    if (level)
+      disks[`fs:${path}`] = { ...updateGauge(disks[`fs:${path}`], level, diskFillRule(world, vmid)), path, volume };
+  }
+  return true;
+}
+
+export function recordGuestAgentAnswer(
+  memory: SpaceMemory,
+  vmid: number,
+  { status, data, error = '' }: Observation,
+  context: SystemContext,
+): void {
+  if (tagIgnoringCheck('space', vmid, context.world)) return;
+  const result = status === 200 ? (data as { result?: unknown } | null | undefined)?.result : undefined;
+  const state = recordFileSystems(memory, vmid, result, context) ? 'ok' : failureOf(status, error);
+  trackGuestSpace(memory, vmid).byApi = { at: context.at, state };
+}
+
+function failureOf(status: number, error: string): GuestAgentResult['state'] {
+  if (status === 403) return 'refused';
+  if (/no qemu guest agent configured/i.test(error)) return 'none';
+  return 'silent';
+}
+
+const nodeAnswer = z.object({
+  vms: z.array(
+    z.object({ vmid: z.int(), state: z.enum(['ok', 'none', 'silent', 'refused']), result: z.unknown().optional() }),
+  ),
+});
+
+export function recordGuestAgentsOfNode(memory: SpaceMemory, observation: Observation, context: SystemContext): void {
+  const { at, world } = context;
+  const answer = observation.status === 200 ? nodeAnswer.safeParse(observation.data).data : undefined;
+  for (const { vmid, state, result } of answer?.vms ?? []) {
+    if (tagIgnoringCheck('space', vmid, world)) continue;
+    const isUnread = state === 'ok' && !recordFileSystems(memory, vmid, result, context);
+    trackGuestSpace(memory, vmid).byNode = { at, state: isUnread ? 'silent' : state };
+  }
+  if (answer) return;
+  const node = askedNodeOf(observation.endpoint);
+  const state = observation.status === NODE_ANSWER_STATUS.refused ? 'refused' : 'silent';
+  for (const [vmid, space] of Object.entries(memory.guests))
+    if (space.byApi?.state === 'refused' && world.guests[Number(vmid)]?.node === node) space.byNode = { at, state };
+}

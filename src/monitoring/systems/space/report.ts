@@ -1,0 +1,110 @@
+import { countOf, formatBytes } from '../../../core/text/format.ts';
+import { vmidAndName } from '../../detectors/guest-names.ts';
+import { type GuestMarked, type MarkedReportParts, markForGuest } from '../guest-marks.ts';
+import { describeUnreadNodes, NODE_ANSWER_STATUS } from '../readings.ts';
+import type { SystemContext } from '../system.ts';
+import type { SpaceGauge } from './gauge.ts';
+import { guestDiskName, measuredGuestDisk } from './guest-trouble.ts';
+import { fillFraction, freeBytesOf } from './history.ts';
+import type { GuestAgentResult, GuestSpace, SpaceMemory } from './memory.ts';
+import { fullestFirst, type SpaceMember } from './shared-spaces.ts';
+import { fillPercentText } from './words.ts';
+
+/** Words what `system show space` says: the fullest first, and what cannot be seen. */
+
+const MAX_ROWS = 40;
+
+interface Row {
+  readonly gauge: SpaceGauge;
+  readonly name: () => string;
+  readonly vmid?: number;
+}
+
+function memberName({ is, name, node }: SpaceMember): string {
+  if (is === 'root') return `${name} root disk`;
+  return [node, is === 'pool' ? `pool ${name}` : name].filter(Boolean).join(' ');
+}
+
+export function spaceTable(
+  members: readonly SpaceMember[],
+  memory: SpaceMemory,
+  { world }: SystemContext,
+): MarkedReportParts['table'] {
+  let rows: Row[] = [];
+  let lowestFillShown = 0;
+  // Sorting ten thousand disks at every poll would hold everything else up.
+  const add = (gauge: SpaceGauge, name: () => string, vmid?: number) => {
+    rows.push({ gauge, name, vmid });
+    if (rows.length < 2 * MAX_ROWS) return;
+    rows = rows.sort(fullestFirst).slice(0, MAX_ROWS);
+    lowestFillShown = Math.min(...rows.map((row) => fillFraction(row.gauge)));
+  };
+  const mayShow = (gauge: SpaceGauge) =>
+    gauge.alarm !== undefined || fillFraction(gauge) > lowestFillShown || rows.length < MAX_ROWS;
+  for (const member of members) if (mayShow(member.gauge)) add(member.gauge, () => memberName(member));
+  for (const [key, { disks }] of Object.entries(memory.guests)) {
+    const vmid = Number(key);
+    for (const [id, gauge] of Object.entries(disks))
+      if (mayShow(gauge)) add(gauge, () => guestDiskName(measuredGuestDisk(vmid, id, memory, world)), vmid);
+  }
+  return {
+    columns: ['Disk', 'Full', 'Free'],
+    rows: rows
+      .sort(fullestFirst)
+      .slice(0, MAX_ROWS)
+      .map(({ gauge, name, vmid }) =>
+        markForGuest(vmid, [name(), fillPercentText(gauge), formatBytes(freeBytesOf(gauge))]),
+      ),
+  };
+}
+
+function stateOfAgent({ byApi, byNode }: GuestSpace): GuestAgentResult['state'] | undefined {
+  if (byApi?.state === 'refused') return (byNode ?? byApi).state;
+  return byApi?.state;
+}
+
+const MAX_NAMED = 5;
+
+/** A VM that never had an agent is no news. One whose agent has fallen silent is unknown. */
+export function describeSpaceGaps(
+  memory: SpaceMemory,
+  context: SystemContext,
+): Pick<MarkedReportParts, 'lines' | 'unknown'> {
+  const { guests, limits } = context.world;
+  const silent: GuestMarked<string>[] = [];
+  const withoutAgent: GuestMarked<string>[] = [];
+  let isRefused = false;
+  for (const [key, space] of Object.entries(memory.guests)) {
+    const state = stateOfAgent(space);
+    const guest = guests[Number(key)];
+    if (state === undefined || state === 'ok' || guest?.status !== 'running') continue;
+    isRefused ||= state === 'refused';
+    const wasSeen = Object.keys(space.disks).length > 0;
+    if (wasSeen && silent.length < MAX_NAMED)
+      silent.push(markForGuest(guest.vmid, `Disks of ${vmidAndName(guest)}: its guest agent does not answer`));
+    if (!wasSeen && state !== 'refused' && withoutAgent.length < MAX_NAMED)
+      withoutAgent.push(
+        markForGuest(guest.vmid, `Not seen: the disks of ${vmidAndName(guest)}, which has no guest agent running.`),
+      );
+  }
+  const { tooOld = [], others = [] } = Object.groupBy(Object.entries(memory.volumes), ([, { failed }]) =>
+    failed?.status === NODE_ANSWER_STATUS.refused ? 'tooOld' : 'others',
+  );
+  const away = Object.values(memory.storages).filter(({ isAway, at }) => isAway && at < (memory.seenAt ?? at));
+
+  const unknown: GuestMarked<string>[] = [];
+  if (away[0]) unknown.push(`${countOf(away.length, 'storage')}, such as ${away[0].storage}: not available`);
+  unknown.push(...describeUnreadNodes('Mount points of containers', Object.fromEntries(others), context), ...silent);
+
+  const lines: GuestMarked<string>[] = [];
+  if (limits.withAgent.length === 0)
+    lines.push('Not seen: mount points of containers. That needs SSH access to the nodes.');
+  lines.push(...describeUnreadNodes('Not seen: mount points of containers', Object.fromEntries(tooOld), context));
+  if (Object.values(memory.guests).some((guest) => guest.hasBindMounts))
+    lines.push('Not measured: bind mounts of containers. They count for the pool or disk that they lie on.');
+  if (isRefused) lines.push(NO_RIGHT);
+  return { unknown, lines: [...lines, ...withoutAgent] };
+}
+
+const NO_RIGHT =
+  'Not seen: disks inside VMs. That needs VM.GuestAgent.Audit on Proxmox VE 9, or a program on the node that allows the VM.';

@@ -1,0 +1,373 @@
+import { z } from 'zod';
+import type { Detector, DetectorStep, DetectorWorld, News, Observation, Severity } from '../../core/news.ts';
+import { maybe, num } from '../../core/pve/answers/fields.ts';
+import { capitalize, formatBytes } from '../../core/text/format.ts';
+import { MINUTE } from '../../core/time-units.ts';
+import { pathWithoutQuery, readableRows, strictName, strictText } from '../detectors/read-answers.ts';
+import {
+  groupSharedStorages,
+  listsAllResourcesOf,
+  onlineStateByNode,
+  type StorageRow,
+  storageRows,
+} from '../detectors/resources.ts';
+import { stepInPlace } from '../detectors/step.ts';
+import { isPostedAsShare } from './shares/troubles.ts';
+import { storageSpaceKey } from './space/memory.ts';
+import { describeGoneStorage } from './space/words.ts';
+import { isUsualAbsence, type PastAbsence } from './usual-absence.ts';
+
+/** Detects storages that are away, and back again. How full they are is assessed in `space`, under the same alert. */
+
+export interface StorageAvailabilityMemory {
+  /** By key, the severity that an earlier version posted. `space` takes these over, or they end here. */
+  full: Record<string, Severity>;
+  /** Keys with an open alert that the last list did not have. */
+  missed?: string[];
+  /** By key and node: since when the storage is away, and in how many polls (`looks`). */
+  away: Record<string, Record<string, { since: number; looks: number }>>;
+  /** By key, the nodes that its alert has named. */
+  offline: Record<string, string[]>;
+  /** By key: when it was last away, and came back. */
+  absences?: Record<string, PastAbsence>;
+}
+
+/** The answer that is being read. `online` has the nodes as that answer reports them. */
+interface Poll {
+  readonly at: number;
+  readonly world: DetectorWorld;
+  readonly online: Readonly<Record<string, boolean>>;
+}
+
+/** A mount may take its time, so a storage counts as offline only after this long and this many polls. */
+const OFFLINE_AFTER = 3 * MINUTE;
+const OFFLINE_AFTER_POLLS = 3;
+
+const PBS_USAGE = '/status/datastore-usage';
+
+export const storageAvailabilityDetector: Detector<StorageAvailabilityMemory> = {
+  name: 'storage',
+  initialMemory: { full: {}, away: {}, offline: {} },
+  readsEndpoint: (endpoint) => ['/cluster/resources', PBS_USAGE].includes(pathWithoutQuery(endpoint)),
+  readAnswer(before, observation, world): DetectorStep<StorageAvailabilityMemory> {
+    const { status, data, at, endpoint } = observation;
+    if (pathWithoutQuery(endpoint) === PBS_USAGE)
+      return stepInPlace(before, world, (memory) => readBackupServer(memory, observation, world));
+    if (status !== 200 || !Array.isArray(data)) return { memory: before, news: [] };
+    const poll = { at, world, online: onlineStateByNode(data) };
+    const isWhole = data.length > 0 && listsAllResourcesOf(endpoint, 'storage');
+    return stepInPlace(before, world, (memory) => readResources(memory, data, isWhole, poll));
+  },
+};
+
+function readResources(
+  memory: StorageAvailabilityMemory,
+  data: unknown,
+  isWhole: boolean,
+  poll: Poll,
+): NewsWithoutCluster[] {
+  const listed = groupSharedStorages(storageRows(data));
+  const news: NewsWithoutCluster[] = [];
+  for (const [key, group] of listed) {
+    if (key in memory.full) news.push(...endAlertOfEarlierVersion(memory, key, group, poll));
+    news.push(...checkAvailability(memory, key, group, poll));
+  }
+  const isOfThisList = (key: string) => !key.startsWith('pbs:') || poll.world.limits.systems.hasPbs === false;
+  if (isWhole) news.push(...endUnlisted(memory, isOfThisList, listed, poll));
+  return news;
+}
+
+function readBackupServer(
+  memory: StorageAvailabilityMemory,
+  observation: Observation,
+  world: DetectorWorld,
+): NewsWithoutCluster[] {
+  const { status, data, at, via, error } = observation;
+  const poll = { at, world, online: {} };
+  if (status !== 200 || !Array.isArray(data)) return checkBackupServer(memory, via, { status, error }, poll);
+
+  const listed = groupSharedStorages(datastoreRows(data, via));
+  const news = [...checkBackupServer(memory, via, undefined, poll), ...checkDatastores(memory, data, via, poll)];
+  for (const [key, group] of listed) {
+    if (key in memory.full) news.push(...endAlertOfEarlierVersion(memory, key, group, poll));
+  }
+  return [...news, ...endUnlisted(memory, (key) => key.startsWith(`${via}/`), listed, poll)];
+}
+
+/** `memories` are those of all detectors, by name. */
+export const isPostedAsOffline = (memories: Readonly<Record<string, object>>, key: string): boolean =>
+  (memories[storageAvailabilityDetector.name] as StorageAvailabilityMemory | undefined)?.offline[key] !== undefined;
+
+type NewsWithoutCluster = Omit<News, 'cluster'>;
+
+const isFull = (memory: StorageAvailabilityMemory, key: string, { world }: Poll): boolean =>
+  key in memory.full || world.storageAlert(key).isFull;
+
+/** The end of an absence. Where the storage is also full, its card goes on and says that again. */
+function endAbsence(
+  memory: StorageAvailabilityMemory,
+  key: string,
+  end: Pick<News, 'text' | 'facts' | 'node' | 'unseen'>,
+  poll: Poll,
+): NewsWithoutCluster {
+  delete memory.offline[key];
+  const { unseen: _, ...openEnd } = end;
+  const common = { kind: 'storage-ok', severity: 'info', incident: `storage/${key}`, at: poll.at } as const;
+  if (!isFull(memory, key, poll)) return { ...common, ...end, phase: 'ends' };
+  const troubles = poll.world.systems.flatMap((report) => report.troubles);
+  const full = troubles.find((trouble) => trouble.key === storageSpaceKey(key));
+  if (!full) return { ...common, ...openEnd, phase: 'goes-on' };
+  const text = [full.title, ...full.means, `Next: ${full.next}`].join('\n');
+  return { ...common, ...openEnd, kind: 'storage-full', severity: full.severity, phase: 'goes-on', text };
+}
+
+/** Proxmox lists no storage that is disabled. One list without it is not enough: pvestatd may be restarting. */
+function endUnlisted(
+  memory: StorageAvailabilityMemory,
+  isOfThisList: (key: string) => boolean,
+  listed: ReadonlyMap<string, unknown>,
+  { at, world }: Poll,
+): NewsWithoutCluster[] {
+  const before = memory.missed ?? [];
+  const open = Object.keys({ ...memory.full, ...memory.offline, ...memory.away });
+  const missing = open.filter((key) => isOfThisList(key) && !listed.has(key));
+  memory.missed = [...before.filter((key) => !isOfThisList(key)), ...missing.filter((key) => !before.includes(key))];
+  const news: NewsWithoutCluster[] = [];
+  for (const key of missing) {
+    if (!before.includes(key)) continue;
+    const wasPosted = key in memory.full || key in memory.offline;
+    for (const byKey of [memory.full, memory.offline, memory.away]) delete byKey[key];
+    if (!wasPosted || world.storageAlert(key).isFull) continue;
+    news.push({
+      kind: 'storage-ok',
+      severity: 'info',
+      phase: 'ends',
+      unseen: true,
+      incident: `storage/${key}`,
+      at,
+      text: describeGoneStorage(key),
+      facts: { storage: key.slice(key.lastIndexOf('/') + 1) },
+    });
+  }
+  return news;
+}
+
+const datastoreUsage = z.object({ store: strictName, used: maybe(num), total: maybe(num) });
+
+/** Turns the datastores of a PBS into rows like those of Proxmox's storages. */
+function datastoreRows(data: unknown, via: string): StorageRow[] {
+  return readableRows(datastoreUsage, data).map(({ store, used, total }) => ({
+    type: 'storage',
+    storage: `${via}/${store}`,
+    node: via,
+    status: 'available',
+    shared: true,
+    plugintype: 'datastore',
+    content: 'backup',
+    disk: used,
+    maxdisk: total,
+  }));
+}
+
+interface ServerFailure {
+  readonly status: number;
+  readonly error: string | undefined;
+}
+
+/** A backup server of the config is assessed as a storage is, so that one which sleeps by day is posted once. */
+function checkBackupServer(
+  memory: StorageAvailabilityMemory,
+  via: string,
+  failure: ServerFailure | undefined,
+  poll: Poll,
+): NewsWithoutCluster[] {
+  const server = via.replace(/^pbs:/, '');
+  const status = failure ? 'unknown' : 'available';
+  const row = { type: 'storage', storage: via, node: via, shared: true, content: 'backup', status } as const;
+  return checkAvailability(memory, via, [row], poll).map((news) => ({
+    ...news,
+    text: describeServer(server, failure),
+    facts: { server },
+  }));
+}
+
+function describeServer(server: string, failure: ServerFailure | undefined): string {
+  if (!failure) return `Backup server ${server} answers again`;
+  const isRefused = failure.status === 401 || failure.status === 403;
+  const problem = isRefused ? 'REFUSES the token of Bascule' : 'does NOT ANSWER';
+  const lines = [`Backup server ${problem}: ${server}`];
+  if (failure.error) lines.push(capitalize(failure.error.slice(0, 200)));
+  lines.push('Until it answers, no alert about its jobs and datastores is posted.');
+  if (isRefused) lines.push(`Next: check pbs.${server}.token in the config, and its role Audit on /.`);
+  else lines.push(`Next: check power and network of ${server}.`);
+  return lines.join('\n');
+}
+
+const datastoreState = z.object({ store: strictName, total: maybe(num), error: maybe(strictText) });
+/** Somebody switched the datastore off for a while (PBS 3.2: `offline maintenance mode`). */
+const MAINTENANCE_MODE = /maintenance mode/i;
+
+/** A datastore that the server cannot open has no sizes, but the reason (PBS 3.2). */
+function checkDatastores(
+  memory: StorageAvailabilityMemory,
+  data: unknown,
+  via: string,
+  poll: Poll,
+): NewsWithoutCluster[] {
+  const { at } = poll;
+  const server = via.replace(/^pbs:/, '');
+  return readableRows(datastoreState, data).flatMap(({ store, total, error }): NewsWithoutCluster[] => {
+    const key = `${via}/${store}`;
+    const wasPosted = key in memory.offline;
+    const common = { incident: `storage/${key}`, at };
+    const facts = { storage: store, server, shared: true };
+    if (error && !MAINTENANCE_MODE.test(error)) {
+      if (wasPosted) return [];
+      memory.offline[key] = [via];
+      const lines = [
+        `Datastore NOT AVAILABLE: ${store} on ${server}`,
+        capitalize(error.slice(0, 300)),
+        'Backups to it fail, and nothing can be restored from it.',
+        `Next: check on ${server} that its disk or share is mounted.`,
+      ];
+      const phase = isFull(memory, key, poll) ? 'goes-on' : 'opens';
+      return [
+        {
+          kind: 'storage-offline',
+          severity: 'error',
+          phase,
+          text: lines.join('\n'),
+          ...common,
+          facts: { ...facts, error },
+        },
+      ];
+    }
+    if (!wasPosted || error || !total) return [];
+    return [endAbsence(memory, key, { text: `Datastore ${store} on ${server} is available again`, facts }, poll)];
+  });
+}
+
+/** Names a storage as people do: a local one with its node. */
+function storageName(row: StorageRow): string {
+  if (row.shared) return row.storage;
+  return `${row.storage} on ${row.node}`;
+}
+
+/** News about a local storage names its node; that about a shared one has no such key. */
+const nodeFieldOf = (row: StorageRow): Pick<News, 'node'> => (row.shared ? {} : { node: row.node });
+
+/** An alert that was open at the upgrade ends here, unless `space` has posted about it since. */
+function endAlertOfEarlierVersion(
+  memory: StorageAvailabilityMemory,
+  key: string,
+  group: readonly StorageRow[],
+  { at, world }: Poll,
+): NewsWithoutCluster[] {
+  const row = group.find(
+    ({ status, disk, maxdisk = 0 }) => status === 'available' && disk !== undefined && maxdisk > 0,
+  );
+  const { disk = 0, maxdisk = 0 } = row ?? {};
+  const hasRoom = row !== undefined && disk / maxdisk < world.limits.storageFull - world.limits.hysteresis;
+  const isTakenOver = world.storageAlert(key).isFull;
+  if (hasRoom || isTakenOver) delete memory.full[key];
+  if (!hasRoom || isTakenOver || memory.offline[key]) return [];
+  return [
+    {
+      kind: 'storage-ok',
+      severity: 'info',
+      phase: 'ends',
+      incident: `storage/${key}`,
+      ...nodeFieldOf(row),
+      at,
+      text: `Storage ${storageName(row)} has space again: ${formatBytes(disk)} of ${formatBytes(maxdisk)} used`,
+      facts: { storage: row.storage, shared: row.shared },
+    },
+  ];
+}
+
+function isNodeHealthy(node: string, { world, online }: Poll): boolean {
+  return online[node] !== false && world.nodes[node]?.online !== false && !(node in world.trouble);
+}
+
+/** The storages of an unreachable node say `unknown` too, so only healthy nodes can miss a storage. */
+function checkAvailability(
+  memory: StorageAvailabilityMemory,
+  key: string,
+  group: readonly StorageRow[],
+  poll: Poll,
+): NewsWithoutCluster[] {
+  if (!memory.away[key] && !memory.offline[key] && group.every(({ status }) => status === 'available')) return [];
+  const { at, world } = poll;
+  const [row] = group;
+  if (!row) throw new Error(`storage ${key} has no row`);
+  const postedNodes = memory.offline[key];
+  if (!postedNodes && isPostedAsShare(row.storage, world)) {
+    delete memory.away[key];
+    return [];
+  }
+
+  const witnesses = group.filter(({ node }) => isNodeHealthy(node, poll));
+  const awaySince = Math.min(...Object.values(memory.away[key] ?? {}).map(({ since }) => since));
+  const away = Object.entries(trackAbsence(memory, key, witnesses, at));
+  const isBack = witnesses.length > 0 && away.length === 0;
+  const offline = away.filter(([, { since, looks }]) => at - since >= OFFLINE_AFTER && looks >= OFFLINE_AFTER_POLLS);
+  const lastAbsence = memory.absences?.[key];
+  if (isBack && at - awaySince >= OFFLINE_AFTER)
+    memory.absences = { ...memory.absences, [key]: { from: awaySince, to: at } };
+  // A storage that is switched off at the same hour again is no news, until it fails to come back as it did before.
+  if (!postedNodes && lastAbsence && offline.length > 0 && isUsualAbsence(lastAbsence, awaySince, at)) return [];
+
+  const nodes = offline.map(([node]) => node).sort();
+  if (nodes.some((node) => !postedNodes?.includes(node))) {
+    memory.offline[key] = [...new Set([...(postedNodes ?? []), ...nodes])].sort();
+    const everywhere = witnesses.length > 0 && nodes.length === witnesses.length;
+    return [
+      {
+        kind: 'storage-offline',
+        severity: everywhere ? 'error' : 'warning',
+        phase: postedNodes || isFull(memory, key, poll) ? 'goes-on' : 'opens',
+        parts: nodes,
+        startedAt: Math.min(...offline.map(([, { since }]) => since)),
+        text: describeOffline(row, nodes, everywhere),
+        facts: { storage: row.storage, shared: row.shared, nodes, everywhere },
+        incident: `storage/${key}`,
+        ...nodeFieldOf(row),
+        at,
+      },
+    ];
+  }
+
+  // A node that missed the storage and has gone away since says nothing about it.
+  const isOutOfSight = group.some(({ node }) => postedNodes?.includes(node) && !isNodeHealthy(node, poll));
+  if (!postedNodes || !isBack || isOutOfSight) return [];
+  const dropped = postedNodes.filter((posted) => !group.some(({ node }) => node === posted));
+  const facts = { storage: row.storage, shared: row.shared, nodes: postedNodes };
+  return [endAbsence(memory, key, { ...describeReturn(row, dropped), ...nodeFieldOf(row), facts }, poll)];
+}
+
+/** Notes which of the nodes miss the storage in this poll, and returns them. */
+function trackAbsence(memory: StorageAvailabilityMemory, key: string, witnesses: readonly StorageRow[], at: number) {
+  const before = memory.away[key] ?? {};
+  const away: StorageAvailabilityMemory['away'][string] = {};
+  for (const { node, status } of witnesses) {
+    if (status === 'available') continue;
+    const { since, looks: polls } = before[node] ?? { since: at, looks: 0 };
+    away[node] = { since, looks: polls + 1 };
+  }
+  if (Object.keys(away).length > 0) memory.away[key] = away;
+  else delete memory.away[key];
+  return away;
+}
+
+function describeOffline(row: StorageRow, nodes: readonly string[], everywhere: boolean): string {
+  let title = `Storage NOT AVAILABLE: ${storageName(row)}`;
+  if (row.shared) title += everywhere ? ' on every node' : ` on ${nodes.join(', ')}`;
+  const next = row.shared ? 'check its server and the network to it.' : `check its disks on ${row.node}.`;
+  return [title, 'Guests and backups on it cannot be used there.', `Next: ${next}`].join('\n');
+}
+
+/** `dropped` are the nodes that missed the storage and no longer list it, which is no proof that it works. */
+function describeReturn(row: StorageRow, dropped: readonly string[]): Pick<News, 'text' | 'unseen'> {
+  if (dropped.length === 0) return { text: `Storage ${storageName(row)} is available again` };
+  return { text: `storage ${row.storage} on ${dropped.join(', ')}, where it is no longer enabled`, unseen: true };
+}

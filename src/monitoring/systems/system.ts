@@ -1,0 +1,92 @@
+import type { DetectorWorld, News, NewsKind, Observation } from '../../core/news.ts';
+import type { NodeQuestions, SystemName, SystemReport, SystemTrouble } from '../../core/systems.ts';
+import type { MarkedReportParts } from './guest-marks.ts';
+
+/**
+ * One of the systems that guests stand on: what to ask, what to keep of the answers, and what they mean. It reads no
+ * clock and makes no call. To add one, fill this interface in a folder of its own and list it in `index.ts`.
+ */
+export interface MonitoredSystem<M extends object = object> {
+  readonly system: SystemName;
+  /** The title of its report. Its memory is stored under this name too. */
+  readonly title: string;
+  /** The kinds of news that open and end its alerts. */
+  readonly kinds: { readonly bad: NewsKind; readonly ok: NewsKind };
+  readonly initialMemory: M;
+  /** What it needs besides what monitoring asks anyway. This is called at every poll, also with hundreds of nodes. */
+  queries(memory: M, context: SystemContext): readonly SystemQuery[];
+  readsEndpoint(endpoint: string): boolean;
+  /** It also gets the answers of a node without quorum. */
+  readonly seesWithoutQuorum?: boolean;
+  /** Changes `memory` in place. An answer that fails or cannot be read leaves the last good one there. */
+  record(memory: M, observation: Observation, context: SystemContext): void;
+  /**
+   * Runs after a poll that brought answers, and each minute. It returns undefined where the cluster has no such system.
+   */
+  assess(memory: M, context: SystemContext): SystemAssessment | undefined;
+}
+
+export interface SystemContext {
+  /** The present, in epoch seconds. */
+  readonly at: number;
+  readonly world: DetectorWorld;
+}
+
+/** A query is due `every` seconds after it was last sent, and at once if the poll before did not list it. */
+export interface SystemQuery {
+  readonly endpoint: string;
+  readonly every: number;
+  /** The arguments of a question to the program on a node. */
+  readonly fields?: NodeQuestions[string];
+}
+
+export interface SystemAssessment
+  extends Omit<SystemReport, 'system' | 'title' | 'troubles' | 'marks' | keyof MarkedReportParts>,
+    MarkedReportParts {
+  /**
+   * A trouble ends when it is no longer listed. It is posted again when its title, severity, next step or parts change.
+   */
+  readonly troubles: readonly DetectedTrouble[];
+  /**
+   * Whether an answer shows that the very thing of this key is there and healthy. Only then is its alert resolved.
+   * Otherwise it ends as no longer seen. To keep an alert open while answers fail, keep it among `troubles`.
+   */
+  isHealthy(key: string): boolean;
+  /** By key, other words for the end than `over` or "no longer seen": the thing was removed, or fixed in part. */
+  readonly ended?: Readonly<Record<string, string>>;
+  /** Events that have no lasting state. They are posted as they are. */
+  readonly news?: readonly Omit<News, 'cluster'>[];
+}
+
+export interface DetectedTrouble
+  extends Omit<SystemTrouble, 'since'>,
+    Pick<News, 'parts' | 'cause' | 'explainedBy' | 'offers' | 'picture'> {
+  /** The kinds of its news, where they are not those of the system. */
+  readonly kinds?: MonitoredSystem['kinds'];
+  /** When it began, if the system knows that. By default it is when it was first seen. */
+  readonly since?: number;
+  /**
+   * The time of the answer that shows it. The wait is counted up to this, so an old answer alone never raises an alert.
+   */
+  readonly seenAt: number;
+  /**
+   * How long it must last before it is posted. With `shown` it only appears in the report, since another alert covers
+   * it or its cause.
+   */
+  readonly after: number | 'shown';
+  /** A node that is away explains it, so it waits up to this long in all for that node to come back and start. */
+  readonly excusedFor?: number;
+  /** It is about more than its `nodes`, so a silence of one of them must not hide it. */
+  readonly isWider?: boolean;
+  /** What it is about in a few words, for a card that lists many: `bond0 on ovh1`. */
+  readonly subject: string;
+  /** The title of the card once it is resolved. */
+  readonly over: string;
+  /**
+   * `wire`: a failed switch or line can cause it, so it shares a card with what began at the same time. `data`: data
+   * cannot be used or is lost, which gets a card of its own and so needs a key of its own. Any other trouble shares a
+   * card with those of its kind.
+   */
+  readonly nature?: 'wire' | 'data';
+  readonly facts?: News['facts'];
+}

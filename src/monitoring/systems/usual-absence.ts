@@ -1,0 +1,19 @@
+import { DAY, HOUR } from '../../core/time-units.ts';
+
+/** Recognises a backup server or a NAS that runs for only some hours a night. Times are epoch seconds. */
+
+export interface PastAbsence {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** How much earlier or later than the day before it may go and come back. */
+const TOLERANCE = HOUR;
+
+/** Whether something that is away `since` then went at the same hour as last time, and is not yet late. */
+export function isUsualAbsence({ from, to }: PastAbsence, since: number, at: number): boolean {
+  const shift = (((since - from) % DAY) + DAY) % DAY;
+  const isSameHour = Math.min(shift, DAY - shift) <= TOLERANCE && since - from >= DAY / 2;
+  const lastLength = to - from;
+  return isSameHour && lastLength < DAY && at - since <= lastLength + TOLERANCE;
+}

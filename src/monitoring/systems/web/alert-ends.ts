@@ -1,0 +1,63 @@
+import { listFirstNames } from '../../detectors/guest-names.ts';
+import type { SystemAssessment, SystemContext } from '../system.ts';
+import { isCertificateNearEnd } from './certificates.ts';
+import { CERTIFICATE_KEY_PREFIX, PROXY_NETWORK_KEY } from './down.ts';
+import type { MonitoredSite, WebMemory } from './memory.ts';
+import { PROXY_CONFIG_KEY, PROXY_DOWN_KEY } from './proxy.ts';
+import type { ProxyStatus, SiteStatus } from './status.ts';
+
+/** Says how each posted trouble would end now: resolved where its very sites are healthy, else as no longer seen. */
+
+interface AlertEnd {
+  readonly isHealthy: boolean;
+  readonly says?: string;
+}
+
+export function webAlertEnds(
+  posted: WebMemory['posted'],
+  sites: readonly SiteStatus[],
+  proxy: ProxyStatus | undefined,
+  context: SystemContext,
+): Required<Pick<SystemAssessment, 'isHealthy' | 'ended'>> {
+  const byId = new Map(sites.map((standing) => [standing.site.id, standing]));
+  const ends = new Map(
+    Object.entries(posted).map(([key, ids]) => {
+      const isOfNginx = key === PROXY_DOWN_KEY || key === PROXY_CONFIG_KEY;
+      return [key, isOfNginx ? endOfProxy(proxy) : endOfSites(key, ids, byId, context)];
+    }),
+  );
+  const ended: Record<string, string> = {};
+  for (const [key, { says }] of ends) {
+    if (says) ended[key] = says;
+  }
+  return { isHealthy: (key) => ends.get(key)?.isHealthy ?? false, ended };
+}
+
+function endOfProxy(proxy: ProxyStatus | undefined): AlertEnd {
+  if (proxy?.excuse?.sort === 'off') return { isHealthy: false, says: `proxy ${proxy.excuse.says}` };
+  return { isHealthy: proxy?.memory.at !== undefined };
+}
+
+function endOfSites(
+  key: string,
+  ids: readonly string[],
+  byId: ReadonlyMap<string, SiteStatus>,
+  context: SystemContext,
+): AlertEnd {
+  const remaining = ids.flatMap((id) => byId.get(id) ?? []);
+  const gone = ids.filter((id) => !byId.has(id)).map((id) => id.replace(/^\w+\//, ''));
+  if (remaining.every(({ site }) => isFixed(key, site, context))) {
+    if (gone.length === 0) return { isHealthy: true };
+    const others = remaining.length > 0 ? '; the other sites are OK' : '';
+    const verb = gone.length > 1 ? 'were' : 'was';
+    return { isHealthy: false, says: `${listFirstNames(gone, 2)} ${verb} removed${others}` };
+  }
+  const says = remaining.map(({ excuse }) => excuse).find((excuse) => excuse?.sort === 'off')?.says;
+  return { isHealthy: false, says };
+}
+
+function isFixed(key: string, { certificate, failing, upstream }: MonitoredSite, context: SystemContext): boolean {
+  if (key.startsWith(CERTIFICATE_KEY_PREFIX))
+    return certificate !== undefined && !isCertificateNearEnd(certificate, context);
+  return !failing || (key === PROXY_NETWORK_KEY && (upstream?.reach === 'open' || upstream?.reach === 'refused'));
+}

@@ -1,0 +1,94 @@
+import type { CommandOffer } from '../../../core/card.ts';
+import type { GuestName } from '../../../core/news.ts';
+import { vmidAndName } from '../../detectors/guest-names.ts';
+import type { DetectedTrouble, SystemContext } from '../system.ts';
+import type { MonitoredSite } from './memory.ts';
+import type { SiteStatus } from './status.ts';
+
+/** Says whether the proxy, the network or the guest fails, as far as the answers show it. */
+
+type Diagnosis = Pick<DetectedTrouble, 'means' | 'next' | 'offers' | 'nodes'>;
+
+const FAILURES: Readonly<Record<NonNullable<MonitoredSite['failure']>, string>> = {
+  refused: 'refuses the connection',
+  silent: 'does not answer in time',
+  closed: 'ends the connection without an answer in HTTP',
+  unreachable: 'cannot be reached from the bot',
+  unresolved: 'has a name that the bot cannot find in DNS',
+  handshake: 'fails in the TLS handshake',
+};
+
+export function describeSiteSymptom(
+  { name, address, status = 0, failure }: MonitoredSite,
+  isOneOfMany: boolean,
+): string {
+  const subject = address ?? (isOneOfMany ? name : 'It');
+  if (failure) return `${subject} ${FAILURES[failure]}.`;
+  return `${subject} answers with error ${status}.`;
+}
+
+export const hasLocalUpstream = ({ upstream }: MonitoredSite): boolean => /^(127\.|::1$)/.test(upstream?.address ?? '');
+
+export const startGuestOffer = ({ vmid, type }: GuestName): CommandOffer => ({
+  label: `Start ${vmid}`,
+  style: 'primary',
+  command: type === 'qemu' ? 'vm start' : 'ct start',
+  options: { vmid: String(vmid) },
+});
+
+export function diagnoseSite(standing: SiteStatus, { world }: SystemContext): Diagnosis {
+  const { site, guest, excuse } = standing;
+  const listed = guest && world.guests[guest.vmid];
+  if (guest && listed?.status === 'stopped' && !excuse)
+    return {
+      means: [
+        `Behind it is ${vmidAndName(guest)} on ${listed.node}. That guest is stopped, and no task in Proxmox did that.`,
+      ],
+      next: `check the log of ${vmidAndName(guest)} in Proxmox, then start it.`,
+      offers: [startGuestOffer(guest)],
+      nodes: [listed.node],
+    };
+  const { means, next } = site.address === undefined ? diagnoseProxySite(standing) : diagnoseAddress(standing);
+  const lines = [...means];
+  if (guest && listed?.status === 'running')
+    lines.unshift(`Behind it is ${vmidAndName(guest)}, which runs on ${listed.node}.`);
+  return { means: lines, next, nodes: listed ? [listed.node] : [] };
+}
+
+function diagnoseProxySite({ site, guest }: SiteStatus): Diagnosis {
+  const { upstream, failure } = site;
+  if (failure === 'refused')
+    return {
+      means: ['The fault is in the proxy: nginx runs, but does not listen on the port of this site.'],
+      next: 'reload nginx in the proxy, and read /var/log/nginx/error.log there.',
+    };
+  if (!upstream?.reach) {
+    const means = ['Whether the proxy or what is behind it fails is unknown.'];
+    if (upstream) means.unshift(`nginx passes it to ${upstream.address}, port ${upstream.port}.`);
+    return { means, next: 'read /var/log/nginx/error.log in the proxy.' };
+  }
+  const { address, port, reach } = upstream;
+  const machine = hasLocalUpstream(site) ? 'the proxy itself' : address;
+  const behind = guest ? vmidAndName(guest) : machine;
+  const next = `check the service on port ${port} of ${behind}.`;
+  if (reach === 'open')
+    return { means: [`nginx runs, and port ${port} of ${behind} takes connections. No good answer follows.`], next };
+  if (reach === 'refused') return { means: [`nginx runs, but ${behind} refuses connections on port ${port}.`], next };
+  const noConnection = `nginx runs, but gets no connection to ${address}, port ${port}.`;
+  if (guest)
+    return { means: [noConnection], next: `check the network and the firewall between the proxy and ${behind}.` };
+  return {
+    means: [noConnection, 'Whether that machine or the network fails is unknown.'],
+    next: `check that ${address} runs, then the network between the proxy and it.`,
+  };
+}
+
+function diagnoseAddress({ site, twin, guest }: SiteStatus): Diagnosis {
+  if (twin?.at !== undefined && !twin.failing && site.failure)
+    return {
+      means: ['Inside the proxy the site answers, so the way from the bot to the proxy fails.'],
+      next: 'check the DNS record, the firewall and the port forwarding in front of the proxy.',
+    };
+  if (guest) return { means: [], next: `check the service in ${vmidAndName(guest)}, then the way to it.` };
+  return { means: [], next: `check the service at ${site.address ?? site.name}, then the way to it.` };
+}

@@ -1,0 +1,86 @@
+import type { Detector, DetectorWorld, Observation } from '../../../core/news.ts';
+import { DAY, MINUTE } from '../../../core/time-units.ts';
+import { isWebhookEndpoint, readNotification } from '../../detectors/notification-text.ts';
+import { pathWithoutQuery } from '../../detectors/read-answers.ts';
+import { stepInPlace } from '../../detectors/step.ts';
+import { isDiskOut } from '../pools/disks.ts';
+import { isKernelPoolsEndpoint } from '../pools/kernel.ts';
+import { nodeOfDiskList, recordDiskLabels } from '../pools/labels.ts';
+import { hasNoZfs, ZFS_POOL_LIST_PATH, ZFS_POOL_PATH } from '../pools/status.ts';
+import { askedNodeOf } from '../readings.ts';
+import { readZedMail } from '../zed-mail.ts';
+import { recordZedMail } from './mails.ts';
+import { completeZfsMemory, type FullZfsMemory, splitPoolKey, type ZfsMemory, type ZfsNews } from './memory.ts';
+import { endPoolAlertsUnseen } from './news.ts';
+import { assumePoolOnline, recordKernelPools, recordPoolDetail, recordPoolList } from './polls.ts';
+
+/** Posts the alerts about ZFS pools: their health, the disks that fail in them, and data that is damaged. */
+
+export const zfsDetector: Detector<ZfsMemory> = {
+  name: 'zfs',
+  initialMemory: {},
+  readsEndpoint: (endpoint) =>
+    isWebhookEndpoint(endpoint) ||
+    ZFS_POOL_LIST_PATH.test(pathWithoutQuery(endpoint)) ||
+    ZFS_POOL_PATH.test(pathWithoutQuery(endpoint)) ||
+    isKernelPoolsEndpoint(endpoint) ||
+    nodeOfDiskList(endpoint) !== undefined,
+  readAnswer: (before, observation, world) =>
+    stepInPlace(completeZfsMemory(before), world, (memory) =>
+      readObservation(memory, observation).map((news) => ({ ...news, at: observation.at })),
+    ),
+  passTime: (before, at, world) =>
+    stepInPlace(completeZfsMemory(before), world, (memory) =>
+      checkDeadlines(memory, at, world).map((news) => ({ ...news, at })),
+    ),
+};
+
+/** The full status of each pool is read once after each list or mail. */
+export const zfsPoolEndpointsDue = ({ ask = [] }: ZfsMemory): string[] =>
+  ask.map(splitPoolKey).map(({ node, name }) => `/nodes/${node}/disks/zfs/${encodeURIComponent(name)}`);
+
+function readObservation(memory: FullZfsMemory, observation: Observation): ZfsNews[] {
+  const { endpoint, status, data, error, at } = observation;
+  if (nodeOfDiskList(endpoint)) {
+    recordDiskLabels(memory.labels, observation);
+    return [];
+  }
+  if (isKernelPoolsEndpoint(endpoint)) return recordKernelPools(memory, askedNodeOf(endpoint), data, at);
+  if (isWebhookEndpoint(endpoint)) {
+    const notification = readNotification(data);
+    const mail = notification && readZedMail(notification);
+    return mail ? recordZedMail(memory, mail, at) : [];
+  }
+  const [, node, pool] =
+    ZFS_POOL_PATH.exec(pathWithoutQuery(endpoint)) ?? ZFS_POOL_LIST_PATH.exec(pathWithoutQuery(endpoint)) ?? [];
+  if (!node) throw new Error(`${endpoint} is not about the pools of a node`);
+  if (pool) {
+    const key = `${node}/${decodeURIComponent(pool)}`;
+    memory.ask = memory.ask.filter((asked) => asked !== key);
+    if (status !== 200) return [];
+    return recordPoolDetail(memory, key, data, at);
+  }
+  if (hasNoZfs(error)) return recordPoolList(memory, node, [], at);
+  return status === 200 ? recordPoolList(memory, node, data, at) : [];
+}
+
+/** How long the tree of a pool is awaited after the list has called it ONLINE. */
+const TREE_WAIT = 2 * MINUTE;
+/** Errors that were mailed by a host which cannot be asked are forgotten after this long. */
+const MAIL_QUIET = 2 * DAY;
+
+function checkDeadlines(memory: FullZfsMemory, at: number, { nodes }: DetectorWorld): ZfsNews[] {
+  return Object.keys({ ...memory.unwell, ...memory.damaged }).flatMap((key) => {
+    const { node } = splitPoolKey(key);
+    const isPolled = node in memory.pools;
+    if (isPolled && !nodes[node] && Object.keys(nodes).length > 0)
+      return endPoolAlertsUnseen(memory, key, 'whose node has left the cluster');
+    const pool = memory.unwell[key];
+    if (!pool) return [];
+    if (at - (pool.onlineAt ?? at) >= TREE_WAIT) return assumePoolOnline(memory, key, at);
+    const isQuiet = pool.disks.every((disk) => !isDiskOut(disk) && at - (disk.mailedAt ?? at) >= MAIL_QUIET);
+    const isForgotten = !isPolled && isQuiet && pool.health === 'ONLINE' && !(key in memory.damaged);
+    if (!isForgotten) return [];
+    return endPoolAlertsUnseen(memory, key, 'of which ZED has not written for 2 days');
+  });
+}

@@ -1,0 +1,241 @@
+import type { People } from '../access/people.ts';
+import { checkOptions, parseStructuredCommand } from '../commands/parse.ts';
+import type { CommandRegistry } from '../commands/registry.ts';
+import { riskOfPlan } from '../core/changes/risk.ts';
+import type { Clock } from '../core/clock.ts';
+import type { ChangeCommand, PlanContext } from '../core/command.ts';
+import { Failed, fail, failure } from '../core/failure.ts';
+import type { Log } from '../core/log.ts';
+import type { Person } from '../core/person.ts';
+import { type Plan, type PlanRisk, planFingerprint, riskKeys } from '../core/plan.ts';
+import { titleInSentence } from '../core/plan-title.ts';
+import type { PolicyNeed } from '../core/policy.ts';
+import type { RequestRecord, Vote } from '../core/request.ts';
+import { LostLead, type Store } from '../core/store.ts';
+import type { LastCheckResult } from '../runs/runner-hooks.ts';
+import { describePlanChanges } from './plan-changes.ts';
+import { needsSecondFactorFor, type Planning } from './planning.ts';
+import type { Requests } from './requests.ts';
+
+/** A schedule may throw away so many plans for one thing that it asked for. */
+const MAX_REPLANS = 10;
+
+export interface LastCheckParts {
+  readonly store: Store;
+  readonly people: People;
+  readonly registry: CommandRegistry;
+  readonly planning: Planning;
+  readonly requests: Requests;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly factor: PlanContext['factor'];
+}
+
+/** Checks plan, guards, votes and roles once more, right before the first call. A run that is resumed after a crash skips it. */
+export class LastCheck {
+  readonly #parts: LastCheckParts;
+
+  constructor(parts: LastCheckParts) {
+    this.#parts = parts;
+  }
+
+  async check(request: RequestRecord): Promise<LastCheckResult> {
+    try {
+      return await this.#check(request);
+    } catch (error) {
+      if (error instanceof Failed) return { go: false, failure: error.failure };
+      if (error instanceof LostLead) throw error;
+      // Nothing has run yet. If it was the store that broke, writing the failure down breaks as well and ends the bot.
+      this.#parts.log.error(
+        { run: request.id, error: String((error as Error)?.stack ?? error) },
+        'an error in Bascule: the last check before a run failed',
+      );
+      return {
+        go: false,
+        failure: failure('internal', {
+          what: `Not run: ${titleInSentence(request.plan)}`,
+          why: 'an error in Bascule while it was planned again',
+          next: `ask an admin to look in the bot’s log for ${request.id}`,
+        }),
+      };
+    }
+  }
+
+  async #check(request: RequestRecord): Promise<LastCheckResult> {
+    const { clock, people, requests } = this.#parts;
+    if (requests.isApprovalTooOld(request, clock.now())) {
+      await requests.expireApproval(request);
+      return { go: false, became: 'waiting' };
+    }
+    const command = this.#approvedCommand(request);
+    const { person, doubt } = await people.identify(request.actor);
+    if (doubt) return this.#askAgain(request, [], doubt);
+    // If the account now belongs to another person, the requester could have approved their own request under that name.
+    if (person.id !== request.requester)
+      return fail('changed', {
+        what: `Not run: ${titleInSentence(request.plan)}`,
+        why: `the account that asked belonged to ${request.requester}, and now belongs to ${person.id}`,
+        next: 'ask for it again',
+      });
+    const replaced = await this.#replaceIfPlanChanged(request, command, person);
+    return replaced ?? this.#judgeAgain(request, person);
+  }
+
+  /** Throws Failed when what is stored is not what was approved, or would mean something else by now. */
+  #approvedCommand(request: RequestRecord): ChangeCommand {
+    const what = `Not run: ${titleInSentence(request.plan)}`;
+    if (planFingerprint(request.plan) !== request.fingerprint)
+      return fail('changed', {
+        what,
+        why: 'the stored plan is not the one that was approved: somebody changed the store',
+        next: `ask an admin to check {root}audit show id:${request.id}`,
+      });
+    const command = this.#parts.registry.commands.get(request.command);
+    const isSameCommand = command?.action === request.action && riskOfPlan(command.risk, request.plan) === request.risk;
+    if (!command || !('plan' in command) || !isSameCommand || command.version !== request.plan.version)
+      return fail('changed', {
+        what,
+        why: 'this version of Bascule plans the command differently',
+        next: 'ask for it again',
+      });
+    return command;
+  }
+
+  /** Plans again. Where that gives another plan or a new danger, a new card asks for approval of it. */
+  async #replaceIfPlanChanged(
+    request: RequestRecord,
+    command: ChangeCommand,
+    person: Person,
+  ): Promise<LastCheckResult | undefined> {
+    const { planning, registry, requests } = this.#parts;
+    const values = checkOptions(parseStructuredCommand(request.command, request.options, registry, ''), '');
+    const plan = await planning.plan(command, values, {
+      person,
+      place: request.place,
+      cluster: request.cluster,
+      except: request.id,
+      previous: request.plan,
+    });
+    // The fingerprint is made with the approved dangers, so that a danger which has vanished needs no new approval.
+    const approvedRisks = request.plan.risks.flatMap(riskKeys);
+    const approved = new Set(approvedRisks);
+    const newRisks = plan.risks.filter((risk) => riskKeys(risk).some((key) => !approved.has(key)));
+    if (newRisks.length === 0 && planFingerprint(plan, approvedRisks) === request.fingerprint) return undefined;
+    await this.#assertNotReplanningForever(request);
+    const { refused } = await requests.submit(command, request.options, plan, {
+      person,
+      actor: request.actor,
+      place: request.place,
+      replaces: request,
+      note: [
+        whyAskedAgain(request.plan, newRisks),
+        ...describePlanChanges(command, request.plan, plan, (guest) =>
+          planning.labelGuest(guest, person, request.place),
+        ),
+      ].join('\n'),
+    });
+    if (refused)
+      return fail('forbidden', { what: `Not run: ${titleInSentence(plan)}`, why: refused.why, next: 'ask an admin' });
+    return { go: false, became: 'superseded' };
+  }
+
+  /** Judges the request with the roles that everybody has now. */
+  async #judgeAgain(request: RequestRecord, person: Person): Promise<LastCheckResult> {
+    const { clock, planning, store } = this.#parts;
+    const { kept, dropped, doubt } = await this.#recheckVotes(request);
+    if (doubt) return this.#askAgain(request, [], doubt);
+    const verdict = planning.judge(request, kept, person, request.place);
+    const { answer, needs, policies, why } = verdict;
+    const body = { last: true, answer, needs, policies, dropped: dropped.map((vote) => vote.person) };
+    await store.audit([{ at: clock.now(), id: request.id, kind: 'verdict', who: 'bot', body }]);
+    if (answer === 'allowed') return { go: true };
+    if (answer === 'denied')
+      return fail('forbidden', { what: `Not run: ${titleInSentence(request.plan)}`, why, next: 'ask an admin' });
+    return this.#askForMissingVotes(request, kept, dropped, needs);
+  }
+
+  /** Votes that no longer count, or count for less, are asked for again. The card says whose they were. */
+  #askForMissingVotes(
+    request: RequestRecord,
+    kept: readonly Vote[],
+    dropped: readonly Vote[],
+    needs: readonly PolicyNeed[],
+  ): Promise<LastCheckResult> {
+    const { people } = this.#parts;
+    // If a vote were kept although its person has lost a role, it would be counted as before and come back here for ever.
+    const withFewerRoles = request.votes.filter((vote) => {
+      const current = kept.find((other) => other.person === vote.person && other.kind === vote.kind);
+      return current !== undefined && vote.roles.some((role) => !current.roles.includes(role));
+    });
+    const withoutRight = [...dropped, ...withFewerRoles];
+    const withoutFactor = kept.filter((vote) => !vote.factor && needsSecondFactorFor(vote.kind, needs));
+    const namesOf = (votes: readonly Vote[]) => votes.map((vote) => people.nameOf(vote.person)).join(', ');
+    let note = `${namesOf(withoutRight) || 'somebody'} may no longer approve this`;
+    if (withoutFactor.length > 0) note = `${namesOf(withoutFactor)} approved without a second factor that still counts`;
+    return this.#askAgain(request, [...withoutRight, ...withoutFactor], note);
+  }
+
+  async #askAgain(request: RequestRecord, dropped: readonly Vote[], note: string): Promise<LastCheckResult> {
+    await this.#parts.requests.sendBack(request, dropped, note);
+    return { go: false, became: 'waiting' };
+  }
+
+  /** A person sees every new plan. A schedule's plan would be approved and made again as fast as the bot can. */
+  async #assertNotReplanningForever({ actor, id, plan }: RequestRecord): Promise<void> {
+    if (actor.platform !== 'bot') return;
+    // The plans are counted however long they took, since a large cluster plans slowly.
+    let earlier = id;
+    for (let replans = 0; replans < MAX_REPLANS; replans += 1) {
+      const asked = (await this.#parts.store.auditOf(earlier)).find(({ kind }) => kind === 'request');
+      const replaces = asked?.body['replaces'];
+      if (typeof replaces !== 'string') return;
+      earlier = replaces;
+    }
+    fail('changed', {
+      what: `Not run: ${titleInSentence(plan)}`,
+      why: 'its plan changes each time it is made',
+      next: 'check what keeps changing there; the schedule asks again when it is due',
+    });
+  }
+
+  /** Gives each vote the roles that its person holds now. Somebody who may no longer approve loses their vote. */
+  async #recheckVotes(
+    request: RequestRecord,
+  ): Promise<{ readonly kept: readonly Vote[]; readonly dropped: readonly Vote[]; readonly doubt?: string }> {
+    const kept: Vote[] = [];
+    const dropped: Vote[] = [];
+    for (const vote of request.votes) {
+      const { person, doubt } = await this.#parts.people.identify(vote.actor);
+      if (doubt) return { kept, dropped, doubt };
+      const factor = await this.#factorStillCounts(vote);
+      const needsRight = vote.kind === 'approve' || vote.kind === 'break-glass';
+      const mayVote =
+        !needsRight ||
+        this.#parts.planning.mayDecide(vote.kind, request, person, vote.place, factor).answer === 'allowed';
+      const stillCounts = mayVote && !this.#mayBeSecondAccount(vote, request, kept) && person.id === vote.person;
+      if (stillCounts) kept.push({ ...vote, roles: person.roles, factor });
+      else dropped.push(vote);
+    }
+    return { kept, dropped };
+  }
+
+  /** A second factor that was removed or exchanged since the vote counts for nobody. */
+  async #factorStillCounts(vote: Vote): Promise<boolean> {
+    if (!vote.factor) return false;
+    const enrolled = await this.#parts.factor(vote.person);
+    return enrolled !== undefined && enrolled.at <= vote.at;
+  }
+
+  /** One human may have clicked on two platforms at the same moment, so that neither click knew of the other. */
+  #mayBeSecondAccount(vote: Vote, { requester }: RequestRecord, counted: readonly Vote[]): boolean {
+    if (vote.kind !== 'approve') return false;
+    const approvers = counted.filter(({ kind }) => kind === 'approve').map(({ person }) => person);
+    return [requester, ...approvers].some((id) => !this.#parts.people.areDifferentHumans(id, vote.person));
+  }
+}
+
+function whyAskedAgain(before: Plan, newRisks: readonly PlanRisk[]): string {
+  if (newRisks.length > 0) return `new since the last plan: ${newRisks.map((risk) => risk.says).join('; ')}`;
+  if (!before.guests) return 'the plan changed with an update of Bascule, so it must be approved again';
+  return 'the plan changed, so it must be approved again';
+}

@@ -1,0 +1,42 @@
+import type { ClusterReader } from '../core/cluster.ts';
+import { Failed } from '../core/failure.ts';
+import type { NodeReader } from '../core/nodes.ts';
+import type { OffNode } from '../core/plan.ts';
+import { findSignOfLife } from '../core/pve/sign-of-life.ts';
+import type { Store } from '../core/store.ts';
+import { formatClockTime, formatDuration } from '../core/text/format.ts';
+import { MINUTE } from '../core/time-units.ts';
+import { readNodeOutage } from './outages.ts';
+
+/** Within this time no node can boot, start its guests and become unreachable again. */
+const TOO_SHORT_TO_BOOT = MINUTE;
+
+export interface StillOffParts {
+  readonly store: Pick<Store, 'incidents'>;
+  readonly reader: ClusterReader;
+  readonly nodes: NodeReader;
+  readonly zone: string;
+}
+
+/**
+ * Says why guests may be running on a node although the plan relies on its being off, or undefined if nothing points to
+ * that. No bot has monitored the node for `unmonitoredSeconds`.
+ */
+export async function whyNodeMayBeOn(
+  { node, since }: OffNode,
+  unmonitoredSeconds: number,
+  { store, reader, nodes, zone }: StillOffParts,
+): Promise<string | undefined> {
+  try {
+    const sign = await findSignOfLife(node, reader, nodes);
+    if (sign === 'member') return `${node} is back`;
+    if (sign) return `${node} STILL RUNS: it is cut off from the cluster, but answers ${sign}`;
+  } catch (error) {
+    if (!(error instanceof Failed)) throw error;
+    return `whether ${node} is still off cannot be checked: ${error.failure.why}`;
+  }
+  const { aliveAt = 0 } = (await readNodeOutage(store, reader.name, node)) ?? {};
+  if (aliveAt > since) return `${node} was there again at ${formatClockTime(aliveAt, zone)}, and may still run`;
+  if (unmonitoredSeconds <= TOO_SHORT_TO_BOOT) return undefined;
+  return `the bot was away for ${formatDuration(unmonitoredSeconds)}, and ${node} may have been on meanwhile`;
+}

@@ -1,0 +1,84 @@
+import type { Clock } from '../core/clock.ts';
+import type { CallResult, ClusterConnection, ClusterWriter, ProbeAnswer } from '../core/cluster.ts';
+import { fail } from '../core/failure.ts';
+import type { NodeWriter, SshConnection } from '../core/nodes.ts';
+import { canonicalJson, isApiCall, isNodeCall, type NodeCall, type RecordWrite } from '../core/plan.ts';
+import type { Store } from '../core/store.ts';
+import { nodesWithoutSsh } from './nodes-without-ssh.ts';
+
+export interface RoutingWriterParts {
+  readonly store: Pick<Store, 'keptRecord' | 'writeRecord'>;
+  /** The key is our name of the cluster. A cluster without SSH access has no entry. */
+  readonly ssh: ReadonlyMap<string, SshConnection>;
+  readonly clock: Clock;
+}
+
+/** Hands each effect of a run to what can do it: the API of its cluster, the nodes of any cluster, or the bot's own records. */
+export function routingWriter(
+  { writer, reader }: Pick<ClusterConnection, 'writer' | 'reader'>,
+  run: string,
+  parts: RoutingWriterParts,
+): ClusterWriter {
+  const nodeWriterFor = (call: NodeCall): NodeWriter => parts.ssh.get(call.cluster)?.writer ?? failWithoutSsh(call);
+  const openArchive = ({ cluster, archive }: NodeCall): AsyncIterable<Uint8Array> | undefined => {
+    if (!archive) return undefined;
+    if (archive.kind !== 'node') return reader().backupArchive(archive);
+    const nodes = parts.ssh.get(cluster)?.reader ?? nodesWithoutSsh(cluster);
+    return nodes.streamArchive(archive.node, archive.args);
+  };
+  return {
+    name: writer.name,
+    followTask: (upid, onLog) => writer.followTask(upid, onLog),
+    async send(effect, onLog) {
+      if (isApiCall(effect)) return writer.send(effect, onLog);
+      if (isNodeCall(effect)) return nodeWriterFor(effect).send(effect, run, onLog, openArchive(effect));
+      return writeRecord(effect, run, parts);
+    },
+    async probe(probe, trace) {
+      if (probe.kind === 'node-verb') return nodeWriterFor(probe.call).probe(probe.call, run);
+      if (probe.kind === 'book') return probeRecord(probe.call, run, parts);
+      return writer.probe(probe, trace);
+    },
+  };
+}
+
+function failWithoutSsh({ cluster, node, verb }: NodeCall): never {
+  return fail('unavailable', {
+    what: `${verb} was not done on ${node}`,
+    why: `there is no SSH access to the nodes of ${cluster}`,
+    next: 'an admin adds shell: to that cluster in the config',
+    sent: 'no',
+  });
+}
+
+/** A record that has this value already is not written again, so it still names the run that wrote it. */
+async function writeRecord(
+  { shelf, key, value }: RecordWrite,
+  run: string,
+  { store, clock }: RoutingWriterParts,
+): Promise<CallResult> {
+  const before = await store.keptRecord(shelf, key);
+  if (canonicalJson(before?.value ?? null) === canonicalJson(value)) {
+    if (before?.run === run) return { says: 'noted' };
+    if (value === null) return { says: 'there was no entry', already: true };
+    return { says: `noted by run ${before?.run ?? 'of an earlier version'}`, already: true };
+  }
+  const at = clock.now();
+  await store.writeRecord({ shelf, key, value, run, at }, [
+    { at, id: run, kind: 'book', who: 'bot', body: { shelf, key, value } },
+  ]);
+  return { says: value === null ? 'entry removed' : 'noted' };
+}
+
+async function probeRecord(
+  { shelf, key, value }: RecordWrite,
+  run: string,
+  { store }: RoutingWriterParts,
+): Promise<ProbeAnswer> {
+  const entry = await store.keptRecord(shelf, key);
+  const name = `entry ${key} of ${shelf}`;
+  if (!entry) return { state: value === null ? 'done' : 'absent', evidence: `there is no ${name}` };
+  if (canonicalJson(entry.value) !== canonicalJson(value))
+    return { state: 'absent', evidence: `${name} says something else, written by run ${entry.run}` };
+  return { state: entry.run === run ? 'done' : 'already', evidence: `${name} was written by run ${entry.run}` };
+}

@@ -1,0 +1,269 @@
+import type { Clock } from '../core/clock.ts';
+import { Failed } from '../core/failure.ts';
+import type { GuestLookup } from '../core/guest-lookup.ts';
+import type { GuestSettings } from '../core/guest-settings.ts';
+import { isNodeCall, type PlannedStep, RUN_MARKER, type UndoCall } from '../core/plan.ts';
+import type { RequestRecord } from '../core/request.ts';
+import type { StoredStep } from '../core/store.ts';
+import { FIRST_UNDO_ROW, type RunContext, type RunJournal, undoRowNumber } from './journal.ts';
+import type { StepWork } from './journaled-step.ts';
+import { describeWhatStays, manualCleanupLines } from './leftover-lines.ts';
+import {
+  changedSettings,
+  keysLeftPending,
+  revertPendingCall,
+  type SettingsChange,
+  settingsChangeOf,
+} from './pending-settings.ts';
+import type { SameGuestCheck } from './same-guest.ts';
+
+/** The last undo row of a step is kept for dropping the settings that the step left pending. */
+const REVERT_INDEX = 9;
+
+/** Whether a step has left something behind that is this run's doing. */
+interface Leftover {
+  readonly state: 'yes' | 'no' | 'unclear';
+  readonly evidence: string;
+  /** What a person can do about it. */
+  readonly next?: string | undefined;
+}
+
+/** Why a guest or snapshot is not touched. `theirs` means that it is known to be somebody else's. */
+interface NotOurs {
+  readonly why: string;
+  readonly state: 'gone' | 'theirs' | 'unclear';
+}
+
+/**
+ * Undoes what a run has done, and describes what is still there. A step with `alone` is called independent here: it is
+ * never undone because another one failed.
+ */
+export class RunUndo {
+  readonly #request: RequestRecord;
+  readonly #journal: RunJournal;
+  readonly #sameGuest: SameGuestCheck;
+  readonly #lookout: GuestLookup;
+  readonly #clock: Clock;
+  readonly #cutOff: string | undefined;
+
+  constructor({ cutOff, parts, request, sameGuest }: RunContext, journal: RunJournal, lookout: GuestLookup) {
+    this.#request = request;
+    this.#journal = journal;
+    this.#sameGuest = sameGuest;
+    this.#lookout = lookout;
+    this.#clock = parts.clock;
+    this.#cutOff = cutOff;
+  }
+
+  /** Undoes, last step first, what is known to be this run's doing. Resolves lines about everything that is still there. */
+  async undoAll(): Promise<readonly string[]> {
+    const left: string[] = [];
+    for (const [n, planned] of [...this.#request.plan.steps.entries()].reverse()) {
+      const row = this.#journal.row(n);
+      if (!row || row.state === 'pending' || planned.alone || planned.goesWith !== undefined) continue;
+      const leftover = await this.#findLeftover(planned, row);
+      if (leftover.state === 'no') continue;
+      if (leftover.state === 'unclear') {
+        left.push(...this.#describeLeftover(planned, leftover));
+        continue;
+      }
+      if (!planned.undo?.length) {
+        left.push(describeWhatStays(planned, row) ?? `${planned.name} was done and cannot be undone: ${row.note}`);
+        continue;
+      }
+      const remains = await this.#sendUndoCalls(n, planned, planned.undo);
+      if (remains.length > 0) left.push(...remains);
+      else await this.#markUndone(row);
+    }
+    left.push(...(await this.#closeDependentSteps()));
+    left.push(...(await this.leftByIndependentSteps()));
+    return left;
+  }
+
+  #markUndone(row: StoredStep): Promise<void> {
+    return this.#journal.write({ ...row, state: 'undone' }, 'undone');
+  }
+
+  /** A step with `goesWith` is undone by the undo of that other step. Resolves lines about those for which that failed. */
+  async #closeDependentSteps(): Promise<readonly string[]> {
+    const left: string[] = [];
+    for (const [n, planned] of this.#request.plan.steps.entries()) {
+      const row = this.#journal.row(n);
+      if (planned.goesWith === undefined || !row || row.state === 'pending' || row.state === 'undone') continue;
+      const parent = this.#journal.rows.find((other) => other.n < FIRST_UNDO_ROW && other.name === planned.goesWith);
+      if (parent?.state === 'undone') {
+        if (row.state === 'done') await this.#markUndone(row);
+        continue;
+      }
+      const leftover = await this.#findLeftover(planned, row);
+      if (leftover.state !== 'no') left.push(`${planned.name} stays with it: ${leftover.evidence}`);
+    }
+    return left;
+  }
+
+  /** Describes what independent steps may have left half done, and what they leave on purpose. */
+  async leftByIndependentSteps(): Promise<readonly string[]> {
+    const left: string[] = [];
+    for (const [n, planned] of this.#request.plan.steps.entries()) {
+      const row = this.#journal.row(n);
+      if (!planned.alone || !row || row.state === 'pending' || row.state === 'done') continue;
+      // A record is never half written, and the step's note says what did not come true afterwards.
+      if (planned.probe.kind === 'book' && planned.settle) continue;
+      const leftover = await this.#findLeftover(planned, row);
+      if (leftover.state !== 'no') left.push(...this.#describeLeftover(planned, leftover));
+    }
+    return [...left, ...this.leftOnPurpose()];
+  }
+
+  /** Describes what the independent steps that are done leave on purpose. */
+  leftOnPurpose(): readonly string[] {
+    const lines: string[] = [];
+    for (const { alone, name, stays } of this.#request.plan.steps)
+      if (alone && stays !== undefined && this.#journal.isDone(name)) lines.push(stays);
+    return lines;
+  }
+
+  #describeLeftover(planned: PlannedStep, { evidence, next }: Leftover): readonly string[] {
+    const lines = [`${planned.says}: ${evidence}`];
+    if (next !== undefined) lines.push(`Next: ${next}`);
+    return [...lines, ...manualCleanupLines(planned, this.#request.id)];
+  }
+
+  async #findLeftover(planned: PlannedStep, row: StoredStep): Promise<Leftover> {
+    const wasNeverSent = row.state === 'failed' && row.sent === 0;
+    if (row.state === 'undone' || wasNeverSent) return { state: 'no', evidence: '' };
+    if (row.state === 'done') return this.#leftoverOfDoneStep(planned, row);
+    const change = settingsChangeOf(planned);
+    if (change) return this.#leftoverOfSettings(change, row);
+
+    const { undo = [] } = planned;
+    const { state, evidence, next } = await this.#journal.probe(planned.probe, row);
+    // The call was accepted and did not take effect in time, as HA takes its own time. Nothing withdraws that order.
+    if (state === 'absent' && row.ours && undo.length === 0)
+      return { state: 'unclear', evidence: `${row.note}; it may still take effect` };
+    if (state === 'absent') return { state: 'no', evidence };
+    if (state === 'done' || (state === 'already' && row.ours)) return { state: 'yes', evidence };
+    // What is there was there before, or belongs to somebody else.
+    if (state === 'already') return { state: 'no', evidence };
+    // What was killed half way can be undone like a finished step, if it carries this run's marker.
+    const undoByMarker = undo.find(({ needsMarker }) => needsMarker);
+    if (state === 'partial' && undoByMarker && (await this.whyNotOurs(undoByMarker)) === undefined)
+      return { state: 'yes', evidence };
+    return { state: 'unclear', evidence, next };
+  }
+
+  async #leftoverOfDoneStep(planned: PlannedStep, row: StoredStep): Promise<Leftover> {
+    if (row.ours && planned.probe.kind === 'book') return this.#leftoverOfRecord(planned, row);
+    if (row.ours) return { state: 'yes', evidence: row.note };
+    // An answer was lost, and the repeat found nothing to do. That may be due to the first try, or to somebody else.
+    if (row.sent > 1 && isNodeCall(planned.call))
+      return { state: 'unclear', evidence: `${row.note}; it may have been this run, and was not undone` };
+    // What was so already is not this run's to undo.
+    return { state: 'no', evidence: row.note };
+  }
+
+  /** A refused call may have set some of its values, and an accepted call may have set others than it was asked to. */
+  async #leftoverOfSettings(change: SettingsChange, row: StoredStep): Promise<Leftover> {
+    const settings = await this.#readSettings(change);
+    if (!settings) return { state: 'unclear', evidence: 'its settings could not be read, and some may have changed' };
+    const changed = changedSettings(change, settings);
+    const evidence = changed.map(({ key, value }) => `${key} is now ${value || 'the default'}`).join(', ');
+    if (changed.length === 0) return { state: this.#hasUndoBegun(row) ? 'yes' : 'no', evidence };
+    const isOurs = row.ours || changed.every(({ isWanted }) => isWanted);
+    return { state: isOurs ? 'yes' : 'unclear', evidence };
+  }
+
+  /** The undo must not put the old value over one that another run has written since. */
+  async #leftoverOfRecord(planned: PlannedStep, row: StoredStep): Promise<Leftover> {
+    if (this.#hasUndoBegun(row)) return { state: 'yes', evidence: 'its undo was begun' };
+    const { state, evidence } = await this.#journal.probe(planned.probe, row);
+    return { state: state === 'done' ? 'yes' : 'unclear', evidence };
+  }
+
+  #hasUndoBegun({ n }: StoredStep): boolean {
+    return this.#journal.hasBegun(undoRowNumber(n, 0));
+  }
+
+  /** Resolves no lines if the step was undone. Otherwise they say what is still there, and what to type to clear it. */
+  async #sendUndoCalls(n: number, planned: PlannedStep, undoCalls: readonly UndoCall[]): Promise<string[]> {
+    const byHand = manualCleanupLines(planned, this.#request.id);
+    const againstRepeat = () => this.#sameGuest.objectionToRepeatOrUndo(n);
+    for (const [index, undo] of undoCalls.entries()) {
+      const rowNumber = undoRowNumber(n, index);
+      const begun = this.#journal.rows.find((row) => row.n === rowNumber && row.state !== 'pending');
+
+      const notOurs = await this.#checkMarker(undo, begun);
+      if (notOurs?.state === 'gone') continue;
+      if (notOurs) {
+        const line = `${undo.says}: ${begun ? 'not repeated' : 'not done'}, ${notOurs.why}`;
+        // The lines to type would delete a guest of somebody else.
+        if (notOurs.state === 'theirs') return [line];
+        return [line, ...byHand];
+      }
+      if (!begun) {
+        if (this.#cutOff) return [`${undo.says}: not done, since ${this.#cutOff}`, ...byHand];
+        const objection = await againstRepeat();
+        if (objection !== undefined) return [`${undo.says}: not done, ${objection}`];
+      }
+
+      const { call, probe, settle } = undo;
+      const own = undo.needsMarker ? true : undefined;
+      const work: StepWork = { call, probe, settle, own, repeat: 'refused', undoes: true, againstRepeat };
+      const row = await this.#journal.perform(rowNumber, `undo:${planned.name}:${index}`, undo.says, work);
+      if (row.state !== 'done') return [`${undo.says} did not work: ${row.note}`, ...byHand];
+    }
+    return [];
+  }
+
+  /** Says why the undo must not be sent, if it needs this run's marker and finds none. A begun undo then ends as failed. */
+  async #checkMarker(undo: UndoCall, begun: StoredStep | undefined): Promise<NotOurs | undefined> {
+    if (!undo.needsMarker) return undefined;
+    // After a restart, the guest of a begun undo may be somebody else's. A destroy checks the marker by itself.
+    const isResumed = begun?.state === 'intent' && undo.probe.kind !== 'guest-gone';
+    if (begun && !isResumed) return undefined;
+    const notOurs = await this.whyNotOurs(undo);
+    if (notOurs && begun)
+      await this.#journal.write({ ...begun, state: 'failed', note: notOurs.why, endedAt: this.#clock.now() }, 'result');
+    return notOurs;
+  }
+
+  /** Pending settings would take effect at the guest's next start, when nobody thinks of this run any more. */
+  async dropPendingSettings(n: number, planned: PlannedStep): Promise<void> {
+    const change = settingsChangeOf(planned);
+    if (!change) return;
+    const settings = await this.#readSettings(change);
+    if (!settings || (await this.#sameGuest.objectionToRepeatOrUndo(n))) return;
+    const keys = keysLeftPending(change, settings);
+    const rowNumber = undoRowNumber(n, REVERT_INDEX);
+    if (keys.length === 0 && !this.#journal.hasBegun(rowNumber)) return;
+    const { says, call, probe } = revertPendingCall(change, keys);
+    await this.#journal.perform(rowNumber, `undo:${planned.name}:revert`, says, {
+      call,
+      probe,
+      repeat: 'refused',
+      undoes: true,
+    });
+  }
+
+  async #readSettings({ wanted }: SettingsChange): Promise<GuestSettings | undefined> {
+    try {
+      return (await this.#lookout.find(wanted))?.settings;
+    } catch (error) {
+      if (error instanceof Failed) return undefined;
+      throw error;
+    }
+  }
+
+  /** A guest or snapshot that this run has made carries its marker. Without it, it is somebody else's by now. */
+  async whyNotOurs({ probe }: Pick<UndoCall, 'probe'>): Promise<NotOurs | undefined> {
+    if (!('vmid' in probe) || !('type' in probe)) return undefined;
+    const { node, type, vmid } = probe;
+    // The probe asks whether the thing with our marker is gone, so "absent" means that it is still there.
+    let isGone: UndoCall['probe'] = { kind: 'guest-gone', node, type, vmid, identity: RUN_MARKER };
+    if (probe.kind === 'snapshot-gone') isGone = { ...probe, identity: RUN_MARKER };
+    const seen = await this.#journal.probe(isGone);
+    if (seen.state === 'absent') return undefined;
+    if (seen.state === 'done') return { state: 'gone', why: 'it was removed meanwhile' };
+    return { state: seen.state === 'already' ? 'theirs' : 'unclear', why: seen.evidence };
+  }
+}

@@ -1,0 +1,145 @@
+import { afterEach, describe, expect, test } from 'vitest';
+import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import { goldenPlan, planOf, refusalOf } from '../../support/views/call-command.ts';
+import { backup, backupJob, fourNodes, GIB, NOW } from '../../support/views/fake-cluster-reader.ts';
+import { fakeNodes } from '../../support/views/fake-nodes.ts';
+
+const VOLID = 'backups:backup/vzdump-lxc-103-2026_11_15-02_30_00.tar.zst';
+
+describe('backup test', () => {
+  let world: World;
+  afterEach(() => world?.close());
+
+  /** Asks for the test of a backup of 110 metabase; nothing but the backup is there yet. */
+  async function asks(options: WorldOptions = {}, arrange: (world: World) => void = () => {}) {
+    world = await openWorld(options);
+    const file = { storage: 'backups', vmid: 110, content: 'backup', format: 'tar.zst', size: 9e8, used: 9e8 } as const;
+    const ctime = Math.floor(world.clock.now() / 1000) - 3600;
+    world.simulator.world.volumes.push({ ...file, volid: 'backups:backup/vzdump-lxc-110-x.tar.zst', ctime });
+    arrange(world);
+    const before = structuredClone([...world.simulator.world.state.guests.values()]);
+    await world.oscar.says('backup test 110');
+    await world.oscar.clicks('Run it', 'CT 110 metabase');
+    return before;
+  }
+  const guests = () => [...world.simulator.world.state.guests.values()];
+  const copies = () => world.simulator.world.volumes.filter(({ vmid }) => vmid === 100);
+
+  test('starts a copy without network, says what was proven, and leaves nothing', async () => {
+    const before = await asks();
+    const card = await world.oscar.reads('Backup test PASSED: CT 110 metabase');
+    expect(card).toContain('Its services were NOT checked: the bot has no SSH access to ovh3');
+    expect(world.simulator.effects.all.map(({ kind, id }) => `${kind} ${id}`)).toEqual([
+      'restore 100',
+      'start 100',
+      'stop 100',
+      'destroy 100',
+    ]);
+    expect([guests(), copies()]).toEqual([before, []]);
+  });
+
+  test('whose restore lost its answer goes on with the one copy there is', async () => {
+    await asks({}, ({ simulator }) => simulator.loseAnswer({ method: 'POST', path: '/nodes/ovh3/lxc' }));
+    await world.oscar.reads('Backup test PASSED: CT 110 metabase');
+    expect(world.simulator.effects.all.filter(({ kind }) => kind === 'restore')).toHaveLength(1);
+  });
+
+  test('of a damaged archive says so, and leaves nothing', async () => {
+    const fail = "command 'tar xpf -' failed: exit code 2";
+    const before = await asks({}, ({ simulator }) =>
+      simulator.onTask({ type: 'vzrestore' }, { fail, stage: 'unpacking' }),
+    );
+    await world.becomes('failed', 'backup test');
+    expect(await world.oscar.reads('test the backup of CT 110 metabase', 'FAILED')).toContain(fail);
+    expect([guests(), copies()]).toEqual([before, []]);
+  });
+
+  test('fails when a service fails in the copy, and names it', async () => {
+    const stderr = 'Service FAILED in the copy: postgresql.service\n';
+    const before = await asks({ ssh: true }, ({ simulator }) => {
+      simulator.agent('ovh3').script = () => ({ exit: 1, stdout: '', stderr });
+    });
+    await world.becomes('failed', 'backup test');
+    expect(await world.oscar.reads('test the backup of CT 110 metabase', 'FAILED')).toContain('postgresql.service');
+    expect(guests().map(({ vmid }) => vmid)).toEqual(before.map(({ vmid }) => vmid));
+  });
+
+  test('fails when nothing listens in the copy on a port that the original has open', async () => {
+    const before = await asks({ ssh: true }, ({ guest, simulator }) => {
+      guest(110)!.running = true;
+      simulator.agent('ovh3').listens = (vmid) => (vmid === 110 ? [22, 5432] : [22]);
+    });
+    await world.becomes('failed', 'backup test');
+    const card = await world.oscar.reads('test the backup of CT 110 metabase', 'FAILED');
+    expect(card).toContain('NO program in CT 100 listens on port 5432');
+    expect(guests().map(({ vmid }) => vmid)).toEqual(before.map(({ vmid }) => vmid));
+  });
+
+  test('says which ports were compared', async () => {
+    await asks({ ssh: true }, ({ guest }) => {
+      guest(110)!.running = true;
+    });
+    const card = await world.oscar.reads('Backup test PASSED: CT 110 metabase');
+    expect(card).toContain('Its programs listen on the same ports as those of the original: 22, 80.');
+  });
+
+  test('neither stops nor deletes a guest of somebody else who has got the number meanwhile', async () => {
+    await asks({ ssh: true }, ({ simulator }) => {
+      simulator.agent('ovh3').script = () => {
+        Object.assign(world.guest(100)!.config, { hostname: 'payroll', description: 'new' });
+        return { exit: 0, stdout: '', stderr: '' };
+      };
+    });
+    const { left, note } = await world.becomes('failed', 'backup test');
+    expect(note).toContain('another guest now has this number: CT 100 on ovh3 payroll');
+    expect(left.join()).toContain('Destroying CT 100');
+    expect(left.join()).not.toContain('pct destroy');
+    expect(world.guest(100)).toMatchObject({ running: true, config: { hostname: 'payroll' } });
+  });
+
+  test('waits for a backup job that has taken the copy, and then removes it', async () => {
+    const before = await asks({ ssh: true }, ({ simulator }) => {
+      simulator.agent('ovh3').script = () => {
+        const copy = world.guest(100)!;
+        copy.lock = 'backup';
+        setTimeout(() => Object.assign(copy, { lock: undefined }), 300);
+        return { exit: 0, stdout: '', stderr: '' };
+      };
+    });
+    await world.oscar.reads('Backup test PASSED: CT 110 metabase');
+    expect([guests().length, copies()]).toEqual([before.length, []]);
+  });
+
+  test('is refused right before a backup job that would take the copy as well', async () => {
+    const view = fourNodes();
+    view.backups = [backup(103, 11, { volid: VOLID })];
+    view.backupJobs = [backupJob('nightly', [], { all: true, nextRun: NOW / 1000 + 600 })];
+    const { why } = await refusalOf('backup test', { vmid: '103' }, view);
+    expect(why).toBe('Backup job nightly begins in 10 min and would back up the copy as well');
+    view.backupJobs = [backupJob('nightly', [103], { nextRun: NOW / 1000 + 600 })];
+    expect((await planOf('backup test', { vmid: '103' }, view)).steps[0]?.name).toBe('restore');
+  });
+
+  test('is refused where the copy might fill the storage', async () => {
+    const view = fourNodes();
+    view.backups = [backup(103, 11, { volid: VOLID })];
+    const disk = { key: 'rootfs', storage: 'local-zfs', mountpoint: '/', size: 500 * GIB, held: true, rest: '' };
+    view.archived = { [VOLID]: { disks: [disk] } };
+    const { why } = await refusalOf('backup test', { vmid: '103' }, view);
+    expect(why).toBe('Its disks may grow to 500 GiB, and local-zfs of ovh1 has 412 GiB free');
+  });
+
+  test('looks at the services where the node lets it, and says where it does not', async () => {
+    const view = fourNodes();
+    view.backups = [backup(103, 11, { volid: VOLID })];
+    const nodes = fakeNodes(['ovh1'], { dryRun: async () => null, ports: async () => [22, 443] });
+    const plan = await planOf('backup test', { vmid: '103' }, view, { nodes });
+    expect(plan.steps.map(({ name }) => name)).toEqual(['restore', 'start', 'check', 'ports', 'stop', 'destroy']);
+    const { text, file } = goldenPlan('backup test', plan);
+    await expect(text).toMatchFileSnapshot(file);
+    const older = await planOf('backup test', { vmid: '103', from: VOLID }, view, { nodes });
+    expect(older.observations).toContainEqual({ label: 'Ports NOT compared', value: 'it is not the newest backup' });
+    const blind = await planOf('backup test', { vmid: '103' }, view);
+    expect(blind.steps.map(({ name }) => name)).not.toContain('check');
+  });
+});

@@ -1,0 +1,25 @@
+import { expect, test } from 'vitest';
+import { slowestPaceBySystem } from '../../../src/core/system-paces.ts';
+import { DEFAULT_MONITORING_LIMITS, systemQuestionsToAsk } from '../../../src/monitoring/detectors/index.ts';
+import { Living } from '../../monitoring/detector-driver.ts';
+
+test('the report of the network is judged old by the pace at which corosync is asked', () => {
+  const limits = {
+    ...DEFAULT_MONITORING_LIMITS,
+    withAgent: ['a'],
+    pace: { ...DEFAULT_MONITORING_LIMITS.pace, systems: 7 },
+  };
+  const watch = new Living();
+  watch.sees(
+    '/cluster/status',
+    [
+      { type: 'cluster', name: 'off', quorate: 1, nodes: 1 },
+      { type: 'node', name: 'a', online: 1 },
+    ],
+    1000,
+  );
+  expect(systemQuestionsToAsk(watch.memory, 1000, limits)).toContainEqual({
+    endpoint: 'ssh:a/corosync',
+    every: slowestPaceBySystem(limits.pace).network,
+  });
+});

@@ -1,0 +1,14 @@
+import { expect, test } from 'vitest';
+import type { News } from '../../src/core/news.ts';
+import { groupNews, groupNewsInSlices } from '../../src/incidents/grouping.ts';
+
+test('many news become the same incidents while other work gets its turn', async () => {
+  const full = { kind: 'storage-full', severity: 'warning', cluster: 'off', phase: 'opens', text: 'full' } as const;
+  const news = Array.from({ length: 50 }, (_, n): News => ({ ...full, incident: `storage/node${n}/local` }));
+  let overtaken = false;
+  setImmediate(() => {
+    overtaken = true;
+  });
+  expect(await groupNewsInSlices([], news, 1000)).toEqual(groupNews([], news, 1000));
+  expect(overtaken).toBe(true);
+});

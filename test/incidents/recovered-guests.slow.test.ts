@@ -1,0 +1,52 @@
+import { afterEach, expect, test } from 'vitest';
+import { demoWorld } from '../../adapters/simulator/index.ts';
+import { OPS, openWorld, type World } from '../support/fakes/bot-world.ts';
+
+/** A node without HA fails: its card starts a guest elsewhere, and says after its return how the lost changes are kept. */
+let world: World;
+afterEach(() => world?.close());
+
+async function goesOn(seconds: number): Promise<void> {
+  for (let passed = 0; passed < seconds; passed += 10) {
+    world.clock.passes(10_000);
+    world.tasks.passes(10_000);
+    await world.polls();
+    await world.bot.incidents.tick();
+  }
+  await world.settled();
+}
+
+test('the card of a failed node starts a guest elsewhere, and tells after its return what is where', async () => {
+  world = await openWorld({
+    ssh: true,
+    simulator: { speed: 1, world: { ...demoWorld('9.2'), ha: [], haRules: [] } },
+    cluster: { alerts: [{ slack: OPS }] },
+  });
+  await goesOn(20);
+  await world.simulator.unplug('ovh2');
+  await goesOn(240);
+  await world.oscar.reads('Node UNREACHABLE: ovh2', 'Start 104 elsewhere…');
+  await world.oscar.fills('Start 104 elsewhere…', { seen: 'power is off in the panel' });
+  await world.nina.clicks('Approve', 'start CT 104');
+  await world.becomes('done', 'ct recover');
+  await goesOn(60);
+  const open = await world.oscar.reads('started elsewhere: 104 mongodb on ovh1');
+  expect(open).toContain('Disabled: 104-0. What ovh2 has of them is kept.');
+  expect(open).not.toContain('Start 104 elsewhere');
+  await world.simulator.plug('ovh2');
+  await goesOn(60);
+  const back = await world.oscar.reads('ovh2 is back, replication 104-0 DISABLED', 'Open from');
+  expect(back).toMatch(/104 mongodb was started on ovh1 from its copy of .*: lost up to .* of changes\./);
+  expect(back).toContain('ovh2 does not start it again');
+  expect(back).toContain('replication enable job:104-0');
+  expect(world.guest(104)).toMatchObject({ node: 'ovh1', running: true });
+
+  await world.oscar.fills('Restore a file of 104…', { path: '/etc/hostname' });
+  await world.oscar.reads('restore /etc/hostname of CT 104 mongodb from ovh2:live');
+  await world.oscar.clicks('Enable replication 104-0');
+  await world.nina.clicks('Approve', 'enable replication 104-0');
+  await world.becomes('done', 'replication enable');
+  await goesOn(10);
+  const over = await world.oscar.reads('the lost changes of 104 can no longer be recovered');
+  expect(over).not.toMatch(/Enable replication 104-0|Restore a file/);
+});

@@ -1,0 +1,151 @@
+import { describe, expect, test } from 'vitest';
+import { backupRunNews, classifyBackupRun } from '../../src/monitoring/detectors/backups/news.ts';
+import { readVzdumpLog } from '../../src/monitoring/detectors/backups/vzdump-log.ts';
+import { Living } from './detector-driver.ts';
+import { bad, command, good, lines } from './vzdump-lines.ts';
+
+const NOW = 1_795_000_000;
+const upid = (start: number) => `UPID:ovh2:0019BF7F:0D94BA38:${start.toString(16).toUpperCase()}:vzdump::root@pam:`;
+
+/** A run that ended so, with that log. */
+function ran(watch: Living, start: number, status: string, log: readonly string[]) {
+  const row = { upid: upid(start), starttime: start, endtime: start + 60, type: 'vzdump', status };
+  watch.sees('/cluster/tasks', [row], start + 70);
+  return watch.sees(
+    `/nodes/ovh2/tasks/${encodeURIComponent(upid(start))}/log?start=0&limit=500`,
+    lines(...log),
+    start + 75,
+  );
+}
+
+const frozen = (vmid: number, ...said: string[]) => [
+  `INFO: Starting Backup of VM ${vmid} (qemu)`,
+  'INFO: VM Name: erp',
+  "INFO: issuing guest-agent 'fs-freeze' command",
+  "INFO: issuing guest-agent 'fs-thaw' command",
+  ...said,
+  `INFO: Finished Backup of VM ${vmid} (00:00:41)`,
+];
+
+/** The text of a run with that log. */
+function textOf(exit: string, ...log: string[]): string {
+  const read = readVzdumpLog(log);
+  return backupRunNews(classifyBackupRun(read, exit), read, { node: 'ovh2' }, { guests: {} }).text;
+}
+
+describe('a guest that a backup left frozen', () => {
+  const thaw = "ERROR: VM 201 qmp command 'guest-fsfreeze-thaw' failed - got timeout";
+
+  test('is an alarm though the task ends OK, until a later backup thaws it', () => {
+    const watch = new Living();
+    const [, alarm] = ran(watch, NOW, 'OK', [...frozen(201, thaw), 'TASK OK']);
+    expect(alarm).toMatchObject({
+      kind: 'guest-locked',
+      severity: 'critical',
+      phase: 'opens',
+      incident: 'guest/201/frozen',
+    });
+    expect(alarm!.text).toContain('Guest may HANG since its backup: 201 erp on ovh2');
+    expect(alarm!.text).toContain('Next: run on ovh2: qm guest cmd 201 fsfreeze-thaw');
+    expect(ran(watch, NOW + 86_400, 'OK', [...frozen(201), 'TASK OK'])[1]).toMatchObject({
+      kind: 'guest-up',
+      phase: 'ends',
+      incident: 'guest/201/frozen',
+    });
+  });
+
+  test('is an alarm also when the freeze timed out: it may have frozen after that', () => {
+    const late = "ERROR: VM 201 qmp command 'guest-fsfreeze-freeze' failed - got timeout";
+    const told = ran(new Living(), NOW, 'OK', [...frozen(201, late, thaw), 'TASK OK']);
+    expect(told.at(-1)!.text).toContain('Guest may HANG since its backup: 201 erp on ovh2');
+  });
+
+  test('is none when it could not be frozen in the first place', () => {
+    const agent = "ERROR: VM 201 qmp command 'guest-fsfreeze-freeze' failed - No QEMU guest agent configured";
+    const told = ran(new Living(), NOW, 'OK', [...frozen(201, agent, thaw), 'TASK OK']);
+    expect(told.map(({ kind }) => kind)).toEqual(['backup-succeeded-with-warnings']);
+    expect(told[0]!.text).toContain('201 erp was backed up without being frozen');
+  });
+});
+
+describe('a backup whose archive was written', () => {
+  test.each([
+    [
+      'error pruning backups - check log',
+      'old ones NOT deleted',
+      "error when removing backup 'nas:backup/a' - Read-only file system",
+    ],
+    ['unable to set protected flag - not supported', 'but NOT protected', ''],
+    ["command '/root/hook.sh backup-end snapshot 110' failed: exit code 3", 'but the hook script FAILED', ''],
+  ])('is good, also when it ends with “%s”', (error, title, above) => {
+    const log = [
+      command,
+      ...good(101),
+      ...bad(110, `ERROR: ${above}`, `ERROR: Backup of VM 110 failed - ${error}`),
+      ...good(120),
+    ];
+    expect(textOf('job errors', ...log)).toContain(`Backup OK, ${title}: 3 of 3 guests on ovh2`);
+    const other = [...log, ...bad(130, 'ERROR: Backup of VM 130 failed - CT is locked (disk)')];
+    expect(textOf('job errors', ...other)).toContain('Backup FAILED: 130 (1 of 4 on ovh2)');
+  });
+
+  test('is not good by a hook script that failed before', () => {
+    const hook = "command '/root/hook.sh backup-start snapshot 110' failed: exit code 3";
+    expect(textOf('job errors', ...bad(110, 'INFO: no tape', `ERROR: Backup of VM 110 failed - ${hook}`))).toBe(
+      'Backup FAILED: 110 on ovh2\nHook script hook.sh failed: no tape\nNext: check the script hook.sh on ovh2, then retry.',
+    );
+  });
+});
+
+test.each([
+  [
+    'INFO: tar: ./srv/My Files/a.txt: Cannot open: Permission denied',
+    'Permission denied: /srv/My Files/a.txt in the container',
+  ],
+  ["INFO: cannot open '/mnt/nas/dump/x.dat': Read-only file system", 'Read-only file system: /mnt/nas/dump/x.dat'],
+  ['INFO: zstd: error 70 : Write error : No space left on device', 'No space left on device'],
+])('of “%s” the file is named, where it matters', (above, cause) => {
+  const noise = Array.from({ length: 30 }, (_, n) => `INFO: tar: ./log/${n}: file changed as we read it`);
+  const error = "ERROR: Backup of VM 110 failed - command 'set -o pipefail && tar cpf - | zstd' failed: exit code 2";
+  expect(readVzdumpLog(bad(110, above, ...noise, error)).guests[0]!.error).toBe(cause);
+});
+
+test.each([
+  [
+    'No space left on device: /var/tmp/vzdumptmp12_110/srv/big',
+    'Next: free space on ovh2, where /var/tmp/vzdumptmp12_110/srv/big is, then retry.',
+    'INFO: rsync: write failed on "/var/tmp/vzdumptmp12_110/srv/big": No space left on device (28)',
+    "ERROR: Backup of VM 110 failed - command 'rsync --stats /proc/1/root// /var/tmp/vzdumptmp12_110' failed: exit code 11",
+  ],
+  [
+    'Host is down',
+    'Next: check the server of the backup storage, then retry.',
+    'INFO: zstd: error 70 : Write error : cannot write block : Host is down',
+    "ERROR: Backup of VM 110 failed - command 'tar cpf - | zstd' failed: exit code 70",
+  ],
+  [
+    'Permission denied: /etc/pve/nodes/ovh2/lxc/110.conf.tmp.12',
+    '',
+    "ERROR: Backup of VM 110 failed - unable to open file '/etc/pve/nodes/ovh2/lxc/110.conf.tmp.12' - Permission denied",
+  ],
+])('the cause “%s” has the remedy of that place', (cause, next, ...log) => {
+  expect(
+    textOf('job errors', ...bad(110, ...log))
+      .split('\n')
+      .slice(1),
+  ).toEqual(next ? [cause, next] : [cause]);
+});
+
+test.each([
+  ["500 Can't connect to 192.0.2.9:8007 (Connection timed out)", 'check the server of storage PBS-1'],
+  ['401 Unauthorized', 'check the user, password or token of storage PBS-1'],
+])('a backup server that does not let the job begin (%s) is named as it is written', (why, next) => {
+  const error = `could not activate storage 'PBS-1': PBS-1: error fetching datastores - ${why}`;
+  expect(textOf(error, `ERROR: Backup job failed - ${error}`, `TASK ERROR: ${error}`)).toBe(
+    [
+      'Backup FAILED on ovh2: no guest was backed up',
+      `Could not activate storage 'PBS-1': PBS-1: error fetching datastores - ${why}`,
+      `Next: ${next}, then run the job again in Proxmox, Datacenter → Backup.`,
+    ].join('\n'),
+  );
+});

@@ -1,0 +1,53 @@
+import { registered } from '../../contract/discord-server-with-bot.ts';
+import type { DiscordMessage, FakeDiscord } from '../platforms/discord.ts';
+import type { World } from './bot-world.ts';
+
+/** Somebody of a {@link World} at the keyboard of their Discord. */
+export interface OnDiscord {
+  /** Runs a slash command in #ops. */
+  uses(command: string, options?: Readonly<Record<string, string>>): void;
+  /** Presses the newest button of that label they can see, and resolves when Discord has the answer. */
+  clicks(label: string): Promise<void>;
+  /** Presses a button that opens a form, and submits it. */
+  fills(label: string, answers: Readonly<Record<string, string>>): Promise<void>;
+  /** Waits until some message they see holds all of these; resolves its text. */
+  reads(...parts: string[]): Promise<string>;
+  sees(): string[];
+}
+
+/** Puts the bot's commands where `bascule setup discord` leaves them. */
+export function atDiscord(discord: FakeDiscord, world: World): (name: string) => OnDiscord {
+  registered(discord, world.bot.receiver.menu);
+  const channels = ['ops', 'alerts'].map((name) => discord.channel(name));
+  return (name) => {
+    const user = discord.user(name);
+    const messages = () => channels.flatMap((channel) => discord.messages(channel, { as: user.id }));
+    const sees = () => messages().map((message) => discord.visibleText(message));
+    const has = (message: DiscordMessage, label: string) =>
+      JSON.stringify(message.components).includes(`"label":"${label}"`);
+    const withButton = (label: string) =>
+      discord.waitFor(() => messages().findLast((message) => has(message, label)), `a button ${label} for ${name}`);
+    return {
+      sees,
+      uses: (command, options = {}) => void user.uses(command, options, { channel: channels[0]! }),
+      async clicks(label) {
+        await user.clicks(await withButton(label), label).acked();
+      },
+      async fills(label, answers) {
+        const modal = await user.clicks(await withButton(label), label).modal();
+        await user.submits(modal, answers).acked();
+      },
+      async reads(...parts) {
+        const find = () => sees().findLast((text) => parts.every((part) => text.includes(part)));
+        try {
+          return await discord.waitFor(find, parts.join(', '));
+        } catch {
+          const log = world.logged.slice(-15).join('');
+          throw new Error(
+            `${name} never saw ${JSON.stringify(parts)} on Discord, but:\n${sees().join('\n----\n')}\n${log}`,
+          );
+        }
+      },
+    };
+  };
+}

@@ -1,0 +1,56 @@
+import { afterEach } from 'vitest';
+import { ProxmoxClient, type ProxmoxEvent } from '../../../adapters/proxmox/client.ts';
+import type { TlsTrust } from '../../../adapters/proxmox/tls.ts';
+import { Replay } from './proxmox-recordings.ts';
+
+export const secret = '6f1d4a52-7c1e-4d0e-9a55-0c7e1d2b3a4f';
+export const token = `bot@pve!chatops=${secret}`;
+
+/** Closed after each test, last first. */
+export const open: { close(): Promise<void> }[] = [];
+afterEach(async () => {
+  for (const one of open.splice(0).reverse()) await one.close();
+});
+
+/** A server that says what it is told. */
+export async function replay(answer?: Replay['answer']): Promise<Replay & { url: string }> {
+  const server = new Replay();
+  open.push(server);
+  if (answer) server.answer = answer;
+  return Object.assign(server, { url: await server.listen() });
+}
+
+const short = { connect: 800, local: 800, read: 800, write: 800 };
+
+/** A client of these servers that gives up within a second. */
+export function connect(
+  servers: readonly { url: string }[],
+  tls: TlsTrust,
+  onEvent?: (event: ProxmoxEvent) => void,
+): ProxmoxClient {
+  const client = new ProxmoxClient({
+    name: 'off',
+    urls: servers.map(({ url }) => url),
+    token,
+    tls,
+    timings: short,
+    onEvent,
+  });
+  open.push(client);
+  return client;
+}
+
+export const pinned = (...servers: readonly Replay[]): TlsTrust => ({
+  fingerprints: servers.map((server) => server.certificate.fingerprint),
+});
+
+export const read = { says: 'the version', path: '/version', query: {} };
+export const write = { method: 'POST', path: '/nodes/ovh1/lxc', params: { vmid: 103, unprivileged: true } } as const;
+
+/** An address where nobody listens. */
+export async function nobody(): Promise<{ url: string }> {
+  const server = new Replay();
+  const url = await server.listen();
+  await server.close();
+  return { url };
+}

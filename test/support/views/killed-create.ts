@@ -1,0 +1,31 @@
+import { createCtStep } from '../../../handlers/operations/create-destroy-steps.ts';
+import type { RequestRecord } from '../../../src/core/request.ts';
+import { type Around, noRecords } from './call-command.ts';
+import { NOW } from './fake-cluster-reader.ts';
+import { fakeNodes } from './fake-nodes.ts';
+
+/** A create of this number that was killed, as the bot remembers it, and nodes that would unlock it. */
+export function killed(vmid: number, more: Partial<RequestRecord> = {}): Around {
+  const request = {
+    id: 'r-7',
+    state: 'failed',
+    cluster: 'off',
+    command: 'ct create',
+    requester: 'oscar',
+    note: 'create failed: the task was killed',
+    createdAt: NOW - 3_700_000,
+    startedAt: NOW - 3_600_000,
+    plan: { target: { vmid }, steps: [createCtStep('ovh1', vmid, 'half', {})] },
+    ...more,
+  } as unknown as RequestRecord;
+  const upid = `UPID:ovh1:0001A2B3:01C9D0E1:6917A2B3:vzcreate:${vmid}:bascule@pve!bot:`;
+  const steps = [{ name: 'create', says: '', state: 'failed', note: '', sent: 1, upid }] as const;
+  return {
+    records: {
+      ...noRecords,
+      requests: async ({ states }) => [request].filter(({ state }) => !states || states.includes(state)),
+      run: async (id) => ({ id, state: 'failed', steps, left: [] }),
+    },
+    nodes: fakeNodes(['ovh1'], { dryRun: async () => ({ would: [] }) }),
+  };
+}

@@ -1,0 +1,105 @@
+import type { KeptRecords } from '../../../src/core/kept-records.ts';
+import { type Around, planOf } from './call-command.ts';
+import {
+  access,
+  accessGranted,
+  type FakeAccess,
+  grantEntry,
+  granted,
+  around as inside,
+  linkEntry,
+} from './fake-access.ts';
+import { backup, type FakeWorld, fourNodes, job, NOW, snapshot } from './fake-cluster-reader.ts';
+import { filesOn, fileVersion, restoredBefore } from './fake-files.ts';
+import { fakeGrant, handKey, handUser, NEW_KEY, OLD_KEY, withGrants } from './fake-grants.ts';
+import { killed } from './killed-create.ts';
+
+const scheduled = [
+  snapshot('bascule-hourly-20261113T2007', 41, { description: 'scheduled hourly\nbascule:r-0' }),
+  snapshot('bascule-hourly-20261114T2007', 17, { description: 'scheduled hourly\nbascule:r-1' }),
+];
+const older = fileVersion('autodaily261114020001', 36, 'timeout 60;\n');
+const file = { vmid: '103', path: '/etc/nginx/nginx.conf', from: older.from, overwrite: 'yes' };
+const nodes = filesOn({ versions: { ovh1: [fileVersion('live', 0, 'timeout 1;\n'), older] } });
+const restored = restoredBefore(await planOf('file restore', file, fourNodes(), { nodes }));
+const jump = { node: 'ovh1', account: 'bascule-jump', address: '10.1.0.103' };
+const leased = fakeGrant(103, { sudo: true, jump, until: '20261116T080000Z' });
+const drifted = withGrants([leased, fakeGrant(110, { adopted: true })], [NEW_KEY]);
+const byHand = handUser('alice', [handKey(OLD_KEY, 'alice@laptop'), handKey(NEW_KEY, "a friend's")]);
+const lostPhone = { person: 'alice', id: '7f1c', at: NOW - 90 * 86_400_000, by: 'bascule' };
+/** Alice in a container that runs and in one that does not, linked in the book. */
+function leaver(): FakeAccess {
+  const there = accessGranted();
+  const stopped = granted({ vmid: 110, guest: 'metabase', identity: 'BC:24:11:00:01:10' });
+  there.kept.push(grantEntry(stopped), linkEntry('alice', 'Alice-Hub', 7));
+  return there;
+}
+/** A silence for good, as the book has it. */
+const silences: KeptRecords = (() => {
+  const value = { id: 's7f3k2', cluster: 'off', vmid: 117, kind: 'backup-not-covered', reason: 'scratch', by: 'oscar' };
+  const entry = { shelf: 'silences', key: 's7f3k2', value, run: 'r-0', at: NOW };
+  return { entries: async () => [entry], entry: async (_shelf, key) => (key === entry.key ? entry : undefined) };
+})();
+/** ovh2 was emptied before. */
+const drains: KeptRecords = (() => {
+  const entry = { shelf: 'drains', key: 'off/ovh2', value: { cluster: 'off', node: 'ovh2' }, run: 'r-0', at: NOW };
+  return {
+    entries: async (shelf) => (shelf === 'drains' ? [entry] : []),
+    entry: async (shelf) => (shelf === 'drains' ? entry : undefined),
+  };
+})();
+
+const OLD_BACKUP = 'backups:backup/vzdump-lxc-103-2026_11_14-02_30_00.tar.zst';
+
+/** Each changing command in a normal case: its plan and both cards are golden files. */
+export type Normal = readonly [Readonly<Record<string, string>>, (world: FakeWorld) => void, Around?];
+export const normal: Readonly<Record<string, Normal>> = {
+  'ct create': [{ hostname: 'Newbie', node: 'OVH1', memory: '4G', disk: '20', tags: 'web' }, () => {}],
+  'ct destroy': [{ vmid: 'metabase', confirm: '110' }, () => {}],
+  'ct start': [{ vmid: '110' }, () => {}],
+  'ct shutdown': [{ vmid: 'robotoff' }, () => {}],
+  'alert silence': [{ node: 'OVH2', for: '4h', reason: 'new RAM' }, () => {}],
+  'alert unsilence': [{ id: 's7f3k2' }, () => {}, { kept: silences }],
+  'ct stop': [{ vmid: '117' }, () => {}],
+  'ct reboot': [{ vmid: '103', timeout: '2m' }, () => {}],
+  'ct migrate': [{ vmid: '103' }, () => {}],
+  'vm migrate': [{ vmid: '200', target: 'OVH1' }, () => {}],
+  'node drain': [{ node: 'ovh1', for: '4h' }, () => {}],
+  'node return': [{ node: 'ovh2' }, () => {}, { kept: drains }],
+  'node reboot': [{ node: 'ovh1', down: 'yes' }, () => {}],
+  'node shutdown': [{ node: 'ovh4' }, () => {}],
+  'ct unlock': [{ vmid: '110' }, (world) => (world.guests[1] = { ...world.guests[1]!, lock: 'create' }), killed(110)],
+  'factor reset': [{ person: '@alice' }, () => {}, { ...inside(access()), factors: { alice: lostPhone } }],
+  'file restore': [file, () => {}, { nodes }],
+  'file undo': [{ run: 'r-7' }, () => {}, { nodes, records: restored }],
+  'vm start': [{ vmid: '200' }, (world) => (world.guests[3] = { ...world.guests[3]!, status: 'stopped' })],
+  'vm shutdown': [{ vmid: '200' }, () => {}],
+  'vm stop': [{ vmid: '200' }, () => {}],
+  'vm reboot': [{ vmid: 'win' }, () => {}],
+  'snapshot create': [{ vmid: 'robotoff', snapshot: 'v3', description: 'before v3' }, () => {}],
+  'snapshot delete': [{ vmid: '103', snapshot: 'autodaily261114020001' }, () => {}],
+  'snapshot keep': [{ vmid: '103' }, (world) => world.snapshots[103]!.push(...scheduled)],
+  'snapshot rollback': [{ vmid: '103', snapshot: 'before-upgrade' }, () => {}],
+  'backup delete': [
+    { vmid: '103', volume: OLD_BACKUP },
+    (world) => world.backups.push(backup(103, 30, { volid: OLD_BACKUP })),
+  ],
+  'backup run': [{ vmid: '103' }, (world) => world.backups.push(backup(103, 30))],
+  'person add': [{ person: '@bob', github: 'bob-hub', name: 'bob' }, () => {}, inside(access())],
+  'person remove': [{ person: '@alice' }, () => {}, inside(leaver())],
+  'ssh extend': [{ person: '@alice', vmid: '103', expires: '2d' }, () => {}, inside(accessGranted())],
+  'ssh grant': [{ person: '@alice', vmid: '103', expires: '2h', sudo: 'yes' }, () => {}, inside(access())],
+  'ssh revoke': [{ person: '@alice' }, () => {}, inside(leaver())],
+  'ssh adopt': [{ vmid: '103' }, () => {}, withGrants([], [OLD_KEY], [byHand])],
+  'ssh keep': [{ person: '@alice' }, () => {}, drifted],
+  'ssh sync': [{ person: '@alice' }, () => {}, drifted],
+  'replication add': [{ vmid: '110', target: 'ovh4', schedule: 'mon..fri 8..18:00' }, () => {}],
+  'replication remove': [{ job: '103-0' }, () => {}],
+  'replication renew': [{ job: '103-0' }, () => {}],
+  'replication run': [{ job: '103' }, () => {}],
+  'replication disable': [{ job: '103' }, () => {}],
+  'replication enable': [
+    { job: '103-0' },
+    (world) => (world.jobs = [job('103-0', 'ovh1', 'ovh3', { disabled: true })]),
+  ],
+};
