@@ -5,7 +5,7 @@ import { CLUSTER_OPTION } from './registry.ts';
 
 /**
  * The candidate that is close enough to be meant: at most a third of its letters differ. Unlike the search in
- * core/text/nearest.ts, it counts two swapped letters as two typos.
+ * core/text/closest-match.ts, it counts two swapped letters as two typos.
  */
 export function nearestName(typed: string, candidates: readonly string[]): string | undefined {
   let best: string | undefined;

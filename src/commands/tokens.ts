@@ -172,7 +172,7 @@ export function splitCommandWords(text: string): CommandWords {
   return { bare, named };
 }
 
-/** Quotes a value where needed, so that {@link cutTokens} reads it back unchanged. */
+/** Quotes a value where needed, so that {@link tokenizeCommand} reads it back unchanged. */
 export function quoteWord(value: string): string {
   if (/^[^\s"'“”„‟‘’‚«»‹›\\]+$/.test(value)) return value;
   const escaped = value.replace(/["”\\]/g, '\\$&');
