@@ -40,7 +40,8 @@ const NONCE_LIFE_MS = toMs(2 * MINUTE);
 /** The failed tries of this many keys are remembered. */
 const MAX_FAILED_KEYS = 1000;
 
-export type PostCard = (place: ChatPlace, card: Card, key: string, perhaps: boolean) => Promise<PostedMessage>;
+/** Posts a card. With `mayBePosted`, it first looks for a message of an earlier try with the same key. */
+export type PostCard = (place: ChatPlace, card: Card, key: string, mayBePosted: boolean) => Promise<PostedMessage>;
 
 /** Posts once per key: by nonce for the next few minutes, by the mark in the footer after that. */
 export function createDiscordPoster(api: DiscordApi, clock: Pick<Clock, 'now'>): PostCard {
@@ -103,9 +104,9 @@ export function createDiscordPoster(api: DiscordApi, clock: Pick<Clock, 'now'>):
     return message;
   }
 
-  async function postOnce(place: ChatPlace, card: Card, key: string, perhaps: boolean): Promise<PostedMessage> {
-    if (perhaps) {
-      const existing = await guardLookup(() => updateEarlierTry(place, card, key), place);
+  async function postOnce(place: ChatPlace, card: Card, key: string, mayBePosted: boolean): Promise<PostedMessage> {
+    if (mayBePosted) {
+      const existing = await lookUpOrFailAsUnknown(() => updateEarlierTry(place, card, key), place);
       if (existing) return existing;
     }
     try {
@@ -117,18 +118,18 @@ export function createDiscordPoster(api: DiscordApi, clock: Pick<Clock, 'now'>):
     }
   }
 
-  return async (place, card, key, perhaps) => {
+  return async (place, card, key, mayBePosted) => {
     if (card.private) return fail('internal', PRIVATE_CARD_IN_CHANNEL);
     const { thread, ...channel } = place;
     const successor = thread && threadSuccessors.get(thread);
     const target = successor ? { ...place, thread: successor } : place;
     try {
-      return await postOnce(target, card, key, perhaps);
+      return await postOnce(target, card, key, mayBePosted);
     } catch (error) {
       if (thread === undefined || !isThreadClosed(error)) throw await explainRefusal(api, place, error);
     }
     try {
-      const firstMessage = await postOnce(channel, card, key, perhaps);
+      const firstMessage = await postOnce(channel, card, key, mayBePosted);
       threadSuccessors.set(thread, firstMessage.message);
       return firstMessage;
     } catch (error) {
@@ -161,7 +162,7 @@ async function isHistoryHidden(api: DiscordApi, channelId: string): Promise<bool
 }
 
 /** A thread that does not exist yet holds nothing; a lookup that fails otherwise leaves it open whether we posted. */
-async function guardLookup(
+async function lookUpOrFailAsUnknown(
   lookup: () => Promise<PostedMessage | undefined>,
   place: ChatPlace,
 ): Promise<PostedMessage | undefined> {

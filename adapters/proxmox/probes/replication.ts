@@ -61,7 +61,7 @@ export async function probeReplicationStays(
   return probeAnswer(hasWantedTarget ? 'already' : 'absent', `replication job ${wanted.id} goes to ${job.target}`);
 }
 
-/** Who switched it is not recorded. */
+/** Proxmox does not record who enabled or disabled a job, so the answer is never `done`, only `already`. */
 export async function probeReplicationDisabled(
   client: ReadOnlyClient,
   wanted: ProbeOfKind<'replication-disabled'>,

@@ -7,7 +7,7 @@ function quote(text: string): string {
   return `'${text.replaceAll("'", "'\\''")}'`;
 }
 
-/** The restore that this change stands for. A copy gets other MAC addresses, and nothing else of its safeguards. */
+/** Writes the shell command for this restore. Of Bascule's safeguards for a copy, it has only the new MAC addresses. */
 export function restoreAsRootLine(change: ChangeOf<'create' | 'replace'>, backup: string, isCopy: boolean): string {
   const { given, kind, type, vmid } = change;
   const words = type === 'lxc' ? ['pct restore', vmid, quote(backup)] : ['qmrestore', quote(backup), vmid];

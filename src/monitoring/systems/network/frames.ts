@@ -23,7 +23,7 @@ const MAX_PINGS = 20;
 
 const keyOf = (network: string) => `network/frames/${network}`;
 
-/** Each node is listed once in a network. An address that several have is on a bridge that does not leave them. */
+/** Each node is listed once in a network. An address that several nodes have is on a bridge inside each node. */
 function storageNetworks(memory: NetworkMemory, context: SystemContext): [string, Member[]][] {
   const all = lastGoodReadings(memory.addresses, context).flatMap(({ node, facts }) =>
     facts
@@ -45,7 +45,10 @@ export function ringNeighbours<T>(ring: readonly T[], index: number): T[] {
   return [...new Set([before, after])];
 }
 
-/** Lists by node what it pings. A ring tries every port in both directions, with two pings a node at any size. */
+/**
+ * Lists by node what it pings: its storage servers, and its two neighbours in a ring of the nodes. The ring tries every
+ * port in both directions, with two pings a node however large the cluster is.
+ */
 export function largeFrameTargets(memory: NetworkMemory, context: SystemContext): Map<string, PingTarget[]> {
   const { nodes } = context.world;
   const targets = new Map<string, PingTarget[]>();
@@ -110,7 +113,7 @@ function namePaths(paths: readonly Path[]): string {
 
 const farEnds = (paths: readonly Path[]): string[] => [...new Set(paths.map(({ to }) => to))].sort();
 
-/** Names who is reached by nobody while others are: the fault is at that port. */
+/** Names the hosts that no node reaches while others are reached: the fault is then at their ports. */
 function nameSuspects(failing: readonly Path[], all: readonly Path[]): string {
   const reached = new Set(all.filter(({ result }) => result === 'ok').map(({ to }) => to));
   if (reached.size === 0) return '';
@@ -119,13 +122,15 @@ function nameSuspects(failing: readonly Path[], all: readonly Path[]): string {
 }
 
 function describeCut(network: string, cut: readonly Path[], all: readonly Path[]) {
-  const at = nameSuspects(cut, all);
+  const suspects = nameSuspects(cut, all);
   return {
     severity: 'critical',
     brief: 'Storage network CUT',
     title: `Storage network CUT: ${network}`,
     means: ['Guests with disks on this network may stand still.', `No answer: ${namePaths(cut)}.`],
-    next: at ? `check the cable, switch port and VLAN of ${at}.` : 'check the switches between these nodes.',
+    next: suspects
+      ? `check the cable, switch port and VLAN of ${suspects}.`
+      : 'check the switches between these nodes.',
     nodes: distinctNodesOf(cut),
     parts: farEnds(cut),
     seenAt: newestTimeOf(cut),
@@ -146,11 +151,11 @@ function describeLostFrames(
     .filter(({ mtu }) => mtu < highestMtu)
     .map(({ node, device, mtu }) => `${device} on ${node} has ${mtu}`);
   const own = listFirstNames(distinctNodesOf(small.filter(({ result }) => result === 'own')), 3);
-  const at = nameSuspects(small, all);
+  const suspects = nameSuspects(small, all);
   let next = 'check the MTU of the switches between them.';
   if (lower.length > 0) next = `give all the same MTU: ${listFirstNames(lower, 3)}, not ${highestMtu}.`;
   else if (own) next = `check the MTU of the device and route on ${own}.`;
-  else if (at) next = `check the MTU of ${at} and its switch port.`;
+  else if (suspects) next = `check the MTU of ${suspects} and its switch port.`;
   const { address, mtu = highestMtu } = first;
   const headerBytes = address.includes(':') ? 48 : 28;
   return {

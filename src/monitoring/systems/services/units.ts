@@ -127,7 +127,7 @@ export function recordContainerUptimes({ containers }: ContainerUnitsMemory, { d
   }
 }
 
-/** Forgets the services that are no longer to be seen. It returns why, by the keys of their troubles. */
+/** Forgets the units that are no longer monitored. It returns the reason for each, under the key of its alert. */
 export function forgetUnseenUnits(
   { asked, containers }: ContainerUnitsMemory,
   context: SystemContext,
